@@ -18,7 +18,7 @@ import (
 func (n *Node) ActionsReady() error {
 	if n.owners != nil {
 		if old := n.fleetView().without(hasSinks); len(old) > 0 {
-			return fmt.Errorf("sinks that perform device actions cannot be used while nodes run an earlier build; upgrade or stop these nodes: %s", strings.Join(old, ", "))
+			return fmt.Errorf("sinks that perform device actions cannot be used while nodes run an earlier build of gemello; upgrade or stop these nodes: %s", strings.Join(old, ", "))
 		}
 	}
 	if !n.settings.Has(settings.SinksReady) {

@@ -218,7 +218,7 @@ func (n *Node) attach(ctx context.Context, k *connection, a *Attachment) (Beginn
 		}
 		if err != nil {
 			n.Detach(ref, a.ID) // the actor may have taken the session all the same
-			return Beginning{}, fmt.Errorf("cannot register the connection of %s: %w", ref, err)
+			return Beginning{}, fmt.Errorf("cannot register the connection of device %s: %w", ref, err)
 		}
 		if !r.Outdated {
 			n.connections.change(a.ID, func(s *sessionAt) {
@@ -228,7 +228,7 @@ func (n *Node) attach(ctx context.Context, k *connection, a *Attachment) (Beginn
 			return r.Beginning, n.codec.Unpack(r.Err)
 		}
 	}
-	return Beginning{}, fmt.Errorf("cannot register the connection of %s because its identity keeps changing: %w", ref, device.ErrBusy)
+	return Beginning{}, fmt.Errorf("cannot register the connection of %s because the device's identity keeps changing; connect again%.0w", ref, device.ErrBusy)
 }
 
 // Detach ends a session; it does nothing when a newer one has taken its place.

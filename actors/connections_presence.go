@@ -76,7 +76,7 @@ func (n *Node) recordOnce(id string, k *connection, done func(error)) {
 	switch {
 	case over:
 		// The log would have it behind the one that has taken its place.
-		done(fmt.Errorf("a newer connection of %s has replaced this connection: %w", id, device.ErrBusy))
+		done(fmt.Errorf("a newer connection of %s has replaced this connection; a device can have only one connection at a time%.0w", id, device.ErrBusy))
 	case k.record == nil:
 		done(nil)
 	default:

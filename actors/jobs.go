@@ -18,11 +18,11 @@ func (n *Node) CreateJob(ctx context.Context, j device.Job, a device.Audit) (dev
 	}
 	if n.owners != nil {
 		if old := n.fleetView().without(func(m peers.Member) bool { return m.Updates }); len(old) > 0 {
-			return device.JobView{}, fmt.Errorf("%w: a message job cannot be created while nodes run an earlier build; upgrade or stop these nodes: %s", device.ErrArgument, strings.Join(old, ", "))
+			return device.JobView{}, fmt.Errorf("a job that sends messages to devices cannot be created while nodes run an earlier build; upgrade or stop these nodes: %s%.0w", strings.Join(old, ", "), device.ErrArgument)
 		}
 	}
 	if !n.UpdatesReady() {
-		return device.JobView{}, fmt.Errorf("%w: a message job cannot be created until all nodes are upgraded; the log names the nodes that the hub waits for", device.ErrArgument)
+		return device.JobView{}, fmt.Errorf("a job that sends messages to devices cannot be created until all nodes are upgraded; this node's log output names the nodes to upgrade%.0w", device.ErrArgument)
 	}
 	return n.JobRunner.CreateJob(ctx, j, a)
 }

@@ -71,12 +71,12 @@ func (d *deviceActor) invoke(ctx actor.Context, m *invoke) {
 	}}
 	q := &d.methods
 	if len(q.calls) >= methodsPerDevice {
-		c.reply(methodEnd{err: fmt.Errorf("%w: %s already has %d direct method calls in progress", device.ErrBusy, d.ref, methodsPerDevice)})
+		c.reply(methodEnd{err: fmt.Errorf("%w: device %s already has %d direct method calls in progress; wait for a call to finish", device.ErrBusy, d.ref, methodsPerDevice)})
 		return
 	}
 	p := d.node.PartitionOf(d.ref.Device)
 	if !d.node.MayAnswer(p) {
-		c.reply(methodEnd{stalled: true, err: fmt.Errorf("%w: the direct method was not sent because the node that owns partition %d cannot commit to the log", device.ErrUnavailable, p)})
+		c.reply(methodEnd{stalled: true, err: fmt.Errorf("%w: the direct method was not sent because the node that serves the device (partition %d) cannot write to the event log; try again later", device.ErrUnavailable, p)})
 		return
 	}
 	if d.sendMethod(c) {
@@ -233,7 +233,7 @@ func (n *Node) InvokeMethod(ctx context.Context, ref device.Ref, c device.Method
 	n.metrics.inFlight.Dec()
 	n.metrics.calls.WithLabelValues(methodResult(err)).Inc()
 	if err != nil {
-		return device.MethodResult{}, fmt.Errorf("the direct method call to %s failed: %w", ref, err)
+		return device.MethodResult{}, fmt.Errorf("the direct method call to device %s failed: %w", ref, err)
 	}
 	n.metrics.seconds.Observe(n.now().Sub(start).Seconds())
 	return r, nil
@@ -288,7 +288,7 @@ func (n *Node) askToInvoke(ctx context.Context, ref device.Ref, c device.MethodC
 	case errors.Is(err, context.DeadlineExceeded):
 		return nil, device.ErrNoAnswer
 	case isBusy(err):
-		return nil, fmt.Errorf("%w: the device has too many pending operations", device.ErrBusy)
+		return nil, fmt.Errorf("%w: the device has too many pending operations; try again later", device.ErrBusy)
 	}
 	return nil, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
 }

@@ -29,7 +29,7 @@ func (o *owners) checkName() error {
 		if o.since()-o.twice < nameWithin {
 			return nil
 		}
-		return fmt.Errorf("%w: %s is also running; stop the other node, or give this node its own name with --node.name", ErrNodeName, other)
+		return fmt.Errorf("%w (the other process is %s); stop the other node, or give this node its own name with --node.name", ErrNodeName, other)
 	}
 	o.twice = 0
 	return nil

@@ -110,7 +110,7 @@ func (o *owners) release(p int32) error {
 	refused := !o.table.Taken(p) || len(o.leaving) >= maxReleases
 	o.mu.Unlock()
 	if refused {
-		return fmt.Errorf("cannot hand over partition %d at the moment: %w", p, device.ErrBusy)
+		return fmt.Errorf("cannot hand over partition %d to another node now, because this node does not own the partition or is already handing over too many partitions%.0w", p, device.ErrBusy)
 	}
 	if err := o.node.underWay.mayMove(p, o.node.now()); err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 )
 
 // errSteppedAside refuses a device's connection.
-var errSteppedAside = fmt.Errorf("this node cannot reach the rest of the cluster; connect to another node: %w", device.ErrUnavailable)
+var errSteppedAside = fmt.Errorf("this node cannot reach the rest of the cluster; connect to another node%.0w", device.ErrUnavailable)
 
 // Reach is what is known of the connections of a live process.
 type Reach = placement.Reach

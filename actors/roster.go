@@ -77,7 +77,7 @@ func (n *Node) ForgetNode(ctx context.Context, node string, a device.Audit) erro
 		return name == n.options.Node || slices.ContainsFunc(live, func(r Reach) bool { return r.Node == name })
 	}
 	if runs(node) {
-		return fmt.Errorf("%w: cannot forget node %s; to remove a running node from the cluster, run gemello node drain on it", ErrNodeRuns, node)
+		return fmt.Errorf("%w: cannot forget node '%s'; to remove a running node from the cluster, run gemello node drain on it", ErrNodeRuns, node)
 	}
 	var gone []string
 	for _, p := range n.settings.Expected() {
@@ -89,7 +89,7 @@ func (n *Node) ForgetNode(ctx context.Context, node string, a device.Audit) erro
 		}
 	}
 	if len(gone) == 0 {
-		return fmt.Errorf("%w: cannot forget node %.70q because no node of this hub is listed as gone", device.ErrNoObject, node)
+		return fmt.Errorf("cannot forget node %.70q because no node of this hub is listed as gone (stopped or unreachable)%.0w", node, device.ErrNoObject)
 	}
-	return fmt.Errorf("%w: node %.70q is not listed as gone; the nodes that are gone are: %s", device.ErrNoObject, node, strings.Join(gone, ", "))
+	return fmt.Errorf("cannot forget node %.70q, which is not listed as gone (stopped or unreachable); the nodes that are gone are: %s%.0w", node, strings.Join(gone, ", "), device.ErrNoObject)
 }

@@ -131,19 +131,19 @@ type Admin struct {
 func NewAdmin(o AdminOptions) (*Admin, error) {
 	switch {
 	case len(o.Token) < minToken:
-		return nil, fmt.Errorf("api: the admin token has %d characters; at least %d are required", len(o.Token), minToken)
+		return nil, fmt.Errorf("the admin token has %d characters; at least %d are required", len(o.Token), minToken)
 	case len(o.Hosts) == 0:
-		return nil, errors.New("api: the admin API requires at least one host name, or it would reject every request")
+		return nil, errors.New("the admin API requires at least one host name, or it would reject every request")
 	case o.Hub != nil && (o.Sealer == nil || o.Policies == nil):
-		return nil, errors.New("api: the admin API requires the options Sealer and Policies when Hub is set")
+		return nil, errors.New("internal error: the admin API was created with AdminOptions.Hub, but without Sealer or Policies")
 	}
 	m, err := rest.NewMetrics(o.Registerer, "admin")
 	if err != nil {
-		return nil, fmt.Errorf("api: cannot register the admin API's metrics: %w", err)
+		return nil, fmt.Errorf("cannot register the admin API's metrics: %w", err)
 	}
 	document, err := openAPIDocument()
 	if err != nil {
-		return nil, fmt.Errorf("api: cannot load the OpenAPI description of the admin API: %w", err)
+		return nil, fmt.Errorf("cannot load the OpenAPI description of the admin API: %w", err)
 	}
 	a := &Admin{
 		origins:  http.NewCrossOriginProtection(),

@@ -182,7 +182,7 @@ func (a *Admin) filesConnectionString(c *rest.Call) error {
 func (a *Admin) connectionString(ctx context.Context, c *rest.Call) error {
 	q := c.R.URL.Query()
 	if len(a.o.Hostnames) == 0 {
-		return fmt.Errorf("%w: cannot build a connection string because this node has no host name", device.ErrNoObject)
+		return fmt.Errorf("cannot build a connection string because this node has no host name%.0w", device.ErrNoObject)
 	}
 	cs := credential.ConnectionString{HostName: a.o.Hostnames[0]}
 	if h := q.Get("hostname"); h != "" {

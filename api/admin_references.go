@@ -96,7 +96,7 @@ func (a *Admin) getReference(_ context.Context, c *rest.Call) error {
 	limit := defaultReferenceRows
 	if text := c.R.URL.Query().Get("limit"); text != "" {
 		if limit, err = strconv.Atoi(text); err != nil || limit < 0 || limit > maxReferenceRows {
-			return fmt.Errorf("%w: limit: invalid value %.40q; expected 0 to %d", device.ErrArgument, text, maxReferenceRows)
+			return fmt.Errorf("%w: the parameter 'limit' has the invalid value %.40q; expected 0 to %d", device.ErrArgument, text, maxReferenceRows)
 		}
 	}
 	r, err := a.o.References.Get(name, c.Path[5], limit)

@@ -132,7 +132,7 @@ func (a *Admin) past(c *rest.Call, id string, conditions ...func(*device.TwinSte
 		return nil
 	})
 	if err == nil && !whole && slices.Contains(known, false) {
-		err = fmt.Errorf("%w: the requested point in the device's history is older than the oldest record in the log", device.ErrNoHistory)
+		err = fmt.Errorf("the requested point in the device's history is older than the oldest record in the log%.0w", device.ErrNoHistory)
 	}
 	return found, err
 }
@@ -170,7 +170,7 @@ func (a *Admin) pastTwin(c *rest.Call, ref device.Ref) error {
 		return err
 	}
 	if found[0] == nil {
-		return fmt.Errorf("%w: %s did not exist at the requested time or version", device.ErrNotFound, id)
+		return fmt.Errorf("%s did not exist at the requested time or version%.0w", id, device.ErrNotFound)
 	}
 	return replyTwin(c, *found[0])
 }

@@ -139,7 +139,7 @@ func listJobs(ctx context.Context, c *rest.Call, jobs Jobs) error {
 	if text := first("x-ms-continuation", "continuationToken"); text != "" {
 		b, err := base64.RawURLEncoding.DecodeString(text)
 		if err != nil || device.ValidID(string(b)) != nil {
-			return fmt.Errorf("%w: the continuation token does not belong to a job listing", device.ErrArgument)
+			return fmt.Errorf("%w: the continuation token does not belong to a job listing; list the jobs again without the token", device.ErrArgument)
 		}
 		after = string(b)
 	}

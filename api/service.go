@@ -83,13 +83,13 @@ type Service struct {
 func NewService(o ServiceOptions) (*Service, error) {
 	switch {
 	case o.Hub == nil || o.Policies == nil || o.Sealer == nil:
-		return nil, errors.New("api: the service API requires the options Hub, Policies and Sealer")
+		return nil, errors.New("internal error: the service API was created without one of the required options Hub, Policies and Sealer")
 	case len(o.Hostnames) == 0:
-		return nil, errors.New("api: the service API requires a host name to validate SAS tokens against")
+		return nil, errors.New("the service API requires a host name to validate SAS tokens against")
 	}
 	m, err := rest.NewMetrics(o.Registerer, "service")
 	if err != nil {
-		return nil, fmt.Errorf("api: cannot register the service API's metrics: %w", err)
+		return nil, fmt.Errorf("cannot register the service API's metrics: %w", err)
 	}
 	s := &Service{
 		Surface: rest.NewSurface(o.Logger, m, o.Now, o.Random, o.Timeout, o.Trouble),
@@ -299,7 +299,7 @@ func apiVersion(v string) error {
 	case v == "":
 		return fmt.Errorf("%w: add ?api-version=2021-04-12 to the URL", rest.ErrAPIVersion)
 	}
-	return fmt.Errorf("%w: version %.32q is not supported; use 2021-04-12", rest.ErrAPIVersion, v)
+	return fmt.Errorf("API version %.32q is not supported; use 2021-04-12%.0w", v, rest.ErrAPIVersion)
 }
 
 // authorize checks the SAS token of a policy: signature, expiry, audience and

@@ -65,7 +65,7 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 	}
 	if v := q.Get("telemetry"); v != "" {
 		if t.telemetry, err = strconv.ParseBool(v); err != nil {
-			return t, fmt.Errorf("%w: invalid telemetry parameter %.20q; use true or false", device.ErrArgument, v)
+			return t, fmt.Errorf("%w: the parameter 'telemetry' has the invalid value %.20q; use true or false", device.ErrArgument, v)
 		}
 	}
 	if q.Has("key") {

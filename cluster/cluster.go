@@ -47,11 +47,11 @@ func Start(o Options) (c *Cluster, err error) {
 	}
 	m, err := newMetrics(o.Registerer, o.Members)
 	if err != nil {
-		return nil, fmt.Errorf("cluster: cannot register metrics: %w", err)
+		return nil, fmt.Errorf("cannot register the cluster's metrics: %w", err)
 	}
 	defer func() {
 		if r := recover(); r != nil {
-			c, err = nil, fmt.Errorf("cluster: cannot start the actor system: %v", r)
+			c, err = nil, fmt.Errorf("cannot start the actor system: %v", r)
 		}
 	}()
 	c = &Cluster{
@@ -85,7 +85,7 @@ func (c *Cluster) Stop(ctx context.Context) error {
 		case <-c.ended:
 			return nil
 		case <-ctx.Done():
-			return fmt.Errorf("cluster: shutdown did not finish in time: %w", ctx.Err())
+			return fmt.Errorf("the node's device actors did not shut down in time: %w", ctx.Err())
 		}
 	}
 	c.stopping = true
@@ -116,7 +116,7 @@ func (c *Cluster) Stop(ctx context.Context) error {
 			}
 		}
 		c.mu.Unlock()
-		err = fmt.Errorf("cluster: %d device actors were still busy at shutdown: %w", n, ctx.Err())
+		err = fmt.Errorf("%d device actors were still busy at shutdown: %w", n, ctx.Err())
 	}
 	close(c.ended)
 	c.system.Shutdown()

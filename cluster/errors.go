@@ -12,7 +12,7 @@ var (
 	// ErrFull is the ErrBusy for Options.MaxActivations. It also has a method Full() bool.
 	ErrFull error = atLimit{}
 	// ErrStopped: the cluster is stopping or has stopped.
-	ErrStopped = errors.New("the cluster is stopped")
+	ErrStopped = errors.New("the cluster is stopped on this node, which accepts no more device requests")
 	// ErrFailed: the device actor ended before it answered, most often because it
 	// panicked. Whether the message took effect is not known.
 	ErrFailed = errors.New("the device actor stopped before it responded")

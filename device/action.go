@@ -20,7 +20,7 @@ const HeaderCause = "gemello-cause"
 
 // Errors of actions.
 var (
-	ErrRepeated = errors.New("the row's action was already applied")
+	ErrRepeated = errors.New("the device action that this result row requests was already applied")
 	ErrExpired  = errors.New("the row is older than the sink's maximum age")
 )
 

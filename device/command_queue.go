@@ -62,7 +62,7 @@ func (q *CommandQueue) Next() time.Time {
 // Send adds a command that arrived at now; ErrQueueFull when there is no room.
 func (q *CommandQueue) Send(c Command, now time.Time) error {
 	if len(q.items) >= MaxCommands {
-		return fmt.Errorf("%w: the device already has %d pending messages", ErrQueueFull, len(q.items))
+		return fmt.Errorf("%w: the device already has %d pending messages; wait until the device receives them, or purge the queue", ErrQueueFull, len(q.items))
 	}
 	c.Enqueued = now
 	switch latest := now.Add(MaxCommandTTL); {
@@ -152,7 +152,7 @@ func (q *CommandQueue) Settle(session, lock string, o Outcome) ([]EndedCommand, 
 		return c.release()
 	})
 	if !found {
-		return nil, fmt.Errorf("%w: no message is locked with the lock token %.64q", ErrLockLost, lock)
+		return nil, fmt.Errorf("%w: no message is locked with the lock token %.64q; receive the message again", ErrLockLost, lock)
 	}
 	return ended, nil
 }

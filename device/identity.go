@@ -189,7 +189,7 @@ func (id *Identity) Match(ifMatch string) error {
 	if ifMatch == "" || ifMatch == "*" || ifMatch == id.ETag {
 		return nil
 	}
-	return fmt.Errorf("%w: the current etag of %s is %s, not %q", ErrPrecondition, id.Ref(), id.ETag, ifMatch)
+	return fmt.Errorf("%w: the current etag of %s is %s, not %q; read the identity again and retry", ErrPrecondition, id.Ref(), id.ETag, ifMatch)
 }
 
 // Validate checks what a client may set. The error wraps ErrArgument.

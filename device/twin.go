@@ -77,7 +77,7 @@ func (t *Twin) Match(ifMatch string) error {
 	if ifMatch == "" || ifMatch == "*" || ifMatch == t.ETag() {
 		return nil
 	}
-	return fmt.Errorf("%w: the current etag of the twin is %s, not %q", ErrPrecondition, t.ETag(), ifMatch)
+	return fmt.Errorf("%w: the current etag of the twin is %s, not %q; read the twin again and retry", ErrPrecondition, t.ETag(), ifMatch)
 }
 
 // MatchReported reports whether a patch of the reported properties that depends on
@@ -87,7 +87,7 @@ func (t *Twin) MatchReported(version []byte) error {
 	if len(version) == 0 || string(version) == strconv.FormatInt(t.Reported.Version, 10) {
 		return nil
 	}
-	return fmt.Errorf("%w: the current version of the reported properties is %d, not %.20q", ErrPrecondition, t.Reported.Version, version)
+	return fmt.Errorf("the current version of the reported properties is %d, not %.20q%.0w", t.Reported.Version, version, ErrPrecondition)
 }
 
 // ApplyReported merges a JSON patch into the reported properties and returns

@@ -65,7 +65,7 @@ func readHubCAs(file string) (*x509.CertPool, error) {
 	}
 	pool, err := textfile.LoadPool(file)
 	if err != nil {
-		return nil, config.Usagef("--hub-ca: %v; copy the CA file that 'gemello trust' names on the hub", err)
+		return nil, config.Usagef("--hub-ca: %v; run 'gemello trust' on the hub to find its CA file, and copy that file to this gateway", err)
 	}
 	return pool, nil
 }

@@ -25,7 +25,7 @@ var (
 
 func (a clusterAdapter) ForgetNode(ctx context.Context, node string, audit device.Audit) error {
 	if a.watch.report().noLog() {
-		return fmt.Errorf("%w: %w; retry when the log is available, or send the request to another node", device.ErrUnavailable, errNoLog)
+		return fmt.Errorf("%w; retry when the log is available, or send the request to another node%.0w", errNoLog, device.ErrUnavailable)
 	}
 	err := a.node.ForgetNode(ctx, node, audit)
 	if errors.Is(err, actors.ErrNodeRuns) {

@@ -46,7 +46,7 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 		for _, u := range bo.Users {
 			// One without grants could write what is the node's alone.
 			if len(bo.Grants[u.Name]) == 0 {
-				return o, nil, config.Usagef("log.auth_file: %s: user %q has no grant; add read:PREFIX, write:PREFIX or admin:PREFIX", cfg.Log.AuthFile, u.Name)
+				return o, nil, config.Usagef("log.auth_file: %s: user %q has no grant (permission on topics); add read:PREFIX, write:PREFIX or admin:PREFIX", cfg.Log.AuthFile, u.Name)
 			}
 		}
 	}

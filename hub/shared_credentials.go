@@ -184,7 +184,7 @@ func (c *sharedCredentials) syncClock(ctx context.Context) error {
 // unsealed is the error of a node that can't open the hub's secrets.
 func (c *sharedCredentials) unsealed(err error) error {
 	if errors.Is(err, credential.ErrOtherHubKey) {
-		return config.Usagef("secrets: the log contains hub %q, which uses a different hub key; start this node with --secrets.key_file set to a copy of hub.key from the first node's data directory", c.cfg.Hub)
+		return config.Usagef("the event log contains hub %q, which uses a different hub key; start this node with --secrets.key_file set to a copy of hub.key from the first node's data directory", c.cfg.Hub)
 	}
 	return config.Usagef("secrets: %w", err)
 }

@@ -163,7 +163,7 @@ func (a statusAdapter) devices(ctx context.Context, report *clusterReport) (*api
 	d, err := a.n.node.Statistics(ctx)
 	if err != nil {
 		// The watch may have found the cause meanwhile.
-		return nil, cmp.Or(why(a.n.watch.report()), errors.New("a partition did not respond because it is recovering or moving to another node"))
+		return nil, cmp.Or(why(a.n.watch.report()), errors.New("a partition did not respond because it is recovering or moving to another node; try again shortly"))
 	}
 	return &api.DeviceCounts{Total: d.Total, Disabled: d.Disabled, Connected: d.Connected}, nil
 }

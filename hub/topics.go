@@ -40,7 +40,7 @@ func (t topicsAdapter) Find(ctx context.Context, topic string) error {
 // offsets are those of a topic that may be read.
 func (t topicsAdapter) offsets(ctx context.Context, topic string) (map[int32]eventlog.Range, error) {
 	if eventlog.ClosedTopic(t.hub, topic) {
-		return nil, fmt.Errorf("%w: topic %q contains internal state and cannot be read", device.ErrNoObject, topic)
+		return nil, fmt.Errorf("topic %q contains internal state and cannot be read%.0w", topic, device.ErrNoObject)
 	}
 	offsets, err := t.log.Offsets(ctx, topic)
 	// A topic that has just been deleted may still be described, but its offsets cannot be listed.

@@ -41,7 +41,7 @@ func kafkaPort(cfg *config.Config, env *Env) (topicapi.Port, error) {
 		}, err
 	}
 	if len(env.Listeners.Log) == 0 {
-		return topicapi.Port{}, fmt.Errorf("%w: this node has no Kafka port; set log.listen or log.listen_tls and restart the node", device.ErrArgument)
+		return topicapi.Port{}, fmt.Errorf("this node has no Kafka port; set log.listen or log.listen_tls and restart the node%.0w", device.ErrArgument)
 	}
 	port := topicapi.Port{Embedded: true}
 	if cfg.Log.AuthFile != "" {

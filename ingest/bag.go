@@ -161,7 +161,7 @@ func MessageSize(body int, props []Property) int {
 
 func eachPair(s string, f func(key, value string) error) error {
 	if len(s) > MaxBag {
-		return fmt.Errorf("the message's property bag has %d bytes; at most %d are allowed: %w", len(s), MaxBag, ErrTooLarge)
+		return fmt.Errorf("the message's property bag has %d bytes; at most %d are allowed%.0w", len(s), MaxBag, ErrTooLarge)
 	}
 	for s != "" {
 		var pair string
@@ -171,7 +171,7 @@ func eachPair(s string, f func(key, value string) error) error {
 		}
 		key, value, _ := strings.Cut(pair, "=")
 		if key == "" {
-			return fmt.Errorf("the message's property bag has a value without a key: %w", ErrInvalid)
+			return fmt.Errorf("the message's property bag has a value without a key%.0w", ErrInvalid)
 		}
 		if err := f(key, value); err != nil {
 			return err
@@ -228,7 +228,7 @@ func decode(s string) (string, error) {
 }
 
 func errNotText(s string) error {
-	return fmt.Errorf("the message's property bag contains %.40q, which is not valid UTF-8: %w", s, ErrInvalid)
+	return fmt.Errorf("the message's property bag contains %.40q, which is not valid UTF-8%.0w", s, ErrInvalid)
 }
 
 func appendUnescaped(dst []byte, s string) ([]byte, error) {
@@ -238,7 +238,7 @@ func appendUnescaped(dst []byte, s string) ([]byte, error) {
 			continue
 		}
 		if i+2 >= len(s) || unhex(s[i+1]) < 0 || unhex(s[i+2]) < 0 {
-			return nil, fmt.Errorf("the message's property bag has invalid URL encoding in %.40q: %w", s, ErrInvalid)
+			return nil, fmt.Errorf("the message's property bag has invalid URL encoding in %.40q%.0w", s, ErrInvalid)
 		}
 		dst = append(dst, byte(unhex(s[i+1])<<4|unhex(s[i+2])))
 		i += 2

@@ -18,7 +18,7 @@ var (
 	ErrTooLarge     = errors.New("too large")
 	ErrInvalid      = errors.New("invalid request")
 	ErrPrecondition = errors.New("version does not match")
-	ErrClosed       = errors.New("session is closed")
+	ErrClosed       = errors.New("the client's connection is closed")
 )
 
 // Credentials are what a client showed when it connected. Token is the SAS text

@@ -158,7 +158,7 @@ func (p *partition) retryBatch(ctx context.Context) error {
 	return err
 }
 
-var errExpired = errors.New("the topic no longer has the record")
+var errExpired = errors.New("the topic no longer has the record, so its delivery cannot be retried")
 
 // readSources returns the records of as many pending letters as fit in a batch, with nil for each
 // record that retention or compaction has deleted.

@@ -212,7 +212,7 @@ func (w *Worker) checkTopic(ctx context.Context) error {
 func (w *Worker) requireTopic(ctx context.Context, topic eventlog.TopicInfo) error {
 	info, err := w.o.Log.Topic(ctx, topic.Name)
 	if err == nil && info.ID != topic.ID {
-		return fmt.Errorf("topic %s was deleted and created again: %w", topic.Name, eventlog.ErrNoTopic)
+		return fmt.Errorf("topic %s was deleted and created again while the sink was using it%.0w", topic.Name, eventlog.ErrNoTopic)
 	}
 	return err
 }

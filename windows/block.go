@@ -114,7 +114,7 @@ func (b *blockRows) name(i int) []byte {
 }
 
 func badBlock(what string) error {
-	return fmt.Errorf("cannot decode a block of window state: %s: %w", what, ErrState)
+	return fmt.Errorf("cannot decode a block of window state: %s; %w", what, ErrState)
 }
 
 // decode replaces b by a block's content. Errors wrap ErrState.

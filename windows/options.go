@@ -62,22 +62,22 @@ func New(o Options) (*Operator, error) {
 		return nil, err
 	}
 	if len(o.Aggregates) > MaxAggregates {
-		return nil, fmt.Errorf("the query has %d aggregates, and the limit is %d: %w", len(o.Aggregates), MaxAggregates, ErrOptions)
+		return nil, fmt.Errorf("the query has %d aggregates, and the limit is %d%.0w", len(o.Aggregates), MaxAggregates, ErrOptions)
 	}
 	for _, a := range o.Aggregates {
 		if a.Kind > Collect || a.Overflow > OverflowSaturate || a.Kind != CountAll && a.Arg < 0 ||
 			!(a.Share >= 0 && a.Share <= 1) || a.Limit < 0 || a.Limit > MaxListed && (a.Kind != Collect || a.Limit != MaxWholeList) || a.Kind == Lowest && a.Limit == 0 {
-			return nil, fmt.Errorf("the aggregate function %+v is unknown: %w", a, ErrOptions)
+			return nil, fmt.Errorf("the aggregate function %+v is unknown%.0w", a, ErrOptions)
 		}
 	}
 	if o.Grace < 0 || o.Grace > MaxSpan || o.Grace > 0 && !o.AcceptLate {
-		return nil, fmt.Errorf("invalid grace period %v; a grace period can be at most %d days long, and works only if on_late or on_out_of_order has the value 'accept': %w", o.Grace.Duration(), MaxSpan/Day, ErrOptions)
+		return nil, fmt.Errorf("invalid grace period %v; a grace period can be at most %d days long, and works only if on_late or on_out_of_order has the value 'accept'%.0w", o.Grace.Duration(), MaxSpan/Day, ErrOptions)
 	}
 	if o.Partials && o.Window.Hop < o.Window.Size {
-		return nil, fmt.Errorf("cannot compute partial results for overlapping windows, because events would be counted twice; use Window.Slices: %w", ErrOptions)
+		return nil, fmt.Errorf("internal error: partial results were requested for overlapping windows, which would count events twice%.0w", ErrOptions)
 	}
 	if o.Partials && o.AcceptLate && o.PerKey {
-		return nil, fmt.Errorf("setting on_late or on_out_of_order to accept cannot be combined with TIMESTAMP BY … OVER when a group spans several partitions; use adjust or drop: %w", ErrOptions)
+		return nil, fmt.Errorf("setting on_late or on_out_of_order to accept cannot be combined with TIMESTAMP BY … OVER when a group spans several partitions; use adjust or drop%.0w", ErrOptions)
 	}
 	o.Aggregates, o.Prefix = slices.Clone(o.Aggregates), slices.Clone(o.Prefix)
 	op := &Operator{

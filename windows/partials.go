@@ -53,7 +53,7 @@ import "fmt"
 // operator with PerKey has no use for partials and refuses them.
 func (o *Operator) Merge(pos int64, ts Tick, key, partial []byte) (Outcome, error) {
 	if o.opt.PerKey {
-		return Outcome{}, fmt.Errorf("a window with one watermark per key (TIMESTAMP BY … OVER) cannot merge partial results from several partitions: %w", ErrOptions)
+		return Outcome{}, fmt.Errorf("a window with one watermark per key (TIMESTAMP BY … OVER) cannot merge partial results from several partitions%.0w", ErrOptions)
 	}
 	if len(partial) > 0 && partial[0] == furtherVersion {
 		return o.mergeFurther(pos, ts, key, partial)

@@ -168,7 +168,7 @@ func appendExtreme(dst []byte, k Kind, w uint64, t *texts) []byte {
 }
 
 func badPartial(what string) error {
-	return fmt.Errorf("cannot decode a partial aggregation result: %s: %w", what, ErrState)
+	return fmt.Errorf("cannot decode a partial aggregation result: %s; %w", what, ErrState)
 }
 
 // decodePartial replaces r by the one row of a partial, in the layout of its own

@@ -58,20 +58,20 @@ func (p *Policy) Validate(perKey bool) error {
 		v    Tick
 	}{{"late", p.Late}, {"out_of_order", p.OutOfOrder}, {"early", p.Early}} {
 		if b.v < 0 || b.v > MaxSpan && !(b.name == "early" && b.v == Unlimited) {
-			return fmt.Errorf("the %s tolerance %v must be between 0 and %d days: %w", b.name, b.v.Duration(), MaxSpan/Day, ErrPolicy)
+			return fmt.Errorf("the %s tolerance %v must be between 0 and %d days%.0w", b.name, b.v.Duration(), MaxSpan/Day, ErrPolicy)
 		}
 	}
 	if p.Early == Unlimited && !perKey {
-		return fmt.Errorf("the early tolerance (how far an event's time may be ahead of its arrival time) can be unlimited only with TIMESTAMP BY … OVER: %w", ErrPolicy)
+		return fmt.Errorf("the early tolerance (how far an event's time may be ahead of its arrival time) can be unlimited only with TIMESTAMP BY … OVER%.0w", ErrPolicy)
 	}
 	if p.ProducerTime && (p.Early == Unlimited || p.Early == 0) {
-		return fmt.Errorf("the early tolerance (how far an event's time may be ahead of its arrival time) cannot be zero or unlimited on a topic whose producers set the timestamps: %w", ErrPolicy)
+		return fmt.Errorf("the early tolerance (how far an event's time may be ahead of its arrival time) cannot be zero or unlimited on a topic whose producers set the timestamps%.0w", ErrPolicy)
 	}
 	if p.OnLate > Accept || p.OnOutOfOrder > Accept {
-		return fmt.Errorf("the settings on_late and on_out_of_order must be adjust, drop, side_output or accept: %w", ErrPolicy)
+		return fmt.Errorf("the settings on_late and on_out_of_order must be adjust, drop, side_output or accept%.0w", ErrPolicy)
 	}
 	if p.OnEarly == Adjust || p.OnEarly == Accept || p.OnEarly > Clamp {
-		return fmt.Errorf("the setting on_early must be drop, side_output or clamp: %w", ErrPolicy)
+		return fmt.Errorf("the setting on_early must be drop, side_output or clamp%.0w", ErrPolicy)
 	}
 	return nil
 }

@@ -201,10 +201,10 @@ func (o *Operator) Load(s State) error {
 		return nil
 	}
 	if len(meta) < 9 || meta[0] != stateVersion {
-		return o.fail(fmt.Errorf("the open windows were saved in an unknown format version: %w", ErrState))
+		return o.fail(fmt.Errorf("the open windows were saved in an unknown format version%.0w", ErrState))
 	}
 	if !bytes.Equal(meta[9:], o.appendShape(nil)) {
-		return o.fail(fmt.Errorf("cannot restore the pipeline's state because the open windows were saved by a query with different windows or aggregates: %w", ErrState))
+		return o.fail(fmt.Errorf("cannot restore the pipeline's state because the open windows were saved by a query with different windows or aggregates%.0w", ErrState))
 	}
 	o.watermark = tickOf(meta[1:])
 	for _, step := range []struct {
@@ -214,7 +214,7 @@ func (o *Operator) Load(s State) error {
 		lo, n := o.key(step.kind), len(o.opt.Prefix)+1
 		err := s.Scan(lo, o.key(step.kind+1), func(k, v []byte) error {
 			if len(k) < n {
-				return fmt.Errorf("a storage key in the saved window state is too short: %w", ErrState)
+				return fmt.Errorf("a storage key in the saved window state is too short; %w", ErrState)
 			}
 			return step.read(k[n:], v)
 		})
@@ -227,11 +227,11 @@ func (o *Operator) Load(s State) error {
 
 func (o *Operator) loadBlock(key, value []byte) error {
 	if len(key) < 8 {
-		return fmt.Errorf("the storage key of a block of saved window state is too short: %w", ErrState)
+		return fmt.Errorf("the storage key of a block of saved window state is too short; %w", ErrState)
 	}
 	hi := tickOf(key)
 	if hi < MinTick-MaxSpan || hi > MaxTick+2*MaxSpan {
-		return fmt.Errorf("a time interval in the saved window state is outside the supported range: %w", ErrState)
+		return fmt.Errorf("a time interval in the saved window state is outside the supported range; %w", ErrState)
 	}
 	var br blockRows
 	if err := br.decode(o.sh, value); err != nil {
@@ -244,7 +244,7 @@ func (o *Operator) loadBlock(key, value []byte) error {
 	if s == nil || s.hi != hi {
 		lo, edge := o.edges.slice(hi)
 		if first, last := o.edges.windowsOf(lo, hi); edge != hi || first > last {
-			return fmt.Errorf("a time interval in the saved window state belongs to no window: %w", ErrState)
+			return fmt.Errorf("a time interval in the saved window state belongs to no window; %w", ErrState)
 		}
 		o.settle()
 		s = o.newSlice(lo, hi, br.pos)
@@ -268,7 +268,7 @@ func (o *Operator) absorb(s *slice, br *blockRows) {
 }
 
 func (o *Operator) loadLine(key, value []byte) error {
-	bad := fmt.Errorf("cannot decode the saved progress of the open windows: %w", ErrState)
+	bad := fmt.Errorf("cannot decode the saved progress of the open windows; %w", ErrState)
 	if len(value) < 9 || value[0] != stateVersion {
 		return bad
 	}
@@ -290,7 +290,7 @@ func (o *Operator) loadLine(key, value []byte) error {
 }
 
 func (o *Operator) loadRevision(key, value []byte) error {
-	bad := fmt.Errorf("cannot decode the saved revision number of a result row: %w", ErrState)
+	bad := fmt.Errorf("cannot decode the saved revision number of a result row; %w", ErrState)
 	if len(key) < 8 || len(value) < 2 || value[0] != stateVersion {
 		return bad
 	}
@@ -319,7 +319,7 @@ func (o *Operator) loaded() error {
 	for _, ln := range o.lines {
 		for _, n := range ln.groups {
 			if o.keys.refs[n] == 0 {
-				return o.fail(fmt.Errorf("a GROUP BY group in the saved window state has no rows: %w", ErrState))
+				return o.fail(fmt.Errorf("a GROUP BY group in the saved window state has no rows; %w", ErrState))
 			}
 		}
 		ln.next = max(ln.watermark, o.watermark) // not later than the true one
@@ -327,7 +327,7 @@ func (o *Operator) loaded() error {
 	if o.opt.PerKey {
 		for n, refs := range o.keys.refs {
 			if refs > 0 && o.keys.lineOf(uint32(n)) == nil {
-				return o.fail(fmt.Errorf("a GROUP BY group in the saved window state has no watermark: %w", ErrState))
+				return o.fail(fmt.Errorf("a GROUP BY group in the saved window state has no watermark; %w", ErrState))
 			}
 		}
 	}

@@ -116,7 +116,7 @@ func (o *Operator) restore(s *slice) {
 		return nil
 	})
 	if err == nil && s.live != live {
-		err = fmt.Errorf("the window state read from disk has %d rows; expected %d: %w", s.live, live, ErrState)
+		err = fmt.Errorf("the window state read from disk has %d rows; expected %d; %w", s.live, live, ErrState)
 	}
 	if err != nil {
 		_ = o.fail(fmt.Errorf("cannot read the window state up to %v from disk: %w", s.hi, err))

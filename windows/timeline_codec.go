@@ -57,7 +57,7 @@ func (t *Timeline) AppendBinary(dst []byte) []byte {
 // ErrState, the timeline is unchanged.
 func (t *Timeline) Restore(b []byte) error {
 	bad := func(what string) error {
-		return fmt.Errorf("cannot decode the saved watermarks: %s: %w", what, ErrState)
+		return fmt.Errorf("cannot decode the saved watermarks: %s; %w", what, ErrState)
 	}
 	if len(b) < 26 {
 		return bad("truncated")

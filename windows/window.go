@@ -35,13 +35,13 @@ const MaxSpan = 1000 * 366 * Day
 func (w *Window) Validate() error {
 	switch {
 	case w.Size <= 0 || w.Hop <= 0:
-		return fmt.Errorf("the window size %d and the hop size %d must be positive: %w", w.Size, w.Hop, ErrWindow)
+		return fmt.Errorf("the window size %d and the hop size %d must be positive%.0w", w.Size, w.Hop, ErrWindow)
 	case w.Size > MaxSpan || w.Hop > MaxSpan:
-		return fmt.Errorf("the window size and hop must be at most %d days: %w", MaxSpan/Day, ErrWindow)
+		return fmt.Errorf("the window size and hop must be at most %d days%.0w", MaxSpan/Day, ErrWindow)
 	case w.Origin < MinTick || w.Origin > MaxTick:
-		return fmt.Errorf("the window origin (the time that windows are aligned to) must be between %v and %v: %w", MinTick, MaxTick, ErrWindow)
+		return fmt.Errorf("the window origin (the time that windows are aligned to) must be between %v and %v%.0w", MinTick, MaxTick, ErrWindow)
 	case w.Zone != nil && (w.Hop != w.Size || w.Size%Day != 0):
-		return fmt.Errorf("only a tumbling window of whole days can have a time zone: %w", ErrWindow)
+		return fmt.Errorf("only a tumbling window of whole days can have a time zone%.0w", ErrWindow)
 	}
 	return nil
 }

@@ -50,14 +50,14 @@ func (h *Host) LastCheckpoint(ctx context.Context) (*eventlog.Checkpoint, error)
 	g := h.group
 	rec, _, found, err := g.Log.LastCommitted(ctx, g.Topics.Checkpoints, g.BookPartition(h.Partition), []byte(h.Name))
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the checkpoint of %s: %w", h.Name, err)
+		return nil, fmt.Errorf("cannot read the checkpoint of partition %s: %w", h.Name, err)
 	}
 	if !found {
 		return nil, nil
 	}
 	c, err := eventlog.DecodeCheckpoint(rec.Value)
 	if err != nil {
-		return nil, fmt.Errorf("cannot decode the checkpoint of %s at offset %d: %w", h.Name, rec.Offset, err)
+		return nil, fmt.Errorf("cannot decode the checkpoint of partition %s at offset %d: %w", h.Name, rec.Offset, err)
 	}
 	return c, nil
 }

@@ -40,7 +40,7 @@ type warm struct {
 
 // errPlans: the owner runs other pipelines or routes since a checkpoint; the copy begins
 // anew from its store.
-var errPlans = errors.New("the partition's standby copy must restart because the node that owns the partition has switched to different pipelines or routes")
+var errPlans = errors.New("this node restarts its standby copy of the partition, because the node that owns the partition has switched to different pipelines or routes")
 
 // minCopyPause is the first pause between attempts to read the state of a core whose owner
 // commits all the time.
@@ -140,7 +140,7 @@ func (w *warm) follow(ctx context.Context) error {
 		for {
 			c, entries, ok := w.news.next(w.journalSeq)
 			if !ok {
-				return errors.New("the standby copy cannot continue because entries are missing from the partition's journal topic (its recovery log)")
+				return errors.New("this node cannot update its standby copy of the partition, because entries are missing from the partition's journal topic (its recovery log)")
 			}
 			if c == nil || c.Offset == w.at.Offset && c.JournalSeq == w.at.JournalSeq {
 				w.lagging.Store(false)
@@ -187,7 +187,7 @@ func (w *warm) fetch() error {
 	case b.Err != nil:
 		return b.Err
 	case b.First > w.next:
-		return fmt.Errorf("cannot update the standby copy because records are missing: the input topic continues at offset %d instead of the expected offset %d", b.First, w.next)
+		return fmt.Errorf("cannot update this node's standby copy of the partition because records are missing: the input topic continues at offset %d instead of the expected offset %d", b.First, w.next)
 	}
 	held, err := b.Take(new(eventlog.Piece), math.MaxInt)
 	if err != nil {
@@ -233,7 +233,7 @@ func (w *warm) reach(ctx context.Context, c *eventlog.Checkpoint, entries []part
 	}
 	w.group.buffers.giveEffects(w.core.Take(w.group.buffers.effects()))
 	if err := w.core.Check(c); err != nil {
-		return false, fmt.Errorf("the standby copy does not match the partition owner's checkpoint at offset %d: %w", c.Offset, err)
+		return false, fmt.Errorf("this node's standby copy of the partition does not match the checkpoint that the owning node saved at offset %d: %w", c.Offset, err)
 	}
 	w.at, w.journalSeq = c, c.JournalSeq
 	w.rewind.Store(c.RewindOffset)

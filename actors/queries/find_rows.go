@@ -18,7 +18,7 @@ const (
 )
 
 // errEnough ends a slice early.
-var errEnough = errors.New("the page of query results has reached its size limit")
+var errEnough = errors.New("the page of query results has reached its size limit (a signal to stop scanning, not a failure)")
 
 // errNoQuery: another process has sent a request that lacks what it is about.
 var errNoQuery = fmt.Errorf("%w: the request contains no query", device.ErrArgument)

@@ -99,7 +99,7 @@ func (f *liveFeed) answer(ctx context.Context, q *getChanges) (*changesFound, er
 		return nil, err
 	}
 	if r == nil {
-		return nil, fmt.Errorf("cannot start the live query: the maximum of %d nodes already run live queries on partition %d: %w", maxFollowers, f.partition, device.ErrBusy)
+		return nil, fmt.Errorf("cannot start the live query: the maximum of %d nodes already run live queries on partition %d%.0w", maxFollowers, f.partition, device.ErrBusy)
 	}
 	if q.Wait && !b.missed && len(b.changes) == 0 {
 		b = f.awaitChanges(ctx, r, q.From)

@@ -65,9 +65,9 @@ func (lq *LiveQuery) resume(ctx context.Context, after []device.LogPosition) err
 		select {
 		case <-p.attached:
 		case <-ctx.Done():
-			return fmt.Errorf("%w: cannot resume the live query because a partition is not running", device.ErrUnavailable)
+			return fmt.Errorf("%w: cannot resume the live query because a partition is not running; try again later", device.ErrUnavailable)
 		case <-l.ctx.Done():
-			return fmt.Errorf("the node is shutting down: %w", device.ErrUnavailable)
+			return fmt.Errorf("the node is shutting down%.0w", device.ErrUnavailable)
 		}
 	}
 	ranges, err := l.log.Offsets(ctx, l.deviceLog)
@@ -85,7 +85,7 @@ func (lq *LiveQuery) resume(ctx context.Context, after []device.LogPosition) err
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("cannot read the changes in partition %d since offset %d: %w: %w", p, from[p], device.ErrUnavailable, err)
+			return fmt.Errorf("cannot resume the live query: reading the changes in partition %d since offset %d failed: %.0w%w", p, from[p], device.ErrUnavailable, err)
 		}
 	}
 	for p, f := range l.feeds {

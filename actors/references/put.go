@@ -22,7 +22,7 @@ const (
 )
 
 // ErrFull is wrapped by the error of a version for which there is no room.
-var ErrFull = fmt.Errorf("%w: the hub has no room for more reference data", device.ErrArgument)
+var ErrFull = fmt.Errorf("the hub has no room for more reference data%.0w", device.ErrArgument)
 
 // errOutdated: a reference has got a newer version since its topic was read.
 var errOutdated = errors.New("another node has stored a newer version of the reference data")
@@ -104,7 +104,7 @@ func (s *Store) encode(list []prepared, c catalog, stored func(key string) bool,
 		for at, digest := range p.version.Chunks {
 			if key := chunkPrefix + digest; p.changes(c.newest(p.Key)) && encoded[key] == nil && !stored(key) {
 				if encoded[key], err = encodeChunk(p.chunks[at]); err != nil {
-					return fmt.Errorf("cannot compress the reference data %s: %w", p.Key, err)
+					return fmt.Errorf("cannot compress the reference data '%s': %w", p.Key, err)
 				}
 			}
 		}

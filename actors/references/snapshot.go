@@ -86,7 +86,7 @@ func (t *snapshot) apply(p int32, r *eventlog.Record) error {
 	var b pipeline.RowsBuilder
 	var err error
 	if len(r.Key) == 0 {
-		err = errors.New("the record has no key")
+		err = errors.New("the record has no key, so it cannot be used as a row of reference data")
 	} else if len(r.Value) > 0 {
 		err = b.Add(r.Value)
 	}

@@ -26,7 +26,7 @@ func (reg *Registry) Submit(ctx context.Context, kind, deviceID string, body []b
 	request, err := reg.pending.add(done, bounded)
 	if err != nil {
 		reg.metrics.busy.Inc()
-		done(partition.Reply{Err: fmt.Errorf("this node already has %d pending requests: %w", maxPendingRequests, err)})
+		done(partition.Reply{Err: fmt.Errorf("this node already has %d pending requests; try again later%.0w", maxPendingRequests, err)})
 		return func() {}
 	}
 	r := ControlRecord(reg.topics.DeviceLog, kind, deviceID, body, headers)
@@ -62,7 +62,7 @@ func (reg *Registry) Call(ctx context.Context, kind, deviceID string, body []byt
 		return r, r.Err
 	case <-ctx.Done():
 		cancel()
-		return partition.Reply{}, fmt.Errorf("the %s request for device %s got no response from partition %d: %w", kind, deviceID, reg.PartitionOf(deviceID), device.ErrUnavailable)
+		return partition.Reply{}, fmt.Errorf("the '%s' request for device %s got no response from partition %d%.0w", kind, deviceID, reg.PartitionOf(deviceID), device.ErrUnavailable)
 	}
 }
 

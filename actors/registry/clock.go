@@ -28,7 +28,7 @@ func SyncClock(ctx context.Context, log *eventlog.Log, a *eventlog.Appender, dev
 		return err
 	}
 	if err := log.SyncClock(ctx, a, r); err != nil {
-		return fmt.Errorf("cannot get the current time from the log: %w", err)
+		return fmt.Errorf("cannot get the current time from the event log's broker: %w", err)
 	}
 	return nil
 }

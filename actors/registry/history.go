@@ -58,7 +58,7 @@ func (reg *Registry) TwinHistory(ctx context.Context, id string, visit func(*dev
 		err = tooOld(id, p, start)
 	}
 	if errors.Is(err, eventlog.ErrOffsetOutOfRange) {
-		return false, fmt.Errorf("%w: log retention deleted the start of the device's history while it was being read", device.ErrNoHistory)
+		return false, fmt.Errorf("log retention deleted the start of the device's history while it was being read%.0w", device.ErrNoHistory)
 	}
 	return from == 0, err
 }
@@ -85,7 +85,7 @@ func (reg *Registry) historyStart(ctx context.Context, id string, p int32, start
 }
 
 func tooOld(id string, p int32, start int64) error {
-	return fmt.Errorf("%w: device %s was created before the oldest record in the log (offset %d of partition %d); history is available only for devices created within log.retention", device.ErrNoHistory, id, start, p)
+	return fmt.Errorf("device %s was created before the oldest record in the log (offset %d of partition %d); history is available only for devices created within log.retention%.0w", id, start, p, device.ErrNoHistory)
 }
 
 // followRecord applies a record; nil when it changes no twin.

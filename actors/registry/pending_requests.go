@@ -147,5 +147,5 @@ func (p *pendingRequests) expire() {
 	}
 	p.expireBelow = p.next
 	p.mu.Unlock()
-	p.fail(late, fmt.Errorf("the partition did not respond in time: %w", device.ErrUnavailable))
+	p.fail(late, fmt.Errorf("the partition that handles the request did not respond in time%.0w", device.ErrUnavailable))
 }

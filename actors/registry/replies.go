@@ -126,6 +126,6 @@ func (reg *Registry) endUnanswered(p int32, offset int64, why string) {
 		return
 	}
 	time.AfterFunc(replyWithin, func() {
-		reg.pending.fail(lost, fmt.Errorf("the request got no reply because partition %d %s; the change may or may not have been applied: %w", p, why, device.ErrUnavailable))
+		reg.pending.fail(lost, fmt.Errorf("the request got no reply because partition %d %s; the change may or may not have been applied%.0w", p, why, device.ErrUnavailable))
 	})
 }

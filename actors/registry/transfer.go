@@ -13,7 +13,7 @@ import (
 // the core at one position; another call may read it at a later one.
 func (reg *Registry) Documents(ctx context.Context, p int32, after device.Ref, limit int) ([]device.Document, error) {
 	if p < 0 || p >= reg.Partitions() {
-		return nil, fmt.Errorf("partition %d does not exist; the hub has %d partitions: %w", p, reg.Partitions(), device.ErrArgument)
+		return nil, fmt.Errorf("partition %d does not exist; the hub has %d partitions%.0w", p, reg.Partitions(), device.ErrArgument)
 	}
 	return Ask(ctx, reg, p, getDocuments{after, limit})
 }

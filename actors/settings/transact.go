@@ -82,7 +82,7 @@ func (s *Settings) Transact(ctx context.Context, change func(values map[string][
 		}
 		if attempt == transactAttempts || !s.takeTurn(ctx, attempt) {
 			if caller.Err() != nil {
-				return fmt.Errorf("cannot change the hub settings: %w (%w)", caller.Err(), err)
+				return fmt.Errorf("cannot change the hub settings: %w (the last attempt failed with: %w)", caller.Err(), err)
 			}
 			advice := "check the log's health"
 			if errors.Is(err, errContended) {

@@ -110,7 +110,7 @@ func (rn *Runner) checkFormat(d *pipelines.Definition) error {
 	if err != nil || d.Format == pipeline.JSON || partition.Rules(version) >= partition.Rules3 {
 		return err
 	}
-	return fmt.Errorf("pipeline %q: the format %s cannot be used until all nodes are upgraded; finish the upgrade, then apply the pipeline again: %w", d.Name, d.Format, pipelines.ErrDefinition)
+	return fmt.Errorf("pipeline %q: the format %s cannot be used until all nodes are upgraded; finish the upgrade, then apply the pipeline again%.0w", d.Name, d.Format, pipelines.ErrDefinition)
 }
 
 // firstRefusal returns why pipelines can't be applied. One whose source is not there yet can.
@@ -195,7 +195,7 @@ func (rn *Runner) keepPipelines(ctx context.Context, a device.Audit, how How, de
 // meantime.
 func (rn *Runner) definitionEntry(c *change, d pipelines.Definition, values map[string][]byte) (e settings.Entry, err error) {
 	if c.how.replaces != nil && !bytes.Equal(c.how.replaces, values[settings.Pipeline+d.Name]) {
-		return e, fmt.Errorf("%w: the pipeline %q was changed at the same time; try again", device.ErrUnavailable, d.Name)
+		return e, fmt.Errorf("the pipeline %q was changed at the same time by another request; try again%.0w", d.Name, device.ErrUnavailable)
 	}
 	stored := rn.storedPipeline(d.Name)
 	if d.Rules, err = rn.rulesFor(d, stored, c.how); err != nil {

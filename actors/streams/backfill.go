@@ -26,7 +26,7 @@ func (rn *Runner) planBackfill(ctx context.Context, d *pipelines.Definition, how
 	began, needed := windows.MinTick, windows.MinTick
 	if !how.FromStart {
 		if how.From.After(now.Add(clockSlack.Duration())) {
-			return course, fmt.Errorf("pipeline %q: --from %s is in the future; give an earlier time, or leave out --from: %w",
+			return course, fmt.Errorf("pipeline %q: --from %s is in the future; give an earlier time, or leave out --from%.0w",
 				d.Name, how.From.UTC().Format(time.RFC3339), pipelines.ErrDefinition)
 		}
 		course.From = new(windows.TickOf(how.From))

@@ -103,7 +103,7 @@ func (rn *Runner) SetReference(ctx context.Context, a device.Audit, name, refere
 		return false, err
 	}
 	if s.Topic != "" {
-		return false, fmt.Errorf("%w: the reference data %s follows the topic %s; write to that topic, or apply the pipeline with a file instead", device.ErrArgument, s.Name, s.Topic)
+		return false, fmt.Errorf("%w: the reference data '%s' follows the topic %s and cannot be replaced directly; write to that topic, or apply the pipeline with a file instead", device.ErrArgument, s.Name, s.Topic)
 	}
 	if err := rn.references.Put(ctx, &a, references.Upload{Key: pipeline.ReferenceKey(name, s.Name), File: file, Rows: rows}); err != nil {
 		return false, err

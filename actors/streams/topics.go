@@ -218,7 +218,7 @@ func (rn *Runner) findTopicsOf(p *prepared, topics eventlog.Topics) (missing []e
 	for _, q := range p.queries {
 		info, err := topics.Info(q.source)
 		if errors.Is(err, eventlog.ErrNoTopic) {
-			err = fmt.Errorf("the source topic %q does not exist; the pipeline starts automatically when the topic is created: %w", q.source, errNoSource)
+			err = fmt.Errorf("the source topic %q does not exist; the pipeline starts automatically when the topic is created%.0w", q.source, errNoSource)
 		} else if err == nil && info.Partitions != 1 {
 			err = p.several
 		}

@@ -32,10 +32,10 @@ const (
 )
 
 // ErrTooMuch: a trial would read more than fits.
-var ErrTooMuch = fmt.Errorf("%w: the dry run would read too many records", device.ErrArgument)
+var ErrTooMuch = fmt.Errorf("the dry run would read too many records%.0w", device.ErrArgument)
 
 // errTrialTimeout is the cause of the end of a trial's context after tryTimeout.
-var errTrialTimeout = fmt.Errorf("%w: the dry run did not finish within %s; choose a later start time, or use a longer hop", device.ErrArgument, tryTimeout)
+var errTrialTimeout = fmt.Errorf("the dry run did not finish within %s; choose a later start time, or use a longer window hop%.0w", tryTimeout, device.ErrArgument)
 
 // Tried is the result of Try.
 type Tried struct {

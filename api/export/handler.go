@@ -133,7 +133,7 @@ func parseRequest(topic string, q url.Values) (r Request, err error) {
 		return r, err
 	}
 	if !r.To.IsZero() && r.To.Before(r.From) {
-		return r, errors.New("the time 'to' is before the time 'from'; swap them")
+		return r, errors.New("the export's end time 'to' is before its start time 'from'; swap them")
 	}
 	return r, nil
 }

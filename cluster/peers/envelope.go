@@ -75,7 +75,7 @@ func readEnvelope(b []byte) (envelope, error) {
 	r := reader{rest: b}
 	var e envelope
 	if v := r.byte(); r.err == nil && v != envelopeVersion {
-		return e, fmt.Errorf("this build cannot read cluster messages of version %d", v)
+		return e, fmt.Errorf("this build cannot read cluster messages of version %d; upgrade this node", v)
 	}
 	e.kind = kind(r.byte())
 	if e.kind >= kinds {

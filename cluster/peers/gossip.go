@@ -87,7 +87,7 @@ func (g *gossip) update(f func(*Member)) error {
 	allowed := g.self
 	allowed.Weight, allowed.Leaving, allowed.Full, allowed.NoLog = m.Weight, m.Leaving, m.Full, m.NoLog
 	if m != allowed {
-		return errors.New("only the fields Weight, Leaving, Full and NoLog of a cluster member can be changed while the member is running")
+		return errors.New("internal error: only the fields Weight, Leaving, Full and NoLog of a cluster member can be changed while the member is running")
 	}
 	if err := m.check(); err != nil {
 		return err

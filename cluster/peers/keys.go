@@ -21,7 +21,7 @@ import (
 const keyPeriod = 7 * 24 * time.Hour
 
 var (
-	errNoKey = errors.New("the other node does not have this hub's key")
+	errNoKey = errors.New("the other node does not have this hub's key; give all nodes the same hub.key")
 	errClock = errors.New("cannot authenticate the other node, because its clock is in a different week and the cluster key changes weekly; check both clocks, then restart the node whose clock is wrong")
 )
 

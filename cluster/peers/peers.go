@@ -54,7 +54,7 @@ func Start(o Options) (*Peers, error) {
 	}
 	m, err := newMetrics(o.Registerer)
 	if err != nil {
-		return nil, fmt.Errorf("cluster: cannot register metrics: %w", err)
+		return nil, fmt.Errorf("cannot register the metrics of the connections between nodes: %w", err)
 	}
 	p := &Peers{opts: o, metrics: m, views: newViews(), links: map[string]*link{}, streams: map[string]*inbound{}}
 	p.detector.base = o.FailureTimeout
@@ -165,12 +165,12 @@ func (p *Peers) Request(ctx context.Context, process string, m Message) ([]byte,
 	select {
 	case r := <-c.done:
 		if r.err != nil {
-			return nil, fmt.Errorf("the request to node %s failed: %w", process, r.err)
+			return nil, fmt.Errorf("the request to node '%s' failed: %w", process, r.err)
 		}
 		return r.body, nil
 	case <-ctx.Done():
 		s.giveUp(id)
-		return nil, fmt.Errorf("node %s did not respond: %w", process, ctx.Err())
+		return nil, fmt.Errorf("node '%s' did not respond: %w", process, ctx.Err())
 	}
 }
 
@@ -184,7 +184,7 @@ func (p *Peers) Send(process string, m Message) error {
 // with calls f with the session of the link to a process.
 func (p *Peers) with(process string, m Message, f func(*session) error) (s *session, err error) {
 	if len(m.Body) > maxRequest {
-		return nil, fmt.Errorf("cannot send a message of %d bytes to node %s; at most %d are allowed", len(m.Body), process, maxRequest)
+		return nil, fmt.Errorf("cannot send a message of %d bytes to node '%s'; at most %d are allowed", len(m.Body), process, maxRequest)
 	}
 	p.mu.Lock()
 	l := p.links[process]
@@ -198,7 +198,7 @@ func (p *Peers) with(process string, m Message, f func(*session) error) (s *sess
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot send a request to node %s: %w", process, err)
+		return nil, fmt.Errorf("cannot send a request to node '%s': %w", process, err)
 	}
 	return s, nil
 }

@@ -264,7 +264,7 @@ func (p *pipe) close(ctx context.Context) error {
 	err := p.system.Root.PoisonFuture(p.courier).Wait()
 	p.system.Shutdown()
 	if err != nil {
-		return errors.New("a cluster callback (Handle or Link) did not return before shutdown")
+		return errors.New("cluster networking did not shut down cleanly, because a handler for messages or connection changes was still running")
 	}
 	return nil
 }

@@ -96,20 +96,20 @@ func runDemoHub(ctx context.Context, d *demoHub, nodes int) error {
 func (d *demoHub) prepare(nodes int) error {
 	entries, err := os.ReadDir(d.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return config.Usagef("data: %v; choose another directory with --data", err)
+		return config.Usagef("cannot use the data directory: %v; choose another directory with --data", err)
 	}
 	key := filepath.Join(d.dir, datadir.HubKeyFile)
 	known := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == datadir.HubKeyFile }) &&
 		!slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == datadir.FormatFile })
 	if len(entries) > 0 && !known {
-		return config.Usagef("data: %q contains files that do not belong to a demo with --nodes; choose an empty or new directory with --data", d.dir)
+		return config.Usagef("the data directory %q contains files that do not belong to a multi-node demo (--nodes); choose an empty or new directory with --data", d.dir)
 	}
 	for i := range nodes {
 		name := string(rune('a' + i))
 		n := &demoNode{name: name, data: filepath.Join(d.dir, name), ready: make(chan struct{})}
 		d.nodes = append(d.nodes, n)
 		if err := os.MkdirAll(n.data, 0o700); err != nil {
-			return config.Usagef("data: %v; choose another directory with --data", err)
+			return config.Usagef("cannot use the data directory: %v; choose another directory with --data", err)
 		}
 		for file, text := range map[string]string{datadir.FormatFile: strconv.Itoa(datadir.Format), datadir.NodeNameFile: name} {
 			if err := wholefile.Write(filepath.Join(n.data, file), []byte(text+"\n"), 0o600); err != nil {
@@ -200,7 +200,7 @@ func (d *demoHub) simulate(ctx context.Context) error {
 		return all
 	}
 	for start := time.Now(); ; {
-		err := errors.New("no node is running")
+		err := errors.New("no node is running in the demo cluster")
 		if infos := d.infos(); len(infos) > 0 {
 			err = d.simulateBy(ctx, infos[0], through)
 		}

@@ -157,7 +157,7 @@ func (a *app) printMissingAllow(entries []string) {
 func (f *adminFlags) printCheckedDeployment(d *edgeadmin.Deployed, files []deployfile.File) error {
 	for _, hash := range d.MissingFiles {
 		if !slices.ContainsFunc(files, func(file deployfile.File) bool { return file.SHA256 == hash }) {
-			return fmt.Errorf("the hub has no file with the SHA-256 %s; remove the field sha256 from the manifest", hash)
+			return fmt.Errorf("the hub has no file with the SHA-256 %s; remove the field sha256 from the manifest, so that the local file is uploaded", hash)
 		}
 	}
 	if d.Refusal == "" {

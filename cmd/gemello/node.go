@@ -100,7 +100,7 @@ func (f *adminFlags) awaitEnd(ctx context.Context, c *adminClient) error {
 		case <-time.After(drainedLook):
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return fmt.Errorf("timed out waiting for the node to stop: the node is still running %s after it started to drain; check the node's log", drainedWithin)
+				return fmt.Errorf("timed out waiting for the node to stop: the node is still running %s after it started to hand its work to the other nodes; check the node's log", drainedWithin)
 			}
 			return ctx.Err()
 		}

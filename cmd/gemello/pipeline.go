@@ -115,7 +115,7 @@ func (c *adminClient) applyPipelines(ctx context.Context, pipelines []pipeline.D
 		spec := api.SpecOf(&pipelines[0])
 		out := make([]json.RawMessage, 1)
 		if err := c.Call(ctx, "PUT", pipelinePath(spec.Name), query, nil, &spec, &out[0]); err != nil {
-			return nil, fmt.Errorf("cannot apply the pipeline %s: %w", spec.Name, err)
+			return nil, fmt.Errorf("cannot apply the pipeline '%s': %w", spec.Name, err)
 		}
 		return out, nil
 	}

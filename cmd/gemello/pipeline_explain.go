@@ -48,7 +48,7 @@ func newPipelineWhyCmd(a *app) *cobra.Command {
 			return f.printExplanation(cmd, pipelinePath(args[0])+"/why", url.Values{"key": {*key}})
 		}
 		if *end == "" {
-			return config.Usagef("pipeline why: --end is required without --key; set --key to ask about the next result row of a grouping key, and --end to ask about one window")
+			return config.Usagef("pipeline why: --end is required without --key; pass --end to explain the window that ends at that time, or --key to explain the next result row of a GROUP BY key")
 		}
 		q := url.Values{"key": {*key}}
 		if err := setTime(q, "end", *end, time.Now()); err != nil {

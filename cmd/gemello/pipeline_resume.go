@@ -41,10 +41,10 @@ func startFlags(cmd *cobra.Command) func() (url.Values, error) {
 // checkStartFlags reports a node that is too old to know --from or --new-rules, and has ignored the flag.
 func checkStartFlags(query url.Values, p *api.Pipeline) error {
 	if query.Has("newRules") && p.Rules == 0 {
-		return fmt.Errorf("the node has applied the pipeline %s without --new-rules, because it runs an older build; upgrade all nodes, then try again", p.Name)
+		return fmt.Errorf("the node has applied the pipeline '%s' without --new-rules, because it runs an older build; upgrade all nodes, then try again", p.Name)
 	}
 	if query.Has("from") && !p.Backfilled {
-		return fmt.Errorf("the node has applied the pipeline %s without --from, because it runs an older build; upgrade all nodes, then apply the pipeline with --restart and --from", p.Name)
+		return fmt.Errorf("the node has applied the pipeline '%s' without --from, because it runs an older build; upgrade all nodes, then apply the pipeline with --restart and --from", p.Name)
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func newPipelineResumeCmd(a *app) *cobra.Command {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var raw json.RawMessage
 			if err := c.Call(ctx, "POST", pipelinePath(args[0])+"/resume", nil, nil, nil, &raw); err != nil {
-				return fmt.Errorf("cannot resume the pipeline %s: %w", args[0], err)
+				return fmt.Errorf("cannot resume the pipeline '%s': %w", args[0], err)
 			}
 			if f.json {
 				return f.printRaw(raw)

@@ -32,7 +32,7 @@ func newPipelineUpgradeCmd(a *app) *cobra.Command {
 			var raw json.RawMessage
 			query := url.Values{"restart": {strconv.FormatBool(*restart)}}
 			if err := c.Call(ctx, "POST", pipelinePath(args[0])+"/upgrade", query, nil, nil, &raw); err != nil {
-				return fmt.Errorf("cannot upgrade the pipeline %s: %w", args[0], err)
+				return fmt.Errorf("cannot upgrade the pipeline '%s': %w", args[0], err)
 			}
 			if f.json {
 				return f.printRaw(raw)

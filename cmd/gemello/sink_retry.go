@@ -53,7 +53,7 @@ func (c *adminClient) retrySink(ctx context.Context, path string) (s sinkapi.Sta
 		if s.Cause == "" && !s.Paused {
 			running = time.Now()
 		} else if time.Since(running) > retryStall {
-			return s, fmt.Errorf("the retry of the dead letters has not finished, because sink %s is in the state %s; the retry continues when the sink works again, see gemello sink show %[1]s", s.Name, s.State)
+			return s, fmt.Errorf("the retry of the dead letters has not finished, because sink '%s' is in the state '%s'; the retry continues when the sink works again; see gemello sink show %[1]s", s.Name, s.State)
 		}
 		if !pause.For(ctx, 300*time.Millisecond) {
 			return s, ctx.Err()
@@ -62,7 +62,7 @@ func (c *adminClient) retrySink(ctx context.Context, path string) (s sinkapi.Sta
 		err = c.Call(ctx, http.MethodGet, path, nil, nil, nil, &s)
 	}
 	if err == nil && s.Retry == nil {
-		err = fmt.Errorf("sink %s was restarted or replaced, which ended the retry of its dead letters", s.Name)
+		err = fmt.Errorf("sink '%s' was restarted or replaced, which ended the retry of its dead letters; run gemello sink retry again", s.Name)
 	}
 	return s, err
 }

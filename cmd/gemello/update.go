@@ -106,7 +106,7 @@ func readImageSignature(name string) ([]byte, error) {
 		return nil, config.Usagef("cannot read the signature file: %v", err)
 	}
 	if len(signature) == 0 || len(signature) > updateapi.MaxSignature {
-		return nil, fmt.Errorf("%s is not a signature, which has 1 to %d bytes; create the signature with 'openssl dgst -sha256 -sign KEY -out FILE.sig FILE'", name, updateapi.MaxSignature)
+		return nil, fmt.Errorf("%s is not a signature file, which must have 1 to %d bytes; create the signature with 'openssl dgst -sha256 -sign KEY -out FILE.sig FILE'", name, updateapi.MaxSignature)
 	}
 	return signature, nil
 }

@@ -31,7 +31,7 @@ var (
 	// ErrState means that the campaign's status or its failures do not allow the action.
 	ErrState = errors.New("the campaign's state does not allow this action")
 	// ErrStale means that the campaign changed after it was read. Read it and decide again.
-	ErrStale = errors.New("the campaign was changed at the same time; try again")
+	ErrStale = errors.New("the campaign was changed at the same time by another request; try again")
 )
 
 // stateError is an ErrState with a message that needs no prefix.

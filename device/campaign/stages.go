@@ -47,7 +47,7 @@ func ParseStages(text string) (Stages, error) {
 		s := parseStage(strings.TrimSpace(item))
 		switch {
 		case s == Stage{} || s.Share > wholeShare:
-			return nil, fmt.Errorf("%w: invalid stage %.32q; use a number of devices from 1, or a share above 0%% and up to 100%%, as in 5,10%%,100%%", device.ErrArgument, item)
+			return nil, fmt.Errorf("%w: invalid stage %.32q; a rollout stage is a number of devices (1 or more), or a percentage above 0%% and up to 100%%, as in 5,10%%,100%%", device.ErrArgument, item)
 		case largest.Share == wholeShare:
 			return nil, fmt.Errorf("%w: the stages must grow during a campaign's rollout, but %s follows 100%%", device.ErrArgument, s)
 		case s.Count > 0 && s.Count <= largest.Count:

@@ -87,7 +87,7 @@ func BuiltinPolicies(random io.Reader) ([]Policy, error) {
 	for i := range out {
 		var err error
 		if out[i].Keys, err = NewKeys(random); err != nil {
-			return nil, fmt.Errorf("cannot create the keys of shared access policy %s: %w", out[i].Name, err)
+			return nil, fmt.Errorf("cannot create the keys of shared access policy '%s': %w", out[i].Name, err)
 		}
 	}
 	return out, nil
@@ -105,14 +105,14 @@ func ValidatePolicies(policies []Policy) error {
 			return fmt.Errorf("%w: the policy name %.70q must have 1 to %d characters and must not contain spaces or any of & = ; /", ErrPolicy, p.Name, maxPolicyName)
 		}
 		if names[p.Name] {
-			return fmt.Errorf("%w: policy %s is defined twice", ErrPolicy, p.Name)
+			return fmt.Errorf("%w: policy '%s' is defined twice", ErrPolicy, p.Name)
 		}
 		names[p.Name] = true
 		if p.Permissions == 0 || p.Permissions > AllPermissions {
-			return fmt.Errorf("%w: policy %s has no permissions", ErrPolicy, p.Name)
+			return fmt.Errorf("%w: policy '%s' has no permissions", ErrPolicy, p.Name)
 		}
 		if p.Keys.Primary.IsZero() || p.Keys.Secondary.IsZero() {
-			return fmt.Errorf("%w: policy %s requires a primary and a secondary key", ErrPolicy, p.Name)
+			return fmt.Errorf("%w: policy '%s' requires a primary and a secondary key", ErrPolicy, p.Name)
 		}
 		if p.Permissions.Has(ServiceConnect) {
 			service++
@@ -148,7 +148,7 @@ func WithoutPolicy(set []Policy, name string) (out []Policy, found bool, err err
 
 func mustOwn(set []Policy) error {
 	if !slices.ContainsFunc(set, func(p Policy) bool { return p.Permissions.Has(AllPermissions) }) {
-		return fmt.Errorf("%w: this change would leave no policy with all permissions; give the permissions %s to another policy first", ErrLastOwner, AllPermissions)
+		return fmt.Errorf("this change would leave no policy with all permissions; give the permissions %s to another policy first%.0w", AllPermissions, ErrLastOwner)
 	}
 	return nil
 }
@@ -185,7 +185,7 @@ func (s *Sealer) OpenPolicy(b []byte) (Policy, error) {
 	}
 	perm, err := ParsePermission(in.Permissions)
 	if err != nil {
-		return Policy{}, fmt.Errorf("%w: cannot parse the permissions of policy %s: %w", ErrPolicy, in.Name, err)
+		return Policy{}, fmt.Errorf("%w: cannot parse the permissions of policy '%s': %w", ErrPolicy, in.Name, err)
 	}
 	p := Policy{Name: in.Name, Permissions: perm}
 	if p.Keys.Primary, err = s.OpenKey(in.Primary, policyScope(in.Name), Primary); err != nil {

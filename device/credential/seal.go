@@ -88,14 +88,14 @@ func (s *Sealer) Seal(secret []byte, context string) ([]byte, error) {
 // Open decrypts what Seal returned. The error wraps ErrSealed or ErrOtherHubKey.
 func (s *Sealer) Open(sealed []byte, context string) ([]byte, error) {
 	if len(sealed) < sealHeader || sealed[0] != sealFormat {
-		return nil, fmt.Errorf("cannot read the secret for %s: %w", context, ErrSealed)
+		return nil, fmt.Errorf("secret %q: %w", context, ErrSealed)
 	}
 	if [keyIDBytes]byte(sealed[1:1+keyIDBytes]) != s.keyID {
-		return nil, fmt.Errorf("cannot read the secret for %s: %w", context, ErrOtherHubKey)
+		return nil, fmt.Errorf("secret %q: %w", context, ErrOtherHubKey)
 	}
 	secret, err := s.aead.Open(nil, sealed[1+keyIDBytes:sealHeader], sealed[sealHeader:], []byte(context))
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the secret for %s: %w", context, ErrSealed)
+		return nil, fmt.Errorf("secret %q: %w", context, ErrSealed)
 	}
 	return secret, nil
 }

@@ -92,5 +92,5 @@ func Match(id, etag, ifMatch string) error {
 	if ifMatch == "" || ifMatch == "*" || ifMatch == etag {
 		return nil
 	}
-	return fmt.Errorf("%w: the current etag of %s is %s, not %.80q", device.ErrPrecondition, id, etag, ifMatch)
+	return fmt.Errorf("%w: the current etag of %s is %s, not %.80q; read the current version and try again", device.ErrPrecondition, id, etag, ifMatch)
 }

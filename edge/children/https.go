@@ -91,7 +91,7 @@ func (p poller) ask(ctx context.Context, method, path string) (http.Header, []by
 	defer cancel()
 	done, err := p.hub.polls.Take(ctx, p.queue)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: earlier requests of the device are still waiting for the hub", device.ErrUnavailable)
+		return nil, nil, fmt.Errorf("this edge gateway is still waiting for its hub to answer the device's earlier requests; try again later%.0w", device.ErrUnavailable)
 	}
 	defer done()
 	response, err := p.hub.o.Uplink.Do(ctx, method, path, nil)
@@ -102,18 +102,18 @@ func (p poller) ask(ctx context.Context, method, path string) (http.Header, []by
 	body, err := io.ReadAll(io.LimitReader(response.Body, ingest.MaxMessage))
 	switch status := response.StatusCode; {
 	case err != nil:
-		return nil, nil, fmt.Errorf("%w: the hub's response is incomplete", device.ErrUnavailable)
+		return nil, nil, fmt.Errorf("this edge gateway forwarded the request to its hub, but the hub's response is incomplete; try again%.0w", device.ErrUnavailable)
 	case status == http.StatusOK || status == http.StatusNoContent:
 		return response.Header, body, nil
 	case status == http.StatusPreconditionFailed:
 		return nil, nil, device.ErrLockLost
 	case status == http.StatusBadRequest:
-		return nil, nil, fmt.Errorf("%w: the hub refused the request", ingest.ErrInvalid)
+		return nil, nil, fmt.Errorf("this edge gateway forwarded the request to its hub, but the hub refused the request as invalid%.0w", ingest.ErrInvalid)
 	case status == http.StatusUnauthorized:
 		return nil, nil, fmt.Errorf("%w: the hub does not accept the device as a child of this gateway", ingest.ErrUnauthorized)
 	case status == http.StatusTooManyRequests:
 		seconds, _ := strconv.Atoi(response.Header.Get("Retry-After"))
 		return nil, nil, &ingest.Throttled{Wait: time.Duration(max(seconds, 1)) * time.Second}
 	}
-	return nil, nil, fmt.Errorf("%w: the hub responded with %s", device.ErrUnavailable, response.Status)
+	return nil, nil, fmt.Errorf("this edge gateway forwarded the request to its hub, but the hub responded with %s; try again later%.0w", response.Status, device.ErrUnavailable)
 }

@@ -182,12 +182,12 @@ func (h *Hub) admit(ctx, wait context.Context, c ingest.Credentials, recheck boo
 		d, err = h.o.Requests.Admit(ctx, c)
 	}
 	if isNotFound(err) && failed != nil {
-		return nil, fmt.Errorf("%w: cannot ask the hub for the identity of %s: %s", device.ErrUnavailable, ref, failed.Error())
+		return nil, fmt.Errorf("this edge gateway cannot ask the hub for the identity of %s: %s%.0w", ref, failed.Error(), device.ErrUnavailable)
 	}
 	// The hub may have enabled the client or given it a new key, and SDKs give up when they are refused.
 	// Without the hub, the copy decides, and a hub that is silent for hubWait counts as absent.
 	if why == refused && errors.Is(err, ingest.ErrUnauthorized) && isTransient(failed) && h.online() {
-		return nil, fmt.Errorf("%w: cannot ask the hub whether %s has changed: %s; the gateway's cached copy of that identity rejects the client: %s", device.ErrUnavailable, ref, failed.Error(), err.Error())
+		return nil, fmt.Errorf("this edge gateway cannot ask the hub whether the credentials of %s have changed (%s), and its cached credentials reject the client (%s); try again later%.0w", ref, failed.Error(), err.Error(), device.ErrUnavailable)
 	}
 	return d, h.explain(ctx, ref, online || asked, err)
 }
@@ -202,11 +202,11 @@ func (h *Hub) explain(ctx context.Context, ref device.Ref, wasOnline bool, err e
 	// SDKs give up when they are refused, and try again when the server is unavailable.
 	switch {
 	case !wasOnline && h.online():
-		return fmt.Errorf("%w: the gateway has just reached its hub, and is still loading the identities of its child devices", device.ErrUnavailable)
+		return fmt.Errorf("%w: the gateway has just reached its hub, and is still loading the identities of its child devices; try again shortly", device.ErrUnavailable)
 	case !wasOnline && noCopy != nil:
 		return fmt.Errorf("%w: the gateway has not reached its hub yet, so it does not know its child devices", device.ErrUnavailable)
 	case !wasOnline:
-		return fmt.Errorf("%w: %s was not in the scope of gateway %s when the gateway last reached its hub; a new child can sign in when the hub is reachable again", ingest.ErrUnauthorized, ref, h.o.DeviceID)
+		return fmt.Errorf("%w: %s was not a child of gateway %s when the gateway last reached its hub; a new child can sign in when the hub is reachable again", ingest.ErrUnauthorized, ref, h.o.DeviceID)
 	case ref.Module != "":
 		return fmt.Errorf("%w: %s is not a module of gateway %s or of one of its children; create the module on the hub, and retry in a minute", ingest.ErrUnauthorized, ref, h.o.DeviceID)
 	}

@@ -175,7 +175,7 @@ func (l *link) enqueue(size int, run func()) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if n := len(l.requests); n >= maxRequests || n > 0 && l.bytes+size > maxRequestBytes {
-		return fmt.Errorf("%w: %s has %d twin requests in progress", device.ErrBusy, l.ref, n)
+		return fmt.Errorf("%w: device %s already has %d twin requests in progress on this edge gateway; wait for their responses", device.ErrBusy, l.ref, n)
 	}
 	return l.enqueueLocked(request{size, run})
 }

@@ -190,7 +190,7 @@ func (f *Forwarder) readCopy() ([]byte, error) {
 	if err == nil {
 		var stored *edgebatch.Batch
 		if stored, err = edgebatch.Decode(payload); err == nil && stored.ID != b.ID {
-			err = fmt.Errorf("the file in which the gateway saves the next message batch to forward contains a different batch, with the ID %s", stored.ID)
+			err = fmt.Errorf("the gateway's file for the next batch of messages to forward contains an unexpected batch (ID %s)", stored.ID)
 		}
 	}
 	if err == nil {

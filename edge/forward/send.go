@@ -165,7 +165,7 @@ func (f *Forwarder) ended(a *attempt) {
 		f.pacer.observe(len(a.payload), a.full, a.took)
 	}
 	if a.answer.Refused > 0 {
-		f.warn("the hub refused messages and put them into its dead-letter topic; run gemello refusals on the hub", fmt.Errorf("%d of %d messages were refused by the hub", a.answer.Refused, b.Messages))
+		f.warn("the hub refused messages and put them into its dead-letter topic; run gemello refusals on the hub", fmt.Errorf("%d of %d messages were refused by the hub when this gateway forwarded them", a.answer.Refused, b.Messages))
 	}
 	f.state.Delivered += b.Messages
 	f.state.Previous, f.state.Batch, f.unsaved = b.ID, nil, true

@@ -100,7 +100,7 @@ func (s *Service) CheckRoom(routed []string) error {
 		delete(added, q.topic)
 	}
 	if total := len(s.queues) + len(added); len(added) > 0 && total > maxInputs {
-		return fmt.Errorf("including the inputs that remain from earlier deployments, the gateway would have %d module inputs, but at most %d are allowed; first apply a deployment that adds no input and drops the modules that do not read their inputs", total, maxInputs)
+		return fmt.Errorf("the deployment would give the gateway %d module inputs (message queues), counting those left from earlier deployments, but at most %d are allowed; first apply a deployment that adds no input and removes the modules that do not read their inputs", total, maxInputs)
 	}
 	return nil
 }

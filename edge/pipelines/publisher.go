@@ -48,7 +48,7 @@ func encodePosition(topicID [16]byte, offset int64) []byte {
 // decodePosition returns 0 for the position in another topic.
 func decodePosition(value []byte, topicID [16]byte) (int64, error) {
 	if len(value) != 1+len(topicID)+8 || value[0] != positionVersion {
-		return 0, fmt.Errorf("the saved read offset in the pipeline's output topic has an unknown format; run the version of gemello that wrote it: %w", eventlog.ErrCorrupt)
+		return 0, fmt.Errorf("the saved read offset in the pipeline's output topic has an unknown format; run the version of gemello that wrote it%.0w", eventlog.ErrCorrupt)
 	}
 	if [16]byte(value[1:]) != topicID {
 		return 0, nil

@@ -46,7 +46,7 @@ func (s *Session) ReceiveCommands(ctx context.Context, handle func(*Command)) er
 	unsettled := new(atomic.Int32)
 	return s.subscribe(ctx, &s.commands, commandsResource, commandCredit, func(r *amqp.Receiver, m *amqp.Message) {
 		if unsettled.Add(1) == commandCredit {
-			s.end(fmt.Errorf("%w: %s has left %d cloud-to-device messages unacknowledged", device.ErrUnavailable, s.ref, commandCredit-1))
+			s.end(fmt.Errorf("the gateway closes its hub connection for device %s, which has left %d cloud-to-device messages unacknowledged%.0w", s.ref, commandCredit-1, device.ErrUnavailable))
 			return
 		}
 		enqueued, _ := m.Annotations["iothub-enqueuedtime"].(time.Time)

@@ -101,7 +101,7 @@ func (n *Conn) signIn() error {
 		return err
 	}
 	if err := n.putToken(); err != nil {
-		return fmt.Errorf("cannot sign in as %s: %w", c.DeviceID(), err)
+		return fmt.Errorf("the gateway cannot sign in as %s: %w", c.DeviceID(), err)
 	}
 	own, err := n.newReceiver(address(device.Ref{Device: c.DeviceID()}, edgewire.Uplink), 1, nil)
 	if errors.Is(err, ingest.ErrNotFound) {
@@ -209,7 +209,7 @@ func (n *Conn) failure(err error) error {
 	if errors.As(err, &link) {
 		return fmt.Errorf("%w: %w", device.ErrUnavailable, err)
 	}
-	n.end(fmt.Errorf("the connection was closed: %w", err))
+	n.end(fmt.Errorf("the gateway's connection to the hub was closed: %w", err))
 	return n.Err()
 }
 

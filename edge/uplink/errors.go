@@ -19,7 +19,7 @@ var (
 	// ErrNotEdge means that the hub accepts the device's key, but the device is not an edge device.
 	ErrNotEdge = errors.New("the device is not an edge device")
 	// ErrOffline means that the connection to the hub has ended. It wraps device.ErrUnavailable.
-	ErrOffline = fmt.Errorf("the gateway is not connected to the hub: %w", device.ErrUnavailable)
+	ErrOffline = fmt.Errorf("the gateway is not connected to the hub%.0w", device.ErrUnavailable)
 	// ErrTakenOver means that the same identity has connected to the hub in another way.
 	ErrTakenOver = errors.New("another connection of the same identity has replaced this connection")
 

@@ -79,7 +79,7 @@ func (c *Client) Identity(ctx context.Context, ref device.Ref) (Identity, error)
 			return id, nil
 		}
 	}
-	return Identity{}, fmt.Errorf("%w: %s is not in the scope of gateway %s", device.ErrNotFound, ref, c.DeviceID())
+	return Identity{}, fmt.Errorf("%s is not a child device or module of gateway %s%.0w", ref, c.DeviceID(), device.ErrNotFound)
 }
 
 // EnsureModules creates the gateway's modules that the hub does not have yet, and returns the

@@ -78,7 +78,7 @@ func (n *Conn) Open(ctx context.Context, ref device.Ref, o SessionOptions) (*Ses
 	}
 	if err != nil {
 		s.end(err)
-		return nil, fmt.Errorf("cannot connect %s to the hub: %w", ref, err)
+		return nil, fmt.Errorf("the gateway cannot connect device %s to the hub: %w", ref, err)
 	}
 	return s, nil
 }
@@ -94,7 +94,7 @@ func (n *Conn) reserve(ref device.Ref) (release func(), err error) {
 			n.client.o.Logger.Warn("too many children are connected; the others can send telemetry, but are otherwise served as if the hub were unreachable",
 				"limit", maxChildren, "remedy", "move some children to another gateway")
 		})
-		return nil, fmt.Errorf("%w: cannot connect %s to the hub, because %d child devices are connected already", device.ErrBusy, ref, maxChildren)
+		return nil, fmt.Errorf("the gateway cannot connect %s to the hub, because its limit of %d connected child devices is reached; move some children to another gateway%.0w", ref, maxChildren, device.ErrBusy)
 	}
 	return func() { n.children.Add(-1) }, nil
 }

@@ -64,7 +64,7 @@ func (s *Session) request(ctx context.Context, annotations amqp.Annotations, bod
 	s.mu.Lock()
 	if len(s.pending) >= maxPending {
 		s.mu.Unlock()
-		return nil, fmt.Errorf("%w: %d twin requests of %s are waiting for the hub", device.ErrBusy, maxPending, s.ref)
+		return nil, fmt.Errorf("%w: the gateway is still waiting for the hub to answer %d twin requests of device %s; try again later", device.ErrBusy, maxPending, s.ref)
 	}
 	s.pending[id] = response
 	s.mu.Unlock()

@@ -87,7 +87,7 @@ func (s *Server) Open(module string) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.sockets == nil {
-		return "", fmt.Errorf("cannot open the socket for the IoT Edge workload API: %w", net.ErrClosed)
+		return "", fmt.Errorf("cannot open the socket for the IoT Edge workload API, because the API's server has shut down%.0w", net.ErrClosed)
 	}
 	if s.sockets[module] != nil {
 		return path, nil

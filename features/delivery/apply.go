@@ -51,7 +51,7 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 	c := m.newChange(d, restart)
 	c.KeepSecrets(&c.current)
 	if c.keepsPosition() && c.From != "" && c.From != c.current.From {
-		return c.out, fmt.Errorf("%w: sink %s was created with from=%s and keeps its position in the topic; add --restart to begin again at %.70q, or leave out --from",
+		return c.out, fmt.Errorf("%w: sink '%s' was created with from=%s and keeps its position in the topic; add --restart to begin again at %.70q, or leave out --from",
 			rest.ErrConflict, c.Name, c.current.From, c.From)
 	}
 	if c.Webhook != "" && c.Secret == "" {

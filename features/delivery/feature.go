@@ -107,7 +107,7 @@ func applySinks(ctx context.Context, p *hub.Parts, m *Manager) error {
 		}
 		for _, d := range all {
 			if err := m.Configure(ctx, d); errors.Is(err, device.ErrArgument) {
-				return config.Usagef("sinks: cannot apply sink %s: %w", d.Name, err)
+				return config.Usagef("cannot apply sink '%s' from the configuration: %w", d.Name, err)
 			} else if err != nil {
 				return err
 			}

@@ -96,7 +96,7 @@ func (m *Manager) open(s *definition.Stored) (d definition.Sink, err error) {
 		return d, err
 	}
 	if json.Unmarshal(text, &d) != nil { // the error could quote a secret
-		return d, fmt.Errorf("cannot parse the encrypted definition of sink %s; apply the sink again", s.Definition.Name)
+		return d, fmt.Errorf("cannot parse the encrypted definition of sink '%s'; apply the sink again", s.Definition.Name)
 	}
 	return d, nil
 }

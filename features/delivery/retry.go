@@ -26,7 +26,7 @@ func (m *Manager) Retry(ctx context.Context, name string, by device.Audit) error
 		case s.Kind == definition.KindAction:
 			refusal = invalidf("sink %s performs actions, which cannot be retried, because a late action could undo a newer one; write a new row to topic %s instead", name, s.Definition.Topic)
 		case s.Paused:
-			refusal = fmt.Errorf("%w: sink %s is paused; run gemello sink resume %[2]s first", rest.ErrConflict, name)
+			refusal = fmt.Errorf("%w: sink '%s' is paused; run gemello sink resume %[2]s first", rest.ErrConflict, name)
 		case slices.ContainsFunc(reports[name], func(r nodeReport) bool { return r.Process == "" }):
 			refusal = fmt.Errorf("%w: some nodes run a release that cannot retry dead letters; finish the upgrade first", rest.ErrConflict)
 		default:

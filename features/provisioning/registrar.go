@@ -100,7 +100,7 @@ func (g *Registrar) Register(ctx context.Context, a *ingest.Applicant, body []by
 		// Another request came first, and its attempt answers this request too, unless that request has
 		// bound the registration to another group.
 		if p, err = g.check(ctx, a); err == nil && p.Registration == nil {
-			err = errors.New("the registration was deleted during the request")
+			err = errors.New("the device's provisioning registration was deleted during the request; register again")
 		} else if err == nil {
 			r = *p.Registration
 		}

@@ -166,7 +166,7 @@ func checkRoom(values map[string][]byte) error {
 		}
 	}
 	if images >= maxImages {
-		return fmt.Errorf("%w: the hub has reached its limit of %d update images; delete an image first", rest.ErrConflict, maxImages)
+		return fmt.Errorf("the hub has reached its limit of %d update images; delete an image first%.0w", maxImages, rest.ErrConflict)
 	}
 	return nil
 }
@@ -183,13 +183,13 @@ func (in *intake) explain(err error) error {
 	}
 	switch {
 	case errors.Is(err, sharing.ErrNotShared):
-		return fmt.Errorf("%w: cannot store the update %s because %w", rest.ErrConflict, in.entry, err)
+		return fmt.Errorf("cannot store the update %s because %w%.0w", in.entry, err, rest.ErrConflict)
 	case errors.Is(err, store.ErrTooLarge):
 		return fmt.Errorf("%w: %w; raise files.max_file", device.ErrTooLarge, err)
 	case errors.Is(err, store.ErrQuota):
-		return fmt.Errorf("%w: %w; delete images or files, or raise files.max_total", rest.ErrConflict, err)
+		return fmt.Errorf("%w; delete images or files, or raise files.max_total%.0w", err, rest.ErrConflict)
 	case errors.Is(err, disk.ErrFull), disk.IsFull(err):
-		return fmt.Errorf("%w: cannot store the update %s: %w", rest.ErrConflict, in.entry, err)
+		return fmt.Errorf("cannot store the update %s: %w%.0w", in.entry, err, rest.ErrConflict)
 	}
 	return fmt.Errorf("%w: cannot store the update %s: %w", device.ErrUnavailable, in.entry, err)
 }

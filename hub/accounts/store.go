@@ -97,7 +97,7 @@ func (s *Store) CreateUser(ctx context.Context, a users.Account, by device.Audit
 			}
 		}
 		if count >= users.MaxUsers {
-			return nil, fmt.Errorf("%w: the hub has reached its limit of %d users; delete a user first", rest.ErrConflict, users.MaxUsers)
+			return nil, fmt.Errorf("the hub has reached its limit of %d users; delete a user first%.0w", users.MaxUsers, rest.ErrConflict)
 		}
 		return []settings.Entry{{Key: users.SettingPrefix + a.Name, Value: value, Audit: change}}, nil
 	})

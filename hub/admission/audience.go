@@ -46,7 +46,7 @@ func (g *Hub) covers(ctx context.Context, t credential.Token, ref device.Ref) er
 		switch _, err := g.node.SealedIdentity(ctx, other); {
 		case errors.Is(err, device.ErrNotFound), errors.Is(err, device.ErrModuleNotFound):
 		case err != nil:
-			return fmt.Errorf("%w: cannot check whether the token is meant for %s: %w", device.ErrBusy, other, err)
+			return fmt.Errorf("cannot check whether the SAS token is meant for %s: %w%.0w", other, err, device.ErrBusy)
 		default:
 			return fmt.Errorf("%w: the token is not valid for %s because its resource URI (sr) also matches another identity, %s; use the exact ID in the URI and URL-encode it once", credential.ErrAudience, strings.Join(audience(ref), "/"), other)
 		}

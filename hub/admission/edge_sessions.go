@@ -60,7 +60,7 @@ func (l *link) checkEdge() error {
 	defer cancel()
 	now, err := l.Hub.edge(ctx, was.ID)
 	if err == nil && *now != *was {
-		return fmt.Errorf("%w: the scope of gateway %s has changed", ingest.ErrUnauthorized, was.ID)
+		return fmt.Errorf("%w: the device scope of gateway %s (the ID that ties child devices to it) has changed since it connected; the gateway must connect again", ingest.ErrUnauthorized, was.ID)
 	}
 	return err
 }

@@ -120,7 +120,7 @@ func (l *link) check(id *device.Identity) error {
 		}
 		l.admitted.Store(&got)
 	case was.generation != got.generation:
-		return fmt.Errorf("%w: %s was deleted and created again after it connected", ingest.ErrUnauthorized, l.ref)
+		return fmt.Errorf("%w: %s was deleted and created again after it connected; the device must connect again", ingest.ErrUnauthorized, l.ref)
 	case was.etags != got.etags:
 		return fmt.Errorf("%w: %s %w", ingest.ErrUnauthorized, l.ref, errChanged)
 	}

@@ -29,7 +29,7 @@ func (l *link) Renew(ctx context.Context, token string) error {
 	}
 	old := l.admitted.Load()
 	if got.generation != old.generation {
-		return fmt.Errorf("%w: %s was deleted and created again after it connected", ingest.ErrUnauthorized, l.ref)
+		return fmt.Errorf("%w: %s was deleted and created again after it connected; the device must connect again", ingest.ErrUnauthorized, l.ref)
 	}
 	l.verifier.Store(v)
 	l.admitted.Store(&got)

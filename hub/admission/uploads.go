@@ -71,7 +71,7 @@ func (u *Uploads) read(deviceID, text string) (id [16]byte, name string, expires
 	}
 	expires = time.Unix(int64(binary.BigEndian.Uint64(b[16:])), 0)
 	if !u.Now().Before(expires) {
-		return id, "", expires, fmt.Errorf("%w (the upload expired at %s)", https.ErrCorrelationLate, expires.UTC().Format(time.RFC3339))
+		return id, "", expires, fmt.Errorf("%w (at %s); request a new upload URL and upload the file again", https.ErrCorrelationLate, expires.UTC().Format(time.RFC3339))
 	}
 	return id, string(b[32:]), expires, nil
 }

@@ -71,7 +71,7 @@ func (b *uploadBook) begin(u upload, now time.Time) error {
 	defer b.mu.Unlock()
 	b.expireLocked(now)
 	if len(b.byDevice[u.device]) >= maxUploads {
-		return fmt.Errorf("%w: a device can have at most %d file uploads in progress; send the completion notification for an earlier upload first", https.ErrTooManyUploads, maxUploads)
+		return fmt.Errorf("a device can have at most %d file uploads in progress; send the completion notification for an earlier upload first%.0w", maxUploads, https.ErrTooManyUploads)
 	}
 	if len(b.open.byID) >= allUploads {
 		return fmt.Errorf("%w: this node has reached its limit of %d file uploads in progress; try again later", device.ErrBusy, allUploads)

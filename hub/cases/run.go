@@ -99,7 +99,7 @@ func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken 
 		}
 		records, lines, err := in.records(&sources[at], c, keepBroken)
 		if err != nil {
-			return nil, fmt.Errorf("cannot load the test input %s: %w", in.Name, err)
+			return nil, fmt.Errorf("cannot load the test input '%s': %w", in.Name, err)
 		}
 		inputs[sources[at].Name], o.origins[sources[at].Name] = records, origin{&in.Content, lines}
 	}
@@ -194,7 +194,7 @@ func (o *Outcome) compare(e *Expectation, opt Options) error {
 	}
 	if opt.Update && (err != nil || d != nil) {
 		if err := e.update(got); err != nil {
-			return fmt.Errorf("cannot update the expected rows of output %s: %w", e.Output, err)
+			return fmt.Errorf("cannot update the expected rows of output '%s': %w", e.Output, err)
 		}
 		o.Updated = append(o.Updated, e.File)
 		return nil

@@ -79,9 +79,9 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 			content := Content{File: findFile(dir, in.FilePath), Format: Format(strings.ToLower(in.Format)), AllText: true}
 			switch {
 			case in.FilePath == "":
-				c.Unsupported = fmt.Errorf("input %s has no FilePath; set it to the file that holds the input records", in.InputAlias)
+				c.Unsupported = fmt.Errorf("input '%s' has no FilePath; set it to the file that holds the input records", in.InputAlias)
 			case content.Format != "" && content.Format != JSON && content.Format != CSV:
-				c.Unsupported = fmt.Errorf("input %s: the format %s is not supported; convert its file to JSON", in.InputAlias, in.Format)
+				c.Unsupported = fmt.Errorf("input '%s': the format %s is not supported; convert its file to JSON", in.InputAlias, in.Format)
 			}
 			if strings.HasPrefix(strings.ToLower(in.Type), "reference") {
 				if content.Format == JSON || content.Format == CSV {
@@ -96,7 +96,7 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 		for _, out := range t.ExpectedOutputs {
 			if out.Required == nil || *out.Required {
 				if c.RunOnly = false; out.FilePath == "" {
-					c.Unsupported = fmt.Errorf("output %s has no FilePath; set it to the file that holds the expected rows", out.OutputAlias)
+					c.Unsupported = fmt.Errorf("output '%s' has no FilePath; set it to the file that holds the expected rows", out.OutputAlias)
 				}
 				c.Expect = append(c.Expect, Expectation{
 					Output: out.OutputAlias, Content: Content{File: findFile(dir, out.FilePath), Format: JSON}, Ignore: out.IgnoreFields,

@@ -53,7 +53,7 @@ func StartLog(ctx context.Context, o Options, binary string, flags ...string) (*
 		}
 		p.Kill()
 		if line != "" {
-			return nil, "", fmt.Errorf("the command gemello log printed %q instead of its address", line)
+			return nil, "", fmt.Errorf("the child process 'gemello log' printed %q instead of its address", line)
 		}
 		return nil, "", p.Failure()
 	case <-ctx.Done():

@@ -129,12 +129,12 @@ func (p *Process) Failure() error {
 	}
 	text := string(p.output)
 	if line, ok := strings.CutPrefix(text[strings.LastIndexByte(text, '\n')+1:], "gemello: "); ok {
-		return fmt.Errorf("%s exited: %s", p.name, printable.Text(line))
+		return fmt.Errorf("the process '%s' exited: %s", p.name, printable.Text(line))
 	}
 	if text == "" {
-		return fmt.Errorf("%s exited (%v) without any output", p.name, p.cmd.ProcessState)
+		return fmt.Errorf("the process '%s' exited (%v) without any output", p.name, p.cmd.ProcessState)
 	}
-	return fmt.Errorf("%s exited (%v); its output ends with: %s", p.name, p.cmd.ProcessState, text)
+	return fmt.Errorf("the process '%s' exited (%v); its output ends with: %s", p.name, p.cmd.ProcessState, text)
 }
 
 // Await polls ready until it returns true. It fails if the process exits or ctx ends first.
@@ -146,7 +146,7 @@ func (p *Process) Await(ctx context.Context, ready func() bool) error {
 		case <-p.exited:
 			return p.Failure()
 		case <-ctx.Done():
-			return fmt.Errorf("%s did not become ready: %w", p.name, ctx.Err())
+			return fmt.Errorf("the process '%s' did not become ready: %w", p.name, ctx.Err())
 		case <-tick.C:
 		}
 	}
@@ -176,7 +176,7 @@ func (p *Process) Stop(timeout time.Duration) error {
 		return nil
 	case <-timer.C:
 		p.Kill()
-		return fmt.Errorf("%s did not shut down within %s and was killed", p.name, timeout)
+		return fmt.Errorf("the process '%s' did not shut down within %s and was killed", p.name, timeout)
 	}
 }
 

@@ -26,9 +26,9 @@ func script(t *testing.T, o Options, text string) *Process {
 
 func TestAFailureQuotesTheOutput(t *testing.T) {
 	for text, want := range map[string]string{
-		`echo noise; echo "gemello: no disk" >&2; exit 2`: "node a exited: no disk",
-		`echo "panic: oh"; echo "main.go:1"; exit 2`:      "node a exited (exit status 2); its output ends with: panic: oh\nmain.go:1",
-		`kill -9 $$`: "node a exited (signal: killed) without any output",
+		`echo noise; echo "gemello: no disk" >&2; exit 2`: "the process 'node a' exited: no disk",
+		`echo "panic: oh"; echo "main.go:1"; exit 2`:      "the process 'node a' exited (exit status 2); its output ends with: panic: oh\nmain.go:1",
+		`kill -9 $$`: "the process 'node a' exited (signal: killed) without any output",
 	} {
 		err := script(t, Options{Name: "node a"}, text).Await(t.Context(), func() bool { return false })
 		if err == nil || err.Error() != want {

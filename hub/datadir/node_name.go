@@ -65,7 +65,7 @@ func (d *Dir) NodeName() (string, error) {
 	}
 	name := strings.TrimSpace(string(b))
 	if !config.ValidNodeName(name) {
-		return "", config.Usagef("data: %s contains %s, which is not a valid node name; set node.name to %s",
+		return "", config.Usagef("the file %s contains %s, which is not a valid node name; set node.name to %s",
 			d.Join(NodeNameFile), config.QuoteValue(name), config.NodeNameRule)
 	}
 	return name, nil

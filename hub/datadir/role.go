@@ -23,10 +23,10 @@ func (d *Dir) ClaimRole(gateway bool) error {
 	case marked == gateway:
 		return nil
 	case marked:
-		return config.Usagef("data: %s belongs to an edge gateway; start it with 'gemello edge run', or choose another directory with --data", d.Path)
+		return config.Usagef("the data directory %s belongs to an edge gateway; start it with 'gemello edge run', or choose another directory with --data", d.Path)
 	}
 	if _, err := os.Stat(d.Join(HubIDFile)); err == nil {
-		return config.Usagef("data: %s belongs to a hub; give the gateway another directory with --data", d.Path)
+		return config.Usagef("the data directory %s belongs to a hub; give the gateway another directory with --data", d.Path)
 	}
 	_, err = d.secretFile(GatewayFile, func() ([]byte, error) { return []byte("This is the data directory of an edge gateway.\n"), nil })
 	return err

@@ -228,7 +228,7 @@ func explain(err error) error {
 	case err == nil:
 		return nil
 	case eventlog.Refused(err):
-		return fmt.Errorf("%w: the log refused the request: %w; check the permissions of the node's Kafka user and the limits of the log", rest.ErrConflict, err)
+		return fmt.Errorf("the event log refused the request: %w; check the permissions of the node's Kafka user and the limits of the log%.0w", err, rest.ErrConflict)
 	}
 	return fmt.Errorf("%w: %w", device.ErrUnavailable, err)
 }

@@ -65,7 +65,7 @@ func (js *Jobs) CreateBlobJob(ctx context.Context, j api.BlobJob, a device.Audit
 	j.Status = api.BlobJobEnqueued
 	err := js.ledger.audited(ctx, "create", j.ID, a, func(all []record) ([]record, error) {
 		if i := slices.IndexFunc(all, func(r record) bool { return !r.Over() }); i >= 0 {
-			return nil, fmt.Errorf("%w: the %s job %s is still running, and only one import or export can run at a time; wait for the job or cancel it", device.ErrJobQuota, all[i].Type, all[i].ID)
+			return nil, fmt.Errorf("the %s job %s is still running, and only one import or export can run at a time; wait for the job or cancel it%.0w", all[i].Type, all[i].ID, device.ErrJobQuota)
 		}
 		return slices.Insert(forget(all, js.Now()), 0, record{BlobJob: j, Audit: a}), nil
 	})

@@ -98,7 +98,7 @@ func (in *intake) receive(l *link, p *publication) {
 	b.Appender.Publish(t.deviceID, t.Message, done)
 }
 
-var errStray = errors.New("the message comes from an old subscription in the bridge's session; to remove that subscription, change or delete the bridge's client_id key")
+var errStray = errors.New("the message comes from an old subscription that the MQTT broker still keeps for the bridge; to remove that subscription, change or delete client_id in the bridge's configuration")
 
 // dropStray acknowledges a stray message without storing it. Until the broker has shown that it
 // really marks messages, the message is kept as a dead letter.
@@ -184,7 +184,7 @@ func (in *intake) answer(d *delivery) {
 	case d.link.Err() != nil: // the broker will resend the message
 	case d.err != nil:
 		in.failures.Add(1)
-		d.link.fail(fmt.Errorf("cannot store a message, which the broker will resend: %w", d.err))
+		d.link.fail(fmt.Errorf("the bridge cannot store a message, which the MQTT broker will resend: %w", d.err))
 	default:
 		in.failures.Store(0)
 		d.ack()

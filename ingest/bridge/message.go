@@ -58,7 +58,7 @@ func (c *config) convert(p *publication) (telemetry, *Refusal) {
 	}
 	match, ok := c.template.Match(p.topic)
 	if !ok {
-		return refuse(ReasonTopic, fmt.Errorf("topic %q does not match the template %q", p.topic, c.Template))
+		return refuse(ReasonTopic, fmt.Errorf("topic %q does not match the template %q that is configured for the MQTT bridge", p.topic, c.Template))
 	}
 	id, derived, err := c.names.ID(match.Name)
 	t.deviceID = id
@@ -71,7 +71,7 @@ func (c *config) convert(p *publication) (telemetry, *Refusal) {
 		t.derivedFrom = match.Name
 	}
 	if len(p.payload) > c.MaxBody {
-		return refuse(ReasonTooLarge, fmt.Errorf("the message body has more than %d bytes: %w", c.MaxBody, ingest.ErrTooLarge))
+		return refuse(ReasonTooLarge, fmt.Errorf("the message body has more than %d bytes%.0w", c.MaxBody, ingest.ErrTooLarge))
 	}
 
 	props := append(match.Properties, p.properties...)
@@ -86,7 +86,7 @@ func (c *config) convert(p *publication) (telemetry, *Refusal) {
 		return refuse(ReasonProperties, err)
 	}
 	if size += len(t.Body); size > c.MaxBody {
-		return refuse(ReasonTooLarge, fmt.Errorf("the message has %d bytes; at most %d are allowed: %w", size, c.MaxBody, ingest.ErrTooLarge))
+		return refuse(ReasonTooLarge, fmt.Errorf("the message has %d bytes; at most %d are allowed%.0w", size, c.MaxBody, ingest.ErrTooLarge))
 	}
 	return t, nil
 }

@@ -51,7 +51,7 @@ func ParseTemplate(s string) (Template, error) {
 		return Template{}, fmt.Errorf("topic template has %d bytes; MQTT allows 65535", len(s))
 	}
 	if strings.HasPrefix(s, "$share/") {
-		return Template{}, fmt.Errorf("topic template %q must not start with $share/; set the group separately", s)
+		return Template{}, fmt.Errorf("topic template %q must not start with $share/; set the shared subscription's name in the bridge's 'group' setting", s)
 	}
 	if strings.ContainsRune(s, 0) {
 		return Template{}, fmt.Errorf("topic template %q has a NUL character", s)
@@ -210,7 +210,7 @@ func checkFilter(s string) error {
 	case strings.ContainsRune(s, 0):
 		return errors.New("has a NUL character")
 	case strings.HasPrefix(s, "$share/"):
-		return errors.New("must not start with $share/; set the group separately")
+		return errors.New("must not start with $share/; set the shared subscription's name in the bridge's 'group' setting")
 	}
 	levels := strings.Split(s, "/")
 	for i, l := range levels {

@@ -83,7 +83,7 @@ func (x *exchange) putAttributes() error {
 		Data map[string]any
 	}
 	if err := decodeJSON(body, &doc); err != nil {
-		return fmt.Errorf("%w: the body is not valid configData: %w", ingest.ErrInvalid, err)
+		return fmt.Errorf("%w: the body is not a valid hawkBit configData request: %w", ingest.ErrInvalid, err)
 	}
 	mode := cmp.Or(strings.ToLower(doc.Mode), "merge")
 	if mode != "merge" && mode != "replace" && mode != "remove" {

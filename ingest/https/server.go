@@ -157,7 +157,7 @@ func (x *exchange) serve() (status int, err error) {
 		return 0, err
 	}
 	if v := device.APIVersion(x.r.URL.Query()); !device.KnownAPIVersion(v) {
-		err := fmt.Errorf("%w: version %.32q is not supported; use ?api-version=2021-04-12", errAPIVersion, v)
+		err := fmt.Errorf("API version %.32q is not supported; use ?api-version=2021-04-12%.0w", v, errAPIVersion)
 		x.tellRefused(err)
 		return 0, err
 	}

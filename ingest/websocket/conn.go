@@ -12,7 +12,7 @@ import (
 )
 
 // ErrProtocol is a frame that RFC 6455 forbids, or text.
-var ErrProtocol = errors.New("websocket: protocol error")
+var ErrProtocol = errors.New("WebSocket protocol error")
 
 // The opcodes.
 const (

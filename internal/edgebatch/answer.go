@@ -33,5 +33,5 @@ func DecodeAnswer(payload []byte) (Answer, error) {
 			return a, nil
 		}
 	}
-	return Answer{}, fmt.Errorf("%w: cannot decode the hub's response to a message batch", ErrInvalid)
+	return Answer{}, fmt.Errorf("the gateway cannot decode the hub's response to a message batch%.0w", ErrInvalid)
 }

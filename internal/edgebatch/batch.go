@@ -16,7 +16,7 @@ const (
 )
 
 // ErrInvalid marks a batch or an answer that breaks the format or its limits.
-var ErrInvalid = errors.New("invalid batch")
+var ErrInvalid = errors.New("invalid message batch from an edge gateway")
 
 // Address returns the AMQP address of a gateway's links for batches and answers.
 func Address(gateway string) string {

@@ -44,7 +44,7 @@ func (k *keyKind) find(text []byte) (*x509.Certificate, error) {
 	for {
 		var block *pem.Block
 		if block, text = pem.Decode(text); block == nil {
-			return nil, fmt.Errorf("cannot find a CA with a key of type %s: %w", k.name, fs.ErrNotExist)
+			return nil, fmt.Errorf("cannot find a CA with a key of type %s%.0w", k.name, fs.ErrNotExist)
 		}
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err == nil && c.PublicKeyAlgorithm.String() == k.name {

@@ -150,7 +150,7 @@ func (s *Server) start(ctx context.Context) error {
 	s.groups = newGroups(s)
 	if s.log, err = storage.Open(ctx, s.storageOptions()); err != nil {
 		ln.Close()
-		return fmt.Errorf("cannot load the log data directory %s: %w; restore it from a backup or start with an empty one", s.opts.Dir, err)
+		return fmt.Errorf("cannot load the log data directory %s: %w; restore it from a backup or start with an empty directory", s.opts.Dir, err)
 	}
 	s.groups.restore()
 	s.table = s.handlers()

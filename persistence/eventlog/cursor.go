@@ -70,7 +70,7 @@ func (c *Cursor) Peek(ctx context.Context, to int64) (*Record, error) {
 		}
 		moved, err := c.fill(ctx, to)
 		if err == nil && to > c.high {
-			err = fmt.Errorf("cannot read further, because the partition ends at offset %d: %w", c.high, ErrOffsetOutOfRange)
+			err = fmt.Errorf("cannot read further, because the partition ends at offset %d%.0w", c.high, ErrOffsetOutOfRange)
 		}
 		if err != nil && (ctx.Err() != nil || !passingFetchError(err)) {
 			return nil, fmt.Errorf("cannot read topic %s partition %d at offset %d (reading up to offset %d): %w", c.topic, c.partition, c.position, to, readError(err))

@@ -39,7 +39,7 @@ func appendOldMessage(dst, message []byte, d kgo.Decompressor) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %w", ErrCorrupt, p.Err)
 	}
 	if len(p.Records) == 0 {
-		return nil, fmt.Errorf("%w: a message in the legacy Kafka format %d has no readable record", ErrCorrupt, message[formatAt])
+		return nil, fmt.Errorf("a message in the legacy Kafka format %d has no readable record%.0w", message[formatAt], ErrCorrupt)
 	}
 	var w batch.Builder
 	for _, r := range p.Records {

@@ -11,7 +11,7 @@ import (
 )
 
 // errTooManyConnects wraps net.ErrClosed, which makes franz-go retry the request.
-var errTooManyConnects = fmt.Errorf("the broker rejected the login with \"Too many connects\": %w", net.ErrClosed)
+var errTooManyConnects = fmt.Errorf("the broker rejected the login with \"Too many connects\"%.0w", net.ErrClosed)
 
 // maxWatched bounds the bytes of a sign-in that are searched. A rejection is a short response.
 const maxWatched = 16 << 10

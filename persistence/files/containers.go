@@ -104,12 +104,12 @@ func (c Containers) find(container, letters string) (own string, elsewhere *acco
 			return "", nil, err
 		}
 		if letters != "r" && f.isReserved(own) {
-			return "", nil, fmt.Errorf("%w: the container %s is reserved for update images; choose another container", store.ErrName, own)
+			return "", nil, fmt.Errorf("the container %s is reserved for update images; choose another container%.0w", own, store.ErrName)
 		}
 		// A job runs on any node, so even its input must be in a shared directory.
 		return own, nil, f.CheckWrite()
 	case slices.ContainsFunc(f.o.Hosts, is), f.remote != nil && strings.EqualFold(f.remote.URL.Host, u.Host):
 		return "", &account.Container{URL: u, Client: f.client}, nil
 	}
-	return "", nil, fmt.Errorf("%w: the hub is not allowed to access blobs on %.100q; add the host to files.hosts", store.ErrName, u.Host)
+	return "", nil, fmt.Errorf("the hub is not allowed to access blobs on %.100q; add the host to files.hosts%.0w", u.Host, store.ErrName)
 }

@@ -119,7 +119,7 @@ func (f *Files) currentKey() (sas.Key, error) {
 	}
 	secret, err := f.o.Secret()
 	if err != nil {
-		return sas.Key{}, fmt.Errorf("cannot read the storage account key: %w", err)
+		return sas.Key{}, fmt.Errorf("the key of the hub's file storage is unusable (%w); if hub.key is correct, create a new storage key with 'gemello file rotate-key'", err)
 	}
 	if secret == nil {
 		return f.key, nil

@@ -46,7 +46,7 @@ func classify(err error) error {
 func remedy(dir string, err error) error {
 	err = classify(err)
 	if errors.Is(err, ErrCorrupt) || errors.Is(err, ErrFormat) {
-		return fmt.Errorf("cannot open the state store %s: %w; move it aside (mv '%s' '%s.bad') and restart gemello, which rebuilds the store from the log", dir, err, dir, dir)
+		return fmt.Errorf("cannot open the state store %s: %w; no action is needed unless the automatic rebuild fails (in that case, run mv '%s' '%s.bad' and restart gemello)", dir, err, dir, dir)
 	}
 	return fmt.Errorf("cannot open the state store %s: %w", dir, err)
 }

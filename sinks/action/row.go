@@ -171,7 +171,7 @@ func textOf(v []byte) string {
 func (c columns) text(name string) (string, error) {
 	v := c.get(name)
 	if v != nil && strings.IndexByte(`"-0123456789`, v[0]) < 0 {
-		return "", fmt.Errorf("the row's %s must be text, not %.40s", name, v)
+		return "", fmt.Errorf("the result row's column %s must be text, not %.40s", name, v)
 	}
 	return textOf(v), nil
 }
@@ -184,7 +184,7 @@ func (c columns) seconds(name string, missing, least, most time.Duration) (time.
 	}
 	var n float64
 	if json.Unmarshal(v, &n) != nil || n < least.Seconds() || n > most.Seconds() {
-		return 0, fmt.Errorf("the row's %s must be a number from %.0f to %.0f, not %.40s", name, least.Seconds(), most.Seconds(), v)
+		return 0, fmt.Errorf("the result row's column %s must be a number from %.0f to %.0f, not %.40s", name, least.Seconds(), most.Seconds(), v)
 	}
 	return time.Duration(n * float64(time.Second)), nil
 }
@@ -200,7 +200,7 @@ func (c columns) record(name string) ([]byte, error) {
 		object = bytes.TrimSpace([]byte(textOf(v)))
 	}
 	if !json.Valid(object) || object[0] != '{' {
-		return nil, fmt.Errorf("the row's %s must be a record or the text of a JSON object, not %.40s", name, v)
+		return nil, fmt.Errorf("the result row's column %s must be a record or the text of a JSON object, not %.40s", name, v)
 	}
 	return object, nil
 }

@@ -141,7 +141,7 @@ func (w *writer) awaitRoom(ctx context.Context) error {
 		select {
 		case <-w.changed:
 		case <-ctx.Done():
-			return fmt.Errorf("the hub has not finished the sink's device actions that are in progress: %w", ctx.Err())
+			return fmt.Errorf("the sink stopped waiting for its device actions (twin updates, messages or method calls) to finish: %w", ctx.Err())
 		}
 	}
 }
@@ -238,11 +238,11 @@ func (w *writer) checkWriter(r *sinks.Record) error {
 	}
 	for _, h := range r.Headers {
 		if h.Key == routedHeader {
-			return errors.New("a route copied this message to the action's topic, which would let one device control another; write the rows with a query, or apply the sink with --allow-writers")
+			return errors.New("the sink does not act on this device message, because a route copied it to the sink's topic and one device could thus control another; write the rows with a query, or apply the sink with --allow-writers")
 		}
 	}
 	if !r.Attrs.IsTransactional() {
-		return errors.New("a Kafka client wrote this row, but only the hub's queries may write to the topic of an action; to accept such rows, apply the sink with --allow-writers")
+		return errors.New("a Kafka client wrote this row, but only the hub's queries may write to a topic that triggers device actions; to accept such rows, apply the sink with --allow-writers")
 	}
 	return nil
 }
@@ -267,9 +267,9 @@ func (w *writer) enqueue(r *row) (limited bool, refused *refusal) {
 	if limited || !r.notBefore.IsZero() || q.waiting.rows > 0 || running && w.kind == device.KindMethod {
 		switch {
 		case q.waiting.reaches(w.bounds.device):
-			return limited, &refusal{overflow, fmt.Errorf("%d rows already wait for device %s, whose rate limit for actions is %s", q.waiting.rows, ref, w.rate)}
+			return limited, &refusal{overflow, fmt.Errorf("the row's action was not performed, because %d rows already wait for device %s, whose rate limit for actions is %s", q.waiting.rows, ref, w.rate)}
 		case w.waiting.reaches(w.bounds.waiting):
-			return limited, &refusal{overflow, fmt.Errorf("device %s cannot receive another action yet, and %d rows of the sink already wait; the rate limit is %s", ref, w.waiting.rows, w.rate)}
+			return limited, &refusal{overflow, fmt.Errorf("the row's action was not performed, because device %s cannot receive another action yet, and %d rows of the sink already wait; the rate limit is %s", ref, w.waiting.rows, w.rate)}
 		}
 		r.waiting = true
 		q.waiting.add(r, +1)

@@ -101,7 +101,7 @@ func (p *parquetFile) Write(row []rows.Member) error {
 		}
 		value, ok := p.convert(v, p.columns[i].Type)
 		if !ok {
-			return fmt.Errorf("%w for a value of %.80q, which has the type %s", ErrColumns, p.columns[i].Name, p.columns[i].Type)
+			return fmt.Errorf("a value does not fit the Parquet column %.80q, which has the type %s%.0w", p.columns[i].Name, p.columns[i].Type, ErrColumns)
 		}
 		p.chunk[i] = append(p.chunk[i], value.Level(0, 1, i))
 	}

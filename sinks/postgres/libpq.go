@@ -35,7 +35,7 @@ func (s settings) checkSupported() error {
 		"gssencmode": {"disable", "prefer"}, "replication": {"0", "false", "off", "no"}, "sslcrl": nil, "sslcrldir": nil, "requirepeer": nil,
 	} {
 		if s[name] != "" && !slices.Contains(harmless, s[name]) {
-			return fmt.Errorf("a sink does not support what the parameter %s of the PostgreSQL URL asks for; remove the parameter", name)
+			return fmt.Errorf("the PostgreSQL URL's parameter %s requests a feature that a sink does not support; remove the parameter", name)
 		}
 	}
 	if !slices.Contains([]string{"", "text", "base64"}, s["bytea_input"]) {

@@ -37,7 +37,7 @@ func (w *writer) Pending(ctx context.Context, letters []sinks.Letter) (pending [
 }
 
 // errNewerRow ends a transaction during which another partition has received a newer row.
-var errNewerRow = errors.New("the retry of a dead letter was interrupted, because another partition has received a newer row")
+var errNewerRow = errors.New("the retry of a failed row was rolled back, because the sink received a newer row from another partition in the meantime")
 
 // Retry implements sinks.Retrier.
 func (w *writer) Retry(ctx context.Context, records []*sinks.Record, later sinks.Later) (outcomes []error, err error) {

@@ -55,12 +55,12 @@ func New(def definition.Sink, o Options) (*Sink, error) {
 	}
 	for _, c := range s.overrides {
 		if !isValidName(c.Name) {
-			return nil, fmt.Errorf("%.80q in --columns cannot be the name of a column, which has 1 to %d bytes", c.Name, maxNameBytes)
+			return nil, fmt.Errorf("%.80q in --columns cannot be the name of a column; a name must have 1 to %d bytes", c.Name, maxNameBytes)
 		}
 	}
 	for i, name := range s.key {
 		if !isValidName(name) || isReserved(name) {
-			return nil, fmt.Errorf("%.80q in --key cannot be the name of a key column, which has 1 to %d bytes and is not %s or %s", name, maxNameBytes, rows.OtherColumn, revisionColumn)
+			return nil, fmt.Errorf("%.80q in --key cannot be the name of a key column; a name must have 1 to %d bytes and must not be %s or %s", name, maxNameBytes, rows.OtherColumn, revisionColumn)
 		}
 		if slices.ContainsFunc(s.key[:i], func(other string) bool { return strings.EqualFold(name, other) }) {
 			return nil, fmt.Errorf("column %q is listed twice in --key; remove one of the entries", name)

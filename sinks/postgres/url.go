@@ -129,7 +129,7 @@ func (s settings) config() (*pgconn.Config, error) {
 		// pgx offers no way to ignore this variable, except to name another service.
 		file, err := emptyServiceFile()
 		if err != nil {
-			return nil, fmt.Errorf("cannot override the node's environment variable PGSERVICE; unset it: %w", err)
+			return nil, fmt.Errorf("cannot make the sink ignore the environment variable PGSERVICE (%w); unset the variable and restart the node", err)
 		}
 		defer os.Remove(file)
 		client["servicefile"], client["service"] = file, "empty"

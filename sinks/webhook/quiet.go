@@ -145,7 +145,7 @@ func (q *quiet) lock(ctx context.Context, key quietKey) (release func(), err err
 		select {
 		case <-done:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("the webhook has not answered an earlier alert with the same key: %w", ctx.Err())
+			return nil, fmt.Errorf("cannot send the alert yet, because the webhook has not answered an earlier alert with the same key: %w", ctx.Err())
 		}
 	}
 }

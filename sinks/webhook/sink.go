@@ -75,7 +75,7 @@ func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
 	}
 	if value := s.header.Get("Authorization"); value != "" {
 		if s.authorization != "" {
-			return nil, errors.New("both the headers and the authorization value set the Authorization header; remove that line, or add --authorization none")
+			return nil, errors.New("both the headers and the authorization value set the Authorization header; remove Authorization from the headers, or add --authorization none")
 		}
 		s.authorization = value
 	}

@@ -127,7 +127,7 @@ func appendExact(dst []byte, x *exact) []byte {
 
 func (s *Stage) decodeHistory(b []byte, h *history) error {
 	if len(b) == 0 || b[0] != formatVersion {
-		return fmt.Errorf("the saved history of analytic functions has an unknown format version: %w", windows.ErrState)
+		return fmt.Errorf("the saved history of analytic functions has an unknown format version%.0w", windows.ErrState)
 	}
 	r := reader{rest: b[1:]}
 	*h = s.newHistory()
@@ -154,7 +154,7 @@ func (s *Stage) decodeHistory(b []byte, h *history) error {
 		}
 	}
 	if r.malformed || len(r.rest) > 0 {
-		return fmt.Errorf("the saved history of analytic functions is malformed: %w", windows.ErrState)
+		return fmt.Errorf("the saved history of analytic functions is malformed; %w", windows.ErrState)
 	}
 	return nil
 }

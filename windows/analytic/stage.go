@@ -173,7 +173,7 @@ func (s *Stage) fail(c *sql.AnalyticCall, reason string) {
 
 func (s *Stage) damaged(what string) {
 	if s.err == nil {
-		s.err = fmt.Errorf("cannot read the history of analytic functions: %s: %w", what, windows.ErrState)
+		s.err = fmt.Errorf("cannot read the history of analytic functions: %s; %w", what, windows.ErrState)
 	}
 }
 

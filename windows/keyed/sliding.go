@@ -135,7 +135,7 @@ func (s *Sliding) found(r *rowstore.Entry[run]) error {
 	if err := s.runs.Err(); err != nil || r != nil {
 		return err
 	}
-	return fmt.Errorf("a part of a sliding window's stored state is missing: %w", windows.ErrState)
+	return fmt.Errorf("a part of a sliding window's stored state is missing; %w", windows.ErrState)
 }
 
 // turn begins a new block if t lies beyond the current one. The instants of the block before have

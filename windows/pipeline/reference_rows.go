@@ -85,7 +85,7 @@ func (b *RowsBuilder) Rows() Rows { return Rows(b.text.String()) }
 func (b *RowsBuilder) CheckColumns() error {
 	for _, column := range slices.Sorted(maps.Keys(b.Types)) {
 		if !b.seen[column] && b.text.Len() > 0 {
-			return fmt.Errorf("a type is declared for the column %q, but the data has no such column; correct the name, or remove it from types", column)
+			return fmt.Errorf("a type is declared for the column %q, but the data has no such column; correct the name, or remove it from the declared column types", column)
 		}
 	}
 	return nil

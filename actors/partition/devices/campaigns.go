@@ -46,7 +46,7 @@ func (d *Core) campaignRecord(r *partition.Record) error {
 	case c == nil:
 		refused = fmt.Errorf("%w: %s", campaign.ErrNotFound, id)
 	case action == campaign.ActionForget && !c.Settled:
-		refused = fmt.Errorf("%w: campaign %s has not ended, or has open offers (updates that devices were offered and have not finished)", campaign.ErrState, id)
+		refused = fmt.Errorf("cannot delete campaign %s, because it has not ended or some devices have not finished the update that it offered them%.0w", id, campaign.ErrState)
 	case action == campaign.ActionForget:
 		d.values.put(nameCampaign+id, nil)
 		d.reply(r, partition.Reply{Campaign: c})
@@ -86,7 +86,7 @@ func checkCampaign(id string, c *campaign.Campaign) (*query.Query, error) {
 		return nil, fmt.Errorf("%w: invalid condition in campaign %s: %w", device.ErrArgument, id, err)
 	}
 	if q.From != query.Devices {
-		return nil, fmt.Errorf("%w: the condition of campaign %s must pick devices, not modules", device.ErrArgument, id)
+		return nil, fmt.Errorf("%w: the condition of campaign %s must select devices, not modules", device.ErrArgument, id)
 	}
 	return q, nil
 }

@@ -45,7 +45,7 @@ func (d *Core) refuseOnGateway(kind string, r *partition.Record) (bool, error) {
 	}
 	on, err := d.Mirrors()
 	if on {
-		d.reply(r, partition.Reply{Err: fmt.Errorf("%w: this node is an edge gateway, which only has copies of its hub's devices; send the request to the hub", device.ErrArgument)})
+		d.reply(r, partition.Reply{Err: fmt.Errorf("this node is an edge gateway, which only has copies of its hub's devices; send the request to the hub%.0w", device.ErrArgument)})
 	}
 	return on, err
 }
@@ -75,7 +75,7 @@ func (d *Core) beginMirror(r *partition.Record) error {
 		return err
 	}
 	if !on && d.counts.Total > 0 {
-		d.reply(r, partition.Reply{Err: fmt.Errorf("%w: the data directory belongs to a hub with %d devices; give the gateway an empty directory", device.ErrArgument, d.counts.Total)})
+		d.reply(r, partition.Reply{Err: fmt.Errorf("the data directory belongs to a hub with %d devices; give the gateway an empty directory%.0w", d.counts.Total, device.ErrArgument)})
 		return nil
 	}
 	d.values.put(nameMirror, []byte(mirrorMark))
@@ -91,7 +91,7 @@ func (d *Core) putMirror(r *partition.Record) error {
 	var m device.Mirror
 	err := m.UnmarshalBinary(r.Value)
 	if err == nil && m.Identity != nil && m.Identity.Ref() != ref {
-		err = fmt.Errorf("%w: the record's key and module header refer to %q, but its body refers to %q", device.ErrArgument, ref, m.Identity.Ref())
+		err = fmt.Errorf("%w: the log record that updates the gateway's copy of a device is addressed to %q, but its body refers to %q", device.ErrArgument, ref, m.Identity.Ref())
 	}
 	if err != nil {
 		return d.reject(r, err)

@@ -11,7 +11,7 @@ import (
 
 // ErrSession refuses a record of a session that is not the current one, or that
 // ends with its connection.
-var ErrSession = errors.New("the MQTT session is not the device's current persistent session")
+var ErrSession = errors.New("cannot update the stored MQTT session, because the session is not persistent or the device has started a newer session")
 
 // presence notes a connection and what of its session outlives it. A disconnect
 // of a session that is not the current one is ignored.

@@ -26,25 +26,25 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	for _, q := range queries {
 		accepts := d.OnLate == "accept" || d.OnOutOfOrder == "accept"
 		if accepts && q.HasOperator() {
-			return nil, fmt.Errorf("pipeline %q: the settings on_late and on_out_of_order cannot be 'accept' for a query with a stream join, an analytic function, a sliding window or a session window, because their rows cannot be revised; choose another action, or raise the settings 'late' and 'out_of_order': %w", d.Name, ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: the settings on_late and on_out_of_order cannot be 'accept' for a query with a stream join, an analytic function, a sliding window or a session window, because their rows cannot be revised; choose another action, or raise the settings 'late' and 'out_of_order'%.0w", d.Name, ErrDefinition)
 		}
 		if q.Window == nil {
 			continue
 		}
 		windowed = true
 		if q.Grace != 0 && d.Grace != 0 && q.Grace != d.Grace {
-			return nil, fmt.Errorf("pipeline %q: the setting grace is %s, but GRACE in the query is %s; remove one of them: %w", d.Name, span(d.Grace), span(q.Grace), ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: the setting grace is %s, but GRACE in the query is %s; remove one of them%.0w", d.Name, span(d.Grace), span(q.Grace), ErrDefinition)
 		}
 		q.Grace = max(q.Grace, d.Grace)
 		if accepts && (q.Input != nil || q.TwoStages && len(q.Over) > 0) {
-			return nil, fmt.Errorf("pipeline %q: setting on_late or on_out_of_order to accept is not supported yet if the query has a window over another window, or uses TIMESTAMP BY … OVER with groups that span several partitions; choose another action: %w", d.Name, ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: setting on_late or on_out_of_order to accept is not supported yet if the query has a window over another window, or uses TIMESTAMP BY … OVER with groups that span several partitions; choose another action%.0w", d.Name, ErrDefinition)
 		}
 		if q.Grace > 0 && !accepts {
-			return nil, fmt.Errorf("pipeline %q: GRACE requires that on_late or on_out_of_order is set to accept: %w", d.Name, ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: GRACE requires that on_late or on_out_of_order is set to accept%.0w", d.Name, ErrDefinition)
 		}
 	}
 	if d.Grace != 0 && !windowed {
-		return nil, fmt.Errorf("pipeline %q: the setting grace requires a query with a window; remove the setting: %w", d.Name, ErrDefinition)
+		return nil, fmt.Errorf("pipeline %q: the setting grace requires a query with a window; remove the setting%.0w", d.Name, ErrDefinition)
 	}
 	return queries, nil
 }

@@ -45,7 +45,7 @@ func CheckFunctions(d *Definition, queries []*sql.Query, engine FunctionEngine) 
 			}
 			checked = append(checked, f)
 			if err := engine.Check(&f, MaxCallTime); err != nil {
-				errs = append(errs, fmt.Errorf("pipeline %q: cannot load the function %s: %w: %w", d.Name, &f, err, ErrDefinition))
+				errs = append(errs, fmt.Errorf("pipeline %q: cannot load the function %s: %w%.0w", d.Name, &f, err, ErrDefinition))
 				if _, runaway := errors.AsType[*sql.Runaway](err); runaway {
 					return errors.Join(errs...) // each further one could take as long
 				}

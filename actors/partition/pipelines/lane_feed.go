@@ -111,7 +111,7 @@ func (l *lane) reach(offset int64) error {
 func (f *Feed) Join() error {
 	l, c := f.lane, f.lane.main
 	if l.core.suppressed || l.core.position != c.position {
-		return errors.New("a pipeline that is catching up on older records cannot run together with the partition's other pipelines until it has processed the same input records as they have")
+		return errors.New("internal error: a pipeline that was catching up on older records was switched to live processing before it had caught up")
 	}
 	l.tell()
 	if err := errors.Join(l.core.part(), c.part()); err != nil {

@@ -83,7 +83,7 @@ func (n *node) Result(res *windows.Result) (err error) {
 func (n *node) handOn(res *windows.Result) error {
 	p, q, env := n.pipeline, n.query, n.results
 	if err := env.Show(res); err != nil {
-		return fmt.Errorf("cannot decode the group key %x: %w", res.Key, err)
+		return fmt.Errorf("cannot decode the stored GROUP BY key %x: %w", res.Key, err)
 	}
 	row := &n.out
 	keep := q.Keep(env)

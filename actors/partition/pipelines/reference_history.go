@@ -166,7 +166,7 @@ func (n *node) useReferencesAt(t windows.Tick) error {
 			table, err = c.o.Reference(key, now)
 		}
 		if err != nil {
-			return fmt.Errorf("cannot load the reference data %s: %w", key, err)
+			return fmt.Errorf("cannot load the reference data '%s': %w", key, err)
 		}
 		_, name := spec.SplitReferenceKey(key)
 		past.tables.Set(name, table)

@@ -108,7 +108,7 @@ func (c *Core) activate(key string, id uint64) error {
 	}
 	table, err := c.o.Reference(key, id)
 	if err != nil {
-		return fmt.Errorf("cannot load the reference data %s: %w", key, err)
+		return fmt.Errorf("cannot load the reference data '%s': %w", key, err)
 	}
 	pipeline, name := spec.SplitReferenceKey(key)
 	c.tablesOf(pipeline).Set(name, table)
@@ -147,7 +147,7 @@ func (c *Core) UseReferences(newest map[string]uint64) (bool, error) {
 			return false, err
 		}
 		if !c.tablesOf(pipeline).Has(name) { // only a replay can do without
-			return false, fmt.Errorf("cannot switch the reference data %s to the requested version, because that version has been deleted", key)
+			return false, fmt.Errorf("cannot switch the reference data '%s' to the requested version, because that version has been deleted", key)
 		}
 		v := ReferenceVersion{ID: id, From: c.position}
 		if len(r.versions) > 0 && c.rules >= partition.Rules4 { // earlier checkpoints have no room for the time

@@ -253,7 +253,7 @@ func (c *Core) Check(checkpoint []Clock) error {
 			}
 			got, open := p.timeline.Clocks(), p.openWindows()
 			if got != want.Clocks || open != want.OpenWindows {
-				return fmt.Errorf("pipeline %q: recovery does not match the checkpoint: the recovered state has the clocks %+v and %d open windows, but the checkpoint has %+v and %d", p.def.Name, got, open, want.Clocks, want.OpenWindows)
+				return fmt.Errorf("pipeline %q: recovery does not match the checkpoint: the recovered state has the watermarks and timestamps %+v and %d open windows, but the checkpoint has %+v and %d", p.def.Name, got, open, want.Clocks, want.OpenWindows)
 			}
 		}
 	}

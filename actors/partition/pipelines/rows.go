@@ -63,7 +63,7 @@ func (p *pipeline) emitOf(q *sql.Query, env *sql.Env, res *windows.Result) error
 		return nil
 	}
 	if err := env.Show(res); err != nil {
-		return fmt.Errorf("cannot decode the group key %x: %w", res.Key, err)
+		return fmt.Errorf("cannot decode the stored GROUP BY key %x: %w", res.Key, err)
 	}
 	if keep := q.Keep(env); len(env.Errors) == 0 && !keep {
 		return nil

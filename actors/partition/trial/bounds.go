@@ -18,9 +18,9 @@ func size(e *partition.Effects) int { return e.Bytes() + e.Len()*rowOverhead }
 func (r *run) within(pending *partition.Effects) error {
 	switch {
 	case r.rows+pending.Len() > r.o.MaxRows:
-		return fmt.Errorf("the query produces more than %d rows; use fewer records or a longer hop: %w", r.o.MaxRows, ErrOptions)
+		return fmt.Errorf("the query produces more than %d rows; use fewer records or a longer window hop%.0w", r.o.MaxRows, ErrOptions)
 	case r.held+size(pending) > r.o.MaxBytes:
-		return fmt.Errorf("%w: the query produces more than %d MiB of rows at once; use fewer records or columns, or a longer hop", ErrMemory, r.o.MaxBytes>>20)
+		return fmt.Errorf("%w: the query produces more than %d MiB of rows at once; use fewer records or columns, or a longer window hop", ErrMemory, r.o.MaxBytes>>20)
 	}
 	return r.ctx.Err()
 }

@@ -151,21 +151,21 @@ func (r *run) take(inputs map[string][]Record) error {
 	for _, s := range r.sources {
 		name, ok := nameAmong(s.name, inputs)
 		if !ok {
-			return fmt.Errorf("the query reads %s, but no input has that name: %w", s.name, ErrOptions)
+			return fmt.Errorf("the query reads '%s', but no input has that name%.0w", s.name, ErrOptions)
 		}
 		used[name] = true
 		names = append(names, s.name)
 		s.records = slices.Clone(inputs[name])
 		for i := range s.records {
 			if p := s.records[i].Partition; p < 0 || p >= r.o.Partitions {
-				return fmt.Errorf("record %d of %s is in partition %d, but the source has only %d partitions: %w", i+1, s.name, p, r.o.Partitions, ErrOptions)
+				return fmt.Errorf("record %d of the input '%s' is in partition %d, but the source has only %d partitions%.0w", i+1, s.name, p, r.o.Partitions, ErrOptions)
 			}
 		}
 		s.arrive(r.ctx, payload.NewFormat(r.o.Definition.Payload()), r.o.InOrder, r.o.Twin)
 	}
 	for name := range inputs {
 		if !used[name] {
-			return fmt.Errorf("the query does not read %s; it reads %s: %w", name, strings.Join(names, ", "), ErrOptions)
+			return fmt.Errorf("the query does not read '%s'; it reads %s%.0w", name, strings.Join(names, ", "), ErrOptions)
 		}
 	}
 	return nil
@@ -212,7 +212,7 @@ func (r *run) apply(s *source) error {
 		return err
 	}
 	if err := core.Apply(&r.record); err != nil {
-		return fmt.Errorf("cannot process record %d of the input %s: %w", s.next, s.name, err)
+		return fmt.Errorf("cannot process record %d of the input '%s': %w", s.next, s.name, err)
 	}
 	if err := r.collect(core); err != nil {
 		return err
@@ -248,7 +248,7 @@ func (r *run) finish() error {
 			return err
 		}
 	}
-	return fmt.Errorf("the dry run cannot finish because windows are still open at the simulated time %s: %w", clock, ErrOptions)
+	return fmt.Errorf("the dry run cannot finish because windows are still open at the simulated time %s%.0w", clock, ErrOptions)
 }
 
 // tick moves the clock of all cores, and reports whether any of them still has state.

@@ -65,7 +65,7 @@ func (r *Record) Append(dst []byte) []byte {
 // Decode reads a record. Its Twin refers to b. The error wraps partition.ErrCorrupt.
 func Decode(b []byte) (Record, error) {
 	if len(b) < 2 || b[0] != formatVersion || Kind(b[1]) < KindStart || Kind(b[1]) > KindEnrichments {
-		return Record{}, fmt.Errorf("%w: a record of the twin history has an unknown version or kind; upgrade this node", partition.ErrCorrupt)
+		return Record{}, fmt.Errorf("a record of the twin history has an unknown version or kind; upgrade this node%.0w", partition.ErrCorrupt)
 	}
 	d := decoder{rest: b[2:]}
 	r := Record{Kind: Kind(b[1]), Seq: d.number(), Base: d.number(), Position: int64(d.number())}

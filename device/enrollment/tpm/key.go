@@ -99,7 +99,7 @@ func checkArea(area *tpm2.TPMTPublic) error {
 	// device could offer a storage root key of its own and read the secret.
 	a := area.ObjectAttributes
 	if !a.Restricted || !a.Decrypt || a.SignEncrypt || !a.FixedTPM || !a.FixedParent {
-		return errors.New("the TPM key is no endorsement key or storage root key: it must have the attributes restricted, decrypt, fixedTPM and fixedParent, and not sign")
+		return errors.New("the TPM key is neither an endorsement key nor a storage root key: it must have the attributes 'restricted', 'decrypt', 'fixedTPM' and 'fixedParent', and must not have 'sign'")
 	}
 	return nil
 }

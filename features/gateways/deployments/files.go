@@ -49,7 +49,7 @@ type storedChunk struct {
 	Gzip   []byte `json:"gzip"`
 }
 
-var errFull = fmt.Errorf("%w: the hub has no room for more files of edge deployments", device.ErrArgument)
+var errFull = fmt.Errorf("the hub has no room for more files of edge deployments%.0w", device.ErrArgument)
 
 func chunkKey(hash string, i int) string { return chunkPrefix + hash + "/" + strconv.Itoa(i) }
 

@@ -119,7 +119,7 @@ func (s *Server) serve(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	if !s.enter(edge.ID) {
-		return fmt.Errorf("%w: gateway %s has %d requests in flight", device.ErrBusy, edge.ID, maxPerGateway)
+		return fmt.Errorf("%w: gateway %s already has %d requests in flight; try again later", device.ErrBusy, edge.ID, maxPerGateway)
 	}
 	defer s.leave(edge.ID)
 	if err := connlimit.Identify(ctx, share.Device(edge.ID)); err != nil {

@@ -64,9 +64,9 @@ const (
 )
 
 var (
-	errEnded    = fmt.Errorf("the gateway's link for forwarding messages has ended, or a newer link of the gateway has replaced it: %w", ingest.ErrClosed)
-	errUpgrade  = fmt.Errorf("the hub takes messages from gateways only when all its nodes are upgraded: %w", device.ErrUnavailable)
-	errOverlaps = fmt.Errorf("%w: the gateway must wait for the outcome of a message batch before sending the next batch", ingest.ErrInvalid)
+	errEnded    = fmt.Errorf("the hub stopped processing a batch of messages from an edge gateway, because the gateway disconnected or reconnected; the gateway will send the batch again%.0w", ingest.ErrClosed)
+	errUpgrade  = fmt.Errorf("the hub accepts messages from edge gateways only when all its nodes are upgraded%.0w", device.ErrUnavailable)
+	errOverlaps = fmt.Errorf("%w: the gateway must wait for the hub to acknowledge a message batch before sending the next batch", ingest.ErrInvalid)
 )
 
 // Close ends the uplink. Appends that are in flight go on.

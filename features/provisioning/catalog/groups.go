@@ -117,7 +117,7 @@ func (c *Catalog) nextGroup(groups []enrollment.Enrollment, e enrollment.Enrollm
 	case ifMatch == "" && stored != nil:
 		return e, fmt.Errorf("%w: %s", enrollment.ErrGroupExists, stored.ID)
 	case ifMatch == "" && len(groups) >= enrollment.MaxGroups:
-		return e, fmt.Errorf("%w: a hub can have at most %d enrollment groups; delete a group first", enrollment.ErrTooManyGroups, enrollment.MaxGroups)
+		return e, fmt.Errorf("a hub can have at most %d enrollment groups; delete a group first%.0w", enrollment.MaxGroups, enrollment.ErrTooManyGroups)
 	case ifMatch != "" && stored == nil:
 		return e, err
 	case ifMatch != "":

@@ -111,7 +111,7 @@ func (l *Links) store(ctx context.Context, action string, c provisioningapi.HubC
 func (l *Links) Delete(ctx context.Context, host string, a device.Audit) error {
 	name := l.Name(host)
 	if name == enrollment.OwnHub {
-		return fmt.Errorf("%w: %s is this hub, which is always linked; set its weight to 0 to keep new devices away", device.ErrArgument, host)
+		return fmt.Errorf("%w: %s is this hub, which is always linked; set its weight to 0 so that no new devices are assigned to it", device.ErrArgument, host)
 	}
 	return l.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		if values[settingPrefix+name] == nil {

@@ -95,7 +95,7 @@ func (c *client) call(ctx context.Context, r request, later bool) ([]byte, error
 	cancel()
 	if err != nil {
 		c.metrics.skipped.Inc()
-		return nil, fmt.Errorf("%w: the linked hub %s was not called: %s", device.ErrUnavailable, c.name, err.Error())
+		return nil, fmt.Errorf("no request was sent to the linked hub %s: %s%.0w", c.name, err.Error(), device.ErrUnavailable)
 	}
 	started := c.now()
 	body, retryAfter, err := c.send(ctx, r)

@@ -19,7 +19,7 @@ type Registry interface {
 }
 
 // errNoETag keeps a step whose etag is missing from becoming an unconditional change.
-var errNoETag = fmt.Errorf("%w: cannot change the device conditionally, because the etag to compare is missing", device.ErrPrecondition)
+var errNoETag = fmt.Errorf("the device was not changed, because provisioning has no etag with which to detect a concurrent change%.0w", device.ErrPrecondition)
 
 // own is the hub that this node belongs to.
 type own struct {

@@ -108,7 +108,7 @@ func optionalKey(text string) (credential.Key, error) {
 func bareETag(etag string) (string, error) {
 	etag = strings.Trim(strings.TrimPrefix(etag, "W/"), `"`)
 	if etag == "" || etag == "*" || len(etag) > maxVersionText || strings.ContainsFunc(etag, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", errors.New("the etag is missing or invalid")
+		return "", errors.New("the etag is missing or invalid in the linked hub's response")
 	}
 	return etag, nil
 }

@@ -96,7 +96,7 @@ func (k collection) decodeBulk(c *rest.Call, rules bulkRules) (*bulk, error) {
 	}
 	for items.More() {
 		if len(b.objects) == rules.most {
-			return nil, fmt.Errorf("%w: a bulk request can contain at most %d entries", rest.ErrTooManyEnrollments, rules.most)
+			return nil, fmt.Errorf("a bulk request can contain at most %d entries%.0w", rules.most, rest.ErrTooManyEnrollments)
 		}
 		var object json.RawMessage
 		if err := items.Decode(&object); err != nil {

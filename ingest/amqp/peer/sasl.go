@@ -20,7 +20,7 @@ var errSignIn = errors.New("the user name or password is not valid")
 
 // ErrReported marks a sign-in error that the handler has reported itself, so that Options.Refused
 // is not called for it.
-var ErrReported = errors.New("see the list of refusals")
+var ErrReported = errors.New("the hub has recorded this failed sign-in in its list of refused connections")
 
 // Negotiator is a Handler with a SASL mechanism of its own. The mechanism is offered last, because
 // some clients choose the first mechanism that they know.

@@ -76,7 +76,7 @@ func (e *Exchange) Step(message []byte) (answer []byte, done bool, err error) {
 	stage := e.stage
 	e.stage = 2 // until the message is found good
 	if len(message) > maxMessage {
-		return nil, false, fmt.Errorf("the login message has %d bytes; at most %d are allowed: %w", len(message), maxMessage, ErrMessage)
+		return nil, false, fmt.Errorf("the login message has %d bytes; at most %d are allowed%.0w", len(message), maxMessage, ErrMessage)
 	}
 	switch stage {
 	case 0:
@@ -89,7 +89,7 @@ func (e *Exchange) Step(message []byte) (answer []byte, done bool, err error) {
 		answer, err = e.final(string(message))
 		return answer, err == nil, err
 	}
-	return nil, false, fmt.Errorf("unexpected message after the login has finished: %w", ErrMessage)
+	return nil, false, fmt.Errorf("unexpected message after the login has finished%.0w", ErrMessage)
 }
 
 // first reads gs2-header client-first-message-bare (RFC 5802 section 7):
@@ -98,27 +98,27 @@ func (e *Exchange) first(message string) ([]byte, error) {
 	flag, rest, ok1 := strings.Cut(message, ",")
 	authzid, bare, ok2 := strings.Cut(rest, ",")
 	if !ok1 || !ok2 {
-		return nil, fmt.Errorf("the SCRAM client-first message has no GS2 header: %w", ErrMessage)
+		return nil, fmt.Errorf("the SCRAM client-first message has no GS2 header%.0w", ErrMessage)
 	}
 	switch {
 	case strings.HasPrefix(flag, "p="):
 		return nil, ErrChannelBinding
 	case flag != "n" && flag != "y":
 		// "y" is a client that could bind the channel but was not offered to.
-		return nil, fmt.Errorf("the SCRAM client-first message has the unknown channel binding flag %.8q: %w", flag, ErrMessage)
+		return nil, fmt.Errorf("the SCRAM client-first message has the unknown channel binding flag %.8q%.0w", flag, ErrMessage)
 	}
 	e.binding = base64.StdEncoding.EncodeToString([]byte(message[:len(message)-len(bare)]))
 
 	attributes := strings.Split(bare, ",")
 	if strings.HasPrefix(bare, "m=") {
-		return nil, fmt.Errorf("the SCRAM client-first message requires an unsupported extension: %w", ErrMessage)
+		return nil, fmt.Errorf("the SCRAM client-first message requires an unsupported extension%.0w", ErrMessage)
 	}
 	if len(attributes) < 2 || !strings.HasPrefix(attributes[0], "n=") || !strings.HasPrefix(attributes[1], "r=") {
-		return nil, fmt.Errorf("the SCRAM client-first message must have the form n=name,r=nonce: %w", ErrMessage)
+		return nil, fmt.Errorf("the SCRAM client-first message must have the form n=name,r=nonce%.0w", ErrMessage)
 	}
 	for _, extension := range attributes[2:] {
 		if extension == "tokenauth=true" {
-			return nil, fmt.Errorf("delegation tokens are not supported; log in with a user name and password: %w", ErrMessage)
+			return nil, fmt.Errorf("delegation tokens are not supported; log in with a user name and password%.0w", ErrMessage)
 		}
 	}
 	name, err := saslname(attributes[0][2:])
@@ -127,18 +127,18 @@ func (e *Exchange) first(message string) ([]byte, error) {
 	}
 	nonce := attributes[1][2:]
 	if !printable(nonce) {
-		return nil, fmt.Errorf("the SCRAM client-first message has an invalid nonce: %w", ErrMessage)
+		return nil, fmt.Errorf("the SCRAM client-first message has an invalid nonce%.0w", ErrMessage)
 	}
 	if authzid != "" {
 		as, ok := strings.CutPrefix(authzid, "a=")
 		if !ok {
-			return nil, fmt.Errorf("the SCRAM client-first message has an invalid GS2 header: %w", ErrMessage)
+			return nil, fmt.Errorf("the SCRAM client-first message has an invalid GS2 header%.0w", ErrMessage)
 		}
 		if as, err = saslname(as); err != nil {
 			return nil, err
 		}
 		if as != name {
-			return nil, fmt.Errorf("logging in on behalf of another user is not supported; omit the authorization ID: %w", ErrMessage)
+			return nil, fmt.Errorf("logging in on behalf of another user is not supported; omit the authorization ID%.0w", ErrMessage)
 		}
 	}
 
@@ -177,24 +177,24 @@ func (e *Exchange) find() error {
 func (e *Exchange) final(message string) ([]byte, error) {
 	i := strings.LastIndex(message, ",p=")
 	if i < 0 {
-		return nil, fmt.Errorf("the SCRAM client-final message has no proof: %w", ErrMessage)
+		return nil, fmt.Errorf("the SCRAM client-final message has no proof%.0w", ErrMessage)
 	}
 	unproven, encoded := message[:i], message[i+len(",p="):]
 	attributes := strings.Split(unproven, ",")
 	if len(attributes) < 2 || !strings.HasPrefix(attributes[0], "c=") || !strings.HasPrefix(attributes[1], "r=") {
-		return nil, fmt.Errorf("the SCRAM client-final message must have the form c=binding,r=nonce,p=proof: %w", ErrMessage)
+		return nil, fmt.Errorf("the SCRAM client-final message must have the form c=binding,r=nonce,p=proof%.0w", ErrMessage)
 	}
 	if attributes[0][2:] != e.binding {
-		return nil, fmt.Errorf("the GS2 header in the SCRAM client-final message differs from the client-first message: %w", ErrMessage)
+		return nil, fmt.Errorf("the GS2 header in the SCRAM client-final message differs from the client-first message%.0w", ErrMessage)
 	}
 	// Older librdkafka, such as 2.0.2 of kcat in distributions, puts its own
 	// nonce before the whole once more. The proof covers ours all the same.
 	if r := attributes[1][2:]; r != e.nonce && r != e.client+e.nonce {
-		return nil, fmt.Errorf("the nonce in the SCRAM client-final message differs from the server's nonce: %w", ErrMessage)
+		return nil, fmt.Errorf("the nonce in the SCRAM client-final message differs from the server's nonce%.0w", ErrMessage)
 	}
 	proof, err := base64.StdEncoding.Strict().DecodeString(encoded)
 	if err != nil {
-		return nil, fmt.Errorf("the SCRAM client-final message has an invalid proof: %w", ErrMessage)
+		return nil, fmt.Errorf("the SCRAM client-final message has an invalid proof%.0w", ErrMessage)
 	}
 	v, known := e.verifier, e.claimed != Principal{}
 	auth := e.auth + "," + unproven
@@ -221,11 +221,11 @@ func saslname(s string) (string, error) {
 			b.WriteByte('=')
 			i += 2
 		default:
-			return "", fmt.Errorf("the user name contains a = that is not part of =2C or =3D: %w", ErrMessage)
+			return "", fmt.Errorf("the user name contains a = that is not part of =2C or =3D%.0w", ErrMessage)
 		}
 	}
 	if b.Len() == 0 {
-		return "", fmt.Errorf("the user name is empty: %w", ErrMessage)
+		return "", fmt.Errorf("the user name is empty%.0w", ErrMessage)
 	}
 	return b.String(), nil
 }

@@ -205,7 +205,7 @@ func (s *stream) take(n int64) bool {
 		s.left -= n
 	}
 	if s.total -= n; s.total < 0 {
-		s.err = fmt.Errorf("%w: the record batch has more than %d bytes when decompressed", ErrTooLarge, maxExpansion)
+		s.err = fmt.Errorf("the record batch has more than %d bytes when decompressed%.0w", maxExpansion, ErrTooLarge)
 		return false
 	}
 	return true

@@ -81,7 +81,7 @@ func (u *Unpacker) decompress(c Codec, block []byte, limit int) ([]byte, error) 
 		return nil, fmt.Errorf("%w: cannot decompress the %s data: %w", ErrRecords, c, err)
 	}
 	if out.Len() > limit {
-		return nil, fmt.Errorf("%w: the record batch has more than %d bytes when decompressed", ErrTooLarge, limit)
+		return nil, fmt.Errorf("the record batch has more than %d bytes when decompressed%.0w", limit, ErrTooLarge)
 	}
 	return out.Bytes(), nil
 }

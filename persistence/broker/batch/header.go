@@ -111,7 +111,7 @@ func AddSequence(seq, n int32) int32 {
 // there; not its checksum or records.
 func Peek(b []byte) (Header, error) {
 	if len(b) < HeaderBytes {
-		return Header{}, fmt.Errorf("%w: the record batch has %d bytes, but the header alone needs %d", ErrTruncated, len(b), HeaderBytes)
+		return Header{}, fmt.Errorf("the record batch has %d bytes, but the header alone needs %d%.0w", len(b), HeaderBytes, ErrTruncated)
 	}
 	if m := b[atMagic]; m != 2 {
 		return Header{}, fmt.Errorf("%w: it uses format %d", ErrMagic, m)
@@ -132,7 +132,7 @@ func Peek(b []byte) (Header, error) {
 		Count:          int32(be.Uint32(b[atCount:])),
 	}
 	if h.Length < HeaderBytes-lengthOverhead {
-		return Header{}, fmt.Errorf("%w: the record batch's length field (%d) is smaller than the header", ErrTruncated, h.Length)
+		return Header{}, fmt.Errorf("the record batch's length field (%d) is smaller than the header%.0w", h.Length, ErrTruncated)
 	}
 	if h.Size() > len(b) {
 		return Header{}, fmt.Errorf("%w: only %d of %d bytes are present", ErrTruncated, len(b), h.Size())

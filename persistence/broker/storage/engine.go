@@ -35,7 +35,7 @@ const (
 )
 
 // errCut is what a database that was cut off from its disk gets on writing.
-var errCut = errors.New("the log's database can no longer access the disk, because access was blocked after an earlier failure")
+var errCut = errors.New("the log's database has stopped using the disk after an earlier failure")
 
 // engine is the Pebble database, which is opened anew after a failure.
 type engine struct {

@@ -19,7 +19,7 @@ const spaceInterval = 50 * time.Millisecond
 
 // errFlush is told while the disk refuses memtables and has room nevertheless, as one
 // whose files are used up.
-var errFlush = errors.New("cannot write new files, although the disk has free space")
+var errFlush = errors.New("cannot write new files, although the disk has free space; check whether the file system has run out of inodes")
 
 // lacks says why no record may be taken, nil when there is room.
 func (s *space) lacks() error {

@@ -78,7 +78,7 @@ func readBlockList(r io.Reader) ([]store.Listed, error) {
 			case !isEntry:
 				return nil, badList("unknown element %.40q; expected Latest, Committed or Uncommitted", t.Name.Local)
 			case len(list) == store.MaxBlocks:
-				return nil, fmt.Errorf("%w: a block list can have at most %d blocks; send larger blocks", store.ErrTooManyBlocks, store.MaxBlocks)
+				return nil, fmt.Errorf("a block list can have at most %d blocks; send larger blocks%.0w", store.MaxBlocks, store.ErrTooManyBlocks)
 			default:
 				list, id = append(list, store.Listed{From: from}), id[:0]
 			}
@@ -90,7 +90,7 @@ func readBlockList(r io.Reader) ([]store.Listed, error) {
 			if depth--; depth == 1 {
 				text := strings.TrimSpace(string(id))
 				if len(text) > maxListedID {
-					return nil, fmt.Errorf("%w: the block ID that starts with %.100q… is too long", store.ErrBlockMissing, text)
+					return nil, fmt.Errorf("the block ID that starts with %.100q… is too long%.0w", text, store.ErrBlockMissing)
 				}
 				list[len(list)-1].ID, in.left = text, maxListEntry
 			}

@@ -115,7 +115,7 @@ func (s *Store) addWaiting(ctx context.Context, dir string) error {
 		return err
 	}
 	if n >= s.maxWaiting {
-		return fmt.Errorf("%w: this blob already has %d uncommitted blocks; commit them, or send larger blocks", ErrTooManyBlocks, n)
+		return fmt.Errorf("this blob already has %d uncommitted blocks; commit them, or send larger blocks%.0w", n, ErrTooManyBlocks)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -225,7 +225,7 @@ func (s *Store) Commit(ctx context.Context, ref Ref, list []Listed, p Properties
 		return p, err
 	}
 	if len(list) > MaxBlocks {
-		return p, fmt.Errorf("%w: a block list can have at most %d blocks; send larger blocks", ErrTooManyBlocks, MaxBlocks)
+		return p, fmt.Errorf("a block list can have at most %d blocks; send larger blocks%.0w", MaxBlocks, ErrTooManyBlocks)
 	}
 	dir := ref.waiting(at)
 	unlock, err := s.lock(ctx, lockBlocks, dir, filelock.Exclusive)
@@ -274,7 +274,7 @@ func (s *Store) Commit(ctx context.Context, ref Ref, list []Listed, p Properties
 	}
 	p, err = s.put(ctx, ref, content, p, blocks, freed, func(is *Properties) error {
 		if reused && (is == nil || is.ETag != was.ETag) {
-			return fmt.Errorf("%w: another request changed the blob while its blocks were being committed", ErrBlockMissing)
+			return fmt.Errorf("another request changed the blob while its blocks were being committed; upload the blocks again%.0w", ErrBlockMissing)
 		}
 		if check == nil {
 			return nil
@@ -342,7 +342,7 @@ func resolve(list []Listed, old, waiting []Block) (pieces []piece, reused bool, 
 			reused = reused || ok
 		}
 		if !ok {
-			return nil, false, fmt.Errorf("%w: no block has the ID %.100q", ErrBlockMissing, l.ID)
+			return nil, false, fmt.Errorf("no block has the ID %.100q%.0w", l.ID, ErrBlockMissing)
 		}
 		pieces = append(pieces, b)
 	}

@@ -128,7 +128,7 @@ func (s *Store) admit(ref Ref, size, quota int64) error {
 // for which it needs room on the disk but no quota.
 func (s *Store) write(ctx context.Context, ref Ref, size, freed int64, fill func(*os.File) error) (_ *Part, err error) {
 	if most := cmp.Or(s.o.MaxFile, maxSize); size > most {
-		return nil, fmt.Errorf("%w: the file has %s, but the maximum file size is %s", ErrTooLarge, disk.Size(size), disk.Size(most))
+		return nil, fmt.Errorf("the file has %s, but the maximum file size is %s%.0w", disk.Size(size), disk.Size(most), ErrTooLarge)
 	}
 	p := &Part{Size: size, store: s, ref: ref, reserved: max(0, cost(size)-freed), name: newPart("")}
 	if err := s.admit(ref, size, p.reserved); err != nil {

@@ -87,7 +87,7 @@ func decodeRecord(in io.Reader, withBlocks bool) (*record, []Block, error) {
 	}
 	r := &record{}
 	if err := json.Unmarshal(line, r); err != nil || r.Format != recordFormat {
-		return nil, nil, fmt.Errorf("%w: cannot decode the blob's properties in format version %d: %w", errRecord, r.Format, err)
+		return nil, nil, fmt.Errorf("cannot decode the blob's properties in format version %d: %w%.0w", r.Format, err, errRecord)
 	}
 	if !withBlocks {
 		return r, nil, nil

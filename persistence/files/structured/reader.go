@@ -36,7 +36,7 @@ type Reader struct {
 // announced for the whole message and for its content.
 func NewReader(message io.Reader, messageSize, contentSize int64) (*Reader, error) {
 	if contentSize < 0 || contentSize > messageSize || messageSize < overhead(0) {
-		return nil, fmt.Errorf("%w: a structured message of %d bytes cannot have %d bytes of content", ErrFormat, messageSize, contentSize)
+		return nil, fmt.Errorf("a structured message of %d bytes cannot have %d bytes of content%.0w", messageSize, contentSize, ErrFormat)
 	}
 	r := &Reader{message: message, contentLeft: contentSize, segmentSum: NewCRC64(), messageSum: NewCRC64()}
 	var header [headerSize]byte
@@ -47,13 +47,13 @@ func NewReader(message io.Reader, messageSize, contentSize int64) (*Reader, erro
 	r.segments = binary.LittleEndian.Uint16(header[11:])
 	switch {
 	case header[0] != version:
-		return nil, fmt.Errorf("%w: the structured message's version is %d, but only version %d is supported", ErrFormat, header[0], version)
+		return nil, fmt.Errorf("the structured message's version is %d, but only version %d is supported%.0w", header[0], version, ErrFormat)
 	case flags != flagCRC64:
-		return nil, fmt.Errorf("%w: the structured message's flags are %d, but must be %d (CRC64)", ErrFormat, flags, flagCRC64)
+		return nil, fmt.Errorf("the structured message's flags are %d, but must be %d (CRC64)%.0w", flags, flagCRC64, ErrFormat)
 	case size != uint64(messageSize):
-		return nil, fmt.Errorf("%w: the structured message's header states %d bytes, but the body has %d", ErrFormat, size, messageSize)
+		return nil, fmt.Errorf("the structured message's header states %d bytes, but the body has %d%.0w", size, messageSize, ErrFormat)
 	case messageSize-contentSize != overhead(int64(r.segments)):
-		return nil, fmt.Errorf("%w: a structured message of %d bytes in %d segments cannot have %d bytes of content", ErrFormat, messageSize, r.segments, contentSize)
+		return nil, fmt.Errorf("a structured message of %d bytes in %d segments cannot have %d bytes of content%.0w", messageSize, r.segments, contentSize, ErrFormat)
 	}
 	return r, nil
 }
@@ -85,7 +85,7 @@ func (r *Reader) nextSegment() error {
 	}
 	if r.segment == r.segments {
 		if r.contentLeft > 0 {
-			return fmt.Errorf("%w: the structured message's segments are %d bytes shorter than the declared content length", ErrFormat, r.contentLeft)
+			return fmt.Errorf("the structured message's segments are %d bytes shorter than the declared content length%.0w", r.contentLeft, ErrFormat)
 		}
 		if err := r.verify(r.messageSum); err != nil {
 			return err
@@ -99,7 +99,7 @@ func (r *Reader) nextSegment() error {
 	}
 	number, size := binary.LittleEndian.Uint16(header[:]), binary.LittleEndian.Uint64(header[2:])
 	if number != r.segment {
-		return fmt.Errorf("%w: expected segment %d of the structured message, but found segment %d", ErrFormat, r.segment, number)
+		return fmt.Errorf("expected segment %d of the structured message, but found segment %d%.0w", r.segment, number, ErrFormat)
 	}
 	if size > uint64(r.contentLeft) {
 		return fmt.Errorf("%w: segment %d states %d bytes, but only %d bytes of content are left", ErrFormat, r.segment, size, r.contentLeft)
