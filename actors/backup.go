@@ -41,7 +41,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 		ID string `json:"id"`
 	}
 	if err := json.Unmarshal(values[settings.Hub], &hub); err != nil {
-		return backup.Summary{}, fmt.Errorf("cannot parse the stored setting %s: %w", settings.Hub, err)
+		return backup.Summary{}, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", settings.Hub, err)
 	}
 	header.HubID = hub.ID
 	out, err := backup.NewWriter(w, header, hubKey)
@@ -146,7 +146,7 @@ func (n *Node) awaitCommit(ctx context.Context, p int32, at int64) (*eventlog.Ch
 			return c, nil
 		}
 		if !pause.For(ctx, backupPollInterval) {
-			return nil, fmt.Errorf("cannot start the backup: %s has committed its input only up to offset %d, but must reach offset %d: %w", n.CoreName(p), c.Offset, at, device.ErrUnavailable)
+			return nil, fmt.Errorf("cannot start the backup: partition %s is still processing earlier device changes (it is at offset %d of %d): %w", n.CoreName(p), c.Offset, at, device.ErrUnavailable)
 		}
 	}
 }

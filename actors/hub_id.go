@@ -96,7 +96,7 @@ func (n *Node) nameHub(ctx context.Context) (string, error) {
 
 func parseHub(v []byte, hub *hubSetting) error {
 	if err := json.Unmarshal(v, hub); err != nil {
-		return fmt.Errorf("cannot parse the stored setting %s: %w", settings.Hub, err)
+		return fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", settings.Hub, err)
 	}
 	return nil
 }

@@ -54,5 +54,5 @@ func (u *methodsUnderWay) mayMove(p int32, now time.Time) error {
 	if now.Sub(u.asked[p]) >= awaitMethods {
 		return nil
 	}
-	return fmt.Errorf("cannot move partition %d to another node while its devices have %d direct method calls in progress%.0w", p, u.calls[p], device.ErrBusy)
+	return fmt.Errorf("cannot move partition %d to another node while its devices have %d direct method calls in progress; the partition can move when the calls have finished%.0w", p, u.calls[p], device.ErrBusy)
 }

@@ -76,7 +76,7 @@ func (d *deviceActor) invoke(ctx actor.Context, m *invoke) {
 	}
 	p := d.node.PartitionOf(d.ref.Device)
 	if !d.node.MayAnswer(p) {
-		c.reply(methodEnd{stalled: true, err: fmt.Errorf("%w: the direct method was not sent because the node that serves the device (partition %d) cannot write to the event log; try again later", device.ErrUnavailable, p)})
+		c.reply(methodEnd{stalled: true, err: fmt.Errorf("%w: the direct method was not sent because the node that serves the device (partition %d) cannot write to the event log", device.ErrUnavailable, p)})
 		return
 	}
 	if d.sendMethod(c) {

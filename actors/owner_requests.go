@@ -72,7 +72,7 @@ func (o *owners) owner(ctx context.Context, p int32) (process string, claim int6
 		return process == o.node.life && o.table.Taken(p) || process != o.node.life && o.table.Live(process)
 	})
 	if err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("partition %d is moving to another node: %w", p, device.ErrUnavailable)
+		err = fmt.Errorf("the request needs data in partition %d, which is moving to another node: %w", p, device.ErrUnavailable)
 	}
 	return process, claim, err
 }
@@ -92,7 +92,7 @@ func (o *owners) Ask(ctx context.Context, p int32, m any) (any, error) {
 		}
 		if !again || !errors.Is(err, errNotOwner) && !errors.Is(err, peers.ErrUnreachable) {
 			if err != nil && !errors.Is(err, device.ErrBusy) && ctx.Err() == nil {
-				err = fmt.Errorf("the request to partition %d on node %s failed: %w: %w", p, process, device.ErrUnavailable, err)
+				err = fmt.Errorf("the request needs data in partition %d, but forwarding the request to node %s failed: %w: %w", p, process, device.ErrUnavailable, err)
 			}
 			return answer, err
 		}
@@ -103,7 +103,7 @@ func (o *owners) Ask(ctx context.Context, p int32, m any) (any, error) {
 		})
 		cancel()
 		if err != nil {
-			return nil, fmt.Errorf("the request to partition %d on node %s failed: %w", p, process, device.ErrUnavailable)
+			return nil, fmt.Errorf("the request needs data in partition %d, but forwarding the request to node %s failed: %w", p, process, device.ErrUnavailable)
 		}
 	}
 }

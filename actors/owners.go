@@ -146,7 +146,7 @@ func (o *owners) followJournal(ctx context.Context) error {
 	}
 	return o.node.log.FollowCommits(ctx, o.node.topics.Journal, from, func(r *eventlog.Record) {
 		if err := o.node.group.Journaled(string(r.Key), r.Value); err != nil {
-			o.node.logger.Error("cannot decode a record of the journal topic", "core", string(r.Key), "offset", r.Offset, "err", err)
+			o.node.logger.Error("cannot decode a record of the journal topic (the hub's recovery log), so this node skips the record; check that all nodes run the same version", "core", string(r.Key), "offset", r.Offset, "err", err)
 		}
 	}, nil)
 }
@@ -162,7 +162,7 @@ func (o *owners) newest(ctx context.Context) (from map[int32]int64, err error) {
 		if found {
 			c, err := eventlog.DecodeCheckpoint(r.Value)
 			if err != nil {
-				return 0, fmt.Errorf("cannot decode the checkpoint of %s at offset %d: %w", core, r.Offset, err)
+				return 0, fmt.Errorf("cannot decode the checkpoint of partition %s at offset %d: %w", core, r.Offset, err)
 			}
 			o.change(func() { o.table.Committed(p, commitOf(c, r.Offset), 0) })
 		}
@@ -189,7 +189,7 @@ func (o *owners) committed(r *eventlog.Record) {
 	}
 	c, err := eventlog.DecodeCheckpoint(r.Value)
 	if err != nil {
-		o.node.logger.Error("cannot decode a checkpoint, so the owner of its partition is unknown", "core", core, "offset", r.Offset, "err", err)
+		o.node.logger.Error("cannot decode a checkpoint, so the owner of its partition is unknown to this node; check that all nodes run the same version", "core", core, "offset", r.Offset, "err", err)
 		return
 	}
 	o.mu.Lock()
@@ -208,7 +208,7 @@ func (o *owners) committed(r *eventlog.Record) {
 		}
 	}
 	if lost {
-		o.node.logger.Warn("another node has taken over a partition", "partition", p, "process", c.Node)
+		o.node.logger.Warn("another node has taken over a partition; this node stops processing that partition's devices and pipelines", "partition", p, "process", c.Node)
 		o.leave(p)
 	}
 	if moved {

@@ -64,7 +64,7 @@ func (o *owners) followCut() {
 	n := o.node
 	if noLog := n.LogSilent(); noLog != o.hadNoLog {
 		if err := o.peers.Update(func(m *peers.Member) { m.NoLog = noLog }); err != nil {
-			n.logger.Warn("cannot notify the other nodes whether this node can reach the log", "err", err)
+			n.logger.Warn("cannot notify the other nodes whether this node can reach the log; failover may be delayed, so check the network between the nodes", "err", err)
 		}
 		o.hadNoLog = noLog
 	}

@@ -61,7 +61,7 @@ func (o *owners) report() placement.Report {
 func (o *owners) reported(r *eventlog.Record) {
 	var report placement.Report
 	if err := json.Unmarshal(eventlog.ReportOf(r), &report); err != nil || report.Process == "" {
-		o.node.logger.Warn("skipping another node's connectivity report that cannot be decoded", "partition", r.Partition, "offset", r.Offset, "err", err)
+		o.node.logger.Warn("skipping another node's connectivity report that cannot be decoded; check that all nodes run the same version", "partition", r.Partition, "offset", r.Offset, "err", err)
 		return
 	}
 	o.change(func() { o.table.Reported(report, o.since()) })

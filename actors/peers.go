@@ -38,7 +38,7 @@ type PeerNeeds struct {
 }
 
 // errNotOwner: a message came to a process that does not have the partition.
-var errNotOwner = errors.New("another node owns the partition")
+var errNotOwner = errors.New("the request reached the wrong node, because another node owns the partition with the requested data; try again")
 
 // askProcess sends a message to another process and returns its answer.
 func (n *Node) askProcess(ctx context.Context, process string, p int32, claim int64, m any) (any, error) {
@@ -86,7 +86,7 @@ func (n *Node) postProcess(process string, p int32, claim int64, m any) error {
 func (n *Node) handle(in *peers.Incoming) {
 	m, err := n.codec.Decode(in.Body)
 	if err != nil {
-		n.logger.Warn("cannot decode a message from another node", "process", in.From, "err", err)
+		n.logger.Warn("cannot decode a message from another node; check that all nodes run the same version", "process", in.From, "err", err)
 		n.respond(in, nil, err)
 		return
 	}
@@ -118,7 +118,7 @@ func (n *Node) handle(in *peers.Incoming) {
 		}
 	default:
 		if !n.TakeReplies(m) {
-			n.logger.Warn("another node sent a request as a one-way message; ignoring it", "process", in.From, "type", fmt.Sprintf("%T", m))
+			n.logger.Warn("another node sent a request as a one-way message; ignoring it; check that all nodes run the same version", "process", in.From, "type", fmt.Sprintf("%T", m))
 		}
 	}
 }

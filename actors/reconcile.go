@@ -17,7 +17,7 @@ func (n *Node) reconcileLoop(ctx context.Context) error {
 		n.reconcile(ctx)
 		n.reconciled.reach(version)
 		if err := n.followUpgrade(ctx, &u); err != nil && ctx.Err() == nil {
-			n.logger.Warn("cannot check whether all nodes are upgraded", "err", err)
+			n.logger.Warn("cannot check whether all nodes are upgraded; new features stay off, and the node tries again in a few seconds", "err", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -32,10 +32,10 @@ func (n *Node) reconcile(ctx context.Context) {
 	n.reconciling.Lock()
 	defer n.reconciling.Unlock()
 	if err := n.Router.Reconcile(ctx); err != nil && ctx.Err() == nil {
-		n.logger.Warn("cannot apply the hub's routing configuration", "err", err)
+		n.logger.Warn("cannot apply the hub's routing configuration; route changes may not be in effect on this node, which tries again in a few seconds", "err", err)
 	}
 	if err := n.Runner.Reconcile(ctx); err != nil && ctx.Err() == nil {
-		n.logger.Warn("cannot apply the hub's pipeline definitions", "err", err)
+		n.logger.Warn("cannot apply the hub's pipeline definitions; pipeline changes may not be in effect on this node, which tries again in a few seconds", "err", err)
 	}
 }
 

@@ -21,7 +21,7 @@ type (
 // Reporter creates this node's report for a request of another node.
 type Reporter func(request []byte) ([]byte, error)
 
-var errNoReporter = errors.New("the node is still starting")
+var errNoReporter = errors.New("the node is still starting; try again in a few seconds")
 
 // SetReporter sets the function that answers the CollectReports calls of other nodes.
 func (n *Node) SetReporter(r Reporter) { n.reporter.Store(&r) }

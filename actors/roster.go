@@ -38,7 +38,7 @@ func (n *Node) advertise(ctx context.Context) error {
 			if err := n.settings.Advertise(ctx, n.life, self.Gossip, n.now()); err == nil {
 				renewed = time.Now()
 			} else if ctx.Err() == nil {
-				n.logger.Warn("cannot publish this node's cluster address to the other nodes", "err", err)
+				n.logger.Warn("cannot publish this node's cluster address to the other nodes; new nodes may not find this node, which will try again", "err", err)
 			}
 		}
 		pause.For(ctx, rosterCheckEvery)

@@ -81,7 +81,7 @@ func (n *Node) EndUplinksElsewhere(ctx context.Context, gateway string) (confirm
 		}
 		if !pause.For(ctx, uplinkRetry) {
 			slices.Sort(awaited)
-			return false, fmt.Errorf("the hub cannot accept messages from gateway %s yet, because messages from the gateway's previous connection may still be in flight on these nodes: %s%.0w", gateway, strings.Join(awaited, ", "), device.ErrUnavailable)
+			return false, fmt.Errorf("the hub cannot accept messages from gateway %s yet (the gateway will try again), because messages from the gateway's previous connection may still be in flight on these nodes: %s%.0w", gateway, strings.Join(awaited, ", "), device.ErrUnavailable)
 		}
 	}
 }

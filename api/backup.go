@@ -37,7 +37,7 @@ func (a *Admin) backup(_ context.Context, c *rest.Call) error {
 	if err == nil || c.Status == 0 {
 		return err
 	}
-	a.Log.Error("backup was interrupted", "request", c.RequestID, "err", err)
+	a.Log.Error("backup was interrupted, so the client's backup file is incomplete; run the backup again", "request", c.RequestID, "err", err)
 	panic(http.ErrAbortHandler)
 }
 

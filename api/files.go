@@ -96,7 +96,7 @@ func (a *Admin) getFile(_ context.Context, c *rest.Call) error {
 		return err
 	}
 	if _, err := io.Copy(w, f); err != nil && !errors.Is(err, errGone) {
-		a.Log.Error("a file download was interrupted", "request", c.RequestID, "err", err)
+		a.Log.Error("a file download was interrupted, so the client received only part of the file; download the file again", "request", c.RequestID, "err", err)
 		panic(http.ErrAbortHandler)
 	}
 	return nil

@@ -85,7 +85,7 @@ func (c *Cluster) Stop(ctx context.Context) error {
 		case <-c.ended:
 			return nil
 		case <-ctx.Done():
-			return fmt.Errorf("the node's device actors did not shut down in time: %w", ctx.Err())
+			return fmt.Errorf("the node's device actors (the handlers of device requests) did not shut down in time: %w", ctx.Err())
 		}
 	}
 	c.stopping = true
@@ -116,7 +116,7 @@ func (c *Cluster) Stop(ctx context.Context) error {
 			}
 		}
 		c.mu.Unlock()
-		err = fmt.Errorf("%d device actors were still busy at shutdown: %w", n, ctx.Err())
+		err = fmt.Errorf("%d device actors (the handlers of device requests) were still busy at shutdown: %w", n, ctx.Err())
 	}
 	close(c.ended)
 	c.system.Shutdown()

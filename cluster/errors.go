@@ -12,17 +12,17 @@ var (
 	// ErrFull is the ErrBusy for Options.MaxActivations. It also has a method Full() bool.
 	ErrFull error = atLimit{}
 	// ErrStopped: the cluster is stopping or has stopped.
-	ErrStopped = errors.New("the cluster is stopped on this node, which accepts no more device requests")
+	ErrStopped = errors.New("this node is shutting down and accepts no more device requests; try another node, or try again later")
 	// ErrFailed: the device actor ended before it answered, most often because it
 	// panicked. Whether the message took effect is not known.
-	ErrFailed = errors.New("the device actor stopped before it responded")
+	ErrFailed = errors.New("the node's handler for the device stopped before it responded (try again)")
 	// ErrNoPartition: Options.Partitions knows no partition for the device id.
-	ErrNoPartition = errors.New("the device ID does not map to any partition")
+	ErrNoPartition = errors.New("internal error: the device ID does not map to any partition")
 )
 
 // errUndelivered: the actor had stopped when the message reached it, so nobody
 // has seen the message and it may be sent again.
-var errUndelivered = errors.New("the message was not delivered, because the device actor had already stopped")
+var errUndelivered = errors.New("the request was not delivered, because the node's handler for the device had already stopped (try again)")
 
 type busy struct{}
 

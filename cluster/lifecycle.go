@@ -67,7 +67,7 @@ func (c *Cluster) receiveRecovered(a *activation, ctx actor.ReceiverContext, env
 
 func (c *Cluster) fail(a *activation, env *actor.MessageEnvelope, reason any) {
 	c.metrics.failed.Inc()
-	c.log.Error("device actor panicked and is stopped", "device", a.id,
+	c.log.Error("device actor panicked and is stopped, so the device's pending requests fail; report this bug with the stack trace", "device", a.id,
 		"message", fmt.Sprintf("%T", env.Message), "panic", reason, "stack", string(debug.Stack()))
 	c.mu.Lock()
 	a.failed = true

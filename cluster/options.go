@@ -65,7 +65,7 @@ type Options struct {
 func (o Options) withDefaults() (Options, error) {
 	var missing []error
 	if o.Partitions == nil {
-		missing = append(missing, errors.New("the option Partitions is required; set it to the log's partitioner"))
+		missing = append(missing, errors.New("internal error: the option Partitions is required; set it to the log's partitioner"))
 	}
 	if o.DeviceProps == nil {
 		missing = append(missing, errors.New("the option DeviceProps is required; set it to the function that creates device actors"))

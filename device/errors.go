@@ -18,7 +18,7 @@ var (
 	ErrTooManyModules       = errors.New("too many modules")                                                    // 413003
 	ErrScope                = errors.New("unknown device scope")                                                // 400, InvalidDeviceScope
 	ErrBusy                 = errors.New("too many requests")                                                   // 429001; slow down and try again
-	ErrUnavailable          = errors.New("temporarily unavailable")                                             // 503001; try again
+	ErrUnavailable          = errors.New("temporarily unavailable (try again later)")                           // 503001; try again
 	ErrNoObject             = errors.New("not found")                                                           // 404, admin only: pipeline, topic, policy, index
 	ErrNoHistory            = errors.New("the requested history is no longer available")                        // 410, admin only
 	ErrCorrupt              = errors.New("corrupt record")                                                      // stored bytes that this code can't read

@@ -122,7 +122,7 @@ func (g *gateway) moduleKey(ctx context.Context, module string) (string, []byte,
 func (g *gateway) trustBundle(p *hub.Parts) (bundle []byte) {
 	certificates, err := p.Identity.CACertificates()
 	if err != nil {
-		g.logger.Warn("cannot give a module the gateway's CA", "err", err)
+		g.logger.Warn("cannot give a module the gateway's CA certificate; the module's TLS connections to the gateway may fail", "err", err)
 	}
 	for _, c := range certificates {
 		bundle = append(bundle, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)

@@ -72,7 +72,7 @@ func (w *clusterWatch) observe(o *actors.Outlook, now time.Time) {
 	switch lost := !w.noLogSince.IsZero(); {
 	case o.LogSilent && !lost:
 		w.noLogSince = now
-		w.logger.Error("the log is not responding; this node cannot acknowledge messages")
+		w.logger.Error("the log is not responding; this node cannot acknowledge messages from devices, so check the log's brokers and the network")
 	case !o.LogSilent && lost:
 		w.logger.Info("the log is responding again", "after", now.Sub(w.noLogSince).Round(time.Second))
 		w.noLogSince = time.Time{}
@@ -159,13 +159,13 @@ func (w *clusterWatch) logChange(n *watchedNode, state string, restarted bool) {
 	logger := w.logger.With("node", n.Node, "process", n.Process)
 	switch {
 	case state == api.NodeGone:
-		logger.Warn("node went down without being drained", "address", n.Address, "next", forgetAdvice(n.Node))
+		logger.Warn("node went down without being drained; the remaining nodes take over its partitions", "address", n.Address, "next", forgetAdvice(n.Node))
 	case state == api.NodeCutOff:
-		logger.Warn("node is running, but this node cannot reach it", "address", n.Address)
+		logger.Warn("node is running, but this node cannot reach it; check the network and the firewall between the nodes", "address", n.Address)
 	case state == nodeNoLog:
-		logger.Warn("node cannot reach the log")
+		logger.Warn("node cannot reach the log, so that node cannot store device messages; check its connection to the log's brokers")
 	case state == nodeAside:
-		logger.Warn("node has stopped serving devices because of a network split")
+		logger.Warn("node has stopped serving devices because of a network split; check the network between the nodes")
 	case n.State == "":
 		logger.Info("node joined the hub")
 	case restarted:
@@ -207,7 +207,7 @@ func (w *clusterWatch) observePartitions(o *actors.Outlook, now time.Time) {
 		}
 	}
 	for p, numbers := range failed {
-		w.logger.Warn("partitions are unavailable", "cause", troubleText(p, numbers))
+		w.logger.Warn("partitions are unavailable, so their devices and pipelines must wait; run gemello cluster for details", "cause", troubleText(p, numbers))
 	}
 	if len(served) > 0 {
 		w.logger.Info("partitions are available again", "partitions", numbersText(served))

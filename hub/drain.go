@@ -112,7 +112,7 @@ func (d *Drain) serving(ctx context.Context, node leaver, logger *slog.Logger) *
 		if d.HasOthers() {
 			logger.Info("leaving the cluster; other nodes are taking over")
 			if err := node.Leave(); err != nil {
-				logger.Error("cannot notify the other nodes that this node is leaving", "err", err)
+				logger.Error("cannot notify the other nodes that this node is leaving; they take over its devices only after this node has stopped", "err", err)
 			}
 		} else {
 			logger.Info("received a drain request; the node is shutting down", "in", drainNotice)
@@ -184,7 +184,7 @@ func (n *nodeServers) vacate(s *service, gates ...gate) error {
 	}
 	all.Go(func() error { return n.node.AwaitMoved(s) })
 	if err := all.Wait(); err != nil {
-		n.Env.Logger.Warn("the node is stopping before all devices and partitions have moved to other nodes", "err", err)
+		n.Env.Logger.Warn("the node is stopping before all devices and partitions have moved to other nodes; the remaining devices must reconnect", "err", err)
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func (e *eventsAdapter) hubCreated(ctx context.Context) (time.Time, error) {
 func (e *eventsAdapter) Partition(ctx context.Context, partition int32) (amqp.EventPartition, error) {
 	p, err := e.feed.Partition(ctx, partition)
 	if errors.Is(err, eventlog.ErrNoTopic) {
-		err = fmt.Errorf("%w: partition %d does not exist", ingest.ErrNotFound, partition)
+		err = fmt.Errorf("%w: partition %d does not exist in the hub's events endpoint", ingest.ErrNotFound, partition)
 	}
 	return amqp.EventPartition{Start: p.Start, End: p.End, First: p.First, Newest: amqp.NewestEvent(p.Newest)}, err
 }

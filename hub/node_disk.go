@@ -136,7 +136,7 @@ func (d *nodeDisk) tellChange(logger *slog.Logger) {
 		return
 	}
 	if err := d.tell(d.wrong); err != nil {
-		logger.Warn("cannot notify the other nodes of this node's disk status", "err", err)
+		logger.Warn("cannot notify the other nodes of this node's disk status; the node will try again", "err", err)
 		return
 	}
 	d.told = d.wrong
@@ -163,7 +163,7 @@ func (d *nodeDisk) watch(log *broker.Server, logger *slog.Logger) (stop func()) 
 			d.tellChange(logger)
 			switch {
 			case err != nil && said.IsZero():
-				logger.Error("cannot write to the disk; device messages are not acknowledged", "why", err.Error())
+				logger.Error("cannot write to the disk; device messages are not acknowledged until the disk is writable, so free some space or repair the disk", "why", err.Error())
 				said = since
 			case err == nil && !said.IsZero():
 				logger.Info("the disk is writable again", "after", time.Since(said).Round(time.Second))

@@ -80,7 +80,7 @@ func (p pipelinesAdapter) answer(ctx context.Context, applied []streams.Applied,
 		out = append(out, one)
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("%w: the pipeline was deleted while it was being applied", device.ErrNoObject)
+		return nil, fmt.Errorf("%w: the pipeline was deleted while it was being applied; apply the pipeline again if you still need it", device.ErrNoObject)
 	}
 	return out, nil
 }

@@ -118,7 +118,7 @@ func parseGivenRetention(value []byte) (given givenRetention, err error) {
 		return nil, nil
 	}
 	if err := json.Unmarshal(value, &given); err != nil {
-		return nil, fmt.Errorf("cannot parse the stored setting %s: %w", settings.Retention, err)
+		return nil, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", settings.Retention, err)
 	}
 	return given, nil
 }

@@ -56,7 +56,7 @@ func (e exportAdapter) Export(ctx context.Context, r exportapi.Request, w io.Wri
 	count, err := export.Write(ctx, e.topics.log, request, w)
 	switch {
 	case errors.Is(err, eventlog.ErrNoTopic):
-		err = fmt.Errorf("%w: topic %q was deleted", device.ErrNoObject, r.Topic)
+		err = fmt.Errorf("%w: topic %q was deleted during the export", device.ErrNoObject, r.Topic)
 	case errors.Is(err, export.ErrOvertaken):
 		err = fmt.Errorf("%w: %w", api.ErrConflict, err)
 	}

@@ -17,7 +17,7 @@ var (
 	ErrNotFound     = errors.New("not found")
 	ErrTooLarge     = errors.New("too large")
 	ErrInvalid      = errors.New("invalid request")
-	ErrPrecondition = errors.New("version does not match")
+	ErrPrecondition = errors.New("the twin's version does not match")
 	ErrClosed       = errors.New("the client's connection is closed")
 )
 

@@ -83,7 +83,7 @@ func (p *partition) deadLetter(ctx context.Context, r *Record, cause error) erro
 	if o.Topic == o.DeadLetterTopic {
 		// Two sinks that reject each other's dead letters would otherwise never stop.
 		if from := originOf(r); from.Sink != "" && from.Source == o.DeadLetterTopic {
-			o.Logger.Warn("a sink skipped a rejected record that is another sink's dead letter about a dead letter", "partition", r.Partition, "offset", r.Offset, "err", cause)
+			o.Logger.Warn("a sink skipped a record that its destination rejected; no dead letter is written, because the record already reports an undeliverable dead letter and would cause a loop", "partition", r.Partition, "offset", r.Offset, "err", cause)
 			p.skip(r)
 			return nil
 		}

@@ -163,7 +163,7 @@ func (w *Worker) reportFailing() {
 	case err != nil && w.status.Since.IsZero():
 		w.status.Since = w.o.Now()
 		set(w.o.Meters.Failing, 1)
-		w.o.Logger.Warn("a sink cannot deliver records and keeps trying", "err", err)
+		w.o.Logger.Warn("a sink cannot deliver records and keeps trying; the records wait in the topic until its retention ends", "err", err)
 	case err == nil && !w.status.Since.IsZero():
 		w.status.Since = time.Time{}
 		set(w.o.Meters.Failing, 0)

@@ -62,7 +62,7 @@ func New(o Options) (*Operator, error) {
 		return nil, err
 	}
 	if len(o.Aggregates) > MaxAggregates {
-		return nil, fmt.Errorf("the query has %d aggregates, and the limit is %d%.0w", len(o.Aggregates), MaxAggregates, ErrOptions)
+		return nil, fmt.Errorf("the query has %d aggregates, and the limit is %d; split the query%.0w", len(o.Aggregates), MaxAggregates, ErrOptions)
 	}
 	for _, a := range o.Aggregates {
 		if a.Kind > Collect || a.Overflow > OverflowSaturate || a.Kind != CountAll && a.Arg < 0 ||

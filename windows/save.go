@@ -201,7 +201,7 @@ func (o *Operator) Load(s State) error {
 		return nil
 	}
 	if len(meta) < 9 || meta[0] != stateVersion {
-		return o.fail(fmt.Errorf("the open windows were saved in an unknown format version%.0w", ErrState))
+		return o.fail(fmt.Errorf("the open windows were saved in an unknown format version; run the version of gemello that saved the pipeline's state, or a newer version%.0w", ErrState))
 	}
 	if !bytes.Equal(meta[9:], o.appendShape(nil)) {
 		return o.fail(fmt.Errorf("cannot restore the pipeline's state because the open windows were saved by a query with different windows or aggregates%.0w", ErrState))

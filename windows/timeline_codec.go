@@ -9,7 +9,7 @@ import (
 
 // ErrState is wrapped by errors about saved bytes that can't be read: damage,
 // or another version's format.
-var ErrState = errors.New("the saved state of the pipeline is corrupt")
+var ErrState = errors.New("the saved state of the pipeline is corrupt (check the node's disk)")
 
 // Versions of saved clocks; the second has a look at the node's clocks. Clocks
 // without one are written in the first.

@@ -8,7 +8,7 @@ import (
 )
 
 // ErrTuple is wrapped by the errors of DecodeTuple: the bytes are not a tuple.
-var ErrTuple = errors.New("malformed key tuple")
+var ErrTuple = errors.New("the stored key is damaged")
 
 // Tags of the tuple encoding. They are part of the stored format and of the
 // order of rows: append, never renumber (semantics 9.4). Tag 0 is kept free,

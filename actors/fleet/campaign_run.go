@@ -53,7 +53,7 @@ func (r *campaignRun) run(ctx context.Context) {
 		case errors.Is(err, device.ErrUnavailable), errors.Is(err, device.ErrBusy):
 			wait = answerPoll
 		case err != nil:
-			r.o.Logger.Warn("a step of a campaign failed and will be retried", "campaign", r.id, "err", err)
+			r.o.Logger.Warn("a step of a firmware update campaign failed and will be retried", "campaign", r.id, "err", err)
 			wait = maxBackoff
 		}
 		if wait > 0 {
@@ -191,7 +191,7 @@ func (cs *Campaigns) carryOut(ctx context.Context, v *CampaignView) (progressed 
 			return false, err
 		case d.Action == campaign.ActionHalt:
 			cs.metrics.halts.WithLabelValues(string(after.Cause)).Inc()
-			cs.o.Logger.Warn("a campaign has halted", "campaign", c.ID, "stage", after.Stage, "reason", after.Reason)
+			cs.o.Logger.Warn("a campaign has halted and offers its firmware update to no more devices; check the reason, then resume or cancel the campaign", "campaign", c.ID, "stage", after.Stage, "reason", after.Reason)
 		case d.Action != campaign.ActionSettle:
 			cs.o.Logger.Info("a campaign has advanced", "campaign", c.ID, "stage", after.Stage, "status", after.Status)
 		}

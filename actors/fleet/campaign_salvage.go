@@ -67,7 +67,7 @@ func (cs *Campaigns) salvage(ctx context.Context, c *campaign.Campaign) error {
 	c.Revision = newest + 1
 	switch salvaged, err := cs.appendAction(ctx, c.ID, campaign.ActionSalvage, c); {
 	case err == nil:
-		cs.o.Logger.Warn("a campaign was cancelled", "campaign", c.ID, "reason", salvaged.Reason)
+		cs.o.Logger.Warn("a campaign was cancelled by the hub; to update the remaining devices, create a new campaign", "campaign", c.ID, "reason", salvaged.Reason)
 	case !errors.Is(err, campaign.ErrExists):
 		return err
 	}

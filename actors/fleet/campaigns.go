@@ -45,7 +45,7 @@ func (cs *Campaigns) Create(ctx context.Context, c campaign.Campaign, a device.A
 	if q, err := query.ParseCondition(c.Condition); err != nil {
 		return CampaignView{}, fmt.Errorf("%w: invalid condition: %w", device.ErrArgument, err)
 	} else if q.From != query.Devices {
-		return CampaignView{}, fmt.Errorf("%w: the campaign's target condition picks from %s, but a campaign can update only devices", device.ErrArgument, q.From)
+		return CampaignView{}, fmt.Errorf("%w: the campaign's target condition selects from %s, but a campaign can update only devices", device.ErrArgument, q.From)
 	}
 	if err := cs.checkConfirm(&c); err != nil {
 		return CampaignView{}, err
@@ -132,7 +132,7 @@ func (cs *Campaigns) stop(ctx context.Context, id, action string, a device.Audit
 		return err
 	})
 	if err != nil {
-		return CampaignView{}, fmt.Errorf("campaign %s is %s, but not all partitions have confirmed the change yet: %w", id, c.Status, err)
+		return CampaignView{}, fmt.Errorf("campaign %s is %s, but the change may not have reached all devices, because not all partitions have confirmed the change yet: %w", id, c.Status, err)
 	}
 	return cs.Get(ctx, id)
 }

@@ -68,7 +68,7 @@ func (cf *Configurator) PutConfiguration(ctx context.Context, c device.Configura
 		return v, false, err
 	}
 	if _, ok := all[c.ID]; !ok && len(all) >= device.MaxConfigurations {
-		return v, false, fmt.Errorf("%w: a hub can have at most %d configurations", device.ErrConfigurationQuota, device.MaxConfigurations)
+		return v, false, fmt.Errorf("%w: a hub can have at most %d configurations; delete a configuration first", device.ErrConfigurationQuota, device.MaxConfigurations)
 	}
 	change := device.SettingChange{Setting: settings.Configuration + c.ID, Action: "put", Object: "configurations/" + c.ID, Audit: a}
 	err = cf.settings.Change(ctx, change, func(old []byte) ([]byte, error) {
@@ -76,7 +76,7 @@ func (cf *Configurator) PutConfiguration(ctx context.Context, c device.Configura
 		var was device.Configuration
 		if created = old == nil; !created {
 			if err := json.Unmarshal(old, &was); err != nil {
-				return nil, fmt.Errorf("cannot parse the stored setting %s: %w", change.Setting, err)
+				return nil, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", change.Setting, err)
 			}
 		}
 		switch {
@@ -85,7 +85,7 @@ func (cf *Configurator) PutConfiguration(ctx context.Context, c device.Configura
 		case !created && ifMatch == "":
 			return nil, fmt.Errorf("%w: %s", device.ErrConfigurationExists, c.ID)
 		case !created && ifMatch != "*" && ifMatch != was.ETag():
-			return nil, fmt.Errorf("%w: the current etag of configuration %s is %s, not %q", device.ErrPrecondition, c.ID, was.ETag(), ifMatch)
+			return nil, fmt.Errorf("%w: the current etag of configuration %s is %s, not %q; read the configuration again, then repeat the change", device.ErrPrecondition, c.ID, was.ETag(), ifMatch)
 		}
 		c.Created, c.Updated = now, now
 		// Above that of any earlier configuration of the name.
@@ -112,10 +112,10 @@ func (cf *Configurator) DeleteConfiguration(ctx context.Context, id, ifMatch str
 		}
 		var was device.Configuration
 		if err := json.Unmarshal(old, &was); err != nil {
-			return nil, fmt.Errorf("cannot parse the stored setting %s: %w", change.Setting, err)
+			return nil, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", change.Setting, err)
 		}
 		if ifMatch != "" && ifMatch != "*" && ifMatch != was.ETag() {
-			return nil, fmt.Errorf("%w: the current etag of configuration %s is %s, not %q", device.ErrPrecondition, id, was.ETag(), ifMatch)
+			return nil, fmt.Errorf("%w: the current etag of configuration %s is %s, not %q; read the configuration again, then repeat the change", device.ErrPrecondition, id, was.ETag(), ifMatch)
 		}
 		return nil, nil
 	})

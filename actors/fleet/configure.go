@@ -33,7 +33,7 @@ func (cf *Configurator) Run(ctx context.Context) error {
 				period = pollInterval
 			}
 			if err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
-				cf.logger.Warn("cannot apply automatic device configurations to a partition", "partition", p, "err", err)
+				cf.logger.Warn("cannot apply automatic device configurations to a partition of the hub's devices; their twins are updated late, and the node will try again", "partition", p, "err", err)
 			}
 		}
 		select {

@@ -137,7 +137,7 @@ func (js *JobRunner) run(ctx context.Context, r *jobRun, over bool) {
 	err := work(ctx)
 	r.group.Wait()
 	if err != nil && ctx.Err() == nil {
-		js.Logger.Warn("a job was interrupted by an error and will be retried", "job", r.job.ID, "err", err)
+		js.Logger.Warn("a device job was interrupted by an error and will be retried", "job", r.job.ID, "err", err)
 	}
 	js.mu.Lock()
 	delete(js.running, r.job.ID)

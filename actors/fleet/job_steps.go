@@ -179,7 +179,7 @@ func (r *jobRun) patchTwin(ctx context.Context, row *devices.JobDevice) {
 	}
 	var h []partition.Header
 	if _, err := r.appendStep(ctx, row, device.StepApply, body, devices.IfMatch(h, ifMatch)...); err != nil && ctx.Err() == nil {
-		r.jobs.Logger.Warn("cannot write a job's twin update to the log", "job", job.ID, "err", err)
+		r.jobs.Logger.Warn("cannot write a job's twin update to the log; one device may not have received it, so check the job's results", "job", job.ID, "err", err)
 	}
 }
 
@@ -193,7 +193,7 @@ func (r *jobRun) sendMessage(ctx context.Context, row *devices.JobDevice) {
 		return
 	}
 	if _, err := r.appendStep(ctx, row, device.StepSend, c.Body, r.jobs.Registry.CommandHeaders(&c)...); err != nil && ctx.Err() == nil {
-		r.jobs.Logger.Warn("cannot write a job's cloud-to-device message to the log", "job", job.ID, "err", err)
+		r.jobs.Logger.Warn("cannot write a job's cloud-to-device message to the log; one device may not have received it, so check the job's results", "job", job.ID, "err", err)
 	}
 }
 

@@ -19,7 +19,7 @@ const (
 )
 
 // errMoved: another process has the partition by now, or is about to.
-var errMoved = errors.New("another node has taken over the partition")
+var errMoved = errors.New("another node has taken over the partition, so this node stops processing the partition")
 
 // claim tells all processes that the partition is this one's: it commits the newest
 // checkpoint again, under the name of this process, and so on every Heartbeat until end is

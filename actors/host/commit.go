@@ -196,7 +196,7 @@ func (t *term) save(checkpoint *eventlog.Checkpoint) error {
 	b := t.store.NewBatch()
 	defer b.Reset()
 	if err := t.core.Save(b); err != nil {
-		return fmt.Errorf("cannot save the state of %s at offset %d: %w", t.Name, checkpoint.Offset, err)
+		return fmt.Errorf("cannot save the state of partition %s at offset %d: %w", t.Name, checkpoint.Offset, err)
 	}
 	applied := store.Applied{
 		Offset:          checkpoint.Offset,
@@ -206,7 +206,7 @@ func (t *term) save(checkpoint *eventlog.Checkpoint) error {
 		Extra:           eventlog.AppendCheckpoint(nil, checkpoint),
 	}
 	if err := t.store.Flush(b, applied); err != nil {
-		return fmt.Errorf("cannot flush the state of %s to disk at offset %d: %w", t.Name, checkpoint.Offset, err)
+		return fmt.Errorf("cannot flush the state of partition %s to disk at offset %d: %w", t.Name, checkpoint.Offset, err)
 	}
 	t.Host.flushed.Store(applied.Offset)
 	t.noteStore(&applied)

@@ -67,7 +67,7 @@ func (h *Host) copy(ctx context.Context) *warm {
 			w.close(&err)
 		}
 		if !errors.Is(err, errPlans) {
-			h.logger.Warn("restarting the standby copy of a partition", "err", err)
+			h.logger.Warn("restarting the standby copy of a partition (the state that this node keeps for failover); the node that owns the partition is not affected", "err", err)
 			pause.For(ctx, time.Second)
 		}
 	}

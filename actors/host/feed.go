@@ -148,7 +148,7 @@ func (f *Feed) poll(ctx context.Context, reader *eventlog.Reader) {
 		case ctx.Err() != nil, errors.Is(err, context.Canceled):
 			return
 		case err != nil:
-			f.group.Logger.Warn("cannot read records from the log", "err", err)
+			f.group.Logger.Warn("cannot read records from the log; device messages and pipelines are delayed while the node retries", "err", err)
 			if !pause.For(ctx, 200*time.Millisecond) {
 				return
 			}

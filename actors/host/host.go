@@ -206,7 +206,7 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 			if errors.As(err, &sink) && h.Hooks.Refused(ctx, sink) {
 				h.logger.Error("a topic rejected rows; the pipelines or routes that write to it are suspended", "topic", sink.Topic, "err", err)
 			} else {
-				h.logger.Warn("partition processing stopped and will restart from the last checkpoint", "err", err, "again_in", wait)
+				h.logger.Warn("partition processing stopped and will restart from the last checkpoint; the partition's devices or pipelines wait until then, so fix the cause if this repeats", "err", err, "again_in", wait)
 			}
 			h.setStatus("waiting", err.Error())
 			if !pause.For(ctx, wait/2+rand.N(wait)) {
@@ -222,8 +222,8 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 func (h *Host) guarded(ctx context.Context, tenure *tenure, w *warm) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			h.logger.Error("partition processing panicked", "panic", r, "stack", string(debug.Stack()))
-			err = fmt.Errorf("%s panicked: %v", h.Name, r)
+			h.logger.Error("partition processing panicked and will restart from the last checkpoint; report this bug with the stack trace", "panic", r, "stack", string(debug.Stack()))
+			err = fmt.Errorf("the processing of partition %s panicked: %v", h.Name, r)
 		}
 	}()
 	return h.term(ctx, tenure, w)

@@ -157,7 +157,7 @@ func (r *laneReader) readEntries(ctx context.Context) error {
 			return nil
 		})
 		if err != nil {
-			return fmt.Errorf("cannot decode the journal entry of %s at offset %d: %w", r.host.Name, rec.Offset, err)
+			return fmt.Errorf("cannot decode the recovery journal entry of partition %s at offset %d: %w", r.host.Name, rec.Offset, err)
 		}
 	}
 	return nil

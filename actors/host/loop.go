@@ -143,7 +143,7 @@ func (t *term) nextBatch() error {
 	}
 	if b.Err != nil {
 		if errors.Is(b.Err, eventlog.ErrOffsetOutOfRange) {
-			return fmt.Errorf("cannot read %s/%d at offset %d because the log no longer contains that record: %w", t.Source, t.Partition, t.core.Position(), b.Err)
+			return fmt.Errorf("cannot read topic partition %s/%d at offset %d because the log no longer contains that record: %w", t.Source, t.Partition, t.core.Position(), b.Err)
 		}
 		return b.Err
 	}

@@ -55,7 +55,7 @@ func (t *term) prepareNumbers(ctx context.Context, c *commit) error {
 	if !n.prepared && (n.numbering != nil || t.group.NumberEvents()) {
 		numbering, err := t.fittingNumbering(ctx, n.numbering)
 		if err != nil {
-			return fmt.Errorf("cannot determine the next sequence number of partition %d in topic %s: %w", t.Partition, t.group.Topics.Events, err)
+			return fmt.Errorf("cannot determine the next Event Hubs sequence number of partition %d in topic %s: %w", t.Partition, t.group.Topics.Events, err)
 		}
 		n.numbering, n.prepared = numbering, true
 	}

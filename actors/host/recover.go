@@ -53,7 +53,7 @@ func (t *term) restore(ctx context.Context, r Restoring) error {
 	}
 	c, from, err := t.Hooks.Restore(ctx, r)
 	if err != nil {
-		return fmt.Errorf("cannot restore the state of %s: %w", t.Name, err)
+		return fmt.Errorf("cannot restore the state of partition %s: %w", t.Name, err)
 	}
 	t.core = c
 	t.lastFlush, t.lastCommit = g.Now(), g.Now().Add(-g.CommitEvery)
@@ -85,7 +85,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 	g := t.group
 	rec, found, err := g.Log.LastByKey(ctx, g.Topics.Checkpoints, g.BookPartition(t.Partition), []byte(t.Name))
 	if err != nil {
-		return Restoring{}, fmt.Errorf("cannot read the checkpoint of %s: %w", t.Name, err)
+		return Restoring{}, fmt.Errorf("cannot read the checkpoint of partition %s: %w", t.Name, err)
 	}
 	r := Restoring{Store: t.store, Yield: t.yield, Pause: t.betweenPieces}
 	t.rewind.Store(-1)
@@ -93,7 +93,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 		t.begun = rec.Offset
 		c, err := eventlog.DecodeCheckpoint(rec.Value)
 		if err != nil {
-			return r, fmt.Errorf("cannot decode the checkpoint of %s at offset %d: %w", t.Name, rec.Offset, err)
+			return r, fmt.Errorf("cannot decode the checkpoint of partition %s at offset %d: %w", t.Name, rec.Offset, err)
 		}
 		r.Checkpoint = c
 		t.noteCommitted(c)
@@ -108,7 +108,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 	r.Usable = has && found && r.Applied.Offset <= r.Checkpoint.Offset
 	if has && !r.Usable {
 		// A store beyond the newest commit belongs to another log.
-		t.logger.Warn("the local state store does not match the log; moving it aside and rebuilding it from the log")
+		t.logger.Warn("the local state store does not match the log; moving it aside and rebuilding it from the log, which delays this partition but needs no action")
 		if err := t.replaceStore(&r); err != nil {
 			return r, err
 		}
@@ -177,7 +177,7 @@ func (t *term) replay(ctx context.Context, r Restoring, from int64) error {
 			return t.reapply(ctx, rec)
 		})
 		if err != nil {
-			return fmt.Errorf("cannot replay %s/%d from offset %d to %d: %w", t.Source, t.Partition, from, c.Offset, err)
+			return fmt.Errorf("cannot rebuild the state by replaying topic partition %s/%d from offset %d to %d: %w", t.Source, t.Partition, from, c.Offset, err)
 		}
 	}
 	t.core.Skip(c.Offset)
@@ -190,7 +190,7 @@ func (t *term) replay(ctx context.Context, r Restoring, from int64) error {
 	t.group.metrics.replayed.WithLabelValues(t.Kind).Add(float64(replayed))
 	t.logger.Debug("recovered", "position", c.Offset, "from", from, "replayed", replayed)
 	if err := t.core.Check(c); err != nil {
-		return fmt.Errorf("the local state of %s does not match its checkpoint at offset %d (move %s aside to rebuild the state from the log): %w", t.Name, c.Offset, t.group.storeOptions(t.Name).Dir, err)
+		return fmt.Errorf("the local state of partition %s does not match its checkpoint at offset %d (move %s aside to rebuild the state from the log): %w", t.Name, c.Offset, t.group.storeOptions(t.Name).Dir, err)
 	}
 	return nil
 }
@@ -262,7 +262,7 @@ func (t *term) journalEntries(ctx context.Context, r Restoring, from int64) ([]p
 			return nil
 		})
 		if err != nil {
-			return fmt.Errorf("cannot decode the journal entry of %s at offset %d: %w", t.Name, rec.Offset, err)
+			return fmt.Errorf("cannot decode the recovery journal entry of partition %s at offset %d: %w", t.Name, rec.Offset, err)
 		}
 		return nil
 	})

@@ -86,7 +86,7 @@ func (h *Host) Do(ctx context.Context, fn func(Core)) error {
 		if over != nil {
 			return h.away()
 		}
-		return fmt.Errorf("partition %s already has %d pending requests; try again later%.0w", h.Name, requestQueue, device.ErrBusy)
+		return fmt.Errorf("the hub is overloaded: partition %s already has %d pending requests; try again later%.0w", h.Name, requestQueue, device.ErrBusy)
 	}
 	for {
 		select {
@@ -131,7 +131,7 @@ func (h *Host) patience(s *Status) time.Duration {
 
 // away is the answer for a core that does not run.
 func (h *Host) away() error {
-	return fmt.Errorf("partition %s cannot serve requests while its state is '%s'; try again later%.0w", h.Name, h.status.Load().State, device.ErrUnavailable)
+	return fmt.Errorf("some devices or pipelines are unavailable, because their partition %s cannot serve requests while its state is '%s'; try again later%.0w", h.Name, h.status.Load().State, device.ErrUnavailable)
 }
 
 // answerable are the requests that wait, nil while there are none that may be

@@ -109,7 +109,7 @@ func (h *Host) tenure(ctx context.Context) (*tenure, *warm) {
 		if w != nil {
 			var err error
 			if w.close(&err); err != nil {
-				h.logger.Warn("cannot close the state store of a standby copy", "err", err)
+				h.logger.Warn("cannot close the local database in which this node keeps a spare copy of a partition for failover; no data is lost, because the copy can be rebuilt from the event log, but check the disk", "err", err)
 			}
 			w = nil
 		}

@@ -227,11 +227,11 @@ func (h *Host) openStore() (*store.Store, error) {
 		if e != nil {
 			return nil, errors.Join(err, e)
 		}
-		h.logger.Error("the local state store is damaged; moving it aside and rebuilding it from the log", "moved_to", moved, "err", err)
+		h.logger.Error("the local state store is damaged; moving it aside and rebuilding it from the log, which delays this partition; check the disk if this repeats", "moved_to", moved, "err", err)
 		s, err = store.Open(o)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot open the local state store of %s: %w", h.Name, err)
+		return nil, fmt.Errorf("cannot open the local state store of partition %s: %w", h.Name, err)
 	}
 	return s, nil
 }

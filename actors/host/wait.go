@@ -47,7 +47,7 @@ func (t *term) waitInReplay(ctx context.Context, wait <-chan struct{}) error {
 		return ctx.Err()
 	case <-t.wake:
 		if t.Hooks.Differs(t.core) {
-			return fmt.Errorf("the recovery of partition %s was interrupted, because the pipelines changed while the partition was waiting for device twins", t.Name)
+			return fmt.Errorf("the recovery of partition %s was interrupted, because the pipelines changed while the partition was waiting for device twins; the recovery starts again", t.Name)
 		}
 	case <-wait:
 	}

@@ -3,7 +3,7 @@ package partition
 import "errors"
 
 // ErrCorrupt marks saved bytes that this version can't read.
-var ErrCorrupt = errors.New("corrupt state")
+var ErrCorrupt = errors.New("stored device or pipeline state is damaged or from a newer version (check the node's disk and gemello version)")
 
 // ErrPlans: the record belongs to a pipeline that this core does not have yet. It has not been
 // applied: the host switches the core to newer settings first.

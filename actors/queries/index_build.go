@@ -35,7 +35,7 @@ func (x *Indexer) Run(ctx context.Context) error {
 			}
 			more, err := x.index(ctx, p)
 			if err != nil && ctx.Err() == nil && !errors.Is(err, device.ErrUnavailable) {
-				x.Logger.Warn("cannot build device query indexes on a partition", "partition", p, "err", err)
+				x.Logger.Warn("cannot build device query indexes on a partition; device queries may be slower, and the node will try again", "partition", p, "err", err)
 			}
 			if more {
 				period = indexFlushDelay

@@ -78,7 +78,7 @@ func (x *Indexer) addAutoIndexes(ctx context.Context) {
 			return nil
 		})
 		if err != nil && !errors.Is(err, errUnchanged) && ctx.Err() == nil {
-			x.Logger.Warn("cannot create an automatic index for device queries", "path", p, "err", err)
+			x.Logger.Warn("cannot create an automatic index for device queries; queries on this property still work, but without the speed of an index", "path", p, "err", err)
 		}
 	}
 }

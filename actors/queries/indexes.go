@@ -78,7 +78,7 @@ func (x *Indexer) indexSetting() (s indexSetting, err error) {
 		err = json.Unmarshal(v, &s)
 	}
 	if err != nil {
-		err = fmt.Errorf("cannot parse the stored setting %s: %w", settingIndexes, err)
+		err = fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", settingIndexes, err)
 	}
 	return s, err
 }
@@ -187,7 +187,7 @@ func (x *Indexer) changeIndexes(ctx context.Context, action, path string, a devi
 		var s indexSetting
 		if old != nil {
 			if err := json.Unmarshal(old, &s); err != nil {
-				return nil, fmt.Errorf("cannot parse the stored setting %s: %w", settingIndexes, err)
+				return nil, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", settingIndexes, err)
 			}
 		}
 		if err := change(&s); err != nil {

@@ -75,7 +75,7 @@ func (f *liveFeed) followerLocked(name string, c *devices.Core) *follower {
 func (l *Live) Answer(ctx context.Context, m LiveMessage) (any, error) {
 	q, ok := m.(*getChanges)
 	if !ok || q.Partition < 0 || int(q.Partition) >= len(l.feeds) || slices.Contains(q.Queries, nil) {
-		return nil, fmt.Errorf("%w: unexpected request type %T for a live query", device.ErrArgument, m)
+		return nil, fmt.Errorf("%w: unexpected request type %T for a live query; check that all nodes run the same version", device.ErrArgument, m)
 	}
 	return l.feeds[q.Partition].answer(ctx, q)
 }
@@ -99,7 +99,7 @@ func (f *liveFeed) answer(ctx context.Context, q *getChanges) (*changesFound, er
 		return nil, err
 	}
 	if r == nil {
-		return nil, fmt.Errorf("cannot start the live query: the maximum of %d nodes already run live queries on partition %d%.0w", maxFollowers, f.partition, device.ErrBusy)
+		return nil, fmt.Errorf("cannot start the live query: the maximum of %d nodes already run live queries on partition %d; close other live queries, or use one of those nodes%.0w", maxFollowers, f.partition, device.ErrBusy)
 	}
 	if q.Wait && !b.missed && len(b.changes) == 0 {
 		b = f.awaitChanges(ctx, r, q.From)

@@ -59,7 +59,7 @@ func (l *Live) add(s *LiveQuery) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.stopped {
-		return fmt.Errorf("the node is shutting down%.0w", device.ErrUnavailable)
+		return fmt.Errorf("the node is shutting down; start the live query again on another node, or after the restart%.0w", device.ErrUnavailable)
 	}
 	if err := s.place.Grow(1); err != nil {
 		return fmt.Errorf("%w: %w", device.ErrBusy, err)

@@ -79,7 +79,7 @@ func (p *poll) ask(ctx context.Context, r *registry.Registry) error {
 	}
 	var ok bool
 	if p.answer, ok = answer.(*changesFound); !ok {
-		return fmt.Errorf("internal error: partition %d answered a live query with the unexpected type %T%.0w", p.request.Partition, answer, device.ErrUnavailable)
+		return fmt.Errorf("internal error: partition %d answered a live query with the unexpected type %T; check that all nodes run the same version%.0w", p.request.Partition, answer, device.ErrUnavailable)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func (l *Live) resumable(ctx context.Context, after []device.LogPosition) (reaso
 		r, ok := ranges[at.Partition]
 		switch {
 		case !ok:
-			return "", fmt.Errorf("%w: partition %d does not exist; the hub has %d partitions", device.ErrArgument, at.Partition, len(ranges))
+			return "", fmt.Errorf("%w: the live query's resume position names partition %d, but the hub has %d partitions; start the query without a resume position", device.ErrArgument, at.Partition, len(ranges))
 		case at.Next < r.Start:
 			return "the log no longer contains all changes since the resume position", nil
 		case at.Next > r.High:
@@ -65,9 +65,9 @@ func (lq *LiveQuery) resume(ctx context.Context, after []device.LogPosition) err
 		select {
 		case <-p.attached:
 		case <-ctx.Done():
-			return fmt.Errorf("%w: cannot resume the live query because a partition is not running; try again later", device.ErrUnavailable)
+			return fmt.Errorf("%w: cannot resume the live query because some of the hub's devices cannot be read while their partition is not running", device.ErrUnavailable)
 		case <-l.ctx.Done():
-			return fmt.Errorf("the node is shutting down%.0w", device.ErrUnavailable)
+			return fmt.Errorf("the node is shutting down; start the live query again on another node, or after the restart%.0w", device.ErrUnavailable)
 		}
 	}
 	ranges, err := l.log.Offsets(ctx, l.deviceLog)
@@ -95,7 +95,7 @@ func (lq *LiveQuery) resume(ctx context.Context, after []device.LogPosition) err
 }
 
 // errUnknownChange ends a read of the log that can't tell which documents have changed.
-var errUnknownChange = errors.New("cannot resume the live query because the log records do not show which devices have changed")
+var errUnknownChange = errors.New("the hub cannot tell which devices changed while the live query was disconnected, so the query starts over and sends all matching devices again")
 
 // changedSince returns the keys of the documents that records of a range of the
 // log may have changed. For a query of modules, the id of a device stands for all

@@ -32,7 +32,7 @@ func NewQueries(r *registry.Registry, x *Indexer) *Queries { return &Queries{r, 
 // query.ErrCursor and query.ErrGroups.
 func (qs *Queries) Query(ctx context.Context, q *query.Query, from query.Cursor, limit int) (query.Page, error) {
 	if from.Partition < 0 || from.Partition >= qs.registry.Partitions() || limit < 1 {
-		return query.Page{}, fmt.Errorf("cannot continue the query at partition %d with page size %d: %w", from.Partition, limit, query.ErrCursor)
+		return query.Page{}, fmt.Errorf("cannot continue the device query at partition %d with page size %d: %w", from.Partition, limit, query.ErrCursor)
 	}
 	if q.Top > 0 {
 		limit = min(limit, q.Top-from.Rows)

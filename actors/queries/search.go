@@ -44,7 +44,7 @@ func ask[R any](ctx context.Context, s *search, p int32, q registry.Request[R]) 
 	}
 	found, err = registry.Read(ctx, s.registry, p, q)
 	if err != nil && !errors.Is(err, query.ErrGroups) {
-		err = fmt.Errorf("cannot query partition %d: %w", p, err)
+		err = fmt.Errorf("cannot query the devices in partition %d: %w", p, err)
 	}
 	return found, err
 }
@@ -114,7 +114,7 @@ func (s *search) sum(ctx context.Context, p int32, groups *query.Groups) error {
 		if sum.Groups != nil {
 			next, err := s.query.DecodeGroups(sum.Groups)
 			if err != nil {
-				return fmt.Errorf("cannot query partition %d: %w", p, err)
+				return fmt.Errorf("cannot query the devices in partition %d: %w", p, err)
 			}
 			if err := groups.Merge(next); err != nil {
 				return err

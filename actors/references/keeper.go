@@ -76,7 +76,7 @@ func (s *Store) Run(ctx context.Context, hub Hub) error {
 			last = ""
 		} else if ctx.Err() == nil && err.Error() != last {
 			last = err.Error()
-			s.o.Logger.Warn("cannot keep the reference data up to date", "err", err)
+			s.o.Logger.Warn("cannot keep the reference data up to date; pipelines may join with outdated rows while the node retries", "err", err)
 		}
 	}
 	return nil

@@ -25,7 +25,7 @@ const (
 var ErrFull = fmt.Errorf("the hub has no room for more reference data%.0w", device.ErrArgument)
 
 // errOutdated: a reference has got a newer version since its topic was read.
-var errOutdated = errors.New("another node has stored a newer version of the reference data")
+var errOutdated = errors.New("another node has stored a newer version of the reference data, so this node's older version is not stored")
 
 // Upload is new data for a reference.
 type Upload struct {

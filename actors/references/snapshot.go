@@ -116,7 +116,7 @@ func (t *snapshot) sorted() (pipeline.Rows, error) {
 	var b pipeline.RowsBuilder
 	for _, key := range slices.Sorted(maps.Keys(t.rows)) {
 		if err := b.Add([]byte(t.rows[key])); err != nil {
-			return "", fmt.Errorf("the topic %s: %w", t.topic, err)
+			return "", fmt.Errorf("cannot load reference data from the topic %s: %w", t.topic, err)
 		}
 	}
 	return b.Rows(), nil

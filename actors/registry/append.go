@@ -62,7 +62,7 @@ func (reg *Registry) Call(ctx context.Context, kind, deviceID string, body []byt
 		return r, r.Err
 	case <-ctx.Done():
 		cancel()
-		return partition.Reply{}, fmt.Errorf("the '%s' request for device %s got no response from partition %d%.0w", kind, deviceID, reg.PartitionOf(deviceID), device.ErrUnavailable)
+		return partition.Reply{}, fmt.Errorf("the hub did not confirm the '%s' request for device %s in time (device log partition %d is slow or unavailable); the request may still take effect, so check before you try again%.0w", kind, deviceID, reg.PartitionOf(deviceID), device.ErrUnavailable)
 	}
 }
 

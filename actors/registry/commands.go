@@ -88,7 +88,7 @@ func (t *queueTimers) fire(c *devices.Core) {
 			r := ControlRecord(reg.topics.DeviceLog, device.KindDue, ref.Device, nil, devices.ControlHeaders(ref, device.Audit{Actor: "hub"}))
 			reg.append(ctx, r, func(err error) {
 				if err != nil && reg.ctx.Err() == nil {
-					reg.logger.Warn("cannot record the expiry of cloud-to-device messages or locks in the log", "err", err)
+					reg.logger.Warn("cannot record the expiry of cloud-to-device messages or locks in the log; the messages expire or are redelivered late", "err", err)
 				}
 			})
 		}

@@ -58,7 +58,7 @@ func (reg *Registry) TwinHistory(ctx context.Context, id string, visit func(*dev
 		err = tooOld(id, p, start)
 	}
 	if errors.Is(err, eventlog.ErrOffsetOutOfRange) {
-		return false, fmt.Errorf("log retention deleted the start of the device's history while it was being read%.0w", device.ErrNoHistory)
+		return false, fmt.Errorf("log retention deleted the start of the device's history while it was being read; the device's current state is not affected%.0w", device.ErrNoHistory)
 	}
 	return from == 0, err
 }

@@ -116,7 +116,7 @@ func (reg *Registry) askForNotice(ctx context.Context, p int32, kind string) (bo
 	}
 	found, ok := a.(*noticeAwaited)
 	if !ok {
-		return false, fmt.Errorf("internal error: partition %d sent a response of the unexpected type %T%.0w", p, a, device.ErrUnavailable)
+		return false, fmt.Errorf("internal error: partition %d sent a response of the unexpected type %T; check that all nodes run the same version%.0w", p, a, device.ErrUnavailable)
 	}
 	return found.Found, nil
 }

@@ -19,7 +19,7 @@ func (reg *Registry) Owns(p int32) bool {
 // of a partition, and returns its answer.
 func (reg *Registry) AskOwner(ctx context.Context, p int32, m any) (any, error) {
 	if reg.Alone() {
-		return nil, fmt.Errorf("partition %d is not running on this node, and there are no other nodes%.0w", p, device.ErrUnavailable)
+		return nil, fmt.Errorf("the devices in partition %d are unavailable, because the partition is not running on this node and there are no other nodes; try again later%.0w", p, device.ErrUnavailable)
 	}
 	return reg.group.Owners.Ask(ctx, p, m)
 }

@@ -147,5 +147,5 @@ func (p *pendingRequests) expire() {
 	}
 	p.expireBelow = p.next
 	p.mu.Unlock()
-	p.fail(late, fmt.Errorf("the partition that handles the request did not respond in time%.0w", device.ErrUnavailable))
+	p.fail(late, fmt.Errorf("the hub did not respond in time, because its processing of this device's requests is slow or has stopped; the request may still take effect, so check before you try again%.0w", device.ErrUnavailable))
 }

@@ -152,7 +152,7 @@ func (reg *Registry) NotePresence(ctx context.Context, c Connection, done func(o
 	r := ControlRecord(reg.topics.DeviceLog, kind, c.Ref.Device, nil, h)
 	reg.append(ctx, r, func(err error) {
 		if err != nil {
-			reg.logger.Warn("cannot write a device's connection status to the log", "kind", kind, "err", err)
+			reg.logger.Warn("cannot write a device's connection status to the log; the device may be shown with the wrong connection state", "kind", kind, "err", err)
 		}
 		done(r.Offset, err)
 	})

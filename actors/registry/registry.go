@@ -209,7 +209,7 @@ func (reg *Registry) Await(ctx context.Context, positions []device.LogPosition) 
 				break
 			}
 			if !pause.For(ctx, wait) {
-				return fmt.Errorf("timed out waiting for partition %d to catch up: it has processed the log only up to offset %d, but must reach offset %d: %w", want.Partition, at, want.Next, device.ErrUnavailable)
+				return fmt.Errorf("the latest device changes are not visible yet: timed out waiting for partition %d to catch up from offset %d to offset %d: %w", want.Partition, at, want.Next, device.ErrUnavailable)
 			}
 		}
 	}

@@ -97,7 +97,7 @@ func ask[R any](ctx context.Context, reg *Registry, p int32, q Request[R]) (r R,
 	}
 	a, ok := answer.(*response)
 	if !ok {
-		return r, -1, fmt.Errorf("partition %d sent a response of the unexpected type %T: %w", p, answer, device.ErrUnavailable)
+		return r, -1, fmt.Errorf("internal error: the node that processes partition %d sent a response of the unexpected type %T: %w", p, answer, device.ErrUnavailable)
 	}
 	if a.Err != nil {
 		return r, a.Next, reg.options.Codec.Unpack(a.Err)
@@ -114,7 +114,7 @@ func (reg *Registry) Answer(ctx context.Context, p int32, q any) (any, error) {
 	}
 	serve := reg.serve[reflect.TypeOf(q)]
 	if serve == nil || p < 0 || p >= reg.Partitions() {
-		return nil, fmt.Errorf("%w: unexpected request type %T for partition %d", device.ErrArgument, q, p)
+		return nil, fmt.Errorf("%w: unexpected request type %T for partition %d; check that all nodes run the same version", device.ErrArgument, q, p)
 	}
 	var value any
 	var failed error

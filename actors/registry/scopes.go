@@ -33,12 +33,12 @@ func (reg *Registry) checkScopes(ctx context.Context, id *device.Identity) error
 		have = append(have, scope)
 		owner, ok := device.ScopeOwner(scope)
 		if !ok {
-			return fmt.Errorf("%w: the scope %.140q of device %s is malformed", device.ErrScope, scope, id.DeviceID)
+			return fmt.Errorf("%w: the scope %.140q of device %s is malformed; use the deviceScope value of the parent edge device", device.ErrScope, scope, id.DeviceID)
 		}
 		parent, err := reg.Identity(ctx, device.Ref{Device: owner})
 		switch {
 		case errors.Is(err, device.ErrNotFound), err == nil && (!parent.Identity.IoTEdge || parent.Identity.DeviceScope != scope):
-			return fmt.Errorf("%w: no edge device has the scope %.280q that device %s refers to as its parent", device.ErrScope, scope, id.DeviceID)
+			return fmt.Errorf("%w: no edge device has the scope %.280q that device %s refers to as its parent; use the deviceScope value of the parent edge device", device.ErrScope, scope, id.DeviceID)
 		case err != nil:
 			return err
 		}

@@ -36,7 +36,7 @@ func (h *devicesHooks) continueHistory(c *devicesCore) {
 		return
 	}
 	if err := c.SnapshotTwins(d, h.registry.group.Now()); err != nil {
-		h.registry.logger.Warn("cannot continue a snapshot for the twin history; trying again", "partition", h.partition, "err", err)
+		h.registry.logger.Warn("cannot continue a snapshot for the twin history (the record of twin changes that pipelines read); trying again", "partition", h.partition, "err", err)
 	}
 	if seq := c.TwinHistory().Seq; seq > c.counted {
 		h.registry.options.Twins.Wrote(seq - c.counted)

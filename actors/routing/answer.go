@@ -55,7 +55,7 @@ func (rt *Router) Answer(ctx context.Context, m RouterMessage) (any, error) {
 		yes, err := rt.isRoutingHere(ctx, m)
 		return &isRoutingReply{yes}, err
 	}
-	return nil, fmt.Errorf("%w: unexpected request type %T for the message router", device.ErrArgument, m)
+	return nil, fmt.Errorf("%w: unexpected request type %T for the message router; check that all nodes run the same version", device.ErrArgument, m)
 }
 
 func (rt *Router) ownEndpoints() *endpoints {

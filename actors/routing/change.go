@@ -35,7 +35,7 @@ func (rt *Router) ChangeRouting(ctx context.Context, action, object string, a de
 		var r devices.Routing
 		if old != nil {
 			if err := json.Unmarshal(old, &r); err != nil {
-				return nil, fmt.Errorf("cannot parse the stored setting %s: %w", Setting, err)
+				return nil, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", Setting, err)
 			}
 		}
 		before := rt.topicsOf(&r)

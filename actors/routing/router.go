@@ -127,14 +127,14 @@ func (rt *Router) routingSetting() (*devices.RoutingPlan, error) {
 	p := &devices.RoutingPlan{Version: version}
 	if g := rt.Settings.Get(GatewaySetting); g != nil {
 		if err := json.Unmarshal(g, &p.Gateway); err != nil {
-			return nil, fmt.Errorf("cannot parse the stored setting %s: %w", GatewaySetting, err)
+			return nil, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", GatewaySetting, err)
 		}
 	}
 	if v == nil {
 		return p, nil
 	}
 	if err := json.Unmarshal(v, &p.Routing); err != nil {
-		return nil, fmt.Errorf("cannot parse the stored setting %s: %w", Setting, err)
+		return nil, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", Setting, err)
 	}
 	return p, nil
 }

@@ -56,7 +56,7 @@ func (s *webhookSink) post(ctx context.Context, records []*sinks.Record) error {
 	hooks := s.router.plan.Load().Routing.Webhooks
 	at := slices.IndexFunc(hooks, func(h devices.Webhook) bool { return h.Name == s.name })
 	if at < 0 {
-		return fmt.Errorf("webhook '%s' no longer exists", s.name)
+		return fmt.Errorf("webhook '%s' no longer exists, so routed messages cannot be delivered to it", s.name)
 	}
 	batch := make([]Message, len(records))
 	for i, r := range records {

@@ -39,7 +39,7 @@ func (s *Settings) await(ctx context.Context, offset int64) error {
 			patience = min(2*patience, awaitMaxPatience)
 			t.Reset(patience)
 		case <-ctx.Done():
-			err := fmt.Errorf("cannot get the latest hub settings: this node has read only up to offset %d of topic %s, but must reach offset %d: %w", position, s.topic, offset, ctx.Err())
+			err := fmt.Errorf("cannot get the latest hub settings in time (check the connection to the log's brokers): this node has read only up to offset %d of topic %s, but must reach offset %d: %w", position, s.topic, offset, ctx.Err())
 			if last != nil {
 				err = fmt.Errorf("%w (%w)", err, last)
 			}

@@ -124,7 +124,7 @@ func ParseCourse(name string, value []byte) (c Course, err error) {
 		return c, nil
 	}
 	if err := json.Unmarshal(value, &c); err != nil {
-		return c, fmt.Errorf("cannot parse the stored setting %s: %w", PipelineCourse+name, err)
+		return c, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", PipelineCourse+name, err)
 	}
 	if c.Version != courseVersion {
 		return c, fmt.Errorf("the stored setting %s has the unknown version %d; upgrade this node", PipelineCourse+name, c.Version)

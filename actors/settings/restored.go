@@ -54,7 +54,7 @@ func (s *Settings) Offset(key string) (first int64, err error) {
 		return 0, nil
 	}
 	if err := json.Unmarshal(v, &first); err != nil || first <= 0 {
-		return 0, fmt.Errorf("the stored setting %s has the value %.40q, which is not an offset", key, v)
+		return 0, fmt.Errorf("the stored setting %s has the value %.40q, which is not an offset; the setting is damaged or from a newer version of gemello", key, v)
 	}
 	return first, nil
 }

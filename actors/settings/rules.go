@@ -46,7 +46,7 @@ func parseRules(v []byte) (rulesSetting, error) {
 	}
 	var r rulesSetting
 	if err := json.Unmarshal(v, &r); err != nil || r.Version == 0 {
-		return rulesSetting{}, fmt.Errorf("the stored setting %s has the value %.40q, which is not a version number", Rules, v)
+		return rulesSetting{}, fmt.Errorf("the stored setting %s has the value %.40q, which is not a version number; the setting is damaged or from a newer version of gemello", Rules, v)
 	}
 	return r, nil
 }

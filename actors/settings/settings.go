@@ -243,7 +243,7 @@ func (s *Settings) Pipelines() ([]pipeline.Definition, uint64, error) {
 		}
 		var d pipeline.Definition
 		if err := json.Unmarshal(s.values[k], &d); err != nil {
-			return nil, 0, fmt.Errorf("cannot parse the stored setting %s: %w", k, err)
+			return nil, 0, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", k, err)
 		}
 		s.fillRules(&d)
 		list = append(list, d)
@@ -264,7 +264,7 @@ func (s *Settings) Configurations() (map[string]device.Configuration, error) {
 		}
 		var c device.Configuration
 		if err := json.Unmarshal(v, &c); err != nil {
-			return nil, fmt.Errorf("cannot parse the stored setting %s: %w", k, err)
+			return nil, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", k, err)
 		}
 		all[id] = c
 	}

@@ -112,7 +112,7 @@ func (rn *Runner) Answer(ctx context.Context, m Message) (any, error) {
 		})
 		return r, nil
 	}
-	return nil, fmt.Errorf("%w: the pipelines received a request of the unknown type %T", device.ErrArgument, m)
+	return nil, fmt.Errorf("%w: the pipelines received a request of the unknown type %T; check that all nodes run the same version", device.ErrArgument, m)
 }
 
 // ask calls f on the goroutine of a core, if it runs, and fills in its state. It returns the
@@ -154,7 +154,7 @@ func askOwner[R any](ctx context.Context, rn *Runner, p int32, m Message) (r R, 
 	}
 	r, ok := answer.(R)
 	if !ok {
-		return r, fmt.Errorf("partition %d sent a response of the unexpected type %T: %w", book, answer, device.ErrUnavailable)
+		return r, fmt.Errorf("internal error: the node that processes partition %d sent a response of the unexpected type %T: %w", book, answer, device.ErrUnavailable)
 	}
 	return r, nil
 }

@@ -283,7 +283,7 @@ func (h *pipelinesHooks) logSuspensions(core *pipelinesCore) {
 	behind := core.Behind()
 	for name, b := range behind {
 		if b.Suspended != "" && b.Suspended != h.logged[name].Suspended {
-			h.runner.Group.Logger.Warn("a pipeline is suspended", "pipeline", name, "topic", h.source.topic, "partition", h.partition, "cause", b.Suspended)
+			h.runner.Group.Logger.Warn("a pipeline is suspended and produces no results from this partition; fix the cause, then run gemello pipeline resume", "pipeline", name, "topic", h.source.topic, "partition", h.partition, "cause", b.Suspended)
 		}
 	}
 	h.logged = behind

@@ -93,7 +93,7 @@ func (rn *Runner) steer(ctx context.Context) (wait time.Duration) {
 		}
 		step, err := rn.nextStep(ctx, name)
 		if err != nil && ctx.Err() == nil {
-			rn.Group.Logger.Warn("cannot switch a pipeline to its changed query yet", "pipeline", name, "err", err)
+			rn.Group.Logger.Warn("cannot switch a pipeline to its changed query yet; the node tries again in a few seconds", "pipeline", name, "err", err)
 			return 3 * time.Second
 		}
 		if step != nil {
@@ -112,7 +112,7 @@ func (rn *Runner) steer(ctx context.Context) (wait time.Duration) {
 		return entries, nil
 	})
 	if err != nil && ctx.Err() == nil {
-		rn.Group.Logger.Warn("cannot store the progress of changed pipelines", "err", err)
+		rn.Group.Logger.Warn("cannot store the progress of changed pipelines; the switch to their new queries is delayed, and the node will try again", "err", err)
 	}
 	return wait
 }

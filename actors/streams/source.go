@@ -146,7 +146,7 @@ func (rn *Runner) ensureSource(ctx context.Context, topic string, p *sourcePlan,
 		}
 		rn.Group.Retire(removed)
 		if err := s.readProgress(ctx); err != nil && ctx.Err() == nil {
-			rn.Group.Logger.Warn("cannot read the progress of the partitions of a pipeline source", "topic", topic, "err", err)
+			rn.Group.Logger.Warn("cannot read the progress of the partitions of a pipeline source; the node tries again in a few seconds", "topic", topic, "err", err)
 		}
 		return nil
 	}

@@ -100,7 +100,7 @@ func (rn *Runner) awaitTwinHistory(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, switchTimeout)
 	defer cancel()
 	if err := rn.Twins.AwaitRunning(ctx); err != nil {
-		rn.Group.Logger.Warn("not all partitions have confirmed that they write the twin history", "err", err)
+		rn.Group.Logger.Warn("not all partitions have confirmed that they write the twin history (the record of twin changes that pipelines read); a pipeline may join its first messages with newer twins", "err", err)
 	}
 }
 

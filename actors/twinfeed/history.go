@@ -30,7 +30,7 @@ type entry struct {
 	time   time.Time
 }
 
-var errMissing = errors.New("records have been deleted from the twin history")
+var errMissing = errors.New("records have been deleted from the twin history (the topic of twin changes that pipelines read)")
 
 func (h *history) close() {
 	if h.cursor != nil {

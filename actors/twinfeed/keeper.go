@@ -131,7 +131,7 @@ func (k *Keeper) Refused(p int32, err *eventlog.SinkError) bool {
 func (k *Keeper) head(ctx context.Context, p int32) (h head, moved <-chan struct{}, err error) {
 	devices := k.devices(p)
 	if devices == nil {
-		return h, nil, fmt.Errorf("cannot read twins, because partition %d of the device log has not started", p)
+		return h, nil, fmt.Errorf("the pipeline cannot read device twins yet, because this node has not started processing the devices in partition %d", p)
 	}
 	moved = devices.NextCommit()
 	if err := devices.ReadCommitted(ctx); err != nil {

@@ -15,7 +15,7 @@ const format = 1
 const maxNested = 32
 
 // ErrFormat says that bytes are no message, or one that this process does not know.
-var ErrFormat = errors.New("this version of gemello cannot decode the message from another node")
+var ErrFormat = errors.New("this version of gemello cannot decode the message from another node (check that all nodes run the same version)")
 
 // Type is a type of message under its name.
 type Type struct {
@@ -42,7 +42,7 @@ func New(errs map[string]error, types ...Type) (*Codec, error) {
 	c := &Codec{types: map[string]reflect.Type{}, names: map[reflect.Type]string{}, errors: errs}
 	for _, t := range types {
 		if c.types[t.name] != nil || c.names[t.of] != "" || t.name == "" || len(t.name) > 255 {
-			return nil, fmt.Errorf("cannot register the cluster message %q of type %v: the name or the type is already registered", t.name, t.of)
+			return nil, fmt.Errorf("internal error: cannot register the cluster message %q of type %v: the name or the type is already registered", t.name, t.of)
 		}
 		c.types[t.name], c.names[t.of] = t.of, t.name
 	}
@@ -58,7 +58,7 @@ func New(errs map[string]error, types ...Type) (*Codec, error) {
 func (c *Codec) Encode(m any) ([]byte, error) {
 	name := c.names[reflect.TypeOf(m)]
 	if name == "" {
-		return nil, fmt.Errorf("cannot encode a cluster message of the unregistered type %T", m)
+		return nil, fmt.Errorf("internal error: cannot encode a cluster message of the unregistered type %T", m)
 	}
 	b, err := c.enc.Marshal(m)
 	if err != nil {

@@ -106,7 +106,7 @@ func (h *handler) export(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	if ctx.Err() == nil {
-		h.Logger.Warn("an export of a topic failed", "topic", r.Topic, "request", c.RequestID, "err", err)
+		h.Logger.Warn("an export of a topic failed, so the client received only some of the records; run the export again", "topic", r.Topic, "request", c.RequestID, "err", err)
 		if w.framed && w.status(Status{Error: rest.Classify(err).Message(err)}) == nil {
 			return nil
 		}

@@ -250,7 +250,7 @@ func (s *Surface) Answer(c *Call, handle func(context.Context, *Call) error, ren
 		told := s.Explain(err)
 		f := Classify(told)
 		if f.Status >= 500 && f.Status != http.StatusNotImplemented && !f.Device && c.R.Context().Err() == nil {
-			s.Log.Error("request failed", "operation", c.Operation, "request", c.RequestID, "status", f.Status, "err", err)
+			s.Log.Error("request failed on the server side; the API client gets an error and can try again", "operation", c.Operation, "request", c.RequestID, "status", f.Status, "err", err)
 		}
 		if c.Status == 0 {
 			f.WriteHeader(c.W.Header())
@@ -270,7 +270,7 @@ func (s *Surface) Guard(ctx context.Context, c *Call, handle func(context.Contex
 			if e, ok := p.(error); ok && errors.Is(e, http.ErrAbortHandler) {
 				panic(p)
 			}
-			s.Log.Error("handler panicked", "operation", c.Operation, "request", c.RequestID, "stack", string(debug.Stack()))
+			s.Log.Error("handler panicked, so this API request has failed; the node keeps running, but report this bug with the stack trace", "operation", c.Operation, "request", c.RequestID, "stack", string(debug.Stack()))
 			err = fmt.Errorf("panic: %v", p)
 		}
 	}()

@@ -149,7 +149,7 @@ func (s *inStream) introduce(data []byte) error {
 		return err
 	}
 	if e.to != s.receiver.self {
-		return fmt.Errorf("the cluster message is addressed to %s, which is not the node at this address", e.to)
+		return fmt.Errorf("the cluster message is addressed to %s, which is not the node at this address; the intended node has probably restarted or moved", e.to)
 	}
 	s.in.process, s.in.epoch = e.from, e.epoch
 	return s.receiver.opened(s.in)

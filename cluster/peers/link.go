@@ -113,7 +113,7 @@ func (l *link) tick() {
 	if l.out != nil {
 		l.out.ticks++
 		if l.session == nil && l.out.ticks > limit+openBeats {
-			l.breakLocked(errors.New("the other node is not responding"))
+			l.breakLocked(errors.New("the other node is not responding; check that node and the network between the nodes"))
 		}
 	}
 	if l.in != nil {
@@ -265,7 +265,7 @@ func (l *link) hear(in *inbound, e *envelope) (s *session, begun bool) {
 	}
 	if e.hearing != l.out.epoch {
 		if l.session != nil {
-			l.breakLocked(errors.New("the other node is not receiving messages from this node"))
+			l.breakLocked(errors.New("the other node is not receiving messages from this node; check that node and the network between the nodes"))
 		}
 		return nil, false
 	}
@@ -283,7 +283,7 @@ func (l *link) lose(in *inbound) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.in == in {
-		l.breakLocked(errors.New("messages between the nodes were lost"))
+		l.breakLocked(errors.New("messages between the nodes were lost, so the connection is reset"))
 		if l.in == in {
 			in.cut()
 			l.in = nil

@@ -45,7 +45,7 @@ const maxNumber = 1 << 30
 func (m Member) check() error {
 	switch {
 	case m.Process == "":
-		return errors.New("the cluster member has no process name; set a name that was never used before")
+		return errors.New("internal error: the cluster member has no process name; set a name that was never used before")
 	case len(m.Process) > maxProcess || len(m.Node) > maxNode || len(m.Zone) > maxZone:
 		return fmt.Errorf("the process, node and zone names can have at most %d, %d and %d bytes; shorten them", maxProcess, maxNode, maxZone)
 	case m.Weight < 0 || m.Weight > maxNumber || m.Formats < 0 || m.Formats > maxNumber:
@@ -130,7 +130,7 @@ func (m Member) meta(linksPort int) []byte {
 func memberOf(n *memberlist.Node) (Member, error) {
 	r := reader{rest: n.Meta}
 	if v := r.byte(); r.err == nil && v != metaVersion {
-		return Member{}, fmt.Errorf("this build cannot read cluster member metadata of version %d", v)
+		return Member{}, fmt.Errorf("this build cannot read cluster member metadata of version %d; upgrade this node", v)
 	}
 	flags := r.byte()
 	port, weight, formats := r.uvarint(65535), r.uvarint(maxNumber), r.uvarint(maxNumber)

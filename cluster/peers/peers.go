@@ -303,7 +303,7 @@ func (p *Peers) receiveFrame(frame []byte) {
 	p.metrics.messages.WithLabelValues(received).Inc()
 	p.metrics.bytes.WithLabelValues(received).Add(float64(len(frame)))
 	if err := p.dispatch(s, &e); err != nil {
-		p.opts.Logger.Warn("closed the connection to another node after an invalid message", "process", e.from, "err", err)
+		p.opts.Logger.Warn("closed the connection to another node after an invalid message; check that all nodes run the same version", "process", e.from, "err", err)
 		in.cut()
 		return
 	}
@@ -335,7 +335,7 @@ func (p *Peers) dispatch(s *session, e *envelope) error {
 func (p *Peers) guard(f func()) (ok bool) {
 	defer func() {
 		if r := recover(); r != nil {
-			p.opts.Logger.Error("panic while handling a message from another node", "err", r, "stack", string(debug.Stack()))
+			p.opts.Logger.Error("panic while handling a message from another node; the node keeps running, but report this bug with the stack trace", "err", r, "stack", string(debug.Stack()))
 			ok = false
 		}
 	}()

@@ -77,7 +77,11 @@ func (im *fileImport) run(args []string, send func(context.Context, *adminClient
 		err := send(ctx, c, in)
 		var usage *config.UsageError
 		if err != nil && !errors.As(err, &usage) {
-			err = fmt.Errorf("%s: %w; all lines before line %d were processed, so resume with --from-line %d", command, err, im.total.Next, im.total.Next)
+			if im.total.Next > 1 {
+				err = fmt.Errorf("%s: %w; all lines before line %d were processed, so resume with --from-line %d", command, err, im.total.Next, im.total.Next)
+			} else {
+				err = fmt.Errorf("%s: %w; fix the cause, then run the whole import again", command, err)
+			}
 		} else if err == nil && im.total.Next == im.from {
 			fmt.Fprintln(im.app.stderr, "the input has no lines to import; check that the export succeeded")
 		}

@@ -124,7 +124,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 	logger := hub.NewLogger(cfg.Logging, s.app.stderr)
 	hub.ConfineProcess(logger)
 	for _, name := range s.unknownVars {
-		logger.Warn("ignoring an environment variable that does not match any configuration key", "name", name)
+		logger.Warn("ignoring an environment variable that does not match any configuration key; check the variable's spelling", "name", name)
 	}
 	remove, err := s.chooseData(cfg)
 	if err != nil {

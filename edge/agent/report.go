@@ -63,7 +63,7 @@ func (a *Agent) report(ctx context.Context, h *half, document func() (object, so
 			patched, err := patchReported(ctx, h.client, doc, now)
 			if err != nil {
 				if ctx.Err() == nil {
-					a.o.Logger.Warn("cannot update the reported properties; trying again", "module", h.id, "err", err)
+					a.o.Logger.Warn("cannot update the reported properties that show this gateway's status on the hub; trying again", "module", h.id, "err", err)
 				}
 				pause.For(ctx, lifecycle.Backoff(failures))
 				failures++

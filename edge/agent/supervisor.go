@@ -223,7 +223,7 @@ func (s *supervisor) followIdentity(ctx context.Context, name string) bool {
 func (s *supervisor) check(m manifest.Module) error {
 	d := s.o.Drivers[m.Type]
 	if d == nil {
-		return fmt.Errorf("this gateway cannot run modules of type %s", m.Type)
+		return fmt.Errorf("this gateway cannot run modules of type %s; change the module's type in the deployment", m.Type)
 	}
 	return d.Check(m)
 }

@@ -58,7 +58,7 @@ func (c *Client) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		delay := reconnectDelay
 		if err := c.serve(ctx); err != nil && ctx.Err() == nil {
-			c.o.Logger.Warn("cannot connect a built-in module; trying again", "module", c.o.Module, "err", err)
+			c.o.Logger.Warn("cannot connect a built-in module of the edge gateway; trying again", "module", c.o.Module, "err", err)
 			delay = 5 * time.Second
 		}
 		pause.For(ctx, delay)

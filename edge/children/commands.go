@@ -87,7 +87,7 @@ func (l *link) Settle(lock string, o device.Outcome, done func(error)) {
 	c := s.current
 	if c == nil || lock != strconv.FormatInt(c.Sequence, 10) {
 		s.mu.Unlock()
-		done(fmt.Errorf("%w: the cloud-to-device message has been returned to the hub's queue", device.ErrLockLost))
+		done(fmt.Errorf("%w: the cloud-to-device message has been returned to the hub's queue and can be received again", device.ErrLockLost))
 		return
 	}
 	s.current, s.offered = nil, false

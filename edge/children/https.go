@@ -110,7 +110,7 @@ func (p poller) ask(ctx context.Context, method, path string) (http.Header, []by
 	case status == http.StatusBadRequest:
 		return nil, nil, fmt.Errorf("this edge gateway forwarded the request to its hub, but the hub refused the request as invalid%.0w", ingest.ErrInvalid)
 	case status == http.StatusUnauthorized:
-		return nil, nil, fmt.Errorf("%w: the hub does not accept the device as a child of this gateway", ingest.ErrUnauthorized)
+		return nil, nil, fmt.Errorf("%w: the hub does not accept the device as a child of this gateway; set the gateway as the device's parent on the hub", ingest.ErrUnauthorized)
 	case status == http.StatusTooManyRequests:
 		seconds, _ := strconv.Atoi(response.Header.Get("Retry-After"))
 		return nil, nil, &ingest.Throttled{Wait: time.Duration(max(seconds, 1)) * time.Second}

@@ -202,7 +202,7 @@ func (h *Hub) explain(ctx context.Context, ref device.Ref, wasOnline bool, err e
 	// SDKs give up when they are refused, and try again when the server is unavailable.
 	switch {
 	case !wasOnline && h.online():
-		return fmt.Errorf("%w: the gateway has just reached its hub, and is still loading the identities of its child devices; try again shortly", device.ErrUnavailable)
+		return fmt.Errorf("%w: the gateway has just reached its hub, and is still loading the identities of its child devices", device.ErrUnavailable)
 	case !wasOnline && noCopy != nil:
 		return fmt.Errorf("%w: the gateway has not reached its hub yet, so it does not know its child devices", device.ErrUnavailable)
 	case !wasOnline:

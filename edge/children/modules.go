@@ -90,7 +90,7 @@ func (h *Hub) restoreModule(ref device.Ref) bool {
 	defer cancel()
 	err := h.ensureModules(ctx, []string{ref.Module})
 	if err != nil && h.ctx.Err() == nil {
-		h.o.Logger.Warn("cannot restore a module's identity that was deleted on the hub", "module", ref.Module, "err", err)
+		h.o.Logger.Warn("cannot restore a module's identity that was deleted on the hub; the module cannot connect until its identity exists again", "module", ref.Module, "err", err)
 	}
 	return err == nil
 }

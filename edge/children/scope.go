@@ -33,7 +33,7 @@ func (h *Hub) followScope(ctx context.Context) {
 			retry.reset()
 		} else if ctx.Err() == nil {
 			wait = retry.next()
-			h.o.Logger.Warn("cannot read the gateway's children on the hub; the stored copies stay in use", "retry", wait, "err", err)
+			h.o.Logger.Warn("cannot read the gateway's child devices on the hub; the stored copies stay in use", "retry", wait, "err", err)
 		}
 		timer := time.NewTimer(wait)
 		select {
@@ -100,7 +100,7 @@ func (h *Hub) applyScope(ctx context.Context, entries []uplink.Identity, before 
 		byDevice[ref.Device] = append(byDevice[ref.Device], &entries[i]) // a device comes before its modules
 	}
 	if !inScope[device.Ref{Device: h.o.DeviceID}] {
-		return fmt.Errorf("the list of devices that the hub returned does not include the gateway %s itself", h.o.DeviceID)
+		return fmt.Errorf("the list of devices that the hub returned does not include the gateway %s itself; check that the gateway is still an edge device on the hub", h.o.DeviceID)
 	}
 	// Removals come first: they make room for modules, and must not depend on the other writes.
 	for ref := range before {

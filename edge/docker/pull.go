@@ -70,7 +70,7 @@ func (d *Driver) fetch(ctx context.Context, m manifest.Module, registries manife
 	if err := d.pullImage(ctx, m, registries, refreshSilence); errors.Is(err, context.Canceled) {
 		return "", err
 	} else if err != nil {
-		d.o.Logger.Warn("using the local image, which may be out of date", "module", m.Name, "image", m.Image, "err", err)
+		d.o.Logger.Warn("cannot pull a module's container image; using the local image, which may be out of date", "module", m.Name, "image", m.Image, "err", err)
 		warning = "the local image is used, and may be out of date: " + err.Error()
 	}
 	return warning, nil
@@ -105,7 +105,7 @@ func (d *Driver) pull(ctx context.Context, r request, maxSilence time.Duration) 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silence := time.AfterFunc(maxSilence, func() {
-		cancel(fmt.Errorf("the container engine reported no progress for %v while it pulled the image", maxSilence))
+		cancel(fmt.Errorf("the container engine reported no progress for %v while it pulled the image; check the connection to the container registry", maxSilence))
 	})
 	defer silence.Stop()
 	body, err := d.engine.open(ctx, r)

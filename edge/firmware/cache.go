@@ -215,6 +215,6 @@ func (c *Cache) removeLocked(e *entry) {
 	c.metrics.stored.Sub(float64(e.size))
 	e.closeLocked() // an open file would keep its space
 	if err := os.Remove(filepath.Join(c.o.Dir, e.digest)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		c.o.Logger.Warn("cannot delete an update image", "err", err)
+		c.o.Logger.Warn("cannot delete an update image from the gateway's firmware cache; the file keeps using disk space", "err", err)
 	}
 }

@@ -103,7 +103,7 @@ func (c *Cache) startFetchLocked(e *entry, path string) {
 		if err == nil {
 			e.ready, e.written = e.size, e.size
 		} else if !e.closed && (errors.Is(err, errRemoved) || errors.Is(err, errDamaged)) {
-			c.o.Logger.Warn("cannot store an update image", "sha256", e.digest, "err", err)
+			c.o.Logger.Warn("cannot store an update image in the gateway's firmware cache; the gateway discards what it has downloaded", "sha256", e.digest, "err", err)
 			c.removeLocked(e)
 		}
 		e.notifyLocked()

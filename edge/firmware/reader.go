@@ -13,7 +13,7 @@ import (
 // ctx ends. Nothing is fetched or deleted before the first read, so a HEAD request costs nothing.
 func (c *Cache) Open(ctx context.Context, image campaign.Image, path string) (io.ReadSeekCloser, error) {
 	if !isDigest(image.SHA256) || image.Size < 0 {
-		return nil, fmt.Errorf("the hub has described the image %.200q with an invalid SHA-256 or size", image)
+		return nil, fmt.Errorf("the hub has described the firmware image %.200q with an invalid SHA-256 or size", image)
 	}
 	r := &reader{cache: c, ctx: ctx, image: image, path: path}
 	return struct {
@@ -69,7 +69,7 @@ func (r *reader) passThrough(cause error) {
 	r.cache.passed.Add(1)
 	r.cache.metrics.passed.Inc()
 	if digest := r.image.SHA256; r.cache.warned.Swap(digest) != digest {
-		r.cache.o.Logger.Warn("a child's download is passed through from the hub, without keeping the image",
+		r.cache.o.Logger.Warn("the gateway cannot cache a firmware image, so each child device's download is passed through from the hub, which uses more bandwidth",
 			"image", r.image.String(), "bytes", r.image.Size, "err", cause)
 	}
 }

@@ -171,7 +171,7 @@ func (f *Forwarder) makeRoom(ctx context.Context) error {
 func (f *Forwarder) warnFull(limit int64) {
 	if time.Since(f.warnedFull) >= time.Hour {
 		f.warnedFull = time.Now()
-		f.o.Logger.Warn("the store is full, so the oldest messages of the lowest priority are dropped; check the link to the hub, or raise edge.store_bytes and the deployment's storeLimits", "limit_bytes", limit)
+		f.o.Logger.Warn("the gateway's message store is full, so the oldest messages of the lowest priority are dropped; check the link to the hub, or raise edge.store_bytes and the deployment's storeLimits", "limit_bytes", limit)
 	}
 }
 

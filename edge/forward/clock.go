@@ -97,7 +97,7 @@ func OpenClock(o ClockOptions) (*Clock, error) {
 	c := &Clock{now: o.Now, hubTime: o.HubTime, logger: o.Logger}
 	var err error
 	if c.file, err = openStateFile(filepath.Join(o.Dir, "clock"), &c.state); errors.Is(err, errDamaged) {
-		c.logger.Warn("the ages of waiting messages are lost; their time to live starts again", "err", err)
+		c.logger.Warn("the ages of the messages that wait on this gateway for the hub are lost; their time to live starts again", "err", err)
 	} else if err != nil {
 		return nil, err
 	}
@@ -212,7 +212,7 @@ func (c *Clock) read() {
 	// A jump that is not saved is found again at the next start, so a failure loses no message.
 	if err := c.file.save(s); err != nil {
 		c.retry = at.Add(time.Minute)
-		c.logger.Warn("cannot save the ages of waiting messages", "err", err)
+		c.logger.Warn("cannot save the ages of the messages that wait on this gateway for the hub; no message is lost, and the gateway will try again", "err", err)
 		return
 	}
 	c.saved, c.dirty = now, false

@@ -168,7 +168,7 @@ func (f *Forwarder) Run(ctx context.Context) error {
 		}
 	}
 	if err := f.save(); err != nil {
-		f.o.Logger.Warn("cannot save the forwarder's state; the next start recovers it", "err", err)
+		f.o.Logger.Warn("cannot save which messages the gateway has forwarded to the hub; the gateway recovers this information at its next start", "err", err)
 	}
 	f.o.Clock.Save()
 	f.publish()

@@ -129,14 +129,14 @@ func (a *attempt) run(ctx context.Context, link Link, id edgebatch.ID) {
 	answer, err := link.SendBatch(ctx, a.payload)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		// The batch still occupies the connection, so its repeat needs a new connection.
-		err = fmt.Errorf("the hub has not acknowledged a batch of forwarded messages within %s", time.Since(began).Round(time.Second))
+		err = fmt.Errorf("the hub has not acknowledged a batch of forwarded messages within %s; the gateway will send the batch again", time.Since(began).Round(time.Second))
 		link.Close(err)
 	}
 	if err == nil {
 		a.answer, err = edgebatch.DecodeAnswer(answer)
 	}
 	if err == nil && a.answer.ID != id {
-		err = fmt.Errorf("the hub acknowledged the message batch %s instead of batch %s", a.answer.ID, id)
+		err = fmt.Errorf("the hub acknowledged the message batch %s instead of batch %s; the gateway will send the batch again", a.answer.ID, id)
 	}
 	a.took, a.err = time.Since(began), err
 }

@@ -84,7 +84,7 @@ func (f *stateFile) save(v any) error {
 		return err
 	}
 	if len(value) > slotBytes-slotHeader {
-		return fmt.Errorf("cannot write %s: the gateway's forwarding state has %d bytes, which is more than the file holds", f.path, len(value))
+		return fmt.Errorf("internal error: cannot write %s: the gateway's forwarding state has %d bytes, which is more than the file holds", f.path, len(value))
 	}
 	file, err := os.OpenFile(f.path, os.O_WRONLY, 0)
 	if err != nil {

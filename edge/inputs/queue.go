@@ -78,7 +78,7 @@ func (q *queue) run(ctx context.Context) {
 	defer cancel()
 	if _, piped := q.s.progress(q.topic); !piped {
 		if err := q.deleteBefore(ctx, q.position()); err != nil {
-			q.s.o.Logger.Warn("cannot record the position of a module, which may get its last messages again", "module", q.module, "input", q.input, "err", err)
+			q.s.o.Logger.Warn("cannot record which input messages an edge module has received, so the module may get its last messages again", "module", q.module, "input", q.input, "err", err)
 		}
 	}
 }

@@ -223,7 +223,7 @@ func (d *Driver) Recover(ctx context.Context, specs []driver.Spec) (map[string]d
 
 func (d *Driver) pruneFiles() {
 	if err := d.files.prune(); err != nil {
-		d.o.Logger.Warn("cannot remove unused files of pipeline modules", "dir", d.o.Dir, "err", err)
+		d.o.Logger.Warn("cannot remove unused files of pipeline modules; the files keep using the gateway's disk space", "dir", d.o.Dir, "err", err)
 	}
 }
 

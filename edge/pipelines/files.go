@@ -71,9 +71,9 @@ func (c *cache) download(ctx context.Context, hash string) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case len(content) > maxFile:
-		return nil, fmt.Errorf("the file is larger than %d MiB", maxFile>>20)
+		return nil, fmt.Errorf("the file is larger than %d MiB, which is the limit for a file of an edge deployment", maxFile>>20)
 	case hashOf(content) != hash:
-		return nil, fmt.Errorf("the downloaded file does not have the SHA-256 %s", hash)
+		return nil, fmt.Errorf("the downloaded file does not have the SHA-256 %s that the deployment specifies", hash)
 	}
 	return content, nil
 }

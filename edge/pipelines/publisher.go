@@ -69,7 +69,7 @@ func (p *publisher) run(ctx context.Context) {
 
 func (p *publisher) warn(text string) {
 	p.note(text)
-	p.d.o.Logger.Warn("a pipeline module has a problem", "module", p.module, "problem", text)
+	p.d.o.Logger.Warn("a pipeline module has a problem on this edge gateway; its results may be delayed or missing", "module", p.module, "problem", text)
 }
 
 // publish runs one term, until it fails or ctx ends.

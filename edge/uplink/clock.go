@@ -83,7 +83,7 @@ func (c *Client) HubTime() (t time.Time, known bool) { return c.clock.now() }
 func (c *Client) verifyPeer(state tls.ConnectionState) error {
 	chain := state.PeerCertificates
 	if len(chain) == 0 {
-		return errors.New("the server sent no certificate")
+		return errors.New("the server sent no certificate during the TLS handshake")
 	}
 	options := x509.VerifyOptions{Roots: c.o.RootCAs, DNSName: c.host, Intermediates: x509.NewCertPool()}
 	if state.ServerName != "" && !strings.EqualFold(state.ServerName, strings.TrimSuffix(c.host, ".")) { // the proxy, which --hub-ca does not cover

@@ -33,7 +33,9 @@ func (c *Client) openSocket(ctx context.Context, lost func(error)) (*socket, err
 		return nil, fmt.Errorf("cannot connect to %s: %w", c.origin, withoutURL(err))
 	}
 	s := &socket{Conn: websocket.NetConn(context.Background(), ws, websocket.MessageBinary), ws: ws, silence: c.o.silence()}
-	s.timer = time.AfterFunc(s.silence, func() { lost(fmt.Errorf("the hub has sent nothing for %v", s.silence)) })
+	s.timer = time.AfterFunc(s.silence, func() {
+		lost(fmt.Errorf("the hub has sent nothing for %v, so the gateway treats the connection as lost", s.silence))
+	})
 	return s, nil
 }
 

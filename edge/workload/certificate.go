@@ -39,7 +39,7 @@ func (s *Server) trustBundle() (int, any) {
 	if bundle != "" {
 		ca, err := s.o.Certificates.Modules.CA()
 		if err != nil { // a full disk must not keep the module from reaching the gateway
-			s.o.Logger.Warn("cannot add the CA of the modules to a trust bundle", "err", err)
+			s.o.Logger.Warn("cannot add the CA of the modules to a trust bundle; the module can reach the gateway, but may not trust the certificates of other modules", "err", err)
 		}
 		bundle += string(ca)
 	}

@@ -82,7 +82,7 @@ func (m *Manager) collect(ctx context.Context, names []string) (reports map[stri
 	for _, body := range others {
 		var node map[string]nodeReport
 		if err := json.Unmarshal(body, &node); err != nil {
-			m.o.Logger.Warn("cannot decode another node's report on its sinks", "err", err)
+			m.o.Logger.Warn("cannot decode another node's report on its sinks, so the sink status omits that node; check that all nodes run the same version", "err", err)
 			continue
 		}
 		nodes = append(nodes, node)

@@ -114,7 +114,7 @@ func (m *Manager) startLocked(name string, s *definition.Stored) *run {
 		r.sink, err = m.o.Build(d)
 	}
 	if r.err = err; err != nil {
-		m.o.Logger.Error("cannot start a sink", "sink", name, "err", err)
+		m.o.Logger.Error("cannot start a sink, so the sink delivers no records from this node; correct the sink's definition, or fix the cause and restart the node", "sink", name, "err", err)
 	} else {
 		r.worker = sinks.NewWorker(m.workerOptions(name, s, r.sink))
 		r.worker.SetRetry(s.Retry.Running())

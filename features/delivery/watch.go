@@ -109,7 +109,7 @@ func (m *Manager) look(ctx context.Context) []sinkapi.Status {
 		}
 		warned := slices.ContainsFunc(before, func(b sinkapi.Status) bool { return b.Name == s.Name && b.RetentionUsed >= warnAt })
 		if s.RetentionUsed >= warnAt && !warned {
-			m.o.Logger.Warn("retention will soon delete records that a sink has not delivered", "sink", s.Name, "cause", s.Warning)
+			m.o.Logger.Warn("retention will soon delete records that a sink has not delivered; repair or resume the sink, or increase the topic's retention", "sink", s.Name, "cause", s.Warning)
 		}
 	}
 	m.alarms.update(before, list)

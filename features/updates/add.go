@@ -87,7 +87,7 @@ func (c *Catalog) abandon(ctx context.Context, blob string) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	if err := c.blobs.Abandon(ctx, blob); err != nil {
-		c.o.Logger.Warn("cannot remove the remains of a failed upload from the storage account", "blob", blob, "err", err)
+		c.o.Logger.Warn("cannot remove the remains of a failed upload from the storage account; the partial firmware image keeps using space", "blob", blob, "err", err)
 		return false
 	}
 	return true

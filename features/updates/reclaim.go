@@ -52,7 +52,7 @@ func (c *Catalog) reclaim(ctx context.Context) {
 		}
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, context.Canceled) {
-		c.o.Logger.Warn("cannot look for the files of interrupted uploads", "container", files.ImageContainer, "err", err)
+		c.o.Logger.Warn("cannot look for the files of interrupted uploads; partial firmware images may keep using storage space", "container", files.ImageContainer, "err", err)
 	}
 }
 

@@ -88,7 +88,7 @@ func (r *reader) ReadAt(p []byte, offset int64) (int, error) {
 	}
 	// The bytes that were hashed are the bytes that were read only if nobody has written to the file.
 	if _, stamp, err := r.file.Stat(); err != nil || stamp != v.stamp {
-		return 0, fmt.Errorf("the file of the update %s changed while it was being read", r.entry)
+		return 0, fmt.Errorf("the file of the update %s changed while it was being read; try again", r.entry)
 	}
 	return len(p), nil
 }

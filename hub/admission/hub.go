@@ -399,7 +399,7 @@ func (l *link) Close(_ ingest.Reason, will *ingest.Message) {
 func (l *link) Will(m ingest.Message) {
 	l.publish(context.WithoutCancel(l.ctx), m, func(err error) {
 		if err != nil {
-			l.logger.Warn("cannot write a device's MQTT will message to the log", "device", l.ref.String(), "err", err)
+			l.logger.Warn("cannot write a device's MQTT will message to the log; the will message may be lost", "device", l.ref.String(), "err", err)
 		}
 	})
 }

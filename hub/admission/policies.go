@@ -51,7 +51,7 @@ func OpenPolicies(ctx context.Context, node *actors.Node, s *credential.Sealer, 
 			Setting: settings.Policies, Action: "create", Object: "policies",
 			Audit: device.Audit{Actor: "node", Credential: "hub key", Address: "local", RequestID: "first start"},
 		}
-		there := errors.New("another node has already created the shared access policies")
+		there := errors.New("another node has already created the shared access policies, so this node uses those policies")
 		err = node.ChangeSetting(ctx, c, func(stored []byte) ([]byte, error) {
 			if stored != nil {
 				return nil, there

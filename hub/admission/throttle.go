@@ -179,7 +179,7 @@ const throttlePause = 50 * time.Millisecond
 func (l *Limiter) Request(c throttle.Class, u *Usage) error {
 	if wait := u.requests.Take(l.requests, l.Elapsed(), 1); wait > 0 {
 		l.counted.WithLabelValues(string(c), "device", "refused").Inc()
-		return fmt.Errorf("%w: this device has exceeded its request rate limit", device.ErrBusy)
+		return fmt.Errorf("%w: this device has exceeded its request rate limit; send requests less often", device.ErrBusy)
 	}
 	if l.Take(c, 1) > 0 {
 		return fmt.Errorf("%w: the rate limit for %s was exceeded", device.ErrBusy, c)

@@ -66,7 +66,7 @@ func (a *appender) Lookup(deviceID string) bridged {
 	b = bridged{generation: e.Identity.GenerationID, until: now.Add(bridgeTrust)}
 	switch {
 	case err == nil && e.Identity.Status != device.Enabled:
-		b.Err, b.until = fmt.Errorf("%w: device %s is disabled", ingest.ErrUnauthorized, deviceID), now.Add(bridgeDistrust)
+		b.Err, b.until = fmt.Errorf("%w: device %s is disabled; enable the device so that the MQTT bridge accepts its messages", ingest.ErrUnauthorized, deviceID), now.Add(bridgeDistrust)
 	case errors.Is(err, device.ErrNotFound):
 		b.Err, b.until = fmt.Errorf("%w: device %s", ingest.ErrNotFound, deviceID), now.Add(bridgeDistrust)
 	case err != nil:

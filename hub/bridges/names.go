@@ -64,7 +64,7 @@ func (s *nameStore) Claim(deviceID, name string, valid func(name string) bool) (
 	}
 	switch {
 	case errors.Is(err, device.ErrPrecondition):
-		return "", fmt.Errorf("cannot set the tag %s, because the twin of device %s keeps changing: %w", bridge.NameTag, deviceID, err)
+		return "", fmt.Errorf("the MQTT bridge cannot set the tag %s, because the twin of device %s keeps changing: %w", bridge.NameTag, deviceID, err)
 	case errors.Is(err, device.ErrNotFound):
 		return "", fmt.Errorf("%w: device %s", ingest.ErrNotFound, deviceID)
 	case errors.Is(err, device.ErrArgument), errors.Is(err, device.ErrFormat), errors.Is(err, device.ErrTooLarge):

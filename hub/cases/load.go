@@ -29,7 +29,7 @@ func Find(path string) ([]string, error) {
 			return err
 		}
 		if files = append(files, name); len(files) > maxFiles {
-			return fmt.Errorf("the directory %s has more than %d test case files", path, maxFiles)
+			return fmt.Errorf("the directory %s has more than %d test case files; split the test cases into smaller sets", path, maxFiles)
 		}
 		return nil
 	})

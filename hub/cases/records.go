@@ -102,7 +102,7 @@ func readBytes(name string) ([]byte, error) {
 		return nil, err
 	}
 	if b.Len() > maxFile {
-		return nil, fmt.Errorf("the file %s is larger than the limit of %d MiB", name, maxFile>>20)
+		return nil, fmt.Errorf("the file %s is larger than the limit of %d MiB; use fewer test records", name, maxFile>>20)
 	}
 	return b.Bytes(), nil
 }

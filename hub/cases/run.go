@@ -95,7 +95,7 @@ func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken 
 			return nil, fmt.Errorf("inputs: the query does not read %s%s (its sources are %s)", in.Name, spelling.DidYouMean(in.Name, sourceNames(sources)), names(sources))
 		}
 		if _, twice := inputs[sources[at].Name]; twice {
-			return nil, fmt.Errorf("inputs: %s is listed twice", in.Name)
+			return nil, fmt.Errorf("inputs: %s is listed twice; remove one of the entries", in.Name)
 		}
 		records, lines, err := in.records(&sources[at], c, keepBroken)
 		if err != nil {
@@ -172,7 +172,7 @@ func (c *Case) expectations(outputs []string) ([]Expectation, error) {
 			return nil, fmt.Errorf("expect: the query has no output %s%s (its outputs are %s)", e.Output, spelling.DidYouMean(e.Output, outputs), strings.Join(outputs, ", "))
 		}
 		if e.Output = outputs[at]; seen[e.Output] {
-			return nil, fmt.Errorf("expect: %s is listed twice", e.Output)
+			return nil, fmt.Errorf("expect: %s is listed twice; remove one of the entries", e.Output)
 		}
 		seen[e.Output] = true
 	}

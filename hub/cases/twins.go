@@ -74,7 +74,7 @@ func (v twinVersions) add(text []byte) error {
 		return errors.New(`a twin must be a JSON object such as {"deviceId": "d1", "tags": {}, "properties": {"desired": {}, "reported": {}}}`)
 	}
 	if line.DeviceID == "" {
-		return errors.New("the twin has no deviceId")
+		return errors.New("the twin has no deviceId; give each twin in the test case a deviceId")
 	}
 	ref, version, at := device.Ref{Device: line.DeviceID, Module: line.ModuleID}, twinVersion{from: windows.MinTick}, trial.Start.Time()
 	if line.ValidFrom != nil {

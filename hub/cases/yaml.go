@@ -142,7 +142,7 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 	}
 	if list == nil {
 		if len(r.cases) == maxCases {
-			return fmt.Errorf("%s: the file has more than %d test cases", r.file, maxCases)
+			return fmt.Errorf("%s: the file has more than %d test cases; split the test cases into smaller sets", r.file, maxCases)
 		}
 		c.settle()
 		r.cases = append(r.cases, c)

@@ -36,7 +36,7 @@ func WarnLooseFiles(logger *slog.Logger, files []string) {
 			continue // its user says so
 		}
 		if what := loose(st, os.Geteuid()); what != "" {
-			logger.Warn("other users of this machine can access a secret file", "file", name, "cause", what)
+			logger.Warn("other users of this machine can access a secret file; restrict the file to the node's user, for example with chmod 600", "file", name, "cause", what)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func (b *balancers) wrap(l net.Listener) net.Listener {
 	}
 	return proxyproto.NewListener(l, proxyproto.Options{Balancers: b.ranges, Refused: func(balancer net.Addr, err error) {
 		b.refused.Add(1)
-		b.Logger.Warn("rejected a connection from a load balancer", "balancer", balancer.String(), "err", err)
+		b.Logger.Warn("rejected a connection from a load balancer; check that the balancer sends a PROXY protocol header", "balancer", balancer.String(), "err", err)
 	}})
 }
 

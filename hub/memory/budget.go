@@ -41,7 +41,7 @@ func Budget(ctx context.Context, c *config.Config, connections func() int, logge
 	g := newMemoryGuard(s, logger, r)
 	g.limit = newCollectorLimit(int64(c.Limits.Memory), ceiling)
 	if g.misfit = s.fits(); g.misfit != nil {
-		logger.Warn("memory", "err", g.misfit)
+		logger.Warn("the node may run out of memory", "err", g.misfit)
 	}
 	go g.run(ctx, connections)
 	return g

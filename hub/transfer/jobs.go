@@ -132,7 +132,7 @@ func (js *Jobs) signal() {
 func (js *Jobs) Run(ctx context.Context) error {
 	for {
 		if r, err := js.due(); err != nil {
-			js.Logger.Warn("cannot check for pending import and export jobs", "err", err)
+			js.Logger.Warn("cannot check for pending import and export jobs; the node will try again", "err", err)
 		} else if r != nil {
 			js.run(ctx, r)
 		}

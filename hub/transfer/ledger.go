@@ -54,7 +54,7 @@ func (l *ledger) open(sealed []byte) (all []record, err error) {
 		err = json.Unmarshal(text, &all)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot parse the stored setting %s: %w", settings.BlobJobs, err)
+		return nil, fmt.Errorf("cannot parse the stored setting %s, which is damaged or from a newer version of gemello: %w", settings.BlobJobs, err)
 	}
 	return all, nil
 }
@@ -102,7 +102,7 @@ func (l *ledger) audited(ctx context.Context, action, id string, a device.Audit,
 }
 
 // errOutrun: another run has the job, or it has ended.
-var errOutrun = errors.New("the job has ended or was taken over by another node")
+var errOutrun = errors.New("the import or export job has ended or was taken over by another node")
 
 // save changes the record of a job on behalf of its run; "" stands for any.
 func (l *ledger) save(ctx context.Context, id, run string, change func(*record)) error {

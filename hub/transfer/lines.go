@@ -53,7 +53,7 @@ func (s *lineSet) UnmarshalBinary(b []byte) error {
 		for i := range numbers {
 			v, n := binary.Uvarint(b)
 			if n <= 0 || v > 1<<40 {
-				return fmt.Errorf("cannot decode the import job's saved list of input lines that are still to be imported (%d bytes)", len(b))
+				return fmt.Errorf("cannot decode the import job's saved list of input lines that are still to be imported (%d bytes); start a new import job", len(b))
 			}
 			numbers[i], b = int(v), b[n:]
 		}

@@ -50,7 +50,7 @@ func (js *Jobs) run(ctx context.Context, r *record) {
 	w := &run{Jobs: js, name: rand.Text()}
 	if err := w.claim(ctx, r.ID); err != nil {
 		if ctx.Err() == nil && !errors.Is(err, errOutrun) {
-			js.Logger.Warn("cannot start an import or export job", "job", r.ID, "err", err)
+			js.Logger.Warn("cannot start an import or export job for devices; the node will try again", "job", r.ID, "err", err)
 		}
 		return
 	}
@@ -75,7 +75,7 @@ func (js *Jobs) run(ctx context.Context, r *record) {
 				return
 			}
 		}
-		js.Logger.Warn("retrying an import or export job", "job", r.ID, "err", w.reason(err))
+		js.Logger.Warn("retrying an import or export job for devices after an error", "job", r.ID, "err", w.reason(err))
 		if !pause.For(ctx, min(js.retry<<min(attempt, 10), maxRetry)) {
 			return
 		}

@@ -92,5 +92,5 @@ func startOf(s *codec.Source) (position, error) {
 	case "x-opt-enqueued-time", "x-opt-enqueuedtimeutc":
 		return position{since: time.UnixMilli(n)}, nil
 	}
-	return position{}, fmt.Errorf("%w: events can't be filtered by %s", ingest.ErrInvalid, m[1])
+	return position{}, fmt.Errorf("%w: events can't be filtered by %s; filter by offset, sequence number or enqueued time", ingest.ErrInvalid, m[1])
 }

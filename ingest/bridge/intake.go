@@ -103,7 +103,9 @@ var errStray = errors.New("the message comes from an old subscription that the M
 // dropStray acknowledges a stray message without storing it. Until the broker has shown that it
 // really marks messages, the message is kept as a dead letter.
 func (in *intake) dropStray(d *delivery) {
-	in.strayWarning.Do(func() { d.bridge.Logger.Warn("the bridge is ignoring messages", "topic", d.topic, "err", errStray) })
+	in.strayWarning.Do(func() {
+		d.bridge.Logger.Warn("the bridge is ignoring messages from the MQTT broker that do not belong to its current subscription", "topic", d.topic, "err", errStray)
+	})
 	if d.link.sawMark.Load() {
 		in.results <- result{delivery: d}
 		return

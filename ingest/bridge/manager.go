@@ -143,7 +143,7 @@ func (m *Manager) step(ctx context.Context) error {
 		for key := range m.sessions {
 			m.stop(key)
 		}
-		return errors.New("this node is cut off from the cluster")
+		return errors.New("this node is cut off from the cluster, so the MQTT bridge cannot run on this node")
 	case nodes.NoLog:
 		return errors.New("the log is not responding")
 	}

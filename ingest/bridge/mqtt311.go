@@ -84,7 +84,7 @@ func (c *client311) subscribe(ctx context.Context, filter string, _ int) (bool, 
 	}
 	for _, code := range t.(*mqtt.SubscribeToken).Result() {
 		if code == subackFailure {
-			return false, errors.New("the broker rejected the subscription")
+			return false, errors.New("the broker rejected the subscription; check that the bridge's MQTT user may subscribe to the topic")
 		}
 	}
 	return false, nil

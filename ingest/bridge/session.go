@@ -104,20 +104,20 @@ func (s *session) run(ctx context.Context) {
 		case wasSubscribed:
 			failures, started = 0, time.Now()
 			s.bridge.setState(Disconnected, "lost the connection to the broker: "+err.Error(), "")
-			s.bridge.Logger.Warn("connection to the broker lost", "broker", s.bridge.address, "err", err)
+			s.bridge.Logger.Warn("connection to the broker lost; the MQTT bridge receives no messages until it has reconnected", "broker", s.bridge.address, "err", err)
 		case !s.isEnding():
 			failures++
 			s.bridge.metrics.failures.Inc()
 			s.bridge.setState(Disconnected, err.Error(), "")
-			s.bridge.Logger.Warn("cannot reach the broker; will retry", "broker", s.bridge.address, "err", err)
+			s.bridge.Logger.Warn("the MQTT bridge cannot reach the broker; will retry", "broker", s.bridge.address, "err", err)
 		case errors.Is(err, errRejected) && time.Since(started) > s.bridge.SessionExpiry:
-			s.bridge.Logger.Warn("cannot end an old session; leaving it to the broker", "client_id", s.record.ClientID, "err", err)
+			s.bridge.Logger.Warn("the MQTT bridge cannot end an old session and stops trying; the session stays on the broker until the broker removes it", "client_id", s.record.ClientID, "err", err)
 			s.abandoned = true
 			s.ended.Store(true)
 			return
 		default:
 			failures++
-			s.bridge.Logger.Warn("cannot drain an old session; will retry", "client_id", s.record.ClientID, "err", err)
+			s.bridge.Logger.Warn("the MQTT bridge cannot drain an old session (receive the messages that the broker still holds for it); will retry", "client_id", s.record.ClientID, "err", err)
 		}
 	}
 }

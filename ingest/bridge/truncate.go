@@ -59,7 +59,7 @@ func (c *truncatingConn) nextPacket() error {
 		return err
 	}
 	if length > maxRemainingLength {
-		return errors.New("the broker sent a packet with an invalid length")
+		return errors.New("the broker sent an MQTT packet with an invalid length")
 	}
 	c.pass = min(int(length), c.limit)
 	c.skip = int(length) - c.pass

@@ -16,7 +16,7 @@ import (
 )
 
 // errStalled is the cause of a download's cancellation when the download makes no progress.
-var errStalled = errors.New("the firmware download made no progress")
+var errStalled = errors.New("the firmware download made no progress and was aborted; the device can download the image again")
 
 // download sends the offered image, or a range of it, with constant memory.
 //

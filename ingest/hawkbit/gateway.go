@@ -64,7 +64,7 @@ func (x *exchange) offerFromHub() (*campaign.Offer, error) {
 	}
 	var res deploymentResponse
 	if json.Unmarshal(body, &res) != nil || len(res.Deployment.Chunks) != 1 || len(res.Deployment.Chunks[0].Artifacts) != 1 {
-		return nil, errors.New("the hub's hawkBit deployment response does not list exactly one firmware image")
+		return nil, errors.New("the hub's hawkBit deployment response does not list exactly one firmware image, so the gateway cannot serve the image to the device")
 	}
 	c := res.Deployment.Chunks[0]
 	a := c.Artifacts[0]

@@ -172,7 +172,7 @@ func (x *exchange) readBody(limit int) ([]byte, error) {
 	if _, ok := errors.AsType[*share.Refusal](err); ok {
 		return nil, err
 	}
-	return nil, fmt.Errorf("%w: the request body is incomplete", ingest.ErrInvalid)
+	return nil, fmt.Errorf("%w: the request body is incomplete; send the request again", ingest.ErrInvalid)
 }
 
 // respond sends a JSON body, or an empty body if value is nil. Zephyr needs the Content-Length, and

@@ -29,7 +29,7 @@ type batchItem struct {
 func decodeBatch(b []byte) ([]ingest.Message, error) {
 	b = device.JSONText(b)
 	if n := bodies.JSONValues(b, 1); n > maxBatch {
-		return nil, fmt.Errorf("%w: the batch has %d messages; at most %d are allowed", ingest.ErrTooLarge, n, maxBatch)
+		return nil, fmt.Errorf("%w: the batch has %d messages; at most %d are allowed; send several smaller batches", ingest.ErrTooLarge, n, maxBatch)
 	}
 	var items []batchItem
 	if err := json.Unmarshal(b, &items); err != nil {
@@ -43,7 +43,7 @@ func decodeBatch(b []byte) ([]ingest.Message, error) {
 			return nil, fmt.Errorf("message %d of the batch is invalid: %w", i, err)
 		}
 		if total += size; total > ingest.MaxMessage {
-			return nil, fmt.Errorf("%w: the message bodies and properties in the batch exceed the limit of %d bytes", ingest.ErrTooLarge, ingest.MaxMessage)
+			return nil, fmt.Errorf("%w: the message bodies and properties in the batch exceed the limit of %d bytes; send several smaller batches", ingest.ErrTooLarge, ingest.MaxMessage)
 		}
 		messages = append(messages, m)
 	}

@@ -83,7 +83,7 @@ const maxErrorText = 1 << 10
 func (x *exchange) fail(err error) int {
 	f := classify(err)
 	if f.status == 500 {
-		x.log.Error("device request failed", "operation", x.operation, "request", x.id, "err", err)
+		x.log.Error("device request failed with an internal error; the device gets HTTP status 500 and can try again", "operation", x.operation, "request", x.id, "err", err)
 	} else {
 		x.logRefusal(f, err)
 	}

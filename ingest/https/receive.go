@@ -115,7 +115,7 @@ func escape(s string, fits func(byte) bool) string {
 // settle ends a delivery. If-Match repeats the lock of the path.
 func (x *exchange) settle(o device.Outcome) (int, error) {
 	if m := strings.Trim(x.r.Header.Get("If-Match"), `"`); m != "" && m != "*" && m != x.lock {
-		return 0, fmt.Errorf("the If-Match header does not match the lock token in the URL%.0w", device.ErrLockLost)
+		return 0, fmt.Errorf("the If-Match header does not match the lock token in the URL; send the cloud-to-device message's lock token in both%.0w", device.ErrLockLost)
 	}
 	if err := x.device.Settle(x.ctx, x.lock, o); err != nil {
 		return 0, err

@@ -271,5 +271,5 @@ func (x *exchange) body(limit int64) (b []byte, free func(), err error) {
 	if errors.As(err, &tooLong) {
 		return nil, nil, fmt.Errorf("%w: the request body exceeds the limit of %d bytes", ingest.ErrTooLarge, limit)
 	}
-	return nil, nil, fmt.Errorf("%w: the request body is incomplete", ingest.ErrInvalid)
+	return nil, nil, fmt.Errorf("%w: the request body is incomplete; send the request again", ingest.ErrInvalid)
 }

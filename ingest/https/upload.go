@@ -77,7 +77,7 @@ func (x *exchange) beginUpload() (int, error) {
 		}
 	}
 	if in.Blob == "" {
-		return 0, fmt.Errorf("%w: blobName is missing", ingest.ErrInvalid)
+		return 0, fmt.Errorf("%w: blobName is missing; set blobName to the name of the file to upload", ingest.ErrInvalid)
 	}
 	u, err := x.device.BeginUpload(x.ctx, in.Blob)
 	if err != nil {

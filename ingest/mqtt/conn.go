@@ -200,7 +200,7 @@ func (c *conn) finish(b *violation) {
 		s.metrics.takeovers.Inc()
 		if s.flapping.add(c.clientID, s.now()) {
 			s.metrics.flapping.Inc()
-			s.log.Warn("several mqtt clients use the same client ID and keep disconnecting each other", "client", c.clientID, "remote", c.nc.RemoteAddr().String())
+			s.log.Warn("several mqtt clients use the same client ID and keep disconnecting each other; give each client its own device identity", "client", c.clientID, "remote", c.nc.RemoteAddr().String())
 		}
 	}
 	c.closeLink(reason)

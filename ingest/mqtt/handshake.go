@@ -138,7 +138,7 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 	c.link = link
 	if text, ok := link.Resumed(); ok {
 		if c.subs, c.resumed = decodeSubscriptions(text); !c.resumed {
-			s.log.Warn("starting a new mqtt session because the stored subscriptions cannot be read", "client", c.clientID)
+			s.log.Warn("starting a new mqtt session because the stored subscriptions cannot be read; the device must subscribe again", "client", c.clientID)
 		}
 	}
 	if e := link.Expires(); !e.IsZero() {

@@ -27,7 +27,7 @@ func Accept(l net.Listener, stop <-chan struct{}, log *slog.Logger, begin func(n
 		}
 		// Out of files or memory: wait for some connection to end.
 		pause = min(max(2*pause, 5*time.Millisecond), time.Second)
-		log.Error("accept", "err", err, "retry", pause)
+		log.Error("cannot accept a client connection; the node will try again, but check its open file limit and memory", "err", err, "retry", pause)
 		select {
 		case <-stop:
 			return nil

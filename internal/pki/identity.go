@@ -118,7 +118,7 @@ func (id *Identity) loadUsers() error {
 	}
 	for _, n := range id.o.Names {
 		if pair.Leaf.VerifyHostname(n) != nil {
-			id.o.Logger.Warn("the server certificate is not valid for one of the hub's host names", "cert", id.o.Cert, "name", n)
+			id.o.Logger.Warn("the server certificate is not valid for one of the hub's host names; clients that connect by that name will reject the certificate", "cert", id.o.Cert, "name", n)
 		}
 	}
 	id.current[0].Store(&pair)

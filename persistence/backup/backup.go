@@ -17,7 +17,7 @@ import (
 // Errors of a Reader.
 var (
 	ErrFormat  = errors.New("the file is not a backup that this version can read")
-	ErrCorrupt = errors.New("the backup is damaged")
+	ErrCorrupt = errors.New("the backup is damaged (use another backup)")
 	ErrPartial = errors.New("the backup is incomplete")
 )
 

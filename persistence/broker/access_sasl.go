@@ -30,7 +30,7 @@ func (s *Server) saslHandshake(r *request) (kmsg.Response, error) {
 	l := &r.conn.session.login
 	l.exchange, l.bare = nil, false
 	if !slices.Contains(access.Mechanisms(), req.Mechanism) {
-		s.opts.Logger.Warn("a Kafka client requested an unsupported SASL mechanism", "remote", r.conn.nc.RemoteAddr().String(),
+		s.opts.Logger.Warn("a Kafka client requested an unsupported SASL mechanism and cannot sign in; configure the client with one of the offered mechanisms", "remote", r.conn.nc.RemoteAddr().String(),
 			"mechanism", req.Mechanism, "offered", access.Mechanisms())
 		resp.ErrorCode = kerr.UnsupportedSaslMechanism.Code
 		return resp, nil
@@ -92,7 +92,7 @@ func (s *Server) saslFailed(r *request, resp *kmsg.SASLAuthenticateResponse, e *
 	c := r.conn
 	c.session.admit(access.Principal{}) // nothing more is served
 	c.session.login = login{}
-	s.opts.Logger.Warn("a Kafka client failed to authenticate", "remote", c.nc.RemoteAddr().String(), "user", e.Name(), "mechanism", e.Mechanism(), "error", err)
+	s.opts.Logger.Warn("a Kafka client failed to authenticate; check the client's user name, password and SASL mechanism", "remote", c.nc.RemoteAddr().String(), "user", e.Name(), "mechanism", e.Mechanism(), "error", err)
 	text := "Authentication failed: " + err.Error()
 	if errors.Is(err, access.ErrCredentials) {
 		text = "Authentication failed with " + e.Mechanism() + ": wrong user name or password; correct the client's credentials"

@@ -65,7 +65,7 @@ func (c *conn) decode(f frame) (*request, error) {
 	h := f.handler
 	r := &request{conn: c, handler: h, header: f.header, ctx: c.ctx, body: kmsg.RequestForKey(f.header.key)}
 	if !h.open && !c.server.guard.admits(c) {
-		return nil, fmt.Errorf("the client sent a %s request before it authenticated", h.key.Name())
+		return nil, fmt.Errorf("the client sent a %s request before it authenticated; configure SASL in the Kafka client", h.key.Name())
 	}
 	if f.header.version < h.min || f.header.version > h.max {
 		if h.key != kmsg.ApiVersions {
@@ -98,7 +98,7 @@ func (r *request) serve() (resp kmsg.Response, err error) {
 			if v := recover(); v != nil {
 				s := r.conn.server
 				s.metrics.panics.Inc()
-				s.opts.Logger.Error("panic while handling a Kafka request", "request", r.handler.key.Name(), "version", r.header.version,
+				s.opts.Logger.Error("panic while handling a Kafka request; only this client is affected, but report this bug with the stack trace", "request", r.handler.key.Name(), "version", r.header.version,
 					"panic", v, "stack", string(debug.Stack()))
 				err = errPanicked
 			}
@@ -107,7 +107,7 @@ func (r *request) serve() (resp kmsg.Response, err error) {
 	return r.handler.serve(r)
 }
 
-var errPanicked = errors.New("the request handler panicked")
+var errPanicked = errors.New("the request handler panicked; report this bug")
 
 // response returns an empty response of the request's version.
 func (r *request) response() kmsg.Response {

@@ -24,7 +24,7 @@ func (s *Server) code(err error, asked kmsg.Key) int16 {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return kerr.RequestTimedOut.Code
 	}
-	s.opts.Logger.Error("a Kafka request failed", "request", asked.Name(), "error", err)
+	s.opts.Logger.Error("a Kafka request failed; the client gets a storage error and can try again", "request", asked.Name(), "error", err)
 	return kerr.KafkaStorageError.Code
 }
 

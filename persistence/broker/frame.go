@@ -63,7 +63,7 @@ func (s *Server) readFrame(c *conn, src *bufio.Reader) (frame, error) {
 	f := frame{header: parseHeaderStart(head[4:])}
 	f.handler = s.table[f.header.key]
 	if f.handler == nil {
-		return frame{}, fmt.Errorf("unknown Kafka API key %d", f.header.key)
+		return frame{}, fmt.Errorf("unknown Kafka API key %d; check that the client speaks the Kafka protocol and that its TLS setting matches this port", f.header.key)
 	}
 	size := int64(int32(binary.BigEndian.Uint32(head[:])))
 	if limit := s.frameLimit(c, f.handler); size < headerStart || size > limit {

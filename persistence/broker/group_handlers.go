@@ -77,7 +77,7 @@ func newGroups(s *Server) *groups {
 	}
 	g.c = group.New(g.options())
 	if err := g.register(s.opts.Registerer); err != nil {
-		s.opts.Logger.Warn("cannot register the consumer group metrics", "error", err)
+		s.opts.Logger.Warn("cannot register the consumer group metrics; consumer groups work, but their metrics are missing", "error", err)
 	}
 	return g
 }

@@ -118,7 +118,7 @@ func (s *Server) mayReadGroup(r *request, name string) bool {
 		s.owners.changing.Unlock()
 	}
 	if err != nil {
-		s.opts.Logger.Warn("cannot change the owner of a consumer group", "group", name, "user", p.Name, "error", err)
+		s.opts.Logger.Warn("cannot change the owner of a consumer group; the user's Kafka client may be denied access to the group", "group", name, "user", p.Name, "error", err)
 	}
 	return err == nil || p.Account == ""
 }
@@ -129,7 +129,7 @@ func (s *Server) claimGroup(ctx context.Context, user, group string) error {
 	s.owners.changing.Lock()
 	defer s.owners.changing.Unlock()
 	if !s.MayUseGroup(user, group) {
-		return errors.New("another user has just taken ownership of the consumer group")
+		return errors.New("another user has just taken ownership of the consumer group; use another group ID")
 	}
 	var owned, unused []string
 	s.owners.owners.Range(func(name, owner any) bool {

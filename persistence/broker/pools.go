@@ -131,6 +131,6 @@ func (s *Server) warnRefused(err error) {
 	refusal, ok := errors.AsType[*share.Refusal](err)
 	now, last := time.Now(), s.pools.warned.Load()
 	if ok && (last == nil || now.Sub(*last) >= warnEvery) && s.pools.warned.CompareAndSwap(last, &now) {
-		s.opts.Logger.Warn("a Kafka client has reached a shared limit", "client", refusal.Holder.String(), "error", err)
+		s.opts.Logger.Warn("a Kafka client has reached a shared limit of the embedded log, so some of its requests are rejected", "client", refusal.Holder.String(), "error", err)
 	}
 }

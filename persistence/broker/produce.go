@@ -15,7 +15,7 @@ import (
 // may be long but has little else than records in it.
 const maxProducePartitions = 20_000
 
-var errTooManyPartitions = errors.New("too many topics or partitions in one request")
+var errTooManyPartitions = errors.New("too many topics or partitions in one request; split the Kafka produce request")
 
 // checkProduce counts what a request names before room is made for it.
 func checkProduce(body []byte, version int16) error {

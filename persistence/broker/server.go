@@ -206,7 +206,7 @@ func (s *Server) accept(e *endpoint) {
 				return
 			}
 			// Out of file descriptors, or the client went away at once.
-			s.opts.Logger.Warn("cannot accept a Kafka client connection", "error", err)
+			s.opts.Logger.Warn("cannot accept a Kafka client connection; the node will try again, but check its open file limit", "error", err)
 			if !sleep(s.ctx, acceptPause) {
 				return
 			}

@@ -202,7 +202,7 @@ func (a *Appender) admit(ctx context.Context, topic string, weight int64) (int64
 		a.metrics.appendBlocked.Inc()
 		if err := a.budget.Acquire(ctx, weight); err != nil {
 			a.metrics.appendRefused.Inc()
-			return 0, fmt.Errorf("cannot append to topic %s because the write buffer is full: %w", topic, err)
+			return 0, fmt.Errorf("cannot append to topic %s because the log's brokers are not keeping up and the write buffer is full: %w", topic, err)
 		}
 	}
 	return weight, nil

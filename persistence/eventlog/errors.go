@@ -20,9 +20,9 @@ var (
 	// caller decides.
 	ErrOffsetOutOfRange = errors.New("the offset is out of range")
 	// ErrFenced: another owner has begun a term on the same transactional id.
-	ErrFenced = errors.New("a newer producer has taken over this transactional ID")
+	ErrFenced = errors.New("a newer producer has taken over this transactional ID (usually because another node now owns the partition)")
 	// ErrClosed: the Log, Appender, Reader or Term was closed before.
-	ErrClosed = errors.New("the log client is closed")
+	ErrClosed = errors.New("the log client is closed (the node or command is shutting down)")
 )
 
 // SinkError says that the log refuses records for one topic and will refuse

@@ -49,7 +49,7 @@ var iterations = regexp.MustCompile(`^[^,]*,[^,]*,i=(\d+)`)
 func (c scramSession) Challenge(challenge []byte) (done bool, response []byte, err error) {
 	if m := iterations.FindSubmatch(challenge); m != nil {
 		if n, err := strconv.Atoi(string(m[1])); err != nil || n > maxIterations {
-			return false, nil, fmt.Errorf("the broker requested %s SCRAM iterations; at most %d are allowed", m[1], maxIterations)
+			return false, nil, fmt.Errorf("the broker requested %s SCRAM iterations; at most %d are allowed; create the Kafka user's password with fewer iterations", m[1], maxIterations)
 		}
 	}
 	text, err := c.Step(string(challenge))
@@ -59,7 +59,7 @@ func (c scramSession) Challenge(challenge []byte) (done bool, response []byte, e
 	case !c.Done():
 		return false, []byte(text), nil
 	case !c.Valid():
-		return false, nil, errors.New("SCRAM authentication of the broker failed: the broker did not prove that it knows the password")
+		return false, nil, errors.New("SCRAM authentication of the broker failed: the broker did not prove that it knows the password; check that log.kafka names the right brokers")
 	}
 	return true, nil, nil
 }

@@ -177,7 +177,7 @@ func (t *Term) commit(ctx context.Context, next func() []Row) (n int, err error)
 		n += len(part)
 	}
 	if err == nil && n == 0 {
-		err = errors.New("an empty transaction is not allowed; it must contain at least one record")
+		err = errors.New("internal error: an empty transaction is not allowed; it must contain at least one record")
 	}
 	if err == nil {
 		err = w.end(ctx, last)

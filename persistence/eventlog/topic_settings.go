@@ -52,7 +52,7 @@ func (l *Log) fitSegments(ctx context.Context, topic string, retention int64) {
 		err = l.AlterConfig(ctx, topic, configSegmentAge, segmentAge(retention))
 	}
 	if err != nil {
-		l.opts.Logger.Warn("the broker may keep the records of a slow topic for longer than their retention", "topic", topic, "err", err)
+		l.opts.Logger.Warn("the broker may keep the records of a low-traffic topic for longer than their retention", "topic", topic, "err", err)
 	}
 }
 

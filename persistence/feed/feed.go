@@ -212,7 +212,7 @@ func (f *Feed) follow(ctx context.Context, reader *eventlog.Reader, done chan<- 
 			return
 		}
 		if err != nil {
-			f.logger.Warn("cannot read the events topic for AMQP event readers", "topic", f.topic, "err", err)
+			f.logger.Warn("cannot read the events topic for AMQP event readers; Event Hubs clients receive telemetry late while the node retries", "topic", f.topic, "err", err)
 			time.Sleep(pause)
 			continue
 		}

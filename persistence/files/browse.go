@@ -90,7 +90,7 @@ func (f *Files) List(ctx context.Context, prefix, from string, most int) (list [
 	}
 	first, err := base64.RawURLEncoding.DecodeString(from)
 	if err != nil {
-		return nil, "", fmt.Errorf("%.40q is not a valid start position for a file listing%.0w", from, store.ErrName)
+		return nil, "", fmt.Errorf("%.40q is not a valid start position for a file listing; start the listing again from the beginning%.0w", from, store.ErrName)
 	}
 	entries, next, err := f.own.List(ctx, store.Query{Container: f.o.Container, Prefix: prefix, From: string(first), Max: most})
 	for i := range entries {

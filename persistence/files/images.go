@@ -98,7 +98,7 @@ func (s Images) writePart(ctx context.Context, ref store.Ref, content io.Reader,
 	// The store has stopped after size bytes, before the reader could report how the content ends.
 	n, err := io.Copy(io.Discard, io.LimitReader(content, 1))
 	if err == nil && n > 0 {
-		err = fmt.Errorf("the uploaded file is longer than its declared size of %d bytes", size)
+		err = fmt.Errorf("the uploaded file is longer than its declared size of %d bytes; upload the file again", size)
 	}
 	if err != nil {
 		part.Discard()

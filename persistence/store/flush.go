@@ -40,7 +40,7 @@ func (s *Store) flush(b *Batch, a Applied) error {
 	}
 	meta := appendApplied(nil, a)
 	if len(meta) > maxAppliedBytes {
-		return fmt.Errorf("cannot save the state store's log position, because it has %d bytes; at most %d are allowed", len(meta), maxAppliedBytes)
+		return fmt.Errorf("internal error: cannot save the state store's log position, because it has %d bytes; at most %d are allowed", len(meta), maxAppliedBytes)
 	}
 	if b.disk.err = b.disk.write(); b.disk.err != nil {
 		return b.disk.err

@@ -44,7 +44,7 @@ const (
 
 func (o Options) withDefaults() (Options, error) {
 	if o.Dir == "" {
-		return o, fmt.Errorf("cannot open the state store: Options.Dir is empty")
+		return o, fmt.Errorf("internal error: cannot open the state store: Options.Dir is empty")
 	}
 	if o.FS == nil {
 		o.FS = vfs.Default
@@ -87,7 +87,7 @@ func engineOptions(o Options, fs *guardedFS) *pebble.Options {
 			FlushEnd:        func(pebble.FlushInfo) { scheduler.FlushEnds() },
 			DataCorruption: func(i pebble.DataCorruptionInfo) {
 				o.Metrics.corruption()
-				o.Logger.Error("the local state store is damaged", "dir", o.Dir, "file", i.Path, "err", i.Details)
+				o.Logger.Error("the local state store is damaged; the store is a copy of device or pipeline state that can be rebuilt from the log, but check the disk", "dir", o.Dir, "file", i.Path, "err", i.Details)
 			},
 		},
 	}
@@ -108,7 +108,7 @@ type engineLogger struct {
 func (engineLogger) Infof(string, ...any) {}
 
 func (l engineLogger) Errorf(format string, args ...any) {
-	l.log.Warn("the state store's storage engine reported an error", "msg", fmt.Sprintf(format, args...))
+	l.log.Warn("the state store's storage engine reported an error; check the disk if this repeats", "msg", fmt.Sprintf(format, args...))
 }
 
 // Fatalf is called when Pebble can't go on. For a table of contents that could

@@ -21,7 +21,7 @@ func (s *Store) Quarantine() error {
 		return qerr
 	}
 	if err != nil {
-		s.opts.Logger.Warn("cannot close a state store before moving it aside", "dir", s.opts.Dir, "err", err)
+		s.opts.Logger.Warn("cannot close a state store before moving it aside; the node still rebuilds this local copy of a partition's state from the log", "dir", s.opts.Dir, "err", err)
 	}
 	return nil
 }

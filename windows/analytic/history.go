@@ -127,7 +127,7 @@ func appendExact(dst []byte, x *exact) []byte {
 
 func (s *Stage) decodeHistory(b []byte, h *history) error {
 	if len(b) == 0 || b[0] != formatVersion {
-		return fmt.Errorf("the saved history of analytic functions has an unknown format version%.0w", windows.ErrState)
+		return fmt.Errorf("the saved history of analytic functions has an unknown format version; run the version of gemello that saved the pipeline's state, or a newer version%.0w", windows.ErrState)
 	}
 	r := reader{rest: b[1:]}
 	*h = s.newHistory()

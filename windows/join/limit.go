@@ -65,7 +65,7 @@ func appendUsage(dst []byte, u *usage) []byte {
 
 func decodeUsage(b []byte, u *usage) error {
 	if len(b) != 25 || b[24] > 1 {
-		return errors.New("cannot decode the saved usage counters of a join key")
+		return errors.New("the stored row counters of a key in the pipeline's JOIN are damaged (check the node's disk)")
 	}
 	number := func(i int) int64 { return int64(binary.BigEndian.Uint64(b[8*i:])) }
 	*u = usage{cost{number(0), number(1)}, number(2), b[24] == 1}

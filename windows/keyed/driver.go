@@ -30,7 +30,7 @@ const (
 	formatVersion = 1
 )
 
-var errMalformed = errors.New("cannot decode the state of a window")
+var errMalformed = errors.New("the stored state of one of the pipeline's open windows is damaged (check the node's disk)")
 
 // driver is what both kinds of window share. It hands rows and timers to them in the order of time.
 // A row comes before a timer with the same time, because windows include their end.

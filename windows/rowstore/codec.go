@@ -12,7 +12,7 @@ import (
 )
 
 // ErrRow is the error of the decoders: the bytes are not a row or a list of values.
-var ErrRow = errors.New("cannot decode a row in the query's stored state")
+var ErrRow = errors.New("a row that the pipeline has stored for a window, join or analytic function is damaged (check the node's disk)")
 
 // The tags of values. They are stored, so they must never be renumbered.
 const (

@@ -111,7 +111,7 @@ const (
 	maxNesting = 64
 )
 
-var errLargeResult = errors.New("the result is larger than the limit of 4 MiB for a JavaScript function")
+var errLargeResult = errors.New("the result is larger than the limit of 4 MiB for a JavaScript function; return less data")
 
 // result converts what a function has returned to a SQL value that does not refer to the heap.
 func (m *machine) result(v value) windows.Value {

@@ -55,7 +55,7 @@ func (h *History) Document() (*device.Document, error) {
 }
 
 // errNoAnswer says that a record was no control record with an answer.
-var errNoAnswer = errors.New("cannot rebuild the device's history, because a record in the event log is not the device operation that was expected")
+var errNoAnswer = errors.New("internal error: cannot rebuild the device's history, because a record in the event log is not the device operation that was expected")
 
 // Apply takes the next record of the device and returns why it was refused, nil
 // when it was not. err is a fault of the replay itself.

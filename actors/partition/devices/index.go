@@ -63,7 +63,7 @@ type IndexState struct {
 func newIndex(path *query.Path) (*index, error) {
 	text, ok := path.IndexText()
 	if !ok {
-		return nil, fmt.Errorf("the property path %v cannot be indexed", path.Steps)
+		return nil, fmt.Errorf("the property path %v cannot be indexed for device queries", path.Steps)
 	}
 	x := &index{path: path, text: text, overlay: newOverlay()}
 	sum := sha256.Sum256([]byte(text))

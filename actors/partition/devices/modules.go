@@ -20,7 +20,7 @@ func (d *Core) addModule(ref device.Ref) (refused, err error) {
 	case owner == nil:
 		return device.Ref{Device: ref.Device}.NotFound(), nil
 	case len(owner.Modules) >= device.MaxModules:
-		return fmt.Errorf("device %s has %d modules; at most %d are allowed%.0w", ref.Device, len(owner.Modules), device.MaxModules, device.ErrTooManyModules), nil
+		return fmt.Errorf("device %s has %d modules; at most %d are allowed; delete a module first%.0w", ref.Device, len(owner.Modules), device.MaxModules, device.ErrTooManyModules), nil
 	}
 	n := *owner
 	at, _ := slices.BinarySearch(n.Modules, ref.Module)

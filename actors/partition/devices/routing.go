@@ -247,7 +247,7 @@ func (r *Routing) validEndpoint(name, ownTopics string) error {
 		if slices.ContainsFunc(r.Webhooks, func(w Webhook) bool { return w.Name == hook }) {
 			return nil
 		}
-		return fmt.Errorf("%w: webhook %.70q is not defined", ErrRouting, hook)
+		return fmt.Errorf("%w: webhook %.70q is not defined; add the webhook before a route uses it", ErrRouting, hook)
 	}
 	return fmt.Errorf("%w: invalid endpoint %.70q; use %s, topic:NAME or webhook:NAME", ErrRouting, name, EndpointEvents)
 }
@@ -383,7 +383,7 @@ func compileRoutes(p *RoutingPlan, t *RoutingTopics) (*compiledRoutes, error) {
 			x.endpoints |= bit(e)
 		}
 		if len(c.endpoints) > MaxRoutingEndpoints+1 {
-			return nil, fmt.Errorf("%w: the routes use more than %d endpoints", ErrRouting, MaxRoutingEndpoints)
+			return nil, fmt.Errorf("%w: the routes use more than %d endpoints; remove an endpoint, or let routes share endpoints", ErrRouting, MaxRoutingEndpoints)
 		}
 		c.named[at] = true
 		c.bySource[at] = append(c.bySource[at], x)

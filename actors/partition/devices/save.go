@@ -11,7 +11,7 @@ import (
 // changelog must have been taken.
 func (d *Core) Save(b windows.Batch) error {
 	if len(d.touched) > 0 {
-		return fmt.Errorf("cannot save the device state at offset %d: %d changes have not been written to the state topic yet", d.position, len(d.touched))
+		return fmt.Errorf("internal error: cannot save the device state at offset %d: %d changes have not been written to the state topic yet", d.position, len(d.touched))
 	}
 	keys := d.cache.dirty()
 	slices.Sort(keys)

@@ -98,7 +98,7 @@ func (d *Core) subscribed(r *partition.Record) error {
 	case doc.Persistent == nil || session == "" || doc.Session != session:
 		err = fmt.Errorf("%w: %.64q", ErrSession, session)
 	case len(r.Value) > device.MaxSubscriptions:
-		err = fmt.Errorf("%w: the MQTT subscriptions take %d bytes; at most %d are allowed", device.ErrTooLarge, len(r.Value), device.MaxSubscriptions)
+		err = fmt.Errorf("%w: the MQTT subscriptions take %d bytes; at most %d are allowed; subscribe to fewer or shorter topic filters", device.ErrTooLarge, len(r.Value), device.MaxSubscriptions)
 	}
 	if err != nil {
 		d.reply(r, partition.Reply{Err: err})

@@ -111,7 +111,7 @@ func (l *lane) reach(offset int64) error {
 func (f *Feed) Join() error {
 	l, c := f.lane, f.lane.main
 	if l.core.suppressed || l.core.position != c.position {
-		return errors.New("internal error: a pipeline that was catching up on older records was switched to live processing before it had caught up")
+		return errors.New("internal error: a pipeline that was catching up on older records was switched to live processing before it had caught up; report this bug")
 	}
 	l.tell()
 	if err := errors.Join(l.core.part(), c.part()); err != nil {

@@ -33,7 +33,7 @@ func (p *pipeline) whyPending(say func(string, ...any), w *Why, n *node, explain
 	for _, tuple := range tuples {
 		pending, ok, err := explainer.Explain(tuple)
 		if err != nil {
-			say("The state cannot be read: %v", err)
+			say("The node cannot tell whether a result is still pending: %v", err)
 			return
 		}
 		if !ok {

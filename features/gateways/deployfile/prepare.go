@@ -124,7 +124,7 @@ func (p *preparer) file(reference map[string]any) error {
 		return err
 	}
 	if len(content) > edgeadmin.MaxFileBytes {
-		return fmt.Errorf("%s is larger than %d MiB", path, edgeadmin.MaxFileBytes>>20)
+		return fmt.Errorf("%s is larger than %d MiB, which is the limit for a file of an edge deployment", path, edgeadmin.MaxFileBytes>>20)
 	}
 	maps.Copy(reference, p.add(name, content))
 	return nil

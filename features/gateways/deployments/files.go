@@ -56,7 +56,7 @@ func chunkKey(hash string, i int) string { return chunkPrefix + hash + "/" + str
 // PutFile stores a file. If there is no room, it first deletes the files that no deployment names.
 func (s *Service) PutFile(ctx context.Context, hash string, content []byte, a device.Audit) error {
 	if sum := sha256.Sum256(content); hex.EncodeToString(sum[:]) != hash {
-		return fmt.Errorf("%w: the SHA-256 of the file is %x, not %.64q", device.ErrArgument, sum, hash)
+		return fmt.Errorf("%w: the SHA-256 of the file is %x, not %.64q; upload the file again", device.ErrArgument, sum, hash)
 	}
 	var chunks []settings.Entry
 	for part := range slices.Chunk(content, chunkBytes) {
@@ -196,7 +196,7 @@ func (r *chunkReader) Read(p []byte) (int, error) {
 	if r.current.Len() == 0 && len(r.chunks) > 0 {
 		var c storedChunk
 		if err := json.Unmarshal(r.chunks[0], &c); err != nil || c.Format != format {
-			return 0, errors.New("a stored chunk of the file is damaged or has an unknown format")
+			return 0, errors.New("a stored chunk of the edge deployment's file is damaged or has an unknown format")
 		}
 		r.current.Reset(c.Gzip)
 		r.chunks = r.chunks[1:]

@@ -80,7 +80,7 @@ func (d disabler) handle(ctx context.Context, c *rest.Call) error {
 	}
 	children, err := d.disableChildren(ctx, scope, reason, c.Audit)
 	if err != nil {
-		return fmt.Errorf("gateway %s is disabled, but not all of its children are; repeat the request: %w", id, err)
+		return fmt.Errorf("gateway %s is disabled, but not all of its child devices are; repeat the request: %w", id, err)
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(Disabled{id, children}))
 }

@@ -25,7 +25,7 @@ func (s *Server) modules(ctx context.Context, c *rest.Call, e *admission.Edge) (
 	}
 	wanted := slices.Compact(slices.Sorted(slices.Values(request.Modules)))
 	if len(wanted) > device.MaxModules {
-		return nil, fmt.Errorf("a device can have at most %d modules%.0w", device.MaxModules, device.ErrTooManyModules)
+		return nil, fmt.Errorf("a device can have at most %d modules; delete a module first%.0w", device.MaxModules, device.ErrTooManyModules)
 	}
 	for _, id := range wanted {
 		if err := device.ValidID(id); err != nil {

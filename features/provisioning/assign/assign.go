@@ -67,7 +67,7 @@ type attempt struct {
 const maxRounds = 8
 
 // errAgain makes Finish start over.
-var errAgain = errors.New("the device or its registration changed during the provisioning attempt")
+var errAgain = errors.New("the device or its registration changed during the provisioning attempt, so the attempt must be repeated")
 
 // Finish carries out the open attempt of r, and returns the registration with the status assigned or
 // failed. After an error other than ErrClosed the attempt is still open, and Finish can be called again.

@@ -135,7 +135,7 @@ func (im *Import) send(ctx context.Context, next int) error {
 	r := Result{Imported: len(b.items) - len(response.Errors) - response.Unchanged, Unchanged: response.Unchanged, Refused: b.refused, Next: next}
 	for _, e := range response.Errors {
 		if e.Index < 0 || e.Index >= len(b.items) {
-			return fmt.Errorf("the node reported an error for entry %d of the import request, but the request has only %d entries", e.Index, len(b.items))
+			return fmt.Errorf("the node reported an error for entry %d of the import request, but the request has only %d entries (check that this command and the node have the same version)", e.Index, len(b.items))
 		}
 		it := &b.items[e.Index]
 		if e.Status >= http.StatusInternalServerError || e.Status == http.StatusTooManyRequests {

@@ -86,7 +86,7 @@ func readSpread(in *bufio.Reader, yield func(entry) bool) error {
 		c, size, err := in.ReadRune()
 		switch {
 		case errors.Is(err, io.EOF) && depth > 0:
-			return fmt.Errorf("the input ends inside the object that begins in line %d", e.line)
+			return fmt.Errorf("the input ends inside the object that begins in line %d, so the input is probably incomplete", e.line)
 		case errors.Is(err, io.EOF) && arrays > 0:
 			return errors.New("the input ends before the closing bracket of the array, so it is probably incomplete")
 		case errors.Is(err, io.EOF):

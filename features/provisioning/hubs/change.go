@@ -33,7 +33,7 @@ var _ provisioningapi.LinkedHubs = (*Links)(nil)
 // Add links a hub. See [Links.check] for the warning.
 func (l *Links) Add(ctx context.Context, c provisioningapi.HubChange, a device.Audit) (enrollment.LinkedHub, string, error) {
 	if c.ConnectionString == nil {
-		return enrollment.LinkedHub{}, "", fmt.Errorf("%w: connectionString is missing", device.ErrArgument)
+		return enrollment.LinkedHub{}, "", fmt.Errorf("%w: connectionString is missing; give the connection string of the hub to link", device.ErrArgument)
 	}
 	connection, err := parseConnection(*c.ConnectionString)
 	if err != nil {

@@ -150,7 +150,7 @@ func (l *Links) load(values map[string][]byte, old snapshot) snapshot {
 	s := snapshot{remotes: map[string]remoteLink{}}
 	ownLink, err := decodeLink(enrollment.OwnHub, values[settingPrefix+enrollment.OwnHub])
 	if err != nil {
-		l.o.Logger.Error("cannot read the weight of this hub, so it gets no new devices", "err", err)
+		l.o.Logger.Error("cannot read this hub's allocation weight, so provisioning assigns no new devices to this hub", "err", err)
 		ownLink.Name = enrollment.OwnHub
 	}
 	s.list = append(s.list, ownLink)

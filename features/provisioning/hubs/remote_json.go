@@ -72,7 +72,7 @@ func decodeDevice(body []byte, id string) (d Device, err error) {
 		return Device{}, fmt.Errorf("the linked hub's response describes a different device, %.140q", j.DeviceID)
 	}
 	if len(j.GenerationID) > maxVersionText {
-		return Device{}, fmt.Errorf("the device's generation ID is longer than %d bytes", maxVersionText)
+		return Device{}, fmt.Errorf("the device's generation ID is longer than %d bytes in the linked hub's response", maxVersionText)
 	}
 	if d.ETag, err = bareETag(j.ETag); err != nil {
 		return Device{}, err

@@ -36,7 +36,7 @@ func decodeLink(name string, value []byte) (enrollment.LinkedHub, error) {
 	}
 	var s storedHub
 	if err := json.Unmarshal(value, &s); err != nil {
-		return enrollment.LinkedHub{}, fmt.Errorf("cannot parse the stored setting %s%s: %w", settingPrefix, name, err)
+		return enrollment.LinkedHub{}, fmt.Errorf("cannot parse the stored setting %s%s, which is damaged or from a newer version of gemello: %w", settingPrefix, name, err)
 	}
 	if s.Version != storedVersion {
 		return enrollment.LinkedHub{}, fmt.Errorf("the stored setting %s%s has the unknown version %d; upgrade this node", settingPrefix, name, s.Version)

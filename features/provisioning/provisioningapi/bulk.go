@@ -96,7 +96,7 @@ func (k collection) decodeBulk(c *rest.Call, rules bulkRules) (*bulk, error) {
 	}
 	for items.More() {
 		if len(b.objects) == rules.most {
-			return nil, fmt.Errorf("a bulk request can contain at most %d entries%.0w", rules.most, rest.ErrTooManyEnrollments)
+			return nil, fmt.Errorf("a bulk request can contain at most %d entries; split the request%.0w", rules.most, rest.ErrTooManyEnrollments)
 		}
 		var object json.RawMessage
 		if err := items.Decode(&object); err != nil {
@@ -167,7 +167,7 @@ func (b *bulk) apply(ctx context.Context, d *document.Enrollment, a device.Audit
 func (b *bulk) failure(c *rest.Call, o outcome) (bulkError, rest.Failure) {
 	f := rest.Classify(o.err)
 	if f.Status == http.StatusInternalServerError {
-		b.log.Error("a bulk request failed for an enrollment", "operation", c.Operation, "request", c.RequestID, "err", o.err)
+		b.log.Error("a bulk request failed for an enrollment; the client gets an error for that enrollment and can send it again", "operation", c.Operation, "request", c.RequestID, "err", o.err)
 	}
 	id := o.id[:min(len(o.id), 2*enrollment.MaxID)]
 	e := bulkError{RegistrationID: &id, ErrorCode: f.Number, ErrorStatus: f.Message(o.err)}

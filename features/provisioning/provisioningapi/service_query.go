@@ -44,7 +44,7 @@ func queryPage(c *rest.Call) (p page, err error) {
 	if token := c.R.Header.Get(rest.HeaderContinuation); token != "" {
 		after, err := base64.RawURLEncoding.DecodeString(token)
 		if p.after = enrollment.Key(string(after)); err != nil || enrollment.ValidID(p.after) != nil {
-			return p, fmt.Errorf("%w: the header %s does not contain a continuation token that this hub issued", device.ErrArgument, rest.HeaderContinuation)
+			return p, fmt.Errorf("%w: the header %s does not contain a continuation token that this hub issued; start the query again without the header", device.ErrArgument, rest.HeaderContinuation)
 		}
 	}
 	p.limit, err = rest.PageSize(c.R.Header.Get(rest.HeaderMaxItems), defaultPage, maxPage)

@@ -47,7 +47,7 @@ func (x Exchange) Challenge(challenge []byte) ([]byte, error) {
 	}
 	r, ok := body.(*codec.SASLResponse)
 	if !ok {
-		return nil, fmt.Errorf("expected a SASL response frame, found %T", body)
+		return nil, fmt.Errorf("the AMQP sign-in failed: expected a SASL response frame, found %T", body)
 	}
 	return r.Response, nil
 }

@@ -242,7 +242,7 @@ func (e *engine) close() error {
 }
 
 // errNoDatabase means that the database could not be opened again yet.
-var errNoDatabase = errors.New("the log's database is not open")
+var errNoDatabase = errors.New("the log's database is not open, because the log is closing or recovering from a disk failure")
 
 // view calls f with the database.
 func (e *engine) view(f func(*pebble.DB) error) error {
@@ -348,7 +348,7 @@ type engineLogger struct {
 func (engineLogger) Infof(string, ...any) {}
 
 func (l engineLogger) Errorf(format string, args ...any) {
-	l.log.Warn("the log's storage engine reported an error", "msg", fmt.Sprintf(format, args...))
+	l.log.Warn("the log's storage engine reported an error; check the disk if this repeats", "msg", fmt.Sprintf(format, args...))
 }
 
 // Fatalf is called when Pebble can't go on. The process can: the database is

@@ -31,7 +31,7 @@ func (l *Log) housekeepingLoop() {
 			err = l.housekeep(ctx)
 		}
 		if err != nil && !errors.Is(err, ErrClosed) && !errors.Is(err, errStorage) {
-			l.opts.Logger.Error("periodic cleanup of the log failed", "err", err.Error())
+			l.opts.Logger.Error("periodic cleanup of the log failed; expired transactions and other old data remain until the next attempt", "err", err.Error())
 		}
 	}
 }

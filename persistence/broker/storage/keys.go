@@ -40,7 +40,7 @@ const (
 )
 
 // errFormat means that a stored key or value is not what this version writes.
-var errFormat = errors.New("the log's stored data has an unknown format")
+var errFormat = errors.New("the log's stored data has an unknown format (it is damaged, or from another version of gemello)")
 
 // Keys of tagMeta.
 var (

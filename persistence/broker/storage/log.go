@@ -96,7 +96,7 @@ func (l *Log) begin(ctx context.Context) (*state, *attempt, error) {
 		if err == nil || n == openings || !errors.Is(err, errCut) {
 			return st, a, err
 		}
-		l.opts.Logger.Warn("reopening the log", "dir", l.opts.Dir, "err", err.Error())
+		l.opts.Logger.Warn("reopening the log, because a disk operation failed while the embedded log was starting", "dir", l.opts.Dir, "err", err.Error())
 		_ = l.engine.shut(false) // it was cut off, which is known
 	}
 }
@@ -177,7 +177,7 @@ func (l *Log) beginReading() (*state, error) {
 	if err != nil {
 		return nil, errors.Join(err, l.engine.shut(false))
 	}
-	l.opts.Logger.Error("cannot write to the disk; the log is open read-only", "dir", l.opts.Dir)
+	l.opts.Logger.Error("cannot write to the disk; the log is open read-only and accepts no new messages, so free some space or repair the disk", "dir", l.opts.Dir)
 	return st, nil
 }
 

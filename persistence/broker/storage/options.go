@@ -79,7 +79,7 @@ const day = 24 * time.Hour
 
 func (o Options) withDefaults() (Options, error) {
 	if o.Dir == "" {
-		return o, fmt.Errorf("cannot open the log: Options.Dir is empty")
+		return o, fmt.Errorf("internal error: cannot open the log: Options.Dir is empty")
 	}
 	if o.FS == nil {
 		o.FS = vfs.Default

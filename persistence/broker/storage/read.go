@@ -81,14 +81,14 @@ func (l *Log) readError(err error) error {
 	case errors.As(err, &known):
 		return known
 	case pebble.IsCorruptionError(err):
-		l.opts.Logger.Error("cannot read the log because a file is damaged", "err", err.Error())
+		l.opts.Logger.Error("cannot read the log because a file is damaged; stop the node and run gemello log verify", "err", err.Error())
 		l.engine.damaged("a file", err)
 		l.metrics.damaged.Inc()
 		return kerr.CorruptMessage
 	case errors.Is(err, errNoDatabase):
 		return kerr.KafkaStorageError
 	}
-	l.opts.Logger.Error("cannot read the log", "err", err.Error())
+	l.opts.Logger.Error("cannot read the log; the consumer gets a storage error and can try again, but check the disk", "err", err.Error())
 	return kerr.KafkaStorageError
 }
 
@@ -107,7 +107,7 @@ func (l *Log) readBatches(db pebble.Reader, p *partition, r Read, end int64, f *
 		}
 		if err != nil {
 			l.metrics.damaged.Inc()
-			l.opts.Logger.Error("a stored record batch is damaged and was not sent to the consumer",
+			l.opts.Logger.Error("a stored record batch is damaged and was not sent to the consumer; stop the node and run gemello log verify",
 				"topic", p.tp.Topic, "partition", p.tp.Partition, "offset", base, "bytes", len(value), "err", err.Error())
 			l.engine.damaged("a record batch", fmt.Errorf("cannot read the record batch of partition %s-%d at offset %d: %w", p.tp.Topic, p.tp.Partition, base, err))
 			if len(f.Batches) > begin {

@@ -37,7 +37,7 @@ func (s *sequencer) run() {
 	defer close(s.l.commits)
 	defer func() {
 		if err := s.attempt.giveUp(closePatience); err != nil {
-			s.l.opts.Logger.Error("cannot close the log", "err", err.Error())
+			s.l.opts.Logger.Error("cannot close the log cleanly during shutdown; check the disk before the next start", "err", err.Error())
 		}
 	}()
 	s.retry = time.NewTimer(time.Hour)
@@ -154,14 +154,14 @@ func (s *sequencer) recover(r result) {
 	}
 	s.cur = s.newBuild()
 	if err := s.l.engine.shut(r.panicked); err != nil {
-		s.l.opts.Logger.Warn("cannot close the log's failed database", "err", err.Error())
+		s.l.opts.Logger.Warn("cannot close the log's failed database; recovery from the disk failure continues, but check the disk", "err", err.Error())
 	}
 	err := s.l.engine.open(true)
 	if err == nil {
 		err = s.reload(true)
 	}
 	if err != nil && !errors.Is(err, disk.ErrGone) {
-		s.l.opts.Logger.Error("cannot open the log, even read-only", "err", err.Error())
+		s.l.opts.Logger.Error("cannot open the log, even read-only; no messages can be read or stored while the node retries, so check the disk", "err", err.Error())
 	}
 	s.attempt = s.l.engine.try()
 	for _, o := range again {
@@ -183,7 +183,7 @@ func (s *sequencer) stop(err error) {
 		return
 	}
 	s.said = kind
-	s.l.opts.Logger.Error("cannot write to the log; retrying until it succeeds", "why", why.Error(), "err", firstLine(err))
+	s.l.opts.Logger.Error("cannot write to the log; retrying until it succeeds, and no new messages are stored until then", "why", why.Error(), "err", firstLine(err))
 }
 
 // attempted is where the end of the attempt under way is told.
@@ -233,7 +233,7 @@ func (s *sequencer) replace() {
 	err := o.err
 	if err == nil {
 		if err := s.l.engine.install(o.db, a.fs, false); err != nil {
-			s.l.opts.Logger.Warn("cannot close the read-only log", "err", err.Error())
+			s.l.opts.Logger.Warn("cannot close the read-only log; recovery from the disk failure continues, but check the disk", "err", err.Error())
 		}
 		if err = s.reload(false); err == nil {
 			s.refused, s.said = nil, ""
@@ -245,7 +245,7 @@ func (s *sequencer) replace() {
 	if o.err == nil {
 		// It is open for writing: nothing else may be before it is closed.
 		if err := s.l.engine.shut(false); err != nil {
-			s.l.opts.Logger.Warn("cannot close the log before reopening it", "err", err.Error())
+			s.l.opts.Logger.Warn("cannot close the log before reopening it; recovery from the disk failure continues, but check the disk", "err", err.Error())
 		}
 	}
 	s.stop(err)

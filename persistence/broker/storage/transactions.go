@@ -398,7 +398,7 @@ func (l *Log) expireTxns(ctx context.Context) error {
 		for id, t := range b.st.txns {
 			switch {
 			case t.late(now):
-				l.opts.Logger.Warn("aborting a transaction that timed out",
+				l.opts.Logger.Warn("aborting a transaction that timed out; the Kafka producer's uncommitted records are discarded",
 					"transactional_id", id, "producer", t.producer, "epoch", t.epoch, "timeout", time.Duration(t.timeout)*time.Millisecond)
 				b.endTxn(t, false, t.epoch+1)
 				// With its last epoch the owner may begin anew, if nobody has

@@ -45,7 +45,7 @@ func (l *Log) upkeepLoop() {
 			round = pause.NextTick(l.opts.Housekeeping)
 		}
 		if err != nil && !errors.Is(err, ErrClosed) && !errors.Is(err, errStorage) && !errors.Is(err, errNoDatabase) {
-			l.opts.Logger.Error("retention or compaction of the log failed", "err", err)
+			l.opts.Logger.Error("retention or compaction of the log failed; old records keep using disk space until the next attempt", "err", err)
 		}
 	}
 }

@@ -32,8 +32,8 @@ const (
 
 // Errors of the actions that change a lease.
 var (
-	ErrPresent         = errors.New("another client holds the lease")
-	ErrAbsent          = errors.New("there is no active lease")
+	ErrPresent         = errors.New("another client holds the lease on the blob or container; wait until the lease ends, or break the lease")
+	ErrAbsent          = errors.New("there is no active lease on the blob or container; acquire a lease first")
 	ErrOtherID         = errors.New("the lease ID in the request is not the ID of the current lease")
 	ErrAcquireBreaking = errors.New("the lease is being broken and cannot be acquired until the break period ends")
 	ErrChangeBreaking  = errors.New("the lease is being broken and cannot be changed")
@@ -42,10 +42,10 @@ var (
 
 // Errors of reads and writes that a lease does not allow.
 var (
-	ErrIDMissing  = errors.New("there is an active lease, and the request has no lease ID")
+	ErrIDMissing  = errors.New("there is an active lease, and the request has no lease ID; send the lease ID in the header x-ms-lease-id")
 	ErrIDMismatch = errors.New("the lease ID in the request does not match the active lease")
-	ErrNotLeased  = errors.New("the request has a lease ID, but there is no lease")
-	ErrLost       = errors.New("the request has a lease ID, but the lease has expired or was broken")
+	ErrNotLeased  = errors.New("the request has a lease ID, but there is no lease on the blob or container; omit the lease ID, or acquire a lease")
+	ErrLost       = errors.New("the request has a lease ID, but the lease has expired or was broken; acquire a new lease")
 )
 
 // Lease is the lease of one blob or container. The zero value means that there is no lease. The

@@ -74,7 +74,7 @@ func isFull(err error) bool { return errors.Is(err, disk.ErrFull) || disk.IsFull
 func (x *exchange) fail(operation string, err error) {
 	f := classify(err)
 	if f.status == http.StatusInternalServerError {
-		x.log.Error("file request failed", "operation", operation, "request", x.id, "err", err)
+		x.log.Error("file request failed with an internal error; the client gets HTTP status 500 and can try again", "operation", operation, "request", x.id, "err", err)
 	}
 	if last, now := x.fullLogged.Load(), x.now().Unix(); isFull(err) && now-last >= 60 && x.fullLogged.CompareAndSwap(last, now) {
 		x.log.Warn("file uploads are rejected because the disk is full (logged once per minute)", "err", err)

@@ -118,7 +118,7 @@ func (g *Grant) limits(q url.Values, from netip.Addr, now time.Time) error {
 		return fmt.Errorf("%w: invalid expiry time (se): %w", ErrRefused, err)
 	}
 	if !now.Before(g.Expires) {
-		return fmt.Errorf("%w: the signature expired at %s", ErrRefused, g.Expires.Format(time.RFC3339))
+		return fmt.Errorf("%w: the signature expired at %s; request a new signed URL", ErrRefused, g.Expires.Format(time.RFC3339))
 	}
 	if st := q.Get("st"); st != "" {
 		start, err := parseTime(st)

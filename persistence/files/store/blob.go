@@ -96,7 +96,7 @@ func (s *Store) check(ref Ref, at string, check Check) (*Properties, error) {
 				return nil, fmt.Errorf("%w: %s is a folder that contains other blobs", ErrFolder, ref)
 			}
 			if !info.IsDir() {
-				return nil, fmt.Errorf("%s differs only in case from an existing file, and this file system is case-insensitive%.0w", ref, ErrFolder)
+				return nil, fmt.Errorf("%s differs only in case from an existing file, and this file system is case-insensitive; choose another name%.0w", ref, ErrFolder)
 			}
 		}
 	}

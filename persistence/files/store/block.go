@@ -342,7 +342,7 @@ func resolve(list []Listed, old, waiting []Block) (pieces []piece, reused bool, 
 			reused = reused || ok
 		}
 		if !ok {
-			return nil, false, fmt.Errorf("no block has the ID %.100q%.0w", l.ID, ErrBlockMissing)
+			return nil, false, fmt.Errorf("no block has the ID %.100q; upload the block before you commit the block list%.0w", l.ID, ErrBlockMissing)
 		}
 		pieces = append(pieces, b)
 	}

@@ -47,7 +47,7 @@ func (s *Store) readLease(name string) (lease.Lease, error) {
 		return lease.Lease{}, nil //nolint:nilerr // see above
 	}
 	if r.Format != leaseFormat {
-		return lease.Lease{}, fmt.Errorf("the lease file %s has the unknown format version %d", name, r.Format)
+		return lease.Lease{}, fmt.Errorf("the lease file %s has the unknown format version %d; upgrade this node", name, r.Format)
 	}
 	return r.Lease, nil
 }

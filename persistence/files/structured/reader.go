@@ -12,7 +12,7 @@ var (
 	// ErrFormat means that a message is malformed or contradicts the announced sizes.
 	ErrFormat = errors.New("the structured message body is invalid")
 	// ErrChecksum means that the content of a message does not match one of its checksums.
-	ErrChecksum = errors.New("the content of the structured message body does not match its CRC64")
+	ErrChecksum = errors.New("the content of the structured message body does not match its CRC64; upload the data again")
 )
 
 // Reader returns the content of a structured message.
