@@ -206,7 +206,7 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 			if errors.As(err, &sink) && h.Hooks.Refused(ctx, sink) {
 				h.logger.Error("a topic rejected rows; the pipelines or routes that write to it are suspended", "topic", sink.Topic, "err", err)
 			} else {
-				h.logger.Warn("partition processing stopped and will restart from the last checkpoint; the partition's devices or pipelines wait until then, so fix the cause if this repeats", "err", err, "again_in", wait)
+				h.logger.Warn("partition processing stopped and will restart from the last checkpoint; the partition's devices or pipelines wait for that restart", "err", err, "again_in", wait)
 			}
 			h.setStatus("waiting", err.Error())
 			if !pause.For(ctx, wait/2+rand.N(wait)) {

@@ -39,7 +39,7 @@ func (reg *Registry) AuditSettings(ctx context.Context, changes ...device.Settin
 		}
 		reg.append(ctx, r, func(err error) {
 			if err != nil {
-				err = fmt.Errorf("cannot record the action %s on %s in the audit log: %w", c.Action, c.Object, err)
+				err = fmt.Errorf("cannot add the action '%s' on '%s' to the audit log: %w", c.Action, c.Object, err)
 			}
 			done <- err
 		})

@@ -43,7 +43,7 @@ func (r *reader) uvarint(most uint64) uint64 {
 		r.err = errTruncated
 		return 0
 	case v > most:
-		r.err = fmt.Errorf("the number %d in a message from another node exceeds the maximum of %d", v, most)
+		r.err = fmt.Errorf("a message from another node is invalid: a length or count in the message is %d, but at most %d is allowed", v, most)
 		return 0
 	}
 	r.rest = r.rest[n:]
