@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -69,7 +70,7 @@ func parseReferences(text string) (pipeline.References, error) {
 				return "", fmt.Errorf("a pair %s=FILE to go with the column type declared for %s", name, key)
 			}
 			if err := declared.Declare(column, sources[key]); err != nil {
-				return "", fmt.Errorf("column types such as %s=text (%w)", key, err)
+				return "", fmt.Errorf("column types such as %s:%s=text (%w)", name, cmp.Or(column, "COLUMN"), err)
 			}
 			types[name] = declared
 			delete(sources, key)
