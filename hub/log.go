@@ -68,8 +68,19 @@ func logOptions(cfg *config.Config, env *Env) eventlog.Options {
 	return eventlog.Options{
 		Seeds: cfg.Log.Kafka, ClientID: "gemello", Logger: env.Logger,
 		Replication: int16(cfg.Log.Replication), MinInsync: int16(cfg.Log.MinInsync), Clock: env.Clock,
-		SyncWait: time.Duration(cfg.Log.SyncWait),
+		SyncWait: syncWait(cfg),
 	}
+}
+
+// syncWait returns log.sync_wait, whose default is longer for many partitions on Kafka. A node's messages
+// spread over all partitions, and Kafka's CPU time grows with the number of batches. The embedded log
+// writes all partitions together.
+func syncWait(cfg *config.Config) time.Duration {
+	const manyPartitions, longerWait = 64, 160 * time.Millisecond
+	if cfg.Origin["log.sync_wait"] == "" && len(cfg.Log.Kafka) > 0 && cfg.Log.Partitions >= manyPartitions {
+		return longerWait
+	}
+	return time.Duration(cfg.Log.SyncWait)
 }
 
 // remoteLog returns how to reach the log of another process.
