@@ -9,6 +9,8 @@ type MemoryOptions struct {
 	Turns int
 	// InputBytes are fetched and not yet applied; 0: 128 MiB.
 	InputBytes int
+	// TwinBytes is for the decoded twins of all devices cores; 0: each core has its default.
+	TwinBytes int64
 	// Short reports that pipelines must not read for now; nil: never. It must not
 	// block.
 	Short func() bool

@@ -55,7 +55,7 @@ func (g *Guard) Cores(o actors.Options) actors.Options {
 	o.Live.QueueBytes = int(min(4<<20, s.Total/512)) // for each of about 64 live queries
 	o.DeviceLimit, o.MaxActors = g.DeviceLimit, actorsPerDevice*s.devices()
 	o.Appender.MaxBytes = int(s.Appends)
-	o.Memory = host.MemoryOptions{Turns: s.turns(), InputBytes: int(s.Input), Short: g.IsShort}
+	o.Memory = host.MemoryOptions{Turns: s.turns(), InputBytes: int(s.Input), TwinBytes: s.Total / 8, Short: g.IsShort}
 	return o
 }
 

@@ -22,6 +22,9 @@ type DevicesOptions struct {
 	DeadLetter string
 	Source     string // name of the input topic, for dead letters
 	CacheItems int    // clean devices kept decoded; 0: 4,096
+	// TwinBytes is the memory for decoded devices, clean or changed. With less than usualTwinBytes,
+	// the core caches fewer devices and asks for saves earlier. 0 means usualTwinBytes.
+	TwinBytes int64
 	// Routing.Events gets twin changes, life cycle and connection state
 	// (azure-iot-wire 9.5) besides telemetry; "" emits none.
 	Routing RoutingTopics
@@ -64,7 +67,7 @@ type Core struct {
 // o.State holds.
 func New(o DevicesOptions, position int64) (*Core, error) {
 	if o.CacheItems == 0 {
-		o.CacheItems = 4096
+		o.CacheItems = 4096 / int(o.scarcity())
 	}
 	d := &Core{
 		o: o, position: position, arrival: windows.Unset,
@@ -133,7 +136,7 @@ func (d *Core) Unsaved() int64 {
 	if d.indexes.urgent() {
 		return math.MaxInt64
 	}
-	return max(d.unsaved, changedWeight*int64(len(d.cache.changed)), d.values.bytes/valueBytesPerRecord)
+	return max(d.unsaved, d.o.scarcity()*changedWeight*int64(len(d.cache.changed)), d.values.bytes/valueBytesPerRecord)
 }
 
 // Tick does nothing: the host passes the time to SaveActivity, also while input arrives.

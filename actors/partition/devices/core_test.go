@@ -530,6 +530,11 @@ func TestChangedDocumentsAreSavedLongBeforeAsManyRecordsWouldBe(t *testing.T) {
 	if got := d.Unsaved(); got != devices*changedWeight {
 		t.Errorf("%d unsaved records for %d documents, want %d", got, devices, devices*changedWeight)
 	}
+	d.o.TwinBytes = usualTwinBytes / 4
+	if got := d.Unsaved(); got != 4*devices*changedWeight {
+		t.Errorf("%d unsaved records with a quarter of the memory, want %d", got, 4*devices*changedWeight)
+	}
+	d.o.TwinBytes = 0
 	if err := d.Save(partitiontest.MemoryBatch(partitiontest.Memory{})); err != nil {
 		t.Fatal(err)
 	}

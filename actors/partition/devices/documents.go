@@ -356,3 +356,15 @@ func decodeCounts(b []byte) (s device.Statistics, err error) {
 // shortest reports whether b begins with a varint of n bytes that no shorter one
 // could stand for; n is as package binary gives it.
 func shortest(b []byte, n int) bool { return n == 1 || n > 1 && b[n-1] != 0 }
+
+// usualTwinBytes is what a core's 4,096 clean and 5,000 changed documents take if their twins are small.
+const usualTwinBytes = 14 << 20
+
+// scarcity returns by which factor the core must hold fewer documents than usual. The factor has a
+// limit, so that a core never saves after only a few changes.
+func (o *DevicesOptions) scarcity() int64 {
+	if o.TwinBytes <= 0 {
+		return 1
+	}
+	return min(16, 1+(usualTwinBytes-1)/o.TwinBytes)
+}
