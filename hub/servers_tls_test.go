@@ -3,7 +3,9 @@ package hub
 import (
 	"crypto/sha256"
 	"crypto/tls"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -62,8 +64,8 @@ func TestDevicesOverTheConnectionRateAreTurnedAwayBeforeTLS(t *testing.T) {
 	n.Device("d")
 	n.Answered(wiretest.Hello{ID: "stranger"}) // takes nothing from the rate
 	connected := n.Connect(wiretest.Hello{ID: "d"})
-	if _, err := n.Dial(wiretest.Hello{ID: "d"}); err == nil {
-		t.Error("a device over the rate got a CONNACK")
+	if _, err := n.Dial(wiretest.Hello{ID: "d"}); !errors.As(err, new(*os.SyscallError)) {
+		t.Errorf("a device over the rate got %v, want a TCP reset", err)
 	}
 	connected.Ping()
 	if away, done := n.Metric("gemello_tls_turned_away_total", "mqtts", "rate"), n.Metric("gemello_tls_handshakes_total", "mqtts"); away != 1 || done != 2 {

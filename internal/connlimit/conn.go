@@ -143,8 +143,29 @@ func (c *Conn) cut(since int64) bool {
 		return false
 	}
 	c.gone.Store(true)
-	c.Conn.Close()
+	if c.stage.Load() != stageOrdinary {
+		reset(c.Conn)
+	} else {
+		c.Conn.Close()
+	}
 	return true
+}
+
+// reset ends a connection with a TCP reset, so that the client tries again. After a TLS alert or an
+// orderly close during the handshake, Azure's SDK for Java stops reconnecting over MQTT for good.
+func reset(nc net.Conn) {
+	defer nc.Close()
+	for inner := nc; ; {
+		switch c := inner.(type) {
+		case interface{ SetLinger(seconds int) error }:
+			_ = c.SetLinger(0) // fails only if the connection has already ended
+			return
+		case interface{ Unwrap() net.Conn }:
+			inner = c.Unwrap()
+		default:
+			return
+		}
+	}
 }
 
 // Replaced reports whether the connection was closed for a newcomer.

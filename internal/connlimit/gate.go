@@ -78,7 +78,7 @@ func (g *Gate) Config(listener string, base *tls.Config, allowed func() bool) *t
 		default:
 			return c.beginTurn(g)
 		}
-		c.Conn.Close() // clients retry after a lost connection, but some give up after a TLS alert
+		reset(c.Conn)
 		return ErrTurnedAway
 	}
 	config := base.Clone()

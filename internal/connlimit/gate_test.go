@@ -21,8 +21,22 @@ type gated struct {
 	config     *tls.Config
 	signing    time.Duration // how long a signature takes
 	signatures atomic.Int32
+	resets     atomic.Int32
 	overRate   bool
 	clients    sync.WaitGroup
+}
+
+// resettable counts how often a connection is told to close with a TCP reset.
+type resettable struct {
+	net.Conn
+	resets *atomic.Int32
+}
+
+func (r resettable) SetLinger(seconds int) error {
+	if seconds == 0 {
+		r.resets.Add(1)
+	}
+	return nil
 }
 
 func withGate(t *testing.T, places int, test func(*testing.T, *gated)) {
@@ -61,7 +75,7 @@ func (g *gated) connect(before, after time.Duration) <-chan error {
 			return nil
 		}}).Handshake()
 	})
-	if c := g.limiter.EnterBeforeTLS(peer{server, "198.51.100.1"}, nil); c != nil {
+	if c := g.limiter.EnterBeforeTLS(resettable{peer{server, "198.51.100.1"}, &g.resets}, nil); c != nil {
 		g.clients.Go(func() {
 			defer c.Close()
 			budget := &Budget{Conn: c}
@@ -154,4 +168,24 @@ func TestAddressesGetTurnsInRotation(t *testing.T) {
 			t.Errorf("served in the order %v", order)
 		}
 	})
+}
+
+func TestClientsThatDoNotGetThroughAreReset(t *testing.T) {
+	for name, tt := range map[string]struct {
+		places           int
+		signing, silence time.Duration
+	}{
+		"no turn":  {100, time.Second, 0},
+		"no place": {8, 200 * time.Millisecond, 0},
+		"replaced": {8, 0, 5 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withGate(t, tt.places, func(t *testing.T, g *gated) {
+				g.signing = tt.signing
+				if failed := 40 - g.crowd(40, 0, tt.silence)(); failed == 0 || int(g.resets.Load()) != failed {
+					t.Errorf("%d clients failed, and %d were reset", failed, g.resets.Load())
+				}
+			})
+		})
+	}
 }

@@ -117,7 +117,7 @@ func (l *Limiter) enter(nc net.Conn, stop <-chan struct{}, mayTurnAway bool) *Co
 			mayTurnAway = false
 			look.Reset(Patience / 100) // the goroutine that reads from it gives its place back
 		case mayTurnAway && overloaded && !hogged:
-			nc.Close()
+			reset(nc)
 			l.turnedAway()
 			return nil
 		default:

@@ -293,6 +293,9 @@ func (s *Socket) SetWriteDeadline(t time.Time) error {
 // CloseWrite ends the sending direction of a socket that is not attached.
 func (s *Socket) CloseWrite() error { return s.tcp.CloseWrite() }
 
+// SetLinger is like [net.TCPConn.SetLinger], for a socket that is not attached.
+func (s *Socket) SetLinger(seconds int) error { return s.tcp.SetLinger(seconds) }
+
 // Close implements net.Conn. An attached socket drops its unsent data, and has its handler called.
 func (s *Socket) Close() error {
 	s.mu.Lock()
