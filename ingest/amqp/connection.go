@@ -44,7 +44,7 @@ type connection struct {
 var _ peer.Handler = (*connection)(nil)
 
 func newConnection(s *Server, c *peer.Conn, protocol string) *connection {
-	n := &connection{s: s, conn: c, protocol: protocol, signIns: newSignInQueue(s.spareSignIns), devices: make(map[identity]*deviceSession), tokens: make(map[identity]string)}
+	n := &connection{s: s, conn: c, protocol: protocol, signIns: newSignInQueue(s.spareSignIns, &s.signInBytes), devices: make(map[identity]*deviceSession), tokens: make(map[identity]string)}
 	n.cbs = peer.NewCBS(n.putToken)
 	return n
 }

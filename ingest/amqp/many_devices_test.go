@@ -2,6 +2,7 @@ package amqp
 
 import (
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -91,7 +92,7 @@ func TestSignInsAreBoundedForEachConnectionAndForTheServer(t *testing.T) {
 		spare, finish := make(chan struct{}, maxSignIns), make(chan struct{})
 		start := func(done func()) { go func() { <-finish; done() }() }
 		for _, want := range []int{maxSignIns, 2 * ownSignIns, ownSignIns} {
-			q := newSignInQueue(spare)
+			q := newSignInQueue(spare, new(atomic.Int64))
 			go func() {
 				for range 2 * maxSignIns {
 					q.add(maxQueuedSignIns/4, start)
@@ -105,6 +106,33 @@ func TestSignInsAreBoundedForEachConnectionAndForTheServer(t *testing.T) {
 		close(finish)
 		if synctest.Wait(); len(spare) > 0 {
 			t.Errorf("%d spare turns were not returned", len(spare))
+		}
+	})
+}
+
+func TestWaitingSignInsShareOneBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const connections, size = 20, 64 << 10
+		var total atomic.Int64
+		finish := make(chan struct{})
+		for range connections {
+			q := newSignInQueue(nil, &total)
+			go func() {
+				defer q.discard()
+				for range 2 * maxQueuedSignIns / size {
+					q.add(size-queuedOverhead, func(done func()) { go func() { <-finish; done() }() })
+				}
+			}()
+			if synctest.Wait(); q.running != ownSignIns {
+				t.Errorf("%d sign-ins run, want %d whatever other connections do", q.running, ownSignIns)
+			}
+		}
+		if got := total.Load(); got > sharedQueuedSignIns+connections*size {
+			t.Errorf("%d bytes wait", got)
+		}
+		close(finish)
+		if synctest.Wait(); total.Load() != 0 {
+			t.Errorf("%d bytes were not returned", total.Load())
 		}
 	})
 }

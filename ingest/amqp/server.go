@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -69,6 +70,7 @@ type Server struct {
 	log          *slog.Logger
 	refused      func(ingest.Refusal)
 	spareSignIns chan struct{} // see signInQueue
+	signInBytes  atomic.Int64  // see signInQueue
 }
 
 // New returns a Server that accepts nothing until it serves a listener or connection.

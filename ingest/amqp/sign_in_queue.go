@@ -1,6 +1,9 @@
 package amqp
 
-import "sync"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 const (
 	// ownSignIns is how many sign-ins a connection may always have in progress, and maxSignIns how many
@@ -16,6 +19,10 @@ const (
 	// queuedOverhead more than its encoded size.
 	maxQueuedSignIns = 4 << 20
 	queuedOverhead   = 256
+	// Once sharedQueuedSignIns bytes wait on all connections together, each connection may queue only
+	// ownQueuedSignIns. The device limit cannot protect this memory, because it applies after the wait.
+	sharedQueuedSignIns = 8 << 20
+	ownQueuedSignIns    = 4 << 10
 )
 
 // signInQueue starts the sign-ins of a connection in the order of their arrival, a few at a time. If the
@@ -23,6 +30,7 @@ const (
 // behind thousands of attach frames. The reader waits only when the queue is full.
 type signInQueue struct {
 	spare chan struct{} // holds a token for each of the server's spare turns that is in use
+	total *atomic.Int64 // the bytes in all queues of the server
 
 	mu      sync.Mutex // guards the following
 	room    sync.Cond  // signaled when bytes falls
@@ -36,8 +44,8 @@ type signIn struct {
 	bytes int
 }
 
-func newSignInQueue(spare chan struct{}) *signInQueue {
-	q := &signInQueue{spare: spare}
+func newSignInQueue(spare chan struct{}, total *atomic.Int64) *signInQueue {
+	q := &signInQueue{spare: spare, total: total}
 	q.room.L = &q.mu
 	return q
 }
@@ -47,12 +55,18 @@ func newSignInQueue(spare chan struct{}) *signInQueue {
 func (q *signInQueue) add(size int, start func(done func())) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for q.bytes >= maxQueuedSignIns {
+	// The reader waits only behind its own requests, so other connections need not wake it.
+	for q.bytes >= maxQueuedSignIns || q.bytes >= ownQueuedSignIns && q.total.Load() >= sharedQueuedSignIns {
 		q.room.Wait()
 	}
 	q.waiting = append(q.waiting, signIn{start, size + queuedOverhead})
-	q.bytes += size + queuedOverhead
+	q.countLocked(size + queuedOverhead)
 	q.startLocked()
+}
+
+func (q *signInQueue) countLocked(bytes int) {
+	q.bytes += bytes
+	q.total.Add(int64(bytes))
 }
 
 func (q *signInQueue) startLocked() {
@@ -70,7 +84,7 @@ func (q *signInQueue) startLocked() {
 			q.waiting = nil
 		}
 		q.running++
-		q.bytes -= next.bytes
+		q.countLocked(-next.bytes)
 		q.room.Signal()
 		next.start(q.done)
 	}
@@ -89,5 +103,6 @@ func (q *signInQueue) done() {
 func (q *signInQueue) discard() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.waiting, q.bytes = nil, 0
+	q.waiting = nil
+	q.countLocked(-q.bytes)
 }

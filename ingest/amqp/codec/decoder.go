@@ -21,6 +21,9 @@ func (d *Decoder) ReadBody(b []byte) (Body, error) {
 	f := r.fields()
 	body := readBody(descriptor, &f)
 	f.end()
+	if r.read > len(b)+spareValues { // a frame that waits in a queue is counted by its encoded size
+		r.fail("the AMQP frame declares %d values, which is too many for its size of %d bytes", r.read, len(b))
+	}
 	if r.err == nil && body == nil {
 		r.fail("unknown AMQP frame descriptor 0x%02x", descriptor)
 	}
