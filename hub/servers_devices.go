@@ -77,6 +77,7 @@ func (n *nodeServers) openProtocols(in *intake) {
 		Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData, Gate: n.Env.Listeners.Gate,
 		Limits: peer.Limits{Connections: n.cfg.Limits.Connections, Handshakes: handshakes}, Refused: n.refusals.note}
+	o.AdmitLink = func() error { return n.memory.AdmitLink(n.node.DeviceLoad) }
 	n.features.changeAMQP(&o)
 	if n.role.AMQP != nil {
 		n.role.AMQP(&o)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/device"
 )
 
 const (
@@ -32,6 +33,21 @@ func (s Shares) devices() int {
 // a shortage ends, or else a full fleet could keep the pipelines paused forever.
 func (s Shares) fullAbove() int64 { return s.Live() / 16 * 13 }
 
+// overfullAbove is the memory in use above which the connected devices stop growing, too.
+func (s Shares) overfullAbove() int64 { return s.Live() / 16 * 14 }
+
+// smallFleet returns how many devices of any kind fit into the fleet's own share.
+func (s Shares) smallFleet() int64 { return max(s.Sessions, s.Total/8) / largestDevice }
+
+// AdmitLink returns an error if a connected device cannot attach another AMQP link. SDKs attach a link
+// when it is first needed, so a fleet can double its memory after it has passed the device limit.
+func (g *Guard) AdmitLink(load func() actors.DeviceLoad) error {
+	if g.overfull.Load() && int64(load().Connected) > g.Shares.smallFleet() {
+		return fmt.Errorf("%w: the node does not have enough memory for another AMQP link; try again later", device.ErrBusy)
+	}
+	return nil
+}
+
 // DeviceLimit returns how many devices may be connected, given how many are. It does not block.
 //
 // A count alone cannot protect the node, because a device with its own TLS connection is many times
@@ -43,21 +59,21 @@ func (g *Guard) DeviceLimit(connected int) int {
 	if !g.full.Load() {
 		return most
 	}
-	least := max(g.Shares.Sessions, g.Shares.Total/8) / largestDevice
 	limit := g.fleetWhenFull.Load()
 	if limit == 0 {
-		limit = max(int64(connected), least)
+		limit = max(int64(connected), g.Shares.smallFleet())
 		g.fleetWhenFull.Store(limit)
 	}
 	return min(most, int(limit))
 }
 
-// noteFull tells DeviceLimit how much memory is in use.
+// noteFull tells DeviceLimit and AdmitLink how much memory is in use.
 func (g *Guard) noteFull(used int64) {
 	if !g.full.Load() {
 		g.fleetWhenFull.Store(0)
 	}
 	g.full.Store(used > g.Shares.fullAbove())
+	g.overfull.Store(used > g.Shares.overfullAbove())
 }
 
 // DeviceComponents returns a health component if the node is at its device limit, or was recently.

@@ -49,3 +49,18 @@ func TestHealthNamesTheDeviceLimit(t *testing.T) {
 		t.Errorf("an hour later: %+v", c)
 	}
 }
+
+func TestOnlyALargeFleetOnAnOverfullNodeIsRefusedLinks(t *testing.T) {
+	g := &Guard{Shares: shareMemory(512<<20, config.Default())}
+	over := g.Shares.overfullAbove() + 1
+	for _, tt := range []struct {
+		used      int64
+		connected int
+		refused   bool
+	}{{over, 20_000, true}, {over - 1, 20_000, false}, {over, 10, false}} {
+		g.noteFull(tt.used)
+		if err := g.AdmitLink(func() actors.DeviceLoad { return actors.DeviceLoad{Connected: tt.connected} }); (err != nil) != tt.refused {
+			t.Errorf("%+v: %v", tt, err)
+		}
+	}
+}

@@ -26,6 +26,7 @@ type Guard struct {
 	limit *collectorLimit // follows what is in use; nil: nothing does
 
 	full          atomic.Bool  // more than Shares.fullAbove is in use
+	overfull      atomic.Bool  // more than Shares.overfullAbove is in use
 	fleetWhenFull atomic.Int64 // the device limit while full; 0: not determined yet
 
 	Since     atomic.Int64 // when memory ran short, Unix nanoseconds; 0: there is enough

@@ -166,6 +166,11 @@ func (n *connection) Attach(l *peer.Link) {
 	d := n.devices[id]
 	n.mu.Unlock()
 	if d != nil {
+		if err := n.s.admitLink(); err != nil {
+			n.s.tellRefused(n.conn, n.protocol, id, err)
+			l.Refuse(condition(err))
+			return
+		}
 		d.attach(l, p)
 		return
 	}

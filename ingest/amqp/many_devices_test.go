@@ -7,8 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp/codec"
+	"github.com/gemello/gemello/ingest/amqp/peer"
 )
 
 // attachMany sends the attach frames of so many devices, with handles from 10 on. The fake hub blocks
@@ -135,4 +137,16 @@ func TestWaitingSignInsShareOneBudget(t *testing.T) {
 			t.Errorf("%d bytes were not returned", total.Load())
 		}
 	})
+}
+
+func TestADeviceKeepsWorkingWhenAFurtherLinkIsRefused(t *testing.T) {
+	f := openFramesTo(t, Options{AdmitLink: func() error { return device.ErrBusy }}, "shared", "hub")
+	f.attach(2, "/devices/d1/messages/events")
+	connected := next(t, f.hub.links)
+	f.send(&codec.Attach{Name: "twin", Handle: 3, Target: &codec.Target{Address: "/devices/d1/twin"}})
+	if d := await[*codec.Detach](f); d.Handle != 3 || d.Error.Condition != peer.Throttled {
+		t.Errorf("link %d was closed with %v", d.Handle, d.Error)
+	}
+	f.transfer(codec.Transfer{Handle: 2}, 1, plain([]byte("x")))
+	next(t, connected.published).done(nil)
 }

@@ -48,6 +48,8 @@ type Options struct {
 	HandshakeData *share.Pool
 	// Gate, if not nil, has the server spare slow handshakes and turn excess connections away.
 	Gate *connlimit.Gate
+	// AdmitLink, if not nil, may refuse a further link of a connected device. It must not block.
+	AdmitLink func() error
 	// Refused is told of each sign-in that fails; nil: nobody is. It must not block.
 	Refused func(ingest.Refusal)
 }
@@ -69,6 +71,7 @@ type Server struct {
 	metrics      *metrics
 	log          *slog.Logger
 	refused      func(ingest.Refusal)
+	admitLink    func() error
 	spareSignIns chan struct{} // see signInQueue
 	signInBytes  atomic.Int64  // see signInQueue
 }
@@ -78,7 +81,10 @@ func New(o Options) *Server {
 	s := &Server{
 		hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, isEdge: o.IsEdge, queued: o.Queued, hostname: o.Hostname, service: o.Services, name: o.Name,
 		batches: o.Batches, events: o.Events, readers: newEventReaders(&o), metrics: newMetrics(o.Registerer), log: o.Logger, refused: o.Refused,
-		spareSignIns: make(chan struct{}, spareSignIns),
+		spareSignIns: make(chan struct{}, spareSignIns), admitLink: o.AdmitLink,
+	}
+	if s.admitLink == nil {
+		s.admitLink = func() error { return nil }
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
