@@ -123,17 +123,22 @@ func removeRefused(settings map[string]*string, err error, answer string) (out [
 	}
 	words := strings.FieldsFunc(answer, func(r rune) bool { return r != '.' && (r < 'a' || r > 'z') })
 	named := slices.IndexFunc(words, func(w string) bool { return settings[strings.Trim(w, ".")] != nil })
-	if named >= 0 {
-		if name := strings.Trim(words[named], "."); slices.Contains(removableConfigs, name) {
-			out = []string{name}
+	deadline := []string{configMaxCompactionLag, configSegmentAge}
+	switch {
+	case named >= 0:
+		name := strings.Trim(words[named], ".")
+		if name == ConfigCompactionLag {
+			out = deadline // without the lag, every compaction can remove records that a backup needs
 		}
-	} else {
-		for _, name := range optionalConfigs {
-			if settings[name] != nil {
-				out = append(out, name)
-			}
+		if slices.Contains(removableConfigs, name) {
+			out = append(out, name)
 		}
+	case settings[configMaxCompactionLag] != nil:
+		out = deadline // the lag matters more, so the next request tries to keep the lag
+	default:
+		out = slices.Clone(optionalConfigs)
 	}
+	out = slices.DeleteFunc(out, func(name string) bool { return settings[name] == nil })
 	maps.DeleteFunc(settings, func(name string, _ *string) bool { return slices.Contains(out, name) })
 	return out
 }

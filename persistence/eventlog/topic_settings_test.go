@@ -59,6 +59,26 @@ func TestSettingsThatAHostedLogRefusesAreLeftOut(t *testing.T) {
 	}
 }
 
+func TestAHostedLogGetsACompactionDeadlineOnlyWithTheLag(t *testing.T) {
+	const lag, deadline = "min.compaction.lag.ms", "max.compaction.lag.ms"
+	for name, c := range map[string]struct{ answer, allowed, wantLag string }{
+		"the lag is refused":                     {"NAME is not allowed", deadline, ""},
+		"the deadline is refused":                {"NAME is too low", lag, "3600000"},
+		"the deadline is refused without a name": {"not supported", lag, "3600000"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := refusing(t, kerr.PolicyViolation, c.answer, "cleanup.policy", "flush.messages", "segment.bytes", "segment.ms", c.allowed)
+			spec := eventlog.TopicSpec{Name: "t", Partitions: 1, Compacted: true, CompactionLag: eventlog.StateCompactionLag}
+			if err := h.open(t, eventlog.Options{}).EnsureTopics(within(t), spec); err != nil {
+				t.Fatal(err)
+			}
+			if got := h.topic("t"); got[lag] != c.wantLag || got[deadline] != "" {
+				t.Errorf("the topic was created with %v", got)
+			}
+		})
+	}
+}
+
 func TestWhatATopicCantDoWithoutEndsItsCreation(t *testing.T) {
 	for name, h := range map[string]*hosted{
 		"policy":           refusing(t, kerr.InvalidConfig, "NAME is unknown", "retention.ms"),
