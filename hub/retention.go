@@ -93,6 +93,13 @@ func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, c
 				return applyRetention(ctx, log, node, cfg, env, &startWrites{}, applied)
 			})
 		}
+		if s.name == eventlog.ConfigCompactionLag {
+			if err == nil {
+				done[s.topic] = []int64{s.want}
+			}
+			reportCompactionSetting(cfg, env.Logger, s.name, value, err)
+			continue // every start tries again, so a refusal does not leave log.retention incomplete
+		}
 		if err != nil {
 			complete = false
 			env.Logger.Warn("cannot apply log.retention to a topic; give the node's Kafka user the AlterConfigs permission on the topic, or run "+alterCommand(cfg, s.topic, s.name, value),
@@ -152,6 +159,10 @@ func storeGivenRetention(ctx context.Context, node *actors.Node, before, after g
 // report logs the topics whose retention stays different from log.retention.
 func (p *retentionPlan) report(logger *slog.Logger) {
 	for _, s := range p.byHand {
+		if s.name == eventlog.ConfigCompactionLag {
+			reportManualCompactionLag(logger, s)
+			continue
+		}
 		level := slog.LevelInfo
 		if s.have >= 0 && s.have < s.want {
 			level = slog.LevelWarn

@@ -25,8 +25,27 @@ func limitCompactionDelay(ctx context.Context, log *eventlog.Log, cfg *config.Co
 		if !topics[topic][name].Inherited {
 			continue
 		}
-		if err := log.AlterConfig(ctx, topic, name, want[name]); err != nil {
-			logger.Warn("the log may compact the device state late, which slows down rebuilds and backups; run "+alterCommand(cfg, topic, name, want[name]), "err", err)
-		}
+		reportCompactionSetting(cfg, logger, name, want[name], log.AlterConfig(ctx, topic, name, want[name]))
 	}
+}
+
+// reportCompactionSetting logs the outcome of changing a compaction setting of the state topic.
+func reportCompactionSetting(cfg *config.Config, logger *slog.Logger, name, value string, err error) {
+	topic := eventlog.NamesOf(cfg.Hub).State
+	if err != nil {
+		logger.Warn("the log may compact the device state late, which slows down rebuilds and backups; "+
+			"run this command, with a higher value if your Kafka service requires that: "+alterCommand(cfg, topic, name, value), "err", err)
+		return
+	}
+	logger.Info("changed a compaction setting of the device state topic", "topic", topic, "setting", name, "value", value)
+}
+
+// reportManualCompactionLag logs what a compaction lag that an operator has set means for the hub.
+func reportManualCompactionLag(logger *slog.Logger, s retentionSetting) {
+	attrs := []any{"topic", s.topic, "setting", s.name, "value", s.have, "recommended", s.want}
+	if s.have < s.want {
+		logger.Warn("the device state topic has a short compaction lag, so a backup or a standby copy can miss a device that changes meanwhile; set the recommended value", attrs...)
+		return
+	}
+	logger.Info("the device state topic has a long compaction lag, which slows down rebuilds and backups", attrs...)
 }

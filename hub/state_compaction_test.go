@@ -2,6 +2,7 @@ package hub
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -27,8 +28,24 @@ func TestTheStateTopicOfAnEarlierReleaseIsCompactedWithinHours(t *testing.T) {
 		}
 	}
 	r.set("state", eventlog.ConfigCompactionLag, fmt.Sprint((7 * oneDay).Milliseconds()))
-	startTestNode(t, Options{Config: r.config(t.TempDir(), "admin", 7*oneDay), Adopt: true}).Stop()
+	var said collectedLog
+	startTestNode(t, Options{Config: r.config(t.TempDir(), "admin", 7*oneDay), Adopt: true, Logger: said.logger()}).Stop()
+	if strings.Contains(said.String(), "applied log.retention") {
+		t.Errorf("the node reports a shorter retention, although only compaction has changed:\n%s", &said)
+	}
 	if got := settings(); got != want {
 		t.Errorf("after the upgrade, the topic has %s, want %s", got, want)
+	}
+}
+
+// Deleting the setting, which is the advice for a manual retention, would leave the topic without a lag.
+func TestTheAdviceForAManualCompactionLagNamesTheValue(t *testing.T) {
+	for have, level := range map[int64]string{1000: "WARN", oneDay.Milliseconds(): "INFO"} {
+		var said collectedLog
+		plan := retentionPlan{byHand: []retentionSetting{{topic: "gemello.state", name: eventlog.ConfigCompactionLag, have: have, want: 3600000}}}
+		plan.report(said.logger())
+		if got := said.String(); strings.Contains(got, "delete") || !strings.Contains(got, "recommended=3600000") || !strings.Contains(got, level) {
+			t.Errorf("for a lag of %d ms, the node logs: %s", have, got)
+		}
 	}
 }
