@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // continueOffsets has the log count the offsets of the device log and of the events from where
@@ -57,6 +58,13 @@ func CheckRestored(s *settings.Settings, hub string) error {
 	if s.Get(settings.Restoring) == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: a restore of hub %q is in progress or was interrupted; wait for it to finish, or delete the topics that start with %q and restore again",
-		settings.ErrRestoring, hub, hub+".")
+	return fmt.Errorf("%w: a restore of hub %q is in progress or was interrupted; wait for it to finish, or restore again after you delete %s",
+		settings.ErrRestoring, hub, TopicsToDelete(hub))
+}
+
+// TopicsToDelete tells an operator which topics to delete before a restore. The topics of sinks must
+// stay: without its positions, a file sink would write all rows of a remaining result topic again.
+func TopicsToDelete(hub string) string {
+	return fmt.Sprintf("the topics whose names start with %q, except for %s and %s",
+		hub+".", eventlog.SinkFilesTopic(hub).Name, eventlog.SinkAlertsTopic(hub).Name)
 }

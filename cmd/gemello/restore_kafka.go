@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
@@ -103,7 +104,7 @@ func (t *restoreTarget) checkNoHub(ctx context.Context, log *eventlog.Log) error
 		if _, err := topics.Info(name); errors.Is(err, eventlog.ErrNoTopic) {
 			continue
 		}
-		return config.Usagef("restore: the topic %s already exists at %s; use another Kafka cluster or, if no hub uses them, delete all topics whose names start with %q", name, at, h.Hub+".")
+		return config.Usagef("restore: the topic %s already exists at %s; use another Kafka cluster or, if no hub uses them, delete %s", name, at, actors.TopicsToDelete(h.Hub))
 	}
 	return nil
 }
@@ -119,7 +120,7 @@ func removeTopics(ctx context.Context, log *eventlog.Log, h *backup.Header) erro
 		err = log.DeleteTopics(ctx, settings)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot remove the topics of the failed restore; delete all topics whose names start with %q yourself: %w", h.Hub+".", err)
+		return fmt.Errorf("cannot remove the topics of the failed restore: %w; use a Kafka tool to delete %s", err, actors.TopicsToDelete(h.Hub))
 	}
 	return nil
 }

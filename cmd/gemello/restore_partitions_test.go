@@ -227,13 +227,14 @@ func TestADryRunAndARefusedRestoreWriteNothing(t *testing.T) {
 		says        []string
 	}{
 		{finished, "--partitions 5 --dry-run", exitDone, []string{"devices: 10, modules: 3", "from 2 to 5", "telemetry", "open windows", "counted", "nothing was written"}},
+		{finished, "--partitions 1 --dry-run", exitDone, []string{"from 2 to 1", "empty checkpoint store"}},
 		{finished, "--partitions 5 --dry-run --json", exitDone, []string{`"dryRun": true`, `"to": 5`, `"notRestored"`}},
 		{unfinished, "--partitions 2 --dry-run", exitDone, []string{"would act on devices", "job later"}},
 		{unfinished, "--partitions 5 --dry-run", exitFailed, []string{"telemetry", `job "later", campaign "board-2"`}},
 		{unfinished, "--partitions 5 --hold", exitFailed, []string{`job "later", campaign "board-2"`, "gemello job cancel"}},
 		{finished, "--partitions 0", exitUsage, []string{"from 1 to 1024"}},
 		{finished, "--partitions 1025", exitUsage, []string{"from 1 to 1024"}},
-		{finished, "--partitions 5 --kafka " + kafka, exitUsage, []string{"gemello.twin-history already exists"}},
+		{finished, "--partitions 5 --kafka " + kafka, exitUsage, []string{"gemello.twin-history already exists", "except for gemello.sink-files"}},
 		{finishedBackup(t, "8f530b4f", map[string]string{"/jpainted": "/?new"}), "--partitions 5", exitFailed, []string{`"/?new"`, "does not know"}},
 		{finishedBackup(t, "8f530b4f", map[string]string{"policies": "new"}), "--partitions 5", exitFailed, []string{`does not know the setting "new"`}},
 		{finishedBackup(t, "8f530b4f", map[string]string{"/jpainted": "d9"}), "--dry-run", exitFailed, []string{"damaged", `"d9"`}},

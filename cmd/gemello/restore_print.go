@@ -58,7 +58,14 @@ func repartitionText(r *devices.RepartitionReport) string {
 		return ""
 	}
 	text := fmt.Sprintf("the number of partitions changes from %d to %d, with %d to %d devices in each\n", r.From, r.To, slices.Min(r.Devices), slices.Max(r.Devices))
-	text += "  restart Event Hubs consumers, and let them read a partition without a checkpoint from its beginning\n"
+	if r.To < r.From {
+		// Azure never removes partitions, so its Python client claims every partition that the checkpoint
+		// store lists, and counts the removed partitions towards its share.
+		text += "  restart Event Hubs consumers with an empty checkpoint store, and let them start at the earliest event;\n" +
+			"  with their old store, some clients claim the removed partitions and leave existing partitions unread\n"
+	} else {
+		text += "  restart Event Hubs consumers, and let them read a partition without a checkpoint from its beginning\n"
+	}
 	if r.ExcessNotifications > 0 {
 		text += fmt.Sprintf("  %d feedback messages and upload notifications exceed the limit of their partition; receive them before new ones replace them\n", r.ExcessNotifications)
 	}
