@@ -154,8 +154,7 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 		}
 		// A node backs up the settings that it does not know, whatever they are true of.
 		if !settings.OfTheLog(e.Key) {
-			value := settings.KeepShufflePartitions(e.Key, e.Value, r.header.Partitions, r.o.Plan.Partitions)
-			r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: value})
+			r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: e.Value})
 		}
 	case backup.KindFile:
 		return r.o.File(e.Key, e.Value)
