@@ -51,8 +51,8 @@ func Budget(ctx context.Context, c *config.Config, connections func() int, logge
 func (g *Guard) Cores(o actors.Options) actors.Options {
 	s := &g.Shares
 	o.StateBudget, o.CommitBytes = s.Windows, int(s.Rows/3)
-	o.CacheBytes = min(48<<20, s.Stores)             // Pebble takes the memtables of all stores out of the cache
-	o.Live.QueueBytes = int(min(4<<20, s.Total/512)) // for each of about 64 live queries
+	o.CacheBytes = min(48<<20+memtableBytes(int(o.Partitions)), s.Stores) // Pebble takes the memtables of all stores out of the cache
+	o.Live.QueueBytes = int(min(4<<20, s.Total/512))                      // for each of about 64 live queries
 	o.DeviceLimit, o.MaxActors = g.DeviceLimit, actorsPerDevice*s.devices()
 	o.Appender.MaxBytes = int(s.Appends)
 	o.Memory = host.MemoryOptions{Turns: s.turns(), InputBytes: int(s.Input), TwinBytes: s.Total / 8, Short: g.IsShort}

@@ -37,7 +37,7 @@ func shareMemory(total int64, c *config.Config) Shares {
 	}
 	s := Shares{
 		Total: total, System: part(4, 1<<30), Garbage: total / 32 * 6,
-		Log: part(4, 448<<20), Stores: part(2, 128<<20), Rows: part(3, 96<<20), Input: part(2, 128<<20),
+		Log: part(4, 448<<20), Stores: part(2, 128<<20+memtableBytes(c.Log.Partitions)), Rows: part(3, 96<<20), Input: part(2, 128<<20),
 		Readers: part(1, 64<<20),
 		Windows: set("limits.window_memory", 5, c.Limits.WindowMemory),
 		Appends: set("limits.append_bytes", 1, c.Limits.AppendBytes),
@@ -45,6 +45,10 @@ func shareMemory(total int64, c *config.Config) Shares {
 	s.Sessions = total - s.System - s.Garbage - s.Log - s.Stores - s.Windows - s.Rows - s.Input - s.Readers - s.Appends
 	return s
 }
+
+// memtableBytes is what the empty memtables of two stores per partition take, beyond those of the
+// default 8 partitions. Without this allowance, about 100 partitions would leave no block cache.
+func memtableBytes(partitions int) int64 { return int64(max(0, partitions-8)) * 2 * (256 << 10) }
 
 // fits returns an error in words when nothing is left for devices.
 func (s Shares) fits() error {
