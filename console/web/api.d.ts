@@ -759,6 +759,12 @@ export interface components {
             absent?: components["schemas"]["AbsentNode"][];
             /** @description The MQTT bridges of this node. */
             bridges?: components["schemas"]["Bridge"][];
+            nodeDevices?: {
+                /** @description The devices and modules that are connected to this node. */
+                connected: number;
+                /** @description How many connected devices and modules this node has memory for. The limit drops if memory fills up earlier. */
+                limit: number;
+            };
             /** @description True if `mqtt.generic` is on. */
             genericMqtt?: boolean;
             /** @description True if the node is an edge gateway. */
@@ -909,6 +915,8 @@ export interface components {
             key?: string;
             /** @enum {unknown} */
             arrival?: "record" | "read";
+            /** @description The maximum number of partitions that merge the groups and joins that span partitions, up to 1024. By default, a new pipeline gets 8, and an existing pipeline keeps its number. */
+            shufflePartitions?: number;
             /**
              * @description The format of the input payloads. The default is `json`, which responses omit.
              * @enum {unknown}
@@ -975,6 +983,8 @@ export interface components {
             /** @enum {unknown} */
             arrival?: "record" | "read";
             id?: string;
+            /** @description The maximum number of partitions that merge the groups and joins that span partitions. If it is absent, the pipeline uses as many as the hub has. */
+            shufflePartitions?: number;
             /**
              * @description The format of the input payloads. The default is `json`, which responses omit.
              * @enum {unknown}
@@ -1540,6 +1550,8 @@ export interface components {
         };
         Routing: {
             fallback: boolean;
+            /** @description Whether telemetry updates lastActivityTime in the twins topic every minute instead of every hour. */
+            twinActivity: boolean;
             /** @description Whether Event Hubs consumers receive twin, lifecycle, connection and job events without a route. */
             systemEvents: boolean;
             routes: components["schemas"]["Route"][];
@@ -1565,6 +1577,8 @@ export interface components {
         };
         RoutingChange: {
             fallback?: boolean;
+            /** @description Whether telemetry updates lastActivityTime in the twins topic every minute instead of every hour. */
+            twinActivity?: boolean;
             /** @description Whether Event Hubs consumers receive twin, lifecycle, connection and job events without a route. */
             systemEvents?: boolean;
             routes?: components["schemas"]["Route"][];

@@ -51,6 +51,7 @@ tls:
   device_ca: ""
   device_revoked: ""
   legacy_suites: false
+  local_tickets: false
 secrets:
   # key: '***'
   key_file: ""
@@ -151,11 +152,13 @@ pipelines:
     delimiter: ""
     header: ""
     columns: ""
+    shuffle_partitions: 0
 sinks: []
 bridges: []
 routing:
   fallback: ""
   system_events: ""
+  twin_activity: ""
   max_routes: 100
   max_endpoints: 10
   max_enrichments: 10
