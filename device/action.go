@@ -21,7 +21,7 @@ const HeaderCause = "gemello-cause"
 // Errors of actions.
 var (
 	ErrRepeated = errors.New("the device action that this result row requests was already applied, so the action is not repeated")
-	ErrExpired  = errors.New("the row is older than the sink's maximum age, so its device action is not performed")
+	ErrExpired  = errors.New("the row is older than the sink's maximum age")
 )
 
 // Action is what one row of a topic does to a device. The devices core applies it at most once,
