@@ -87,7 +87,7 @@ func TestATakeoverThatDoesNotEndSaysWhy(t *testing.T) {
 func TestATakeoverEndsWithANodeThatShouldRun(t *testing.T) {
 	node := answeringFrom(t, 1<<40)
 	node.Kill()
-	if _, err := firstPatch(t.Context(), []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "gemello serve exited") {
+	if _, err := firstPatch(t.Context(), []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "'gemello serve' exited") {
 		t.Errorf("got %v", err)
 	}
 }

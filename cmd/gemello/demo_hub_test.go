@@ -140,7 +140,7 @@ func TestADemoWhoseNodesCannotStartSaysWhy(t *testing.T) {
 	t.Setenv(programEnv, "1")
 	bad := configtest.File(t, "cert.pem", "x")
 	code, stdout, stderr := shell{}.run(t, "serve", "--demo", "--nodes", "2", "--data", t.TempDir(), "--tls.cert", bad, "--tls.key", bad)
-	wantOneLine(t, code, exitFailed, stdout, stderr, "demo: node ", bad)
+	wantOneLine(t, code, exitFailed, stdout, stderr, "demo: the process 'node ", bad)
 }
 
 func TestNodesGetTheFlagsOfTheDemo(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 // changingCommands are the commands that talk to a node and are not read-only.
 var changingCommands = []string{
-	"campaign cancel", "campaign create", "campaign next", "campaign pause", "campaign resume", "update add", "update delete",
+	"bench scale", "campaign cancel", "campaign create", "campaign next", "campaign pause", "campaign resume", "update add", "update delete",
 	"command purge", "command send", "configuration create", "configuration delete", "configuration update",
 	"device create", "device delete", "device import", "edge deploy", "edge disable", "file delete", "file rotate-key", "index create", "index drop",
 	"enrollment create", "enrollment delete", "enrollment import", "enrollment update",

@@ -118,7 +118,7 @@ func TestWhatCanNotRunSaysWhy(t *testing.T) {
 		"query: alarms.asaql\ninputs: {telemetry: in.jsonl}\nexpect: {}":             "has no expected output",
 		"query: alarms.asaql\ninputs: {telemetry: in.jsonl}\nexpect: {alarm: []}":    "no output alarm; did you mean alarms?",
 		"query: alarms.asaql\ninputs: {telemetri: in.jsonl}\nexpect: {alarms: []}":   "does not read telemetri; did you mean telemetry?",
-		"query: alarms.asaql\nexpect: {alarms: []}":                                  "reads telemetry",
+		"query: alarms.asaql\nexpect: {alarms: []}":                                  "reads 'telemetry'",
 		"query: alarms.asaql\ninputs: {telemetry: none.jsonl}\nexpect: {alarms: []}": "none.jsonl",
 		"query: bad.asaql\ninputs: {telemetry: in.jsonl}\nexpect: {alarms: []}":      "bad.asaql:2:",
 		"query: SELECT FROM\ninputs: {telemetry: in.jsonl}\nexpect: {alarms: []}":    "query, line 1, column 8",

@@ -176,8 +176,8 @@ func TestOptionsThatDoNotFitAreRefused(t *testing.T) {
 		o    Options
 		want string
 	}{
-		"a source without records": {Options{Definition: definition(sums)}, "reads s"},
-		"another source":           {Options{Definition: definition(sums), Inputs: map[string][]Record{"s": one, "x": one}}, "does not read x"},
+		"a source without records": {Options{Definition: definition(sums)}, "reads 's'"},
+		"another source":           {Options{Definition: definition(sums), Inputs: map[string][]Record{"s": one, "x": one}}, "does not read 'x'"},
 		"a partition too many":     {Options{Definition: definition(sums), Inputs: map[string][]Record{"s": {{Partition: 1}}}}, "partition 1"},
 		"too many rows": {Options{Definition: definition("SELECT * INTO o FROM s"), Inputs: map[string][]Record{"s": records("{}", "{}", "{}")},
 			MaxRows: 2}, "more than 2 rows"},
