@@ -88,13 +88,10 @@ func (n *nodeServers) openProtocols(in *intake) {
 
 // addDeviceListeners serves the MQTT and AMQP ports.
 func (n *nodeServers) addDeviceListeners(g *actor.Group, s *service, in *intake) {
-	// Back ends also use the AMQP port, and the rate limit for device connections must not turn them away.
 	for name, serve := range map[string]func(net.Listener) error{
-		"mqtts": func(l net.Listener) error {
-			return in.mqtt.ServeTLS(l, n.deviceTLS("mqtts", in.limiter.AllowsConnection))
-		},
+		"mqtts": func(l net.Listener) error { return in.mqtt.ServeTLS(l, n.deviceTLS("mqtts")) },
 		"mqtt":  in.mqtt.Serve,
-		"amqps": func(l net.Listener) error { return in.amqp.ServeTLS(l, n.deviceTLS("amqps", nil)) },
+		"amqps": func(l net.Listener) error { return in.amqp.ServeTLS(l, n.deviceTLS("amqps")) },
 	} {
 		if l := n.Env.Listeners.Named(name); l != nil {
 			for _, socket := range l.Sockets {

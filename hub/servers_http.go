@@ -112,7 +112,7 @@ func (n *nodeServers) addHTTP(g *actor.Group, s *service, name string, h http.Ha
 	if name == "admin" {
 		refused = nil
 	} else {
-		t = n.deviceTLS(name, nil)
+		t = n.deviceTLS(name)
 	}
 	for _, socket := range l.Sockets {
 		server := l.HTTP.NewServer(h)

@@ -3,9 +3,7 @@ package hub
 import (
 	"crypto/sha256"
 	"crypto/tls"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -59,16 +57,17 @@ func TestNodesWithOneHubKeyResumeSessionsAndStillCheckCertificates(t *testing.T)
 	}
 }
 
-func TestDevicesOverTheConnectionRateAreTurnedAwayBeforeTLS(t *testing.T) {
+// The Node.js SDK retries after this CONNACK, but gives up if its first handshake is closed.
+func TestDevicesOverTheConnectionRateGetServerUnavailable(t *testing.T) {
 	n := newWireNode(t, func(c *config.Config) { c.Throttle.Connections = "1/h" })
 	n.Device("d")
 	n.Answered(wiretest.Hello{ID: "stranger"}) // takes nothing from the rate
 	connected := n.Connect(wiretest.Hello{ID: "d"})
-	if _, err := n.Dial(wiretest.Hello{ID: "d"}); !errors.As(err, new(*os.SyscallError)) {
-		t.Errorf("a device over the rate got %v, want a TCP reset", err)
+	if c := n.Answered(wiretest.Hello{ID: "d"}); c.Code != 3 {
+		t.Errorf("a device over the rate got CONNACK %d, want 3", c.Code)
 	}
 	connected.Ping()
-	if away, done := n.Metric("gemello_tls_turned_away_total", "mqtts", "rate"), n.Metric("gemello_tls_handshakes_total", "mqtts"); away != 1 || done != 2 {
-		t.Errorf("%v connections were turned away, and %v handshakes were done", away, done)
+	if done := n.Metric("gemello_tls_handshakes_total", "mqtts"); done != 3 {
+		t.Errorf("%v handshakes were done, want 3", done)
 	}
 }

@@ -102,16 +102,6 @@ func (l *Limiter) Connection(id string) error {
 	return nil
 }
 
-// AllowsConnection reports whether the hub's rate has room for another device, and counts a refusal
-// if not. It takes nothing from the rate, because the client has not shown a credential yet.
-func (l *Limiter) AllowsConnection() bool {
-	allowed := l.hub.Allows(throttle.Connections, l.Elapsed(), 1)
-	if !allowed {
-		l.counted.WithLabelValues(string(throttle.Connections), "hub", "refused").Inc()
-	}
-	return allowed
-}
-
 // Registration counts a request to the provisioning service whose credential is good, and returns how
 // long the device has to wait if the request is refused.
 func (l *Limiter) Registration(id string, poll bool) time.Duration {

@@ -57,40 +57,36 @@ func NewGate(turns int) *Gate {
 		handshakes: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gemello_tls_handshakes_total",
 			Help: "TLS handshakes on the device listeners, by listener and by whether the client resumed an earlier session."}, []string{"listener", "resumed"}),
 		turnedAway: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gemello_tls_turned_away_total",
-			Help: "Connections that were closed before their TLS handshake because too many clients were connecting, by listener and by the limit that was reached: cpu, connections (limits.handshakes or limits.http_connections) or rate (throttle.connections)."}, []string{"listener", "reason"}),
+			Help: "Connections that were closed before their TLS handshake because too many clients were connecting, by listener and by the limit that was reached: cpu or connections (limits.handshakes or limits.http_connections)."}, []string{"listener", "reason"}),
 	}
 }
 
 // Config returns a copy of a TLS configuration whose handshakes pass the gate. TLS must run on a
-// [Budget] over a [Conn]. If allowed is not nil, a client is also turned away when allowed reports false.
-func (g *Gate) Config(listener string, base *tls.Config, allowed func() bool) *tls.Config {
-	noCPU, overRate := g.turnedAway.WithLabelValues(listener, "cpu"), g.turnedAway.WithLabelValues(listener, "rate")
-	pass := func(hello *tls.ClientHelloInfo, allowed func() bool) error {
+// [Budget] over a [Conn].
+func (g *Gate) Config(listener string, base *tls.Config) *tls.Config {
+	noCPU := g.turnedAway.WithLabelValues(listener, "cpu")
+	pass := func(hello *tls.ClientHelloInfo) error {
 		c := hello.Conn.(*Budget).Conn.(*Conn)
 		switch {
 		case c.turn.Load() != nil:
 			return nil
-		case !g.takeTurn(c.from):
-			noCPU.Inc()
-		case allowed != nil && !allowed():
-			g.endTurn()
-			overRate.Inc()
-		default:
+		case g.takeTurn(c.from):
 			return c.beginTurn(g)
 		}
+		noCPU.Inc()
 		reset(c.Conn)
 		return ErrTurnedAway
 	}
 	config := base.Clone()
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		if err := pass(hello, allowed); err != nil || base.GetConfigForClient == nil {
+		if err := pass(hello); err != nil || base.GetConfigForClient == nil {
 			return nil, err
 		}
 		return base.GetConfigForClient(hello)
 	}
 	// A HelloRetryRequest ends the first turn, and the signature then needs another turn.
 	config.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-		if err := pass(hello, nil); err != nil || base.GetCertificate == nil {
+		if err := pass(hello); err != nil || base.GetCertificate == nil {
 			return nil, err
 		}
 		return base.GetCertificate(hello)

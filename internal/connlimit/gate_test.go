@@ -3,7 +3,6 @@ package connlimit
 import (
 	"crypto/tls"
 	"errors"
-	"io"
 	"net"
 	"slices"
 	"sync"
@@ -22,7 +21,6 @@ type gated struct {
 	signing    time.Duration // how long a signature takes
 	signatures atomic.Int32
 	resets     atomic.Int32
-	overRate   bool
 	clients    sync.WaitGroup
 }
 
@@ -53,7 +51,7 @@ func withGate(t *testing.T, places int, test func(*testing.T, *gated)) {
 			}
 			<-time.After(g.signing)
 			return certificate, nil
-		}}, func() bool { return !g.overRate })
+		}})
 		test(t, g)
 		g.clients.Wait()
 		if gate.free != 1 || len(gate.queues) > 0 || g.limiter.Taken() > 0 {
@@ -117,10 +115,6 @@ func TestClientsWithoutATurnCostNoSignature(t *testing.T) {
 		g.signing = maxWait * 2 / 5
 		if through := g.crowd(10, 0, 0)(); through != 3 || g.signatures.Load() != 3 {
 			t.Errorf("%d clients got through, for %d signatures", through, g.signatures.Load())
-		}
-		g.overRate = true
-		if err := <-g.connect(0, 0); !errors.Is(err, io.EOF) || g.signatures.Load() != 3 {
-			t.Errorf("a client over the rate got %v, after %d signatures", err, g.signatures.Load())
 		}
 	})
 }
