@@ -169,6 +169,7 @@ func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
 	}
 	if !s.sweeping {
 		s.sweeping = true
+		s.coarse.Store(int64(s.now())) // no sweep has advanced this clock since the node started
 		s.startPoller()
 		s.wg.Add(1)
 		go s.sweepAll()

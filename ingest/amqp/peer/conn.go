@@ -156,6 +156,7 @@ var errPeerClosed = errors.New("the peer has closed the connection")
 
 // run is the reader's goroutine, from the exchange of open to the end.
 func (c *Conn) run() {
+	c.lastSeen.Store(c.s.coarse.Load()) // before a sweep can look at the connection
 	c.running.Store(true)
 	err := c.read()
 	c.holdLess(0)

@@ -124,6 +124,7 @@ func (s *Server) add(c *Conn) bool {
 	s.metrics.connections.Inc()
 	if !s.sweeping {
 		s.sweeping = true
+		s.coarse.Store(int64(s.now())) // no sweep has advanced this clock since the node started
 		go s.sweepAll()
 	}
 	return true
