@@ -222,12 +222,14 @@ func (g *Group) BookPartition(p int32) int32 { return p % g.Partitions }
 
 // storeOptions places the store of a core; the folder name is the core's name
 // with what a file system may refuse escaped.
-func (g *Group) storeOptions(core string) store.Options {
+func (h *Host) storeOptions() store.Options {
+	g := h.group
 	return store.Options{
-		Dir:     filepath.Join(g.Dir, fileName(core)),
-		Cache:   g.cache,
-		Metrics: g.metrics.stores,
-		Logger:  g.Logger,
+		Dir:          filepath.Join(g.Dir, fileName(h.Name)),
+		Cache:        g.cache,
+		BloomFilters: h.Kind == KindDevices,
+		Metrics:      g.metrics.stores,
+		Logger:       g.Logger,
 	}
 }
 

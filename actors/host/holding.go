@@ -46,7 +46,7 @@ func (h *Host) noteStore(a *store.Applied) {
 // Damage is left to the next term.
 func (h *Host) lookAtStore() {
 	h.noteStore(nil)
-	o := h.group.storeOptions(h.Name)
+	o := h.storeOptions()
 	if _, err := os.Stat(o.Dir); err != nil {
 		return // Open would make one
 	}

@@ -190,7 +190,7 @@ func (t *term) replay(ctx context.Context, r Restoring, from int64) error {
 	t.group.metrics.replayed.WithLabelValues(t.Kind).Add(float64(replayed))
 	t.logger.Debug("recovered", "position", c.Offset, "from", from, "replayed", replayed)
 	if err := t.core.Check(c); err != nil {
-		return fmt.Errorf("the local state of partition %s does not match its checkpoint at offset %d (move %s aside to rebuild the state from the log): %w", t.Name, c.Offset, t.group.storeOptions(t.Name).Dir, err)
+		return fmt.Errorf("the local state of partition %s does not match its checkpoint at offset %d (move %s aside to rebuild the state from the log): %w", t.Name, c.Offset, t.storeOptions().Dir, err)
 	}
 	return nil
 }
@@ -271,7 +271,7 @@ func (t *term) journalEntries(ctx context.Context, r Restoring, from int64) ([]p
 	case t.Kind == KindDevices: // without its entries, the core only saves some activity again
 	case r.Usable && oldest.Seq > r.Applied.JournalSeq+1:
 		err = fmt.Errorf("retention has deleted journal entries %d to %d of %s from topic %s before the local state store applied them; move %s aside to rebuild the store from the log: %w",
-			r.Applied.JournalSeq+1, oldest.Seq-1, t.Name, topic, t.group.storeOptions(t.Name).Dir, eventlog.ErrOffsetOutOfRange)
+			r.Applied.JournalSeq+1, oldest.Seq-1, t.Name, topic, t.storeOptions().Dir, eventlog.ErrOffsetOutOfRange)
 	case !r.Usable && oldest.Seq > 1 && oldest.Position >= from && from < c.Offset:
 		// The deleted entries are older than the input if the journal is kept longer than the
 		// input, as the hub sets it up. The replay is compared with the checkpoint at its end.

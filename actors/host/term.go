@@ -220,7 +220,7 @@ func (p cancelingProducer) Close() {
 // openStore opens the core's store. A damaged one is set aside, as the log holds
 // all that is needed to build it again; a disk that can't be read is an error.
 func (h *Host) openStore() (*store.Store, error) {
-	o := h.group.storeOptions(h.Name)
+	o := h.storeOptions()
 	s, err := store.Open(o)
 	if errors.Is(err, store.ErrCorrupt) || errors.Is(err, store.ErrFormat) {
 		moved, e := store.Quarantine(o.FS, o.Dir)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/gemello/gemello/persistence/pace"
@@ -28,6 +29,9 @@ type Options struct {
 	// that the small writes around it still succeed; 0 means 32 MiB, negative
 	// means none.
 	ReserveBytes int64
+	// BloomFilters adds a filter to each table, so that Get does not read a block from every level.
+	// It pays where most reads are for single keys.
+	BloomFilters bool
 	// Logger hears of damage and full disks; nil discards.
 	Logger *slog.Logger
 	// Metrics is shared by the stores of a process; nil counts nothing.
@@ -92,6 +96,10 @@ func engineOptions(o Options, fs *guardedFS) *pebble.Options {
 		},
 	}
 	e.Experimental.CompactionScheduler = scheduler
+	if o.BloomFilters {
+		const bitsPerKey = 10
+		e.Levels[0].FilterPolicy = bloom.FilterPolicy(bitsPerKey) // the other levels inherit the policy
+	}
 	if o.Cache != nil {
 		e.Cache, e.FileCache = o.Cache.blocks, o.Cache.files
 	}
