@@ -23,8 +23,11 @@ type Telemetry struct {
 // Publish appends telemetry to the device log; done runs after the log has
 // acknowledged it. Publish blocks while the appender is full.
 func (reg *Registry) Publish(ctx context.Context, m Telemetry, done func(error)) {
-	h := make([]eventlog.Header, 0, telemetryHeaders)
-	reg.append(ctx, &eventlog.Record{Topic: reg.topics.DeviceLog, Key: []byte(m.DeviceID), Value: m.Body, Headers: appendHeaders(h, &m)}, done)
+	clock, stamp := reg.clockHeader()
+	s := reg.takeSlices()
+	s.headers = append(appendHeaders(s.headers, &m), clock)
+	s.records = append(s.records, eventlog.Record{Topic: reg.topics.DeviceLog, Key: []byte(m.DeviceID), Value: m.Body, Headers: s.headers, Timestamp: stamp})
+	reg.appendSlices(ctx, s, true, done)
 }
 
 // telemetryHeaders is how many headers telemetry has at most.
@@ -66,11 +69,8 @@ func (reg *Registry) publishAll(ctx context.Context, m Telemetry, contents []Con
 	m.Bag = ""
 	shared := append(appendHeaders(make([]eventlog.Header, 0, telemetryHeaders), &m), clock)
 	key := []byte(m.DeviceID)
-	s, _ := reg.batches.Get().(*recordSlices)
-	if s == nil {
-		s = &recordSlices{}
-	}
-	records, headers := s.records[:0], s.headers[:0]
+	s := reg.takeSlices()
+	records, headers := s.records, s.headers
 	for _, c := range contents {
 		own := shared
 		if c.Bag != "" {
@@ -80,19 +80,36 @@ func (reg *Registry) publishAll(ctx context.Context, m Telemetry, contents []Con
 		}
 		records = append(records, eventlog.Record{Topic: reg.topics.DeviceLog, Key: key, Value: c.Body, Headers: own, Timestamp: stamp})
 	}
+	s.records, s.headers = records, headers
+	return reg.appendSlices(ctx, s, wait, done)
+}
+
+// takeSlices returns empty slices for appendSlices. A record and its headers are larger than a
+// typical message, and with a large fleet every garbage collection is expensive.
+func (reg *Registry) takeSlices() *recordSlices {
+	if s, ok := reg.batches.Get().(*recordSlices); ok {
+		return s
+	}
+	return &recordSlices{}
+}
+
+// appendSlices appends the records of s, and keeps s for reuse. Unless wait is set, it returns false
+// if the appender is full.
+func (reg *Registry) appendSlices(ctx context.Context, s *recordSlices, wait bool, done func(error)) bool {
 	noted := func(err error) {
 		reg.noteAppend(ctx, err)
 		done(err)
 	}
 	taken := true
 	if wait {
-		reg.appender.AppendAll(ctx, records, noted)
+		reg.appender.AppendAll(ctx, s.records, noted)
 	} else {
-		taken = reg.appender.TryAppendAll(records, noted)
+		taken = reg.appender.TryAppendAll(s.records, noted)
 	}
-	clear(records)
-	clear(headers)
-	if s.records, s.headers = records, headers; len(records) <= maxKeptRecords {
+	if len(s.records) <= maxKeptRecords {
+		clear(s.records)
+		clear(s.headers)
+		s.records, s.headers = s.records[:0], s.headers[:0]
 		reg.batches.Put(s)
 	}
 	return taken

@@ -181,6 +181,7 @@ func (s *session) settleLocked() {
 		return
 	}
 	s.accepted = false
+	s.c.makeRoomLocked(transferOverhead)
 	s.c.frameLocked(s.channel, &codec.Disposition{Receiver: true, First: s.first, Last: s.last, Settled: true, State: codec.State{Outcome: codec.Accepted}})
 }
 

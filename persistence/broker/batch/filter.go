@@ -25,7 +25,7 @@ func (u *Unpacker) Filter(b []byte, limit int, horizon int64, keep func(Record) 
 	if setHorizon {
 		shift = h.FirstTimestamp - horizon
 	}
-	var records []byte
+	u.kept = u.kept[:0]
 	maxTime := int64(-1)
 	for r, err := range u.Records(b, limit) {
 		if err != nil {
@@ -36,7 +36,7 @@ func (u *Unpacker) Filter(b []byte, limit int, horizon int64, keep func(Record) 
 		}
 		kept++
 		maxTime = max(maxTime, r.Timestamp)
-		records = appendShifted(records, r.Raw, shift)
+		u.kept = appendShifted(u.kept, r.Raw, shift)
 	}
 	if kept == int(h.Count) && !setHorizon {
 		return b, kept, nil
@@ -48,7 +48,7 @@ func (u *Unpacker) Filter(b []byte, limit int, horizon int64, keep func(Record) 
 		be.PutUint16(out[atAttributes:], be.Uint16(out[atAttributes:])&^codecMask)
 		maxTime = h.MaxTimestamp
 	} else {
-		block, err := u.Compress(h.Codec(), records)
+		block, err := u.Compress(h.Codec(), u.kept)
 		if err != nil {
 			return nil, 0, err
 		}

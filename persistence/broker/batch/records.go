@@ -28,6 +28,7 @@ func Records(b []byte, limit int) iter.Seq2[Record, error] { return new(Unpacker
 type Unpacker struct {
 	block   bytes.Buffer
 	packed  []byte
+	kept    []byte // the records that Filter keeps
 	writers map[Codec]resetWriter
 }
 
