@@ -35,7 +35,7 @@ func encodeChunk(text string) ([]byte, error) {
 func decodeChunk(value []byte, digest string) (string, error) {
 	var c storedChunk
 	if err := json.Unmarshal(value, &c); err != nil || c.Format != format {
-		return "", fmt.Errorf("the stored chunk of reference data %s%s is missing or has an unknown format; upload the reference data again", chunkPrefix, digest)
+		return "", fmt.Errorf("the stored chunk of reference data %s%s is missing or has an unknown format", chunkPrefix, digest)
 	}
 	var text []byte
 	r, err := gzip.NewReader(bytes.NewReader(c.Gzip))
@@ -43,7 +43,7 @@ func decodeChunk(value []byte, digest string) (string, error) {
 		text, err = io.ReadAll(io.LimitReader(r, pipeline.MaxChunk))
 	}
 	if err != nil || pipeline.DigestOf(string(text)) != digest {
-		return "", fmt.Errorf("the stored chunk of reference data %s%s is damaged; upload the reference data again", chunkPrefix, digest)
+		return "", fmt.Errorf("the stored chunk of reference data %s%s is damaged", chunkPrefix, digest)
 	}
 	return string(text), nil
 }

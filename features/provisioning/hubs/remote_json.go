@@ -72,7 +72,7 @@ func decodeDevice(body []byte, id string) (d Device, err error) {
 		return Device{}, fmt.Errorf("the linked hub's response describes a different device, %.140q", j.DeviceID)
 	}
 	if len(j.GenerationID) > maxVersionText {
-		return Device{}, fmt.Errorf("the device's generation ID is longer than %d bytes in the linked hub's response", maxVersionText)
+		return Device{}, fmt.Errorf("the device's generation ID is longer than %d bytes", maxVersionText)
 	}
 	if d.ETag, err = bareETag(j.ETag); err != nil {
 		return Device{}, err
@@ -108,7 +108,7 @@ func optionalKey(text string) (credential.Key, error) {
 func bareETag(etag string) (string, error) {
 	etag = strings.Trim(strings.TrimPrefix(etag, "W/"), `"`)
 	if etag == "" || etag == "*" || len(etag) > maxVersionText || strings.ContainsFunc(etag, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", errors.New("the etag is missing or invalid in the linked hub's response")
+		return "", errors.New("the etag is missing or invalid")
 	}
 	return etag, nil
 }
