@@ -46,9 +46,17 @@ func newBillingRig(t *testing.T, query string, partitions int32) *billingRig {
 	t.Cleanup(r.stop)
 	r.def.Name, r.def.Query, r.def.Late, r.def.Early = "bills", query, windows.Day, windows.Day
 	r.def.References = pipeline.ReferencesOf(pipeline.Reference{Name: "prices", Loaded: true, Rows: `{"site":"x","price":1}` + "\n"})
-	r.send(1, 25)
+	r.send(1)
 	r.eventually("the pipeline is applied", func() bool { return r.node.ApplyPipelines(t.Context(), device.Audit{}, r.def) == nil })
 	r.def.References = r.def.References.Declared()
+	// Watermarks cross a shuffle once per slice. So the stage that merges the 10-minute window stays at
+	// second 1, while the stage before it goes on to join the first count.
+	r.status("bills", "has a watermark in every stage", func(s *streams.Status) bool {
+		return s.State == "running" && !slices.ContainsFunc(s.Partitions, func(p streams.Partition) bool {
+			return p.Figures.Watermark <= windows.TickOf(r.base)
+		})
+	})
+	r.send(25)
 	r.rows("seen", 1)
 	r.caughtUp("bills")
 	r.eventually("all partitions have switched", func() bool {

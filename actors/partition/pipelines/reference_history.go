@@ -86,7 +86,7 @@ func (c *Core) noteReached(name string, versions []ReferenceVersion) {
 func (c *Core) joinedUpTo(name string) (upTo windows.Tick) {
 	byRun := map[uint64]windows.Tick{}
 	for _, p := range c.segmentsOf(name) {
-		if !slices.ContainsFunc(p.nodes, func(n *node) bool { return !n.query.IsLeaf() && n.query.Applies() }) {
+		if !p.segment.joinsRows() {
 			continue
 		}
 		if least, found := byRun[p.def.Run]; !found || p.timeline.Watermark(nil) < least {
@@ -97,6 +97,18 @@ func (c *Core) joinedUpTo(name string) (upTo windows.Tick) {
 		upTo = max(upTo, watermark)
 	}
 	return upTo
+}
+
+// joinsRows reports whether the segment may join rows of windows or operators with reference data.
+//
+// A window with two stages is in two segments, but only the segment that sends the partials makes the
+// join. The watermark of the merging segment says nothing about the join: it trails by up to a slice.
+func (s *segment) joinsRows() bool {
+	nodes := s.nodes
+	if s.merges && !nodes[0].Exchange {
+		nodes = nodes[1:]
+	}
+	return slices.ContainsFunc(nodes, func(q *sql.Query) bool { return !q.IsLeaf() && q.Applies() })
 }
 
 // passReferences makes the switches that came before the record at an offset. A replay usually meets
