@@ -118,6 +118,7 @@ func (l *link) check(id *device.Identity) error {
 		if err := l.Limiter.Connection(l.ref.Device); err != nil {
 			return err
 		}
+		got.generation = strings.Clone(got.generation) // the original keeps the whole stored identity in memory
 		l.admitted.Store(&got)
 	case was.generation != got.generation:
 		return fmt.Errorf("%w: %s was deleted and created again after it connected; the device must connect again", ingest.ErrUnauthorized, l.ref)

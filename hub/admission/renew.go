@@ -31,6 +31,7 @@ func (l *link) Renew(ctx context.Context, token string) error {
 	if got.generation != old.generation {
 		return fmt.Errorf("%w: %s was deleted and created again after it connected; the device must connect again", ingest.ErrUnauthorized, l.ref)
 	}
+	got.generation = old.generation // the copy that check has made
 	l.verifier.Store(v)
 	l.admitted.Store(&got)
 	l.closeIfRevoked()
