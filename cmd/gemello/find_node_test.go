@@ -22,7 +22,7 @@ var changingCommands = []string{
 	"linked-hub add", "linked-hub delete", "linked-hub update", "provisioning set", "registration delete",
 	"ipfilter set", "job cancel", "job create-message", "job create-method", "job create-twin", "method invoke", "node drain", "node forget",
 	"pipeline apply", "pipeline delete", "pipeline resume", "pipeline upgrade", "pipeline reference set", "policy create", "policy delete", "policy rotate", "policy update",
-	"route apply", "route delete", "route fallback", "route system-events", "simulate",
+	"route apply", "route delete", "route fallback", "route system-events", "route twin-activity", "simulate",
 	"sink apply", "sink delete", "sink pause", "sink resume", "sink retry", "topic create", "topic delete", "topic set", "twin patch",
 	"user create", "user delete", "user rotate",
 }
