@@ -1,7 +1,9 @@
 package actors
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -31,13 +33,20 @@ type RestoreOptions struct {
 	Now  time.Time
 	// Plan is that of the same backup. It is required.
 	Plan *RestorePlan
+	// StallTimeout is how long the restore may go without a successful commit; 0 is five minutes.
+	StallTimeout time.Duration
 }
 
 const (
 	// restoreBatchRecords and restoreBatchBytes bound one transaction.
 	restoreBatchRecords = 8000
 	restoreBatchBytes   = 8 << 20
+	// restoreStallTimeout leaves Kafka enough time to create thousands of partitions.
+	restoreStallTimeout = 5 * time.Minute
 )
+
+// ErrRestoreStalled means that a restore has reached RestoreOptions.StallTimeout.
+var ErrRestoreStalled = errors.New("the log has stopped accepting writes")
 
 // Restore fills an empty log with a backup. It writes the state and the twins, then a checkpoint from
 // which each partition's core goes on, and last the settings, whose commit makes the hub complete.
@@ -45,6 +54,7 @@ func Restore(ctx context.Context, in *backup.Reader, o RestoreOptions) error {
 	if err := o.Plan.Refusal(); err != nil {
 		return err
 	}
+	o.StallTimeout = cmp.Or(o.StallTimeout, restoreStallTimeout)
 	h := &o.Plan.verified.Header
 	r := &restore{o: o, header: h, topics: eventlog.NamesOf(h.Hub), work: devices.RestoredWork{Hold: o.Plan.Work.Hold, Now: o.Now}}
 	// All partitions begin at the same offset, above the end of every old partition. A reader's checkpoint
@@ -53,10 +63,25 @@ func Restore(ctx context.Context, in *backup.Reader, o RestoreOptions) error {
 		r.first = max(r.first, device.RestoredFrom(o.Now, h.Created, p.End))
 	}
 	defer r.close()
+	// The Kafka client retries a write with an unknown outcome forever, and a new topic may never get a
+	// leader. A deadline for the whole restore would limit the size of a backup.
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	r.stall = time.AfterFunc(o.StallTimeout, func() { cancel(ErrRestoreStalled) })
+	defer r.stall.Stop()
+	err := r.run(ctx, in)
+	if err != nil && errors.Is(context.Cause(ctx), ErrRestoreStalled) {
+		return fmt.Errorf("%w: no progress for %v (%s); check that the log's brokers are running and have free disk space",
+			ErrRestoreStalled, o.StallTimeout, err.Error())
+	}
+	return err
+}
+
+func (r *restore) run(ctx context.Context, in *backup.Reader) error {
 	if err := r.begin(ctx); err != nil {
 		return err
 	}
-	if err := o.Plan.read(ctx, in, func(e *backup.Entry) error { return r.entry(ctx, e) }); err != nil {
+	if err := r.o.Plan.read(ctx, in, func(e *backup.Entry) error { return r.entry(ctx, e) }); err != nil {
 		return err
 	}
 	if err := r.finishState(ctx); err != nil {
@@ -78,6 +103,7 @@ type restore struct {
 	work        devices.RestoredWork
 	withdrawals []*eventlog.Record // see noteWithdrawals
 	term        *eventlog.Term     // nil before the first commit
+	stall       *time.Timer        // cancels the restore; each commit resets the timer
 	batch       []eventlog.Record
 	bytes       int
 	settings    []eventlog.Record
@@ -302,7 +328,11 @@ func (r *restore) commit(ctx context.Context, records []eventlog.Record) (err er
 			return err
 		}
 	}
-	return r.term.Commit(ctx, records)
+	if err := r.term.Commit(ctx, records); err != nil {
+		return err
+	}
+	r.stall.Reset(r.o.StallTimeout)
+	return nil
 }
 
 // writeSettings writes the settings last: a hub whose settings are there is whole.
