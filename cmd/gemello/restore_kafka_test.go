@@ -82,6 +82,10 @@ func TestAHubMovesToAKafka(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "again")); err == nil {
 		t.Error("the refused restore has made a directory")
 	}
+	// A mistyped name does not harm the restored hub.
+	code, stdout, stderr = shell{}.run(t, "serve", "--data", data, "--kafka", kafka, "--hub", "mistyped", "--log.partitions", "2", "--logging.level", "error",
+		"--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.admin", "127.0.0.1:0")
+	wantOneLine(t, code, exitUsage, stdout, stderr, `"mistyped"`, "--hub")
 
 	n = startTestNode(t, data, "--kafka", kafka)
 	for _, c := range []struct {
