@@ -73,6 +73,8 @@ func (d *deviceActor) Receive(ctx actor.Context) {
 		d.recorded(m)
 	case *resume:
 		d.resume(m)
+	case *desiredGap:
+		d.tellMissed(m)
 	case *sessionOrphaned:
 		d.sessionOrphaned()
 	case *methodTimeout:

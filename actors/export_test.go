@@ -32,3 +32,23 @@ func (n *Node) Linked(process string, up bool) { n.linked(process, up) }
 func (n *Node) FailFetch(ref device.Ref, session string) {
 	n.send(ref.String(), &commandsReceived{Session: session, Err: n.codec.Pack(device.ErrBusy)})
 }
+
+// IsResume reports whether a message asks a device's actor to resume a session.
+func IsResume(m any) bool {
+	_, ok := m.(*resume)
+	return ok
+}
+
+// ResumeAsNewOwner makes a device's actor forget its session, and then announces the session. If late is
+// true, the announcement comes after the owner has stopped waiting for sessions.
+func (n *Node) ResumeAsNewOwner(ctx context.Context, ref device.Ref, session string, late bool) error {
+	p := n.PartitionOf(ref.Device)
+	n.send(ref.String(), &detach{Session: session, At: n.now()})
+	if !late {
+		n.owners.gather(p)
+	}
+	return n.connections.tellAll(ctx, p)
+}
+
+// IsGathering reports whether the owner of a partition still waits for sessions.
+func (n *Node) IsGathering(p int32) bool { return n.owners.isGathering(p) }

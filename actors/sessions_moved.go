@@ -144,6 +144,15 @@ type resume struct {
 
 func (*resume) toItself() {}
 
+// desiredGap describes the versions of the desired properties that a resumed session may have missed.
+type desiredGap struct {
+	session     string
+	has, newest int64
+	held        []partition.Notice
+}
+
+func (*desiredGap) toItself() {}
+
 // resumeSessions takes a batch of the sessions of a process. After an error, the process sends the batch
 // again.
 //
@@ -170,6 +179,10 @@ func (n *Node) resumeSessions(ctx context.Context, p int32, m *sessionsAt) error
 		before, now := &known.Devices[i], &later.Devices[i]
 		if now.ETag != before.ETag || now.Status != before.Status {
 			err = errors.Join(err, n.notify(partition.Notice{Ref: s.Ref, Kind: partition.NoticeIdentity}))
+		}
+		if now.Desired > before.Desired {
+			gap := &desiredGap{session: s.Session, has: before.Desired, newest: now.Desired, held: n.owners.held(p, s.Ref)}
+			err = errors.Join(err, n.cluster.Send(s.Ref.String(), gap))
 		}
 		if before.NoCommands && !now.NoCommands {
 			err = errors.Join(err, n.notify(partition.Notice{Ref: s.Ref, Kind: partition.NoticeCommands}))
@@ -225,7 +238,10 @@ func (d *deviceActor) resume(m *resume) {
 	if m.applied && (!m.known.Connected || m.known.Session != m.Session) {
 		d.tell(&recordAgain{})
 	}
-	d.tellMissed(m)
+	// A change that was held while m was on its way must precede the notices behind m in the mailbox,
+	// because a connection ignores a patch that is older than its last patch.
+	held := slices.Concat(m.missed, n.owners.held(n.PartitionOf(d.ref.Device), d.ref))
+	d.tellMissed(&desiredGap{session: m.Session, has: m.Desired, newest: m.known.Desired, held: held})
 	d.sendWaiting()
 	if !m.known.NoCommands {
 		d.fetchCommands()
@@ -250,16 +266,19 @@ func (d *deviceActor) sessionOrphaned() {
 
 // tellMissed sends the changes of desired properties that the client lacks. If they are
 // not known any more it has to connect again, and reads the twin then.
-func (d *deviceActor) tellMissed(m *resume) {
-	at := m.Desired
-	for _, notice := range m.missed {
+func (d *deviceActor) tellMissed(m *desiredGap) {
+	if d.current == nil || d.current.Session != m.session {
+		return
+	}
+	at := m.has
+	for _, notice := range m.held {
 		if notice.Version == at+1 {
 			d.tell(&desiredChanged{notice.Version, notice.Patch})
 			at++
 		}
 	}
-	if at < m.known.Desired {
-		d.node.logger.Debug("a client missed changes to its twin and must reconnect", "device", d.ref.String(), "has", m.Desired, "newest", m.known.Desired)
+	if at < m.newest {
+		d.node.logger.Debug("a client missed changes to its twin and must reconnect", "device", d.ref.String(), "has", m.has, "newest", m.newest)
 		d.tell(&closeSession{ClosedMoved})
 	}
 }

@@ -30,6 +30,9 @@ type Cluster struct {
 	Standbys int                 // copies of each partition
 	Announce func(*peers.Member) // changes what a node that starts says of itself; nil: nothing
 	Busy     atomic.Int32        // how many of the next one-way messages find their link busy
+
+	// Wrap, if not nil, wraps the device actors of a node that starts.
+	Wrap func(actors.Cluster) actors.Cluster
 }
 
 // NewCluster starts a log and the named nodes, which share the partitions evenly.
@@ -123,6 +126,14 @@ func (p heldPeers) Subscribe(f func(peers.View)) (cancel func()) {
 	return p.Peers.Subscribe(f)
 }
 
+func (s *Cluster) startActors(needs actors.ClusterNeeds) (actors.Cluster, error) {
+	c, err := alone(needs)
+	if err == nil && s.Wrap != nil {
+		c = s.Wrap(c)
+	}
+	return c, err
+}
+
 // launch starts a node that runs until stop is called or the test ends.
 func (s *Cluster) launch(name, dir string, met <-chan struct{}) *actors.Node {
 	s.T.Helper()
@@ -136,7 +147,7 @@ func (s *Cluster) launch(name, dir string, met <-chan struct{}) *actors.Node {
 		logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("node", name)
 	}
 	n, err := actors.Start(s.T.Context(), actors.Options{
-		Log: log, Cluster: alone, Hub: "hub", Data: dir, Partitions: 4, Node: name, Weight: 1, Standbys: s.Standbys, Logger: logger,
+		Log: log, Cluster: s.startActors, Hub: "hub", Data: dir, Partitions: 4, Node: name, Weight: 1, Standbys: s.Standbys, Logger: logger,
 		CommitEvery: 20 * time.Millisecond, IdleTick: 20 * time.Millisecond,
 		Peers: func(n actors.PeerNeeds) (actors.Peers, error) {
 			if s.Announce != nil {
