@@ -32,6 +32,7 @@ type Guard struct {
 	Since     atomic.Int64 // when memory ran short, Unix nanoseconds; 0: there is enough
 	said      time.Time    // this and the following are run's own
 	collected time.Time
+	counted   time.Time // how much of the shortage the counter includes
 	time      prometheus.Counter
 }
 
@@ -76,7 +77,9 @@ func (g *Guard) look(now time.Time) {
 	g.noteFull(used)
 	switch {
 	case g.IsShort():
-		g.time.Add(CheckInterval.Seconds())
+		// Collections and a busy CPU delay the checks, so CheckInterval would be too little.
+		g.time.Add(max(now.Sub(g.counted), 0).Seconds())
+		g.counted = now
 		if used >= room-room/8 && now.Sub(g.collected) > time.Second {
 			g.collect()
 			g.collected, used = now, g.InUse()
@@ -86,7 +89,7 @@ func (g *Guard) look(now time.Time) {
 		}
 	case used > room:
 		g.Since.Store(now.UnixNano())
-		g.collected = now
+		g.collected, g.counted = now, now
 		if now.Sub(g.said) > time.Minute {
 			g.said = now
 			g.logger.Warn("memory is low, so pipelines and new connections are paused; "+memoryRemedy,

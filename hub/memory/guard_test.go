@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/gemello/gemello/hub/config"
 )
@@ -45,5 +46,17 @@ func TestMemoryGuardStopsSourcesUntilThereIsRoom(t *testing.T) {
 	look(CheckInterval, room+1, room+1, true)
 	if n := strings.Count(said.String(), "memory is low"); n != 1 || !strings.Contains(said.String(), "limits.total_memory") {
 		t.Errorf("said %d times within a minute, want once with the remedy: %s", n, &said)
+	}
+}
+
+func TestAShortageCountsInFullWhenChecksAreLate(t *testing.T) {
+	g := newMemoryGuard(shareMemory(1<<30, config.Default()), slog.New(slog.DiscardHandler), prometheus.NewRegistry())
+	g.collect = func() {}
+	for i, used := range []int64{0, 1 << 30, 1 << 30, 0, 0, 1 << 30, 0} {
+		g.InUse = func() int64 { return used }
+		g.look(time.Unix(int64(1000+3*i), 0))
+	}
+	if got := testutil.ToFloat64(g.time); got != 9 {
+		t.Errorf("counted %v seconds, want 9", got)
 	}
 }
