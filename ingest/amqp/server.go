@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/ingest/amqp/peer"
 	"github.com/gemello/gemello/ingest/amqp/registration"
 	"github.com/gemello/gemello/internal/connlimit"
+	"github.com/gemello/gemello/internal/loglimit"
 	"github.com/gemello/gemello/internal/share"
 )
 
@@ -74,6 +75,9 @@ type Server struct {
 	admitLink    func() error
 	spareSignIns chan struct{} // see signInQueue
 	signInBytes  atomic.Int64  // see signInQueue
+
+	clock                func() time.Time
+	fullLines, busyLines loglimit.Limiter
 }
 
 // New returns a Server that accepts nothing until it serves a listener or connection.
@@ -81,7 +85,10 @@ func New(o Options) *Server {
 	s := &Server{
 		hub: o.Hub, verify: o.Verify, verifyShared: o.VerifyShared, isEdge: o.IsEdge, queued: o.Queued, hostname: o.Hostname, service: o.Services, name: o.Name,
 		batches: o.Batches, events: o.Events, readers: newEventReaders(&o), metrics: newMetrics(o.Registerer), log: o.Logger, refused: o.Refused,
-		spareSignIns: make(chan struct{}, spareSignIns), admitLink: o.AdmitLink,
+		spareSignIns: make(chan struct{}, spareSignIns), admitLink: o.AdmitLink, clock: o.Clock,
+	}
+	if s.clock == nil {
+		s.clock = time.Now
 	}
 	if s.admitLink == nil {
 		s.admitLink = func() error { return nil }
@@ -100,17 +107,30 @@ func New(o Options) *Server {
 	return s
 }
 
+// maxLoggedRefusals is how many refusals a full or busy hub logs in a minute, for each of the two causes.
+// One gateway can bring thousands of devices, and they all try again.
+const maxLoggedRefusals = 10
+
 // tellRefused says that a device was not admitted. A hub that is full or busy has found no fault
 // with the credential, so that refusal must not look like an attack.
 func (s *Server) tellRefused(c *peer.Conn, protocol string, id identity, err error) {
 	message, cause := "amqp authentication failed", "credentials"
+	logged, suppressed := true, 0
 	switch {
 	case errors.Is(err, device.ErrDeviceLimit):
 		message, cause = "amqp connect rejected", "device_limit"
+		logged, suppressed = s.fullLines.Allow(s.clock, maxLoggedRefusals)
 	case errors.Is(err, device.ErrBusy), errors.Is(err, context.DeadlineExceeded):
 		message, cause = "amqp connect rejected", "busy"
+		logged, suppressed = s.busyLines.Allow(s.clock, maxLoggedRefusals)
 	}
-	s.log.Info(message, "cause", cause, "client", id.String(), "remote", c.Remote().String(), "err", err)
+	if logged {
+		args := []any{"cause", cause, "client", id.String(), "remote", c.Remote().String(), "err", err}
+		if suppressed > 0 {
+			args = append(args, "untold", suppressed)
+		}
+		s.log.Info(message, args...)
+	}
 	if s.refused != nil {
 		s.refused(ingest.Refusal{Listener: peer.ListenerOf(protocol), Client: id.String(), Remote: c.Remote(), Cause: cause, Err: err})
 	}
