@@ -169,6 +169,7 @@ func (n *connection) Attach(l *peer.Link) {
 		if err := n.s.admitLink(); err != nil {
 			n.s.tellRefused(n.conn, n.protocol, id, err)
 			l.Refuse(condition(err))
+			l.ForgetAttach() // a refused link stays in memory until the client answers the detach
 			return
 		}
 		d.attach(l, p)
@@ -180,6 +181,7 @@ func (n *connection) Attach(l *peer.Link) {
 		if err != nil {
 			if e := condition(err); !l.EndSession(id.owns, e) {
 				l.Refuse(e)
+				l.ForgetAttach()
 			}
 			return
 		}

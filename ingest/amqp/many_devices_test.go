@@ -2,6 +2,8 @@ package amqp
 
 import (
 	"fmt"
+	"runtime"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -149,4 +151,27 @@ func TestADeviceKeepsWorkingWhenAFurtherLinkIsRefused(t *testing.T) {
 	}
 	f.transfer(codec.Transfer{Handle: 2}, 1, plain([]byte("x")))
 	next(t, connected.published).done(nil)
+}
+
+func TestRefusedLinksDoNotKeepTheirAttachFrames(t *testing.T) {
+	heap := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc)
+	}
+	const links, nameBytes = 1000, 3000
+	f := openFramesTo(t, Options{AdmitLink: func() error { return device.ErrBusy }}, "good", "hub/devices/d1")
+	f.attach(2, "/devices/d1/messages/events")
+	for i, address := range []string{"/devices/d1/twin", "/devices/not-signed-in/twin"} {
+		before := heap()
+		for j := range links {
+			f.send(&codec.Attach{Name: strings.Repeat("n", nameBytes), Handle: uint32(10 + i*links + j), Target: &codec.Target{Address: address}})
+			await[*codec.Detach](f)
+		}
+		if each := (heap() - before) / links; each > nameBytes/2 {
+			t.Errorf("each refused link to %s keeps %d bytes", address, each)
+		}
+	}
 }
