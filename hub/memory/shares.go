@@ -62,7 +62,13 @@ func (s Shares) fits() error {
 }
 
 // ceiling is the most that the runtime may have, garbage included.
-func (s Shares) ceiling() int64 { return s.Total - s.System }
+//
+// On a small node, the program's own pages fill nearly all of System. The collector's limit is soft,
+// so such a node takes the room for overshooting it from Garbage.
+func (s Shares) ceiling() int64 {
+	const ampleSystem = 96 << 20
+	return s.Total - s.System - min(max(ampleSystem-s.System, 0), s.Garbage/5)
+}
 
 // Live is what may be in use; beyond it the collector would run all the time.
 func (s Shares) Live() int64 { return s.Total - s.System - s.Garbage }
