@@ -48,13 +48,16 @@ func TestTheFirstErrorEndsTheOtherCalls(t *testing.T) {
 func TestInOrderDoesNotWaitForLaterCalls(t *testing.T) {
 	var ended atomic.Int32
 	var got []int32
-	for p := range InOrder(t.Context(), 100, 4, func(ctx context.Context, p int32) (int32, error) {
+	for p, err := range InOrder(t.Context(), 100, 4, func(ctx context.Context, p int32) (int32, error) {
 		defer ended.Add(1)
 		if p > 5 {
 			<-ctx.Done()
 		}
 		return p, nil
 	}) {
+		if err != nil {
+			t.Fatal(err)
+		}
 		if got = append(got, p); p == 5 {
 			break
 		}
