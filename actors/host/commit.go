@@ -158,10 +158,21 @@ func (t *term) endCommit(c commit) error {
 // maybeFlush flushes when a restart would have to replay too much.
 func (t *term) maybeFlush(ctx context.Context) error {
 	unsaved := t.core.Unsaved()
-	if t.step.paused || unsaved == 0 || unsaved < t.group.FlushRecords && t.group.Now().Sub(t.lastFlush) < flushEvery {
+	if t.step.paused || unsaved == 0 || unsaved < t.flushRecords() && t.group.Now().Sub(t.lastFlush) < flushEvery {
 		return nil
 	}
 	return t.flush(ctx, false)
+}
+
+// flushRecords returns how many unsaved records cause a flush. A fleet loads all partitions evenly, so
+// with one number all devices cores would flush together, and answer no request while they queue
+// for their turns.
+func (h *Host) flushRecords() int64 {
+	most := h.group.FlushRecords
+	if h.Kind != KindDevices {
+		return most
+	}
+	return most - most/100*int64(h.Partition%16)
 }
 
 // flush is a barrier: commit, then save with nothing applied beyond the

@@ -22,7 +22,7 @@ func (reg *Registry) followUpgrade(d *devices.Core) {
 func (h *devicesHooks) saveActivity(d *devices.Core) {
 	reg := h.registry
 	reg.followUpgrade(d)
-	if err := d.SaveActivity(reg.StampTick(), reg.hosts[h.partition].InputStart()); err != nil {
+	if err := d.SaveActivity(reg.StampTick()-d.ActivityDelay(h.partition), reg.hosts[h.partition].InputStart()); err != nil {
 		reg.logger.Warn("cannot save the last activity of devices; trying again", "partition", h.partition, "err", err)
 	}
 }

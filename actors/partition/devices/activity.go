@@ -134,6 +134,17 @@ func (d *Core) SaveActivity(now windows.Tick, logStart int64) error {
 	return nil
 }
 
+// ActivityDelay returns how long after a slot's moment partition p should save the slot. Large
+// partitions take turns, because requests would wait if all partitions loaded their twins at once.
+// Small partitions save together, so that their commits share a disk sync.
+func (d *Core) ActivityDelay(p int32) windows.Tick {
+	const turns, largeSlot = 20, 10
+	if d.activity.unsaved < largeSlot*activitySlots {
+		return 0
+	}
+	return slotLength / turns * windows.Tick(p%turns)
+}
+
 // replaySave follows the journal entry with which the owner has saved a slot.
 func (d *Core) replaySave(moment windows.Tick) error {
 	slot := &d.activity.slots[uint64(moment/slotLength)%activitySlots]

@@ -54,3 +54,19 @@ func TestLastActivityFollowsTelemetryOnceAMinute(t *testing.T) {
 		t.Error("a message of a device that was unknown before")
 	}
 }
+
+func TestLargePartitionsSaveASlotAtDifferentTimes(t *testing.T) {
+	for unsaved, want := range map[int]int{100: 1, 125_000: 20} {
+		d := &Core{activity: activityTable{unsaved: unsaved}}
+		delays := map[int64]bool{}
+		for p := range int32(64) {
+			delay := d.ActivityDelay(p)
+			if delays[int64(delay)] = true; delay >= slotLength {
+				t.Errorf("partition %d waits beyond the next slot's moment", p)
+			}
+		}
+		if len(delays) != want {
+			t.Errorf("with %d unsaved senders, there are %d different delays, want %d", unsaved, len(delays), want)
+		}
+	}
+}
