@@ -210,10 +210,7 @@ func (l *Log) Offsets(ctx context.Context, topic string) (map[int32]Range, error
 		{l.adm.ListCommittedOffsets, func(r *Range, at int64) { r.Stable = at }},
 		{l.adm.ListEndOffsets, func(r *Range, at int64) { r.High = at }},
 	} {
-		listed, err := bound.list(ctx, topic)
-		if err == nil {
-			err = listed.Error()
-		}
+		listed, err := listOffsets(ctx, func() (kadm.ListedOffsets, error) { return bound.list(ctx, topic) })
 		if err != nil {
 			return nil, fmt.Errorf("cannot list the offsets of topic %s: %w", topic, err)
 		}
@@ -231,10 +228,7 @@ func (l *Log) Offsets(ctx context.Context, topic string) (map[int32]Range, error
 // the partition. On a topic whose records have the time of their append, all later
 // records are behind it.
 func (l *Log) OffsetsSince(ctx context.Context, topic string, t time.Time) (map[int32]int64, error) {
-	listed, err := l.adm.ListOffsetsAfterMilli(ctx, t.UnixMilli(), topic)
-	if err == nil {
-		err = listed.Error()
-	}
+	listed, err := listOffsets(ctx, func() (kadm.ListedOffsets, error) { return l.adm.ListOffsetsAfterMilli(ctx, t.UnixMilli(), topic) })
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the offsets of topic %s since %v: %w", topic, t, err)
 	}
@@ -249,10 +243,7 @@ func (l *Log) Stable(ctx context.Context, topic string) (map[int32]int64, error)
 	if stable, ok := l.directStable(topic); ok {
 		return stable, nil
 	}
-	listed, err := l.adm.ListCommittedOffsets(ctx, topic)
-	if err == nil {
-		err = listed.Error()
-	}
+	listed, err := listOffsets(ctx, func() (kadm.ListedOffsets, error) { return l.adm.ListCommittedOffsets(ctx, topic) })
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the offsets of topic %s: %w", topic, err)
 	}
