@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
@@ -259,8 +260,17 @@ func (rn *Runner) createResults(ctx context.Context, list []prepared, missing []
 		err := rn.log.EnsureTopics(ctx, s)
 		for i := range list {
 			if err != nil && list[i].err == nil && list[i].writes(s.Name) {
-				list[i].err = fmt.Errorf("cannot create the topic %q: %w", s.Name, err)
+				list[i].err = creationError(s.Name, err)
 			}
 		}
 	}
+}
+
+// creationError explains why a result topic was not created. If the log has refused the topic, the
+// user must see the reason, which the API would hide as an internal error.
+func creationError(topic string, err error) error {
+	if eventlog.Refused(err) {
+		return fmt.Errorf("%w; choose another topic name, or check the rights of the node's Kafka user%.0w", err, device.ErrArgument)
+	}
+	return fmt.Errorf("cannot create the topic %q: %w", topic, err)
 }
