@@ -40,7 +40,7 @@ func (r *clusterRun) newNode() (*node, error) {
 		args = append(args, "--adopt")
 	}
 	n := newNodeAt(&r.o.Options, name, address, args...)
-	n.slot, n.gossip, n.flush = slot, gossip, r.flushRecords()
+	n.slot, n.gossip, n.flush = slot, gossip, r.flushRecords()*r.o.spread()
 	if slices.Equal(r.o.Only, []Incident{Cut}) {
 		// These rounds judge how soon devices are served. On a busy machine, a node that flushes
 		// every few records holds its partitions up for seconds, with or without a cut.

@@ -49,6 +49,10 @@ func (o *ClusterOptions) queries() []query {
 	})
 }
 
+// spread returns how many times less often each partition is probed and flushed. The total load then
+// does not grow with the number of partitions, which would overload the one machine that runs all nodes.
+func (o *ClusterOptions) spread() int64 { return int64(max(1, min(o.Partitions, 128)/hubPartitions)) }
+
 // ClusterIncidents are the names that Only takes.
 func ClusterIncidents() []string {
 	names := make([]string, len(clusterIncidents))

@@ -13,7 +13,7 @@ func TestRecordsOfDevicesAreToldWithoutWhoAsked(t *testing.T) {
 	if got, want := recordInWords(rec), "settle at 3/41 session=s1 outcome=complete"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
-	if got := deviceNames.FindString("message 3 of device-4x, by n1,"); got != "device-4x" {
+	if got := deviceNames.FindString("message 3 of device-4x2, by n1,"); got != "device-4x2" {
 		t.Errorf("%q", got)
 	}
 }

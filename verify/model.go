@@ -101,8 +101,11 @@ func (q *query) spec(hub string) map[string]string {
 	return map[string]string{"name": q.name, "query": q.text(hub), "late": late.String(), "outOfOrder": outOfOrder.String()}
 }
 
-func (q *query) into(hub string) string { return hub + "_" + q.name }
-func inputTopic(hub string) string      { return hub + "_input" }
+// into returns the query's result topic. Apache Kafka treats "." and "_" in topic names as the same
+// character, so HUB_twins would collide with the hub's own topic HUB.twins.
+func (q *query) into(hub string) string { return hub + "_rows_" + q.name }
+
+func inputTopic(hub string) string { return hub + "_input" }
 
 // fact is one record of the log as the model sees it.
 type fact struct {

@@ -2,7 +2,6 @@ package verify
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -12,7 +11,10 @@ import (
 // that nobody writes to it is the clock's less the late tolerance, which is long.
 func placed(kind string, i, partitions int) string {
 	for try := 0; ; try++ {
-		id := fmt.Sprintf("%s-%d", kind, i) + strings.Repeat("x", try)
+		id := fmt.Sprintf("%s-%d", kind, i)
+		if try > 0 {
+			id += fmt.Sprintf("x%d", try)
+		}
 		if int(eventlog.Partition([]byte(id), int32(partitions))) == i%partitions {
 			return id
 		}

@@ -19,3 +19,11 @@ func TestEveryPartitionHasASender(t *testing.T) {
 		t.Errorf("%d names for 20 devices", len(names))
 	}
 }
+
+func TestNamesStayShortWithManyPartitions(t *testing.T) {
+	for i := range 64 {
+		if name := placed("device", i, maxPartitions); len(name) > 20 || deviceNames.FindString(name) != name {
+			t.Errorf("device %d is named %s", i, name)
+		}
+	}
+}

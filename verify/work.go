@@ -59,7 +59,7 @@ func (r *clusterRun) beat(ctx context.Context, u *unit) {
 		} else {
 			again = reconnect
 		}
-		if !pause.For(ctx, again) {
+		if !pause.For(ctx, again*time.Duration(r.o.spread())) {
 			return
 		}
 	}
