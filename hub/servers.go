@@ -41,6 +41,8 @@ type nodeServers struct {
 
 	features featureSet
 	role     *Role
+
+	coreProbe coreProbe
 }
 
 // serve answers on all listeners until ctx ends, the node has drained, or one of them fails.

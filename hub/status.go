@@ -14,10 +14,6 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// answerWithin is how long a devices core may take to answer before it counts as
-// one that does not.
-const answerWithin = 2 * time.Second
-
 // seeStatus ends a cause whose error is left out of the health checks.
 const seeStatus = "; gemello status shows the error"
 
@@ -53,12 +49,10 @@ func (h healthAdapter) Components() []api.Component {
 // cores returns a component for each core that this node runs.
 func (h healthAdapter) cores(report *clusterReport) []api.Component {
 	var answering []bool
-	if !report.noLog() { // without the log no core answers, and asking would only take time
-		ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
-		defer cancel()
-		answering = h.n.node.Answering(ctx)
-	}
 	others := h.n.node.HasOthers()
+	if !report.noLog() { // without the log no core answers, and asking would only take time
+		answering = h.n.coreProbe.answers(h.n.node.Answering, others)
+	}
 	var list []api.Component
 	for _, s := range h.n.node.Statuses() {
 		switch {
