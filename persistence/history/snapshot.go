@@ -1,0 +1,83 @@
+package history
+
+import (
+	"context"
+	"fmt"
+)
+
+// Devices is the name of the source that has the telemetry of all devices. Any other source is a topic.
+const Devices = "devices"
+
+// Filter selects rows and columns.
+type Filter struct {
+	// From and To limit the arrival time, in Unix milliseconds. From is included and To is not.
+	From, To int64
+	// Keys are the device IDs or record keys to read, in ascending order. Nil means all.
+	Keys []string
+	// Columns are those that the caller needs. A batch may have more.
+	Columns Columns
+}
+
+// Reader reads the past of a source.
+type Reader interface {
+	// Open returns the rows that match the filter and are committed at the time of the call. The
+	// caller must close the snapshot.
+	Open(ctx context.Context, source string, f Filter) (*Snapshot, error)
+}
+
+// Snapshot is a fixed set of rows. Each row is in exactly one part, whatever is written or merged
+// while the snapshot is open.
+type Snapshot struct {
+	// Parts are in ascending order of [PartInfo.MinTime]. Their time ranges may overlap.
+	Parts []Part
+	// Warnings say which parts of the requested range the snapshot does not cover.
+	Warnings []Warning
+	// Close releases the files of the snapshot. It is never nil.
+	Close func()
+}
+
+// Part is a file, a piece of a file, or a range of one partition of the log. Several goroutines may
+// scan parts at the same time, and a part may be scanned more than once.
+type Part interface {
+	Info() PartInfo
+	// Scan calls visit with the rows that match the filter, and stops at the first error. The rows of
+	// one key are in the order of their arrival. If a file is missing or damaged, the error is a
+	// [*FileError].
+	Scan(ctx context.Context, visit func(*Batch) error) error
+}
+
+// PartInfo describes a part before it is read.
+type PartInfo struct {
+	// No row of the part arrived before MinTime or after MaxTime.
+	MinTime, MaxTime int64
+	// Rows is at least the number of rows that match. It serves to report progress.
+	Rows int64
+}
+
+// Warning says why an answer may be incomplete.
+type Warning struct {
+	Code    string `json:"code"`
+	Message string `json:"message"`
+}
+
+// The codes of warnings.
+const (
+	// BeginsLater means that the range begins before the oldest data that the hub has.
+	BeginsLater = "beginsLater"
+	// Gap means that the log deleted records before they were copied to the history.
+	Gap = "gap"
+	// SkippedFile means that a missing or damaged file was skipped at the user's request.
+	SkippedFile = "skippedFile"
+)
+
+// FileError reports that a file of the history is missing or damaged.
+type FileError struct {
+	Name string // the file's path or URL
+	Err  error
+}
+
+func (e *FileError) Error() string {
+	return fmt.Sprintf("cannot read the history file %s: %v", e.Name, e.Err)
+}
+
+func (e *FileError) Unwrap() error { return e.Err }
