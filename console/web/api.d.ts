@@ -50,6 +50,12 @@ export type AbsentNode = components["schemas"]["AbsentNode"];
 export type Status = components["schemas"]["Status"];
 export type Bridge = components["schemas"]["Bridge"];
 export type Cluster = components["schemas"]["Cluster"];
+export type ResultWarning = components["schemas"]["ResultWarning"];
+export type HistoryMessage = components["schemas"]["HistoryMessage"];
+export type SqlRequest = components["schemas"]["SqlRequest"];
+export type SqlResult = components["schemas"]["SqlResult"];
+export type SqlSummary = components["schemas"]["SqlSummary"];
+export type ExportStatus = components["schemas"]["ExportStatus"];
 export type PipelineInput = components["schemas"]["PipelineInput"];
 export type Trial = components["schemas"]["Trial"];
 export type Refusal = components["schemas"]["Refusal"];
@@ -892,6 +898,91 @@ export interface components {
                     seconds: number;
                 };
             }[];
+        };
+        /** @description Why a result may be incomplete, or may not be what the user meant. */
+        ResultWarning: {
+            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied) or `skippedFile`. */
+            code: string;
+            message: string;
+        };
+        HistoryMessage: {
+            /**
+             * Format: date-time
+             * @description When the message arrived.
+             */
+            time: string;
+            /** @description The body itself if it is JSON. Otherwise a string, as `encoding` says. */
+            body: unknown;
+            /**
+             * @description Present if the body is not JSON.
+             * @enum {unknown}
+             */
+            encoding?: "text" | "base64";
+            /** @description Present if a module sent the message. */
+            module?: string;
+            /** @description Present if the message has properties. */
+            properties?: JSONObject;
+        };
+        SqlRequest: {
+            query: string;
+            /** @description Read the records that arrived at or after this time: `start`, a time ago such as `7d`, a UTC date or time, or Unix milliseconds. The default is one day before `to`. */
+            from?: string | number;
+            /** @description Read the records that arrived before this time, in the same forms as `from`. The default is `now`. */
+            to?: string | number;
+            /**
+             * @description The default is `json`, or the format that the `Accept` header names.
+             * @enum {unknown}
+             */
+            format?: "json" | "jsonl" | "csv" | "parquet";
+            /** @description Return at most this many rows. By default, all rows are returned. */
+            limit?: number;
+            /** @description Skip missing and damaged history files with a warning, instead of failing. */
+            skipDamaged?: boolean;
+        };
+        SqlResult: {
+            /** @description The names of the columns, in order. For `SELECT *`, they are the names that the rows have. */
+            columns: string[];
+            rows: JSONObject[];
+            /** Format: date-time */
+            from: string;
+            /** Format: date-time */
+            to: string;
+            /** @description The query has more rows than `limit`. */
+            truncated: boolean;
+            /** @description The number of records that the query has read. */
+            rowsScanned: number;
+            /** @description How long the query ran. */
+            elapsedMs: number;
+            /** @description The query is also valid as the query of a pipeline. */
+            canBePipeline: boolean;
+            warnings: components["schemas"]["ResultWarning"][];
+        };
+        /** @description The members of `SqlResult` that describe the rows. */
+        SqlSummary: {
+            columns: string[];
+            /** Format: date-time */
+            from: string;
+            /** Format: date-time */
+            to: string;
+            truncated: boolean;
+            rowsScanned: number;
+            elapsedMs: number;
+            canBePipeline: boolean;
+        };
+        /** @description The content of a frame of kind `s`. The last frame has `complete` or `error`. */
+        ExportStatus: {
+            /** @description The share of the work that is done, from 0 to 1. */
+            done: number;
+            complete?: boolean;
+            /** @description With `complete`: the number of rows. It is omitted if there are none. */
+            rows?: number;
+            /** @description With `complete`: all warnings, if there are any. */
+            warnings?: components["schemas"]["ResultWarning"][];
+            summary?: components["schemas"]["SqlSummary"];
+            /** @description Why the file is incomplete. */
+            error?: string;
+            /** @description With `error`: the `code` that an error response would have. */
+            errorCode?: string;
         };
         PipelineInput: {
             name?: string;
