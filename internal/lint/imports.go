@@ -154,7 +154,7 @@ var libraries = []library{
 		why: "it is the client below a gateway's uplink; the hub has its own small server"},
 	{prefix: "github.com/google/go-tpm", by: []string{"device/enrollment/tpm"}, tests: []string{"device/enrollment/tpm"},
 		why: "other packages handle TPM keys and activation blobs as bytes"},
-	{prefix: "github.com/minio/minio-go", by: []string{"sinks/file"}, tests: []string{"sinks/file"},
+	{prefix: "github.com/minio/minio-go", by: []string{"persistence/destination"}, tests: []string{"persistence/destination", "sinks/file"},
 		why: "its default credentials ask the machine's metadata service, so one package configures it"},
 	{prefix: "github.com/paulmach/orb", by: []string{"windows/geo"}, tests: []string{"windows/geo"},
 		why: "queries see shapes and their relations, not the library's types"},

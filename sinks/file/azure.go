@@ -11,6 +11,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/files/account"
 )
 
@@ -46,22 +47,22 @@ func newContainer(u *url.URL, o *Options) (*container, error) {
 	// The names of blobs are appended to the URL's path, so a prefix can stay there. That also suits
 	// emulators, whose paths begin with the name of the account.
 	c := &container{o: o, url: u, remote: &account.Container{URL: u, Client: account.NewClient()}}
-	c.remote.Client.Transport = newTransport()
+	c.remote.Client.Transport = destination.NewTransport()
 	return c, nil
 }
 
-func (c *container) check(ctx context.Context) error {
+func (c *container) Check(ctx context.Context) error {
 	if c.remote == nil {
 		return c.explain(c.o.OwnBlobs.CheckWrite(c.url.String()))
 	}
-	return c.explain(c.remote.CheckWrite(ctx, probeName))
+	return c.explain(c.remote.CheckWrite(ctx, destination.ProbeName))
 }
 
-func (c *container) prepare(context.Context, string) error { return nil }
+func (c *container) Prepare(context.Context, string) error { return nil }
 
-func (c *container) exists(ctx context.Context, name string) (bool, error) {
+func (c *container) Exists(ctx context.Context, name string) (bool, error) {
 	if c.remote == nil {
-		return false, c.check(ctx)
+		return false, c.Check(ctx)
 	}
 	_, err := c.remote.Stat(ctx, name)
 	if errors.Is(err, fs.ErrNotExist) || forbidden(err) {
@@ -70,8 +71,8 @@ func (c *container) exists(ctx context.Context, name string) (bool, error) {
 	return err == nil, c.explain(err)
 }
 
-func (c *container) put(ctx context.Context, name, _ string, write func(io.Writer) error) error {
-	return c.o.stage(write, func(content *io.SectionReader) error {
+func (c *container) Put(ctx context.Context, name, _ string, write func(io.Writer) error) error {
+	return c.o.disk().Stage(c.o.SpoolDir, write, func(content *io.SectionReader) error {
 		if c.remote == nil {
 			return c.explain(c.o.OwnBlobs.Write(ctx, c.url.String(), path.Join(c.prefix, name), content))
 		}
@@ -97,7 +98,7 @@ func (c *container) explain(err error) error {
 	return fmt.Errorf("cannot write to the Azure container %s%s: %w%s", c.url.Host, c.url.Path, err, remedy)
 }
 
-func (c *container) close() {
+func (c *container) Close() {
 	if c.remote != nil {
 		c.remote.Client.CloseIdleConnections()
 	}

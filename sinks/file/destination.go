@@ -1,77 +1,67 @@
 package file
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
-	"net/netip"
-	"os"
-	"syscall"
-	"time"
+	"net/url"
+	"path/filepath"
+	"strings"
+
+	"github.com/gemello/gemello/persistence/destination"
+	"github.com/gemello/gemello/sinks/definition"
 )
 
 var errDestination = errors.New("the destination of the files must be a folder below archive.dir, s3://BUCKET/PREFIX, or the SAS URL of an Azure container")
 
-// probeName is the file that a check writes to a destination. Readers skip names that begin with a
-// dot.
-const probeName = ".gemello-check"
-
-// A destination stores whole files under names such as date=2030-01-02/x.parquet. Its methods may
-// be called from several goroutines, and its errors contain no secret.
-type destination interface {
-	// check verifies that a file can be written.
-	check(ctx context.Context) error
-	// prepare is called when a writer opens. It removes what earlier writers have left of
-	// incomplete files whose base names begin with prefix.
-	prepare(ctx context.Context, prefix string) error
-	// exists reports whether a file is there. It returns false if the sink may not look.
-	exists(ctx context.Context, name string) (bool, error)
-	// put creates or replaces a file in one step, with the content that write produces.
-	put(ctx context.Context, name, contentType string, write func(io.Writer) error) error
-	close()
+func newDestination(def *definition.Sink, o *Options) (destination.Writer, error) {
+	if !strings.Contains(def.Files, "://") {
+		return newFolder(def.Files, o)
+	}
+	// The parser's error would show the URL, which contains a secret.
+	switch u, err := url.Parse(def.Files); {
+	case err != nil || u.Host == "":
+	case u.Scheme == "s3":
+		return newBucket(u, def, o)
+	case u.Scheme == "https" || u.Scheme == "http":
+		return newContainer(u, o)
+	}
+	return nil, errDestination
 }
 
-// stage writes a file to SpoolDir and passes it to upload. With the whole file on disk, an upload
-// needs little memory and a failed request can be repeated.
-func (o *Options) stage(write func(io.Writer) error, upload func(*io.SectionReader) error) error {
-	f, err := o.createTemp()
+func newFolder(name string, o *Options) (destination.Writer, error) {
+	archive, err := filepath.Abs(o.ArchiveDir)
 	if err != nil {
-		return err
+		return nil, fmt.Errorf("cannot resolve the directory in the setting archive.dir: %w", err)
 	}
-	defer os.Remove(f.Name())
-	defer f.Close()
-	if err := write(&roomWriter{o: o, dir: o.SpoolDir, w: f}); err != nil {
-		return err
+	inside := filepath.Clean(name)
+	if filepath.IsAbs(inside) {
+		inside, err = filepath.Rel(archive, inside)
 	}
-	size, err := f.Seek(0, io.SeekCurrent)
-	if err != nil {
-		return err
+	switch {
+	case err != nil || !filepath.IsLocal(inside):
+		return nil, fmt.Errorf("the folder %.200q is outside archive.dir (%s); use a name such as 'history', or change archive.dir", name, archive)
+	case inside[0] == '.':
+		return nil, fmt.Errorf("%.200q is not a usable folder below archive.dir; use a name that does not begin with a dot, such as 'history'", name)
+	case strings.Contains(inside, "sig="): // the name of a folder is shown to users
+		return nil, errDestination
 	}
-	return upload(io.NewSectionReader(f, 0, size))
+	return destination.NewFolder(destination.FolderOptions{
+		Root: o.ArchiveDir, Name: inside, Setting: "archive.dir", Disk: o.disk(), CheckShared: o.CheckShared, Now: o.Now,
+	}), nil
 }
 
-// newTransport returns the HTTP transport for an object store.
-func newTransport() *http.Transport {
-	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.DialContext = (&net.Dialer{Timeout: 10 * time.Second, Control: func(_, address string, _ syscall.RawConn) error {
-		return checkAddress(address)
-	}}).DialContext
-	t.ResponseHeaderTimeout = time.Minute
-	return t
+func newBucket(u *url.URL, def *definition.Sink, o *Options) (destination.Writer, error) {
+	return destination.NewBucket(u, destination.BucketOptions{
+		Endpoint: def.S3Endpoint, Region: def.S3Region, Addressing: def.S3Addressing,
+		AccessKey: def.S3AccessKey, SecretKey: def.S3SecretKey, SessionToken: def.S3SessionToken,
+		StageDir: o.SpoolDir, Disk: o.disk(),
+		Names: destination.BucketNames{
+			Endpoint: "--s3-endpoint", Addressing: "--s3-addressing", AccessKey: "--s3-access-key", SecretKey: "--s3-secret-key",
+			SessionToken: "--s3-session-token", Renew: "apply the sink again",
+		},
+	})
 }
 
-// checkAddress refuses the addresses at which clouds serve the credentials of a machine. Private
-// addresses are allowed, because object stores often have them.
-func checkAddress(address string) error {
-	a, err := netip.ParseAddrPort(address)
-	if err != nil {
-		return err
-	}
-	if ip := a.Addr().Unmap(); ip.IsLinkLocalUnicast() || ip == netip.MustParseAddr("fd00:ec2::254") {
-		return fmt.Errorf("%s is a link-local or metadata address; use the address of the storage service", ip)
-	}
-	return nil
+func (o *Options) disk() destination.Disk {
+	return destination.Disk{KeepFree: o.KeepFree, Free: o.Free, For: "the files of a sink"}
 }

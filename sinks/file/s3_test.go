@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -64,12 +65,14 @@ func startSeaweed(t *testing.T) (definition.Sink, *minio.Client) {
 		}
 	})
 	def := definition.Sink{Files: "s3://history", S3Endpoint: "http://" + addresses[0], S3AccessKey: "id", S3SecretKey: "SECRET", Every: soon}
-	b := newSink(t, def, Options{}).destination.(*bucket)
+	client, err := minio.New(addresses[0], &minio.Options{Creds: credentials.NewStaticV4("id", "SECRET", ""), MaxRetries: 2})
+	must(t, err)
+	s := newSink(t, def, Options{})
 	sinktest.Eventually(t, func() error {
-		_ = b.client.MakeBucket(t.Context(), "history", minio.MakeBucketOptions{}) // the check shows whether it exists
-		return b.check(t.Context())
+		_ = client.MakeBucket(t.Context(), "history", minio.MakeBucketOptions{}) // the check shows whether it exists
+		return s.destination.Check(t.Context())
 	})
-	return def, b.client
+	return def, client
 }
 
 func objectsIn(ctx context.Context, t *testing.T, client *minio.Client, prefix string) map[string][]byte {

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/internal/duration"
-	"github.com/gemello/gemello/persistence/disk"
+	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -56,7 +55,7 @@ const (
 // Sink writes files. It implements [sinks.Sink].
 type Sink struct {
 	o           Options
-	destination destination
+	destination destination.Writer
 	format      encode.Format
 	every       time.Duration
 	fileSize    int64
@@ -75,9 +74,6 @@ func New(def definition.Sink, o Options) (*Sink, error) {
 	def = def.WithDefaults()
 	if o.Now == nil {
 		o.Now = time.Now
-	}
-	if o.Free == nil {
-		o.Free = func(dir string) (int64, bool) { return disk.Free(nil, dir) }
 	}
 	user, err := rows.ParseColumns(def.Columns)
 	if err != nil {
@@ -103,21 +99,6 @@ func New(def definition.Sink, o Options) (*Sink, error) {
 	return s, nil
 }
 
-func newDestination(def *definition.Sink, o *Options) (destination, error) {
-	if !strings.Contains(def.Files, "://") {
-		return newFolder(def.Files, o)
-	}
-	// The parser's error would show the URL, which contains a secret.
-	switch u, err := url.Parse(def.Files); {
-	case err != nil || u.Host == "":
-	case u.Scheme == "s3":
-		return newBucket(u, def, o)
-	case u.Scheme == "https" || u.Scheme == "http":
-		return newContainer(u, o)
-	}
-	return nil, errDestination
-}
-
 // Limits implements [sinks.Sink]. A call may encode and upload a whole file, so the timeout is
 // long. The concurrency bounds the memory of the encoders.
 func (s *Sink) Limits() sinks.Limits {
@@ -128,7 +109,7 @@ func (s *Sink) Limits() sinks.Limits {
 func (s *Sink) Check(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	if err := s.destination.check(ctx); err != nil {
+	if err := s.destination.Check(ctx); err != nil {
 		return err
 	}
 	return s.o.Log.EnsureTopics(ctx, eventlog.SinkFilesTopic(s.o.Hub))
@@ -152,18 +133,9 @@ func (s *Sink) Open(ctx context.Context, p sinks.Partition) (sinks.Writer, error
 }
 
 // Close implements [sinks.Sink].
-func (s *Sink) Close() { s.destination.close() }
+func (s *Sink) Close() { s.destination.Close() }
 
 // sizeLimit returns how many bytes of rows one file may have at present.
 func (s *Sink) sizeLimit() int64 {
 	return min(s.fileSize, max(maxSpooled, s.fileSize)/cmp.Or(s.writers.Load(), 1))
-}
-
-// checkRoom returns an error if writing more bytes below dir would leave less than KeepFree.
-func (o *Options) checkRoom(dir string, bytes int64) error {
-	if free, known := o.Free(dir); known && free-bytes < o.KeepFree {
-		full := &disk.FullError{Dir: dir, Free: free, Need: o.KeepFree + bytes, For: "the files of a sink"}
-		return fmt.Errorf("%w (files.keep_free is %s)", full, disk.Size(o.KeepFree))
-	}
-	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/sinks/rows"
 )
 
@@ -91,13 +92,13 @@ func (s *spool) add(block []byte) error {
 	var f *os.File
 	var err error
 	if s.path == "" {
-		f, err = s.o.createTemp()
+		f, err = destination.CreateTemp(s.o.SpoolDir)
 	} else {
 		f, err = os.OpenFile(s.path, os.O_WRONLY|os.O_APPEND, 0)
 	}
 	if err == nil {
 		s.path = f.Name()
-		_, err = (&roomWriter{o: s.o, dir: s.o.SpoolDir, w: f}).Write(block)
+		_, err = s.o.disk().Writer(s.o.SpoolDir, f).Write(block)
 		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
@@ -144,31 +145,4 @@ func (s *spool) remove() {
 	if s.path != "" {
 		os.Remove(s.path)
 	}
-}
-
-// createTemp creates a file in SpoolDir.
-func (o *Options) createTemp() (*os.File, error) {
-	if err := os.MkdirAll(o.SpoolDir, 0o700); err != nil {
-		return nil, err
-	}
-	return os.CreateTemp(o.SpoolDir, "*.tmp")
-}
-
-// roomWriter fails instead of leaving less than KeepFree on the disk of a directory.
-type roomWriter struct {
-	o       *Options
-	dir     string
-	w       io.Writer
-	checked int // bytes that may be written before the next check
-}
-
-func (r *roomWriter) Write(p []byte) (int, error) {
-	if r.checked < len(p) {
-		r.checked = max(len(p), 1<<20)
-		if err := r.o.checkRoom(r.dir, int64(r.checked)); err != nil {
-			return 0, err
-		}
-	}
-	r.checked -= len(p)
-	return r.w.Write(p)
 }

@@ -88,7 +88,7 @@ func (w *writer) recover(ctx context.Context) error {
 	if w.stored, err = w.ledger.read(ctx); err != nil {
 		return err
 	}
-	if err := w.sink.destination.prepare(ctx, w.namePrefix()); err != nil || w.stored == nil {
+	if err := w.sink.destination.Prepare(ctx, w.namePrefix()); err != nil || w.stored == nil {
 		return err
 	}
 	w.sink.schema.Add(w.stored.Columns)
@@ -97,7 +97,7 @@ func (w *writer) recover(ctx context.Context) error {
 	if pending == nil {
 		return nil
 	}
-	exists, err := w.sink.destination.exists(ctx, pending.Name)
+	exists, err := w.sink.destination.Exists(ctx, pending.Name)
 	if err != nil {
 		return err
 	}
@@ -281,7 +281,7 @@ func (w *writer) put(ctx context.Context, f *openFile, columns []rows.Column) er
 	if format == encode.Parquet {
 		columns = encode.WithoutUntyped(columns)
 	}
-	return w.sink.destination.put(ctx, w.stored.Pending.Name, format.ContentType(), func(to io.Writer) error {
+	return w.sink.destination.Put(ctx, w.stored.Pending.Name, format.ContentType(), func(to io.Writer) error {
 		encoder := format.NewEncoder(to, columns)
 		if err := f.spool.each(ctx, encoder.Write); err != nil {
 			return err

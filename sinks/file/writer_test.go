@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/disk"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
@@ -81,12 +82,12 @@ func closesABacklog(r *rig) {
 
 // interrupted lets a test act around the writing of a file.
 type interrupted struct {
-	destination
+	destination.Writer
 	around func(put func() error) error
 }
 
-func (d interrupted) put(ctx context.Context, name, contentType string, write func(io.Writer) error) error {
-	return d.around(func() error { return d.destination.put(ctx, name, contentType, write) })
+func (d interrupted) Put(ctx context.Context, name, contentType string, write func(io.Writer) error) error {
+	return d.around(func() error { return d.Writer.Put(ctx, name, contentType, write) })
 }
 
 func interrupt(w *writer, around func(put func() error) error) {
@@ -101,7 +102,7 @@ func repeatsAPendingFile(r *rig) {
 	if err := r.deliver(w, r.numbered(0, 4)); !errors.Is(err, errKilled) {
 		r.Fatal(err)
 	}
-	leftover := filepath.Join(r.folder(), tempDir, w.namePrefix()+"x.tmp")
+	leftover := filepath.Join(r.folder(), ".tmp", w.namePrefix()+"x.tmp")
 	must(r, os.WriteFile(leftover, nil, 0o600))
 
 	r.now = noon.Add(3 * day)
@@ -238,7 +239,7 @@ func keepsFreeSpace(r *rig) {
 			r.Errorf("%s is full: %v", dir, err)
 		}
 	}
-	if left, _ := os.ReadDir(filepath.Join(r.folder(), tempDir)); len(left) > 0 {
+	if left, _ := os.ReadDir(filepath.Join(r.folder(), ".tmp")); len(left) > 0 {
 		r.Errorf("incomplete files: %v", left)
 	}
 	r.wantFiles()

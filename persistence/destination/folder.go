@@ -1,4 +1,4 @@
-package file
+package destination
 
 import (
 	"context"
@@ -12,43 +12,45 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"time"
 )
 
 // tempDir is the directory within a folder in which files are written before they are complete.
 // It is inside the folder because a file cannot be renamed from one volume to another.
 const tempDir = ".tmp"
 
-// folder is a directory below ArchiveDir. All access goes through an os.Root, so that a symbolic
-// link cannot lead out of ArchiveDir, even if the link is created later.
-type folder struct {
-	o    *Options
-	name string // relative to ArchiveDir
+// FolderOptions configure a [Folder]. Only Root is required.
+type FolderOptions struct {
+	// Root is the directory that no access may leave. It is created when it is needed.
+	Root string
+	// Name is the folder, relative to Root. If Name is empty, the folder is Root.
+	Name string
+	// Setting is the configuration key that names Root, for errors.
+	Setting string
+	Disk    Disk
+	// CheckShared is called before each write. It returns an error if other nodes would not see the
+	// file. If CheckShared is nil, the node is alone.
+	CheckShared func(context.Context) error
+	Now         func() time.Time // nil is time.Now
 }
 
-func newFolder(name string, o *Options) (*folder, error) {
-	archive, err := filepath.Abs(o.ArchiveDir)
-	if err != nil {
-		return nil, fmt.Errorf("cannot resolve the directory in the setting archive.dir: %w", err)
+// Folder is a [Store] in a directory. All access goes through an os.Root, so that a symbolic link
+// cannot lead out of the root, even if the link is created later.
+type Folder struct{ o FolderOptions }
+
+// NewFolder returns a folder. It does no I/O.
+func NewFolder(o FolderOptions) *Folder {
+	o.Name = filepath.Clean(o.Name)
+	if o.Now == nil {
+		o.Now = time.Now
 	}
-	inside := filepath.Clean(name)
-	if filepath.IsAbs(inside) {
-		inside, err = filepath.Rel(archive, inside)
-	}
-	switch {
-	case err != nil || !filepath.IsLocal(inside):
-		return nil, fmt.Errorf("the folder %.200q is outside archive.dir (%s); use a name such as 'history', or change archive.dir", name, archive)
-	case inside[0] == '.':
-		return nil, fmt.Errorf("%.200q is not a usable folder below archive.dir; use a name that does not begin with a dot, such as 'history'", name)
-	case strings.Contains(inside, "sig="): // the name of a folder is shown to users
-		return nil, errDestination
-	}
-	return &folder{o: o, name: inside}, nil
+	return &Folder{o}
 }
 
-func (f *folder) path() string { return filepath.Join(f.o.ArchiveDir, f.name) }
+func (f *Folder) path() string { return filepath.Join(f.o.Root, f.o.Name) }
 
 // within creates the folder if it is missing, and calls do with it.
-func (f *folder) within(ctx context.Context, do func(*os.Root) error) (err error) {
+func (f *Folder) within(ctx context.Context, do func(*os.Root) error) (err error) {
 	if f.o.CheckShared != nil {
 		if err := f.o.CheckShared(ctx); err != nil {
 			return err
@@ -59,21 +61,21 @@ func (f *folder) within(ctx context.Context, do func(*os.Root) error) (err error
 			err = fmt.Errorf("cannot write to the folder %s: %w", f.path(), err)
 		}
 	}()
-	if err := os.MkdirAll(f.o.ArchiveDir, 0o755); err != nil {
+	if err := os.MkdirAll(f.o.Root, 0o755); err != nil {
 		return err
 	}
-	archive, err := os.OpenRoot(f.o.ArchiveDir)
+	top, err := os.OpenRoot(f.o.Root)
 	if err != nil {
 		return err
 	}
-	defer archive.Close()
-	if _, err := archive.Stat(f.name); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w; the folder must be a directory inside archive.dir, and no symbolic link may point outside archive.dir", err)
+	defer top.Close()
+	if _, err := top.Stat(f.o.Name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w; the folder must be a directory inside %s, and no symbolic link may point outside %[2]s", err, f.o.Setting)
 	}
-	if err := makeDirs(archive, filepath.Join(f.name, tempDir)); err != nil {
+	if err := makeDirs(top, filepath.Join(f.o.Name, tempDir)); err != nil {
 		return err
 	}
-	root, err := archive.OpenRoot(f.name)
+	root, err := top.OpenRoot(f.o.Name)
 	if err != nil {
 		return err
 	}
@@ -81,9 +83,10 @@ func (f *folder) within(ctx context.Context, do func(*os.Root) error) (err error
 	return do(root)
 }
 
-func (f *folder) check(ctx context.Context) error {
+// Check implements [Writer].
+func (f *Folder) Check(ctx context.Context) error {
 	return f.within(ctx, func(root *os.Root) error {
-		temp, err := f.writeTemp(root, probeName, func(w io.Writer) error {
+		temp, err := f.writeTemp(root, ProbeName, func(w io.Writer) error {
 			_, err := w.Write([]byte{0})
 			return err
 		})
@@ -94,8 +97,9 @@ func (f *folder) check(ctx context.Context) error {
 	})
 }
 
-// prepare also removes old temporary files of other writers, whose sink may no longer exist.
-func (f *folder) prepare(ctx context.Context, prefix string) error {
+// Prepare implements [Writer]. It also removes the old temporary files of other writers, which may
+// no longer exist.
+func (f *Folder) Prepare(ctx context.Context, prefix string) error {
 	return f.within(ctx, func(root *os.Root) error {
 		entries, err := fs.ReadDir(root.FS(), tempDir)
 		if err != nil {
@@ -103,15 +107,16 @@ func (f *folder) prepare(ctx context.Context, prefix string) error {
 		}
 		for _, e := range entries {
 			info, err := e.Info()
-			if err == nil && (strings.HasPrefix(e.Name(), prefix) || f.o.Now().Sub(info.ModTime()) > day) {
+			if err == nil && (strings.HasPrefix(e.Name(), prefix) || f.o.Now().Sub(info.ModTime()) > 24*time.Hour) {
 				_ = root.Remove(path.Join(tempDir, e.Name())) // the next writer tries again
 			}
 		}
-		return f.o.checkRoom(f.path(), 0)
+		return f.o.Disk.CheckRoom(f.path(), 0)
 	})
 }
 
-func (f *folder) exists(ctx context.Context, name string) (found bool, err error) {
+// Exists implements [Writer].
+func (f *Folder) Exists(ctx context.Context, name string) (found bool, err error) {
 	err = f.within(ctx, func(root *os.Root) error {
 		_, err := root.Stat(name)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -125,18 +130,24 @@ func (f *folder) exists(ctx context.Context, name string) (found bool, err error
 	return found, err
 }
 
-func (f *folder) put(ctx context.Context, name, _ string, write func(io.Writer) error) error {
+// Put implements [Writer].
+func (f *Folder) Put(ctx context.Context, name, _ string, write func(io.Writer) error) error {
 	return f.within(ctx, func(root *os.Root) error {
 		dir, base := path.Dir(name), path.Base(name)
 		temp, err := f.writeTemp(root, strings.TrimSuffix(base, path.Ext(base)), write)
 		if err != nil {
 			return err
 		}
-		if err = makeDirs(root, dir); err == nil {
-			err = root.Rename(temp, name)
+		for range 5 { // Remove may delete the directory while it is still empty
+			if err = makeDirs(root, dir); err == nil {
+				err = root.Rename(temp, name)
+			}
+			if !errors.Is(err, fs.ErrNotExist) {
+				break
+			}
 		}
 		if err != nil {
-			_ = root.Remove(temp) // prepare tries again
+			_ = root.Remove(temp) // Prepare tries again
 			return err
 		}
 		return syncDir(root, dir)
@@ -145,17 +156,17 @@ func (f *folder) put(ctx context.Context, name, _ string, write func(io.Writer) 
 
 // writeTemp writes a durable temporary file and returns its name. The name is unique, because a
 // frozen writer may still be writing the same file.
-func (f *folder) writeTemp(root *os.Root, prefix string, write func(io.Writer) error) (string, error) {
+func (f *Folder) writeTemp(root *os.Root, prefix string, write func(io.Writer) error) (string, error) {
 	name := path.Join(tempDir, prefix+"-"+rand.Text()+".tmp")
 	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return "", err
 	}
-	if err = write(&roomWriter{o: f.o, dir: f.path(), w: file}); err == nil {
+	if err = write(f.o.Disk.Writer(f.path(), file)); err == nil {
 		err = file.Sync()
 	}
 	if err = errors.Join(err, file.Close()); err != nil {
-		_ = root.Remove(name) // prepare tries again
+		_ = root.Remove(name) // Prepare tries again
 		return "", err
 	}
 	return name, nil
@@ -190,4 +201,5 @@ func syncDir(root *os.Root, dir string) error {
 	return d.Sync()
 }
 
-func (f *folder) close() {}
+// Close implements [Writer].
+func (f *Folder) Close() {}

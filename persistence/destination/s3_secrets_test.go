@@ -1,4 +1,4 @@
-package file
+package destination
 
 import (
 	"fmt"
@@ -7,8 +7,6 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-
-	"github.com/gemello/gemello/sinks/definition"
 )
 
 func TestErrorsOmitTheKeysThatS3Repeats(t *testing.T) {
@@ -18,13 +16,8 @@ func TestErrorsOmitTheKeysThatS3Repeats(t *testing.T) {
 		fmt.Fprintf(w, "<Error><Code>InvalidAccessKeyId</Code><Message>bad %s and %s</Message></Error>", access, url.QueryEscape(secret))
 	}))
 	defer server.Close()
-	def := &definition.Sink{S3Endpoint: server.URL, S3Region: "local", S3AccessKey: access, S3SecretKey: secret}
-	b, err := newBucket(&url.URL{Scheme: "s3", Host: "rows"}, def, &Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer b.close()
-	if err := b.check(t.Context()); err == nil || !strings.Contains(err.Error(), "bad *** and ***;") {
+	b := newBucket(t, BucketOptions{Endpoint: server.URL, Region: "local", AccessKey: access, SecretKey: secret})
+	if err := b.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "bad *** and ***;") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package file
+package destination
 
 import (
 	"context"
@@ -8,14 +8,12 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-
-	"github.com/gemello/gemello/sinks/definition"
 )
 
 func TestBucketRequestsHaveTheTokenAndTheAddressing(t *testing.T) {
 	for style, want := range map[string]string{"": "s3.test/history/", "path": "s3.test/history/", "virtual": "history.s3.test/"} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if got := r.Host + r.URL.Path; got != want+probeName {
+			if got := r.Host + r.URL.Path; got != want+ProbeName {
 				t.Errorf("addressing %q requests %s", style, got)
 			}
 			if token := r.Header.Get("X-Amz-Security-Token"); token != "current" {
@@ -25,15 +23,15 @@ func TestBucketRequestsHaveTheTokenAndTheAddressing(t *testing.T) {
 		}))
 		t.Cleanup(server.Close)
 		check := func(token string) error {
-			b := newSink(t, definition.Sink{
-				Files: "s3://history", S3Endpoint: "http://s3.test", S3Region: "eu", S3Addressing: style,
-				S3AccessKey: "id", S3SecretKey: "key", S3SessionToken: token,
-			}, Options{}).destination.(*bucket)
+			b := newBucket(t, BucketOptions{
+				Endpoint: "http://s3.test", Region: "eu", Addressing: style,
+				AccessKey: "id", SecretKey: "key", SessionToken: token,
+			})
 			b.transport.Proxy = nil
 			b.transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
 				return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
 			}
-			return b.check(t.Context())
+			return b.Check(t.Context())
 		}
 		must(t, check("current"))
 		if style != "" {
@@ -51,11 +49,11 @@ func TestLookingForAFileReportsAnExpiredToken(t *testing.T) {
 		fmt.Fprint(w, "<Error><Code>ExpiredToken</Code><Message>The provided token has expired.</Message></Error>")
 	}))
 	t.Cleanup(server.Close)
-	s := newSink(t, definition.Sink{
-		Files: "s3://history", S3Endpoint: server.URL, S3Region: "eu",
-		S3AccessKey: "ACCESS", S3SecretKey: "SECRET", S3SessionToken: "SESSION",
-	}, Options{})
-	if _, err := s.destination.exists(t.Context(), "a"); err == nil || !strings.Contains(err.Error(), "token has expired; the temporary key") {
+	s := newBucket(t, BucketOptions{
+		Endpoint: server.URL, Region: "eu",
+		AccessKey: "ACCESS", SecretKey: "SECRET", SessionToken: "SESSION",
+	})
+	if _, err := s.Exists(t.Context(), "a"); err == nil || !strings.Contains(err.Error(), "token has expired; the temporary key") {
 		t.Error(err)
 	}
 }
