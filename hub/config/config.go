@@ -29,6 +29,7 @@ type Config struct {
 	Files     FilesConfig           `yaml:"files"`
 	Updates   UpdatesConfig         `yaml:"updates"`
 	Archive   ArchiveConfig         `yaml:"archive"`
+	History   HistoryConfig         `yaml:"history"`
 	Throttle  ThrottleConfig        `yaml:"throttle"`
 	Edge      EdgeConfig            `yaml:"edge"`
 	IPFilter  []string              `yaml:"ip_filter" usage:"IP filter rules for this node, such as 'accept 10.0.0.0/8' or 'reject 0.0.0.0/0 devices'; the first matching rule applies"`
@@ -226,6 +227,7 @@ func Default() *Config {
 		Commands: defaultCommands(),
 		Files:    defaultFiles(),
 		Updates:  defaultUpdates(),
+		History:  defaultHistory(),
 		Throttle: DefaultThrottle(),
 		Edge:     EdgeConfig{KeepAlive: Duration(20 * time.Second), StoreBytes: 1 << 30, FirmwareBytes: 2 << 30},
 		Routing:  RoutingConfig{MaxRoutes: 100, MaxEndpoints: 10, MaxEnrichments: 10},

@@ -14,7 +14,7 @@ import (
 // SecretFiles lists the files that hold what others must not know or change: those
 // of the data directory and those that the configuration names.
 func SecretFiles(cfg *config.Config, data string) []string {
-	files := []string{data, filepath.Join(data, TokenFile), filepath.Join(data, HubKeyFile), cfg.Secrets.KeyFile, cfg.TLS.Key, cfg.Log.AuthFile, cfg.Log.SASL.PasswordFile, cfg.Log.SASL.TokenFile, cfg.Log.SASL.CredentialsFile, cfg.Log.TLS.Key, cfg.Files.AccountKeyFile}
+	files := []string{data, filepath.Join(data, TokenFile), filepath.Join(data, HubKeyFile), cfg.Secrets.KeyFile, cfg.TLS.Key, cfg.Log.AuthFile, cfg.Log.SASL.PasswordFile, cfg.Log.SASL.TokenFile, cfg.Log.SASL.CredentialsFile, cfg.Log.TLS.Key, cfg.Files.AccountKeyFile, cfg.History.S3.SecretKeyFile, cfg.History.S3.SessionTokenFile}
 	for i := range cfg.Bridges {
 		files = append(files, cfg.Bridges[i].PasswordFile)
 	}

@@ -97,6 +97,17 @@ updates:
   max_downloads: 200
 archive:
   dir: ""
+history:
+  location: ""
+  keep: 30d
+  max_bytes: 10GiB
+  s3:
+    endpoint: ""
+    region: ""
+    addressing: ""
+    access_key: ""
+    secret_key_file: ""
+    session_token_file: ""
 throttle:
   preset: ""
   units: 1

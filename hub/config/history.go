@@ -1,0 +1,104 @@
+package config
+
+import (
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/persistence/destination"
+)
+
+// HistoryOff is the value of history.location that turns the history off.
+const HistoryOff = "off"
+
+// MinHistoryKeep is the shortest time for which a history can be kept.
+const MinHistoryKeep = time.Hour
+
+// HistoryConfig is about the Parquet files that keep the past messages of devices and topics.
+type HistoryConfig struct {
+	Location string    `yaml:"location" usage:"where the hub keeps its history: a folder, s3://BUCKET/PREFIX, or off; all nodes of a cluster need the same shared folder or bucket; if empty, a new hub with one node uses <data>/history, and other hubs keep no history"`
+	Keep     Duration  `yaml:"keep" usage:"how long the history keeps the messages of devices, at least 1h"`
+	MaxBytes Size      `yaml:"max_bytes" usage:"maximum total size of the history of devices and topics; at this size, the oldest files are deleted even if history.keep has not passed"`
+	S3       HistoryS3 `yaml:"s3"`
+}
+
+// HistoryS3 says how the node reaches the bucket in history.location.
+type HistoryS3 struct {
+	Endpoint         string `yaml:"endpoint" usage:"URL of the S3 server that has the history, for services other than Amazon S3"`
+	Region           string `yaml:"region" usage:"region of the history's S3 bucket; if empty, the node asks the server"`
+	Addressing       string `yaml:"addressing" usage:"how requests name the history's bucket: virtual (BUCKET.HOST), path (HOST/BUCKET) or auto; if empty, auto is used"`
+	AccessKey        string `yaml:"access_key" usage:"access key ID for the history's S3 bucket; the key must allow reading, writing, listing and deleting objects"`
+	SecretKeyFile    string `yaml:"secret_key_file" usage:"file that contains the secret access key for history.s3.access_key"`
+	SecretKey        string `yaml:"secret_key" secret:"true"`
+	SessionTokenFile string `yaml:"session_token_file" usage:"file that contains the session token, if history.s3.access_key is a temporary key"`
+	SessionToken     string `yaml:"session_token" secret:"true"`
+}
+
+func defaultHistory() HistoryConfig {
+	return HistoryConfig{Keep: Duration(30 * 24 * time.Hour), MaxBytes: 10 << 30}
+}
+
+// InBucket reports whether history.location is a URL instead of a folder.
+func (h *HistoryConfig) InBucket() bool { return strings.Contains(h.Location, "://") }
+
+// Bucket returns the bucket of a valid configuration for which InBucket is true. It does no I/O.
+func (h *HistoryConfig) Bucket(stageDir string, disk destination.Disk) (*destination.Bucket, error) {
+	u, err := url.Parse(h.Location)
+	if err != nil {
+		return nil, err
+	}
+	return destination.NewBucket(u, destination.BucketOptions{
+		Endpoint: h.S3.Endpoint, Region: h.S3.Region, Addressing: h.S3.Addressing,
+		AccessKey: h.S3.AccessKey, SecretKey: h.S3.SecretKey, SessionToken: h.S3.SessionToken,
+		StageDir: stageDir, Disk: disk,
+		Names: destination.BucketNames{
+			Endpoint: "history.s3.endpoint", Addressing: "history.s3.addressing", AccessKey: "history.s3.access_key",
+			SecretKey: "history.s3.secret_key_file", SessionToken: "history.s3.session_token_file", Renew: "restart the node",
+		},
+	})
+}
+
+func (c *Config) validateHistory() error {
+	const locations = "the path of a folder, s3://BUCKET/PREFIX, or off"
+	h := &c.History
+	if time.Duration(h.Keep) < MinHistoryKeep {
+		return c.Bad("history.keep", h.Keep.String(), "a duration of at least 1h", "to keep no history, set history.location to off")
+	}
+	if h.MaxBytes < minBytes {
+		return c.Bad("history.max_bytes", h.MaxBytes.String(), "a size of at least 1MiB", "")
+	}
+	switch word := strings.ToLower(strings.TrimSpace(h.Location)); word {
+	case "on", "true", "yes", "false", "no", "none", HistoryOff:
+		if h.Location != HistoryOff { // the user hardly means a folder of this name
+			return c.Bad("history.location", h.Location, locations, "")
+		}
+		return nil
+	case "":
+		if h.Location != "" {
+			return c.Bad("history.location", h.Location, locations, "")
+		}
+	}
+	if !h.InBucket() {
+		if strings.HasPrefix(h.Location, "s3:") {
+			return c.Bad("history.location", "s3:...", locations, "")
+		}
+		for _, k := range Keys(c) {
+			if strings.HasPrefix(k.Path, "history.s3.") && !k.Secret && k.Value.String() != "" {
+				return c.unusable(k.Path, "...", "this key requires an S3 bucket in history.location", "set history.location to s3://BUCKET/PREFIX, or remove "+k.Path)
+			}
+		}
+		return nil
+	}
+	// A URL of another form may contain a secret, so the errors show only its scheme.
+	scheme, _, _ := strings.Cut(h.Location, "://")
+	if u, err := url.Parse(h.Location); err != nil || u.Scheme != "s3" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+		return c.Bad("history.location", scheme+"://...", locations, "give the server and the credentials of a bucket in the history.s3 keys")
+	}
+	if strings.Contains(h.S3.Endpoint, "?") {
+		return c.Bad("history.s3.endpoint", "...", "a URL such as https://HOST:PORT", "")
+	}
+	if _, err := h.Bucket("", destination.Disk{}); err != nil {
+		return c.unusable("history.location", h.Location, err.Error(), "")
+	}
+	return nil
+}
