@@ -5,6 +5,7 @@ import (
 	"github.com/gemello/gemello/features/gateways"
 	"github.com/gemello/gemello/features/gateways/edgeadmin"
 	"github.com/gemello/gemello/features/gateways/forwarded"
+	"github.com/gemello/gemello/features/history"
 	"github.com/gemello/gemello/features/provisioning"
 	"github.com/gemello/gemello/features/updates"
 	"github.com/gemello/gemello/hub"
@@ -32,5 +33,6 @@ func All(o Options) []hub.Feature {
 		updates.Feature(o.Hawkbit),
 		gateways.Feature(o.Gateway, o.Batches),
 		delivery.Feature(o.Sink),
+		history.Feature(),
 	}
 }

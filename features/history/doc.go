@@ -1,0 +1,11 @@
+// Package history connects the history to a node. It decides whether and where the hub keeps a
+// history, runs the recorders that copy the log to Parquet files, and reports their state.
+//
+// The other parts of the feature are:
+//
+//   - persistence/history, which writes and reads the files
+//   - actors/pastquery, which runs SQL over the past
+//   - the history keys in hub/config, and the stored settings in actors/settings
+//   - the option "history" of a topic, in hub/topicadmin
+//   - the commands history and sql in cmd/gemello
+package history
