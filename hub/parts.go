@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/files"
@@ -27,6 +28,9 @@ type Parts struct {
 	Files      *files.Files
 	Sealer     *credential.Sealer
 	Registerer prometheus.Registerer
+	Memory     *memory.Guard
+	// DiskFree returns the free bytes on the disk of the data directory, and false if they are unknown.
+	DiskFree func() (int64, bool)
 	// Refused adds an entry to the list that "gemello refusals" shows.
 	Refused func(ingest.Refusal)
 	// Trouble returns why the node cannot write to its disk, or nil if it can.
@@ -41,6 +45,7 @@ func (n *nodeServers) parts(access *admission.Hub) *Parts {
 	return &Parts{
 		Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, DeviceCAs: n.cas, Files: n.files, Sealer: n.sealer,
 		Registerer: n.registry, Refused: n.refusals.note, Trouble: n.disk.Trouble, OtherNodes: n.sharingOptions().Peers, HTTPSHost: n.filesHost(""),
+		Memory: n.memory, DiskFree: n.disk.free,
 	}
 }
 
