@@ -80,12 +80,12 @@ func TestAFailedExportNeverLooksComplete(t *testing.T) {
 		framed.Body.Close()
 		var file bytes.Buffer
 		var done float64
-		rows, err := ReadFrames(bytes.NewReader(body), &file, func(d float64) { done = d })
+		status, err := ReadFrames(bytes.NewReader(body), &file, func(d float64) { done = d })
 		switch {
 		case where == "fail" && (err == nil || !strings.Contains(err.Error(), "the topic was deleted")):
 			t.Errorf("a failed export: %v", err)
-		case where == "" && (err != nil || rows != 7 || done != 0.5 || file.String() != content):
-			t.Errorf("%d rows, %d bytes, progress %v, %v", rows, file.Len(), done, err)
+		case where == "" && (err != nil || status.Rows != 7 || done != 0.5 || file.String() != content):
+			t.Errorf("%d rows, %d bytes, progress %v, %v", status.Rows, file.Len(), done, err)
 		}
 		for cut := 1; cut < 80; cut++ {
 			if _, err := ReadFrames(bytes.NewReader(body[:len(body)-cut]), io.Discard, func(float64) {}); err == nil {

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
@@ -19,13 +17,8 @@ import (
 	"github.com/gemello/gemello/users"
 )
 
-const (
-	// maxExports bounds the exports of a node, each of which may hold a Parquet row group.
-	maxExports = 4
-	// writeTimeout is how long a client may take to accept a part of the file.
-	writeTimeout  = 5 * time.Minute
-	progressEvery = 100 * time.Millisecond
-)
+// maxExports bounds the exports of a node, each of which may hold a Parquet row group.
+const maxExports = 4
 
 // An Exporter writes topics as files.
 type Exporter interface {
@@ -95,24 +88,12 @@ func (h *handler) export(ctx context.Context, c *rest.Call) error {
 	defer filter.Release()
 	ctx, cancel := h.Endless(c)
 	defer cancel()
-	w := &response{c: c, request: &r, control: http.NewResponseController(c.W), now: h.Now, framed: strings.Contains(c.R.Header.Get("Accept"), FramesType)}
-	defer w.abortWhenDone(ctx)()
-	r.Progress = w.progress
-	rows, err := h.Exporter.Export(ctx, r, w)
-	if err == nil {
-		err = w.status(Status{Done: 1, Complete: true, Rows: rows})
-	}
-	if err == nil || c.Status == 0 {
-		return err
-	}
-	if ctx.Err() == nil {
-		h.Logger.Warn("an export of a topic failed, so the client received only some of the records; run the export again", "topic", r.Topic, "request", c.RequestID, "err", err)
-		if w.framed && w.status(Status{Error: rest.Classify(err).Message(err)}) == nil {
-			return nil
-		}
-	}
-	// The status is sent. Only a broken connection shows the client that the file is incomplete.
-	panic(http.ErrAbortHandler)
+	d := Download{ContentType: r.Format.ContentType(), Filename: r.Topic + "." + string(r.Format), Now: h.Now, Logger: h.Logger.With("topic", r.Topic)}
+	return d.Send(ctx, c, func(w *Response) (Status, error) {
+		r.Progress = w.Progress
+		rows, err := h.Exporter.Export(ctx, r, w)
+		return Status{Rows: rows}, err
+	})
 }
 
 func parseRequest(topic string, q url.Values) (r Request, err error) {

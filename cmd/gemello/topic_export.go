@@ -108,5 +108,6 @@ func (c *adminClient) exportTopic(ctx context.Context, topic string, query url.V
 		return 0, err
 	}
 	defer resp.Body.Close()
-	return export.ReadFrames(resp.Body, w, progress)
+	status, err := export.ReadFrames(resp.Body, w, progress)
+	return status.Rows, err
 }

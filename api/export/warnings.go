@@ -1,0 +1,84 @@
+package export
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf16"
+
+	"github.com/gemello/gemello/api/rest"
+)
+
+// HeaderWarnings is the response header that has the warnings as a JSON array.
+const HeaderWarnings = "x-gemello-warnings"
+
+const (
+	maxWarnings    = 100
+	maxWarningText = 1 << 10
+	// maxHeader keeps all headers of a response within 4 KiB, which is what nginx accepts by default.
+	maxHeader = 3 << 10
+	// moreWarnings is the code of the warning that counts the warnings for which there was no room.
+	moreWarnings = "more"
+)
+
+// Warning says why a result may be incomplete, or may not be what the user meant.
+type Warning struct {
+	Code    string `json:"code"`
+	Message string `json:"message"`
+}
+
+// warnings is a bounded list without repeats.
+type warnings struct {
+	list    []Warning
+	dropped int
+}
+
+func (l *warnings) add(w Warning) {
+	if len(w.Message) > maxWarningText {
+		w.Message = strings.ToValidUTF8(w.Message[:maxWarningText], "") + "…"
+	}
+	switch {
+	case slices.Contains(l.list, w):
+	case len(l.list) < maxWarnings:
+		l.list = append(l.list, w)
+	default:
+		l.dropped++
+	}
+}
+
+// first returns up to n warnings, followed by a warning that counts the others if there are any.
+func (l *warnings) first(n int) []Warning {
+	list := append([]Warning{}, l.list[:min(n, len(l.list))]...)
+	if more := len(l.list) - len(list) + l.dropped; more > 0 {
+		list = append(list, Warning{moreWarnings, fmt.Sprintf("further warnings that are not shown: %d", more)})
+	}
+	return list
+}
+
+// header returns the value of HeaderWarnings, or "" if there are no warnings.
+func (l *warnings) header() string {
+	if len(l.list) == 0 {
+		return ""
+	}
+	for n := len(l.list); ; n-- {
+		if text := asciiJSON(rest.Marshal(l.first(n))); len(text) <= maxHeader || n == 0 {
+			return text
+		}
+	}
+}
+
+// asciiJSON escapes the characters that are not printable ASCII, because clients disagree on the
+// encoding of a header.
+func asciiJSON(json []byte) string {
+	var b strings.Builder
+	for _, r := range string(json) {
+		if r <= '~' {
+			b.WriteRune(r)
+			continue
+		}
+		for _, unit := range utf16.AppendRune(nil, r) {
+			fmt.Fprintf(&b, `\u%04x`, unit)
+		}
+	}
+	return b.String()
+}
