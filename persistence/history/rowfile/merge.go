@@ -1,0 +1,77 @@
+package rowfile
+
+import (
+	"container/heap"
+	"context"
+	"io"
+	"math"
+	"slices"
+
+	"github.com/gemello/gemello/persistence/history"
+)
+
+// Merge writes the rows of all files to w as one file. It needs about 1 MiB of memory for each file,
+// and the size of a compressed row group for the output. If an input cannot be read, the error is a
+// [*history.FileError].
+func Merge(ctx context.Context, w io.Writer, files []*File) (Summary, error) {
+	out := NewWriter(w, WriterOptions{BinaryKeys: slices.ContainsFunc(files, func(f *File) bool { return f.summary.BinaryKeys })})
+	all := history.Filter{From: math.MinInt64, To: math.MaxInt64, Columns: history.AllColumns}
+	var open cursors
+	for _, f := range files {
+		c := &cursor{scanner: newScanner(f, f.parsed.RowGroups(), all, mergeReadAhead)}
+		if more, err := c.advance(ctx); err != nil {
+			return Summary{}, err
+		} else if more {
+			open = append(open, c)
+		}
+	}
+	heap.Init(&open)
+	for len(open) > 0 {
+		if err := out.Write(&open[0].row); err != nil {
+			return Summary{}, err
+		}
+		switch more, err := open[0].advance(ctx); {
+		case err != nil:
+			return Summary{}, err
+		case more:
+			heap.Fix(&open, 0)
+		default:
+			heap.Pop(&open)
+		}
+	}
+	return out.Close()
+}
+
+// cursor is the next row of a file that is being merged.
+type cursor struct {
+	row     history.Row
+	scanner *scanner
+	batch   *history.Batch
+	index   int // of the row after row
+}
+
+func (c *cursor) advance(ctx context.Context) (more bool, err error) {
+	if c.batch == nil || c.index == c.batch.Len {
+		if c.batch, err = c.scanner.next(ctx); c.batch == nil {
+			return false, err
+		}
+		c.index = 0
+	}
+	c.row = c.batch.Row(c.index)
+	c.index++
+	return true, nil
+}
+
+// cursors is a heap that has the cursor with the first row on top.
+type cursors []*cursor
+
+func (h cursors) Len() int           { return len(h) }
+func (h cursors) Less(i, j int) bool { return compareRows(&h[i].row, &h[j].row) < 0 }
+func (h cursors) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *cursors) Push(c any)        { *h = append(*h, c.(*cursor)) }
+
+func (h *cursors) Pop() any {
+	last := (*h)[len(*h)-1]
+	*h = (*h)[:len(*h)-1]
+	return last
+}

@@ -1,0 +1,91 @@
+package rowfile
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress/zstd"
+
+	"github.com/gemello/gemello/persistence/history"
+)
+
+// formatKey and formatVersion are stored in the metadata of each file.
+const formatKey, formatVersion = "gemello.history", "1"
+
+// The indexes of the columns. The column at index i is the bit 1<<i of [history.Columns].
+const (
+	keyColumn = iota
+	moduleColumn
+	timeColumn
+	partitionColumn
+	offsetColumn
+	propertiesColumn
+	bodyColumn
+	columnCount
+)
+
+var columnNames = [columnCount]string{"device", "module", "time", "partition", "offset", "properties", "body"}
+
+// The codecs keep pools of compressors, which are expensive to create. Most small files are merged
+// within an hour, so they get the faster level.
+var (
+	fastCodec    = &zstd.Codec{Level: zstd.SpeedFastest}
+	compactCodec = &zstd.Codec{Level: zstd.SpeedDefault}
+)
+
+// Summary describes a file. It is stored as JSON in the manifest.
+type Summary struct {
+	Rows  int64 `json:"rows"`
+	Bytes int64 `json:"bytes"`
+	// MinTime and MaxTime are the arrival times of the oldest and the newest row, in Unix milliseconds.
+	MinTime int64 `json:"minTime"`
+	MaxTime int64 `json:"maxTime"`
+	// The file's last FooterBytes hold its page index and its footer. FooterCRC is their CRC-32 (IEEE).
+	FooterBytes int64  `json:"footerBytes"`
+	FooterCRC   uint32 `json:"footerCrc"`
+	// BinaryKeys is true if a key is not UTF-8. Other programs refuse such bytes in a text column,
+	// so the file's key column is then binary.
+	BinaryKeys bool `json:"binaryKeys,omitempty"`
+}
+
+func schema(binaryKeys bool) *parquet.Schema {
+	binary, key := parquet.Leaf(parquet.ByteArrayType), parquet.String()
+	if binaryKeys {
+		key = binary
+	}
+	root := orderedGroup{Group: parquet.Group{}}
+	for i, node := range [columnCount]parquet.Node{
+		keyColumn:        parquet.Encoded(key, &parquet.RLEDictionary),
+		moduleColumn:     parquet.Optional(parquet.Encoded(parquet.String(), &parquet.Plain)),
+		timeColumn:       parquet.Encoded(parquet.Timestamp(parquet.Millisecond), &parquet.DeltaBinaryPacked),
+		partitionColumn:  parquet.Encoded(parquet.Int(32), &parquet.DeltaBinaryPacked),
+		offsetColumn:     parquet.Encoded(parquet.Int(64), &parquet.DeltaBinaryPacked),
+		propertiesColumn: parquet.Optional(parquet.Encoded(parquet.String(), &parquet.Plain)),
+		bodyColumn:       parquet.Encoded(binary, &parquet.Plain),
+	} {
+		root.Group[columnNames[i]] = node
+		root.fields = append(root.fields, parquet.Group{columnNames[i]: node}.Fields()...)
+	}
+	return parquet.NewSchema("row", root)
+}
+
+// orderedGroup keeps the order of its fields, which parquet.Group sorts by name.
+type orderedGroup struct {
+	parquet.Group
+	fields []parquet.Field
+}
+
+func (g orderedGroup) Fields() []parquet.Field { return slices.Clone(g.fields) }
+
+// compareRows is the order of the rows in a file.
+func compareRows(a, b *history.Row) int {
+	if c := bytes.Compare(a.Key, b.Key); c != 0 {
+		return c
+	}
+	if a.Time != b.Time {
+		return cmp.Compare(a.Time, b.Time)
+	}
+	return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
+}

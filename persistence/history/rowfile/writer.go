@@ -1,0 +1,189 @@
+package rowfile
+
+import (
+	"bufio"
+	"errors"
+	"hash/crc32"
+	"io"
+	"math"
+	"unicode/utf8"
+
+	"github.com/parquet-go/parquet-go"
+
+	"github.com/gemello/gemello/persistence/history"
+)
+
+const (
+	// Rows are handed to the library column by column, in chunks of at most these sizes.
+	chunkRows  = 256
+	chunkBytes = 32 << 10
+	// A page is the unit that a read of one device must decompress. Larger pages would compress only
+	// a little better.
+	pageRows  = 8192
+	pageBytes = 128 << 10
+	// A row group is in memory until it is complete, and is the unit of a parallel scan.
+	groupRows  = 32 * pageRows
+	groupBytes = 32 << 20
+	// indexedKeyBytes is how much of a key the page index holds. A device ID has at most 128 bytes.
+	indexedKeyBytes = 128
+)
+
+var (
+	errOrder     = errors.New("cannot write the history file, because its rows are not sorted")
+	errBinaryKey = errors.New("cannot write a key that is not UTF-8 to a text column of a history file")
+)
+
+// WriterOptions configure a [Writer]. The zero value is for a file with text keys that is kept for long.
+type WriterOptions struct {
+	BinaryKeys bool // see [Summary]
+	Fast       bool // compress faster and less
+}
+
+// Writer writes a file from rows that are already in the file's order.
+type Writer struct {
+	out     *output
+	w       *parquet.GenericWriter[any]
+	summary Summary
+	last    history.Row // only the columns that decide the order
+
+	chunk     [columnCount][]parquet.Value
+	text      []byte // the content of the chunk's byte arrays
+	pageRows  int
+	groupRows int
+	groupSize int
+}
+
+// NewWriter returns a writer that writes a file to w.
+func NewWriter(w io.Writer, o WriterOptions) *Writer {
+	codec := compactCodec
+	if o.Fast {
+		codec = fastCodec
+	}
+	options := []parquet.WriterOption{
+		schema(o.BinaryKeys), parquet.Compression(codec), parquet.DataPageVersion(1), parquet.PageBufferSize(pageBytes),
+		parquet.WriteBufferSize(0), parquet.DataPageStatistics(false), parquet.KeyValueMetadata(formatKey, formatVersion),
+		parquet.ColumnIndexSizeLimit(func([]string) int { return indexedKeyBytes }),
+		parquet.SortingWriterConfig(parquet.SortingColumns(parquet.Ascending(columnNames[keyColumn]), parquet.Ascending(columnNames[timeColumn]))),
+	}
+	for _, c := range []int{propertiesColumn, bodyColumn} { // the smallest and largest value are useless, and can be large
+		options = append(options, parquet.SkipPageBounds(columnNames[c]))
+	}
+	out := &output{w: bufio.NewWriterSize(w, 64<<10)}
+	return &Writer{
+		out: out, w: parquet.NewGenericWriter[any](out, options...),
+		summary: Summary{MinTime: math.MaxInt64, MaxTime: math.MinInt64, BinaryKeys: o.BinaryKeys},
+	}
+}
+
+// Write adds a row. It does not keep the row's bytes.
+func (w *Writer) Write(r *history.Row) error {
+	s := &w.summary
+	if s.Rows > 0 && compareRows(&w.last, r) > 0 {
+		return errOrder
+	}
+	if string(r.Key) != string(w.last.Key) {
+		if !s.BinaryKeys && !utf8.Valid(r.Key) {
+			return errBinaryKey
+		}
+		w.last.Key = append(w.last.Key[:0], r.Key...)
+	}
+	w.last.Time, w.last.Partition, w.last.Offset = r.Time, r.Partition, r.Offset
+	s.Rows, s.MinTime, s.MaxTime = s.Rows+1, min(s.MinTime, r.Time), max(s.MaxTime, r.Time)
+
+	w.add(keyColumn, w.bytes(r.Key), 0)
+	w.addOptional(moduleColumn, r.Module)
+	w.add(timeColumn, parquet.Int64Value(r.Time), 0)
+	w.add(partitionColumn, parquet.Int32Value(r.Partition), 0)
+	w.add(offsetColumn, parquet.Int64Value(r.Offset), 0)
+	w.addOptional(propertiesColumn, r.Properties)
+	w.add(bodyColumn, w.bytes(r.Body), 0)
+	if len(w.chunk[0]) < chunkRows && len(w.text) < chunkBytes {
+		return nil
+	}
+	return w.writeChunk()
+}
+
+func (w *Writer) bytes(b []byte) parquet.Value {
+	from := len(w.text)
+	w.text = append(w.text, b...)
+	return parquet.ByteArrayValue(w.text[from:])
+}
+
+func (w *Writer) add(column int, v parquet.Value, definitionLevel int) {
+	w.chunk[column] = append(w.chunk[column], v.Level(0, definitionLevel, column))
+}
+
+// addOptional stores empty text as NULL.
+func (w *Writer) addOptional(column int, text []byte) {
+	if len(text) == 0 {
+		w.add(column, parquet.Value{}, 0)
+	} else {
+		w.add(column, w.bytes(text), 1)
+	}
+}
+
+func (w *Writer) writeChunk() error {
+	rows := len(w.chunk[0])
+	if rows == 0 {
+		return nil
+	}
+	w.pageRows, w.groupRows, w.groupSize = w.pageRows+rows, w.groupRows+rows, w.groupSize+len(w.text)
+	for i, column := range w.w.ColumnWriters() {
+		if _, err := column.WriteRowValues(w.chunk[i]); err != nil {
+			return err
+		}
+		w.chunk[i] = w.chunk[i][:0]
+		// The library ends a page by its size alone, which would put very many keys into one page.
+		if w.pageRows >= pageRows && i != bodyColumn {
+			if err := column.Flush(); err != nil {
+				return err
+			}
+		}
+	}
+	w.text = w.text[:0]
+	if w.pageRows >= pageRows {
+		w.pageRows = 0
+	}
+	if w.groupRows < groupRows && w.groupSize < groupBytes {
+		return nil
+	}
+	w.pageRows, w.groupRows, w.groupSize = 0, 0, 0
+	return w.w.Flush()
+}
+
+// Close completes the file and returns its summary. It does not close the underlying writer.
+func (w *Writer) Close() (Summary, error) {
+	if err := w.writeChunk(); err != nil {
+		return Summary{}, err
+	}
+	if err := w.w.Flush(); err != nil {
+		return Summary{}, err
+	}
+	w.out.inFooter = true
+	if err := w.w.Close(); err != nil {
+		return Summary{}, err
+	}
+	s := w.summary
+	s.Bytes, s.FooterBytes, s.FooterCRC = w.out.size, w.out.footerSize, w.out.footerCRC
+	if s.Rows == 0 {
+		s.MinTime, s.MaxTime = 0, 0
+	}
+	return s, w.out.w.Flush()
+}
+
+// output measures what the library writes.
+type output struct {
+	w                *bufio.Writer
+	inFooter         bool
+	size, footerSize int64
+	footerCRC        uint32
+}
+
+func (o *output) Write(p []byte) (int, error) {
+	o.size += int64(len(p))
+	if o.inFooter {
+		o.footerSize += int64(len(p))
+		o.footerCRC = crc32.Update(o.footerCRC, crc32.IEEETable, p)
+	}
+	return o.w.Write(p)
+}
