@@ -18,6 +18,17 @@ type Disk struct {
 	Free func(dir string) (int64, bool)
 	// For says in an error what needs the space, such as "the history".
 	For string
+	// Exempt reports whether a stored file may use the space that KeepFree reserves. It is for the small
+	// files that must be written before other files can be deleted. If Exempt is nil, no file may.
+	Exempt func(name string) bool
+}
+
+// forFile returns the limits for writing one stored file.
+func (d Disk) forFile(name string) Disk {
+	if d.Exempt != nil && d.Exempt(name) {
+		d.Free = func(string) (int64, bool) { return 0, false }
+	}
+	return d
 }
 
 // CheckRoom returns a [*disk.FullError] if writing more bytes below dir would leave less than

@@ -86,7 +86,7 @@ func (f *Folder) within(ctx context.Context, do func(*os.Root) error) (err error
 // Check implements [Writer].
 func (f *Folder) Check(ctx context.Context) error {
 	return f.within(ctx, func(root *os.Root) error {
-		temp, err := f.writeTemp(root, ProbeName, func(w io.Writer) error {
+		temp, err := f.writeTemp(root, f.o.Disk, ProbeName, func(w io.Writer) error {
 			_, err := w.Write([]byte{0})
 			return err
 		})
@@ -134,7 +134,7 @@ func (f *Folder) Exists(ctx context.Context, name string) (found bool, err error
 func (f *Folder) Put(ctx context.Context, name, _ string, write func(io.Writer) error) error {
 	return f.within(ctx, func(root *os.Root) error {
 		dir, base := path.Dir(name), path.Base(name)
-		temp, err := f.writeTemp(root, strings.TrimSuffix(base, path.Ext(base)), write)
+		temp, err := f.writeTemp(root, f.o.Disk.forFile(name), strings.TrimSuffix(base, path.Ext(base)), write)
 		if err != nil {
 			return err
 		}
@@ -156,13 +156,13 @@ func (f *Folder) Put(ctx context.Context, name, _ string, write func(io.Writer) 
 
 // writeTemp writes a durable temporary file and returns its name. The name is unique, because a
 // frozen writer may still be writing the same file.
-func (f *Folder) writeTemp(root *os.Root, prefix string, write func(io.Writer) error) (string, error) {
+func (f *Folder) writeTemp(root *os.Root, limits Disk, prefix string, write func(io.Writer) error) (string, error) {
 	name := path.Join(tempDir, prefix+"-"+rand.Text()+".tmp")
 	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return "", err
 	}
-	if err = write(f.o.Disk.Writer(f.path(), file)); err == nil {
+	if err = write(limits.Writer(f.path(), file)); err == nil {
 		err = file.Sync()
 	}
 	if err = errors.Join(err, file.Close()); err != nil {

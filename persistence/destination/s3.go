@@ -124,7 +124,7 @@ func (b *Bucket) Exists(ctx context.Context, name string) (bool, error) {
 
 // Put implements [Writer].
 func (b *Bucket) Put(ctx context.Context, name, contentType string, write func(io.Writer) error) error {
-	return b.o.Disk.Stage(b.o.StageDir, write, func(content *io.SectionReader) error {
+	return b.o.Disk.forFile(name).Stage(b.o.StageDir, write, func(content *io.SectionReader) error {
 		return b.upload(ctx, name, contentType, content, content.Size())
 	})
 }

@@ -149,6 +149,8 @@ func TestAFullFolderRefusesWritesAndAllowsRemoval(t *testing.T) {
 	if err := put(t, f, "a/b/2", "x"); !errors.Is(err, disk.ErrFull) {
 		t.Errorf("writing to a full disk: %v", err)
 	}
+	f.o.Disk.Exempt = func(name string) bool { return name == "list" }
+	must(t, put(t, f, "list", "x"))
 	must(t, f.Remove(t.Context(), "a/b/1"))
 	if _, err := os.Stat(f.Locate("a")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the empty directory was not removed: %v", err)
