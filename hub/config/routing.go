@@ -14,7 +14,7 @@ const maxRoutes = 200
 // applied by hand and stay.
 func (c *Config) validateRouting() error {
 	r := &c.Routing
-	for _, s := range []struct{ key, value string }{{"routing.fallback", r.Fallback}, {"routing.system_events", r.SystemEvents}, {"routing.twin_activity", r.TwinActivity}} {
+	for _, s := range []struct{ key, value string }{{"routing.fallback", r.Fallback}, {"routing.system_events", r.SystemEvents}, {"routing.twin_activity", r.TwinActivity}, {"latest_values", c.LatestValues}} {
 		if s.value != "" && s.value != "on" && s.value != "off" {
 			return c.Bad(s.key, s.value, "on, off or an empty string", "")
 		}

@@ -166,6 +166,7 @@ pipelines:
     shuffle_partitions: 0
 sinks: []
 bridges: []
+latest_values: ""
 routing:
   fallback: ""
   system_events: ""
