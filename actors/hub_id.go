@@ -89,6 +89,7 @@ func (n *Node) nameHub(ctx context.Context) (string, error) {
 		// A new hub has no input that was processed by earlier rules, and no nodes of earlier builds.
 		entries := []settings.Entry{{Key: settings.Hub, Value: own}, settings.RulesEntry(uint32(partition.NewestRules))}
 		entries = append(entries, settings.AllGateEntries()...)
+		entries = append(entries, n.options.NewHubSettings...)
 		return append(entries, settings.NewIDScopeEntry(), routing.InitialEntry()), parseHub(own, &hub)
 	})
 	return hub.ID, err

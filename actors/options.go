@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/actors/routing"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/internal/share"
@@ -48,6 +49,8 @@ type Options struct {
 	Log *eventlog.Log
 	// Cluster makes the place of the device actors of this process.
 	Cluster func(ClusterNeeds) (Cluster, error)
+	// NewHubSettings are stored together with the ID of a new hub, and are ignored for an existing hub.
+	NewHubSettings []settings.Entry
 	// Peers joins the other processes of the hub; nil: there are none, and this one has all
 	// partitions. Weight, Zone and Standbys are those of package placement then.
 	Peers    func(PeerNeeds) (Peers, error)

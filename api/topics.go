@@ -28,10 +28,11 @@ type Topics interface {
 type Topic struct {
 	Topic      string    `json:"topic"`
 	Partitions int32     `json:"partitions"`
-	Records    int64     `json:"records"`         // newest minus oldest offset, all partitions
-	Bytes      *int64    `json:"bytes,omitempty"` // on disk; nil: the log does not tell
-	Newest     time.Time `json:"newest,omitzero"` // highest timestamp
-	Writers    []string  `json:"writers"`         // "devices", "hub", "pipeline NAME", "route NAME"
+	Records    int64     `json:"records"`           // newest minus oldest offset, all partitions
+	Bytes      *int64    `json:"bytes,omitempty"`   // on disk; nil: the log does not tell
+	Newest     time.Time `json:"newest,omitzero"`   // highest timestamp
+	Writers    []string  `json:"writers"`           // "devices", "hub", "pipeline NAME", "route NAME"
+	History    string    `json:"history,omitempty"` // how long the history keeps the records; empty if it does not
 }
 
 // TailRequest says which records to read.

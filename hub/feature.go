@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
 )
@@ -51,6 +52,8 @@ type Hooks struct {
 	Reporter func(next actors.Reporter) actors.Reporter
 	// TopicReaders lists the feature's readers of a topic. Deleting such a topic requires --force.
 	TopicReaders func(ctx context.Context, topic string) []topicapi.Reader
+	// Histories stores which topics have a history. Only one feature may set it.
+	Histories topicadmin.Histories
 	// KeySource implements [api.AdminOptions.KeySource] for a feature that gives keys to devices.
 	KeySource func(ctx context.Context, deviceID string) (string, error)
 	// HasImages reports whether the feature stores update images, which blob clients must not change.

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
 )
@@ -98,6 +99,15 @@ func (s featureSet) registrar() ingest.Registrar {
 	for _, h := range s {
 		if h.Registrar != nil {
 			return h.Registrar
+		}
+	}
+	return nil
+}
+
+func (s featureSet) histories() topicadmin.Histories {
+	for _, h := range s {
+		if h.Histories != nil {
+			return h.Histories
 		}
 	}
 	return nil

@@ -80,6 +80,9 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Sealer: sealer, Logger: env.Logger, Registerer: registry,
 		Pools: env.Pools, FlushRecords: env.FlushRecords, NewTerm: env.NewTerm,
 	})
+	if cfg.Cluster.Listen == "" && !env.IsGateway() {
+		cores.NewHubSettings = []settings.Entry{settings.DefaultHistoryEntry()}
+	}
 	if env.Extension.Cores != nil {
 		env.Extension.Cores(&cores)
 	}

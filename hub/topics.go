@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -23,11 +24,13 @@ type topicsAdapter struct {
 	commits time.Duration // within which what a core has read is on its topics, unless the node is overloaded
 	// cores returns the cores of this node; nil: nothing waits for them.
 	cores func() []host.Status
+	// histories may be nil.
+	histories topicadmin.Histories
 }
 
 // settledTopics returns an adapter that waits for what devices have sent before it reads a topic to its end.
 func (n *nodeServers) settledTopics() topicsAdapter {
-	return topicsAdapter{log: n.log, hub: n.cfg.Hub, commits: 2 * time.Duration(n.cfg.Commit.Interval), cores: n.node.Statuses}
+	return topicsAdapter{log: n.log, hub: n.cfg.Hub, commits: 2 * time.Duration(n.cfg.Commit.Interval), cores: n.node.Statuses, histories: n.features.histories()}
 }
 
 var _ api.Topics = topicsAdapter{}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -22,6 +23,11 @@ func (t topicsAdapter) List(ctx context.Context) ([]api.Topic, error) {
 		one := api.Topic{Topic: e.Topic, Partitions: e.Partitions, Records: e.Records, Newest: e.Newest.UTC(), Writers: []string{}}
 		if e.Bytes >= 0 {
 			one.Bytes = &e.Bytes
+		}
+		if t.histories != nil {
+			if keep := t.histories.Keep(e.Topic); keep > 0 {
+				one.History = duration.Format(keep)
+			}
 		}
 		switch {
 		case e.Topic == source:

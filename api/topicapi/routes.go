@@ -24,6 +24,7 @@ const (
 	// minRetention and minBytes catch a wrong unit before it deletes a topic's records.
 	minRetention = time.Second
 	minBytes     = 1 << 20
+	minHistory   = time.Hour
 )
 
 type handlers struct{ topics Manager }
@@ -75,6 +76,9 @@ func (h handlers) reply(ctx context.Context, c *rest.Call, status int) error {
 
 func (h handlers) create(ctx context.Context, c *rest.Call) error {
 	change, err := decodeChange(c)
+	if err == nil && change.History > 0 && !c.User.May(users.Administer) { // all histories share one size limit
+		err = fmt.Errorf("%w: only an admin can give a topic a history; create the topic without a history, and ask an admin to run gemello topic set", rest.ErrForbidden)
+	}
 	if err == nil {
 		err = h.topics.Create(ctx, topicOf(c), change, c.Audit)
 	}
@@ -90,7 +94,7 @@ func (h handlers) set(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	if change == (Change{}) {
-		return fmt.Errorf("%w: there is nothing to change; give a retention, a size or a number of partitions", device.ErrArgument)
+		return fmt.Errorf("%w: there is nothing to change; give a retention, a size, a history or a number of partitions", device.ErrArgument)
 	}
 	if err := h.topics.Set(ctx, topicOf(c), change, c.Audit); err != nil {
 		return err
@@ -142,6 +146,15 @@ func (s Settings) Parse() (c Change, err error) {
 	default:
 		if c.Retention, err = duration.Parse(s.Retention); err != nil || c.Retention < minRetention {
 			return c, fmt.Errorf("invalid retention %.40q; use a duration of at least 1s such as 12h or 30d, or the word 'forever' or 'default'", s.Retention)
+		}
+	}
+	switch s.History {
+	case "":
+	case "off":
+		c.History = NoHistory
+	default:
+		if c.History, err = duration.Parse(s.History); err != nil || c.History < minHistory {
+			return c, fmt.Errorf("invalid history %.40q; use a duration of at least 1h such as 365d, or the word 'off'", s.History)
 		}
 	}
 	switch s.Size {

@@ -29,6 +29,7 @@ type Settings struct {
 	Retention  string `json:"retention,omitempty"` // a duration, "forever" or "default"
 	Size       string `json:"size,omitempty"`      // of all partitions together, or "unlimited"
 	Compacted  bool   `json:"compacted,omitempty"` // only for a new topic
+	History    string `json:"history,omitempty"`   // a duration, or "off"
 }
 
 // Change is the parsed form of Settings. Zero members keep their value, or get the default.
@@ -37,12 +38,14 @@ type Change struct {
 	Retention  time.Duration // positive, Forever or DefaultRetention
 	Bytes      int64         // positive or Unlimited
 	Compacted  bool
+	History    time.Duration // positive or NoHistory
 }
 
 // Special values of a Change.
 const (
 	Forever          time.Duration = -1
 	DefaultRetention time.Duration = -2
+	NoHistory        time.Duration = -1
 	Unlimited        int64         = -1
 )
 
@@ -56,6 +59,7 @@ type Detail struct {
 	Own        bool      `json:"own"` // only the hub writes to the topic
 	Compacted  bool      `json:"compacted"`
 	Retention  Retention `json:"retention"`
+	History    string    `json:"history,omitempty"` // how long the history keeps the records; empty if it does not
 	Columns    []Column  `json:"columns"`
 	Writers    []string  `json:"writers"` // "devices", "hub", "pipeline NAME" or "route NAME"
 	Readers    []Reader  `json:"readers"`

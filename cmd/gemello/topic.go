@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -39,7 +40,12 @@ func newTopicListCmd(a *app) *cobra.Command {
 				return f.printJSON(out.Topics)
 			}
 			w := newTable(a.stdout)
-			w.printf("TOPIC\tPARTITIONS\tOFFSETS\tBYTES\tNEWEST\tWRITTEN BY\n")
+			showHistory := slices.ContainsFunc(out.Topics, func(t api.Topic) bool { return t.History != "" })
+			w.printf("TOPIC\tPARTITIONS\tOFFSETS\tBYTES\tNEWEST\t")
+			if showHistory {
+				w.printf("HISTORY\t")
+			}
+			w.printf("WRITTEN BY\n")
 			for _, t := range out.Topics {
 				size, newest := "", ""
 				if t.Bytes != nil {
@@ -48,7 +54,11 @@ func newTopicListCmd(a *app) *cobra.Command {
 				if !t.Newest.IsZero() {
 					newest = t.Newest.UTC().Format(time.RFC3339)
 				}
-				w.printf("%s\t%s\t%s\t%s\t%s\t%s\n", t.Topic, strconv.Itoa(int(t.Partitions)), strconv.FormatInt(t.Records, 10), size, newest, fewOf(t.Writers))
+				w.printf("%s\t%s\t%s\t%s\t%s\t", t.Topic, strconv.Itoa(int(t.Partitions)), strconv.FormatInt(t.Records, 10), size, newest)
+				if showHistory {
+					w.printf("%s\t", t.History)
+				}
+				w.printf("%s\n", fewOf(t.Writers))
 			}
 			if err := w.Flush(); err != nil {
 				return err

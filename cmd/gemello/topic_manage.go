@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -37,11 +38,13 @@ func newTopicCreateCmd(a *app) *cobra.Command {
 
 func newTopicSetCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set TOPIC", Short: "Change the retention, size limit or partitions of a topic", Args: cobra.ExactArgs(1),
-		Example: "gemello topic set temperature --retention forever",
+		Use: "set TOPIC", Short: "Change the retention, size limit, history or partitions of a topic", Args: cobra.ExactArgs(1),
+		Example: "gemello topic set temperature --retention forever\ngemello topic set temperature --history 365d",
 	}
-	cmd.Long = "Change the retention, size limit or partitions of a topic. Settings that you leave out keep their values. " +
-		"If you shorten the retention or lower the size limit, the log deletes the records that exceed it."
+	cmd.Long = "Change the retention, size limit, history or partitions of a topic. Settings that you leave out keep their values. " +
+		"If you shorten the retention or lower the size limit, the log deletes the records that exceed it.\n\n" +
+		"With --history, the hub copies the topic's records to its history, where \"gemello sql\" finds them after the retention has passed. " +
+		"--history off deletes the topic's history."
 	return withTopicSettings(a, cmd, http.MethodPatch, "changed", "new number of partitions, which can only be raised")
 }
 
@@ -52,6 +55,7 @@ func withTopicSettings(a *app, cmd *cobra.Command, method, done, partitionsUsage
 	cmd.Flags().Int32Var(&s.Partitions, "partitions", 0, partitionsUsage)
 	cmd.Flags().StringVar(&s.Retention, "retention", "", "how long to keep records: a duration such as 30d, forever, or default for the log's retention")
 	cmd.Flags().StringVar(&s.Size, "size", "", "size of the topic beyond which its oldest records are deleted, such as 10GiB, or unlimited")
+	cmd.Flags().StringVar(&s.History, "history", "", "how long the history keeps the records, such as 365d, or off to delete the topic's history")
 	if method == http.MethodPut {
 		cmd.Flags().BoolVar(&s.Compacted, "compacted", false, "keep the newest record of each key instead of deleting old records, for example for reference data")
 	}
@@ -66,7 +70,7 @@ func withTopicSettings(a *app, cmd *cobra.Command, method, done, partitionsUsage
 		case cmd.Flags().Changed("partitions") && s.Partitions == 0:
 			return config.Usagef("%s: --partitions must be at least 1", commandName(cmd))
 		case method == http.MethodPatch && s == topicapi.Settings{}:
-			return config.Usagef("%s: there is nothing to change; specify --retention, --size or --partitions", commandName(cmd))
+			return config.Usagef("%s: there is nothing to change; specify --retention, --size, --history or --partitions", commandName(cmd))
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			var d topicapi.Detail
@@ -76,7 +80,11 @@ func withTopicSettings(a *app, cmd *cobra.Command, method, done, partitionsUsage
 			if f.json {
 				return f.printJSON(d)
 			}
-			_, err := fmt.Fprintf(a.stdout, "%s topic %s: partitions %d, retention %s\n", done, d.Topic, d.Partitions, retentionText(&d))
+			text := retentionText(&d)
+			if d.History != "" || s.History != "" {
+				text += ", history " + cmp.Or(d.History, "off")
+			}
+			_, err := fmt.Fprintf(a.stdout, "%s topic %s: partitions %d, retention %s\n", done, d.Topic, d.Partitions, text)
 			a.printNotes(d.Notes)
 			return err
 		})
@@ -118,6 +126,9 @@ func (a *app) printTopic(d *topicapi.Detail) error {
 	w.printf("topic\t%s\n", d.Topic)
 	w.printf("partitions\t%s\n", strconv.Itoa(int(d.Partitions)))
 	w.printf("retention\t%s\n", retentionText(d))
+	if d.History != "" {
+		w.printf("history\t%s\n", d.History)
+	}
 	size := strconv.FormatInt(d.Records, 10) + " offsets"
 	if d.Bytes != nil {
 		size += ", " + strconv.FormatInt(*d.Bytes, 10) + " bytes"
@@ -176,9 +187,10 @@ func newTopicDeleteCmd(a *app) *cobra.Command {
 		Example: "gemello topic delete readings",
 	}
 	cmd.Long = "Delete a topic with all its records. The command refuses the hub's own topics. Without --force, it also " +
-		"refuses a topic that a pipeline, route, sink or connected consumer group uses."
+		"refuses a topic that a pipeline, route, sink or connected consumer group uses, and a topic that has a history. " +
+		"The history is deleted with the topic."
 	f := addAdminFlags(a, cmd)
-	force := cmd.Flags().Bool("force", false, "delete the topic even if it is in use")
+	force := cmd.Flags().Bool("force", false, "delete the topic even if it is in use or has a history")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		path, err := topicPath(cmd, args[0])
 		if err != nil {

@@ -29,6 +29,8 @@ const (
 	TokenFile  = "admin.token"
 	HubKeyFile = "hub.key"
 	PkiDir     = "pki"
+	// HistoryDir is the default location of the history.
+	HistoryDir = "history"
 	// RestoringFile is the first file that a restore writes, and is deleted when the restore is complete.
 	RestoringFile = "restoring"
 )

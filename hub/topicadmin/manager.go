@@ -22,14 +22,15 @@ import (
 	"github.com/gemello/gemello/users"
 )
 
-// Manager implements topicapi.Manager. All fields are required.
+// Manager implements topicapi.Manager. All fields but Histories are required.
 type Manager struct {
 	Config *config.Config
 	Log    *eventlog.Log
 	Node   *actors.Node
 	Topics api.Topics
 	// Readers returns the readers of a topic that belong to features, such as sinks.
-	Readers func(ctx context.Context, topic string) []topicapi.Reader
+	Readers   func(ctx context.Context, topic string) []topicapi.Reader
+	Histories Histories
 	// Users returns the users of the hub.
 	Users func() *users.Directory
 	// Declared returns the columns of a topic that are known without reading a record.
@@ -62,6 +63,9 @@ func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, b
 	case !errors.Is(err, eventlog.ErrNoTopic):
 		return explain(err)
 	}
+	if err := m.checkHistory(topic, c.Compacted, c); err != nil {
+		return err
+	}
 	spec := eventlog.TopicSpec{Name: topic, Partitions: cmp.Or(c.Partitions, 1), Compacted: c.Compacted}
 	if c.Retention != topicapi.DefaultRetention {
 		spec.Retention = c.Retention
@@ -69,19 +73,32 @@ func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, b
 	if c.Bytes > 0 {
 		spec.RetentionBytes = c.Bytes / int64(spec.Partitions)
 	}
-	return m.audited(ctx, "create", topic, by, func() error { return explain(m.Log.EnsureTopics(ctx, spec)) })
+	return m.audited(ctx, "create", topic, by, func() error {
+		if err := m.Log.EnsureTopics(ctx, spec); err != nil {
+			return explain(err)
+		}
+		return m.alterHistory(ctx, topic, c.History)
+	})
 }
 
 // Set implements topicapi.Manager.
 func (m *Manager) Set(ctx context.Context, topic string, c topicapi.Change, by device.Audit) error {
 	d, err := m.describe(ctx, topic)
 	if err == nil {
+		err = m.checkHistory(topic, d.Compacted, c)
+	}
+	if err == nil {
 		err = m.checkChange(ctx, &d, c)
 	}
 	if err != nil {
 		return err
 	}
-	return m.audited(ctx, "change", topic, by, func() error { return m.alter(ctx, topic, d, c) })
+	return m.audited(ctx, "change", topic, by, func() error {
+		if err := m.alter(ctx, topic, d, c); err != nil {
+			return err
+		}
+		return m.alterHistory(ctx, topic, c.History)
+	})
 }
 
 // alter applies a checked change to the topic that d describes.
@@ -148,8 +165,14 @@ func (m *Manager) Delete(ctx context.Context, topic string, force bool, by devic
 	if eventlog.OwnTopic(m.Config.Hub, topic) || strings.HasPrefix(topic, "__") {
 		return fmt.Errorf("%w: topic %s belongs to the hub and cannot be deleted", device.ErrArgument, topic)
 	}
-	if err := m.Topics.Find(ctx, topic); err != nil {
+	hasHistory, err := m.hasHistory(ctx, topic)
+	if err != nil {
 		return err
+	}
+	// A history outlasts its topic in a restore, or if a Kafka client deletes the topic.
+	missing := m.Topics.Find(ctx, topic)
+	if missing != nil && (!hasHistory || !errors.Is(missing, device.ErrNoObject)) {
+		return missing
 	}
 	if err := m.checkOtherHubs(ctx, topic, force); err != nil {
 		return err
@@ -162,8 +185,18 @@ func (m *Manager) Delete(ctx context.Context, topic string, force bool, by devic
 		if users != "" {
 			return fmt.Errorf("%w: topic %s is used by %s; remove these first, or delete the topic anyway with --force", rest.ErrConflict, topic, users)
 		}
+		if hasHistory {
+			return fmt.Errorf("%w: topic %s has a history, which would be deleted too; to delete both, add --force", rest.ErrConflict, topic)
+		}
 	}
-	return m.audited(ctx, "delete", topic, by, func() error { return explain(m.Log.DeleteTopics(ctx, topic)) })
+	return m.audited(ctx, "delete", topic, by, func() error {
+		if missing == nil {
+			if err := m.Log.DeleteTopics(ctx, topic); err != nil || !hasHistory {
+				return explain(err)
+			}
+		}
+		return m.Histories.Delete(ctx, topic)
+	})
 }
 
 // checkOtherHubs refuses a topic that belongs to another hub on the same log. A device log without

@@ -59,6 +59,7 @@ func (m *Manager) describe(ctx context.Context, topic string) (topicapi.Detail, 
 	}
 	t := &list[i]
 	d.Partitions, d.Records, d.Bytes, d.Newest, d.Writers = t.Partitions, t.Records, t.Bytes, t.Newest, t.Writers
+	d.History = t.History
 	configs, err := m.Log.DescribeConfigs(ctx, topic)
 	if err != nil && !eventlog.Refused(err) {
 		return d, explain(err)

@@ -1,0 +1,13 @@
+package settings
+
+// Settings of the history. Both are part of a backup.
+const (
+	// DefaultHistory exists, with the value {}, in a hub that was created with one node by a release
+	// that has the history. Such a hub keeps a history without history.location.
+	DefaultHistory = "default-history"
+	// TopicHistory is followed by the name of a topic that has a history.
+	TopicHistory = "topic-history/"
+)
+
+// DefaultHistoryEntry returns the setting that turns the history on for a new hub.
+func DefaultHistoryEntry() Entry { return Entry{Key: DefaultHistory, Value: []byte("{}")} }
