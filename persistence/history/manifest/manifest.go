@@ -1,0 +1,152 @@
+package manifest
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/gemello/gemello/persistence/history/rowfile"
+)
+
+const (
+	maxGaps      = 100
+	maxPositions = 8
+)
+
+// Manifest is one state of a source's history. All times are Unix milliseconds. A manifest that has
+// been published or loaded is shared, so change only a [Manifest.Clone].
+type Manifest struct {
+	Hub    string `json:"hub"` // the hub's ID, which survives a restore
+	Source string `json:"source"`
+	Number int64  `json:"number"`
+	Writer string `json:"writer"` // random for each session of a recorder
+	Time   int64  `json:"time"`   // when the manifest was written
+	// Uptime is for how many milliseconds the source has been recorded. Setting the clock does not
+	// change it.
+	Uptime int64 `json:"uptime"`
+	// Deleted marks the last manifest of a history that was deleted.
+	Deleted bool `json:"deleted,omitempty"`
+	// Sealed means that the hub stopped after it had copied all records.
+	Sealed bool `json:"sealed,omitempty"`
+	// Restarted is when the history began again because its location was found empty.
+	Restarted int64 `json:"restarted,omitempty"`
+	Begin     Begin `json:"begin"`
+	// Positions has the current topic last, after earlier topics of the same name.
+	Positions []Position `json:"positions,omitempty"`
+	Gaps      []Gap      `json:"gaps,omitempty"`
+	Files     []File     `json:"files,omitempty"`
+}
+
+// Begin is the time before which records may be missing.
+type Begin struct {
+	Time  int64 `json:"time"`
+	Cause Cause `json:"cause"`
+}
+
+// Cause says why records are missing.
+type Cause string
+
+// The causes of a [Begin] or a [Gap].
+const (
+	NothingOlder Cause = "first"     // the source never had older records
+	LogRetention Cause = "retention" // the log deleted the records before they were copied
+	LogReplaced  Cause = "replaced"  // the hub was restored, or the topic was created again
+	Expired      Cause = "keep"      // the files were older than the time to keep
+	SizeLimit    Cause = "size"      // the files were deleted to stay within the size limit
+)
+
+// Position says how far a topic has been copied.
+type Position struct {
+	TopicID string  `json:"topicId"`
+	Next    []int64 `json:"next"` // by partition, the first offset that has not been copied
+	// Through is the time before which all records have been copied.
+	Through int64 `json:"through"`
+	// Newest is at least the timestamp of every record before Next.
+	Newest int64 `json:"newest"`
+	// CaughtUp is the uptime at which the recorder last reached the end of the topic, or nil.
+	CaughtUp *int64 `json:"caughtUp,omitempty"`
+}
+
+// Gap is a period in which records may be missing.
+type Gap struct {
+	From  int64 `json:"from"`
+	To    int64 `json:"to"`
+	Cause Cause `json:"cause"`
+}
+
+// Level says how far a file has been merged.
+type Level int
+
+// The levels of files.
+const (
+	Copied Level = iota // as it was copied from the log
+	Hourly              // merged from the files of an hour
+	Final               // belongs to a finished day, and is never merged again
+)
+
+// File is a Parquet file of the history.
+type File struct {
+	Name  string `json:"name"` // relative to the source's folder
+	Day   int64  `json:"day"`  // the start of the day to which the file belongs
+	Level Level  `json:"level"`
+	// Uptime is the source's uptime from which the age of the file counts.
+	Uptime int64 `json:"uptime"`
+	// Damaged means that a merge could not read the file.
+	Damaged bool `json:"damaged,omitempty"`
+	rowfile.Summary
+}
+
+// Clone returns a copy whose slices may be changed. The offsets of the positions remain shared.
+func (m *Manifest) Clone() *Manifest {
+	c := *m
+	c.Positions, c.Gaps, c.Files = slices.Clone(m.Positions), slices.Clone(m.Gaps), slices.Clone(m.Files)
+	return &c
+}
+
+// Current returns the position in the topic that was copied last, or the zero value.
+func (m *Manifest) Current() Position {
+	if len(m.Positions) == 0 {
+		return Position{}
+	}
+	return m.Positions[len(m.Positions)-1]
+}
+
+// PositionIn returns the position in the topic with an ID.
+func (m *Manifest) PositionIn(topicID string) (Position, bool) {
+	for _, p := range m.Positions {
+		if p.TopicID == topicID {
+			return p, true
+		}
+	}
+	return Position{}, false
+}
+
+// SetPosition makes p the current position. The positions in earlier topics are kept, so that the
+// original hub can continue after a restored copy has used its location.
+func (m *Manifest) SetPosition(p Position) {
+	m.Positions = slices.DeleteFunc(m.Positions, func(old Position) bool { return old.TopicID == p.TopicID })
+	m.Positions = append(m.Positions[max(len(m.Positions)-maxPositions+1, 0):], p)
+}
+
+// AddGaps adds gaps, and joins those that overlap. Beyond maxGaps it also joins the oldest gaps,
+// which overstates what is missing but hides nothing.
+func (m *Manifest) AddGaps(gaps ...Gap) {
+	all := slices.Concat(m.Gaps, gaps)
+	slices.SortStableFunc(all, func(a, b Gap) int { return cmp.Compare(a.From, b.From) })
+	m.Gaps = nil
+	for i, g := range all {
+		n := len(m.Gaps)
+		if n > 0 && (g.From <= m.Gaps[n-1].To && g.Cause == m.Gaps[n-1].Cause || n+len(all)-i > maxGaps) {
+			m.Gaps[n-1].To = max(m.Gaps[n-1].To, g.To)
+		} else {
+			m.Gaps = append(m.Gaps, g)
+		}
+	}
+}
+
+// Size returns the sums over all files.
+func (m *Manifest) Size() (rows, bytes int64) {
+	for i := range m.Files {
+		rows, bytes = rows+m.Files[i].Rows, bytes+m.Files[i].Bytes
+	}
+	return rows, bytes
+}

@@ -1,0 +1,107 @@
+package reader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/gemello/gemello/persistence/destination"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/manifest"
+	"github.com/gemello/gemello/persistence/history/rowfile"
+)
+
+// concurrentFooters is how many footers a query reads at a time. Each takes two requests to a bucket.
+const concurrentFooters = 8
+
+// fileParts returns the parts of files. A file that cannot be read gives a part whose scan fails.
+func (q *query) fileParts(ctx context.Context, files []manifest.File, filter history.Filter) []history.Part {
+	parts := make([][]history.Part, len(files))
+	var next atomic.Int64
+	var readers sync.WaitGroup
+	for range min(len(files), concurrentFooters) {
+		readers.Go(func() {
+			for i := int(next.Add(1) - 1); i < len(files) && ctx.Err() == nil; i = int(next.Add(1) - 1) {
+				parts[i] = q.partsOf(ctx, &files[i], filter)
+			}
+		})
+	}
+	readers.Wait()
+	return slices.Concat(parts...)
+}
+
+func (q *query) partsOf(ctx context.Context, f *manifest.File, filter history.Filter) []history.Part {
+	name := manifest.Folder(q.source) + f.Name
+	footer := q.footers.get(name)
+	if footer == nil {
+		err := q.withFile(ctx, f, func(stored destination.File) (err error) {
+			footer, err = rowfile.Open(q.o.Store.Locate(q.source, f.Name), stored, f.Summary)
+			return err
+		})
+		if err != nil {
+			info := history.PartInfo{MinTime: max(f.MinTime, filter.From), MaxTime: min(f.MaxTime, filter.To-1), Rows: f.Rows}
+			return []history.Part{failedPart{info, err}}
+		}
+		footer = footer.With(nil)
+		q.footers.put(name, footer)
+	}
+	parts := footer.Parts(filter)
+	for i, p := range parts {
+		parts[i] = &filePart{query: q, file: f, footer: footer, filter: filter, index: i, info: p.Info()}
+	}
+	return parts
+}
+
+// withFile opens a file for the duration of use.
+func (q *query) withFile(ctx context.Context, f *manifest.File, use func(destination.File) error) error {
+	stored, err := q.o.Store.Files().Open(ctx, manifest.Folder(q.source)+f.Name)
+	if err == nil {
+		closeFile := sync.OnceFunc(func() { _ = stored.Close() }) // the file was only read
+		defer closeFile()
+		defer context.AfterFunc(ctx, closeFile)() // ends a read from a bucket that hangs
+		err = use(stored)
+	} else {
+		err = &history.FileError{Name: q.o.Store.Locate(q.source, f.Name), Err: q.explainMissing(ctx, f, err)}
+	}
+	switch failed, ok := errors.AsType[*history.FileError](err); {
+	case !ok:
+	case ctx.Err() != nil:
+		return ctx.Err() // the file is not to blame
+	case q.o.OnDamage != nil && (errors.Is(failed, rowfile.ErrDamaged) || errors.Is(failed, fs.ErrNotExist)):
+		q.o.OnDamage(q.source, failed)
+	}
+	return err
+}
+
+// explainMissing tells a lost file from a file that another node has replaced during a long query.
+func (q *query) explainMissing(ctx context.Context, f *manifest.File, err error) error {
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if m, _ := q.loadManifest(ctx); m != nil && !slices.ContainsFunc(m.Files, func(listed manifest.File) bool { return listed.Name == f.Name }) {
+		return errors.New("the file was merged or expired while the query ran; run the query again")
+	}
+	return fmt.Errorf("the file is missing%.0w", err)
+}
+
+// filePart is a part of a file that is open only during a scan.
+type filePart struct {
+	query  *query
+	file   *manifest.File
+	footer *rowfile.File
+	filter history.Filter
+	index  int // among the footer's parts for the filter
+	info   history.PartInfo
+}
+
+func (p *filePart) Info() history.PartInfo { return p.info }
+
+func (p *filePart) Scan(ctx context.Context, visit func(*history.Batch) error) error {
+	return p.query.withFile(ctx, p.file, func(stored destination.File) error {
+		return p.footer.With(stored).Parts(p.filter)[p.index].Scan(ctx, visit)
+	})
+}

@@ -1,0 +1,153 @@
+package reader
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/manifest"
+)
+
+// A batch of the log's rows ends at either limit.
+const batchRows, batchBytes = 1024, 512 << 10
+
+// logPart is the offsets [from, to) of one partition.
+type logPart struct {
+	query     *query
+	partition int32
+	from, to  int64
+	info      history.PartInfo
+}
+
+func (p *logPart) Info() history.PartInfo { return p.info }
+
+func (p *logPart) Scan(ctx context.Context, visit func(*history.Batch) error) error {
+	var batch history.Batch
+	// The batch gets copies, because a few small rows could otherwise keep many fetches in memory.
+	var text []byte
+	keep := func(value []byte) []byte {
+		text = append(text, value...)
+		return text[len(text)-len(value) : len(text) : len(text)]
+	}
+	columns := p.query.filter.Columns
+	err := p.rows(ctx, columns, func(row *history.Row) error {
+		kept := history.Row{Time: row.Time, Partition: row.Partition, Offset: row.Offset}
+		kept.Key, kept.Module, kept.Properties, kept.Body = keep(row.Key), keep(row.Module), keep(row.Properties), keep(row.Body)
+		if batch.Append(&kept); batch.Len < batchRows && len(text) < batchBytes {
+			return nil
+		}
+		err := visit(&batch)
+		batch.Reset()
+		text = text[:0]
+		return err
+	})
+	if err != nil || batch.Len == 0 {
+		return err
+	}
+	return visit(&batch)
+}
+
+// rows calls visit with the matching rows. The log's retention may pass the part while the snapshot
+// is open. Without a history those records have expired, and otherwise newer files have them.
+func (p *logPart) rows(ctx context.Context, columns history.Columns, visit func(*history.Row) error) error {
+	q, next := p.query, p.from
+	wanted := func(r *eventlog.Record) bool {
+		next = r.Offset + 1
+		if at := r.Timestamp.UnixMilli(); at < q.filter.From || at >= q.filter.To {
+			return false
+		}
+		_, found := slices.BinarySearch(q.filter.Keys, string(r.Key))
+		return found || q.filter.Keys == nil
+	}
+	for {
+		err := q.view.Scan(ctx, p.partition, next, p.to, columns, wanted, visit)
+		if err == nil {
+			return nil
+		}
+		start, err := q.view.StartAfter(ctx, p.partition, next, err)
+		if err == nil && q.pin != nil {
+			err = p.rowsFromFiles(ctx, next, min(start, p.to), columns, visit)
+		}
+		if err != nil {
+			return err
+		}
+		next = start
+	}
+}
+
+// rowsFromFiles reads a range of offsets from the files that were written since the snapshot was taken.
+func (p *logPart) rowsFromFiles(ctx context.Context, from, to int64, columns history.Columns, visit func(*history.Row) error) error {
+	q := p.query
+	pin := q.o.Store.Pin(q.source)
+	defer pin.Release()
+	m, err := q.loadManifest(ctx)
+	if err != nil {
+		return err
+	}
+	if m == nil && q.manifest == nil { // the history has still not begun
+		return nil
+	}
+	known := cmp.Or(q.manifest, &manifest.Manifest{})
+	if !p.isCopied(known, m, to) {
+		return fmt.Errorf("the log's retention deleted records of %s while the query ran, and the history does not have them; run the query again", q.source)
+	}
+	filter := q.filter
+	filter.Columns = columns | history.Time | history.Partition | history.Offset
+	// An earlier topic of the same name may have rows with the same offsets, but those are older.
+	filter.From = max(filter.From, min(p.info.MinTime, q.resumed.Position.Through))
+	files := slices.DeleteFunc(filesFor(m, filter), func(f manifest.File) bool {
+		name, _ := manifest.ParseFileName(f.Name)
+		return name.Number < known.Number
+	})
+	pin.Narrow(files)
+	parts := q.fileParts(ctx, files, filter)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	inRange := func(row *history.Row) error {
+		if row.Partition != p.partition || row.Offset < from || row.Offset >= to {
+			return nil
+		}
+		return visit(row)
+	}
+	sortParts(parts)
+	if len(filter.Keys) == 1 {
+		return Ordered(ctx, &history.Snapshot{Parts: parts}, OrderedOptions{}, inRange)
+	}
+	for _, part := range parts {
+		if err := part.Scan(ctx, func(b *history.Batch) error { return eachRow(b, inRange) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isCopied reports whether the manifest m has all of the part's records before an offset. known is the
+// manifest of the snapshot.
+func (p *logPart) isCopied(known, m *manifest.Manifest, before int64) bool {
+	if m == nil {
+		return false
+	}
+	q := p.query
+	position, _ := m.PositionIn(q.view.TopicID())
+	through := q.resumed.Position.Through
+	lostSince := slices.ContainsFunc(m.Gaps, func(g manifest.Gap) bool {
+		return g.Cause == manifest.LogRetention && g.To > through && !slices.Contains(known.Gaps, g)
+	})
+	expiredSince := m.Begin.Cause != manifest.NothingOlder && m.Begin.Time > max(through, known.Begin.Time)
+	return int(p.partition) < len(position.Next) && position.Next[p.partition] >= before && !lostSince && !expiredSince
+}
+
+func eachRow(b *history.Batch, visit func(*history.Row) error) error {
+	var row history.Row
+	for i := range b.Len {
+		row = b.Row(i)
+		if err := visit(&row); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,187 @@
+package reader
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/logsource"
+	"github.com/gemello/gemello/persistence/history/manifest"
+)
+
+// manifestTimeout is how long a query waits for a location that does not answer.
+const manifestTimeout = 15 * time.Second
+
+// Options configure a [Reader]. At least one of Log and Store is required.
+type Options struct {
+	Log   *eventlog.Log   // if nil, only files are read
+	Hub   string          // the hub's name
+	Store *manifest.Store // if nil, only the log is read
+	// HasHistory reports whether a source's files are to be read. If it is nil, any files are read.
+	HasHistory func(ctx context.Context, source string) (bool, error)
+	// OnDamage is called when a query finds that a file of the history is missing or damaged. It may
+	// be nil, and may be called from several goroutines.
+	OnDamage func(source string, e *history.FileError)
+	// CacheBytes limits the memory of cached footers; 0 is 16 MiB.
+	CacheBytes int64
+}
+
+// Reader implements [history.Reader]. It is safe for concurrent use, and holds no file open between
+// scans. Each running scan holds a few MiB, so the caller must limit their number.
+type Reader struct {
+	o       Options
+	footers *footerCache
+}
+
+var _ history.Reader = (*Reader)(nil)
+
+// New returns a reader. It does no I/O.
+func New(o Options) *Reader {
+	return &Reader{o: o, footers: newFooterCache(cmp.Or(o.CacheBytes, 16<<20))}
+}
+
+// Open implements [history.Reader]. If the source has neither a topic nor files, the error wraps
+// [eventlog.ErrNoTopic].
+func (r *Reader) Open(ctx context.Context, source string, f history.Filter) (*history.Snapshot, error) {
+	q := &query{Reader: r, source: source, filter: f}
+	snapshot := &history.Snapshot{Close: func() {}}
+	hasHistory := r.o.Store != nil
+	if hasHistory && r.o.HasHistory != nil {
+		var err error
+		if hasHistory, err = r.o.HasHistory(ctx, source); err != nil {
+			return nil, err
+		}
+	}
+	if hasHistory {
+		q.pin = r.o.Store.Pin(source)
+		snapshot.Close = q.pin.Release
+	}
+	if err := q.fill(ctx, snapshot); err != nil {
+		snapshot.Close()
+		return nil, fmt.Errorf("cannot read the past of %s: %w", source, err)
+	}
+	sortParts(snapshot.Parts)
+	return snapshot, nil
+}
+
+func sortParts(parts []history.Part) {
+	slices.SortStableFunc(parts, func(a, b history.Part) int { return cmp.Compare(a.Info().MinTime, b.Info().MinTime) })
+}
+
+// query is what the parts of a snapshot share.
+type query struct {
+	*Reader
+	source string
+	filter history.Filter
+	pin    *manifest.Pin // nil if the source has no history
+
+	manifest   *manifest.Manifest // nil if no files are read
+	unreadable error              // why the manifest could not be loaded
+	view       *logsource.View    // nil if the log is not read
+	resumed    logsource.Resumed
+}
+
+func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
+	if err := q.locate(ctx); err != nil {
+		return err
+	}
+	var files []manifest.File
+	if q.manifest != nil {
+		files = filesFor(q.manifest, q.filter)
+	}
+	if q.pin != nil {
+		q.pin.Narrow(files)
+	}
+	s.Parts = q.fileParts(ctx, files, q.filter)
+	begin := q.resumed.Begin
+	if q.view != nil {
+		parts, logBegin, err := q.logParts(ctx)
+		if err != nil {
+			return err
+		}
+		if s.Parts = append(s.Parts, parts...); q.manifest == nil {
+			begin = logBegin
+		}
+		for _, p := range parts {
+			if begin.Cause == manifest.NothingOlder && !q.view.Devices { // a producer may have dated records back
+				begin.Time = min(begin.Time, p.Info().MinTime)
+			}
+		}
+	}
+	switch {
+	case q.unreadable == nil:
+		s.Warnings = q.warnings(begin)
+	case q.filter.From < begin.Time:
+		// The log answers a recent range alone. Any other range needs the files.
+		s.Parts = append(s.Parts, failedPart{history.PartInfo{MinTime: q.filter.From, MaxTime: min(begin.Time, q.filter.To) - 1}, q.unreadable})
+	}
+	return ctx.Err()
+}
+
+// locate loads the manifest, and then looks at the log. In the other order, the manifest could have
+// records beyond the ends that were seen.
+func (q *query) locate(ctx context.Context) error {
+	for try := 0; ; try++ {
+		if q.pin != nil {
+			q.manifest, q.unreadable = q.loadManifest(ctx)
+		}
+		q.view, q.resumed = nil, logsource.Resumed{}
+		if q.manifest != nil {
+			q.resumed.Begin = q.manifest.Begin
+		}
+		if q.o.Log == nil {
+			return q.unreadable
+		}
+		_, now := q.o.Log.Now()
+		view, err := logsource.Look(ctx, q.o.Log, q.o.Hub, q.source, now.UnixMilli())
+		if errors.Is(err, eventlog.ErrNoTopic) && q.manifest != nil {
+			return nil
+		}
+		if q.view = view; err != nil || q.manifest == nil {
+			return err
+		}
+		// If the log has passed the manifest, a newer manifest may have the missing records.
+		if q.resumed, err = view.Resume(ctx, q.manifest, false); err != nil || q.resumed.Lost == 0 || try == 2 {
+			return err
+		}
+	}
+}
+
+// loadManifest returns nil if the source's history has not begun.
+func (q *query) loadManifest(ctx context.Context) (*manifest.Manifest, error) {
+	ctx, cancel := context.WithTimeout(ctx, manifestTimeout)
+	defer cancel()
+	m, _, err := q.o.Store.Load(ctx, q.source)
+	if m == nil || len(m.Positions) == 0 && len(m.Files) == 0 {
+		return nil, err
+	}
+	return m, nil
+}
+
+func filesFor(m *manifest.Manifest, filter history.Filter) (files []manifest.File) {
+	for _, f := range m.Files {
+		if f.MaxTime >= filter.From && f.MinTime < filter.To {
+			files = append(files, f)
+		}
+	}
+	return files
+}
+
+// noBegin is a begin that lies before every range.
+var noBegin = manifest.Begin{Time: math.MinInt64}
+
+// failedPart stands for rows that cannot be read.
+type failedPart struct {
+	info history.PartInfo
+	err  error
+}
+
+func (p failedPart) Info() history.PartInfo { return p.info }
+
+func (p failedPart) Scan(context.Context, func(*history.Batch) error) error { return p.err }

@@ -1,0 +1,60 @@
+package reader
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/manifest"
+)
+
+// maxGapWarnings limits the warnings about gaps. The last one covers all further gaps.
+const maxGapWarnings = 5
+
+func (q *query) warnings(begin manifest.Begin) (all []history.Warning) {
+	if begin.Cause != "" && q.filter.From < begin.Time {
+		all = append(all, history.Warning{Code: history.BeginsLater, Message: q.explainBegin(begin)})
+	}
+	if q.manifest == nil {
+		return all
+	}
+	known := manifest.Manifest{Gaps: q.manifest.Gaps}
+	known.AddGaps(q.resumed.Gaps...)
+	gaps := slices.DeleteFunc(known.Gaps, func(g manifest.Gap) bool { return g.To < q.filter.From || g.From >= q.filter.To })
+	for i, g := range gaps {
+		message := fmt.Sprintf("records between %s and %s may be missing, because ", text(g.From), text(g.To+999))
+		switch {
+		case i == maxGapWarnings-1 && len(gaps) > maxGapWarnings:
+			message = fmt.Sprintf("the history has %d more gaps between %s and %s", len(gaps)-i, text(g.From), text(gaps[len(gaps)-1].To+999))
+			return append(all, history.Warning{Code: history.Gap, Message: message})
+		case g.Cause == manifest.LogRetention:
+			message += "the log's retention deleted them before they were copied to the history"
+		case q.source == history.Devices:
+			message += "the hub was restored before they were copied to the history"
+		default:
+			message += "the topic was created again, or the hub was restored, before they were copied to the history"
+		}
+		all = append(all, history.Warning{Code: history.Gap, Message: message})
+	}
+	return all
+}
+
+func (q *query) explainBegin(begin manifest.Begin) string {
+	at := text(begin.Time)
+	switch {
+	case begin.Cause == manifest.NothingOlder:
+		return "the range begins before the history does: there are no records before " + at
+	case q.manifest == nil:
+		return fmt.Sprintf("the range begins before the log does: records before %s may be missing, because %s has no history that keeps them longer", at, q.source)
+	case begin.Cause == manifest.Expired:
+		return fmt.Sprintf("the range begins before the history does: records before %s have expired", at)
+	case begin.Cause == manifest.SizeLimit:
+		return fmt.Sprintf("the range begins before the history does: records before %s were deleted to stay within history.max_bytes", at)
+	default:
+		return fmt.Sprintf("the range begins before the history does: records before %s may be missing, because the log no longer had them when the history began", at)
+	}
+}
+
+// text writes a time to the second, in a form that --from accepts.
+func text(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }

@@ -1,0 +1,73 @@
+package recorder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/gemello/gemello/persistence/history/manifest"
+)
+
+// Flush copies all records of this node's sources that are committed now.
+func (r *Recorder) Flush(ctx context.Context) error { return r.flush(ctx, false) }
+
+// Seal is [Recorder.Flush] for a hub that stops and accepts no more records. If the hub is then
+// restored from a backup, its history has no gap. Run must have returned.
+func (r *Recorder) Seal(ctx context.Context) error { return r.flush(ctx, true) }
+
+func (r *Recorder) flush(ctx context.Context, seal bool) error {
+	return r.copyTurn.do(ctx, func() (err error) {
+		for _, w := range r.assign(r.o.Sources()) {
+			err = errors.Join(err, r.withSession(ctx, w, func(ctx context.Context, s *session) (err error) {
+				for caughtUp := false; !caughtUp && err == nil; signal(r.wakeTidier) {
+					caughtUp, err = s.copyRound(ctx)
+				}
+				if err == nil && seal {
+					err = s.commit(ctx, func(m *manifest.Manifest) { m.Sealed = true })
+				}
+				return err
+			}))
+		}
+		return err
+	})
+}
+
+// Compact flushes, and then merges all files into the folders of their days, as if today were over.
+// Later rows of today get further files. Compact also removes the files that are no longer needed.
+func (r *Recorder) Compact(ctx context.Context) error {
+	if err := r.Flush(ctx); err != nil {
+		return err
+	}
+	for _, w := range r.currentWorkers() {
+		for more := true; more; {
+			var err error
+			if more, err = r.tidy(ctx, w, true); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Delete deletes the history of a source, which [Options.Sources] must no longer return. Any node may
+// call it. A small manifest remains, which keeps a frozen writer from bringing the history back.
+// After an error, Delete may be called again.
+func (r *Recorder) Delete(ctx context.Context, source string) error {
+	err := r.copyTurn.do(ctx, func() error {
+		r.dismiss(source)
+		defer r.metrics.end(source)
+		s, err := r.open(ctx, source, toDelete)
+		if s == nil {
+			return err
+		}
+		defer s.close()
+		if err := s.commit(ctx, nil); err != nil {
+			return err
+		}
+		return s.removeFiles(ctx, s.current.Number)
+	})
+	if err != nil {
+		return fmt.Errorf("cannot delete the history of %s: %w", source, err)
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package recorder
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+const entryVersion = 1
+
+// entry says which manifest was last allowed to be published (docs/internals/formats/history.md).
+type entry struct {
+	Version int   `json:"version"`
+	Number  int64 `json:"number"`
+	// Location is where the source has had files, or empty if it has none.
+	Location string `json:"location,omitempty"`
+}
+
+// ledger hands out the numbers of a source's manifests, to the newest writer only. A nil ledger
+// allows everything; [Import] has no log.
+type ledger struct {
+	term  *eventlog.Term
+	topic string
+	key   []byte
+}
+
+// openLedger fences all earlier ledgers of the source, and returns the last entry that any of them
+// committed. The entry is zero if there is none.
+func openLedger(ctx context.Context, o *Options, source string) (l *ledger, last entry, err error) {
+	if o.Log == nil {
+		return nil, last, nil
+	}
+	spec := eventlog.SinkFilesTopic(o.Hub)
+	if err := o.Log.EnsureTopics(ctx, spec); err != nil {
+		return nil, last, err
+	}
+	term, err := o.Log.NewTerm(ctx, o.Hub+".h."+source, eventlog.TermOptions{})
+	if err != nil {
+		return nil, last, err
+	}
+	l = &ledger{term: term, topic: spec.Name, key: []byte("history." + source)}
+	r, found, err := o.Log.LastByKey(ctx, l.topic, 0, l.key)
+	if err == nil && found && (json.Unmarshal(r.Value, &last) != nil || last.Version != entryVersion) {
+		err = fmt.Errorf("cannot decode offset %d of topic %s; if a newer version of gemello wrote it, upgrade this node", r.Offset, l.topic)
+	}
+	if err != nil {
+		l.close()
+		return nil, last, fmt.Errorf("cannot read the number of the history's manifest: %w", err)
+	}
+	return l, last, nil
+}
+
+func (l *ledger) commit(ctx context.Context, e entry) error {
+	if l == nil {
+		return nil
+	}
+	e.Version = entryVersion
+	value, err := json.Marshal(e)
+	if err == nil {
+		err = l.term.Commit(ctx, []eventlog.Record{{Topic: l.topic, Key: l.key, Value: value}})
+	}
+	if err != nil {
+		return fmt.Errorf("cannot store the number of the history's manifest in the log: %w", err)
+	}
+	return nil
+}
+
+func (l *ledger) close() {
+	if l != nil {
+		l.term.Close()
+	}
+}

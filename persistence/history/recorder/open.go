@@ -1,0 +1,150 @@
+package recorder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history/logsource"
+	"github.com/gemello/gemello/persistence/history/manifest"
+)
+
+// sessionStride is how far a new session raises the manifest's number. A writer with another log
+// checks the location before each commit, so it cannot get that far unnoticed.
+const sessionStride = 1000
+
+// purpose says why a session is opened.
+type purpose int
+
+const (
+	toRecord purpose = iota // for the first time since this node was given the source
+	toRecordAgain
+	toDelete
+)
+
+// open begins a session and publishes its first manifest. With toDelete, it returns nil if the
+// source has no history.
+func (r *Recorder) open(ctx context.Context, source string, why purpose) (*session, error) {
+	ledger, last, err := openLedger(ctx, &r.o, source)
+	if err != nil {
+		return nil, err
+	}
+	s := &session{Recorder: r, source: source, ledger: ledger, writing: map[string]bool{}, unswept: true}
+	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	if err := s.takeOver(ctx, last, why); err != nil || s.current == nil {
+		s.close()
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *session) takeOver(ctx context.Context, last entry, why purpose) error {
+	store := s.o.Store
+	base, newest, err := store.Load(ctx, s.source)
+	if err != nil || base == nil && why == toDelete {
+		return err
+	}
+	// Every manifest that was written through this log has a number that the ledger has seen.
+	foreign := last.Number > 0 && manifest.NumberOf(newest) > last.Number
+	if foreign && why == toRecordAgain {
+		return fmt.Errorf("another copy of this hub, such as one that was restored from a backup, now writes the history in %s; "+
+			"stop that copy or give it another history.location, and then restart this node", store.Locate(s.source, ""))
+	}
+	var now int64
+	s.opened, now = s.o.now()
+	m := &manifest.Manifest{Hub: store.HubID(), Source: s.source}
+	switch {
+	case why == toDelete:
+		m.Deleted = true
+	case base == nil:
+		err = s.beginAtEmptyLocation(ctx, m, last, now)
+	case base.Deleted:
+		err = s.removeFiles(ctx, base.Number) // the deletion may have been interrupted
+	default:
+		m = base.Clone()
+		// A restart or a failover counts as uptime. A longer pause cannot be told from a clock that was set.
+		s.openedUptime = m.Uptime + min(max(now-m.Time, 0), s.o.Hour.Milliseconds())
+		for i := range m.Files {
+			m.Files[i].Damaged = false // the operator may have restored the file
+		}
+		if newest != base.Name() {
+			s.o.Logger.Warn("the newest manifest of the history is damaged, so the history continues from the previous manifest", "file", store.Locate(s.source, newest))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	m.Number, m.Writer = max(last.Number, manifest.NumberOf(newest))+sessionStride, manifest.RandomID()
+	var lost int64
+	if !m.Deleted && s.o.Log != nil {
+		if lost, err = s.findPosition(ctx, m, foreign, now); err != nil {
+			return err
+		}
+	}
+	// This fails on a full disk, where the session is still needed to delete old files.
+	_ = store.Files().Prepare(ctx, manifest.FilePrefix(s.source))
+	if err := s.publish(ctx, m, newest); err != nil {
+		return err
+	}
+	s.reportLost(lost)
+	s.current, s.through = m, m.Current().Through
+	return nil
+}
+
+// beginAtEmptyLocation prepares the first manifest of a location. If the location was emptied or
+// unmounted, waiting would lose the records that the log still has, so the history begins again
+// and warns. Should the old files come back, the next session continues from their manifest.
+func (s *session) beginAtEmptyLocation(ctx context.Context, m *manifest.Manifest, last entry, now int64) error {
+	store := s.o.Store
+	files, err := store.Files().List(ctx, manifest.Folder(s.source)+"date=")
+	if err != nil {
+		return err
+	}
+	for _, f := range files {
+		if _, ok := manifest.ParseFileName(strings.TrimPrefix(f.Name, manifest.Folder(s.source))); ok {
+			return fmt.Errorf("%s has history files but no manifest; restore its folder _manifests, or move the files away to begin a new history", store.Locate(s.source, ""))
+		}
+	}
+	if last.Location == store.Files().Locate("") {
+		m.Restarted = now
+		s.o.Logger.Warn("the files of the history have disappeared, so the history begins again with the records in the log; check that the location is mounted",
+			"location", store.Locate(s.source, ""))
+	}
+	return nil
+}
+
+// findPosition makes the manifest continue in the source's present topic, and returns how many
+// offsets were lost.
+func (s *session) findPosition(ctx context.Context, m *manifest.Manifest, suspect bool, now int64) (lost int64, err error) {
+	view, err := logsource.Look(ctx, s.o.Log, s.o.Hub, s.source, now)
+	if errors.Is(err, eventlog.ErrNoTopic) {
+		return 0, nil // the files still expire, and the topic may be created later
+	}
+	if err != nil {
+		return 0, err
+	}
+	resumed, err := view.Resume(ctx, m, suspect)
+	if err != nil {
+		return 0, err
+	}
+	applyResumed(m, resumed)
+	return resumed.Lost, nil
+}
+
+func applyResumed(m *manifest.Manifest, r logsource.Resumed) {
+	if len(m.Positions) == 0 {
+		m.Begin = r.Begin
+	}
+	m.Sealed = false
+	m.SetPosition(r.Position)
+	m.AddGaps(r.Gaps...)
+}
+
+func (s *session) reportLost(offsets int64) {
+	if offsets > 0 {
+		s.metrics.lost.WithLabelValues(s.source).Add(float64(offsets))
+		s.o.Logger.Warn("the log deleted records before they were copied to the history", "source", s.source, "records", offsets)
+	}
+}

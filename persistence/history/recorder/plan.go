@@ -1,0 +1,120 @@
+package recorder
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/gemello/gemello/persistence/history/manifest"
+)
+
+// merge says which files become one file of a level.
+type merge struct {
+	inputs []manifest.File
+	level  manifest.Level
+}
+
+// planMerge returns the next merge, or false if none is due. All records before the time through
+// have been copied. With force, every day counts as finished.
+//
+// A row is rewritten at most twice: into a file of its hour, and into a file of its day. An hour or a
+// day that is too large for one merge gets several files, each for a part of its time.
+func (o *Options) planMerge(m *manifest.Manifest, through, uptime int64, force bool) (merge, bool) {
+	var open []manifest.File
+	finishedAt := map[int64]int64{} // by day, the manifest at which its first final file was begun
+	for _, f := range m.Files {
+		if f.Level != manifest.Final {
+			if !f.Damaged {
+				open = append(open, f)
+			}
+		} else if name, _ := manifest.ParseFileName(f.Name); finishedAt[f.Day] == 0 || name.Number < finishedAt[f.Day] {
+			finishedAt[f.Day] = name.Number
+		}
+	}
+	slices.SortStableFunc(open, func(a, b manifest.File) int { return cmp.Compare(o.dateOf(&a), o.dateOf(&b)) })
+	// The margin is for records that are in flight at midnight, and for the results of the last windows.
+	margin := o.Hour.Milliseconds() / 6
+	for _, day := range runs(open, func(f *manifest.File) int64 { return f.Day }) {
+		if start := day[0].Day; force || through >= start+o.Day.Milliseconds()+margin {
+			inputs, full := o.firstInputs(day)
+			// Rows that arrive for a finished day wait for a day, so that they do not each get a file.
+			waited := slices.ContainsFunc(day, func(f manifest.File) bool {
+				name, _ := manifest.ParseFileName(f.Name)
+				return finishedAt[start] == 0 || name.Number < finishedAt[start] || uptime-f.Uptime >= o.Day.Milliseconds()
+			})
+			if force || full || waited {
+				return merge{inputs, manifest.Final}, true
+			}
+			continue
+		}
+		copied := slices.DeleteFunc(day, func(f manifest.File) bool { return f.Level != manifest.Copied })
+		hourOf := func(f *manifest.File) int64 { return floor(o.dateOf(f), o.Hour) }
+		for _, hour := range runs(copied, hourOf) {
+			over := through >= hourOf(&hour[0])+o.Hour.Milliseconds()
+			for len(hour) > 0 {
+				inputs, full := o.firstInputs(hour)
+				if len(inputs) > 1 && (full || over) {
+					return merge{inputs, manifest.Hourly}, true
+				}
+				hour = hour[len(inputs):]
+			}
+		}
+	}
+	return merge{}, false
+}
+
+// firstInputs returns the first files, as many as one merge takes, and whether others remain.
+func (o *Options) firstInputs(files []manifest.File) (inputs []manifest.File, full bool) {
+	n, bytes := 1, files[0].Bytes
+	for ; n < min(len(files), maxFanIn) && bytes+files[n].Bytes <= o.mergedBytes(); n++ {
+		bytes += files[n].Bytes
+	}
+	return files[:n], n < len(files)
+}
+
+// runs splits files wherever the key changes.
+func runs(files []manifest.File, key func(*manifest.File) int64) (all [][]manifest.File) {
+	for len(files) > 0 {
+		n := 1
+		for n < len(files) && key(&files[n]) == key(&files[0]) {
+			n++
+		}
+		all, files = append(all, files[:n]), files[n:]
+	}
+	return all
+}
+
+// planExpiry returns the files of m that must go, with the reason for each. others are the manifests
+// of the other sources, which share the size limit and delete their own files.
+func (o *Options) planExpiry(m *manifest.Manifest, others []*manifest.Manifest, keep, now, uptime int64) map[string]manifest.Cause {
+	expired := map[string]manifest.Cause{}
+	var kept []*manifest.File
+	for i := range m.Files {
+		// Both ages must agree, or a clock that is set ahead would delete the whole history.
+		if f := &m.Files[i]; keep > 0 && now-o.dateOf(f) > keep && uptime-f.Uptime > keep {
+			expired[f.Name] = manifest.Expired
+		} else {
+			kept = append(kept, f)
+		}
+	}
+	own := make(map[*manifest.File]bool, len(kept))
+	for _, f := range kept {
+		own[f] = true
+	}
+	for _, other := range others {
+		for i := range other.Files {
+			kept = append(kept, &other.Files[i])
+		}
+	}
+	slices.SortFunc(kept, func(a, b *manifest.File) int { // newest first, and in the same order on all nodes
+		return cmp.Or(cmp.Compare(o.dateOf(b), o.dateOf(a)), cmp.Compare(b.Name, a.Name))
+	})
+	var bytes, count int64
+	for _, f := range kept {
+		if bytes += f.Bytes; own[f] {
+			if count++; bytes > o.MaxBytes || count > maxFiles {
+				expired[f.Name] = manifest.SizeLimit
+			}
+		}
+	}
+	return expired
+}
