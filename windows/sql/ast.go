@@ -6,6 +6,7 @@ import "github.com/gemello/gemello/windows"
 type script struct {
 	tables     []*createTable
 	statements []*statement
+	ordering   *ordering // of the result of a finite script
 }
 
 type createTable struct {
@@ -39,10 +40,13 @@ type selectStmt struct {
 	// keeps duplicates, as UNION ALL does.
 	union bool
 	top   *intLit
-	items []selectItem
-	into  *nameRef
-	from  *sourceItem
-	joins []*join
+	// distinct and ordering are only in finite scripts.
+	distinct bool
+	ordering ordering
+	items    []selectItem
+	into     *nameRef
+	from     *sourceItem
+	joins    []*join
 	// applies multiply each record, one after the other.
 	applies []*applyClause
 	// parts is how many queries aggregate into the same groups, where there are windows over a
@@ -145,11 +149,12 @@ const (
 	hopping
 	sliding
 	session
-	snapshot // GROUP BY System.Timestamp(): all that has one time, a window of one tick
+	snapshot   // GROUP BY System.Timestamp(): all that has one time, a window of one tick
+	wholeRange // of a finite query that aggregates without a window
 )
 
 func (k windowKind) String() string {
-	return [...]string{"TumblingWindow", "HoppingWindow", "SlidingWindow", "SessionWindow", "System.Timestamp"}[k]
+	return [...]string{"TumblingWindow", "HoppingWindow", "SlidingWindow", "SessionWindow", "System.Timestamp", "WholeRange"}[k]
 }
 
 type windowDef struct {

@@ -35,7 +35,7 @@ func (c *compiler) inputColumn(x *columnRef) (code, error) {
 	}
 	path := x.path
 	if at >= 0 && len(path) == 1 { // the usual case, which a join evaluates for every pair
-		return varying(func(e *Env) windows.Value { return e.row[at] }), nil
+		return code{eval: func(e *Env) windows.Value { return e.row[at] }, input: at + 1}, nil
 	}
 	if at >= 0 {
 		return varying(func(e *Env) windows.Value { return e.member(e.row[at], path[1:]) }), nil

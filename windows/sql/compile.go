@@ -52,6 +52,9 @@ type Options struct {
 	Assume bool
 	// Rules is the version of the rules that gives the script its meaning; 0 is the newest.
 	Rules windows.Rules
+	// Finite says that the script reads a range of records that has an end. The script has one result,
+	// and may use aggregates without a window, SELECT DISTINCT, ORDER BY, TOP and LIMIT.
+	Finite bool
 }
 
 // Compile turns a script into the plans of its outputs, in their order: one for each SELECT,
@@ -67,7 +70,7 @@ func Compile(text string, o Options) ([]*Query, error) {
 
 // script parses and compiles a script. A compilation can do that only once.
 func (u *compilation) script(text string) ([]*Query, error) {
-	s, errs := parse(text)
+	s, errs := parseAs(text, u.o.Finite)
 	if len(errs) > 0 {
 		return nil, (&faults{list: errs}).err()
 	}
@@ -100,6 +103,11 @@ func (u *compilation) script(text string) ([]*Query, error) {
 	}
 	if err := u.faults.err(); err != nil {
 		return nil, err
+	}
+	if s.ordering != nil {
+		for _, q := range queries {
+			q.order(s.ordering)
+		}
 	}
 	u.finish(queries)
 	return queries, nil

@@ -60,6 +60,9 @@ func (c *compiler) call(x *call) (code, error) {
 	case atTimeZone:
 		return c.atTimeZone(x)
 	case "System.Timestamp":
+		if !c.windowed {
+			c.q.needs |= NeedsArrival
+		}
 		return code{eval: func(e *Env) windows.Value { return windows.DatetimeOf(e.Timestamp) }, on: c.onTime()}, nil
 	case "System.WindowStart", "System.WindowEnd":
 		if !c.windowed {

@@ -18,6 +18,8 @@ type code struct {
 	// result is 1 + the aggregate, and key 1 + the group key, that the expression is, 0 for
 	// all others.
 	result, key int
+	// input is 1 + the column of the input's rows that the expression is, 0 for all others.
+	input int
 }
 
 // dependence says what a value can change with.

@@ -46,17 +46,15 @@ func (c *compiler) group(s *selectStmt) error {
 	case slices.ContainsFunc(s.group, func(g groupItem) bool { return isUnknown(g.expr) }):
 		return nil // the call has its own error, and may be a misspelled window
 	case len(s.group) > 0:
-		return errorAt(s.group[0].pos, "TumblingWindow(…) or HoppingWindow(…) among its items", "GROUP BY has no window")
-	case s.grace != nil:
-		return errorAt(s.grace.pos, "", "GRACE requires GROUP BY with a window")
-	case s.bounds != nil:
-		return errorAt(*s.bounds, "", "WINDOW BOUNDS requires GROUP BY with a window")
+		return errorAt(s.group[0].pos, "", "GROUP BY has no window; add TumblingWindow(…) or HoppingWindow(…) to its items, "+orPast)
 	default:
-		return nil
+		return s.needsWindow()
 	}
 	c.nameWindow(window)
 	var err error
 	switch {
+	case window.kind == wholeRange:
+		return c.total(s)
 	case window.isKeyed():
 		err = c.keyedWindow(s, window)
 	case window.kind == snapshot:
@@ -185,7 +183,7 @@ func (c *compiler) origin() windows.Tick {
 }
 
 func (c *compiler) warnIfLong(w *windowDef, length windows.Tick) {
-	if length > recommendedSpan {
+	if length > recommendedSpan && !c.o.Finite {
 		c.warn(w.pos, "the window is longer than 7 days, and the hub has to keep its state for all of that time")
 	}
 }

@@ -76,6 +76,7 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 			return 0, err
 		}
 	}
+	c.q.needs |= NeedsArrival | NeedsPosition
 	newest, nulls := name == "LASTVALUE", len(by) > 0
 	ofOperator := c.q.HasOperator() // its rows know their records; stored lists of other rows have no such part
 	orders := make([]listOrder, len(by))

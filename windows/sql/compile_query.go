@@ -87,6 +87,7 @@ func (c *compiler) query(s *selectStmt) {
 	if s.where != nil {
 		q.Where = c.compileCondition(s.where)
 		q.equality = c.equality(s.where)
+		c.want(s.where)
 	}
 	c.faults.add(c.group(s))
 	c.partitioned(s)
@@ -100,6 +101,7 @@ func (c *compiler) query(s *selectStmt) {
 			}
 		}
 		q.Having = c.compileCondition(s.having)
+		c.want(s.having)
 	}
 }
 
@@ -124,7 +126,7 @@ func boundTo(names map[string]string, name string) (topic string, bound bool) {
 // refuse reports the clauses of a query that can't run yet.
 func (c *compiler) refuse(s *selectStmt) {
 	if s.top != nil {
-		c.faults.add(unsupported(s.top.pos, "TOP", "to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)"))
+		c.faults.add(errorAt(s.top.pos, "", "TOP is not supported in a pipeline; rank the records of a window with CollectTop(n) OVER (ORDER BY …), "+orPast))
 	}
 	c.refuseTableAsStream(s)
 	if s.emit != nil && s.emit.early {

@@ -26,8 +26,8 @@ func TestCompileErrors(t *testing.T) {
 	const g = " FROM s GROUP BY deviceId, Tumbling(second, 10)"
 	for _, c := range []struct{ text, want string }{
 		// windows and groups
-		{"SELECT deviceId FROM s GROUP BY deviceId", "line 1, column 33: GROUP BY has no window; expected TumblingWindow(…) or HoppingWindow(…) among its items"},
-		{"SELECT COUNT(*) FROM s GROUP BY DATEPART(hour, System.Timestamp())", "line 1, column 33: GROUP BY has no window; expected TumblingWindow(…) or HoppingWindow(…) among its items"},
+		{"SELECT deviceId FROM s GROUP BY deviceId", "line 1, column 33: GROUP BY has no window; add TumblingWindow(…) or HoppingWindow(…) to its items, or query past records with 'gemello sql'"},
+		{"SELECT COUNT(*) FROM s GROUP BY DATEPART(hour, System.Timestamp())", "line 1, column 33: GROUP BY has no window; add TumblingWindow(…) or HoppingWindow(…) to its items, or query past records with 'gemello sql'"},
 		{"SELECT deviceId" + g + ", Hopping(second, 10, 5)", "line 1, column 65: GROUP BY can have only one window; list several windows in Windows(…)"},
 		{"SELECT 1 FROM s GROUP BY deviceId, Tumbling(second, 0)", "line 1, column 45: the duration Duration(second, 0) is zero or negative; expected a positive number"},
 		{"SELECT 1 FROM s GROUP BY deviceId, Hopping(second, 10, 0)", "line 1, column 56: the duration Duration(second, 0) is zero or negative; expected a positive number"},
@@ -35,15 +35,15 @@ func TestCompileErrors(t *testing.T) {
 		{"SELECT 1 FROM s GROUP BY deviceId, Tumbling(day, 9223372036854775807)", "line 1, column 45: the duration Duration(day, 9223372036854775807) is too long; expected at most 366 days"},
 		{"SELECT 1 FROM s GROUP BY deviceId, Tumbling(day, 1, -400)", "line 1, column 53: the duration Duration(day, -400) is out of range; expected at most 366 days in either direction"},
 		{"SELECT deviceId FROM s TIMESTAMP BY t OVER site GROUP BY deviceId, Tumbling(second, 1)", "line 1, column 44: the OVER key site is missing from GROUP BY; add it there"},
-		{"SELECT COUNT(*) FROM s GROUP BY COUNT(*), Tumbling(second, 1)", "line 1, column 33: the aggregate COUNT is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1)"},
+		{"SELECT COUNT(*) FROM s GROUP BY COUNT(*), Tumbling(second, 1)", "line 1, column 33: the aggregate COUNT is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1); for a total of past records, use 'gemello sql'"},
 		// select list
 		{"SELECT temp" + g, "line 1, column 8: the column temp is neither in GROUP BY nor inside an aggregate; add it to GROUP BY, or use an aggregate such as MAX"},
 		{"SELECT deviceId, temp + MAX(temp)" + g, "line 1, column 18: the column temp is neither in GROUP BY nor inside an aggregate; add it to GROUP BY, or use an aggregate such as MAX"},
 		{"SELECT *" + g, "line 1, column 8: SELECT * is not allowed in a query with GROUP BY; expected grouping columns and aggregates"},
 		{"SELECT s.* FROM s AS t", "line 1, column 8: the source s has an alias, so its name cannot be used here; expected the alias of the source before .*"},
 		{"SELECT a, b AS a FROM s", "line 1, column 11: the query has two columns named a; rename one of them with AS"},
-		{"SELECT COUNT(*) FROM s", "line 1, column 8: the aggregate COUNT is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1)"},
-		{"SELECT a FROM s WHERE SUM(b) > 1", "line 1, column 23: the aggregate SUM is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1)"},
+		{"SELECT COUNT(*) FROM s", "line 1, column 8: the aggregate COUNT is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1); for a total of past records, use 'gemello sql'"},
+		{"SELECT a FROM s WHERE SUM(b) > 1", "line 1, column 23: the aggregate SUM is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1); for a total of past records, use 'gemello sql'"},
 		{"SELECT SUM(MAX(a))" + g, "line 1, column 12: the aggregate MAX cannot be used inside another aggregate; compute it in an earlier step"},
 		{"SELECT SUM(LAG(a) OVER (LIMIT DURATION(second, 1)))" + g, "line 1, column 12: the analytic function LAG cannot be used inside the aggregate SUM; compute LAG in an earlier step"},
 		{"SELECT SUM(*)" + g, "line 1, column 8: SUM cannot take * as its argument; expected a column or another expression"},
@@ -68,7 +68,7 @@ func TestCompileErrors(t *testing.T) {
 		{"SELECT ABS(*) FROM s", "line 1, column 8: * and DISTINCT are allowed only as arguments of COUNT"},
 		{"SELECT DATEADD(fortnight, 1, t) FROM s", "line 1, column 16: fortnight is not a date part; expected year, quarter, month, day, hour, minute, second, millisecond, …"},
 		{"SELECT DATEADD(day, 1, 'soon') FROM s", "line 1, column 24: 'soon' is not a datetime; expected a datetime such as '2024-05-01T12:00:00Z'"},
-		{"SELECT a FROM s HAVING SUM(a) > 1", "line 1, column 24: the aggregate SUM is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1)"},
+		{"SELECT a FROM s HAVING SUM(a) > 1", "line 1, column 24: the aggregate SUM is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1); for a total of past records, use 'gemello sql'"},
 		{"SELECT REGEXMATCH(a, 'x(?=y)') FROM s", "line 1, column 22: REGEXMATCH does not support look-ahead (?=…); expected a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND"},
 		{"SELECT REGEXMATCH(a, '(?<!x)y') FROM s", "line 1, column 22: REGEXMATCH does not support look-behind (?<!…); expected a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND"},
 		{`SELECT REGEXMATCH(a, '(x)\1') FROM s`, `line 1, column 22: REGEXMATCH does not support the back-reference \1; expected a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND`},
@@ -77,7 +77,7 @@ func TestCompileErrors(t *testing.T) {
 		{"SELECT IoTHub.x FROM devices", "line 1, column 8: IoTHub has no field x; expected MessageId, CorrelationId, ConnectionDeviceId, ConnectionDeviceGenerationId, CreationTimeUtc, EnqueuedTime or StreamId"},
 		{"SELECT a" + strings.Repeat(".a", 70) + " FROM s", "line 1, column 8: the column is nested more than 64 levels deep"},
 		// what comes later
-		{"SELECT TOP 5 a FROM s", "line 1, column 12: not supported yet: TOP; to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)"},
+		{"SELECT TOP 5 a FROM s", "line 1, column 12: TOP is not supported in a pipeline; rank the records of a window with CollectTop(n) OVER (ORDER BY …), or query past records with 'gemello sql'"},
 		{"SELECT deviceId" + g + " EMIT EARLY EVERY second, 1", "line 1, column 64: not supported yet: EMIT EARLY; for frequent results over a long period, use a HoppingWindow with a short hop"},
 	} {
 		_, err := Compile(c.text, Options{})

@@ -57,10 +57,14 @@ func isRecord(x expr) bool {
 // place says that an aggregate can stand where x does.
 func (c *compiler) place(x *call, name string) error {
 	switch {
+	case c.inside && c.stepColumns[x] != "" && !c.o.Finite:
+		return errorAt(x.Pos, "", "the query that reads this step aggregates the result of %s again, but has no window; add GROUP BY with a window there, "+orPast, name)
 	case c.inside:
 		return errorAt(x.Pos, "", "the aggregate %s cannot be used inside another aggregate; compute it in an earlier step", name)
+	case !c.windowed && c.o.Finite:
+		return errorAt(x.Pos, "", "the aggregate %s is allowed only in SELECT, HAVING and ORDER BY", name)
 	case !c.windowed:
-		return errorAt(x.Pos, "", "the aggregate %s is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1)", name)
+		return errorAt(x.Pos, "", "the aggregate %s is allowed only in SELECT and HAVING of a query that groups by a window, as in GROUP BY TumblingWindow(minute, 1); for a total of past records, use 'gemello sql'", name)
 	}
 	return nil
 }
@@ -157,6 +161,20 @@ func (q *Query) AggregateText(i int) string {
 		return arg // the call itself
 	}
 	return a.Kind.String() + "(" + arg + ")"
+}
+
+// RefusedText is the error message about some aggregates, given as a bit set, that could not take their
+// argument.
+func (q *Query) RefusedText(set uint64) string {
+	var names []string
+	argument := ""
+	for i, a := range q.Aggregates {
+		if set&(1<<i) != 0 {
+			names = append(names, q.AggregateText(i))
+			argument = q.Args[a.Arg].String()
+		}
+	}
+	return strings.Join(names, ", ") + ": the argument is not a number; to skip such values, write TRY_CAST(" + argument + " AS float)"
 }
 
 func shareText(share float64) string {

@@ -30,5 +30,8 @@
 // The dialect extends Azure Stream Analytics SQL with System.WindowStart(), System.WindowEnd(),
 // WINDOW BOUNDS START, GRACE, and SELECT aliases in HAVING.
 //
+// With [Options.Finite], a script reads a range of records that has an end, and may total, sort and
+// limit its rows. Package actors/pastquery runs such scripts.
+//
 // The package never reads a clock, starts a goroutine or depends on map iteration order.
 package sql

@@ -1,6 +1,10 @@
 package sql
 
-import "github.com/gemello/gemello/windows"
+import (
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
 
 // MaxRowErrors bounds the errors that one row reports.
 const MaxRowErrors = 16
@@ -70,6 +74,15 @@ func (e *Env) Reset(env *Envelope) {
 	e.envelope = env
 	e.Timestamp = env.Enqueued
 	e.Errors, e.work, e.scratch.stale = e.Errors[:0], 0, true
+}
+
+// ErrorText lists the errors of the current row, one on each line.
+func (e *Env) ErrorText() string {
+	lines := make([]string, len(e.Errors))
+	for i := range e.Errors {
+		lines[i] = e.Errors[i].Error()
+	}
+	return strings.Join(lines, "\n")
 }
 
 // column returns the i-th field of the query.

@@ -41,6 +41,7 @@ func (c *compiler) metadata(x *call) (code, error) {
 	if c.q.Input != nil {
 		return code{}, errorAt(x.Pos, "", "the result rows of a window have no metadata; call GetMetadataPropertyValue in the step that reads the source")
 	}
+	c.q.needs = needsAll
 	name := strings.NewReplacer("[", "", "]", "").Replace(lit.value.Str())
 	first, rest, dotted := strings.Cut(name, ".")
 	enriched := equalNames(first, "User") &&

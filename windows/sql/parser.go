@@ -34,17 +34,24 @@ type parser struct {
 	depth  int
 	nodes  int
 	errors []*Error
+	// finite is [Options.Finite].
+	finite bool
+	// queryEnd is the token after the SELECT that was read last.
+	queryEnd int
 }
 
 // parse reads a text of the whole dialect (semantics 13); what of it can run
 // is decided by compile. It returns the script, or all errors that it finds in
 // their order.
-func parse(text string) (*script, []*Error) {
+func parse(text string) (*script, []*Error) { return parseAs(text, false) }
+
+// parseAs is parse for a pipeline or for a finite script.
+func parseAs(text string, finite bool) (*script, []*Error) {
 	tokens, err := tokenize(text)
 	if err != nil {
 		return nil, []*Error{err}
 	}
-	p := &parser{tokens: tokens}
+	p := &parser{tokens: tokens, finite: finite}
 	s := &script{}
 	for p.peek().kind != tokEnd && len(p.errors) < maxErrors {
 		if p.symbol(";") {

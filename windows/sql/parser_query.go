@@ -8,8 +8,8 @@ func (p *parser) query() (*selectStmt, error) {
 	if err := p.top(q); err != nil {
 		return nil, err
 	}
-	if p.is("DISTINCT") && (isName(p.ahead(1)) || p.ahead(1).is("*")) {
-		return nil, errorAt(p.peek().pos, "", "SELECT DISTINCT is not supported; use GROUP BY with a window")
+	if err := p.distinct(q); err != nil {
+		return nil, err
 	}
 	for {
 		item, err := p.selectItem()
@@ -69,9 +69,12 @@ func (p *parser) query() (*selectStmt, error) {
 	if err := p.emission(q); err != nil {
 		return nil, err
 	}
-	if p.is("ORDER") {
-		return nil, errorAt(p.peek().pos, "",
-			"ORDER BY is not supported, because a stream has no end to sort; to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)")
+	if err := p.ordering(q); err != nil {
+		return nil, err
+	}
+	if p.finite {
+		p.queryEnd = p.at
+		return q, q.groupTotals()
 	}
 	return q, nil
 }

@@ -83,6 +83,8 @@ func (p *parser) startsClause() bool {
 		return after == "BY"
 	case "EMIT", "GRACE", "MATCH_RECOGNIZE":
 		return true
+	case "LIMIT":
+		return p.isLimit()
 	case "WINDOW":
 		return after == "BOUNDS"
 	case "LEFT", "RIGHT", "FULL":

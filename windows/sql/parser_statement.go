@@ -31,6 +31,9 @@ func (p *parser) statement(s *script) error {
 	}
 	st := s.statements[len(s.statements)-1]
 	st.queries = append(st.queries, queries...)
+	if p.finite {
+		return p.result(s, queries)
+	}
 	return nil
 }
 
@@ -49,6 +52,8 @@ func (p *parser) misplaced() error {
 	t := p.peek()
 	place, clause := places[t.upper()]
 	switch {
+	case p.finite && (p.is("ORDER") || p.isLimit()) && p.at > 0:
+		return errorAt(t.pos, "ORDER BY and then LIMIT at the end of the last SELECT, before any closing bracket or semicolon", "%s is in the wrong place", t.upper())
 	case p.at == 0 || p.tokens[p.at-1].is(";") && !clause:
 		return p.unexpected("SELECT, WITH or CREATE TABLE")
 	case !clause:
@@ -110,6 +115,9 @@ func (p *parser) step() ([]*selectStmt, error) {
 	queries, err := p.union()
 	if err == nil {
 		err = p.needSymbol(")")
+	}
+	for _, q := range queries {
+		p.refuseOrdering(q, "in a step or subquery", "move it to the last SELECT")
 	}
 	if err != nil {
 		p.report(err)

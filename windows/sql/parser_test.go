@@ -216,7 +216,7 @@ SELECT a FROM s`,
 		"line 1, column 25: unexpected 'FROM'; expected an expression",
 		"line 3, column 30: unexpected 'FROM'; expected an output name",
 		"line 4, column 36: unexpected ')'; expected an expression",
-		"line 5, column 19: ORDER BY is not supported, because a stream has no end to sort; to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)")
+		"line 5, column 19: ORDER BY is not supported in a pipeline, because a stream has no end to sort; rank the records of a window with CollectTop(n) OVER (ORDER BY …), or query past records with 'gemello sql'")
 }
 
 func TestOneMistakeGivesOneError(t *testing.T) {

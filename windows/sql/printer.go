@@ -158,6 +158,9 @@ func (p *printer) query(q *selectStmt) {
 		p.expr(q.where, levelOr)
 	}
 	for i, g := range q.group {
+		if g.expr == nil && g.windows[0].kind == wholeRange {
+			break // it is the last item, and has no syntax
+		}
 		if i == 0 {
 			p.put(" GROUP BY ")
 		}

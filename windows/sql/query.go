@@ -103,6 +103,12 @@ type Query struct {
 	// the IDs of the query's rows, which seed the random numbers of user functions.
 	Branch int
 
+	// Total says that a finite query aggregates all records at once. Its Window is one tick long, and
+	// the caller gives all records the same time in that window.
+	Total bool
+	// Top is how many rows the result of a finite script has at most; math.MaxInt64 without TOP or LIMIT.
+	Top int64
+
 	partitionKey    string
 	keyOutput       string  // of a projection over records: the column that has the partition key
 	partitionKeyAt  int     // among Keys
@@ -125,6 +131,9 @@ type Query struct {
 	limits          limits
 	windowNames     windowNames
 	functions       []usedFunction
+	sortKeys        []sortKey
+	needs           Needs // beyond those of fields and functions
+	wanted          wanted
 }
 
 // output is one item of the select list.

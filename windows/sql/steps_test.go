@@ -61,10 +61,10 @@ func TestErrorsOfSteps(t *testing.T) {
 		{"WITH a AS (SELECT v INTO x FROM s) SELECT v FROM a", "line 1, column 26: INTO is not allowed inside the step a; move INTO to the query that reads the step"},
 		{"CREATE TABLE s (v bigint); SELECT w FROM s", "line 1, column 35: the table s has no column w; expected one of v"},
 		{"WITH a AS (SELECT TOP 5 v, LAG(w, 0) OVER (LIMIT DURATION(hour, 1)) AS l FROM s) SELECT v INTO o FROM a",
-			"line 1, column 23: not supported yet: TOP; to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)\nline 1, column 35: the offset of LAG cannot be 0; expected an integer from 1 to 2147483647"},
+			"line 1, column 23: TOP is not supported in a pipeline; rank the records of a window with CollectTop(n) OVER (ORDER BY …), or query past records with 'gemello sql'\nline 1, column 35: the offset of LAG cannot be 0; expected an integer from 1 to 2147483647"},
 		{"SELECT LAG(v) OVER (LIMIT DURATION(hour, 1)) + udf.f(v), TOPONE() OVER (ORDER BY v LIMIT DURATION(hour, 1)) INTO a FROM s; SELECT TOP 1 x INTO b FROM s",
 			"line 1, column 48: the function udf.f is not defined; add its JavaScript file to the pipeline with functions: {f: f.js} (Azure Machine Learning and WebAssembly functions are not supported)\n" +
-				"line 1, column 135: not supported yet: TOP; to rank the records of a window, use CollectTop(n) OVER (ORDER BY …)"},
+				"line 1, column 135: TOP is not supported in a pipeline; rank the records of a window with CollectTop(n) OVER (ORDER BY …), or query past records with 'gemello sql'"},
 	} {
 		_, err := Compile(c.script, Options{})
 		if err == nil || err.Error() != c.want {

@@ -91,7 +91,7 @@ func (n *node) handOn(res *windows.Result) error {
 		row.Values = q.AppendValues(row.Values[:0], env)
 	}
 	if len(env.Errors) > 0 {
-		p.windowError(q, env, res, detail(env))
+		p.windowError(q, env, res, env.ErrorText())
 		return nil
 	}
 	if !keep {
@@ -180,7 +180,7 @@ func (n *node) take(side int, row *stage.Row) error {
 	})
 	if len(env.Errors) > 0 {
 		n.refused = n.refused && !errors.Is(err, sql.ErrTooMuch) // a limit is always reported
-		n.refuse(row, detail(env))
+		n.refuse(row, env.ErrorText())
 	}
 	return err
 }
@@ -197,7 +197,7 @@ func (n *node) takeOne(row *stage.Row, id uint64) error {
 		in.Values = q.AppendArgs(in.Values[:0], env)
 	}
 	if len(env.Errors) > 0 {
-		n.refuse(row, detail(env))
+		n.refuse(row, env.ErrorText())
 		return nil
 	}
 	if !accepted {
@@ -228,7 +228,7 @@ func (n *node) project(row *stage.Row, id uint64) error {
 	out.Values = q.AppendValues(out.Values[:0], env)
 	// Without operators, the row goes on with NULLs, because stored windows have such rows.
 	if p.graph && len(env.Errors) > 0 {
-		n.refuse(row, detail(env))
+		n.refuse(row, env.ErrorText())
 		return nil
 	}
 	if p.graph && n.limited {

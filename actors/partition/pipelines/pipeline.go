@@ -1,7 +1,6 @@
 package pipelines
 
 import (
-	"errors"
 	"slices"
 	"time"
 
@@ -170,7 +169,7 @@ func (p *pipeline) apply(r *partition.Record) error {
 // untimed refuses a record without a time.
 func (p *pipeline) untimed(r *partition.Record) {
 	p.figures.TsInvalid++
-	p.figures.TsReason = detail(p.env)
+	p.figures.TsReason = p.env.ErrorText()
 	p.refuse(r, partition.ReasonTsInvalid, p.figures.TsReason)
 	p.env.Errors = p.env.Errors[:0]
 }
@@ -237,7 +236,7 @@ func (p *pipeline) put(r *partition.Record, over []byte, event, ts windows.Tick,
 	}
 	if out.Refused != 0 {
 		p.figures.RowErrors++
-		p.refuse(r, partition.ReasonRowError, refusedText(p.query, out.Refused))
+		p.refuse(r, partition.ReasonRowError, p.query.RefusedText(out.Refused))
 	}
 }
 
@@ -252,7 +251,7 @@ func (p *pipeline) valid(r *partition.Record) bool {
 
 func (p *pipeline) rowErrors(r *partition.Record) {
 	p.figures.RowErrors += int64(len(p.env.Errors))
-	p.refuse(r, partition.ReasonRowError, detail(p.env))
+	p.refuse(r, partition.ReasonRowError, p.env.ErrorText())
 	p.env.Errors = p.env.Errors[:0]
 }
 
@@ -335,16 +334,4 @@ func (p *pipeline) restart() error {
 		return err
 	}
 	return p.open()
-}
-
-// detail lists an environment's row errors.
-func detail(env *sql.Env) string {
-	errs := make([]error, len(env.Errors))
-	for i := range env.Errors {
-		errs[i] = &env.Errors[i]
-	}
-	if err := errors.Join(errs...); err != nil {
-		return err.Error()
-	}
-	return ""
 }

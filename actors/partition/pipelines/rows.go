@@ -2,7 +2,6 @@ package pipelines
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
@@ -89,7 +88,7 @@ func (p *pipeline) write(q *sql.Query, env *sql.Env, res *windows.Result) error 
 	mid := len(b)
 	b = q.AppendRow(b, env)
 	if len(env.Errors) > 0 {
-		text := detail(env)
+		text := env.ErrorText()
 		e.Abandon(b, from)
 		p.windowError(q, env, res, text)
 		return nil
@@ -148,20 +147,6 @@ func (p *pipeline) rowError(t windows.Tick, ofOperator bool, key []byte, text st
 		Source: p.core.o.Source, Partition: p.core.o.Partition, Offset: p.core.position - 1, Key: key,
 		Arrival: p.timeline.Arrival(),
 	})
-}
-
-// refusedText names the aggregates of a bit set that could not take their
-// argument.
-func refusedText(q *sql.Query, set uint64) string {
-	var names []string
-	argument := ""
-	for i, a := range q.Aggregates {
-		if set&(1<<i) != 0 {
-			names = append(names, q.AggregateText(i))
-			argument = q.Args[a.Arg].String()
-		}
-	}
-	return strings.Join(names, ", ") + ": the argument is not a number; to skip such values, write TRY_CAST(" + argument + " AS float)"
 }
 
 // refuse sends a record or event that this pipeline can't take to the dead letters.

@@ -13,42 +13,39 @@ import (
 )
 
 // newStage makes the stage of a node, without state. It returns nil for a node that keeps no state.
-// No other function of the core knows the types of the stages.
 func (n *node) newStage(storage stage.Storage) (stage.Stage, error) {
-	switch op := n.query.Operator.(type) {
-	case nil: // the plan of a tumbling or hopping window is the query's Window alone
-		if n.query.Window == nil {
-			return nil, nil
-		}
+	if n.query.Operator == nil && n.query.Window != nil { // a tumbling or hopping window
 		return hopping.New(n.hoppingOptions(storage))
-	case sql.Gather:
+	}
+	return NewStage(n.query, n.env, storage, n)
+}
+
+// NewStage makes the stage for the Operator of a query, without state. A join evaluates its condition in
+// env. It returns nil if the query has no operator that keeps state.
+func NewStage(q *sql.Query, env *sql.Env, storage stage.Storage, out stage.Output) (stage.Stage, error) {
+	groups := keyed.Options{Aggregates: q.Aggregates, Storage: storage, Output: out, Refused: q.RefusedText}
+	switch op := q.Operator.(type) {
+	case nil, sql.Gather:
 		return nil, nil
 	case *sql.Analytic:
-		return analytic.New(op, storage, n), nil
+		return analytic.New(op, storage, out), nil
 	case *sql.Join:
-		return join.New(op, n.env, storage, n), nil
+		return join.New(op, env, storage, out), nil
 	case sql.Sliding:
-		return keyed.NewSliding(op.Size, n.keyedOptions(storage)), nil
+		return keyed.NewSliding(op.Size, groups), nil
 	case sql.Session:
 		return keyed.NewSession(keyed.SessionOptions{
-			Options: n.keyedOptions(storage), Timeout: op.Timeout, MaxDuration: op.MaxDuration, Origin: op.Origin, By: op.By,
+			Options: groups, Timeout: op.Timeout, MaxDuration: op.MaxDuration, Origin: op.Origin, By: op.By,
 		}), nil
 	default:
 		return nil, fmt.Errorf("this node cannot run the query operator %q; upgrade the node", op.Name())
 	}
 }
 
-func (n *node) keyedOptions(storage stage.Storage) keyed.Options {
-	return keyed.Options{
-		Aggregates: n.query.Aggregates, Storage: storage, Output: n,
-		Refused: func(aggregates uint64) string { return refusedText(n.query, aggregates) },
-	}
-}
-
 func (n *node) hoppingOptions(storage stage.Storage) hopping.Options {
 	return hopping.Options{
 		Windows: n.pipeline.windowOptions(n.query), Storage: storage, Emit: n.Result,
-		Refuse:  func(row *stage.Row, aggregates uint64) { n.refuse(row, refusedText(n.query, aggregates)) },
+		Refuse:  func(row *stage.Row, aggregates uint64) { n.refuse(row, n.query.RefusedText(aggregates)) },
 		Depends: &n.pipeline.depends, Feeds: n.next != nil,
 	}
 }

@@ -1,0 +1,176 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// A finite query reads a range of records that has an end (see [Options.Finite]), so it can total
+// and sort all of them. The compiler needs little for that:
+//
+//   - A query that aggregates without a window gets the window wholeRange, which holds all records.
+//   - The expressions of ORDER BY become further items of SELECT, so that steps, joins and analytic
+//     functions rewrite them like any other item. After compiling, they move from the outputs of the
+//     query to its sort keys.
+//
+// The caller sorts the rows by [Query.AppendSortKey] and keeps [Query.Top] of them.
+
+// sortKeyAlias begins the alias of an item that stands for a key of ORDER BY. It is not valid UTF-8, so
+// no column has such a name.
+const sortKeyAlias = "\xffORDER BY "
+
+// sortKey is a compiled key of ORDER BY.
+type sortKey struct {
+	expr                     *Expr
+	desc, nullsFirst, asText bool
+}
+
+// selectSortKeys appends an item for each key of ORDER BY.
+func (s *selectStmt) selectSortKeys(keys []orderKey) error {
+	typed := *s
+	for i, k := range keys {
+		x, err := typed.sortExpr(k.x)
+		if err != nil {
+			return err
+		}
+		s.items = append(s.items, selectItem{pos: k.x.position(), expr: x, alias: sortKeyAlias + decimal(i)})
+	}
+	return nil
+}
+
+// sortExpr resolves a key of ORDER BY. A number is the position of an item. Outside of aggregates, the
+// name of an item goes before a column of the input.
+func (s *selectStmt) sortExpr(x expr) (expr, error) {
+	if l, ok := x.(*literal); ok {
+		n := l.value.Bigint()
+		if l.value.Kind() != windows.Bigint {
+			return nil, errorAt(l.Pos, "a column name without quotes, or the column's position", "ORDER BY cannot sort by the constant %s", printExpr(x))
+		}
+		if slices.ContainsFunc(s.items[:min(max(n, 0), int64(len(s.items)))], func(i selectItem) bool { return i.star }) {
+			return nil, errorAt(l.Pos, "a column name", "ORDER BY cannot count columns after *")
+		}
+		if n < 1 || n > int64(len(s.items)) {
+			return nil, errorAt(l.Pos, "a position from 1 to "+decimal(len(s.items)), "the query has no column %d to sort by", n)
+		}
+		return s.items[n-1].expr, nil
+	}
+	return rewriteWhole(x, func(x expr) (expr, bool) { return x, isAggregateCall(x) }, func(r *columnRef) (expr, error) {
+		if item := s.aliased(r); item != nil {
+			return item, nil
+		}
+		for i, item := range s.items {
+			if !item.star && item.alias == "" && len(r.path) == 1 && equalNames(defaultName(item.expr, i), r.path[0]) {
+				return item.expr, nil
+			}
+		}
+		return r, nil
+	})
+}
+
+// order gives a query of the script's result its sort keys and its limit.
+func (q *Query) order(o *ordering) {
+	q.Top = o.limit.n
+	first := len(q.outputs) - len(o.keys)
+	for i, out := range q.outputs[first:] {
+		q.sortKeys = append(q.sortKeys, sortKey{out.expr, o.keys[i].desc, o.keys[i].nullsFirst, out.kind == windows.String})
+	}
+	q.outputs = q.outputs[:first]
+	q.Columns = slices.DeleteFunc(q.Columns, func(name string) bool { return strings.HasPrefix(name, sortKeyAlias) })
+}
+
+// total compiles the window that holds all records.
+func (c *compiler) total(s *selectStmt) error {
+	c.q.Total, c.q.Window = true, &windows.Window{Size: 1, Hop: 1}
+	return s.needsWindow()
+}
+
+// needsWindow returns an error if the query has a clause that only a window can have.
+func (s *selectStmt) needsWindow() error {
+	switch {
+	case s.grace != nil:
+		return errorAt(s.grace.pos, "", "GRACE requires GROUP BY with a window")
+	case s.bounds != nil:
+		return errorAt(*s.bounds, "", "WINDOW BOUNDS requires GROUP BY with a window")
+	}
+	return nil
+}
+
+// Sorted reports whether the query has ORDER BY.
+func (q *Query) Sorted() bool { return len(q.sortKeys) > 0 }
+
+// The bytes around a value in a sort key.
+const (
+	sortNullFirst, sortValue, sortNullLast = 0, 1, 2
+	// sortEnd follows a value. It lies between the two bytes that can continue a string after a zero
+	// byte, 0xff and its inverse, so a string and its prefix are in order in both directions.
+	sortEnd = 0x80
+)
+
+// AppendSortKey appends bytes for the row in env that compare as ORDER BY orders the rows. No key is a
+// prefix of another key. Like AppendRow, it may add to env.Errors.
+func (q *Query) AppendSortKey(dst []byte, env *Env) []byte {
+	env.forget()
+	for i := range q.sortKeys {
+		k := &q.sortKeys[i]
+		switch v := k.expr.eval(env); {
+		case v.IsNull() && k.nullsFirst:
+			dst = append(dst, sortNullFirst)
+		case v.IsNull() || v.Kind() >= windows.Record && !env.copies(&v):
+			dst = append(dst, sortNullLast)
+		default:
+			if !k.asText {
+				v = windows.Ordering(&v)
+			}
+			from := len(dst) + 1
+			if dst = windows.AppendTuple(append(dst, sortValue), v); k.desc {
+				flipped(dst[from:])
+			}
+			dst = append(dst, sortEnd)
+		}
+		if len(dst) > maxValue {
+			break // the caller refuses a key that is far shorter
+		}
+	}
+	return dst
+}
+
+// Needs is a set of the parts of an [Envelope] that a query reads, other than the key and the device ID.
+type Needs uint8
+
+// The parts of an Envelope.
+const (
+	NeedsModule     Needs = 1 << iota
+	NeedsArrival          // Enqueued and Processed, also as the record's timestamp
+	NeedsPosition         // Partition and Offset
+	NeedsProperties       // application and system properties
+
+	needsAll = NeedsModule | NeedsArrival | NeedsPosition | NeedsProperties
+)
+
+// Needs returns what the expressions of a query that reads records take from the Envelope.
+func (q *Query) Needs() Needs {
+	needs := q.needs
+	for _, f := range q.fields {
+		switch f.builtin {
+		case noBuiltin:
+			if isTwin(f.path) {
+				needs |= NeedsModule
+			}
+		case builtinDevice, builtinHubDevice:
+		case builtinModule:
+			needs |= NeedsModule
+		case builtinEnqueued, builtinProcessed, builtinHubEnqueued:
+			needs |= NeedsArrival
+		case builtinPartition:
+			needs |= NeedsPosition
+		default:
+			needs |= NeedsArrival | NeedsProperties
+		}
+	}
+	if len(q.functions) > 0 { // the clock and the random numbers of a call
+		needs |= NeedsArrival | NeedsPosition
+	}
+	return needs
+}
