@@ -1,0 +1,192 @@
+package pastquery
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowstore"
+	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/windows/stage"
+)
+
+// leaf evaluates a plan that reads records, for one worker. It writes one of three kinds of entries:
+//
+//	plan                     sorter  key                                             value
+//	projection, the result   output  ORDER BY, time, partition, offset, row, leaf    JSON
+//	projection, not the last input   time, partition, offset, row, leaf              stage.Row
+//	window or total          input   first instant of the slice, leaf                group key, partial
+//
+// A window aggregates the part's records by slice and group, until the part ends or the memory is full.
+// The slice is part of the key, in an operator that has only one window. Why not an operator with the
+// query's window, as the first stage of a pipeline has: that operator expects its records in the order of
+// time, but the records of a part begin again at the part's first slice with each device.
+type leaf struct {
+	w      *worker
+	q      *sql.Query
+	env    *sql.Env
+	index  uint16 // in Query.leaves
+	writes bool   // its rows are rows of the result
+	each   func() error
+
+	groups    *windows.Operator // nil while there are none
+	maxBytes  int64             // of groups
+	unchecked int               // about how many bytes groups has been given since its size was checked
+	lo, hi    windows.Tick      // the slice of the previous record
+
+	values []windows.Value
+	row    stage.Row
+}
+
+// groupTime is the time of all records in an operator that has only one window, as that of a total has.
+const groupTime windows.Tick = 1
+
+// checkEvery is the value of leaf.unchecked at which the size is checked.
+const checkEvery = 8 << 10
+
+func newLeaf(w *worker, q *sql.Query, env *sql.Env, maxBytes int) *leaf {
+	plans := w.run.q
+	l := &leaf{w: w, q: q, env: env, index: uint16(slices.Index(plans.leaves, q)), writes: slices.Contains(plans.Outputs, q), maxBytes: int64(maxBytes)}
+	l.each = func() error {
+		if err := w.pacer.step(0); err != nil {
+			return err
+		}
+		return l.takeRow()
+	}
+	return l
+}
+
+// take processes the event that the scanner shows.
+func (l *leaf) take() error {
+	q, env := l.q, l.env
+	if q.Timestamp != nil {
+		t, ok := q.EventTime(env)
+		if !ok {
+			l.failed()
+			return nil
+		}
+		env.Timestamp = min(max(t, windows.MinTick), windows.MaxTick)
+	}
+	if !q.Applies() {
+		return l.takeRow()
+	}
+	err := q.EachApplied(env, l.each)
+	if l.failed(); errors.Is(err, sql.ErrTooMuch) {
+		return nil
+	}
+	return err
+}
+
+// failed reports whether an expression has failed, and then rejects the event.
+func (l *leaf) failed() bool {
+	if len(l.env.Errors) == 0 {
+		return false
+	}
+	l.w.reject(takeErrors(l.env))
+	return true
+}
+
+// takeRow processes the event, or one of the rows that APPLY makes of it.
+func (l *leaf) takeRow() error {
+	w, q, env := l.w, l.q, l.env
+	if accepted := q.Fits(env) && q.Accept(env); l.failed() || !accepted {
+		return nil
+	}
+	if q.Window != nil {
+		return l.aggregate()
+	}
+	if l.writes {
+		if w.key = l.appendPlace(q.AppendSortKey(w.key[:0], env)); !w.render(q, env) {
+			l.failed()
+			return nil
+		}
+		return w.output.add(w.key, w.text)
+	}
+	e, row := &w.envelope, &l.row
+	if row.Values = q.AppendValues(row.Values[:0], env); l.failed() {
+		return nil
+	}
+	row.Time, row.Origin, row.Offset = env.Timestamp, e.Partition, e.Offset
+	row.ID = stage.MixID(stage.MixID(uint64(e.Offset), uint64(e.Partition)), uint64(w.rows))
+	w.key, w.text = l.appendPlace(w.key[:0]), rowstore.AppendRow(w.text[:0], row)
+	return w.input.add(w.key, w.text)
+}
+
+// appendPlace appends the place of the current row in the order of time.
+func (l *leaf) appendPlace(key []byte) []byte {
+	w := l.w
+	key = binary.BigEndian.AppendUint32(appendTime(key, l.env.Timestamp), uint32(w.envelope.Partition))
+	key = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(key, uint64(w.envelope.Offset)), w.rows)
+	w.rows++
+	return binary.BigEndian.AppendUint16(key, l.index)
+}
+
+// leafOf returns the index of the leaf that has written the key of an entry.
+func leafOf(key []byte) uint16 { return binary.BigEndian.Uint16(key[len(key)-2:]) }
+
+// aggregate adds the current row to its group.
+func (l *leaf) aggregate() (err error) {
+	w, q, env := l.w, l.q, l.env
+	key := w.key[:0]
+	if !q.Total {
+		if t := env.Timestamp; t <= l.lo || t > l.hi {
+			l.lo, l.hi = q.Window.Slice(t)
+		}
+		key = appendTime(key, l.lo+1)
+	}
+	w.key, l.values = q.AppendKey(key, env), q.AppendArgs(l.values[:0], env)
+	if l.failed() {
+		return nil
+	}
+	if l.groups == nil {
+		if l.groups, err = windows.New(windows.Options{Window: windows.Window{Size: 1, Hop: 1}, Aggregates: q.Aggregates, Partials: true}); err != nil {
+			return err
+		}
+	}
+	var out windows.Outcome
+	if env.KeyFloats.Any() {
+		out = l.groups.AddFloats(nil, 0, groupTime, w.key, env.KeyFloats, l.values)
+	} else {
+		out = l.groups.Add(0, groupTime, w.key, l.values)
+	}
+	if out.Refused != 0 {
+		w.reject(q.RefusedText(out.Refused))
+	}
+	l.unchecked += 64 + len(w.key)
+	for i := range l.values {
+		if v := &l.values[i]; v.Kind() >= windows.Record {
+			l.unchecked = checkEvery
+		} else {
+			l.unchecked += len(v.Str())
+		}
+	}
+	if l.unchecked < checkEvery {
+		return nil
+	}
+	if l.unchecked = 0; l.groups.StateBytes() < l.maxBytes*2/3 { // sorting the groups takes memory too
+		return nil
+	}
+	return l.flush()
+}
+
+// flush turns the groups into a run of partial aggregates.
+func (l *leaf) flush() error {
+	w, groups := l.w, l.groups
+	if l.groups, l.unchecked = nil, 0; groups == nil {
+		return nil
+	}
+	return w.input.write(func(add func(key, value []byte) error) error {
+		return groups.Fire(groupTime+1, func(r *windows.Result) error {
+			group := r.Key
+			if l.q.Total { // its partials need not wait for any watermark
+				w.key = appendTime(w.key[:0], windows.Unset)
+			} else {
+				w.key, group = append(w.key[:0], group[:timeBytes]...), group[timeBytes:]
+			}
+			w.key = binary.BigEndian.AppendUint16(w.key, l.index)
+			w.text = append(appendField(w.text[:0], group), r.Partial...)
+			return add(w.key, w.text)
+		})
+	})
+}

@@ -1,0 +1,114 @@
+package pastquery
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// CompileOptions are what a query may use besides its sources.
+type CompileOptions struct {
+	// Functions has the JavaScript of udf.NAME and uda.NAME by name.
+	Functions map[string]string
+	// References has the reference data by name.
+	References map[string]*sql.Table
+}
+
+// Query is a compiled query. It is immutable, and may run several times at once.
+type Query struct {
+	// Sources are [history.Devices] and the topics that the query reads, each once.
+	Sources []string
+	// ReadsTwin says that the query has a $twin column.
+	ReadsTwin bool
+	// Columns are the names of the result's columns in order. With Star, a row may have further columns,
+	// which depend on its record.
+	Columns []string
+	Star    bool
+	// Outputs are the plans that give the rows: one, or several for a UNION. They know the column types.
+	Outputs []*sql.Query
+	// Windowed says that the query or one of its steps has a window.
+	Windowed bool
+	// IsPipeline says that the same text is also valid as a pipeline.
+	IsPipeline bool
+
+	leaves     []*sql.Query // the plans that read records; their index identifies them in sort keys
+	references map[string]*sql.Table
+	timed      bool // a leaf has TIMESTAMP BY
+	sorted     bool // the query has ORDER BY
+}
+
+// Compile compiles the text of a query. An error is a [*sql.Error] or [sql.Errors].
+func Compile(text string, o CompileOptions) (*Query, error) {
+	options := sql.Options{Functions: o.Functions, References: slices.Sorted(maps.Keys(o.References))}
+	_, asPipeline := sql.Compile(text, options)
+	options.Finite, options.SinglePartition = true, true
+	outputs, err := sql.Compile(text, options)
+	if err != nil {
+		return nil, err
+	}
+	q := &Query{
+		Outputs: outputs, IsPipeline: asPipeline == nil,
+		leaves: sql.Leaves(outputs), references: o.References, sorted: outputs[0].Sorted(),
+	}
+	for _, out := range outputs {
+		if err := out.CheckLimits(); err != nil {
+			return nil, err
+		}
+		q.Columns, q.Star = appendNew(q.Columns, out.Columns...), q.Star || !out.HasFixedColumns()
+		for _, n := range out.Nodes() {
+			q.Windowed = q.Windowed || n.Window != nil && !n.Total
+			q.IsPipeline = q.IsPipeline && n.Grace == 0 // GRACE needs further settings there
+		}
+	}
+	for _, leaf := range q.leaves {
+		q.Sources = appendNew(q.Sources, leaf.Source)
+		q.ReadsTwin, q.timed = q.ReadsTwin || leaf.ReadsTwin(), q.timed || leaf.Timestamp != nil
+	}
+	return q, nil
+}
+
+// appendNew appends the names that a list does not have yet.
+func appendNew(list []string, names ...string) []string {
+	for _, name := range names {
+		if !slices.Contains(list, name) {
+			list = append(list, name)
+		}
+	}
+	return list
+}
+
+// filter returns the rows and columns of a source that the query needs.
+func (q *Query) filter(source string, from, to int64) history.Filter {
+	// The key is always read, because a warning about a bad record must name its device.
+	f := history.Filter{From: from, To: to, Columns: history.Key | history.Body}
+	var needs sql.Needs
+	for _, leaf := range q.leaves {
+		if leaf.Source != source {
+			continue
+		}
+		needs |= leaf.Needs()
+		if leaf.Timestamp == nil && !leaf.Total {
+			needs |= sql.NeedsArrival
+		}
+		if leaf.Window == nil { // rows with the same time are in the order of the log
+			needs |= sql.NeedsPosition
+		}
+	}
+	for _, c := range [...]struct {
+		needs   sql.Needs
+		columns history.Columns
+	}{
+		{sql.NeedsModule, history.Module}, {sql.NeedsArrival, history.Time},
+		{sql.NeedsPosition, history.Partition | history.Offset}, {sql.NeedsProperties, history.Properties},
+	} {
+		if needs&c.needs != 0 {
+			f.Columns |= c.columns
+		}
+	}
+	if ids, limited := sql.Senders(q.Outputs); limited && source == history.Devices {
+		f.Keys = append([]string{}, ids...)
+	}
+	return f
+}

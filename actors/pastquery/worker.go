@@ -1,0 +1,239 @@
+package pastquery
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// worker scans parts, one at a time. It reads their records as a pipeline does, and gives each event to the
+// leaves of the query.
+type worker struct {
+	evaluator
+	readers map[string]*sourceReader
+	decoder payload.Decoder
+	// oldestFirst says that the rows are those of the leaves in the order of arrival. A record can then be
+	// skipped unread if the part already has enough older rows.
+	oldestFirst bool
+
+	// The current record.
+	part     *part
+	source   *sourceReader
+	envelope sql.Envelope
+	metadata metadata
+	rows     uint32 // that the record has given so far
+	rejected bool   // the current event has been counted in rejects
+}
+
+// sourceReader is what a worker has for one source.
+type sourceReader struct {
+	devices bool
+	scanner *sql.Scanner
+	leaves  []*leaf
+	twins   *twinReader // nil: no twins are needed
+}
+
+func newWorker(r *run) *worker {
+	q := r.q
+	w := &worker{readers: map[string]*sourceReader{}, oldestFirst: !q.sorted && !q.timed && slices.Equal(q.leaves, q.Outputs)}
+	buffer := r.shares.buffer / len(q.leaves)
+	w.init(r, buffer)
+	for _, name := range q.Sources {
+		plans := slices.DeleteFunc(slices.Clone(q.leaves), func(l *sql.Query) bool { return l.Source != name })
+		s := &sourceReader{devices: plans[0].FromDevices, scanner: sql.NewScanner(plans...)}
+		for i, plan := range plans {
+			s.leaves = append(s.leaves, newLeaf(w, plan, w.bind(s.scanner.Env(i)), buffer))
+			w.oldestFirst = w.oldestFirst && plan.Window == nil
+		}
+		if paths := s.scanner.TwinPaths(); len(paths) > 0 && r.o.Twin != nil {
+			s.twins = newTwinReader(&r.twins, paths)
+		}
+		w.readers[name] = s
+	}
+	return w
+}
+
+// work scans the parts in a queue until the queue is closed.
+func (w *worker) work(queue <-chan *part) {
+	for p := range queue {
+		p.err = w.scan(p)
+		if _, damaged := errors.AsType[*history.FileError](p.err); p.err != nil && !damaged {
+			w.run.stop(p.err) // without waiting for the earlier parts
+		}
+		close(p.done)
+	}
+}
+
+// scan turns a part into sorted runs.
+func (w *worker) scan(p *part) (err error) {
+	r := w.run
+	if err := r.ctx.Err(); err != nil {
+		return err
+	}
+	w.part, w.source, w.rejects = p, w.readers[p.source], rejects{}
+	w.envelope = sql.Envelope{}
+	w.metadata.bind(&w.envelope, w.source.devices)
+	unread := p.info.Rows
+	err = p.Scan(r.ctx, func(b *history.Batch) error {
+		for i := range b.Len {
+			if err := w.record(b, i); err != nil {
+				return err
+			}
+		}
+		n := min(int64(b.Len), unread)
+		unread -= n
+		r.records.Add(int64(b.Len))
+		r.read.Add(n)
+		select {
+		case r.advanced <- struct{}{}:
+		default:
+		}
+		return w.pacer.pause()
+	})
+	r.read.Add(unread)
+	for _, l := range w.source.leaves {
+		if err == nil {
+			err = l.flush()
+		}
+		l.groups = nil
+	}
+	if err != nil {
+		w.input.reset()
+		w.output.reset()
+		return err
+	}
+	if p.input, err = w.input.finish(); err == nil {
+		p.output, err = w.output.finish()
+	}
+	p.rejects = w.rejects
+	return err
+}
+
+// record processes a row of a batch.
+func (w *worker) record(b *history.Batch, i int) (err error) {
+	e, columns, body := &w.envelope, w.part.columns, b.Body[i]
+	if err := w.pacer.step(len(body)); err != nil {
+		return err
+	}
+	if columns&history.Time != 0 {
+		if b.Time[i] < w.part.info.MinTime {
+			return fmt.Errorf("internal error: a part of the history that begins at %v has a record from %v", tickOf(w.part.info.MinTime), tickOf(b.Time[i]))
+		}
+		e.Enqueued = tickOf(b.Time[i])
+		e.Processed = e.Enqueued
+		if w.oldestFirst {
+			if w.key = appendTime(w.key[:0], e.Enqueued); w.output.rejects(w.key) {
+				return nil
+			}
+		}
+	}
+	if e.Key = b.Key[i]; w.source.devices {
+		if e.DeviceID = partition.Text(e.Key); columns&history.Module != 0 {
+			e.ModuleID = partition.Text(b.Module[i])
+		}
+	}
+	if columns&history.Offset != 0 {
+		e.Partition, e.Offset = b.Partition[i], b.Offset[i]
+	}
+	if columns&history.Properties != 0 {
+		w.metadata.set(e, b.Properties[i])
+	}
+	if w.source.twins != nil {
+		if e.Twin, err = w.source.twins.find(w.run.ctx, device.Ref{Device: e.DeviceID, Module: e.ModuleID}); err != nil {
+			return err
+		}
+	}
+	w.rows, w.rejected = 0, false
+	// One small JSON object, the usual payload, needs no decoder.
+	if len(body) < largeEvent && w.source.scanner.Scan(device.JSONText(body), e) == nil {
+		return w.toLeaves()
+	}
+	return w.decode(body)
+}
+
+// decode processes the events of a payload that is compressed, large, malformed or a batch.
+func (w *worker) decode(body []byte) error {
+	if len(body) == 0 {
+		w.reject("the record has no payload")
+		return nil
+	}
+	e := &w.envelope
+	w.decoder.Reset(body)
+	defer func() {
+		w.decoder.Reset(nil)
+		e.Event, e.Share = 0, 0
+	}()
+	batch, fault := w.decoder.Decode(&payload.Format{})
+	if fault != nil {
+		w.reject(fault.Detail)
+	}
+	for i := range batch.Events {
+		text := batch.Events[i].JSON
+		if w.rejected = false; batch.Several {
+			e.Event, e.Share = i+1, float64(len(text))/float64(max(batch.Size, 1))
+		}
+		if err := w.event(text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// event processes the JSON text of an event.
+func (w *worker) event(text []byte) error {
+	if err := w.pacer.step(len(text)); err != nil {
+		return err
+	}
+	if len(text) >= largeEvent {
+		select {
+		case w.run.large <- struct{}{}:
+			defer func() { <-w.run.large }()
+		case <-w.run.ctx.Done():
+			return w.run.ctx.Err()
+		}
+	}
+	if err := w.source.scanner.Scan(text, &w.envelope); err != nil {
+		w.reject(err.Error())
+		return nil
+	}
+	return w.toLeaves()
+}
+
+// toLeaves gives the event that was scanned last to the leaves.
+func (w *worker) toLeaves() error {
+	for _, l := range w.source.leaves {
+		if err := l.take(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// reject counts the current event as one that could not be processed, once for all leaves.
+func (w *worker) reject(reason string) {
+	if !w.rejected {
+		w.rejected = true
+		w.rejects.add(reason, w.describe)
+	}
+}
+
+// describe names the current record in a warning.
+func (w *worker) describe() string {
+	text := "A record of the topic " + w.part.source
+	if w.source.devices {
+		text = "A message of the device " + w.envelope.DeviceID
+	}
+	if w.part.columns&history.Time != 0 {
+		text += " that arrived at " + timeText(w.envelope.Enqueued)
+	}
+	return text
+}
+
+func timeText(t windows.Tick) string { return t.Time().Format("2006-01-02T15:04:05.999Z") }
