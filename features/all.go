@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/features/updates"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/ingest/hawkbit"
+	"github.com/gemello/gemello/persistence/history/recorder"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -23,6 +24,7 @@ type Options struct {
 	// A fault test sets these fields to break a guarantee on purpose.
 	Sink    func(definition.Sink, sinks.Sink) sinks.Sink // replaces each sink
 	Batches func(forwarded.Node) forwarded.Node          // replaces the node that takes the batches of gateways
+	History func(*recorder.Options)                      // changes the options of the history's recorder
 }
 
 // All returns the features of the product, in the order in which a node opens them. If two features
@@ -33,6 +35,6 @@ func All(o Options) []hub.Feature {
 		updates.Feature(o.Hawkbit),
 		gateways.Feature(o.Gateway, o.Batches),
 		delivery.Feature(o.Sink),
-		history.Feature(),
+		history.Feature(o.History),
 	}
 }

@@ -87,7 +87,8 @@ func notRestored(h *backup.Header, plan *actors.RestorePlan) []string {
 		windows,
 		"pipeline results, late messages, dead letters and your own topics",
 		"twin history, the audit trail, console sessions, and import and export jobs",
-		"offsets of Kafka consumer groups and sinks, and topic settings that you changed",
+		"offsets of Kafka consumer groups and sinks, and topic settings that you changed, except for --history",
+		"the files of the history; keep history.location, or copy the folder history from the old data directory",
 		"uploaded files, firmware images, Event Hubs checkpoints and the files of sinks; copy files.dir and archive.dir",
 	}
 	if !h.WithKey {

@@ -48,7 +48,11 @@ func (t *restoreTarget) prepare(key []byte) error {
 	}
 	for _, e := range entries {
 		if !datadir.MadeByFileSystem(e.Name()) {
-			return config.Usagef("restore: the directory %q is not empty; specify an empty or new directory with --data", t.dir)
+			hint := ""
+			if e.Name() == datadir.HistoryDir { // a failed restore ends with the removal of the whole directory
+				hint = ", and move the history there after the restore"
+			}
+			return config.Usagef("restore: the directory %q is not empty; specify an empty or new directory with --data%s", t.dir, hint)
 		}
 	}
 	if err := wholefile.Write(filepath.Join(t.dir, datadir.RestoringFile), nil, 0o600); err != nil || key == nil {

@@ -17,13 +17,14 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
+	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/hub/config"
 )
 
 func newStatusCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "status",
-		Short:       "Show a node's health, listeners, devices, pipelines and sinks",
+		Short:       "Show a node's health, listeners, devices, pipelines, sinks and history",
 		Args:        cobra.NoArgs,
 		Example:     "gemello status\ngemello status --data /var/lib/gemello",
 		Annotations: readOnly(),
@@ -81,16 +82,20 @@ func (c *adminClient) summary(ctx context.Context) (*nodeSummary, error) {
 	s.Pipelines = list.Pipelines
 	// A node of an earlier release has no sinks. The problems of sinks are also in the health report.
 	s.Sinks, _ = c.sinks(ctx, "")
+	if c.Call(ctx, http.MethodGet, "/history", nil, nil, nil, &s.History) != nil { // likewise, and a gateway has no history
+		s.History = nil
+	}
 	return s, nil
 }
 
 // nodeSummary is what the admin interface reports about a node in several responses.
 type nodeSummary struct {
 	api.Status
-	Pipelines []api.Pipeline   `json:"pipelines"`
-	Sinks     []sinkapi.Status `json:"sinks,omitempty"`
-	Health    nodeHealth       `json:"health"`
-	Kafka     []string         `json:"kafka,omitempty"` // where Kafka clients read, if the node was found on this machine
+	Pipelines []api.Pipeline    `json:"pipelines"`
+	Sinks     []sinkapi.Status  `json:"sinks,omitempty"`
+	History   *statusapi.Status `json:"history,omitempty"`
+	Health    nodeHealth        `json:"health"`
+	Kafka     []string          `json:"kafka,omitempty"` // where Kafka clients read, if the node was found on this machine
 }
 
 type nodeHealth struct {
@@ -137,6 +142,7 @@ func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 	}
 	s.printPipelines(&b)
 	s.printSinks(&b)
+	s.printHistory(&b)
 	s.printBridges(&b)
 	s.printProblems(&b)
 	_, err := io.WriteString(w, b.String())
@@ -217,7 +223,7 @@ func (s *nodeSummary) printProblems(b *strings.Builder) {
 		core := strings.HasPrefix(c.Name, "devices ") || strings.HasPrefix(c.Name, "pipelines ")
 		// A cluster without shared file storage is healthy until a client tries to upload.
 		uploads := c.Name == "uploads"
-		if c.State == api.Available && !uploads || core && noLog {
+		if c.State == api.Available && !uploads || core && noLog || c.Name == "history" && s.History != nil {
 			continue
 		}
 		verb := "is"

@@ -1,5 +1,6 @@
 // Package history connects the history to a node. It decides whether and where the hub keeps a
-// history, runs the recorders that copy the log to Parquet files, and reports their state.
+// history, runs the recorders that copy the log to Parquet files, and reports their state. The
+// comment on the type keeper says which node of a cluster records.
 //
 // The other parts of the feature are:
 //

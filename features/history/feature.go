@@ -1,38 +1,84 @@
 package history
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/features/history/statusapi"
+	"github.com/gemello/gemello/features/history/topics"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/manifest"
+	"github.com/gemello/gemello/persistence/history/reader"
+	"github.com/gemello/gemello/persistence/history/recorder"
 )
 
 // scratchDir is the directory in the data directory for files that are useless after a restart.
 const scratchDir = "history-scratch"
 
-// Feature returns the feature that keeps and reads the history.
-func Feature() hub.Feature {
-	return hub.Feature{Name: "history", Open: open}
+// Feature returns the feature that keeps and reads the history. If adapt is not nil, it changes the
+// options of the recorder, for a fault test.
+func Feature(adapt func(*recorder.Options)) hub.Feature {
+	return hub.Feature{Name: "history", Open: func(p *hub.Parts) (*hub.Hooks, error) { return open(p, adapt) }}
 }
 
-func open(p *hub.Parts) (*hub.Hooks, error) {
+func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	scratch := p.Data.Join(scratchDir)
 	if err := os.RemoveAll(scratch); err != nil {
 		return nil, fmt.Errorf("cannot remove the temporary files of the history: %w", err)
 	}
-	routes, err := openQueries(p, noReader{}, filepath.Join(scratch, "queries"))
-	if err != nil {
-		return nil, err
+	reason := whyOff(p)
+	registry := topics.NewRegistry(p.Actors.SharedSettings(), p.Log, p.Config.Hub, reason)
+	hooks := &hub.Hooks{Histories: registry, Reporter: reporter(p.Node, nil)}
+	var state statusapi.History = off(reason)
+	var past history.Reader = reader.New(reader.Options{Log: p.Log, Hub: p.Config.Hub})
+	if reason == "" {
+		k, withFiles, err := openKeeper(p, registry, scratch, adapt)
+		if err != nil {
+			return nil, err
+		}
+		state, past = k, pastReader{keeper: k, withFiles: withFiles, logOnly: past}
+		hooks.Reporter, hooks.Health, hooks.Run, hooks.Close = reporter(p.Node, k), k.components, k.run, k.close
+		warnOfUnusedFolder(p, k.location)
+	} else {
+		warnOfUnusedFolder(p, nil)
 	}
-	return &hub.Hooks{AdminRoutes: routes}, nil
+	queries, err := openQueries(p, past, filepath.Join(scratch, "queries"))
+	if err != nil {
+		return nil, err // the keeper has not done any I/O yet
+	}
+	hooks.AdminRoutes = func(a *api.Admin) []rest.Route { return append(queries(a), statusapi.Routes(state, a.Endless)...) }
+	return hooks, nil
 }
 
-type noReader struct{}
-
-func (noReader) Open(context.Context, string, history.Filter) (*history.Snapshot, error) {
-	return nil, errors.ErrUnsupported
+// openKeeper returns the keeper of a node that has a history, and the reader of its files.
+func openKeeper(p *hub.Parts, registry *topics.Registry, scratch string, adapt func(*recorder.Options)) (*keeper, history.Reader, error) {
+	hubID, err := p.Actors.HubID()
+	if err != nil {
+		return nil, nil, err
+	}
+	location, err := openLocation(p, scratch)
+	if err != nil {
+		return nil, nil, err
+	}
+	k := &keeper{
+		p: p, location: location, topics: registry, sharing: watchSharing(p, location), metrics: newMetrics(p.Registerer),
+		reading: make(chan struct{}, 1), lastRecorded: p.Clock.Now(),
+	}
+	k.recording.Store(k.exclusive())
+	// The rows that wait for a file, and the cached footers, may each take this much memory.
+	memory := min(max(p.Memory.Shares.Total/64, 2<<20), 16<<20)
+	store := manifest.NewStore(location, hubID)
+	o := recorder.Options{
+		Log: p.Log, Hub: p.Config.Hub, Store: store, Sources: k.sources, MaxBytes: int64(p.Config.History.MaxBytes),
+		Shared: p.OtherNodes != nil, BufferBytes: memory, Logger: p.Logger, Registerer: p.Registerer,
+	}
+	if adapt != nil {
+		adapt(&o)
+	}
+	k.recorder = recorder.New(o)
+	return k, reader.New(reader.Options{Log: p.Log, Hub: p.Config.Hub, Store: store, CacheBytes: memory}), nil
 }

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/features/history/statusapi"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/bytesize"
+	"github.com/gemello/gemello/persistence/disk"
+	"github.com/gemello/gemello/persistence/history"
+)
+
+// printHistory prints the state of the history, with a line for each source and each problem.
+func (s *nodeSummary) printHistory(b *strings.Builder) {
+	h := s.History
+	switch {
+	case h == nil:
+		return
+	case !h.Enabled:
+		fmt.Fprintf(b, "history: off, because %s\n", config.OneLine(h.Reason))
+		return
+	}
+	fmt.Fprintf(b, "history: %s of at most %s", disk.Size(h.Bytes), bytesize.Format(h.MaxBytes))
+	if h.Location != "" {
+		fmt.Fprintf(b, ", in %s", config.OneLine(h.Location))
+	}
+	b.WriteByte('\n')
+	for i := range h.Sources {
+		printHistorySource(b, &h.Sources[i])
+	}
+	for _, p := range h.Problems {
+		text := p.Message
+		if p.Source != "" {
+			text = p.Source + ": " + text
+		}
+		if p.Detail != "" {
+			text += ": " + p.Detail
+		}
+		fmt.Fprintf(b, "  %s\n    what to do: %s\n", config.OneLine(text), config.OneLine(p.Next))
+	}
+}
+
+func printHistorySource(b *strings.Builder, s *statusapi.Source) {
+	const shownGaps = 3
+	name, setting := config.OneLine(s.Source), "its setting --history"
+	if s.Source == history.Devices {
+		setting = "history.keep"
+	}
+	format := func(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+	fmt.Fprintf(b, "  %s: kept for %s, ", name, config.OneLine(s.Keep))
+	switch {
+	case s.Unknown:
+		b.WriteString("state unknown\n")
+	case s.Files == 0:
+		fmt.Fprintf(b, "no files yet, lag %d\n", s.Lag)
+	default:
+		fmt.Fprintf(b, "%d rows in %s from %s to %s, lag %d\n", s.Rows, disk.Size(s.Bytes), format(s.From), format(s.To), s.Lag)
+	}
+	if s.Shortened {
+		fmt.Fprintf(b, "  %s: the history is shorter than %s, because it has reached history.max_bytes\n", name, setting)
+	}
+	earlier := max(len(s.Gaps)-shownGaps, 0)
+	if earlier > 0 {
+		fmt.Fprintf(b, "  %s: %d gaps; --json lists them all\n", name, len(s.Gaps))
+	}
+	for _, g := range s.Gaps[earlier:] {
+		fmt.Fprintf(b, "  %s: gap from %s to %s, where records may be missing\n", name, format(g.From), format(g.To))
+	}
+}

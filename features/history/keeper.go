@@ -1,0 +1,172 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gemello/gemello/features/history/statusapi"
+	"github.com/gemello/gemello/features/history/topics"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/destination"
+	"github.com/gemello/gemello/persistence/files/sharing"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/recorder"
+)
+
+const (
+	// roleInterval is how often a node that may have peers checks whether it has to record.
+	roleInterval = 500 * time.Millisecond
+	// watchInterval is how often a node updates its health, and looks for deleted topics.
+	watchInterval = 5 * time.Second
+	watchTimeout  = time.Minute
+	// inspectInterval is how often the node that records looks for files that merges have found damaged.
+	inspectInterval = 10 * time.Minute
+	// stopTimeout bounds the last copy of a node that stops.
+	stopTimeout = 5 * time.Second
+)
+
+// keeper runs the history on a node that has one.
+//
+// The owner of partition 0 records all sources, so one node enforces the size limit that the sources
+// share. Ownership is only a hint: the recorder fences its predecessor. No node records while the
+// nodes have different locations, because each failover would then put a part of the history where
+// the other nodes cannot find it. Waiting loses nothing as long as the log has the records.
+type keeper struct {
+	p        *hub.Parts
+	location destination.Store
+	topics   *topics.Registry
+	recorder *recorder.Recorder
+	sharing  *sharing.Watch // nil if the node is alone
+	metrics  *metrics
+	damage   damage
+	flushes  flushes
+	reading  chan struct{} // holds a token while readSources runs
+
+	recording atomic.Bool
+	ran       bool // run has been called, so the node did not fail to start
+
+	mu            sync.Mutex          // guards the following
+	topicProblems []statusapi.Problem // of the last call of tendTopics
+	problems      []statusapi.Problem // of the whole hub, as of the last round of watch
+	since         time.Time           // when problems became non-empty
+	lastRecorded  time.Time           // when a node was last known to record
+}
+
+// sources implements [recorder.Options.Sources].
+func (k *keeper) sources() []recorder.Source {
+	mine := k.recording.Load()
+	list := []recorder.Source{{Name: history.Devices, Keep: time.Duration(k.p.Config.History.Keep), Mine: mine}}
+	for _, t := range k.topics.List() {
+		if !t.Purge {
+			list = append(list, recorder.Source{Name: t.Name, Keep: t.Keep, Mine: mine})
+		}
+	}
+	return list
+}
+
+// exclusive reports whether no other process can own the hub's partitions.
+func (k *keeper) exclusive() bool { return k.p.OtherNodes == nil && !k.p.Log.Remote() }
+
+// run does the background work until ctx ends.
+func (k *keeper) run(ctx context.Context) {
+	k.ran = true
+	var all sync.WaitGroup
+	all.Go(func() { k.recorder.Run(ctx) })
+	if !k.exclusive() {
+		all.Go(func() { k.followOwnership(ctx) })
+	}
+	for inspected := time.Now(); ctx.Err() == nil; {
+		changed := k.p.Actors.SettingsMoved()
+		if k.recording.Load() && time.Since(inspected) >= inspectInterval {
+			k.readSources(ctx)
+			inspected = time.Now()
+		}
+		k.watch(ctx)
+		select {
+		case <-changed:
+			k.recorder.Wake()
+			pause.For(ctx, 100*time.Millisecond) // a burst of changes causes few rounds
+		case <-pause.NextTick(watchInterval):
+		case <-ctx.Done():
+		}
+	}
+	all.Wait()
+}
+
+func (k *keeper) followOwnership(ctx context.Context) {
+	for ok := true; ok; ok = pause.Tick(ctx, roleInterval) {
+		shared := k.sharing == nil || k.sharing.Check(ctx).Cause == ""
+		if ctx.Err() != nil { // the check may have been cut short
+			return
+		}
+		if now := shared && k.p.Actors.Runs(0); k.recording.Swap(now) != now {
+			k.recorder.Wake()
+		}
+	}
+}
+
+// watch does one round of the upkeep.
+func (k *keeper) watch(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
+	defer cancel()
+	var own []statusapi.Problem
+	if k.recording.Load() {
+		own = k.tendTopics(ctx)
+	}
+	k.mu.Lock()
+	k.topicProblems = own
+	k.mu.Unlock()
+	_, problems := k.survey(ctx)
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		k.publish(problems)
+	}
+}
+
+// tendTopics deletes the files of the histories that have ended, and returns what went wrong.
+func (k *keeper) tendTopics(ctx context.Context) (problems []statusapi.Problem) {
+	missing, err := k.topics.Reconcile(ctx)
+	if err != nil && ctx.Err() == nil {
+		k.p.Logger.Debug("cannot check the topics that have a history", "err", err) // the log has its own health component
+	}
+	for _, topic := range missing {
+		problems = append(problems, missingTopic(topic))
+	}
+	for _, t := range k.topics.List() {
+		if !t.Purge {
+			continue
+		}
+		err := k.recorder.Delete(ctx, t.Name)
+		if err == nil {
+			k.damage.forget(t.Name)
+			err = k.topics.Purged(ctx, t.Name)
+		}
+		if err != nil {
+			problems = append(problems, failure(t.Name, err))
+		}
+	}
+	return problems
+}
+
+// close copies the last records, so that a restore after a clean stop leaves no gap. The node has
+// closed its ports by now.
+func (k *keeper) close() {
+	k.flushes.close()
+	defer k.location.Close()
+	defer k.recorder.Close()
+	if !k.ran || !k.recording.Load() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+	defer cancel()
+	last := k.recorder.Seal
+	if k.p.OtherNodes != nil { // other nodes may go on accepting messages
+		last = k.recorder.Flush
+	}
+	if err := last(ctx); err != nil {
+		k.p.Logger.Warn("cannot copy the newest records to the history before the node stops; they stay in the log and are copied later", "err", err)
+	}
+}

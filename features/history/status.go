@@ -1,0 +1,157 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/statusapi"
+	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
+)
+
+const (
+	// statusTimeout keeps "gemello status" usable while the bucket or the log is down.
+	statusTimeout = 3 * time.Second
+	// vacancyShown is how long no node may be recording before that is a problem. A takeover is shorter.
+	vacancyShown = 30 * time.Second
+)
+
+// Status implements [statusapi.History].
+func (k *keeper) Status(ctx context.Context) statusapi.Status {
+	s := statusapi.Status{Enabled: true, Location: k.location.Locate(""), MaxBytes: int64(k.p.Config.History.MaxBytes)}
+	var unreadable []statusapi.Problem
+	s.Sources, unreadable = k.readSources(ctx)
+	for i := range s.Sources {
+		s.Bytes += s.Sources[i].Bytes
+	}
+	s.Node, s.Problems = k.survey(ctx)
+	for _, p := range unreadable {
+		if !slices.ContainsFunc(s.Problems, func(known statusapi.Problem) bool { return known.Source == p.Source && known.Waits() }) {
+			s.Problems = append(s.Problems, p)
+		}
+	}
+	return s
+}
+
+// readSources reads the state of all sources from the location and the log, and notes the files that
+// merges have found damaged. One call runs at a time, because each makes a request for every source.
+func (k *keeper) readSources(ctx context.Context) (sources []statusapi.Source, problems []statusapi.Problem) {
+	select {
+	case k.reading <- struct{}{}:
+		defer func() { <-k.reading }()
+	case <-ctx.Done(): // every source then fails at once
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	sources = []statusapi.Source{{Source: history.Devices, Keep: k.p.Config.History.Keep.String(), Gaps: []statusapi.Gap{}}}
+	purging := map[string]bool{}
+	for _, t := range k.topics.List() {
+		if purging[t.Name] = t.Purge; t.Keep > 0 {
+			sources = append(sources, statusapi.Source{Source: t.Name, Keep: duration.Format(t.Keep), Gaps: []statusapi.Gap{}})
+		}
+	}
+	errs := make([]error, len(sources))
+	var all sync.WaitGroup
+	for i := range sources {
+		if i == 0 || !purging[sources[i].Source] {
+			all.Go(func() { errs[i] = k.readSource(ctx, &sources[i]) })
+		}
+	}
+	all.Wait()
+	for i, err := range errs {
+		if err != nil {
+			problems = append(problems, unreadable(sources[i].Source, err))
+		}
+	}
+	return sources, problems
+}
+
+func (k *keeper) readSource(ctx context.Context, s *statusapi.Source) error {
+	got, err := k.recorder.Status(ctx, s.Source)
+	if s.Unknown = err != nil; err != nil {
+		return err
+	}
+	s.Files, s.Bytes, s.Rows, s.Lag, s.Shortened = got.Files, got.Bytes, got.Rows, got.Lag, got.Shortened
+	if got.Started {
+		s.From, s.To = got.Begin.UTC(), got.Through.UTC().Truncate(time.Second)
+	}
+	for _, g := range got.Gaps {
+		s.Gaps = append(s.Gaps, statusapi.Gap{From: time.UnixMilli(g.From).UTC(), To: time.UnixMilli(g.To).UTC()})
+	}
+	for _, file := range got.Damaged {
+		k.damage.note(s.Source, file, k.p.Clock.Now())
+	}
+	return nil
+}
+
+// report returns what only this node knows. It does no I/O.
+func (k *keeper) report() report {
+	r := report{Node: k.p.Node, Recording: k.recording.Load()}
+	if r.Recording {
+		k.mu.Lock()
+		r.Problems = slices.Clone(k.topicProblems)
+		k.mu.Unlock()
+		for _, s := range k.sources() {
+			if err := k.recorder.Trouble(s.Name).Err; err != nil && !errors.Is(err, eventlog.ErrNoTopic) {
+				r.Problems = append(r.Problems, failure(s.Name, err))
+			}
+		}
+	}
+	r.Problems = append(r.Problems, k.damage.problems(k.p.Clock.Now())...)
+	return r
+}
+
+// survey asks all nodes, and returns the node that records and the problems of the whole hub.
+func (k *keeper) survey(ctx context.Context) (node string, problems []statusapi.Problem) {
+	problems = []statusapi.Problem{}
+	reports := append(k.collect(ctx, nil), k.report())
+	slices.SortFunc(reports, func(a, b report) int { return strings.Compare(a.Node, b.Node) })
+	for _, r := range reports {
+		if r.Recording {
+			node = r.Node
+		}
+		for _, p := range r.Problems {
+			if !slices.Contains(problems, p) {
+				problems = append(problems, p)
+			}
+		}
+	}
+	now := k.p.Clock.Now()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if node != "" {
+		k.lastRecorded = now
+	}
+	if cause := k.apart(); cause != "" {
+		problems = slices.Insert(problems, 0, notShared(cause))
+	} else if now.Sub(k.lastRecorded) >= vacancyShown {
+		problems = slices.Insert(problems, 0, noRecorder())
+	}
+	return node, problems
+}
+
+// apart says which nodes use another location than this node, and is empty if none does.
+func (k *keeper) apart() string {
+	if k.sharing == nil {
+		return ""
+	}
+	return k.sharing.Status().Cause
+}
+
+// off is the [statusapi.History] of a node without a history. Its value is the reason.
+type off string
+
+func (o off) Status(context.Context) statusapi.Status {
+	return statusapi.Status{Reason: string(o), Sources: []statusapi.Source{}, Problems: []statusapi.Problem{}}
+}
+
+func (o off) Flush(context.Context, bool) error {
+	return fmt.Errorf("%w: there is no history to flush, because %s", device.ErrArgument, string(o))
+}
