@@ -1,5 +1,5 @@
-// What the results page says about the topic itself: its retention and size, its sinks, and its
-// other readers.
+// What the results page says about the topic itself: its retention, history and size, its sinks,
+// and its other readers.
 
 import { href } from '../base/address.js';
 import { call, get, path } from '../base/api.js';
@@ -8,6 +8,7 @@ import { h, keep } from '../base/nodes.js';
 import { confirm, operand, problem, said, time } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
+import { historyFact } from './result-history.js';
 import { repeat } from './shared-repeat.js';
 import { kinds, sinkLag, sinkState, sinkTrouble } from './sinks-state.js';
 
@@ -28,6 +29,11 @@ export function topicFacts(first, signal, changed) {
     retention: /** @type {string | null} */ (null),
     error: /** @type {unknown} */ (null),
   };
+  const history = historyFact(
+    () => state.topic,
+    () => redraw(),
+    () => reload(),
+  );
   const redraw = view(node, signal, () => [
     may('list_sinks') && sinks(),
     facts(state.topic),
@@ -67,6 +73,7 @@ export function topicFacts(first, signal, changed) {
           t.retention.default && h('small', {}, ' (default)'),
           Number(t.retention.bytes) > 0 && `, at most ${bytes(t.retention.bytes)}`,
         ]),
+        fact('History', history.value()),
         fact('Size', `${bytes(t.bytes)} in ${counted(t.partitions, 'partition')}`),
         fact('Newest row', t.newest ? time(t.newest) : 'None'),
       ),
@@ -102,6 +109,7 @@ export function topicFacts(first, signal, changed) {
           ),
         ),
       state.error ? problem(state.error) : null,
+      history.form(),
     );
   }
 

@@ -31,9 +31,9 @@ async function all(page, place, signal) {
   const table = rows({
     label: 'Topics', signal, key: (/** @type {Topic} */ t) => t.topic,
     columns: [{ title: 'Topic', width: 'minmax(160px, 2fr)' }, { title: 'Offsets', width: '96px', class: 'n' }, { title: 'Offsets per second', width: '128px', class: 'n' }, { title: 'Size', width: '80px', class: 'n' },
-      { title: 'Partitions', width: '72px', class: 'n' }, { title: 'Newest record', width: '136px' }, { title: 'Written by', width: 'minmax(120px, 2fr)' }],
+      { title: 'Partitions', width: '72px', class: 'n' }, { title: 'Newest record', width: '136px' }, { title: 'History', width: '64px', class: 'n' }, { title: 'Written by', width: 'minmax(120px, 2fr)' }],
     cells: (t) => [h('a', { href: href('topics', t.topic, { where }) }, t.topic), count(t.records), rate(offsets.rate(t.topic)),
-      bytes(t.bytes), count(t.partitions), t.newest ? time(t.newest) : '–', writers(t)],
+      bytes(t.bytes), count(t.partitions), t.newest ? time(t.newest) : '–', t.history ?? '–', writers(t)],
     open: (t) => go('topics', t.topic, { where }),
   });
   const shown = () => (state.topics ?? []).filter((t) => t.topic.toLowerCase().includes(state.name.trim().toLowerCase()));
@@ -72,7 +72,7 @@ async function one(page, place, signal) {
     title: () => {
       const t = topic ?? known();
       return [h('h1', { class: 'm' }, place.id), t && h('span', {}, counted(t.partitions, 'partition'),
-        topic && topic.writers.length > 0 && [', written by ', writers(topic)])];
+        topic && topic.writers.length > 0 && [', written by ', writers(topic)], topic?.history && `, history kept for ${topic.history}`)];
     },
   });
   for await (const topics of list(signal)) {

@@ -166,4 +166,16 @@ test('a live range gets new rows, and says which rows the chart leaves out', asy
     async () => (await call('GET', 'topics/power')).retention.time === '3d',
     'the new retention',
   );
+
+  for (const [text, stored] of [
+    ['365d', '365d'],
+    ['off', undefined],
+  ]) {
+    await page.getByRole('button', { name: 'Change history' }).click();
+    await page.getByLabel('Keep the history for').fill(text);
+    await page.keyboard.press('Enter');
+    if (!stored) await page.getByRole('button', { name: 'Delete the history' }).click();
+    await page.getByRole('definition').filter({ hasText: `${text} Change history` }).waitFor();
+    equal((await call('GET', 'topics/power')).history, stored);
+  }
 });
