@@ -228,6 +228,21 @@ groups:
           summary: 'Retention deleted up to {{ $value }} records before sink {{ $labels.sink }} of {{ $labels.job }} delivered them.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
+      - alert: GemelloHistoryWaiting
+        expr: max by (job) (gemello_history_waiting) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.job }} cannot copy new messages to its history.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloHistoryDamaged
+        expr: max by (job) (gemello_history_damaged_files) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'The history of {{ $labels.job }} has damaged or missing files.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
       - alert: GemelloWebhookFailing
         expr: sum by (job, webhook) (rate(gemello_webhook_post_failures_total[5m])) > 0
         for: 10m

@@ -396,6 +396,33 @@ tests:
       - alertname: GemelloSinkRejecting
         eval_time: 5m
 
+  - name: the bucket of the history is down for a while, and has lost a file
+    interval: 1m
+    input_series:
+      - series: gemello_history_waiting{job="gemello", instance="a:7081"}
+        values: 1x20 0x10
+      - series: gemello_history_damaged_files{job="gemello", instance="a:7081"}
+        values: 0x20 1x10
+    alert_rule_test:
+      - alertname: GemelloHistoryWaiting
+        eval_time: 10m
+      - alertname: GemelloHistoryWaiting
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello}
+            exp_annotations:
+              summary: 'gemello cannot copy new messages to its history.'
+              runbook_url: *runbook
+      - alertname: GemelloHistoryDamaged
+        eval_time: 20m
+      - alertname: GemelloHistoryDamaged
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello}
+            exp_annotations:
+              summary: 'The history of gemello has damaged or missing files.'
+              runbook_url: *runbook
+
   - name: a receiver is down
     interval: 1m
     input_series:

@@ -83,7 +83,11 @@ files:
     existingSecretKey: key
 
 # Any other keys of docs/reference/configuration.md, such as pipelines, routes and limits.
-config: {}
+config:
+  history:
+    # A single node keeps its history on the volume below, where the log needs up to 10GiB. A cluster
+    # needs history.location; see docs/operate/history.md.
+    max_bytes: 5GiB
 
 # The volume for each node's data directory.
 persistence:
