@@ -3,13 +3,13 @@ package features
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -37,10 +37,12 @@ func startHistoryNode(t *testing.T, c *config.Config, o hub.Options) historyNode
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	return historyNode{wiretest.NewClient(wiretest.Start(t, c, func(ctx context.Context, c *config.Config, ready func(*datadir.RunInfo)) error {
+	n := &wiretest.Client{Keys: hubtest.Keys(t), Node: wiretest.Start(t, c, func(ctx context.Context, c *config.Config, ready func(*datadir.RunInfo)) error {
 		o.Config, o.Features, o.Ready = c, All(Options{}), ready
 		return hub.Serve(ctx, o)
-	}))}
+	})}
+	n.Owner = n.Policy("iothubowner")
+	return historyNode{n}
 }
 
 // historyConfig is for a node whose history does not depend on the free space of the test's machine.
@@ -366,10 +368,9 @@ func TestAClusterRecordsOnOneNodeAndAnswersOnAll(t *testing.T) {
 		n.send(4+i, 5+i)
 		hubtest.Eventually(t, "the same status on both nodes", func() bool {
 			s := n.flush()
-			first, _ := json.Marshal(a.status())
-			second, _ := json.Marshal(b.status())
-			recording = s.Node
-			return s.Sources[0].Rows == int64(5+i) && len(s.Problems) == 0 && s.Node != "" && bytes.Equal(first, second)
+			first, second := a.status(), b.status()
+			second.Sources[0].To, recording = first.Sources[0].To, s.Node // without a lag, the end is the current time
+			return s.Sources[0].Rows == int64(5+i) && len(s.Problems) == 0 && s.Node != "" && reflect.DeepEqual(first, second)
 		})
 	}
 	a.send(6, 8)

@@ -28,6 +28,8 @@ func CheckRepartition(key string) error {
 	case "sink":
 		// A sink's start offsets, positions and file names are bound to the ID of its topic, and the
 		// restored topics have new IDs.
+	case "default-history", "topic-history":
+		// The positions of a history are in its manifest, and are bound to the IDs of topics as well.
 	default:
 		return fmt.Errorf("cannot change the number of partitions, because this version of gemello does not know the setting %.200q; use the version that created the backup", key)
 	}

@@ -80,7 +80,7 @@ func (k *keeper) readSource(ctx context.Context, s *statusapi.Source) error {
 	}
 	s.Files, s.Bytes, s.Rows, s.Lag, s.Shortened = got.Files, got.Bytes, got.Rows, got.Lag, got.Shortened
 	if got.Started {
-		s.From, s.To = got.Begin.UTC(), got.Through.UTC().Truncate(time.Second)
+		s.From, s.To = got.Begin.UTC().Truncate(time.Second), got.Through.UTC().Truncate(time.Second)
 	}
 	for _, g := range got.Gaps {
 		s.Gaps = append(s.Gaps, statusapi.Gap{From: time.UnixMilli(g.From).UTC(), To: time.UnixMilli(g.To).UTC()})
