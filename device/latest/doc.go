@@ -1,0 +1,19 @@
+// Package latest keeps the newest value of each field of a device's JSON messages.
+//
+// [Values] are the fields of one device or module, in a compact form that is used both in memory
+// and on disk. A [Merger] applies a message to them.
+//
+// Rules:
+//
+//   - A message is an object, an array of objects, or several objects in a row, which are applied in
+//     order. A message that is not valid JSON changes nothing.
+//   - A field is a path to a number, string, boolean, null or array. Names are case-sensitive, and
+//     values keep their text.
+//   - A message leaves alone the fields that it does not name. A value replaces the fields below its
+//     path, and an object with a field replaces a value at the object's path.
+//   - At the limits, a new field displaces the field that was updated least recently. The fields of
+//     one message never displace each other.
+//
+// The result depends only on the messages and their times. Replicas and replays compute the values
+// again, so a change of the rules needs an upgrade gate.
+package latest
