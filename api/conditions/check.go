@@ -100,7 +100,9 @@ func (c *inspection) run(ctx context.Context, r Request) ([]string, error) {
 		return c.checkRoute(ctx, route, r.Kind == Route), nil
 	case Query:
 		parse = query.Parse
-	case Target, Deployment, Confirm:
+	case Deployment:
+		parse = query.ParseTarget
+	case Target, Confirm:
 	default:
 		return nil, fmt.Errorf("%w: the condition's kind must be target, deployment, confirm, query, route or eventRoute, not %.40q", device.ErrArgument, r.Kind)
 	}

@@ -43,7 +43,7 @@ func TestWarnings(t *testing.T) {
 		{Target, "tags.site = 'c'"}:                                 {none},
 		{Target, "site = 'a' OR site = 'b'"}:                        {none, "did you mean tags.site?"},
 		{Target, "reported.fw IN [2]"}:                              {none, "did you mean properties.reported.fw?"},
-		{Target, "temperature > 20"}:                                {none, "cannot read telemetry"},
+		{Target, "temperature > 20"}:                                {none, "the fields of telemetry with latest"},
 		{Target, "NOT IS_DEFINED(tags.Site)"}:                       {"no twin has the field tags.Site"},
 		{Target, "FROM devices.modules"}:                            {"matches no module"},
 		{Confirm, "properties.reported.fw = 3"}:                     nil,

@@ -28,7 +28,11 @@ func (c *inspection) checkTwins(ctx context.Context, q *query.Query, kind string
 		if matched == present && c.search(ctx, q.From, q.Where, defined(u.String())) == present {
 			continue
 		}
-		if c.search(ctx, q.From, nil, defined(u.String())) == absent {
+		switch {
+		case c.search(ctx, q.From, nil, defined(u.String())) != absent:
+		case u.Field() == query.FieldLatest:
+			warnings = append(warnings, fmt.Sprintf("no %s has the value %s; check its spelling and case, and that latest_values is not off", noun, u))
+		default:
 			warnings = append(warnings, fmt.Sprintf("no twin has the field %s; %s", u, c.advice(ctx, q.From, u)))
 		}
 	}
@@ -41,13 +45,13 @@ func (c *inspection) advice(ctx context.Context, from query.Collection, u query.
 	for _, prefix := range []string{"tags.", "properties.", "reported.", "desired."} {
 		name = strings.TrimPrefix(name, prefix)
 	}
-	for _, section := range []string{"tags.", "properties.reported.", "properties.desired."} {
+	for _, section := range []string{"tags.", "properties.reported.", "properties.desired.", "latest."} {
 		if path := section + name; path != u.String() && c.search(ctx, from, nil, defined(path)) == present {
 			return "did you mean " + path + "?"
 		}
 	}
 	if u.Field() == query.FieldNone {
-		return "this condition cannot read telemetry, and your own twin fields start with tags, properties.reported or properties.desired"
+		return "your own twin fields start with tags, properties.reported or properties.desired, and the fields of telemetry with latest"
 	}
 	return "check its spelling and case"
 }

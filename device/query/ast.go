@@ -21,8 +21,9 @@ type Query struct {
 	Top     int    // most rows in total; 0: no limit
 	Items   []Item // nil: *
 	From    Collection
-	Where   Expr  // nil: every row
-	GroupBy *Path // nil: none
+	Where   Expr        // nil: every row
+	GroupBy *Path       // nil: none
+	OrderBy []OrderTerm // only together with Top
 
 	// MessageJobs includes the rows of message jobs in devices.jobs. It is not part of the query's
 	// text: the admin API sets it, and Azure's clients never see these rows.
@@ -169,6 +170,7 @@ const (
 	FieldDeviceScope
 	FieldParentScopes
 	FieldConfigurations
+	FieldLatest // not a member of the document, but the latest values beside it
 )
 
 // fieldOf names a field; names are given in lower case. statusUpdatedTime is how
@@ -216,6 +218,8 @@ func fieldOf(lower string) Field {
 		return FieldParentScopes
 	case "configurations":
 		return FieldConfigurations
+	case "latest":
+		return FieldLatest
 	}
 	return FieldNone
 }

@@ -12,7 +12,8 @@
 // it. NOT of undefined is undefined. A row matches only if its condition is true.
 //
 // Row renders the rows of a page. Groups holds aggregates as partial states that can be merged,
-// so each partition can be aggregated separately.
+// so each partition can be aggregated separately. For ORDER BY, each row has a sort key that
+// compares as bytes.
 //
 // ParseRoute parses a second dialect, which is used for message routing. This dialect is
 // case-insensitive throughout, and supports $body, $twin and the system properties of a

@@ -228,11 +228,12 @@ func (g *Groups) Merge(o *Groups) error {
 	return nil
 }
 
-// Rows visits the rows of up to limit groups after a key, in the order of the
-// keys, and returns the key of the last one visited; more says that others
+// Rows visits the rows of up to limit groups after a key, in the order of ORDER BY and
+// then of the keys, and returns the key of the last one visited; more says that others
 // follow. After is "" for the first and then what the call before returned.
 func (g *Groups) Rows(after string, started bool, limit int, visit func(row []byte)) (last string, more bool) {
-	keys := slices.Sorted(maps.Keys(g.byKey))
+	sorted := g.sorted()
+	keys := slices.Sorted(maps.Keys(sorted))
 	from := 0
 	if started {
 		var found bool
@@ -246,7 +247,7 @@ func (g *Groups) Rows(after string, started bool, limit int, visit func(row []by
 		if i == limit {
 			return last, true
 		}
-		visit(g.row(g.byKey[key]))
+		visit(g.row(sorted[key]))
 		last = key
 	}
 	return last, false
@@ -256,14 +257,17 @@ func (g *Groups) row(from *group) []byte {
 	dst := []byte{'{'}
 	empty := true
 	for i := range g.query.Items {
-		it := &g.query.Items[i]
-		v := from.columns[i].result(it.Aggregate)
-		if it.Aggregate == NoAggregate {
-			v = from.key
-		}
-		dst, empty = appendColumn(dst, it.Name, &v, empty)
+		v := g.column(from, i)
+		dst, empty = appendColumn(dst, g.query.Items[i].Name, &v, empty)
 	}
 	return append(dst, '}')
+}
+
+func (g *Groups) column(from *group, i int) Value {
+	if a := g.query.Items[i].Aggregate; a != NoAggregate {
+		return from.columns[i].result(a)
+	}
+	return from.key
 }
 
 func (p *partial) result(a Aggregate) Value {

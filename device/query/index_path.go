@@ -27,19 +27,19 @@ var fieldNames = [...]string{
 	FieldConnectionState: "connectionState", FieldLastActivity: "lastActivityTime", FieldQueued: "cloudToDeviceMessageCount",
 	FieldAuthType: "authenticationType", FieldThumbprint: "x509Thumbprint", FieldModelID: "modelId", FieldVersion: "version",
 	FieldTags: "tags", FieldProperties: "properties", FieldCapabilities: "capabilities", FieldDeviceScope: "deviceScope",
-	FieldParentScopes: "parentScopes", FieldConfigurations: "configurations",
+	FieldParentScopes: "parentScopes", FieldConfigurations: "configurations", FieldLatest: "latest",
 }
 
 // IndexText returns the path as the name of its index, the same for all ways of
 // spelling it; false for what has none: ids are the keys that entities are kept
-// under, and a whole section is no value that compares.
+// under, a whole section is no value that compares, and latest values change too often.
 func (p *Path) IndexText() (string, bool) {
 	first := FieldNone
 	if !p.Steps[0].IsIndex {
 		first = p.field
 	}
 	switch first {
-	case FieldNone, FieldDeviceID, FieldModuleID:
+	case FieldNone, FieldDeviceID, FieldModuleID, FieldLatest:
 		return "", false
 	case FieldTags, FieldCapabilities, FieldConfigurations, FieldThumbprint, FieldParentScopes:
 		if len(p.Steps) < 2 {

@@ -43,6 +43,8 @@ func (q *Query) CanFollow() error {
 		return fmt.Errorf("%w: a live query cannot use GROUP BY; remove it and group the rows in the client", device.ErrArgument)
 	case q.Aggregates():
 		return fmt.Errorf("%w: a live query cannot use aggregate functions; remove them and aggregate the rows in the client", device.ErrArgument)
+	case q.OrderBy != nil:
+		return fmt.Errorf("%w: a live query cannot use ORDER BY or TOP; remove them and sort the rows in the client, or repeat the query", device.ErrArgument)
 	case q.Top > 0:
 		return fmt.Errorf("%w: a live query cannot use TOP; remove it and narrow the WHERE condition instead", device.ErrArgument)
 	}

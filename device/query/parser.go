@@ -73,6 +73,9 @@ type parser struct {
 	taken int // where the token ends that was taken last
 	// pathEnd is where the path ends that was read last.
 	pathEnd int
+	// inLatest says that the current path leads to a latest value. Only there does a hyphen before
+	// "latest." subtract, because tags.is-latest.x is a single path in stored conditions.
+	inLatest bool
 	// written is a route's condition with its braces, which the lexer sees as spaces.
 	written string
 }
@@ -124,7 +127,9 @@ func (p *parser) end() error {
 	switch {
 	case p.tok.kind == tokenEnd:
 		return nil
-	case p.tok.is("ORDER"), p.tok.is("JOIN"), p.tok.is("LIKE"), p.tok.is("HAVING"), p.tok.is("LIMIT"), p.tok.is("OFFSET"):
+	case p.tok.is("ORDER"):
+		return p.fail("ORDER BY can only be the last clause of a query that begins with SELECT TOP")
+	case p.tok.is("JOIN"), p.tok.is("LIKE"), p.tok.is("HAVING"), p.tok.is("LIMIT"), p.tok.is("OFFSET"):
 		return p.fail("%s is not supported in device queries", strings.ToUpper(p.tok.text))
 	}
 	return p.fail("found %s after the end of a complete query", &p.tok)
@@ -185,6 +190,9 @@ func (p *parser) query() (*Query, error) {
 		if p.tok.is(",") {
 			return nil, p.fail("GROUP BY accepts only one property path")
 		}
+	}
+	if err := p.orderBy(q); err != nil {
+		return nil, err
 	}
 	if err := p.end(); err != nil {
 		return nil, err

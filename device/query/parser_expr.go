@@ -281,6 +281,7 @@ const maxSteps = 32
 func (p *parser) pathFrom(first token) (*Path, error) {
 	out := &Path{Steps: []Step{{Name: first.text}}}
 	plain := []bool{first.kind == tokenName}
+	p.inLatest = !p.route && strings.EqualFold(first.text, "latest")
 	document := !p.route || strings.EqualFold(first.text, "$body") || strings.EqualFold(first.text, "$twin")
 	for {
 		switch {

@@ -100,7 +100,7 @@ func TestErrorsSayWhereAndWhatWouldBeRight(t *testing.T) {
 		{`SELECT * FROM devices WHERE a = '\q'`, 1, 34, "unknown escape"},
 		{"SELECT * FROM devices WHERE a = 1 = 2", 1, 35, "after the end of a complete query"},
 		{"SELECT * FROM devices WHERE a LIKE 'x%'", 1, 31, "LIKE is not supported"},
-		{"SELECT * FROM devices ORDER BY a", 1, 23, "ORDER is not supported"},
+		{"SELECT * FROM devices ORDER BY a", 1, 23, "ORDER BY requires TOP"},
 		{"SELECT DISTINCT a FROM devices", 1, 8, "GROUP BY"},
 		{"SELECT TOP 0 * FROM devices", 1, 12, "TOP requires"},
 		{"SELECT TOP 1.5 * FROM devices", 1, 12, "TOP requires"},

@@ -32,7 +32,7 @@ func (q *Query) String() string {
 		b = append(b, " GROUP BY "...)
 		b = q.GroupBy.print(b, 0)
 	}
-	return string(b)
+	return string(q.printOrder(b))
 }
 
 // MarshalBinary returns the query as text, so that it can be sent to another process.

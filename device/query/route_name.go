@@ -29,7 +29,7 @@ func (p *parser) hyphenated(document bool) {
 	end := p.tok.end
 	for at := end; at+1 < len(in) && in[at] == '-'; {
 		n := nameLen(in[at+1:])
-		if n == 0 || in[at+1] == '$' || called(in[at+1+n:]) || !p.route && begins(in[at+1:], n) {
+		if n == 0 || in[at+1] == '$' || called(in[at+1+n:]) || !p.route && begins(in[at+1:], n) || p.inLatest && beginsLatest(in[at+1:]) {
 			break
 		}
 		next := at + 1 + n
@@ -63,7 +63,8 @@ func begins(text string, n int) bool {
 		return false
 	}
 	name := strings.ToLower(text[:n])
-	return name == "devices" || fieldOf(name) != FieldNone
+	field := fieldOf(name)
+	return name == "devices" || field != FieldNone && field != FieldLatest
 }
 
 // called reports whether the text goes on with the arguments of a function.

@@ -1,6 +1,9 @@
 package query
 
-import "github.com/gemello/gemello/device"
+import (
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
+)
 
 // Stored is a row of devices or devices.modules in its stored form: what a
 // condition asks of tags and properties is read in place, so that a row that
@@ -10,6 +13,8 @@ type Stored struct {
 	Ref      device.Ref
 	Twin     device.Stored
 	Presence device.Presence // without Queued
+	// Latest returns the latest values. If it is nil, the row has none.
+	Latest func() latest.Values
 	// Decoded returns the whole row, or nil when its bytes are bad; whoever set it
 	// knows then why, and drops the row.
 	Decoded func() *device.Document
@@ -51,6 +56,11 @@ func (s *Stored) inPlace(p *Path) (Value, bool) {
 			return Value{}, true
 		}
 		return s.scalar(p.field), true
+	case FieldLatest:
+		if s.Latest == nil {
+			return Value{}, true
+		}
+		return lookupLatest(s.Latest(), rest), true
 	case FieldNone:
 		return Value{}, true
 	default:

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
 )
 
 // Twin is a device or module as rows of devices and devices.modules see it. Its
@@ -11,6 +12,7 @@ import (
 type Twin struct {
 	*device.Document
 	ModuleID string
+	Latest   latest.Values // nil where latest values cannot be read
 }
 
 // Lookup resolves a path.
@@ -21,6 +23,8 @@ func (t *Twin) Lookup(p *Path) Value {
 		return t.section(t.Document.Twin.Tags.Members(), rest, false)
 	case FieldProperties:
 		return t.properties(rest, false)
+	case FieldLatest:
+		return lookupLatest(t.Latest, rest)
 	}
 	return t.member(p.field, rest, false)
 }

@@ -38,7 +38,7 @@ var directions = []direction{
 		why: "the engine has a clock, so a core gets it as an option"},
 	{from: []string{"windows/pipeline"}, not: []string{"..."}, but: []string{"windows", "internal/duration"},
 		why: "the configuration, the API and the core share it"},
-	{from: []string{"device/query"}, not: []string{"..."}, but: []string{"device"},
+	{from: []string{"device/query", "device/latest"}, not: []string{"..."}, but: []string{"device", "device/latest"},
 		why: "a condition is a pure function of what it is asked of"},
 	{from: []string{"device/enrollment"}, not: []string{"..."}, but: []string{"device"},
 		why: "the devices core, the settings and the protocols share it"},
@@ -169,7 +169,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"device", "device/manifest", "edge/agent/lifecycle", "device/enrollment", "device/query", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
+var pure = []string{"device", "device/manifest", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement"}
 
 // Imports checks directions and libraries.
 func Imports(t *Tree) []string {

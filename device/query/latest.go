@@ -1,0 +1,77 @@
+package query
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
+)
+
+// lookupLatest resolves the steps that follow the name latest.
+func lookupLatest(values latest.Values, steps []Step) Value {
+	var room [4]string
+	names := room[:0]
+	for i := 0; i < len(steps) && !steps[i].IsIndex; i++ {
+		names = append(names, steps[i].Name)
+	}
+	text, used := values.Find(names)
+	if text == "" || used == len(steps) {
+		return OfJSON(text)
+	}
+	return walk(text, steps[used:], false)
+}
+
+// LatestPath spells the path of a latest value as a query does after "latest.".
+func LatestPath(names []string) string {
+	var b []byte
+	for i, name := range names {
+		if i > 0 {
+			b = append(b, '.')
+		}
+		b = appendName(b, name, false)
+	}
+	return string(b)
+}
+
+// ReadsLatest reports whether the condition or a column reads latest values.
+func (q *Query) ReadsLatest() bool {
+	return readsLatest(q.Where) || slices.ContainsFunc(q.Items, func(it Item) bool { return it.Path != nil && readsLatest(it.Path) })
+}
+
+func readsLatest(x Expr) bool {
+	switch x := x.(type) {
+	case *Path:
+		return x.field == FieldLatest
+	case *numbered:
+		return readsLatest(x.minus)
+	case *Unary:
+		return readsLatest(x.X)
+	case *Binary:
+		return readsLatest(x.X) || readsLatest(x.Y)
+	case *In:
+		return readsLatest(x.X)
+	case *Call:
+		return slices.ContainsFunc(x.Args, readsLatest)
+	}
+	return false
+}
+
+// ParseTarget is [ParseCondition] for the target condition of a new configuration or deployment. The
+// hub checks such a condition only when a twin changes, so the condition cannot read latest values.
+// The error wraps device.ErrArgument.
+func ParseTarget(text string) (*Query, error) {
+	q, err := ParseCondition(text)
+	if err == nil && q.ReadsLatest() {
+		return nil, fmt.Errorf("%w: the target condition of a configuration or deployment cannot read latest values, which change with every message; "+
+			"use a job to set a tag on the matching devices, and target that tag", device.ErrArgument)
+	}
+	return q, err
+}
+
+// beginsLatest reports whether a text begins with a path to a latest value.
+func beginsLatest(text string) bool {
+	const name = "latest"
+	return len(text) > len(name) && strings.EqualFold(text[:len(name)], name) && (text[len(name)] == '.' || text[len(name)] == '[')
+}
