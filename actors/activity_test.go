@@ -78,7 +78,7 @@ func (h *harness) wantActivity(when string, want map[string]string) {
 	}
 }
 
-// stateRecords counts the activity records and the other records of the state topic.
+// stateRecords counts the activity records and the records of devices in the state topic.
 func (h *harness) stateRecords() (activity, others int) {
 	h.t.Helper()
 	ranges, err := h.log.Offsets(h.t.Context(), "hub.state")
@@ -86,7 +86,7 @@ func (h *harness) stateRecords() (activity, others int) {
 		err = errors.Join(err, h.log.ReadRange(h.t.Context(), "hub.state", p, r.Start, r.Stable, func(rec *eventlog.Record) error {
 			if devices.IsActivityKey(string(rec.Key)) {
 				activity++
-			} else {
+			} else if devices.IsBackedUp(string(rec.Key)) {
 				others++
 			}
 			return nil

@@ -155,8 +155,8 @@ func (n *Node) awaitCommit(ctx context.Context, p int32, at int64) (*eventlog.Ch
 var errCompacted = errors.New("the device state topic was compacted during the backup; try again")
 
 // backupState writes the newest record of each key below the end: first it
-// learns which those are, one partition at a time, then it copies them. The last activity of a
-// device goes into the device's record, so a backup has no activity records.
+// learns which those are, one partition at a time, then it copies them. The last activity and the
+// latest values of a device go into the device's record, so a backup has no activity records.
 func (n *Node) backupState(ctx context.Context, out *backup.Writer, p int32, r backupRange) error {
 	var activity devices.ActivityReplay
 	newest := map[string]int64{}
@@ -164,7 +164,7 @@ func (n *Node) backupState(ctx context.Context, out *backup.Writer, p int32, r b
 		key := string(rec.Key)
 		if rec.Value == nil {
 			delete(newest, key)
-		} else if !devices.IsActivityKey(key) {
+		} else if devices.IsBackedUp(key) {
 			newest[key] = rec.Offset
 		}
 		return activity.State(key, rec.Value)

@@ -61,6 +61,12 @@ func gates() []gate {
 		closed:  "telemetry rewrites each device's stored state once a minute",
 		opened:  "the last activity of devices is now saved once an hour",
 		tooOld:  "this hub's device state and cannot take over partitions",
+	}, {
+		feature: "latest values", has: func(m peers.Member) bool { return m.Latest },
+		setting: settings.LatestReady,
+		closed:  "the hub keeps no latest values, and device queries cannot use ORDER BY",
+		opened:  "the hub can now keep the latest values of devices",
+		tooOld:  "this hub's device state and cannot take over partitions",
 	}}
 }
 

@@ -192,6 +192,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	o.ActivityReady = func() bool { return n.settings.Has(settings.ActivityReady) }
 	o.StoresRefusals = n.storesRefusals
 	n.Registry = registry.New(o)
+	n.followLatest()
 	n.Runner = streams.New(n.ctx, streams.Options{
 		Group: n.group, Feed: feeding[1], Settings: n.settings, Hub: n.options.Hub, StateBudget: n.options.StateBudget,
 		Shuffles: eventlog.ShuffleTopics(n.options.Hub, n.options.Partitions, n.options.Topics),

@@ -31,6 +31,7 @@ func (n *Node) reconcileLoop(ctx context.Context) error {
 func (n *Node) reconcile(ctx context.Context) {
 	n.reconciling.Lock()
 	defer n.reconciling.Unlock()
+	n.followLatest()
 	if err := n.Router.Reconcile(ctx); err != nil && ctx.Err() == nil {
 		n.logger.Warn("cannot apply the hub's routing configuration; route changes may not be in effect on this node, which tries again in a few seconds", "err", err)
 	}

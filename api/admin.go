@@ -54,6 +54,7 @@ type AdminOptions struct {
 	Policies       Policies
 	Queries        Queries
 	Live           LiveQueries
+	Latest         LatestValues
 	Indexes        Indexes
 	Sealer         *credential.Sealer
 	Pipelines      Pipelines

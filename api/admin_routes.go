@@ -121,6 +121,7 @@ func (a *Admin) allRoutes(added []rest.Route) []adminRoute {
 		}},
 		{"devices/{device}/commands", noCommands, commands},
 		{"devices/{device}/events", noHub || noTopics, methods{"GET": {"device_events", users.ReadHub, a.deviceEvents}}},
+		{"devices/{device}/latest", a.o.Latest == nil, methods{"GET": {"get_latest", users.ReadHub, a.getLatest}}},
 		{"devices/{device}/modules", noHub, methods{"GET": {"list_modules", users.ReadHub, a.listModules}}},
 		{"devices/{device}/modules/{module}", noHub, methods{
 			"GET":    {"get_module", users.ReadHub, a.getDevice},

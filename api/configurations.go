@@ -164,7 +164,7 @@ func testConfigurationQueries(_ context.Context, c *rest.Call) error {
 		Condition string            `json:"targetConditionError"`
 		Queries   map[string]string `json:"customMetricQueryErrors"`
 	}{Queries: map[string]string{}}
-	if _, err := query.ParseCondition(in.Condition); err != nil {
+	if _, err := query.ParseTarget(in.Condition); err != nil {
 		out.Condition = err.Error()
 	}
 	for name, text := range in.Queries {

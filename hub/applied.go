@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
@@ -57,13 +58,16 @@ func openSections(cfg *config.Config, env *Env) (*sections, error) {
 	return s, nil
 }
 
-// applySections applies the pipelines and the routing of the configuration, at a start.
+// applySections applies the pipelines, latest_values and the routing of the configuration, at a start.
 func applySections(ctx context.Context, cfg *config.Config, env *Env, node *actors.Node, sealer *credential.Sealer) error {
 	s, err := openSections(cfg, env)
 	if err != nil {
 		return err
 	}
 	if err := s.pipelines(ctx, node, cfg.Pipelines); err != nil {
+		return err
+	}
+	if err := s.latestValues(ctx, node, cfg.LatestValues); err != nil {
 		return err
 	}
 	return s.routing(ctx, routingAdapter{node: node, sealer: sealer, private: cfg.Routing.PrivateWebhooks}, cfg)
@@ -105,7 +109,21 @@ func (s *sections) pipelines(ctx context.Context, node *actors.Node, defs []pipe
 	})
 }
 
-// routing does the same for routes, enrichments, webhooks, the fallback and system events.
+// latestValues turns the latest values on or off if the configuration says so.
+func (s *sections) latestValues(ctx context.Context, node *actors.Node, value string) error {
+	const name = "latest_values"
+	if value == "" && s.sums[name] == "" {
+		return nil
+	}
+	return s.apply(name, value, func(whole bool) error {
+		if value == "" || !whole {
+			return nil
+		}
+		return node.SetLatestValues(ctx, value == "on", device.Audit{Actor: "node", Credential: "configuration", Address: "local", RequestID: "start"})
+	})
+}
+
+// routing does the same as pipelines for routes, enrichments, webhooks, the fallback and system events.
 func (s *sections) routing(ctx context.Context, a routingAdapter, cfg *config.Config) error {
 	if err := a.sealStored(ctx); err != nil {
 		return err

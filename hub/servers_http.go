@@ -73,7 +73,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Authority: n.Env.Identity, Users: n.accounts(), Node: n.Env.Node, Pools: n.Env.Pools,
 		Token: n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
-		Queries: n.node, Live: liveQueries{n.node}, Indexes: n.node, Moves: n.node, Histories: n.node, Verdicts: n.node,
+		Queries: n.node, Live: liveQueries{n.node}, Latest: n.node, Indexes: n.node, Moves: n.node, Histories: n.node, Verdicts: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: referencesAdapter{n.node}, TopicManager: n.topicManager(),
 		Routes: n.features.adminRoutes, KeySource: n.features.keySource, IsGateway: n.Env.IsGateway(),
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},

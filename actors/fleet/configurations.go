@@ -41,7 +41,7 @@ func NewConfigurator(reg *registry.Registry, s *settings.Settings, a Querier, no
 // CheckTarget reports what is wrong with a target condition:
 // device.ErrTargetCondition.
 func CheckTarget(condition string) error {
-	if _, err := query.ParseCondition(condition); err != nil {
+	if _, err := query.ParseTarget(condition); err != nil {
 		return fmt.Errorf("%w: %w", device.ErrTargetCondition, err)
 	}
 	return nil

@@ -97,7 +97,8 @@ const (
 	// EntryGuard is the look at the node's clocks that producers' timestamps are
 	// judged by from Position on: the wall clock, in Payload the idle clock.
 	EntryGuard EntryKind = 9
-	// EntryRules is a barrier: Payload is the version of the [Rules] from Position on.
+	// EntryRules is a barrier: Payload is the version of the [Rules] from Position on. For a devices
+	// core, Payload is the period of latest values.
 	EntryRules EntryKind = 10
 	// EntryIdleOf is EntryIdle for the pipelines that Payload names, and for no others.
 	EntryIdleOf EntryKind = 11

@@ -10,6 +10,7 @@ type Figures struct {
 	Routing   RoutingFigures
 	Commands  CommandFigures
 	Sessions  int64 // that wait for their client
+	Latest    LatestFigures
 }
 
 // Growth is by how much a counter has grown since it was read last. A core counts from
@@ -94,3 +95,10 @@ type CommandFigures struct {
 
 // DeadLetters counts the commands that ended as dead letters.
 func (f *CommandFigures) DeadLetters() int64 { return f.Rejected + f.Expired + f.Exceeded }
+
+// LatestFigures count the messages that a devices core has read for latest values.
+type LatestFigures struct {
+	Merged    int64
+	Truncated int64 // merged into values that are marked as truncated; not counted in Merged
+	Skipped   int64 // the body was not JSON or had no fields
+}

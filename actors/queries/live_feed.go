@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/device/query"
 )
 
@@ -47,6 +48,8 @@ type liveFeed struct {
 	ownFrom   int64                // those up to this position were not noted for own
 	joining   []*livePart          // of queries that are new
 	released  []liveRelease
+	ownLatest bool          // a query of this process reads latest values
+	period    latest.Period // of the core in this process when its changes were last collected
 
 	// Owned by the feed's goroutine.
 	parts  []*livePart
@@ -58,12 +61,7 @@ func newLiveFeed(l *Live, p int32) *liveFeed {
 }
 
 // signal wakes the feed's goroutine.
-func (f *liveFeed) signal() {
-	select {
-	case f.wake <- struct{}{}:
-	default:
-	}
-}
+func (f *liveFeed) signal() { signal(f.wake) }
 
 // join adds a query's part and starts the feed's goroutine if there is none.
 func (f *liveFeed) join(p *livePart) {
@@ -113,28 +111,34 @@ func (f *liveFeed) coreAdvanced(c *devices.Core) {
 // watchLocked has the core note what changes from now on.
 func (f *liveFeed) watchLocked(c *devices.Core) {
 	f.watched, f.ownFrom = c.Position(), c.Position()
+	if !f.period.On() {
+		f.period = c.LatestPeriod() // no reader holds values that the new period has discarded
+	}
 	c.Watch(f.watched)
 }
 
 // collectLocked gives the buffers what the core has noted.
 func (f *liveFeed) collectLocked(c *devices.Core) {
 	buffers := make([]*changeBuffer, 0, 4)
-	add := func(b *changeBuffer, from int64) {
-		if b.position < from {
+	readsLatest, newPeriod := false, f.period != c.LatestPeriod()
+	f.period = c.LatestPeriod()
+	add := func(b *changeBuffer, from int64, withLatest bool) {
+		if b.position < from || withLatest && newPeriod { // a new period discards all latest values
 			b.miss()
 		}
-		buffers = append(buffers, b)
+		buffers, readsLatest = append(buffers, b), readsLatest || withLatest
 	}
 	if f.running && !f.away {
-		add(&f.own, f.ownFrom)
+		add(&f.own, f.ownFrom, f.ownLatest)
 		f.signal()
 	} else {
 		f.ownFrom = c.Position()
 	}
 	for _, r := range f.followers {
-		add(&r.changeBuffer, f.watched)
+		add(&r.changeBuffer, f.watched, r.readsLatest)
 		r.signal()
 	}
+	c.WatchLatest(readsLatest)
 	c.Changes(func(change devices.Change) {
 		for _, b := range buffers {
 			b.add(change)
@@ -220,6 +224,7 @@ func (f *liveFeed) step(ctx context.Context) (more bool) {
 	b := f.own.take()
 	joining, released := f.joining, f.released
 	f.joining, f.released = nil, nil
+	f.ownLatest = slices.ContainsFunc(f.parts, (*livePart).readsLatest) || slices.ContainsFunc(joining, (*livePart).readsLatest)
 	f.mu.Unlock()
 	f.evaluate(&b)
 	f.parts = append(f.parts, joining...)
@@ -333,7 +338,7 @@ func rowOfChange(q *query.Query, c *devices.Change) (row []byte, ok bool) {
 	if c.Doc == nil || (ref.Module != "") != (q.From == query.Modules) {
 		return nil, false
 	}
-	source := &query.Twin{Document: &c.Doc.Document, ModuleID: ref.Module}
+	source := &query.Twin{Document: &c.Doc.Document, ModuleID: ref.Module, Latest: c.Latest}
 	switch {
 	case !q.Match(source):
 		return nil, false

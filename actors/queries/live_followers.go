@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/query"
 )
 
 const (
@@ -34,15 +35,23 @@ type follower struct {
 	lost   int64         // changes up to this position are not known any more
 	wake   chan struct{} // holds one token while there are changes
 	expiry *time.Timer
+
+	readsLatest bool
+	askedLatest time.Time // when the follower last sent a query that reads latest values
+}
+
+// noteQueries notes whether the follower needs the changes of latest values. The need outlasts the
+// queries for a while, because an older request, which lacks a new query, may still be in flight.
+func (r *follower) noteQueries(queries []*query.Query) {
+	if slices.ContainsFunc(queries, (*query.Query).ReadsLatest) {
+		r.readsLatest, r.askedLatest = true, time.Now()
+	} else if r.readsLatest && time.Since(r.askedLatest) > followerTimeout {
+		r.readsLatest = false
+	}
 }
 
 // signal wakes the goroutine that answers the follower.
-func (r *follower) signal() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
-}
+func (r *follower) signal() { signal(r.wake) }
 
 // after returns what has changed since a position that the follower has reached.
 func (r *follower) after(position int64) liveBatch {
@@ -90,6 +99,9 @@ func (f *liveFeed) answer(ctx context.Context, q *getChanges) (*changesFound, er
 		if r = f.followerLocked(q.Follower, c); r != nil {
 			r.expiry.Reset(followerTimeout)
 			b = r.after(q.From)
+			if r.noteQueries(q.Queries); r.readsLatest {
+				c.WatchLatest(true)
+			}
 		}
 		f.mu.Unlock()
 		if r != nil && q.Scan != nil {

@@ -33,6 +33,8 @@ func newLivePart(s *LiveQuery) *livePart {
 	return &livePart{query: s, modules: s.query.From == query.Modules, members: map[string]uint64{}, reading: true}
 }
 
+func (p *livePart) readsLatest() bool { return p.query.merger != nil }
+
 // restart scans the partition from its beginning. Rows that the reader holds and that the
 // scan does not find are removed.
 func (p *livePart) restart() {

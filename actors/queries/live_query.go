@@ -28,6 +28,7 @@ type LiveQuery struct {
 	positions   []int64 // by partition: all changes below are in events or taken; -1 until its first scan is complete
 	unread      int     // partitions whose first scan is not complete
 	ended       bool
+	merger      *eventMerger // nil, for the query's whole life, unless the query reads latest values
 }
 
 // Follow starts a live query. With positions of an earlier one, the events are the changes
@@ -41,6 +42,9 @@ func (l *Live) Follow(ctx context.Context, q *query.Query, after []device.LogPos
 	s := &LiveQuery{live: l, query: q, search: &search{reach: q.Reach()}, ready: make(chan struct{}, 1), positions: make([]int64, l.registry.Partitions()), unread: int(l.registry.Partitions())}
 	for p := range s.positions {
 		s.positions[p] = -1
+	}
+	if q.ReadsLatest() {
+		s.merger = newEventMerger(func() { signal(s.ready) })
 	}
 	caller := share.FromContext(ctx)
 	s.place, s.rows = l.places.Open(caller), l.rows.Open(caller)
@@ -103,6 +107,9 @@ func (lq *LiveQuery) Take() (events []query.Event, position string, open bool) {
 	events = lq.events
 	paced := lq.bytes >= lq.live.QueueBytes/2
 	lq.events, lq.bytes, lq.changeBytes = nil, 0, 0
+	if lq.merger != nil {
+		lq.merger.taken(len(events) > 0)
+	}
 	position, open = lq.positionLocked(), !lq.ended
 	lq.mu.Unlock()
 	if paced && open {
@@ -164,15 +171,19 @@ func (lq *LiveQuery) hasRoom() bool {
 // changes below at; paced that they come from a scan, which hasRoom slows down. When a
 // reader lags too far behind the changes, the query ends instead.
 func (lq *LiveQuery) push(p int32, events []query.Event, at int64, complete, paced bool) {
-	size := 0
-	for i := range events {
-		size += len(events[i].Row) + len(events[i].Ref.Device) + len(events[i].Ref.Module) + eventOverhead
-	}
 	lq.mu.Lock()
 	defer lq.mu.Unlock()
 	if lq.ended {
 		return
 	}
+	size := 0
+	if lq.merger != nil {
+		events, size = lq.merger.merge(lq.events, events)
+	}
+	for i := range events {
+		size += len(events[i].Row) + len(events[i].Ref.Device) + len(events[i].Ref.Module) + eventOverhead
+	}
+	delay := lq.merger != nil && !paced && lq.unread == 0 && lq.bytes+size < lq.live.QueueBytes/4
 	if !paced && lq.changeBytes > 0 && lq.changeBytes+size > lq.live.QueueBytes {
 		lq.cutLocked(CutSlow)
 		return
@@ -191,7 +202,7 @@ func (lq *LiveQuery) push(p int32, events []query.Event, at int64, complete, pac
 			}
 		}
 	}
-	if len(lq.events) > 0 {
+	if len(lq.events) > 0 && (!delay || !lq.merger.delays()) {
 		lq.wakeLocked()
 	}
 	for i := range events {
@@ -214,9 +225,12 @@ func (lq *LiveQuery) cutLocked(reason string) {
 	lq.wakeLocked()
 }
 
-func (lq *LiveQuery) wakeLocked() {
+func (lq *LiveQuery) wakeLocked() { signal(lq.ready) }
+
+// signal puts a token into a channel unless the channel has one.
+func signal(c chan<- struct{}) {
 	select {
-	case lq.ready <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/actors/registry"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/internal/fanout"
 )
@@ -27,7 +28,7 @@ type Queries struct {
 // NewQueries returns Queries that report their scans to an indexer.
 func NewQueries(r *registry.Registry, x *Indexer) *Queries { return &Queries{r, x} }
 
-// Query answers up to limit rows of a query from a cursor on. Rows come by
+// Query answers up to limit rows of a query from a cursor on. Without ORDER BY, rows come by
 // partition and id, groups by their key. The errors are device.ErrUnavailable, device.ErrBusy,
 // query.ErrCursor and query.ErrGroups.
 func (qs *Queries) Query(ctx context.Context, q *query.Query, from query.Cursor, limit int) (query.Page, error) {
@@ -43,8 +44,14 @@ func (qs *Queries) Query(ctx context.Context, q *query.Query, from query.Cursor,
 	if q.From == query.Jobs {
 		return qs.queryJobs(ctx, q, from, limit)
 	}
+	if q.OrderBy != nil && !qs.indexes.Settings.Has(settings.LatestReady) {
+		return query.Page{}, errOrderNotReady
+	}
 	if q.Aggregates() {
 		return qs.queryGroups(ctx, q, from, limit)
+	}
+	if q.OrderBy != nil {
+		return qs.querySorted(ctx, q, from, limit)
 	}
 	return qs.queryRows(ctx, q, from, limit)
 }

@@ -11,6 +11,7 @@ func Requests() []registry.RequestType {
 		registry.RequestOf[getJobIDs]("queries.job-ids"),
 		registry.RequestOf[getIndexes]("queries.indexes"),
 		registry.RequestOf[findRows]("queries.rows"),
+		registry.RequestOf[findRanked]("queries.ranked-rows"),
 		registry.RequestOf[sumUp]("queries.groups"),
 	}
 }

@@ -47,7 +47,7 @@ func (reg *Registry) ReplayActivity(ctx context.Context, replay *devices.Activit
 		}
 		if errors.Is(err, eventlog.ErrOffsetOutOfRange) {
 			if offsets, e := reg.log.Offsets(ctx, reg.topics.DeviceLog); e == nil && offsets[p].Start > from {
-				reg.logger.Warn("retention has deleted telemetry before its time was saved, so some devices may show an earlier lastActivityTime; keep the device log for more than an hour",
+				reg.logger.Warn("retention has deleted telemetry before its time was saved, so some devices may show an earlier lastActivityTime and earlier latest values; keep the device log for more than an hour",
 					"partition", p, "needed_from", from, "log_starts_at", offsets[p].Start)
 				from = offsets[p].Start
 				continue

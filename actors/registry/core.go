@@ -71,19 +71,25 @@ func (h *devicesHooks) Restore(ctx context.Context, r host.Restoring) (host.Core
 }
 
 // Differs reports whether the core routes by another plan than the node, or has to start or
-// end its twin history.
+// end its twin history or its latest values.
 func (h *devicesHooks) Differs(c host.Core) bool {
-	return c.(*devicesCore).RoutesHash() != h.registry.router.Plan().Hash() || h.switchesHistory(c.(*devicesCore))
+	return c.(*devicesCore).RoutesHash() != h.registry.router.Plan().Hash() || h.switchesHistory(c.(*devicesCore)) ||
+		c.(*devicesCore).LatestPeriod() < h.registry.wantedLatestPeriod()
 }
 
-// Change switches the core to the node's routing plan, and starts or ends its twin history.
+// Change switches the core to the node's routing plan, and starts or ends its twin history and its
+// latest values.
 func (h *devicesHooks) Change(c host.Core) (bool, error) {
 	routes, err := c.(*devicesCore).SwitchRoutes(h.registry.router.Plan())
 	if err != nil {
 		return false, err
 	}
 	history, err := h.switchHistory(c.(*devicesCore))
-	return routes || history, err
+	switched := c.(*devicesCore).SwitchLatest(h.registry.wantedLatestPeriod())
+	if switched {
+		h.Noted(c) // live queries must drop the discarded values, even if no record follows
+	}
+	return routes || history || switched, err
 }
 
 // Reapplied implements host.Hooks. Devices are no pipelines: their state is never given up.
@@ -121,6 +127,7 @@ func (h *devicesHooks) Look(c host.Core, caughtUp bool) {
 	m.routing.observe(h.partition, &f.Routing)
 	m.commands.observe(h.partition, &f.Commands)
 	m.sessions.observe(h.partition, f.Sessions)
+	m.latest.observe(h.partition, f.Latest)
 	h.continueHistory(c.(*devicesCore))
 	h.saveActivity(d)
 	if caughtUp {
@@ -168,6 +175,7 @@ func (reg *Registry) restoreDevices(ctx context.Context, p int32, r host.Restori
 	}
 	if r.Checkpoint == nil {
 		d.Skip(offsets.Start)
+		d.SwitchLatest(reg.wantedLatestPeriod()) // a new core needs no barrier
 		return c, offsets.Start, nil
 	}
 	if err := reg.rebuildDevices(ctx, p, r, d); err != nil {

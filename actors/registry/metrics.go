@@ -8,18 +8,19 @@ type metrics struct {
 	commands *commandMetrics
 	routing  *routingMetrics
 	sessions *sessionMetrics
+	latest   *latestMetrics
 }
 
 func newMetrics(r prometheus.Registerer) *metrics {
 	m := &metrics{
 		busy:     prometheus.NewCounter(prometheus.CounterOpts{Name: "core_requests_refused_total", Help: "Requests that were rejected because the request queue of a partition was full."}),
-		commands: newCommandMetrics(), routing: newRoutingMetrics(), sessions: newSessionMetrics(),
+		commands: newCommandMetrics(), routing: newRoutingMetrics(), sessions: newSessionMetrics(), latest: newLatestMetrics(),
 	}
 	if r != nil {
 		r = prometheus.WrapRegistererWithPrefix("gemello_", r)
 		m.commands.register(r)
 		m.routing.register(r)
-		r.MustRegister(m.busy, m.sessions.stored)
+		r.MustRegister(m.busy, m.sessions.stored, m.latest.messages)
 	}
 	return m
 }

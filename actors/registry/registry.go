@@ -92,7 +92,8 @@ type Registry struct {
 	filesNext    atomic.Int32          // likewise of ReceiveFile
 	sessionSeq   atomic.Uint64         // number of the newest session
 
-	allStoreRefusals atomic.Bool // Options.StoresRefusals has reported true
+	latestPeriod     atomic.Uint32 // the latest.Period that the cores should be in
+	allStoreRefusals atomic.Bool   // Options.StoresRefusals has reported true
 
 	feedbackWaits, fileWaits *noticeWaits
 	noticesReady             []noticesReady // by partition

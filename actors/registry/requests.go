@@ -30,6 +30,7 @@ func Requests() []RequestType {
 		RequestOf[getMirrored]("registry.mirrored"),
 		RequestOf[getMirrorState]("registry.mirror-state"),
 		RequestOf[getVerdicts]("registry.verdicts"),
+		RequestOf[getLatest]("registry.latest-values"),
 	}
 }
 

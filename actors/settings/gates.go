@@ -22,10 +22,13 @@ const (
 	// ActivityReady makes the hub save the last activity of devices in records of its own. An earlier
 	// build would ignore these records, and fail on their journal entries.
 	ActivityReady = "activity-ready"
+	// LatestReady allows latest values and ORDER BY in device queries. An earlier build cannot read a
+	// stored device that has latest values.
+	LatestReady = "latest-ready"
 )
 
 func gateKeys() []string {
-	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady}
+	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady}
 }
 
 // GateEntry returns the setting that opens a gate.

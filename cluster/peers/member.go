@@ -30,6 +30,7 @@ type Member struct {
 	Edge       bool // it remembers the batches of edge gateways
 	Updates    bool // it applies the records of update campaigns
 	Activity   bool // it reads activity records
+	Latest     bool // it keeps latest values
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -77,6 +78,7 @@ const (
 	metaEdge = 1 << iota
 	metaUpdates
 	metaActivity
+	metaLatest
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -123,6 +125,9 @@ func (m Member) meta(linksPort int) []byte {
 	if m.Activity {
 		more |= metaActivity
 	}
+	if m.Latest {
+		more |= metaLatest
+	}
 	return append(b, more)
 }
 
@@ -158,6 +163,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		Edge:       more&metaEdge != 0,
 		Updates:    more&metaUpdates != 0,
 		Activity:   more&metaActivity != 0,
+		Latest:     more&metaLatest != 0,
 	}
 	return m, m.check()
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -146,7 +147,7 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 
 func newDeviceShowCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "show ID", Short: "Show the details of a device or module", Args: cobra.ExactArgs(1),
+		Use: "show ID", Short: "Show the details and the latest values of a device or module", Args: cobra.ExactArgs(1),
 		Example:     "gemello device show sensor-1",
 		Annotations: readOnly(),
 	}
@@ -159,13 +160,29 @@ func newDeviceShowCmd(a *app) *cobra.Command {
 			if err := c.Call(ctx, "GET", devicePath(args[0])+modulePath(*module), nil, nil, nil, &raw); err != nil {
 				return err
 			}
-			return printDetails(f, raw, func(d *deviceSummary) [][2]string {
+			values, err := c.latestValues(ctx, args[0], *module)
+			if err == nil && values != nil && f.json {
+				raw, err = values.addTo(raw)
+			}
+			if err != nil {
+				return err
+			}
+			off := ""
+			if values != nil && !values.Enabled {
+				off = "off"
+			}
+			err = printDetails(f, raw, func(d *deviceSummary) [][2]string {
 				return [][2]string{
 					{"device", d.DeviceID}, {"module", d.ModuleID}, {"managed by", d.ManagedBy}, {"status", d.Status}, {"reason", d.StatusReason},
 					{"connection", d.ConnectionState}, {"last activity", d.lastActivity()}, {"authentication", d.Authentication.Type},
 					{"parent", d.parents()}, {"registered", describeOrigin(d.Provisioning)}, {"generation", d.GenerationID}, {"etag", d.ETag},
+					{"latest values", off},
 				}
 			})
+			if err != nil || f.json || values == nil {
+				return err
+			}
+			return values.print(a.stdout, time.Now())
 		})
 	}
 	return cmd

@@ -1,11 +1,11 @@
 package devices
 
 import (
-	"maps"
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -22,41 +22,58 @@ func (d *Core) DeferActivity() { d.activity.deferred = true }
 
 // findSender returns what telemetry needs of a document. It does not keep the key.
 func (d *Core) findSender(key string) (sender, error) {
-	slot := d.activity.slotOf(key)
+	_, s, err := d.findInSlot(d.activity.slotOf(key), key)
+	return s, err
+}
+
+// findInSlot is findSender that also returns the sender's entry in its slot, or nil if there is none.
+func (d *Core) findInSlot(slot *activitySlot, key string) (*sender, sender, error) {
 	known := slot.senders[key]
 	if known != nil && known.exists {
-		return *known, nil
+		return known, *known, nil
 	}
 	if _, ok := d.activity.unregistered[key]; ok {
-		return sender{}, nil
+		return nil, sender{}, nil
 	}
 	doc, err := d.cache.find(key)
 	if err != nil {
-		return sender{}, err
+		return nil, sender{}, err
 	}
 	if doc == nil {
 		d.activity.noteUnregistered(key)
-		return sender{}, nil
+		return nil, sender{}, nil
 	}
-	s := senderOf(doc)
 	if known != nil {
-		s.unsaved = known.unsaved
-		*known = s
+		known.refresh(doc)
 	} else if len(slot.senders) < maxSlotSenders {
-		slot.add(key, s)
+		known = slot.add(key, senderOf(doc))
 	}
-	return s, nil
+	return known, senderOf(doc), nil
+}
+
+// sent reports whether a message is from the sender's current identity.
+func (s *sender) sent(from *origin) bool {
+	return s.exists && (from.generation == "" || hashOf(from.generation) == s.generation)
 }
 
 // movedBy reports whether a message moves the sender's last activity.
 func (s *sender) movedBy(r *partition.Record, from *origin) bool {
-	return s.exists && r.Arrival-s.last >= activityStep && (from.generation == "" || hashOf(from.generation) == s.generation)
+	return r.Arrival-s.last >= activityStep && s.sent(from)
 }
 
-// noteActivity lets the last activity of a device or module follow its telemetry, and returns the sender.
+// accepts reports whether a message counts for the sender's latest values. For a module, the caller
+// must also check that the device is enabled.
+func (s *sender) accepts(from *origin) bool { return !s.disabled && s.sent(from) }
+
+// noteActivity lets the last activity and the latest values of a device or module follow its
+// telemetry, and returns the sender.
 func (d *Core) noteActivity(r *partition.Record, from *origin) (sender, error) {
 	key := from.Key()
-	s, err := d.findSender(key)
+	slot := d.activity.slotOf(key)
+	known, s, err := d.findInSlot(slot, key)
+	if err == nil && d.activity.period.On() && s.accepts(from) {
+		err = d.noteLatest(r, from, key, known, s, slot)
+	}
 	if err != nil || !s.movedBy(r, from) {
 		return s, err
 	}
@@ -92,14 +109,31 @@ func (d *Core) publishActivity(key string, doc *Device) {
 	}
 }
 
-// writeActivity writes a sender's activity record to the state topic, or a tombstone for nil.
-func (d *Core) writeActivity(key string, s *sender) {
-	var value []byte
-	if s != nil {
-		value = appendActivity(make([]byte, 0, 32), d.position, s.last)
-	}
+// writeActivity writes a sender's activity record to the state topic.
+func (d *Core) writeActivity(key string, last windows.Tick, values latest.Values) {
+	value := appendActivity(make([]byte, 0, 32+len(values)), d.position, last)
+	d.writeActivityRecord(key, appendLatestSection(value, values))
+}
+
+// writeActivityRecord writes a tombstone if the value is nil.
+func (d *Core) writeActivityRecord(key string, value []byte) {
 	d.effects.Entry(d.effects.Topic(d.o.StateTopic), activityPrefix+key, value)
 	d.effects.Alongside()
+}
+
+// saveEarly writes a sender's activity record before the moment of its slot.
+func (d *Core) saveEarly(key string) error {
+	slot := d.activity.slotOf(key)
+	if s := slot.senders[key]; s != nil && s.unsaved && (s.held || !d.activity.period.On()) {
+		d.writeActivity(key, s.last, slot.valuesOf(s))
+		return nil
+	}
+	doc, err := d.cache.get(key)
+	// A sender without any activity has sent no message that a rebuild could count.
+	if doc != nil && !doc.Presence.LastActivity.IsZero() {
+		d.writeActivity(key, windows.TickOf(doc.Presence.LastActivity), d.activity.latest(key, doc.latest))
+	}
+	return err
 }
 
 // SaveActivity saves the slots whose moment has come, but only about activityBatch senders in one call.
@@ -126,7 +160,9 @@ func (d *Core) SaveActivity(now windows.Tick, logStart int64) error {
 		case slot.offset < min(logStart, d.position):
 			written += slot.unsaved / 8 // a record costs much less without its twin
 			for _, key := range slot.unsavedKeys() {
-				d.writeActivity(key, slot.senders[key])
+				if err := d.saveEarly(key); err != nil {
+					return err
+				}
 			}
 			slot.offset = d.position
 		}
@@ -152,16 +188,17 @@ func (d *Core) replaySave(moment windows.Tick) error {
 	return d.saveSlot(slot, false)
 }
 
-// saveSlot moves a slot's unsaved times into the local documents, and forgets the senders that are
-// not connected. With write set, it also writes the activity records and the twins.
+// saveSlot moves a slot's unsaved times and values into the local documents, and forgets the senders
+// that are not connected. With write set, it also writes the activity records and the twins.
 func (d *Core) saveSlot(slot *activitySlot, write bool) error {
 	for _, key := range slot.unsavedKeys() {
 		doc, err := d.cache.get(key)
 		if err != nil {
 			return err
 		}
+		d.foldLatest(key, doc)
 		if s := slot.senders[key]; write && doc != nil {
-			d.writeActivity(key, s)
+			d.writeActivity(key, s.last, doc.latest)
 			if !s.published {
 				d.publishActivity(key, doc)
 			}
@@ -169,7 +206,13 @@ func (d *Core) saveSlot(slot *activitySlot, write bool) error {
 		d.cache.put(key, doc)
 		d.activity.put(key, doc)
 	}
-	maps.DeleteFunc(slot.senders, func(_ string, s *sender) bool { return !s.connected })
+	for key, s := range slot.senders {
+		if !s.connected {
+			d.activity.release(slot, s)
+			delete(slot.senders, key)
+		}
+	}
+	slot.compact()
 	if len(slot.senders) == 0 {
 		slot.senders = nil // an empty map keeps its memory
 	}

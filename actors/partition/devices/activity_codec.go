@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -13,6 +14,7 @@ const (
 	activityPrefix = "/L" // + device.Ref.Key: an activity record in the state topic
 	slotKind       = 'l'  // + the slot's number: its unsaved senders in the store
 	activityFormat = 1
+	latestSection  = 1 // the tag of the latest values in an activity record
 )
 
 // appendActivity encodes an activity record that covers the messages below a position.
@@ -20,16 +22,33 @@ func appendActivity(dst []byte, position int64, last windows.Tick) []byte {
 	return binary.AppendVarint(binary.AppendVarint(append(dst, activityFormat), position), int64(last))
 }
 
-// decodeActivity reads an activity record, and skips the tagged sections at its end.
-func decodeActivity(b []byte) (position int64, last windows.Tick, err error) {
+// appendLatestSection adds latest values, unless they are empty, to an activity record.
+func appendLatestSection(dst []byte, values latest.Values) []byte {
+	if len(values) == 0 {
+		return dst
+	}
+	return append(binary.AppendUvarint(append(dst, latestSection), uint64(len(values))), values...)
+}
+
+// decodeActivity reads an activity record, and skips the sections that it does not know. The values
+// are part of b.
+func decodeActivity(b []byte) (position int64, last windows.Tick, values latest.Values, err error) {
 	position, last, b, ok := cutActivity(b)
 	for ok && len(b) > 0 {
-		_, b, ok = cutBytes(b[1:])
+		tag := b[0]
+		var content []byte
+		if content, b, ok = cutBytes(b[1:]); tag == latestSection {
+			values = content
+		}
 	}
-	if !ok {
-		return 0, 0, fmt.Errorf("%w: cannot decode an activity record", partition.ErrCorrupt)
+	if !ok || !values.Valid() {
+		return 0, 0, nil, fmt.Errorf("%w: cannot decode an activity record", partition.ErrCorrupt)
 	}
-	return position, last, nil
+	return position, last, values, nil
+}
+
+func slotKey(kind byte, number int) []byte {
+	return binary.BigEndian.AppendUint16([]byte{0, 1, kind}, uint16(number))
 }
 
 // cutActivity takes what appendActivity wrote off the front.
@@ -63,25 +82,44 @@ func (t *activityTable) save(b windows.Batch) {
 			continue
 		}
 		slot.changed = false
-		slotKey := binary.BigEndian.AppendUint16([]byte{0, 1, slotKind}, uint16(i))
+		keys := slot.unsavedKeys()
+		value = slot.saveValues(b, i, keys, value)
 		if slot.unsaved == 0 {
-			b.Delete(slotKey)
+			b.Delete(slotKey(slotKind, i))
 			continue
 		}
 		value = appendActivity(value[:0], slot.offset, slot.since)
-		for _, key := range slot.unsavedKeys() {
+		for _, key := range keys {
 			value = append(binary.AppendUvarint(value, uint64(len(key))), key...)
 			value = binary.AppendVarint(value, int64(slot.senders[key].last-slot.since))
 		}
-		b.Set(slotKey, value)
+		b.Set(slotKey(slotKind, i), value)
 	}
 }
 
-// load reads the unsaved senders from the store.
+// load reads the period of latest values and the unsaved senders from the store.
 func (t *activityTable) load(state windows.State) error {
-	return state.Scan([]byte{0, 1, slotKind}, []byte{0, 1, slotKind + 1}, func(k, v []byte) error {
+	stored, err := state.Get(valueKey(nameLatest))
+	if err != nil {
+		return err
+	}
+	switched, err := decodeLatestSwitch(stored)
+	if err != nil {
+		return err
+	}
+	t.period = switched.period
+	err = state.Scan([]byte{0, 1, slotKind}, []byte{0, 1, slotKind + 1}, func(k, v []byte) error {
 		if !t.loadSlot(v) {
 			return fmt.Errorf("%w: cannot decode the last activity times stored under the key %x", partition.ErrCorrupt, k)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return state.Scan([]byte{0, 1, valuesSlotKind}, []byte{0, 1, valuesSlotKind + 1}, func(k, v []byte) error {
+		if !t.loadValues(v) {
+			return fmt.Errorf("%w: cannot decode the latest values stored under the key %x", partition.ErrCorrupt, k)
 		}
 		return nil
 	})

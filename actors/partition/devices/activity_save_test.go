@@ -359,7 +359,7 @@ func TestFormatPageShowsActivityAsItIsStored(t *testing.T) {
 	}
 	extended := append(slices.Clone(record), 7, 2, 'a', 'b')
 	for n := range len(extended) + 1 {
-		offset, last, err := decodeActivity(extended[:n])
+		offset, last, _, err := decodeActivity(extended[:n])
 		if whole := n == len(record) || n == len(extended); whole && (offset != 41 || last != at) || whole == errors.Is(err, partition.ErrCorrupt) {
 			t.Errorf("%x: %d, %d, %v", extended[:n], offset, last, err)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -27,7 +28,8 @@ const (
 
 // activityTable holds what telemetry needs to know about its senders, so that a message neither reads
 // nor writes a document. The table has the devices and modules that are connected or have sent
-// telemetry within the last period, in about 80 bytes each.
+// telemetry within the last period, in about 90 bytes each. It also holds their latest values; see
+// latest_table.go.
 //
 // # Steps
 //
@@ -54,6 +56,8 @@ type activityTable struct {
 	unsaved      int // senders in all slots
 	unregistered map[string]struct{}
 	deferred     bool // see Core.DeferActivity
+	period       latest.Period
+	excess       int // bytes of latest values that count against largeValuesBudget
 }
 
 // activitySlot holds the senders that are saved together.
@@ -63,7 +67,11 @@ type activitySlot struct {
 	offset  int64        // no unsaved message is older; valid while unsaved > 0
 	since   windows.Tick // no unsaved time is earlier; valid while unsaved > 0
 	savedAt windows.Tick // the slot's moment that was served last
-	changed bool         // the store has other unsaved senders or times
+	changed bool         // the store has other unsaved senders, times or values
+
+	values       []byte // the latest values of the senders
+	unused       int    // bytes in values that belong to no sender
+	valuesStored bool   // the store has values of this slot
 }
 
 // sender is what telemetry needs of the document of a device or module. The zero value stands for
@@ -71,11 +79,13 @@ type activitySlot struct {
 type sender struct {
 	last       windows.Tick // last activity
 	generation uint64       // hash of the generation ID, which the hub assigns
+	heldValues
+	held bool // the table has the latest values, which may be empty
 	// exists says that the fields from the document are set. A sender that was loaded from the store
 	// has only its last activity until its next message.
 	exists              bool
 	disabled, connected bool
-	unsaved             bool // the last activity waits for the slot's moment
+	unsaved             bool // the last activity or the latest values wait for the slot's moment
 	published           bool // the twins topic already has the last activity
 }
 
@@ -122,6 +132,13 @@ func (t *activityTable) move(key string, arrival windows.Tick, offset int64) *se
 	if s == nil {
 		s = slot.add(key, sender{})
 	}
+	t.markUnsaved(slot, s, arrival, offset)
+	s.last, s.published = arrival, false
+	return s
+}
+
+// markUnsaved notes that the message at an offset has changed a sender.
+func (t *activityTable) markUnsaved(slot *activitySlot, s *sender, arrival windows.Tick, offset int64) {
 	if slot.unsaved == 0 {
 		slot.offset, slot.since = offset, arrival
 	}
@@ -130,12 +147,12 @@ func (t *activityTable) move(key string, arrival windows.Tick, offset int64) *se
 		t.unsaved++
 	}
 	slot.offset, slot.since, slot.changed = min(slot.offset, offset), min(slot.since, arrival), true
-	s.last, s.unsaved, s.published = arrival, true, false
-	return s
+	s.unsaved = true
 }
 
-// put notes that a document, nil for a deleted one, has been stored with its last activity. A connected
-// device gets its place in the table here, so that even its first message reads no document.
+// put notes that a document, nil for a deleted one, has been stored with its last activity and latest
+// values. A connected device gets its place in the table here, so that even its first message reads
+// no document.
 func (t *activityTable) put(key string, doc *Device) {
 	delete(t.unregistered, key)
 	slot := t.slotOf(key)
@@ -147,12 +164,27 @@ func (t *activityTable) put(key string, doc *Device) {
 	}
 	switch {
 	case doc == nil || !doc.Presence.Connected || len(slot.senders) >= maxSlotSenders:
-		delete(slot.senders, key)
+		if s != nil {
+			t.release(slot, s)
+			delete(slot.senders, key)
+		}
+		return
 	case s == nil:
-		slot.add(key, senderOf(doc))
+		s = slot.add(key, senderOf(doc))
 	default:
-		*s = senderOf(doc)
+		s.refresh(doc)
+		s.unsaved = false
 	}
+	if t.period.On() {
+		t.hold(slot, s, doc.latest.In(t.period))
+	}
+}
+
+// refresh sets the fields that come from the document.
+func (s *sender) refresh(doc *Device) {
+	fresh := senderOf(doc)
+	fresh.heldValues, fresh.held, fresh.unsaved = s.heldValues, s.held, s.unsaved
+	*s = fresh
 }
 
 // update replaces a last activity that was read from the store if the table has a newer time.

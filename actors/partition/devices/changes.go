@@ -1,8 +1,11 @@
 package devices
 
 import (
+	"slices"
+
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
 )
 
 // Change is a document that a record has changed.
@@ -10,15 +13,18 @@ type Change struct {
 	Key  string  // device.Ref.Key
 	Doc  *Device // as it is now, nil when it is gone; it must not be changed
 	Next int64   // the offset after the newest record that changed it
+	// Latest are the current latest values if WatchLatest is on.
+	Latest latest.Values
 }
 
 // changes are the documents put while somebody watches, each as it is last. They
 // are no state of the core: nothing is decided by them, and a new core has none.
 type changes struct {
-	on   bool
-	from int64
-	list []Change
-	at   map[string]int // in list, by key
+	on     bool
+	latest bool // changes of latest values are noted, too
+	from   int64
+	list   []Change
+	at     map[string]int // in list, by key
 }
 
 func (c *changes) put(key string, doc *Device, next int64) {
@@ -26,12 +32,25 @@ func (c *changes) put(key string, doc *Device, next int64) {
 		return
 	}
 	if i, ok := c.at[key]; ok {
-		c.list[i] = Change{key, doc, next}
+		c.list[i] = Change{Key: key, Doc: doc, Next: next}
 		return
 	}
 	c.at[key] = len(c.list)
-	c.list = append(c.list, Change{key, doc, next})
+	c.list = append(c.list, Change{Key: key, Doc: doc, Next: next})
 }
+
+// again notes another change of a document that is noted already, and reports whether it is.
+func (c *changes) again(key string, next int64) bool {
+	i, ok := c.at[key]
+	if ok {
+		c.list[i].Next = next
+	}
+	return ok
+}
+
+// WatchLatest says whether a watching core also notes the messages that change latest values. Each
+// such message costs the read of a document.
+func (d *Core) WatchLatest(on bool) { d.changes.latest = on && d.changes.on }
 
 // Watch has the core note the documents that records at offset from and above
 // change, until they are taken by Changes. What is noted is bounded only by how
@@ -48,6 +67,9 @@ func (d *Core) Watching() bool { return d.changes.on }
 // order of the first change.
 func (d *Core) Changes(visit func(Change)) {
 	for _, c := range d.changes.list {
+		if d.changes.latest && c.Doc != nil {
+			c.Latest = slices.Clone(d.activity.latest(c.Key, d.storedLatest(c.Key, c.Doc)))
+		}
 		visit(c)
 	}
 	clear(d.changes.list)

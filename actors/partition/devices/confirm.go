@@ -34,7 +34,7 @@ func (p *partChange) confirm(row campaign.Row) (bool, error) {
 		return false, fmt.Errorf("%w: cannot parse the stored condition that confirms a successful update in campaign %s: %w", partition.ErrCorrupt, p.def.ID, err)
 	}
 	doc, err := p.d.Get(device.Ref{Device: row.Device})
-	if err != nil || doc == nil || !q.Match(&query.Twin{Document: &doc.Document}) {
+	if err != nil || doc == nil || !q.Match(p.d.twinRow(doc)) {
 		return false, err
 	}
 	return true, p.end(row, campaign.RowSucceeded, "")

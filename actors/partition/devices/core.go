@@ -1,6 +1,7 @@
 package devices
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -9,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -48,6 +50,7 @@ type Core struct {
 	configs    configurations
 	indexes    indexes
 	activity   activityTable
+	merger     latestMerger
 	jobs       map[string]*device.Job        // some of the jobs that have devices here, as they were made
 	campaigns  map[string]*campaign.Campaign // likewise
 	touched    []string                      // keys of entities changed since the last Take, in order of change
@@ -130,10 +133,10 @@ const changedWeight = 40
 const valueBytesPerRecord = 32
 
 // Unsaved counts the records since the last Save, or more when many documents or named
-// values have changed: they stay in memory until then. When indexes wait for a save, it
-// is more than any.
+// values have changed: they stay in memory until then. When indexes or large latest
+// values wait for a save, it is more than any.
 func (d *Core) Unsaved() int64 {
-	if d.indexes.urgent() {
+	if d.indexes.urgent() || d.latestOverBudget() {
 		return math.MaxInt64
 	}
 	return max(d.unsaved, d.o.scarcity()*changedWeight*int64(len(d.cache.changed)), d.values.bytes/valueBytesPerRecord)
@@ -156,6 +159,10 @@ func (d *Core) Replay(e partition.Entry) error {
 		return nil
 	case partition.EntryIdle:
 		return d.replaySave(e.Time)
+	case partition.EntryRules:
+		period, _ := binary.Uvarint(e.Payload)
+		d.SwitchLatest(latest.Period(period))
+		return nil
 	}
 	return fmt.Errorf("cannot replay device state: unexpected journal entry type %d", e.Kind)
 }
@@ -302,6 +309,11 @@ func (d *Core) identity(r *partition.Record) error {
 	d.count(&n.Entry, +1)
 	d.put(ref.Key(), &n)
 	d.notifyIdentity(ref, n.Modules)
+	if doc != nil && doc.Identity.Status != next.Status {
+		if err := d.saveModuleActivity(&n); err != nil {
+			return err
+		}
+	}
 	if changed {
 		if err := d.deploy(r, &n); err != nil {
 			return err
@@ -441,10 +453,11 @@ func (d *Core) put(key string, doc *Device) {
 	if d.history.Running() && !d.suppressed {
 		d.router.err = errors.Join(d.router.err, d.noteTwin(key, doc))
 	}
+	d.foldLatest(key, doc)
 	d.cache.put(key, doc)
 	d.activity.put(key, doc)
 	if doc == nil && d.activity.deferred && !d.suppressed {
-		d.writeActivity(key, nil)
+		d.writeActivityRecord(key, nil)
 	}
 	d.changes.put(key, doc, d.position)
 	d.schedule(key, doc)
@@ -503,6 +516,7 @@ func (d *Core) Take(next *partition.Effects) *partition.Effects {
 	state, twins := e.Topic(d.o.StateTopic), e.Topic(d.o.TwinsTopic)
 	for _, key := range d.touched {
 		doc := d.cache.peek(key)
+		d.foldLatest(key, doc) // the record covers all messages below the current position
 		d.changelog(e, state, key, doc, func(b []byte) []byte {
 			b, err := appendState(b, d.position, doc)
 			if err != nil {
@@ -562,6 +576,7 @@ func (d *Core) Report(f *partition.Figures) {
 	f.Commands = d.commands
 	f.Commands.Queued = int64(d.due.queued)
 	f.Sessions = d.sessions
+	f.Latest = d.merger.figures
 }
 
 func clip(b []byte) []byte { return b[:min(len(b), 64)] }

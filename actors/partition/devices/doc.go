@@ -9,8 +9,8 @@
 //   - A control record requests a change. The core accepts or rejects the requests in log
 //     order, and produces a reply for each request.
 //   - Telemetry is routed by the properties of the message, and by the twin as of that record.
-//   - Telemetry moves the last activity of its sender in a table beside the documents, which is
-//     saved once an hour.
+//   - Telemetry moves the last activity and the latest values of its sender in a table beside
+//     the documents, which is saved once an hour.
 //   - Named values hold the partition's other state: configurations, and its share of each job and
 //     of each update campaign.
 //   - An index finds devices by the value at a path in their twin. A lookup combines the saved

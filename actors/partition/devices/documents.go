@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -135,12 +136,20 @@ type Device struct {
 	// Configured is what configurations have made of the entity, as JSON; "" for
 	// nothing.
 	Configured string
+
+	// latest are the latest values as of the last time that the document was stored. Read the current
+	// values with activityTable.latest. The bytes are never changed in place.
+	latest latest.Values
 }
 
 // appendDevice encodes a device (docs/internals/formats/device-state.md): version, identity
-// and twin with their lengths, presence, sessions, module ids, the queue's heads.
+// and twin with their lengths, presence, latest values, sessions, module ids, the queue's heads.
 func appendDevice(dst []byte, d *Device) ([]byte, error) {
-	dst = append(dst, deviceFormat)
+	version := byte(deviceFormat)
+	if len(d.latest) > 0 {
+		version = deviceWithLatest
+	}
+	dst = append(dst, version)
 	for _, part := range []interface {
 		AppendBinary([]byte) ([]byte, error)
 	}{&d.Identity, &d.Twin} {
@@ -162,6 +171,9 @@ func appendDevice(dst []byte, d *Device) ([]byte, error) {
 			tick = windows.TickOf(t)
 		}
 		dst = binary.AppendVarint(dst, int64(tick))
+	}
+	if version == deviceWithLatest {
+		dst = append(binary.AppendUvarint(dst, uint64(len(d.latest))), d.latest...)
 	}
 	dst = binary.AppendUvarint(dst, uint64(len(d.Session)))
 	dst = append(dst, d.Session...)
@@ -188,6 +200,7 @@ func insertLength(b []byte, from int) []byte {
 
 // Versions of a stored device.
 const (
+	deviceWithLatest      = 5 // only for a device that has latest values, because earlier builds cannot read it
 	deviceFormat          = 4
 	deviceWithoutSessions = 3 // of before sessions outlived the node
 )
@@ -198,12 +211,13 @@ type storedDevice struct {
 	version        byte
 	identity, twin []byte
 	presence       device.Presence // without Queued
+	latest         latest.Values
 	rest           []byte
 }
 
 // split finds the parts without reading what is in them.
 func (s *storedDevice) split(b []byte) error {
-	if len(b) == 0 || b[0] != deviceFormat && b[0] != deviceWithoutSessions {
+	if len(b) == 0 || b[0] < deviceWithoutSessions || b[0] > deviceWithLatest {
 		return fmt.Errorf("%w: a stored device has an unknown format version", partition.ErrCorrupt)
 	}
 	s.version, b = b[0], b[1:]
@@ -227,6 +241,12 @@ func (s *storedDevice) split(b []byte) error {
 		var ok bool
 		if *t, ok = timeOrNone(v); !ok {
 			return fmt.Errorf("%w: cannot decode the connection status of a stored device", partition.ErrCorrupt)
+		}
+	}
+	if s.latest = nil; s.version == deviceWithLatest {
+		var ok bool
+		if s.latest, b, ok = cutBytes(b); !ok || len(s.latest) == 0 || !s.latest.Valid() {
+			return fmt.Errorf("%w: cannot decode the latest values of a stored device", partition.ErrCorrupt)
 		}
 	}
 	s.rest = b
@@ -264,7 +284,7 @@ func decodeDevice(b []byte) (*Device, error) {
 	if err := d.Twin.UnmarshalBinary(s.twin); err != nil {
 		return nil, err
 	}
-	d.Presence = s.presence
+	d.Presence, d.latest = s.presence, slices.Clone(s.latest)
 	var err error
 	if d.Session, d.Persistent, b, err = s.sessions(); err != nil {
 		return nil, err

@@ -12,7 +12,7 @@ func (d *Core) pickNext(q *query.Query, cursor *string, add func(entity string) 
 	}
 	for i := range page {
 		*cursor = entityOf(&page[i])
-		if !q.Match(&query.Twin{Document: &page[i].Document, ModuleID: page[i].Identity.ModuleID}) {
+		if !q.Match(d.twinRow(&page[i])) {
 			continue
 		}
 		if err := add(*cursor); err != nil {

@@ -74,7 +74,7 @@ func (m *Repartition) ruleOfValue(letter string) (moveRule, error) {
 
 	case nameTally, namePart, nameCampaignDef, nameCampaignTimer, nameMarkSweep:
 		return moveRule{}, nil // computed from the other records
-	case nameRefusals:
+	case nameRefusals, nameLatest:
 		return moveRule{}, nil // no restore keeps them
 	case nameMirror, nameUnsent:
 		return moveRule{}, errGatewayState

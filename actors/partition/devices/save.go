@@ -13,6 +13,9 @@ func (d *Core) Save(b windows.Batch) error {
 	if len(d.touched) > 0 {
 		return fmt.Errorf("internal error: cannot save the device state at offset %d: %d changes have not been written to the state topic yet", d.position, len(d.touched))
 	}
+	if err := d.spillLatest(); err != nil {
+		return err
+	}
 	keys := d.cache.dirty()
 	slices.Sort(keys)
 	d.indexes.save(b)

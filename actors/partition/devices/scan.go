@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/device/query"
 )
 
@@ -52,13 +53,18 @@ type Row struct {
 	source query.Source
 	parts  query.Stored
 	err    error
+	key    string
+	latest latest.Values // as they are stored
 
-	activity *activityTable // nil: the row has the stored last activity, as indexes do
+	activity *activityTable // nil: the row has the stored last activity and no latest values, as indexes do
 }
 
 // newRow returns the row that a scan fills anew for each entity.
 func newRow(activity *activityTable) *Row {
 	r := &Row{activity: activity}
+	if activity != nil {
+		r.parts.Latest = func() latest.Values { return activity.latest(r.key, r.latest) }
+	}
 	r.parts.Decoded = func() *device.Document {
 		doc, err := r.Device()
 		if err != nil {
@@ -72,7 +78,11 @@ func newRow(activity *activityTable) *Row {
 // decoded makes the row that of a document.
 func (r *Row) decoded(key string, doc *Device) {
 	r.Ref, r.doc, r.stored, r.err = device.ParseKey(key), doc, nil, nil
-	r.source = &query.Twin{Document: &doc.Document, ModuleID: r.Ref.Module}
+	twin := &query.Twin{Document: &doc.Document, ModuleID: r.Ref.Module}
+	if r.activity != nil {
+		twin.Latest = r.activity.latest(key, doc.latest)
+	}
+	r.source = twin
 }
 
 // of makes the row that of stored bytes.
@@ -83,7 +93,7 @@ func (r *Row) of(key string, b []byte) error {
 	}
 	r.Ref, r.doc, r.stored, r.err = device.ParseKey(key), nil, b, nil
 	r.parts.Ref, r.parts.Twin, r.parts.Presence = r.Ref, device.StoredTwin(s.twin), s.presence
-	r.source = &r.parts
+	r.source, r.key, r.latest = &r.parts, key, s.latest
 	if r.activity != nil {
 		r.activity.update(key, &r.parts.Presence.LastActivity)
 	}

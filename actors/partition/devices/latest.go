@@ -1,0 +1,215 @@
+package devices
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
+	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
+)
+
+// nameLatest is the named value that holds the partition's latestSwitch. It is absent in period 0.
+const nameLatest = "V"
+
+// latestSwitch says since when the partition is in its period of latest values.
+type latestSwitch struct {
+	period latest.Period
+	offset int64 // of the first record in the period
+}
+
+func (s latestSwitch) encode() []byte {
+	return binary.AppendVarint(binary.LittleEndian.AppendUint32([]byte{1}, uint32(s.period)), s.offset)
+}
+
+// decodeLatestSwitch returns period 0 for nil.
+func decodeLatestSwitch(b []byte) (s latestSwitch, err error) {
+	if b == nil {
+		return s, nil
+	}
+	if len(b) > 5 && b[0] == 1 {
+		offset, n := binary.Varint(b[5:])
+		if n == len(b)-5 {
+			return latestSwitch{latest.Period(binary.LittleEndian.Uint32(b[1:])), offset}, nil
+		}
+	}
+	return s, fmt.Errorf("%w: cannot decode whether the partition keeps latest values", partition.ErrCorrupt)
+}
+
+// LatestPeriod returns the period of latest values that the core is in.
+func (d *Core) LatestPeriod() latest.Period { return d.activity.period }
+
+// SwitchLatest begins a period of latest values at the core's position, and reports whether the period
+// is new. The host makes the switch a barrier. All nodes must be able to read latest values.
+//
+// Periods only increase, so a new owner whose settings lag behind cannot undo a switch.
+func (d *Core) SwitchLatest(p latest.Period) bool {
+	if p <= d.activity.period {
+		return false
+	}
+	d.DeferActivity()
+	d.activity.beginPeriod(p)
+	d.values.put(nameLatest, latestSwitch{p, d.position}.encode())
+	d.unsaved++
+	if !d.suppressed {
+		d.effects.Journal = append(d.effects.Journal, partition.Entry{Position: d.position, Kind: partition.EntryRules, Payload: binary.AppendUvarint(nil, uint64(p))})
+	}
+	return true
+}
+
+// Latest returns a copy of the latest values of a device or module.
+func (d *Core) Latest(ref device.Ref) (latest.Report, error) {
+	doc, err := d.Get(ref)
+	if err != nil {
+		return latest.Report{}, err
+	}
+	if doc == nil {
+		return latest.Report{}, ref.NotFound()
+	}
+	return latest.Report{Enabled: d.activity.period.On(), Values: slices.Clone(d.activity.latest(ref.Key(), doc.latest))}, nil
+}
+
+// noteLatest merges a message into the latest values of its sender. known is the sender's entry in
+// the table, or nil.
+func (d *Core) noteLatest(r *partition.Record, from *origin, key string, known *sender, s sender, slot *activitySlot) error {
+	if from.Module != "" {
+		if owner, err := d.findSender(from.Device); err != nil || owner.disabled {
+			return err
+		}
+	}
+	var old latest.Values
+	if known != nil && known.held {
+		old = slot.valuesOf(known)
+	} else if doc, err := d.cache.find(key); err != nil {
+		return err
+	} else if doc != nil {
+		old = doc.latest
+	}
+	values, ok := d.merger.merge(old, d.activity.period, r)
+	if !d.suppressed {
+		d.merger.count(values)
+	}
+	if !ok {
+		if known != nil && !known.held { // or each such message would read the document
+			d.activity.hold(slot, known, old.In(d.activity.period))
+		}
+		return nil
+	}
+	if known == nil {
+		known = slot.add(key, s)
+	}
+	d.activity.hold(slot, known, values)
+	known.published = known.published || !known.unsaved // the twin has not changed
+	d.activity.markUnsaved(slot, known, r.Arrival, r.Offset)
+	if !d.changes.latest || d.changes.again(key, d.position) {
+		return nil
+	}
+	key = strings.Clone(key)
+	doc, err := d.cache.get(key)
+	if err == nil {
+		d.changes.put(key, doc, d.position)
+	}
+	return err
+}
+
+// saveModuleActivity writes the activity records of a device's modules when the device is enabled or
+// disabled. A rebuild knows only the final status, and must not apply it to earlier messages.
+func (d *Core) saveModuleActivity(owner *Device) error {
+	if d.suppressed || !d.activity.period.On() {
+		return nil
+	}
+	for _, module := range owner.Modules {
+		if err := d.saveEarly(device.Ref{Device: owner.Identity.DeviceID, Module: module}.Key()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// spillLatest moves the large values from the table into the documents if they exceed their budget.
+func (d *Core) spillLatest() error {
+	if !d.latestOverBudget() {
+		return nil
+	}
+	for i := range d.activity.slots {
+		slot := &d.activity.slots[i]
+		for key, s := range slot.senders {
+			if s.room <= smallValues {
+				continue
+			}
+			if s.unsaved {
+				doc, err := d.cache.get(key)
+				if err != nil {
+					return err
+				}
+				d.foldLatest(key, doc)
+				d.cache.put(key, doc)
+				slot.changed = true
+			}
+			d.activity.release(slot, s)
+		}
+		slot.compact()
+	}
+	return nil
+}
+
+func (d *Core) latestOverBudget() bool {
+	return d.activity.excess > 0 && int64(d.activity.excess) > largeValuesBudget/d.o.scarcity()
+}
+
+// foldLatest gives a document that is about to be stored the current latest values. Changing the
+// document in place is safe, because no other goroutine reads that field.
+func (d *Core) foldLatest(key string, doc *Device) {
+	if doc == nil || d.activity.period == 0 {
+		return
+	}
+	doc.latest = slices.Clone(d.activity.latest(key, d.storedLatest(key, doc)))
+}
+
+// storedLatest returns the values in the newest version of a document, which may have been copied
+// before the last fold.
+func (d *Core) storedLatest(key string, doc *Device) latest.Values {
+	if newest := d.cache.peek(key); newest != nil {
+		return newest.latest
+	}
+	return doc.latest
+}
+
+// twinRow returns a document with its latest values, for the conditions of jobs and campaigns.
+func (d *Core) twinRow(doc *Device) *query.Twin {
+	ref := doc.Identity.Ref()
+	return &query.Twin{Document: &doc.Document, ModuleID: ref.Module, Latest: d.activity.latest(ref.Key(), doc.latest)}
+}
+
+// latestMerger applies the bodies of messages to latest values. The zero value is ready to use.
+type latestMerger struct {
+	latest.Merger
+	inflater payload.Inflater
+	figures  partition.LatestFigures
+}
+
+// merge is [latest.Merger.Merge] for a record, whose body may be compressed.
+func (m *latestMerger) merge(old latest.Values, p latest.Period, r *partition.Record) (latest.Values, bool) {
+	arrival := int64(r.Arrival / windows.Millisecond)
+	if values, ok := m.Merge(old, p, r.Value, arrival); ok {
+		return values, true
+	}
+	return m.Merge(old, p, m.inflater.JSON(r.Value), arrival)
+}
+
+// count adds the result of a merge, which is nil for a skipped message, to the metrics.
+func (m *latestMerger) count(values latest.Values) {
+	switch {
+	case values == nil:
+		m.figures.Skipped++
+	case values.Truncated():
+		m.figures.Truncated++
+	default:
+		m.figures.Merged++
+	}
+}

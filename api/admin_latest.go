@@ -1,0 +1,53 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
+	"github.com/gemello/gemello/device/query"
+)
+
+// LatestValues reads the latest values of devices and modules.
+type LatestValues interface {
+	// Latest returns device.ErrNotFound or device.ErrModuleNotFound for an unknown sender.
+	Latest(ctx context.Context, ref device.Ref) (latest.Report, error)
+}
+
+type latestJSON struct {
+	DeviceID  string            `json:"deviceId"`
+	ModuleID  string            `json:"moduleId,omitempty"`
+	Enabled   bool              `json:"enabled"`
+	Truncated bool              `json:"truncated"`
+	Fields    []latestFieldJSON `json:"fields"`
+}
+
+type latestFieldJSON struct {
+	Path  string          `json:"path"`
+	Names []string        `json:"names"`
+	Value json.RawMessage `json:"value"`
+	Time  string          `json:"time"`
+}
+
+func (a *Admin) getLatest(ctx context.Context, c *rest.Call) error {
+	id, err := adminDevice(c)
+	if err != nil {
+		return err
+	}
+	ref := device.Ref{Device: id, Module: c.R.URL.Query().Get("module")}
+	if err := ref.Valid(); err != nil {
+		return err
+	}
+	report, err := a.o.Latest.Latest(ctx, ref)
+	if err != nil {
+		return err
+	}
+	out := latestJSON{DeviceID: id, ModuleID: ref.Module, Enabled: report.Enabled, Truncated: report.Values.Truncated(), Fields: []latestFieldJSON{}}
+	for _, f := range report.Values.Fields() {
+		out.Fields = append(out.Fields, latestFieldJSON{query.LatestPath(f.Names), f.Names, json.RawMessage(f.Value), device.FormatTime(f.Time)})
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(out))
+}

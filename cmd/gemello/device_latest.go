@@ -1,0 +1,78 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/gemello/gemello/api/client"
+)
+
+// latestValues is the member latest in the output of device show.
+type latestValues struct {
+	Enabled   bool `json:"enabled"`
+	Truncated bool `json:"truncated"`
+	Fields    []struct {
+		Path  string          `json:"path"`
+		Names []string        `json:"names"`
+		Value json.RawMessage `json:"value"`
+		Time  time.Time       `json:"time"`
+	} `json:"fields"`
+}
+
+// latestValues returns nil if the node runs a release without latest values.
+func (c *adminClient) latestValues(ctx context.Context, id, module string) (*latestValues, error) {
+	var values *latestValues
+	parameters := url.Values{}
+	if module != "" {
+		parameters.Set("module", module)
+	}
+	err := c.Call(ctx, "GET", devicePath(id)+"/latest", parameters, nil, nil, &values)
+	if status := client.StatusOf(err); status == http.StatusNotFound || status == http.StatusNotImplemented {
+		return nil, nil
+	}
+	return values, err
+}
+
+// addTo appends the values to the JSON object of a device, whose members keep their order.
+func (v *latestValues) addTo(device json.RawMessage) (json.RawMessage, error) {
+	out := bytes.NewBuffer(bytes.TrimSuffix(bytes.TrimSpace(device), []byte("}")))
+	out.WriteString(`,"latest":`)
+	encoder := json.NewEncoder(out)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(v)
+	return append(out.Bytes(), '}'), err
+}
+
+// print writes the values as a table, or nothing if there are none.
+func (v *latestValues) print(out io.Writer, now time.Time) error {
+	w := newTable(out)
+	if len(v.Fields) > 0 {
+		w.printf("\nLATEST\tAGE\tVALUE\n")
+	}
+	for _, f := range v.Fields {
+		w.printf("%s\t%s\t%s\n", f.Path, shortAge(now.Sub(f.Time)), []byte(f.Value))
+	}
+	if v.Truncated {
+		w.printf("\nSome latest values are missing, because the device has sent too many fields or too large values.\n")
+	}
+	return w.Flush()
+}
+
+// shortAge rounds an age down to its largest unit.
+func shortAge(age time.Duration) string {
+	switch {
+	case age < 2*time.Minute:
+		return fmt.Sprintf("%ds", max(0, age)/time.Second)
+	case age < 2*time.Hour:
+		return fmt.Sprintf("%dm", age/time.Minute)
+	case age < 48*time.Hour:
+		return fmt.Sprintf("%dh", age/time.Hour)
+	}
+	return fmt.Sprintf("%dd", age/(24*time.Hour))
+}
