@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -27,6 +28,38 @@ func decompressed(value []byte) (payload.Compression, string) {
 		return compression, ""
 	}
 	return compression, string(text)
+}
+
+// ShownValue is the value of a record, or the body of a message, as a member of a JSON object.
+type ShownValue struct {
+	JSON     json.RawMessage // on one line
+	Encoding string          // "text" or "base64" if JSON is a string that holds the value; otherwise empty
+	// Compression names the compression of a compressed value. Decompressed is its content, if that is
+	// short text.
+	Compression  payload.Compression
+	Decompressed string
+}
+
+// ShowValue converts a value to JSON without losing any of its content. A nil value becomes null.
+func ShowValue(value []byte) (v ShownValue) {
+	var compact bytes.Buffer
+	switch text := utf8.Valid(value); {
+	case value == nil:
+		return ShownValue{JSON: json.RawMessage("null")}
+	case text && json.Compact(&compact, value) == nil && leavesALevel(compact.Bytes()):
+		return ShownValue{JSON: compact.Bytes()}
+	case text:
+		v.JSON, v.Encoding = rest.Marshal(string(value)), "text"
+	default:
+		v.JSON, v.Encoding = rest.Marshal(base64.StdEncoding.EncodeToString(value)), "base64"
+	}
+	v.Compression, v.Decompressed = decompressed(value)
+	return v
+}
+
+// leavesALevel reports whether readers still accept valid JSON with an object around it.
+func leavesALevel(value []byte) bool {
+	return len(value) < 2*maxLevels || json.Valid(slices.Concat([]byte("["), value, []byte("]")))
 }
 
 // recordLine is one record as JSON. The value is JSON as it is when it is JSON;
@@ -53,20 +86,8 @@ func recordLine(r *TopicRecord) []byte {
 		}
 		out.Key = &key
 	}
-	var compact bytes.Buffer
-	switch {
-	case r.Value == nil:
-		out.Value = json.RawMessage("null")
-	case utf8.Valid(r.Value) && json.Compact(&compact, r.Value) == nil:
-		out.Value = compact.Bytes()
-	case utf8.Valid(r.Value):
-		out.Value, out.Encoding = rest.Marshal(string(r.Value)), "text"
-	default:
-		out.Value, out.Encoding = rest.Marshal(base64.StdEncoding.EncodeToString(r.Value)), "base64"
-	}
-	if out.Encoding != "" {
-		out.Compression, out.Decompressed = decompressed(r.Value)
-	}
+	v := ShowValue(r.Value)
+	out.Value, out.Encoding, out.Compression, out.Decompressed = v.JSON, v.Encoding, v.Compression, v.Decompressed
 	if len(r.Headers) > 0 {
 		out.Headers = make(map[string]string, len(r.Headers))
 		for _, h := range r.Headers {
@@ -77,11 +98,5 @@ func recordLine(r *TopicRecord) []byte {
 			out.Headers[h.Key] = v
 		}
 	}
-	line := rest.Marshal(out)
-	// The record is one level around the value. Readers refuse one level more than they allow.
-	if len(line) > 2*maxLevels && !json.Valid(line) {
-		out.Value, out.Encoding = rest.Marshal(string(r.Value)), "text"
-		line = rest.Marshal(out)
-	}
-	return line
+	return rest.Marshal(out)
 }

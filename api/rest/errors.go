@@ -60,6 +60,8 @@ var (
 	ErrForbidden    = errors.New("permission denied") // admin API only: the user lacks a right
 	ErrConflict     = errors.New("conflict")          // admin API only
 	ErrSQL          = errors.New("invalid query")     // admin API only: the text says where
+	ErrQueryLimit   = errors.New("query too large")   // admin API only: the text gives advice
+	ErrDamaged      = errors.New("damaged history")   // admin API only: the text names the file
 	ErrNotYet       = errors.New("not supported")
 	ErrContainer    = errors.New("invalid blob container")
 	ErrJSONPatch    = errors.New("invalid JSON Patch for a digital twin")
@@ -115,6 +117,10 @@ func rowOf(err error) Failure {
 	case errors.As(err, &tooLong):
 		return Failure{Status: 413, Number: 413001, Name: "MessageTooLarge", Hide: true,
 			Text: fmt.Sprintf("the request body exceeds the limit of %d bytes", tooLong.Limit)}
+	case errors.Is(err, ErrQueryLimit):
+		return Failure{Status: 400, Number: 400000, Name: "QueryTooLarge"}
+	case errors.Is(err, ErrDamaged):
+		return Failure{Status: 500, Number: 500000, Name: "HistoryFileDamaged"}
 	case errors.Is(err, ErrContainer):
 		return Failure{Status: 400, Number: 400000, Name: "BlobContainerValidationError"}
 	case errors.Is(err, device.ErrJobExists):
