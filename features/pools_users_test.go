@@ -171,6 +171,8 @@ func userPoolCases() []poolCase {
 		adminCase("topic-searches", "vera", 12, get("/topics/large/records?last=100"), get("/topics/small/records?last=1"), record),
 		adminCase("topic-readers", "vera", 40, get(follow), get(read), record),
 		adminCase("topic-exports", "vera", 6, get("/topics/large/export?format=jsonl"), get("/topics/small/export?format=jsonl"), record),
+		adminCase("sql-queries", "vera", 4, post("/sql", `{"query":"SELECT text FROM large"}`), post("/sql", `{"query":"SELECT text FROM small"}`), record),
+		{pool: "history-reads", testedBy: "features/history/historyapi.TestReadsOfDevicesAreShared"},
 		adminCase("live-queries", "vera", 40, liveQueries, liveQueries, "offline-1"),
 		adminCase("console-pages", "vera", 80, page, page, "event: a"),
 		adminCase("device-transfers", "root", 6, unfinished("POST", "/import", 0), get("/twins/offline-0/history"), `"offset"`),

@@ -18,6 +18,8 @@ func lowestLevel(method, path string) int {
 	first, _, _ := strings.Cut(path, "/")
 	in := func(word, list string) bool { return slices.Contains(strings.Fields(list), word) }
 	switch {
+	case path == "sql":
+		return apitest.LimitedViewer
 	case in(first, "provisioning enrollments enrollment-groups registrations linked-hubs"):
 		switch {
 		case method == "GET" && !strings.Contains(path, "/keys/"):

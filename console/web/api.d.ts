@@ -918,6 +918,10 @@ export interface components {
              * @enum {unknown}
              */
             encoding?: "text" | "base64";
+            /** @description Present if the body is compressed, for example `gzip`. */
+            compression?: string;
+            /** @description The content of a compressed body, if that is text of at most 64 KiB. */
+            decompressed?: string;
             /** @description Present if a module sent the message. */
             module?: string;
             /** @description Present if the message has properties. */
@@ -1980,6 +1984,8 @@ export interface components {
             bytes?: number;
             /** Format: date-time */
             newest?: string;
+            /** @description How long the history keeps the topic's records, such as `365d`. It is absent if the topic has no history. */
+            history?: string;
             /** @description Each writer is `devices`, `hub`, `pipeline NAME` or `route NAME`. External producers are not listed. */
             writers: string[];
         };
@@ -2045,6 +2051,8 @@ export interface components {
             retention?: string;
             /** @description Size of the topic beyond which its oldest records are deleted, such as `10GiB`, or `unlimited`. Each partition gets an equal share. */
             size?: string;
+            /** @description How long the history keeps the topic's records: a duration of at least `1h`, or `off` to delete the topic's history. Only an admin can set it. */
+            history?: string;
             /** @description True to keep the newest record of each key instead of deleting old records. Only a new topic can be compacted, and it has no retention or size limit. */
             compacted?: boolean;
         };
@@ -2074,6 +2082,8 @@ export interface components {
                 /** @description Size limit of the whole topic, if it has one. */
                 bytes?: number;
             };
+            /** @description How long the history keeps the topic's records, such as `365d`. It is absent if the topic has no history. */
+            history?: string;
             columns: {
                 name: string;
                 /** @description The type that a sink gives the column. */

@@ -3,7 +3,6 @@ package budget
 import (
 	"context"
 	"fmt"
-	"os"
 	"runtime"
 	"sync"
 	"time"
@@ -31,7 +30,7 @@ type Options struct {
 	Memory int64
 	// MemoryShort reports whether the node is low on memory. If it is nil, the node never is.
 	MemoryShort func() bool
-	// Scratch is the directory for the temporary files of queries. It is created when needed.
+	// Scratch is the directory for the temporary files of queries. A query creates it when needed.
 	Scratch string
 	// KeepFree is the setting files.keep_free.
 	KeepFree int64
@@ -122,8 +121,6 @@ func (b *Budget) AdmitQuery(ctx context.Context) (*Grant, error) {
 		place.Release()
 		return nil, err
 	}
-	// Most queries write no file, so they must work on a full disk. The others report the error.
-	_ = os.MkdirAll(b.o.Scratch, 0o700)
 	half := b.promiseDisk()
 	return &Grant{
 		Workers: min(runtime.GOMAXPROCS(0), int(max(b.memory/workerMemory, 1))), Memory: b.memory,

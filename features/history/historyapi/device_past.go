@@ -1,0 +1,81 @@
+package historyapi
+
+import (
+	"context"
+	"slices"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/reader"
+)
+
+// paceRows is how many rows take about a millisecond to encode.
+const paceRows = 512
+
+// devicePast is a snapshot of the messages of one device, which can be read several times.
+type devicePast struct {
+	h        *handler
+	request  *deviceRequest
+	snapshot *history.Snapshot
+	skipped  []history.Warning // one for each file that was skipped so far
+}
+
+// openDevice takes a snapshot with the given columns, and with those that select and order the
+// messages. The caller must close it.
+func (h *handler) openDevice(ctx context.Context, r *deviceRequest, columns history.Columns) (*devicePast, error) {
+	columns |= history.Module | history.Time | history.Partition | history.Offset
+	s, err := h.Reader.Open(ctx, history.Devices, history.Filter{From: r.from, To: r.to, Keys: []string{r.Device}, Columns: columns})
+	if err != nil {
+		return nil, err
+	}
+	return &devicePast{h: h, request: r, snapshot: s}, nil
+}
+
+func (p *devicePast) close() { p.snapshot.Close() }
+
+// each visits the requested messages, oldest first. It returns a not-found error if there are none
+// and the device does not exist. So that this error can still have its status, progress is not called
+// before the first message.
+func (p *devicePast) each(ctx context.Context, visit func(*history.Row) error, progress func(done float64) error) error {
+	count, done := 0, 0.0
+	o := reader.OrderedOptions{Skip: p.skip, Progress: func(finished, total int) {
+		done = float64(finished) / float64(total)
+		_ = p.h.Budget.Pace(ctx) // if ctx has ended, the next scan fails
+	}}
+	err := reader.Ordered(ctx, p.snapshot, o, func(row *history.Row) error {
+		if p.request.Module != "" && string(row.Module) != p.request.Module {
+			return nil
+		}
+		if count++; count%paceRows == 0 {
+			if err := progress(done); err != nil {
+				return err
+			}
+			if err := p.h.Budget.Pace(ctx); err != nil {
+				return err
+			}
+		}
+		return visit(row)
+	})
+	switch {
+	case err != nil:
+		return err
+	case ctx.Err() != nil: // a scan that was canceled can look like a damaged file, and be skipped
+		return ctx.Err()
+	case count == 0 && len(p.skipped) == 0:
+		return p.h.checkKnown(ctx, p.request)
+	}
+	return nil
+}
+
+// skip reports whether the user has asked to go on after a damaged file, and notes the file.
+func (p *devicePast) skip(damaged *history.FileError) bool {
+	w := history.Warning{Code: history.SkippedFile, Message: "a file was skipped, so messages may be missing: " + damaged.Error()}
+	if p.request.skipDamaged && !slices.Contains(p.skipped, w) {
+		p.skipped = append(p.skipped, w)
+	}
+	return p.request.skipDamaged
+}
+
+// warnings returns the warnings of the snapshot, and those about the files that were skipped so far.
+func (p *devicePast) warnings() []history.Warning {
+	return slices.Concat(p.snapshot.Warnings, p.skipped)
+}

@@ -1,0 +1,44 @@
+package historyapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/gemello/gemello/actors/pastquery"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/disk"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// explain gives an error of a read the status and the advice that the client needs. ctx is the context
+// of the read. It returns nil for nil.
+func explain(ctx context.Context, err error) error {
+	_, damaged := errors.AsType[*history.FileError](err)
+	_, invalid := errors.AsType[*sql.Error](err)
+	_, overMemory := errors.AsType[*pastquery.MemoryError](err)
+	_, overDisk := errors.AsType[*pastquery.DiskError](err)
+	switch f := rest.Classify(err); {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil: // any other client that is still there is told that its sign-in has ended
+		return fmt.Errorf("the request was canceled because the node is stopping; try again later%.0w", device.ErrUnavailable)
+	case damaged:
+		return fmt.Errorf("%w; restore the file from a backup, or read the other files with --skip-damaged (in the API, skipDamaged)%.0w", err, rest.ErrDamaged)
+	case invalid:
+		return fmt.Errorf("%w: %w", rest.ErrSQL, err)
+	case overMemory, overDisk:
+		return fmt.Errorf("%w%.0w", err, rest.ErrQueryLimit)
+	case errors.Is(err, disk.ErrFull), disk.IsFull(err):
+		return fmt.Errorf("%w; free some disk space on the node, or choose a shorter range%.0w", err, rest.ErrQueryLimit)
+	case errors.Is(err, eventlog.ErrNoTopic):
+		return fmt.Errorf("%w: %w", device.ErrNoObject, err)
+	case f.Hide && f.Status == http.StatusInternalServerError: // for example, the bucket or the log is down
+		return fmt.Errorf("cannot read the history: %w%.0w", err, device.ErrUnavailable)
+	}
+	return err
+}

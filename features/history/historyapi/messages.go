@@ -1,0 +1,96 @@
+package historyapi
+
+import (
+	"bufio"
+	"io"
+	"strconv"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// sendChunk is how much of a result is collected before it is sent.
+const sendChunk = 64 << 10
+
+// messageWriter writes the messages of a device as one file.
+type messageWriter interface {
+	write(*history.Row) error
+	// Close completes the file.
+	Close() error
+}
+
+// messageLines writes one JSON object for each message.
+type messageLines struct{ w *bufio.Writer }
+
+func newMessageLines(w io.Writer) messageLines {
+	return messageLines{bufio.NewWriterSize(w, sendChunk)}
+}
+
+func (m messageLines) write(row *history.Row) error {
+	_, err := m.w.Write(appendMessage(m.w.AvailableBuffer(), row))
+	return err
+}
+
+func (m messageLines) Close() error { return m.w.Flush() }
+
+// appendMessage appends the line of a message.
+func appendMessage(b []byte, row *history.Row) []byte {
+	body := row.Body
+	if body == nil {
+		body = []byte{} // an empty message is empty text, and not the JSON value null
+	}
+	v := api.ShowValue(body)
+	b = append(appendTime(append(b, `{"time":"`...), row.Time), `","body":`...)
+	b = append(b, v.JSON...)
+	for _, m := range [...][2]string{{"encoding", v.Encoding}, {"compression", string(v.Compression)}, {"decompressed", v.Decompressed}, {"module", string(row.Module)}} {
+		if m[1] != "" {
+			b = append(append(append(b, `,"`...), m[0]...), `":`...)
+			b = sql.AppendString(b, []byte(m[1]))
+		}
+	}
+	if len(row.Properties) > 0 {
+		b = append(append(b, `,"properties":`...), row.Properties...)
+	}
+	return append(b, "}\n"...)
+}
+
+// messageTable writes CSV or Parquet with a column for each field.
+type messageTable struct {
+	encode.Encoder
+	splitter messageSplitter
+}
+
+func (m *messageTable) write(row *history.Row) error { return m.Write(m.splitter.split(row)) }
+
+// messageSplitter gives a message the same fields as an export of the devices' telemetry does.
+type messageSplitter struct {
+	splitter encode.Splitter
+	time     []byte
+}
+
+// split returns the fields of a message, which are valid until the next call.
+func (s *messageSplitter) split(row *history.Row) []rows.Member {
+	s.time = strconv.AppendInt(s.time[:0], row.Time, 10)
+	headers := [...]eventlog.Header{
+		{Key: "iothub-connection-device-id", Value: row.Key},
+		{Key: "iothub-connection-module-id", Value: row.Module},
+		{Key: "iothub-enqueuedtime", Value: s.time},
+		{Key: "topic", Value: mqttTopic(row)},
+	}
+	fields, _ := s.splitter.Split(row.Body, rows.SenderOf(headers[:])) // every message of a device has a row
+	return fields
+}
+
+// mqttTopic returns the topic of a generic or bridged MQTT message, or nil.
+func mqttTopic(row *history.Row) (topic []byte) {
+	for name, value := range history.EachProperty(row.Properties) {
+		if name == "topic" {
+			topic = []byte(value)
+		}
+	}
+	return topic
+}

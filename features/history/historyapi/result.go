@@ -1,0 +1,186 @@
+package historyapi
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+
+	"github.com/gemello/gemello/api/export"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/sinks/rows"
+)
+
+// result takes the rows of a query, and sends them in the requested format.
+//
+// Usually the rows wait in a spool until the query has succeeded. CSV and Parquet need their columns
+// before the first row, and a plain HTTP client needs the true status and all warnings in the header.
+// Only JSON lines for a client with frames are sent at once, so their size has no limit.
+type result struct {
+	run     *sqlRun
+	w       *export.Response
+	out     *bufio.Writer // writes to w
+	spool   *spool        // nil if the rows are sent at once
+	scanner rows.Scanner
+	survey  *encode.Survey
+	names   columnNames
+}
+
+func newResult(run *sqlRun, w *export.Response) *result {
+	r := &result{
+		run: run, w: w, out: bufio.NewWriterSize(w, sendChunk),
+		survey: encode.NewSurvey(run.format, rows.OfQueries(run.query.Outputs...)), names: newColumnNames(run.query.Columns),
+	}
+	if run.format != encode.JSONL || !w.Framed() {
+		r.spool = &spool{dir: run.grant.Dir, limit: run.grant.ResultDisk, disk: run.grant.Disk}
+	}
+	return r
+}
+
+func (r *result) hasColumns() bool {
+	return r.run.format == encode.CSV || r.run.format == encode.Parquet
+}
+
+// add takes one row, which is a JSON object.
+func (r *result) add(row []byte) error {
+	if r.run.query.Star || r.hasColumns() {
+		members, err := r.split(row)
+		if err != nil {
+			return err
+		}
+		if r.run.query.Star {
+			r.names.add(members)
+		}
+		if r.hasColumns() {
+			r.survey.Add(members)
+		}
+	}
+	if r.spool != nil {
+		return r.spool.add(row)
+	}
+	return r.writeLine(row)
+}
+
+func (r *result) split(row []byte) ([]rows.Member, error) {
+	members, err := r.scanner.Scan(row, rows.Sender{})
+	if err != nil {
+		return nil, fmt.Errorf("cannot split a row of the result into columns: %w; select its fields by name%.0w", err, rest.ErrSQL)
+	}
+	return members, nil
+}
+
+func (r *result) writeLine(row []byte) error {
+	_, _ = r.out.Write(row) // the next write returns the error again
+	return r.out.WriteByte('\n')
+}
+
+// finish sends what is left of the result, after the query has succeeded.
+func (r *result) finish(ctx context.Context, summary Summary) (err error) {
+	switch {
+	case r.spool == nil:
+	case r.hasColumns():
+		err = r.writeTable(ctx)
+	case r.run.format == formatJSON:
+		err = r.writeJSON(ctx, summary)
+	default:
+		err = r.each(ctx, r.writeLine)
+	}
+	if err != nil {
+		return err
+	}
+	return r.out.Flush()
+}
+
+// each visits the rows of the spool, and leaves the CPU to other work in between.
+func (r *result) each(ctx context.Context, visit func(row []byte) error) error {
+	count := 0
+	return r.spool.each(func(row []byte) error {
+		if count++; count%paceRows == 0 {
+			if err := r.run.grant.Pace(ctx); err != nil {
+				return err
+			}
+		}
+		return visit(row)
+	})
+}
+
+func (r *result) writeTable(ctx context.Context) error {
+	encoder := r.run.format.NewEncoder(r.out, r.survey.Columns())
+	err := r.each(ctx, func(row []byte) error {
+		members, err := r.split(row)
+		if err != nil {
+			return err
+		}
+		return encoder.Write(members)
+	})
+	if err != nil {
+		return err
+	}
+	return encoder.Close()
+}
+
+// writeJSON writes the summary, the warnings and then the rows, with one row on each line. A
+// bufio.Writer keeps its first error, so only the last write of each step is checked.
+func (r *result) writeJSON(ctx context.Context, summary Summary) error {
+	head := rest.Marshal(struct {
+		Summary
+		Warnings []export.Warning `json:"warnings"`
+	}{summary, r.w.Warnings()})
+	_, _ = r.out.Write(head[:len(head)-1])
+	_, _ = r.out.WriteString(`,"rows":[`)
+	separator := "\n"
+	err := r.each(ctx, func(row []byte) error {
+		_, _ = r.out.WriteString(separator)
+		separator = ",\n"
+		_, err := r.out.Write(row)
+		return err
+	})
+	if err == nil {
+		_, err = r.out.WriteString("]}\n")
+	}
+	return err
+}
+
+// spilled returns the bytes that the result has written to disk.
+func (r *result) spilled() int64 {
+	if r.spool == nil {
+		return 0
+	}
+	return r.spool.written
+}
+
+func (r *result) close() {
+	if r.spool != nil {
+		r.spool.close()
+	}
+}
+
+// The limits on the names that SELECT * adds to the columns of a summary, because devices choose
+// these names. The rows keep all of their members.
+const (
+	maxNames     = 1000
+	maxNameBytes = 128 << 10
+)
+
+// columnNames lists the columns of a result in the order in which they first appear.
+type columnNames struct {
+	list  []string
+	known map[string]bool
+	bytes int
+}
+
+func newColumnNames(declared []string) columnNames {
+	n := columnNames{list: append([]string{}, declared...), known: map[string]bool{}}
+	for _, name := range declared {
+		n.known[name] = true
+	}
+	return n
+}
+
+func (n *columnNames) add(row []rows.Member) {
+	for i := range row {
+		if name := row[i].Name; !n.known[string(name)] && len(n.list) < maxNames && n.bytes+len(name) <= maxNameBytes {
+			n.list, n.known[string(name)], n.bytes = append(n.list, string(name)), true, n.bytes+len(name)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package historyapi
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/budget"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/users"
+)
+
+// Devices reads the registry of devices, from any node of a cluster.
+type Devices interface {
+	Twin(ctx context.Context, ref device.Ref) (device.Document, error)
+	// Documents returns the devices and modules of a partition that follow after, in order.
+	Documents(ctx context.Context, partition int32, after device.Ref, limit int) ([]device.Document, error)
+	PartitionOf(deviceID string) int32
+	Partitions() int32
+}
+
+// Options configure the routes. All but Registerer are required.
+type Options struct {
+	Reader  history.Reader
+	Devices Devices
+	// FindTopic returns an error for the user if a topic does not exist.
+	FindTopic func(ctx context.Context, topic string) error
+	// Hub is the name of the hub, with which the names of its internal topics begin.
+	Hub    string
+	Budget *budget.Budget
+	// Now is the time from which ranges such as "7d" count back.
+	Now        func() time.Time
+	Logger     *slog.Logger
+	Registerer prometheus.Registerer
+}
+
+// Service answers the requests that read the past.
+type Service struct {
+	Options
+	metrics *metrics
+}
+
+// New returns the service and registers its metrics.
+func New(o Options) (*Service, error) {
+	m, err := newMetrics(o.Registerer)
+	if err != nil {
+		return nil, fmt.Errorf("cannot register the metrics of queries: %w", err)
+	}
+	return &Service{o, m}, nil
+}
+
+type handler struct {
+	*Service
+	admin *api.Admin
+}
+
+// Routes returns the routes for an admin API.
+func (s *Service) Routes(a *api.Admin) []rest.Route {
+	h := &handler{s, a}
+	return []rest.Route{
+		{Method: "GET", Path: "devices/{device}/history", Name: "device_history", Right: users.ReadHub, Handle: h.deviceHistory},
+		// The handler checks the rights for each source that the query names.
+		{Method: "POST", Path: "sql", Name: "sql", Right: users.ReadTopics, Handle: h.sql},
+	}
+}

@@ -1,0 +1,68 @@
+package historyapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pasttime"
+)
+
+// defaultSpan is the length of a range whose start is not given.
+const defaultSpan = 24 * time.Hour
+
+// Unix milliseconds must be between the years 1973 and 9999. A smaller number is more likely a time in
+// seconds, or a date without its dashes, and would silently select a range in 1970.
+const minMillis, maxMillis = 100_000_000_000, 253_402_300_799_999
+
+// timeRange is the arrival times [from, to), in Unix milliseconds.
+type timeRange struct{ from, to int64 }
+
+// parseRange parses the parameters from and to, either of which may be empty.
+func parseRange(from, to string, now time.Time) (r timeRange, err error) {
+	if r.to, err = parseTime("to", cmp.Or(to, "now"), now); err != nil {
+		return r, err
+	}
+	if from == "" {
+		r.from = max(r.to-defaultSpan.Milliseconds(), 0)
+	} else if r.from, err = parseTime("from", from, now); err != nil {
+		return r, err
+	}
+	if r.to < r.from {
+		return r, fmt.Errorf("%w: the range ends at %s, before it begins at %s; choose a 'from' that is earlier than 'to'", device.ErrArgument, appendTime(nil, r.to), appendTime(nil, r.from))
+	}
+	return r, nil
+}
+
+// parseTime returns a time in Unix milliseconds. It rounds up, which selects the same arrival times
+// at either end of a range.
+func parseTime(name, text string, now time.Time) (int64, error) {
+	if ms, err := strconv.ParseInt(text, 10, 64); err == nil && (ms == 0 || ms >= minMillis && ms <= maxMillis) {
+		return ms, nil
+	}
+	t, err := pasttime.Parse(text, now)
+	if err != nil {
+		return 0, fmt.Errorf("%w: invalid value %.40q for '%s'; use Unix milliseconds, %w", device.ErrArgument, text, name, err)
+	}
+	return min(max(t.Add(time.Millisecond-1).UnixMilli(), 0), maxMillis), nil
+}
+
+// appendTime appends a time with a fixed number of digits, because pandas infers the format of a
+// column from its first value.
+func appendTime(b []byte, ms int64) []byte {
+	return time.UnixMilli(ms).UTC().AppendFormat(b, "2006-01-02T15:04:05.000Z")
+}
+
+// timeText is a time in a request body, which may be a JSON string or a number.
+type timeText string
+
+// UnmarshalJSON keeps any value that is not a string as its text, for parseTime to judge.
+func (t *timeText) UnmarshalJSON(b []byte) error {
+	if json.Unmarshal(b, (*string)(t)) != nil {
+		*t = timeText(b)
+	}
+	return nil
+}
