@@ -38,6 +38,7 @@ func (a *app) completeNames(root *cobra.Command) {
 	for line, from := range map[string][]listing{
 		"twin get": {listedDevices}, "twin patch": {listedDevices}, "twin log": {listedDevices}, "twin diff": {listedDevices},
 		"device show": {listedDevices}, "device delete": {listedDevices}, "method invoke": {listedDevices}, "command send": {listedDevices},
+		"history":        {listedDevices},
 		"pipeline apply": {listedPipelines}, "pipeline delete": {listedPipelines}, "pipeline explain": {listedPipelines}, "pipeline why": {listedPipelines},
 		"tail": {listedResults, listedTopics}, "policy delete": {listedPolicies},
 		"sink apply": {listedSinks}, "sink show": {listedSinks}, "sink pause": {listedSinks}, "sink resume": {listedSinks}, "sink retry": {listedSinks}, "sink delete": {listedSinks},

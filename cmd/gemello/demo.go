@@ -147,6 +147,7 @@ func demoSuggestions(self, data string) string {
 		{"results per device", "tail " + demoPipeline + " --values"},
 		{"results per site", "tail " + demoSitePipeline + " --values"},
 		{"explain a pipeline", "pipeline explain " + demoPipeline},
+		{"one device's history", "history demo-0001 --from 1m"},
 		{"heat up a device", `twin patch demo-0001 '{"properties":{"desired":{"` + devices.TargetTemperature + `":30}}}'`},
 		{"create your device", "device create mine"},
 		{"get its credentials", "connection-string --device mine"},

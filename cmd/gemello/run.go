@@ -36,13 +36,13 @@ func sections() []section {
 	type list = []func(*app) *cobra.Command
 	return []section{
 		{"Devices", list{
-			newDeviceCmd, newTwinCmd, newQueryCmd, newIndexCmd, newMethodCmd, newCommandCmd, newJobCmd, newConfigurationCmd,
+			newDeviceCmd, newTwinCmd, newQueryCmd, newHistoryCmd, newIndexCmd, newMethodCmd, newCommandCmd, newJobCmd, newConfigurationCmd,
 			newFileCmd, newConnectionStringCmd, newTokenCmd, newRefusalsCmd,
 		}},
 		{"Provisioning", list{newProvisioningCmd, newEnrollmentCmd, newEnrollmentGroupCmd, newRegistrationCmd, newLinkedHubCmd}},
 		{"Updates", list{newUpdateCmd, newCampaignCmd}},
 		{"Edge", list{newEdgeCmd}},
-		{"Streams", list{newPipelineCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
+		{"Streams", list{newPipelineCmd, newSQLCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
 		{"Operations", list{
 			newServeCmd, newStatusCmd, newConsoleCmd, newMetricsCmd, newPoolsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,
 			newRestoreCmd, newUserCmd, newPolicyCmd, newIPFilterCmd, newAuditCmd,

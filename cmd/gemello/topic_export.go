@@ -3,19 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
-	"net/http"
 	"net/url"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-
-	"github.com/gemello/gemello/api/export"
-	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/hub/datadir"
-	"github.com/gemello/gemello/sinks/encode"
 )
 
 type topicExportFlags struct{ format, from, to, where, device, output string }
@@ -47,28 +38,16 @@ func newTopicExportCmd(a *app) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		stdout, terminal := a.dataOutput()
-		if e.output == "-" && query.Get("format") == string(encode.Parquet) && terminal {
-			return config.Usagef("Parquet is a binary format; write it to a file with --output %s.parquet", args[0])
+		d := download{
+			method: "GET", path: "/topics/" + url.PathEscape(args[0]) + "/export", query: query,
+			format: query.Get("format"), output: e.output, name: args[0], describe: func(rows int64) string { return fmt.Sprintf("%d rows of topic %s", rows, args[0]) },
+		}
+		if err := d.check(a); err != nil {
+			return err
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
 			f.warnAboutFilter(ctx, c, args[0], e.where)
-			var rows int64
-			download := func(w io.Writer) (err error) {
-				rows, err = c.exportTopic(ctx, args[0], query, w, a.progress.bar)
-				return err
-			}
-			if e.output == "-" {
-				return download(stdout)
-			}
-			if err := datadir.WriteNewFile("topic export", e.output, download); err != nil {
-				return err
-			}
-			if f.json {
-				return f.printJSON(map[string]any{"file": e.output, "rows": rows})
-			}
-			_, err := fmt.Fprintf(a.stdout, "%s: %d rows of topic %s\n", e.output, rows, args[0])
-			return err
+			return f.save(ctx, c, &d)
 		})
 	}
 	return cmd
@@ -76,38 +55,18 @@ func newTopicExportCmd(a *app) *cobra.Command {
 
 // query returns the parameters of the admin call.
 func (e *topicExportFlags) query(now time.Time) (url.Values, error) {
-	name := e.format
-	if name == "" {
-		switch name = strings.TrimPrefix(filepath.Ext(e.output), "."); name {
-		case "", "json", "ndjson":
-			name = string(encode.JSONL)
-		}
-	}
-	format, err := encode.ParseFormat(strings.ToLower(name))
+	format, err := fileFormat(e.format, e.output)
 	if err != nil {
-		return nil, config.Usagef("%v with --format", err)
+		return nil, err
 	}
 	q, err := timeRange(e.from, e.to, now)
 	if err != nil {
 		return nil, err
 	}
-	for name, value := range map[string]string{"format": string(format), "where": e.where, "device": e.device} {
+	for name, value := range map[string]string{"format": format, "where": e.where, "device": e.device} {
 		if value != "" {
 			q.Set(name, value)
 		}
 	}
 	return q, nil
-}
-
-// exportTopic copies an export from the node to w, and returns the number of its rows.
-func (c *adminClient) exportTopic(ctx context.Context, topic string, query url.Values, w io.Writer, progress func(done float64)) (int64, error) {
-	c = c.patient()
-	defer c.Close()
-	resp, err := c.Request(ctx, "GET", "/topics/"+url.PathEscape(topic)+"/export", query, http.Header{"Accept": {export.FramesType}}, nil)
-	if err != nil {
-		return 0, err
-	}
-	defer resp.Body.Close()
-	status, err := export.ReadFrames(resp.Body, w, progress)
-	return status.Rows, err
 }
