@@ -45,7 +45,7 @@ func (q *query) explainBegin(begin manifest.Begin) string {
 	switch {
 	case begin.Cause == manifest.NothingOlder:
 		return "the range begins before the history does: there are no records before " + at
-	case q.manifest == nil:
+	case q.pin == nil:
 		return fmt.Sprintf("the range begins before the log does: records before %s may be missing, because %s has no history that keeps them longer", at, q.source)
 	case begin.Cause == manifest.Expired:
 		return fmt.Sprintf("the range begins before the history does: records before %s have expired", at)

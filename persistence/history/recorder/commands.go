@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/gemello/gemello/persistence/history/logsource"
 	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
@@ -18,10 +19,8 @@ func (r *Recorder) Seal(ctx context.Context) error { return r.flush(ctx, true) }
 func (r *Recorder) flush(ctx context.Context, seal bool) error {
 	return r.copyTurn.do(ctx, func() (err error) {
 		for _, w := range r.assign(r.o.Sources()) {
-			err = errors.Join(err, r.withSession(ctx, w, func(ctx context.Context, s *session) (err error) {
-				for caughtUp := false; !caughtUp && err == nil; signal(r.wakeTidier) {
-					caughtUp, err = s.copyRound(ctx)
-				}
+			err = errors.Join(err, r.withSession(ctx, w, func(ctx context.Context, s *session) error {
+				err := s.copyToEnd(ctx)
 				if err == nil && seal {
 					err = s.commit(ctx, func(m *manifest.Manifest) { m.Sealed = true })
 				}
@@ -30,6 +29,20 @@ func (r *Recorder) flush(ctx context.Context, seal bool) error {
 		}
 		return err
 	})
+}
+
+// copyToEnd copies the records that are committed now. It ends even if others arrive faster than that.
+func (s *session) copyToEnd(ctx context.Context) error {
+	// If the topic is missing, the first round is the last.
+	ends, endsErr := s.o.Log.Stable(ctx, logsource.TopicOf(s.o.Hub, s.source))
+	for {
+		caughtUp, err := s.copyRound(ctx)
+		signal(s.wakeTidier)
+		current, _ := s.manifests()
+		if waiting, _ := lag(current.Current().Next, ends); caughtUp || err != nil || endsErr == nil && waiting == 0 {
+			return err
+		}
+	}
 }
 
 // Compact flushes, and then merges all files into the folders of their days, as if today were over.
@@ -55,16 +68,19 @@ func (r *Recorder) Compact(ctx context.Context) error {
 func (r *Recorder) Delete(ctx context.Context, source string) error {
 	err := r.copyTurn.do(ctx, func() error {
 		r.dismiss(source)
-		defer r.metrics.end(source)
-		s, err := r.open(ctx, source, toDelete)
-		if s == nil {
-			return err
-		}
-		defer s.close()
-		if err := s.commit(ctx, nil); err != nil {
-			return err
-		}
-		return s.removeFiles(ctx, s.current.Number)
+		// A merge that is still running could leave a file behind.
+		return r.tidyTurn.do(ctx, func() error {
+			defer r.metrics.end(source)
+			s, err := r.open(ctx, source, toDelete)
+			if s == nil {
+				return err
+			}
+			defer s.close()
+			if err := s.commit(ctx, nil); err != nil {
+				return err
+			}
+			return s.removeFiles(ctx, s.current.Number)
+		})
 	})
 	if err != nil {
 		return fmt.Errorf("cannot delete the history of %s: %w", source, err)

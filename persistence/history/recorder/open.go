@@ -49,6 +49,9 @@ func (s *session) takeOver(ctx context.Context, last entry, why purpose) error {
 	// Every manifest that was written through this log has a number that the ledger has seen.
 	foreign := last.Number > 0 && manifest.NumberOf(newest) > last.Number
 	if foreign && why == toRecordAgain {
+		if err := s.ledger.commit(ctx, last); err != nil {
+			return err // the manifest is that of a later session on this log
+		}
 		return fmt.Errorf("another copy of this hub, such as one that was restored from a backup, now writes the history in %s; "+
 			"stop that copy or give it another history.location, and then restart this node", store.Locate(s.source, ""))
 	}

@@ -96,6 +96,14 @@ func (o *Options) planExpiry(m *manifest.Manifest, others []*manifest.Manifest, 
 			kept = append(kept, f)
 		}
 	}
+	_, total := m.Size()
+	for _, other := range others {
+		_, bytes := other.Size()
+		total += bytes
+	}
+	if total <= o.MaxBytes && len(kept) <= maxFiles {
+		return expired
+	}
 	own := make(map[*manifest.File]bool, len(kept))
 	for _, f := range kept {
 		own[f] = true

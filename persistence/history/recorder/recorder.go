@@ -136,17 +136,24 @@ func (r *Recorder) assign(sources []Source) (workers []*worker) {
 }
 
 func (r *Recorder) dismiss(source string) {
+	s := r.sessionOf(source)
 	r.mu.Lock()
-	var s *session
-	if w := r.workers[source]; w != nil {
-		s = w.session
-	}
 	delete(r.workers, source)
 	r.mu.Unlock()
 	if s != nil {
 		s.close()
 	}
 	r.metrics.end(source)
+}
+
+// sessionOf returns the last session of a source that this node records, or nil.
+func (r *Recorder) sessionOf(source string) *session {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if w := r.workers[source]; w != nil {
+		return w.session
+	}
+	return nil
 }
 
 func (r *Recorder) currentWorkers() []*worker {

@@ -49,8 +49,7 @@ func (s *session) expire(ctx context.Context, keep time.Duration) error {
 		if source.Name == s.source || s.o.MaxBytes == math.MaxInt64 {
 			continue
 		}
-		// If the manifest cannot be read, the source's own recorder reports that.
-		if m, _, _ := s.o.Store.Load(ctx, source.Name); m != nil {
+		if m := s.manifestOf(ctx, source.Name); m != nil {
 			others = append(others, m)
 		}
 	}
@@ -69,6 +68,16 @@ func (s *session) expire(ctx context.Context, keep time.Duration) error {
 		})
 		m.Gaps = slices.DeleteFunc(m.Gaps, func(g manifest.Gap) bool { return g.To <= m.Begin.Time })
 	})
+}
+
+// manifestOf returns the current manifest of any source, or nil if there is none that can be read.
+func (r *Recorder) manifestOf(ctx context.Context, source string) *manifest.Manifest {
+	if s := r.sessionOf(source); s != nil && s.ctx.Err() == nil {
+		m, _ := s.manifests()
+		return m
+	}
+	m, _, _ := r.o.Store.Load(ctx, source) // the source's own recorder reports the error
+	return m
 }
 
 func (s *session) merge(ctx context.Context, plan merge) error {
