@@ -105,7 +105,7 @@ var directions = []direction{
 	{from: []string{"features/*/*"}, not: []string{"hub"},
 		why: "only the top package of a feature connects the feature to the node"},
 	{from: []string{"...", "!cmd/...", "!bench/...", "!verify/...", "!internal/...", "!edge/edgetest", "!hub/wiretest"},
-		not: []string{"bench/...", "cmd/...", "verify/...", "api/apitest", "hub/hubtest", "hub/wiretest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/pgserver", "internal/testbuild"},
+		not: []string{"bench/...", "cmd/...", "verify/...", "api/apitest", "hub/hubtest", "hub/wiretest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/pgserver", "internal/s3server", "internal/testbuild"},
 		why: "nothing is built on workloads, commands and test machinery"},
 }
 
@@ -154,7 +154,7 @@ var libraries = []library{
 		why: "it is the client below a gateway's uplink; the hub has its own small server"},
 	{prefix: "github.com/google/go-tpm", by: []string{"device/enrollment/tpm"}, tests: []string{"device/enrollment/tpm"},
 		why: "other packages handle TPM keys and activation blobs as bytes"},
-	{prefix: "github.com/minio/minio-go", by: []string{"persistence/destination"}, tests: []string{"persistence/destination", "sinks/file"},
+	{prefix: "github.com/minio/minio-go", by: []string{"persistence/destination", "internal/s3server"}, tests: []string{"persistence/destination", "sinks/file"},
 		why: "its default credentials ask the machine's metadata service, so one package configures it"},
 	{prefix: "github.com/paulmach/orb", by: []string{"windows/geo"}, tests: []string{"windows/geo"},
 		why: "queries see shapes and their relations, not the library's types"},

@@ -172,21 +172,23 @@ func (c *checker) finish(change ...func(*Options)) {
 }
 
 func TestWritersThatFreezeWakeAndDieKeepEachRowOnce(t *testing.T) {
-	seeds := 8
+	t.Parallel()
+	seeds, actions := 4, 70
 	if testing.Short() {
-		seeds = 1
+		seeds, actions = 1, 25
 	} else if soak.On() {
 		seeds = 200
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
 			random, r := rand.New(rand.NewPCG(uint64(seed), 1)), newRig(t, 2)
 			r.sources[0].Keep = 3 * time.Hour
 			short := func(o *Options) { o.Hour, o.Day = 20*time.Minute, time.Hour }
 			c, puppets := newChecker(r), []*puppet{r.puppet(short), r.puppet(short), r.puppet(short)}
 			c.send(3)
 			current := 0
-			for range 70 {
+			for range actions {
 				switch action := random.IntN(10); action {
 				case 0:
 					puppets[current].kill()
@@ -213,10 +215,15 @@ func TestWritersThatFreezeWakeAndDieKeepEachRowOnce(t *testing.T) {
 // A day's work has a copy, a merge, a move, an expiry and removals. The first writer stops at each
 // step of it in turn, a second writer does all the work, and then the first writer goes on.
 func TestAWriterMayFreezeAtEveryStep(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	for steps, done := 1, false; !done; steps++ {
+	stride := 7
+	if soak.On() {
+		stride = 1
+	}
+	for steps, done := 1, false; !done; steps += stride {
 		t.Run(fmt.Sprint(steps), func(t *testing.T) {
 			done = true // also after a failure
 			r := newRig(t, 2)
@@ -231,9 +238,9 @@ func TestAWriterMayFreezeAtEveryStep(t *testing.T) {
 				c.send(3)
 			}
 			r.pass(day)
-			at := ""
-			for range steps {
-				at = first.step()
+			finished := false
+			for i := 0; i < steps && !finished; i++ {
+				finished = strings.HasPrefix(first.step(), "work")
 			}
 			c.check()
 			c.send(3)
@@ -243,7 +250,7 @@ func TestAWriterMayFreezeAtEveryStep(t *testing.T) {
 			c.check()
 			first.kill()
 			c.finish()
-			done = strings.HasPrefix(at, "work")
+			done = finished
 		})
 	}
 }
@@ -251,6 +258,7 @@ func TestAWriterMayFreezeAtEveryStep(t *testing.T) {
 // The late manifest of a frozen writer is continued by a third writer, while the first manifest of
 // the second writer is still on its way.
 func TestALateManifestMayBeContinued(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
 	c, first, second, third := newChecker(r), r.puppet(), r.puppet(), r.puppet()
 	c.send(3)

@@ -19,6 +19,7 @@ import (
 )
 
 func TestFilesAreMergedByHourAndThenByDay(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	n := r.node()
 	wantFiles := func(recent, finished int) {
@@ -57,6 +58,7 @@ func TestFilesAreMergedByHourAndThenByDay(t *testing.T) {
 }
 
 func TestABacklogIsCopiedInOrderOfTime(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 4)
 	for i := range 30 {
 		r.send(20 + i%3*20)
@@ -77,6 +79,7 @@ func TestABacklogIsCopiedInOrderOfTime(t *testing.T) {
 }
 
 func TestACopyIsDueByTimeSizeOrRetention(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
 	n := r.node(func(o *Options) { o.BufferBytes = 64 << 10 })
 	wantCopy := func(want bool) {
@@ -109,6 +112,7 @@ func TestACopyIsDueByTimeSizeOrRetention(t *testing.T) {
 }
 
 func TestPlantedFaultsAreSeen(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
 	r.send(5)
 	for fault, rows := range map[Fault]int64{LoseRecord: 4, RepeatRecords: 6} {
@@ -122,6 +126,7 @@ func TestPlantedFaultsAreSeen(t *testing.T) {
 }
 
 func TestSnapshotsAreWholeWhileTheRecorderRuns(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	r.send(1)
 	n := r.node(func(o *Options) { o.Interval, o.Hour, o.Day = 2*time.Millisecond, time.Minute, 4*time.Minute })
@@ -163,6 +168,7 @@ func eventually(t *testing.T, ok func() bool) {
 }
 
 func TestReplacedFilesWaitForReadersOnOtherNodes(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 2)
 	n, other := r.node(func(o *Options) { o.Shared = true }), r.node()
 	for range 2 {
@@ -183,6 +189,7 @@ func TestReplacedFilesWaitForReadersOnOtherNodes(t *testing.T) {
 }
 
 func TestOneDeviceIsReadOldestFirst(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 3)
 	n := r.node()
 	for i := range 8 {
@@ -227,6 +234,7 @@ func (r *rig) produce(topic string, partition int32, value string, at time.Time)
 }
 
 func TestLateRowsDoNotChangeAFinishedDay(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
 	r.addTopic("t", 2)
 	n := r.node()
@@ -263,6 +271,7 @@ func TestLateRowsDoNotChangeAFinishedDay(t *testing.T) {
 }
 
 func TestImplausibleTimestampsGetNoDaysOfTheirOwn(t *testing.T) {
+	t.Parallel()
 	o := Options{}.withDefaults()
 	d := dayBuffers{o: &o, now: start.UnixMilli()}
 	for _, at := range []int64{-1, 0, start.AddDate(1, 0, 0).UnixMilli(), start.AddDate(900, 0, 0).UnixMilli()} {
@@ -280,6 +289,7 @@ func TestImplausibleTimestampsGetNoDaysOfTheirOwn(t *testing.T) {
 }
 
 func TestATopicGrowsIsReplacedAndIsDeleted(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
 	r.addTopic("t", 1)
 	n := r.node()
@@ -320,6 +330,7 @@ func TestATopicGrowsIsReplacedAndIsDeleted(t *testing.T) {
 }
 
 func TestImportedRowsAreContinuedByARecorder(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 2)
 	err := Import(t.Context(), Options{Store: manifest.NewStore(r.files, "id"), BufferBytes: 8 << 10, Now: func() time.Time { return start.Add(3 * day) }}, history.Devices,
 		func(yield func(*history.Row) bool) {

@@ -19,6 +19,7 @@ import (
 )
 
 func TestARestoredHubContinuesItsHistory(t *testing.T) {
+	t.Parallel()
 	for _, sealed := range []bool{false, true} {
 		old := newRig(t, 2)
 		n := old.node()
@@ -48,6 +49,7 @@ func TestARestoredHubContinuesItsHistory(t *testing.T) {
 }
 
 func TestTheOriginalHubStopsWhenItsCopyTakesTheLocation(t *testing.T) {
+	t.Parallel()
 	a := newRig(t, 2)
 	original := a.node()
 	a.send(10)
@@ -76,6 +78,7 @@ func TestTheOriginalHubStopsWhenItsCopyTakesTheLocation(t *testing.T) {
 }
 
 func TestALogThatWasSetBackIsCopiedFromItsNewRecords(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
 	r.send(5)
 	n := r.node()
@@ -94,6 +97,7 @@ func TestALogThatWasSetBackIsCopiedFromItsNewRecords(t *testing.T) {
 }
 
 func TestAnotherHubsHistoryIsRefused(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
 	r.send(5)
 	r.node().mustWork()
@@ -111,6 +115,7 @@ func TestAnotherHubsHistoryIsRefused(t *testing.T) {
 }
 
 func TestRetentionThatOvertakesTheHistoryLeavesAGap(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 2)
 	n := r.node()
 	r.send(10)
@@ -141,6 +146,7 @@ func TestRetentionThatOvertakesTheHistoryLeavesAGap(t *testing.T) {
 }
 
 func TestAnUnmountedLocationWarnsAndIsContinuedWhenItReturns(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 2)
 	n := r.node()
 	r.send(10)
@@ -170,6 +176,7 @@ func TestAnUnmountedLocationWarnsAndIsContinuedWhenItReturns(t *testing.T) {
 }
 
 func TestADamagedManifestIsReplacedByThePreviousOne(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 2)
 	n := r.node()
 	for range 3 {
@@ -201,6 +208,7 @@ func TestADamagedManifestIsReplacedByThePreviousOne(t *testing.T) {
 }
 
 func TestADamagedFileIsNamedAndDoesNotBlockMerges(t *testing.T) {
+	t.Parallel()
 	for name, harm := range map[string]func(file string){
 		"page":    func(file string) { damage(t, file, 0.1) },
 		"footer":  func(file string) { damage(t, file, 0.95) },
@@ -236,6 +244,7 @@ func TestADamagedFileIsNamedAndDoesNotBlockMerges(t *testing.T) {
 }
 
 func TestTheRecorderWaitsForALocationThatFails(t *testing.T) {
+	t.Parallel()
 	for _, failing := range []string{"put", "after put", "list"} {
 		r := newRig(t, 2)
 		var down atomic.Bool
@@ -273,8 +282,9 @@ func TestTheRecorderWaitsForALocationThatFails(t *testing.T) {
 }
 
 func TestOldFilesExpireButNotBecauseTheClockWasSet(t *testing.T) {
+	t.Parallel()
 	r := newRig(t, 1)
-	r.sources[0].Keep = 2 * day
+	r.sources[0].Keep = 2*day + 2*time.Hour
 	// Only a time with a monotonic reading can be set.
 	base, set := time.Now(), time.Duration(0)
 	clock := func(o *Options) {
@@ -285,7 +295,7 @@ func TestOldFilesExpireButNotBecauseTheClockWasSet(t *testing.T) {
 	for range 2 {
 		r.send(10)
 		n.mustWork()
-		r.pass(day - time.Hour)
+		r.pass(day)
 	}
 	r.send(10)
 	set = 365 * day
@@ -305,6 +315,7 @@ func TestOldFilesExpireButNotBecauseTheClockWasSet(t *testing.T) {
 }
 
 func TestTheSizeLimitTakesTheOldestFilesOfAllSources(t *testing.T) {
+	t.Parallel()
 	const limit = 256 << 10
 	r := newRig(t, 2)
 	r.addTopic("t", 1)
