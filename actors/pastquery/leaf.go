@@ -45,9 +45,9 @@ const groupTime windows.Tick = 1
 // checkEvery is the value of leaf.unchecked at which the size is checked.
 const checkEvery = 8 << 10
 
-func newLeaf(w *worker, q *sql.Query, env *sql.Env, maxBytes int) *leaf {
+func newLeaf(w *worker, q *sql.Query, maxBytes int) *leaf {
 	plans := w.run.q
-	l := &leaf{w: w, q: q, env: env, index: uint16(slices.Index(plans.leaves, q)), writes: slices.Contains(plans.Outputs, q), maxBytes: int64(maxBytes)}
+	l := &leaf{w: w, q: q, index: uint16(slices.Index(plans.leaves, q)), writes: slices.Contains(plans.Outputs, q), maxBytes: int64(maxBytes)}
 	l.each = func() error {
 		if err := w.pacer.step(0); err != nil {
 			return err

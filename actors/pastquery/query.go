@@ -30,7 +30,7 @@ type Query struct {
 	Outputs []*sql.Query
 	// Windowed says that the query or one of its steps has a window.
 	Windowed bool
-	// IsPipeline says that the same text is also valid as a pipeline.
+	// IsPipeline says that the same text is valid as a pipeline, and has the same meaning there.
 	IsPipeline bool
 
 	leaves     []*sql.Query // the plans that read records; their index identifies them in sort keys
@@ -59,7 +59,9 @@ func Compile(text string, o CompileOptions) (*Query, error) {
 		q.Columns, q.Star = appendNew(q.Columns, out.Columns...), q.Star || !out.HasFixedColumns()
 		for _, n := range out.Nodes() {
 			q.Windowed = q.Windowed || n.Window != nil && !n.Total
-			q.IsPipeline = q.IsPipeline && n.Grace == 0 // GRACE needs further settings there
+			// GRACE needs further settings in a pipeline. An aggregate of a step's group key compiles there,
+			// but is no total.
+			q.IsPipeline = q.IsPipeline && n.Grace == 0 && !n.Total
 		}
 	}
 	for _, leaf := range q.leaves {

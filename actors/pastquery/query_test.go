@@ -106,6 +106,7 @@ func TestCompileDescribesTheQuery(t *testing.T) {
 		{"SELECT a, * FROM t", "t", "a", "star pipeline"},
 		{"SELECT $twin.tags.site, COUNT(*) FROM devices GROUP BY $twin.tags.site", "devices", "site count", "twin"},
 		{"WITH unused AS (SELECT a FROM secret) SELECT COUNT(*) FROM t GROUP BY TumblingWindow(hour, 1)", "t", "count", "windowed pipeline"},
+		{"SELECT MAX(k) FROM (SELECT k FROM t GROUP BY k, TumblingWindow(hour, 1))", "t", "max", "windowed"},
 		{"SELECT a FROM t UNION SELECT a, b FROM u UNION SELECT a FROM t", "t u", "a b", "pipeline"},
 		{"SELECT t.a FROM t JOIN u ON DATEDIFF(second, t, u) BETWEEN 0 AND 1 LIMIT 1", "t u", "a", ""},
 	} {

@@ -224,6 +224,13 @@ func TestARunEndsWhenItsCallerSaysSo(t *testing.T) {
 	}
 }
 
+func TestAPanicInAWorkerFailsOnlyTheQuery(t *testing.T) {
+	got := runQuery(t, "SELECT $twin.tags FROM devices", Options{Reader: readerOf(readings(), 1), Twin: func(context.Context, device.Ref) ([]byte, error) { panic("a bug") }})
+	if got.err == nil || got.err.Error() != "internal error in the query: a bug" {
+		t.Errorf("%+v", got)
+	}
+}
+
 func TestLargeQueriesSortOnDisk(t *testing.T) {
 	rows := fleet(100, 100)
 	for query, want := range map[string]func(i int) string{

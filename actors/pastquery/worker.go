@@ -36,6 +36,7 @@ type worker struct {
 type sourceReader struct {
 	devices bool
 	scanner *sql.Scanner
+	plans   []*sql.Query // of the leaves
 	leaves  []*leaf
 	twins   *twinReader // nil: no twins are needed
 }
@@ -47,11 +48,12 @@ func newWorker(r *run) *worker {
 	w.init(r, buffer)
 	for _, name := range q.Sources {
 		plans := slices.DeleteFunc(slices.Clone(q.leaves), func(l *sql.Query) bool { return l.Source != name })
-		s := &sourceReader{devices: plans[0].FromDevices, scanner: sql.NewScanner(plans...)}
-		for i, plan := range plans {
-			s.leaves = append(s.leaves, newLeaf(w, plan, w.bind(s.scanner.Env(i)), buffer))
+		s := &sourceReader{devices: plans[0].FromDevices, plans: plans}
+		for _, plan := range plans {
+			s.leaves = append(s.leaves, newLeaf(w, plan, buffer))
 			w.oldestFirst = w.oldestFirst && plan.Window == nil
 		}
+		w.renew(s)
 		if paths := s.scanner.TwinPaths(); len(paths) > 0 && r.o.Twin != nil {
 			s.twins = newTwinReader(&r.twins, paths)
 		}
@@ -60,8 +62,21 @@ func newWorker(r *run) *worker {
 	return w
 }
 
+// renew gives a source a new scanner, and thereby frees all values of the event that was scanned last.
+func (w *worker) renew(s *sourceReader) {
+	s.scanner = sql.NewScanner(s.plans...)
+	for i, l := range s.leaves {
+		l.env, l.values, l.row.Values = w.bind(s.scanner.Env(i)), nil, nil
+	}
+}
+
 // work scans the parts in a queue until the queue is closed.
 func (w *worker) work(queue <-chan *part) {
+	defer func() { // any viewer can run a query, and a bug that it finds must not end the node
+		if cause := recover(); cause != nil {
+			w.run.stop(fmt.Errorf("internal error in the query: %v", cause))
+		}
+	}()
 	for p := range queue {
 		p.err = w.scan(p)
 		if _, damaged := errors.AsType[*history.FileError](p.err); p.err != nil && !damaged {
@@ -194,7 +209,10 @@ func (w *worker) event(text []byte) error {
 	if len(text) >= largeEvent {
 		select {
 		case w.run.large <- struct{}{}:
-			defer func() { <-w.run.large }()
+			defer func() {
+				w.renew(w.source)
+				<-w.run.large
+			}()
 		case <-w.run.ctx.Done():
 			return w.run.ctx.Err()
 		}
