@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/sql"
 )
 
 func readings() []history.Row {
@@ -77,6 +78,36 @@ func TestRows(t *testing.T) {
 			if got.err != nil || got.text() != c.want || len(got.warnings) > 0 || reader.open.Load() != 0 {
 				t.Errorf("%s, parts of %d:\n got %s\nwant %s\n%v %v", c.query, size, got.text(), c.want, got.err, got.warnings)
 			}
+		}
+	}
+}
+
+// Sort keys are compiled as further columns, so they must not show wherever * is expanded.
+func TestOrderByDoesNotChangeTheColumnsOfStar(t *testing.T) {
+	sites, err := sql.NewTable(`{"id":"x","name":"Hall"}` + "\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, query := range []string{
+		"SELECT * FROM devices d",
+		"SELECT * FROM devices d OUTER APPLY GetArrayElements(codes) AS c",
+		"SELECT * FROM devices d LEFT JOIN sites s ON d.site = s.id",
+		"SELECT * FROM devices d JOIN devices e ON d.site = e.site AND DATEDIFF(second, d, e) BETWEEN 0 AND 99",
+		"SELECT *, LAG(t) OVER (LIMIT DURATION(hour, 1)) FROM devices d",
+		"SELECT * FROM (SELECT *, 1 AS one FROM devices) d",
+		"SELECT * FROM (SELECT site, MAX(t) AS t FROM devices GROUP BY site) d",
+		"SELECT * FROM (SELECT Collect(site) AS sites, MAX(t) AS t FROM devices GROUP BY site) d CROSS APPLY GetArrayElements(d.sites) AS c",
+	} {
+		var rows [2][]string
+		for i, text := range []string{query, query + " ORDER BY d.t DESC"} {
+			q, err := Compile(text, CompileOptions{References: map[string]*sql.Table{"sites": sites}})
+			if err != nil {
+				t.Fatalf("%s: %v", text, err)
+			}
+			rows[i] = runCompiled(t.Context(), q, Options{Reader: readerOf(readings(), 2)}).rows
+		}
+		if len(rows[1]) == 0 || !strings.Contains(rows[1][0], `"t":31`) || !slices.Equal(slices.Sorted(slices.Values(rows[0])), slices.Sorted(slices.Values(rows[1]))) {
+			t.Errorf("%s:\n%v\n%v", query, rows[0], rows[1])
 		}
 	}
 }

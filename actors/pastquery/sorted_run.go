@@ -62,6 +62,9 @@ func (c *codec) seal(r *sortedRun) error {
 	if err == nil {
 		r.blocks = append(r.blocks, b)
 	}
+	if cap(c.plain) > 8*blockBytes { // a huge entry must not leave every worker with huge buffers
+		c.plain, c.packed = nil, nil
+	}
 	return err
 }
 
