@@ -160,6 +160,11 @@ func (m *mqttWire) heard(topic string, body []byte) {
 }
 
 func (m *mqttWire) publish(id string, payload []byte, again bool, acked func()) error {
+	return m.publishWith(id, "", payload, again, acked)
+}
+
+// publishWith sends telemetry with a property bag.
+func (m *mqttWire) publishWith(id, bag string, payload []byte, again bool, acked func()) error {
 	m.mu.Lock()
 	m.next++
 	if m.next == 0 {
@@ -172,7 +177,7 @@ func (m *mqttWire) publish(id string, payload []byte, again bool, acked func()) 
 	if again {
 		flags |= 8
 	}
-	b := text(nil, "devices/"+id+"/messages/events/")
+	b := text(nil, resourceOf(id)+"/messages/events/"+bag)
 	b = binary.BigEndian.AppendUint16(b, number)
 	return m.send(flags, append(b, payload...))
 }

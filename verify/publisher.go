@@ -12,7 +12,7 @@ type Publisher struct {
 	session *session
 }
 
-// DialPublisher connects a device, whose token is signed for the host name.
+// DialPublisher connects a device or a module (DEVICE/MODULE), whose token is signed for the host name.
 func DialPublisher(ctx context.Context, address, host, id string, key credential.Key) (*Publisher, error) {
 	s, err := dial(ctx, &endpoint{protocol: MQTT, addr: address, host: host}, id, key, hearing{})
 	if err != nil {
@@ -23,7 +23,12 @@ func DialPublisher(ctx context.Context, address, host, id string, key credential
 
 // Publish sends a message with QoS 1. It calls acked from another goroutine when the PUBACK arrives.
 func (p *Publisher) Publish(payload []byte, acked func()) error {
-	return p.session.publish(p.id, payload, false, acked)
+	return p.PublishWith("", payload, acked)
+}
+
+// PublishWith is like Publish, and adds a property bag such as "a=1&b=2".
+func (p *Publisher) PublishWith(bag string, payload []byte, acked func()) error {
+	return p.session.wire.(*mqttWire).publishWith(p.id, bag, payload, false, acked)
 }
 
 // Done is closed when the connection has ended, after the last call of an acked function.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
@@ -64,6 +65,9 @@ type endpoint struct {
 
 const dialTimeout = 2 * time.Second
 
+// resourceOf returns the path of DEVICE or DEVICE/MODULE in tokens and topics.
+func resourceOf(id string) string { return "devices/" + strings.Replace(id, "/", "/modules/", 1) }
+
 // dial connects a device. When it returns, the device gets answers about its twin and
 // all that it hears.
 func dial(ctx context.Context, e *endpoint, id string, key credential.Key, hears hearing) (*session, error) {
@@ -81,7 +85,7 @@ func dial(ctx context.Context, e *endpoint, id string, key credential.Key, hears
 	}
 	s := &session{node: e.node, done: make(chan struct{}), hears: hears, answers: map[string]func(int, int64, []byte){}}
 	// It lasts longer than any step of the node's clock.
-	token := credential.Sign(e.host+"/devices/"+id, time.Now().Add(2*clockSteps[len(clockSteps)-1]), key, "")
+	token := credential.Sign(e.host+"/"+resourceOf(id), time.Now().Add(2*clockSteps[len(clockSteps)-1]), key, "")
 	if e.protocol == AMQP {
 		err = dialAMQP(ctx, conn, s, e, id, token)
 	} else {

@@ -35,7 +35,8 @@ const (
 
 // parseFault checks a name; empty is no fault.
 func parseFault(name string) (fault, error) {
-	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultCut, faultStandby, faultShuffle, faultPosition, faultFile, faultAction, faultEdgeRepeat}
+	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultCut, faultStandby, faultShuffle, faultPosition, faultFile, faultAction, faultEdgeRepeat,
+		faultHistoryLose, faultHistoryRepeat, faultLatest}
 	if f := fault(name); name == "" || slices.Contains(all, f) {
 		return f, nil
 	}
@@ -47,7 +48,7 @@ func (f fault) plant(o *hub.Options, added *features.Options) {
 	switch f {
 	case faultAck, faultNotice:
 		o.Devices = func(h ingest.Hub) ingest.Hub { return faultyHub{h, f} }
-	case faultFence, faultCommit, faultStandby, faultShuffle:
+	case faultFence, faultCommit, faultStandby, faultShuffle, faultLatest:
 		o.NewTerm = f.newTerm
 	case faultPosition, faultFile, faultAction:
 		added.Sink = f.breakSink
@@ -86,6 +87,8 @@ func (f fault) newTerm(ctx context.Context, log *eventlog.Log, core string, o ev
 		return &forgetful{Producer: t}, nil
 	case f == faultShuffle:
 		return hasty{t}, nil
+	case f == faultLatest:
+		return allSaved{t}, nil
 	}
 	return t, nil
 }

@@ -150,7 +150,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 		Ready:     func(info *datadir.RunInfo) { ready <- info },
 		SyncDelay: s.syncDelay, FlushRecords: s.trial.flushRecords, FreeFile: s.trial.disk, Net: network,
 	}
-	var added features.Options
+	added := features.Options{History: s.trial.adaptHistory}
 	fault(s.trial.fault).plant(&o, &added)
 	g.Add(func() error { return s.run(ctx, o, added) }, stop)
 	if s.demo && !bool(s.parent) {

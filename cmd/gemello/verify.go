@@ -34,6 +34,10 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"--sinks tests the sinks instead, on one node or on --nodes. It starts and restarts a temporary PostgreSQL server, so " +
 			"PostgreSQL must be installed. Afterwards, tables and files must equal their topic, and each twin patch and " +
 			"cloud-to-device message must have happened once.\n\n" +
+			"--history tests the history and the latest values instead, on one node or on --nodes. Hours and days last only " +
+			"seconds, and each round kills, freezes or stops a node while it writes, merges or removes history files. During and " +
+			"after the rounds, each device's history, SQL queries and the files of finished days must have every acknowledged " +
+			"message once, and the latest values must match the last messages. The test ends at the first fault that it finds.\n\n" +
 			"--provisioning tests the provisioning service instead. By default, 10,000 devices register at three nodes over MQTT, " +
 			"AMQP and HTTPS, and a node is killed in each of five rounds. Afterwards, every device must be assigned, exist once " +
 			"and have its initial twin. With --rounds 0, the result shows the rate and duration of registrations without failures.\n\n" +
@@ -50,11 +54,11 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"--break injects a bug on purpose, to prove that the test detects it. The test must then fail.\n\n" +
 			"The last line of output is the result. The exit code is 1 if the test failed.",
 		Args:    cobra.NoArgs,
-		Example: "gemello verify --rounds 5\ngemello verify --provisioning",
+		Example: "gemello verify --rounds 5\ngemello verify --provisioning\ngemello verify --history --nodes 3",
 	}
 	o := verify.Options{}
 	var disturb, dir string
-	var keep, twins, sinks, provisioning, linkedHubs, edge, campaigns bool
+	var keep, twins, sinks, history, provisioning, linkedHubs, edge, campaigns bool
 	var patches, moves int
 	var cluster clusterFlags
 	fs := cmd.Flags()
@@ -65,10 +69,12 @@ func newVerifyCmd(a *app) *cobra.Command {
 	fs.BoolVar(&o.OneProcess, "one-process", false, "run the node and the log in one process, so that they are killed together")
 	fs.StringVar(&o.Fault, "break", "", "name of a bug to inject on purpose, to check that the test detects the bug. The default test accepts ack, fence, commit or shuffle. "+
 		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle. "+
-		"The --sinks test accepts position, file or action. The --edge test accepts edge-repeat")
+		"The --sinks test accepts position, file or action. The --edge test accepts edge-repeat. "+
+		"The --history test accepts history-lose, history-repeat or latest")
 	fs.BoolVar(&campaigns, "campaign", false, "test that an update campaign makes each offer once and keeps to its stages while nodes are killed")
 	fs.BoolVar(&edge, "edge", false, "test that an edge gateway delivers each message once while it, the link and the hub fail")
 	fs.BoolVar(&sinks, "sinks", false, "test that PostgreSQL, file and action sinks deliver each row exactly once")
+	fs.BoolVar(&history, "history", false, "test that the history has each message exactly once, and that the latest values are correct")
 	fs.BoolVar(&provisioning, "provisioning", false, "test that devices register with the provisioning service while nodes are killed")
 	fs.BoolVar(&linkedHubs, "linked-hubs", false, "test that devices are spread over linked hubs, and move between them while a node is killed")
 	fs.IntVar(&moves, "moves", 200, "with --linked-hubs, the number of devices that move to another hub")
@@ -88,6 +94,15 @@ func newVerifyCmd(a *app) *cobra.Command {
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		o.Out = a.stdout
+		if history {
+			if err := checkHistoryFlags(cmd, o.Fault); err != nil {
+				return err
+			}
+			if !cmd.Flags().Changed("nodes") {
+				cluster.nodes = 1
+			}
+			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyHistory(ctx, o, cluster.nodes) })
+		}
 		if campaigns {
 			if err := applyCampaignFlags(cmd, &o, &cluster.nodes); err != nil {
 				return err

@@ -171,7 +171,11 @@ func (n *Node) Stop() error {
 	return nil
 }
 
-// Freeze suspends the process for a time.
+// LoseStores removes the local state of a node that is down, so that the node must rebuild the
+// state from the log.
+func (n *Node) LoseStores() error { return os.RemoveAll(filepath.Join(n.data, "cores")) }
+
+// Freeze suspends the process for a time, or until ctx ends.
 func (n *Node) Freeze(ctx context.Context, d time.Duration) error {
 	if err := n.process.Freeze(); err != nil {
 		return err
