@@ -274,3 +274,48 @@ func TestALateManifestMayBeContinued(t *testing.T) {
 	c.check()
 	c.finish()
 }
+
+// A fenced writer still publishes a merge, which the first manifest of the next writer then hides.
+// The fenced writer must neither remove the inputs nor show the result to outside tools.
+func TestAMergeThatIsPublishedLateHasNoLastingEffect(t *testing.T) {
+	t.Parallel()
+	for _, pinned := range []bool{false, true} { // with a pin, the writer comes to the move without a removal
+		r := newRig(t, 1)
+		c, first, second := newChecker(r), r.puppet(), r.puppet()
+		for range 2 {
+			c.send(3)
+			first.runTo("work")
+		}
+		r.pass(2 * day)
+		first.runTo("put devices/_recent")
+		first.runTo("put devices/_manifests")
+		second.runTo("put devices/_manifests")
+		if pinned {
+			first.o.Store.Pin(history.Devices)
+		}
+		first.runTo("work")
+		second.step()
+		second.kill()
+		c.check()
+		c.finish()
+	}
+}
+
+func TestAFrozenWriterDoesNotSweepTheFilesOfItsSuccessor(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	c, first, second := newChecker(r), r.puppet(), r.puppet()
+	c.send(3)
+	first.runTo("work")
+	r.pass(2 * time.Hour)
+	first.runTo("put devices/_manifests")
+	for first.step() != "list devices/" { // until the hourly sweep begins
+	}
+	c.send(3)
+	second.runTo("put devices/_recent")
+	second.step()
+	first.runTo("work")
+	second.runTo("work")
+	c.check()
+	c.finish()
+}
