@@ -115,7 +115,8 @@ func (s *session) unusedFiles(ctx context.Context) (map[string]int64, error) {
 		parsed, ok := manifest.ParseFileName(name)
 		// A file with a higher number belongs to a later session. No kill leaves an unlisted file in the
 		// folder of a day, so such a file is kept until its day expires: it may be the only copy of its rows.
-		if ok && !used[name] && parsed.Number <= current.Number && (parsed.Date.IsZero() || parsed.Date.UnixMilli() < current.Begin.Time) {
+		expired := current.Begin.Cause != manifest.NothingOlder && parsed.Date.UnixMilli() < current.Begin.Time
+		if ok && !used[name] && parsed.Number <= current.Number && (parsed.Date.IsZero() || expired) {
 			unused[name] = f.Size
 		}
 	}

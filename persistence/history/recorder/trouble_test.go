@@ -175,6 +175,23 @@ func TestAnUnmountedLocationWarnsAndIsContinuedWhenItReturns(t *testing.T) {
 	wantError(t, r.node().work(), "has history files but no manifest")
 }
 
+func TestALocationThatReturnsDuringACommitKeepsItsHistory(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	c := newChecker(r)
+	c.send(10)
+	r.node().mustWork()
+	r.trim(deviceLog)
+	away := filepath.Join(t.TempDir(), "away")
+	must(t, os.Rename(r.dir, away))
+	p := r.puppet()
+	p.runTo("put devices/_manifests")
+	must(t, errors.Join(os.RemoveAll(r.dir), os.Rename(away, r.dir)))
+	p.runTo("work")
+	c.finish()
+	c.observer.wantAll()
+}
+
 func TestADamagedManifestIsReplacedByThePreviousOne(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, 2)
