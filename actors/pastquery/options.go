@@ -60,7 +60,7 @@ type Options struct {
 	// Warn receives the warnings about the text and the range before the first row, and those about
 	// skipped files and bad records later. It may be nil.
 	Warn func(history.Warning)
-	// Progress is called often while records are read. It may be nil.
+	// Progress is called after each part, and ten times a second while Run waits for a part. It may be nil.
 	Progress func(Progress)
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/device"
@@ -51,12 +52,11 @@ type run struct {
 	stopped atomic.Bool
 
 	// Shared with the workers.
-	blocks   blockStore
-	twins    twinCache
-	large    chan struct{} // has an element for each large event that is being processed
-	records  atomic.Int64  // that have been read
-	read     atomic.Int64  // Progress.Read
-	advanced chan struct{} // signals that read has changed
+	blocks  blockStore
+	twins   twinCache
+	large   chan struct{} // has an element for each large event that is being processed
+	records atomic.Int64  // that have been read
+	read    atomic.Int64  // Progress.Read
 
 	total   int64 // Progress.Total
 	stats   Stats
@@ -81,7 +81,7 @@ type part struct {
 func (q *Query) Run(ctx context.Context, options Options) (Stats, error) {
 	o := &options
 	o.MaxMemory, o.MaxDisk = cmp.Or(o.MaxMemory, DefaultMaxMemory), cmp.Or(o.MaxDisk, DefaultMaxDisk)
-	r := &run{q: q, o: o, shares: sharesOf(o), wanted: q.Outputs[0].Top, advanced: make(chan struct{}, 1), skipped: map[string]bool{}}
+	r := &run{q: q, o: o, shares: sharesOf(o), wanted: q.Outputs[0].Top, skipped: map[string]bool{}}
 	if o.Limit > 0 && o.Limit < r.wanted {
 		r.wanted = o.Limit + 1
 	}
@@ -221,14 +221,20 @@ func (r *run) process(g *graph, parts []*part, queue chan<- *part) error {
 	return g.finish()
 }
 
+// progressEvery is how often progress is reported within a part. Waking a thread after each batch would
+// cost a noticeable share of a simple query's CPU time.
+const progressEvery = 100 * time.Millisecond
+
 // await reports progress until a worker has scanned a part. It returns the part's error, unless the part
 // may be skipped.
 func (r *run) await(p *part) error {
+	ticker := time.NewTicker(progressEvery)
+	defer ticker.Stop()
 	for waiting := true; waiting; {
 		select {
 		case <-r.ctx.Done():
 			return r.ctx.Err()
-		case <-r.advanced:
+		case <-ticker.C:
 		case <-p.done:
 			waiting = false
 		}

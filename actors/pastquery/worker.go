@@ -106,10 +106,6 @@ func (w *worker) scan(p *part) (err error) {
 		unread -= n
 		r.records.Add(int64(b.Len))
 		r.read.Add(n)
-		select {
-		case r.advanced <- struct{}{}:
-		default:
-		}
 		return w.pacer.pause()
 	})
 	r.read.Add(unread)
