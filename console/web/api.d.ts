@@ -17,8 +17,12 @@ export type CampaignCounts = components["schemas"]["CampaignCounts"];
 export type Campaign = components["schemas"]["Campaign"];
 export type CampaignRow = components["schemas"]["CampaignRow"];
 export type DeviceOffer = components["schemas"]["DeviceOffer"];
+export type DeviceChart = components["schemas"]["DeviceChart"];
+export type ChartField = components["schemas"]["ChartField"];
+export type ChartMessage = components["schemas"]["ChartMessage"];
 export type Command = components["schemas"]["Command"];
 export type QueuedCommand = components["schemas"]["QueuedCommand"];
+export type LatestValues = components["schemas"]["LatestValues"];
 export type Device = components["schemas"]["Device"];
 export type DeviceInput = components["schemas"]["DeviceInput"];
 export type DeviceOrigin = components["schemas"]["DeviceOrigin"];
@@ -42,6 +46,9 @@ export type JobMessage = components["schemas"]["JobMessage"];
 export type Configuration = components["schemas"]["Configuration"];
 export type ConfigurationInput = components["schemas"]["ConfigurationInput"];
 export type Metrics = components["schemas"]["Metrics"];
+export type HistoryStatus = components["schemas"]["HistoryStatus"];
+export type HistorySource = components["schemas"]["HistorySource"];
+export type HistoryProblem = components["schemas"]["HistoryProblem"];
 export type LinkedHub = components["schemas"]["LinkedHub"];
 export type LinkedHubChange = components["schemas"]["LinkedHubChange"];
 export type Health = components["schemas"]["Health"];
@@ -295,6 +302,43 @@ export interface components {
             status: components["schemas"]["CampaignRowStatus"];
             detail?: string;
         };
+        DeviceChart: {
+            /** Format: date-time */
+            from: string;
+            /** Format: date-time */
+            to: string;
+            /** @description The length of an interval. */
+            stepMs: number;
+            /** @description The number of messages in the range. */
+            messages: number;
+            /** @description Up to 256 numeric fields, in the order of their first appearance. */
+            fields: components["schemas"]["ChartField"][];
+            /** @description Some fields were left out, because there are too many or their paths are too long. */
+            truncated: boolean;
+            /** @description The newest 20 messages of the range, newest first. */
+            newest: components["schemas"]["ChartMessage"][];
+            warnings: components["schemas"]["ResultWarning"][];
+        };
+        ChartField: {
+            /** @description The path of the field, from the outside in. */
+            names: string[];
+            /** @description Pairs of an arrival time in Unix milliseconds and a value, oldest first. */
+            points: number[][];
+        };
+        ChartMessage: {
+            /**
+             * Format: date-time
+             * @description When the message arrived.
+             */
+            time: string;
+            /** @description The body, decompressed if it is compressed text. A body of more than 1,000 bytes is cut off with an ellipsis. */
+            text: string;
+            /**
+             * @description Present if the body is not text.
+             * @enum {unknown}
+             */
+            encoding?: "base64";
+        };
         Command: {
             body?: string;
             /** @description A binary body, encoded as base64. Use it instead of `body`. */
@@ -327,6 +371,27 @@ export interface components {
             expires: string;
             deliveryCount: number;
             size: number;
+        };
+        LatestValues: {
+            deviceId: string;
+            moduleId?: string;
+            /** @description False if the hub keeps no latest values. */
+            enabled: boolean;
+            /** @description True if the hub has dropped fields or values because of its limits. */
+            truncated: boolean;
+            fields: {
+                /** @description The path as a device query spells it after `latest.`, such as `gps.lat`. */
+                path: string;
+                /** @description The names in the path. */
+                names: string[];
+                /** @description A number, string, boolean, null or array. */
+                value: unknown;
+                /**
+                 * Format: date-time
+                 * @description When the message with this value arrived.
+                 */
+                time: string;
+            }[];
         };
         Device: {
             deviceId: string;
@@ -679,6 +744,65 @@ export interface components {
             queries: {
                 [key: string]: string;
             };
+        };
+        HistoryStatus: {
+            /** @description False if the node keeps no history. Queries then read only the log. */
+            enabled: boolean;
+            /** @description Why the history is off, and how to turn it on. */
+            reason?: string;
+            /** @description The folder or the bucket. Only admins get it. */
+            location?: string;
+            /** @description The node that copies records to the history. It is absent while no node does. */
+            node?: string;
+            /** @description Size of the files of all sources. */
+            bytes: number;
+            /** @description The setting `history.max_bytes`. */
+            maxBytes: number;
+            sources: components["schemas"]["HistorySource"][];
+            problems: components["schemas"]["HistoryProblem"][];
+        };
+        HistorySource: {
+            /** @description `devices`, or the name of a topic. */
+            source: string;
+            /** @description How long the records are kept, such as `30d`. */
+            keep: string;
+            /**
+             * Format: date-time
+             * @description The arrival time at which the history begins.
+             */
+            from?: string;
+            /**
+             * Format: date-time
+             * @description The arrival time up to which the files are complete.
+             */
+            to?: string;
+            files: number;
+            bytes: number;
+            rows: number;
+            /** @description Number of offsets in the log that are not in the files yet. */
+            lag: number;
+            /** @description Ranges of arrival times in which records may be missing. */
+            gaps: {
+                /** Format: date-time */
+                from: string;
+                /** Format: date-time */
+                to: string;
+            }[];
+            /** @description True if the history is shorter than `keep`, because it has reached `history.max_bytes`. */
+            shortened: boolean;
+            /** @description True if the node could not read the state of the source. The numbers are then 0. */
+            unknown?: boolean;
+        };
+        HistoryProblem: {
+            /** @enum {unknown} */
+            code: "diskFull" | "failing" | "notShared" | "noRecorder" | "damagedFile" | "missingTopic";
+            /** @description It is absent if the problem affects all sources. */
+            source?: string;
+            message: string;
+            /** @description The underlying error. Only admins get it. */
+            detail?: string;
+            /** @description What to do about the problem. */
+            next: string;
         };
         LinkedHub: {
             /** @description The host name that devices are sent to. */

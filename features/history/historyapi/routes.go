@@ -65,6 +65,7 @@ func (s *Service) Routes(a *api.Admin) []rest.Route {
 	h := &handler{s, a}
 	return []rest.Route{
 		{Method: "GET", Path: "devices/{device}/history", Name: "device_history", Right: users.ReadHub, Handle: h.deviceHistory},
+		{Method: "GET", Path: "devices/{device}/history/chart", Name: "device_history_chart", Right: users.ReadHub, Handle: h.deviceChart},
 		// The handler checks the rights for each source that the query names.
 		{Method: "POST", Path: "sql", Name: "sql", Right: users.ReadTopics, Handle: h.sql},
 	}

@@ -1,0 +1,128 @@
+package historyapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/history"
+)
+
+// Limits of a chart.
+const (
+	defaultChartPoints = 600 // of each field
+	maxChartPoints     = 1000
+	newestMessages     = 20
+	previewBytes       = 1000 // of each of the newest messages
+)
+
+// paceChartBytes is how many bytes of messages take about a millisecond to read.
+const paceChartBytes = 128 << 10
+
+type chartJSON struct {
+	From      string            `json:"from"`
+	To        string            `json:"to"`
+	StepMs    int64             `json:"stepMs"`
+	Messages  int64             `json:"messages"`
+	Fields    []chartFieldJSON  `json:"fields"`
+	Truncated bool              `json:"truncated"`
+	Newest    []chartMessage    `json:"newest"`
+	Warnings  []history.Warning `json:"warnings"`
+}
+
+type chartMessage struct {
+	Time     string `json:"time"`
+	Text     string `json:"text"`
+	Encoding string `json:"encoding,omitempty"`
+}
+
+// deviceChart answers with the numeric fields of one device's messages, thinned out for a chart, and
+// with the newest messages. A chart is useful even if a file is damaged, so such a file is skipped and
+// named in a warning. The call's context bounds only the wait for a place.
+func (h *handler) deviceChart(ctx context.Context, c *rest.Call) error {
+	r, err := h.parseDeviceRequest(c)
+	if err != nil {
+		return err
+	}
+	r.skipDamaged = true
+	text := c.R.URL.Query().Get("points")
+	points, err := strconv.Atoi(cmp.Or(text, strconv.Itoa(defaultChartPoints)))
+	if err != nil || points < minChartPoints || points > maxChartPoints {
+		return fmt.Errorf("%w: invalid value %.20q for 'points'; use a number from %d to %d", device.ErrArgument, text, minChartPoints, maxChartPoints)
+	}
+	place, err := h.Budget.AdmitRead(ctx)
+	if err != nil {
+		return err
+	}
+	defer place.Release()
+	ctx, cancel := h.admin.Endless(c)
+	defer cancel()
+	chart, err := h.readChart(ctx, &r, points)
+	if err != nil {
+		return explain(ctx, err)
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(chart))
+}
+
+func (h *handler) readChart(ctx context.Context, r *deviceRequest, points int) (*chartJSON, error) {
+	past, err := h.openDevice(ctx, r, history.Time|history.Body)
+	if err != nil {
+		return nil, err
+	}
+	defer past.close()
+	var (
+		count   int64
+		unpaced int
+		newest  [newestMessages]history.Row // a ring
+		reducer = newChartReducer(r.timeRange, points)
+	)
+	err = past.each(ctx, func(row *history.Row) error {
+		// Unlike a download, a chart cannot show which module a value came from.
+		if string(row.Module) != r.Module {
+			return nil
+		}
+		reducer.add(row.Time, row.Body)
+		kept := &newest[count%newestMessages]
+		kept.Time, kept.Body = row.Time, append(kept.Body[:0], row.Body...)
+		count++
+		if unpaced += len(row.Body); unpaced < paceChartBytes {
+			return nil
+		}
+		unpaced = 0
+		return h.Budget.Pace(ctx)
+	}, func(float64) error { return nil })
+	if err != nil {
+		return nil, err
+	}
+	chart := &chartJSON{
+		From: string(appendTime(nil, r.from)), To: string(appendTime(nil, r.to)), StepMs: reducer.step, Messages: count,
+		Fields: reducer.result(), Truncated: reducer.truncated,
+		Newest: []chartMessage{}, Warnings: append([]history.Warning{}, past.warnings()...),
+	}
+	for i := count - 1; i >= max(count-newestMessages, 0); i-- {
+		chart.Newest = append(chart.Newest, preview(&newest[i%newestMessages]))
+	}
+	return chart, nil
+}
+
+// preview returns the beginning of a message as text.
+func preview(row *history.Row) chartMessage {
+	m := chartMessage{Time: string(appendTime(nil, row.Time))}
+	if utf8.Valid(row.Body) {
+		m.Text = string(row.Body)
+	} else if m.Text = api.ShowValue(row.Body).Decompressed; m.Text == "" {
+		m.Text, m.Encoding = base64.StdEncoding.EncodeToString(row.Body), "base64"
+	}
+	if len(m.Text) > previewBytes {
+		m.Text = strings.ToValidUTF8(m.Text[:previewBytes], "") + "…"
+	}
+	return m
+}
