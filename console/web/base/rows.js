@@ -20,7 +20,7 @@ let tables = 0;
  * @typedef {object} Table
  * @property {string} label
  * @property {AbortSignal} signal
- * @property {{ title: import('./nodes.js').Child, width: string, class?: string }[]} columns widths as in grid-template-columns
+ * @property {{ title: import('./nodes.js').Child, width: string, class?: string, sort?: string }[]} columns widths as in grid-template-columns, and sort as in aria-sort
  * @property {(item: T, index: number) => import('./nodes.js').Child[]} cells
  * @property {(item: T) => unknown} [key] what an item is known by; without it its place
  * @property {(item: T, index: number) => string} [mark] a class for the row
@@ -35,7 +35,7 @@ export function rows(o) {
   const height = o.dense ? 24 : 28, id = `table-${++tables}`;
   /** @type {{ length: number, [i: number]: T | undefined }} */
   let items = [];
-  /** @type {{ title: import('./nodes.js').Child, width: string, class?: string }[]} */
+  /** @type {Table<T>['columns']} */
   let columns = [];
   let chosen = -1;
   /** @type {unknown} */
@@ -121,7 +121,7 @@ export function rows(o) {
     columns(next) {
       columns = next;
       node.style.setProperty('--columns', next.map((c) => c.width).join(' '));
-      draw(head, () => next.map((c) => h('span', { role: 'columnheader', class: c.class }, c.title)));
+      draw(head, () => next.map((c) => h('span', { role: 'columnheader', class: c.class, 'aria-sort': c.sort }, c.title)));
       redraw();
     },
     choose, redraw,

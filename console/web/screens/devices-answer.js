@@ -37,7 +37,7 @@ export function followRows(name, query, handler, signal) {
 }
 
 /** @param {string[]} ids */
-const among = (ids) => `deviceId IN [${ids.map(literal).join(', ')}]`;
+export const among = (ids) => `deviceId IN [${ids.map(literal).join(', ')}]`;
 
 export class Answer {
   /** Of all devices, by name once they are all read. @type {string[]} */
@@ -53,6 +53,8 @@ export class Answer {
   error = null;
   /** The whole answer is followed, and all its rows are here. */
   all = false;
+  /** The IDs in the order of a sorted list, as far as that order is known. @type {string[] | null} */
+  sorted = null;
   #seen = [0, 0];
   #loading = false;
   /** @type {AbortController | null} */
@@ -81,12 +83,14 @@ export class Answer {
     else this.#fill();
   }
 
-  /** Reads the ids of all devices, and again when devices were added or deleted since. */
+  /** Reads the ids of all devices, and again when devices were added or deleted since. A condition on latest values
+   * selects other devices all the time, so its IDs are read again in any case. */
   async #fill() {
     let total = NaN;
     try {
       for (;;) {
         total = hub.value.statistics?.devices ?? NaN;
+        const began = performance.now();
         /** @type {string[]} */
         const ids = [];
         for (let after = '', more = true; more; more = after !== '') {
@@ -105,8 +109,9 @@ export class Answer {
         const some = Array.from({ length: 100 }, (_, i) => ids[Math.floor((i * ids.length) / 100)]);
         this.sample = (await ask(select('*', among(some)), { signal: this.signal })).rows;
         this.changed(false);
-        await pause(5000, this.signal);
-        while (document.hidden || (hub.value.statistics?.devices ?? total) === total) await pause(1000, this.signal);
+        await pause(Math.max(5000, 5 * (performance.now() - began)), this.signal);
+        const fleeting = this.conditions.some((c) => /\blatest\b/i.test(c));
+        while (document.hidden || (!fleeting && (hub.value.statistics?.devices ?? total) === total)) await pause(1000, this.signal);
       }
     } catch (e) {
       if (this.signal.aborted) return;
@@ -120,26 +125,30 @@ export class Answer {
 
   /** Says which rows are in sight. @param {number} first @param {number} last */
   see(first, last) {
-    const [f, l] = this.#seen;
     this.#seen = [first, last];
     if (this.all) return;
     this.#load();
-    if (f !== first || l !== last) this.#settle();
+    const sight = this.sight.join();
+    if (sight !== this.#settling) this.#settle();
+    this.#settling = sight;
   }
 
-  /** @returns {string[]} */
-  get #sight() { return this.ids.slice(this.#seen[0], this.#seen[1] + 1); }
+  /** The IDs in the order of the list. */
+  get shown() { return this.sorted ?? this.ids; }
+
+  /** The IDs of the rows in sight. */
+  get sight() { return this.shown.slice(this.#seen[0], this.#seen[1] + 1); }
 
   /** Reads the rows in sight that are missing, one call at a time however fast one scrolls. */
   async #load() {
-    if (this.#loading || this.signal.aborted || this.#sight.every((id) => this.rows.has(id))) return;
+    if (this.#loading || this.signal.aborted || this.sight.every((id) => this.rows.has(id))) return;
     this.#loading = true;
     try {
       await pause(0, this.signal); // a call takes milliseconds to begin, and this is within a frame
-      const missing = this.#sight.filter((id) => !this.rows.has(id)).slice(0, 200);
+      const missing = this.sight.filter((id) => !this.rows.has(id)).slice(0, 200);
       if (!missing.length) return;
       const { rows } = await ask(select('*', among(missing)), { signal: this.signal });
-      const sight = new Set(this.#sight);
+      const sight = new Set(this.sight);
       if (this.rows.size > KEPT) for (const id of this.rows.keys()) if (!sight.has(id)) this.rows.delete(id);
       for (const row of rows) this.rows.set(row.deviceId, row);
       // Deleted since the ids were read.
@@ -157,6 +166,7 @@ export class Answer {
   }
 
   #timer = 0;
+  #settling = '';
   /** Follows the rows in sight once they stay there. */
   #settle() {
     clearTimeout(this.#timer);
@@ -166,7 +176,7 @@ export class Answer {
   #follow() {
     if (this.signal.aborted) return;
     this.all = this.ids.length <= SMALL;
-    const sight = this.all ? [] : this.#sight;
+    const sight = this.all ? [] : this.sight;
     if (!this.all && (!sight.length || (sight.length === this.#followed.size && sight.every((id) => this.#followed.has(id))))) return;
     this.#following?.abort();
     this.#following = new AbortController();
@@ -220,6 +230,7 @@ export class Answer {
   /** @param {string} id */
   #drop(id) {
     this.rows.delete(id);
+    this.sorted &&= this.sorted.filter((other) => other !== id);
     const at = this.#place(id);
     if (this.ids[at] === id) this.ids.splice(at, 1);
     if (this.whole) this.length = this.ids.length;

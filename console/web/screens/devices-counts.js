@@ -5,10 +5,12 @@ import { count, counted, json } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { problem, waiting } from '../base/parts.js';
 import { select } from './devices-answer.js';
-import { literal, parse, read } from './devices-fields.js';
+import { isLatest, literal, parse, read } from './devices-fields.js';
 import { ask } from './jobs-make.js';
 
 const SHOWN = 40;
+/** How often the devices are counted by a latest value, in ms. */
+const RECOUNT = 10_000;
 /** @typedef {{ value: any, devices: number }} Count value: undefined where a device has none */
 
 /** The condition for devices that have this value. @param {string} field @param {any} value */
@@ -60,11 +62,11 @@ export function counts(o) {
     update(by, answer) {
       if (by !== field) [field, list, key] = [by, null, ''];
       if (!field || !answer.whole) return;
-      if (answer.all) {
+      if (answer.all && !isLatest(field)) {
         if (answer.rows.size >= answer.ids.length) [list, key, error] = [tally(answer.rows.values()), '', null];
         return;
       }
-      const next = `${answer.conditions.join('\n')}\n${answer.length}`;
+      const next = `${answer.conditions.join('\n')}\n${answer.length}\n${isLatest(field) && Math.floor(performance.now() / RECOUNT)}`;
       if (next === key) return;
       key = next;
       load(answer.conditions);

@@ -1,4 +1,4 @@
-// What twins hold, by path: for columns, counts, completion, and whether a device does as desired.
+// What twins and latest values hold, by path: for columns, counts, completion, and whether a device does as desired.
 // Names come from devices, so all of them, `__proto__` included, are looked up as own members.
 
 import { quoted } from '../base/format.js';
@@ -49,6 +49,15 @@ export function leaves(from, below = []) {
 /** A path as queries have it: `tags.site`, `tags.[[a b]]`. @param {Path} path */
 export const write = (path) => path.map((name) => (/^[A-Za-z_][\w-]*$/.test(name) ? name : `[[${name}]]`)).join('.');
 
+/** A path for people. Only a name with a dot needs brackets to be unambiguous. @param {Path} path */
+export const label = (path) => path.map((name) => (name.includes('.') || !name ? `[[${name}]]` : name)).join('.');
+
+/** Reports whether a field, as queries have it, is a latest value. @param {string} field */
+export const isLatest = (field) => /^latest(\.|$)/i.test(field);
+
+/** Reports whether a field's name suggests an ID, a counter or a time, and not something that the device measures. @param {string} name */
+export const isBookkeeping = (name) => /(^|[._])(id|n|seq|sequence|ts|at|time|date|timestamp)$|[a-z](Id|ID|At|Time|Date|Timestamp)$/.test(name);
+
 /** @param {string} text what write made @returns {Path} */
 export const parse = (text) => [...text.matchAll(/\[\[(.*?)\]\]|[^.[\]]+/gs)].map((m) => m[1] ?? m[0]);
 
@@ -88,13 +97,14 @@ export function apart(twin) {
   return paths;
 }
 
-/** The fields of several twins by their text, most frequent first. @param {Iterable<any>} twins @returns {Map<string, { path: Path, values: Set<any>, devices: number }>} */
+/** The fields of several twins, or of rows with latest values, by their text, most frequent first. @param {Iterable<any>} twins @returns {Map<string, { path: Path, values: Set<any>, devices: number }>} */
 export function fields(twins) {
   /** @type {ReturnType<typeof fields>} */
   const all = new Map();
   for (const twin of twins) {
-    for (const section of [['tags'], ['properties', 'reported'], ['properties', 'desired']]) {
+    for (const section of [['latest'], ['tags'], ['properties', 'reported'], ['properties', 'desired']]) {
       for (const { path, value } of leaves(twin, section)) {
+        if (path.some((name) => !name || /\](\]|$)/.test(name))) continue; // a query cannot name this field
         const text = write(path), field = all.get(text) ?? { path, values: new Set(), devices: 0 };
         if (!field.devices++) {
           if (all.size >= MOST) continue;

@@ -1,8 +1,8 @@
 // All devices, or those that meet a condition. A text that is a whole SELECT has rows of its own
 // and is answered by devices-select.js.
 //
-// Address: `where`, `query`, `lag` (only those that are not as desired), `columns` and `by` as paths of the query language,
-// `row` the device that was chosen, to which Back returns.
+// Address: `where`, `query`, `lag` (only those that are not as desired), `columns`, `by` and `sort` as paths of the query language,
+// `order=desc` for a descending sort, `row` the device that was chosen, to which Back returns.
 
 import { amend, go, href } from '../base/address.js';
 import { Failure, now } from '../base/api.js';
@@ -16,9 +16,12 @@ import { rows } from '../base/rows.js';
 import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { Answer, select } from './devices-answer.js';
+import { defaultColumns, headings, splitColumns, withSort } from './devices-columns.js';
 import { counts } from './devices-counts.js';
 import { create } from './devices-create.js';
-import { MOST, OFFER, apart, complete, fields, lagging, literal, parse, read, write } from './devices-fields.js';
+import { MOST, apart, complete, fields, isLatest, lagging, literal, parse, read, write } from './devices-fields.js';
+import { latestValues } from './devices-latest.js';
+import { MOST_SORTED, orderBy, ordering } from './devices-order.js';
 import { selection } from './devices-select.js';
 import { conditionWarnings } from './devices-warnings.js';
 import { ask } from './jobs-make.js';
@@ -26,13 +29,16 @@ import { ask } from './jobs-make.js';
 /** The hub updates lastActivityTime once per minute, so a time this recent (in ms) may stand for a message of this very second. */
 const ACTIVE = 65_000;
 
+/** A sorted list keeps its order for this long (in ms) after the pointer has moved over its rows. */
+const AIMING = 1500;
+
 /** The condition that a typed ID becomes. */
 const BY_ID = /^STARTSWITH\(deviceId, '([^'\\]+)'\)$/;
 
 /** A text of the query bar as a condition: an id, or how one begins, finds devices. @param {string} text */
 function conditionOf(text) {
   const t = text.trim().replace(/^where\s+/i, '');
-  return /^[^\s<>=()'"]+$/.test(t) && !/^(tags|properties|capabilities|true|false)\b/i.test(t) ? `STARTSWITH(deviceId, ${literal(t)})` : t;
+  return /^[^\s<>=()'"]+$/.test(t) && !/^((tags|properties|capabilities|true|false)\b|latest\.)/i.test(t) ? `STARTSWITH(deviceId, ${literal(t)})` : t;
 }
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
@@ -41,18 +47,21 @@ export function open(page, place, signal) {
   const plain = /^select\s+\*\s+from\s+devices(?:\s+where\s+([^]+))?$/i.exec(text);
   const state = {
     where: plain ? plain[1] ?? '' : q.get('where') ?? '', query: plain ? '' : text,
-    lag: q.has('lag'), columns: q.get('columns')?.split(',').filter(Boolean) ?? null, by: q.get('by') ?? '',
+    lag: q.has('lag'), columns: /** @type {string[]} */ (splitColumns(q.get('columns') ?? '')), automatic: !q.has('columns'), by: q.get('by') ?? '',
+    sort: q.get('sort') ? { field: write(parse(q.get('sort') ?? '')), descending: q.get('order') === 'desc' } : null,
     picking: false, find: '', selected: /** @type {Set<string>} */ (new Set()), error: /** @type {unknown} */ (null), unread: false,
   };
   /** What the rows hold. */
-  let known = fields([]), knownAt = -Infinity, top = '', row = q.get('row') ?? '';
+  let known = fields([]), knownAt = -Infinity, unlearned = false, top = '', row = q.get('row') ?? '';
   /** @type {Answer | null} */
   let answer = null;
-  let asked = new AbortController(), typed = 0, later = 0, lagText = '';
+  /** @type {ReturnType<typeof ordering> | null} */
+  let order = null;
+  let asked = new AbortController(), sorting = new AbortController(), typed = 0, later = 0, learning = 0, aimed = -Infinity, lagText = '';
   const conditions = () => [state.where, state.lag ? lagText : ''].filter(Boolean);
 
   const bar = editor({
-    label: 'Condition or query', line: true, signal, value: state.query || state.where, placeholder: 'A device ID, a condition such as tags.site = \'turin\', or SELECT …',
+    label: 'Condition or query', line: true, signal, value: state.query || state.where, placeholder: 'A device ID, a condition such as latest.temperature > 30, or SELECT …',
     complete: (word, before) => complete(known, word, before), enter: submit,
     change: (t) => {
       clearTimeout(typed);
@@ -64,8 +73,15 @@ export function open(page, place, signal) {
   const list = rows({
     label: 'Devices', signal, key: (/** @type {string} */ id) => id, columns: [], cells,
     mark: (id) => (state.selected.has(id) ? 'picked' : ''), open: (id) => go('devices', id), choose: (id) => { row = id; amend({ row }); },
-    seen: (first, last) => { top = answer?.ids[Math.floor(list.node.scrollTop / 28)] ?? ''; answer?.see(first, last); },
+    seen: (first, last) => {
+      top = answer?.ids[Math.floor(list.node.scrollTop / 28)] ?? '';
+      answer?.see(first, last);
+      order?.reach(last);
+      latest?.see(answer?.sight ?? []);
+    },
   });
+  list.node.addEventListener('pointermove', (/** @type {any} */ e) => { if (e.target.closest('.body')) aimed = performance.now(); });
+  const latest = may('get_latest') && !state.query ? latestValues(signal, rowsChanged) : null, titles = headings(sortBy);
   const tally = counts({ signal, redraw: () => redraw(), pick: (c) => filter(state.where ? `(${state.where}) AND ${c}` : c), choose: (by) => { state.by = by; amend({ by }); redraw(); } });
   const warnings = conditionWarnings(signal, () => redraw(), state.query ? 'query' : 'target');
   const chosen = state.query ? selection(state.query, signal, () => redraw(), (e) => mark(e, 0)) : null;
@@ -76,37 +92,43 @@ export function open(page, place, signal) {
     const box = may('create_job') && h('input', { type: 'checkbox', tabindex: -1, 'aria-label': `Select ${id}`, checked: state.selected.has(id), change: () => pick(id) });
     const name = h('a', { href: href('devices', id), tabindex: -1 }, id);
     // As many cells of the same kind: a row keeps its nodes when its twin comes.
-    if (!d) return [[box, name], '…', '', ...(state.columns ?? []).map(() => ''), ''];
+    const values = state.columns.map((c) => {
+      const v = c === state.sort?.field && order?.values ? order.values.get(id) : read(isLatest(c) ? latest?.of(id) : d, parse(c));
+      return v === undefined ? '' : typeof v === 'string' ? v : json(v, { longest: 200 });
+    });
+    if (!d) return [[box, name], '…', '', ...values, ''];
     const late = apart(d), text = late.slice(0, 5).map(write).join(', ');
     return [
       [box, name], presence(d),
       late.length ? h('span', { title: `The reported value differs from the desired value: ${text}` }, badge('warn', 'Out of sync'), ` ${text}`, late.length > 5 && ` and ${count(late.length - 5)} more`) : h('small', {}, 'In sync'),
-      ...(state.columns ?? []).map((c) => { const v = read(d, parse(c)); return v === undefined ? '' : typeof v === 'string' ? v : json(v, { longest: 200 }); }),
+      ...values,
       now() - ms(d.lastActivityTime) < ACTIVE ? h('small', {}, 'In the last minute') : time(d.lastActivityTime),
     ];
   }
 
   function layout() {
-    list.columns([
-      { title: 'Device ID', width: 'minmax(140px, 1.5fr)', class: 'name' }, { title: 'Status', width: '80px' }, { title: 'Twin state', width: 'minmax(96px, 1.5fr)' },
-      ...(state.columns ?? []).map((c) => {
-        const name = write(parse(c).slice(/^properties\./.test(c) ? 2 : 1)) || c;
-        return { title: h('span', { title: c }, name), width: `minmax(64px, ${name.length > 10 ? 1.6 : 1}fr)` };
-      }),
-      { title: h('span', { title: 'While a device sends telemetry, the hub updates this time once per minute. The device’s page shows the exact time.' }, 'Last activity'), width: '152px', class: 'n' },
-    ]);
+    list.columns(titles(state.columns, state.sort));
+    list.node.style.setProperty('--chosen', String(state.columns.length));
   }
 
   /** Only so often: a fleet has many rows with many fields each. */
   function learn() {
-    if (!answer?.rows.size || performance.now() - knownAt < 1000) return;
+    // Without the latest values, the default columns would change a moment later.
+    if (!answer?.rows.size || (latest && !latest.surveyed)) return;
+    clearTimeout(learning);
+    if (performance.now() - knownAt < 1000) {
+      if (unlearned) learning = window.setTimeout(() => redraw(), 1000);
+      return;
+    }
+    unlearned = false;
     knownAt = performance.now();
-    const fresh = fields(answer.examples);
+    const fresh = fields([...answer.examples, ...(latest?.examples ?? [])]);
     known = new Map([...fresh, ...[...known].filter(([name]) => !fresh.has(name))].slice(0, MOST));
-    const several = [...known].filter(([, f]) => f.values.size > 0 && f.path[2] !== OFFER).map(([name]) => name), tags = several.filter((n) => n.startsWith('tags.'));
-    if (!state.columns) {
-      state.columns = [...tags, ...several.filter((n) => n.startsWith('properties.reported.'))].slice(0, 3);
-      layout();
+    const tags = [...known].filter(([name, f]) => f.values.size > 0 && name.startsWith('tags.')).map(([name]) => name);
+    const columns = withSort(state.automatic ? defaultColumns(known, state.columns) : state.columns, state.sort);
+    if (columns.join() !== state.columns.join()) {
+      state.columns = columns;
+      queueMicrotask(layout); // the headings must be made outside of a drawing
     }
     state.by ||= tags.find((t) => typeof [...known.get(t)?.values ?? []][0] === 'string') ?? tags[0] ?? 'connectionState';
   }
@@ -132,13 +154,20 @@ export function open(page, place, signal) {
               h('button', { type: 'button', 'aria-expanded': state.picking, click: () => { state.picking = !state.picking; redraw(); } }, 'Choose columns'))),
           state.picking && picker(),
           state.error ? problem(state.error, ask1) : answer ? null : state.unread ? h('p', { class: 'empty' }, 'The filter has an error. See the message above.') : waiting('Loading devices'),
-          answer?.error ? problem(answer.error) : null,
+          answer?.error || order?.error || latest?.error ? problem(answer?.error || order?.error || latest?.error) : null,
+          state.sort && n > MOST_SORTED && h('p', { class: 'empty' }, `A sorted list shows the first ${count(MOST_SORTED)} devices. To see others, reverse the order or add a filter.`),
           answer && !state.error && (n ? null : nothing()),
           h('div', { class: n ? '' : 'unseen' }, list.node),
-          command('query', select('*', ...conditions()).replace(/\s+/g, ' '), '--live')),
+          command('query', ...commandWords())),
         n > 0 && tally.draw([...new Set([state.by, 'connectionState', 'status', ...known.keys()])].slice(0, 200))),
     ];
   });
+
+  function commandWords() {
+    const values = state.columns.filter(isLatest), columns = values.length ? ['deviceId', ...values].join(', ') : '*';
+    const query = state.sort ? `${select(`TOP 100 ${columns}`, ...conditions())} ${orderBy(state.sort)}` : select(columns, ...conditions());
+    return [query.replace(/\s+/g, ' '), ...(state.sort ? [] : ['--live'])];
+  }
 
   function nothing() {
     const id = BY_ID.exec(state.where)?.[1];
@@ -149,20 +178,76 @@ export function open(page, place, signal) {
   }
 
   function picker() {
-    const low = state.find.toLowerCase(), all = [...new Set([...(state.columns ?? []), ...known.keys(), 'status', 'authenticationType', 'modelId', 'version'])];
+    const low = state.find.toLowerCase(), all = [...new Set([...[...state.columns, ...known.keys()].sort(), 'status', 'authenticationType', 'modelId', 'version'])];
     const shown = all.filter((f) => f.toLowerCase().includes(low));
     return h('fieldset', { class: 'columns' }, h('legend', { class: 'unseen' }, 'Columns'),
       all.length > 20 && h('input', { key: 'find', 'aria-label': 'Find a field', placeholder: 'Find a field', value: state.find, input: (e) => { state.find = e.currentTarget.value; redraw(); } }),
-      shown.slice(0, 100).map((f) => h('label', { key: f, class: 'm' }, h('input', { type: 'checkbox', checked: state.columns?.includes(f) ?? false, change: (e) => column(f, e.currentTarget.checked) }), f)),
+      shown.slice(0, 100).map((f) => h('label', { key: f, class: 'm' }, h('input', { type: 'checkbox', checked: state.columns.includes(f), change: (e) => column(f, e.currentTarget.checked) }), f)),
       shown.length > 100 && h('small', {}, `and ${count(shown.length - 100)} more`));
   }
 
   /** @param {string} field @param {boolean} on */
   function column(field, on) {
-    state.columns = [...(state.columns ?? []).filter((c) => c !== field), ...(on ? [field] : [])];
+    state.columns = [...state.columns.filter((c) => c !== field), ...(on ? [field] : [])];
+    state.automatic = false;
     amend({ columns: state.columns.join(',') || ',' });
+    if (!on && field === state.sort?.field) setSort(null);
     layout();
     redraw();
+  }
+
+  /** Goes from one direction to the other, and then back to the order by ID. The highest reading usually matters most, so it comes first.
+   * @param {string} field */
+  function sortBy(field) {
+    const first = isLatest(field) || field === 'lastActivityTime', { sort } = state;
+    setSort(sort?.field !== field ? { field, descending: first } : sort.descending === first ? { field, descending: !first } : null);
+  }
+
+  /** @param {import('./devices-order.js').Sort | null} sort */
+  function setSort(sort) {
+    state.sort = sort;
+    amend({ sort: sort?.field, order: sort?.descending ? 'desc' : null });
+    list.node.scrollTop = 0;
+    top = '';
+    layout();
+    startSort();
+    if (!sort) showRows();
+  }
+
+  /** Sorts the current answer. Its rows keep their order until the new order arrives. */
+  function startSort() {
+    sorting.abort();
+    sorting = new AbortController();
+    order = answer && state.sort && ordering(state.sort, answer.conditions, {
+      signal: AbortSignal.any([sorting.signal, signal]), held: () => performance.now() - aimed < AIMING,
+      changed: () => {
+        if (answer) answer.sorted = order?.values ? [...order.values.keys()] : null;
+        showRows();
+      },
+    });
+    if (answer && !order) answer.sorted = null;
+  }
+
+  /** Gives the list its rows, after devices were added, removed or sorted. */
+  function showRows() {
+    if (!answer) return;
+    // What one reads stays in its place when others come before it.
+    const was = top && !order && list.node.scrollTop > 0 ? Math.floor(list.node.scrollTop / 28) : -1, is = was < 0 ? -1 : answer.ids.indexOf(top);
+    const { shown } = answer, length = answer.sorted ? Math.max(shown.length, Math.min(answer.length, MOST_SORTED)) : answer.length;
+    list.show(shown.length === length ? shown : Object.assign(shown.slice(), { length }), is < 0 ? 0 : is - was);
+    // Back, or a link: to the row that was chosen.
+    if (answer.whole && (!order || order.values) && row && !list.chosen) {
+      const at = shown.indexOf(row);
+      if (at >= 0) list.choose(at);
+      row = '';
+    }
+    redraw();
+  }
+
+  function rowsChanged() {
+    unlearned = true;
+    list.redraw();
+    later ||= window.setTimeout(() => { later = 0; redraw(); }, 500); // counts and fields follow the rows
   }
 
   /** Asks anew; the rows of before stay until the first new ones are there. */
@@ -182,24 +267,14 @@ export function open(page, place, signal) {
           knownAt = -Infinity;
           list.node.scrollTop = 0;
           top = '';
+          startSort();
+          // Rows in the order of their IDs would contradict the heading.
+          if (order) next.sorted = [];
         }
-        if (moved) {
-          // What one reads stays in its place when others come before it.
-          const was = top && list.node.scrollTop > 0 ? Math.floor(list.node.scrollTop / 28) : -1, is = was < 0 ? -1 : next.ids.indexOf(top);
-          const items = next.ids.length === next.length ? next.ids : Object.assign(next.ids.slice(), { length: next.length });
-          list.show(items, is < 0 ? 0 : is - was);
-          // Back, or a link: to the row that was chosen.
-          if (next.whole && row && !list.chosen) {
-            const at = next.ids.indexOf(row);
-            if (at >= 0) list.choose(at);
-            row = '';
-          }
-          redraw();
-        } else {
-          list.redraw();
-          later ||= window.setTimeout(() => { later = 0; redraw(); }, 500); // counts and fields follow the rows
-        }
+        if (moved) showRows();
+        else rowsChanged();
       });
+      latest?.survey(next.conditions, mine).then(redraw);
       await next.open();
       state.error = null;
       state.unread = false;
@@ -279,6 +354,7 @@ export function open(page, place, signal) {
   hub.watch(redraw, signal);
   moving(signal, () => { list.redraw(); return 5000; }); // “In the last minute” expires
   if (q.get('do') === 'create' && may('put_device')) make(q.get('id') ?? '');
+  state.columns = withSort(state.columns, state.sort);
   layout();
   return chosen ? chosen.read() : ask1();
 }
