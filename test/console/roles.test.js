@@ -28,6 +28,9 @@ const HARMLESS = new RegExp(
     'Name starts with',
     'Check one group key',
     'Order of',
+    'Sort by',
+    'File format',
+    'Download$',
     'Devices by',
     'Pipeline$',
     'Records to show',
@@ -56,7 +59,7 @@ function controls(page) {
     // Toggle buttons and the lists of groups select among views of the data.
     const named = [...all].filter((e) => !e.matches('[aria-pressed], .groups .list input'));
     const nameOf = (e) =>
-      e.ariaLabel ?? (e.title.startsWith('Show') ? e.title : (e.labels?.[0] ?? e).textContent);
+      e.ariaLabel ?? (/^(Show|Sort by)/.test(e.title) ? e.title : (e.labels?.[0] ?? e).textContent);
     document.querySelector('header .shortcuts').click();
     const help = document.querySelector('dialog[aria-label="Keyboard shortcuts"]');
     const keys = [...help.querySelectorAll('dd')].map((what) => `key: ${what.textContent}`);

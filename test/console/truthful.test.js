@@ -1,7 +1,7 @@
 // The console must not state anything false, and numbers that describe the same thing must agree.
 import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
 import { cluster } from './cluster.js';
-import { go, inPage, test, visit } from './console.js';
+import { go, test, visit } from './console.js';
 import { connectDevice } from './device.js';
 import { eventually, until } from './mock.js';
 import { own } from './own.js';
@@ -109,7 +109,7 @@ test('recent events and a time range reach further back than the latest messages
   await device.send({ early: 1 });
   for (let i = 0; i < 600; i++) await device.send({ temperature: i % 7 });
   const page = await visit('#/devices/d1', {}, n);
-  const names = () => page.locator('.charts p span:first-child').allTextContents();
+  const names = () => page.locator('.charts p > span').allTextContents();
   await page.locator('.charts canvas').waitFor();
   await eventually(async () => deepEqual(await names(), ['temperature']));
   await page.getByText('Connected with the primary key').waitFor();
@@ -120,13 +120,6 @@ test('recent events and a time range reach further back than the latest messages
   await page.reload();
   equal(await page.getByLabel('Time range').inputValue(), '1h');
   await until(async () => (await names()).includes('early'), 'the first message after a reload');
-
-  const kept = await inPage(async (load) => {
-    const { downsample } = await load('screens/device-charts.js');
-    const points = [5, 9, 6, 1, 5, 4, 4, 4].map((value, time) => [time, value]);
-    return downsample(points, 5).map(([, value]) => value);
-  });
-  deepEqual(kept, [9, 1, 4, 4]);
 });
 
 test('a refused request is not shown as a change', async (t) => {

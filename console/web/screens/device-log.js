@@ -8,18 +8,21 @@ import { h } from '../base/nodes.js';
 import { command, operand, problem, time, waiting } from '../base/parts.js';
 import { pause } from '../base/state.js';
 import { hub } from '../frame/hub.js';
-import { LATEST } from './device-charts.js';
+import { LATEST } from './device-readings.js';
 import { event, refusedRequest, who } from './device-words.js';
 import { followTopic } from './telemetry-source.js';
 
-const EVENTS = 12;
+/** As many as the node returns. */
+const EVENTS = 100;
+/** The kinds of records that each choice of the list shows. @type {Record<string, string[] | null>} */
+const CHOICES = { 'All events': null, Connections: ['connected', 'disconnected'], 'Twin changes': ['twin', 'reported'] };
 
 /** @param {import('./device.js').Context} ctx @param {(e: any) => void} each gets every event of the stream
  * @param {(change: import('../api').TwinChange) => void} changed gets each change of the twin */
 export function log(ctx, each, changed) {
-  /** @type {{ id: string, at: string, words: string, by: string }[]} */
+  /** @type {{ id: string, kind: string, at: string, words: string, by: string }[]} */
   let events = [];
-  let read = false, loaded = false, connected = '', after = '', loading = false, stale = false;
+  let read = false, loaded = false, connected = '', after = '', loading = false, stale = false, choice = 'All events';
   /** @type {unknown} */
   let error = null;
 
@@ -44,7 +47,7 @@ export function log(ctx, each, changed) {
     const { kind } = r.headers, value = r.encoding ? undefined : r.value, done = event(kind, value, r.headers);
     const words = refused ? refusedRequest(kind, refused) : outcome === 'unknown' ? `Requested, outcome unknown: ${done}` : done;
     const by = { actor: r.headers.actor, credential: r.headers.cred, address: r.headers.addr };
-    if (done) list({ id: after, at: r.timestamp, words, by: kind === 'connected' || kind === 'disconnected' ? who({ address: by.address }) : who(by) });
+    if (done) list({ id: after, kind: kind === 'jobstep' && r.headers.action === 'apply' ? 'twin' : kind, at: r.timestamp, words, by: kind === 'connected' || kind === 'disconnected' ? who({ address: by.address }) : who(by) });
     if (kind === 'connected' || kind === 'disconnected') connected = kind === 'connected' ? r.timestamp : '';
     if (['twin', 'reported', 'identity', 'delete'].includes(kind) && outcome !== 'unknown') changed({ time: r.timestamp, partition: r.partition, offset: r.offset, kind, change: value, refused, ...by });
   }
@@ -53,7 +56,7 @@ export function log(ctx, each, changed) {
     const answer = await get(path`devices/${ctx.id}/events`, { query: { module: ctx.module, after }, signal: ctx.signal });
     // The device's state still has its last connection if the record is too far back in the log.
     if (!loaded && answer.since && !answer.events.some((/** @type {any} */ e) => ms(e.record.timestamp) <= ms(answer.since))) {
-      list({ id: 'state', at: answer.since, words: answer.connected ? 'Connected' : 'Disconnected', by: '' });
+      list({ id: 'state', kind: answer.connected ? 'connected' : 'disconnected', at: answer.since, words: answer.connected ? 'Connected' : 'Disconnected', by: '' });
       if (answer.connected) connected = answer.since;
     }
     answer.events.forEach(take);
@@ -75,6 +78,8 @@ export function log(ctx, each, changed) {
   }
   refresh();
 
+  const chosen = () => events.filter((e) => CHOICES[choice]?.includes(e.kind) ?? true);
+
   let following = false;
   hub.watch(({ status }) => {
     if (!status || following) return;
@@ -85,11 +90,12 @@ export function log(ctx, each, changed) {
   return {
     get connected() { return connected; },
     /** Adds an event that has no record in the log, such as the response to a direct method. @param {string} words @param {string} by */
-    tell(words, by) { list({ id: `${Math.random()}`, at: iso(now()), words, by }); ctx.redraw(); },
-    happenings: () => h('section', { class: 'sheet' }, h('h2', {}, 'Recent events'),
+    tell(words, by) { list({ id: `${Math.random()}`, kind: '', at: iso(now()), words, by }); ctx.redraw(); },
+    happenings: () => h('section', { class: 'sheet' }, h('h2', {}, 'Recent events',
+      h('span', { class: 'end' }, h('select', { 'aria-label': 'Filter the events', value: choice, change: (e) => { choice = e.currentTarget.value; ctx.redraw(); } }, Object.keys(CHOICES).map((name) => h('option', {}, name))))),
       error ? problem(error) : null,
-      events.length ? h('ul', { class: 'life' }, events.map((e) => h('li', { key: e.id }, time(e.at, { day: ms(e.at) < now() - 864e5 }), h('span', {}, e.words, e.by && h('small', {}, e.by)))))
-        : error ? null : loaded ? h('p', { class: 'empty' }, 'No recent connections, twin updates or cloud-to-device messages.') : waiting('Loading events'),
+      chosen().length ? h('ul', { class: 'life events', tabindex: 0, 'aria-label': choice }, chosen().map((e) => h('li', { key: e.id }, time(e.at, { day: ms(e.at) < now() - 864e5 }), h('span', {}, e.words, e.by && h('small', {}, e.by)))))
+        : error ? null : loaded ? h('p', { class: 'empty' }, CHOICES[choice] ? `No recent ${choice.toLowerCase()}.` : 'No recent connections, twin updates or cloud-to-device messages.') : waiting('Loading events'),
       command('tail', operand(`${hub.value.status?.hub ?? 'gemello'}.device-log`), '--key', ctx.id)),
   };
 }

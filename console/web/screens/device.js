@@ -1,8 +1,9 @@
-// The screen of one device or module: its telemetry, twin, direct methods and cloud-to-device
-// messages. The twin is live. If the device is deleted, the screen says so and keeps unsaved input.
+// The screen of one device or module: its latest values, telemetry, twin, direct methods and
+// cloud-to-device messages. The twin is live. If the device is deleted, the screen says so and keeps
+// unsaved input.
 //
-// URL: `#/devices/ID` or `#/devices/ID/modules/MODULE`. `at` shows the twin at a past time, `range`
-// selects the charts' time range, and `do` starts an action that was typed in the search box.
+// URL: `#/devices/ID` or `#/devices/ID/modules/MODULE`. `at` shows the twin at a past time, `range` or
+// `from` and `to` select the telemetry, and `do` starts an action that was typed in the search box.
 
 import { amend } from '../base/address.js';
 import { Failure, get, now, path } from '../base/api.js';
@@ -14,10 +15,11 @@ import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { calls } from './device-calls.js';
-import { charts } from './device-charts.js';
 import { identity } from './device-identity.js';
+import { latestSection } from './device-latest.js';
 import { log } from './device-log.js';
 import { past } from './device-past.js';
+import { telemetry } from './device-telemetry.js';
 import { table } from './device-twin.js';
 import { followRows } from './devices-answer.js';
 import { create } from './devices-create.js';
@@ -40,6 +42,7 @@ import { seconds } from './telemetry-time.js';
  * @property {() => void} lost the device is gone
  * @property {(kind: string, headers: Record<string, string>, offset: number) => void} happened a record of the log came
  * @property {() => number} lastActivity in ms since 1970, NaN if the device was never active
+ * @property {() => number} lastMessage when the newest known message arrived, or 0
  * @property {(of: 'devices' | 'twins', below?: string) => string} path of a call
  */
 
@@ -64,7 +67,8 @@ export async function open(page, place, signal) {
     take(twin, live = false) {
       // An answer may come after a newer row. A row always counts: a device that was made anew begins with a low version.
       if (live || !ctx.twin || ctx.gone !== null || twin.version >= ctx.twin.version) ctx.twin = twin;
-      if (ctx.gone !== null) ctx.gone = null;
+      if (ctx.gone !== null || missing) values?.refresh();
+      ctx.gone = null;
       missing = false;
       error = null;
       who.readOrigin();
@@ -88,7 +92,8 @@ export async function open(page, place, signal) {
       ctx.redraw();
     },
     // The twin's lastActivityTime follows telemetry only once a minute, but the charts have every message.
-    lastActivity: () => Math.max(ms(ctx.twin?.lastActivityTime), plots.lastArrival || 0),
+    lastActivity: () => Math.max(ms(ctx.twin?.lastActivityTime), ctx.lastMessage()),
+    lastMessage: () => Math.max(plots.lastArrival, values?.lastArrival ?? 0),
     happened(kind, headers, offset) {
       asks.happened(kind, headers, offset);
       if (kind === 'connected' && who.newest && !who.newest.resolved) who.refused();
@@ -97,7 +102,9 @@ export async function open(page, place, signal) {
 
   const q = place.query;
   const then = past(ctx, q.get('at') ?? ''), twin = table(ctx, then), who = identity(ctx);
-  const plots = charts(ctx, q.get('range') ?? ''), story = log(ctx, plots.take, (change) => then.add(change));
+  // A gateway keeps no latest values.
+  const values = may('get_latest') && !hub.value.status?.edge ? latestSection(ctx) : null;
+  const plots = telemetry(ctx, () => values?.refresh()), story = log(ctx, plots.take, (change) => then.add(change));
   const asks = calls(ctx, { method: q.get('method') ?? '', payload: q.get('payload') ?? '' }, story.tell);
 
   function state() {
@@ -126,7 +133,7 @@ export async function open(page, place, signal) {
         ...who.way(),
         h('div', { class: 'split', key: 'split' },
           h('div', { class: 'stack' }, t.capabilities?.iotEdge && edge && h('div', { class: 'stack', key: 'edge' }, edge()), plots.draw(), twin.draw(), asks.commands()),
-          h('div', { class: 'stack' }, offer?.(), may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts())),
+          h('div', { class: 'stack' }, !hub.value.status?.edge && values?.node, offer?.(), may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts())),
       ],
     ];
   });

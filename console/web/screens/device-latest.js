@@ -1,0 +1,118 @@
+// The Latest values section of a device: the newest value of each field, and its age.
+//
+// A live query reports neither the times nor a message that repeats a value. So the section reads the
+// values again when the device log shows a new message.
+
+import { get, now, path } from '../base/api.js';
+import { iso, json, ms } from '../base/format.js';
+import { h } from '../base/nodes.js';
+import { command, manual, operand, problem, waiting } from '../base/parts.js';
+import { moving, view } from '../base/state.js';
+import { label } from './devices-fields.js';
+import { repeat } from './shared-repeat.js';
+import { seconds } from './telemetry-time.js';
+
+/** The time between two reads, in ms: while the device sends, and while it is silent. */
+const BUSY = 1000;
+const IDLE = 10_000;
+
+/** @typedef {import('../api').LatestValues} Latest */
+
+/** @param {import('./device.js').Context} ctx */
+export function latestSection(ctx) {
+  /** @type {import('./shared-repeat.js').Reading<Latest>} */
+  let reading = {};
+  let heard = -Infinity;
+  // The hub applies a message shortly after the log has it, so reading goes on for a moment.
+  const busy = () => performance.now() - heard < 3 * BUSY;
+
+  const again = repeat(
+    ctx.signal,
+    () =>
+      get(path`devices/${ctx.id}/latest`, { query: { module: ctx.module }, signal: ctx.signal }),
+    (next) => {
+      reading = next;
+      redraw();
+    },
+    () => (busy() ? BUSY : IDLE),
+  );
+
+  /** @param {Latest['fields'][0]} field */
+  function row({ names, value, time }) {
+    const age = now() - ms(time);
+    const words = age < 2000 ? 'just now' : `${seconds(age)} ago`;
+    return h(
+      'tr',
+      { key: JSON.stringify(names) },
+      h('th', { scope: 'row', class: 'm' }, label(names)),
+      h('td', { class: 'm' }, json(value, { longest: 200 })),
+      h('td', { class: 'n' }, h('time', { datetime: iso(time), title: iso(time) }, words)),
+    );
+  }
+
+  /** @param {Latest} latest */
+  function content({ enabled, truncated, fields }) {
+    if (!enabled) {
+      const setting = h('code', {}, 'latest_values: on');
+      return h(
+        'p',
+        { class: 'empty' },
+        'Latest values are turned off for this hub. To turn them on, set ',
+        setting,
+        ' in the hub’s configuration.',
+      );
+    }
+    const titles = ['Field', 'Value', 'Received'].map((title) => h('th', { scope: 'col' }, title));
+    return [
+      truncated &&
+        h(
+          'p',
+          { class: 'note' },
+          'The hub has dropped some fields or values, because this device sent too many fields or values that are too large. ',
+          manual('reference/limits.md', 'View the limits'),
+        ),
+      fields.length
+        ? h(
+            'div',
+            { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': 'Fields' },
+            h(
+              'table',
+              {},
+              h('thead', { class: 'unseen' }, h('tr', {}, titles)),
+              h('tbody', {}, fields.map(row)),
+            ),
+          )
+        : !truncated &&
+          h('p', { class: 'empty' }, 'The fields of the next JSON message will appear here.'),
+    ];
+  }
+
+  const node = h('section', { class: 'sheet latest', 'aria-label': 'Latest values' });
+  const redraw = view(node, ctx.signal, () => {
+    const { value, error } = reading;
+    return [
+      h('h2', {}, 'Latest values'),
+      // The page itself says that the device was deleted.
+      error && ctx.gone === null ? problem(error, again) : null,
+      value ? content(value) : !error && waiting('Loading the latest values'),
+      command('device', 'show', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : [])),
+    ];
+  });
+  moving(ctx.signal, () => {
+    redraw();
+    return 1000;
+  });
+
+  return {
+    node,
+    /** Reads the values again, for example because a message has arrived. */
+    refresh() {
+      if (!busy()) again();
+      heard = performance.now();
+    },
+    /** When the newest value arrived, or 0. */
+    get lastArrival() {
+      return Math.max(0, ...(reading.value?.fields ?? []).map((f) => ms(f.time)));
+    },
+  };
+}

@@ -1,0 +1,164 @@
+// The two sources of a device's charts.
+//
+// LiveReadings has the device's latest messages, however old they are, so that a device that sends
+// once a day has a chart too. It grows with each message, and also works on a gateway, which has no
+// history. PastReadings has a time range of the history, which the node has thinned out.
+
+import { get, now, path } from '../base/api.js';
+import { iso, json, ms } from '../base/format.js';
+import { label, leaves } from './devices-fields.js';
+import { repeat } from './shared-repeat.js';
+import { eventTime, guessField } from './telemetry-time.js';
+
+const MINUTE = 60_000;
+/** The number of messages that the live charts show. */
+export const LATEST = 600;
+/** The node's charts have the same limits. */
+const MAX_FIELDS = 256;
+const NEWEST = 20;
+
+/** @typedef {[time: number, value: number]} Point */
+/** @typedef {{ name: string, points: Point[] }} Field the points are sorted by time */
+/** @typedef {{ from: number, to: number }} Span */
+/** @typedef {Pick<import('../api').ChartMessage, 'time' | 'text' | 'encoding'>} Message */
+
+/** What both sources have. */
+class Readings {
+  /** @type {Map<string, Field>} */
+  fields = new Map();
+  /** The number of messages that the charts stand for. */
+  messages = 0;
+  /** The newest messages, newest first. @type {Message[]} */
+  newest = [];
+  /** The arrival times that the messages were selected by. @type {Span} */
+  span = { from: NaN, to: NaN };
+  /** The interval that the points were thinned out to, in ms. */
+  step = 0;
+  /** The field that has the event time; '' if the arrival time is used. */
+  timeField = '';
+  /** The messages have more numeric fields than `fields`. */
+  truncated = false;
+  /** @type {import('../api').ResultWarning[]} */
+  warnings = [];
+  loaded = false;
+  /** @type {unknown} */
+  error = null;
+}
+
+export class LiveReadings extends Readings {
+  /** @type {number[]} */
+  #arrivals = [];
+  #newestEvent = -Infinity;
+
+  /** @param {import('../api').Record} record */
+  add(record) {
+    const { timestamp, encoding, value } = record;
+    if (this.#arrivals.push(ms(timestamp)) > LATEST) this.#arrivals.shift();
+    this.messages = this.#arrivals.length;
+    this.span = { from: this.#arrivals[0], to: ms(timestamp) + 1 };
+    const text = encoding ? String(value).slice(0, 1000) : json(value, { longest: 1000 });
+    const message = {
+      time: timestamp,
+      text,
+      encoding: encoding === 'base64' ? encoding : undefined,
+    };
+    this.newest = [message, ...this.newest.slice(0, NEWEST - 1)];
+    if (encoding) return;
+    for (const event of Array.isArray(value) ? value.slice(0, 100) : [value]) {
+      const one = { ...record, value: event };
+      this.timeField ||= guessField([one], []);
+      const at = eventTime(one, this.timeField);
+      this.#newestEvent = Math.max(this.#newestEvent, at);
+      for (const leaf of leaves(event)) {
+        if (Number.isFinite(leaf.value)) this.#put(label(leaf.path), [at, leaf.value]);
+      }
+    }
+  }
+
+  /** @param {string} name @param {Point} point */
+  #put(name, point) {
+    let field = this.fields.get(name);
+    if (!field) {
+      this.truncated = this.fields.size >= MAX_FIELDS;
+      if (this.truncated) return;
+      this.fields.set(name, (field = { name, points: [] }));
+    }
+    const last = field.points.at(-1);
+    field.points.push(point);
+    if (last && last[0] > point[0]) field.points.sort((a, b) => a[0] - b[0]);
+    if (field.points.length > LATEST) field.points.shift();
+  }
+
+  /**
+   * The time axis for some fields. It ends now, unless the device's clock is ahead or the device
+   * has been silent for long.
+   * @param {Field[]} fields @returns {Span}
+   */
+  axis(fields) {
+    const oldest = Math.min(...fields.map((f) => f.points[0][0]));
+    const silence = now() - this.#newestEvent;
+    const tolerated = Math.max(10 * MINUTE, this.#newestEvent - oldest);
+    const to = silence < -MINUTE || silence > tolerated ? this.#newestEvent : now();
+    // The margins keep the first and the last reading off the edges.
+    const length = Math.max(MINUTE, (to - oldest) * 1.02);
+    return { from: to - length, to: to + length / 100 };
+  }
+}
+
+export class PastReadings extends Readings {
+  /**
+   * Reads a range, and reads it again while new messages can fall into it.
+   * @param {import('./device.js').Context} ctx
+   * @param {() => Span} range
+   * @param {AbortSignal} signal
+   */
+  constructor(ctx, range, signal) {
+    super();
+    this.span = range();
+    const reading = new AbortController();
+    const load = async () => {
+      const asked = now();
+      const span = range();
+      const query = { from: iso(span.from), to: iso(span.to), module: ctx.module };
+      /** @type {import('../api').DeviceChart} */
+      const chart = await get(path`devices/${ctx.id}/history/chart`, { query, signal });
+      return { chart, span, final: span.to < asked - MINUTE };
+    };
+    this.again = repeat(
+      AbortSignal.any([signal, reading.signal]),
+      load,
+      ({ value, error }) => {
+        this.error = error;
+        if (value) this.#take(value.chart, value.span);
+        if (value?.final) reading.abort();
+        ctx.redraw();
+      },
+      Math.max(5000, (this.span.to - this.span.from) / 720),
+    );
+  }
+
+  /** @param {import('../api').DeviceChart} chart @param {Span} span */
+  #take({ fields, messages, newest, stepMs, truncated, warnings }, span) {
+    Object.assign(this, {
+      messages,
+      newest,
+      step: stepMs,
+      truncated,
+      warnings,
+      span,
+      loaded: true,
+    });
+    this.fields = new Map(
+      fields.map(({ names, points }) => {
+        const name = label(names);
+        return [name, { name, points: /** @type {Point[]} */ (points) }];
+      }),
+    );
+  }
+
+  /** @returns {Span} */
+  axis() {
+    const { from, to } = this.span;
+    return { from, to: to + (to - from) / 100 };
+  }
+}

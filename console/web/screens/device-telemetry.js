@@ -1,0 +1,209 @@
+// The Telemetry section of a device: the charts, the newest messages and the download of a time range.
+
+import { amend, current, go, href } from '../base/address.js';
+import { now } from '../base/api.js';
+import { sentence } from '../base/editor.js';
+import { count, counted, iso, ms, when } from '../base/format.js';
+import { keys } from '../base/keys.js';
+import { h } from '../base/nodes.js';
+import { command, operand, problem, time, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
+import { moving } from '../base/state.js';
+import { withoutPaths } from '../frame/hub.js';
+import { historyDownload } from './device-download.js';
+import { fieldPlots } from './device-plots.js';
+import { FIXED, rangeOf, rangeSelect, spanOf } from './device-range.js';
+import { LiveReadings, PastReadings } from './device-readings.js';
+import { fixed } from './result-choice.js';
+import { rangeForm } from './result-controls.js';
+
+const HOUR = 3_600_000;
+
+/** @param {import('./device.js').Context} ctx @param {() => void} arrived is called for each new message */
+export function telemetry(ctx, arrived) {
+  const hasHistory = may('device_history_chart');
+  const live = new LiveReadings();
+  /** @type {LiveReadings | PastReadings} */
+  let readings = live;
+  let range = rangeOf(new URLSearchParams());
+  let reading = new AbortController();
+  let timer = 0;
+  const download = historyDownload(ctx);
+  const plots = fieldPlots(ctx, (at) => {
+    const margin = Math.max(5 * readings.step, 5000);
+    change(fixed(at - margin, at + margin));
+  });
+
+  /** Reads the range that the URL names. */
+  function load() {
+    reading.abort();
+    reading = new AbortController();
+    const signal = AbortSignal.any([reading.signal, ctx.signal]);
+    const wanted = hasHistory ? rangeOf(current.value.query) : range;
+    range = wanted;
+    readings = range.name ? new PastReadings(ctx, () => spanOf(wanted), signal) : live;
+  }
+
+  /** @param {import('../base/address.js').Query} query */
+  function change(query) {
+    amend({ range: null, from: null, to: null, ...query });
+    download.reset();
+    load();
+    ctx.redraw();
+  }
+
+  /** @param {string} name of a range */
+  function choose(name) {
+    if (name !== FIXED) return change({ range: name });
+    const { from, to } =
+      readings.messages || range.name ? readings.span : spanOf({ ...range, name: '1h' });
+    change(fixed(Math.floor(from / 1000) * 1000, Math.ceil(to / 1000) * 1000));
+  }
+
+  function heading() {
+    const { timeField, fields } = readings;
+    const by = timeField ? ['the ', h('code', {}, timeField), ' field'] : 'arrival time';
+    return h(
+      'h2',
+      {},
+      'Telemetry ',
+      fields.size > 0 && h('small', {}, 'plotted by ', by),
+      h(
+        'span',
+        { class: 'end' },
+        hasHistory && rangeSelect(range, choose),
+        h('a', { href: href('telemetry', '', { key: ctx.id }) }, 'View messages'),
+      ),
+    );
+  }
+
+  /** Says why there is no chart, and leads to the device's last messages. */
+  function nothing() {
+    if (readings.messages) return 'These messages have no numeric fields to chart.';
+    const last = ctx.lastMessage();
+    const words = range.name
+      ? 'No telemetry in this time range.'
+      : 'No recent telemetry from this device was found in the log.';
+    if (!last) return words;
+    const click = () => change(fixed(last - 24 * HOUR, Math.min(last + HOUR, now() + 1000)));
+    return [
+      `${words} The last message arrived at ${when(last)}. `,
+      hasHistory && h('button', { type: 'button', click }, 'Show the last messages'),
+    ];
+  }
+
+  function notes() {
+    const { warnings, truncated } = readings;
+    const texts = [
+      ...warnings,
+      ...download.warnings.filter(
+        (w) => w.code === 'skippedFile' || !warnings.some((other) => other.code === w.code),
+      ),
+    ].map((w) => sentence(withoutPaths(w.message)));
+    if (truncated)
+      texts.push(
+        `Some fields cannot be charted, because the messages have too many fields or the names are too long.`,
+      );
+    return [...new Set(texts)].map((text) => h('p', { key: text, class: 'note' }, text));
+  }
+
+  function messages() {
+    const { newest, messages: all, span, warnings } = readings;
+    const item = (/** @type {import('./device-readings.js').Message} */ m) =>
+      h(
+        'li',
+        {},
+        time(m.time),
+        h('code', {}, m.encoding && h('small', {}, 'Binary, as Base64: '), m.text || '(empty)'),
+      );
+    // The user has been told about the damaged files, and the download names them again.
+    const skipDamaged = warnings.some((w) => w.code === 'skippedFile');
+    const wanted = () => (range.name ? spanOf(range) : span);
+    return [
+      h(
+        'div',
+        { class: 'bar newest' },
+        h(
+          'h3',
+          {},
+          newest.length < all
+            ? `Newest ${newest.length} of ${count(all)} messages`
+            : counted(all, 'message'),
+        ),
+        hasHistory && download.controls(wanted, skipDamaged),
+      ),
+      download.problem(),
+      h(
+        'ul',
+        { class: 'messages', tabindex: 0, 'aria-label': 'Newest messages' },
+        newest.map(item),
+      ),
+    ];
+  }
+
+  function commandWords() {
+    const from =
+      range.name === FIXED ? [iso(range.from), '--to', iso(range.to)] : [range.name || '1h'];
+    return [
+      'history',
+      operand(ctx.id),
+      ...(ctx.module ? ['--module', ctx.module] : []),
+      '--from',
+      ...from,
+    ];
+  }
+
+  load();
+  moving(ctx.signal, () => {
+    plots.paint(readings);
+    return 1000;
+  });
+  keys(ctx.signal, {
+    t: ['View the device’s messages', () => go('telemetry', '', { key: ctx.id })],
+  });
+  return {
+    /** When the newest message in the log arrived, or 0. */
+    get lastArrival() {
+      return ms(live.newest[0]?.time) || 0;
+    },
+    /** Takes an event of the device's latest records. @param {any} e */
+    take(e) {
+      live.error = e.error ? new Error(e.error.message) : null;
+      if (e.end) live.loaded = true;
+      const { module = '', kind } = e.headers ?? {};
+      if (
+        e.offset !== undefined &&
+        module === ctx.module &&
+        (kind || 'telemetry') === 'telemetry'
+      ) {
+        live.add(e);
+        arrived();
+      }
+      if (e.end || e.error) ctx.redraw();
+      timer ||= window.setTimeout(() => {
+        timer = 0;
+        ctx.redraw();
+      }, 500);
+    },
+    draw() {
+      const { error, loaded, fields } = readings;
+      const charts = plots.draw(readings);
+      plots.paint(readings);
+      return h(
+        'section',
+        { class: 'sheet telemetry', 'aria-label': 'Telemetry' },
+        heading(),
+        range.name === FIXED && rangeForm(/** @type {any} */ (range), change),
+        error
+          ? problem(error, readings instanceof PastReadings ? readings.again : undefined)
+          : null,
+        notes(),
+        !error && !loaded && waiting('Loading telemetry'),
+        loaded && !fields.size && h('p', { class: 'empty' }, nothing()),
+        charts,
+        readings.messages > 0 && messages(),
+        hasHistory && command(...commandWords()),
+      );
+    },
+  };
+}
