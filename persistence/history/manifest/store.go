@@ -97,9 +97,9 @@ func (s *Store) read(ctx context.Context, source, name string) (*Manifest, error
 	if err != nil {
 		return nil, err
 	}
-	closeFile := sync.OnceValue(f.Close)
-	defer closeFile()                                          //nolint:errcheck // the file was only read
-	defer context.AfterFunc(ctx, func() { _ = closeFile() })() // ends a read from a bucket that hangs
+	closeFile := sync.OnceFunc(func() { _ = f.Close() }) // the file was only read
+	defer closeFile()
+	defer context.AfterFunc(ctx, closeFile)() // ends a read from a bucket that hangs
 	data := make([]byte, min(f.Size(), maxBytes))
 	if n, err := f.ReadAt(data, 0); n < len(data) {
 		return nil, err
