@@ -61,6 +61,9 @@ func printHistorySource(b *strings.Builder, s *statusapi.Source) {
 	if s.Shortened {
 		fmt.Fprintf(b, "  %s: the history is shorter than %s, because it has reached history.max_bytes\n", name, setting)
 	}
+	if !s.Restarted.IsZero() {
+		fmt.Fprintf(b, "  %s: the history began again at %s, because its earlier files were not at history.location\n", name, format(s.Restarted))
+	}
 	earlier := max(len(s.Gaps)-shownGaps, 0)
 	if earlier > 0 {
 		fmt.Fprintf(b, "  %s: %d gaps; --json lists them all\n", name, len(s.Gaps))

@@ -5,6 +5,8 @@
 // The other parts of the feature are:
 //
 //   - persistence/history, which writes and reads the files
+//   - historyapi and statusapi, which have the routes of the admin API
+//   - topics, which stores which topics have a history
 //   - actors/pastquery, which runs SQL over the past
 //   - the history keys in hub/config, and the stored settings in actors/settings
 //   - the option "history" of a topic, in hub/topicadmin

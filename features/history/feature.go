@@ -10,7 +10,6 @@ import (
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/features/history/topics"
 	"github.com/gemello/gemello/hub"
-	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/manifest"
 	"github.com/gemello/gemello/persistence/history/reader"
 	"github.com/gemello/gemello/persistence/history/recorder"
@@ -34,19 +33,19 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	registry := topics.NewRegistry(p.Actors.SharedSettings(), p.Log, p.Config.Hub, reason)
 	hooks := &hub.Hooks{Histories: registry, Reporter: reporter(p.Node, nil)}
 	var state statusapi.History = off(reason)
-	var past history.Reader = reader.New(reader.Options{Log: p.Log, Hub: p.Config.Hub})
+	reading := reader.Options{Log: p.Log, Hub: p.Config.Hub, CacheBytes: memoryShare(p)}
 	if reason == "" {
-		k, withFiles, err := openKeeper(p, registry, scratch, adapt)
+		k, err := openKeeper(p, registry, scratch, adapt)
 		if err != nil {
 			return nil, err
 		}
-		state, past = k, pastReader{keeper: k, withFiles: withFiles, logOnly: past}
+		state, reading.Store, reading.HasHistory, reading.OnDamage = k, k.store, k.hasHistory, k.noteDamage
 		hooks.Reporter, hooks.Health, hooks.Run, hooks.Close = reporter(p.Node, k), k.components, k.run, k.close
 		warnOfUnusedFolder(p, k.location)
 	} else {
 		warnOfUnusedFolder(p, nil)
 	}
-	queries, err := openQueries(p, past, filepath.Join(scratch, "queries"))
+	queries, err := openQueries(p, reader.New(reading), filepath.Join(scratch, "queries"))
 	if err != nil {
 		return nil, err // the keeper has not done any I/O yet
 	}
@@ -54,31 +53,31 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	return hooks, nil
 }
 
-// openKeeper returns the keeper of a node that has a history, and the reader of its files.
-func openKeeper(p *hub.Parts, registry *topics.Registry, scratch string, adapt func(*recorder.Options)) (*keeper, history.Reader, error) {
+// memoryShare returns how many bytes the rows that wait for a file, and the cached footers, may each take.
+func memoryShare(p *hub.Parts) int64 { return min(max(p.Memory.Shares.Total/64, 2<<20), 16<<20) }
+
+// openKeeper returns the keeper of a node that has a history.
+func openKeeper(p *hub.Parts, registry *topics.Registry, scratch string, adapt func(*recorder.Options)) (*keeper, error) {
 	hubID, err := p.Actors.HubID()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	location, err := openLocation(p, scratch)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	k := &keeper{
 		p: p, location: location, topics: registry, sharing: watchSharing(p, location), metrics: newMetrics(p.Registerer),
-		reading: make(chan struct{}, 1), lastRecorded: p.Clock.Now(),
+		store: manifest.NewStore(location, hubID), reading: make(chan struct{}, 1), lastRecorded: p.Clock.Now(),
 	}
 	k.recording.Store(k.exclusive())
-	// The rows that wait for a file, and the cached footers, may each take this much memory.
-	memory := min(max(p.Memory.Shares.Total/64, 2<<20), 16<<20)
-	store := manifest.NewStore(location, hubID)
 	o := recorder.Options{
-		Log: p.Log, Hub: p.Config.Hub, Store: store, Sources: k.sources, MaxBytes: int64(p.Config.History.MaxBytes),
-		Shared: p.OtherNodes != nil, BufferBytes: memory, Logger: p.Logger, Registerer: p.Registerer,
+		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sources, MaxBytes: int64(p.Config.History.MaxBytes),
+		Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if adapt != nil {
 		adapt(&o)
 	}
 	k.recorder = recorder.New(o)
-	return k, reader.New(reader.Options{Log: p.Log, Hub: p.Config.Hub, Store: store, CacheBytes: memory}), nil
+	return k, nil
 }

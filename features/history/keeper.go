@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/manifest"
 	"github.com/gemello/gemello/persistence/history/recorder"
 )
 
@@ -38,6 +39,7 @@ const (
 type keeper struct {
 	p        *hub.Parts
 	location destination.Store
+	store    *manifest.Store
 	topics   *topics.Registry
 	recorder *recorder.Recorder
 	sharing  *sharing.Watch // nil if the node is alone
@@ -66,6 +68,18 @@ func (k *keeper) sources() []recorder.Source {
 		}
 	}
 	return list
+}
+
+// hasHistory reports whether a query reads the files of a source, or only the log.
+func (k *keeper) hasHistory(ctx context.Context, source string) (bool, error) {
+	if source == history.Devices {
+		return true, nil
+	}
+	return k.topics.HasFiles(ctx, source)
+}
+
+func (k *keeper) noteDamage(source string, e *history.FileError) {
+	k.damage.note(source, e.Name, k.p.Clock.Now())
 }
 
 // exclusive reports whether no other process can own the hub's partitions.

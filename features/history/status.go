@@ -82,6 +82,7 @@ func (k *keeper) readSource(ctx context.Context, s *statusapi.Source) error {
 	if got.Started {
 		s.From, s.To = got.Begin.UTC().Truncate(time.Second), got.Through.UTC().Truncate(time.Second)
 	}
+	s.Restarted = got.Restarted.UTC()
 	for _, g := range got.Gaps {
 		s.Gaps = append(s.Gaps, statusapi.Gap{From: time.UnixMilli(g.From).UTC(), To: time.UnixMilli(g.To).UTC()})
 	}

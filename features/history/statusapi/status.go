@@ -33,6 +33,8 @@ type Source struct {
 	Gaps []Gap `json:"gaps"`
 	// Shortened says that the size limit has deleted files that are younger than Keep.
 	Shortened bool `json:"shortened"`
+	// Restarted is when the history began again, because its files were not at the location.
+	Restarted time.Time `json:"restarted,omitzero"`
 	// Unknown says that the state of the source could not be read, so the numbers are meaningless.
 	Unknown bool `json:"unknown,omitempty"`
 }
