@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/budget"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -160,16 +161,17 @@ func newBench(t *testing.T, parts ...memoryPart) *bench {
 	return b
 }
 
+// findTopic knows no topic, as if the hub had been restored with only the history of its topics.
 func (b *bench) findTopic(_ context.Context, topic string) error {
-	if _, ok := b.sources[topic]; !ok {
-		return fmt.Errorf("%w: topic %q does not exist", device.ErrNoObject, topic)
-	}
-	return nil
+	return fmt.Errorf("%w: topic %q does not exist; did you mean alarms?", device.ErrNoObject, topic)
 }
 
 func (b *bench) Open(_ context.Context, source string, f history.Filter) (*history.Snapshot, error) {
 	if b.down != nil {
 		return nil, b.down
+	}
+	if _, ok := b.sources[source]; !ok {
+		return nil, eventlog.ErrNoTopic
 	}
 	b.open.Add(1)
 	s := &history.Snapshot{Warnings: b.warnings, Close: func() { b.open.Add(-1) }}

@@ -29,7 +29,7 @@ type Devices interface {
 type Options struct {
 	Reader  history.Reader
 	Devices Devices
-	// FindTopic returns an error for the user if a topic does not exist.
+	// FindTopic returns an error that helps the user if a topic does not exist in the log.
 	FindTopic func(ctx context.Context, topic string) error
 	// Hub is the name of the hub, with which the names of its internal topics begin.
 	Hub    string

@@ -1,7 +1,9 @@
 package historyapi
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -41,7 +43,7 @@ type sqlRun struct {
 	grant       *budget.Grant
 }
 
-// sql runs a query. The call's context bounds only the checks and the wait for a place.
+// sql runs a query. The call's context bounds only the wait for a place.
 func (h *handler) sql(ctx context.Context, c *rest.Call) error {
 	run, err := h.admitQuery(ctx, c)
 	if err != nil {
@@ -99,16 +101,16 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (run *sqlRun, er
 	if run.query, err = pastquery.Compile(body.Query, pastquery.CompileOptions{}); err != nil {
 		return nil, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
-	if err := h.checkInputs(ctx, c, run.query); err != nil {
+	if err := h.permitQuery(c, run.query); err != nil {
 		return nil, err
 	}
 	admitted = true
 	return run, nil
 }
 
-// checkInputs returns an error unless everything that the query reads exists and is open to the user.
-// The rights come first, so that an error does not reveal which topics exist.
-func (h *handler) checkInputs(ctx context.Context, c *rest.Call, q *pastquery.Query) error {
+// permitQuery returns an error unless the user may read everything that the query reads. It does not
+// reveal which topics exist.
+func (h *handler) permitQuery(c *rest.Call, q *pastquery.Query) error {
 	for _, source := range q.Sources {
 		if err := h.permitSource(c, source); err != nil {
 			return err
@@ -117,14 +119,6 @@ func (h *handler) checkInputs(ctx context.Context, c *rest.Call, q *pastquery.Qu
 	if q.ReadsTwin {
 		if err := h.admin.Permit(c, users.ReadHub); err != nil {
 			return fmt.Errorf("the query reads $twin: %w", err)
-		}
-	}
-	for _, source := range q.Sources {
-		if source == history.Devices {
-			continue
-		}
-		if err := h.FindTopic(ctx, source); err != nil {
-			return err
 		}
 	}
 	return nil
@@ -155,7 +149,12 @@ func (r permittedReader) Open(ctx context.Context, source string, f history.Filt
 	if err := r.h.permitSource(r.c, source); err != nil {
 		return nil, err
 	}
-	return r.h.Reader.Open(ctx, source, f)
+	s, err := r.h.Reader.Open(ctx, source, f)
+	// The topic is not looked up first, because after a restore it may have a history but no log.
+	if errors.Is(err, eventlog.ErrNoTopic) {
+		err = cmp.Or(r.h.FindTopic(ctx, source), err)
+	}
+	return s, err
 }
 
 // execute runs the query and writes its result.

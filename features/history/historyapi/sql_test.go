@@ -124,7 +124,7 @@ func TestTheSummaryDescribesTheRows(t *testing.T) {
 func TestBadQueriesAreRefused(t *testing.T) {
 	b := newBench(t, fleet())
 	apitest.Expect(t, b.sql("SELECT t\nFROM devices WHERE t >", ""), 400, `"line":2`, `"column":`)
-	apitest.Expect(t, b.sql("SELECT * FROM missing", ""), 404, "missing")
+	apitest.Expect(t, b.sql("SELECT * FROM missing", ""), 404, "missing", "did you mean")
 	for _, more := range []string{`,"from":"noon"`, `,"from":1893585580`, `,"to":true`, `,"from":"1h","to":"2h"`, `,"format":"xml"`, `,"limit":-1`, `,"limit":"1"`, `,"query":" "`} {
 		apitest.WantAdminError(t, b.sql(hottest, more), 400, "ArgumentInvalid")
 	}
@@ -167,6 +167,7 @@ func TestAQueryReadsOnlyWhatItsUserMayRead(t *testing.T) {
 		}
 	}
 	apitest.WantAdminError(t, b.As(secrets[limited], "POST", "sql", request("SELECT t FROM missing", "")), 403, "Forbidden")
+	apitest.Expect(t, b.As(secrets[limited], "POST", "sql", request("SELECT t FROM temp UNION SELECT t FROM temp2", ""), "Accept", export.FramesType), 404, "temp2", "!alarms")
 	apitest.WantAdminError(t, b.As(secrets[limited], "GET", "devices/a/history", ""), 403, "Forbidden")
 }
 
