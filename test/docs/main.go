@@ -28,6 +28,7 @@ var pages = []string{
 	"docs/guides/connect-a-device.md",
 	"docs/guides/several-hubs.md",
 	"docs/guides/edge.md",
+	"docs/guides/history.md",
 	"docs/guides/write-a-query.md",
 	"docs/guides/test-a-query.md",
 	"docs/guides/read-results.md",
