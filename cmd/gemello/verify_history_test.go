@@ -18,7 +18,7 @@ func TestVerifyHistoryPassesAHubAndFindsPlantedFaults(t *testing.T) {
 		words []string
 	}{
 		{"--rounds 8", exitDone, []string{"is frozen", "is stopped", "loses its local state", "PASSED: 8 rounds on 1 node, 5 kills", clean}},
-		{"--rounds 3 --nodes 3", exitDone, []string{"another node takes over", "PASSED: 3 rounds on 3 nodes", clean}},
+		{"--rounds 3 --nodes 3 --seed 5", exitDone, []string{"is frozen", "another node takes over", "PASSED: 3 rounds on 3 nodes", clean}},
 		{"--break history-lose", exitFailed, []string{"FAILED", " 0 doubled, 0 wrong,"}},
 		{"--break history-repeat", exitFailed, []string{"FAILED", ": 0 lost"}},
 		{"--break latest", exitFailed, []string{"FAILED", "latest values", "0 lost, 0 doubled, 0 wrong,"}},

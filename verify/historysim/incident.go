@@ -63,6 +63,9 @@ func plan(rounds, nodes int, random *rand.Rand) []incident {
 	}
 	killSteps, otherSteps := deck[step]{all: steps}, deck[step]{all: steps}
 	kinds := deck[incidentKind]{all: []incidentKind{kill, kill, kill, killAndLoseStores, killAndLoseStores, freeze, freeze, stop}}
+	if nodes > 1 { // a clean stop of a cluster's node takes several seconds, so it gets a smaller share
+		kinds.all = append(kinds.all, kill, kill, killAndLoseStores, freeze)
+	}
 	incidents := make([]incident, rounds)
 	for n := range incidents {
 		i := &incidents[n]
@@ -75,7 +78,7 @@ func plan(rounds, nodes int, random *rand.Rand) []incident {
 			i.runOn = time.Duration(1 + random.Int64N(int64(5*time.Millisecond)))
 		}
 		// A frozen node that was replaced wakes up with a write that it must not complete.
-		i.takeover = nodes > 1 && (i.kind == freeze || random.IntN(3) == 0)
+		i.takeover = nodes > 1 && (random.IntN(4) == 0 || i.kind == freeze && random.IntN(2) == 0)
 	}
 	return incidents
 }
@@ -95,6 +98,8 @@ func (r *run) inject(ctx context.Context, i incident) (*simhub.Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.phase.Add(1)
+	defer r.phase.Add(1)
 	release := func() error {
 		if err := os.Remove(heldPath(r.stepsDir(), pid)); !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -18,53 +18,62 @@ const catchUpTime = 30 * time.Second
 // keepReading checks the answers of a node until ctx ends, so that reads race with merges and incidents.
 func (r *run) keepReading(ctx context.Context, n *simhub.Node, random *rand.Rand) {
 	// The pause grows with the history, so that the reads leave most of the CPU to the hub.
-	for took := time.Duration(0); pause.For(ctx, time.Duration(r.nodes)*max(Interval/2, min(3*took, time.Second))); {
+	for took := time.Duration(0); pause.For(ctx, time.Duration(r.nodes)*max(Interval/2, min(3*took, Hour))); {
 		start := time.Now()
-		err := readFrom(n, r.ledger, func(rd *reader) (err error) {
+		_, _ = r.readOnce(ctx, n, func(ctx context.Context, rd *reader) (err error) { // the ledger has the faults
 			if random.IntN(4) == 0 {
 				return rd.checkCounts(ctx, false)
 			}
 			_, err = rd.checkDevice(ctx, r.ledger.senders[random.IntN(len(r.ledger.senders))])
 			return err
 		})
-		if took = time.Since(start); r.unexplained(err, took) {
-			r.ledger.wrong("a read at node %s failed: %v", n.Name, err)
-		}
+		took = time.Since(start)
 	}
 }
 
-// unexplained reports whether the error of a read is a fault. In a cluster, a read that takes longer
-// than Grace may find that its files are gone.
-func (r *run) unexplained(err error, took time.Duration) bool {
-	return err != nil && !unavailable(err) && (r.nodes == 1 || took < Grace)
+// readOnce calls check with a reader for a node. It reports whether an incident or a slow machine can
+// explain the error. Any other error is a fault, which readOnce notes.
+func (r *run) readOnce(ctx context.Context, n *simhub.Node, check func(context.Context, *reader) error) (explained bool, err error) {
+	start, phase := time.Now(), r.phase.Load()
+	err = readFrom(n, r.ledger, func(rd *reader) error { return check(ctx, rd) })
+	switch {
+	case err == nil, ctx.Err() != nil, errors.Is(err, context.DeadlineExceeded):
+		explained = true
+	case r.nodes > 1 && time.Since(start) >= Grace: // the files of the read may have been removed
+		explained = true
+	case errors.Is(err, errIncomplete):
+		explained = phase%2 == 1 || phase != r.phase.Load()
+	default:
+		explained = unavailable(err)
+	}
+	if !explained {
+		r.ledger.wrong("a read at node %s failed: %v", n.Name, err)
+	}
+	return explained, err
 }
 
-// read calls check with a reader for a node, and tries again while the node is unavailable.
+// read is like readOnce, but tries again while the node is unavailable.
 func (r *run) read(ctx context.Context, n *simhub.Node, check func(context.Context, *reader) error) error {
-	return r.hub.Retry(ctx, func(ctx context.Context) (bool, error) {
-		start := time.Now()
-		err := readFrom(n, r.ledger, func(rd *reader) error { return check(ctx, rd) })
-		if r.unexplained(err, time.Since(start)) {
-			r.ledger.wrong("a read at node %s failed: %v", n.Name, err)
-			return false, err
-		}
-		return true, err
-	})
+	return r.hub.Retry(ctx, func(ctx context.Context) (bool, error) { return r.readOnce(ctx, n, check) })
 }
 
 // judge checks everything after the last message: first as the rounds have left the history, and then
 // with all messages in the files of finished days.
 func (r *run) judge(ctx context.Context) error {
-	if err := r.hub.Settle(ctx); err != nil {
-		return err
-	}
 	if err := r.checkAll(ctx, false); err != nil || r.ledger.failed() {
 		return err
 	}
-	if err := r.hub.Call(ctx, http.MethodPost, "/history/flush", url.Values{"merge": {"true"}}, nil, nil); err != nil {
-		return err
+	// A node that was frozen may still append messages, which then need another flush.
+	for flushed := int64(-1); flushed != r.ledger.now(); {
+		flushed = r.ledger.now()
+		if err := r.hub.Call(ctx, http.MethodPost, "/history/flush", url.Values{"merge": {"true"}}, nil, nil); err != nil {
+			return err
+		}
+		if err := r.checkAll(ctx, true); err != nil {
+			return err
+		}
 	}
-	if err := errors.Join(r.checkAll(ctx, true), r.files.check(r.ledger)); err != nil {
+	if err := r.files.check(r.ledger); err != nil {
 		return err
 	}
 	r.ledger.checkComplete("files of finished days", r.files.messages)

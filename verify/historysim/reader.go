@@ -18,6 +18,9 @@ import (
 	"github.com/gemello/gemello/verify/simhub"
 )
 
+// errIncomplete is how a node reports an error after its answer has begun.
+var errIncomplete = errors.New("the answer is incomplete or malformed")
+
 // reader reads through the admin API of one node, and has the ledger judge the answers.
 type reader struct {
 	node   string
@@ -127,7 +130,7 @@ func (r *reader) history(ctx context.Context, device string) (rows []row, warnin
 		if err := lines.Decode(&line); errors.Is(err, io.EOF) {
 			return rows, warnings, nil
 		} else if err != nil {
-			return nil, nil, fmt.Errorf("cannot read the history of %s: %w", device, err)
+			return nil, nil, fmt.Errorf("cannot read the history of %s: %w: %w", device, errIncomplete, err)
 		}
 		rows = append(rows, row{device: device, module: line.Module, body: line.body(), properties: line.Properties, arrival: line.Time.UnixMilli()})
 	}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/device/credential"
@@ -34,6 +35,8 @@ type run struct {
 	files  *dayFiles
 	trace  *trace
 	downs  int // how often a node was killed or stopped
+	// phase counts the beginnings and ends of incidents, so it is odd during an incident.
+	phase atomic.Int64
 }
 
 // Run runs the test on a number of nodes. Of the options it uses Binary, Dir, Out, Rounds, Seed,
@@ -83,6 +86,9 @@ func (r *run) setUp(ctx context.Context) error {
 	}
 	if r.ownsClock() {
 		flags = append(flags, "--clock-set-by", r.clockFile())
+	}
+	if r.nodes > 1 {
+		flags = append(flags, "--cluster.failure_timeout", "2s")
 	}
 	if r.o.Fault != "" {
 		flags = append(flags, "--break", r.o.Fault)
