@@ -28,7 +28,11 @@ type Merger struct {
 	next    int
 	dropped bool // a limit has cost a field or value
 	noRoom  bool // in passFit: a field did not fit; in passEvict: all fields are marked
-	count   int  // of the fields in out; valid only while a field is added
+	count   int  // of the fields in out; valid from the first addition on
+
+	// known has a bit for the hash of each path in out, except in passFit. It spares a message with
+	// thousands of unknown names a search for each name.
+	known [1 << 7]uint64
 
 	path  []byte // of the current member
 	value []byte // for values whose text must be changed
@@ -60,6 +64,11 @@ func (m *Merger) Merge(old Values, p Period, message []byte, arrival int64) (Val
 	}
 	if m.noRoom {
 		m.start(old, p)
+		clear(m.known[:])
+		for _, path := range m.out.all() {
+			word, bit := m.knownBit(path)
+			*word |= bit
+		}
 		m.read(message, passMark)
 		m.read(message, passEvict)
 		for at := range m.out.all() {
@@ -84,8 +93,21 @@ func (m *Merger) start(old Values, p Period) {
 	m.next, m.dropped, m.noRoom = 0, false, false
 }
 
+func (m *Merger) knownBit(path []byte) (word *uint64, bit uint64) {
+	hash := uint32(2166136261) // FNV-1a
+	for _, c := range path {
+		hash = (hash ^ uint32(c)) * 16777619
+	}
+	return &m.known[hash>>25], 1 << (hash & 63)
+}
+
 // find returns the offset of the field with the current path, or -1.
 func (m *Merger) find() int {
+	if m.pass != passFit {
+		if word, bit := m.knownBit(m.path); *word&bit == 0 {
+			return -1
+		}
+	}
 	from := max(m.next, headerSize)
 	if at := m.findIn(from, len(m.out)); at >= 0 {
 		return at
@@ -156,12 +178,16 @@ func (m *Merger) stamp(at int) {
 
 // add appends a field with the current path, which no field has.
 func (m *Merger) add(text []byte) {
+	size := fieldHead + len(m.path) + len(text)
+	if m.noRoom && (m.count >= MaxFields || len(m.out)+size > MaxBytes) {
+		return // all fields are from this message
+	}
 	m.removeConflicts()
 	if len(text) > MaxValue {
 		m.dropped = true
 		return
 	}
-	for m.count >= MaxFields || len(m.out)+fieldHead+len(m.path)+len(text) > MaxBytes {
+	for m.count >= MaxFields || len(m.out)+size > MaxBytes {
 		if m.dropped = true; m.pass == passFit || m.noRoom || !m.evict() {
 			m.noRoom = true
 			return
@@ -173,6 +199,8 @@ func (m *Merger) add(text []byte) {
 	m.stamp(at)
 	m.next = len(m.out)
 	m.count++
+	word, bit := m.knownBit(m.path)
+	*word |= bit
 }
 
 // removeConflicts removes the fields above and below the current path, and counts the others.

@@ -47,8 +47,10 @@ func (a *ActivityReplay) State(key string, value []byte) (err error) {
 	case IsActivityKey(key):
 		// If the device is unknown, its record follows and is newer, or the device is deleted.
 		if s := a.senders[key[len(activityPrefix):]]; s != nil && value != nil {
-			s.from, s.last, s.values, err = decodeActivity(value)
-			s.values, s.newValues = slices.Clone(s.values), len(s.values) > 0 || s.newValues
+			var values latest.Values
+			s.from, s.last, values, err = decodeActivity(value)
+			s.newValues = s.newValues || !slices.Equal(values, s.values)
+			s.values = slices.Clone(values)
 		}
 	case key == "/"+nameLatest:
 		a.switched, err = decodeLatestSwitch(value)

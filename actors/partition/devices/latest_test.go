@@ -126,11 +126,11 @@ func (m *latestModel) checkBackup(f *timedFleet, a *ActivityReplay, when string)
 }
 
 func TestLatestValuesEqualTheModelThroughCrashesAndLostStores(t *testing.T) {
-	seeds := uint64(8)
-	if soak.On() {
-		seeds = 300
+	seeds := []uint64{0, 1, 2, 3, 4, 5, 30} // with seed 30, an activity record removes the values of a device
+	for seed := uint64(100); soak.On() && seed < 400; seed++ {
+		seeds = append(seeds, seed)
 	}
-	for seed := range seeds {
+	for _, seed := range seeds {
 		g := rand.New(rand.NewPCG(seed, 2))
 		f, m := newTimedFleet(t), latestModel{values: map[device.Ref]fieldTexts{}, disabled: map[string]bool{}}
 		var flushed, logStart int64
