@@ -10,7 +10,9 @@ import { createUser, signIn, visitAs } from './users.js';
 const HARMLESS = new RegExp(
   `^(${[
     'Copy (command|link$|code|value)',
-    'Download (CSV|ca.pem|as JSON Lines)',
+    'Download (CSV|JSON Lines|Parquet|ca.pem|as JSON Lines)',
+    'Query with SQL',
+    'Axis',
     'Show',
     'View',
     'Reset the chosen',
@@ -45,7 +47,7 @@ const HARMLESS = new RegExp(
     'Chart',
     'Device$',
     'User$',
-    'key: (go to|show|view|search|select the (next|previous|window)|open the selected|edit the filter|pause|filter)',
+    'key: (go to|show|view|search|select the (next|previous|window)|open the selected|edit the (filter|SQL query)|(run|cancel) the query|pause|filter)',
   ].join('|')})`,
   'i',
 );
@@ -56,8 +58,11 @@ function controls(page) {
     const all = document.querySelectorAll(
       ':is(main, dialog) :is(button, input, select, textarea, a.button, a[href*="do="])',
     );
-    // Toggle buttons and the lists of groups select among views of the data.
-    const named = [...all].filter((e) => !e.matches('[aria-pressed], .groups .list input'));
+    // Toggle buttons and the lists of groups select among views of the data. The editor of the
+    // SQL screen only reads.
+    const named = [...all].filter(
+      (e) => !e.matches('[aria-pressed], .groups .list input, main.sql [aria-label=Editor] *'),
+    );
     const nameOf = (e) =>
       e.ariaLabel ?? (/^(Show|Sort by)/.test(e.title) ? e.title : (e.labels?.[0] ?? e).textContent);
     document.querySelector('header .shortcuts').click();
@@ -190,6 +195,7 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
     'Updates',
     'Telemetry',
     'Results',
+    'SQL',
     'Files',
     'Pipelines',
     'Routes',
@@ -205,7 +211,7 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
 test('a viewer with topics sees only those results, until the user is deleted', async () => {
   const page = await visitAs(await createUser('tina', 'viewer', ['temperature']), '');
   await page.waitForSelector('main.results .body a');
-  deepEqual(await links(page, '.sidebar li'), ['Results']);
+  deepEqual(await links(page, '.sidebar li'), ['Results', 'SQL']);
   deepEqual(await page.locator('.sidebar p').allTextContents(), ['Data']);
   deepEqual(await links(page, 'main .body'), ['temperature']);
   equal(await page.locator('.ask').count(), 0);
@@ -217,7 +223,7 @@ test('a viewer with topics sees only those results, until the user is deleted', 
     'results/temperature',
   ])
     deepEqual(await changing(page, place), [], place);
-  deepEqual(await page.locator('main a').allTextContents(), []);
+  deepEqual(await page.locator('main a').allTextContents(), ['Query with SQL']);
   deepEqual(page.refused, []);
 
   await call('DELETE', 'users/tina');

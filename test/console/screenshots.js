@@ -27,6 +27,9 @@ const views = {
   ...screens,
   connect: 'overview?connect=demo-0001',
   'device-query': 'devices?query=SELECT deviceId, tags.site FROM devices',
+  'sql-start': 'sql',
+  'sql-lines':
+    'sql?last=15m&query=SELECT deviceId, System.Timestamp() AS windowEnd, AVG(temperature) AS mean FROM devices GROUP BY deviceId, TumblingWindow(second, 10)',
   configuration: 'jobs?configuration=pace',
   enrollments: 'provisioning/enrollments',
   enrollment: 'provisioning/enrollments/lamp-1',

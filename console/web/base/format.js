@@ -112,7 +112,7 @@ export function json(value, { indent = 0, longest = 10_000 } = {}) {
   const write = (/** @type {unknown} */ v, /** @type {number} */ depth) => {
     if (left <= 0) return '…';
     if (typeof v !== 'object' || v === null) {
-      const text = typeof v === 'string' && v.length > left ? `${JSON.stringify(v.slice(0, left))}… (${count(v.length)} characters)` : JSON.stringify(v) ?? 'null';
+      const text = typeof v === 'string' && v.length > left ? `${JSON.stringify(v.slice(0, left))}… (${count(v.length)} characters)` : typeof v === 'bigint' ? String(v) : JSON.stringify(v) ?? 'null';
       left -= text.length;
       return text;
     }

@@ -43,6 +43,7 @@ export const groups = [
         needs: 'list_topics',
         item: ({ rest }) => (rest[0] === 'records' && may('status') ? 'topics' : 'result'),
       },
+      { name: 'sql', title: 'SQL', key: 'y', needs: 'sql' },
       {
         name: 'files',
         title: 'Files',

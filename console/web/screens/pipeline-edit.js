@@ -28,7 +28,8 @@ const ACTIONS = {
 };
 const same = (/** @type {PipelineInput} */ a, /** @type {PipelineInput} */ b) => JSON.stringify(a) === JSON.stringify(b);
 
-/** @param {{ name: string, signal: AbortSignal, pipeline: () => Pipeline | null, changed: () => void, done: (p: Pipeline | null) => void, remove: () => void }} o */
+/** `query` is the first text of a new pipeline, and replaces an earlier draft.
+ * @param {{ name: string, query?: string | null, signal: AbortSignal, pipeline: () => Pipeline | null, changed: () => void, done: (p: Pipeline | null) => void, remove: () => void }} o */
 export function editing(o) {
   const { name, signal, changed } = o, key = `gemello.draft.${name}`, start = o.pipeline();
   const state = {
@@ -40,6 +41,8 @@ export function editing(o) {
     const { base, body } = JSON.parse(sessionStorage.getItem(key) ?? '{}');
     if (typeof body?.query === 'string' && !same(body, state.body)) Object.assign(state, { base, body, restored: true });
   } catch { /* kept by another version */ }
+  const given = !start && o.query;
+  if (given) Object.assign(state, { base: null, body: { query: given }, restored: false });
 
   const known = fields({ signal, inputs: () => state.body.inputs ?? {}, format: () => formatQuery(state.body), changed }), tried = trial({ name, signal, changed });
   const text = editor({
@@ -182,6 +185,7 @@ export function editing(o) {
 
   /** @param {number} back */
   function attempt(back) { tried.run(state.body, back); }
-  check(0);
+  if (given) typed(); // saves the draft for a reload
+  else check(0);
   return { parts, attempt, focus: () => requestAnimationFrame(() => text.area.focus()), get tried() { return tried.open; } };
 }

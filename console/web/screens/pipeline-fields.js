@@ -22,6 +22,7 @@ const words = [
   { text: 'TopOne() OVER (ORDER BY ', detail: 'first record in the given order' }, { text: 'COLLECT()', detail: 'all records as an array' }, ...['AVG', 'SUM', 'MIN', 'MAX', 'STDEV', 'VAR'].map((f) => ({ text: `${f}(`, detail: 'aggregate' })),
   ...['CAST', 'TRY_CAST', 'COALESCE', 'IIF', 'NULLIF', 'ROUND', 'ABS', 'FLOOR', 'CEILING', 'UPPER', 'LOWER', 'LEN', 'SUBSTRING', 'REPLACE', 'CONCAT', 'DATEADD', 'DATEDIFF', 'DATEPART', 'GetArrayElement', 'GetArrayLength', 'GetType', 'ISNULL', 'CreatePoint', 'CreatePolygon', 'ST_DISTANCE', 'ST_WITHIN', 'ST_INTERSECTS'].map((f) => ({ text: `${f}(` })),
 ];
+const pastWords = ['TOP', 'ORDER BY', 'DESC'].map((text) => ({ text }));
 /** How many fields the list below the editor shows. Completion knows all of them. */
 const LISTED = 30;
 
@@ -30,8 +31,9 @@ const stepsOf = (text) => [...text.matchAll(/\b([\w$]+)\s+AS\s*\(/gi)].map(([, n
 /** Reports whether a text ends inside a comment or a string. @param {string} text */
 const inLiteral = (text) => /--|'/.test(text.replace(/--[^\n]*\n|'[^']*'|\[[^\]\n]*\]/g, ''));
 
-/** @param {{ signal: AbortSignal, inputs: () => Record<string, string>, format: () => import('./pipeline-recent.js').FormatQuery, changed: () => void }} o inputs: maps names in the query to topics */
-export function fields({ signal, inputs, format, changed }) {
+/** @param {{ signal: AbortSignal, inputs: () => Record<string, string>, format: () => import('./pipeline-recent.js').FormatQuery, changed: () => void, past?: boolean }} o
+ * inputs: maps names in the query to topics; past: the query is not a pipeline, so it can sort its rows */
+export function fields({ signal, inputs, format, changed, past }) {
   const recent = recentFields(signal, changed, format);
   /** The topics that the query reads. @type {string[]} */
   let sources = [];
@@ -42,6 +44,8 @@ export function fields({ signal, inputs, format, changed }) {
   }, () => {}); // Completion works without topic names.
 
   return {
+    get sources() { return sources; },
+
     /** Loads the fields of the topics that a query reads. @param {string} text */
     read(text) {
       const steps = stepsOf(text).map((name) => name.toLowerCase()), mapped = new Map(Object.entries(inputs()));
@@ -57,7 +61,7 @@ export function fields({ signal, inputs, format, changed }) {
       if (inLiteral(before)) return [];
       if (/\b(from|join)\s+\[?$/i.test(before)) return [{ text: 'devices', detail: 'device messages' }, ...stepsOf(text).map((name) => ({ text: name, detail: 'step' })), ...topics].filter(starts);
       if (/\binto\s+\[?$/i.test(before)) return topics.filter(starts);
-      const all = [...sources.flatMap((s) => matchingFields(recent.of(s), word)), ...words.filter(starts)];
+      const all = [...sources.flatMap((s) => matchingFields(recent.of(s), word)), ...[...words, ...(past ? pastWords : [])].filter(starts)];
       return [...new Map(all.map((s) => [s.text, s])).values()];
     },
 

@@ -178,9 +178,9 @@ export async function open(page, place, signal) {
   }
 
   function edit(tries = false) {
-    editor ??= editing({ name, signal, pipeline: () => state.pipeline, changed: () => redraw(), done: (p) => { editor = null; state.edited = false; amend({ do: null }); if (p) taken(p); else redraw(); }, remove });
+    editor ??= editing({ name, query: place.query.get('query'), signal, pipeline: () => state.pipeline, changed: () => redraw(), done: (p) => { editor = null; state.edited = false; amend({ do: null }); if (p) taken(p); else redraw(); }, remove });
     state.edited = true;
-    amend({ do: 'edit' });
+    amend({ do: 'edit', query: null });
     redraw();
     if (tries) editor.attempt(3600_000);
     else editor.focus();

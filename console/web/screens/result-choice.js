@@ -15,6 +15,7 @@ import { iso, ms, span } from '../base/format.js';
 
 /** @typedef {{ name: string, type: string }} Column */
 /** @typedef {ReturnType<typeof choiceOf>} Choice */
+/** @typedef {ReturnType<typeof rangeChoice>} Range */
 
 /** In place of a column's name, means that no column is used. */
 export const NONE = '*';
@@ -41,10 +42,7 @@ export function choiceOf(query, columns) {
   const end = columns.find((c) => c.type === 'timestamptz' && /end|^time/i.test(c.name))?.name;
   const value = query.get('value') ?? first('double') ?? first('bigint') ?? NONE;
   const by = query.get('by') ?? first('text') ?? NONE;
-  const statistic = query.get('statistic') ?? '',
-    last = query.get('last') ?? '';
-  const from = ms(query.get('from')),
-    to = ms(query.get('to'));
+  const statistic = query.get('statistic') ?? '';
   return {
     value,
     statistic: value === NONE ? 'sum' : Object.hasOwn(statistics, statistic) ? statistic : 'avg',
@@ -52,8 +50,18 @@ export function choiceOf(query, columns) {
     groups: by === NONE ? [] : groupsOf(query.get('groups')),
     band: query.get('band') !== '0',
     time: query.get('time') ?? end ?? first('timestamptz') ?? NONE,
+    ...rangeChoice(query, '1h'),
+  };
+}
+
+/** Reads the time range from the address. @param {URLSearchParams} query @param {string} usual the default for `last` */
+export function rangeChoice(query, usual) {
+  const last = query.get('last') ?? '',
+    from = ms(query.get('from')),
+    to = ms(query.get('to'));
+  return {
     /** Empty for a fixed range. */
-    last: from < to ? '' : last === 'all' || span(last) > 0 ? last : '1h',
+    last: from < to ? '' : last === 'all' || span(last) > 0 ? last : usual,
     from,
     to,
   };
@@ -70,7 +78,7 @@ function groupsOf(text) {
   }
 }
 
-/** Returns the limits of the chosen range, which are NaN for all rows. @param {Choice} choice @param {number} now */
+/** Returns the limits of the chosen range, which are NaN for all rows. @param {Range} choice @param {number} now */
 export function rangeOf({ last, from, to }, now) {
   const end = Math.ceil(now / 1000) * 1000;
   if (last === 'all') return { from: NaN, to: NaN };

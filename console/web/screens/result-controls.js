@@ -67,7 +67,7 @@ export function columnControls(choice, columns, example, change) {
   );
 }
 
-/** @param {Choice} choice @param {{ from: number, to: number }} range the range that the chart shows @param {Change} change */
+/** @param {{ last: string }} choice @param {{ from: number, to: number }} range the range that the chart shows @param {Change} change */
 export function rangeControls(choice, range, change) {
   return h(
     'div',
@@ -88,7 +88,7 @@ export function rangeControls(choice, range, change) {
       {
         type: 'button',
         'aria-pressed': !choice.last,
-        title: 'Stop the live updates, and enter a start and an end',
+        title: 'Enter a start and an end',
         click: () => change(fixed(range.from, range.to)),
       },
       'Fixed',
@@ -96,8 +96,8 @@ export function rangeControls(choice, range, change) {
   );
 }
 
-/** The form for a fixed range. @param {Choice} choice @param {Change} change */
-export function rangeForm({ from, to }, change) {
+/** The fields for the start and the end of a range. @param {{ from: number, to: number }} range */
+export function rangeFields({ from, to }) {
   const field = (
     /** @type {string} */ label,
     /** @type {string} */ name,
@@ -118,15 +118,26 @@ export function rangeForm({ from, to }, change) {
         },
       }),
     );
+  return [field(`From (${zoneName()})`, 'from', from), field('To', 'to', to)];
+}
+
+/** Returns the range in a form with rangeFields. If the range is invalid, it shows why and returns null. @param {HTMLFormElement} form */
+export function typedRange(form) {
+  const fields = /** @type {any} */ (form.elements),
+    start = pastTime(fields.from.value, now()),
+    end = pastTime(fields.to.value, now());
+  const mistake = isNaN(start + end) ? PAST_TIMES : 'The end must be later than the start.';
+  (isNaN(start) ? fields.from : fields.to).setCustomValidity(start < end ? '' : mistake);
+  return form.reportValidity() ? { from: start, to: end } : null;
+}
+
+/** The form for a fixed range. @param {Choice} choice @param {Change} change */
+export function rangeForm({ from, to }, change) {
   /** @param {any} e */
   function submit(e) {
     e.preventDefault();
-    const fields = e.currentTarget.elements,
-      start = pastTime(fields.from.value, now()),
-      end = pastTime(fields.to.value, now());
-    const mistake = isNaN(start + end) ? PAST_TIMES : 'The end must be later than the start.';
-    (isNaN(start) ? fields.from : fields.to).setCustomValidity(start < end ? '' : mistake);
-    if (e.currentTarget.reportValidity()) change(fixed(start, end));
+    const range = typedRange(e.currentTarget);
+    if (range) change(fixed(range.from, range.to));
   }
   const size = to - from;
   /** @param {string} text @param {number} start @param {number} end */
@@ -135,8 +146,7 @@ export function rangeForm({ from, to }, change) {
   return h(
     'form',
     { class: 'bar range', key: 'range', submit },
-    field(`From (${zoneName()})`, 'from', from),
-    field('To', 'to', to),
+    rangeFields({ from, to }),
     h('button', { type: 'submit' }, 'Show'),
     h(
       'span',

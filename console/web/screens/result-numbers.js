@@ -14,7 +14,7 @@ export function formatFor(numbers, usual = 2) {
   const smallest = numbers.reduce((least, n) => (n ? Math.min(least, Math.abs(n)) : least), 1);
   const most = Math.min(Math.max(usual, 2 - Math.floor(Math.log10(smallest))), Math.max(usual, 6));
   const needsMore = (/** @type {number} */ decimals) =>
-    numbers.some((n) => Number(n.toFixed(decimals)) !== Number(n.toPrecision(14)));
+    numbers.some((n) => n % 1 && Number(n.toFixed(decimals)) !== Number(n.toPrecision(14)));
   let decimals = 0;
   while (decimals < most && needsMore(decimals)) decimals++;
   const format = (formats[decimals] ??= new Intl.NumberFormat('en-US', {

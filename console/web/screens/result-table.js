@@ -57,8 +57,8 @@ function writer(column, list) {
   };
 }
 
-/** @param {AbortSignal} signal */
-export function resultTable(signal) {
+/** @param {AbortSignal} signal @param {{ types?: boolean }} [o] types: the header names each column's type */
+export function resultTable(signal, { types = true } = {}) {
   /** @type {{ name: string, write: (value: unknown) => string }[]} */
   let shown = [];
   /** @type {Row | undefined} */
@@ -91,11 +91,14 @@ export function resultTable(signal) {
       shown = ordered.map((c) => ({ name: c.name, write: writer(c, list) }));
       const heads = ordered.map((c, i) => {
         const longest = Math.max(
-          c.name.length + c.type.length,
+          c.name.length + (types ? c.type.length : 0),
           ...list.slice(0, 100).map((row) => shown[i].write(valueOf(row, c.name)).length),
         );
         return {
-          title: [h('b', { title: c.name }, c.name), ' ', h('small', {}, c.type)],
+          title: [
+            h('b', { title: c.name }, c.name),
+            ...(types ? [' ', h('small', {}, c.type)] : []),
+          ],
           size: Math.min(longest, 48) + 2,
           class: isNumber(c) ? 'n' : '',
         };

@@ -109,6 +109,13 @@ export async function open(page, place, signal) {
         h(
           'span',
           { class: 'end' },
+          may('sql') &&
+            (telemetry || !topic.own) &&
+            h(
+              'a',
+              { class: 'button', href: href('sql', '', { topic: telemetry ? 'devices' : name }) },
+              'Query with SQL',
+            ),
           h(
             'button',
             {

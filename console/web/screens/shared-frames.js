@@ -31,7 +31,7 @@ export async function readFrames(response, { data, progress }) {
 
   /** @param {number} length @param {(bytes: Uint8Array<ArrayBuffer>) => void} take */
   async function read(length, take) {
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       if (!chunk.length) {
         const next = await reader?.read().catch(() => null);
         if (!next?.value)

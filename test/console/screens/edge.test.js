@@ -42,7 +42,7 @@ test('the page of an edge device follows its gateway', async (t) => {
   // The gateway offers no page that only a hub can serve, and no change to its copies of devices.
   const places = await local.locator('.sidebar li a').evaluateAll((all) => all.map((a) => a.hash));
   ok(places.includes('#/devices') && !places.includes('#/jobs'), places.join());
-  ok(!places.includes('#/updates'), places.join());
+  ok(!places.includes('#/updates') && !places.includes('#/sql'), places.join());
   for (const place of [...places, '#/devices/pump']) {
     await go(local, place);
     await settled(local);

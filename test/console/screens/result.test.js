@@ -175,7 +175,10 @@ test('a live range gets new rows, and says which rows the chart leaves out', asy
     await page.getByLabel('Keep the history for').fill(text);
     await page.keyboard.press('Enter');
     if (!stored) await page.getByRole('button', { name: 'Delete the history' }).click();
-    await page.getByRole('definition').filter({ hasText: `${text} Change history` }).waitFor();
+    await page
+      .getByRole('definition')
+      .filter({ hasText: `${text} Change history` })
+      .waitFor();
     equal((await call('GET', 'topics/power')).history, stored);
   }
 });

@@ -1,0 +1,32 @@
+// One line about the history, which tells the user how far back a query can reach.
+
+import { sentence } from '../base/editor.js';
+import { bytes } from '../base/format.js';
+import { h } from '../base/nodes.js';
+import { time } from '../base/parts.js';
+
+/** @param {import('../api').HistoryStatus} history @param {string} source `devices` or a topic */
+export function historyLine({ enabled, reason, sources, problems }, source) {
+  const fromLog = 'Queries read only the records that are still in the log.';
+  if (!enabled) return [sentence(`The history is off: ${reason}`), ' ', fromLog];
+  const kept = sources.find((s) => s.source === source);
+  const subject = source === 'devices' ? 'device messages' : source;
+  if (!kept) return `The topic ${source} has no history. ${fromLog}`;
+  const trouble = problems.find((p) => !p.source || p.source === source);
+  return [
+    kept.unknown
+      ? `The state of the history of ${subject} is unavailable.`
+      : [
+          `The history of ${subject} `,
+          kept.from && ['goes back to ', time(kept.from), ', '],
+          kept.files ? `takes ${bytes(kept.bytes)}` : 'has no files yet',
+          ` and is kept for ${kept.keep}.`,
+        ],
+    h(
+      'span',
+      { class: 'late' },
+      kept.shortened && ' The size limit has removed older records.',
+      trouble && ` ${sentence(trouble.message)}`,
+    ),
+  ];
+}

@@ -1,0 +1,96 @@
+// Shows the result of a query: its warnings, a chart, and a table with the download buttons.
+
+import { sentence } from '../base/editor.js';
+import { count, counted, duration, utc, wall } from '../base/format.js';
+import { h } from '../base/nodes.js';
+import { empty } from '../base/parts.js';
+import { MOST_COLUMNS, resultTable } from './result-table.js';
+import { queryChart } from './sql-chart.js';
+import { typedColumns } from './sql-columns.js';
+import { downloads } from './sql-download.js';
+
+/** @typedef {import('./sql-run.js').Answer} Answer */
+
+/** @param {string} t */
+const instant = (t) =>
+  h('time', { class: 'm', datetime: t, title: t }, wall(t).slice(0, 19).replace('T', ' '));
+
+/** Says what a query has returned and read. @param {Answer} answer */
+export const outcome = ({ rows, cut, summary }) =>
+  `${cut ? 'More than ' : ''}${counted(rows.length, 'row')} from ${counted(summary.rowsScanned, 'record')} in ${duration(summary.elapsedMs).replace(' ', '\u00a0')}.`;
+
+/**
+ * @param {URLSearchParams} query the parameters of the address
+ * @param {AbortSignal} signal
+ * @param {(query: import('../base/address.js').Query) => void} remember changes the address
+ * @param {() => void} redraw
+ */
+export function queryResult(query, signal, remember, redraw) {
+  // The types are guessed from the values, so the table does not name them.
+  const table = resultTable(signal, { types: false });
+  const chart = queryChart(query, signal, remember, redraw),
+    download = downloads(signal, redraw);
+  let fillTable = () => {};
+  utc.watch(() => fillTable(), signal);
+
+  return {
+    /** @param {Answer} answer */
+    show({ rows, summary }) {
+      const columns = typedColumns(summary.columns.slice(0, MOST_COLUMNS), rows);
+      const list = rows.map((values, offset) => ({ values, offset, partition: 0, time: 0 }));
+      fillTable = () => table.show(list, columns, '');
+      fillTable();
+      table.node.scrollTo(0, 0);
+      chart.show(rows, columns);
+      download.clear();
+    },
+    /** @param {Answer} answer */
+    parts: (answer) => {
+      const { rows, cut, summary, warnings } = answer;
+      return [
+        warnings.length > 0 &&
+          h(
+            'section',
+            { class: 'sheet problem yet', 'aria-label': 'Warnings' },
+            warnings.map((w) => h('p', {}, sentence(w.message))),
+          ),
+        chart.section(),
+        h(
+          'section',
+          { class: 'sheet table', 'aria-label': 'Result' },
+          h(
+            'div',
+            { class: 'bar' },
+            h('h2', {}, 'Rows'),
+            h(
+              'small',
+              {},
+              'Records that arrived from ',
+              Date.parse(summary.from) > 0 ? instant(summary.from) : 'the start',
+              ' to ',
+              instant(summary.to),
+            ),
+            rows.length > 0 &&
+              h('span', { class: 'end' }, h('small', {}, 'Download'), download.buttons(answer)),
+          ),
+          download.notes(),
+          rows.length
+            ? table.node
+            : empty('The query returned no rows. Check its conditions, or choose a longer range.'),
+          cut &&
+            h(
+              'p',
+              { class: 'note late' },
+              `This page shows only the first ${count(rows.length)} rows. A download has all rows.`,
+            ),
+          summary.columns.length > MOST_COLUMNS &&
+            h(
+              'p',
+              { class: 'note late' },
+              `This page shows only the first ${MOST_COLUMNS} of ${count(summary.columns.length)} columns. A download has all columns.`,
+            ),
+        ),
+      ];
+    },
+  };
+}
