@@ -790,6 +790,11 @@ export interface components {
             }[];
             /** @description True if the history is shorter than `keep`, because it has reached `history.max_bytes`. */
             shortened: boolean;
+            /**
+             * Format: date-time
+             * @description When the history began again, because its files were not at the location.
+             */
+            restarted?: string;
             /** @description True if the node could not read the state of the source. The numbers are then 0. */
             unknown?: boolean;
         };
