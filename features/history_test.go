@@ -225,6 +225,21 @@ func TestStatusNamesAFileThatAQueryCouldNotRead(t *testing.T) {
 	}
 }
 
+func TestTheHistoryDoesNotBringBackARemovedDataDirectory(t *testing.T) {
+	_, address := hubtest.StartLog(t)
+	c := historyConfig(t, address)
+	n := startHistoryNode(t, c, hub.Options{})
+	n.Device("d")
+	n.send(0, 1)
+	n.flush()
+	// Without its format file, the directory counts as removed, while the node can still stop cleanly.
+	if err := os.Remove(filepath.Join(c.Data, datadir.FormatFile)); err != nil {
+		t.Fatal(err)
+	}
+	n.send(1, 2)
+	n.wantRefusal(n.Secret, "POST", "/history/flush", "", http.StatusServiceUnavailable, "cannot find the data directory")
+}
+
 // keepResults copies the messages of devices to the topic results, which has a history.
 func (n historyNode) keepResults() {
 	n.T.Helper()

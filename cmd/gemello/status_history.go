@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,7 +23,11 @@ func (s *nodeSummary) printHistory(b *strings.Builder) {
 		fmt.Fprintf(b, "history: off, because %s\n", config.OneLine(h.Reason))
 		return
 	}
-	fmt.Fprintf(b, "history: %s of at most %s", disk.Size(h.Bytes), bytesize.Format(h.MaxBytes))
+	if slices.ContainsFunc(h.Sources, func(s statusapi.Source) bool { return s.Unknown }) {
+		b.WriteString("history: size unknown")
+	} else {
+		fmt.Fprintf(b, "history: %s of at most %s", disk.Size(h.Bytes), bytesize.Format(h.MaxBytes))
+	}
 	if h.Location != "" {
 		fmt.Fprintf(b, ", in %s", config.OneLine(h.Location))
 	}

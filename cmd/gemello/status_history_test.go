@@ -19,16 +19,19 @@ func TestStatusPrintsTheHistory(t *testing.T) {
   devices: gap from 2030-01-02T00:00:00Z to 2030-01-03T00:00:00Z, where records may be missing
   new: kept for 1h, no files yet, lag 0
   new: the history began again at 2030-01-04T00:00:00Z, because its earlier files were not at history.location
-  t: kept for 365d, state unknown
-  t: the history is waiting: no route to host
-    what to do: repair the network
 `: {
 			Enabled: true, Location: "s3://b/p", Bytes: 9 << 20, MaxBytes: 10 << 20,
 			Sources: []statusapi.Source{
 				{Source: "devices", Keep: "30d", From: day(1), To: day(5), Files: 2, Bytes: 9 << 20, Rows: 7, Lag: 3, Shortened: true, Gaps: []statusapi.Gap{{From: day(2), To: day(3)}}},
 				{Source: "new", Keep: "1h", Restarted: day(4)},
-				{Source: "t", Keep: "365d", Unknown: true},
 			},
+		},
+		`history: size unknown
+  t: kept for 365d, state unknown
+  t: the history is waiting: no route to host
+    what to do: repair the network
+`: {
+			Enabled: true, Sources: []statusapi.Source{{Source: "t", Keep: "365d", Unknown: true}},
 			Problems: []statusapi.Problem{{Source: "t", Message: "the history is waiting", Detail: "no route to host", Next: "repair the network"}},
 		},
 	} {

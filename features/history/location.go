@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -52,7 +53,18 @@ func openLocation(p *hub.Parts, scratch string) (destination.Store, error) {
 			return nil, p.Config.Bad("history.location", h.Location, "a folder that only the history uses", "use "+p.Data.Join(datadir.HistoryDir))
 		}
 	}
-	return destination.NewFolder(destination.FolderOptions{Root: dir, Setting: "history.location", Disk: diskLimits(p)}), nil
+	o := destination.FolderOptions{Root: dir, Setting: "history.location", Disk: diskLimits(p)}
+	if isWithin(dir, p.Data.Path) {
+		// A write would create a removed data directory again, and no node accepts a data directory that
+		// has only a history.
+		o.CheckShared = func(context.Context) error {
+			if _, err := os.Stat(p.Data.Join(datadir.FormatFile)); err != nil {
+				return fmt.Errorf("cannot find the data directory: %w", err)
+			}
+			return nil
+		}
+	}
+	return destination.NewFolder(o), nil
 }
 
 // diskLimits make the history stop while the disk still has room for the log.
