@@ -34,6 +34,15 @@ func StartNode(ctx context.Context, binary, parent, host string, args ...string)
 	return &Node{MQTT: p.mqtt, Kafka: p.info.Kafka, Stop: stop, process: p}, nil
 }
 
+// StartNodeIn is like StartNode, but the node keeps its data in dir, and Stop leaves the data there.
+func StartNodeIn(ctx context.Context, binary, dir, host string, args ...string) (*Node, error) {
+	p, err := startNode(ctx, binary, dir, host, args...)
+	if err != nil {
+		return nil, err
+	}
+	return &Node{MQTT: p.mqtt, Kafka: p.info.Kafka, Stop: p.stop, process: p}, nil
+}
+
 // StartConfinedNode is like StartNode, but the node runs in a control group of Linux, so the kernel
 // kills the node if it needs more than limit bytes of memory.
 func StartConfinedNode(ctx context.Context, limit int64, binary, parent, host string, args ...string) (*Node, error) {

@@ -21,7 +21,8 @@ func newBenchCmd(a *app) *cobra.Command {
 		a.newBenchHoppingCmd(), a.newBenchMQTTCmd(), a.newBenchAMQPCmd(), a.newBenchEventsCmd(), a.newBenchIdleCmd(), a.newBenchLogCmd(), a.newBenchLogSizeCmd(),
 		a.newBenchOverlapCmd(), a.newBenchMemoryCmd(), a.newBenchIsolationCmd(), a.newBenchBackfillCmd(), a.newBenchTwinCmd(), a.newBenchMethodsCmd(),
 		a.newBenchActionCmd(), a.newBenchRegistryCmd(), a.newBenchFloodCmd(), a.newBenchQueryCmd(), a.newBenchFleetCmd(), a.newBenchTakeoverCmd(), a.newBenchClusterCmd(),
-		a.newBenchSinksCmd(), a.newBenchNEXMarkCmd(), a.newBenchOperatorsCmd(), a.newBenchEverydayCmd(), a.newBenchStormCmd(), a.newBenchScaleCmd())
+		a.newBenchSinksCmd(), a.newBenchNEXMarkCmd(), a.newBenchOperatorsCmd(), a.newBenchEverydayCmd(), a.newBenchStormCmd(), a.newBenchScaleCmd(),
+		a.newBenchHistoryCmd())
 }
 
 func (a *app) newBenchHoppingCmd() *cobra.Command {

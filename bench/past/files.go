@@ -1,0 +1,58 @@
+package past
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/bench"
+	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/persistence/destination"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/manifest"
+	"github.com/gemello/gemello/persistence/history/recorder"
+)
+
+// finishedDays matches the files that other programs may read, within the history's location.
+const finishedDays = "devices/date=*/*.parquet"
+
+// maxBytes is the default of history.max_bytes, on which the size of a merged file depends.
+const maxBytes = 10 << 30
+
+// startNode starts the hub's only node with the history that writeFiles has written.
+func (r *run) startNode(ctx context.Context) (*bench.Node, error) {
+	return r.startWith(ctx, "--history.location", r.location, "--history.keep", fmt.Sprintf("%dd", r.Days+2))
+}
+
+func (r *run) startWith(ctx context.Context, args ...string) (*bench.Node, error) {
+	return bench.StartNodeIn(ctx, r.Binary, r.dir, r.Host, slices.Concat(args, r.ServeArgs)...)
+}
+
+// writeFiles creates a hub, and gives it a history with the fleet's readings. It returns the size of
+// everything at the history's location.
+func (r *run) writeFiles(ctx context.Context) (size int64, err error) {
+	n, err := r.startWith(ctx, "--history.location", "off")
+	if err != nil {
+		return 0, err
+	}
+	n.Stop()
+	hubID, err := os.ReadFile(filepath.Join(r.dir, "data", datadir.HubIDFile))
+	if err != nil {
+		return 0, err
+	}
+	folder := destination.NewFolder(destination.FolderOptions{Root: r.location})
+	defer folder.Close()
+	o := recorder.Options{Store: manifest.NewStore(folder, strings.TrimSpace(string(hubID))), MaxBytes: maxBytes}
+	if err := cmp.Or(recorder.Import(ctx, o, history.Devices, r.fleet.rows(ctx)), ctx.Err()); err != nil {
+		return 0, err
+	}
+	files, err := folder.List(ctx, "")
+	for _, f := range files {
+		size += f.Size
+	}
+	return size, err
+}

@@ -1,0 +1,108 @@
+package past
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
+)
+
+const (
+	dayMillis  = 24 * 60 * 60 * 1000
+	partitions = 8
+	// firstSeq gives every sequence number eight digits, so that a reading has about 100 bytes.
+	firstSeq = 10_000_000
+)
+
+// fleet generates the readings of devices that send at a steady pace, and remembers what the answers
+// must be. Each measured value is random within a wide range, which compresses worse than the slowly
+// changing values of real sensors.
+type fleet struct {
+	devices, days int
+	each          int       // readings of each device
+	start         time.Time // midnight before the first reading
+
+	bodyBytes int64
+	hottest   []int // by device, in hundredths of a degree
+}
+
+func newFleet(o *Options, now time.Time) *fleet {
+	return &fleet{
+		devices: o.Devices, days: o.Days, each: o.Readings / o.Devices, hottest: make([]int, o.Devices),
+		start: now.UTC().Truncate(24*time.Hour).AddDate(0, 0, -o.Days),
+	}
+}
+
+func (f *fleet) readings() int64 { return int64(f.each) * int64(f.devices) }
+
+func deviceID(i int) string { return fmt.Sprintf("sensor-%07d", i) }
+
+// rows yields all readings in the order of their arrival, and stops when ctx ends. The devices take
+// turns, and each message is a little late at random.
+func (f *fleet) rows(ctx context.Context) iter.Seq[*history.Row] {
+	keys, places := make([][]byte, f.devices), make([]int32, f.devices)
+	for i := range keys {
+		keys[i] = []byte(deviceID(i))
+		places[i] = eventlog.Partition(keys[i], partitions)
+	}
+	return func(yield func(*history.Row) bool) {
+		random, spacing := rand.New(rand.NewPCG(1, 1)), float64(f.days)*dayMillis/float64(f.readings())
+		var offsets [partitions]int64
+		var row history.Row
+		for n := 0; n < f.each && ctx.Err() == nil; n++ {
+			for device := range f.devices {
+				row.Key, row.Partition, row.Offset = keys[device], places[device], offsets[places[device]]
+				row.Time = f.start.UnixMilli() + int64((float64(n)*float64(f.devices)+float64(device)+random.Float64())*spacing)
+				offsets[row.Partition]++
+				temperature := 1000 + device*7919%3000 + random.IntN(2000) // each device has its own climate
+				b := appendFixed(append(row.Body[:0], `{"temperature":`...), temperature, 100)
+				b = appendFixed(append(b, `,"humidity":`...), 3000+random.IntN(4000), 100)
+				b = appendFixed(append(b, `,"pressure":`...), 10_000+random.IntN(500), 10)
+				b = strconv.AppendInt(append(b, `,"seq":`...), int64(firstSeq+n), 10)
+				row.Body = append(b, `,"state":"measuring","ok":true}`...)
+				f.hottest[device], f.bodyBytes = max(f.hottest[device], temperature), f.bodyBytes+int64(len(row.Body))
+				if !yield(&row) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// appendFixed appends value/scale with as many decimals as scale, a power of ten, has zeros.
+func appendFixed(b []byte, value, scale int) []byte {
+	b = strconv.AppendInt(b, int64(value/scale), 10)
+	point := len(b)
+	b = strconv.AppendInt(b, int64(scale+value%scale), 10)
+	b[point] = '.'
+	return b
+}
+
+// hot is a row of the query for the hottest devices.
+type hot struct {
+	DeviceID string  `json:"deviceId"`
+	Hottest  float64 `json:"hottest"`
+}
+
+// checkHottest accepts any order of the devices that are equally hot.
+func (f *fleet) checkHottest(rows []hot) error {
+	want := slices.SortedFunc(slices.Values(f.hottest), func(a, b int) int { return cmp.Compare(b, a) })[:min(10, f.devices)]
+	if len(rows) != len(want) {
+		return fmt.Errorf("the query returned %d rows instead of %d", len(rows), len(want))
+	}
+	for i, row := range rows {
+		var device int
+		_, err := fmt.Sscanf(row.DeviceID, "sensor-%d", &device)
+		if err != nil || device >= f.devices || f.hottest[device] != want[i] || row.Hottest != float64(want[i])/100 {
+			return fmt.Errorf("row %d of the query is %+v, but should be a device with the temperature %g", i+1, row, float64(want[i])/100)
+		}
+	}
+	return nil
+}
