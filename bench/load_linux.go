@@ -36,6 +36,7 @@ type loadClient struct {
 // loadResult is what one run measured.
 type loadResult struct {
 	acked   int64
+	total   int64 // acknowledged in the whole run, with its warm-up
 	elapsed time.Duration
 	cpu     time.Duration // of the generator's thread
 	lat     latencies     // from write to PUBACK
@@ -166,6 +167,7 @@ func (l *mqttLoad) run(warm, measured time.Duration) (*loadResult, error) {
 			if err != nil {
 				return nil, err
 			}
+			r.total += int64(acked)
 			if stopping {
 				open -= acked
 			} else {

@@ -25,6 +25,7 @@ type MQTTOptions struct {
 	Warm        time.Duration
 	Measured    time.Duration // of a round; 0: 10 s
 	Peer        bool          // also mosquitto
+	Baseline    string        // another gemello binary to measure; empty: none
 	Floor       bool          // only the generator against a server that acknowledges at once
 	ServeArgs   []string      // further flags for gemello serve
 }

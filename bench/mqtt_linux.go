@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -13,32 +14,36 @@ import (
 func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 	o = o.ensureDefaults()
 	if o.Floor {
-		return mqttFloor(&o, out)
+		return mqttFloor(ctx, &o, out)
 	}
-	node, dir, end, err := freshNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
+	own, dir, end, err := o.startTarget(ctx, "gemello", o.Binary, o.ServeArgs)
 	if err != nil {
 		return err
 	}
 	defer end()
-	clients, err := node.createDevices(ctx, "bench", o.Connections)
-	if err != nil {
-		return err
-	}
-	targets := []target{{name: "gemello", addr: node.mqtt, process: node.process, clients: clients}}
+	targets := []target{own}
 	if o.Peer {
 		peer, addr, err := startMosquitto(ctx, dir, o.Host, "")
 		if err != nil {
 			return err
 		}
 		defer peer.stop()
-		targets = append(targets, target{name: "mosquitto", addr: addr, process: peer, clients: clients})
+		targets = append(targets, target{name: "mosquitto", addr: addr, process: peer, clients: own.clients})
+	}
+	if o.Baseline != "" {
+		baseline, _, end, err := o.startTarget(ctx, "baseline", o.Baseline, nil)
+		if err != nil {
+			return err
+		}
+		defer end()
+		targets = append(targets, baseline)
 	}
 	for range o.Rounds {
 		for i := range targets {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			if err := targets[i].round(&o, out); err != nil {
+			if err := targets[i].round(ctx, &o, out); err != nil {
 				return fmt.Errorf("%s: %w", targets[i].name, err)
 			}
 		}
@@ -55,7 +60,23 @@ func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 		fmt.Fprintf(out, "REPORT\tgemello_msgs_s=%.0f\tmosquitto_msgs_s=%.0f\tratio=%.3f\n",
 			median(targets[0].rates), median(targets[1].rates), median(targets[0].rates)/median(targets[1].rates))
 	}
+	if o.Baseline != "" {
+		fmt.Fprintf(out, "REPORT\tcpu_vs_baseline=%.2f\n", median(targets[0].costs)/median(targets[len(targets)-1].costs))
+	}
 	return nil
+}
+
+// startTarget starts a node and creates its devices. Unless it fails, the caller calls end.
+func (o *MQTTOptions) startTarget(ctx context.Context, name, binary string, args []string) (t target, dir string, end func(), err error) {
+	node, dir, end, err := freshNode(ctx, binary, o.Dir, o.Host, args...)
+	if err != nil {
+		return t, "", nil, err
+	}
+	t = target{name: name, addr: node.mqtt, process: node.process, node: node}
+	if t.clients, err = node.createDevices(ctx, "bench", o.Connections); err != nil {
+		end()
+	}
+	return t, dir, end, err
 }
 
 // target is a server under load.
@@ -63,12 +84,14 @@ type target struct {
 	name    string
 	addr    string
 	process *process
+	node    *nodeProcess // nil unless the server is gemello
 	clients []mqttClient
 	rates   []float64
+	costs   []float64 // CPU microseconds per message, until the server has finished all work for it
 }
 
 // round measures throughput once, after the server has come to rest.
-func (t *target) round(o *MQTTOptions, out io.Writer) error {
+func (t *target) round(ctx context.Context, o *MQTTOptions, out io.Writer) error {
 	load, err := openLoad(t.addr, t.clients, o.Window, payload(o.Payload))
 	if err != nil {
 		return err
@@ -82,10 +105,16 @@ func (t *target) round(o *MQTTOptions, out io.Writer) error {
 	// The server's time is taken over the whole round, warm-up included: its
 	// clock ticks are coarse.
 	cpu := (t.cpu() - before).Seconds() / time.Since(began).Seconds()
-	t.rates = append(t.rates, r.rate())
+	if t.node != nil {
+		if err := errors.Join(t.node.rest(ctx), t.node.mergeHistory(ctx)); err != nil {
+			return err
+		}
+	}
+	cost := micros(t.cpu()-before) / float64(r.total)
+	t.rates, t.costs = append(t.rates, r.rate()), append(t.costs, cost)
 	report(out, fmt.Sprintf("MQTTPublish/server=%s/conns=%d/window=%d", t.name, len(t.clients), o.Window), r.acked,
 		1e9/r.rate(), "ns/op", r.rate(), "msgs/s",
-		cpu, "server-cpus", r.cpu.Seconds()/r.elapsed.Seconds(), "generator-cpus",
+		cpu, "server-cpus", cost, "server-cpu-µs/msg", r.cpu.Seconds()/r.elapsed.Seconds(), "generator-cpus",
 		micros(r.lat.quantile(0.5)), "p50-µs", micros(r.lat.quantile(0.99)), "p99-µs")
 	return nil
 }
@@ -113,7 +142,7 @@ func (t *target) single(o *MQTTOptions, out io.Writer) error {
 	return nil
 }
 
-func mqttFloor(o *MQTTOptions, out io.Writer) error {
+func mqttFloor(ctx context.Context, o *MQTTOptions, out io.Writer) error {
 	s, err := startAckServer()
 	if err != nil {
 		return err
@@ -125,7 +154,7 @@ func mqttFloor(o *MQTTOptions, out io.Writer) error {
 		t.clients = append(t.clients, mqttClient{id: id, topic: "devices/" + id + "/messages/events/"})
 	}
 	for range o.Rounds {
-		if err := t.round(o, out); err != nil {
+		if err := t.round(ctx, o, out); err != nil {
 			return err
 		}
 	}

@@ -67,14 +67,14 @@ func (r *twinRun) round(ctx context.Context) error {
 	if err := r.node.rest(ctx); err != nil {
 		return err
 	}
-	if err := r.telemetry.round(&asMQTT, r.out); err != nil {
+	if err := r.telemetry.round(ctx, &asMQTT, r.out); err != nil {
 		return fmt.Errorf("telemetry: %w", err)
 	}
 	asMQTT.Window = r.o.Window
 	if err := r.node.rest(ctx); err != nil {
 		return err
 	}
-	if err := r.same.round(&asMQTT, r.out); err != nil {
+	if err := r.same.round(ctx, &asMQTT, r.out); err != nil {
 		return fmt.Errorf("cannot measure telemetry throughput on the twin benchmark's connections: %w", err)
 	}
 	if err := r.node.rest(ctx); err != nil {

@@ -15,6 +15,7 @@ type result struct {
 	load          *phase
 	elapsed       time.Duration
 	before, after bench.Usage
+	merging       time.Duration    // the CPU time that the history needed afterwards
 	alarms        *bench.Latencies // nil if alarms were not measured
 	alarmLoad     *phase           // the load during the alarms, or nil
 }
@@ -23,7 +24,7 @@ func (r *result) perSecond(amount float64) float64 { return amount / r.elapsed.S
 
 // cpuPercent returns the CPU time as a share of one core.
 func (r *result) cpuPercent() float64 {
-	return 100 * r.perSecond((r.after.CPU - r.before.CPU).Seconds())
+	return 100 * r.perSecond((r.after.CPU - r.before.CPU + r.merging).Seconds())
 }
 
 func (r *result) written() float64 { return float64(r.after.Written - r.before.Written) }

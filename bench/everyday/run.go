@@ -134,6 +134,11 @@ func (o *Options) measureNode(ctx context.Context, binary string, args []string,
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
+	before := node.CPU()
+	if err := node.MergeHistory(ctx); err != nil {
+		return nil, err
+	}
+	r.merging = node.CPU() - before
 	if rate > 0 && o.Alarms > 0 {
 		if r.alarms, r.alarmLoad, err = timeAlarms(ctx, node, f, o.Alarms); err != nil {
 			return nil, err
