@@ -93,7 +93,7 @@ func (r *run) setUp(ctx context.Context) error {
 	if r.o.Fault != "" {
 		flags = append(flags, "--break", r.o.Fault)
 	}
-	if err := r.hub.Start(ctx, r.nodes, flags...); err != nil {
+	if err := r.hub.Launch(ctx, r.nodes, flags...); err != nil {
 		return err
 	}
 	for i := range devices + modules {

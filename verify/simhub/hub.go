@@ -67,7 +67,16 @@ func NewNode(o *verify.Options, name string, args ...string) *Node {
 }
 
 // Start starts the hub with a number of nodes, and waits until its partitions have settled.
-func (h *Hub) Start(ctx context.Context, nodes int, flags ...string) (err error) {
+func (h *Hub) Start(ctx context.Context, nodes int, flags ...string) error {
+	if err := h.Launch(ctx, nodes, flags...); err != nil {
+		return err
+	}
+	return h.Settle(ctx)
+}
+
+// Launch is like Start, but returns when the nodes are ready. A cluster may need another half
+// minute to spread its partitions.
+func (h *Hub) Launch(ctx context.Context, nodes int, flags ...string) (err error) {
 	keyFile, key := filepath.Join(h.Options.Dir, h.Name+".key"), make([]byte, config.HubKeyBytes)
 	rand.Read(key)
 	if err := os.WriteFile(keyFile, key, 0o600); err != nil {
@@ -110,7 +119,7 @@ func (h *Hub) Start(ctx context.Context, nodes int, flags ...string) (err error)
 		}
 		h.TLS.RootCAs.AppendCertsFromPEM(ca)
 	}
-	return h.Settle(ctx)
+	return nil
 }
 
 // StartNodes starts the nodes that are down, and waits until they are ready.
