@@ -36,7 +36,7 @@ func (s *spool) add(row []byte) error {
 		return nil
 	}
 	if s.written+int64(len(s.buffer)) > s.limit {
-		return fmt.Errorf("the result is larger than the %s of disk space that the node has for it; select fewer rows, or use gemello sql --format jsonl, which has no such limit%.0w",
+		return fmt.Errorf("the result is larger than the %s that the node has room for; select fewer rows, free some disk space, or use gemello sql --format jsonl, which has no such limit%.0w",
 			disk.Size(s.limit+spoolMemory), rest.ErrQueryLimit)
 	}
 	if s.file == nil {

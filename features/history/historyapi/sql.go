@@ -12,6 +12,8 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/budget"
+	"github.com/gemello/gemello/internal/spelling"
+	"github.com/gemello/gemello/internal/topicname"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/encode"
@@ -128,6 +130,9 @@ func (h *handler) permitSource(c *rest.Call, source string) error {
 	if source == history.Devices {
 		return h.admin.Permit(c, users.ReadHub)
 	}
+	if err := topicname.Check(source); err != nil {
+		return fmt.Errorf("%w: invalid topic name %.40q: %w; a topic name must have %s", rest.ErrSQL, source, err, topicname.Allowed)
+	}
 	if err := h.admin.Permit(c, users.ReadTopics, source); err != nil {
 		return err
 	}
@@ -152,6 +157,9 @@ func (r permittedReader) Open(ctx context.Context, source string, f history.Filt
 	s, err := r.h.Reader.Open(ctx, source, f)
 	// The topic is not looked up first, because after a restore it may have a history but no log.
 	if errors.Is(err, eventlog.ErrNoTopic) {
+		if hint := spelling.DidYouMean(source, []string{history.Devices}); hint != "" {
+			return nil, fmt.Errorf("%w: topic %q does not exist%s", device.ErrNoObject, source, hint)
+		}
 		err = cmp.Or(r.h.FindTopic(ctx, source), err)
 	}
 	return s, err

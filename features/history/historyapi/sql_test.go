@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -125,11 +126,13 @@ func TestBadQueriesAreRefused(t *testing.T) {
 	b := newBench(t, fleet())
 	apitest.Expect(t, b.sql("SELECT t\nFROM devices WHERE t >", ""), 400, `"line":2`, `"column":`)
 	apitest.Expect(t, b.sql("SELECT * FROM missing", ""), 404, "missing", "did you mean")
+	apitest.Expect(t, b.sql("SELECT * FROM device", ""), 404, "did you mean", "devices")
+	apitest.Expect(t, b.sql("SELECT * FROM [a b]", ""), 400, "invalid topic name")
 	for _, more := range []string{`,"from":"noon"`, `,"from":1893585580`, `,"to":true`, `,"from":"1h","to":"2h"`, `,"format":"xml"`, `,"limit":-1`, `,"limit":"1"`, `,"query":" "`} {
 		apitest.WantAdminError(t, b.sql(hottest, more), 400, "ArgumentInvalid")
 	}
 	apitest.WantAdminError(t, b.sql(strings.Repeat(" ", maxSQLBody), ""), 413, "MessageTooLarge")
-	if b.counted("invalid") != 11 {
+	if b.counted("invalid") != 13 {
 		t.Errorf("%v invalid queries were counted", b.counted("invalid"))
 	}
 }
@@ -197,6 +200,17 @@ func TestAPlainClientGetsTheWholeResultOrAnError(t *testing.T) {
 	w := b.sql(all, `,"skipDamaged":true,"format":"jsonl"`, "Accept", export.FramesType)
 	if status, err := export.ReadFrames(w.Body, new(bytes.Buffer), func(float64) {}); err != nil || status.Rows != count {
 		t.Errorf("JSON lines in frames need no disk, but gave %+v, %v", status, err)
+	}
+}
+
+func TestALocationThatIsDownIsNotCalledDamaged(t *testing.T) {
+	part := fleet()
+	part.before = func(context.Context) error {
+		return &history.FileError{Name: "s3://bucket/day.parquet", Err: errors.New("connection refused")}
+	}
+	b := newBench(t, part)
+	for _, w := range []*httptest.ResponseRecorder{b.sql(hottest, ""), b.Call("GET", "/api/v1/devices/a/history", "")} {
+		apitest.Expect(t, w, 503, "s3://bucket/day.parquet", "try again", "!backup")
 	}
 }
 
