@@ -98,7 +98,7 @@ export function fieldPlots(ctx, zoom) {
       const names = [...readings.fields.keys()];
       const on = fields.map((f) => f.name);
       return [
-        names.length > fields.length || names.length > DEFAULT_CHARTS
+        chosen || names.length > fields.length || names.length > DEFAULT_CHARTS
           ? h(
               'div',
               { class: 'fields', role: 'group', 'aria-label': 'Fields to chart' },

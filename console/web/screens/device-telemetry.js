@@ -77,12 +77,15 @@ export function telemetry(ctx, arrived) {
     );
   }
 
+  /** If the charts have named damaged files, a download skips them too, and names them again. */
+  const skippedFiles = () => readings.warnings.some((w) => w.code === 'skippedFile');
+
   /** Says why there is no chart, and leads to the device's last messages. */
   function nothing() {
     if (readings.messages) return 'These messages have no numeric fields to chart.';
     const last = ctx.lastMessage();
     const words = range.name
-      ? 'No telemetry in this time range.'
+      ? `No telemetry in this time range${skippedFiles() ? ' could be read' : ''}.`
       : 'No recent telemetry from this device was found in the log.';
     if (!last) return words;
     const click = () => change(fixed(last - 24 * HOUR, Math.min(last + HOUR, now() + 1000)));
@@ -108,7 +111,7 @@ export function telemetry(ctx, arrived) {
   }
 
   function messages() {
-    const { newest, messages: all, span, warnings } = readings;
+    const { newest, messages: all, span } = readings;
     const item = (/** @type {import('./device-readings.js').Message} */ m) =>
       h(
         'li',
@@ -116,8 +119,6 @@ export function telemetry(ctx, arrived) {
         time(m.time),
         h('code', {}, m.encoding && h('small', {}, 'Binary, as Base64: '), m.text || '(empty)'),
       );
-    // The user has been told about the damaged files, and the download names them again.
-    const skipDamaged = warnings.some((w) => w.code === 'skippedFile');
     const wanted = () => (range.name ? spanOf(range) : span);
     return [
       h(
@@ -130,7 +131,7 @@ export function telemetry(ctx, arrived) {
             ? `Newest ${newest.length} of ${count(all)} messages`
             : counted(all, 'message'),
         ),
-        hasHistory && download.controls(wanted, skipDamaged),
+        hasHistory && download.controls(wanted, skippedFiles()),
       ),
       download.problem(),
       h(

@@ -40,7 +40,7 @@ test('the warmest device is found by sorting, and its last hour is downloaded', 
   await n.call('PUT', 'devices/attic', {});
   const page = await visit('#/devices', {}, n);
   await listed(page, 'attic', 'cellar', 'hall', 'oven');
-  await heading(page, 'temperature').click();
+  await heading(page, /^temperature$/).click();
   await listed(page, 'oven', 'hall', 'cellar', 'attic');
   await page.getByRole('row', { name: /oven.*100\.5/ }).waitFor();
 
@@ -232,8 +232,14 @@ test('connections and twin changes can be listed alone', async (t) => {
 
 test('the demo’s readings are shown without any setup, also on a phone', async () => {
   const page = await visit('#/devices', { width: 390 });
-  await heading(page, 'temperature').click();
+  await heading(page, /^temperature$/).click();
   await page.locator('.rows .body .chosen').first().getByText(/\d/).waitFor();
   await go(page, '#/devices/demo-0001');
   await page.getByRole('rowheader', { name: 'temperature' }).first().waitFor();
+});
+
+test('the column that sorts the list is shown, even if it is not a default column', async () => {
+  const page = await visit('#/devices?sort=properties.desired.targetTemperature');
+  await heading(page, /^temperature$/).waitFor();
+  equal(await page.locator('[aria-sort]').innerText(), 'targetTemperature');
 });
