@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strings"
 	"sync"
 
@@ -84,6 +85,26 @@ func (s *Store) Load(ctx context.Context, source string) (m *Manifest, newest st
 		return nil, "", &history.FileError{Name: s.Locate(source, newest), Err: err}
 	}
 	return m, newest, nil
+}
+
+// CheckEmpty is for a source for which Load found no manifest. It returns a [*history.FileError] if
+// the source has files whose names begin with a prefix, because the manifests were then lost.
+func (s *Store) CheckEmpty(ctx context.Context, source, prefix string) error {
+	listed, err := s.files.List(ctx, Folder(source)+prefix)
+	hasFiles := slices.ContainsFunc(listed, func(f destination.Info) bool {
+		_, ok := ParseFileName(strings.TrimPrefix(f.Name, Folder(source)))
+		return ok
+	})
+	if err == nil && hasFiles {
+		var names []string // the history may have begun since Load
+		if names, err = s.Names(ctx, source); err == nil && len(names) == 0 {
+			err = fmt.Errorf("%s has history files but no manifest; restore its folder _manifests, or move the files away to begin a new history", s.Locate(source, ""))
+		}
+	}
+	if err != nil {
+		return &history.FileError{Name: s.Locate(source, manifestFolder), Err: err}
+	}
+	return nil
 }
 
 func (s *Store) read(ctx context.Context, source, name string) (*Manifest, error) {

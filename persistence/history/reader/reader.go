@@ -158,6 +158,9 @@ func (q *query) loadManifest(ctx context.Context) (*manifest.Manifest, error) {
 	ctx, cancel := context.WithTimeout(ctx, manifestTimeout)
 	defer cancel()
 	m, _, err := q.o.Store.Load(ctx, q.source)
+	if m == nil && err == nil {
+		return nil, q.o.Store.CheckEmpty(ctx, q.source, "")
+	}
 	if m == nil || len(m.Positions) == 0 && len(m.Files) == 0 {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history/logsource"
@@ -101,16 +100,17 @@ func (s *session) takeOver(ctx context.Context, last entry, why purpose) error {
 // and warns. Should the old files come back, the next session continues from their manifest.
 func (s *session) beginAtEmptyLocation(ctx context.Context, m *manifest.Manifest, last entry, now int64) error {
 	store := s.o.Store
-	files, err := store.Files().List(ctx, manifest.Folder(s.source)+"date=")
-	if err != nil {
+	knownLocation := last.Location == store.Files().Locate("")
+	prefix := ""
+	if knownLocation || last.Number > 0 && last.Location == "" {
+		// The last session may have stored recent files here before it noticed the loss. The ledger
+		// names no location if that session had committed no files.
+		prefix = "date="
+	}
+	if err := store.CheckEmpty(ctx, s.source, prefix); err != nil {
 		return err
 	}
-	for _, f := range files {
-		if _, ok := manifest.ParseFileName(strings.TrimPrefix(f.Name, manifest.Folder(s.source))); ok {
-			return fmt.Errorf("%s has history files but no manifest; restore its folder _manifests, or move the files away to begin a new history", store.Locate(s.source, ""))
-		}
-	}
-	if last.Location == store.Files().Locate("") {
+	if knownLocation {
 		m.Restarted = now
 		s.o.Logger.Warn("the files of the history have disappeared, so the history begins again with the records in the log; check that the location is mounted",
 			"location", store.Locate(s.source, ""))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/nodetime"
+	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/disk"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/manifest"
@@ -173,6 +174,48 @@ func TestAnUnmountedLocationWarnsAndIsContinuedWhenItReturns(t *testing.T) {
 
 	must(t, os.RemoveAll(filepath.Join(r.dir, "devices", "_manifests")))
 	wantError(t, r.node().work(), "has history files but no manifest")
+}
+
+func TestFilesWithoutAManifestAreKeptAndReported(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 2)
+	r.send(10)
+	r.node().mustWork()
+	r.trim(deviceLog)
+	// The operator moves a history that has no finished day, and leaves out the manifests.
+	moved := filepath.Join(t.TempDir(), "moved")
+	must(t, os.Rename(r.dir, moved))
+	r.dir, r.files = moved, destination.NewFolder(destination.FolderOptions{Root: moved})
+	manifests, away := filepath.Join(moved, "devices", "_manifests"), filepath.Join(t.TempDir(), "away")
+	must(t, os.Rename(manifests, away))
+
+	r.pass(time.Minute)
+	n := r.node()
+	s := n.open(history.Devices, everything)
+	defer s.Close()
+	_, err := bodies(t.Context(), s)
+	wantError(t, err, "has history files but no manifest")
+	wantError(t, n.work(), "has history files but no manifest")
+
+	must(t, os.Rename(away, manifests))
+	r.pass(time.Minute)
+	n.mustWork()
+	n.wantAll()
+}
+
+func TestALocationThatIsEmptiedBeforeItsFirstFileBeginsAgain(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	n := r.node()
+	n.mustWork()
+	must(t, os.RemoveAll(filepath.Join(r.dir, "devices")))
+	r.send(10)
+	if err := n.work(); !errors.Is(err, errSuperseded) {
+		t.Fatal(err)
+	}
+	n.mustWork()
+	r.trim(deviceLog)
+	n.wantAll()
 }
 
 func TestALocationThatReturnsDuringACommitKeepsItsHistory(t *testing.T) {
