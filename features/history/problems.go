@@ -13,7 +13,7 @@ import (
 
 // failure describes an error that keeps the history of a source from being written or read.
 func failure(source string, err error) statusapi.Problem {
-	if errors.Is(err, disk.ErrFull) {
+	if errors.Is(err, disk.ErrFull) || disk.IsFull(err) {
 		return statusapi.Problem{
 			Code: statusapi.DiskFull, Source: source, Detail: err.Error(),
 			Message: "the history is waiting for free disk space", Next: "free some space, or lower history.max_bytes or files.keep_free",
