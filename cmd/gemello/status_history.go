@@ -61,7 +61,7 @@ func printHistorySource(b *strings.Builder, s *statusapi.Source) {
 	case s.Files == 0:
 		fmt.Fprintf(b, "no files yet, lag %d\n", s.Lag)
 	default:
-		fmt.Fprintf(b, "%d rows in %s from %s to %s, lag %d\n", s.Rows, disk.Size(s.Bytes), format(s.From), format(s.To), s.Lag)
+		fmt.Fprintf(b, "%s in %s from %s to %s, lag %d\n", plural(s.Rows, "row"), disk.Size(s.Bytes), format(s.From), format(s.To), s.Lag)
 	}
 	if s.Shortened {
 		fmt.Fprintf(b, "  %s: the history is shorter than %s, because it has reached history.max_bytes\n", name, setting)

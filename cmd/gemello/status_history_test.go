@@ -14,7 +14,7 @@ func TestStatusPrintsTheHistory(t *testing.T) {
 		"": nil,
 		"history: off, because history.location is off\n": {Reason: "history.location is off"},
 		`history: 9 MiB of at most 10MiB, in s3://b/p
-  devices: kept for 30d, 7 rows in 9 MiB from 2030-01-01T00:00:00Z to 2030-01-05T00:00:00Z, lag 3
+  devices: kept for 30d, 1 row in 9 MiB from 2030-01-01T00:00:00Z to 2030-01-05T00:00:00Z, lag 3
   devices: the history is shorter than history.keep, because it has reached history.max_bytes
   devices: gap from 2030-01-02T00:00:00Z to 2030-01-03T00:00:00Z, where records may be missing
   new: kept for 1h, no files yet, lag 0
@@ -22,7 +22,7 @@ func TestStatusPrintsTheHistory(t *testing.T) {
 `: {
 			Enabled: true, Location: "s3://b/p", Bytes: 9 << 20, MaxBytes: 10 << 20,
 			Sources: []statusapi.Source{
-				{Source: "devices", Keep: "30d", From: day(1), To: day(5), Files: 2, Bytes: 9 << 20, Rows: 7, Lag: 3, Shortened: true, Gaps: []statusapi.Gap{{From: day(2), To: day(3)}}},
+				{Source: "devices", Keep: "30d", From: day(1), To: day(5), Files: 1, Bytes: 9 << 20, Rows: 1, Lag: 3, Shortened: true, Gaps: []statusapi.Gap{{From: day(2), To: day(3)}}},
 				{Source: "new", Keep: "1h", Restarted: day(4)},
 			},
 		},
