@@ -2,8 +2,11 @@ package historyapi
 
 import (
 	"bufio"
+	"bytes"
+	"encoding/json"
 	"io"
 	"strconv"
+	"unicode/utf8"
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -39,7 +42,7 @@ func (m messageLines) Close() error { return m.w.Flush() }
 
 // appendMessage appends the line of a message.
 func appendMessage(b []byte, row *history.Row) []byte {
-	body := row.Body
+	body := withoutPadding(row.Body)
 	if body == nil {
 		body = []byte{} // an empty message is empty text, and not the JSON value null
 	}
@@ -56,6 +59,16 @@ func appendMessage(b []byte, row *history.Row) []byte {
 		b = append(append(b, `,"properties":`...), row.Properties...)
 	}
 	return append(b, "}\n"...)
+}
+
+// withoutPadding removes a byte order mark and trailing zero bytes from a JSON object or array, as
+// queries and latest values do. Firmware in C often sends the zero byte that ends its string.
+func withoutPadding(body []byte) []byte {
+	text := bytes.TrimRight(bytes.TrimPrefix(body, []byte("\uFEFF")), "\x00")
+	if len(text) == len(body) || len(text) == 0 || text[0] != '{' && text[0] != '[' || !utf8.Valid(text) || !json.Valid(text) {
+		return body
+	}
+	return text
 }
 
 // messageTable writes CSV or Parquet with a column for each field.
@@ -81,7 +94,7 @@ func (s *messageSplitter) split(row *history.Row) []rows.Member {
 		{Key: "iothub-enqueuedtime", Value: s.time},
 		{Key: "topic", Value: mqttTopic(row)},
 	}
-	fields, _ := s.splitter.Split(row.Body, rows.SenderOf(headers[:])) // every message of a device has a row
+	fields, _ := s.splitter.Split(withoutPadding(row.Body), rows.SenderOf(headers[:])) // every message of a device has a row
 	return fields
 }
 
