@@ -30,6 +30,9 @@ type leaf struct {
 	writes bool   // its rows are rows of the result
 	each   func() error
 
+	unseen []sql.PayloadField // the fields that have had no value so far
+	began  bool               // it has taken an event
+
 	groups    *windows.Operator // nil while there are none
 	maxBytes  int64             // of groups
 	unchecked int               // about how many bytes groups has been given since its size was checked
@@ -48,6 +51,7 @@ const checkEvery = 8 << 10
 func newLeaf(w *worker, q *sql.Query, maxBytes int) *leaf {
 	plans := w.run.q
 	l := &leaf{w: w, q: q, index: uint16(slices.Index(plans.leaves, q)), writes: slices.Contains(plans.Outputs, q), maxBytes: int64(maxBytes)}
+	l.unseen = q.PayloadFields()
 	l.each = func() error {
 		if err := w.pacer.step(0); err != nil {
 			return err
@@ -60,6 +64,9 @@ func newLeaf(w *worker, q *sql.Query, maxBytes int) *leaf {
 // take processes the event that the scanner shows.
 func (l *leaf) take() error {
 	q, env := l.q, l.env
+	if len(l.unseen) > 0 {
+		l.unseen, l.began = l.w.run.seen.note(l.unseen, env, !l.began), true
+	}
 	if q.Timestamp != nil {
 		t, ok := q.EventTime(env)
 		if !ok {

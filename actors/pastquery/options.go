@@ -58,7 +58,7 @@ type Options struct {
 	// Row receives each row as a JSON object, which is valid only during the call. An error ends the query.
 	Row func(row []byte) error
 	// Warn receives the warnings about the text and the range before the first row, and those about
-	// skipped files and bad records later. It may be nil.
+	// skipped files, fields without a value and bad records later. It may be nil.
 	Warn func(history.Warning)
 	// Progress is called after each part, and ten times a second while Run waits for a part. It may be nil.
 	Progress func(Progress)

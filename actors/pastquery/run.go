@@ -61,6 +61,8 @@ type run struct {
 	total   int64 // Progress.Total
 	stats   Stats
 	skipped map[string]bool // names of damaged files
+
+	seen seenFields
 }
 
 // part is a part of a source, and what a worker has made of it.
@@ -217,6 +219,9 @@ func (r *run) process(g *graph, parts []*part, queue chan<- *part) error {
 		if err := g.drain(watermark); err != nil {
 			return err
 		}
+	}
+	for _, w := range r.seen.warnings(r.q.leaves) {
+		r.warn(w)
 	}
 	return g.finish()
 }

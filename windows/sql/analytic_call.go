@@ -210,6 +210,8 @@ func (u *compilation) analyticOver(x *call, name string, over *overClause, a *An
 		return errorAt(over.limit.pos, "", "the arguments of ISFIRST already give its interval; remove LIMIT DURATION")
 	case a.Kind == AnalyticIsFirst:
 		return nil
+	case over.limit == nil && u.o.Finite && name == "LAST":
+		return errorAt(x.Pos, "LASTVALUE(…) for the last value of a group, or OVER (PARTITION BY … LIMIT DURATION(minute, 5))", "LAST needs LIMIT DURATION, which says how far back it looks")
 	case over.limit == nil:
 		return errorAt(x.Pos, "OVER (PARTITION BY … LIMIT DURATION(minute, 5))", "%s needs LIMIT DURATION, which says how far back it looks", name)
 	}

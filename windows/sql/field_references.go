@@ -12,6 +12,27 @@ type fieldUse struct {
 	path []string
 }
 
+// PayloadField is a column in the text with which a query reads a member of its records' payloads.
+type PayloadField struct {
+	Pos
+	Path  []string
+	index int // in Query.fields
+}
+
+// PayloadFields returns the columns with which a query reads the payloads of its records.
+func (q *Query) PayloadFields() (list []PayloadField) {
+	for _, use := range q.uses {
+		i := slices.IndexFunc(q.fields, func(f field) bool { return f.builtin == noBuiltin && slices.Equal(f.path, use.path) })
+		if use.path != nil && i >= 0 {
+			list = append(list, PayloadField{use.at, use.path, i})
+		}
+	}
+	return list
+}
+
+// Has reports whether a field of the environment's query is not NULL in the current record.
+func (e *Env) Has(f PayloadField) bool { return !e.values[e.index[f.index]].IsNull() }
+
 // SourceField is a member of the payloads of a source.
 type SourceField struct {
 	Source      string

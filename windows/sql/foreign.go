@@ -10,6 +10,8 @@ import (
 // stands for them here.
 var foreignFunctions = map[string]string{
 	"ANOMALYDETECTION": "AnomalyDetection_SpikeAndDip or AnomalyDetection_ChangePoint", "FIRST_VALUE": "FIRST", "LAST_VALUE": "LAST",
+	"ARG_MAX": "LASTVALUE(x), or TopOne(x) OVER (ORDER BY … DESC)", "MAX_BY": "LASTVALUE(x), or TopOne(x) OVER (ORDER BY … DESC)",
+	"MEAN": "AVG", "TIME_BUCKET": "a window in GROUP BY, such as TumblingWindow(minute, 5)",
 	"LEAD": "LAG, which gives the later row the values of the earlier one",
 
 	"CEIL": "CEILING", "CHOOSE": "CASE", "CONVERT": "CAST(value AS type)", "CURRENT_TIMESTAMP": "System.Timestamp()",

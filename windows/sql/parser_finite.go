@@ -3,6 +3,7 @@ package sql
 import (
 	"math"
 	"slices"
+	"strings"
 )
 
 // ordering is what ORDER BY, TOP and LIMIT say about the rows of a finite query.
@@ -33,6 +34,19 @@ func (p *parser) distinct(q *selectStmt) error {
 		if q.top == nil {
 			return p.top(q)
 		}
+	}
+	return nil
+}
+
+// refuseSubscript returns an error for the [0] of a[0] and the ['b'] of a['b'] in a finite query. Either
+// would be read as an alias, and the column would silently have the whole array or record.
+func (p *parser) refuseSubscript() error {
+	switch t := p.peek(); {
+	case !p.finite || t.kind != tokBracket || t.text == "":
+	case strings.Trim(t.text, "0123456789") == "":
+		return errorAt(t.pos, "", "square brackets cannot select an element; write GetArrayElement(array, %s), or put AS before an alias", clip(t.text))
+	case t.text[0] == '\'' || t.text[0] == '"':
+		return errorAt(t.pos, "", "square brackets need a dot to select a member; write record.[name] without quotes, or put AS before an alias")
 	}
 	return nil
 }

@@ -74,6 +74,9 @@ func (p *parser) query() (*selectStmt, error) {
 	}
 	if p.finite {
 		p.queryEnd = p.at
+		if err := q.resolveGroups(); err != nil {
+			return nil, err
+		}
 		return q, q.groupTotals()
 	}
 	return q, nil
@@ -171,6 +174,9 @@ func (p *parser) selectItem() (selectItem, error) {
 	if p.word("AS") {
 		n, err := p.name("a name")
 		item.alias = n.name
+		return item, err
+	}
+	if err := p.refuseSubscript(); err != nil {
 		return item, err
 	}
 	if isName(p.peek()) {
