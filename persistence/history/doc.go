@@ -5,6 +5,7 @@
 //
 //  1. Package recorder copies them from the log to Parquet files, merges small files, and deletes
 //     old files. Package rowfile defines these files, and package manifest lists them.
+//     Package logsource turns the log's records into rows.
 //  2. Package reader joins the files with the newest part of the log, and returns a [Snapshot].
 //  3. The caller scans each [Part] of the snapshot, and gets the rows in a [Batch].
 //
