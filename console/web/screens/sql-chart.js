@@ -107,7 +107,13 @@ export function queryChart(query, signal, remember, redraw) {
     );
     const missing = state.rows.length - usable.length;
     state.barred = choice.lines ? [] : usable.slice(0, MOST_BARS);
+    // A query with a window has no time column unless it selects one, and then its labels repeat.
+    const labels = state.barred.map((row) => labelOf(cell(row, x)));
+    const needsTime =
+      new Set(labels).size < labels.length && !state.columns.some((c) => c.type === 'timestamptz');
     state.notes = [
+      needsTime &&
+        `Several rows have the same ${x}. To chart them over time, add System.Timestamp() AS time to SELECT.`,
       ...(choice.lines
         ? showLines(choice)
         : [

@@ -86,6 +86,23 @@ test('a ranking gets a table and bars, and its values stay text', async () => {
   await status(page, 'for the previous query or range');
 });
 
+test('windows without a time column get advice that turns the bars into lines', async () => {
+  await prepare();
+  const page = await visit('#/sql');
+  const advice = page.getByText('add System.Timestamp() AS time to SELECT');
+  const bySite = 'AVG(level) AS mean FROM levels TIMESTAMP BY measured GROUP BY site';
+  await run(page, `SELECT site, ${bySite}, TumblingWindow(hour, 1)`);
+  await advice.waitFor();
+
+  await run(page, `SELECT site, ${bySite}`);
+  await status(page, /^3 rows/);
+  equal(await advice.count(), 0);
+
+  await run(page, `SELECT site, System.Timestamp() AS time, ${bySite}, TumblingWindow(hour, 1)`);
+  await texts(page, '.legend li', SITES);
+  equal(await advice.count(), 0);
+});
+
 test('every example runs, and uses the fields of the messages', async () => {
   const page = await visit('#/sql');
   await button(page, 'Highest temperature').waitFor();
