@@ -93,7 +93,7 @@ func (m *Manager) addRetention(d *topicapi.Detail, configs eventlog.TopicConfigs
 	case ms < 0 && r.Bytes == 0:
 		d.Notes = append(d.Notes, "The topic does not count toward log.retention_bytes, and can grow until the disk is full.")
 	default:
-		d.Notes = append(d.Notes, fmt.Sprintf("Records are deleted earlier if all topics together exceed %s (log.retention_bytes).", m.Config.Log.RetentionBytes))
+		d.Notes = append(d.Notes, fmt.Sprintf("The log deletes records earlier if all topics together exceed %s (log.retention_bytes).", m.Config.Log.RetentionBytes))
 	}
 }
 
