@@ -58,8 +58,12 @@ func (c *compiler) inputColumn(x *columnRef) (code, error) {
 // reads them. They may alias what env shows.
 func (q *Query) AppendValues(dst []windows.Value, env *Env) []windows.Value {
 	env.forget()
+	from := len(dst)
 	for i := range q.outputs {
 		dst = append(dst, q.outputs[i].expr.eval(env))
+	}
+	if q.limits.finite {
+		limitStepRow(dst[from:], env)
 	}
 	return dst
 }

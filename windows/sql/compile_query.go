@@ -27,7 +27,7 @@ func (u *compilation) newCompiler(s *selectStmt, checking bool) *compiler {
 		compilation: u,
 		q: &Query{
 			Source: s.from.name, SourcePos: s.from.pos, Into: defaultOutput, partitionKey: u.o.PartitionKey, partitionKeyAt: -1,
-			limits: limits{shares: 1, key: maxKey}, Rules: u.o.Rules.OrNewest(),
+			limits: limits{shares: 1, key: maxKey, finite: u.o.Finite}, Rules: u.o.Rules.OrNewest(),
 		},
 		source: s.from, checking: checking, united: s.parts > 0, branches: s.branches,
 		fields: map[string]int{}, groups: map[string]int{}, busy: map[string]bool{}, meaning: map[string]bool{},

@@ -52,6 +52,7 @@ type limits struct {
 	key     int    // bytes of a group key; negative: no record is taken
 	windows int    // that hold one record
 	overlap *Error // the window has more than MaxOverlap
+	finite  bool   // maxCopied applies
 }
 
 // MaxOutput returns how many bytes of rows one record may give in this query.

@@ -292,10 +292,14 @@ func (q *Query) appendTuple(dst []byte, keys []*Expr, env *Env) []byte {
 func (q *Query) AppendArgs(dst []windows.Value, env *Env) []windows.Value {
 	env.forget()
 	env.scratch.begin()
+	from := len(dst)
 	for _, a := range q.Args {
 		dst = append(dst, a.eval(env))
 	}
 	env.scratch.inUse = false
+	if q.limits.finite {
+		q.limitArgs(dst[from:], env)
+	}
 	return dst
 }
 
