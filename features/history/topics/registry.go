@@ -117,7 +117,7 @@ func (r *Registry) Check(topic string) error {
 	switch {
 	case r.off != "":
 		return fmt.Errorf("%w: cannot keep a history of topic %s, because %s", device.ErrArgument, topic, r.off)
-	case topic == history.Devices:
+	case strings.EqualFold(topic, history.Devices): // as in SQL
 		return fmt.Errorf("%w: in queries, the name %q means the messages of devices, so a topic with this name cannot have a history; use another topic", device.ErrArgument, topic)
 	case !known && len(entries) >= MaxTopics:
 		return fmt.Errorf("%w: at most %d topics can have a history; run 'gemello topic set TOPIC --history off' for another topic first", device.ErrArgument, MaxTopics)

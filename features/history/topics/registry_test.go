@@ -82,6 +82,12 @@ func TestAHistoryBelongsToOneTopic(t *testing.T) {
 	replace()
 	want("with a second topic after a restore", false, kept)
 
+	for _, name := range []string{"devices", "Devices", "DEVICES"} {
+		if err := r.Check(name); !errors.Is(err, device.ErrArgument) {
+			t.Errorf("no query could read the history of a topic %s: %v", name, err)
+		}
+	}
+
 	var others []settings.Entry
 	for i := range MaxTopics - 1 {
 		others = append(others, settings.Entry{Key: fmt.Sprint(settings.TopicHistory, i), Value: entry{KeepMs: 1}.encode()})
