@@ -34,6 +34,7 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	hooks := &hub.Hooks{Histories: registry, Reporter: reporter(p.Node, nil)}
 	var state statusapi.History = off(reason)
 	reading := reader.Options{Log: p.Log, Hub: p.Config.Hub, CacheBytes: memoryShare(p)}
+	location := ""
 	if reason == "" {
 		k, err := openKeeper(p, registry, scratch, adapt)
 		if err != nil {
@@ -41,11 +42,12 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 		}
 		state, reading.Store, reading.HasHistory, reading.OnDamage = k, k.store, k.hasHistory, k.noteDamage
 		hooks.Reporter, hooks.Health, hooks.Run, hooks.Close = reporter(p.Node, k), k.components, k.run, k.close
+		location = k.location.Locate("")
 		warnOfUnusedFolder(p, k.location)
 	} else {
 		warnOfUnusedFolder(p, nil)
 	}
-	queries, err := openQueries(p, reader.New(reading), filepath.Join(scratch, "queries"))
+	queries, err := openQueries(p, reader.New(reading), location, filepath.Join(scratch, "queries"))
 	if err != nil {
 		return nil, err // the keeper has not done any I/O yet
 	}

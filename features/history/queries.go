@@ -13,7 +13,7 @@ import (
 
 // openQueries returns the routes that read the past. They may create the directory scratch, which
 // the node removes at each start.
-func openQueries(p *hub.Parts, reader history.Reader, scratch string) (func(*api.Admin) []rest.Route, error) {
+func openQueries(p *hub.Parts, reader history.Reader, location, scratch string) (func(*api.Admin) []rest.Route, error) {
 	limits, err := budget.New(budget.Options{
 		Memory: p.Memory.Shares.Total, MemoryShort: p.Memory.IsShort,
 		Scratch: scratch, KeepFree: int64(p.Config.Files.KeepFree), DiskFree: p.DiskFree,
@@ -23,7 +23,7 @@ func openQueries(p *hub.Parts, reader history.Reader, scratch string) (func(*api
 		return nil, err
 	}
 	service, err := historyapi.New(historyapi.Options{
-		Reader: reader, Devices: p.Actors.Registry, FindTopic: p.FindTopic, Hub: p.Config.Hub, Budget: limits,
+		Reader: reader, Devices: p.Actors.Registry, FindTopic: p.FindTopic, Hub: p.Config.Hub, Location: location, Budget: limits,
 		// Arrival times come from the log's clock. If that clock is ahead, "now" must still include the
 		// newest messages.
 		Now:    func() time.Time { return p.Clock.Now().Add(max(p.Log.ClockOffset(), 0)) },

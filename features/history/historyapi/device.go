@@ -24,10 +24,12 @@ type deviceRequest struct {
 	device.Ref // without a module: the messages of the device and of all its modules
 	timeRange
 	skipDamaged bool
+	reader      history.Reader
 }
 
 func (h *handler) parseDeviceRequest(c *rest.Call) (r deviceRequest, err error) {
 	q := c.R.URL.Query()
+	r.reader = h.readerFor(c)
 	r.Ref = device.Ref{Device: c.Path[3], Module: q.Get("module")}
 	if err := r.Valid(); err != nil {
 		return r, err

@@ -32,8 +32,10 @@ type Options struct {
 	// FindTopic returns an error that helps the user if a topic does not exist in the log.
 	FindTopic func(ctx context.Context, topic string) error
 	// Hub is the name of the hub, with which the names of its internal topics begin.
-	Hub    string
-	Budget *budget.Budget
+	Hub string
+	// Location is the folder or the bucket, as errors spell it. It is empty without a history.
+	Location string
+	Budget   *budget.Budget
 	// Now is the time from which ranges such as "7d" count back.
 	Now        func() time.Time
 	Logger     *slog.Logger

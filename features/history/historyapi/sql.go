@@ -154,7 +154,7 @@ func (r permittedReader) Open(ctx context.Context, source string, f history.Filt
 	if err := r.h.permitSource(r.c, source); err != nil {
 		return nil, err
 	}
-	s, err := r.h.Reader.Open(ctx, source, f)
+	s, err := r.h.readerFor(r.c).Open(ctx, source, f)
 	// The topic is not looked up first, because after a restore it may have a history but no log.
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		if hint := spelling.DidYouMean(source, []string{history.Devices}); hint != "" {
