@@ -107,7 +107,7 @@ func (c *inspection) run(ctx context.Context, r Request) ([]string, error) {
 		return nil, fmt.Errorf("%w: the condition's kind must be target, deployment, confirm, query, route or eventRoute, not %.40q", device.ErrArgument, r.Kind)
 	}
 	q, err := parse(r.Condition)
-	if err != nil || q.From == query.Jobs || r.Kind == Query && q.Where == nil {
+	if err != nil || q.From == query.Jobs || r.Kind == Query && q.Where == nil && q.OrderBy == nil {
 		return nil, err
 	}
 	return c.checkTwins(ctx, q, r.Kind), nil

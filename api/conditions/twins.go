@@ -17,10 +17,10 @@ func (c *inspection) checkTwins(ctx context.Context, q *query.Query, kind string
 		noun, among = "edge gateway", "capabilities.iotEdge = true"
 	}
 	matched := c.search(ctx, q.From, q.Where, among)
-	if matched == absent && kind != Confirm {
+	if matched == absent && kind != Confirm && (kind != Query || q.Where != nil) {
 		warnings = append(warnings, fmt.Sprintf("the condition matches no %s at present", noun))
 	}
-	for _, u := range distinct(q.Uses()) {
+	for _, u := range distinct(append(q.Uses(), sortedBy(q)...)) {
 		if u.Field() != query.FieldNone && len(u.Steps) == 1 {
 			continue // a built-in field
 		}
@@ -37,6 +37,21 @@ func (c *inspection) checkTwins(ctx context.Context, q *query.Query, kind string
 		}
 	}
 	return warnings
+}
+
+// sortedBy returns the paths by which a query sorts. If no twin has such a path, the query returns
+// the devices in the order of their IDs, which looks like a ranking.
+func sortedBy(q *query.Query) (uses []query.Use) {
+	for _, term := range q.OrderBy {
+		path, _ := term.Expr.(*query.Path)
+		if term.Column >= 0 {
+			path = q.Items[term.Column].Path
+		}
+		if path != nil {
+			uses = append(uses, query.Use{Path: path})
+		}
+	}
+	return uses
 }
 
 // advice says what to do about a field that no twin has. The usual mistake is a missing or wrong section.

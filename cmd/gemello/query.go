@@ -19,14 +19,16 @@ import (
 func newQueryCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "query 'SELECT …'",
-		Short: "Find devices with a SQL query over their twins",
+		Short: "Find devices with a SQL query over their twins and latest values",
 		Args:  cobra.ExactArgs(1),
 		Example: "gemello query \"SELECT deviceId, tags.site FROM devices\"\n" +
 			"gemello query \"SELECT status, COUNT() AS n FROM devices GROUP BY status\"\n" +
+			"gemello query \"SELECT TOP 10 deviceId FROM devices ORDER BY latest.temperature DESC\"\n" +
 			"gemello query --live \"SELECT deviceId, connectionState FROM devices\"",
 		Annotations: readOnly(),
 	}
-	cmd.Long = "Find devices with a query in the Azure IoT Hub query language. The command prints one JSON object per row."
+	cmd.Long = "Find devices with a query in the Azure IoT Hub query language. The command prints one JSON object per row.\n\n" +
+		"latest.FIELD is the newest value of a field in the device's messages. To query past messages, use gemello sql."
 	f := addAdminFlags(a, cmd)
 	page := cmd.Flags().Int("page-size", 100, "number of rows to fetch per request, from 1 to 1000")
 	explain := cmd.Flags().Bool("explain", false, "run the query, but print which indexes it used instead of the rows")
@@ -36,7 +38,7 @@ func newQueryCmd(a *app) *cobra.Command {
 		if err := typed("query", args[0]); err != nil {
 			return err
 		}
-		if q, err := query.Parse(args[0]); err == nil && q.Where != nil {
+		if q, err := query.Parse(args[0]); err == nil && (q.Where != nil || q.OrderBy != nil) {
 			f.warnAbout("", conditions.Query, args[0])
 		}
 		if *live {
