@@ -51,7 +51,8 @@ func newHistoryCmd(a *app) *cobra.Command {
 		Long: "Print the messages that a device and its modules have sent, oldest first. The messages of a deleted device stay readable.\n\n" +
 			"Each line is a JSON object with the arrival time and the body. A body that is not JSON is a string, and the member encoding " +
 			"then says whether the string is text or base64. CSV and Parquet have a column for each field of the body.\n\n" +
-			"If the history does not cover the whole range, the command prints a warning to standard error.",
+			"If the history does not cover the whole range, the command prints a warning to standard error. " +
+			"To see how far back the history goes, run gemello status.",
 		Args: cobra.ExactArgs(1),
 		Example: "gemello history sensor-1 --from 7d\n" +
 			"gemello history sensor-1 --from 2026-01-02 --to 2026-01-03 --output day.csv",

@@ -23,8 +23,8 @@ func newSQLCmd(a *app) *cobra.Command {
 		Use:   "sql ['SELECT …']",
 		Short: "Run a SQL query over past messages or over a topic",
 		Long: "Run a SQL query over the messages of devices or the records of topics that arrived in a range of time. " +
-			"The query is written in the SQL of pipelines, without INTO. It can also have GROUP BY without a window, ORDER BY and TOP. " +
-			"$twin is the twin as it is now.\n\n" +
+			"The query is written in the SQL of pipelines. It can also have GROUP BY without a window, ORDER BY and TOP. " +
+			"$twin is the twin as it is now; put a query with $twin in single quotes, so that the shell leaves it alone.\n\n" +
 			"Give the query as an argument, in a file with --file, or on standard input with --file -. Press Ctrl-C to stop the query on the node.\n\n" +
 			"If the history does not cover the whole range, the command prints a warning to standard error.",
 		Args: cobra.MaximumNArgs(1),

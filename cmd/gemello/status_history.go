@@ -64,7 +64,7 @@ func printHistorySource(b *strings.Builder, s *statusapi.Source) {
 		fmt.Fprintf(b, "%s in %s from %s to %s, lag %d\n", plural(s.Rows, "row"), disk.Size(s.Bytes), format(s.From), format(s.To), s.Lag)
 	}
 	if s.Shortened {
-		fmt.Fprintf(b, "  %s: the history is shorter than %s, because it has reached history.max_bytes\n", name, setting)
+		fmt.Fprintf(b, "  %s: the history is shorter than %s, because older files were deleted to stay within history.max_bytes\n", name, setting)
 	}
 	if !s.Restarted.IsZero() {
 		fmt.Fprintf(b, "  %s: the history began again at %s, because its earlier files were not at history.location\n", name, format(s.Restarted))

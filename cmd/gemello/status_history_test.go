@@ -15,7 +15,7 @@ func TestStatusPrintsTheHistory(t *testing.T) {
 		"history: off, because history.location is off\n": {Reason: "history.location is off"},
 		`history: 9 MiB of at most 10MiB, in s3://b/p
   devices: kept for 30d, 1 row in 9 MiB from 2030-01-01T00:00:00Z to 2030-01-05T00:00:00Z, lag 3
-  devices: the history is shorter than history.keep, because it has reached history.max_bytes
+  devices: the history is shorter than history.keep, because older files were deleted to stay within history.max_bytes
   devices: gap from 2030-01-02T00:00:00Z to 2030-01-03T00:00:00Z, where records may be missing
   new: kept for 1h, no files yet, lag 0
   new: the history began again at 2030-01-04T00:00:00Z, because its earlier files were not at history.location

@@ -21,7 +21,7 @@ func failure(source string, err error) statusapi.Problem {
 	}
 	return statusapi.Problem{
 		Code: statusapi.Failing, Source: source, Detail: err.Error(),
-		Message: "the history is waiting after an error", Next: "fix the error that gemello status shows to an admin; the history then catches up by itself",
+		Message: "the history is waiting after an error", Next: "fix the cause, which only admins can see in the status; the history then catches up by itself",
 	}
 }
 
