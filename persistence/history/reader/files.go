@@ -46,7 +46,7 @@ func (q *query) partsOf(ctx context.Context, f *manifest.File, filter history.Fi
 			info := history.PartInfo{MinTime: max(f.MinTime, filter.From), MaxTime: min(f.MaxTime, filter.To-1), Rows: f.Rows}
 			return []history.Part{failedPart{info, err}}
 		}
-		footer = footer.With(nil)
+		footer = footer.With(nil, nil)
 		q.footers.put(name, footer)
 	}
 	parts := footer.Parts(filter)
@@ -102,6 +102,6 @@ func (p *filePart) Info() history.PartInfo { return p.info }
 
 func (p *filePart) Scan(ctx context.Context, visit func(*history.Batch) error) error {
 	return p.query.withFile(ctx, p.file, func(stored destination.File) error {
-		return p.footer.With(stored).Parts(p.filter)[p.index].Scan(ctx, visit)
+		return p.footer.With(stored, &p.query.buffers).Parts(p.filter)[p.index].Scan(ctx, visit)
 	})
 }

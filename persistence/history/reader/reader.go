@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/logsource"
 	"github.com/gemello/gemello/persistence/history/manifest"
+	"github.com/gemello/gemello/persistence/history/rowfile"
 )
 
 // manifestTimeout is how long a query waits for a location that does not answer.
@@ -37,6 +38,7 @@ type Options struct {
 type Reader struct {
 	o       Options
 	footers *footerCache
+	buffers rowfile.Buffers
 }
 
 var _ history.Reader = (*Reader)(nil)

@@ -27,6 +27,7 @@ type File struct {
 	r       io.ReaderAt
 	summary Summary
 	parsed  *parquet.File // reads only the footer, which is in memory
+	buffers *Buffers      // may be nil
 }
 
 // Open reads the footer of a file, with a single read. The name is used in errors, which have the
@@ -64,10 +65,11 @@ func (f *File) readFooter() (err error) {
 func (f *File) wrap(err error) error { return &history.FileError{Name: f.name, Err: err} }
 
 // With returns a File that shares the parsed footer of f, but reads the pages from r. A cache can
-// thus keep footers without keeping files open.
-func (f *File) With(r io.ReaderAt) *File {
+// thus keep footers without keeping files open. The file's scans take their memory from buffers,
+// which may be nil.
+func (f *File) With(r io.ReaderAt, buffers *Buffers) *File {
 	other := *f
-	other.r = r
+	other.r, other.buffers = r, buffers
 	return &other
 }
 
@@ -131,7 +133,9 @@ type part struct {
 func (p *part) Info() history.PartInfo { return p.info }
 
 func (p *part) Scan(ctx context.Context, visit func(*history.Batch) error) error {
-	s := newScanner(p.file, p.groups, p.filter, scanReadAhead)
+	s := p.file.buffers.get()
+	defer p.file.buffers.put(s)
+	s.begin(p.file, p.groups, p.filter, scanReadAhead)
 	for {
 		batch, err := s.next(ctx)
 		if batch == nil {

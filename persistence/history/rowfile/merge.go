@@ -18,7 +18,8 @@ func Merge(ctx context.Context, w io.Writer, files []*File) (Summary, error) {
 	all := history.Filter{From: math.MinInt64, To: math.MaxInt64, Columns: history.AllColumns}
 	var open cursors
 	for _, f := range files {
-		c := &cursor{scanner: newScanner(f, f.parsed.RowGroups(), all, mergeReadAhead)}
+		c := new(cursor)
+		c.scanner.begin(f, f.parsed.RowGroups(), all, mergeReadAhead)
 		if more, err := c.advance(ctx); err != nil {
 			return Summary{}, err
 		} else if more {
@@ -45,7 +46,7 @@ func Merge(ctx context.Context, w io.Writer, files []*File) (Summary, error) {
 // cursor is the next row of a file that is being merged.
 type cursor struct {
 	row     history.Row
-	scanner *scanner
+	scanner scanner
 	batch   *history.Batch
 	index   int // of the row after row
 }

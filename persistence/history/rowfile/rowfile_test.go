@@ -115,7 +115,7 @@ func TestMergedFilesReturnTheRowsThatMatch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, all := open(t, merged.Bytes(), s), sorted(rows)
+		f, all := open(t, merged.Bytes(), s).With(bytes.NewReader(merged.Bytes()), new(Buffers)), sorted(rows)
 		filters := []history.Filter{everything}
 		for i := range 2 * len(keys[:6]) {
 			filter := history.Filter{From: r.Int64N(600) - 100, To: 500 + r.Int64N(600), Columns: history.AllColumns}
@@ -219,7 +219,7 @@ func TestOneKeyReadsFewPages(t *testing.T) {
 	r := &countingReader{ReaderAt: bytes.NewReader(data)}
 	filter := everything
 	filter.Keys, filter.Columns = []string{"a-long-common-prefix-00500"}, history.Time|history.Body
-	if rows, err := read(open(t, data, s).With(r), filter); err != nil || len(rows) != 100 || r.bytes > len(data)/8 {
+	if rows, err := read(open(t, data, s).With(r, nil), filter); err != nil || len(rows) != 100 || r.bytes > len(data)/8 {
 		t.Errorf("read %d rows from %d of %d bytes: %v", len(rows), r.bytes, len(data), err)
 	}
 }

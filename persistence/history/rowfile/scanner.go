@@ -3,6 +3,7 @@ package rowfile
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/parquet-go/parquet-go"
 
@@ -38,15 +39,34 @@ type scanner struct {
 	batch    history.Batch
 }
 
-func newScanner(f *File, groups []parquet.RowGroup, filter history.Filter, readAhead int64) *scanner {
+// Buffers lets scans reuse the memory of earlier scans. A read of one device would otherwise spend
+// more time on allocating pages than on decoding them. The zero value is ready to use.
+type Buffers struct{ scanners sync.Pool }
+
+func (b *Buffers) get() *scanner {
+	if b != nil {
+		if s, ok := b.scanners.Get().(*scanner); ok {
+			return s
+		}
+	}
+	return new(scanner)
+}
+
+func (b *Buffers) put(s *scanner) {
+	if b != nil {
+		b.scanners.Put(s)
+	}
+}
+
+// begin prepares a new or used scanner.
+func (s *scanner) begin(f *File, groups []parquet.RowGroup, filter history.Filter, readAhead int64) {
 	if filter.Keys != nil {
 		readAhead = keyReadAhead
 	}
-	s := &scanner{file: f, groups: groups, filter: filter}
+	s.file, s.groups, s.filter, s.row, s.rows, s.keyPages = f, groups, filter, 0, 0, nil
 	for i := range s.columns {
-		s.columns[i] = column{index: i, readAhead: readAhead}
+		s.columns[i].index, s.columns[i].readAhead = i, readAhead
 	}
-	return s
 }
 
 // next returns a batch that is valid until the next call, or nil after the last row or an error.
