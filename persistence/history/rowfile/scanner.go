@@ -1,6 +1,7 @@
 package rowfile
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"sync"
@@ -114,23 +115,14 @@ func (s *scanner) beginGroup() (err error) {
 	if s.keyPages, err = chunkOf(group, keyColumn).ColumnIndex(); err != nil {
 		return damaged("%v", err)
 	}
-	s.wanted = s.wanted[:0]
-	for _, key := range s.columns[keyColumn].texts {
-		_, found := slices.BinarySearchFunc(s.filter.Keys, key, compareKey)
-		s.wanted = append(s.wanted, found)
+	dictionary := s.columns[keyColumn].texts // sorted, because it has the keys in the order of the rows
+	s.wanted = append(s.wanted[:0], make([]bool, len(dictionary))...)
+	for _, key := range s.filter.Keys {
+		if i, found := slices.BinarySearchFunc(dictionary, []byte(key), bytes.Compare); found {
+			s.wanted[i] = true
+		}
 	}
 	return nil
-}
-
-// compareKey compares without the allocation that a conversion to a string may need.
-func compareKey(a string, b []byte) int {
-	switch {
-	case a < string(b):
-		return -1
-	case a == string(b):
-		return 0
-	}
-	return 1
 }
 
 // readStretch puts the matching rows up to the next end of a page into the batch.

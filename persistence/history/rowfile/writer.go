@@ -46,7 +46,8 @@ type Writer struct {
 	summary Summary
 	last    history.Row // only the columns that decide the order
 
-	chunk     [columnCount][]parquet.Value
+	chunk     [columnCount][chunkRows]parquet.Value
+	rows      int    // in the chunk
 	text      []byte // the content of the chunk's byte arrays
 	pageRows  int
 	groupRows int
@@ -90,14 +91,15 @@ func (w *Writer) Write(r *history.Row) error {
 	w.last.Time, w.last.Partition, w.last.Offset = r.Time, r.Partition, r.Offset
 	s.Rows, s.MinTime, s.MaxTime = s.Rows+1, min(s.MinTime, r.Time), max(s.MaxTime, r.Time)
 
-	w.add(keyColumn, w.bytes(r.Key), 0)
-	w.addOptional(moduleColumn, r.Module)
-	w.add(timeColumn, parquet.Int64Value(r.Time), 0)
-	w.add(partitionColumn, parquet.Int32Value(r.Partition), 0)
-	w.add(offsetColumn, parquet.Int64Value(r.Offset), 0)
-	w.addOptional(propertiesColumn, r.Properties)
-	w.add(bodyColumn, w.bytes(r.Body), 0)
-	if len(w.chunk[0]) < chunkRows && len(w.text) < chunkBytes {
+	c, i := &w.chunk, w.rows
+	c[keyColumn][i] = w.bytes(r.Key)
+	w.setOptional(moduleColumn, r.Module)
+	c[timeColumn][i] = parquet.Int64Value(r.Time)
+	c[partitionColumn][i] = parquet.Int32Value(r.Partition)
+	c[offsetColumn][i] = parquet.Int64Value(r.Offset)
+	w.setOptional(propertiesColumn, r.Properties)
+	c[bodyColumn][i] = w.bytes(r.Body)
+	if w.rows++; w.rows < chunkRows && len(w.text) < chunkBytes {
 		return nil
 	}
 	return w.writeChunk()
@@ -109,30 +111,25 @@ func (w *Writer) bytes(b []byte) parquet.Value {
 	return parquet.ByteArrayValue(w.text[from:])
 }
 
-func (w *Writer) add(column int, v parquet.Value, definitionLevel int) {
-	w.chunk[column] = append(w.chunk[column], v.Level(0, definitionLevel, column))
-}
-
-// addOptional stores empty text as NULL.
-func (w *Writer) addOptional(column int, text []byte) {
+// setOptional stores empty text as NULL. Only these columns need levels, which are slow to set.
+func (w *Writer) setOptional(column int, text []byte) {
 	if len(text) == 0 {
-		w.add(column, parquet.Value{}, 0)
+		w.chunk[column][w.rows] = parquet.Value{}
 	} else {
-		w.add(column, w.bytes(text), 1)
+		w.chunk[column][w.rows] = w.bytes(text).Level(0, 1, column)
 	}
 }
 
 func (w *Writer) writeChunk() error {
-	rows := len(w.chunk[0])
+	rows := w.rows
 	if rows == 0 {
 		return nil
 	}
 	w.pageRows, w.groupRows, w.groupSize = w.pageRows+rows, w.groupRows+rows, w.groupSize+len(w.text)
 	for i, column := range w.w.ColumnWriters() {
-		if _, err := column.WriteRowValues(w.chunk[i]); err != nil {
+		if _, err := column.WriteRowValues(w.chunk[i][:rows]); err != nil {
 			return err
 		}
-		w.chunk[i] = w.chunk[i][:0]
 		// The library ends a page by its size alone, which would put very many keys into one page.
 		if w.pageRows >= pageRows && i != bodyColumn {
 			if err := column.Flush(); err != nil {
@@ -140,7 +137,7 @@ func (w *Writer) writeChunk() error {
 			}
 		}
 	}
-	w.text = w.text[:0]
+	w.rows, w.text = 0, w.text[:0]
 	if w.pageRows >= pageRows {
 		w.pageRows = 0
 	}
