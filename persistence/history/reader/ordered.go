@@ -15,6 +15,10 @@ import (
 // other, so only a few are open at once.
 const maxOverlap = 64
 
+// readAhead is how many of the following parts read their first batch in the background. For one
+// device, that batch is most of a file's work, and from a bucket it takes several requests.
+const readAhead = 3
+
 var errStopped = errors.New("the scan was stopped")
 
 // OrderedOptions configure [Ordered]. The zero value is usable.
@@ -33,26 +37,33 @@ type OrderedOptions struct {
 // The records that a topic's log still holds are in the order of their offsets. That is the order of
 // time only if the timestamps of the key ascend.
 func Ordered(ctx context.Context, s *history.Snapshot, o OrderedOptions, visit func(*history.Row) error) error {
-	var open []*cursor
+	var open, ahead []*cursor // ahead has the cursors of the first waiting parts
+	ctx, cancel := context.WithCancel(ctx)
 	defer func() {
-		for _, c := range open {
+		cancel()
+		for _, c := range slices.Concat(open, ahead) {
+			<-c.began
 			c.stop()
 		}
 	}()
 	for waiting := s.Parts; len(waiting)+len(open) > 0; {
+		for len(ahead) < min(readAhead, len(waiting)) {
+			ahead = append(ahead, newCursor(ctx, waiting[len(ahead)]))
+		}
 		var c *cursor
 		if len(open) > 0 {
 			c = slices.MinFunc(open, func(a, b *cursor) int {
 				return cmp.Or(cmp.Compare(a.row.Time, b.row.Time), cmp.Compare(a.row.Partition, b.row.Partition), cmp.Compare(a.row.Offset, b.row.Offset))
 			})
 		}
-		// A part is begun only when it could have the next row.
+		// A part is opened only when it could have the next row.
 		if len(waiting) > 0 && (c == nil || waiting[0].Info().MinTime <= c.row.Time) {
 			if len(open) == maxOverlap {
 				return fmt.Errorf("cannot order the rows, because more than %d files overlap in time; choose a shorter range", maxOverlap)
 			}
-			c = newCursor(ctx, waiting[0])
-			open, waiting = append(open, c), waiting[1:]
+			c = ahead[0]
+			open, ahead, waiting = append(open, c), ahead[1:], waiting[1:]
+			<-c.began
 		} else if err := visit(&c.row); err != nil {
 			return err
 		}
@@ -78,10 +89,12 @@ type cursor struct {
 	err   error // of the scan, once it has ended
 	next  func() (*history.Batch, bool)
 	stop  func()
+	began chan struct{} // closed when the first batch is read; nothing else may be used before
 }
 
+// newCursor returns a cursor before the part's first row, and reads the first batch in the background.
 func newCursor(ctx context.Context, part history.Part) *cursor {
-	c := new(cursor)
+	c := &cursor{began: make(chan struct{})}
 	c.next, c.stop = iter.Pull(func(yield func(*history.Batch) bool) {
 		c.err = part.Scan(ctx, func(b *history.Batch) error {
 			if !yield(b) {
@@ -90,6 +103,10 @@ func newCursor(ctx context.Context, part history.Part) *cursor {
 			return nil
 		})
 	})
+	go func() {
+		defer close(c.began)
+		c.batch, _ = c.next() // if the scan has ended, advance finds that out again
+	}()
 	return c
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"sync"
 	"testing"
 	"time"
 
@@ -211,6 +212,7 @@ func TestALongLogIsSplitIntoPartsThatAdvanceInTime(t *testing.T) {
 type listedPart struct {
 	times      []int64
 	open, most *int
+	mu         *sync.Mutex
 }
 
 func (p listedPart) Info() history.PartInfo {
@@ -218,9 +220,14 @@ func (p listedPart) Info() history.PartInfo {
 }
 
 func (p listedPart) Scan(_ context.Context, visit func(*history.Batch) error) error {
-	*p.open++
-	*p.most = max(*p.most, *p.open)
-	defer func() { *p.open-- }()
+	count := func(change int) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		*p.open += change
+		*p.most = max(*p.most, *p.open)
+	}
+	count(1)
+	defer count(-1)
 	for times := range slices.Chunk(p.times, 2) {
 		if err := visit(&history.Batch{Len: len(times), Time: times}); err != nil {
 			return err
@@ -229,18 +236,19 @@ func (p listedPart) Scan(_ context.Context, visit func(*history.Batch) error) er
 	return nil
 }
 
-func TestOrderedScansOnlyThePartsThatOverlap(t *testing.T) {
+func TestOrderedScansOnlyThePartsThatOverlapAndAFewMore(t *testing.T) {
 	var open, most int
+	var mu sync.Mutex
 	var s history.Snapshot
 	for i := range int64(200) {
-		s.Parts = append(s.Parts, listedPart{[]int64{10 * i, 10*i + 5, 10*i + 17}, &open, &most})
+		s.Parts = append(s.Parts, listedPart{[]int64{10 * i, 10*i + 5, 10*i + 17}, &open, &most, &mu})
 	}
 	var times []int64
 	must(t, Ordered(t.Context(), &s, OrderedOptions{}, func(row *history.Row) error {
 		times = append(times, row.Time)
 		return nil
 	}))
-	if len(times) != 600 || !slices.IsSorted(times) || most != 2 {
+	if len(times) != 600 || !slices.IsSorted(times) || most < 2 || most > 2+readAhead {
 		t.Errorf("%d parts were open at once, and the times are %v", most, times)
 	}
 	if err := Ordered(t.Context(), &s, OrderedOptions{}, func(*history.Row) error { return errStopped }); err == nil || open != 0 {
