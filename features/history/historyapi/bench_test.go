@@ -182,11 +182,17 @@ func (b *bench) Open(_ context.Context, source string, f history.Filter) (*histo
 	return s, nil
 }
 
+// response is the part of a response that remains when its body is closed.
+type response struct {
+	StatusCode int
+	Header     http.Header
+}
+
 // serve returns a function that sends a request over a real connection, which can break.
-func (b *bench) serve() func(ctx context.Context, secret, method, path, body, accept string) (*http.Response, []byte, error) {
+func (b *bench) serve() func(ctx context.Context, secret, method, path, body, accept string) (*response, []byte, error) {
 	server := httptest.NewServer(b.admin)
 	b.T.Cleanup(server.Close)
-	return func(ctx context.Context, secret, method, path, body, accept string) (*http.Response, []byte, error) {
+	return func(ctx context.Context, secret, method, path, body, accept string) (*response, []byte, error) {
 		r, err := http.NewRequestWithContext(ctx, method, server.URL+"/api/v1/"+path, strings.NewReader(body))
 		if err != nil {
 			return nil, nil, err
@@ -198,6 +204,6 @@ func (b *bench) serve() func(ctx context.Context, secret, method, path, body, ac
 			return nil, nil, err
 		}
 		content, err := io.ReadAll(resp.Body)
-		return resp, content, errors.Join(err, resp.Body.Close())
+		return &response{resp.StatusCode, resp.Header}, content, errors.Join(err, resp.Body.Close())
 	}
 }

@@ -32,7 +32,7 @@ func TestOnlyAdminsSeeTheLocationInErrorsAndWarnings(t *testing.T) {
 		} {
 			var statuses []int
 			for _, secret := range []string{viewer, apitest.Token} {
-				resp, content, err := send(t.Context(), secret, r[0], r[1], r[2], "") //nolint:bodyclose // send closes the body
+				resp, content, err := send(t.Context(), secret, r[0], r[1], r[2], "")
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -11,6 +11,10 @@ import (
 // paceRows is how many rows take about a millisecond to encode.
 const paceRows = 512
 
+// A read of one device yields the CPU only after this many rows or parts. A short read thus never
+// yields, because the pause would take longer than the read itself.
+const yieldRows, yieldParts = 8 * paceRows, 16
+
 // devicePast is a snapshot of the messages of one device, which can be read several times.
 type devicePast struct {
 	h        *handler
@@ -39,7 +43,9 @@ func (p *devicePast) each(ctx context.Context, visit func(*history.Row) error, p
 	count, done := 0, 0.0
 	o := reader.OrderedOptions{Skip: p.skip, Progress: func(finished, total int) {
 		done = float64(finished) / float64(total)
-		_ = p.h.Budget.Pace(ctx) // if ctx has ended, the next scan fails
+		if finished%yieldParts == 0 {
+			_ = p.h.Budget.Pace(ctx) // if ctx has ended, the next scan fails
+		}
 	}}
 	err := reader.Ordered(ctx, p.snapshot, o, func(row *history.Row) error {
 		if p.request.Module != "" && string(row.Module) != p.request.Module {
@@ -49,6 +55,8 @@ func (p *devicePast) each(ctx context.Context, visit func(*history.Row) error, p
 			if err := progress(done); err != nil {
 				return err
 			}
+		}
+		if count%yieldRows == 0 {
 			if err := p.h.Budget.Pace(ctx); err != nil {
 				return err
 			}

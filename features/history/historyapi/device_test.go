@@ -43,12 +43,12 @@ func TestEveryBodyIsShownWithoutLoss(t *testing.T) {
 		if body == "" {
 			row.Body = nil
 		}
-		if got, want := string(appendMessage(nil, &row)), `{"time":"2030-01-02T11:59:59.000Z","body":`+want+"}\n"; got != want {
+		if got, want := string(newMessageLines(nil).appendMessage(nil, &row)), `{"time":"2030-01-02T11:59:59.000Z","body":`+want+"}\n"; got != want {
 			t.Errorf("%q gives %s, want %s", body, got, want)
 		}
 	}
 	deepest := message("d", 1, strings.Repeat("[", 10_000)+strings.Repeat("]", 10_000))
-	if !json.Valid(appendMessage(nil, &deepest)) {
+	if !json.Valid(newMessageLines(nil).appendMessage(nil, &deepest)) {
 		t.Error("the most deeply nested body gives a line that cannot be read")
 	}
 }
@@ -113,7 +113,7 @@ func TestADamagedFileIsNamedAndNeverSkippedSilently(t *testing.T) {
 	b.warnings = []history.Warning{{Code: history.BeginsLater, Message: "the history begins later"}}
 	send := b.serve()
 	get := func(query, accept string) (string, []byte, error) {
-		resp, content, err := send(t.Context(), apitest.Token, "GET", "devices/d/history?"+query, "", accept) //nolint:bodyclose // send closes the body
+		resp, content, err := send(t.Context(), apitest.Token, "GET", "devices/d/history?"+query, "", accept)
 		if resp == nil {
 			t.Fatal(err)
 		}
@@ -149,7 +149,7 @@ func TestReadsOfDevicesAreShared(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	read := func(secret string) {
-		running.Go(func() { _, _, _ = send(ctx, secret, "GET", "devices/a/history", "", "") }) //nolint:bodyclose // send closes the body
+		running.Go(func() { _, _, _ = send(ctx, secret, "GET", "devices/a/history", "", "") })
 	}
 	greedy, modest := b.CreateUser("greedy", users.Viewer), b.CreateUser("modest", users.Viewer)
 	const places, requests = 3, 8

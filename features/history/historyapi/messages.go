@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -27,32 +28,44 @@ type messageWriter interface {
 }
 
 // messageLines writes one JSON object for each message.
-type messageLines struct{ w *bufio.Writer }
+type messageLines struct {
+	w       *bufio.Writer
+	scanner *sql.Scanner
+}
 
 func newMessageLines(w io.Writer) messageLines {
-	return messageLines{bufio.NewWriterSize(w, sendChunk)}
+	return messageLines{bufio.NewWriterSize(w, sendChunk), sql.NewScanner()}
 }
 
 func (m messageLines) write(row *history.Row) error {
-	_, err := m.w.Write(appendMessage(m.w.AvailableBuffer(), row))
+	_, err := m.w.Write(m.appendMessage(m.w.AvailableBuffer(), row))
 	return err
 }
 
 func (m messageLines) Close() error { return m.w.Flush() }
 
-// appendMessage appends the line of a message.
-func appendMessage(b []byte, row *history.Row) []byte {
-	body := withoutPadding(row.Body)
-	if body == nil {
+// show returns a body as JSON. The usual body is an object without white space, which the scanner
+// of queries recognizes several times faster than package json would copy it.
+func (m messageLines) show(body []byte) api.ShownValue {
+	if body = withoutPadding(body); body == nil {
 		body = []byte{} // an empty message is empty text, and not the JSON value null
 	}
-	v := api.ShowValue(body)
+	unusual := func(c byte) bool { return c <= ' ' || c >= utf8.RuneSelf }
+	if !slices.ContainsFunc(body, unusual) && m.scanner.Read(body, &sql.Envelope{}) == nil {
+		return api.ShownValue{JSON: body}
+	}
+	return api.ShowValue(body)
+}
+
+// appendMessage appends the line of a message.
+func (m messageLines) appendMessage(b []byte, row *history.Row) []byte {
+	v := m.show(row.Body)
 	b = append(appendTime(append(b, `{"time":"`...), row.Time), `","body":`...)
 	b = append(b, v.JSON...)
-	for _, m := range [...][2]string{{"encoding", v.Encoding}, {"compression", string(v.Compression)}, {"decompressed", v.Decompressed}, {"module", string(row.Module)}} {
-		if m[1] != "" {
-			b = append(append(append(b, `,"`...), m[0]...), `":`...)
-			b = sql.AppendString(b, []byte(m[1]))
+	for _, member := range [...][2]string{{"encoding", v.Encoding}, {"compression", string(v.Compression)}, {"decompressed", v.Decompressed}, {"module", string(row.Module)}} {
+		if member[1] != "" {
+			b = append(append(append(b, `,"`...), member[0]...), `":`...)
+			b = sql.AppendString(b, []byte(member[1]))
 		}
 	}
 	if len(row.Properties) > 0 {

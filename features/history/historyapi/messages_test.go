@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -14,7 +15,7 @@ func TestPaddedJSONIsStillJSON(t *testing.T) {
 		"1\x00":               `"body":"1\u0000","encoding":"text"}`,
 		"{\"t\x00":            `"body":"{\"t\u0000","encoding":"text"}`,
 	} {
-		if got := string(appendMessage(nil, &history.Row{Body: []byte(body)})); !strings.HasSuffix(got, want+"\n") {
+		if got := string(newMessageLines(nil).appendMessage(nil, &history.Row{Body: []byte(body)})); !strings.HasSuffix(got, want+"\n") {
 			t.Errorf("%q: got %s; want %s", body, got, want)
 		}
 	}
@@ -23,4 +24,16 @@ func TestPaddedJSONIsStillJSON(t *testing.T) {
 	if name := string(fields[len(fields)-1].Name); name != "t" {
 		t.Errorf("the last column is %s; want t", name)
 	}
+}
+
+func FuzzShowAgreesWithShowValue(f *testing.F) {
+	for _, body := range []string{`{"t":1.50}`, `{"t": 1}`, `{"t":01}`, `{"t":nan}`, `{"t":1}{"t":2}`, `{"t":"\q"}`, "{\"t\":\"\xff\"}", `{"t":1,}`, `[1]`} {
+		f.Add([]byte(body))
+	}
+	f.Fuzz(func(t *testing.T, body []byte) {
+		got, want := newMessageLines(nil).show(body), api.ShowValue(append([]byte{}, withoutPadding(body)...))
+		if string(got.JSON) != string(want.JSON) || got.Encoding != want.Encoding {
+			t.Errorf("%q: got %s, want %s", body, got.JSON, want.JSON)
+		}
+	})
 }

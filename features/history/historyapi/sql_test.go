@@ -240,7 +240,7 @@ func TestAQueryEndsWithItsClientOrItsUser(t *testing.T) {
 
 	client, leave := context.WithCancel(ctx)
 	running.Go(func() { <-started; leave() })
-	if _, _, err := send(client, secret, "POST", "sql", request(hottest, ""), ""); err == nil { //nolint:bodyclose // send closes the body
+	if _, _, err := send(client, secret, "POST", "sql", request(hottest, ""), ""); err == nil {
 		t.Error("the canceled request has succeeded")
 	}
 
@@ -252,7 +252,7 @@ func TestAQueryEndsWithItsClientOrItsUser(t *testing.T) {
 		case <-ctx.Done():
 		}
 	})
-	resp, content, err := send(ctx, secret, "POST", "sql", request(hottest, ""), "") //nolint:bodyclose // send closes the body
+	resp, content, err := send(ctx, secret, "POST", "sql", request(hottest, ""), "")
 	if err != nil || resp.StatusCode != http.StatusUnauthorized || b.counted("canceled") != 2 {
 		t.Errorf("the deleted user got %s (%v), and %v queries count as canceled", content, err, b.counted("canceled"))
 	}
