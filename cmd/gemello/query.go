@@ -23,7 +23,7 @@ func newQueryCmd(a *app) *cobra.Command {
 		Args:  cobra.ExactArgs(1),
 		Example: "gemello query \"SELECT deviceId, tags.site FROM devices\"\n" +
 			"gemello query \"SELECT status, COUNT() AS n FROM devices GROUP BY status\"\n" +
-			"gemello query \"SELECT TOP 10 deviceId FROM devices ORDER BY latest.temperature DESC\"\n" +
+			"gemello query \"SELECT TOP 5 deviceId FROM devices ORDER BY latest.battery\"\n" +
 			"gemello query --live \"SELECT deviceId, connectionState FROM devices\"",
 		Annotations: readOnly(),
 	}
