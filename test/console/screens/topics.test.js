@@ -6,7 +6,7 @@ import { eventually, mock } from '../mock.js';
 test('topics say what they hold and who writes them; Enter opens one', async () => {
   const page = await visit('#/topics'), row = page.locator('.rows .body [role=row]', { hasText: /pipeline temperature$/ });
   await row.waitFor();
-  await eventually(async () => match(await row.textContent() ?? '', /^temperature[\d,]+.*iB8\d\d:\d\d:\d\dpipeline temperature$/));
+  await eventually(async () => match(await row.textContent() ?? '', /^temperature[\d,]+.*iB8\d\d:\d\d:\d\d–pipeline temperature$/));
   await page.getByLabel('Filter by name').fill('TEMPER');
   await page.waitForFunction(() => document.querySelectorAll('.rows .body [role=row]').length === 2); // and temperature-by-site
   equal(new URL(page.url()).hash, '#/topics?name=TEMPER');
