@@ -11,9 +11,9 @@ import (
 // paceRows is how many rows take about a millisecond to encode.
 const paceRows = 512
 
-// A read of one device yields the CPU only after this many rows or parts. A short read thus never
-// yields, because the pause would take longer than the read itself.
-const yieldRows, yieldParts = 8 * paceRows, 16
+// A read of one device yields the CPU only after this many rows or parts, which take about 10 ms.
+// That is the time slice of Go's scheduler, so a short read behaves like any other request.
+const yieldRows, yieldParts = 32 * paceRows, 16
 
 // devicePast is a snapshot of the messages of one device, which can be read several times.
 type devicePast struct {

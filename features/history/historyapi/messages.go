@@ -3,9 +3,9 @@ package historyapi
 import (
 	"bufio"
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"io"
-	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -29,12 +29,13 @@ type messageWriter interface {
 
 // messageLines writes one JSON object for each message.
 type messageLines struct {
-	w       *bufio.Writer
-	scanner *sql.Scanner
+	w        *bufio.Writer
+	scanner  *sql.Scanner
+	envelope *sql.Envelope // empty
 }
 
 func newMessageLines(w io.Writer) messageLines {
-	return messageLines{bufio.NewWriterSize(w, sendChunk), sql.NewScanner()}
+	return messageLines{bufio.NewWriterSize(w, sendChunk), sql.NewScanner(), new(sql.Envelope)}
 }
 
 func (m messageLines) write(row *history.Row) error {
@@ -50,11 +51,25 @@ func (m messageLines) show(body []byte) api.ShownValue {
 	if body = withoutPadding(body); body == nil {
 		body = []byte{} // an empty message is empty text, and not the JSON value null
 	}
-	unusual := func(c byte) bool { return c <= ' ' || c >= utf8.RuneSelf }
-	if !slices.ContainsFunc(body, unusual) && m.scanner.Read(body, &sql.Envelope{}) == nil {
+	if isVisibleASCII(body) && m.scanner.Read(body, m.envelope) == nil {
 		return api.ShownValue{JSON: body}
 	}
 	return api.ShowValue(body)
+}
+
+// isVisibleASCII reports whether all bytes are from 0x21 to 0x7f. It tests eight bytes at a time: a
+// smaller byte gets its high bit from the subtraction, and a larger byte already has that bit.
+func isVisibleASCII(text []byte) bool {
+	const ones = 0x0101010101010101
+	var bits uint64
+	for ; len(text) >= 8; text = text[8:] {
+		word := binary.LittleEndian.Uint64(text)
+		bits |= word | (word - 0x21*ones)
+	}
+	for _, c := range text {
+		bits |= uint64(c | (c - 0x21))
+	}
+	return bits&(0x80*ones) == 0
 }
 
 // appendMessage appends the line of a message.

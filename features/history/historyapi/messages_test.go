@@ -26,6 +26,25 @@ func TestPaddedJSONIsStillJSON(t *testing.T) {
 	}
 }
 
+func TestVisibleASCII(t *testing.T) {
+	for c := range 256 {
+		for i := range 11 {
+			text := []byte("!!!!~~~~!~!")
+			if text[i] = byte(c); isVisibleASCII(text) != (c > ' ' && c < 0x80) {
+				t.Errorf("%q: got %t", text, isVisibleASCII(text))
+			}
+		}
+	}
+}
+
+func TestTimesHaveMilliseconds(t *testing.T) {
+	for ms, want := range map[int64]string{0: "1970-01-01T00:00:00.000Z", 1767225600_057: "2026-01-01T00:00:00.057Z", -1: "1969-12-31T23:59:59.999Z"} {
+		if got := string(appendTime(nil, ms)); got != want {
+			t.Errorf("%d: got %s, want %s", ms, got, want)
+		}
+	}
+}
+
 func FuzzShowAgreesWithShowValue(f *testing.F) {
 	for _, body := range []string{`{"t":1.50}`, `{"t": 1}`, `{"t":01}`, `{"t":nan}`, `{"t":1}{"t":2}`, `{"t":"\q"}`, "{\"t\":\"\xff\"}", `{"t":1,}`, `[1]`} {
 		f.Add([]byte(body))

@@ -53,7 +53,10 @@ func parseTime(name, text string, now time.Time) (int64, error) {
 // appendTime appends a time with a fixed number of digits, because pandas infers the format of a
 // column from its first value.
 func appendTime(b []byte, ms int64) []byte {
-	return time.UnixMilli(ms).UTC().AppendFormat(b, "2006-01-02T15:04:05.000Z")
+	// Package time formats RFC 3339 several times faster than a layout with milliseconds.
+	t := time.UnixMilli(ms).UTC()
+	b, ms = t.AppendFormat(b, time.RFC3339), int64(t.Nanosecond()/1e6)
+	return append(b[:len(b)-len("Z")], '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10), 'Z')
 }
 
 // timeText is a time in a request body, which may be a JSON string or a number.
