@@ -257,7 +257,10 @@ test('a query with a window becomes a pipeline, and other queries say why they c
     equal(await call('GET', `pipelines/${name}`).catch(() => null), null);
     await button(page, 'Apply').click();
     await page.locator('main .title', { hasText: 'running' }).waitFor();
-    t.after(() => call('DELETE', `pipelines/${name}`));
+    t.after(async () => {
+      await call('DELETE', `pipelines/${name}`);
+      await call('DELETE', `topics/${name}?force=true`); // later tests on this node count the topics
+    });
     deepEqual((await call('GET', `pipelines/${name}`)).into, [name]);
   }
 
