@@ -1,0 +1,57 @@
+package alarm
+
+import (
+	"encoding/json"
+	"time"
+)
+
+// DefaultEventsTopic is the topic of alarm events, unless the hub was given another name for it.
+const DefaultEventsTopic = "alarm-events"
+
+// State is a step in the life of an alarm.
+type State string
+
+// An alarm is raised, may be acknowledged once, and is cleared. It can then be raised again.
+const (
+	Raised       State = "raised"
+	Acknowledged State = "acknowledged"
+	Cleared      State = "cleared"
+)
+
+// Reason says why an alarm was cleared although no message cleared it.
+type Reason string
+
+// The reasons for clearing an alarm.
+const (
+	DeviceDeleted Reason = "device-deleted"
+	DeviceLeft    Reason = "device-not-selected" // the device does not match Rule.Devices any more
+	RuleDeleted   Reason = "rule-deleted"
+	RuleChanged   Reason = "rule-changed" // an edit gave the rule another topic or key
+)
+
+// Event is one change of an alarm. Its JSON is a row of the topic of alarm events.
+type Event struct {
+	Rule string `json:"rule"`
+	Key  string `json:"key"`
+	// DeviceID is null if the alarm belongs to no device.
+	DeviceID *string `json:"deviceId"`
+	// Time is when the change happened, in the rule's time. It never decreases for one alarm.
+	Time     time.Time `json:"time"`
+	State    State     `json:"state"`
+	Severity Severity  `json:"severity"`
+	// Muted says that the alarm or its rule was muted, so that no sink notifies anybody of the event.
+	Muted    bool `json:"muted"`
+	Flapping bool `json:"flapping"`
+	// Since is when the alarm was raised. With Rule and Key, it identifies the events of one incident.
+	Since time.Time `json:"since"`
+	// Values is a JSON object. It has the values of the message that cleared the alarm if there is such
+	// a message, and otherwise the values that raised the alarm.
+	Values json.RawMessage `json:"values"`
+	// By and Note belong to an acknowledgement.
+	By     string `json:"by,omitempty"`
+	Note   string `json:"note,omitempty"`
+	Reason Reason `json:"reason,omitempty"`
+	// Notify and Description are those of the rule at the time of the change.
+	Notify      []string `json:"notify,omitempty"`
+	Description string   `json:"description,omitempty"`
+}

@@ -1,0 +1,67 @@
+package alarm
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/gemello/gemello/internal/duration"
+)
+
+// Rule is an alarm rule as a user wrote it. Exactly one of When and Silent is set.
+//
+// The YAML names are the keys in the configuration file. A field with a usage is also a flag of
+// "gemello alarm apply".
+type Rule struct {
+	Name        string   `json:"name" yaml:"name"`
+	When        string   `json:"when,omitempty" yaml:"when" usage:"SQL condition that raises the alarm, such as 'temperature > 30'"`
+	Clear       string   `json:"clear,omitempty" yaml:"clear" usage:"SQL condition that clears the alarm (default: the raising condition is false)"`
+	For         string   `json:"for,omitempty" yaml:"for" usage:"how long the raising condition must hold before the alarm is raised, such as 5m (default: 0)"`
+	Silent      string   `json:"silent,omitempty" yaml:"silent" usage:"raise the alarm when a device has sent nothing for this long, such as 10m"`
+	Severity    Severity `json:"severity,omitempty" yaml:"severity" usage:"severity of the alarms: critical, major, minor, warning or info (default: warning)"`
+	Devices     string   `json:"devices,omitempty" yaml:"devices" usage:"device query condition that selects the devices, such as \"tags.site = 'milan'\" (default: all devices)"`
+	Topic       string   `json:"topic,omitempty" yaml:"topic" usage:"topic whose rows the rule reads (default: the messages of devices)"`
+	Key         string   `json:"key,omitempty" yaml:"key" usage:"field or SQL expression for whose values the rule has one alarm each (default: deviceId)"`
+	TimestampBy string   `json:"timestampBy,omitempty" yaml:"timestamp_by" usage:"field or SQL expression that holds the event time of a message (default: the arrival time)"`
+	OutOfOrder  string   `json:"outOfOrder,omitempty" yaml:"out_of_order" usage:"how long a rule with event times waits for messages that arrive out of order (default: 0)"`
+	Notify      []string `json:"notify,omitempty" yaml:"notify" usage:"alarm sinks that deliver the rule's events"`
+	Description string   `json:"description,omitempty" yaml:"description" usage:"what the alarm means and what to do about it, for notifications and the console"`
+}
+
+// DeviceKey is the key of a rule that has one alarm for each device.
+const DeviceKey = "deviceId"
+
+// KeyExpression returns the expression whose values tell the rule's alarms apart.
+func (r *Rule) KeyExpression() string { return cmp.Or(r.Key, DeviceKey) }
+
+// ReadsDevices reports whether the rule reads the messages of devices, and not a topic.
+func (r *Rule) ReadsDevices() bool { return r.Topic == "" }
+
+// PerDevice reports whether the keys of the rule's alarms are device IDs.
+func (r *Rule) PerDevice() bool { return r.KeyExpression() == DeviceKey }
+
+// Spans holds the parsed durations of a rule.
+type Spans struct{ For, Silent, OutOfOrder time.Duration }
+
+// Spans returns the durations of a valid rule. A duration that is not set is 0.
+func (r *Rule) Spans() Spans {
+	parse := func(text string) time.Duration {
+		d, _ := duration.Parse(text)
+		return d
+	}
+	return Spans{For: parse(r.For), Silent: parse(r.Silent), OutOfOrder: parse(r.OutOfOrder)}
+}
+
+// Stored is a rule as the hub's settings hold it.
+type Stored struct {
+	Rule
+	// Created is when a rule with this name was first applied. A rule that is deleted and applied
+	// again has a new time, and does not inherit the earlier rule's alarms.
+	Created time.Time `json:"created"`
+	// Applied is when this version of the rule was applied. It increases with each edit.
+	Applied time.Time `json:"applied"`
+	// Start has, for each partition of the rule's source, the first offset that this version reads.
+	Start []int64 `json:"start,omitempty"`
+	// SQLRules is the version of the SQL semantics (windows.Rules) with which the rule was applied, so
+	// that an upgrade does not change the meaning of its conditions.
+	SQLRules uint32 `json:"sqlRules"`
+}
