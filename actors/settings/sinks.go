@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/sinks/definition"
@@ -24,4 +25,17 @@ func (s *Settings) Sinks() (sinks map[string]*definition.Stored, broken map[stri
 		}
 	}
 	return sinks, broken
+}
+
+// AlarmSinks returns the sorted names of the sinks that alarm rules can notify.
+func (s *Settings) AlarmSinks() []string {
+	names := []string{}
+	sinks, _ := s.Sinks()
+	for name, stored := range sinks {
+		if stored.Definition.Alarms {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }

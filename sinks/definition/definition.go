@@ -1,7 +1,7 @@
 package definition
 
-// Sink is the definition of one sink. Exactly one of Postgres, Files, Webhook and Action is set,
-// and selects the kind of the sink. Durations and sizes are kept as the user wrote them.
+// Sink is the definition of one sink. Exactly one of Postgres, Files, Webhook, Email and Action is
+// set, and selects the kind of the sink. Durations and sizes are kept as the user wrote them.
 //
 // The YAML names are the keys in the configuration file. A field with a usage is also a flag of
 // "gemello sink apply". A field that is tagged sealed is stored encrypted and is never shown.
@@ -9,7 +9,12 @@ package definition
 type Sink struct {
 	Name  string `json:"name" yaml:"name"`
 	Topic string `json:"topic" yaml:"topic" usage:"topic whose records the sink delivers"`
-	From  string `json:"from,omitempty" yaml:"from" usage:"where a new sink starts: start, now, a time ago such as 1h or -1d, or a UTC date or time (default: start, and now for actions)"`
+	From  string `json:"from,omitempty" yaml:"from" usage:"where a new sink starts: start, now, a time ago such as 1h or -1d, or a UTC date or time (default: start, and now for actions and alarms)"`
+
+	// With Alarms, the hub sets Topic to its topic of alarm events. Operators choose the rules that
+	// notify a sink, so the kinds that control devices or fill storage do not have the option.
+	Alarms     bool   `json:"alarms,omitempty" yaml:"alarms" kinds:"email,webhook" usage:"instead of a topic, deliver the alarms of the rules that name this sink, unless they are muted"`
+	ConsoleURL string `json:"consoleUrl,omitempty" yaml:"console_url" kinds:"email,webhook" usage:"address of the console in the links to alarms (default: from hostnames and listen.admin)"`
 
 	Postgres string   `json:"postgres,omitempty" yaml:"postgres" kinds:"postgres" sealed:"true" usage:"URL of the PostgreSQL database that receives the rows"`
 	Table    string   `json:"table,omitempty" yaml:"table" kinds:"postgres" usage:"table that receives the rows, as NAME or SCHEMA.NAME (default: the topic's name)"`
@@ -35,6 +40,14 @@ type Sink struct {
 	Secret        string `json:"secret,omitempty" yaml:"secret" kinds:"webhook" sealed:"true" usage:"secret that signs each post, as Standard Webhooks describes"`
 	Template      string `json:"template,omitempty" yaml:"template" kinds:"webhook" usage:"template for the body of each post, as JSON or plain text with placeholders"`
 	Quiet         string `json:"quiet,omitempty" yaml:"quiet" kinds:"webhook" usage:"post at most one alert for each key in this time, such as 10m"`
+	Separate      bool   `json:"separate,omitempty" yaml:"separate" kinds:"webhook" usage:"post each change of an alarm at once and on its own, however many alarms change together"`
+
+	Email        []string `json:"email,omitempty" yaml:"email" kinds:"email" usage:"e-mail addresses that receive the alarms"`
+	Sender       string   `json:"sender,omitempty" yaml:"sender" kinds:"email" usage:"sender of the e-mails (default: the mail server's user name if that is an address, or else gemello at the hub's host name)"`
+	SMTP         string   `json:"smtp,omitempty" yaml:"smtp" kinds:"email" sealed:"true" usage:"mail server: smtp://[USER@]HOST[:587] for STARTTLS, or smtps://[USER@]HOST[:465] for implicit TLS"`
+	SMTPPassword string   `json:"smtpPassword,omitempty" yaml:"smtp_password" kinds:"email" sealed:"true" usage:"password of the mail server's user"`
+	SMTPCA       string   `json:"smtpCa,omitempty" yaml:"smtp_ca" kinds:"email" sealed:"true" usage:"PEM certificates of the CAs that the mail server's certificate is checked against, or none to use the system's CAs again"`
+	SMTPPlain    bool     `json:"smtpPlain,omitempty" yaml:"smtp_plain" kinds:"email" usage:"send e-mails without TLS, to a relay that needs no password"`
 
 	Action       string `json:"action,omitempty" yaml:"action" kinds:"action" usage:"what each row does to its device: twin, command or method"`
 	MaxAge       string `json:"maxAge,omitempty" yaml:"max_age" kinds:"action" usage:"age after which a row no longer causes an action (default: 5m)"`

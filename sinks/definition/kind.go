@@ -11,6 +11,7 @@ const (
 	KindPostgres = "postgres"
 	KindFiles    = "files"
 	KindWebhook  = "webhook"
+	KindEmail    = "email"
 	KindAction   = "action"
 )
 
@@ -46,6 +47,9 @@ func (s Sink) WithDefaults() Sink {
 	case KindFiles:
 		s.Format, s.Every, s.FileSize = cmp.Or(s.Format, "parquet"), cmp.Or(s.Every, "5m"), cmp.Or(s.FileSize, "128MiB")
 	case KindAction:
+		s.From = cmp.Or(s.From, FromNow)
+	}
+	if s.Alarms {
 		s.From = cmp.Or(s.From, FromNow)
 	}
 	s.From = cmp.Or(s.From, FromStart)

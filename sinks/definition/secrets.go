@@ -31,6 +31,8 @@ func (s *Sink) Destination() string {
 			return hidden
 		}
 		return u.Scheme + "://" + u.Host + u.Path
+	case KindEmail:
+		return s.mailDestination()
 	case KindWebhook:
 		u, err := url.Parse(s.Webhook)
 		if err != nil || u.Host == "" {
@@ -60,16 +62,16 @@ func shownDatabase(address string) string {
 var passwordParameter = regexp.MustCompile(`(^|[\s?&])(ssl)?password\s*=|^[^/]*//[^:/@]*:.*@`)
 
 // NeedsFile reports whether the option's value is certainly a secret, which must be read from a
-// file or from standard input. That is not true of a folder, a webhook's URL, or the URL of a
-// database without a password.
+// file or from standard input. That is not true of a folder, a webhook's URL, a CA, or the URL of
+// a database or mail server without a password.
 func (o Option) NeedsFile() bool {
 	if !o.Secret || !o.IsSet() {
 		return false
 	}
 	switch value := *o.Value.(*string); o.Key {
-	case KindPostgres:
+	case KindPostgres, "smtp":
 		return passwordParameter.MatchString(value)
-	case KindFiles, KindWebhook:
+	case KindFiles, KindWebhook, "smtp_ca":
 		return false
 	case "authorization":
 		return value != NoAuthorization
@@ -96,6 +98,10 @@ func (s Sink) Redacted() Sink {
 func (s *Sink) KeepSecrets(stored *Sink) {
 	if s.Kind() == "" {
 		s.Postgres, s.Files, s.Webhook, s.Action = stored.Postgres, stored.Files, stored.Webhook, stored.Action
+		s.Email = stored.Email
+	}
+	if len(s.Email) > 0 {
+		s.keepMailServer(stored)
 	}
 	if s.Webhook != "" && s.Secret == "" {
 		s.Secret = stored.Secret // signs the posts, and is never sent

@@ -11,11 +11,16 @@ const (
 	StoredVersion = 1
 	// storedVersion2 adds the options Headers, S3SessionToken and S3Addressing.
 	storedVersion2 = 2
+	// storedVersion3 adds alarm sinks, including all e-mail sinks.
+	storedVersion3 = 3
 )
 
 // FormatVersion returns the oldest version of [Stored] that has all options of the definition. In a
 // rolling upgrade, an older node thus runs the sinks that it understands, and no others.
 func (s *Sink) FormatVersion() int {
+	if s.Alarms {
+		return storedVersion3
+	}
 	if s.Headers != "" || s.S3SessionToken != "" || s.S3Addressing != "" {
 		return storedVersion2
 	}
@@ -56,7 +61,7 @@ func DecodeStored(value []byte) (*Stored, error) {
 	if err := json.Unmarshal(value, s); err != nil {
 		return nil, fmt.Errorf("cannot parse the stored sink definition: %w", err)
 	}
-	if s.Version != StoredVersion && s.Version != storedVersion2 {
+	if s.Version < StoredVersion || s.Version > storedVersion3 {
 		return nil, fmt.Errorf("the sink is stored in format version %d, which this release cannot read; upgrade this node", s.Version)
 	}
 	return s, nil

@@ -48,15 +48,15 @@ func (s *Sink) Validate() *Error {
 	if err := CheckName(s.Name); err != nil {
 		return err
 	}
-	if s.Topic == "" {
+	if s.Topic == "" && !s.Alarms && len(s.Email) == 0 {
 		return &Error{"topic", "a sink needs the topic whose records it delivers"}
 	}
-	if topicname.Check(s.Topic) != nil {
+	if s.Topic != "" && topicname.Check(s.Topic) != nil {
 		return invalid("topic", s.Topic, topicname.Allowed)
 	}
 	switch kinds := s.kinds(); len(kinds) {
 	case 0:
-		return &Error{"destination", "a sink needs one of the options postgres, files, webhook and action"}
+		return &Error{"destination", "a sink needs one of the options postgres, files, webhook, email and action"}
 	case 1:
 	default:
 		return &Error{kinds[1], "a sink has one destination, but " + kinds[0] + " is also set; create a separate sink for each destination"}
@@ -68,6 +68,9 @@ func (s *Sink) Validate() *Error {
 	}
 	if _, err := StartTime(s.From, time.Time{}); s.From != "" && err != nil {
 		return invalid("from", s.From, err.Error())
+	}
+	if err := s.validateAlarms(); err != nil {
+		return err
 	}
 	return s.validateValues()
 }
