@@ -1,0 +1,197 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// Role says what the value of an [Expression] is used for.
+type Role uint8
+
+// The roles of an expression.
+const (
+	AsCondition Role = iota // like WHERE
+	AsKey                   // like one item of SELECT that has a simple value
+	AsTime                  // like TIMESTAMP BY
+)
+
+// An Expression is a text that is exactly one expression over one record, such as the condition of
+// an alarm rule. It means what it means in a pipeline, but has no state and calls no user function.
+// The positions in its errors, warnings and field references are those of its own text.
+type Expression struct {
+	// Query reads the expression's columns. Give it to a [Scanner] to get an environment.
+	Query *Query
+}
+
+// CompileExpression compiles an expression over the records of a source, which is [DevicesSource]
+// or a topic. An error is an *Error.
+func CompileExpression(text, source string, role Role, rules windows.Rules) (*Expression, error) {
+	x, fault := parseExpression(text)
+	if fault == nil {
+		fault = refuseState(x)
+	}
+	if fault != nil {
+		return nil, fault
+	}
+	s := &selectStmt{pos: Pos{1, 1}, from: &sourceItem{pos: Pos{1, 1}, name: source}, items: []selectItem{{pos: x.position(), expr: x, alias: "value"}}}
+	q, fault := compileAlone(*s, rules) // as a column, which has a type
+	if fault == nil {
+		fault = refuseType(x, q.outputs[0].kind, role)
+	}
+	if fault == nil && role != AsKey {
+		if s.items = nil; role == AsCondition {
+			s.where = x
+		} else {
+			s.from.timestamp = x
+		}
+		q, fault = compileAlone(*s, rules)
+	}
+	if fault != nil {
+		return nil, fault
+	}
+	return &Expression{q}, nil
+}
+
+// parseExpression reads a text that must end after one expression.
+func parseExpression(text string) (expr, *Error) {
+	tokens, fault := tokenize(text)
+	if fault != nil {
+		return nil, fault
+	}
+	if t := &tokens[0]; len(tokens) == 2 && t.kind == tokQuoted && strings.ContainsAny(t.text, "<=>") {
+		return nil, errorAt(t.pos, "", "the double quotes make the whole expression the name of a field; remove them")
+	}
+	p := &parser{tokens: tokens}
+	x, err := p.expr()
+	if err == nil && p.peek().kind != tokEnd {
+		err = p.unexpected("an operator or the end of the expression")
+	}
+	if p.report(err); len(p.errors) > 0 {
+		p.errors[0].Msg = strings.Replace(p.errors[0].Msg, "end of the query", "end of the expression", 1)
+		return nil, p.errors[0]
+	}
+	return x, nil
+}
+
+// refuseState returns an error for the first call that needs more than the current record.
+func refuseState(x expr) (fault *Error) {
+	const instead = "; compute the value in a pipeline, and read the pipeline's output topic"
+	findExpr(x, func(x expr) bool {
+		f, ok := x.(*call)
+		if !ok {
+			return false
+		}
+		_, window := windowWord(strings.ToUpper(f.name))
+		switch name := clip(f.name); {
+		case isUserCall(f.name):
+			fault = errorAt(f.Pos, "", "the JavaScript function %s cannot be called here"+instead, name)
+		case isAnalytic(f):
+			fault = errorAt(f.Pos, "", "the analytic function %s needs earlier records, but the expression sees only one"+instead, name)
+		case aggregates(f):
+			fault = errorAt(f.Pos, "", "the aggregate %s needs a window of records, but the expression sees only one"+instead, name)
+		case window || strings.HasPrefix(f.name, "System.Window"):
+			fault = errorAt(f.Pos, "", "%s needs a window of records, but the expression sees only one"+instead, name)
+		}
+		return fault != nil
+	})
+	return fault
+}
+
+// refuseType returns an error if an expression of a kind can never have a value that fits its role.
+func refuseType(x expr, kind windows.Kind, role Role) *Error {
+	start := Pos{1, 1}
+	switch role {
+	case AsCondition:
+		const expected = "a condition such as temperature > 30"
+		if isArithmetic(x) || kind == windows.Float {
+			return errorAt(start, expected, "the expression computes a value, and is not true or false")
+		}
+		if kind != anyKind && kind != windows.Bit && kind != windows.Bigint { // some functions return 0 or 1
+			return errorAt(start, expected, "the expression has the type %s, and is not true or false", kind)
+		}
+	case AsKey:
+		if kind == windows.Record || kind == windows.Array {
+			return errorAt(start, "a string or a number", "the expression has the type %s", kind)
+		}
+	case AsTime:
+		if kind != anyKind && kind != windows.Datetime && kind != windows.String {
+			return errorAt(start, "a datetime, or a string that holds a time", "the expression has the type %s", kind)
+		}
+	}
+	return nil
+}
+
+// isArithmetic reports whether an expression is a number by its form. The test of a bit, as in
+// flags & 4, is not.
+func isArithmetic(x expr) bool {
+	switch x := x.(type) {
+	case *binaryExpr:
+		return strings.Contains("+-*/%", x.op)
+	case *unaryExpr:
+		return x.op == "-" || x.op == "+"
+	}
+	return isNumberLiteral(x)
+}
+
+// compileAlone compiles one SELECT without steps, and returns its first fault.
+func compileAlone(s selectStmt, rules windows.Rules) (*Query, *Error) {
+	u := newCompilation(&Options{PartitionKey: NoKey, Rules: rules})
+	queries := u.output(&s, 0)
+	switch {
+	case u.tooComplex != nil:
+		return nil, u.tooComplex
+	case len(u.faults.list) > 0:
+		return nil, u.faults.list[0]
+	}
+	u.finish(queries)
+	return queries[0], nil
+}
+
+// Truth evaluates an expression that was compiled [AsCondition]. known is false if the value is NULL.
+func (x *Expression) Truth(env *Env) (value, known bool) {
+	env.forget()
+	t := x.Query.Where.cond(env)
+	return t == isTrue, t != unknown
+}
+
+// Value evaluates an expression that was compiled [AsKey].
+func (x *Expression) Value(env *Env) windows.Value { return x.Query.outputs[0].expr.Eval(env) }
+
+// Time evaluates an expression that was compiled [AsTime], as [Query.EventTime] does.
+func (x *Expression) Time(env *Env) (windows.Tick, bool) { return x.Query.EventTime(env) }
+
+// Operand is a field of the payload or a twin column that an expression reads.
+type Operand struct {
+	// Name is the name that the operand has as an item of SELECT, and Text is its whole path.
+	Name, Text string
+	index      int // in Query.fields
+}
+
+// Operands returns the fields and twin columns that the expression reads, each once.
+func (x *Expression) Operands() (list []Operand) {
+	for i, f := range x.Query.fields {
+		switch {
+		case f.builtin != noBuiltin:
+		case len(f.path) == 0:
+			list = append(list, Operand{"payload", "payload", i})
+		default:
+			path := slices.Clone(f.path)
+			if isTwin(path) {
+				path[0] = twinText
+			}
+			list = append(list, Operand{defaultName(&columnRef{path: f.path}, 0), strings.Join(path, "."), i})
+		}
+	}
+	return list
+}
+
+// Operand returns the value of an operand of the environment's expression in the current record.
+func (e *Env) Operand(o *Operand) *windows.Value { return &e.values[e.index[o.index]] }
+
+// AppendJSON appends a value as it appears in a row.
+func AppendJSON(dst []byte, v *windows.Value) []byte { return appendJSON(dst, v) }
+
+// AppendText appends a value as it appears in the key of a row: a string or a time has no quotes.
+func AppendText(dst []byte, v *windows.Value) []byte { return appendText(dst, v) }
