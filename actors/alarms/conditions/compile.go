@@ -1,0 +1,126 @@
+package conditions
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// Compiled has the compiled expressions of a rule. It is immutable.
+type Compiled struct {
+	// Devices selects the devices of the rule. It is nil if the rule is for all devices.
+	Devices *query.Query
+
+	// An expression that the rule lacks is nil, and so is a key that is the sender of a device's message.
+	when, clear, key, time *expression
+}
+
+// expression is one compiled setting of a rule.
+type expression struct {
+	*sql.Expression
+	flag, text string
+}
+
+// Check validates a rule and compiles its expressions. It returns the rule as
+// [alarm.Rule.Normalize] does. An error is an *alarm.RuleError.
+func Check(rule alarm.Rule) (alarm.Rule, error) {
+	rule, err := rule.Normalize()
+	if err == nil {
+		_, err = Compile(rule, windows.NewestRules)
+	}
+	if err != nil {
+		return alarm.Rule{}, err
+	}
+	return rule, nil
+}
+
+// Source returns the name that a rule's source has in SQL.
+func Source(rule alarm.Rule) string { return cmp.Or(rule.Topic, sql.DevicesSource) }
+
+// Compile compiles a normalized rule with a version of the SQL semantics, where 0 is the newest. An
+// error is an *alarm.RuleError.
+func Compile(rule alarm.Rule, rules windows.Rules) (*Compiled, error) {
+	key := rule.KeyExpression()
+	if rule.ReadsDevices() && rule.PerDevice() {
+		key = ""
+	}
+	c := &Compiled{}
+	for _, s := range []struct {
+		flag, text string
+		role       sql.Role
+		into       **expression
+	}{
+		{"when", rule.When, sql.AsCondition, &c.when}, {"clear", rule.Clear, sql.AsCondition, &c.clear},
+		{"key", key, sql.AsKey, &c.key}, {"timestamp-by", rule.TimestampBy, sql.AsTime, &c.time},
+	} {
+		if s.text == "" {
+			continue
+		}
+		x, err := sql.CompileExpression(s.text, Source(rule), s.role, rules)
+		if err != nil {
+			return nil, ruleError(s.flag, err)
+		}
+		*s.into = &expression{x, s.flag, s.text}
+	}
+	var err error
+	if c.Devices, err = ParseDevices(rule.Devices); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// expressions returns the expressions that the rule has.
+func (c *Compiled) expressions() []*expression {
+	return slices.DeleteFunc([]*expression{c.when, c.clear, c.key, c.time}, func(x *expression) bool { return x == nil })
+}
+
+// ReadsTwin reports whether an expression has a $twin column.
+func (c *Compiled) ReadsTwin() bool {
+	return slices.ContainsFunc(c.expressions(), func(x *expression) bool { return x.Query.ReadsTwin() })
+}
+
+// NeedsTwins reports whether the rule reads twin columns or selects devices.
+func (c *Compiled) NeedsTwins() bool { return c.Devices != nil || c.ReadsTwin() }
+
+// ParseDevices compiles the condition that selects the devices of a rule. It returns nil if the
+// condition selects all devices. An error is an *alarm.RuleError.
+func ParseDevices(text string) (*query.Query, error) {
+	q, err := query.ParseCondition(text)
+	if err != nil {
+		return nil, ruleError("devices", err)
+	}
+	refuse := func(msg string) (*query.Query, error) { return nil, &alarm.RuleError{Flag: "devices", Msg: msg} }
+	if q.From != query.Devices {
+		return refuse("the condition cannot select modules, because the messages of a module count for its device; test moduleId in when instead")
+	}
+	if q.ReadsLatest() {
+		return refuse("the condition cannot read latest values, which change with every message; test the field in when instead")
+	}
+	for _, use := range q.Uses() {
+		if f := use.Field(); f == query.FieldConnectionState || f == query.FieldLastActivity || f == query.FieldQueued {
+			return refuse("the condition cannot read " + use.String() + ", which changes while the twin stays the same; to find devices that are offline, use silent")
+		}
+	}
+	if q.Where == nil {
+		return nil, nil
+	}
+	return q, nil
+}
+
+// ruleError turns an error of one of the two compilers into an error about a setting.
+func ruleError(flag string, err error) error {
+	r := &alarm.RuleError{Flag: flag, Msg: err.Error()}
+	if e, ok := errors.AsType[*sql.Error](err); ok {
+		if r.Line, r.Column, r.Msg = e.Line, e.Column, e.Msg; e.Expected != "" {
+			r.Msg += "; expected " + e.Expected
+		}
+	} else if e, ok := errors.AsType[*query.Error](err); ok {
+		r.Line, r.Column, r.Msg = e.Line, e.Column, e.Message
+	}
+	return r
+}
