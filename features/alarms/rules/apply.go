@@ -1,0 +1,191 @@
+package rules
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/windows"
+)
+
+// The results of applying a rule.
+const (
+	Created   = "created"
+	Updated   = "updated"
+	Unchanged = "unchanged"
+)
+
+// Applied says what applying a rule has done.
+type Applied struct {
+	Rule     alarm.Rule `json:"rule"` // in its normal form
+	Result   string     `json:"result"`
+	Changes  []Change   `json:"changes"` // empty unless Result is Updated
+	Warnings []string   `json:"warnings"`
+}
+
+// How says how a rule is applied.
+type How struct {
+	// DryRun checks the rule and reports the result, but stores nothing.
+	DryRun bool
+	// NoSample leaves out the warnings for which recent messages must be read.
+	NoSample bool
+	By       device.Audit
+}
+
+// Apply creates a rule, or replaces the rule with the same name. The error wraps
+// [device.ErrArgument] if the rule is at fault.
+func (r *Registry) Apply(ctx context.Context, rule alarm.Rule, how How) (Applied, error) {
+	rule, err := r.o.Check(rule)
+	if err != nil {
+		return Applied{}, err
+	}
+	if err := r.CatchUp(ctx); err != nil {
+		return Applied{}, err
+	}
+	if err := r.checkTopic(&rule); err != nil {
+		return Applied{}, err
+	}
+	start, err := r.start(ctx, &rule)
+	if err != nil {
+		return Applied{}, err
+	}
+	values, _ := r.o.Settings.WithPrefix(keyPrefix)
+	out, _, err := r.plan(values, &rule)
+	if err == nil && out.Result != Unchanged && !how.DryRun {
+		out, err = r.store(ctx, &rule, start, how.By)
+	}
+	if err != nil {
+		return Applied{}, err
+	}
+	if start == nil {
+		out.Warnings = append(out.Warnings, fmt.Sprintf("topic: %s does not exist yet; the rule starts when the topic is created", rule.Topic))
+	} else if !how.NoSample {
+		out.Warnings = append(out.Warnings, r.o.Advise(ctx, rule)...)
+	}
+	return out, nil
+}
+
+// checkTopic refuses a topic that a rule must not read. Every viewer can see the values of an
+// alarm, so even an admin's rule cannot read a topic that is only for admins.
+func (r *Registry) checkTopic(rule *alarm.Rule) error {
+	switch topic := rule.Topic; {
+	case rule.ReadsDevices():
+		return nil
+	case topic == r.o.EventsTopic():
+		return invalidf("topic: a rule cannot read %s, because its own alarms are written there; use a pipeline to query alarm events", topic)
+	case eventlog.ClosedTopic(r.o.Hub, topic) || !(users.User{Role: users.Operator}).MayRead(r.o.Hub, topic):
+		return invalidf("topic: %s contains the hub's internal state, so no rule can read it; leave out the topic to read the messages of devices", topic)
+	}
+	return nil
+}
+
+// start returns the current end of each partition of the rule's source, or nil if the rule's topic
+// does not exist.
+func (r *Registry) start(ctx context.Context, rule *alarm.Rule) ([]int64, error) {
+	topic := rule.Topic
+	if rule.ReadsDevices() {
+		topic = eventlog.HubTopic(r.o.Hub, eventlog.TopicDeviceLog)
+	}
+	ends, err := r.o.Ends(ctx, topic)
+	if errors.Is(err, eventlog.ErrNoTopic) && !rule.ReadsDevices() {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot find where alarm rule %s starts: %w%.0w", rule.Name, err, device.ErrUnavailable)
+	}
+	start := make([]int64, len(ends))
+	for p := range start {
+		start[p] = ends[int32(p)]
+	}
+	return start, nil
+}
+
+// plan compares a rule with the settings. It returns what storing the rule would do, and the rule
+// that it would replace. That rule is nil if there is none, or if it cannot be decoded.
+func (r *Registry) plan(values map[string][]byte, rule *alarm.Rule) (out Applied, old *alarm.Stored, err error) {
+	if err := r.checkSinks(rule); err != nil {
+		return out, nil, err
+	}
+	out = Applied{Rule: *rule, Result: Created, Changes: []Change{}, Warnings: []string{}}
+	value := values[keyPrefix+rule.Name]
+	if value == nil && countRules(values) >= MaxRules {
+		return out, nil, invalidf("the hub already has %d alarm rules, which is the limit; delete a rule first, or let one rule compare with a limit in each device's twin", MaxRules)
+	}
+	if stored, err := decode(rule.Name, value); err == nil {
+		old = &stored
+		out.Result, out.Changes = Updated, Compare(&old.Rule, rule)
+		if len(out.Changes) == 0 {
+			out.Result = Unchanged
+		}
+		out.Warnings = append(out.Warnings, editWarnings(&old.Rule, rule)...)
+	}
+	return out, old, nil
+}
+
+func (r *Registry) checkSinks(rule *alarm.Rule) error {
+	if len(rule.Notify) == 0 {
+		return nil
+	}
+	sinks := r.o.Sinks()
+	for _, name := range rule.Notify {
+		switch {
+		case slices.Contains(sinks, name):
+		case len(sinks) == 0:
+			return invalidf("notify: %q is not an alarm sink, and the hub has none; an admin creates one with gemello sink apply NAME --alarms", name)
+		default:
+			return invalidf("notify: %q is not an alarm sink; use one of %s, or let an admin create it with gemello sink apply NAME --alarms", name, strings.Join(sinks, ", "))
+		}
+	}
+	return nil
+}
+
+func countRules(values map[string][]byte) (n int) {
+	for key := range values {
+		if strings.HasPrefix(key, keyPrefix) {
+			n++
+		}
+	}
+	return n
+}
+
+// store writes a rule. It plans again within the transaction, because another node may have changed
+// the rule or deleted a sink in the meantime.
+func (r *Registry) store(ctx context.Context, rule *alarm.Rule, start []int64, by device.Audit) (out Applied, err error) {
+	if err := r.o.Prepare(ctx); err != nil {
+		return out, err
+	}
+	err = r.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+		planned, old, err := r.plan(values, rule)
+		if out = planned; err != nil || out.Result == Unchanged {
+			return nil, err
+		}
+		value, err := encode(nextVersion(old, rule, start, r.o.Now()))
+		return entry(rule.Name, value, "put", by), err
+	})
+	return out, err
+}
+
+// nextVersion returns the stored form of a rule that replaces old, which is nil for a new rule.
+func nextVersion(old *alarm.Stored, rule *alarm.Rule, start []int64, now time.Time) *alarm.Stored {
+	now = now.UTC().Truncate(time.Microsecond)
+	s := &alarm.Stored{Rule: *rule, Created: now, Applied: now, Start: start, SQLRules: uint32(windows.NewestRules)}
+	if old == nil {
+		return s
+	}
+	s.Created = old.Created
+	if !now.After(old.Applied) {
+		s.Applied = old.Applied.Add(time.Microsecond)
+	}
+	if old.When == rule.When && old.Clear == rule.Clear && old.Key == rule.Key && old.TimestampBy == rule.TimestampBy {
+		s.SQLRules = old.SQLRules // another severity must not change what the conditions mean
+	}
+	return s
+}

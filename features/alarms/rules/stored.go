@@ -1,0 +1,57 @@
+package rules
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/device/alarm"
+)
+
+const keyPrefix = "alarm-rule/"
+
+// formatVersion is the version of the stored form that this build writes and reads.
+const formatVersion = 1
+
+// record is the value of a rule's setting.
+type record struct {
+	Version int `json:"version"`
+	alarm.Stored
+}
+
+func encode(s *alarm.Stored) ([]byte, error) {
+	return json.Marshal(record{Version: formatVersion, Stored: *s})
+}
+
+func decode(name string, value []byte) (alarm.Stored, error) {
+	var r record
+	err := json.Unmarshal(value, &r)
+	switch {
+	case r.Version > formatVersion:
+		return alarm.Stored{}, fmt.Errorf("alarm rule %s was stored by a newer version of gemello (format %d); upgrade this node", name, r.Version)
+	case err != nil || r.Version != formatVersion || r.Name != name:
+		return alarm.Stored{}, fmt.Errorf("the stored form of alarm rule %s is damaged; apply the rule again", name)
+	}
+	return r.Stored, nil
+}
+
+// catalog is the decoded form of all stored rules.
+type catalog struct {
+	rules  []alarm.Stored // ordered by name
+	broken map[string]error
+}
+
+func decodeAll(values map[string][]byte, _ catalog) catalog {
+	c := catalog{broken: map[string]error{}}
+	for key, value := range values {
+		name := strings.TrimPrefix(key, keyPrefix)
+		if s, err := decode(name, value); err != nil {
+			c.broken[name] = err
+		} else {
+			c.rules = append(c.rules, s)
+		}
+	}
+	slices.SortFunc(c.rules, func(a, b alarm.Stored) int { return strings.Compare(a.Name, b.Name) })
+	return c
+}
