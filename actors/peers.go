@@ -168,6 +168,8 @@ func (n *Node) answer(ctx context.Context, p int32, m any) (any, error) {
 		return n.requestHere(ctx, m.Entity, message)
 	case *sessionsAt:
 		return &done{}, n.resumeSessions(ctx, p, m)
+	case *getReport:
+		return n.ownReport(m)
 	case queries.LiveMessage:
 		return n.Live.Answer(ctx, m)
 	case routing.RouterMessage:

@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -54,6 +55,20 @@ func (n *Node) CollectReports(ctx context.Context, request []byte) (reports [][]
 	all.Wait()
 	slices.Sort(missing)
 	return reports, missing
+}
+
+// AskOwnerForReport sends a request to the node that owns a partition, which may be this node, and
+// returns that node's report.
+func (n *Node) AskOwnerForReport(ctx context.Context, partition int32, request []byte) ([]byte, error) {
+	answer, err := n.AskOwner(ctx, partition, &getReport{request})
+	if err != nil {
+		return nil, err
+	}
+	r, ok := answer.(*report)
+	if !ok {
+		return nil, fmt.Errorf("internal error: another node answered the request for a report with %T", answer)
+	}
+	return r.Body, nil
 }
 
 func (n *Node) ownReport(m *getReport) (*report, error) {
