@@ -1,0 +1,134 @@
+package tracker
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/windows"
+)
+
+// The first byte of a record's key says what the record holds. docs/internals/formats/alarm-state.md
+// describes the records.
+const (
+	kindAlarm   = 'a'
+	kindDeleted = 'd'
+	kindRule    = 'r'
+	kindSender  = 's'
+)
+
+// version1 is the first byte of each value. JSON follows.
+const version1 = 1
+
+func ruleKey(name string) string         { return string(kindRule) + name }
+func deletedKey(id string) string        { return string(kindDeleted) + id }
+func senderKey(table, key string) string { return string(kindSender) + table + "/" + key }
+func (e *entry) recordKey() string       { return string(kindAlarm) + e.rule.Name + "/" + e.key }
+
+func encode(v any) []byte { return append([]byte{version1}, mustMarshal(v)...) }
+
+func decode(key string, value []byte, v any) error {
+	if len(value) == 0 || value[0] != version1 {
+		return fmt.Errorf("the stored alarm record %q has an unknown format version; upgrade this node", key)
+	}
+	if err := json.Unmarshal(value[1:], v); err != nil {
+		return fmt.Errorf("cannot decode the stored alarm record %q: %w", key, err)
+	}
+	return nil
+}
+
+func encodeTime(at windows.Tick) []byte { return encode(at) }
+
+// optional stores windows.Unset as an absent member.
+func optional(at windows.Tick) *windows.Tick {
+	if at == windows.Unset {
+		return nil
+	}
+	return &at
+}
+
+func orUnset(at *windows.Tick) windows.Tick {
+	if at == nil {
+		return windows.Unset
+	}
+	return *at
+}
+
+type ruleRecord struct {
+	Rule       alarm.Stored  `json:"rule"`
+	MutedUntil *windows.Tick `json:"mutedUntil,omitempty"`
+	GraceUntil *windows.Tick `json:"graceUntil,omitempty"`
+}
+
+func (t *Tracker) saveRule(r *Rule) {
+	t.records[ruleKey(r.Name)] = encode(ruleRecord{r.Stored, optional(r.mutedUntil), optional(r.graceUntil)})
+}
+
+type (
+	entryRecord struct {
+		Alarm      *alarmRecord   `json:"alarm,omitempty"`
+		MutedUntil *windows.Tick  `json:"mutedUntil,omitempty"`
+		Timer      *messageRecord `json:"timer,omitempty"`
+		Clock      *clockRecord   `json:"clock,omitempty"`
+	}
+	alarmRecord struct {
+		Since    windows.Tick     `json:"since"`
+		Newest   windows.Tick     `json:"newest"`
+		Expires  *windows.Tick    `json:"expires,omitempty"` // nil while the alarm is active
+		Raises   []windows.Tick   `json:"raises"`
+		DeviceID string           `json:"deviceId,omitempty"`
+		Values   string           `json:"values"`
+		Ack      *acknowledgement `json:"ack,omitempty"`
+	}
+	messageRecord struct {
+		Time     windows.Tick `json:"time"`
+		Verdict  verdict      `json:"verdict,omitempty"`
+		DeviceID string       `json:"deviceId,omitempty"`
+		Values   string       `json:"values,omitempty"`
+	}
+	clockRecord struct {
+		Newest        windows.Tick    `json:"newest"`
+		NewestArrival windows.Tick    `json:"newestArrival"`
+		LastArrival   windows.Tick    `json:"lastArrival"`
+		Applied       *windows.Tick   `json:"applied,omitempty"`
+		Held          []messageRecord `json:"held,omitempty"`
+	}
+)
+
+func (e *entry) encode() []byte {
+	record := entryRecord{MutedUntil: optional(e.mutedUntil)}
+	if len(e.raises) > 0 {
+		record.Alarm = &alarmRecord{Since: e.since, Newest: e.newest, Raises: e.raises, DeviceID: e.deviceID, Values: string(e.values), Ack: e.ack}
+		if !e.active {
+			record.Alarm.Expires = &e.expires
+		}
+	}
+	if e.timer != nil {
+		record.Timer = &messageRecord{Time: e.timer.start, DeviceID: e.timer.deviceID, Values: string(e.timer.values)}
+	}
+	if c := e.clock; c != nil {
+		record.Clock = &clockRecord{Newest: c.newest, NewestArrival: c.newestArrival, LastArrival: c.lastArrival, Applied: optional(c.applied)}
+		for _, m := range c.held {
+			record.Clock.Held = append(record.Clock.Held, messageRecord{m.time, m.verdict, m.deviceID, string(m.values)})
+		}
+	}
+	return encode(record)
+}
+
+// restore fills a new entry from its record.
+func (e *entry) restore(record *entryRecord) {
+	e.stored, e.mutedUntil = true, orUnset(record.MutedUntil)
+	if a := record.Alarm; a != nil && len(a.Raises) > 0 {
+		e.active, e.since, e.newest, e.expires = a.Expires == nil, a.Since, a.Newest, orUnset(a.Expires)
+		e.raises, e.deviceID, e.values, e.ack = a.Raises, e.ownDeviceID(a.DeviceID), []byte(a.Values), a.Ack
+	}
+	if m := record.Timer; m != nil {
+		e.timer = &timer{start: m.Time, deviceID: e.ownDeviceID(m.DeviceID), values: []byte(m.Values)}
+	}
+	if c := record.Clock; c != nil {
+		e.clock = &keyClock{newest: c.Newest, newestArrival: c.NewestArrival, lastArrival: c.LastArrival, applied: orUnset(c.Applied)}
+		for _, m := range c.Held {
+			e.clock.held = append(e.clock.held, message{m.Time, m.Verdict, e.ownDeviceID(m.DeviceID), []byte(m.Values)})
+		}
+	}
+}

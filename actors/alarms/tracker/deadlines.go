@@ -1,0 +1,183 @@
+package tracker
+
+import (
+	"cmp"
+	"container/heap"
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// source holds the time of the rules that read one topic, or the messages of devices.
+type source struct {
+	watermark windows.Tick
+	deadlines deadlines
+	senders   []*Senders
+}
+
+func (t *Tracker) source(topic string) *source {
+	s := t.sources[topic]
+	if s == nil {
+		s = &source{watermark: windows.Unset}
+		t.sources[topic] = s
+	}
+	return s
+}
+
+// Advance says that all records of a topic that arrived before the watermark have been applied. The topic
+// "" stands for the messages of devices. Advance fires the timers that are due at the watermark. If those
+// are many, Advance returns false before it is done. The caller must then commit, and repeat the call.
+func (t *Tracker) Advance(topic string, watermark windows.Tick) (done bool) {
+	if topic == "" {
+		t.forgetDeleted(watermark)
+	}
+	s := t.sources[topic]
+	if s == nil {
+		return true
+	}
+	s.watermark = max(s.watermark, watermark)
+	for len(s.deadlines) > 0 && s.deadlines[0].deadline <= s.watermark {
+		if t.pieceFull() {
+			return false
+		}
+		e := s.deadlines[0]
+		t.settle(e, e.deadline)
+	}
+	for _, table := range s.senders {
+		if !t.findSilent(table, s.watermark) {
+			return false
+		}
+	}
+	return true
+}
+
+// NextDeadline returns the earliest watermark for which Advance may have work, or windows.Unlimited.
+func (t *Tracker) NextDeadline(topic string) windows.Tick {
+	next := windows.Unlimited
+	if topic == "" {
+		next = t.deleted.next()
+	}
+	s := t.sources[topic]
+	if s == nil {
+		return next
+	}
+	if len(s.deadlines) > 0 {
+		next = min(next, s.deadlines[0].deadline)
+	}
+	for _, table := range s.senders {
+		for _, r := range table.rules {
+			next = min(next, r.nextScan)
+		}
+	}
+	return next
+}
+
+// task is something that time alone does to an entry.
+type task uint8
+
+// Tasks that are due at the same time run in this order.
+const (
+	releaseMessage task = iota
+	fireTimer
+	forgetClock
+	forgetAlarm
+	endMute
+)
+
+// next returns the entry's next task and its time, which is windows.Unlimited if there is no task.
+func (e *entry) next() (next task, at windows.Tick) {
+	at = windows.Unlimited
+	consider := func(k task, due windows.Tick) {
+		if due < at {
+			next, at = k, due
+		}
+	}
+	c, r := e.clock, e.rule
+	if c != nil && len(c.held) > 0 {
+		consider(releaseMessage, c.reaches(c.held[0].time+r.outOfOrder))
+	}
+	switch {
+	case e.timer != nil && c != nil:
+		consider(fireTimer, c.reaches(e.timerEnd()+r.outOfOrder+timerDelay))
+	case e.timer != nil:
+		consider(fireTimer, e.timerEnd())
+	case c != nil && len(c.held) == 0 && !e.active:
+		consider(forgetClock, c.lastArrival+r.outOfOrder+windows.Ticks(keepClock))
+	}
+	if e.cleared() {
+		consider(forgetAlarm, e.expires)
+	}
+	if e.mutedUntil != windows.Unset {
+		consider(endMute, e.mutedUntil)
+	}
+	return next, at
+}
+
+// settle runs the tasks of an entry that are due by a time, each at its own time, and updates the entry.
+func (t *Tracker) settle(e *entry, until windows.Tick) {
+	for k, at := e.next(); at <= until; k, at = e.next() {
+		switch k {
+		case releaseMessage:
+			t.release(e, at)
+		case fireTimer:
+			t.fireTimer(e, at)
+		case forgetClock:
+			e.clock = nil
+		case forgetAlarm:
+			e.raises, e.deviceID, e.values, e.ack = nil, "", nil, nil
+		case endMute:
+			e.mutedUntil = windows.Unset
+		}
+	}
+	t.update(e)
+}
+
+func (t *Tracker) schedule(e *entry) {
+	_, at := e.next()
+	e.rule.source.deadlines.set(e, at)
+}
+
+// deadlines is a heap of the entries that have a task, with the earliest deadline on top.
+type deadlines []*entry
+
+// set moves an entry to a deadline. The deadline windows.Unlimited takes the entry out.
+func (d *deadlines) set(e *entry, at windows.Tick) {
+	e.deadline = at
+	switch {
+	case at != windows.Unlimited && e.heapIndex < 0:
+		heap.Push(d, e)
+	case at != windows.Unlimited:
+		heap.Fix(d, e.heapIndex)
+	case e.heapIndex >= 0:
+		heap.Remove(d, e.heapIndex)
+	}
+}
+
+func (d *deadlines) Len() int { return len(*d) }
+
+func (d *deadlines) Less(i, j int) bool {
+	a, b := (*d)[i], (*d)[j]
+	if a.deadline != b.deadline {
+		return a.deadline < b.deadline
+	}
+	return cmp.Or(strings.Compare(a.rule.Name, b.rule.Name), strings.Compare(a.key, b.key)) < 0
+}
+
+func (d *deadlines) Swap(i, j int) {
+	h := *d
+	h[i], h[j] = h[j], h[i]
+	h[i].heapIndex, h[j].heapIndex = i, j
+}
+
+func (d *deadlines) Push(x any) {
+	e := x.(*entry)
+	e.heapIndex = len(*d)
+	*d = append(*d, e)
+}
+
+func (d *deadlines) Pop() any {
+	h, last := *d, len(*d)-1
+	e := h[last]
+	h[last], e.heapIndex, *d = nil, -1, h[:last]
+	return e
+}

@@ -1,0 +1,164 @@
+package tracker
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/windows"
+)
+
+const (
+	// ignoreDeleted is how long the messages of a deleted device are ignored. A message that was on its way,
+	// or the row of a window that closes later, would otherwise raise an alarm that nothing clears.
+	ignoreDeleted = 5 * windows.Minute
+	// maxDeleted is the number of deleted devices that the tracker remembers.
+	maxDeleted = 20_000
+)
+
+// DeviceCreated says that a device exists, although it may have been deleted before.
+func (t *Tracker) DeviceCreated(id string, at windows.Tick) {
+	if _, ok := t.deleted.until[id]; ok {
+		delete(t.deleted.until, id)
+		t.records[deletedKey(id)] = nil
+	}
+	t.DeviceChanged(id, at)
+}
+
+// DeviceChanged says that a device exists, and that the answers of Options.Selects for the device may have
+// changed. If the device is new to the tracker, its silence begins at the given time.
+func (t *Tracker) DeviceChanged(id string, at windows.Tick) {
+	if t.deleted.ignores(id, at) {
+		return
+	}
+	for _, r := range t.sorted {
+		if !r.perDevice || !r.ReadsDevices() {
+			continue
+		}
+		if r.senders != nil && r.senders.find(id) == nil {
+			t.addSender(r.senders, id, at)
+		}
+		switch {
+		case r.Devices == "":
+		case !t.selects(r, id):
+			t.withdraw(r.entries[id], at, alarm.DeviceLeft)
+		case r.senders != nil:
+			t.reconsider(r, r.senders.find(id), at)
+		}
+	}
+}
+
+// reconsider looks at a sender that earlier scans may have skipped, because the rule did not select it.
+func (t *Tracker) reconsider(r *Rule, s *sender, at windows.Tick) {
+	if s == nil {
+		return
+	}
+	due := r.overdueAt(s)
+	if due > r.source.watermark || !t.raiseSilent(r, s, max(due, at)) {
+		r.nextScan = min(r.nextScan, due)
+	}
+}
+
+// DeviceDeleted clears the alarms whose key is the device's ID.
+func (t *Tracker) DeviceDeleted(id string, at windows.Tick) {
+	for _, r := range t.sorted {
+		if !r.perDevice {
+			continue
+		}
+		if r.senders != nil {
+			if s := r.senders.find(id); s != nil && r.ReadsDevices() && r.overdueAt(s) <= at {
+				t.raiseSilent(r, s, r.overdueAt(s)) // the watermark has not come that far yet
+			}
+		}
+		t.withdraw(r.entries[id], at, alarm.DeviceDeleted)
+	}
+	for _, r := range t.sorted {
+		if r.perDevice && r.senders != nil {
+			t.removeSender(r.senders, id)
+		}
+	}
+	id = strings.Clone(id)
+	t.deleted.add(id, at+ignoreDeleted)
+	t.records[deletedKey(id)] = encodeTime(at + ignoreDeleted)
+	t.forgetDeleted(at)
+}
+
+// withdraw clears the alarm and stops the timer of an entry that may be nil.
+func (t *Tracker) withdraw(e *entry, at windows.Tick, why alarm.Reason) {
+	if e == nil || why == alarm.DeviceLeft && !e.active && e.timer == nil && e.clock == nil {
+		return
+	}
+	if e.rule.ReadsDevices() { // a topic may be behind the device log, and have a message that stops the timer
+		t.settle(e, at)
+	}
+	if e.active {
+		t.clear(e, at, at, e.values, why)
+	}
+	e.timer, e.clock = nil, nil
+	if why == alarm.DeviceDeleted {
+		e.mutedUntil = windows.Unset
+	}
+	t.update(e)
+}
+
+// Devices returns the sorted IDs of the devices whose deletion would clear an alarm, stop a timer, or end
+// the watch for silence. A caller that may have missed deletions can check whether those devices exist.
+func (t *Tracker) Devices() []string {
+	ids := map[string]bool{}
+	for _, r := range t.sorted {
+		if !r.perDevice || !r.ReadsDevices() {
+			continue
+		}
+		for key, e := range r.entries {
+			if e.active || e.timer != nil {
+				ids[key] = true
+			}
+		}
+		if s := r.senders; s != nil && s.rules[0] == r {
+			for key := range s.index {
+				ids[key] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(ids))
+}
+
+// deletedDevices holds the devices that were deleted a short time ago.
+type deletedDevices struct {
+	until map[string]windows.Tick
+	queue []deletedDevice // in the order of deletion; a device that was created again stays in the queue
+}
+
+type deletedDevice struct {
+	id    string
+	until windows.Tick
+}
+
+func (d *deletedDevices) add(id string, until windows.Tick) {
+	d.until[id] = until
+	d.queue = append(d.queue, deletedDevice{id, until})
+}
+
+func (d *deletedDevices) ignores(id string, at windows.Tick) bool {
+	until, ok := d.until[id]
+	return ok && at < until
+}
+
+// next returns when the oldest deletion can be forgotten, or windows.Unlimited.
+func (d *deletedDevices) next() windows.Tick {
+	if len(d.queue) == 0 {
+		return windows.Unlimited
+	}
+	return d.queue[0].until
+}
+
+// forgetDeleted forgets the deletions that have expired or exceed the limit.
+func (t *Tracker) forgetDeleted(now windows.Tick) {
+	for d := &t.deleted; d.next() <= now || len(d.queue) > maxDeleted; d.queue = d.queue[1:] {
+		if oldest := d.queue[0]; d.until[oldest.id] == oldest.until {
+			delete(d.until, oldest.id)
+			t.records[deletedKey(oldest.id)] = nil
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package tracker
+
+import (
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/windows"
+)
+
+const (
+	// maxEarly is how far an event time may be ahead of the arrival time.
+	maxEarly = 5 * windows.Minute
+	// timerDelay is how long a timer waits for a message that is still on its way.
+	timerDelay = 5 * windows.Second
+	// keepClock is how long the clock of a key outlasts the key's last message.
+	keepClock = time.Hour
+	// maxHeld is the number of messages that a key holds back. More release the oldest message early.
+	maxHeld = 256
+)
+
+// keyClock is the event time of one key: the key's newest event time, plus the time that has passed
+// since that message arrived.
+//
+// A watermark for the whole partition would not do. One device with a fast clock would make the messages
+// of all others late, and a device that uploads an hour of buffered readings would lose them all.
+type keyClock struct {
+	newest, newestArrival windows.Tick
+	lastArrival           windows.Tick
+	applied               windows.Tick // the event time of the newest message that was released
+	held                  []message    // in the order of event time, and then of arrival
+}
+
+// reaches returns when the clock shows an event time, in the hub's time. The result is never before the
+// last message, which may have made the clock jump past that event time.
+func (c *keyClock) reaches(at windows.Tick) windows.Tick {
+	return max(c.newestArrival+(at-c.newest), c.lastArrival)
+}
+
+// hold takes a message of a rule that uses event time, and releases the messages that are due.
+func (t *Tracker) hold(e *entry, o *Observation) {
+	r := e.rule
+	switch {
+	case o.Time > o.Arrival+maxEarly:
+		r.ignored.Early++
+		return
+	case e.clock != nil && o.Time < e.clock.applied:
+		r.ignored.Late++
+		return
+	}
+	m := message{time: o.Time, verdict: verdictOf(o)}
+	mustClear := e.active && m.verdict == clears // a lack of memory must not keep an alarm active
+	if !t.complete(e, &m, o, !mustClear && (e.clock == nil || r.outOfOrder > 0 || m.verdict == raises && !e.active)) {
+		return
+	}
+	if e.clock == nil {
+		e.clock = &keyClock{newest: windows.Unset, lastArrival: windows.Unset, applied: windows.Unset}
+	}
+	c := e.clock
+	c.lastArrival = max(c.lastArrival, o.Arrival)
+	if m.time > c.newest {
+		c.newest, c.newestArrival = m.time, c.lastArrival
+	}
+	at := len(c.held)
+	for at > 0 && c.held[at-1].time > m.time {
+		at--
+	}
+	if c.held = slices.Insert(c.held, at, m); len(c.held) > maxHeld {
+		t.release(e, c.lastArrival)
+	}
+	t.settle(e, c.lastArrival)
+}
+
+// release applies the oldest message that an entry holds back. now is in the hub's time.
+func (t *Tracker) release(e *entry, now windows.Tick) {
+	c := e.clock
+	m := c.held[0]
+	if c.held = slices.Delete(c.held, 0, 1); len(c.held) == 0 {
+		c.held = nil
+	}
+	c.applied = m.time
+	if e.timer != nil && e.timerEnd() <= m.time {
+		t.fireTimer(e, now)
+	}
+	t.apply(e, &m, now)
+}

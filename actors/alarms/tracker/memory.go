@@ -1,0 +1,91 @@
+package tracker
+
+import "github.com/gemello/gemello/windows"
+
+// The memory of each structure without its texts, including its place in maps, heaps and lists.
+const (
+	entryBytes   = 300
+	messageBytes = 64
+	clockBytes   = 64
+	senderBytes  = 112
+)
+
+// Used returns the bytes that count against Options.MaxBytes.
+func (t *Tracker) Used() int64 { return t.used }
+
+func (e *entry) bytes() int64 {
+	n := int64(entryBytes + len(e.key) + len(e.values))
+	if e.deviceID != e.key {
+		n += int64(len(e.deviceID))
+	}
+	if e.ack != nil {
+		n += e.ack.bytes()
+	}
+	if e.timer != nil {
+		n += int64(messageBytes + len(e.timer.deviceID) + len(e.timer.values))
+	}
+	if e.clock != nil {
+		n += clockBytes
+		for i := range e.clock.held {
+			n += e.clock.held[i].bytes()
+		}
+	}
+	return n
+}
+
+func (m *message) bytes() int64 { return int64(messageBytes + len(m.deviceID) + len(m.values)) }
+
+func (a *acknowledgement) bytes() int64 { return int64(messageBytes + len(a.By) + len(a.Note)) }
+
+func (t *Tracker) account(e *entry, size int64) {
+	t.used += size - e.size
+	e.rule.used += size - e.size
+	e.size = size
+}
+
+// dispensable reports whether the entry holds at most a cleared alarm and a clock.
+func (e *entry) dispensable() bool {
+	return !e.active && e.timer == nil && e.mutedUntil == windows.Unset && (e.clock == nil || len(e.clock.held) == 0)
+}
+
+// setEvictable moves an entry to the end of the list of evictable entries, or takes it out of the list.
+func (t *Tracker) setEvictable(e *entry, evictable bool) {
+	switch {
+	case evictable && e.inList == nil:
+		e.inList = t.evictable.PushBack(e)
+	case evictable:
+		t.evictable.MoveToBack(e.inList)
+	case e.inList != nil:
+		t.evictable.Remove(e.inList)
+		e.inList = nil
+	}
+}
+
+// roomFor reports whether a message may make an entry grow by some bytes. A rule must leave a quarter of
+// the memory that the other rules do not use, so that one rule cannot keep the others from raising alarms.
+func (t *Tracker) roomFor(e *entry, more int64) bool {
+	more += e.bytes() - e.size
+	return t.evictUntil(e, func() bool { return 4*(e.rule.used+more) <= 3*(t.o.MaxBytes-t.used+e.rule.used) })
+}
+
+// room reports whether the tracker may grow by some bytes, for a user's request or a sender.
+func (t *Tracker) room(keep *entry, more int64) bool {
+	return t.evictUntil(keep, func() bool { return t.used+more <= t.o.MaxBytes })
+}
+
+// evictUntil drops dispensable entries other than keep until fits returns true, and reports whether it does.
+func (t *Tracker) evictUntil(keep *entry, fits func() bool) bool {
+	if t.o.MaxBytes == 0 {
+		return true
+	}
+	for next := t.evictable.Front(); !fits(); {
+		if next == nil {
+			return false
+		}
+		e := next.Value.(*entry)
+		if next = next.Next(); e != keep {
+			t.drop(e)
+		}
+	}
+	return true
+}

@@ -1,0 +1,146 @@
+package tracker
+
+import (
+	"bytes"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// Truth is the value of an SQL condition.
+type Truth uint8
+
+// The three values of a condition.
+const (
+	Null Truth = iota
+	False
+	True
+)
+
+// Observation is what the conditions of a rule say about one message. The tracker copies what it keeps.
+type Observation struct {
+	Key string
+	// DeviceID is empty if the message names no device.
+	DeviceID string
+	Arrival  windows.Tick
+	// Time is the event time. It counts only if the rule has TimestampBy.
+	Time windows.Tick
+	// Clear is the negation of When if the rule has no clearing condition.
+	When, Clear Truth
+	// Values returns the JSON object with the message's values. The tracker calls it only if needed.
+	Values func() []byte
+}
+
+// Observe applies a message to a rule that has a raising condition. The messages of one key must be
+// observed in the order of their arrival.
+func (t *Tracker) Observe(r *Rule, o *Observation) {
+	if o.When == Null && o.Clear != True {
+		return
+	}
+	e := r.entries[o.Key]
+	if e == nil && o.When != True && !r.usesEventTime() || r.perDevice && t.deleted.ignores(o.Key, o.Arrival) {
+		return
+	}
+	if e != nil && e.deadline <= o.Arrival {
+		t.settle(e, o.Arrival)
+		e = r.entries[o.Key]
+	}
+	if e == nil {
+		e = newEntry(r, o.Key)
+	}
+	if r.usesEventTime() {
+		t.hold(e, o)
+		return
+	}
+	m := message{time: o.Arrival, verdict: verdictOf(o)}
+	if !e.affectedBy(m.verdict) || !t.complete(e, &m, o, !e.active) {
+		return
+	}
+	if e.timer != nil && m.verdict == raises && e.timer.deviceID == m.deviceID && bytes.Equal(e.timer.values, m.values) {
+		return
+	}
+	t.apply(e, &m, o.Arrival)
+	t.update(e)
+}
+
+// verdict is what a message means for an alarm.
+type verdict uint8
+
+const (
+	raises  verdict = iota + 1 // the raising condition holds, which wins over the clearing condition
+	neither                    // the raising condition is false, but the clearing condition does not hold
+	clears
+)
+
+func verdictOf(o *Observation) verdict {
+	switch {
+	case o.When == True:
+		return raises
+	case o.Clear == True:
+		return clears
+	}
+	return neither
+}
+
+// message is an observation that owns its texts.
+type message struct {
+	time     windows.Tick // in the rule's time
+	verdict  verdict
+	deviceID string
+	values   []byte
+}
+
+// affectedBy reports whether a message with a verdict can change the entry.
+func (e *entry) affectedBy(v verdict) bool {
+	if e.active {
+		return v == clears
+	}
+	return v == raises || e.timer != nil
+}
+
+// complete copies the texts of an observation into a message. If the entry may grow by the message and
+// there is no memory for that, complete returns false.
+func (t *Tracker) complete(e *entry, m *message, o *Observation, grows bool) bool {
+	if m.verdict != neither {
+		m.deviceID, m.values = e.ownDeviceID(o.DeviceID), bytes.Clone(o.Values())
+	}
+	if !grows || m.verdict != raises && e.rule.entries[e.key] == e && !e.rule.usesEventTime() {
+		return true
+	}
+	if t.roomFor(e, m.bytes()) {
+		return true
+	}
+	e.rule.ignored.NoMemory++
+	return false
+}
+
+// apply changes the alarm and the timer of an entry by a message. now is in the hub's time.
+func (t *Tracker) apply(e *entry, m *message, now windows.Tick) {
+	switch {
+	case e.active:
+		if m.verdict == clears {
+			t.clear(e, m.time, now, m.values, "")
+		}
+	case m.verdict != raises:
+		e.timer = nil
+	case e.rule.holdFor == 0:
+		t.raise(e, m.time, now, m.deviceID, m.values)
+	case e.timer == nil:
+		e.timer = &timer{start: m.time, deviceID: m.deviceID, values: m.values}
+	default:
+		e.timer.deviceID, e.timer.values = m.deviceID, m.values
+	}
+}
+
+// timerEnd returns when the running timer of an entry raises the alarm, in the rule's time.
+func (e *entry) timerEnd() windows.Tick {
+	end := e.timer.start + e.rule.holdFor
+	if e.rule.usesEventTime() {
+		return end
+	}
+	return max(end, e.rule.applied) // an edit that shortens the time must not raise alarms in the past
+}
+
+// fireTimer raises the alarm of an entry whose timer has run out. now is in the hub's time.
+func (t *Tracker) fireTimer(e *entry, now windows.Tick) {
+	t.raise(e, e.timerEnd(), now, e.timer.deviceID, e.timer.values)
+}

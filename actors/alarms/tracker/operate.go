@@ -1,0 +1,98 @@
+package tracker
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/windows"
+)
+
+// The errors of Acknowledge and Mute wrap one of these errors.
+var (
+	ErrNoRule    = errors.New("no such alarm rule")
+	ErrNotActive = errors.New("the alarm is not active")
+	ErrNoMemory  = errors.New("the hub has no memory left for alarms; delete or narrow the rule that has the most alarms, or give the nodes more memory")
+)
+
+func (t *Tracker) findRule(name string) (*Rule, error) {
+	if r := t.rules[name]; r != nil {
+		return r, nil
+	}
+	return nil, fmt.Errorf("there is no alarm rule %q; run gemello alarm rules to list the rules%.0w", name, ErrNoRule)
+}
+
+// Acknowledge records that a user has seen an active alarm, and returns the alarm. An alarm that is
+// acknowledged already stays as it is, so a request can safely be repeated.
+func (t *Tracker) Acknowledge(rule, key, by, note string, now windows.Tick) (alarm.Alarm, error) {
+	r, err := t.findRule(rule)
+	if err != nil {
+		return alarm.Alarm{}, err
+	}
+	e := r.entries[key]
+	switch {
+	case e != nil && e.cleared():
+		return alarm.Alarm{}, fmt.Errorf("the alarm %s of %q was already cleared at %s%.0w", rule, key, e.newest, ErrNotActive)
+	case e == nil || !e.active:
+		return alarm.Alarm{}, fmt.Errorf("the rule %s has no active alarm for %q; run gemello alarm list to list the active alarms%.0w", rule, key, ErrNotActive)
+	case e.ack == nil && !t.acknowledge(e, by, note, now):
+		return alarm.Alarm{}, ErrNoMemory
+	}
+	return e.describe(now), nil
+}
+
+// AcknowledgeAll acknowledges the active alarms of a rule, and returns how many were not acknowledged
+// before. If done is false, the caller must commit and repeat the call.
+func (t *Tracker) AcknowledgeAll(rule, by, note string, now windows.Tick) (count int, done bool, err error) {
+	r, err := t.findRule(rule)
+	if err != nil {
+		return 0, true, err
+	}
+	done = t.inPieces(r, func(e *entry) bool { return e.active && e.ack == nil }, func(e *entry) {
+		if t.acknowledge(e, by, note, now) {
+			count++
+		} else {
+			err = ErrNoMemory
+		}
+	})
+	return count, done || err != nil, err
+}
+
+// acknowledge returns false if there is no memory for the acknowledgement.
+func (t *Tracker) acknowledge(e *entry, by, note string, now windows.Tick) bool {
+	ack := &acknowledgement{At: max(now, e.newest), By: by, Note: note}
+	if !t.room(e, ack.bytes()) {
+		return false
+	}
+	e.ack = ack
+	event := t.emit(e, alarm.Acknowledged, now, now, e.values)
+	event.By, event.Note = by, note
+	t.update(e)
+	return true
+}
+
+// Mute marks the events of one key as muted until a time, whether or not its alarm is active. An empty key
+// mutes the whole rule. A time that is not after now ends the mute.
+func (t *Tracker) Mute(rule, key string, until, now windows.Tick) error {
+	r, err := t.findRule(rule)
+	if err != nil {
+		return err
+	}
+	if until <= now {
+		until = windows.Unset
+	}
+	if key == "" {
+		r.mutedUntil = until
+		t.saveRule(r)
+		return nil
+	}
+	e := r.entries[key]
+	if e == nil {
+		if e = newEntry(r, key); until != windows.Unset && !t.room(e, e.bytes()) {
+			return ErrNoMemory
+		}
+	}
+	e.mutedUntil = until
+	t.update(e)
+	return nil
+}

@@ -1,0 +1,169 @@
+package tracker
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/windows"
+)
+
+// Rule is a rule with its alarms. A *Rule stays valid until the rule is deleted or created anew.
+type Rule struct {
+	// Stored is the version of the rule that is in force. Only the tracker may change it.
+	alarm.Stored
+
+	source    *source
+	perDevice bool
+	// The durations of the rule, and the times of Stored.
+	holdFor, silent, outOfOrder windows.Tick
+	created, applied            windows.Tick
+
+	entries    map[string]*entry
+	active     int   // entries with an active alarm
+	used       int64 // bytes of the entries
+	mutedUntil windows.Tick
+	ignored    Ignored
+
+	// Of a rule about silence.
+	senders    *Senders
+	graceUntil windows.Tick // the end of the time in which devices may reconnect after an outage
+	nextScan   windows.Tick // no sender becomes overdue before this time
+}
+
+// Ignored counts what a rule could not use since the tracker was created.
+type Ignored struct {
+	// Late counts messages that were older than a message that the rule had applied for their key.
+	Late int64
+	// Early counts messages whose event time was too far ahead of their arrival.
+	Early int64
+	// NoMemory counts messages and alarms for which the tracker had no memory.
+	NoMemory int64
+}
+
+// Senders returns the table that [Tracker.Heard] fills, or nil if the rule is not about silence. Rules
+// with the same topic and key share one table.
+func (r *Rule) Senders() *Senders { return r.senders }
+
+// Idle reports whether no key has state. Unless the rule uses event time, Observe then ignores every
+// observation whose When is not True, so the caller need not complete such an observation.
+func (r *Rule) Idle() bool { return len(r.entries) == 0 }
+
+// Tracks reports whether a key has state. If it has none, the remark at [Rule.Idle] applies to the key.
+func (r *Rule) Tracks(key string) bool { return r.entries[key] != nil }
+
+func (r *Rule) usesEventTime() bool { return r.TimestampBy != "" }
+
+// Rules returns the rules in the order of their names. The caller must not change the slice.
+func (t *Tracker) Rules() []*Rule { return t.sorted }
+
+// Rule returns the rule with a name, or nil.
+func (t *Tracker) Rule(name string) *Rule { return t.rules[name] }
+
+// SetRule adds a rule, or replaces its version. If many alarms are affected, SetRule returns false
+// before it is done. The caller must then commit, and repeat the call.
+//
+// After a change of the Devices condition, or when the first rule about the silence of devices is added,
+// the caller must call DeviceChanged for each device.
+func (t *Tracker) SetRule(s alarm.Stored, now windows.Tick) (done bool) {
+	r := t.rules[s.Name]
+	if r != nil && !r.Created.Equal(s.Created) {
+		if !t.DeleteRule(s.Name, now) {
+			return false
+		}
+		r = nil
+	}
+	switch {
+	case r == nil:
+		r = t.addRule(s.Name)
+	case r.Topic != s.Topic || r.KeyExpression() != s.KeyExpression():
+		if !t.dropEntries(r, alarm.RuleChanged, now) {
+			return false
+		}
+	case r.When != s.When || r.TimestampBy != s.TimestampBy:
+		if !t.stopTimers(r) {
+			return false
+		}
+	}
+	t.define(r, s)
+	t.saveRule(r)
+	return true
+}
+
+// DeleteRule clears the alarms of a rule and removes the rule. It returns false like SetRule.
+func (t *Tracker) DeleteRule(name string, now windows.Tick) (done bool) {
+	r := t.rules[name]
+	if r == nil {
+		return true
+	}
+	if !t.dropEntries(r, alarm.RuleDeleted, now) {
+		return false
+	}
+	delete(t.rules, name)
+	t.sortRules()
+	t.leaveSenders(r)
+	t.records[ruleKey(name)] = nil
+	return true
+}
+
+func (t *Tracker) addRule(name string) *Rule {
+	r := &Rule{entries: map[string]*entry{}, mutedUntil: windows.Unset, graceUntil: windows.Unset}
+	r.Name = name
+	t.rules[name] = r
+	t.sortRules()
+	return r
+}
+
+func (t *Tracker) sortRules() {
+	t.sorted = slices.SortedFunc(maps.Values(t.rules), func(a, b *Rule) int { return strings.Compare(a.Name, b.Name) })
+}
+
+// define puts a version of a rule into force. A rule that gets another source must have no entries.
+func (t *Tracker) define(r *Rule, s alarm.Stored) {
+	spans := s.Spans()
+	r.Stored, r.source, r.perDevice = s, t.source(s.Topic), s.PerDevice()
+	r.holdFor, r.silent, r.outOfOrder = windows.Ticks(spans.For), windows.Ticks(spans.Silent), windows.Ticks(spans.OutOfOrder)
+	r.created, r.applied = windows.TickOf(s.Created), windows.TickOf(s.Applied)
+	t.joinSenders(r)
+	for _, e := range r.entries {
+		t.schedule(e) // the order does not matter, because timers have a total order
+	}
+}
+
+// dropEntries clears the alarms of a rule and forgets its keys, and reports whether none is left.
+func (t *Tracker) dropEntries(r *Rule, why alarm.Reason, now windows.Tick) (done bool) {
+	return t.inPieces(r, func(*entry) bool { return true }, func(e *entry) {
+		if e.active {
+			t.clear(e, now, now, e.values, why)
+		}
+		t.drop(e)
+	})
+}
+
+// stopTimers forgets what the earlier conditions of a rule have said about keys.
+func (t *Tracker) stopTimers(r *Rule) (done bool) {
+	return t.inPieces(r, func(e *entry) bool { return e.timer != nil || e.clock != nil }, func(e *entry) {
+		e.timer, e.clock = nil, nil
+		t.update(e)
+	})
+}
+
+// inPieces calls change for the entries of a rule that need it, in the order of their keys. It returns
+// false if it has stopped for a commit. An entry must not need the change again after the change.
+func (t *Tracker) inPieces(r *Rule, needs func(*entry) bool, change func(*entry)) (done bool) {
+	var entries []*entry
+	for _, e := range r.entries {
+		if needs(e) {
+			entries = append(entries, e)
+		}
+	}
+	slices.SortFunc(entries, func(a, b *entry) int { return strings.Compare(a.key, b.key) })
+	for _, e := range entries {
+		if t.pieceFull() {
+			return false
+		}
+		change(e)
+	}
+	return true
+}
