@@ -3,6 +3,7 @@ package conditions
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/gemello/gemello/device/alarm"
@@ -27,7 +28,7 @@ type expression struct {
 }
 
 // Check validates a rule and compiles its expressions. It returns the rule as
-// [alarm.Rule.Normalize] does. An error is an *alarm.RuleError.
+// [alarm.Rule.Normalize] does. An error wraps an *alarm.RuleError.
 func Check(rule alarm.Rule) (alarm.Rule, error) {
 	rule, err := rule.Normalize()
 	if err == nil {
@@ -43,7 +44,7 @@ func Check(rule alarm.Rule) (alarm.Rule, error) {
 func Source(rule alarm.Rule) string { return cmp.Or(rule.Topic, sql.DevicesSource) }
 
 // Compile compiles a normalized rule with a version of the SQL semantics, where 0 is the newest. An
-// error is an *alarm.RuleError.
+// error wraps an *alarm.RuleError.
 func Compile(rule alarm.Rule, rules windows.Rules) (*Compiled, error) {
 	key := rule.KeyExpression()
 	if rule.ReadsDevices() && rule.PerDevice() {
@@ -71,6 +72,9 @@ func Compile(rule alarm.Rule, rules windows.Rules) (*Compiled, error) {
 	if c.Devices, err = ParseDevices(rule.Devices); err != nil {
 		return nil, err
 	}
+	if c.Devices != nil && c.when == nil && c.key != nil {
+		return nil, &alarm.RuleError{Flag: "devices", Msg: "a rule with silent cannot have both devices and key; make the key NULL for the other devices, as in CASE WHEN $twin.tags.kind = 'pump' THEN $twin.tags.site END"}
+	}
 	return c, nil
 }
 
@@ -88,7 +92,7 @@ func (c *Compiled) ReadsTwin() bool {
 func (c *Compiled) NeedsTwins() bool { return c.Devices != nil || c.ReadsTwin() }
 
 // ParseDevices compiles the condition that selects the devices of a rule. It returns nil if the
-// condition selects all devices. An error is an *alarm.RuleError.
+// condition selects all devices. An error wraps an *alarm.RuleError.
 func ParseDevices(text string) (*query.Query, error) {
 	q, err := query.ParseCondition(text)
 	if err != nil {
@@ -122,5 +126,5 @@ func ruleError(flag string, err error) error {
 	} else if e, ok := errors.AsType[*query.Error](err); ok {
 		r.Line, r.Column, r.Msg = e.Line, e.Column, e.Message
 	}
-	return r
+	return fmt.Errorf("%w%.0w", r, err) // the admin API finds the place in the compiler's error
 }

@@ -85,6 +85,7 @@ var invalidRules = []struct {
 	{alarm.Rule{When: "a", Key: "site, line"}, "key: line 1, column 5: unexpected ','"},
 	{alarm.Rule{When: "a", Key: "IoTHub"}, "key: line 1, column 1: the expression has the type record"},
 	{alarm.Rule{When: "a", TimestampBy: "a > 1"}, "timestamp-by: line 1, column 1: the expression has the type bit"},
+	{alarm.Rule{Silent: "1m", Key: "site", Devices: "tags.a = 1"}, "devices: a rule with silent cannot"},
 	{alarm.Rule{When: "a", Devices: "tags.site ="}, "devices: line 1, column 12: "},
 	{alarm.Rule{When: "a", Devices: "latest.a > 1"}, "devices: the condition cannot read latest values"},
 	{alarm.Rule{When: "a", Devices: "connectionState = 'Connected'"}, "devices: the condition cannot read connectionState"},

@@ -1,0 +1,235 @@
+package conditions
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/actors/alarms/tracker"
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// Evaluator applies the records of one source to all rules of a tracker that read the source. It must be
+// used by the tracker's goroutine.
+//
+// # Steps for a record
+//
+//  1. The rules about silence whose key is the sender hear the record, whatever its payload is.
+//  2. The payload is divided into events as a pipeline does, and each event is scanned once.
+//  3. Each rule evaluates its raising condition. Rules with the same key or event time share its value.
+//  4. The clearing condition is evaluated only if the tracker has state for the key, and the values are
+//     written only if the tracker asks for them. A normal message therefore allocates nothing.
+type Evaluator struct {
+	tracker *tracker.Tracker
+	topic   string
+
+	// What Sync has made of the rules.
+	byName     map[string]*rule
+	watching   []*rule    // the rules with a raising condition
+	listeners  []listener // the rules about silence, by their tables of senders
+	selectors  []string
+	twinPaths  [][]string
+	scanner    *sql.Scanner // nil if no rule reads payloads
+	deviceID   *derived     // the field deviceId of a topic's rows; nil for the messages of devices
+	properties bool
+
+	// The current record.
+	record   *partition.Record
+	sender   Sender
+	envelope sql.Envelope
+	turn     uint64 // counts events, so that a derived value knows whether it is current
+	decoder  payload.Decoder
+
+	observed    *rule // whose values the tracker may ask for
+	observation tracker.Observation
+	values      valuesWriter
+}
+
+// Sender is what the caller knows about the device that sent a message. The zero value stands for a
+// sender without a twin, and is enough unless [Evaluator.NeedsTwins].
+type Sender struct {
+	// Twin has the values at [Evaluator.TwinPaths]. It is nil if all of them are NULL.
+	Twin []windows.Value
+	// Selected says which of [Evaluator.Selectors] select the device. It is nil if none does.
+	Selected []bool
+}
+
+// NewEvaluator returns an evaluator for a topic, or for the messages of devices if the topic is "". It
+// has no rules until [Evaluator.Sync] is called.
+func NewEvaluator(t *tracker.Tracker, topic string) *Evaluator {
+	e := &Evaluator{tracker: t, topic: topic}
+	e.observation.Values = func() []byte { return e.values.write(e.observed.members) }
+	e.bindProperties()
+	return e
+}
+
+// Len returns the number of rules that read the source.
+func (e *Evaluator) Len() int { return len(e.byName) }
+
+// TwinPaths returns the paths of the twin columns that the rules read, as [sql.Scanner.TwinPaths] does.
+func (e *Evaluator) TwinPaths() [][]string { return e.twinPaths }
+
+// Selectors returns the different Devices conditions of the rules that have a raising condition. The
+// tracker itself asks about those of the rules about silence.
+func (e *Evaluator) Selectors() []string { return e.selectors }
+
+// NeedsTwins reports whether Apply needs a [Sender].
+func (e *Evaluator) NeedsTwins() bool { return len(e.twinPaths)+len(e.selectors) > 0 }
+
+// ReadsPayloads reports whether Apply looks at the value of a record.
+func (e *Evaluator) ReadsPayloads() bool { return e.scanner != nil }
+
+// ReadsProperties reports whether Apply looks at the properties of a message or the headers of a row.
+func (e *Evaluator) ReadsProperties() bool { return e.properties }
+
+// IsTelemetry reports whether a record of the device log is a message that rules read.
+func IsTelemetry(r *partition.Record) bool {
+	kind := r.Header(device.HeaderKind)
+	return len(kind) == 0 || string(kind) == device.KindTelemetry
+}
+
+// Apply gives a record of a partition to the rules that have started at its offset. It ignores the
+// records of the device log that are not telemetry, and keeps no reference to the record.
+func (e *Evaluator) Apply(partition int32, r *partition.Record, s Sender) {
+	if e.topic == "" && !IsTelemetry(r) {
+		return
+	}
+	e.record, e.sender = r, s
+	e.describe(partition)
+	e.turn++
+	e.hear(func(key *derived) bool { return key.x == nil })
+	if e.scanner != nil {
+		e.read(r.Value)
+	}
+	e.record = nil
+}
+
+// read applies the events of a payload.
+func (e *Evaluator) read(value []byte) {
+	if e.scanner.Read(device.JSONText(value), &e.envelope) == nil { // one plain object needs no decoder
+		e.applyEvent()
+		return
+	}
+	e.decoder.Reset(value)
+	defer e.decoder.Reset(nil)
+	batch, fault := e.decoder.Decode(&payload.Format{})
+	if fault != nil {
+		e.unreadable(fault.Detail)
+	}
+	for i := range batch.Events {
+		text := batch.Events[i].JSON
+		if batch.Several {
+			e.envelope.Event, e.envelope.Share = i+1, float64(len(text))/float64(max(batch.Size, 1))
+		}
+		if err := e.scanner.Read(text, &e.envelope); err != nil {
+			e.unreadable(err.Error())
+		} else {
+			e.applyEvent()
+		}
+	}
+}
+
+// unreadable counts an event that is not a JSON object for the rules that needed its fields.
+func (e *Evaluator) unreadable(reason string) {
+	for _, r := range e.watching {
+		if e.concerns(r) {
+			e.skip(r, "", reason)
+		}
+	}
+	// A key such as $twin.tags.site needs no payload, but only a scan gives the columns their values.
+	_ = e.scanner.Read([]byte("{}"), &e.envelope) // the text is valid
+	e.turn++
+	e.hear(func(key *derived) bool { return key.x != nil })
+}
+
+// applyEvent applies the event that the scanner shows.
+func (e *Evaluator) applyEvent() {
+	e.turn++
+	e.hear(func(key *derived) bool { return key.x != nil })
+	for _, r := range e.watching {
+		if e.concerns(r) {
+			e.observe(r)
+		}
+	}
+}
+
+// concerns reports whether a rule has started at the current record, and selects its sender.
+func (e *Evaluator) concerns(r *rule) bool {
+	if p := int(e.envelope.Partition); p < len(r.start) && e.envelope.Offset < r.start[p] {
+		return false
+	}
+	return r.selector < 0 || r.selector < len(e.sender.Selected) && e.sender.Selected[r.selector]
+}
+
+// hear reports the current event to the rules about silence whose keys are wanted.
+func (e *Evaluator) hear(wanted func(key *derived) bool) {
+	for _, l := range e.listeners {
+		key := l[0].key
+		if !wanted(key) || !slices.ContainsFunc(l, e.concerns) {
+			continue
+		}
+		if e.deriveKey(key); key.problem == "" {
+			e.tracker.Heard(l[0].tracked, key.text, e.record.Arrival)
+			continue
+		}
+		for _, r := range l {
+			e.skip(r, "key", key.problem)
+		}
+	}
+}
+
+// observe reports the current event to a rule with a raising condition.
+func (e *Evaluator) observe(r *rule) {
+	if r.key.turn != e.turn {
+		e.deriveKey(r.key)
+	}
+	if r.key.problem != "" {
+		e.skip(r, "key", r.key.problem)
+		return
+	}
+	at := e.envelope.Enqueued
+	if r.time != nil {
+		if e.deriveTime(r.time); r.time.problem != "" {
+			e.skip(r, "timestamp-by", r.time.problem)
+			return
+		}
+		at = r.time.time
+	}
+	when, clears := e.test(r, &r.when, at), tracker.False
+	if when != tracker.True {
+		if r.time == nil && (r.tracked.Idle() || !r.tracked.Tracks(r.key.text)) {
+			return
+		}
+		if r.clear.x != nil {
+			clears = e.test(r, &r.clear, at)
+		} else if when == tracker.False {
+			clears = tracker.True
+		}
+	}
+	o := &e.observation
+	o.Key, o.DeviceID, o.Arrival, o.Time, o.When, o.Clear = r.key.text, e.deviceOfEvent(), e.envelope.Enqueued, at, when, clears
+	e.observed = r
+	e.tracker.Observe(r.tracked, o)
+}
+
+// test evaluates a condition for an event with a time. A condition that fails is NULL.
+func (e *Evaluator) test(r *rule, c *condition, at windows.Tick) tracker.Truth {
+	c.env.Reset(&e.envelope)
+	c.env.Timestamp = at
+	value, known := c.x.Truth(c.env)
+	switch {
+	case len(c.env.Errors) > 0:
+		e.skip(r, c.x.flag, c.env.Errors[0].Error())
+	case value:
+		return tracker.True
+	case known:
+		return tracker.False
+	default:
+		if reason := c.mismatch(); reason != "" {
+			e.skip(r, c.x.flag, reason)
+		}
+	}
+	return tracker.Null
+}

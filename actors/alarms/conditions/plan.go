@@ -1,0 +1,146 @@
+package conditions
+
+import (
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors/alarms/tracker"
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// rule is one version of a rule as an evaluator runs it.
+type rule struct {
+	tracked  *tracker.Rule
+	start    []int64
+	selector int // in Evaluator.selectors, or -1
+	key      *derived
+	time     *derived // nil if the rule uses the arrival time
+	when     condition
+	clear    condition
+	members  []member // of the values
+
+	applied  time.Time
+	compiled *Compiled // nil if the rule cannot be compiled
+	problems problems
+}
+
+// bound is an expression with its environment in the scanner. x is nil if there is no expression.
+type bound struct {
+	x   *expression
+	env *sql.Env
+}
+
+// listener has the rules about silence that share a table of senders, and therefore a key.
+type listener []*rule
+
+// planner builds the scanner of an evaluator.
+type planner struct {
+	bound   []*bound
+	derived map[derivedID]*derived
+}
+
+type derivedID struct {
+	flag, text string
+	rules      windows.Rules
+}
+
+// Sync makes the evaluator run the rules that the tracker has now. It must be called after each change of
+// those rules, and before the next record. The results of TwinPaths and Selectors may change with it.
+//
+// A rule that cannot be compiled sees no records, and says why in [Evaluator.Problems].
+func (e *Evaluator) Sync() {
+	previous, p := e.byName, &planner{derived: map[derivedID]*derived{}}
+	e.byName, e.watching, e.listeners, e.selectors = map[string]*rule{}, nil, nil, nil
+	for _, tracked := range e.tracker.Rules() {
+		if tracked.Topic != e.topic {
+			continue
+		}
+		r := previous[tracked.Name]
+		if r == nil || r.tracked != tracked || !r.applied.Equal(tracked.Applied) {
+			r = compileRule(tracked)
+		}
+		e.byName[tracked.Name], r.start = r, tracked.Start
+		if r.compiled != nil {
+			e.add(r, p)
+		}
+	}
+	if e.deviceID = nil; e.topic != "" && len(e.watching) > 0 {
+		c, _ := Compile(alarm.Rule{Topic: e.topic}, windows.NewestRules) // only the constant default key
+		e.deviceID = p.derive(c.key)
+	}
+	e.scanner, e.twinPaths, e.properties = nil, nil, false
+	if len(p.bound) == 0 {
+		return
+	}
+	queries := make([]*sql.Query, len(p.bound))
+	for i, b := range p.bound {
+		queries[i] = b.x.Query
+		e.properties = e.properties || b.x.Query.Needs()&sql.NeedsProperties != 0
+	}
+	e.scanner = sql.NewScanner(queries...)
+	e.twinPaths = e.scanner.TwinPaths()
+	for i, b := range p.bound {
+		b.env = e.scanner.Env(i)
+	}
+}
+
+func compileRule(tracked *tracker.Rule) *rule {
+	r := &rule{tracked: tracked, applied: tracked.Applied}
+	var err error
+	if rules := windows.Rules(tracked.SQLRules); rules > windows.NewestRules {
+		r.problems.fatal = "the rule was applied by a newer version of gemello; upgrade this node, or apply the rule again"
+	} else if r.compiled, err = Compile(tracked.Rule, rules); err != nil {
+		r.problems.fatal = "the rule cannot run: " + err.Error()
+	}
+	return r
+}
+
+// add enters a compiled rule into the evaluator's lists.
+func (e *Evaluator) add(r *rule, p *planner) {
+	c := r.compiled
+	r.key, r.selector = p.derive(c.key), -1
+	if c.when == nil {
+		at := slices.IndexFunc(e.listeners, func(l listener) bool { return l[0].tracked.Senders() == r.tracked.Senders() })
+		if at < 0 {
+			at, e.listeners = len(e.listeners), append(e.listeners, nil)
+		}
+		e.listeners[at] = append(e.listeners[at], r)
+		return
+	}
+	if c.time != nil {
+		r.time = p.derive(c.time)
+	}
+	if c.Devices != nil {
+		if r.selector = slices.Index(e.selectors, r.tracked.Devices); r.selector < 0 {
+			r.selector, e.selectors = len(e.selectors), append(e.selectors, r.tracked.Devices)
+		}
+	}
+	r.when, r.clear = newCondition(c.when), newCondition(c.clear)
+	p.bind(&r.when.bound)
+	p.bind(&r.clear.bound)
+	r.members = membersOf(&r.when, &r.clear)
+	e.watching = append(e.watching, r)
+}
+
+func (p *planner) bind(b *bound) {
+	if b.x != nil {
+		p.bound = append(p.bound, b)
+	}
+}
+
+// derive returns the value that all rules with the same key or time share. A nil x is the sender.
+func (p *planner) derive(x *expression) *derived {
+	var id derivedID
+	if x != nil {
+		id = derivedID{x.flag, x.text, x.Query.Rules}
+	}
+	d := p.derived[id]
+	if d == nil {
+		d = &derived{bound: bound{x: x}}
+		p.derived[id] = d
+		p.bind(&d.bound)
+	}
+	return d
+}
