@@ -45,8 +45,13 @@ func (m *metadata) set(e *sql.Envelope, properties []byte) {
 		e.MessageID, e.CorrelationID = m.bag.IDs()
 		return
 	}
-	m.headers.Headers = m.headers.Headers[:0]
+	m.headers.Headers = appendHeaders(m.headers.Headers[:0], properties)
+}
+
+// appendHeaders appends the [history.Row.Properties] of a topic's record.
+func appendHeaders(headers []partition.Header, properties []byte) []partition.Header {
 	for name, value := range history.EachProperty(properties) {
-		m.headers.Headers = append(m.headers.Headers, partition.Header{Key: name, Value: []byte(value)})
+		headers = append(headers, partition.Header{Key: name, Value: []byte(value)})
 	}
+	return headers
 }
