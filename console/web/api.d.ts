@@ -7,6 +7,15 @@ export type IPFilter = components["schemas"]["IPFilter"];
 export type AuditLine = components["schemas"]["AuditLine"];
 export type RequestOutcome = components["schemas"]["RequestOutcome"];
 export type AuditNext = components["schemas"]["AuditNext"];
+export type AlarmSeverity = components["schemas"]["AlarmSeverity"];
+export type AlarmState = components["schemas"]["AlarmState"];
+export type AlarmRule = components["schemas"]["AlarmRule"];
+export type AlarmRuleStatus = components["schemas"]["AlarmRuleStatus"];
+export type AppliedAlarmRule = components["schemas"]["AppliedAlarmRule"];
+export type Alarm = components["schemas"]["Alarm"];
+export type AlarmEvent = components["schemas"]["AlarmEvent"];
+export type AlarmSummary = components["schemas"]["AlarmSummary"];
+export type AlarmTopic = components["schemas"]["AlarmTopic"];
 export type CampaignStatus = components["schemas"]["CampaignStatus"];
 export type CampaignRowStatus = components["schemas"]["CampaignRowStatus"];
 export type CampaignRequest = components["schemas"]["CampaignRequest"];
@@ -176,6 +185,203 @@ export interface components {
             next: string;
             /** @description Send this value as `since` to get the next page. */
             since: string;
+        };
+        /**
+         * @description How urgent an alarm is. The default of a rule is `warning`.
+         * @enum {string}
+         */
+        AlarmSeverity: "critical" | "major" | "minor" | "warning" | "info";
+        /** @enum {string} */
+        AlarmState: "raised" | "acknowledged" | "cleared";
+        /** @description A rule has either `when` or `silent`. */
+        AlarmRule: {
+            /** @description The name of the rule. When you apply a rule, it must be absent or equal to the name in the path. */
+            name?: string;
+            /** @description SQL condition that raises the alarm. */
+            when?: string;
+            /** @description SQL condition that clears the alarm (default: `when` is false). */
+            clear?: string;
+            /** @description How long `when` must hold before the alarm is raised, such as 5m. */
+            for?: string;
+            /** @description Raise the alarm when a device has sent nothing for this long, such as 10m. */
+            silent?: string;
+            severity?: components["schemas"]["AlarmSeverity"];
+            /** @description Device query condition that selects the devices (default: all devices). */
+            devices?: string;
+            /** @description Topic whose rows the rule reads (default: the messages of devices). */
+            topic?: string;
+            /** @description Field or SQL expression for whose values the rule has one alarm each (default: deviceId). */
+            key?: string;
+            /** @description Field or SQL expression that holds the event time of a message (default: the arrival time). */
+            timestampBy?: string;
+            /** @description How long a rule with event times waits for messages that arrive out of order. */
+            outOfOrder?: string;
+            /** @description The alarm sinks that deliver the rule's events. */
+            notify?: string[];
+            /** @description What the alarm means and what to do about it. */
+            description?: string;
+        };
+        AlarmRuleStatus: {
+            /** @description The name of the rule. */
+            name: string;
+            /** @description SQL condition that raises the alarm. */
+            when?: string;
+            /** @description SQL condition that clears the alarm (default: `when` is false). */
+            clear?: string;
+            /** @description How long `when` must hold before the alarm is raised, such as 5m. */
+            for?: string;
+            /** @description Raise the alarm when a device has sent nothing for this long, such as 10m. */
+            silent?: string;
+            severity: components["schemas"]["AlarmSeverity"];
+            /** @description Device query condition that selects the devices (default: all devices). */
+            devices?: string;
+            /** @description Topic whose rows the rule reads (default: the messages of devices). */
+            topic?: string;
+            /** @description Field or SQL expression for whose values the rule has one alarm each (default: deviceId). */
+            key?: string;
+            /** @description Field or SQL expression that holds the event time of a message (default: the arrival time). */
+            timestampBy?: string;
+            /** @description How long a rule with event times waits for messages that arrive out of order. */
+            outOfOrder?: string;
+            /** @description The alarm sinks that deliver the rule's events. */
+            notify?: string[];
+            /** @description What the alarm means and what to do about it. */
+            description?: string;
+            /**
+             * Format: date-time
+             * @description When the rule was first applied.
+             */
+            created: string;
+            /**
+             * Format: date-time
+             * @description When this version of the rule was applied.
+             */
+            applied: string;
+            /** @description The number of active alarms. */
+            active: number;
+            /** @description The number of active alarms that nobody has acknowledged. */
+            unacknowledged: number;
+            /** @description The number of alarms that are flapping. */
+            flapping: number;
+            /** @description The number of keys that are waiting for `for` to pass. */
+            pending: number;
+            /**
+             * Format: date-time
+             * @description When the rule's mute ends. It is omitted if the rule is not muted.
+             */
+            mutedUntil?: string;
+            /** @description The number of messages that the rule has skipped since the alarm engine started. */
+            skipped: number;
+            /** @description Why the rule does not work, or why it has last skipped a message. */
+            problem?: string;
+        };
+        AppliedAlarmRule: {
+            rule: components["schemas"]["AlarmRule"];
+            /** @enum {string} */
+            result: "created" | "updated" | "unchanged";
+            /** @description The options in which the rule differs from the rule that it replaces. */
+            changes: {
+                /** @description The name of the option, such as `when`. */
+                option: string;
+                /** @description The earlier value, which is empty if the option was not set. */
+                from: string;
+                /** @description The new value, which is empty if the option was removed. */
+                to: string;
+            }[];
+            warnings: string[];
+        };
+        Alarm: {
+            /** @description The name of the rule. */
+            rule: string;
+            /** @description The device ID, or the value of the rule's `key`. */
+            key: string;
+            /** @description The device whose message raised the alarm. */
+            deviceId?: string;
+            severity: components["schemas"]["AlarmSeverity"];
+            state: components["schemas"]["AlarmState"];
+            /**
+             * Format: date-time
+             * @description When the alarm was last raised.
+             */
+            since: string;
+            acknowledged: boolean;
+            /** Format: date-time */
+            acknowledgedAt?: string;
+            acknowledgedBy?: string;
+            /** @description The note of the acknowledgement. */
+            note?: string;
+            /** Format: date-time */
+            clearedAt?: string;
+            /** @description The alarm or its rule is muted. */
+            muted: boolean;
+            /** Format: date-time */
+            mutedUntil?: string;
+            /** @description The alarm was raised at least 5 times within the last hour. */
+            flapping: boolean;
+            /** @description The values that raised the alarm. */
+            values: {
+                [key: string]: unknown;
+            };
+        };
+        /** @description One change of an alarm, which is one row of the topic of alarm events. */
+        AlarmEvent: {
+            /** @description The name of the rule. */
+            rule: string;
+            /** @description The device ID, or the value of the rule's `key`. */
+            key: string;
+            deviceId: string | null;
+            /**
+             * Format: date-time
+             * @description When the change happened, in the rule's time.
+             */
+            time: string;
+            state: components["schemas"]["AlarmState"];
+            severity: components["schemas"]["AlarmSeverity"];
+            /** @description The alarm or its rule was muted, so alarm sinks skip the event. */
+            muted: boolean;
+            flapping: boolean;
+            /**
+             * Format: date-time
+             * @description When the alarm was raised.
+             */
+            since: string;
+            /** @description The values of the message that cleared the alarm, or else the values that raised it. */
+            values: {
+                [key: string]: unknown;
+            };
+            /** @description The user who acknowledged the alarm. */
+            by?: string;
+            /** @description The note of the acknowledgement. */
+            note?: string;
+            /**
+             * @description Why the alarm was cleared without a message.
+             * @enum {string}
+             */
+            reason?: "device-deleted" | "device-not-selected" | "rule-deleted" | "rule-changed";
+            /** @description The rule's alarm sinks at that time. */
+            notify?: string[];
+            /** @description The rule's description at that time. */
+            description?: string;
+        };
+        AlarmSummary: {
+            /** @description The number of active alarms. */
+            active: number;
+            /** @description The number of active alarms that nobody has acknowledged. */
+            unacknowledged: number;
+            /** @description The number of active alarms that are muted. */
+            muted: number;
+            /** @description The number of alarms that are flapping. */
+            flapping: number;
+            /** @description The number of active alarms for each severity that has any. */
+            bySeverity: {
+                [key: string]: number;
+            };
+            /** @description Why the counts may be incomplete or out of date. */
+            problem?: string;
+        };
+        AlarmTopic: {
+            /** @description The topic of alarm events. */
+            topic: string;
         };
         /** @enum {unknown} */
         CampaignStatus: "running" | "paused" | "halted" | "completed" | "cancelled";

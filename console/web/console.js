@@ -6,6 +6,7 @@ import { keys, typing } from './base/keys.js';
 import { h } from './base/nodes.js';
 import { empty, problem } from './base/parts.js';
 import { identify, may, pollSession, reloadIfChanged, user } from './base/rights.js';
+import { followAlarms } from './frame/alarms.js';
 import { header } from './frame/header.js';
 import { followHub } from './frame/hub.js';
 import { allowed, movedTo, places, screenOf } from './frame/places.js';
@@ -49,6 +50,7 @@ document.body.replaceChildren(
   side.node, top.node, top.notice, page, top.words);
 if (may('status')) followHub(always);
 else pollSession(); // without the status stream, nothing else would notice soon that the session has ended
+if (may('alarm_summary')) followAlarms(always);
 
 keys(always, {
   ...(may('query') && { '/': ['Search for a device, or enter a query', () => top.ask.focus()] }),

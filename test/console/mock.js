@@ -40,6 +40,7 @@ export async function mock(routes = {}, port = 0) {
       a.raw.on('close', gone);
       if (hub) stream.send('hub', hub);
     },
+    'GET alarms/summary': (_, a) => a.json({ active: 0, unacknowledged: 0, muted: 0, flapping: 0, bySeverity: {} }),
     ...routes,
   };
   const server = createServer((/** @type {any} */ q, /** @type {any} */ r) => {

@@ -189,6 +189,7 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
   }
   deepEqual(await links(page, '.sidebar li'), [
     'Overview',
+    'Alarms',
     'Devices',
     'Provisioning',
     'Jobs',

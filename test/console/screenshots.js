@@ -44,6 +44,8 @@ const views = {
   'delete-device': ['devices/demo-0007', 'Delete'],
   'new-webhook': ['webhooks', /^New webhook/],
   'new-user': ['users', 'New user'],
+  acknowledge: ['alarms', 'Acknowledge: overheated for press-8'],
+  'alarm-trial': ['alarms/rules?do=edit&rule=damp', 'Try on past data'],
   account: ['pipelines', /^Account/],
 };
 

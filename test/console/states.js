@@ -75,6 +75,7 @@ export async function suspended(name) {
 /** Every screen with the address that shows it, when the states above and those of `seed` are there. */
 export const screens = {
   overview: 'overview', devices: 'devices', device: 'devices/demo-0007', lagging: 'devices/press-7', telemetry: 'telemetry',
+  alarms: 'alarms', alarm: 'alarms?rule=overheated&key=press-8', 'alarm-timeline': 'alarms/timeline', 'alarm-rules': 'alarms/rules', 'new-alarm-rule': 'alarms/rules?do=create',
   pipelines: 'pipelines', pipeline: 'pipelines/temperature', editor: 'pipelines/temperature?do=edit', suspended: 'pipelines/plant',
   groups: 'provisioning', 'new-enrollment': 'provisioning/enrollments?do=create', registrations: 'provisioning/registrations',
   attempts: 'provisioning/refused', 'device-code': 'provisioning/code', 'linked-hubs': 'provisioning/hubs',
@@ -100,6 +101,12 @@ export async function seed() {
   await call('PUT', 'updates/board/2.0', 'firmware');
   await call('PUT', 'campaigns/board-2', { update: 'board:2.0', where: "tags.site = 'rome'" });
   await call('POST', 'users', { name: 'ana', role: 'viewer', topics: ['temperature'] });
+  await call('PUT', 'alarm-rules/overheated', { when: 'oil > 90', clear: 'oil < 80', severity: 'critical', description: 'The oil is too hot. Stop the press, and check its cooling.' });
+  await call('PUT', 'alarm-rules/silent', { silent: '1s', devices: "STARTSWITH(deviceId, 'press-')", severity: 'minor' });
+  for (const oil of [93.5, 71, 96.2]) await send('press-8', { oil });
+  await until(async () => (await call('GET', 'alarms?rule=silent&device=press-7')).total, 'the alarm of press-7');
+  await call('POST', 'alarms/acknowledge', { rule: 'silent', key: 'press-7', note: 'Technician on the way' });
+  await call('POST', 'alarms/mute', { rule: 'silent', key: 'press-7', for: '2h' });
   await send('press-8', '{"temperature":');
 }
 

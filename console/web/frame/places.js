@@ -16,7 +16,19 @@ import { may } from '../base/rights.js';
 
 /** @type {{ title: string, places: Entry[] }[]} */
 export const groups = [
-  { title: '', places: [{ name: 'overview', title: 'Overview', key: 'o', needs: 'status' }] },
+  {
+    title: '',
+    places: [
+      { name: 'overview', title: 'Overview', key: 'o', needs: 'status' },
+      {
+        name: 'alarms',
+        title: 'Alarms',
+        key: 'i',
+        needs: 'list_alarms',
+        item: ({ id }) => (id === 'rules' && may('list_alarm_rules') ? 'alarms-rules' : 'alarms'),
+      },
+    ],
+  },
   {
     title: 'Fleet',
     places: [

@@ -4,8 +4,10 @@
 // modal dialog: the browser keeps the focus inside, closes it on Escape, and returns the focus.
 
 import { current, href } from '../base/address.js';
+import { count } from '../base/format.js';
 import { draw, h, s } from '../base/nodes.js';
 import { manual } from '../base/parts.js';
+import { activeAlarms, alarmSummary } from './alarms.js';
 import { icon } from './icons.js';
 import { allowed, groups } from './places.js';
 
@@ -22,7 +24,19 @@ const logo = () =>
 /** @param {import('./places.js').Entry} entry */
 function link({ name, title }) {
   const here = name === current.value.name ? 'page' : null;
-  return h('li', {}, h('a', { href: href(name), 'aria-current': here }, icon(name), title));
+  const attributes = { href: href(name), 'aria-current': here, ...(name === 'alarms' && tally()) };
+  return h('li', {}, h('a', attributes, icon(name), title));
+}
+
+/** The attributes that show the number of active alarms beside their link. */
+function tally() {
+  const active = activeAlarms();
+  if (!active) return {};
+  return {
+    class: alarmSummary.value.value?.unacknowledged ? 'urgent' : null,
+    'data-count': count(active),
+    'aria-label': `Alarms, ${count(active)} active`,
+  };
 }
 
 /** @param {(typeof groups)[0]} group */
@@ -97,5 +111,11 @@ export function sidebar(signal) {
     },
     icon('menu'),
   );
+  alarmSummary.watch(({ value }) => {
+    draw(places, () => groups.map(list));
+    // A narrow window hides the side bar, so its button shows that an alarm needs attention.
+    button.classList.toggle('urgent', Boolean(value?.unacknowledged));
+    button.title = value?.unacknowledged ? 'Some alarms are not acknowledged' : '';
+  }, signal);
   return { node, button };
 }

@@ -3,12 +3,14 @@
 // A live query reports neither the times nor a message that repeats a value. So the section reads the
 // values again when the device log shows a new message.
 
+import { href } from '../base/address.js';
 import { get, now, path } from '../base/api.js';
 import { iso, json, ms } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, manual, operand, problem, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { moving, view } from '../base/state.js';
-import { label } from './devices-fields.js';
+import { label, literal } from './devices-fields.js';
 import { repeat } from './shared-repeat.js';
 import { seconds } from './telemetry-time.js';
 
@@ -87,6 +89,10 @@ export function latestSection(ctx) {
     ];
   }
 
+  const newRule = href('alarms', 'rules', {
+    do: 'create',
+    devices: `deviceId = ${literal(ctx.id)}`,
+  });
   const node = h('section', { class: 'sheet latest', 'aria-label': 'Latest values' });
   const redraw = view(node, ctx.signal, () => {
     const { value, error } = reading;
@@ -95,6 +101,8 @@ export function latestSection(ctx) {
       // The page itself says that the device was deleted.
       error && ctx.gone === null ? problem(error, again) : null,
       value ? content(value) : !error && waiting('Loading the latest values'),
+      may('put_alarm_rule') &&
+        h('p', { class: 'next' }, h('a', { href: newRule }, 'Create alarm rule')),
       command('device', 'show', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : [])),
     ];
   });

@@ -24,6 +24,7 @@ import { table } from './device-twin.js';
 import { followRows } from './devices-answer.js';
 import { create } from './devices-create.js';
 import { OFFER, apart, literal } from './devices-fields.js';
+import { alarmSection } from './shared-alarms.js';
 import { seconds } from './telemetry-time.js';
 
 /**
@@ -105,6 +106,7 @@ export async function open(page, place, signal) {
   // A gateway keeps no latest values.
   const values = may('get_latest') && !hub.value.status?.edge ? latestSection(ctx) : null;
   const plots = telemetry(ctx, () => values?.refresh()), story = log(ctx, plots.take, (change) => then.add(change));
+  const alarms = alarmSection({ device: id }, signal, ctx.redraw);
   const asks = calls(ctx, { method: q.get('method') ?? '', payload: q.get('payload') ?? '' }, story.tell);
 
   function state() {
@@ -133,7 +135,7 @@ export async function open(page, place, signal) {
         ...who.way(),
         h('div', { class: 'split', key: 'split' },
           h('div', { class: 'stack' }, t.capabilities?.iotEdge && edge && h('div', { class: 'stack', key: 'edge' }, edge()), plots.draw(), twin.draw(), asks.commands()),
-          h('div', { class: 'stack' }, !hub.value.status?.edge && values?.node, offer?.(), may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts())),
+          h('div', { class: 'stack' }, alarms(), !hub.value.status?.edge && values?.node, offer?.(), may('invoke_method') && asks.methods(), who.refusals(), story.happenings(), who.facts())),
       ],
     ];
   });

@@ -15,6 +15,7 @@ import { may } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
+import { alarmMarks } from './devices-alarms.js';
 import { Answer, select } from './devices-answer.js';
 import { defaultColumns, headings, splitColumns, withSort } from './devices-columns.js';
 import { counts } from './devices-counts.js';
@@ -70,6 +71,7 @@ export function open(page, place, signal) {
       if (!state.query && (/^[\w:.@-]{2,}$/.test(t) || !t)) typed = window.setTimeout(seek, 50, t);
     },
   });
+  const alarms = alarmMarks(signal, () => list.redraw());
   const list = rows({
     label: 'Devices', signal, key: (/** @type {string} */ id) => id, columns: [], cells,
     mark: (id) => (state.selected.has(id) ? 'picked' : ''), open: (id) => go('devices', id), choose: (id) => { row = id; amend({ row }); },
@@ -78,6 +80,7 @@ export function open(page, place, signal) {
       answer?.see(first, last);
       order?.reach(last);
       latest?.see(answer?.sight ?? []);
+      alarms.see(answer?.sight ?? []);
     },
   });
   list.node.addEventListener('pointermove', (/** @type {any} */ e) => { if (e.target.closest('.body')) aimed = performance.now(); });
@@ -99,7 +102,7 @@ export function open(page, place, signal) {
     if (!d) return [[box, name], '…', '', ...values, ''];
     const late = apart(d), text = late.slice(0, 5).map(write).join(', ');
     return [
-      [box, name], presence(d),
+      [box, name, alarms.mark(id)], presence(d),
       late.length ? h('span', { title: `The reported value differs from the desired value: ${text}` }, badge('warn', 'Out of sync'), ` ${text}`, late.length > 5 && ` and ${count(late.length - 5)} more`) : h('small', {}, 'In sync'),
       ...values,
       now() - ms(d.lastActivityTime) < ACTIVE ? h('small', {}, 'In the last minute') : time(d.lastActivityTime),

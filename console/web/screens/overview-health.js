@@ -6,11 +6,14 @@ import { href } from '../base/address.js';
 import { count, counted, iso, ms, span } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, operand } from '../base/parts.js';
+import { may } from '../base/rights.js';
 import { pause } from '../base/state.js';
+import { alarmSummary } from '../frame/alarms.js';
 import { hub, silent, unavailable, withoutPaths } from '../frame/hub.js';
 import { registrationIdOf } from './device-origin.js';
 import { isLargeFleet } from './overview-fleet.js';
 import { lag } from './overview-lag.js';
+import { SEVERITIES } from './shared-alarms.js';
 import { lateness, seconds } from './telemetry-time.js';
 
 /** For how long a rejected connection and a late record are reported. */
@@ -68,6 +71,19 @@ function ofNodes() {
   }
   for (const [member, why] of Object.entries(unavailable.value)) list.push({ tone: 'late', fact: `Cannot load the ${member === 'statistics' ? 'device counts' : member}.`, more: sentence(why) });
   return list;
+}
+
+/** @returns {Finding[]} */
+function ofAlarms() {
+  const { value, error } = alarmSummary.value, why = error instanceof Error ? error.message : value?.problem;
+  /** @type {Finding[]} */
+  const list = why ? [{ tone: 'late', fact: 'The alarms may be out of date.', more: sentence(withoutPaths(why)) }] : [];
+  if (!value?.active) return list;
+  const { active, unacknowledged, bySeverity } = value, severities = SEVERITIES.filter((s) => bySeverity[s]);
+  return [{
+    tone: bySeverity.critical || bySeverity.major ? 'bad' : 'late', fact: `${are(active, 'alarm')} active.`, to: href('alarms'), link: 'View alarms', next: ['alarm', 'list'],
+    more: `${severities.map((s) => `${count(bySeverity[s])} ${s}`).join(', ')}; ${unacknowledged ? `${count(unacknowledged)} not` : 'all'} acknowledged.`,
+  }, ...list];
 }
 
 /** @param {import('../api').RefusedSignIn[]} refusals the newest first @returns {Finding[]} */
@@ -157,10 +173,11 @@ export function health(signal, changed) {
     const unknown = trouble.value?.words || silent.value;
     /** @type {Finding[]} */
     const list = unknown ? [{ tone: 'bad', fact: 'The hub’s current state is unknown.', more: `${sentence(unknown)} The numbers on this page may be out of date.` }]
-      : [...ofNodes(), ...ofRefusals(state.refusals), ...ofDevices(state.lag), ...ofRecords(state.counts)];
+      : [...ofNodes(), ...ofAlarms(), ...ofRefusals(state.refusals), ...ofDevices(state.lag), ...ofRecords(state.counts)];
     const [errors, warnings, neutral, good] = ['bad', 'late', 'yet', 'well'].map((tone) => list.filter((f) => f.tone === tone)), problems = errors.length + warnings.length;
+    const known = hub.value.health && (alarmSummary.value.value || !may('alarm_summary'));
     return h('section', { class: 'sheet health', 'aria-label': 'Health' },
-      h('h2', {}, problems ? `${counted(problems, 'problem')} ${problems === 1 ? 'needs' : 'need'} attention` : hub.value.health ? 'No problems found' : 'Health'),
+      h('h2', {}, problems ? `${counted(problems, 'problem')} ${problems === 1 ? 'needs' : 'need'} attention` : known ? 'No problems found' : 'Health'),
       h('ul', {}, [...errors, ...warnings, ...neutral, ...good].map((f) => h('li', { class: f.tone },
         h('div', {}, h('p', {}, f.fact), f.more && h('p', { class: 'more' }, f.more), f.to && h('a', { href: f.to }, f.link), f.next && command(...f.next))))));
   };

@@ -7,6 +7,7 @@ import { h } from '../base/nodes.js';
 import { problem, time, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { moving, view } from '../base/state.js';
+import { alarmSummary } from '../frame/alarms.js';
 import { hub } from '../frame/hub.js';
 import { bridges } from './overview-bridges.js';
 import { connect } from './overview-connect.js';
@@ -16,12 +17,13 @@ import { nodes } from './overview-nodes.js';
 import { traffic } from './overview-traffic.js';
 import { way } from './overview-way.js';
 import { lastWindow } from './overview-window.js';
+import { alarmSection } from './shared-alarms.js';
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function open(page, place, signal) {
   const state = { figures: /** @type {import('../api').MetricsEvent | null} */ (null) };
   const window = lastWindow(place, signal), how = health(signal, () => redraw()), yours = may('connection_string') && may('put_device') ? connect(place, signal) : null;
-  const devices = fleet(signal, () => redraw()), day = traffic(signal, () => redraw());
+  const devices = fleet(signal, () => redraw()), day = traffic(signal, () => redraw()), alarms = alarmSection({}, signal, () => redraw());
   /** Draws the status of an edge gateway, once that panel is loaded. @type {(() => import('../base/nodes.js').Child) | undefined} */
   let edge;
   /** @type {Promise<void> | undefined} */
@@ -38,10 +40,11 @@ export function open(page, place, signal) {
       // A gateway's registry also holds the gateway itself, so its panel above counts the children instead.
       status && !firstRun && h('div', { class: 'lead' }, !status.edge && devices(), day()),
       status ? way(hub.value, state.figures) : waiting('Loading the hub’s status'),
-      h('div', { class: 'split' }, h('div', { class: 'stack' }, window.node, yours?.node), h('div', { class: 'stack' }, how(), status && nodes(status), status && bridges(status))),
+      h('div', { class: 'split' }, h('div', { class: 'stack' }, window.node, yours?.node), h('div', { class: 'stack' }, alarms(), how(), status && nodes(status), status && bridges(status))),
     ];
   });
   hub.watch(redraw, signal);
+  alarmSummary.watch(redraw, signal);
   follow('figures', { metrics: ['messages', 'rows'], scope: 'cluster' }, (e) => {
     if (!e.error) state.figures = e;
     redraw();

@@ -116,6 +116,16 @@ export async function open(page, place, signal) {
               { class: 'button', href: href('sql', '', { topic: telemetry ? 'devices' : name }) },
               'Query with SQL',
             ),
+          may('put_alarm_rule') &&
+            (telemetry || !topic.own) &&
+            h(
+              'a',
+              {
+                class: 'button',
+                href: href('alarms', 'rules', { do: 'create', topic: telemetry ? '' : name }),
+              },
+              'Create alarm rule',
+            ),
           h(
             'button',
             {

@@ -43,6 +43,7 @@ test('the page of an edge device follows its gateway', async (t) => {
   const places = await local.locator('.sidebar li a').evaluateAll((all) => all.map((a) => a.hash));
   ok(places.includes('#/devices') && !places.includes('#/jobs'), places.join());
   ok(!places.includes('#/updates') && !places.includes('#/sql'), places.join());
+  ok(!places.includes('#/alarms'), places.join());
   for (const place of [...places, '#/devices/pump']) {
     await go(local, place);
     await settled(local);

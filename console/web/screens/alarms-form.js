@@ -1,0 +1,269 @@
+// The form that creates or edits an alarm rule, beside its trial on past data.
+//
+// Saving first checks the rule. If the node has warnings, such as a field that no message has, the
+// form shows them, and the user must save again.
+
+import { go, href } from '../base/address.js';
+import { Failure, call, path } from '../base/api.js';
+import { sentence } from '../base/editor.js';
+import { h } from '../base/nodes.js';
+import { command, operand, problem, said } from '../base/parts.js';
+import { may } from '../base/rights.js';
+import { LABELS, flagOf, noteOf, ruleFields } from './alarms-fields.js';
+import { trial } from './alarms-try.js';
+import { SEVERITIES, capital } from './shared-alarms.js';
+import { formField } from './shared-field.js';
+
+/** @typedef {import('../api').AlarmRule} Rule */
+
+/** The settings that only a rule with a condition has. */
+const OF_CONDITION = ['when', 'for', 'clear', 'timestampBy', 'outOfOrder'];
+const KINDS = { condition: 'A condition holds', silence: 'Messages stop' };
+const SEVERITY_TITLES = Object.fromEntries(SEVERITIES.map((name) => [name, capital(name)]));
+
+/**
+ * Returns a function that draws the form, given the names of the alarm sinks.
+ * @param {import('./alarms-parts.js').Context} ctx
+ * @param {import('./alarms-parts.js').Rule | undefined} stored the rule to edit
+ */
+export function ruleForm(ctx, stored) {
+  const { query, signal, redraw } = ctx;
+  /** @type {Record<string, any>} */
+  const start = stored ?? Object.fromEntries(query);
+  /** @type {Record<string, string>} */
+  const values = Object.fromEntries(Object.keys(LABELS).map((name) => [name, start[name] ?? '']));
+  values.severity ||= 'warning';
+  values.kind = values.silent ? 'silence' : 'condition';
+  const notify = new Set(stored?.notify);
+  const state = {
+    busy: false,
+    error: /** @type {unknown} */ (null),
+    /** The rule whose warnings the user has seen, as JSON. */
+    warned: '',
+  };
+  const timed = Boolean(values.timestampBy);
+  const fields = ruleFields(values, ctx, save);
+  const { field } = fields;
+  const tryOut = trial(ctx, current, { blame, warn });
+  // The caller puts the form on the page as soon as this function returns.
+  if (!stored) queueMicrotask(() => focus('name'));
+
+  /** The rule with the settings that the form shows. @returns {Rule} */
+  function current() {
+    const hidden = [
+      ...(values.kind === 'silence' ? OF_CONDITION : ['silent']),
+      ...(values.topic ? ['devices'] : []),
+    ];
+    const set = Object.keys(LABELS).filter((name) => !hidden.includes(name) && values[name].trim());
+    return {
+      ...Object.fromEntries(set.map((name) => [name, values[name].trim()])),
+      ...(notify.size > 0 && { notify: [...notify] }),
+    };
+  }
+
+  /** @param {string} name */
+  function focus(name) {
+    const control = document.querySelector(`main form [name="${name}"]`);
+    control?.closest('details')?.setAttribute('open', '');
+    if (control instanceof HTMLElement) control.focus();
+  }
+
+  /** @param {string} name @param {string} message */
+  function reject(name, message) {
+    blame(new Failure(400, { message: `${name}: ${message}` }));
+  }
+
+  /** Shows an error beside its field, and reports whether it names a field. @param {unknown} error */
+  function blame(error) {
+    const note = error instanceof Failure ? noteOf(error.message, false) : null;
+    if (!note?.field) return false;
+    // The node takes a rule without a time of silence for a rule without a condition.
+    const empty = note.field === 'when' && values.kind === 'silence';
+    const shown = empty ? { field: 'silent', message: 'Enter a duration, such as 10m.' } : note;
+    fields.show([shown]);
+    focus(shown.field);
+    return true;
+  }
+
+  /** @param {string[]} warnings */
+  function warn(warnings) {
+    fields.show(warnings.map((text) => noteOf(text, true)));
+  }
+
+  /** @param {Rule} rule @param {boolean} dryRun @returns {Promise<import('../api').AppliedAlarmRule>} */
+  const put = (rule, dryRun) =>
+    call('PUT', path`alarm-rules/${rule.name ?? ''}`, {
+      body: rule,
+      query: { dryRun: dryRun || null },
+      signal,
+    });
+
+  /** @param {Rule} rule */
+  async function checkAndPut(rule) {
+    const { result, warnings } = await put(rule, true);
+    if (!stored && result !== 'created') {
+      reject('name', 'A rule with this name exists. Choose another name, or edit that rule.');
+    } else if (warnings.length && state.warned !== JSON.stringify(rule)) {
+      state.warned = JSON.stringify(rule);
+      warn(warnings);
+    } else {
+      const saved = await put(rule, false);
+      const news = saved.warnings.filter((text) => !warnings.includes(text)).map(sentence);
+      said.set([`Saved rule ${rule.name}.`, ...news].join(' '));
+      go('alarms', 'rules');
+    }
+  }
+
+  async function save() {
+    const rule = current();
+    if (state.busy) return;
+    if (!rule.name) return reject('name', 'Enter a name, such as too-hot.');
+    Object.assign(state, { busy: true, error: null });
+    try {
+      await checkAndPut(rule);
+    } catch (e) {
+      if (!signal.aborted && !blame(e)) state.error = e;
+    }
+    state.busy = false;
+    redraw();
+  }
+
+  /** @param {string[]} sinks */
+  function recipients(sinks) {
+    /** @param {string} name */
+    const box = (name) =>
+      h(
+        'label',
+        { key: name, class: 'check' },
+        h('input', {
+          type: 'checkbox',
+          name: 'notify',
+          checked: notify.has(name),
+          change() {
+            if (!notify.delete(name)) notify.add(name);
+            fields.changed('notify');
+          },
+        }),
+        ` ${name}`,
+        !sinks.includes(name) && ' (no such sink)',
+      );
+    const all = [...new Set([...sinks, ...(stored?.notify ?? [])])];
+    return h(
+      'div',
+      {},
+      h('fieldset', {}, h('legend', {}, 'Notify'), all.map(box)),
+      !all.length &&
+        h(
+          'small',
+          {},
+          'There is no alarm sink yet, so nobody is notified. ',
+          may('put_sink')
+            ? ['Create one under ', h('a', { href: href('sinks') }, 'Sinks'), '.']
+            : 'An admin can create one.',
+        ),
+      fields.notesOf('notify'),
+    );
+  }
+
+  const condition = () => [
+    field('when', 'A SQL condition. It can read the twin, as in $twin.properties.desired.limit.'),
+    h(
+      'div',
+      { class: 'pair' },
+      field('for', 'For example 5m. Empty means at once.'),
+      field('clear', 'Empty means when the condition is false.'),
+    ),
+  ];
+
+  const eventTime = () =>
+    h(
+      'details',
+      { open: timed },
+      h('summary', {}, 'Use the time in the message'),
+      h(
+        'div',
+        { class: 'pair' },
+        field('timestampBy', 'A field. Empty means the arrival time.'),
+        field('outOfOrder', 'For example 5s.'),
+      ),
+    );
+
+  /** @param {Rule} rule */
+  function asCommand({ name, ...settings }) {
+    const flags = Object.entries(settings).flatMap(([n, v]) => [`--${flagOf(n)}`, String(v)]);
+    return command('alarm', 'apply', operand(name || 'NAME'), ...flags);
+  }
+
+  /** @param {string[]} sinks */
+  function form(sinks) {
+    const rule = current();
+    const warned = state.warned === JSON.stringify(rule) && fields.notes.length > 0;
+    const moved = stored?.active && (stored.topic !== rule.topic || stored.key !== rule.key);
+    return h(
+      'form',
+      {
+        class: 'call',
+        submit(e) {
+          e.preventDefault();
+          save();
+        },
+      },
+      h(
+        'div',
+        { class: 'pair' },
+        field('name', '', { readonly: Boolean(stored), placeholder: 'too-hot' }),
+        field('severity', '', {}, SEVERITY_TITLES),
+        field('topic', '', {}, fields.sources()),
+        formField(values, 'kind', {
+          label: 'Raise an alarm if',
+          options: KINDS,
+          changed: () => fields.show([]),
+        }),
+      ),
+      values.kind === 'condition'
+        ? condition()
+        : field('silent', 'The next message clears the alarm.', { placeholder: '10m' }),
+      h(
+        'div',
+        { class: 'pair' },
+        !values.topic && field('devices', 'Empty means all devices.'),
+        field('key', 'A field, such as site. Empty means each device.'),
+      ),
+      recipients(sinks),
+      field('description', 'What the alarm means, and what to do. Notifications include it.', {
+        rows: 2,
+        spellcheck: 'true',
+      }),
+      values.kind === 'condition' && eventTime(),
+      fields.notesOf(''),
+      state.error ? problem(state.error) : null,
+      h(
+        'div',
+        { class: 'end' },
+        h(
+          'small',
+          { role: 'status', class: (warned || moved) && 'late' },
+          warned && 'The rule is not saved yet. Check the warnings above. ',
+          moved ? 'Another source or key clears the rule’s active alarms.' : null,
+        ),
+        h('a', { class: 'button', href: href('alarms', 'rules') }, 'Cancel'),
+        h('button', { type: 'submit', class: 'go' }, warned ? 'Save anyway' : 'Save rule'),
+      ),
+    );
+  }
+
+  const title = stored ? `Edit rule ${stored.name}` : 'New rule';
+  return (/** @type {string[]} */ sinks) =>
+    h(
+      'div',
+      { class: 'editing' },
+      h(
+        'section',
+        { class: 'sheet', 'aria-label': title },
+        h('h2', {}, title),
+        form(sinks),
+        asCommand(current()),
+      ),
+      tryOut(),
+    );
+}

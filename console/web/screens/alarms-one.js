@@ -1,0 +1,150 @@
+// The page of one alarm, with its rule and its timeline. E-mails link here, so the page must also
+// make sense for an alarm that was cleared long ago, or whose rule is gone.
+
+import { href } from '../base/address.js';
+import { get } from '../base/api.js';
+import { json } from '../base/format.js';
+import { h } from '../base/nodes.js';
+import { badge, problem, time, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
+import { alarmActions } from './alarms-actions.js';
+import { history } from './alarms-history.js';
+import { definition, engineProblem, followRules, lasted, polled } from './alarms-parts.js';
+import { severity } from './shared-alarms.js';
+
+/** @typedef {import('./alarms-parts.js').Alarm} Alarm */
+/** @typedef {import('./alarms-parts.js').Child} Child */
+
+/** @param {string} term @param {Child} text nothing leaves the fact out */
+const fact = (term, text) => text && [h('dt', {}, term), h('dd', {}, text)];
+
+/** @param {Alarm} a */
+const facts = (a) => [
+  fact('Raised', [time(a.since), a.state !== 'cleared' && `, ${lasted(a)} ago`]),
+  fact('Cleared', a.state === 'cleared' && [time(a.clearedAt), `, after ${lasted(a)}`]),
+  fact(
+    'Acknowledged',
+    a.acknowledged ? [time(a.acknowledgedAt), a.acknowledgedBy && ` by ${a.acknowledgedBy}`] : 'No',
+  ),
+  fact('Note', a.note),
+  fact('Muted until', a.muted && time(a.mutedUntil)),
+  fact(
+    'Flapping',
+    a.flapping && h('span', { class: 'late' }, 'Raised at least 5 times within an hour'),
+  ),
+  fact(
+    'Device',
+    a.deviceId &&
+      may('query') &&
+      h('a', { class: 'm', href: href('devices', a.deviceId) }, a.deviceId),
+  ),
+  fact(
+    'Values',
+    Object.keys(a.values ?? {}).length > 0 &&
+      Object.entries(a.values).map(([name, value]) =>
+        h('p', { class: 'm' }, `${name} = ${json(value)}`),
+      ),
+  ),
+];
+
+/** @param {import('./alarms-parts.js').Context} ctx */
+export function alarmPage(ctx) {
+  const { query, signal } = ctx;
+  const [rule, key] = [query.get('rule') ?? '', query.get('key') ?? ''];
+  document.title = `${rule} · ${key} · ${document.title}`;
+
+  /** @returns {Promise<Alarm[]>} */
+  const read = async () =>
+    (await get('alarms', { query: { all: true, rule, exactKey: key }, signal })).alarms;
+  const readActive = async () => (await read()).filter((a) => a.state !== 'cleared');
+  const events = history(ctx, 'alarm', () => ({ rule, key }), readActive);
+  /** The state of the alarm that the timeline shows. @type {string | undefined} */
+  let known;
+  const found = polled(ctx, async () => {
+    const [alarm] = await read();
+    const state = `${alarm?.state} ${alarm?.since}`;
+    if (known && known !== state) events.past.again();
+    known = state;
+    return { alarm };
+  });
+  const rules = followRules(ctx);
+  const actions = alarmActions(signal, () => {
+    found.again();
+    rules.again();
+  });
+
+  /** @param {import('./alarms-parts.js').Rule | undefined} r */
+  const ruleSheet = (r) =>
+    rules.value &&
+    h(
+      'section',
+      { class: 'sheet', 'aria-label': 'Rule' },
+      h(
+        'h2',
+        {},
+        'Rule',
+        r &&
+          may('put_alarm_rule') &&
+          h('a', { href: href('alarms', 'rules', { do: 'edit', rule }) }, 'Edit rule'),
+      ),
+      h(
+        'div',
+        { class: 'body stack' },
+        r
+          ? [
+              r.description && h('p', {}, r.description),
+              definition(r),
+              h(
+                'p',
+                {},
+                h('a', { href: href('alarms', '', { rule }) }, 'View all alarms of this rule'),
+              ),
+            ]
+          : `There is no rule named ${rule}. It may have been deleted.`,
+      ),
+    );
+
+  return () => {
+    const { value, error, again } = found;
+    const alarm = value?.alarm;
+    const ofRule = rules.value?.rules.find((r) => r.name === rule);
+    return [
+      h('p', {}, h('a', { class: 'back', href: href('alarms') }, 'All alarms')),
+      h(
+        'div',
+        { class: 'title' },
+        h('h1', { class: 'm' }, `${rule} · ${key}`),
+        alarm && [
+          severity(alarm.severity),
+          alarm.state === 'cleared' ? badge('good', 'Cleared') : h('b', {}, 'Active'),
+          h('span', { class: 'end' }, actions.forAlarm(alarm, ofRule)),
+        ],
+      ),
+      h(
+        'div',
+        { class: 'stack' },
+        engineProblem(),
+        h(
+          'div',
+          { class: 'split even' },
+          h(
+            'section',
+            { class: 'sheet', 'aria-label': 'State' },
+            h('h2', {}, 'State'),
+            error ? problem(error, again) : !value && waiting('Loading the alarm'),
+            alarm
+              ? h('dl', { class: 'facts' }, facts(alarm))
+              : value &&
+                  h(
+                    'p',
+                    { class: 'empty' },
+                    'This alarm is not active. It was never raised, or it was cleared and the hub no longer lists it.',
+                  ),
+          ),
+          ruleSheet(ofRule),
+        ),
+        events.draw(),
+      ),
+    ];
+  };
+}

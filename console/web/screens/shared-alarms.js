@@ -1,0 +1,118 @@
+// How alarms look on every screen: their severity, their values, and a compact list.
+
+import { href } from '../base/address.js';
+import { get } from '../base/api.js';
+import { count, json } from '../base/format.js';
+import { h } from '../base/nodes.js';
+import { problem, time } from '../base/parts.js';
+import { ALARM_PACE, activeAlarms, alarmSummary } from '../frame/alarms.js';
+import { repeat } from './shared-repeat.js';
+
+/** @typedef {import('../api').Alarm} Alarm */
+/** @typedef {{ alarms: Alarm[], total: number, next?: string }} Page */
+/** @typedef {import('./shared-repeat.js').Reading<Page>} PageReading */
+
+/** The most urgent first. */
+export const SEVERITIES = ['critical', 'major', 'minor', 'warning', 'info'];
+
+/** @param {string} word */
+export const capital = (word) => word.charAt(0).toUpperCase() + word.slice(1);
+
+/** A severity as a word, with a shape and a colour of its own. @param {string} name */
+export const severity = (name) => h('span', { class: `severity ${name}` }, capital(name));
+
+/** The address of one alarm. @param {{ rule: string, key: string }} alarm */
+export const alarmHref = ({ rule, key }) => href('alarms', '', { rule, key });
+
+/** The values of an alarm or event on one line. @param {object | null | undefined} values */
+export const valuesText = (values) =>
+  Object.entries(values ?? {})
+    .map(([name, v]) => `${name} = ${typeof v === 'number' ? number(v) : json(v, { longest: 80 })}`)
+    .join(', ');
+
+/** Shortens a long fraction, such as that of an average. @param {number} n */
+const number = (n) => (Number.isInteger(n) || Math.abs(n) >= 1e5 ? n : Number(n.toPrecision(8)));
+
+/** A list of active alarms without controls, which fits a narrow column. @param {Alarm[]} alarms */
+export const alarmList = (alarms) =>
+  h(
+    'ul',
+    { class: 'alarm-list' },
+    alarms.map((a) =>
+      h(
+        'li',
+        { key: alarmHref(a) },
+        severity(a.severity),
+        h('a', { class: 'm', href: alarmHref(a) }, `${a.rule} · ${a.key}`),
+        h(
+          'small',
+          {},
+          'Since ',
+          time(a.since),
+          a.acknowledged && ', acknowledged',
+          a.muted && ', muted',
+          a.flapping && ', flapping',
+        ),
+        h('small', { class: 'm values' }, valuesText(a.values)),
+      ),
+    ),
+  );
+
+/**
+ * Reads a list of active alarms again and again, but sends no request while the hub has none.
+ * Returns a function that reads the list at once.
+ * @param {() => string} query the parameters of the request, or '' if there is nothing to ask for
+ * @param {AbortSignal} signal
+ * @param {(reading: PageReading) => void} tell
+ */
+export function followActive(query, signal, tell) {
+  const ask = async () =>
+    activeAlarms() && query() ? get(`alarms?${query()}`, { signal }) : { alarms: [], total: 0 };
+  const again = repeat(signal, ask, tell, ALARM_PACE);
+  let known = activeAlarms();
+  alarmSummary.watch(() => {
+    if (known !== activeAlarms()) again();
+    known = activeAlarms();
+  }, signal);
+  return again;
+}
+
+/**
+ * Returns a function that draws the most urgent alarms of the hub or of one device. That function
+ * draws nothing while no such alarm is active.
+ * @param {{ device?: string }} filter @param {AbortSignal} signal @param {() => void} changed
+ */
+export function alarmSection(filter, signal, changed) {
+  /** @type {PageReading} */
+  let reading = {};
+  const query = String(new URLSearchParams({ ...filter, limit: '5' }));
+  const again = followActive(
+    () => query,
+    signal,
+    (next) => {
+      reading = next;
+      changed();
+    },
+  );
+  return () => {
+    const { value, error } = reading;
+    if (!value?.total && !error) return null;
+    const more = value && value.total > value.alarms.length;
+    return h(
+      'section',
+      { class: 'sheet active-alarms', 'aria-label': 'Active alarms' },
+      h(
+        'h2',
+        {},
+        'Active alarms',
+        h(
+          'a',
+          { href: href('alarms', '', filter) },
+          more ? `View all ${count(value.total)} alarms` : 'View in the alarm list',
+        ),
+      ),
+      error ? problem(error, again) : null,
+      value && alarmList(value.alarms),
+    );
+  };
+}
