@@ -72,7 +72,7 @@ func (n *Node) actionFlows() *actionFlows {
 			}
 		}
 		twins := append(twinChangeTopics(&plan.Routing), n.topics.Events, n.topics.Twins)
-		c.newest.fromTwins = reachable(twins, flows, func(f streams.Flow) (string, string) { return f.From, f.Into })
+		c.newest.fromTwins = reachable(twins, append(flows, n.AlarmFlows()...), func(f streams.Flow) (string, string) { return f.From, f.Into })
 	}
 	return c.newest
 }

@@ -67,6 +67,12 @@ func gates() []gate {
 		closed:  "the hub keeps no latest values, and device queries cannot use ORDER BY",
 		opened:  "the hub can now keep the latest values of devices",
 		tooOld:  "this hub's device state and cannot take over partitions",
+	}, {
+		feature: "alarms", has: hasAlarms,
+		setting: settings.AlarmsReady,
+		closed:  "alarm rules, alarm sinks and e-mail sinks cannot be created",
+		opened:  "alarm rules, alarm sinks and e-mail sinks can now be created",
+		tooOld:  "alarms and e-mail sinks, and may stop them",
 	}}
 }
 

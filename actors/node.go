@@ -200,6 +200,9 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		Enrichments:  func() []twinhistory.Enrichment { return n.Router.Plan().Routing.BuiltinEnrichments(n.options.Hub) },
 		CorrectClock: n.CorrectClock, Delay: n.options.PipelineDelay, Pools: n.options.Pools, Registerer: n.options.Registerer,
 	})
+	if n.AlarmsNeedTwins() {
+		n.twins.ExpectHolds()
+	}
 	if n.cluster, err = n.options.Cluster(ClusterNeeds{
 		Members:     n.members(),
 		Partitions:  func(entity string) int32 { return n.PartitionOf(device.ParseRef(entity).Device) },

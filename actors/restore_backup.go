@@ -123,6 +123,9 @@ func (r *restore) close() {
 // begin creates the topics.
 func (r *restore) begin(ctx context.Context) (err error) {
 	specs := eventlog.HubTopics(r.header.Hub, r.o.Plan.Partitions, r.o.Topics)
+	if r.header.WithAlarms {
+		specs = append(specs, eventlog.AlarmStateTopic(r.header.Hub))
+	}
 	if r.o.Begin == nil {
 		if err := r.beginBesideNodes(ctx, specs); err != nil {
 			return err
@@ -175,6 +178,12 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 	case backup.KindState:
 		return r.state(ctx, e)
 	case backup.KindSetting:
+		if e.Key == settings.AlarmTopic {
+			if err := r.createAlarmEvents(ctx, e.Value); err != nil {
+				return err
+			}
+		}
+		e.Value = settings.Restored(e.Key, e.Value)
 		if r.o.Plan.repartition != nil {
 			e.Value = settings.Repartitioned(e.Key, e.Value)
 		}
@@ -184,6 +193,8 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 		}
 	case backup.KindFile:
 		return r.o.File(e.Key, e.Value)
+	case backup.KindAlarm:
+		return r.alarm(ctx, e.Key, e.Value)
 	}
 	return nil
 }
@@ -232,6 +243,10 @@ func (r *restore) finishState(ctx context.Context) error {
 // writeState adds a record of the state topic to the batch, and commits a full batch.
 func (r *restore) writeState(ctx context.Context, s devices.StateRecord) error {
 	r.add(r.topics.State, s.Partition, s.Key, s.Value)
+	return r.commitFullBatch(ctx)
+}
+
+func (r *restore) commitFullBatch(ctx context.Context) error {
 	if len(r.batch) < restoreBatchRecords && r.bytes < restoreBatchBytes {
 		return nil
 	}

@@ -31,7 +31,7 @@ type Topic struct {
 	Records    int64     `json:"records"`           // newest minus oldest offset, all partitions
 	Bytes      *int64    `json:"bytes,omitempty"`   // on disk; nil: the log does not tell
 	Newest     time.Time `json:"newest,omitzero"`   // highest timestamp
-	Writers    []string  `json:"writers"`           // "devices", "hub", "pipeline NAME", "route NAME"
+	Writers    []string  `json:"writers"`           // "devices", "hub", "alarms", "pipeline NAME", "route NAME"
 	History    string    `json:"history,omitempty"` // how long the history keeps the records; empty if it does not
 }
 

@@ -26,11 +26,20 @@ type topicsAdapter struct {
 	cores func() []host.Status
 	// histories may be nil.
 	histories topicadmin.Histories
+	// hasAlarms reports whether a topic is that of alarm events; nil: none is.
+	hasAlarms func(topic string) bool
 }
 
 // settledTopics returns an adapter that waits for what devices have sent before it reads a topic to its end.
 func (n *nodeServers) settledTopics() topicsAdapter {
-	return topicsAdapter{log: n.log, hub: n.cfg.Hub, commits: 2 * time.Duration(n.cfg.Commit.Interval), cores: n.node.Statuses, histories: n.features.histories()}
+	t := n.topicsAsTheyAre()
+	t.commits, t.cores = 2*time.Duration(n.cfg.Commit.Interval), n.node.Statuses
+	return t
+}
+
+// topicsAsTheyAre returns an adapter that waits for nothing.
+func (n *nodeServers) topicsAsTheyAre() topicsAdapter {
+	return topicsAdapter{log: n.log, hub: n.cfg.Hub, histories: n.features.histories(), hasAlarms: n.node.SharedSettings().IsAlarmTopic}
 }
 
 var _ api.Topics = topicsAdapter{}

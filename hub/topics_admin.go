@@ -21,7 +21,7 @@ import (
 func (n *nodeServers) topicManager() *topicadmin.Manager {
 	return &topicadmin.Manager{
 		// The sample of a topic's records need not wait for commits that are in flight.
-		Config: n.cfg, Log: n.log, Node: n.node, Topics: topicsAdapter{log: n.log, hub: n.cfg.Hub, histories: n.features.histories()},
+		Config: n.cfg, Log: n.log, Node: n.node, Topics: n.topicsAsTheyAre(),
 		Readers: n.features.topicReaders, Histories: n.features.histories(), Users: n.accounts().Users,
 		Declared:  func(topic string) []rows.Column { return declaredColumns(n.node, n.cfg.Hub, topic) },
 		KafkaPort: func() (topicapi.Port, error) { return kafkaPort(n.cfg, n.Env) },

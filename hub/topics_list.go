@@ -34,6 +34,8 @@ func (t topicsAdapter) List(ctx context.Context) ([]api.Topic, error) {
 			one.Writers = []string{"devices", "hub"}
 		case eventlog.OwnTopic(t.hub, e.Topic):
 			one.Writers = []string{"hub"}
+		case t.hasAlarms != nil && t.hasAlarms(e.Topic):
+			one.Writers = []string{"alarms"}
 		}
 		list = append(list, one)
 	}

@@ -116,5 +116,8 @@ func (rt *Router) checkNewTopic(ctx context.Context, topic string) error {
 	if strings.HasPrefix(topic, rt.webhookPrefix()) {
 		return eventlog.CheckNewTopic(topic, func(string) bool { return false })
 	}
+	if rt.Settings.IsAlarmTopic(topic) {
+		return errors.New("only the hub's alarm rules write to that topic")
+	}
 	return rt.Log.CheckNewTopic(ctx, rt.Hub, topic)
 }

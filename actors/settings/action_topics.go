@@ -7,11 +7,17 @@ import (
 	"github.com/gemello/gemello/sinks/definition"
 )
 
-// ProtectedTopics returns the topics that only the hub may write to, sorted. These are the topics of
-// action sinks that do not allow other writers. A paused sink protects its topic as well, because
-// it applies the rows when it resumes.
+// ProtectedTopics returns the topics that only the hub may write to, sorted. These are the claimed
+// topic of alarm events, and the topics of action sinks that do not allow other writers. A paused sink
+// protects its topic as well, because it applies the rows when it resumes.
 func ProtectedTopics(values map[string][]byte) []string {
-	return actionTopics(values, func(d *definition.Sink) bool { return !d.AllowWriters })
+	topics := actionTopics(values, func(d *definition.Sink) bool { return !d.AllowWriters })
+	if topic, claimed := ParseAlarmTopic(values[AlarmTopic]); claimed {
+		if i, found := slices.BinarySearch(topics, topic); !found {
+			topics = slices.Insert(topics, i, topic)
+		}
+	}
+	return topics
 }
 
 // ActionTopics returns the topics of all action sinks, sorted.

@@ -25,10 +25,13 @@ const (
 	// LatestReady allows latest values and ORDER BY in device queries. An earlier build cannot read a
 	// stored device that has latest values.
 	LatestReady = "latest-ready"
+	// AlarmsReady allows alarm rules, alarm sinks and e-mail sinks. An earlier build would not evaluate the
+	// rules, would end the twin history that they need, and would let pipelines write alarm events.
+	AlarmsReady = "alarms-ready"
 )
 
 func gateKeys() []string {
-	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady}
+	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady}
 }
 
 // GateEntry returns the setting that opens a gate.

@@ -18,7 +18,7 @@ func CheckRepartition(key string) error {
 	switch kind, _, _ := strings.Cut(key, "/"); kind {
 	case "hub", "policies", "ipfilter", "routing", "edge-routes", "rules", "cluster", "server-ca", "admin-token", "files-key",
 		"bridge-sessions", "id-scope", "enrollment-group", "linked-hub", "user", "configuration", "update",
-		"reference", "reference-data", "reference-problem", "edge-file", "edge-file-data", LatestValues:
+		"reference", "reference-data", "reference-problem", "edge-file", "edge-file-data", LatestValues, AlarmTopic, "dashboard":
 		// These name no partition and no offset.
 	case "indexes":
 		// The setting has only the paths. Each partition builds its index entries from its devices.
@@ -28,6 +28,8 @@ func CheckRepartition(key string) error {
 	case "sink":
 		// A sink's start offsets, positions and file names are bound to the ID of its topic, and the
 		// restored topics have new IDs.
+	case "alarm-rule":
+		// Every restore removes the rule's offsets, see Restored.
 	case "default-history", "topic-history":
 		// The positions of a history are in its manifest, and are bound to the IDs of topics as well.
 	default:

@@ -163,6 +163,9 @@ func (rn *Runner) keepPipelines(ctx context.Context, a device.Audit, how How, de
 	return rn.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		var starts []settings.Entry // they come first: a node that sees a pipeline must see its start
 		for i := range entries {
+			if err := rn.refuseAlarmTopic(&defs[i]); err != nil { // the hub may have claimed it just now
+				return nil, err
+			}
 			e := &entries[i]
 			if *e, err = rn.definitionEntry(&changes[i], defs[i], values); err != nil {
 				return nil, err

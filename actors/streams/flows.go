@@ -15,6 +15,17 @@ type Flow struct {
 	Since time.Time
 }
 
+// AlarmFlows returns how rows of topics lead to alarm events.
+func (rn *Runner) AlarmFlows() (flows []Flow) {
+	events, _ := rn.Settings.AlarmTopic()
+	for _, r := range rn.alarmRules.Get() {
+		if !r.ReadsDevices() {
+			flows = append(flows, Flow{From: r.Topic, Into: events})
+		}
+	}
+	return flows
+}
+
 // Flows returns the flows of all pipelines in the settings, including those that do not run yet.
 func (rn *Runner) Flows() (flows []Flow) {
 	defs, _, _ := rn.Settings.Pipelines() // Reconcile reports the error

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
@@ -58,6 +59,7 @@ type Runner struct {
 	metrics    *metrics
 	functions  *udf.Engine
 	references *references.Store
+	alarmRules *settings.View[[]alarm.Rule]
 	compiled   compiledTopics
 	times      times
 	beginnings beginnings
@@ -81,7 +83,7 @@ type Runner struct {
 func New(ctx context.Context, o Options) *Runner {
 	return &Runner{
 		Options: o, log: o.Group.Log, topics: o.Group.Topics, budget: windows.NewBudget(o.StateBudget),
-		metrics: newMetrics(o.Registerer, o.Group.Now), ctx: ctx,
+		metrics: newMetrics(o.Registerer, o.Group.Now), ctx: ctx, alarmRules: settings.NewAlarmRules(o.Settings),
 		references: references.New(references.Options{Settings: o.Settings, Log: o.Group.Log, Now: o.Group.Now, Logger: o.Group.Logger, Registerer: o.Registerer}),
 		sampling:   o.Pools.New(share.Options{Name: "field-samples", What: "samples of a topic's fields", Size: maxSampling, Reserved: 1}),
 		sources:    map[string]*source{}, setupErrors: map[string]string{},

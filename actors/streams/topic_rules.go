@@ -52,12 +52,26 @@ func (rn *Runner) refuseTopics(d *pipelines.Definition, queries []*sql.Query) er
 // name. An output that the stored pipeline already has stays allowed, because earlier releases
 // accepted such names, and a node applies the pipelines of its configuration at every start.
 func (rn *Runner) refuseNewOutputs(ctx context.Context, d *pipelines.Definition, queries []*sql.Query) error {
+	if err := rn.refuseAlarmTopic(d); err != nil {
+		return err
+	}
 	return pipelines.RefuseTopics(d, queries, func(topic string, output bool) (cause, expected string) {
 		if !output {
 			return "", ""
 		}
 		if err := rn.log.CheckNewTopic(ctx, rn.Hub, topic); err != nil && !rn.storedWrites(d.Name, topic) {
 			return "is not allowed, because " + err.Error(), "a different topic name"
+		}
+		return "", ""
+	})
+}
+
+// refuseAlarmTopic refuses a definition that writes to the hub's topic of alarm events.
+func (rn *Runner) refuseAlarmTopic(d *pipelines.Definition) error {
+	t, _ := rn.topicsOf(d) // a definition that does not compile writes nothing
+	return pipelines.RefuseTopics(d, t.plans[0], func(topic string, output bool) (cause, expected string) {
+		if output && rn.Settings.IsAlarmTopic(topic) {
+			return "is not allowed, because only the hub's alarm rules write to this topic", "a different topic name"
 		}
 		return "", ""
 	})

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows/sql"
@@ -16,12 +18,13 @@ import (
 
 // When the twin history is written.
 //
-// Each node derives that from the settings: while a pipeline has twin columns, or while a pipeline
-// reads application properties and the built-in endpoint has enrichments. That alone would start the
-// history a moment after the first offset of a new pipeline. So an apply works in this order:
+// Each node derives that from the settings: while a pipeline has twin columns, while a pipeline
+// reads application properties and the built-in endpoint has enrichments, or while an alarm rule needs
+// twins. That alone would start the history a moment after the first offset of a new pipeline or rule.
+// So an apply works in this order:
 //
 //  1. It stores a request for the history, and waits until all devices cores have started it.
-//  2. It stores the pipeline, which starts at the end of the device log.
+//  2. It stores the pipeline or rule, which starts at the end of the device log.
 //  3. It removes the request. If the node dies before that, the request expires.
 
 // twinRequest is the key of the request. No pipeline has this name, and like the starts of
@@ -62,7 +65,7 @@ func (rn *Runner) enriches() bool {
 func (rn *Runner) reconcileTwins(ctx context.Context, defs []pipelines.Definition, list []prepared, version uint64) {
 	var until time.Time
 	requested := json.Unmarshal(rn.Settings.Get(twinRequest), &until) == nil && rn.Group.Now().Before(until)
-	err := rn.Twins.Want(ctx, requested || rn.needsTwins(defs), version)
+	err := rn.Twins.Want(ctx, requested || rn.needsTwins(defs) || rn.AlarmsNeedTwins(), version)
 	for i := range list {
 		if err != nil && list[i].err == nil && twinUseOf(list[i].plans[0]).columns {
 			list[i].err = err
@@ -78,6 +81,27 @@ func (rn *Runner) startTwinHistory(ctx context.Context, defs []pipelines.Definit
 	if err != nil || !rn.needsTwins(defs) || rn.needsTwins(stored.Definitions) {
 		return func() {}, err
 	}
+	return rn.requestTwinHistory(ctx)
+}
+
+// AlarmsNeedTwins reports whether one of the stored alarm rules needs the twin history.
+func (rn *Runner) AlarmsNeedTwins() bool { return rulesNeedTwins(rn.alarmRules.Get()) }
+
+func rulesNeedTwins(rules []alarm.Rule) bool {
+	return slices.ContainsFunc(rules, func(r alarm.Rule) bool { return twins.NeededBy(&r) })
+}
+
+// StartTwinsFor starts the twin history if alarm rules that are about to be stored need it. The caller
+// reads the rules' first offsets after this call, and calls done after storing the rules.
+func (rn *Runner) StartTwinsFor(ctx context.Context, rules ...alarm.Rule) (done func(), err error) {
+	if !rulesNeedTwins(rules) || rn.AlarmsNeedTwins() {
+		return func() {}, nil
+	}
+	return rn.requestTwinHistory(ctx)
+}
+
+// requestTwinHistory stores the request, and waits for the history. done removes the request.
+func (rn *Runner) requestTwinHistory(ctx context.Context) (done func(), err error) {
 	request, err := json.Marshal(rn.Group.Now().Add(twinRequestLasts))
 	if err == nil {
 		err = rn.Settings.Note(ctx, twinRequest, func([]byte) ([]byte, error) { return request, nil })

@@ -6,6 +6,7 @@
 //   - A [Keeper] exists once per node. It tells the devices cores whether to write the history,
 //     creates the topic, and keeps retention from deleting what a rebuild needs.
 //   - A [Feed] fills the twin table of one pipelines core, and says when that core has to wait.
+//   - A [Follower] does the same for the alarm engine, which also follows the twins without waiting.
 //
 // Guarantees:
 //

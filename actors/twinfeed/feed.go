@@ -51,7 +51,8 @@ func (f *Feed) Await(ctx context.Context, c Core, offset int64) (wait <-chan str
 		return nil, err
 	}
 	until, err := f.reader.advance(ctx, offset, &h, columns)
-	f.reportGap(ctx)
+	k.reportGap(ctx, f.partition, f.gap)
+	f.gap = gap{}
 	f.observe(table.Size())
 	switch {
 	case err != nil:

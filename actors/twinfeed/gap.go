@@ -26,14 +26,12 @@ func (g gap) mayHaveMessages(ctx context.Context, log *eventlog.Log, deviceLog s
 	}) != nil
 }
 
-// reportGap logs and counts the gap that the reader has just met, if the gap affects any query.
-func (f *Feed) reportGap(ctx context.Context) {
-	k, g := f.keeper, f.gap
-	f.gap = gap{}
-	if !g.mayHaveMessages(ctx, k.group.Log, k.group.Topics.DeviceLog, f.partition) || ctx.Err() != nil {
+// reportGap logs and counts a gap that a reader has just met, if the gap affects any query.
+func (k *Keeper) reportGap(ctx context.Context, partition int32, g gap) {
+	if !g.mayHaveMessages(ctx, k.group.Log, k.group.Topics.DeviceLog, partition) || ctx.Err() != nil {
 		return
 	}
 	k.metrics.inexact.Inc()
 	k.group.Logger.Warn("the twin history does not cover some messages, so queries see the twins of a later time for them",
-		"topic", k.topic.Name, "partition", f.partition, "from_offset", g.from, "to_offset", g.to)
+		"topic", k.topic.Name, "partition", partition, "from_offset", g.from, "to_offset", g.to)
 }

@@ -35,6 +35,7 @@ type partitionState struct {
 	lost    atomic.Uint64             // see twinhistory.Demand
 	refused atomic.Pointer[time.Time] // when the history may start again; nil: the topic takes records
 	floor   atomic.Int64              // of the history topic
+	held    atomic.Int64              // the offset of Hold plus one; 0: none
 }
 
 const (
@@ -178,26 +179,4 @@ func (k *Keeper) CompleteFrom(ctx context.Context, p int32) (offset int64, since
 		return 0, since, false, err
 	}
 	return e.Position, e.time, true, nil
-}
-
-// Floor returns the oldest offset of the history topic that a rebuild may need. It reports false for
-// other topics, and if no query needs the history.
-func (k *Keeper) Floor(topic string, p int32) (offset int64, ok bool) {
-	if d := k.demand.Load(); topic != k.topic.Name || int(p) >= len(k.partitions) || d != nil && !d.Wanted {
-		return 0, false
-	}
-	return k.partitions[p].floor.Load(), true
-}
-
-// raiseFloors moves the floors to the snapshots before the oldest records that a replay may need.
-// After an error, a floor stays where it is, which only keeps more.
-func (k *Keeper) raiseFloors(ctx context.Context) {
-	for p := range k.group.Partitions {
-		if needed, ok := k.group.Floor(k.group.Topics.DeviceLog, p); ok {
-			h := k.history(p)
-			if base, err := h.baseOf(ctx, needed); err == nil {
-				k.partitions[p].floor.Store(base)
-			}
-		}
-	}
 }

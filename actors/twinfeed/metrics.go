@@ -19,7 +19,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		return f.NewCounter(prometheus.CounterOpts{Name: "gemello_twin_" + name, Help: help})
 	}
 	return &metrics{
-		wanted:  gauge("history_active", "1 while a query needs twins, so that the hub writes the twin history, and otherwise 0."),
+		wanted:  gauge("history_active", "1 while a query or an alarm rule needs twins, so that the hub writes the twin history, and otherwise 0."),
 		memory:  gauge("table_bytes", "Memory that holds the twin values which queries read."),
 		spilled: gauge("tables_on_disk", "Partitions that keep some twin values on disk because they do not fit into memory."),
 		records: counter("history_records_total", "Records written to the twin history topic: versions of twins, and snapshots."),

@@ -66,7 +66,7 @@ func (h handlers) reply(ctx context.Context, c *rest.Call, status int) error {
 		return err
 	}
 	if !c.User.May(users.ReadHub) { // The user must not learn of pipelines, routes, sinks or other users.
-		d.Writers = slices.DeleteFunc(d.Writers, func(w string) bool { return w != "hub" })
+		d.Writers = slices.DeleteFunc(d.Writers, func(w string) bool { return w != "hub" && w != "alarms" })
 		d.Readers = slices.DeleteFunc(d.Readers, func(r Reader) bool {
 			return r.Kind != GroupReader || !h.topics.OwnsGroup(c.User.Name, r.Name)
 		})

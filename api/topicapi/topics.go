@@ -61,7 +61,7 @@ type Detail struct {
 	Retention  Retention `json:"retention"`
 	History    string    `json:"history,omitempty"` // how long the history keeps the records; empty if it does not
 	Columns    []Column  `json:"columns"`
-	Writers    []string  `json:"writers"` // "devices", "hub", "pipeline NAME" or "route NAME"
+	Writers    []string  `json:"writers"` // "devices", "hub", "alarms", "pipeline NAME" or "route NAME"
 	Readers    []Reader  `json:"readers"`
 	Notes      []string  `json:"notes"`
 }

@@ -31,6 +31,7 @@ type Member struct {
 	Updates    bool // it applies the records of update campaigns
 	Activity   bool // it reads activity records
 	Latest     bool // it keeps latest values
+	Alarms     bool // it runs alarm rules, alarm sinks and e-mail sinks
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -79,6 +80,7 @@ const (
 	metaUpdates
 	metaActivity
 	metaLatest
+	metaAlarms
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -128,6 +130,9 @@ func (m Member) meta(linksPort int) []byte {
 	if m.Latest {
 		more |= metaLatest
 	}
+	if m.Alarms {
+		more |= metaAlarms
+	}
 	return append(b, more)
 }
 
@@ -164,6 +169,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		Updates:    more&metaUpdates != 0,
 		Activity:   more&metaActivity != 0,
 		Latest:     more&metaLatest != 0,
+		Alarms:     more&metaAlarms != 0,
 	}
 	return m, m.check()
 }

@@ -38,7 +38,7 @@ type Log struct {
 	hub      string        // the hub whose settings are followed, or ""
 	topicID  [16]byte      // of the settings topic
 	position int64
-	values   map[string][]byte // the settings of users and sinks
+	values   map[string][]byte // the settings of users, sinks and the topic of alarm events
 }
 
 // Start starts a log with the users of the named hub. If hub is empty, the log uses the only hub
@@ -128,7 +128,7 @@ func (l *Log) refresh(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	err = l.client.ReadRange(ctx, topic.Name, 0, max(start, l.position), end, func(r *eventlog.Record) error {
-		if key := string(r.Key); strings.HasPrefix(key, users.SettingPrefix) || strings.HasPrefix(key, settings.Sink) {
+		if key := string(r.Key); strings.HasPrefix(key, users.SettingPrefix) || strings.HasPrefix(key, settings.Sink) || key == settings.AlarmTopic {
 			read[key] = slices.Clone(r.Value)
 		}
 		return nil

@@ -57,6 +57,9 @@ func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, b
 	if err := m.Log.CheckNewTopic(ctx, m.Config.Hub, topic); err != nil {
 		return fmt.Errorf("%w: cannot create topic %s: %w; choose another name", device.ErrArgument, topic, err)
 	}
+	if m.hasAlarms(topic) {
+		return fmt.Errorf("%w: cannot create topic %s, because the hub writes its alarm events there; choose another name", device.ErrArgument, topic)
+	}
 	switch _, err := m.Log.Topic(ctx, topic); {
 	case err == nil:
 		return fmt.Errorf("%w: topic %s already exists; change it with gemello topic set", rest.ErrConflict, topic)
@@ -149,6 +152,8 @@ func (m *Manager) checkChange(ctx context.Context, d *topicapi.Detail, c topicap
 		return nil
 	case d.Own:
 		return fmt.Errorf("%w: topic %s belongs to the hub, and must have as many partitions as the setting log.partitions specifies", device.ErrArgument, d.Topic)
+	case m.hasAlarms(d.Topic):
+		return fmt.Errorf("%w: topic %s must have one partition, which keeps the hub's alarm events in order", device.ErrArgument, d.Topic)
 	case c.Partitions < d.Partitions:
 		return fmt.Errorf("%w: topic %s has %d partitions, and partitions cannot be removed; create another topic", device.ErrArgument, d.Topic, d.Partitions)
 	}
@@ -164,6 +169,9 @@ func (m *Manager) checkChange(ctx context.Context, d *topicapi.Detail, c topicap
 func (m *Manager) Delete(ctx context.Context, topic string, force bool, by device.Audit) error {
 	if eventlog.OwnTopic(m.Config.Hub, topic) || strings.HasPrefix(topic, "__") {
 		return fmt.Errorf("%w: topic %s belongs to the hub and cannot be deleted", device.ErrArgument, topic)
+	}
+	if m.hasAlarms(topic) {
+		return fmt.Errorf("%w: topic %s has the hub's alarm events and cannot be deleted; to remove old events, shorten its retention with gemello topic set", device.ErrArgument, topic)
 	}
 	hasHistory, err := m.hasHistory(ctx, topic)
 	if err != nil {
@@ -198,6 +206,9 @@ func (m *Manager) Delete(ctx context.Context, topic string, force bool, by devic
 		return m.Histories.Delete(ctx, topic)
 	})
 }
+
+// hasAlarms reports whether the hub has claimed a topic for its alarm events.
+func (m *Manager) hasAlarms(topic string) bool { return m.Node.SharedSettings().IsAlarmTopic(topic) }
 
 // checkOtherHubs refuses a topic that belongs to another hub on the same log. A device log without
 // checkpoints belongs to no hub: a pipeline of an earlier release has created it, and force deletes it.

@@ -11,6 +11,7 @@ import (
 	"hash"
 	"hash/crc32"
 	"io"
+	"math"
 	"time"
 )
 
@@ -23,6 +24,8 @@ var (
 
 const (
 	magic = "gemello backup 2"
+	// magicV3 begins a backup that has alarms. Other backups stay readable for earlier builds.
+	magicV3 = "gemello backup 3"
 	// magicV1 begins a backup of the first version, whose end has no seal.
 	magicV1 = "gemello backup 1"
 	// maxFrame bounds a frame: a device with its queue has far less.
@@ -38,8 +41,17 @@ const (
 	KindState   Kind = 2
 	KindSetting Kind = 3
 	KindFile    Kind = 4
+	KindAlarm   Kind = 6
 	KindEnd     Kind = 5
 )
+
+// place orders the kinds of frames.
+func (k Kind) place() int {
+	if k == KindEnd {
+		return math.MaxInt
+	}
+	return int(k)
+}
 
 // Header says what a backup is of.
 type Header struct {
@@ -49,6 +61,8 @@ type Header struct {
 	Created    time.Time  `json:"created"`
 	WithKey    bool       `json:"withKey"`
 	Positions  []Position `json:"positions"`
+	// WithAlarms says that the backup may have entries of KindAlarm, which makes it version 3.
+	WithAlarms bool `json:"-"`
 }
 
 // Position is where the device log stood: all records below Begin are contained,
@@ -58,8 +72,8 @@ type Position struct {
 	End   int64 `json:"end"`
 }
 
-// Entry is a record of the state topic, a setting, or a file of the data
-// directory.
+// Entry is a record of the state topic, a setting, a file of the data directory, or a record of the
+// alarms' state.
 type Entry struct {
 	Kind      Kind
 	Partition int32  // of a record of the state topic
@@ -72,6 +86,15 @@ type Summary struct {
 	States   int64 `json:"states"`
 	Settings int64 `json:"settings"`
 	Files    int64 `json:"files"`
+	Alarms   int64 `json:"alarmRecords,omitempty"`
+}
+
+// counts returns the numbers that the end of a backup has.
+func (s *Summary) counts(withAlarms bool) []*int64 {
+	if withAlarms {
+		return []*int64{&s.States, &s.Settings, &s.Files, &s.Alarms}
+	}
+	return []*int64{&s.States, &s.Settings, &s.Files}
 }
 
 func (s *Summary) count(k Kind) {
@@ -82,23 +105,30 @@ func (s *Summary) count(k Kind) {
 		s.Settings++
 	case KindFile:
 		s.Files++
+	case KindAlarm:
+		s.Alarms++
 	}
 }
 
 // Writer writes a backup.
 type Writer struct {
-	key     []byte
-	out     *bufio.Writer
-	hash    hash.Hash
-	summary Summary
-	payload []byte
+	key        []byte
+	out        *bufio.Writer
+	hash       hash.Hash
+	summary    Summary
+	payload    []byte
+	withAlarms bool
 }
 
 // NewWriter writes the header. The end will be sealed under the hub's key.
 func NewWriter(w io.Writer, h *Header, hubKey []byte) (*Writer, error) {
-	b := &Writer{key: hubKey, hash: sha256.New()}
+	b := &Writer{key: hubKey, hash: sha256.New(), withAlarms: h.WithAlarms}
 	b.out = bufio.NewWriterSize(io.MultiWriter(w, b.hash), 64<<10)
-	if _, err := b.out.WriteString(magic); err != nil {
+	stamp := magic
+	if h.WithAlarms {
+		stamp = magicV3
+	}
+	if _, err := b.out.WriteString(stamp); err != nil {
 		return nil, err
 	}
 	text, err := json.Marshal(h)
@@ -128,8 +158,8 @@ func (w *Writer) Close() (Summary, error) {
 		return w.summary, err
 	}
 	var p []byte
-	for _, n := range [...]int64{w.summary.States, w.summary.Settings, w.summary.Files} {
-		p = binary.BigEndian.AppendUint64(p, uint64(n))
+	for _, n := range w.summary.counts(w.withAlarms) {
+		p = binary.BigEndian.AppendUint64(p, uint64(*n))
 	}
 	p = w.hash.Sum(p)
 	if err := w.frame(KindEnd, append(p, seal(w.key, p)...)); err != nil {
@@ -173,7 +203,8 @@ func NewReader(r io.Reader) (*Reader, error) {
 	if _, err := io.ReadFull(b.in, stamp[:]); err != nil && !cutShort(err) {
 		return nil, err
 	}
-	b.sealed = string(stamp[:]) == magic
+	b.Header.WithAlarms = string(stamp[:]) == magicV3
+	b.sealed = string(stamp[:]) == magic || b.Header.WithAlarms
 	if !b.sealed && string(stamp[:]) != magicV1 {
 		return nil, ErrFormat
 	}
@@ -196,7 +227,7 @@ func (r *Reader) Next() (*Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	if k < r.lastKind {
+	if k.place() < r.lastKind.place() {
 		return nil, fmt.Errorf("%w: an entry of type %d follows an entry of type %d, which is out of order", ErrCorrupt, k, r.lastKind)
 	}
 	r.lastKind = k
@@ -213,6 +244,11 @@ func (r *Reader) Next() (*Entry, error) {
 			return nil, fmt.Errorf("%w: an entry has the invalid partition number %d", ErrCorrupt, e.Partition)
 		}
 	case KindSetting, KindFile:
+	case KindAlarm:
+		if r.Header.WithAlarms {
+			break
+		}
+		fallthrough
 	default:
 		return nil, fmt.Errorf("%w: unknown entry type %d", ErrCorrupt, k)
 	}
@@ -232,6 +268,9 @@ func (r *Reader) Summary() Summary { return r.summary }
 func (r *Reader) SameAs(other *Reader) bool { return r.end != nil && bytes.Equal(r.end, other.end) }
 
 func (r *Reader) finish(p []byte) error {
+	var said Summary
+	counts := said.counts(r.Header.WithAlarms)
+	sumsBytes := 8*len(counts) + sha256.Size
 	want := sumsBytes
 	if r.sealed {
 		want += sha256.Size
@@ -239,11 +278,10 @@ func (r *Reader) finish(p []byte) error {
 	if len(p) != want {
 		return fmt.Errorf("%w: the backup's final entry has the wrong length", ErrCorrupt)
 	}
-	var said Summary
-	for i, n := range [...]*int64{&said.States, &said.Settings, &said.Files} {
+	for i, n := range counts {
 		*n = int64(binary.BigEndian.Uint64(p[8*i:]))
 	}
-	if said != r.summary || string(p[24:sumsBytes]) != string(r.hash.Sum(nil)) {
+	if said != r.summary || string(p[8*len(counts):sumsBytes]) != string(r.hash.Sum(nil)) {
 		return fmt.Errorf("%w: the entry counts or the file's checksum do not match", ErrCorrupt)
 	}
 	if _, err := r.in.ReadByte(); !errors.Is(err, io.EOF) {

@@ -26,7 +26,7 @@ func sample(t testing.TB) []byte {
 			t.Fatal(err)
 		}
 	}
-	if s, err := w.Close(); err != nil || s != (Summary{1, 1, 1}) {
+	if s, err := w.Close(); err != nil || s != (Summary{States: 1, Settings: 1, Files: 1}) {
 		t.Fatalf("%+v, %v", s, err)
 	}
 	return out.Bytes()

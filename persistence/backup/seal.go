@@ -14,10 +14,6 @@ var (
 	ErrUnsealed = errors.New("the backup has an older, unsigned format, so it cannot be checked for modifications")
 )
 
-// sumsBytes is the length of what the end begins with and the seal is of: three
-// counts and the checksum of all before.
-const sumsBytes = 24 + sha256.Size
-
 // seal returns the HMAC of the end's counts and checksum. The hub's key serves
 // other ends as well, so this one has a key made of it.
 func seal(hubKey, sums []byte) []byte {
@@ -31,6 +27,7 @@ func seal(hubKey, sums []byte) []byte {
 // Verify reports whether a holder of the hub's key wrote all that was read. It is
 // to be called after the last entry. Errors: ErrForeign, ErrUnsealed.
 func (r *Reader) Verify(hubKey []byte) error {
+	sumsBytes := len(r.end) - sha256.Size // the counts and the checksum
 	switch {
 	case !r.sealed:
 		return ErrUnsealed

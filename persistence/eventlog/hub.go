@@ -24,6 +24,7 @@ const (
 	TopicTwinHistory = "twin-history"
 	TopicSinkFiles   = "sink-files"
 	TopicSinkAlerts  = "sink-alerts"
+	TopicAlarms      = "alarm-state"
 )
 
 // ShuffleTopicCount is how many shuffle topics a hub can have.
@@ -153,8 +154,18 @@ func SinkAlertsTopic(hub string) TopicSpec {
 	return TopicSpec{Name: HubTopic(hub, TopicSinkAlerts), Partitions: 1, Retention: 31 * 24 * time.Hour, Internal: true}
 }
 
+// AlarmStateTopic returns the topic that stores the state of alarms. The first alarm rule or alarm sink
+// creates it.
+func AlarmStateTopic(hub string) TopicSpec {
+	return TopicSpec{Name: HubTopic(hub, TopicAlarms), Partitions: 1, Compacted: true, Internal: true}
+}
+
+// AlarmEventsTopic returns what the topic of alarm events must be. Like a topic of results, it has a
+// name that users can choose, and the log's default retention.
+func AlarmEventsTopic(name string) TopicSpec { return TopicSpec{Name: name, Partitions: 1} }
+
 // AllHubTopics returns the topics that a hub starts with, and those that it creates on demand.
 func AllHubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
 	all := append(HubTopics(hub, partitions, o), ShuffleTopics(hub, partitions, o)...)
-	return append(all, TwinHistoryTopic(hub, partitions, o), SinkFilesTopic(hub), SinkAlertsTopic(hub))
+	return append(all, TwinHistoryTopic(hub, partitions, o), SinkFilesTopic(hub), SinkAlertsTopic(hub), AlarmStateTopic(hub))
 }

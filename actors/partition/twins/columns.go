@@ -10,16 +10,20 @@ import (
 	"github.com/gemello/gemello/windows/sql"
 )
 
-// appendRow appends the columns of a twin, which may be nil, as a JSON array: first the values at
-// the paths, then those of the enrichments.
-func (t *Table) appendRow(dst []byte, twin *device.Twin) []byte {
+// appendRow appends the row of a twin, which may be nil, as a JSON array: first the values at the
+// paths, then those of the enrichments, and last the selection. The values at the paths are taken from
+// columns, which is either the twin or nil.
+func (t *Table) appendRow(dst []byte, key string, twin, columns *device.Twin) []byte {
 	dst = append(dst, '[')
 	for _, path := range t.o.Paths {
-		dst = append(appendValue(dst, twin, path), ',')
+		dst = append(appendValue(dst, columns, path), ',')
 	}
 	for i := range t.enrichments {
 		text, _ := json.Marshal(t.enrichments[i].Resolve(twin)) // every string can be encoded
 		dst = append(append(dst, text...), ',')
+	}
+	if t.o.Selectors != nil {
+		dst = t.appendSelection(dst, key, twin)
 	}
 	if dst[len(dst)-1] == ',' {
 		dst = dst[:len(dst)-1]

@@ -4,5 +4,7 @@
 // the queries use. It is not saved. The caller fills it from the twin history (package twinhistory)
 // whenever a core starts or its queries need other columns.
 //
+// For alarm rules, a table also says which devices exist and which conditions select them ([Selection]).
+//
 // The package is pure.
 package twins

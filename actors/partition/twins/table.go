@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -15,6 +16,11 @@ import (
 type Options struct {
 	Paths    [][]string // of the twin columns, as sql.Scanner.TwinPaths returns them
 	Enriched bool       // the table also has the values of message enrichments
+	// Selectors, unless nil, make the table keep the [Selection] of each device. The list may be empty.
+	Selectors []*query.Query
+	// MaxBytes limits a table without scratch space; 0: there is no limit. A full table still stores
+	// selections, but the columns of a twin with new values are NULL.
+	MaxBytes int64
 
 	Budget  *windows.Budget // nil: all twins stay in memory
 	Scratch windows.Scratch // for twins that do not fit the budget; nil: all stay in memory
@@ -40,12 +46,14 @@ type Table struct {
 	rows     map[string]*row // by their text
 	missing  *row            // of a sender without a twin
 	bytes    int64           // booked on the budget
+	dropped  bool            // MaxBytes has made some columns NULL
 
 	spilled     int64           // writes to the scratch space
 	cache       map[string]*row // twins that were read from the scratch space lately
 	cachedBytes int64
 
-	text, key []byte // buffers
+	text, key []byte      // buffers
+	unread    device.Twin // stands for a twin of which the table only notes that it exists
 }
 
 // A table may take leastBytes whatever the budget says, and as much again for its cache.
@@ -86,8 +94,8 @@ func (t *Table) empty() {
 	t.book(-t.bytes)
 	t.owners, t.numbered, t.free = newIndex(), []*row{nil}, nil
 	t.rows, t.cache = map[string]*row{}, map[string]*row{}
-	t.spilled, t.cachedBytes = 0, 0
-	t.missing, _ = parseRow(t.appendRow(nil, nil)) // it has only nulls and encoded strings
+	t.spilled, t.cachedBytes, t.dropped = 0, 0, false
+	t.missing, _ = parseRow(t.appendRow(nil, "", nil, nil)) // it has only nulls and encoded strings
 }
 
 func (t *Table) book(bytes int64) {
@@ -98,6 +106,9 @@ func (t *Table) book(bytes int64) {
 
 // Size returns the bytes that the table takes in memory, and whether it has twins on disk.
 func (t *Table) Size() (bytes int64, spilled bool) { return t.bytes + t.cachedBytes, t.spilled > 0 }
+
+// Dropped reports whether the table has left out columns since the last Reset, because it was full.
+func (t *Table) Dropped() bool { return t.dropped }
 
 // Add is Set, unless the table already knows the key's twin, or knows that the key has none.
 func (t *Table) Add(key, twin []byte) error {
@@ -130,13 +141,15 @@ func (t *Table) put(key, encoded []byte) error {
 		return nil // there are no columns
 	}
 	var twin *device.Twin
-	if len(encoded) > 0 {
+	if len(encoded) > 0 && len(t.o.Paths)+len(t.enrichments)+len(t.o.Selectors) == 0 {
+		twin = &t.unread
+	} else if len(encoded) > 0 {
 		twin = new(device.Twin)
 		if err := twin.UnmarshalBinary(encoded); err != nil {
 			return fmt.Errorf("cannot read the twin of device or module %q: %w", key, err)
 		}
 	}
-	t.text = t.appendRow(t.text[:0], twin)
+	t.text = t.appendRow(t.text[:0], partition.Text(key), twin, twin)
 	if old := t.numbered[t.owners.get(partition.Text(key))]; old != nil && old.text == string(t.text) {
 		return nil
 	}
@@ -145,6 +158,10 @@ func (t *Table) put(key, encoded []byte) error {
 		return t.spill(key)
 	}
 	r := t.rows[string(t.text)]
+	if r == nil && t.o.MaxBytes > 0 && t.bytes >= t.o.MaxBytes && len(t.o.Paths) > 0 {
+		t.text, t.dropped = t.appendRow(t.text[:0], partition.Text(key), twin, nil), true
+		r = t.rows[string(t.text)]
+	}
 	if r == nil {
 		var err error
 		if r, err = parseRow(slices.Clone(t.text)); err != nil {

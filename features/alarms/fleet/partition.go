@@ -1,0 +1,95 @@
+package fleet
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition/twinhistory"
+	"github.com/gemello/gemello/actors/partition/twins"
+	"github.com/gemello/gemello/actors/twinfeed"
+)
+
+// partition is a table of twins that reports what happens to its devices. It implements twinfeed.Table.
+//
+// A load begins with a snapshot that may be hours old, and then applies the changes since. Reporting those
+// would clear alarms for reasons that are long past. So the partition only collects the IDs while it loads,
+// and reports the devices when it has reached the engine's position.
+type partition struct {
+	*twins.Table
+	o        *Options
+	number   int32
+	follower *twinfeed.Follower
+	modules  bool // the table needs the twins of modules
+
+	loading bool
+	loaded  []byte // the IDs that the load has met, each followed by a zero byte
+}
+
+func newPartition(o *Options, number int32, table twins.Options) *partition {
+	p := &partition{Table: twins.New(table), o: o, number: number, modules: len(table.Paths) > 0, loading: true}
+	p.follower = o.Twins.NewFollower(number, p)
+	return p
+}
+
+// Reset begins a load.
+func (p *partition) Reset(enrichments []twinhistory.Enrichment, from int64) error {
+	p.loading, p.loaded = true, nil
+	return p.Table.Reset(enrichments, from)
+}
+
+// Add takes a twin of the snapshot.
+func (p *partition) Add(key, twin []byte) error { return p.store(p.Table.Add, key, twin) }
+
+// Set takes a change of a twin.
+func (p *partition) Set(key, twin []byte) error { return p.store(p.Table.Set, key, twin) }
+
+func (p *partition) store(put func(key, twin []byte) error, key, twin []byte) error {
+	if bytes.IndexByte(key, 0) >= 0 { // the key of a module
+		if !p.modules {
+			return nil
+		}
+		return put(key, twin)
+	}
+	id := string(key)
+	before := p.Selection(id)
+	if err := put(key, twin); err != nil {
+		return err
+	}
+	switch after := p.Selection(id); {
+	case after == before:
+	case p.loading:
+		if !before.Exists() {
+			p.loaded = append(append(p.loaded, key...), 0)
+		}
+	case !before.Exists():
+		report(p.o.Created, id, p.follower.Time())
+	case !after.Exists():
+		report(p.o.Deleted, id, p.follower.Time())
+	default:
+		report(p.o.Changed, id, p.follower.Time())
+	}
+	return nil
+}
+
+// finishLoading reports all devices if the follower has just completed a load.
+func (p *partition) finishLoading() {
+	if !p.loading || !p.follower.Complete() {
+		return
+	}
+	loaded, now := p.loaded, p.follower.Time()
+	p.loading, p.loaded = false, nil
+	for key := range bytes.SplitSeq(loaded, []byte{0}) {
+		if id := string(key); p.Selection(id).Exists() {
+			report(p.o.Changed, id, now)
+		}
+	}
+	if p.o.Listed != nil {
+		p.o.Listed(p.number)
+	}
+}
+
+func report(to func(string, time.Time), id string, at time.Time) {
+	if to != nil {
+		to(id, at)
+	}
+}
