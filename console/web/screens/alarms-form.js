@@ -227,7 +227,7 @@ export function ruleForm(ctx, stored) {
         'div',
         { class: 'pair' },
         !values.topic && field('devices', 'Empty means all devices.'),
-        field('key', 'A field, such as site. Empty means each device.'),
+        field('key', 'A field. Empty means each device.'),
       ),
       recipients(sinks),
       field('description', 'What the alarm means, and what to do. Notifications include it.', {

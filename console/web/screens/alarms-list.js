@@ -92,6 +92,8 @@ export function listSection(ctx) {
           ),
         ]),
       ),
+      ['rule', 'device', 'find'].some(param) &&
+        h('small', {}, 'These numbers count the active alarms of the whole hub.'),
     );
   }
 

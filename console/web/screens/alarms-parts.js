@@ -141,8 +141,9 @@ export const stateOf = (a) =>
     { class: 'lines' },
     a.state === 'cleared'
       ? h('span', {}, 'Cleared ', time(a.clearedAt))
-      : !a.acknowledged && h('b', {}, 'Not acknowledged'),
-    a.acknowledged && h('span', {}, 'Acknowledged', a.acknowledgedBy && ` by ${a.acknowledgedBy}`),
+      : !a.acknowledged && h('span', {}, 'Not acknowledged'),
+    a.acknowledged &&
+      h('span', { class: 'off' }, 'Acknowledged', a.acknowledgedBy && ` by ${a.acknowledgedBy}`),
     a.note && h('small', { class: 'remark', title: a.note }, `“${a.note}”`),
     a.muted && mutedUntil(a.mutedUntil),
     a.flapping &&

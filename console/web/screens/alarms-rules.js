@@ -67,7 +67,7 @@ function counts(r) {
       ? h('a', { href: href('alarms', '', { rule: r.name }) }, counted(r.active, 'active alarm'))
       : h('span', { class: 'off' }, 'No active alarm'),
     detail(r.unacknowledged, 'not acknowledged'),
-    detail(r.pending, `pending, until the condition has held for ${r.for}`),
+    detail(r.pending, 'pending'),
     detail(r.flapping, 'flapping', 'late'),
     detail(r.skipped, `${r.skipped === 1 ? 'message' : 'messages'} skipped`, 'late'),
     mutedUntil(r.mutedUntil),

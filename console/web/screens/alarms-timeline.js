@@ -159,7 +159,7 @@ export function timeline(redraw, scope) {
         'td',
         { class: 'change' },
         h(e.state === 'raised' ? 'b' : 'span', {}, capital(e.state)),
-        e.by && ` by ${e.by}`,
+        e.acknowledgedBy && ` by ${e.acknowledgedBy}`,
         e.state === 'cleared' && h('small', {}, ` after ${seconds(ms(e.time) - ms(e.since))}`),
         e.muted && h('small', {}, ' (muted)'),
       ),

@@ -83,7 +83,7 @@ export function trial({ signal, redraw }, current, { blame, warn }) {
       'p',
       { class: 'body' },
       r.raised
-        ? `The rule would have raised ${counted(r.raised, 'alarm')} and cleared ${count(r.cleared)}. ${count(r.active)} would be active now.`
+        ? `The rule would have raised ${counted(r.raised, 'alarm')} and cleared ${count(r.cleared)}, which leaves ${count(r.active)} active.`
         : 'The rule would have raised no alarm.',
       r.truncated && ` Only the first ${count(r.events.length)} events are shown.`,
       r.tried !== essence() &&

@@ -24,10 +24,13 @@ export const severity = (name) => h('span', { class: `severity ${name}` }, capit
 /** The address of one alarm. @param {{ rule: string, key: string }} alarm */
 export const alarmHref = ({ rule, key }) => href('alarms', '', { rule, key });
 
-/** The values of an alarm or event on one line. @param {object | null | undefined} values */
+/** The values of an alarm or event as one text, which wraps only between values. @param {object | null | undefined} values */
 export const valuesText = (values) =>
   Object.entries(values ?? {})
-    .map(([name, v]) => `${name} = ${typeof v === 'number' ? number(v) : json(v, { longest: 80 })}`)
+    .map(
+      ([name, v]) =>
+        `${name}\u00a0=\u00a0${typeof v === 'number' ? number(v) : json(v, { longest: 80 })}`,
+    )
     .join(', ');
 
 /** Shortens a long fraction, such as that of an average. @param {number} n */
@@ -85,7 +88,7 @@ export function followActive(query, signal, tell) {
 export function alarmSection(filter, signal, changed) {
   /** @type {PageReading} */
   let reading = {};
-  const query = String(new URLSearchParams({ ...filter, limit: '5' }));
+  const query = String(new URLSearchParams({ ...filter, limit: filter.device ? '10' : '3' }));
   const again = followActive(
     () => query,
     signal,
@@ -108,7 +111,7 @@ export function alarmSection(filter, signal, changed) {
         h(
           'a',
           { href: href('alarms', '', filter) },
-          more ? `View all ${count(value.total)} alarms` : 'View in the alarm list',
+          more ? `View all ${count(value.total)} alarms` : 'View alarm list',
         ),
       ),
       error ? problem(error, again) : null,
