@@ -143,7 +143,7 @@ export function alarmActions(signal, changed) {
       title: `Unmute ${nameOf(target)}`,
       words: 'Later changes are notified again. Changes that were muted are not sent afterwards.',
       action: 'Unmute',
-      command: () => ['mute', ...operands(target), '--for', '0s'],
+      command: () => ['unmute', ...operands(target)],
       send: (_) => sendMute(target, '0s').then(() => `Unmuted ${nameOf(target)}`),
     });
 

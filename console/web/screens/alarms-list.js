@@ -206,7 +206,7 @@ export function listSection(ctx) {
         command(
           'alarm',
           'list',
-          ...(query.has('all') ? ['--all'] : []),
+          ...['all', 'unacknowledged'].filter((f) => query.has(f)).map((f) => `--${f}`),
           ...['rule', 'severity', 'device'].flatMap((f) => (param(f) ? [`--${f}`, param(f)] : [])),
         ),
       ),
