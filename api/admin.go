@@ -251,7 +251,7 @@ func (a *Admin) serve(ctx context.Context, c *rest.Call) error {
 	ctx = c.ChargeTo(ctx, caller, a.pools.bodies)
 	defer c.ReleaseBodies()
 	if err := a.dispatch(ctx, c); err != nil {
-		return cmp.Or(access.Revoked(c), withoutHints(c, err))
+		return cmp.Or(access.Revoked(c), WithoutHints(c.User, err))
 	}
 	return nil
 }

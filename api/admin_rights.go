@@ -18,8 +18,17 @@ import (
 // Permit returns an error unless the user of a call has a right and may read the topics. Routes,
 // the calls that a live page makes, live feeds and the inputs of pipelines all go through Permit.
 func (a *Admin) Permit(c *rest.Call, right users.Right, topics ...string) error {
-	u := c.User
-	closed := slices.IndexFunc(topics, func(topic string) bool { return !u.MayRead(a.o.HubName, topic) })
+	err := CheckRights(a.o.HubName, c.User, right, topics...)
+	if err != nil {
+		a.Metrics.Denied.WithLabelValues("permission").Inc()
+	}
+	return err
+}
+
+// CheckRights is like [Admin.Permit], but counts no refusal. It is for work that outlasts a request, and
+// for a list that leaves out what the user may not read.
+func CheckRights(hub string, u users.User, right users.Right, topics ...string) error {
+	closed := slices.IndexFunc(topics, func(topic string) bool { return !u.MayRead(hub, topic) })
 	var err error
 	switch {
 	case !u.May(right) && right == users.ReadHub:
@@ -30,10 +39,7 @@ func (a *Admin) Permit(c *rest.Call, right users.Right, topics ...string) error 
 		err = fmt.Errorf("%w: this request requires the admin role, and user %q has the %s role", rest.ErrForbidden, u.Name, u.Role)
 	case closed >= 0:
 		err = fmt.Errorf("%w: user %q cannot read topic %.250q; run gemello topic list to see the available topics", rest.ErrForbidden, u.Name, topics[closed])
-	default:
-		return nil
 	}
-	a.Metrics.Denied.WithLabelValues("permission").Inc()
 	return err
 }
 
@@ -136,10 +142,10 @@ func (a *Admin) keepCredentials(ctx context.Context, c *rest.Call, ref device.Re
 	return "", false, fmt.Errorf("%w; only an admin can set a device's keys or thumbprints, or change its authentication type", a.Permit(c, users.Administer))
 }
 
-// withoutHints removes the suggestion of a similar name from an error for a user who is limited to
+// WithoutHints removes the suggestion of a similar name from an error for a user who is limited to
 // some topics, because the suggestion can name a topic that the user must not know about.
-func withoutHints(c *rest.Call, err error) error {
-	if err == nil || c.User.May(users.ReadHub) {
+func WithoutHints(u users.User, err error) error {
+	if err == nil || u.May(users.ReadHub) {
 		return err
 	}
 	if text, _, ok := strings.Cut(err.Error(), "; did you mean "); ok {

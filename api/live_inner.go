@@ -63,7 +63,7 @@ func (a *Admin) get(ctx context.Context, c *rest.Call, query url.Values, path ..
 
 // errorJSON is an error as the admin API answers it.
 func (a *Admin) errorJSON(c *rest.Call, err error) []byte {
-	told := a.Explain(withoutHints(c, err))
+	told := a.Explain(WithoutHints(c.User, err))
 	f := rest.Classify(told)
 	return a.render(c)(f, f.Message(told))
 }

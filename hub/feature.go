@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
@@ -54,6 +55,8 @@ type Hooks struct {
 	TopicReaders func(ctx context.Context, topic string) []topicapi.Reader
 	// Histories stores which topics have a history. Only one feature may set it.
 	Histories topicadmin.Histories
+	// Past becomes [Parts.Past] for the features that are opened later. Only one feature may set it.
+	Past pastsql.Service
 	// KeySource implements [api.AdminOptions.KeySource] for a feature that gives keys to devices.
 	KeySource func(ctx context.Context, deviceID string) (string, error)
 	// HasImages reports whether the feature stores update images, which blob clients must not change.

@@ -27,6 +27,9 @@ func openFeatures(list []Feature, parts *Parts) (featureSet, error) {
 			s.close()
 			return nil, fmt.Errorf("%s: %w", f.Name, err)
 		}
+		if h.Past != nil {
+			parts.Past = h.Past
+		}
 		s = append(s, h)
 	}
 	return s, nil

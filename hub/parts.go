@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/memory"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/files"
@@ -39,6 +40,8 @@ type Parts struct {
 	OtherNodes func() []sharing.Peer
 	// HTTPSHost is the host name of the HTTPS listener, with the port unless that is 443.
 	HTTPSHost string
+	// Past runs SQL over past messages. It is nil until the feature that sets [Hooks.Past] is open.
+	Past pastsql.Service
 }
 
 func (n *nodeServers) parts(access *admission.Hub) *Parts {

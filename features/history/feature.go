@@ -51,7 +51,10 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	if err != nil {
 		return nil, err // the keeper has not done any I/O yet
 	}
-	hooks.AdminRoutes = func(a *api.Admin) []rest.Route { return append(queries(a), statusapi.Routes(state, a.Endless)...) }
+	hooks.Past = queries
+	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
+		return append(queries.Routes(a), statusapi.Routes(state, a.Endless)...)
+	}
 	return hooks, nil
 }
 

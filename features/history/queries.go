@@ -3,17 +3,15 @@ package history
 import (
 	"time"
 
-	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/history/budget"
 	"github.com/gemello/gemello/features/history/historyapi"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/persistence/history"
 )
 
-// openQueries returns the routes that read the past. They may create the directory scratch, which
+// openQueries returns the service that reads the past. It may create the directory scratch, which
 // the node removes at each start.
-func openQueries(p *hub.Parts, reader history.Reader, location, scratch string) (func(*api.Admin) []rest.Route, error) {
+func openQueries(p *hub.Parts, reader history.Reader, location, scratch string) (*historyapi.Service, error) {
 	limits, err := budget.New(budget.Options{
 		Memory: p.Memory.Shares.Total, MemoryShort: p.Memory.IsShort,
 		Scratch: scratch, KeepFree: int64(p.Config.Files.KeepFree), DiskFree: p.DiskFree,
@@ -22,15 +20,11 @@ func openQueries(p *hub.Parts, reader history.Reader, location, scratch string) 
 	if err != nil {
 		return nil, err
 	}
-	service, err := historyapi.New(historyapi.Options{
+	return historyapi.New(historyapi.Options{
 		Reader: reader, Devices: p.Actors.Registry, FindTopic: p.FindTopic, Hub: p.Config.Hub, Location: location, Budget: limits,
 		// Arrival times come from the log's clock. If that clock is ahead, "now" must still include the
 		// newest messages.
 		Now:    func() time.Time { return p.Clock.Now().Add(max(p.Log.ClockOffset(), 0)) },
 		Logger: p.Logger, Registerer: p.Registerer,
 	})
-	if err != nil {
-		return nil, err
-	}
-	return service.Routes, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -82,7 +83,7 @@ func (h *handler) readChart(ctx context.Context, r *deviceRequest, points int) (
 		count   int64
 		unpaced int
 		newest  [newestMessages]history.Row // a ring
-		reducer = newChartReducer(r.timeRange, points)
+		reducer = newChartReducer(r.Range, points)
 	)
 	err = past.each(ctx, func(row *history.Row) error {
 		// Unlike a download, a chart cannot show which module a value came from.
@@ -103,7 +104,7 @@ func (h *handler) readChart(ctx context.Context, r *deviceRequest, points int) (
 		return nil, err
 	}
 	chart := &chartJSON{
-		From: string(appendTime(nil, r.from)), To: string(appendTime(nil, r.to)), StepMs: reducer.step, Messages: count,
+		From: string(pastsql.AppendTime(nil, r.From)), To: string(pastsql.AppendTime(nil, r.To)), StepMs: reducer.step, Messages: count,
 		Fields: reducer.result(), Truncated: reducer.truncated,
 		Newest: []chartMessage{}, Warnings: append([]history.Warning{}, past.warnings()...),
 	}
@@ -115,7 +116,7 @@ func (h *handler) readChart(ctx context.Context, r *deviceRequest, points int) (
 
 // preview returns the beginning of a message as text.
 func preview(row *history.Row) chartMessage {
-	m := chartMessage{Time: string(appendTime(nil, row.Time))}
+	m := chartMessage{Time: string(pastsql.AppendTime(nil, row.Time))}
 	if utf8.Valid(row.Body) {
 		m.Text = string(row.Body)
 	} else if m.Text = api.ShowValue(row.Body).Decompressed; m.Text == "" {

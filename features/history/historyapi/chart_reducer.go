@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device/latest"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -64,11 +65,11 @@ type chartFieldJSON struct {
 }
 
 // newChartReducer returns a reducer that keeps at most the given number of points for each field.
-func newChartReducer(r timeRange, points int) *chartReducer {
+func newChartReducer(r pastsql.Range, points int) *chartReducer {
 	intervals := points / 2
 	whole := int64(intervals - 1) // the range may begin and end within an interval
-	step := max((r.to-r.from+whole-1)/whole, 1)
-	return &chartReducer{step: step, first: r.from / step, intervals: intervals, byPath: map[string]*chartField{}}
+	step := max((r.To-r.From+whole-1)/whole, 1)
+	return &chartReducer{step: step, first: r.From / step, intervals: intervals, byPath: map[string]*chartField{}}
 }
 
 // add takes a message that arrived within the range. Its events are those that a pipeline reads from it.

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -78,10 +79,10 @@ func TestEachIntervalKeepsItsExtremes(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		from := random.Int64N(1000)
-		r, most := timeRange{from, from + 1 + random.Int64N(300)}, minChartPoints+random.IntN(40)
+		r, most := pastsql.Range{From: from, To: from + 1 + random.Int64N(300)}, minChartPoints+random.IntN(40)
 		c := newChartReducer(r, most)
 		byInterval := map[int64][]float64{}
-		for time := r.from; time < r.to; time++ {
+		for time := r.From; time < r.To; time++ {
 			value := float64(random.IntN(50))
 			c.add(time, fmt.Appendf(nil, `{"v":%v}`, value))
 			byInterval[time/c.step] = append(byInterval[time/c.step], value)
@@ -181,7 +182,7 @@ func FuzzChartReducer(f *testing.F) {
 	f.Add([]byte(`[{"a":{"b":1e3,"\ud800":-0}},{"a":2}]`))
 	f.Add([]byte("{\"\xff\":1}"))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		c := newChartReducer(timeRange{0, 10}, minChartPoints)
+		c := newChartReducer(pastsql.Range{To: 10}, minChartPoints)
 		c.add(9, body)
 		if _, err := json.Marshal(c.result()); err != nil || len(c.fields) > latest.MaxFields {
 			t.Errorf("%d fields: %v", len(c.fields), err)

@@ -7,18 +7,17 @@ import (
 	"io/fs"
 	"strings"
 
-	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/rowfile"
 	"github.com/gemello/gemello/users"
 )
 
-// readerFor returns the reader for the user of a call.
-func (h *handler) readerFor(c *rest.Call) history.Reader {
-	if h.Location == "" || c.User.May(users.Administer) {
-		return h.Reader
+// readerFor returns the reader for a user.
+func (s *Service) readerFor(user users.User) history.Reader {
+	if s.Location == "" || user.May(users.Administer) {
+		return s.Reader
 	}
-	return concealingReader{h.Reader, h.Location}
+	return concealingReader{s.Reader, s.Location}
 }
 
 // concealingReader keeps the history's location out of errors, and thereby out of the warnings about

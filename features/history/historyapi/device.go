@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sinks/rows"
@@ -22,14 +23,14 @@ const lookupTimeout = 2 * time.Second
 // deviceRequest selects the messages of one device.
 type deviceRequest struct {
 	device.Ref // without a module: the messages of the device and of all its modules
-	timeRange
+	pastsql.Range
 	skipDamaged bool
 	reader      history.Reader
 }
 
 func (h *handler) parseDeviceRequest(c *rest.Call) (r deviceRequest, err error) {
 	q := c.R.URL.Query()
-	r.reader = h.readerFor(c)
+	r.reader = h.readerFor(c.User)
 	r.Ref = device.Ref{Device: c.Path[3], Module: q.Get("module")}
 	if err := r.Valid(); err != nil {
 		return r, err
@@ -37,7 +38,7 @@ func (h *handler) parseDeviceRequest(c *rest.Call) (r deviceRequest, err error) 
 	if r.skipDamaged, err = strconv.ParseBool(cmp.Or(q.Get("skipDamaged"), "false")); err != nil {
 		return r, fmt.Errorf("%w: invalid value %.20q for 'skipDamaged'; use true or false", device.ErrArgument, q.Get("skipDamaged"))
 	}
-	r.timeRange, err = parseRange(q.Get("from"), q.Get("to"), h.Now())
+	r.Range, err = pastsql.ParseRange(q.Get("from"), q.Get("to"), h.Now())
 	return r, err
 }
 
@@ -126,7 +127,7 @@ func (h *handler) checkKnown(ctx context.Context, r *deviceRequest) error {
 		return nil
 	}
 	return fmt.Errorf("%w, and the history has no messages from it between %s and %s; check the ID with gemello device list, or choose an earlier start if it was deleted",
-		err, appendTime(nil, r.from), appendTime(nil, r.to))
+		err, pastsql.AppendTime(nil, r.From), pastsql.AppendTime(nil, r.To))
 }
 
 func isNotFound(err error) bool {

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/encode"
@@ -75,7 +76,7 @@ func isVisibleASCII(text []byte) bool {
 // appendMessage appends the line of a message.
 func (m messageLines) appendMessage(b []byte, row *history.Row) []byte {
 	v := m.show(row.Body)
-	b = append(appendTime(append(b, `{"time":"`...), row.Time), `","body":`...)
+	b = append(pastsql.AppendTime(append(b, `{"time":"`...), row.Time), `","body":`...)
 	b = append(b, v.JSON...)
 	for _, member := range [...][2]string{{"encoding", v.Encoding}, {"compression", string(v.Compression)}, {"decompressed", v.Decompressed}, {"module", string(row.Module)}} {
 		if member[1] != "" {

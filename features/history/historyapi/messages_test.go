@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -39,7 +40,7 @@ func TestVisibleASCII(t *testing.T) {
 
 func TestTimesHaveMilliseconds(t *testing.T) {
 	for ms, want := range map[int64]string{0: "1970-01-01T00:00:00.000Z", 1767225600_057: "2026-01-01T00:00:00.057Z", -1: "1969-12-31T23:59:59.999Z"} {
-		if got := string(appendTime(nil, ms)); got != want {
+		if got := string(pastsql.AppendTime(nil, ms)); got != want {
 			t.Errorf("%d: got %s, want %s", ms, got, want)
 		}
 	}

@@ -42,7 +42,8 @@ type Options struct {
 	Registerer prometheus.Registerer
 }
 
-// Service answers the requests that read the past.
+// Service answers the requests that read the past. It also runs the queries of other features, as a
+// pastsql.Service.
 type Service struct {
 	Options
 	metrics *metrics

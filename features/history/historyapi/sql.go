@@ -1,7 +1,6 @@
 package historyapi
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,13 +10,9 @@ import (
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/features/history/budget"
-	"github.com/gemello/gemello/internal/spelling"
-	"github.com/gemello/gemello/internal/topicname"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/encode"
-	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -38,11 +33,11 @@ type Summary struct {
 // sqlRun is a query that has passed all checks.
 type sqlRun struct {
 	query *pastquery.Query
-	timeRange
+	pastsql.Range
 	format      encode.Format
 	limit       int64
 	skipDamaged bool
-	grant       *budget.Grant
+	*place
 }
 
 // sql runs a query. The call's context bounds only the wait for a place.
@@ -52,7 +47,7 @@ func (h *handler) sql(ctx context.Context, c *rest.Call) error {
 		h.metrics.countQuery(c.R.Context(), err)
 		return err
 	}
-	defer run.grant.Release()
+	defer run.Release()
 	ctx, cancel := h.admin.Endless(c)
 	defer cancel()
 	d := export.Download{ContentType: contentType(run.format), HoldHeader: true, Now: h.Now, Logger: h.Logger}
@@ -60,18 +55,18 @@ func (h *handler) sql(ctx context.Context, c *rest.Call) error {
 		d.Filename = "query." + string(run.format)
 	}
 	return d.Send(ctx, c, func(w *export.Response) (export.Status, error) {
-		status, err := h.execute(ctx, c, run, w)
+		status, err := h.execute(ctx, run, w)
 		err = explain(ctx, err)
 		h.metrics.countQuery(ctx, err)
 		return status, err
 	})
 }
 
-// admitQuery reads and checks the request. The caller must release the grant of the result.
+// admitQuery reads and checks the request. The caller must release the place of the result.
 func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (run *sqlRun, err error) {
 	var body struct {
 		Query, Format string
-		From, To      timeText
+		From, To      pastsql.TimeText
 		Limit         int64
 		SkipDamaged   bool
 	}
@@ -87,93 +82,40 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (run *sqlRun, er
 	if run.format, err = chooseFormat(body.Format, c.R.Header, formatJSON, encode.JSONL, encode.CSV, encode.Parquet); err != nil {
 		return nil, err
 	}
-	if run.timeRange, err = parseRange(string(body.From), string(body.To), h.Now()); err != nil {
+	if run.Range, err = pastsql.ParseRange(string(body.From), string(body.To), h.Now()); err != nil {
 		return nil, err
 	}
 	// The place comes first, because compiling can take much memory.
-	if run.grant, err = h.Budget.AdmitQuery(ctx); err != nil {
+	if run.place, err = h.admit(ctx, c.User); err != nil {
 		return nil, err
 	}
 	admitted := false
-	defer func(grant *budget.Grant) {
+	defer func(p *place) {
 		if !admitted {
-			grant.Release()
+			p.Release()
 		}
-	}(run.grant)
+	}(run.place)
 	if run.query, err = pastquery.Compile(body.Query, pastquery.CompileOptions{}); err != nil {
 		return nil, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
-	if err := h.permitQuery(c, run.query); err != nil {
+	if err := h.Permit(c.User, run.query); err != nil {
+		if errors.Is(err, rest.ErrForbidden) {
+			h.admin.Metrics.Denied.WithLabelValues("permission").Inc()
+		}
 		return nil, err
 	}
 	admitted = true
 	return run, nil
 }
 
-// permitQuery returns an error unless the user may read everything that the query reads. It does not
-// reveal which topics exist.
-func (h *handler) permitQuery(c *rest.Call, q *pastquery.Query) error {
-	for _, source := range q.Sources {
-		if err := h.permitSource(c, source); err != nil {
-			return err
-		}
-	}
-	if q.ReadsTwin {
-		if err := h.admin.Permit(c, users.ReadHub); err != nil {
-			return fmt.Errorf("the query reads $twin: %w", err)
-		}
-	}
-	return nil
-}
-
-func (h *handler) permitSource(c *rest.Call, source string) error {
-	if source == history.Devices {
-		return h.admin.Permit(c, users.ReadHub)
-	}
-	if err := topicname.Check(source); err != nil {
-		return fmt.Errorf("%w: invalid topic name %.40q: %w; a topic name must have %s", rest.ErrSQL, source, err, topicname.Allowed)
-	}
-	if err := h.admin.Permit(c, users.ReadTopics, source); err != nil {
-		return err
-	}
-	if eventlog.ClosedTopic(h.Hub, source) || source == eventlog.NamesOf(h.Hub).DeviceLog {
-		return fmt.Errorf("%w: topic %q contains internal state and cannot be queried; for the messages of devices, use FROM devices", rest.ErrForbidden, source)
-	}
-	return nil
-}
-
-// permittedReader opens only the sources that a user may read. The rights then hold even if a query
-// should read a source that it has not declared.
-type permittedReader struct {
-	h *handler
-	c *rest.Call
-}
-
-// Open implements history.Reader.
-func (r permittedReader) Open(ctx context.Context, source string, f history.Filter) (*history.Snapshot, error) {
-	if err := r.h.permitSource(r.c, source); err != nil {
-		return nil, err
-	}
-	s, err := r.h.readerFor(r.c).Open(ctx, source, f)
-	// The topic is not looked up first, because after a restore it may have a history but no log.
-	if errors.Is(err, eventlog.ErrNoTopic) {
-		if hint := spelling.DidYouMean(source, []string{history.Devices}); hint != "" {
-			return nil, fmt.Errorf("%w: topic %q does not exist%s", device.ErrNoObject, source, hint)
-		}
-		err = cmp.Or(r.h.FindTopic(ctx, source), err)
-	}
-	return s, err
-}
-
 // execute runs the query and writes its result.
-func (h *handler) execute(ctx context.Context, c *rest.Call, run *sqlRun, w *export.Response) (export.Status, error) {
+func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) (export.Status, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	out := newResult(run, w)
 	defer out.close()
-	o := pastquery.Options{
-		Reader: permittedReader{h, c}, From: run.from, To: run.to, Limit: run.limit, SkipDamaged: run.skipDamaged,
-		Workers: run.grant.Workers, MaxMemory: run.grant.Memory, ScratchDir: run.grant.Dir, MaxDisk: run.grant.SortDisk, Pace: run.grant.Pace,
+	r := pastsql.Request{
+		Range: run.Range, Limit: run.limit, SkipDamaged: run.skipDamaged,
 		Row:  out.add,
 		Warn: func(warning history.Warning) { w.Warn(export.Warning(warning)) },
 		Progress: func(p pastquery.Progress) {
@@ -182,19 +124,14 @@ func (h *handler) execute(ctx context.Context, c *rest.Call, run *sqlRun, w *exp
 			}
 		},
 	}
-	if run.query.ReadsTwin {
-		twinMemory := o.MaxMemory / 4
-		o.Twin, o.MaxMemory = newTwins(h.Devices, twinMemory).get, o.MaxMemory-twinMemory
-	}
 	began := h.Now()
-	stats, err := run.query.Run(ctx, o)
-	h.metrics.records.Add(float64(stats.Records))
-	h.metrics.spilled.Add(float64(stats.SpilledBytes + out.spilled()))
+	stats, err := run.run(ctx, run.query, r)
+	h.metrics.spilled.Add(float64(out.spilled()))
 	if err != nil {
 		return export.Status{}, err
 	}
 	summary := Summary{
-		Columns: out.names.list, From: string(appendTime(nil, run.from)), To: string(appendTime(nil, run.to)),
+		Columns: out.names.list, From: string(pastsql.AppendTime(nil, run.From)), To: string(pastsql.AppendTime(nil, run.To)),
 		Truncated: stats.Truncated, RowsScanned: stats.Records, ElapsedMs: max(h.Now().Sub(began).Milliseconds(), 0), CanBePipeline: run.query.IsPipeline,
 	}
 	if stats.Truncated && run.format != formatJSON { // the other formats have no place for the summary

@@ -1,4 +1,4 @@
-package historyapi
+package pastsql
 
 import (
 	"cmp"
@@ -18,21 +18,21 @@ const defaultSpan = 24 * time.Hour
 // seconds, or a date without its dashes, and would silently select a range in 1970.
 const minMillis, maxMillis = 100_000_000_000, 253_402_300_799_999
 
-// timeRange is the arrival times [from, to), in Unix milliseconds.
-type timeRange struct{ from, to int64 }
+// Range is the arrival times [from, to), in Unix milliseconds.
+type Range struct{ From, To int64 }
 
-// parseRange parses the parameters from and to, either of which may be empty.
-func parseRange(from, to string, now time.Time) (r timeRange, err error) {
-	if r.to, err = parseTime("to", cmp.Or(to, "now"), now); err != nil {
+// ParseRange parses the parameters from and to, either of which may be empty.
+func ParseRange(from, to string, now time.Time) (r Range, err error) {
+	if r.To, err = parseTime("to", cmp.Or(to, "now"), now); err != nil {
 		return r, err
 	}
 	if from == "" {
-		r.from = max(r.to-defaultSpan.Milliseconds(), 0)
-	} else if r.from, err = parseTime("from", from, now); err != nil {
+		r.From = max(r.To-defaultSpan.Milliseconds(), 0)
+	} else if r.From, err = parseTime("from", from, now); err != nil {
 		return r, err
 	}
-	if r.to < r.from {
-		return r, fmt.Errorf("%w: the range ends at %s, before it begins at %s; choose a 'from' that is earlier than 'to'", device.ErrArgument, appendTime(nil, r.to), appendTime(nil, r.from))
+	if r.To < r.From {
+		return r, fmt.Errorf("%w: the range ends at %s, before it begins at %s; choose a 'from' that is earlier than 'to'", device.ErrArgument, AppendTime(nil, r.To), AppendTime(nil, r.From))
 	}
 	return r, nil
 }
@@ -50,22 +50,22 @@ func parseTime(name, text string, now time.Time) (int64, error) {
 	return min(max(t.Add(time.Millisecond-1).UnixMilli(), 0), maxMillis), nil
 }
 
-// appendTime appends a time with a fixed number of digits, because pandas infers the format of a
+// AppendTime appends a time with a fixed number of digits, because pandas infers the format of a
 // column from its first value.
-func appendTime(b []byte, ms int64) []byte {
+func AppendTime(b []byte, ms int64) []byte {
 	// Package time formats RFC 3339 several times faster than a layout with milliseconds.
 	t := time.UnixMilli(ms).UTC()
 	b, ms = t.AppendFormat(b, time.RFC3339), int64(t.Nanosecond()/1e6)
 	return append(b[:len(b)-len("Z")], '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10), 'Z')
 }
 
-// timeText is a time in a request body, which may be a JSON string or a number.
-type timeText string
+// TimeText is a time in a request body, which may be a JSON string or a number.
+type TimeText string
 
 // UnmarshalJSON keeps any value that is not a string as its text, for parseTime to judge.
-func (t *timeText) UnmarshalJSON(b []byte) error {
+func (t *TimeText) UnmarshalJSON(b []byte) error {
 	if json.Unmarshal(b, (*string)(t)) != nil {
-		*t = timeText(b)
+		*t = TimeText(b)
 	}
 	return nil
 }

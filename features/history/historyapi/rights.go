@@ -1,0 +1,72 @@
+package historyapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/gemello/gemello/actors/pastquery"
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/spelling"
+	"github.com/gemello/gemello/internal/topicname"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/users"
+)
+
+// Permit implements pastsql.Service.
+func (s *Service) Permit(user users.User, q *pastquery.Query) error {
+	for _, source := range q.Sources {
+		if err := s.permitSource(user, source); err != nil {
+			return err
+		}
+	}
+	if q.ReadsTwin {
+		if err := api.CheckRights(s.Hub, user, users.ReadHub); err != nil {
+			return fmt.Errorf("the query reads $twin: %w", err)
+		}
+	}
+	return nil
+}
+
+func (s *Service) permitSource(user users.User, source string) error {
+	if source == history.Devices {
+		return api.CheckRights(s.Hub, user, users.ReadHub)
+	}
+	if err := topicname.Check(source); err != nil {
+		return fmt.Errorf("%w: invalid topic name %.40q: %w; a topic name must have %s", rest.ErrSQL, source, err, topicname.Allowed)
+	}
+	if err := api.CheckRights(s.Hub, user, users.ReadTopics, source); err != nil {
+		return err
+	}
+	if eventlog.ClosedTopic(s.Hub, source) || source == eventlog.NamesOf(s.Hub).DeviceLog {
+		return fmt.Errorf("%w: topic %q contains internal state and cannot be queried; for the messages of devices, use FROM devices", rest.ErrForbidden, source)
+	}
+	return nil
+}
+
+// permittedReader opens only the sources that a user may read. The rights then hold even if a query
+// should read a source that it has not declared.
+type permittedReader struct {
+	service *Service
+	user    users.User
+}
+
+// Open implements history.Reader.
+func (r permittedReader) Open(ctx context.Context, source string, f history.Filter) (*history.Snapshot, error) {
+	if err := r.service.permitSource(r.user, source); err != nil {
+		return nil, err
+	}
+	s, err := r.service.readerFor(r.user).Open(ctx, source, f)
+	// The topic is not looked up first, because after a restore it may have a history but no log.
+	if errors.Is(err, eventlog.ErrNoTopic) {
+		if hint := spelling.DidYouMean(source, []string{history.Devices}); hint != "" {
+			return nil, fmt.Errorf("%w: topic %q does not exist%s", device.ErrNoObject, source, hint)
+		}
+		err = api.WithoutHints(r.user, cmp.Or(r.service.FindTopic(ctx, source), err))
+	}
+	return s, err
+}
