@@ -14,6 +14,8 @@ type CompileOptions struct {
 	Functions map[string]string
 	// References has the reference data by name.
 	References map[string]*sql.Table
+	// Variables gives the values of @name. It may be nil.
+	Variables sql.Variables
 }
 
 // Query is a compiled query. It is immutable, and may run several times at once.
@@ -41,7 +43,7 @@ type Query struct {
 
 // Compile compiles the text of a query. An error is a [*sql.Error] or [sql.Errors].
 func Compile(text string, o CompileOptions) (*Query, error) {
-	options := sql.Options{Functions: o.Functions, References: slices.Sorted(maps.Keys(o.References))}
+	options := sql.Options{Functions: o.Functions, Variables: o.Variables, References: slices.Sorted(maps.Keys(o.References))}
 	_, asPipeline := sql.Compile(text, options)
 	options.Finite, options.SinglePartition = true, true
 	outputs, err := sql.Compile(text, options)

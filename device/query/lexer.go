@@ -21,12 +21,13 @@ const maxPrinted = 8 * MaxText
 type tokenKind uint8
 
 const (
-	tokenEnd    tokenKind = iota
-	tokenName             // text
-	tokenQuoted           // [[text]]
-	tokenString           // text, decoded
-	tokenNumber           // num
-	tokenSymbol           // text
+	tokenEnd      tokenKind = iota
+	tokenName               // text
+	tokenQuoted             // [[text]]
+	tokenString             // text, decoded
+	tokenNumber             // num
+	tokenSymbol             // text
+	tokenVariable           // text, variable
 )
 
 type token struct {
@@ -35,6 +36,8 @@ type token struct {
 	num  float64
 	at   int // where it begins
 	end  int // where it ends
+
+	variable *Variable
 }
 
 // is reports whether the token is a symbol or keyword, which has no case.
@@ -78,6 +81,8 @@ type lexer struct {
 	at   int
 	prev token
 	edge bool // reads the operators that only ParseEdgeRoute accepts
+
+	variables Variables // nil if the text cannot have variables
 }
 
 func (l *lexer) next() (token, *Error) {
@@ -111,6 +116,8 @@ func (l *lexer) scan() (token, *Error) {
 	case l.prev.is(".") && l.prev.kind == tokenSymbol && nameLen(l.in[start:]) > 0:
 		l.at += nameLen(l.in[start:])
 		return token{kind: tokenName, text: l.in[start:l.at], at: start, end: l.at}, nil
+	case c == '@' && l.variables != nil && nameLen(l.in[start+1:]) > 0:
+		return l.variable()
 	case c == '\'' || c == '"':
 		return l.str(c)
 	case '0' <= c && c <= '9', c == '.' && !afterPath && start+1 < len(l.in) && digit(l.in[start+1]):

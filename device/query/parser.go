@@ -14,17 +14,7 @@ const (
 )
 
 // Parse reads a whole query. The error is an *Error.
-func Parse(text string) (*Query, error) {
-	p, err := newParser(text, false)
-	if err != nil {
-		return nil, err
-	}
-	q, err := p.query()
-	if err != nil {
-		return nil, err
-	}
-	return q, nil
-}
+func Parse(text string) (*Query, error) { return ParseWith(text, nil) }
 
 // ParseCondition reads the condition of a job or configuration: "*" or "" for
 // every device, an expression over devices, or FROM devices.modules WHERE … over

@@ -68,6 +68,9 @@ func (p *parser) not() (Expr, error) {
 var comparisons = map[string]Op{"=": Equal, "!=": NotEqual, "<>": NotEqual, "<": Less, "<=": LessEqual, ">": Greater, ">=": GreaterEqual}
 
 func (p *parser) comparison() (Expr, error) {
+	if p.tok.isAll() {
+		return p.allEquals()
+	}
 	x, err := p.sum()
 	if err != nil {
 		return nil, err
@@ -76,6 +79,9 @@ func (p *parser) comparison() (Expr, error) {
 		if op, ok := comparisons[p.tok.text]; ok {
 			if op == Equal && strings.HasPrefix(p.lexer.in[p.tok.end:], "=") {
 				return nil, p.fail(`"==" is not an operator; use a single "=" to compare values`)
+			}
+			if op == Equal {
+				return p.equals(x)
 			}
 			return p.right(op, x, p.sum)
 		}
@@ -189,6 +195,8 @@ func (p *parser) primary() (Expr, error) {
 	}
 	t := p.tok
 	switch t.kind {
+	case tokenVariable:
+		return p.variable()
 	case tokenString:
 		return &Const{OfString(t.text)}, p.advance()
 	case tokenNumber:

@@ -55,6 +55,8 @@ type Options struct {
 	// Finite says that the script reads a range of records that has an end. The script has one result,
 	// and may use aggregates without a window, SELECT DISTINCT, ORDER BY, TOP and LIMIT.
 	Finite bool
+	// Variables gives the values of @name. If it is nil, the script cannot have variables.
+	Variables Variables
 }
 
 // Compile turns a script into the plans of its outputs, in their order: one for each SELECT,
@@ -70,7 +72,7 @@ func Compile(text string, o Options) ([]*Query, error) {
 
 // script parses and compiles a script. A compilation can do that only once.
 func (u *compilation) script(text string) ([]*Query, error) {
-	s, errs := parseAs(text, u.o.Finite)
+	s, errs := parseAs(text, u.o.Finite, u.o.Variables)
 	if len(errs) > 0 {
 		return nil, (&faults{list: errs}).err()
 	}

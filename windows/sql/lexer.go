@@ -11,6 +11,8 @@ type lexer struct {
 	at     int
 	line   int
 	column int
+	// variables is nil if the text cannot have variables.
+	variables Variables
 }
 
 func (l *lexer) pos() Pos { return Pos{l.line, l.column} }
@@ -103,6 +105,8 @@ func (l *lexer) next() token {
 		return t
 	case isDigit(byte(r)) && r < utf8.RuneSelf || r == '.' && len(rest) > 1 && isDigit(rest[1]):
 		return l.number(rest)
+	case r == '@' && l.variables != nil && nameLength(rest[1:]) > 0:
+		return l.variable(rest)
 	case r == '$':
 		if name, ok := l.dollarName(rest); ok {
 			return name
@@ -226,11 +230,14 @@ func (l *lexer) number(rest string) token {
 
 // tokenize reads the whole text; its last token is tokEnd. An error says that
 // the text can't be read at all.
-func tokenize(text string) ([]token, *Error) {
+func tokenize(text string) ([]token, *Error) { return tokenizeWith(text, nil) }
+
+// tokenizeWith is tokenize for a text that may have variables.
+func tokenizeWith(text string, variables Variables) ([]token, *Error) {
 	if len(text) > MaxText {
 		return nil, errorAt(Pos{1, 1}, "", "the script has %d bytes, and the limit is %d; split it into several pipelines", len(text), MaxText)
 	}
-	l := &lexer{text: text, line: 1, column: 1}
+	l := &lexer{text: text, line: 1, column: 1, variables: variables}
 	if !utf8.ValidString(text) {
 		for i, r := range text {
 			if r == utf8.RuneError && !strings.HasPrefix(text[i:], "\uFFFD") {

@@ -43,11 +43,11 @@ type parser struct {
 // parse reads a text of the whole dialect (semantics 13); what of it can run
 // is decided by compile. It returns the script, or all errors that it finds in
 // their order.
-func parse(text string) (*script, []*Error) { return parseAs(text, false) }
+func parse(text string) (*script, []*Error) { return parseAs(text, false, nil) }
 
 // parseAs is parse for a pipeline or for a finite script.
-func parseAs(text string, finite bool) (*script, []*Error) {
-	tokens, err := tokenize(text)
+func parseAs(text string, finite bool, variables Variables) (*script, []*Error) {
+	tokens, err := tokenizeWith(text, variables)
 	if err != nil {
 		return nil, []*Error{err}
 	}

@@ -107,6 +107,11 @@ func (p *parser) not() (expr, error) {
 
 // predicate reads one comparison; a second one needs parentheses.
 func (p *parser) predicate() (expr, error) {
+	if all := p.peek(); all.isAll() && p.ahead(1).is("=") {
+		p.at += 2
+		_, err := p.sum()
+		return alwaysTrue(all.pos), err
+	}
 	x, err := p.sum()
 	if err != nil {
 		return nil, err
@@ -114,6 +119,10 @@ func (p *parser) predicate() (expr, error) {
 	t := p.peek()
 	if err := p.node(t.pos); err != nil {
 		return nil, err
+	}
+	if t.is("=") && p.ahead(1).isAll() {
+		p.at += 2
+		return alwaysTrue(t.pos), nil
 	}
 	if isComparison(t) {
 		p.at++

@@ -52,6 +52,9 @@ func (p *parser) operand() (expr, error) {
 	if err := p.node(t.pos); err != nil {
 		return nil, err
 	}
+	if t.variable != nil {
+		return p.variable()
+	}
 	switch t.kind {
 	case tokNumber:
 		return p.numeral(t.pos, "")

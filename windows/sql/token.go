@@ -25,6 +25,8 @@ type token struct {
 	text string
 	pos  Pos
 	err  *Error
+	// variable is set for @name, which is a string or a number to the parser.
+	variable *Variable
 }
 
 // upper returns a name in upper case for comparison with keywords, and ""
