@@ -31,6 +31,18 @@ export type ChartField = components["schemas"]["ChartField"];
 export type ChartMessage = components["schemas"]["ChartMessage"];
 export type Command = components["schemas"]["Command"];
 export type QueuedCommand = components["schemas"]["QueuedCommand"];
+export type DashboardList = components["schemas"]["DashboardList"];
+export type DashboardSummary = components["schemas"]["DashboardSummary"];
+export type Dashboard = components["schemas"]["Dashboard"];
+export type DashboardVariable = components["schemas"]["DashboardVariable"];
+export type DashboardPanel = components["schemas"]["DashboardPanel"];
+export type DashboardThreshold = components["schemas"]["DashboardThreshold"];
+export type DashboardDataRequest = components["schemas"]["DashboardDataRequest"];
+export type DashboardPreviewRequest = components["schemas"]["DashboardPreviewRequest"];
+export type DashboardData = components["schemas"]["DashboardData"];
+export type DashboardVariableData = components["schemas"]["DashboardVariableData"];
+export type DashboardPanelData = components["schemas"]["DashboardPanelData"];
+export type DashboardResult = components["schemas"]["DashboardResult"];
 export type LatestValues = components["schemas"]["LatestValues"];
 export type Device = components["schemas"]["Device"];
 export type DeviceInput = components["schemas"]["DeviceInput"];
@@ -577,6 +589,189 @@ export interface components {
             expires: string;
             deliveryCount: number;
             size: number;
+        };
+        DashboardList: {
+            dashboards: components["schemas"]["DashboardSummary"][];
+        };
+        DashboardSummary: {
+            name: string;
+            title: string;
+            description?: string;
+            /** @description The number of panels that the user may read. */
+            panels: number;
+            /** Format: date-time */
+            updated: string;
+        };
+        Dashboard: {
+            /** @description In a request, the name must be absent or equal to the name in the path. */
+            name?: string;
+            /** @description The default is the name. */
+            title?: string;
+            description?: string;
+            /** @description How far the panels look back, such as `15m` or `7d`. The default is `1h`. */
+            range?: string;
+            /** @description At most 8. */
+            variables?: components["schemas"]["DashboardVariable"][];
+            /** @description At most 24. They fill rows of 12 columns, in this order. */
+            panels: components["schemas"]["DashboardPanel"][];
+            /** @description Only in responses. */
+            etag?: string;
+            /**
+             * Format: date-time
+             * @description Only in responses.
+             */
+            updated?: string;
+            /** @description Only in responses: the number of panels that the user may not read, if there are any. */
+            hiddenPanels?: number;
+        };
+        /** @description A value that queries use as `@name`. With the choice All, the comparison `x = @name` is true for every row. A variable has at most one of `values`, `sql` and `devices`. With none of them, it takes any text. */
+        DashboardVariable: {
+            /** @description Letters, digits and underscores. The name `bucket` is reserved. */
+            name: string;
+            label?: string;
+            /** @description Without a default, the variable starts as All, or as its first choice if it is `required`. */
+            default?: string | number | boolean;
+            /** @description The variable has no choice All. */
+            required?: boolean;
+            /** @description The choices. */
+            values?: (string | number | boolean)[];
+            /** @description A SQL query over the dashboard's range, whose first column lists the choices. */
+            sql?: string;
+            /** @description A device query whose first column lists the choices. */
+            devices?: string;
+        };
+        /** @description A panel has either `sql` or `devices`, except for the kind `alarms`, which has neither. */
+        DashboardPanel: {
+            /** @description Unique in the dashboard: 1 to 64 letters, digits, hyphens and underscores. By default, the hub derives it from the title. Responses always have it. */
+            id?: string;
+            title?: string;
+            description?: string;
+            /** @enum {unknown} */
+            kind: "timeseries" | "bar" | "number" | "table" | "alarms";
+            /** @description A SQL query over the range. `@bucket` is a number of seconds that suits the range, for `TumblingWindow(second, @bucket)`. */
+            sql?: string;
+            /** @description A device query. A time series cannot have one. */
+            devices?: string;
+            /** @description Makes the SQL query read only this much time before the end of the dashboard's range, such as `5m`. */
+            range?: string;
+            /** @description From 1 to 12 columns. The default is 3 for a number and 6 for other kinds. Responses always have it. */
+            width?: number;
+            /** @description From 1 to 4 rows. The default is 1 for a number and 2 for other kinds. Responses always have it. */
+            height?: number;
+            unit?: string;
+            /** @description From 0 to 10. */
+            decimals?: number;
+            /** @description The lower end of the value axis. */
+            min?: number;
+            /** @description The upper end of the value axis. */
+            max?: number;
+            /** @description At most 8, in ascending order. */
+            thresholds?: components["schemas"]["DashboardThreshold"][];
+            /** @description For `alarms`: show only the alarms of this rule. */
+            rule?: string;
+            /** @description For `alarms`: show only the alarms of this severity. */
+            severity?: string;
+            /** @description For `alarms`: show only the alarms of this device. `@name` stands for the value of a variable, which the client looks up. */
+            device?: string;
+            /** @description The choices from which the console has written the query, in at most 4 KiB. The hub only stores them. */
+            builder?: {
+                [key: string]: unknown;
+            };
+        };
+        DashboardThreshold: {
+            /** @description The color applies from this value up. */
+            value: number;
+            /** @enum {unknown} */
+            color: "green" | "yellow" | "orange" | "red" | "blue" | "gray";
+            /** @description What the color means, such as `too hot`. */
+            label?: string;
+        };
+        DashboardDataRequest: {
+            /** @description The start of the range, in the forms of `SqlRequest`. The default is the dashboard's `range` before `to`. */
+            from?: string | number;
+            /** @description The end of the range. The default is `now`. */
+            to?: string | number;
+            /** @description The values of variables by name. `null` means All. A variable that is left out has its default. A string that spells a number or a boolean among the choices selects that choice. */
+            variables?: {
+                [key: string]: string | number | boolean | null;
+            };
+            /** @description The `version` of each result that the client has. The response does not repeat those results. */
+            known?: string[];
+        };
+        DashboardPreviewRequest: {
+            dashboard: components["schemas"]["Dashboard"];
+            /** @description The start of the range, in the forms of `SqlRequest`. The default is the dashboard's `range` before `to`. */
+            from?: string | number;
+            /** @description The end of the range. The default is `now`. */
+            to?: string | number;
+            /** @description The values of variables by name. `null` means All. A variable that is left out has its default. A string that spells a number or a boolean among the choices selects that choice. */
+            variables?: {
+                [key: string]: string | number | boolean | null;
+            };
+            /** @description The `version` of each result that the client has. The response does not repeat those results. */
+            known?: string[];
+        };
+        DashboardData: {
+            /** @description The ETag of the dashboard. If it has changed, get the dashboard again. */
+            etag: string;
+            /** Format: date-time */
+            from: string;
+            /** Format: date-time */
+            to: string;
+            /** @description When to ask again. It is 0 while a query is running. */
+            refreshMs: number;
+            variables: components["schemas"]["DashboardVariableData"][];
+            /** @description The panels that the user may read. A panel of the kind `alarms` has only its `id`; get its data with `listAlarms`. */
+            panels: components["schemas"]["DashboardPanelData"][];
+        };
+        DashboardVariableData: {
+            name: string;
+            /** @description The value in effect. `null` means All. */
+            value: string | number | boolean | null;
+            version?: string;
+            /** @description For a variable with a query: its `choices`. It is absent while the query runs for the first time, and if `version` is known. */
+            result?: components["schemas"]["DashboardResult"];
+        };
+        DashboardPanelData: {
+            id: string;
+            /** @description The query is running. The result, if any, is the previous result. */
+            running?: boolean;
+            /** @description Changes when the result changes. It is absent until the panel has a result. */
+            version?: string;
+            /** @description How often the query runs. The time grows with the cost of the query. */
+            everyMs?: number;
+            /** @description Absent if `version` is known. */
+            result?: components["schemas"]["DashboardResult"];
+        };
+        /** @description The result of a query, or its `error`. */
+        DashboardResult: {
+            error?: {
+                code: string;
+                message: string;
+                line?: number;
+                column?: number;
+            };
+            /** @description For a bar chart, a number and a table. */
+            columns?: string[];
+            /** @description For a bar chart, a number and a table. Each row has its values by column name. */
+            rows?: {
+                [key: string]: unknown;
+            }[];
+            /** @description For a time series: ascending Unix milliseconds. The time of a window is its end, so the last time can be after `to`. */
+            times?: number[];
+            /** @description For a time series: at most 20, ordered by name. Each numeric column gives one series for each combination of the text columns. */
+            series?: {
+                name: string;
+                /** @description One value for each of `times`. */
+                values: (number | null)[];
+            }[];
+            /** @description For a time series with a tumbling window: the window's size. Windows without rows are not in `times`. */
+            bucketMs?: number;
+            /** @description For a variable: at most 1,000, in ascending order. */
+            choices?: (string | number | boolean)[];
+            /** @description A limit has cut the result. One of the warnings says which. */
+            truncated?: boolean;
+            warnings?: components["schemas"]["ResultWarning"][];
         };
         LatestValues: {
             deviceId: string;

@@ -23,6 +23,7 @@ const HARMLESS = new RegExp(
     'Earlier',
     'Later',
     'Zoom out',
+    'Full screen',
     'Try again',
     'Find',
     'Filter',
@@ -58,10 +59,13 @@ function controls(page) {
     const all = document.querySelectorAll(
       ':is(main, dialog) :is(button, input, select, textarea, a.button, a[href*="do="])',
     );
-    // Toggle buttons and the lists of groups select among views of the data. The editor of the
-    // SQL screen only reads.
+    // Toggle buttons and the lists of groups select among views of the data. So do the
+    // variables of a dashboard. The editor of the SQL screen only reads.
     const named = [...all].filter(
-      (e) => !e.matches('[aria-pressed], .groups .list input, main.sql [aria-label=Editor] *'),
+      (e) =>
+        !e.matches(
+          '[aria-pressed], .groups .list input, [name^=var-], main.sql [aria-label=Editor] *',
+        ),
     );
     const nameOf = (e) =>
       e.ariaLabel ?? (/^(Show|Sort by)/.test(e.title) ? e.title : (e.labels?.[0] ?? e).textContent);
@@ -182,7 +186,9 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
     'sinks?do=create',
   ]) {
     deepEqual(
-      (await changing(page, place)).filter((name) => name !== 'Change retention'),
+      (await changing(page, place)).filter(
+        (name) => !['Change retention', 'Add to dashboard'].includes(name),
+      ),
       [],
       place,
     );
@@ -196,6 +202,7 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
     'Updates',
     'Telemetry',
     'Results',
+    'Dashboards',
     'SQL',
     'Files',
     'Pipelines',
@@ -212,7 +219,7 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
 test('a viewer with topics sees only those results, until the user is deleted', async () => {
   const page = await visitAs(await createUser('tina', 'viewer', ['temperature']), '');
   await page.waitForSelector('main.results .body a');
-  deepEqual(await links(page, '.sidebar li'), ['Results', 'SQL']);
+  deepEqual(await links(page, '.sidebar li'), ['Results', 'Dashboards', 'SQL']);
   deepEqual(await page.locator('.sidebar p').allTextContents(), ['Data']);
   deepEqual(await links(page, 'main .body'), ['temperature']);
   equal(await page.locator('.ask').count(), 0);

@@ -46,6 +46,10 @@ const views = {
   'new-user': ['users', 'New user'],
   acknowledge: ['alarms', 'Acknowledge: overheated for press-8'],
   'alarm-trial': ['alarms/rules?do=edit&rule=damp', 'Try on past data'],
+  wall: 'dashboards/fleet?wall=1',
+  'new-panel': ['dashboards/fleet', 'Add panel'],
+  'new-variable': ['dashboards/fleet?do=edit', 'Add variable'],
+  'add-to-dashboard': ['results/temperature', 'Add to dashboard'],
   account: ['pipelines', /^Account/],
 };
 
@@ -131,9 +135,11 @@ async function saveOtherUsers() {
 }
 
 async function saveOtherNodes() {
-  if (!['empty', 'gateway', 'edge-device'].some(wanted)) return;
+  if (!['empty', 'no-dashboards', 'gateway', 'edge-device'].some(wanted)) return;
   const hub = await own(run);
   if (wanted('empty')) await saveOnce(await visit('#/overview', {}, hub), 'empty');
+  if (wanted('no-dashboards'))
+    await saveOnce(await visit('#/dashboards', {}, hub), 'no-dashboards');
   const device = await hub.call('PUT', 'devices/gw1', { capabilities: { iotEdge: true } });
   await hub.call('PUT', 'devices/pump', { deviceScope: device.deviceScope });
   const gateway = await startGateway(run, hub, device.authentication.symmetricKey.primaryKey);

@@ -15,6 +15,7 @@ const paths = {
   updates: 'M8 2v8M5 7l3 3 3-3m-9 4v3h12v-3',
   telemetry: 'M1 8h3l2-5 4 10 2-5h3',
   results: 'M2 2v12h12M5 10l3-4 2 2 4-4',
+  dashboards: 'M2 2h5v7H2zM9 2h5v3H9zM9 7h5v7H9zM2 11h5v3H2z',
   sql: 'M3 4a5 2 0 0 1 10 0v8a5 2 0 0 1-10 0zM3 4a5 2 0 0 0 10 0M3 8a5 2 0 0 0 10 0',
   files: 'M3 2h6l4 4v8H3zM9 2v4h4',
   pipelines: 'M2 3h12L9.5 8.5V14l-3-2V8.5z',

@@ -55,6 +55,13 @@ export const groups = [
         needs: 'list_topics',
         item: ({ rest }) => (rest[0] === 'records' && may('status') ? 'topics' : 'result'),
       },
+      {
+        name: 'dashboards',
+        title: 'Dashboards',
+        key: 'c',
+        needs: 'list_dashboards',
+        item: () => 'dashboard',
+      },
       { name: 'sql', title: 'SQL', key: 'y', needs: 'sql' },
       {
         name: 'files',

@@ -11,6 +11,7 @@ import { command, manual, operand, problem, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { moving, view } from '../base/state.js';
 import { label, literal } from './devices-fields.js';
+import { addToDashboard } from './shared-dashboard.js';
 import { repeat } from './shared-repeat.js';
 import { seconds } from './telemetry-time.js';
 
@@ -97,7 +98,19 @@ export function latestSection(ctx) {
   const redraw = view(node, ctx.signal, () => {
     const { value, error } = reading;
     return [
-      h('h2', {}, 'Latest values'),
+      h(
+        'h2',
+        {},
+        'Latest values',
+        value &&
+          value.fields.length > 0 &&
+          !ctx.module &&
+          h(
+            'span',
+            { class: 'end' },
+            addToDashboard((offer) => offer.latest(ctx.id, value.fields)),
+          ),
+      ),
       // The page itself says that the device was deleted.
       error && ctx.gone === null ? problem(error, again) : null,
       value ? content(value) : !error && waiting('Loading the latest values'),

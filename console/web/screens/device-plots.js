@@ -83,6 +83,10 @@ export function fieldPlots(ctx, zoom) {
   }
 
   return {
+    /** Returns the names of all fields, the charted fields first. @param {Readings} readings */
+    names: (readings) => [
+      ...new Set([...shown(readings).map((f) => f.name), ...readings.fields.keys()]),
+    ],
     /** @param {Readings} readings */
     paint(readings) {
       const fields = shown(readings);

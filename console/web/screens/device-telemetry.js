@@ -14,8 +14,10 @@ import { historyDownload } from './device-download.js';
 import { fieldPlots } from './device-plots.js';
 import { FIXED, rangeOf, rangeSelect, spanOf } from './device-range.js';
 import { LiveReadings, PastReadings } from './device-readings.js';
+import { parse } from './devices-fields.js';
 import { fixed } from './result-choice.js';
 import { rangeForm } from './result-controls.js';
+import { addToDashboard } from './shared-dashboard.js';
 
 const HOUR = 3_600_000;
 
@@ -72,6 +74,9 @@ export function telemetry(ctx, arrived) {
         'span',
         { class: 'end' },
         hasHistory && rangeSelect(range, choose),
+        fields.size > 0 &&
+          !ctx.module &&
+          addToDashboard((offer) => offer.telemetry(ctx.id, plots.names(readings).map(parse))),
         h('a', { href: href('telemetry', '', { key: ctx.id }) }, 'View messages'),
       ),
     );

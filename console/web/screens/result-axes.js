@@ -12,13 +12,29 @@ const TIME_STEPS = [
   ...[1, 2, 7, 14, 28].map((n) => n * DAY),
 ];
 
-/** Returns about six round values, of which the first and the last enclose a range. @param {number} low @param {number} high */
-export function valueTicks(low, high) {
+/**
+ * Returns the ends and the ticks of an axis for some values.
+ * @param {number[]} values
+ * @param {{ min?: number, max?: number }} ends the ends that do not follow from the values
+ * @param {number} steps about how many intervals fit
+ */
+export function valueAxis(values, { min, max }, steps) {
+  if (!values.length) return { low: 0, high: 1, ticks: [] };
+  const least = min ?? values.reduce((a, b) => Math.min(a, b), max ?? Infinity);
+  const most = max ?? values.reduce((a, b) => Math.max(a, b), least);
+  const round = valueTicks(least, most, steps);
+  const low = min ?? round[0],
+    high = max ?? round[round.length - 1];
+  return { low, high, ticks: round.filter((v) => v >= low && v <= high) };
+}
+
+/** Returns round values, of which the first and the last enclose a range. @param {number} low @param {number} high @param {number} steps */
+function valueTicks(low, high, steps) {
   const size = Math.max(Math.abs(low), Math.abs(high));
   if (size > 1e300) return [-Number.MAX_VALUE, 0, Number.MAX_VALUE];
   // A constant value is drawn in the middle.
   const margin = high - low > size * 1e-9 + 1e-300 ? 0 : size > 1e-290 ? size * 0.1 : 1;
-  const rough = (high - low + 2 * margin) / 6,
+  const rough = (high - low + 2 * margin) / steps,
     power = 10 ** Math.floor(Math.log10(rough));
   const step = power * ([1, 2, 5].find((n) => n * power >= rough) ?? 10);
   const first = Math.floor((low - margin) / step),

@@ -1,4 +1,4 @@
-// The large chart of the results page: lines over a band, with axes, a legend and a tooltip.
+// The large chart of results and dashboards: lines over a band, with axes, a legend and a tooltip.
 // Dragging across the chart selects a time range, and the arrow keys move the tooltip.
 //
 // base/chart.js paints small charts many times per second. This chart changes every few seconds
@@ -7,11 +7,11 @@
 import { counted, when } from '../base/format.js';
 import { h, keep, s } from '../base/nodes.js';
 import { view } from '../base/state.js';
-import { timeTicks, valueTicks } from './result-axes.js';
+import { timeTicks, valueAxis } from './result-axes.js';
 import { formatFor } from './result-numbers.js';
 
 /** @typedef {import('../api').SeriesPoint} Point */
-/** @typedef {{ name: string, colour: string, points: Point[] }} Line */
+/** @typedef {{ name: string, colour: string, points: Point[], dashes?: string }} Line */
 /**
  * @typedef {object} Picture
  * @property {string} label what the values are
@@ -23,6 +23,11 @@ import { formatFor } from './result-numbers.js';
  * @property {Line[]} lines
  * @property {Point[]} all the points of all rows, which the tooltip moves along
  * @property {string} band the name of the band from their minimum to their maximum; '' for no band
+ * @property {number} [min] the lower end of the value axis
+ * @property {number} [max] the upper end of the value axis
+ * @property {{ value: number, colour: string, text: string }[]} [limits] horizontal lines
+ * @property {(value: number) => string} [format] writes a value in the tooltip
+ * @property {() => HTMLElement[]} [legend] replaces the legend's items
  */
 
 const TOP = 10,
@@ -95,17 +100,19 @@ export function resultChart({ signal, zoom }) {
       ? left + ((t - picture.from) / (picture.to - picture.from)) * (width - left - RIGHT)
       : 0;
   // Halved, because the difference of two huge values can overflow.
+  const share = (/** @type {number} */ v) => (v / 2 - low / 2) / (high / 2 - low / 2);
   const y = (/** @type {number} */ v) =>
-    height - BOTTOM - ((v / 2 - low / 2) / (high / 2 - low / 2)) * (height - BOTTOM - TOP);
+    height - BOTTOM - Math.min(Math.max(share(v), 0), 1) * (height - BOTTOM - TOP);
   const xy = (/** @type {Point} */ p, /** @type {number} */ v) =>
     `${x(timeOf(p)).toFixed(1)} ${y(v).toFixed(1)}`;
 
   const redraw = view(plot, signal, () => picture && width > 0 && drawing(picture));
   const redrawOverlay = view(overlay, signal, () => picture && width > 0 && pointed(picture));
   const redrawLegend = view(legend, signal, () => [
-    picture?.lines.map((l) =>
-      h('li', { key: l.name, title: l.name, style: { '--colour': l.colour } }, l.name),
-    ),
+    picture?.legend?.() ??
+      picture?.lines.map((l) =>
+        h('li', { key: l.name, title: l.name, style: { '--colour': l.colour } }, l.name),
+      ),
     picture?.band && h('li', { class: 'band' }, picture.band),
   ]);
 
@@ -117,9 +124,10 @@ export function resultChart({ signal, zoom }) {
       ...band.flatMap((b) => [b.min, b.max]),
     ];
     if (p.zero) values.push(0);
-    const ticks = values.length ? valueTicks(Math.min(...values), Math.max(...values)) : [];
+    const axis = valueAxis(values, p, height < 120 ? 2 : height < 220 ? 4 : 6),
+      { ticks } = axis;
     const labels = ticks.map(formatFor(ticks, 6));
-    [low, high] = [ticks[0] ?? 0, ticks.at(-1) ?? 1];
+    [low, high] = [axis.low, axis.high];
     left = 16 + 7 * Math.max(3, ...labels.map((text) => text.length));
     const floor = height - BOTTOM;
     return s(
@@ -155,6 +163,16 @@ export function resultChart({ signal, zoom }) {
           )
           .join(''),
       }),
+      p.limits
+        ?.filter(({ value }) => value >= low && value <= high)
+        .map(({ value, colour, text }) =>
+          s(
+            'g',
+            { class: 'limit', style: { '--colour': colour } },
+            s('line', { x1: left, x2: width - RIGHT, y1: y(value), y2: y(value) }),
+            s('text', { x: left + 4, y: y(value) + (y(value) < 2 * TOP ? 13 : -4) }, text),
+          ),
+        ),
       p.lines.map((l) => {
         const parts = runs(l.points, p.step),
           at = (/** @type {Point} */ point) => xy(point, p.valueOf(point));
@@ -164,7 +182,10 @@ export function resultChart({ signal, zoom }) {
         return s(
           'g',
           { key: l.name, class: 'line', style: { '--colour': l.colour } },
-          s('path', { d: parts.map((run) => `M${run.map(at).join('L')}`).join('') }),
+          s('path', {
+            'stroke-dasharray': l.dashes,
+            d: parts.map((run) => `M${run.map(at).join('L')}`).join(''),
+          }),
           s('path', { class: 'dots', d: dots.map((point) => `M${at(point)}h0`).join('') }),
         );
       }),
@@ -199,7 +220,8 @@ export function resultChart({ signal, zoom }) {
           .map((q) => ({ l, q, v: p.valueOf(q) })),
       )
       .sort((a, b) => b.v - a.v);
-    const format = formatFor([...found.map((f) => f.v), ...(p.band ? [all.min, all.max] : [])]);
+    const format =
+      p.format ?? formatFor([...found.map((f) => f.v), ...(p.band ? [all.min, all.max] : [])]);
     const at = x(timeOf(all)),
       [start, end] = [when(all.first), when(all.last)];
     return [
@@ -222,7 +244,7 @@ export function resultChart({ signal, zoom }) {
           'p',
           {},
           h('b', {}, start === end ? start : `${start} – ${end}`),
-          h('span', {}, counted(all.count, 'row')),
+          all.count > 0 && h('span', {}, counted(all.count, 'row')),
         ),
         found.map(({ l, v }) =>
           h(
@@ -247,8 +269,8 @@ export function resultChart({ signal, zoom }) {
   /** @param {PointerEvent} e */
   function pointermove(e) {
     if (!picture) return;
-    const share = (e.clientX - area.getBoundingClientRect().left - left) / (width - left - RIGHT);
-    cursor = picture.from + Math.min(Math.max(share, 0), 1) * (picture.to - picture.from);
+    const part = (e.clientX - area.getBoundingClientRect().left - left) / (width - left - RIGHT);
+    cursor = picture.from + Math.min(Math.max(part, 0), 1) * (picture.to - picture.from);
     redrawOverlay();
   }
   /** @param {PointerEvent} e */

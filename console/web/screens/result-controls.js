@@ -67,12 +67,12 @@ export function columnControls(choice, columns, example, change) {
   );
 }
 
-/** @param {{ last: string }} choice @param {{ from: number, to: number }} range the range that the chart shows @param {Change} change */
-export function rangeControls(choice, range, change) {
+/** @param {{ last: string }} choice @param {{ from: number, to: number }} range the range that the chart shows @param {Change} change @param {Record<string, string>} [offered] the texts of the presets */
+export function rangeControls(choice, range, change, offered = presets) {
   return h(
     'div',
     { class: 'picks', role: 'group', 'aria-label': 'Time range' },
-    Object.entries(presets).map(([last, text]) =>
+    Object.entries(offered).map(([last, text]) =>
       h(
         'button',
         {
@@ -131,7 +131,7 @@ export function typedRange(form) {
   return form.reportValidity() ? { from: start, to: end } : null;
 }
 
-/** The form for a fixed range. @param {Choice} choice @param {Change} change */
+/** The form for a fixed range. @param {{ from: number, to: number }} range @param {Change} change */
 export function rangeForm({ from, to }, change) {
   /** @param {any} e */
   function submit(e) {

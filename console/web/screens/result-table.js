@@ -42,13 +42,16 @@ const dateTime = (/** @type {number | string} */ t) =>
  * Returns a function that writes the values of a column.
  * @param {Column} column
  * @param {Row[]} list
+ * @param {(n: number) => string} [numbers] writes the numbers
  * @returns {(value: unknown) => string}
  */
-function writer(column, list) {
-  const format = formatFor(
-    list.map((row) => valueOf(row, column.name)).filter((v) => typeof v === 'number'),
-    3,
-  );
+function writer(column, list, numbers) {
+  const format =
+    numbers ??
+    formatFor(
+      list.map((row) => valueOf(row, column.name)).filter((v) => typeof v === 'number'),
+      3,
+    );
   return (value) => {
     if (value === null) return '';
     if (typeof value === 'number') return format(value);
@@ -82,13 +85,13 @@ export function resultTable(signal, { types = true } = {}) {
   });
   return {
     node: table.node,
-    /** @param {Row[]} list newest first @param {Column[]} columns @param {string} time the column that orders the rows */
-    show(list, columns, time) {
+    /** @param {Row[]} list newest first @param {Column[]} columns @param {string} time the column that orders the rows @param {(n: number) => string} [numbers] writes the numbers */
+    show(list, columns, time, numbers) {
       const ordered = columns
         .toSorted((a, b) => Number(b.name === time) - Number(a.name === time))
         .slice(0, MOST_COLUMNS);
       written = time === NONE;
-      shown = ordered.map((c) => ({ name: c.name, write: writer(c, list) }));
+      shown = ordered.map((c) => ({ name: c.name, write: writer(c, list, numbers) }));
       const heads = ordered.map((c, i) => {
         const longest = Math.max(
           c.name.length + (types ? c.type.length : 0),

@@ -19,6 +19,7 @@ import { csvDownload, exportOf } from './result-download.js';
 import { groupList, groupName, palette } from './result-groups.js';
 import { MOST_COLUMNS, columnsOf, resultTable } from './result-table.js';
 import { topicFacts } from './result-topic.js';
+import { addToDashboard } from './shared-dashboard.js';
 import { topicTabs } from './shared-tabs.js';
 import { holdsResults, writers } from './topics.js';
 
@@ -116,6 +117,8 @@ export async function open(page, place, signal) {
               { class: 'button', href: href('sql', '', { topic: telemetry ? 'devices' : name }) },
               'Query with SQL',
             ),
+          (telemetry || !topic.own) &&
+            addToDashboard((offer) => offer.result(telemetry ? '' : name, choice, state.columns)),
           may('put_alarm_rule') &&
             (telemetry || !topic.own) &&
             h(

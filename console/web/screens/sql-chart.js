@@ -4,8 +4,8 @@ import { count, counted, json, ms } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { resultChart } from './result-chart.js';
 import { MOST_LINES, NONE } from './result-choice.js';
-import { groupName } from './result-groups.js';
 import { formatFor } from './result-numbers.js';
+import { barList, labelOf } from './sql-bars.js';
 import { cell, chartChoice, numeric } from './sql-columns.js';
 
 /** @typedef {import('./sql-run.js').Row} Row */
@@ -13,10 +13,6 @@ import { cell, chartChoice, numeric } from './sql-columns.js';
 /** @typedef {import('../api').SeriesPoint} Point */
 
 const MOST_BARS = 50;
-
-/** @param {unknown} value */
-const labelOf = (value) =>
-  groupName(typeof value === 'string' ? value : value === null ? '' : json(value));
 
 /** Combines the readings that have the same time. @param {number[][]} readings pairs of time and value */
 function pointsOf(readings) {
@@ -55,27 +51,13 @@ function linesOf(rows, { x, value, values, by }) {
 function bars(rows, { x, value }) {
   const numbers = rows.map((row) => Number(row[value]));
   const format = formatFor(numbers);
-  // Halved, because the difference of two huge values can overflow.
-  const low = Math.min(0, ...numbers) / 2,
-    range = Math.max(0, ...numbers) / 2 - low || 1;
-  return h(
-    'ul',
-    { class: 'bars', 'aria-label': `${value} by ${x}` },
-    rows.map((row, i) => {
-      const label = labelOf(cell(row, x)),
-        half = numbers[i] / 2;
-      const style = {
-        '--start': (Math.min(half, 0) - low) / range,
-        '--size': Math.abs(half) / range,
-      };
-      return h(
-        'li',
-        {},
-        h('span', { title: label }, label),
-        h('i', { style }),
-        h('b', {}, typeof row[value] === 'bigint' ? json(row[value]) : format(numbers[i])),
-      );
-    }),
+  return barList(
+    `${value} by ${x}`,
+    rows.map((row, i) => ({
+      label: labelOf(cell(row, x)),
+      value: numbers[i],
+      text: typeof row[value] === 'bigint' ? json(row[value]) : format(numbers[i]),
+    })),
   );
 }
 
@@ -189,6 +171,8 @@ export function queryChart(query, signal, remember, redraw) {
       Object.assign(state, { rows, columns });
       update(null);
     },
+    /** Returns the kind of dashboard panel that looks like the chart. */
+    kind: () => (state.choice ? (state.choice.lines ? 'timeseries' : 'bar') : null),
     section() {
       const { choice, zoom, notes } = state;
       if (!choice) return null;

@@ -31,6 +31,7 @@ export function queryResult(query, signal, remember, redraw) {
   const chart = queryChart(query, signal, remember, redraw),
     download = downloads(signal, redraw);
   let fillTable = () => {};
+  let single = false;
   utc.watch(() => fillTable(), signal);
 
   return {
@@ -43,7 +44,10 @@ export function queryResult(query, signal, remember, redraw) {
       table.node.scrollTo(0, 0);
       chart.show(rows, columns);
       download.clear();
+      single = rows.length === 1 && columns.length === 1;
     },
+    /** Returns the kind of dashboard panel that suits the result. */
+    kind: () => (single ? 'number' : (chart.kind() ?? 'table')),
     /** @param {Answer} answer */
     parts: (answer) => {
       const { rows, cut, summary, warnings } = answer;

@@ -18,6 +18,7 @@ import { view } from '../base/state.js';
 import { fields } from './pipeline-fields.js';
 import { fixed, rangeChoice, rangeOf } from './result-choice.js';
 import { rangeControls, rangeFields, typedRange } from './result-controls.js';
+import { addToDashboard } from './shared-dashboard.js';
 import { repeat } from './shared-repeat.js';
 import { loadExamples } from './sql-examples.js';
 import { historyLine } from './sql-history.js';
@@ -99,6 +100,7 @@ export function open(page, place, signal) {
           'span',
           { class: 'end' },
           h('button', { type: 'button', click: copyLink }, 'Copy link'),
+          addToDashboard((offer) => offer.query(text.value, result.kind()), !text.value.trim()),
           may('apply_pipeline') &&
             h(
               'button',

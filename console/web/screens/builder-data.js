@@ -1,0 +1,231 @@
+// The part of the panel editor that chooses the data without SQL.
+
+import { h } from '../base/nodes.js';
+import { check, choice, entry, group, removeButton } from './builder-inputs.js';
+import { pathText } from './builder-sources.js';
+import { DEVICE, TWIN, aggregates, newForm, tests } from './dashboard-query.js';
+
+/** @typedef {import('./dashboard-query.js').Form} Form */
+/** @typedef {import('./builder-sources.js').Field} Field */
+/** @typedef {import('./builder-inputs.js').Option} Option */
+/** @typedef {import('../api').DashboardPanel['kind']} Kind */
+
+const MOST_FILTERS = 8,
+  MOST_COLUMNS = 12;
+
+/** @param {string[]} path */
+const keyOf = (path) => JSON.stringify(path);
+
+/** @param {Kind} kind @param {Form} form */
+const aggregatesFor = (kind, { source }) =>
+  Object.entries(aggregates).filter(([name]) =>
+    name === 'none' ? kind === 'table' : name !== 'last' || source !== 'latest',
+  );
+
+/**
+ * Replaces the choices that a kind cannot have, and fills in those that are missing.
+ * @param {Kind} kind @param {Form} form @param {Field[] | null} fields
+ */
+export function complete(kind, form, fields) {
+  if (!aggregatesFor(kind, form).some(([name]) => name === form.aggregate)) form.aggregate = 'avg';
+  if (!fields || form.field.length) return;
+  form.field = fields.find((f) => f.type === 'number')?.path ?? [];
+  if (!form.columns.length) form.columns = fields.slice(0, 4).map((f) => f.path);
+}
+
+/** Adapts a form to the kind that the user has just chosen. @param {Kind} kind @param {Form} form @param {Field[] | null} fields */
+export function switchKind(kind, form, fields) {
+  if (kind === 'timeseries' && form.source === 'latest') switchSource(form, 'messages');
+  if (kind === 'table') form.aggregate = 'none';
+  // A single bar says no more than a number.
+  if (kind === 'bar' && !form.by.length)
+    form.by = fields?.find((f) => f.type === 'text')?.path ?? [];
+}
+
+/** @param {Form} form @param {string} value of the Source field */
+function switchSource(form, value) {
+  const topic = /^topic (.*)/.exec(value)?.[1] ?? '';
+  const source = /** @type {Form['source']} */ (topic ? 'topic' : value);
+  if (topic || form.topic) {
+    Object.assign(form, newForm({ source, topic, aggregate: form.aggregate }));
+    return;
+  }
+  // Messages and latest values have the same fields, except for the state of the connection.
+  const stays = (/** @type {string[]} */ path) => keyOf(path) !== keyOf([TWIN, 'connectionState']);
+  form.source = source;
+  form.by = stays(form.by) ? form.by : [];
+  form.columns = form.columns.filter(stays);
+  form.filters = form.filters.filter((f) => stays(f.field));
+}
+
+/**
+ * @param {object} o
+ * @param {Kind} o.kind
+ * @param {Form} o.form is changed in place
+ * @param {ReturnType<typeof import('./builder-sources.js').sources>} o.known
+ * @param {import('../api').DashboardVariable[]} o.variables
+ * @param {() => void} o.changed
+ * @param {import('../base/nodes.js').Child} o.period
+ */
+export function dataFields({ kind, form, known, variables, changed, period }) {
+  const loaded = known.fields(form),
+    fields = loaded ?? [];
+  const numbers = fields.filter((f) => f.type === 'number');
+  const find = (/** @type {string[]} */ path) => fields.find((f) => keyOf(f.path) === keyOf(path));
+  /** @template T @param {(value: T) => unknown} f @returns {(value: T) => void} */
+  const then = (f) => (value) => {
+    f(value);
+    changed();
+  };
+
+  /** @param {string} label @param {string[]} path @param {Field[]} among @param {(path: string[], type: Field['type']) => unknown} set @param {string} [none] */
+  function fieldChoice(label, path, among, set, none) {
+    // The chosen field stays on offer, even if no recent message has it.
+    const paths = [...(none ? [[]] : []), ...among.map((f) => f.path), path];
+    const options = new Map(paths.map((p) => [keyOf(p), pathText(p) || none || '']));
+    return choice(
+      label,
+      keyOf(path),
+      [...options],
+      then((key) => set(JSON.parse(key), find(JSON.parse(key))?.type ?? 'text')),
+    );
+  }
+
+  function source() {
+    const topics = new Set([...(known.topics() ?? []), ...(form.topic ? [form.topic] : [])]);
+    const options = [
+      ['messages', 'Messages of devices'],
+      ...(kind === 'timeseries' ? [] : [['latest', 'Latest values of devices']]),
+      ...[...topics].map((topic) => [`topic ${topic}`, `Topic ${topic}`]),
+    ];
+    const value = form.topic ? `topic ${form.topic}` : form.source;
+    return choice(
+      'Source',
+      value,
+      /** @type {Option[]} */ (options),
+      then((next) => switchSource(form, next)),
+    );
+  }
+
+  function columns() {
+    const chosen = form.columns.map(keyOf);
+    const all = new Map([...fields.map((f) => f.path), ...form.columns].map((p) => [keyOf(p), p]));
+    const toggle = (/** @type {string[]} */ path, /** @type {boolean} */ on) => {
+      const others = form.columns.filter((p) => keyOf(p) !== keyOf(path));
+      form.columns = on ? [...others, path].slice(-MOST_COLUMNS) : others;
+    };
+    return h(
+      'div',
+      { class: 'whole checks', role: 'group', 'aria-label': 'Columns' },
+      [...all].map(([key, path]) =>
+        check(
+          pathText(path),
+          chosen.includes(key),
+          then((on) => toggle(path, on)),
+        ),
+      ),
+    );
+  }
+
+  const grouping = () => [
+    fieldChoice(
+      'Group by',
+      form.by,
+      fields,
+      (by, byType) => Object.assign(form, { by, byType }),
+      'No groups',
+    ),
+    kind !== 'timeseries' &&
+      form.by.length > 0 &&
+      choice(
+        'Order',
+        form.lowest ? 'lowest' : 'highest',
+        [
+          ['highest', 'Highest first'],
+          ['lowest', 'Lowest first'],
+        ],
+        then((v) => (form.lowest = v === 'lowest')),
+      ),
+  ];
+
+  /** @param {import('./dashboard-query.js').Filter} filter @param {number} i */
+  function filterRow(filter, i) {
+    const name = `filter ${i + 1}`,
+      list = `filter-examples-${i}`;
+    /** @type {Option[]} */
+    const byVariable = variables.map((v) => [`@${v.name}`, `is the chosen ${v.label || v.name}`]);
+    return h(
+      'div',
+      { class: 'whole item' },
+      fieldChoice(`(Field of ${name})`, filter.field, fields, (field, type) =>
+        Object.assign(filter, { field, type }),
+      ),
+      choice(
+        `(Test of ${name})`,
+        filter.test,
+        [...Object.entries(tests), ...byVariable],
+        then((test) => (filter.test = test)),
+      ),
+      !filter.test.startsWith('@') && [
+        entry(
+          `(Value of ${name})`,
+          filter.value,
+          then((value) => (filter.value = value)),
+          { list, required: true, placeholder: filter.test === 'IN' ? 'a, b, c' : 'value' },
+        ),
+        h(
+          'datalist',
+          { id: list },
+          find(filter.field)?.examples?.map((v) => h('option', { value: String(v) })),
+        ),
+      ],
+      removeButton(`Remove ${name}`, () => {
+        form.filters.splice(i, 1);
+        changed();
+      }),
+    );
+  }
+
+  function addFilter() {
+    const { path, type } = fields[0] ?? { path: DEVICE, type: 'text' };
+    form.filters.push({ field: path, type, test: '=', value: '' });
+    changed();
+  }
+
+  const rows = form.aggregate === 'none',
+    needsField = !rows && form.aggregate !== 'count';
+  return [
+    group(
+      'Data',
+      h('div', { class: 'whole' }, source()),
+      choice(
+        'Calculate',
+        form.aggregate,
+        aggregatesFor(kind, form),
+        then((name) => (form.aggregate = name)),
+      ),
+      needsField && fieldChoice('Field', form.field, numbers, (field) => (form.field = field)),
+      needsField &&
+        loaded &&
+        !numbers.length &&
+        h(
+          'small',
+          { class: 'whole late' },
+          'The recent data of this source has no numbers. Choose another source, or calculate the count.',
+        ),
+      !rows && kind !== 'number' && grouping(),
+      period,
+      rows && columns(),
+    ),
+    group(
+      'Filters',
+      form.filters.map(filterRow),
+      form.filters.length < MOST_FILTERS &&
+        h(
+          'div',
+          { class: 'whole' },
+          h('button', { type: 'button', click: addFilter }, 'Add filter'),
+        ),
+    ),
+  ];
+}

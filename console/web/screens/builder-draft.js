@@ -1,0 +1,73 @@
+// The state of the panel editor. The browser keeps it until the panel is saved or discarded, so that
+// a reload or a closed tab loses nothing.
+
+import { displayMembers, displayOf } from './builder-display.js';
+import { formOf, newForm, titleOf, withForm } from './dashboard-query.js';
+
+/** @typedef {import('../api').DashboardPanel} Panel */
+/**
+ * @typedef {object} Draft
+ * @property {Panel | null} original the stored panel that the draft replaces
+ * @property {Panel['kind']} kind
+ * @property {string} title empty for the title that follows from the form
+ * @property {'form' | 'sql' | 'devices'} mode whether the form or the text gives the query
+ * @property {import('./dashboard-query.js').Form} form
+ * @property {string} text
+ * @property {string} range
+ * @property {string} rule
+ * @property {string} severity
+ * @property {import('./builder-display.js').Display} display
+ */
+
+/** @param {Panel | null} original @returns {Draft} */
+export function draftOf(original) {
+  const panel = original ?? { kind: 'timeseries' };
+  const { kind, title = '', range = '', rule = '', severity = '' } = panel;
+  const form = formOf(panel),
+    text = panel.sql ?? panel.devices ?? '';
+  return {
+    original,
+    kind,
+    range,
+    rule,
+    severity,
+    text,
+    title: form && title === titleOf(kind, form) ? '' : title,
+    mode: form || !text ? 'form' : panel.sql ? 'sql' : 'devices',
+    form: form ?? newForm(),
+    display: displayOf(panel),
+  };
+}
+
+/** Reports whether a draft's query reads a time range. @param {Draft} draft */
+export const readsPast = ({ mode, form }) =>
+  mode === 'sql' || (mode === 'form' && form.source !== 'latest');
+
+/** @param {Draft} draft @returns {Panel} */
+export function panelOf(draft) {
+  const { kind, mode, form } = draft;
+  const automatic = mode === 'form' || kind === 'alarms' ? titleOf(kind, form) : undefined;
+  const panel = {
+    id: draft.original?.id,
+    kind,
+    title: draft.title.trim() || automatic,
+    ...displayMembers(kind, draft.display),
+  };
+  if (kind === 'alarms')
+    return { ...panel, rule: draft.rule || undefined, severity: draft.severity || undefined };
+  const range = (readsPast(draft) && draft.range) || undefined;
+  return mode === 'form'
+    ? withForm({ ...panel, range }, form)
+    : { ...panel, range, [mode]: draft.text };
+}
+
+/** Keeps the draft of one dashboard. @param {string} name */
+export function shelf(name) {
+  const key = `gemello.panel.${name}`;
+  return {
+    /** @returns {Draft | null} */
+    get: () => JSON.parse(localStorage.getItem(key) ?? 'null'),
+    put: (/** @type {Draft} */ draft) => localStorage.setItem(key, JSON.stringify(draft)),
+    clear: () => localStorage.removeItem(key),
+  };
+}

@@ -1,0 +1,115 @@
+// The time range and the variables that the user has chosen, and their controls. The address holds
+// the whole choice, so that a link shares the view:
+//
+//   last       a live range that ends now, such as 15m
+//   from, to   a fixed range
+//   var-NAME   the value of a variable, or * for All
+//
+// A missing parameter has the dashboard's default.
+
+import { sentence } from '../base/editor.js';
+import { iso, ms } from '../base/format.js';
+import { h } from '../base/nodes.js';
+import { ranges } from './dashboard-values.js';
+import { rangeChoice } from './result-choice.js';
+import { rangeControls } from './result-controls.js';
+
+/** @typedef {import('../api').Dashboard} Dashboard */
+/** @typedef {import('../api').DashboardData} Data */
+/** @typedef {import('./result-controls.js').Change} Change */
+
+const ALL = '*';
+/** A variable with more choices than this is a text field with suggestions. */
+const MOST_OPTIONS = 200;
+
+/** @param {URLSearchParams} query @param {Dashboard} dashboard */
+export const chosenRange = (query, dashboard) => rangeChoice(query, dashboard.range ?? '1h');
+
+/** Returns the choice as the node takes it. @param {URLSearchParams} query @param {Dashboard} dashboard */
+export function dataRequest(query, dashboard) {
+  const { last, from, to } = chosenRange(query, dashboard);
+  const values = (dashboard.variables ?? []).flatMap(({ name, required }) => {
+    const text = query.get(`var-${name}`);
+    return text === null || (text === ALL && required) ? [] : [[name, text === ALL ? null : text]];
+  });
+  return {
+    ...(last ? { from: last === 'all' ? 'start' : last } : { from: iso(from), to: iso(to) }),
+    variables: Object.fromEntries(values),
+  };
+}
+
+/**
+ * Returns the time axis that all charts share. Until the user chooses a range, the axis starts at
+ * the first point, so that the data of a young hub fills the charts.
+ * @param {URLSearchParams} query
+ * @param {Data | null} data
+ */
+export function timeAxis(query, data) {
+  const [from, to] = [ms(data?.from), ms(data?.to)];
+  if (!data || query.has('from') || (query.get('last') ?? 'all') !== 'all') return { from, to };
+  const first = Math.min(...data.panels.map((p) => p.result?.times?.[0] ?? Infinity), to - 60_000);
+  return { from: Math.max(from, first), to };
+}
+
+/** @param {URLSearchParams} query @param {Dashboard} dashboard @param {{ from: number, to: number }} shown @param {Change} change */
+export function rangeButtons(query, dashboard, shown, change) {
+  const choice = chosenRange(query, dashboard);
+  const unusual = [dashboard.range, choice.last].filter(
+    (last) => last && !Object.hasOwn(ranges, last),
+  );
+  const offered = { ...ranges, ...Object.fromEntries(unusual.map((last) => [last, last])) };
+  return rangeControls(choice, shown, change, offered);
+}
+
+/**
+ * Returns the value of a variable as text, and '' for All.
+ * @param {string} name @param {URLSearchParams} query @param {Data | null} data
+ */
+export function valueOf(name, query, data) {
+  const text = query.get(`var-${name}`) ?? data?.variables.find((v) => v.name === name)?.value;
+  return text === ALL ? '' : String(text ?? '');
+}
+
+/**
+ * @param {import('../api').DashboardVariable} variable
+ * @param {URLSearchParams} query
+ * @param {Data | null} data
+ * @param {Change} change
+ */
+export function variableControl({ name, label, values, required }, query, data, change) {
+  const result = data?.variables.find((v) => v.name === name)?.result;
+  const choices = (values ?? result?.choices)?.map(String).filter(Boolean);
+  const value = valueOf(name, query, data);
+  const attributes = {
+    name: `var-${name}`,
+    value,
+    change: (/** @type {any} */ e) =>
+      change({ [`var-${name}`]: e.currentTarget.value || (required ? null : ALL) }),
+  };
+  const option = (/** @type {string} */ text) =>
+    h('option', { key: text, value: text, selected: text === value }, text);
+  const list = `choices-${name}`;
+  const control =
+    choices && choices.length <= MOST_OPTIONS
+      ? h(
+          'select',
+          attributes,
+          !required && h('option', { value: '' }, 'All'),
+          // A link may have a value that is not among the choices.
+          [...new Set([...choices, value])].filter(Boolean).map(option),
+        )
+      : [
+          h('input', {
+            ...attributes,
+            list,
+            autocomplete: 'off',
+            placeholder: required ? '' : 'All',
+          }),
+          h('datalist', { id: list }, choices?.map(option)),
+        ];
+  return [
+    h('label', {}, h('span', {}, label || name), control),
+    result?.error &&
+      h('small', { class: 'late' }, `The choices are missing. ${sentence(result.error.message)}`),
+  ];
+}

@@ -1,0 +1,226 @@
+// Writes the query of a panel from the choices in the panel editor. The panel keeps these choices in
+// its member `builder`, so that the form can be opened again.
+
+import { quoted, sqlQuoted } from '../base/format.js';
+import { label, write } from './devices-fields.js';
+
+/** @typedef {import('../api').DashboardPanel} Panel */
+/** @typedef {string[]} Path a field of a message or row, or TWIN followed by a path in the twin */
+/** @typedef {'number' | 'boolean' | 'text'} Type */
+/**
+ * @typedef {object} Filter
+ * @property {Path} field
+ * @property {Type} type
+ * @property {string} test a key of `tests`, or a variable such as `@site`
+ * @property {string} value as typed
+ */
+/**
+ * @typedef {object} Form
+ * @property {'messages' | 'latest' | 'topic'} source
+ * @property {string} topic
+ * @property {string} aggregate a key of `aggregates`
+ * @property {Path} field what is aggregated
+ * @property {Path} by the field that groups the rows; empty for none
+ * @property {Type} byType
+ * @property {boolean} lowest the lowest values come first
+ * @property {Path[]} columns of a table without an aggregate
+ * @property {Filter[]} filters
+ */
+
+export const TWIN = '$twin';
+export const DEVICE = ['deviceId'];
+
+/** @type {Record<string, string>} */
+export const aggregates = {
+  avg: 'Average',
+  min: 'Minimum',
+  max: 'Maximum',
+  sum: 'Sum',
+  last: 'Last value',
+  count: 'Count',
+  none: 'Single rows',
+};
+/** @type {Record<string, string>} */
+export const tests = {
+  '=': 'is',
+  '<>': 'is not',
+  '>': 'is above',
+  '>=': 'is at least',
+  '<': 'is below',
+  '<=': 'is at most',
+  IN: 'is one of',
+};
+export const kinds = {
+  timeseries: 'Time series',
+  bar: 'Bar chart',
+  number: 'Number',
+  table: 'Table',
+  alarms: 'Alarms',
+};
+
+/** @param {Partial<Form>} [choices] @returns {Form} */
+export const newForm = (choices) => ({
+  source: 'messages',
+  topic: '',
+  aggregate: 'avg',
+  field: [],
+  by: [],
+  byType: 'text',
+  lowest: false,
+  columns: [],
+  filters: [],
+  ...choices,
+});
+
+/** Quotes a name for SQL. Every name gets brackets, because any name could be a keyword. @param {string} name */
+export const bracketed = (name) => `[${name.replaceAll(']', ']]')}]`;
+
+/** @param {Path} path */
+const isDevice = (path) => path.length === 1 && path[0] === DEVICE[0];
+
+/** What differs between SQL and device queries. */
+const sql = {
+  /** @param {Path} path */
+  field: (path) =>
+    path[0] === TWIN
+      ? [TWIN, ...path.slice(1).map(bracketed)].join('.')
+      : path.map(bracketed).join('.'),
+  alias: bracketed,
+  text: sqlQuoted,
+  list: (/** @type {string} */ items) => `(${items})`,
+  present: (/** @type {string} */ field) => `${field} IS NOT NULL`,
+  count: 'COUNT(*)',
+};
+/** @type {typeof sql} */
+const deviceQuery = {
+  field: (path) =>
+    write(path[0] === TWIN ? path.slice(1) : isDevice(path) ? path : ['latest', ...path]),
+  alias: (name) => `[[${name.replaceAll(']', ')')}]]`,
+  text: quoted,
+  list: (items) => `[${items}]`,
+  present: (field) => `IS_NUMBER(${field})`,
+  count: 'COUNT()',
+};
+
+/** Returns the condition of a filter, or '' while the filter has no value. @param {Filter} filter @param {typeof sql} dialect */
+function condition({ field, type, test, value }, dialect) {
+  if (/^@\w+$/.test(test)) return `${dialect.field(field)} = ${test}`;
+  if (value === '' || !Object.hasOwn(tests, test)) return '';
+  const plain = { number: /^-?\d+(\.\d+)?$/, boolean: /^(true|false)$/, text: null }[type];
+  const literal = (/** @type {string} */ text) =>
+    plain?.test(text.trim()) ? text.trim() : dialect.text(text);
+  const items = value.split(',').map((text) => literal(text.trim()));
+  return `${dialect.field(field)} ${test} ${test === 'IN' ? dialect.list(items.join(', ')) : literal(value)}`;
+}
+
+/** Returns the name of a field for people. @param {Path} path */
+export const fieldName = (path) => (path[0] === TWIN ? path[path.length - 1] : label(path));
+
+/** @param {Form} form */
+const rowsName = ({ source }) =>
+  ({ messages: 'messages', latest: 'devices', topic: 'rows' })[source];
+
+/**
+ * Returns the members of a panel that hold its query, or null while the form lacks a field.
+ * @param {Panel['kind']} kind
+ * @param {Form} form
+ * @returns {{ sql: string } | { devices: string } | null}
+ */
+export function queryOf(kind, form) {
+  const { source, aggregate } = form;
+  const latest = source === 'latest',
+    dialect = latest ? deviceQuery : sql;
+  const [names, columns, groups] = /** @type {string[][]} */ ([[], [], []]);
+  /** Adds a column under a name that no other column has. @param {string} expression @param {string} wanted */
+  function select(expression, wanted) {
+    let name = wanted;
+    for (let n = 2; names.includes(name.toLowerCase()); n++) name = `${wanted} ${n}`;
+    names.push(name.toLowerCase());
+    const alias = dialect.alias(name);
+    columns.push(
+      expression === alias || expression === name ? expression : `${expression} AS ${alias}`,
+    );
+    return alias;
+  }
+  const conditions = form.filters.map((f) => condition(f, dialect)).filter(Boolean);
+  let top = '',
+    order = '';
+
+  if (aggregate === 'none') {
+    if (!latest) select('EventEnqueuedUtcTime', 'time');
+    for (const path of form.columns) select(dialect.field(path), fieldName(path));
+    if (!columns.length) return null;
+    [top, order] = latest ? ['TOP 500 ', 'deviceId'] : ['TOP 100 ', 'EventEnqueuedUtcTime DESC'];
+  } else {
+    if (aggregate !== 'count' && !form.field.length) return null;
+    if (kind === 'timeseries') select('System.Timestamp()', 'time');
+    if (kind !== 'number' && form.by.length) {
+      const by = dialect.field(form.by);
+      groups.push(by);
+      // A numeric column would be drawn as a value, and not as the name of a group.
+      select(
+        form.byType === 'text' || latest ? by : `CAST(${by} AS nvarchar(max))`,
+        fieldName(form.by),
+      );
+    }
+    let value;
+    if (aggregate === 'count') value = select(dialect.count, rowsName(form));
+    else {
+      const field = dialect.field(form.field);
+      value = select(
+        `${aggregate === 'last' ? 'LASTVALUE' : aggregate.toUpperCase()}(${field})`,
+        fieldName(form.field),
+      );
+      conditions.push(dialect.present(field));
+    }
+    if (kind === 'timeseries') groups.push('TumblingWindow(second, @bucket)');
+    else if (groups.length) {
+      top = kind === 'bar' ? 'TOP 20 ' : 'TOP 500 ';
+      order = `${latest ? value : columns.length} ${form.lowest ? 'ASC' : 'DESC'}`;
+    }
+  }
+
+  const text = [
+    `SELECT ${top}${columns.join(', ')}`,
+    `FROM ${source === 'topic' ? bracketed(form.topic) : 'devices'}`,
+    conditions.length > 0 && `WHERE ${conditions.join(' AND ')}`,
+    groups.length > 0 && `GROUP BY ${groups.join(', ')}`,
+    order && `ORDER BY ${order}`,
+  ]
+    .filter(Boolean)
+    .join('\n');
+  return latest ? { devices: text } : { sql: text };
+}
+
+/** Returns a title that says what a form computes. @param {Panel['kind']} kind @param {Form} form */
+export function titleOf(kind, form) {
+  const { aggregate, field, by, source } = form;
+  if (kind === 'alarms') return 'Active alarms';
+  if (aggregate === 'none')
+    return source === 'latest' ? 'Latest values' : `Newest ${rowsName(form)}`;
+  const value =
+    aggregate === 'count'
+      ? `Number of ${rowsName(form)}`
+      : `${{ last: 'Last', sum: 'Total' }[aggregate] ?? aggregates[aggregate]} ${fieldName(field)}`;
+  if (kind === 'number' || !by.length) return value;
+  return `${value} by ${isDevice(by) ? 'device' : fieldName(by)}`;
+}
+
+/** Returns the form of a panel, or null if its query was written or changed by hand. @param {Panel} panel */
+export function formOf(panel) {
+  if (!panel.builder) return null;
+  try {
+    const form = newForm(structuredClone(panel.builder));
+    const [text] = Object.values(queryOf(panel.kind, form) ?? {});
+    return text === (panel.sql ?? panel.devices)?.trim() ? form : null;
+  } catch {
+    return null; // the choices come from a file, and may have any shape
+  }
+}
+
+/** Returns a copy of a panel with a form and its query. @param {Panel} panel @param {Form} form @returns {Panel} */
+export const withForm = ({ sql, devices, ...panel }, form) => ({
+  ...panel,
+  ...queryOf(panel.kind, form),
+  builder: form,
+});

@@ -1,0 +1,87 @@
+// The chart of a time series panel. A press on a name in the legend shows only that line.
+
+import { count } from '../base/format.js';
+import { h } from '../base/nodes.js';
+import { levels, numberFormat, withUnit } from './dashboard-values.js';
+import { resultChart } from './result-chart.js';
+import { MOST_LINES } from './result-choice.js';
+import { groupName } from './result-groups.js';
+
+/** @typedef {import('../api').DashboardPanel} Panel */
+/** @typedef {import('../api').DashboardResult} Result */
+/** @typedef {{ from: number, to: number }} Span */
+
+/** When the colours run out, the lines differ by their dashes. */
+const DASHES = [undefined, '6 4', '1 4'];
+
+/** @param {AbortSignal} signal @param {(from: number, to: number) => void} zoom */
+export function seriesChart(signal, zoom) {
+  const chart = resultChart({ signal, zoom });
+  /** The name of the only line that is shown. @type {string | null} */
+  let only = null;
+
+  /** @param {Panel} panel @param {Result} result @param {Span} axis */
+  function show(panel, result, axis) {
+    const { times = [], series = [], bucketMs = 0 } = result;
+    /** @param {number} time @param {number} value */
+    const point = (time, value) => {
+      // The newest window is still open, so it ends after the range.
+      const t = Math.min(Math.max(time, axis.from), axis.to);
+      return { first: t, last: t, count: 0, sum: value, min: value, max: value };
+    };
+    const lines = series.map(({ name, values }, i) => ({
+      name: groupName(name),
+      colour: `var(--series-${(i % MOST_LINES) + 1})`,
+      dashes: DASHES[Math.floor(i / MOST_LINES)],
+      points: values.flatMap((v, n) => (v === null ? [] : point(times[n], v))),
+    }));
+    if (!lines.some((line) => line.name === only)) only = null;
+    const format = numberFormat(
+      panel,
+      lines.flatMap((l) => l.points.slice(-3).map((p) => p.sum)),
+    );
+
+    /** @param {(typeof lines)[0]} line */
+    function legendItem({ name, colour, dashes }) {
+      const click = () => {
+        only = only === name ? null : name;
+        show(panel, result, axis);
+      };
+      const style = {
+        '--colour': colour,
+        '--stroke': ['solid', 'dashed', 'dotted'][DASHES.indexOf(dashes)],
+      };
+      return h(
+        'li',
+        { key: name, style },
+        h(
+          'button',
+          { type: 'button', title: `Show only ${name}`, 'aria-pressed': only === name, click },
+          name,
+        ),
+      );
+    }
+
+    chart.show({
+      ...axis,
+      label: panel.title ?? 'Time series',
+      step: bucketMs,
+      valueOf: (p) => p.sum,
+      zero: false,
+      band: '',
+      min: panel.min,
+      max: panel.max,
+      lines: lines.filter((line) => only === null || line.name === only),
+      all: times.map((t) => point(t, 0)),
+      format: (v) => withUnit(panel, format(v)),
+      legend: () => (lines.length > 1 ? lines.map(legendItem) : []),
+      limits: panel.thresholds?.map(({ value, color }) => ({
+        value,
+        colour: levels[color].colour,
+        text: `${levels[color].word} from ${withUnit(panel, count(value, 6))}`,
+      })),
+    });
+  }
+
+  return { node: chart.node, show };
+}

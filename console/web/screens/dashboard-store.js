@@ -1,0 +1,63 @@
+// Creates and changes stored dashboards.
+//
+// The console saves each edit at once. An edit is a function that changes a dashboard, so after a
+// conflict it is simply applied again to the newer version, and nobody's work is lost.
+
+import { Failure, call, get, path } from '../base/api.js';
+
+/** @typedef {import('../api').Dashboard} Dashboard */
+/** @typedef {import('../api').DashboardPanel} Panel */
+/** @typedef {(dashboard: Dashboard) => void} Edit changes its argument, or throws to refuse */
+
+/** @param {unknown} e */
+const isConflict = (e) => e instanceof Failure && e.status === 412;
+
+/**
+ * Applies an edit to the newest version of a dashboard, and returns the stored result. The request
+ * has no signal, so leaving the screen does not cancel it.
+ * @param {string} name
+ * @param {Edit} edit
+ * @returns {Promise<Dashboard>}
+ */
+export async function changeDashboard(name, edit) {
+  for (let tries = 1; ; tries++) {
+    const { etag, updated, ...body } = await get(path`dashboards/${name}`);
+    edit(body);
+    try {
+      const headers = { 'if-match': `"${etag}"` };
+      return await call('PUT', path`dashboards/${name}`, { body, headers });
+    } catch (e) {
+      if (!isConflict(e) || tries === 5) throw e;
+    }
+  }
+}
+
+/** Turns a title into lower-case letters and digits, with a separator between words. @param {string} title @param {string} separator */
+export const slug = (title, separator) =>
+  (
+    title
+      .normalize('NFKD')
+      .replace(/\p{M}/gu, '')
+      .toLowerCase()
+      .slice(0, 48)
+      .match(/[a-z0-9]+/g) ?? []
+  ).join(separator);
+
+/**
+ * Creates a dashboard under a free name that follows from its title, and returns that name.
+ * @param {string} title
+ * @param {Panel[]} panels
+ */
+export async function createDashboard(title, panels) {
+  const stem = slug(title, '-') || 'dashboard';
+  for (let n = 1; ; n++) {
+    const name = n === 1 ? stem : `${stem}-${n}`;
+    try {
+      const headers = { 'if-none-match': '*' };
+      await call('PUT', path`dashboards/${name}`, { body: { title, panels }, headers });
+      return name;
+    } catch (e) {
+      if (!isConflict(e) || n === 100) throw e;
+    }
+  }
+}

@@ -1,0 +1,78 @@
+// How a dashboard writes its ranges and numbers, and what its thresholds say about them.
+
+import { count } from '../base/format.js';
+import { h } from '../base/nodes.js';
+import { formatFor } from './result-numbers.js';
+
+/** @typedef {import('../api').DashboardPanel} Panel */
+/** @typedef {import('../api').DashboardThreshold} Threshold */
+
+/** The preset time ranges. @type {Record<string, string>} */
+export const ranges = {
+  '5m': '5 min',
+  '15m': '15 min',
+  '1h': '1 h',
+  '6h': '6 h',
+  '24h': '24 h',
+  '7d': '7 d',
+  '30d': '30 d',
+};
+
+/** Each colour of a threshold also has a word and a shape, so that nothing relies on colour alone. */
+export const levels = {
+  green: { word: 'Good', shape: '●', colour: 'var(--green)' },
+  yellow: { word: 'Warning', shape: '▲', colour: 'var(--amber)' },
+  orange: { word: 'Serious', shape: '◆', colour: 'var(--orange)' },
+  red: { word: 'Critical', shape: '■', colour: 'var(--red)' },
+  blue: { word: 'Notable', shape: '★', colour: 'var(--series-1)' },
+  gray: { word: 'Neutral', shape: '○', colour: 'var(--ink-2)' },
+};
+
+/** Returns a function that writes numbers with the panel's decimals. @param {Panel} panel @param {number[]} numbers @returns {(n: number) => string} */
+export function numberFormat({ decimals }, numbers) {
+  if (decimals === undefined) return formatFor(numbers);
+  const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
+  const format = new Intl.NumberFormat('en-US', digits);
+  return (n) => (Math.abs(n) < 1e16 ? format.format(n) : n.toExponential(2)).replace(/^-/, '−');
+}
+
+/** @param {Panel} panel @param {string} text */
+export const withUnit = ({ unit }, text) => (unit ? `${text} ${unit}` : text);
+
+/** Returns the level that a value has reached, if any. @param {Panel} panel @param {number} value */
+export function levelOf({ thresholds = [] }, value) {
+  const reached = thresholds.findLast((t) => value >= t.value);
+  return reached && levels[reached.color];
+}
+
+/** Says between which thresholds a value lies. @param {Panel} panel @param {number} value */
+function band(panel, value) {
+  const all = (panel.thresholds ?? []).map((t) => t.value);
+  const [low, high] = [all.findLast((t) => value >= t), all.find((t) => value < t)];
+  if (low === undefined) return `Below ${withUnit(panel, count(high, 6))}`;
+  if (high === undefined) return `${withUnit(panel, count(low, 6))} or more`;
+  return `${count(low, 6)} to ${withUnit(panel, count(high, 6))}`;
+}
+
+/** Draws one value in large digits. @param {Panel} panel @param {number | string} value */
+export function singleValue(panel, value) {
+  const isNumber = typeof value === 'number';
+  const text = isNumber ? numberFormat(panel, [value])(value) : value;
+  const level = isNumber ? levelOf(panel, value) : undefined;
+  // The digits shrink to fit the panel's width.
+  const length = text.length + (panel.unit ? 1 + panel.unit.length / 2 : 0);
+  return h(
+    'div',
+    { class: 'single', style: { '--length': length, '--colour': level?.colour ?? 'var(--ink)' } },
+    h('p', { class: 'value' }, text, panel.unit && h('small', {}, ` ${panel.unit}`)),
+    isNumber &&
+      Boolean(panel.thresholds?.length) &&
+      h(
+        'p',
+        { class: 'level' },
+        level &&
+          h('b', {}, h('span', { 'aria-hidden': 'true' }, `${level.shape} `), `${level.word} `),
+        h('span', {}, band(panel, value)),
+      ),
+  );
+}

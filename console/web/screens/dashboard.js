@@ -1,0 +1,241 @@
+// One dashboard: a grid of panels with one time range and its variables.
+//
+// dashboard-choice.js and dashboard-wall.js list the parameters of the address. With `do=edit`, the
+// panels have controls. Everything that edits is in builder.js, which viewers never load.
+
+import { amend, href } from '../base/address.js';
+import { Failure, get, now, path } from '../base/api.js';
+import { sentence } from '../base/editor.js';
+import { counted, ms, when } from '../base/format.js';
+import { keys } from '../base/keys.js';
+import { h } from '../base/nodes.js';
+import { badge, command, copy, empty, operand, problem, waiting } from '../base/parts.js';
+import { may } from '../base/rights.js';
+import { view } from '../base/state.js';
+import { chosenRange, dataRequest, rangeButtons, timeAxis } from './dashboard-choice.js';
+import { valueOf, variableControl } from './dashboard-choice.js';
+import { dataFeed } from './dashboard-data.js';
+import { panelView } from './dashboard-panel.js';
+import { panelPreview } from './dashboard-preview.js';
+import { wallMode } from './dashboard-wall.js';
+import { fixed } from './result-choice.js';
+import { rangeForm } from './result-controls.js';
+
+/** @typedef {import('../api').Dashboard} Dashboard */
+/** @typedef {import('../api').DashboardPanel} Panel */
+/**
+ * @typedef {object} Context what the builder needs of the page
+ * @property {string} name
+ * @property {URLSearchParams} query
+ * @property {AbortSignal} signal
+ * @property {Dashboard} dashboard the newest version that the page knows
+ * @property {(dashboard: Dashboard) => void} take shows another version
+ * @property {() => void} redraw
+ * @property {(signal: AbortSignal, arrived: Parameters<typeof panelPreview>[2]) => ReturnType<typeof panelPreview>} preview
+ */
+
+/**
+ * @param {HTMLElement} page
+ * @param {import('../base/address.js').Place} place
+ * @param {AbortSignal} signal
+ */
+export async function open(page, { id: name, query }, signal) {
+  const back = () => h('a', { href: href('dashboards') }, 'Dashboards');
+  const title = h('div', { class: 'title' }, h('h1', {}, name), back());
+  page.append(title, waiting('Loading the dashboard'));
+  const read = () => get(path`dashboards/${name}`, { signal });
+  const [dashboard, builderModule] = await Promise.all([
+    read().catch((e) => (e instanceof Failure && e.status === 404 ? null : Promise.reject(e))),
+    may('put_dashboard') ? import('./builder.js') : null,
+  ]);
+  if (signal.aborted) return;
+  if (!dashboard) {
+    const text = `There is no dashboard named “${name}”, or you may read none of its panels.`;
+    page.replaceChildren(title, h('section', { class: 'sheet' }, empty(text)));
+    return;
+  }
+  page.replaceChildren();
+
+  /** @type {Context} */
+  const ctx = {
+    name,
+    query,
+    signal,
+    dashboard,
+    take,
+    redraw: () => redraw(),
+    preview: (until, arrived) => panelPreview(ctx, until, arrived),
+  };
+  /** @type {Map<string | undefined, ReturnType<typeof panelView>>} */
+  const views = new Map();
+  const feed = dataFeed(signal, arrived);
+  const wall = wallMode(page, query, signal, ctx.redraw);
+  const builder = builderModule?.builder(ctx);
+  /** The controls that edit. A wall display has none. */
+  const tools = () => (wall.isOn() ? undefined : builder);
+
+  const redraw = view(page, signal, () => {
+    const { title, description, panels, hiddenPanels } = ctx.dashboard;
+    const range = chosenRange(query, ctx.dashboard);
+    return [
+      h(
+        'div',
+        { class: 'title' },
+        h('h1', {}, title),
+        h('span', {}, wall.isOn() ? summary() : description),
+        status(),
+        h(
+          'span',
+          { class: 'end' },
+          !wall.isOn() && h('button', { type: 'button', click: copyLink }, 'Copy link'),
+          h(
+            'button',
+            { type: 'button', click: () => wall.set(!wall.isOn()) },
+            wall.isOn() ? 'Exit full screen' : 'Full screen',
+          ),
+          tools()?.buttons(),
+        ),
+      ),
+      !wall.isOn() && [controls(), !range.last && rangeForm(range, change)],
+      trouble(),
+      tools()?.notices(),
+      panels.length
+        ? h(
+            'div',
+            {
+              class: feed.error ? 'tiles stale' : 'tiles',
+              'aria-busy': feed.outdated && !feed.error,
+            },
+            tiles(),
+          )
+        : h(
+            'section',
+            { class: 'sheet invitation' },
+            h('h2', {}, 'This dashboard has no panels yet'),
+            tools()?.invitation(),
+          ),
+      hiddenPanels
+        ? h(
+            'p',
+            { class: 'left-out' },
+            `This page leaves out ${counted(hiddenPanels, 'panel')} whose data you may not read.`,
+          )
+        : null,
+      !wall.isOn() && command('dashboard', 'export', operand(name)),
+    ];
+  });
+
+  function status() {
+    if (feed.error) return feed.data && badge('warn', 'Not up to date');
+    return chosenRange(query, ctx.dashboard).last && badge('good', 'Live');
+  }
+
+  /** Says in words what the controls would show. */
+  function summary() {
+    const { last, from, to } = chosenRange(query, ctx.dashboard);
+    const values = (ctx.dashboard.variables ?? []).map(
+      (v) => `${v.label || v.name}: ${valueOf(v.name, query, feed.data) || 'All'}`,
+    );
+    return [last ? `Last ${last}` : `${when(from)} to ${when(to)}`, ...values].join(' · ');
+  }
+
+  function controls() {
+    const shown = { from: ms(feed.data?.from) || now() - 3600_000, to: ms(feed.data?.to) || now() };
+    return h(
+      'div',
+      { class: 'controls choice' },
+      ctx.dashboard.variables?.map((v) =>
+        h(
+          'div',
+          { key: v.name, class: 'variable' },
+          variableControl(v, query, feed.data, change),
+          tools()?.variableButton(v),
+        ),
+      ),
+      tools()?.addVariableButton(),
+      rangeButtons(query, ctx.dashboard, shown, change),
+    );
+  }
+
+  function trouble() {
+    const { error, data, at } = feed;
+    if (!error) return null;
+    if (!data) return problem(error);
+    return h(
+      'p',
+      { class: 'notice', role: 'alert' },
+      `${sentence(/** @type {Error} */ (error).message)} The panels show the data of ${when(at)}. The page keeps trying.`,
+    );
+  }
+
+  function tiles() {
+    const axis = timeAxis(query, feed.data);
+    if (feed.error && !feed.data) return null;
+    return ctx.dashboard.panels.map((panel) => {
+      const { id, kind, title, width = 6, height = 2 } = panel;
+      const one = views.get(id) ?? panelView(signal, (from, to) => change(fixed(from, to), true));
+      views.set(id, one);
+      return h(
+        'section',
+        {
+          key: id,
+          class: `sheet tile ${kind}-tile${kind === 'number' && width <= 4 ? ' half' : ''}`,
+          'aria-label': title || id,
+          style: { '--width': width, '--height': height },
+          ...tools()?.tileAttributes(panel),
+        },
+        one.draw(panel, feed.data?.panels.find((p) => p.id === id)?.result, axis),
+        tools()?.tileControls(panel),
+      );
+    });
+  }
+
+  /** @param {import('../base/address.js').Query} parameters @param {boolean} [step] Back undoes the change */
+  function change(parameters, step = false) {
+    amend(parameters, { step });
+    follow();
+  }
+
+  function follow() {
+    feed.follow(path`dashboards/${name}/data`, dataRequest(query, ctx.dashboard));
+    redraw();
+  }
+
+  /** @param {Dashboard} next */
+  function take(next) {
+    ctx.dashboard = next;
+    document.title = `${next.title} · Dashboards · gemello`;
+    for (const [id, one] of views) {
+      if (next.panels.some((p) => p.id === id)) continue;
+      one.close();
+      views.delete(id);
+    }
+    follow();
+  }
+
+  let rereading = false;
+  async function arrived() {
+    redraw();
+    const known = ctx.dashboard;
+    // The node also refuses a request that names a variable which somebody has just removed.
+    const refused = feed.error instanceof Failure && feed.error.status === 400;
+    if (rereading || (feed.error ? !refused : feed.data?.etag === known.etag)) return;
+    rereading = true;
+    const next = await read().catch(() => known); // the next answer leads here again
+    rereading = false;
+    if (ctx.dashboard === known && next.etag !== known.etag) take(next);
+  }
+
+  function copyLink() {
+    const shared = new URLSearchParams(query);
+    shared.delete('do');
+    const link = new URL(href('dashboards', name, shared), location.href);
+    copy(link.href, 'Link copied. Each user sees the panels that they may read.');
+  }
+
+  keys(signal, {
+    f: ['Show the dashboard in full screen', () => wall.set(!wall.isOn())],
+  });
+  document.addEventListener('keydown', (e) => e.key === 'Escape' && wall.set(false), { signal });
+  take(dashboard);
+}
