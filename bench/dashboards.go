@@ -1,0 +1,130 @@
+package bench
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/pause"
+)
+
+// DashboardsOptions describe a run of [Dashboards].
+type DashboardsOptions struct {
+	Binary, Dir, Host string // see StartNode
+	ServeArgs         []string
+	// Fleet creates the dashboard, and then sends messages to the node until ctx ends.
+	Fleet     func(ctx context.Context, node *datadir.RunInfo) error
+	Dashboard string
+	Copies    int
+	// Fill is how long the fleet sends before the first round. Duration is that of one measurement.
+	Fill, Duration time.Duration
+	Rounds         int
+}
+
+// Dashboards measures the CPU time of a node with no, one and many open copies of a dashboard, in turns.
+// Each copy makes the requests of the console's page.
+func Dashboards(ctx context.Context, o DashboardsOptions, out io.Writer) error {
+	if o.Copies < 2 || o.Rounds < 1 || o.Duration < time.Second {
+		return errors.New("the benchmark needs at least two copies, one round and a duration of one second")
+	}
+	node, _, end, err := freshNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
+	if err != nil {
+		return err
+	}
+	defer end()
+	ctx, stop := context.WithCancelCause(ctx)
+	var fleet errgroup.Group
+	fleet.Go(func() error { stop(o.Fleet(ctx, node.info)); return nil })
+	defer func() { stop(nil); _ = fleet.Wait() }()
+	pause.For(ctx, o.Fill)
+	for range o.Rounds {
+		var idle float64
+		for _, copies := range []int{0, 1, o.Copies} {
+			cpu, requests, err := o.measure(ctx, node, copies)
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			if copies == 0 {
+				idle = cpu
+			}
+			if err == nil {
+				_, err = fmt.Fprintf(out, "BenchmarkDashboards/copies=%d 1 %.1f cpu-ms/s %.1f above-idle-cpu-ms/s %.1f requests/s\n", copies, cpu, cpu-idle, requests)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// dashboardOpening is how long the pages are open before a measurement begins.
+const dashboardOpening = 3 * time.Second
+
+// measure returns the node's CPU milliseconds and the requests per second, while some copies are open.
+func (o *DashboardsOptions) measure(ctx context.Context, node *nodeProcess, copies int) (cpu, requests float64, err error) {
+	ctx, closeAll := context.WithCancel(ctx)
+	defer closeAll()
+	pages, ctx := errgroup.WithContext(ctx)
+	var count atomic.Int64
+	for range copies {
+		pages.Go(func() error {
+			if err := viewDashboard(ctx, node, o.Dashboard, &count); ctx.Err() == nil {
+				return err
+			}
+			return nil
+		})
+	}
+	pause.For(ctx, dashboardOpening)
+	usage := &Node{process: node}
+	before, began := usage.Usage().CPU, time.Now()
+	count.Store(0)
+	pause.For(ctx, o.Duration)
+	seconds := time.Since(began).Seconds()
+	cpu, requests = (usage.Usage().CPU-before).Seconds()*1000/seconds, float64(count.Load())/seconds
+	closeAll()
+	return cpu, requests, pages.Wait()
+}
+
+// viewDashboard keeps a dashboard current until ctx ends or a panel fails.
+func viewDashboard(ctx context.Context, node *nodeProcess, name string, requests *atomic.Int64) error {
+	var known []string
+	for {
+		var data struct {
+			RefreshMs         int64
+			Variables, Panels []struct {
+				ID, Version string
+				Result      struct{ Error *struct{ Message string } }
+			}
+		}
+		body, err := json.Marshal(map[string]any{"known": known})
+		if err == nil {
+			err = node.call(ctx, http.MethodPost, "/dashboards/"+name+"/data", body, &data)
+		}
+		if err == nil {
+			err = node.call(ctx, http.MethodGet, "/alarms?limit=10", nil, nil)
+		}
+		if err != nil {
+			return err
+		}
+		requests.Add(2)
+		known = known[:0]
+		for _, p := range append(data.Variables, data.Panels...) {
+			if p.Result.Error != nil {
+				return fmt.Errorf("the panel %q has failed: %s", p.ID, p.Result.Error.Message)
+			}
+			known = append(known, p.Version)
+		}
+		if !pause.For(ctx, time.Duration(data.RefreshMs)*time.Millisecond) {
+			return nil
+		}
+	}
+}

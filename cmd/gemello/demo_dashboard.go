@@ -1,0 +1,29 @@
+package main
+
+import (
+	"context"
+	_ "embed"
+	"net/http"
+
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/features/dashboards/dashfile"
+)
+
+const demoDashboard = "fleet"
+
+//go:embed demo_dashboard.yaml
+var demoDashboardFile string
+
+// installDemoDashboard creates the demo's dashboard. A dashboard with the same name is left alone, so a
+// demo with --data keeps the user's changes.
+func installDemoDashboard(ctx context.Context, c *adminClient) error {
+	d, err := dashfile.Parse(demoDashboard+".yaml", []byte(demoDashboardFile))
+	if err != nil {
+		return err
+	}
+	err = c.Call(ctx, http.MethodPut, "/dashboards/"+d.Name, nil, createOnly(), d, nil)
+	if client.StatusOf(err) == http.StatusPreconditionFailed {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,71 @@
+title: Fleet
+description: Temperature and humidity at the demo's five sites.
+range: 5m
+variables:
+  - name: site
+    label: Site
+    devices: SELECT tags.site FROM devices GROUP BY tags.site
+panels:
+  - title: Devices online
+    kind: number
+    devices: |
+      SELECT COUNT() AS online FROM devices
+      WHERE connectionState = 'Connected' AND tags.site = @site
+  - title: Messages in the last minute
+    kind: number
+    range: 1m
+    sql: |
+      SELECT COUNT(*) AS messages FROM devices WHERE site = @site
+  - title: Average temperature
+    kind: number
+    range: 10s
+    sql: |
+      SELECT AVG(temperature) AS temperature FROM devices WHERE site = @site
+    unit: °C
+    decimals: 1
+    thresholds:
+      - {value: 0, color: green}
+      - {value: 26, color: orange, label: warm}
+      - {value: 30, color: red, label: hot}
+  - title: Highest humidity
+    kind: number
+    range: 10s
+    sql: |
+      SELECT MAX(humidity) AS humidity FROM devices WHERE site = @site
+    unit: '%'
+    decimals: 0
+    thresholds:
+      - {value: 0, color: green}
+      - {value: 85, color: red, label: damp}
+  - title: Temperature by site
+    kind: timeseries
+    width: 8
+    sql: |
+      SELECT System.Timestamp() AS time, site, AVG(temperature) AS temperature
+      FROM devices
+      WHERE site = @site
+      GROUP BY site, TumblingWindow(second, @bucket)
+    unit: °C
+    decimals: 1
+  - title: Alarms
+    kind: alarms
+    width: 4
+  - title: Humidity by site
+    kind: bar
+    range: 1m
+    sql: |
+      SELECT site, AVG(humidity) AS humidity
+      FROM devices
+      WHERE site = @site
+      GROUP BY site
+      ORDER BY humidity DESC
+    unit: '%'
+    decimals: 0
+  - title: Warmest devices
+    kind: table
+    devices: |
+      SELECT TOP 5 deviceId, tags.site, latest.temperature, latest.humidity
+      FROM devices
+      WHERE tags.site = @site
+      ORDER BY latest.temperature DESC
+    decimals: 1

@@ -1,0 +1,45 @@
+package dashboards
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/dashboards/catalog"
+	"github.com/gemello/gemello/features/dashboards/dashfile"
+	"github.com/gemello/gemello/features/dashboards/definition"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/config"
+)
+
+// configure applies the dashboard files that the configuration names. Other dashboards stay.
+func configure(ctx context.Context, p *hub.Parts, dashboards *catalog.Catalog) error {
+	if len(p.Config.Dashboards) == 0 {
+		return nil
+	}
+	var all []*definition.Dashboard
+	for _, path := range p.Config.Dashboards {
+		d, err := dashfile.Read(path)
+		if err != nil {
+			return config.Usagef("dashboards: %w", err)
+		}
+		if slices.ContainsFunc(all, func(other *definition.Dashboard) bool { return other.Name == d.Name }) {
+			return config.Usagef("dashboards: %s: an earlier file also has the dashboard %s; rename one of them", path, d.Name)
+		}
+		all = append(all, d)
+	}
+	by := device.Audit{Actor: "node", Credential: "configuration", Address: "local", RequestID: "start"}
+	return p.ApplySection("dashboards", all, func(whole bool) error {
+		for _, d := range all {
+			switch _, _, err := dashboards.Put(ctx, d, catalog.Condition{Absent: !whole}, by); {
+			case errors.Is(err, rest.ErrConflict):
+				return config.Usagef("dashboards: cannot apply the dashboard %s: %w", d.Name, err)
+			case err != nil && !errors.Is(err, device.ErrPrecondition):
+				return err
+			}
+		}
+		return nil
+	})
+}

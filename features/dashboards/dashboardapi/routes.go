@@ -1,0 +1,154 @@
+package dashboardapi
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/dashboards/catalog"
+	"github.com/gemello/gemello/features/dashboards/definition"
+	"github.com/gemello/gemello/features/dashboards/panels"
+	"github.com/gemello/gemello/features/dashboards/results"
+	"github.com/gemello/gemello/users"
+)
+
+// maxBody has room for the largest dashboard with indentation and escapes.
+const maxBody = 4 * definition.MaxBytes
+
+// Options configure the routes. All fields but Wait are required.
+type Options struct {
+	Catalog *catalog.Catalog
+	Results *results.Cache
+	Sources panels.Sources
+	Hub     string
+	// AlarmTopic returns the name of the topic whose readers may see a list of alarms.
+	AlarmTopic func() string
+	// Now is the clock of Results.
+	Now func() time.Time
+	// Wait is how long a request for data waits for running queries; 0 is one second.
+	Wait time.Duration
+}
+
+type handler struct {
+	Options
+	// compiling has a token while a request compiles queries, which can take much memory.
+	compiling chan struct{}
+}
+
+// Routes returns the routes of dashboards.
+func Routes(o Options) []rest.Route {
+	if o.Wait == 0 {
+		o.Wait = time.Second
+	}
+	h := &handler{o, make(chan struct{}, 1)}
+	// The handlers check the rights for each panel.
+	return []rest.Route{
+		{Method: "GET", Path: "dashboards", Name: "list_dashboards", Right: users.ReadTopics, Handle: h.list},
+		{Method: "GET", Path: "dashboards/{name}", Name: "get_dashboard", Right: users.ReadTopics, Handle: h.get},
+		{Method: "PUT", Path: "dashboards/{name}", Name: "put_dashboard", Right: users.Operate, Handle: h.put},
+		{Method: "DELETE", Path: "dashboards/{name}", Name: "delete_dashboard", Right: users.Operate, Handle: h.delete},
+		{Method: "POST", Path: "dashboards/{name}/data", Name: "dashboard_data", Right: users.ReadTopics, Handle: h.data},
+		{Method: "POST", Path: "dashboard-preview", Name: "preview_dashboard", Right: users.ReadTopics, Handle: h.preview},
+	}
+}
+
+func nameOf(c *rest.Call) string { return c.Path[3] }
+
+// Summary is a dashboard in the list.
+type Summary struct {
+	Name        string    `json:"name"`
+	Title       string    `json:"title"`
+	Description string    `json:"description,omitempty"`
+	Panels      int       `json:"panels"`
+	Updated     time.Time `json:"updated"`
+}
+
+// Response is a dashboard as one user sees it.
+type Response struct {
+	definition.Dashboard
+	ETag         string    `json:"etag"`
+	Updated      time.Time `json:"updated"`
+	HiddenPanels int       `json:"hiddenPanels,omitempty"`
+}
+
+func (h *handler) list(ctx context.Context, c *rest.Call) error {
+	entries, err := h.Catalog.List(ctx)
+	if err != nil {
+		return err
+	}
+	list := []Summary{}
+	for _, e := range entries {
+		if d, ok := h.visible(c.User, e); ok {
+			list = append(list, Summary{d.Name, d.Title, d.Description, len(d.Panels), e.Updated})
+		}
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(map[string]any{"dashboards": list}))
+}
+
+func (h *handler) get(ctx context.Context, c *rest.Call) error {
+	e, err := h.Catalog.Get(ctx, nameOf(c))
+	if err != nil {
+		return err
+	}
+	d, ok := h.visible(c.User, e)
+	switch {
+	case !ok:
+		return catalog.NotFound(e.Name)
+	case e.Err != nil:
+		return e.Err
+	}
+	return reply(c, http.StatusOK, Response{*d, e.ETag, e.Updated, len(e.Panels) - len(d.Panels)})
+}
+
+func reply(c *rest.Call, status int, r Response) error {
+	rest.SetETag(c.W.Header(), r.ETag)
+	return c.Reply(status, rest.Marshal(r))
+}
+
+func (h *handler) put(ctx context.Context, c *rest.Call) error {
+	var d definition.Dashboard
+	if err := c.Decode(maxBody, &d); err != nil {
+		return err
+	}
+	if d.Name != "" && d.Name != nameOf(c) {
+		return fmt.Errorf("%w: the body names the dashboard %.70q, but the path names %.70q; use the same name in both", device.ErrArgument, d.Name, nameOf(c))
+	}
+	d.Name = nameOf(c)
+	if err := h.compile(ctx, d.Normalize); err != nil {
+		return err
+	}
+	stored, created, err := h.Catalog.Put(ctx, &d, conditionOf(c), c.Audit)
+	if err != nil {
+		return err
+	}
+	status := http.StatusOK
+	if created {
+		status = http.StatusCreated
+	}
+	return reply(c, status, Response{Dashboard: stored.Dashboard, ETag: stored.ETag, Updated: stored.Updated})
+}
+
+func (h *handler) delete(ctx context.Context, c *rest.Call) error {
+	if err := h.Catalog.Delete(ctx, nameOf(c), conditionOf(c), c.Audit); err != nil {
+		return err
+	}
+	return c.Empty(http.StatusNoContent)
+}
+
+func conditionOf(c *rest.Call) catalog.Condition {
+	return catalog.Condition{ETag: rest.IfMatch(c.R.Header), Absent: c.R.Header.Get("If-None-Match") == "*"}
+}
+
+// compile calls a function that compiles queries, when no other request does so.
+func (h *handler) compile(ctx context.Context, compile func() error) error {
+	select {
+	case h.compiling <- struct{}{}:
+		defer func() { <-h.compiling }()
+		return compile()
+	case <-ctx.Done():
+		return fmt.Errorf("%w: too many dashboards are being checked at once; try again", device.ErrBusy)
+	}
+}

@@ -1,0 +1,141 @@
+package definition
+
+import (
+	"slices"
+	"strings"
+)
+
+// The limits of a dashboard.
+const (
+	MaxBytes     = 64 << 10 // of its JSON
+	MaxPanels    = 24
+	MaxVariables = 8
+	MaxChoices   = 1000 // of one variable
+	MaxValue     = 256  // bytes of a variable's value
+
+	maxName        = 64
+	maxTitle       = 200
+	maxDescription = 2000
+	maxThresholds  = 8
+	maxBuilder     = 4 << 10
+	maxWidth       = 12
+	maxHeight      = 4
+	maxDecimals    = 10
+)
+
+const defaultRange = "1h"
+
+// Dashboard is a page of panels with one time range.
+type Dashboard struct {
+	Name        string `json:"name" yaml:"name"`
+	Title       string `json:"title" yaml:"title,omitempty"`
+	Description string `json:"description,omitempty" yaml:"description,omitempty"`
+	// Range is how far the panels look back, unless the viewer chooses another range.
+	Range     string     `json:"range" yaml:"range,omitempty"`
+	Variables []Variable `json:"variables" yaml:"variables,omitempty"`
+	Panels    []Panel    `json:"panels" yaml:"panels"`
+}
+
+// Variable is a value that the viewer chooses, and that queries use as @name. Its choices come from at
+// most one of Values and Query. A value is a string, a float64 or a bool.
+type Variable struct {
+	Name  string `json:"name" yaml:"name"`
+	Label string `json:"label,omitempty" yaml:"label,omitempty"`
+	// Default is nil for All, or for the first choice if the variable is required.
+	Default any `json:"default,omitempty" yaml:"default,omitempty"`
+	// Required removes the choice All.
+	Required bool  `json:"required,omitempty" yaml:"required,omitempty"`
+	Values   []any `json:"values,omitempty" yaml:"values,omitempty,flow"`
+	Query    `yaml:",inline"`
+}
+
+// Kind is how a panel shows its data.
+type Kind string
+
+// The kinds of panel.
+const (
+	TimeSeries Kind = "timeseries"
+	Bar        Kind = "bar"
+	Number     Kind = "number"
+	Table      Kind = "table"
+	Alarms     Kind = "alarms"
+)
+
+// Panel is one chart, number, table or list of alarms.
+type Panel struct {
+	ID          string `json:"id" yaml:"id,omitempty"`
+	Title       string `json:"title,omitempty" yaml:"title,omitempty"`
+	Description string `json:"description,omitempty" yaml:"description,omitempty"`
+	Kind        Kind   `json:"kind" yaml:"kind"`
+	Width       int    `json:"width" yaml:"width,omitempty"`
+	Height      int    `json:"height" yaml:"height,omitempty"`
+
+	// Range, if it is set, makes the SQL query read only the end of the dashboard's range.
+	Range string `json:"range,omitempty" yaml:"range,omitempty"`
+	Query `yaml:",inline"`
+
+	Unit       string      `json:"unit,omitempty" yaml:"unit,omitempty"`
+	Decimals   *int        `json:"decimals,omitempty" yaml:"decimals,omitempty"`
+	Min        *float64    `json:"min,omitempty" yaml:"min,omitempty"`
+	Max        *float64    `json:"max,omitempty" yaml:"max,omitempty"`
+	Thresholds []Threshold `json:"thresholds,omitempty" yaml:"thresholds,omitempty"`
+
+	// The following fields filter a list of alarms. Device may be @name.
+	Rule     string `json:"rule,omitempty" yaml:"rule,omitempty"`
+	Severity string `json:"severity,omitempty" yaml:"severity,omitempty"`
+	Device   string `json:"device,omitempty" yaml:"device,omitempty"`
+
+	// Builder has the choices from which the console has written the query. The hub only stores them.
+	Builder map[string]any `json:"builder,omitempty" yaml:"builder,omitempty,flow"`
+}
+
+// Threshold gives a color to the values from Value up.
+type Threshold struct {
+	Value float64 `json:"value" yaml:"value"`
+	Color string  `json:"color" yaml:"color"`
+	Label string  `json:"label,omitempty" yaml:"label,omitempty"`
+}
+
+// Variable returns the variable with a name, or nil.
+func (d *Dashboard) Variable(name string) *Variable {
+	if i := slices.IndexFunc(d.Variables, func(v Variable) bool { return v.Name == name }); i >= 0 {
+		return &d.Variables[i]
+	}
+	return nil
+}
+
+// Brief returns a copy of a normalized dashboard without the values that Normalize would fill in.
+func (d *Dashboard) Brief() Dashboard {
+	brief := *d
+	brief.Panels = slices.Clone(d.Panels)
+	for i := range brief.Panels {
+		p := &brief.Panels[i]
+		if p.ID == p.defaultID() {
+			p.ID = ""
+		}
+		width, height := p.Kind.defaultSize()
+		if p.Width == width {
+			p.Width = 0
+		}
+		if p.Height == height {
+			p.Height = 0
+		}
+	}
+	return brief
+}
+
+func (k Kind) defaultSize() (width, height int) {
+	if k == Number {
+		return 3, 1
+	}
+	return 6, 2
+}
+
+// defaultID returns the words of the title joined by hyphens, or the kind if there are none.
+func (p *Panel) defaultID() string {
+	words := strings.FieldsFunc(strings.ToLower(p.Title), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
+	if id := strings.Join(words, "-"); id != "" {
+		return id[:min(len(id), maxName-len("-24"))] // leaves room for a number that makes it unique
+	}
+	return string(p.Kind)
+}

@@ -1,0 +1,91 @@
+package definition
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/gemello/gemello/actors/pastquery"
+	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// Query is where a panel gets its data, or a variable its choices. At most one field is set.
+type Query struct {
+	SQL     string `json:"sql,omitempty" yaml:"sql,omitempty"`
+	Devices string `json:"devices,omitempty" yaml:"devices,omitempty"`
+}
+
+// IsZero reports whether there is no query.
+func (q *Query) IsZero() bool { return *q == Query{} }
+
+// key returns the name of the field that has the query.
+func (q *Query) key() string {
+	if q.SQL != "" {
+		return "sql"
+	}
+	return "devices"
+}
+
+// normalize gives the text the form that it has after a trip through a YAML file on any system. Leading
+// lines stay, because errors count them.
+func (q *Query) normalize() *Error {
+	for _, text := range []*string{&q.SQL, &q.Devices} {
+		for strings.Contains(*text, "\r\n") {
+			*text = strings.ReplaceAll(*text, "\r\n", "\n")
+		}
+		*text = strings.TrimRightFunc(*text, unicode.IsSpace)
+	}
+	if q.SQL != "" && q.Devices != "" {
+		return invalid("devices", "there is also sql; remove one of the two queries")
+	}
+	return nil
+}
+
+// Lookup returns the value of a variable, or why a query cannot use the variable.
+type Lookup func(name string) (any, error)
+
+// Lookup implements the type [Lookup].
+func (v Values) Lookup(name string) (any, error) {
+	value, ok := v[name]
+	if !ok {
+		return nil, fmt.Errorf("the variable @%.64s has no value", name)
+	}
+	return value, nil
+}
+
+// CompileSQL compiles the field SQL.
+func (q *Query) CompileSQL(lookup Lookup) (*pastquery.Query, error) {
+	return pastquery.Compile(q.SQL, pastquery.CompileOptions{Variables: func(name string) (sql.Variable, error) {
+		value, err := lookup(name)
+		return sqlVariable(value), err
+	}})
+}
+
+// CompileDevices compiles the field Devices.
+func (q *Query) CompileDevices(lookup Lookup) (*query.Query, error) {
+	return query.ParseWith(q.Devices, func(name string) (query.Variable, error) {
+		if name == Bucket {
+			return query.Variable{}, fmt.Errorf("a device query has no time range, so it cannot use @%s", Bucket)
+		}
+		value, err := lookup(name)
+		return deviceVariable(value), err
+	})
+}
+
+// TimeColumn returns the column that places the rows of a time series: the first column whose type is a
+// time, or else the column named time.
+func TimeColumn(q *pastquery.Query) (string, error) {
+	for _, c := range q.Outputs[0].OutputColumns() {
+		if c.Kind == windows.Datetime {
+			return c.Name, nil
+		}
+	}
+	if slices.Contains(q.Columns, "time") {
+		return "time", nil
+	}
+	return "", errors.New("a time series needs a column with a time; select System.Timestamp() AS time, and group by TumblingWindow(second, @bucket)")
+}

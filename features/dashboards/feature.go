@@ -1,0 +1,42 @@
+package dashboards
+
+import (
+	"context"
+	"errors"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/features/dashboards/catalog"
+	"github.com/gemello/gemello/features/dashboards/dashboardapi"
+	"github.com/gemello/gemello/features/dashboards/panels"
+	"github.com/gemello/gemello/features/dashboards/results"
+	"github.com/gemello/gemello/hub"
+)
+
+// Feature returns the feature. It must be opened after the feature that sets [hub.Hooks.Past].
+func Feature() hub.Feature { return hub.Feature{Name: "dashboards", Open: open} }
+
+func open(p *hub.Parts) (*hub.Hooks, error) {
+	if p.Past == nil {
+		return nil, errors.New("no earlier feature runs SQL over the past")
+	}
+	cache, err := results.New(results.Options{
+		MaxBytes: int(min(max(p.Memory.Shares.Total/32, 16<<20), 64<<20)),
+		Now:      p.Clock.Now, Logger: p.Logger, Pools: p.Pools, Registerer: p.Registerer,
+	})
+	if err != nil {
+		return nil, err
+	}
+	settings := p.Actors.SharedSettings()
+	dashboards := catalog.New(settings, p.Clock.Now)
+	return &hub.Hooks{
+		AdminRoutes: func(*api.Admin) []rest.Route {
+			return dashboardapi.Routes(dashboardapi.Options{
+				Catalog: dashboards, Results: cache, Sources: panels.Sources{Past: p.Past, Fleet: p.Actors}, Hub: p.Config.Hub, Now: p.Clock.Now,
+				AlarmTopic: func() string { name, _ := settings.AlarmTopic(); return name },
+			})
+		},
+		Configure: func(ctx context.Context) error { return configure(ctx, p, dashboards) },
+		Close:     cache.Close,
+	}, nil
+}

@@ -1,0 +1,206 @@
+package panels
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors/pastquery"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/features/dashboards/definition"
+	"github.com/gemello/gemello/features/dashboards/results"
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/users"
+)
+
+// Choices is the kind of job that lists the choices of a variable. The state of its outcome is a []any
+// with those choices.
+const Choices definition.Kind = "choices"
+
+const (
+	// settledAfter is how long after its end a fixed range is taken to be complete.
+	settledAfter = time.Minute
+	// The least intervals between two runs, for a complete range and for the choices of a variable.
+	settledInterval = 5 * time.Minute
+	choicesInterval = 30 * time.Second
+)
+
+// Fleet runs device queries, from any node of a cluster.
+type Fleet interface {
+	Query(ctx context.Context, q *query.Query, from query.Cursor, limit int) (query.Page, error)
+}
+
+// Sources are where jobs get their data.
+type Sources struct {
+	Past    pastsql.Service
+	Fleet Fleet
+}
+
+// Job is a query with all that its result depends on. It implements results.Job.
+type Job struct {
+	Sources
+	// User is the viewer who has started the job. The caller has checked that this user may run the query.
+	User users.User
+	Kind definition.Kind
+	definition.Query
+	Values definition.Values
+	// From and To are the range as the viewer has written it, so a relative range moves with each run. If
+	// From is empty, the range has the length Span.
+	From, To, Span string
+	// Last, if it is not empty, is a duration that limits the query to the end of the range.
+	Last string
+}
+
+// Key returns a text that is equal for jobs with equal results. Rows do not depend on the user, but the
+// details in errors and warnings depend on the user's rights.
+func (j *Job) Key() string {
+	key := fmt.Appendf(nil, "%t %t %s %d:%s", j.User.May(users.ReadHub), j.User.May(users.Administer), j.shape(), len(j.Devices), j.Devices)
+	if j.SQL != "" {
+		key = fmt.Appendf(key, " %d:%s %q %q %q %q", len(j.SQL), j.SQL, j.From, j.To, j.Span, j.Last)
+	}
+	for _, name := range slices.Sorted(maps.Keys(j.Values)) {
+		key = fmt.Appendf(key, " %s=%#v", name, j.Values[name])
+	}
+	return string(key)
+}
+
+// shape returns the kind, or Table for all kinds whose result is a list of rows.
+func (j *Job) shape() definition.Kind {
+	if j.Kind == definition.TimeSeries || j.Kind == Choices {
+		return j.Kind
+	}
+	return definition.Table
+}
+
+// Range returns the time range of the job at a moment.
+func (j *Job) Range(now time.Time) (pastsql.Range, error) {
+	r, err := pastsql.ParseRange(j.From, j.To, now)
+	if span, invalid := duration.Parse(j.Span); invalid == nil && j.From == "" {
+		r.From = max(r.To-span.Milliseconds(), 0)
+	}
+	if last, invalid := duration.Parse(j.Last); invalid == nil {
+		r.From = max(r.To-last.Milliseconds(), 0)
+	}
+	return r, err
+}
+
+// isSettled reports whether a range neither moves nor gets further records.
+func (j *Job) isSettled(r pastsql.Range, now time.Time) bool {
+	later, err := j.Range(now.Add(time.Second))
+	return err == nil && later == r && r.To < now.Add(-settledAfter).UnixMilli()
+}
+
+// Run implements results.Job.
+func (j *Job) Run(ctx context.Context, lane results.Lane, state any) (results.Outcome, error) {
+	if j.SQL == "" {
+		return j.runDevices(ctx)
+	}
+	place, err := j.Past.Admit(share.NewContext(ctx, holderOf(lane)), j.User)
+	if err != nil {
+		return results.Outcome{}, fmt.Errorf("%w%.0w", err, results.ErrNoPlace)
+	}
+	defer place.Release()
+	now := j.Past.Now()
+	r, err := j.Range(now)
+	if err != nil {
+		return results.Outcome{}, err
+	}
+	q, err := j.CompileSQL(func(name string) (any, error) {
+		if name == definition.Bucket {
+			return bucketFor(r).Seconds(), nil
+		}
+		return j.Values.Lookup(name)
+	})
+	if err != nil {
+		return results.Outcome{}, fmt.Errorf("%w%.0w", err, rest.ErrSQL)
+	}
+	var outcome results.Outcome
+	if j.Kind == definition.TimeSeries {
+		earlier, _ := state.(*seriesState)
+		outcome, err = seriesRun{place, q, j.Past.Now}.run(ctx, r, earlier)
+	} else {
+		outcome, err = j.runRows(ctx, place, q, r)
+	}
+	if j.isSettled(r, now) {
+		outcome.MinInterval = settledInterval
+	}
+	return outcome, err
+}
+
+// holderOf returns who holds the place of a lane's query in the node's pool. The queries are not charged
+// to the viewer, whose own queries would then wait. The quick lane can use the place that is reserved for
+// admins, so the two lanes together always leave a place free. No user can have this name.
+func holderOf(lane results.Lane) share.Holder {
+	const name = "(dashboards)"
+	if lane == results.Quick {
+		return share.Admin(name)
+	}
+	return share.User(name)
+}
+
+// collector turns the rows of a query into a result.
+type collector interface {
+	// add takes a row, which is a JSON object.
+	add(row []byte) error
+	// limit returns how many rows to read.
+	limit() int
+	// finish returns the result. more says that the query has more rows than the limit.
+	finish(n notes, more bool) results.Outcome
+}
+
+func (j *Job) collector(columns []string) collector {
+	if j.Kind == Choices {
+		return newChoiceList(columns)
+	}
+	return newTable(columns)
+}
+
+func (j *Job) runRows(ctx context.Context, place pastsql.Place, q *pastquery.Query, r pastsql.Range) (results.Outcome, error) {
+	began, c := j.Past.Now(), j.collector(q.Columns)
+	var n notes
+	stats, err := place.Run(ctx, q, pastsql.Request{Range: r, Limit: int64(c.limit()), Row: c.add, Warn: n.warn})
+	if err != nil {
+		return results.Outcome{}, err
+	}
+	outcome := c.finish(n, stats.Truncated)
+	outcome.Cost = j.Past.Now().Sub(began)
+	return outcome, nil
+}
+
+// devicePage is how many rows a device query fetches at once.
+const devicePage = 1000
+
+func (j *Job) runDevices(ctx context.Context) (results.Outcome, error) {
+	began := j.Past.Now()
+	q, err := j.CompileDevices(j.Values.Lookup)
+	if err != nil {
+		return results.Outcome{}, err
+	}
+	q.MessageJobs = true
+	var columns []string
+	for _, item := range q.Items {
+		columns = append(columns, item.Name)
+	}
+	c := j.collector(columns)
+	next := &query.Cursor{}
+	for left := c.limit(); next != nil && left > 0; {
+		page, err := j.Fleet.Query(ctx, q, *next, min(left, devicePage))
+		if err != nil {
+			return results.Outcome{}, err
+		}
+		for _, row := range page.Rows {
+			if err := c.add(row); err != nil {
+				return results.Outcome{}, err
+			}
+		}
+		next, left = page.Next, left-len(page.Rows)
+	}
+	outcome := c.finish(notes{}, next != nil)
+	outcome.Cost = j.Past.Now().Sub(began)
+	return outcome, nil
+}

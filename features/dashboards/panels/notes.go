@@ -1,0 +1,34 @@
+package panels
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/gemello/gemello/api/export"
+	"github.com/gemello/gemello/persistence/history"
+)
+
+// maxWarnings limits the warnings of a query. Those about a cut are always added.
+const maxWarnings = 10
+
+// notes are the members that every kind of result has.
+type notes struct {
+	Truncated bool             `json:"truncated,omitempty"`
+	Warnings  []export.Warning `json:"warnings,omitempty"`
+}
+
+func (n *notes) warn(w history.Warning) {
+	if len(n.Warnings) < maxWarnings {
+		n.Warnings = append(n.Warnings, export.Warning(w))
+	}
+}
+
+// cut records that a limit has cut the result.
+func (n *notes) cut(format string, args ...any) {
+	n.Truncated = true
+	n.Warnings = append(n.Warnings, export.Warning{Code: "truncated", Message: fmt.Sprintf(format, args...)})
+}
+
+func (n *notes) has(code string) bool {
+	return slices.ContainsFunc(n.Warnings, func(w export.Warning) bool { return w.Code == code })
+}

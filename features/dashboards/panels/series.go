@@ -1,0 +1,225 @@
+package panels
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gemello/gemello/actors/pastquery"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// The limits of a time series.
+const (
+	maxLines     = 20
+	maxPoints    = 1000
+	maxNameRunes = 100
+)
+
+const (
+	nameSeparator = " · "
+	noValue       = "(none)" // the name of a group whose key is NULL
+	repeatedCode  = "repeatedTime"
+)
+
+// lineKey identifies a line by the texts of its rows, and by the column that has its values.
+type lineKey struct{ label, column string }
+
+type point struct {
+	time  int64 // Unix milliseconds
+	value float64
+}
+
+// series turns rows into lines. In each row, the texts and the GROUP BY keys name the line, and every other
+// number or bit is a value.
+type series struct {
+	timeColumn string
+	window     *window // may be nil
+	keys       map[string]bool
+	otherTimes map[string]bool // further columns with a time, which are ignored
+	lines      map[lineKey][]point
+	notes      notes
+
+	moreLines, morePoints, repeated bool
+	scanner                         rows.Scanner
+}
+
+func newSeries(q *pastquery.Query, timeColumn string, w *window) *series {
+	c := &series{timeColumn: timeColumn, window: w, keys: map[string]bool{}, otherTimes: map[string]bool{}, lines: map[lineKey][]point{}}
+	for _, column := range q.Outputs[0].OutputColumns() {
+		c.keys[column.Name] = q.Outputs[0].ContentOf(column.Name) == sql.KeyContent
+		c.otherTimes[column.Name] = column.Kind == windows.Datetime
+	}
+	return c
+}
+
+// add takes a row. It skips a row without a time.
+func (c *series) add(row []byte) error {
+	members, err := split(&c.scanner, row)
+	var labels []string
+	var values []*rows.Member
+	at, hasTime := int64(0), false
+	for i := range members {
+		switch m := &members[i]; {
+		case string(m.Name) == c.timeColumn:
+			at, hasTime = millisOf(&m.Value)
+		case c.otherTimes[string(m.Name)]:
+		case c.keys[string(m.Name)] && m.Kind == rows.Null:
+			labels = append(labels, noValue)
+		case c.keys[string(m.Name)] || m.Kind == rows.String:
+			labels = append(labels, string(m.Text))
+		case m.Kind == rows.Number || m.Kind == rows.Bool:
+			values = append(values, m)
+		}
+	}
+	if !hasTime {
+		return err
+	}
+	if c.window != nil {
+		at = c.window.endOf(at)
+	}
+	label := clip(strings.Join(labels, nameSeparator))
+	for _, m := range values {
+		if value, ok := numberOf(&m.Value); ok {
+			c.addPoint(lineKey{label, clip(string(m.Name))}, point{at, value})
+		}
+	}
+	return nil
+}
+
+func millisOf(v *rows.Value) (int64, bool) {
+	if t, ok := v.Time(); ok {
+		return t.UnixMilli(), true
+	}
+	return v.Int64()
+}
+
+func numberOf(v *rows.Value) (float64, bool) {
+	switch {
+	case v.True():
+		return 1, true
+	case v.Kind == rows.Bool:
+		return 0, true
+	}
+	f, err := strconv.ParseFloat(string(v.Text), 64)
+	return f, err == nil && !math.IsInf(f, 0)
+}
+
+func clip(name string) string {
+	if len(name) <= maxNameRunes {
+		return name
+	}
+	runes := []rune(name)
+	return string(runes[:min(len(runes), maxNameRunes)])
+}
+
+func (c *series) addPoint(key lineKey, p point) {
+	points, ok := c.lines[key]
+	if !ok && len(c.lines) == maxLines {
+		c.moreLines = true
+		return
+	}
+	if points = append(points, p); len(points) > 2*maxPoints {
+		points = c.tidy(points)
+	}
+	c.lines[key] = points
+}
+
+// tidy sorts points, and keeps the last value for each of the newest times.
+func (c *series) tidy(points []point) []point {
+	slices.SortStableFunc(points, func(a, b point) int { return cmp.Compare(a.time, b.time) })
+	kept := points[:0]
+	for i, p := range points {
+		if i+1 < len(points) && points[i+1].time == p.time {
+			c.repeated = true
+		} else {
+			kept = append(kept, p)
+		}
+	}
+	if extra := len(kept) - maxPoints; extra > 0 {
+		c.morePoints, kept = true, slices.Delete(kept, 0, extra)
+	}
+	return kept
+}
+
+type encodedLine struct {
+	Name   string     `json:"name"`
+	Values []*float64 `json:"values"`
+}
+
+// encode returns the result. moreRows says that the query was stopped.
+func (c *series) encode(moreRows bool) []byte {
+	times := []int64{}
+	for key, points := range c.lines {
+		c.lines[key] = c.tidy(points)
+		for _, p := range c.lines[key] {
+			times = append(times, p.time)
+		}
+	}
+	slices.Sort(times)
+	if times = slices.Compact(times); len(times) > maxPoints {
+		c.morePoints, times = true, times[len(times)-maxPoints:]
+	}
+	c.noteLimits(moreRows)
+	result := struct {
+		Times    []int64       `json:"times"`
+		Series   []encodedLine `json:"series"`
+		BucketMs int64         `json:"bucketMs,omitempty"`
+		notes
+	}{Times: times, Series: c.linesAt(times), notes: c.notes}
+	if c.window != nil {
+		result.BucketMs = c.window.Size.Millis()
+	}
+	return rest.Marshal(result)
+}
+
+func (c *series) linesAt(times []int64) []encodedLine {
+	keys := slices.SortedFunc(maps.Keys(c.lines), func(a, b lineKey) int {
+		return cmp.Or(cmp.Compare(a.label, b.label), cmp.Compare(a.column, b.column))
+	})
+	severalColumns := slices.ContainsFunc(keys, func(k lineKey) bool { return k.column != keys[0].column })
+	lines := make([]encodedLine, len(keys))
+	for i, key := range keys {
+		lines[i] = encodedLine{cmp.Or(key.label, key.column), make([]*float64, len(times))}
+		if severalColumns && key.label != "" {
+			lines[i].Name += nameSeparator + key.column
+		}
+		points := c.lines[key]
+		for j := range points {
+			if at, ok := slices.BinarySearch(times, points[j].time); ok {
+				lines[i].Values[at] = &points[j].value
+			}
+		}
+	}
+	return lines
+}
+
+func (c *series) noteLimits(moreRows bool) {
+	if moreRows {
+		c.notes.cut("the chart ends early, because the query has more than %d rows; group by fewer columns and by TumblingWindow(second, @bucket)", maxSeriesRows)
+	}
+	if c.moreLines {
+		c.notes.cut("the chart shows only the first %d series; group by a column with fewer values, or add a condition", maxLines)
+	}
+	if c.morePoints {
+		c.notes.cut("the chart shows only the last %d points; group by TumblingWindow(second, @bucket) to cover the whole range", maxPoints)
+	}
+	if c.repeated && !c.notes.has(repeatedCode) {
+		c.notes.warn(history.Warning{Code: repeatedCode, Message: "a series has several rows with the same time, and shows the last of them; select the column that tells the rows apart"})
+	}
+}
+
+// size returns about how many bytes the lines take.
+func (c *series) size() (bytes int) {
+	for key, points := range c.lines {
+		bytes += len(key.label) + len(key.column) + 16*cap(points)
+	}
+	return bytes
+}

@@ -1,0 +1,69 @@
+package panels
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/features/dashboards/results"
+	"github.com/gemello/gemello/sinks/rows"
+)
+
+// The limits of a table, a bar chart or a number.
+const (
+	maxRows     = 1000
+	maxRowBytes = 256 << 10 // of all rows
+	maxColumns  = 100       // that SELECT * adds; the rows keep all of their members
+)
+
+// table collects rows as they are.
+type table struct {
+	columns []string
+	rows    []json.RawMessage
+	bytes   int
+	scanner rows.Scanner
+}
+
+func newTable(columns []string) *table {
+	return &table{columns: append([]string{}, columns...), rows: []json.RawMessage{}}
+}
+
+func (t *table) limit() int { return maxRows }
+
+func (t *table) add(row []byte) error {
+	if t.bytes += len(row); t.bytes > maxRowBytes {
+		return nil
+	}
+	members, err := split(&t.scanner, row)
+	for i := range members {
+		if name := string(members[i].Name); len(t.columns) < maxColumns && !slices.Contains(t.columns, name) {
+			t.columns = append(t.columns, name)
+		}
+	}
+	t.rows = append(t.rows, bytes.Clone(row))
+	return err
+}
+
+func (t *table) finish(n notes, more bool) results.Outcome {
+	switch {
+	case t.bytes > maxRowBytes:
+		n.cut("the panel shows only the first %d rows, because its limit is %d KiB; select fewer columns", len(t.rows), maxRowBytes>>10)
+	case more:
+		n.cut("the panel shows only the first %d rows; use TOP with ORDER BY to choose the rows", maxRows)
+	}
+	return results.Outcome{JSON: rest.Marshal(struct {
+		Columns []string          `json:"columns"`
+		Rows    []json.RawMessage `json:"rows"`
+		notes
+	}{t.columns, t.rows, n})}
+}
+
+func split(s *rows.Scanner, row []byte) ([]rows.Member, error) {
+	members, err := s.Scan(row, rows.Sender{})
+	if err != nil {
+		return nil, fmt.Errorf("cannot split a row of the result into columns: %w; select its fields by name%.0w", err, rest.ErrSQL)
+	}
+	return members, nil
+}

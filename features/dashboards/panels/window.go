@@ -1,0 +1,69 @@
+package panels
+
+import (
+	"math"
+	"time"
+
+	"github.com/gemello/gemello/actors/pastquery"
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// maxBuckets is the most windows that @bucket gives a range, which is about one for every three pixels.
+const maxBuckets = 240
+
+// bucketFor returns the value of @bucket: the smallest round duration that gives few enough windows.
+func bucketFor(r pastsql.Range) time.Duration {
+	const s, m, h, day = time.Second, time.Minute, time.Hour, 24 * time.Hour
+	for _, bucket := range []time.Duration{s, 2 * s, 5 * s, 10 * s, 15 * s, 30 * s, m, 2 * m, 5 * m, 10 * m, 15 * m, 30 * m, h, 2 * h, 3 * h, 6 * h, 12 * h, day} {
+		if r.To-r.From <= maxBuckets*bucket.Milliseconds() {
+			return bucket
+		}
+	}
+	return 7 * day
+}
+
+// window describes a time series whose points are the tumbling windows of its query.
+//
+// Such a series is incremental if each point depends only on the messages that arrived in its window, and
+// if those never change. The older points of the previous result can then be kept. That excludes:
+//
+//   - TIMESTAMP BY and topics, where a new record can have any time.
+//   - $twin, because a changed twin affects all messages of its device.
+//   - Joins, analytic functions and steps with windows, whose rows depend on other windows.
+//   - TOP and ORDER BY, which choose among the rows of all windows.
+type window struct {
+	windows.Window
+	// labelsStart says that the time column has the start of the window instead of its end.
+	labelsStart bool
+	incremental bool
+}
+
+// windowOf returns nil unless the time column of a query is an edge of a tumbling window.
+func windowOf(q *pastquery.Query, timeColumn string) *window {
+	out := q.Outputs[0]
+	w, content := out.Window, out.ContentOf(timeColumn)
+	if len(q.Outputs) > 1 || w == nil || out.Total || out.Operator != nil || w.Size != w.Hop || w.StartInclusive ||
+		w.Size%windows.Millisecond != 0 || w.Offset%windows.Millisecond != 0 ||
+		content != sql.WindowStartContent && content != sql.WindowEndContent {
+		return nil
+	}
+	return &window{
+		Window: *w, labelsStart: content == sql.WindowStartContent,
+		incremental: out.IsLeaf() && out.Union == nil && out.FromDevices && out.Timestamp == nil && !q.ReadsTwin && !out.Sorted() && out.Top == math.MaxInt64,
+	}
+}
+
+// firstOf returns the first millisecond of the window that contains a time. A window excludes its start.
+func (w *window) firstOf(ms int64) int64 {
+	return max(w.Start(w.FirstEnd(windows.TickOfMillis(ms))).Millis()+1, 0)
+}
+
+// endOf returns the end of the window that a row's time column names.
+func (w *window) endOf(label int64) int64 {
+	if w.labelsStart {
+		return w.FirstEnd(windows.TickOfMillis(label + 1)).Millis()
+	}
+	return label
+}
