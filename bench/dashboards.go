@@ -84,12 +84,11 @@ func (o *DashboardsOptions) measure(ctx context.Context, node *nodeProcess, copi
 		})
 	}
 	pause.For(ctx, dashboardOpening)
-	usage := &Node{process: node}
-	before, began := usage.Usage().CPU, time.Now()
+	before, began := node.cpu(), time.Now()
 	count.Store(0)
 	pause.For(ctx, o.Duration)
 	seconds := time.Since(began).Seconds()
-	cpu, requests = (usage.Usage().CPU-before).Seconds()*1000/seconds, float64(count.Load())/seconds
+	cpu, requests = (node.cpu()-before).Seconds()*1000/seconds, float64(count.Load())/seconds
 	closeAll()
 	return cpu, requests, pages.Wait()
 }

@@ -1,6 +1,7 @@
 package features
 
 import (
+	"github.com/gemello/gemello/features/dashboards"
 	"github.com/gemello/gemello/features/delivery"
 	"github.com/gemello/gemello/features/gateways"
 	"github.com/gemello/gemello/features/gateways/edgeadmin"
@@ -36,5 +37,6 @@ func All(o Options) []hub.Feature {
 		gateways.Feature(o.Gateway, o.Batches),
 		delivery.Feature(o.Sink),
 		history.Feature(o.History),
+		dashboards.Feature(),
 	}
 }

@@ -20,6 +20,10 @@ func lowestLevel(method, path string) int {
 	switch {
 	case path == "sql":
 		return apitest.LimitedViewer
+	case first == "dashboards" && (method == "PUT" || method == "DELETE"):
+		return apitest.Operator
+	case in(first, "dashboards dashboard-preview"):
+		return apitest.LimitedViewer
 	case in(first, "provisioning enrollments enrollment-groups registrations linked-hubs"):
 		switch {
 		case method == "GET" && !strings.Contains(path, "/keys/"):

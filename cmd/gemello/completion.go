@@ -25,12 +25,13 @@ type listing struct {
 }
 
 var (
-	listedDevices   = listing{path: "/devices", list: "devices", name: "deviceId", paged: true}
-	listedPipelines = listing{path: "/pipelines", list: "pipelines", name: "name"}
-	listedResults   = listing{path: "/pipelines", list: "pipelines", name: "into"}
-	listedTopics    = listing{path: "/status", list: "topics", name: "topic"}
-	listedSinks     = listing{path: "/sinks", list: "sinks", name: "name"}
-	listedPolicies  = listing{path: "/policies", list: "policies", name: "name"}
+	listedDevices    = listing{path: "/devices", list: "devices", name: "deviceId", paged: true}
+	listedPipelines  = listing{path: "/pipelines", list: "pipelines", name: "name"}
+	listedResults    = listing{path: "/pipelines", list: "pipelines", name: "into"}
+	listedTopics     = listing{path: "/status", list: "topics", name: "topic"}
+	listedSinks      = listing{path: "/sinks", list: "sinks", name: "name"}
+	listedDashboards = listing{path: "/dashboards", list: "dashboards", name: "name"}
+	listedPolicies   = listing{path: "/policies", list: "policies", name: "name"}
 )
 
 // completeNames gives commands and flags the names that a node knows.
@@ -38,6 +39,7 @@ func (a *app) completeNames(root *cobra.Command) {
 	for line, from := range map[string][]listing{
 		"twin get": {listedDevices}, "twin patch": {listedDevices}, "twin log": {listedDevices}, "twin diff": {listedDevices},
 		"device show": {listedDevices}, "device delete": {listedDevices}, "method invoke": {listedDevices}, "command send": {listedDevices},
+		"dashboard export": {listedDashboards}, "dashboard delete": {listedDashboards},
 		"history":        {listedDevices},
 		"pipeline apply": {listedPipelines}, "pipeline delete": {listedPipelines}, "pipeline explain": {listedPipelines}, "pipeline why": {listedPipelines},
 		"tail": {listedResults, listedTopics}, "policy delete": {listedPolicies},

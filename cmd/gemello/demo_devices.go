@@ -17,9 +17,12 @@ const (
 
 func demoSites() []string { return []string{"milan", "turin", "rome", "naples", "palermo"} }
 
-// simulateDemo creates the demo's devices through one node and runs them until ctx ends. They
-// connect to the addresses that through returns, or to the same node if through is nil.
+// simulateDemo creates the demo's dashboard and devices through one node, and runs the devices until ctx
+// ends. They connect to the addresses that through returns, or to the same node if through is nil.
 func simulateDemo(ctx context.Context, c *adminClient, info *datadir.RunInfo, through func() []string, logger *slog.Logger) error {
+	if err := installDemoDashboard(ctx, c); err != nil {
+		return err
+	}
 	o := devices.Options{
 		Devices: demoDevices, Rate: demoRate, Prefix: "demo", Sites: demoSites(), Thermostats: true,
 		Registry: c.devicesOf, Through: through, Logger: logger,
@@ -35,6 +38,17 @@ func simulateDemo(ctx context.Context, c *adminClient, info *datadir.RunInfo, th
 	}
 	_, err = devices.Run(ctx, o)
 	return err
+}
+
+// simulateDemoAt is like simulateDemo, with an admin client of its own.
+func simulateDemoAt(ctx context.Context, info *datadir.RunInfo, through func() []string, logger *slog.Logger) error {
+	f := &adminFlags{app: &app{}, admin: info.Admin, tokenFile: info.TokenFile, ca: info.CA}
+	c, err := f.client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return simulateDemo(ctx, c, info, through, logger)
 }
 
 // installDemoDevice tags a device with its site and sets the site's target temperature. A device

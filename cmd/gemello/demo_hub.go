@@ -202,7 +202,7 @@ func (d *demoHub) simulate(ctx context.Context) error {
 	for start := time.Now(); ; {
 		err := errors.New("no node is running in the demo cluster")
 		if infos := d.infos(); len(infos) > 0 {
-			err = d.simulateBy(ctx, infos[0], through)
+			err = simulateDemoAt(ctx, infos[0], through, d.logger)
 		}
 		if err == nil || time.Since(start) > simulateFor {
 			return err
@@ -212,14 +212,4 @@ func (d *demoHub) simulate(ctx context.Context) error {
 			return nil
 		}
 	}
-}
-
-func (d *demoHub) simulateBy(ctx context.Context, info *datadir.RunInfo, through func() []string) error {
-	f := &adminFlags{app: &app{}, admin: info.Admin, tokenFile: info.TokenFile, ca: info.CA}
-	c, err := f.client()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	return simulateDemo(ctx, c, info, through, d.logger)
 }

@@ -42,7 +42,7 @@ func sections() []section {
 		{"Provisioning", list{newProvisioningCmd, newEnrollmentCmd, newEnrollmentGroupCmd, newRegistrationCmd, newLinkedHubCmd}},
 		{"Updates", list{newUpdateCmd, newCampaignCmd}},
 		{"Edge", list{newEdgeCmd}},
-		{"Streams", list{newPipelineCmd, newSQLCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
+		{"Streams", list{newPipelineCmd, newSQLCmd, newDashboardCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
 		{"Operations", list{
 			newServeCmd, newStatusCmd, newConsoleCmd, newMetricsCmd, newPoolsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,
 			newRestoreCmd, newUserCmd, newPolicyCmd, newIPFilterCmd, newAuditCmd,

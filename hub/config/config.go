@@ -38,6 +38,8 @@ type Config struct {
 	Sinks     []definition.Sink     `yaml:"sinks" usage:"sinks to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
 	Bridges   []BridgeConfig        `yaml:"bridges" usage:"bridges that receive telemetry from other MQTT brokers; as a flag or environment variable, give YAML text or @FILE"`
 
+	Dashboards []string `yaml:"dashboards" usage:"YAML files of dashboards to apply at startup"`
+
 	LatestValues string `yaml:"latest_values" usage:"whether the hub keeps the latest value of each field of the devices' JSON messages: on or off; off discards the values; if empty, the hub keeps its current setting, which is initially on"`
 
 	Routing     RoutingConfig      `yaml:"routing"`

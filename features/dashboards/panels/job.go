@@ -37,7 +37,7 @@ type Fleet interface {
 
 // Sources are where jobs get their data.
 type Sources struct {
-	Past    pastsql.Service
+	Past  pastsql.Service
 	Fleet Fleet
 }
 

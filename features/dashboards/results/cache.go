@@ -67,7 +67,9 @@ type entry struct {
 	done    chan struct{} // closed when the newest run has ended
 }
 
-func (e *entry) size() int { return entryOverhead + len(e.key) + cap(e.result.JSON) + e.result.StateBytes }
+func (e *entry) size() int {
+	return entryOverhead + len(e.key) + cap(e.result.JSON) + e.result.StateBytes
+}
 
 // Result is the state of a key at one moment. Its outcome must not be changed.
 type Result struct {
