@@ -1,0 +1,51 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+const exampleDashboard = "../../examples/dashboards/climate.yaml"
+
+func TestDashboardFilesAreCheckedWithoutAHub(t *testing.T) {
+	f := newFakeAdmin(t)
+	if code, stdout, stderr := f.run(t, "", "dashboard", "apply", "--check", exampleDashboard, "demo_dashboard.yaml"); code != 0 || stdout != "valid climate\nvalid demo_dashboard\n" {
+		t.Errorf("code %d: %s%s", code, stdout, stderr)
+	}
+	for line, want := range map[string]string{
+		"apply " + exampleDashboard + " -":                   `standard input:2: panel 1: unknown key "knd"`,
+		"apply " + exampleDashboard + " " + exampleDashboard: "both have the dashboard climate",
+		"apply missing.yaml":                                 "missing.yaml",
+		"export a/b":                                         "cannot be the name",
+	} {
+		if code, stdout, stderr := f.run(t, "panels:\n- knd: bar\n", strings.Fields("dashboard "+line)...); code != exitUsage || stdout != "" || !strings.Contains(stderr, want) {
+			t.Errorf("%s: code %d, %s%s; want %s", line, code, stdout, stderr, want)
+		}
+	}
+}
+
+func TestApplyingAnExportedDashboardChangesNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	n := startTestNode(t, t.TempDir())
+	want := func(output string, args ...string) {
+		t.Helper()
+		if got := n.must(t, append([]string{"dashboard"}, args...)...); !strings.Contains(got, output) {
+			t.Errorf("%v prints %q, want %q", args, got, output)
+		}
+	}
+	want("created climate", "apply", exampleDashboard)
+	exported, file := n.must(t, "dashboard", "export", "climate"), filepath.Join(t.TempDir(), "other.yaml")
+	for _, step := range [][2]string{{exported, "unchanged climate"}, {strings.Replace(exported, "title: Climate", "title: Weather", 1), "updated climate"}} {
+		if err := os.WriteFile(file, []byte(step[0]), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		want(step[1], "apply", file)
+	}
+	want("climate  Weather  4", "list")
+	want("deleted climate", "delete", "climate")
+	want("[]", "list", "--json")
+}

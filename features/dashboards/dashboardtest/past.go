@@ -1,0 +1,119 @@
+package dashboardtest
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gemello/gemello/actors/pastquery"
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/users"
+)
+
+// Hub is the name of the hub.
+const Hub = "gemello"
+
+// Past implements pastsql.Service, with a clock that stands still until it is advanced. The zero value is
+// ready to use.
+type Past struct {
+	// Queries and Records count the runs and what they have read.
+	Queries, Records atomic.Int64
+
+	elapsed atomic.Int64
+	mu      sync.Mutex // guards sources
+	sources map[string][]history.Row
+}
+
+// Now returns the time, which starts at 2030-01-02T12:00:00Z.
+func (p *Past) Now() time.Time {
+	return time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC).Add(time.Duration(p.elapsed.Load()))
+}
+
+// Advance moves the clock.
+func (p *Past) Advance(d time.Duration) { p.elapsed.Add(int64(d)) }
+
+// Add appends a record that arrived some time ago.
+func (p *Past) Add(source, key string, ago time.Duration, body string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.sources == nil {
+		p.sources = map[string][]history.Row{}
+	}
+	rows := p.sources[source]
+	p.sources[source] = append(rows, history.Row{Key: []byte(key), Time: p.Now().Add(-ago).UnixMilli(), Offset: int64(len(rows)), Body: []byte(body)})
+}
+
+// Permit implements pastsql.Service.
+func (p *Past) Permit(user users.User, q *pastquery.Query) error {
+	for _, source := range q.Sources {
+		right := users.ReadTopics
+		if source == history.Devices {
+			right = users.ReadHub
+		}
+		if err := api.CheckRights(Hub, user, right, source); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Admit implements pastsql.Service.
+func (p *Past) Admit(context.Context, users.User) (pastsql.Place, error) { return place{p}, nil }
+
+// place does not check rights, so that a test notices a query which should not have been started.
+type place struct{ past *Past }
+
+func (p place) Options(bool) pastquery.Options {
+	return pastquery.Options{Reader: p, Workers: 1, MaxMemory: 16 << 20}
+}
+
+func (p place) Explain(_ context.Context, err error) error { return err }
+
+func (p place) Release() {}
+
+func (p place) Run(ctx context.Context, q *pastquery.Query, r pastsql.Request) (pastquery.Stats, error) {
+	o := p.Options(false)
+	o.From, o.To, o.Limit, o.Row, o.Warn = r.From, r.To, r.Limit, r.Row, r.Warn
+	stats, err := q.Run(ctx, o)
+	p.past.Queries.Add(1)
+	p.past.Records.Add(stats.Records)
+	return stats, err
+}
+
+func (p place) Open(_ context.Context, source string, f history.Filter) (*history.Snapshot, error) {
+	p.past.mu.Lock()
+	defer p.past.mu.Unlock()
+	rows, ok := p.past.sources[source]
+	if !ok && source != history.Devices {
+		return nil, fmt.Errorf("%w: topic %q does not exist", device.ErrNoObject, source)
+	}
+	matching := &part{filter: f}
+	for i := range rows {
+		if rows[i].Time >= f.From && rows[i].Time < f.To {
+			matching.batch.Append(&rows[i])
+		}
+	}
+	s := &history.Snapshot{Close: func() {}}
+	if matching.batch.Len > 0 {
+		s.Parts = []history.Part{matching}
+	}
+	return s, nil
+}
+
+type part struct {
+	filter history.Filter
+	batch  history.Batch
+}
+
+func (p *part) Info() history.PartInfo {
+	return history.PartInfo{MinTime: p.filter.From, MaxTime: p.filter.To - 1, Rows: int64(p.batch.Len)}
+}
+
+func (p *part) Scan(_ context.Context, visit func(*history.Batch) error) error {
+	return visit(&p.batch)
+}
