@@ -1,6 +1,8 @@
 package features
 
 import (
+	"github.com/gemello/gemello/features/alarms"
+	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/dashboards"
 	"github.com/gemello/gemello/features/delivery"
 	"github.com/gemello/gemello/features/gateways"
@@ -26,6 +28,7 @@ type Options struct {
 	Sink    func(definition.Sink, sinks.Sink) sinks.Sink // replaces each sink
 	Batches func(forwarded.Node) forwarded.Node          // replaces the node that takes the batches of gateways
 	History func(*recorder.Options)                      // changes the options of the history's recorder
+	Alarms  func(*engine.Options)                        // changes the options of the alarm engine
 }
 
 // All returns the features of the product, in the order in which a node opens them. If two features
@@ -38,5 +41,6 @@ func All(o Options) []hub.Feature {
 		delivery.Feature(o.Sink),
 		history.Feature(o.History),
 		dashboards.Feature(),
+		alarms.Feature(o.Alarms),
 	}
 }

@@ -1,0 +1,108 @@
+package engine
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/windows"
+)
+
+// metrics have gauges that only the owner sets, so that their sum over all nodes describes the hub.
+type metrics struct {
+	active                  *prometheus.GaugeVec
+	lag, memory             prometheus.Gauge
+	events                  *prometheus.CounterVec
+	skipped, refused        *prometheus.CounterVec
+	gaps, lost              prometheus.Counter
+	commits, failures, busy prometheus.Counter
+}
+
+func newMetrics(r prometheus.Registerer) *metrics {
+	f := promauto.With(r)
+	return &metrics{
+		active: f.NewGaugeVec(prometheus.GaugeOpts{Name: "gemello_alarms_active",
+			Help: "Active alarms. Only the node that runs the alarm rules reports them."}, []string{"rule", "severity"}),
+		lag: f.NewGauge(prometheus.GaugeOpts{Name: "gemello_alarms_lag_seconds",
+			Help: "How far the alarm rules are behind the messages and rows that they read."}),
+		memory: f.NewGauge(prometheus.GaugeOpts{Name: "gemello_alarms_memory_bytes",
+			Help: "Memory that alarms, their timers and the times of the last messages take."}),
+		events: f.NewCounterVec(prometheus.CounterOpts{Name: "gemello_alarms_events_total",
+			Help: "Rows written to the topic of alarm events."}, []string{"state"}),
+		skipped: f.NewCounterVec(prometheus.CounterOpts{Name: "gemello_alarms_skipped_total",
+			Help: "Messages that an alarm rule could not use because of an evaluation error, a bad key or a bad event time."}, []string{"rule"}),
+		refused: f.NewCounterVec(prometheus.CounterOpts{Name: "gemello_alarms_memory_refused_total",
+			Help: "Alarms, timers and keys that an alarm rule could not keep because the memory for alarms was used up."}, []string{"rule"}),
+		gaps: f.NewCounter(prometheus.CounterOpts{Name: "gemello_alarms_gaps_total",
+			Help: "Times that the alarm rules went on after records that the log had deleted before they were read."}),
+		lost: f.NewCounter(prometheus.CounterOpts{Name: "gemello_alarms_gap_records_total",
+			Help: "Records that the log deleted before the alarm rules had read them."}),
+		commits: f.NewCounter(prometheus.CounterOpts{Name: "gemello_alarms_commits_total",
+			Help: "Transactions that stored alarm events, alarms or the positions of the alarm rules."}),
+		failures: f.NewCounter(prometheus.CounterOpts{Name: "gemello_alarms_restarts_total",
+			Help: "Times that the alarm rules had to start again from their last commit because of an error."}),
+		busy: f.NewCounter(prometheus.CounterOpts{Name: "gemello_alarms_requests_refused_total",
+			Help: "Requests about alarms that were refused because too many were waiting."}),
+	}
+}
+
+// published holds what the metrics show for a rule.
+type published struct {
+	severity         alarm.Severity
+	skipped, refused int64
+}
+
+// publishActive shows the numbers of active alarms. The tracker must have no uncommitted events.
+func (t *term) publishActive() {
+	for name, p := range t.published {
+		r := t.tracker.Rule(name)
+		if r == nil || r.Severity != p.severity {
+			t.metrics.active.DeleteLabelValues(name, string(p.severity))
+		}
+		if r == nil {
+			t.metrics.skipped.DeleteLabelValues(name)
+			t.metrics.refused.DeleteLabelValues(name)
+			delete(t.published, name)
+		}
+	}
+	for _, r := range t.tracker.Rules() {
+		p := t.published[r.Name]
+		p.severity = r.Severity
+		t.published[r.Name] = p
+		t.metrics.active.WithLabelValues(r.Name, string(r.Severity)).Set(float64(r.Active()))
+	}
+}
+
+// publishProgress updates the other metrics and the engine's health.
+func (t *term) publishProgress(now windows.Tick) {
+	for _, r := range t.tracker.Rules() {
+		p, ok := t.published[r.Name]
+		if !ok {
+			continue
+		}
+		skipped, refused := t.skipped(r), r.Ignored().NoMemory
+		if skipped > p.skipped { // an edit resets a part of the count
+			t.metrics.skipped.WithLabelValues(r.Name).Add(float64(skipped - p.skipped))
+		}
+		if refused > p.refused {
+			t.metrics.refused.WithLabelValues(r.Name).Add(float64(refused - p.refused))
+			if now >= t.refusedAt+memoryShownFor {
+				t.o.Logger.Warn("the memory for alarms is used up, so some alarms are not raised", "rule", r.Name, "limit", t.o.MaxBytes)
+			}
+			t.refusedAt, t.refusedRule = now, r.Name
+		}
+		t.published[r.Name] = published{p.severity, skipped, refused}
+	}
+	_, lag := t.mostLagging(now)
+	t.metrics.lag.Set(float64(lag) / float64(windows.Second))
+	t.metrics.memory.Set(float64(t.tracker.Used()))
+	problem := t.problem(now)
+	t.locked(func() { t.trouble = problem.after(t.trouble) })
+}
+
+// withdraw removes the gauges of a term that has ended.
+func (m *metrics) withdraw() {
+	m.active.Reset()
+	m.lag.Set(0)
+	m.memory.Set(0)
+}

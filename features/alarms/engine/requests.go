@@ -1,0 +1,90 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/gemello/gemello/actors/alarms/tracker"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/alarm"
+)
+
+const (
+	// requestTimeout is how long a request waits for an owner. It outlasts a usual failover.
+	requestTimeout = 10 * time.Second
+	syncTimeout    = 3 * time.Second
+)
+
+// ErrUnavailable says that no node could answer in time. It wraps [device.ErrUnavailable].
+var ErrUnavailable = fmt.Errorf("the alarms are unavailable%.0w", device.ErrUnavailable)
+
+// Status describes the rules that the engine has put into force.
+type Status struct {
+	Rules []RuleStatus
+	// Problem says why alarms may be late or missing. Rules is empty if the engine cannot run at all.
+	Problem string
+}
+
+// RuleStatus describes one rule.
+type RuleStatus struct {
+	tracker.RuleStatus
+	// Skipped counts the messages that the rule could not use since the engine started.
+	Skipped int64
+	// Problem says why the rule may miss alarms.
+	Problem string
+}
+
+// List returns a page of the alarms. The caller must not change the page's alarms.
+func (e *Engine) List(ctx context.Context, f tracker.Filter) (tracker.Page, error) {
+	if !e.hasRules() {
+		return tracker.Page{Alarms: []alarm.Alarm{}}, nil
+	}
+	r, err := e.ask(ctx, &request{Op: opList, Filter: f}, requestTimeout)
+	return r.Page, err
+}
+
+// Status returns the status of the engine and its rules. The caller must not change the list of rules.
+func (e *Engine) Status(ctx context.Context) (Status, error) {
+	if !e.hasRules() {
+		return Status{}, nil
+	}
+	r, err := e.ask(ctx, &request{Op: opStatus}, requestTimeout)
+	return r.Status, err
+}
+
+// Acknowledge acknowledges an active alarm, and returns the alarm when that is stored. An alarm that is
+// acknowledged already stays as it is.
+func (e *Engine) Acknowledge(ctx context.Context, rule, key, by, note string) (alarm.Alarm, error) {
+	r, err := e.ask(ctx, &request{Op: opAcknowledge, Rule: rule, Key: key, By: by, Note: note}, requestTimeout)
+	return r.Alarm, err
+}
+
+// AcknowledgeAll acknowledges the active alarms of a rule, and returns how many were not acknowledged
+// before. Many alarms take several commits, so some may be acknowledged after an error.
+func (e *Engine) AcknowledgeAll(ctx context.Context, rule, by, note string) (count int, err error) {
+	for {
+		r, err := e.ask(ctx, &request{Op: opAcknowledgeAll, Rule: rule, By: by, Note: note}, requestTimeout)
+		if count += r.Count; err != nil || !r.More {
+			return count, err
+		}
+	}
+}
+
+// Mute mutes one key of a rule, or the whole rule if key is empty, and returns when the mute ends. A
+// duration of 0 ends a mute and returns the zero time.
+func (e *Engine) Mute(ctx context.Context, rule, key string, d time.Duration) (until time.Time, err error) {
+	r, err := e.ask(ctx, &request{Op: opMute, Rule: rule, Key: key, For: d}, requestTimeout)
+	return r.Until, err
+}
+
+// Sync waits briefly until the engine has committed the changes of rules that were stored before the call.
+// After an error, the changes still take effect later.
+func (e *Engine) Sync(ctx context.Context) error {
+	_, err := e.ask(ctx, &request{Op: opSync}, syncTimeout)
+	if errors.Is(err, errNoAnswer) {
+		return fmt.Errorf("the alarm rules are starting, or still reading earlier messages%.0w", ErrUnavailable)
+	}
+	return err
+}

@@ -1,0 +1,72 @@
+package alarms
+
+import (
+	"context"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/features/alarms/engine"
+	"github.com/gemello/gemello/features/alarms/rules"
+	"github.com/gemello/gemello/hub"
+)
+
+// ownerPartition is the partition whose owner runs the rules.
+const ownerPartition = 0
+
+// Feature returns the feature that runs alarm rules. If adapt is not nil, it changes the options of the
+// engine, for a fault test.
+func Feature(adapt func(*engine.Options)) hub.Feature {
+	return hub.Feature{Name: "alarms", Open: func(p *hub.Parts) (*hub.Hooks, error) {
+		registry := rules.New(rules.Options{Settings: p.Actors.SharedSettings()}) // api: newRegistry(p)
+		o := engineOptions(p, registry)
+		if adapt != nil {
+			adapt(&o)
+		}
+		e := engine.New(o)
+		hooks := &hub.Hooks{}
+		if !p.IsGateway() {
+			hooks.Run, hooks.Reporter, hooks.Health = e.Run, reporter(e), func() []api.Component { return health(e) }
+		}
+		// api: addAdmin(p, e, registry, hooks)
+		return hooks, nil
+	}}
+}
+
+func engineOptions(p *hub.Parts, registry *rules.Registry) engine.Options {
+	total := p.Memory.Shares.Total
+	o := engine.Options{
+		Log: p.Log, Hub: p.Config.Hub, Partitions: p.Actors.Partitions(), Rules: registry, RulesChanged: p.Actors.SettingsMoved,
+		Registry: p.Actors.Registry, Twins: p.Actors.TwinKeeper(), EnsureTopics: p.Actors.EnsureAlarmTopic, Trouble: p.Trouble,
+		// A node with 512 MiB gets 64 MiB, in which one rule can have 100,000 alarms.
+		MaxBytes: min(total/8, 1<<30), BufferBytes: int(min(max(total/128, 1<<20), 16<<20)),
+		Logger: p.Logger, Registerer: p.Registerer,
+	}
+	if p.OtherNodes != nil || p.Log.Remote() { // another process may own the partition
+		o.Owns = func() bool { return p.Actors.Runs(ownerPartition) }
+		o.AskOwner = func(ctx context.Context, request []byte) ([]byte, error) {
+			return p.Actors.AskOwnerForReport(ctx, ownerPartition, request)
+		}
+	}
+	return o
+}
+
+// reporter returns the hook that answers the engines of other nodes.
+func reporter(e *engine.Engine) func(next actors.Reporter) actors.Reporter {
+	return func(next actors.Reporter) actors.Reporter {
+		return func(request []byte) ([]byte, error) {
+			if answer, ok, err := e.Answer(request); ok {
+				return answer, err
+			}
+			return next(request)
+		}
+	}
+}
+
+// health returns the engine's problem, which does not affect the node's readiness.
+func health(e *engine.Engine) []api.Component {
+	p := e.Problem()
+	if p == nil {
+		return nil
+	}
+	return []api.Component{{Name: "alarms", State: api.Degraded, Since: p.Since, Cause: p.Cause, Detail: p.Detail, Impact: p.Impact, Next: p.Next}}
+}
