@@ -30,6 +30,7 @@ require (
 	github.com/twmb/franz-go v1.22.2
 	github.com/twmb/franz-go/pkg/kadm v1.18.0
 	github.com/twmb/franz-go/pkg/kmsg v1.15.1
+	github.com/wneessen/go-mail v0.8.1
 	github.com/xdg-go/scram v1.2.0
 	github.com/yuin/goldmark v1.8.7
 	go.uber.org/goleak v1.3.0
@@ -41,7 +42,6 @@ require (
 	modernc.org/libc v1.77.1
 	modernc.org/libquickjs v0.13.1
 )
-
 
 require (
 	github.com/DataDog/zstd v1.5.7 // indirect

@@ -115,7 +115,7 @@ func (p *partition) retryStep(ctx context.Context) error {
 func (p *partition) listPending(ctx context.Context) error {
 	r := &p.retry
 	if r.retrier, _ = p.writer.(Retrier); r.retrier == nil {
-		if !isPlain(p.writer) {
+		if _, plainly := p.writer.(PlainRetries); !plainly && !isPlain(p.writer) {
 			r.listed = r.end
 			return nil
 		}

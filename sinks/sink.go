@@ -33,6 +33,14 @@ type Warner interface {
 	Warnings() []string
 }
 
+// A Tester is a Sink that can send a sample to its destination without harm.
+type Tester interface {
+	Sink
+	// Test sends a sample that is marked as a test, and returns the destination's answer. The
+	// functions of p are nil.
+	Test(ctx context.Context, p Partition) (answer string, err error)
+}
+
 // Limits bound the batches and retries of a sink.
 type Limits struct {
 	Records int           // in one batch; 0: 100
@@ -142,4 +150,11 @@ type Flusher interface {
 	// Flush must be called again, which is the zero time if the writer holds no records. The
 	// worker calls Flush after every Write as well.
 	Flush(ctx context.Context, now time.Time) (delivered int64, again time.Time, err error)
+}
+
+// PlainRetries is a Flusher whose sink opens a plain Writer if Partition.Retry is set. The worker
+// then retries its dead letters like those of a plain Writer.
+type PlainRetries interface {
+	Flusher
+	RetriesPlainly()
 }

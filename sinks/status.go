@@ -234,6 +234,7 @@ func (w *Worker) backlog(ctx context.Context) (backlog eventlog.Backlog, measure
 		return backlog, 0, err
 	}
 	positions := map[int32]int64{}
+	var leftOut int64 // behind records that a Flusher holds
 	w.mu.Lock()
 	for _, p := range partitions {
 		r := ranges[p.number]
@@ -242,8 +243,12 @@ func (w *Worker) backlog(ctx context.Context) (backlog eventlog.Backlog, measure
 			p.delivered, p.reached = r.Start, max(p.reached, r.Start)
 		}
 		positions[p.number] = min(p.delivered, r.High) // the partition may have passed the range
+		leftOut += p.uncounted
 	}
 	w.mu.Unlock()
 	backlog, err = meter.Measure(ctx, w.o.Topic, positions, ranges)
+	if backlog.Records > 0 {
+		backlog.Records = max(1, backlog.Records-leftOut)
+	}
 	return backlog, len(partitions), err
 }

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/sinks"
+	"github.com/gemello/gemello/sinks/notice"
 	"github.com/gemello/gemello/sinks/rows"
 )
 
@@ -22,6 +23,9 @@ type alert struct {
 	members []rows.Member // of the row; valid until the scanner is used again
 	notRow  error         // why the record has no members; nil if it is a row
 	retried bool          // the record is a dead letter
+
+	notice *notice.Notice // nil unless the post is about alarms
+	brief  bool           // {{$text}} leaves out the details
 }
 
 func newAlert(scanner *rows.Scanner, p *sinks.Partition, r *sinks.Record) *alert {
@@ -73,11 +77,17 @@ func (a *alert) envelope() ([]byte, error) {
 		Partition  int32           `json:"partition"`
 		Offset     int64           `json:"offset"`
 		Key        string          `json:"key,omitempty"`
+		Subject    string          `json:"subject,omitempty"`
+		Link       string          `json:"link,omitempty"`
+		Test       bool            `json:"test,omitempty"`
 		Data       json.RawMessage `json:"data,omitempty"`
 		DataBase64 string          `json:"dataBase64,omitempty"`
 	}{Type: "gemello.row", ID: a.id, Timestamp: a.timestamp(), Sink: a.sink, Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Data: a.data()}
 	if utf8.Valid(r.Key) {
 		body.Key = string(r.Key)
+	}
+	if n := a.notice; n != nil {
+		body.Subject, body.Link, body.Test = n.Subject(), n.Link(), n.Test
 	}
 	if body.Data == nil {
 		body.DataBase64 = base64.StdEncoding.EncodeToString(r.Value)

@@ -42,16 +42,19 @@ func newDialer(o Options) *dialer {
 		proxy: http.ProxyFromEnvironment, lookup: net.DefaultResolver.LookupNetIP,
 	}
 	if !o.Private {
-		// Control sees the address that a name stands for.
-		d.direct.Control = func(_, address string, _ syscall.RawConn) error {
-			at, err := netip.ParseAddrPort(address)
-			if err != nil || !Public(at.Addr()) {
-				return ErrAddress
-			}
-			return nil
-		}
+		d.direct.Control = OnlyPublic
 	}
 	return d
+}
+
+// OnlyPublic is a Control function for a net.Dialer, which sees the address that a name stands for.
+// It returns ErrAddress unless that address is public.
+func OnlyPublic(_, address string, _ syscall.RawConn) error {
+	at, err := netip.ParseAddrPort(address)
+	if err != nil || !Public(at.Addr()) {
+		return ErrAddress
+	}
+	return nil
 }
 
 // dialTLS connects to an HTTPS receiver and completes the handshake.

@@ -2,7 +2,8 @@
 // of a route for a route's webhook.
 //
 // A sink (see [NewSink]) posts each row separately and signs it as Standard Webhooks describes.
-// docs/reference/sink-webhook.md describes its requests, templates and quiet time.
+// docs/reference/sink-webhook.md describes its requests, templates and quiet time, and how a sink
+// for alarms joins a burst into few posts.
 //
 // For a route, each POST request contains a batch of messages as a JSON array. Each item has the
 // format of a record at a storage endpoint (azure-iot-wire 9.4), plus an Id field with the

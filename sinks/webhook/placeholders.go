@@ -13,6 +13,7 @@ import (
 // columns of the topic's queries if those are known, and otherwise with the posted rows.
 type placeholderCheck struct {
 	misplaced []string        // warnings about placeholders outside the template
+	source    string          // the subject of the warning about unknown columns
 	used      []string        // the columns that the template reads
 	columns   func() []string // see SinkOptions.Columns
 
@@ -23,7 +24,10 @@ type placeholderCheck struct {
 
 // newPlaceholderCheck returns the check of a definition. t and columns may be nil.
 func newPlaceholderCheck(d *definition.Sink, t *template, columns func() []string) *placeholderCheck {
-	c := &placeholderCheck{columns: columns}
+	c := &placeholderCheck{columns: columns, source: "the topic's query has"}
+	if d.Alarms {
+		c.columns, c.source = alarmColumns, "an alarm event has"
+	}
 	const misplaced = "%s has a placeholder ({{…}}), which is sent as it is written; placeholders work only in the template"
 	if strings.Contains(d.Webhook, "{{") || strings.Contains(strings.ToUpper(d.Webhook), "%7B%7B") {
 		c.misplaced = append(c.misplaced, fmt.Sprintf(misplaced, "the URL"))
@@ -64,7 +68,7 @@ func (c *placeholderCheck) warnings() []string {
 			return slices.ContainsFunc(columns, func(column string) bool { return strings.EqualFold(column, name) })
 		})
 		if len(unknown) > 0 {
-			all = append(all, fmt.Sprintf("the topic's query has no column for the template's %s; its columns are %.300s", asPlaceholders(unknown), strings.Join(columns, ", ")))
+			all = append(all, fmt.Sprintf("%s no column for the template's %s; its columns are %.300s", c.source, asPlaceholders(unknown), strings.Join(columns, ", ")))
 		}
 		return all
 	}

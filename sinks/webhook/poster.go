@@ -88,44 +88,50 @@ func (p *Poster) Post(ctx context.Context, address, authorization string, body [
 	return err
 }
 
-// send is Post with further headers, and with further secrets that an error must not repeat. After
-// an error, it also returns the pause that the receiver has asked for, or 0.
-func (p *Poster) send(ctx context.Context, address, authorization string, header http.Header, body []byte, secrets ...string) (retryAfter time.Duration, err error) {
+// response is what a receiver has answered.
+type response struct {
+	text       string        // the status of a success, such as 200 OK
+	retryAfter time.Duration // the pause that the receiver has asked for after an error, or 0
+}
+
+// send is Post with further headers, and with further secrets that an error must not repeat.
+func (p *Poster) send(ctx context.Context, address, authorization string, header http.Header, body []byte, secrets ...string) (r response, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
 	if err != nil {
-		return 0, errors.New("cannot parse the webhook's stored URL; apply the webhook again")
+		return r, errors.New("cannot parse the webhook's stored URL; apply the webhook again")
 	}
 	req.Header.Set("Content-Type", "application/json; charset=utf-8")
 	req.Header.Set("User-Agent", "gemello")
 	maps.Copy(req.Header, header)
 	secrets = append(secretsOf(req.URL, authorization), secrets...)
-	if retryAfter, err = p.post(req, authorization, secrets); err != nil {
-		return retryAfter, withoutSecrets(err, secrets)
+	if r, err = p.post(req, authorization, secrets); err != nil {
+		return r, withoutSecrets(err, secrets)
 	}
-	return 0, nil
+	return r, nil
 }
 
-func (p *Poster) post(req *http.Request, authorization string, secrets []string) (retryAfter time.Duration, err error) {
+func (p *Poster) post(req *http.Request, authorization string, secrets []string) (r response, err error) {
 	if authorization != "" {
 		req.Header.Set("Authorization", authorization)
 	}
 	resp, err := p.client.Do(req)
 	if err != nil {
-		return 0, err
+		return r, err
 	}
 	defer resp.Body.Close()
 	answer, _ := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	if resp.StatusCode/100 == 2 {
-		return 0, nil
+		r.text = strings.TrimSpace(fmt.Sprintf("%d %s", resp.StatusCode, http.StatusText(resp.StatusCode)))
+		return r, nil
 	}
 	// Many receivers that don't know a path repeat it. It is taken out before the
 	// rest is cut and quoted, which would hide it from the search.
 	err = fmt.Errorf("%s: %.*q", resp.Status, maxQuoted, redact.Text(string(answer), secrets...))
 	switch resp.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity:
-		return 0, fmt.Errorf("%w: %w", ErrRefused, err)
+		return r, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	return parseRetryAfter(resp.Header.Get("Retry-After"), time.Now()), err
+	return response{retryAfter: parseRetryAfter(resp.Header.Get("Retry-After"), time.Now())}, err
 }
 
 // parseRetryAfter returns the pause that a Retry-After header asks for, in seconds or as a date.

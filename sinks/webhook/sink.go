@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/sinks/notice"
 	"github.com/gemello/gemello/sinks/rows"
 )
 
@@ -33,12 +34,15 @@ type SinkOptions struct {
 	// not known. Columns may be nil.
 	Columns func() []string
 
+	Console string // the address of the console, unless the definition has one; empty: alarms have no links
+
 	Now func() time.Time // nil: time.Now
 }
 
 // sink posts each row in a request of its own. Standard Webhooks identifies a request by one ID,
 // which must be the same when the request is repeated. A batch could not keep its ID, because a
-// worker may cut the batches differently after a restart.
+// worker may cut the batches differently after a restart. Only a burst of alarms shares a request
+// (see alarms.go).
 type sink struct {
 	address       string
 	url           *url.URL
@@ -49,6 +53,8 @@ type sink struct {
 	template      *template // nil: the row is posted in an envelope
 	placeholders  *placeholderCheck
 	quiet         *quiet // nil: every row is posted
+	alarms        bool   // the notifier writes the rows
+	notifier      *notice.Notifier
 	poster        *Poster
 	now           func() time.Time
 }
@@ -85,6 +91,11 @@ func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
 		if s.template, err = parseTemplate(d.Template, contentType); err != nil {
 			return nil, err
 		}
+		for _, part := range s.template.parts {
+			if !d.Alarms && alarmPlaceholder(part.name) != nil {
+				return nil, fmt.Errorf("the template's placeholder {{%s}} works only in a sink with --alarms", part.name)
+			}
+		}
 		if contentType == "" && !s.template.isJSON {
 			s.header.Set("Content-Type", "text/plain; charset=utf-8")
 		}
@@ -95,11 +106,17 @@ func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
 			return nil, err
 		}
 	}
+	s.alarms, s.notifier = d.Alarms, s.newNotifier(&d, &o)
 	s.poster = New(Options{Private: o.Private, TLS: o.TLS})
 	return s, nil
 }
 
-func (s *sink) Limits() sinks.Limits { return sinks.Limits{Records: 1, Concurrency: maxConnections} }
+func (s *sink) Limits() sinks.Limits {
+	if s.alarms {
+		return s.notifier.Limits()
+	}
+	return sinks.Limits{Records: 1, Concurrency: maxConnections}
+}
 
 // Check only connects, because any request could raise an alert at the receiver.
 func (s *sink) Check(ctx context.Context) error {
@@ -110,6 +127,9 @@ func (s *sink) Check(ctx context.Context) error {
 }
 
 func (s *sink) Open(_ context.Context, p sinks.Partition) (sinks.Writer, error) {
+	if s.alarms {
+		return s.notifier.Open(p), nil
+	}
 	return &writer{sink: s, partition: p}, nil
 }
 
@@ -158,16 +178,22 @@ func (s *sink) post(ctx context.Context, a *alert) error {
 		return sinks.Refused(err)
 	}
 	s.placeholders.observe(a)
-	header := s.signer.headers(a.id, s.now(), body)
+	_, err = s.postBody(ctx, a.id, body)
+	return err
+}
+
+// postBody signs and posts a body, and returns the receiver's status.
+func (s *sink) postBody(ctx context.Context, id string, body []byte) (status string, err error) {
+	header := s.signer.headers(id, s.now(), body)
 	maps.Copy(header, s.header)
-	retryAfter, err := s.poster.send(ctx, s.address, s.authorization, header, body, s.secrets...)
+	r, err := s.poster.send(ctx, s.address, s.authorization, header, body, s.secrets...)
 	switch {
 	case err == nil:
-		return nil
+		return r.text, nil
 	case errors.Is(err, ErrRefused):
-		return sinks.Refused(err)
+		return "", sinks.Refused(err)
 	}
-	return sinks.RetryAfter(fmt.Errorf("cannot post to the webhook at %s: %w", s.url.Host, err), retryAfter)
+	return "", sinks.RetryAfter(fmt.Errorf("cannot post to the webhook at %s: %w", s.url.Host, err), r.retryAfter)
 }
 
 func (s *sink) body(a *alert) ([]byte, error) {

@@ -184,7 +184,7 @@ func TestRetryAfterIsPassedOn(t *testing.T) {
 	defer server.Close()
 	p := New(Options{Private: true})
 	defer p.Close()
-	if wait, err := p.send(t.Context(), server.URL, "", nil, nil); wait != 7*time.Second || err == nil || errors.Is(err, ErrRefused) {
+	if wait, err := p.send(t.Context(), server.URL, "", nil, nil); wait.retryAfter != 7*time.Second || err == nil || errors.Is(err, ErrRefused) {
 		t.Errorf("got %v, %v", wait, err)
 	}
 }

@@ -32,6 +32,7 @@ type template struct {
 // templatePart is literal text, followed by a placeholder unless it is the last part.
 type templatePart struct {
 	text   string
+	name   string // of the placeholder
 	value  func(*alert) rows.Value
 	column string              // that the placeholder reads; empty for {{.}} and names with $
 	escape func(string) string // for the value's text; nil inserts a JSON value
@@ -64,6 +65,11 @@ func parseTemplate(text, contentType string) (*template, error) {
 	return &template{parts, false}, nil
 }
 
+// uses reports whether the template has a placeholder with the name.
+func (t *template) uses(name string) bool {
+	return slices.ContainsFunc(t.parts, func(part templatePart) bool { return part.name == name })
+}
+
 func splitTemplate(text string) (parts []templatePart, err error) {
 	for {
 		literal, rest, found := strings.Cut(text, "{{")
@@ -75,7 +81,8 @@ func splitTemplate(text string) (parts []templatePart, err error) {
 		if !closed {
 			return nil, fmt.Errorf("the template has no }} after %.40q", "{{"+rest)
 		}
-		if part.value, part.column, err = parsePlaceholder(strings.TrimSpace(name)); err != nil {
+		part.name = strings.TrimSpace(name)
+		if part.value, part.column, err = parsePlaceholder(part.name); err != nil {
 			return nil, fmt.Errorf("the template has the invalid placeholder %.60q: %w", "{{"+name+"}}", err)
 		}
 		parts, text = append(parts, part), after
@@ -138,8 +145,11 @@ func parsePlaceholder(name string) (value func(*alert) rows.Value, column string
 	case "$timestamp":
 		return func(a *alert) rows.Value { return textValue(a.timestamp()) }, "", nil
 	}
+	if value := alarmPlaceholder(name); value != nil {
+		return value, "", nil
+	}
 	if strings.HasPrefix(name, "$") {
-		return nil, "", errors.New("the only placeholder names that begin with $ are $id, $key, $topic and $timestamp")
+		return nil, "", errors.New("the only placeholder names that begin with $ are $id, $key, $topic and $timestamp, and for alarms $subject, $text, $link and $count")
 	}
 	if !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "[") {
 		name = "." + name

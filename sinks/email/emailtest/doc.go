@@ -1,0 +1,2 @@
+// Package emailtest is a mail server for tests, whose replies a test can change.
+package emailtest

@@ -1,0 +1,16 @@
+// Package notice turns the rows of the topic of alarm events into few messages. The e-mail sink
+// and the webhook sink share it.
+//
+// Main types:
+//
+//   - A [Notice] is the content of one message: one event, or the counts and the first events of many.
+//   - A [Pace] says how long events are gathered before their notice is sent.
+//   - A [Notifier] opens the sink's writers, which select, gather and send the events.
+//
+// Guarantees:
+//
+//   - Only events that are not muted, and whose rule names the sink, are sent.
+//   - The sink's position passes an event only after the destination has accepted its notice.
+//   - Memory and the size of a text do not depend on the number of events.
+//   - Texts contain no control characters from a device, a key, a value or a note.
+package notice

@@ -1,0 +1,280 @@
+package notice
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/internal/printable"
+)
+
+// Limits of the parts of a text, in bytes.
+const (
+	maxName     = 80  // of a rule, a field, a user, or a key in a subject or a list
+	maxValue    = 200 // of one value
+	maxSentence = 900 // of a description or a note, which keeps a line within the limit of SMTP
+)
+
+// Subject returns one line such as "[major] too-hot raised for sensor-1".
+func (n *Notice) Subject() string {
+	e := n.MostUrgent()
+	if n.Total > 1 {
+		return n.Headline()
+	}
+	subject := fmt.Sprintf("%s %s %s for %s", n.tag(), clip(e.Rule, maxName), clip(string(e.State), maxName), clip(e.Key, maxName))
+	if e.Flapping {
+		subject += " (flapping)"
+	}
+	return subject
+}
+
+// Headline returns a subject with only rules and counts, such as "[major] too-hot: 3 alarms raised".
+func (n *Notice) Headline() string {
+	groups := n.byUrgency()
+	rules := clip(groups[0].rule, maxName)
+	if others := n.countRules() - 1; others > 0 {
+		rules += " and " + counted(others, "other rule")
+	}
+	byState, rest := map[alarm.State]int{}, n.Total
+	for _, g := range groups {
+		byState[g.state] += g.count
+	}
+	var counts []string
+	for _, state := range []alarm.State{alarm.Raised, alarm.Acknowledged, alarm.Cleared} {
+		switch count := byState[state]; {
+		case count > 0 && counts == nil:
+			counts = append(counts, counted(count, "alarm")+" "+string(state))
+		case count > 0:
+			counts = append(counts, fmt.Sprintf("%d %s", count, state))
+		}
+		rest -= byState[state]
+	}
+	if rest > 0 {
+		counts = append(counts, counted(rest, "other change"))
+	}
+	headline := fmt.Sprintf("%s %s: %s", n.tag(), rules, strings.Join(counts, ", "))
+	if !slices.ContainsFunc(groups, func(g *group) bool { return !g.flapping }) {
+		headline += " (flapping)"
+	}
+	return headline
+}
+
+func (n *Notice) tag() string {
+	if n.Test {
+		return "[test]"
+	}
+	return "[" + clip(string(n.MostUrgent().Severity), maxName) + "]"
+}
+
+func (n *Notice) countRules() int {
+	rules := map[string]bool{}
+	for k := range n.groups {
+		rules[k.rule] = true
+	}
+	return len(rules)
+}
+
+// Link returns the address of the console's page for the notice, or "" if there is no console.
+func (n *Notice) Link() string {
+	if n.Test || n.countRules() > 1 {
+		return n.ListLink()
+	}
+	if n.Total > 1 {
+		return n.link("?rule=" + escape(n.Last.Rule))
+	}
+	return n.LinkTo(&n.Last)
+}
+
+// ListLink returns the address of the list of all alarms, or "" if there is no console.
+func (n *Notice) ListLink() string { return n.link("") }
+
+// LinkTo returns the address of an event's alarm, or "" if there is no console.
+func (n *Notice) LinkTo(e *Event) string {
+	return n.link("?rule=" + escape(e.Rule) + "&key=" + escape(e.Key))
+}
+
+func (n *Notice) link(query string) string {
+	if n.Console == "" {
+		return ""
+	}
+	return strings.TrimRight(n.Console, "/") + "/#/alarms" + query
+}
+
+// escape also escapes dots, because mail programs leave a final dot out of a link.
+func escape(text string) string {
+	return strings.NewReplacer("+", "%20", ".", "%2E").Replace(url.QueryEscape(text[:min(len(text), alarm.MaxKeyBytes)]))
+}
+
+// Text returns the details as plain text, followed by the link. The details have about limit bytes
+// at most.
+func (n *Notice) Text(limit int) string {
+	t := &text{limit: limit}
+	if n.Total == 1 {
+		t.describe(&n.Last)
+	} else {
+		t.summarize(n)
+	}
+	if link := n.Link(); link != "" {
+		t.WriteString("\n" + link + "\n")
+	}
+	return t.String()
+}
+
+// text collects lines up to a limit.
+type text struct {
+	strings.Builder
+	limit int
+}
+
+// linef adds a line if it fits, and reports whether it did.
+func (t *text) linef(format string, args ...any) bool {
+	line := fmt.Sprintf(format, args...) + "\n"
+	if t.Len()+len(line) > t.limit {
+		return false
+	}
+	t.WriteString(line)
+	return true
+}
+
+const timeLayout = "2006-01-02 15:04:05 UTC"
+
+// describe adds all that is known about one event.
+func (t *text) describe(e *Event) {
+	if e.Description != "" {
+		t.linef("%s\n", clip(e.Description, min(maxSentence, t.limit/3)))
+	}
+	field := func(label, value string) {
+		if value != "" {
+			t.linef("%-10s%s", label+":", clip(value, maxSentence))
+		}
+	}
+	field("Rule", e.Rule)
+	if e.DeviceID == nil || *e.DeviceID != e.Key {
+		field("Key", e.Key)
+	}
+	if e.DeviceID != nil {
+		field("Device", *e.DeviceID)
+	}
+	field("Severity", string(e.Severity))
+	field("State", string(e.State))
+	field("Time", e.Time.UTC().Format(timeLayout))
+	if e.State != alarm.Raised {
+		field("Raised", e.Since.UTC().Format(timeLayout))
+	}
+	field("Reason", explain(e.Reason))
+	field("By", e.By)
+	field("Note", e.Note)
+	if e.Flapping {
+		field("Flapping", fmt.Sprintf("raised %d or more times within an hour", alarm.FlapRaises))
+	}
+	for i, value := range valuesOf(e) {
+		if i == 0 {
+			t.linef("Values:")
+		}
+		t.linef("  %s", value)
+	}
+}
+
+// summarize adds the counts by rule, and as many events as fit.
+func (t *text) summarize(n *Notice) {
+	limit := t.limit
+	t.limit /= 2
+	groups, described := n.byUrgency(), map[string]bool{}
+	for i, g := range groups {
+		flapping := map[bool]string{true: " (flapping)"}[g.flapping]
+		if !t.linef("[%s] %s: %d %s%s", clip(string(g.first.Severity), maxName), clip(g.rule, maxName), g.count, clip(string(g.state), maxName), flapping) {
+			fmt.Fprintf(t, "... and %s\n", counted(len(groups)-i, "more count"))
+			break
+		}
+		if g.first.Description != "" && !described[g.rule] {
+			described[g.rule] = t.linef("  %s", clip(g.first.Description, min(maxSentence, limit/8)))
+		}
+	}
+	// The newest event is always shown, because it is the present state of an alarm that flaps.
+	last := lineOf(&n.Last)
+	t.WriteString("\n")
+	t.limit = limit - len(last)
+	listed := 0
+	for listed < min(len(n.Events), n.Total-1) && t.linef("%s", lineOf(&n.Events[listed])) {
+		listed++
+	}
+	if more := n.Total - 1 - listed; more > 0 {
+		fmt.Fprintf(t, "... %d more, and last:\n", more)
+	}
+	t.WriteString(last + "\n")
+}
+
+// lineOf returns an event as one line of a list.
+func lineOf(e *Event) string {
+	line := fmt.Sprintf("%s  %s %s for %s", e.Time.UTC().Format(timeLayout), clip(e.Rule, maxName), clip(string(e.State), maxName), clip(e.Key, maxName))
+	details := strings.Join(valuesOf(e), ", ")
+	switch {
+	case e.Reason != "":
+		details = explain(e.Reason)
+	case e.State == alarm.Acknowledged:
+		details = strings.TrimSuffix("by "+e.By+": "+e.Note, ": ")
+	}
+	if details != "" {
+		line += " (" + clip(details, maxValue) + ")"
+	}
+	return line
+}
+
+func explain(r alarm.Reason) string {
+	switch r {
+	case alarm.DeviceDeleted:
+		return "the device was deleted"
+	case alarm.DeviceLeft:
+		return "the rule no longer selects the device"
+	case alarm.RuleDeleted:
+		return "the rule was deleted"
+	case alarm.RuleChanged:
+		return "the rule got another topic or key"
+	}
+	return string(r)
+}
+
+// valuesOf returns each value as "NAME = JSON", sorted by name.
+func valuesOf(e *Event) (lines []string) {
+	var values map[string]json.RawMessage
+	if json.Unmarshal(e.Values, &values) != nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		// Encoding the value again turns escapes such as \u003c into the characters.
+		decoder := json.NewDecoder(bytes.NewReader(values[name]))
+		decoder.UseNumber()
+		var value any
+		var b strings.Builder
+		encoder := json.NewEncoder(&b)
+		encoder.SetEscapeHTML(false)
+		if decoder.Decode(&value) == nil && encoder.Encode(value) == nil {
+			lines = append(lines, clip(name, maxName)+" = "+clip(strings.TrimSpace(b.String()), maxValue))
+		}
+	}
+	return lines
+}
+
+// clip returns text as one line of about limit bytes at most, with control characters spelled out.
+func clip(text string, limit int) string {
+	if text = printable.Text(text); len(text) <= limit {
+		return text
+	}
+	for !utf8.RuneStart(text[limit]) {
+		limit--
+	}
+	return text[:limit] + "..."
+}
+
+func counted(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
