@@ -52,6 +52,9 @@ func (n *nodeServers) parts(access *admission.Hub) *Parts {
 	}
 }
 
+// AdminURL returns the address of the node's admin API and console, or "" if that listener is off.
+func (p *Parts) AdminURL() string { return adminURL(p.Config, p.Listeners) }
+
 // FindTopic returns an error that helps the user if a topic does not exist.
 func (p *Parts) FindTopic(ctx context.Context, topic string) error {
 	return topicsAdapter{log: p.Log, hub: p.Config.Hub}.Find(ctx, topic)

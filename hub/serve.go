@@ -175,13 +175,18 @@ func newRunInfo(version string, cfg *config.Config, data *datadir.Dir, identity 
 		info.Ports[l.Name] = l.Port
 		info.Listen[l.Name] = l.Addrs()
 	}
-	if l := ports.Named("admin"); l != nil {
-		scheme, addr := "http", l.DialAddr()
-		if !l.Loopback {
-			// The certificate carries the host names, not the wildcard address.
-			scheme, addr = "https", net.JoinHostPort(cfg.Hostnames[0], strconv.Itoa(l.Port))
-		}
-		info.Admin = scheme + "://" + addr
-	}
+	info.Admin = adminURL(cfg, ports)
 	return info
+}
+
+// adminURL returns the address of the admin API and the console, or "" if that listener is off.
+func adminURL(cfg *config.Config, ports *listen.Listeners) string {
+	switch l := ports.Named("admin"); {
+	case l == nil:
+		return ""
+	case l.Loopback:
+		return "http://" + l.DialAddr()
+	default: // the certificate carries the host names, not the wildcard address
+		return "https://" + net.JoinHostPort(cfg.Hostnames[0], strconv.Itoa(l.Port))
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -161,8 +162,13 @@ func (f *adminFlags) printJSON(v any) error {
 
 // deleteNamed deletes what path is the place of and says so.
 func (f *adminFlags) deleteNamed(cmd *cobra.Command, path, name string) error {
+	return f.deleteNamedWith(cmd, path, nil, name)
+}
+
+// deleteNamedWith is deleteNamed with query parameters.
+func (f *adminFlags) deleteNamedWith(cmd *cobra.Command, path string, q url.Values, name string) error {
 	return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
-		if err := c.Call(ctx, "DELETE", path, nil, nil, nil, nil); err != nil {
+		if err := c.Call(ctx, "DELETE", path, q, nil, nil, nil); err != nil {
 			return err
 		}
 		if f.json {

@@ -43,7 +43,7 @@ func (a *app) completeNames(root *cobra.Command) {
 		"history":        {listedDevices},
 		"pipeline apply": {listedPipelines}, "pipeline delete": {listedPipelines}, "pipeline explain": {listedPipelines}, "pipeline why": {listedPipelines},
 		"tail": {listedResults, listedTopics}, "policy delete": {listedPolicies},
-		"sink apply": {listedSinks}, "sink show": {listedSinks}, "sink pause": {listedSinks}, "sink resume": {listedSinks}, "sink retry": {listedSinks}, "sink delete": {listedSinks},
+		"sink apply": {listedSinks}, "sink show": {listedSinks}, "sink pause": {listedSinks}, "sink resume": {listedSinks}, "sink retry": {listedSinks}, "sink test": {listedSinks}, "sink delete": {listedSinks},
 	} {
 		words := strings.Fields(line)
 		cmd, rest, err := root.Find(words)

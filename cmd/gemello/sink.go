@@ -16,11 +16,11 @@ import (
 )
 
 func newSinkCmd(a *app) *cobra.Command {
-	return commandGroup("sink", "Deliver a topic to PostgreSQL, files, a webhook or devices",
+	return commandGroup("sink", "Deliver a topic to PostgreSQL, files, a webhook or devices, and alarms by e-mail",
 		newSinkApplyCmd(a), newSinkListCmd(a), newSinkShowCmd(a),
 		newSinkStateCmd(a, "pause", "paused", "Stop a sink from delivering, and keep its position"),
 		newSinkStateCmd(a, "resume", "resumed", "Let a paused sink continue, and acknowledge the records that a sink has lost"),
-		newSinkRetryCmd(a), newSinkDeleteCmd(a))
+		newSinkRetryCmd(a), newSinkTestCmd(a), newSinkDeleteCmd(a))
 }
 
 // sinkPath returns the path of a sink in the admin API.
@@ -36,13 +36,15 @@ func newSinkApplyCmd(a *app) *cobra.Command {
 		Use: "apply NAME", Short: "Create or update a sink", Args: cobra.ExactArgs(1),
 		Long: "Create or update a sink, which delivers the records of a topic to one destination: --postgres, --files, --webhook or --action. " +
 			"The node tries the connection first, and stores nothing if that fails.\n\n" +
+			"With --alarms instead of --topic, the sink delivers the alarms of the rules that name it in --notify, to --email or --webhook.\n\n" +
 			"An existing sink keeps its position, and keeps the destination and secrets that you do not give again. Its other options return " +
 			"to their defaults unless you repeat them. Use --restart to begin again at --from.\n\n" +
 			"For an S3 bucket, the options that you leave out are taken from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION and AWS_ENDPOINT_URL.",
 		Example: "gemello sink apply warehouse --topic temperature --postgres @url.txt\n" +
 			"gemello sink apply archive --topic temperature --files history\n" +
-			"gemello sink apply pager --topic alarms --from now \\\n" +
-			"  --webhook https://pager.example.com/hook\n" +
+			"gemello sink apply pager --alarms --webhook https://pager.example.com/hook\n" +
+			"gemello sink apply ops --alarms --email ops@example.com \\\n" +
+			"  --smtp smtp://hub@mail.example.com --smtp-password @password.txt\n" +
 			"gemello sink apply cool-down --topic too-hot --action twin",
 	}
 	f := addAdminFlags(a, cmd)
@@ -112,13 +114,20 @@ func (a *app) completeSink(d *definition.Sink, secrets *secretFlags) error {
 	for i := range d.Key {
 		d.Key[i] = strings.TrimSpace(d.Key[i])
 	}
+	for i := range d.Email {
+		d.Email[i] = strings.TrimSpace(d.Email[i])
+	}
 	if d.IsS3() {
 		a.addS3Environment(d)
 	}
-	if d.Topic == "" {
-		return config.Usagef("sink apply: --topic is required; run gemello topic list to see the topics")
-	}
-	if d.Kind() == "" {
+	switch {
+	case d.Alarms && d.Topic != "":
+		return config.Usagef("sink apply: --alarms takes the place of --topic; remove one of them")
+	case len(d.Email) > 0 && !d.Alarms:
+		return config.Usagef("sink apply: an e-mail sink delivers only alarms; use --alarms instead of --topic, and name the sink in a rule with gemello alarm apply --notify %s", d.Name)
+	case d.Topic == "" && !d.Alarms:
+		return config.Usagef("sink apply: --topic is required, unless the sink has --alarms; run gemello topic list to see the topics")
+	case d.Kind() == "" || len(d.Email) > 0 && d.SMTP == "":
 		return nil // only the node knows whether the sink exists and has a destination
 	}
 	if err := d.Validate(); err != nil {
@@ -231,12 +240,17 @@ func newSinkDeleteCmd(a *app) *cobra.Command {
 		Example: "gemello sink delete warehouse",
 	}
 	f := addAdminFlags(a, cmd)
+	force := cmd.Flags().Bool("force", false, "delete the sink even if alarm rules notify it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		path, err := sinkPath(cmd, args[0])
 		if err != nil {
 			return err
 		}
-		return f.deleteNamed(cmd, path, args[0])
+		q := url.Values{}
+		if *force {
+			q.Set("force", "true")
+		}
+		return f.deleteNamedWith(cmd, path, q, args[0])
 	}
 	return cmd
 }

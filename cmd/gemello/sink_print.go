@@ -15,15 +15,23 @@ import (
 func (a *app) printAppliedSink(out *sinkapi.Applied) error {
 	s := &out.Sink
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s: delivers topic %s to %s (%s)\n", out.Result, s.Name, s.Topic, config.OneLine(s.Destination), s.Kind)
+	source := "topic " + s.Topic
+	if s.Definition.Alarms {
+		source = "alarms"
+	}
+	fmt.Fprintf(&b, "%s %s: delivers %s to %s (%s)\n", out.Result, s.Name, source, config.OneLine(s.Destination), s.Kind)
 	if out.Secret != "" {
 		fmt.Fprintf(&b, "signing secret (shown only this once): %s\n", config.OneLine(out.Secret))
 	}
 	_, err := fmt.Fprint(a.stdout, b.String())
-	for _, note := range out.Notes {
+	a.printSinkNotes(out.Notes)
+	return err
+}
+
+func (a *app) printSinkNotes(notes []string) {
+	for _, note := range notes {
 		fmt.Fprintf(a.stderr, "note: %s\n", config.OneLine(note))
 	}
-	return err
 }
 
 func (a *app) printSinks(list []sinkapi.Status) error {

@@ -25,7 +25,10 @@ import (
 
 const (
 	maxSinks     = 100              // of one hub; each has its own connections and buffers on every node
-	checkTimeout = 15 * time.Second // of the attempt to connect in Apply
+	checkTimeout = 15 * time.Second // of the attempt to connect in Apply and Test
+
+	// configurationActor is the actor of the changes that come from the configuration.
+	configurationActor = "configuration"
 )
 
 // change is a definition on its way into the settings.
@@ -49,6 +52,9 @@ func invalidf(format string, args ...any) error {
 // Apply implements sinkapi.Sinks.
 func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by device.Audit) (sinkapi.Applied, error) {
 	c := m.newChange(d, restart)
+	if err := m.setAlarmTopic(c); err != nil {
+		return c.out, err
+	}
 	c.KeepSecrets(&c.current)
 	if c.keepsPosition() && c.From != "" && c.From != c.current.From {
 		return c.out, fmt.Errorf("%w: sink '%s' was created with from=%s and keeps its position in the topic; add --restart to begin again at %.70q, or leave out --from",
@@ -98,6 +104,9 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 func (m *Manager) Configure(ctx context.Context, d definition.Sink) error {
 	for attempt := 1; ; attempt++ {
 		c := m.newChange(d, false)
+		if err := m.setAlarmTopic(c); err != nil {
+			return err
+		}
 		if c.Webhook != "" && c.Secret == "" {
 			// A generated secret could not be shown to anybody, but one from Apply may be in use.
 			c.Secret = c.current.Secret
@@ -111,7 +120,7 @@ func (m *Manager) Configure(ctx context.Context, d definition.Sink) error {
 			return err
 		}
 		sink.Close()
-		err = m.store(ctx, c, device.Audit{Actor: "configuration"})
+		err = m.store(ctx, c, device.Audit{Actor: configurationActor})
 		if errors.Is(err, errChanged) && attempt < 5 { // the nodes of a cluster may start together
 			continue
 		}
@@ -129,6 +138,9 @@ func (m *Manager) newChange(d definition.Sink, restart bool) *change {
 	}
 	if value := m.o.Node.Setting(settings.Sink + d.Name); value != nil {
 		c.stored, _ = definition.DecodeStored(value) // a broken value is replaced
+	}
+	if len(c.Email) == 0 {
+		c.Email = nil
 	}
 	if c.stored != nil {
 		var err error
@@ -158,6 +170,9 @@ func (m *Manager) prepare(c *change) (sinks.Sink, error) {
 	if c.Headers == definition.NoHeaders {
 		c.Headers = ""
 	}
+	if c.SMTPCA == definition.NoCA {
+		c.SMTPCA = ""
+	}
 	c.Sink = c.WithDefaults()
 	switch {
 	case eventlog.ClosedTopic(m.o.Hub, c.Topic) || !(users.User{Role: users.Viewer}).MayRead(m.o.Hub, c.Topic):
@@ -175,6 +190,10 @@ func (m *Manager) prepare(c *change) (sinks.Sink, error) {
 
 // checkTopic rejects a topic that neither exists nor is about to be created.
 func (m *Manager) checkTopic(ctx context.Context, c *change) error {
+	if c.Alarms {
+		_, err := m.o.Node.CheckAlarmTopic(ctx)
+		return err
+	}
 	err := m.o.FindTopic(ctx, c.Topic)
 	if !errors.Is(err, device.ErrNoObject) {
 		return err
@@ -191,6 +210,9 @@ var errChanged = fmt.Errorf("%w: the sink was changed by another request at the 
 
 // store writes a prepared change to the settings, unless the change would alter nothing.
 func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
+	if err := m.ensureAlarmTopic(ctx, c); err != nil {
+		return err
+	}
 	next := &definition.Stored{ID: strings.ToLower(rand.Text()), Created: m.o.Now().UTC()}
 	if !c.keepsPosition() {
 		start, err := m.resolveStart(ctx, &c.Sink)
@@ -218,6 +240,9 @@ func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 			s.Paused = latest.Paused
 		case values[key] == nil && countSinks(values) >= maxSinks:
 			return nil, invalidf("the hub already has %d sinks, which is the limit; delete a sink first", maxSinks)
+		}
+		if err := checkStaysAlarmSink(values, c, by); err != nil {
+			return nil, err
 		}
 		s.Version = c.FormatVersion()
 		if err := m.seal(&s, &c.Sink); err != nil {
@@ -265,7 +290,7 @@ func (c *change) describe() {
 		c.out.Result = sinkapi.Unchanged
 	case c.Destination() != c.stored.Destination && c.Action != "":
 		c.notef("the action has changed from %s to %s; the sink continues at its position", c.stored.Destination, c.Action)
-	case c.Destination() != c.stored.Destination:
+	case c.Destination() != c.stored.Destination && !c.Alarms:
 		c.notef("the destination was %s; the sink continues at its position, so the new destination does not receive the records that are already delivered (add --restart to deliver them again)", c.stored.Destination)
 	}
 	if c.current.Authorization != "" && c.Webhook != "" && c.Authorization == "" {

@@ -41,7 +41,7 @@ func open(p *hub.Parts, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub
 	kinds := &sinkKinds{Parts: p, archive: folders, appender: appender, actions: action.NewMetrics(p.Registerer)}
 	o := Options{
 		Hub: p.Config.Hub, NodeName: p.Node, Node: p.Actors, Log: p.Log, Appender: appender, Sealer: p.Sealer,
-		Build: kinds.build, FindTopic: p.FindTopic,
+		Build: kinds.build, FindTopic: p.FindTopic, Gateway: p.IsGateway(),
 		Now: p.Clock.Now, Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if wrap != nil {
@@ -106,7 +106,9 @@ func applySinks(ctx context.Context, p *hub.Parts, m *Manager) error {
 			all = slices.DeleteFunc(all, func(d definition.Sink) bool { return p.Actors.Setting(settings.Sink+d.Name) != nil })
 		}
 		for _, d := range all {
-			if err := m.Configure(ctx, d); errors.Is(err, device.ErrArgument) {
+			if err := m.Configure(ctx, d); errors.Is(err, errNoAlarmTopic) {
+				m.postpone(d, err)
+			} else if errors.Is(err, device.ErrArgument) {
 				return config.Usagef("cannot apply sink '%s' from the configuration: %w", d.Name, err)
 			} else if err != nil {
 				return err

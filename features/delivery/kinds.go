@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/action"
 	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/sinks/email"
 	"github.com/gemello/gemello/sinks/postgres"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sinks/webhook"
@@ -39,8 +40,13 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 		return k.archive.NewSink(d, columns)
 	case definition.KindWebhook:
 		return webhook.NewSink(d, webhook.SinkOptions{
-			Private: k.Config.Routing.PrivateWebhooks, Log: k.Log, Appender: k.appender, Hub: k.Config.Hub,
+			Private: k.Config.Routing.PrivateWebhooks, Now: k.Clock.Now, Log: k.Log, Appender: k.appender, Hub: k.Config.Hub, Console: k.AdminURL(),
 			Columns: func() []string { return fixedColumnNames(k.Actors, d.Topic) },
+		})
+	case definition.KindEmail:
+		return email.New(d, email.Options{
+			Hub: k.Config.Hub, Hostname: k.Config.Hostnames[0], Console: k.AdminURL(), Private: k.Config.Routing.PrivateWebhooks,
+			Now: k.Clock.Now, Logger: k.Logger.With("sink", d.Name),
 		})
 	case definition.KindAction:
 		return action.New(d, action.Options{Hub: k.Actors, Metrics: k.actions, Logger: k.Logger, Now: k.Clock.Now})

@@ -34,6 +34,8 @@ type Options struct {
 	FindTopic func(ctx context.Context, topic string) error
 	// LogBytes is the size at which the log deletes its oldest records; 0: there is no such limit.
 	LogBytes int64
+	// Gateway is true on an edge gateway, which has no alarms.
+	Gateway bool
 
 	Now        func() time.Time
 	Logger     *slog.Logger
@@ -50,13 +52,14 @@ type Manager struct {
 	alarms  *alarmMetrics
 	workers sync.WaitGroup
 
-	mu       sync.Mutex      // guards the following; no I/O is done while it is held
-	ctx      context.Context // of Run; nil before Run is called
-	runs     map[string]*run // by name
-	stopping map[string]*run // the last runs of deleted sinks, until they have ended
-	silences silences
-	horizons map[string]horizon
-	watched  []sinkapi.Status // as the watch last saw the sinks
+	mu        sync.Mutex      // guards the following; no I/O is done while it is held
+	ctx       context.Context // of Run; nil before Run is called
+	runs      map[string]*run // by name
+	stopping  map[string]*run // the last runs of deleted sinks, until they have ended
+	silences  silences
+	horizons  map[string]horizon
+	watched   []sinkapi.Status     // as the watch last saw the sinks
+	postponed map[string]postponed // by name
 }
 
 var _ sinkapi.Sinks = (*Manager)(nil)
@@ -69,7 +72,7 @@ func New(o Options) (*Manager, error) {
 	}
 	return &Manager{
 		o: o, hubID: hubID, process: rand.Text()[:8], metrics: sinks.NewMetrics(o.Registerer), alarms: newAlarmMetrics(o.Registerer),
-		runs: map[string]*run{}, stopping: map[string]*run{},
+		runs: map[string]*run{}, stopping: map[string]*run{}, postponed: map[string]postponed{},
 	}, nil
 }
 

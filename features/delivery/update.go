@@ -50,10 +50,13 @@ func (m *Manager) update(ctx context.Context, name, action string, by device.Aud
 }
 
 // Delete implements sinkapi.Sinks.
-func (m *Manager) Delete(ctx context.Context, name string, by device.Audit) error {
+func (m *Manager) Delete(ctx context.Context, name string, force bool, by device.Audit) error {
 	err := m.o.Node.TransactSettings(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		if values[settings.Sink+name] == nil {
 			return nil, sinkapi.ErrNoSink(name)
+		}
+		if err := checkNotNotified(values, name, "add --force"); err != nil && !force {
+			return nil, err
 		}
 		return entryOf(name, nil, "delete", by)
 	})

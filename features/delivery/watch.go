@@ -70,6 +70,7 @@ func (m *Manager) watch(ctx context.Context) {
 	var lossesStored time.Time
 	for pause.Tick(ctx, watchInterval) {
 		round, cancel := context.WithTimeout(ctx, watchTimeout)
+		m.configurePostponed(round)
 		list := m.look(round)
 		m.storeRetries(round, list)
 		if now := m.o.Now(); now.Sub(lossesStored) >= lossInterval && m.storeLosses(round) {
@@ -155,6 +156,10 @@ func (m *Manager) Components() (list []api.Component) {
 		if c.Cause != "" && (m.runs[s.Name] != nil || s.State == sinkapi.Failed) { // not deleted since the last look
 			list = append(list, c)
 		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.postponed)) {
+		p := m.postponed[name]
+		list = append(list, p.component())
 	}
 	return list
 }

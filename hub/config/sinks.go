@@ -103,5 +103,8 @@ func maskSink(s definition.Sink) definition.Sink {
 			*address = "***"
 		}
 	}
+	if strings.Contains(s.SMTP, "@") && !strings.HasPrefix(s.SMTP, "@") { // the user name may be a token
+		s.SMTP = "***"
+	}
 	return s
 }

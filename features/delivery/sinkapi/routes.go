@@ -33,6 +33,7 @@ func Routes(sinks Sinks, hub string) []rest.Route {
 		{Method: http.MethodPost, Path: "sinks/{sink}/pause", Name: "pause_sink", Right: users.Administer, Handle: h.setPaused(true)},
 		{Method: http.MethodPost, Path: "sinks/{sink}/resume", Name: "resume_sink", Right: users.Administer, Handle: h.setPaused(false)},
 		{Method: http.MethodPost, Path: "sinks/{sink}/retry", Name: "retry_sink", Right: users.Administer, Handle: h.retry},
+		{Method: http.MethodPost, Path: "sinks/{sink}/test", Name: "test_sink", Right: users.Administer, Handle: h.test},
 	}
 	for i := range routes {
 		routes[i].OnGateway = true
@@ -89,15 +90,31 @@ func (h handlers) put(ctx context.Context, c *rest.Call) error {
 		return fmt.Errorf("%w: the request body names the sink %.70q, but the path names %.70q", device.ErrArgument, d.Name, sinkName(c))
 	}
 	d.Name = sinkName(c)
-	restart := c.R.URL.Query().Get("restart")
-	if restart != "" && restart != "true" && restart != "false" {
-		return fmt.Errorf("%w: the parameter 'restart' must be true or false, not %.20q", device.ErrArgument, restart)
+	restart, err := boolParameter(c, "restart")
+	if err != nil {
+		return err
 	}
-	applied, err := h.sinks.Apply(ctx, d, restart == "true", c.Audit)
+	applied, err := h.sinks.Apply(ctx, d, restart, c.Audit)
 	if err != nil {
 		return err
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(applied))
+}
+
+func boolParameter(c *rest.Call, name string) (bool, error) {
+	value := c.R.URL.Query().Get(name)
+	if value != "" && value != "true" && value != "false" {
+		return false, fmt.Errorf("%w: the parameter '%s' must be true or false, not %.20q", device.ErrArgument, name, value)
+	}
+	return value == "true", nil
+}
+
+func (h handlers) test(ctx context.Context, c *rest.Call) error {
+	tested, err := h.sinks.Test(ctx, sinkName(c), c.Audit)
+	if err != nil {
+		return err
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(tested))
 }
 
 func (h handlers) setPaused(paused bool) func(context.Context, *rest.Call) error {
@@ -117,7 +134,11 @@ func (h handlers) retry(ctx context.Context, c *rest.Call) error {
 }
 
 func (h handlers) delete(ctx context.Context, c *rest.Call) error {
-	if err := h.sinks.Delete(ctx, sinkName(c), c.Audit); err != nil {
+	force, err := boolParameter(c, "force")
+	if err != nil {
+		return err
+	}
+	if err := h.sinks.Delete(ctx, sinkName(c), force, c.Audit); err != nil {
 		return err
 	}
 	return c.Empty(http.StatusNoContent)

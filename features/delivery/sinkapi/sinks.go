@@ -19,7 +19,10 @@ type Sinks interface {
 	SetPaused(ctx context.Context, name string, paused bool, by device.Audit) error
 	// Retry begins to deliver a sink's dead letters again. Status.Retry reports the progress.
 	Retry(ctx context.Context, name string, by device.Audit) error
-	Delete(ctx context.Context, name string, by device.Audit) error
+	// Test sends a sample to the destination, or only checks the connection if a sample could do harm.
+	Test(ctx context.Context, name string, by device.Audit) (Tested, error)
+	// Delete deletes a sink. Without force, it refuses a sink that alarm rules notify.
+	Delete(ctx context.Context, name string, force bool, by device.Audit) error
 }
 
 // The states of a sink.
@@ -86,4 +89,15 @@ type Applied struct {
 	// Secret is the signing secret that the hub has just generated for a webhook. No later
 	// response contains the secret.
 	Secret string `json:"secret,omitempty"`
+}
+
+// Tested is the result of a test that has succeeded.
+type Tested struct {
+	Destination string `json:"destination"`
+	// Sent is false if only the connection was checked.
+	Sent bool `json:"sent"`
+	// Answer is what the destination said about the sample, such as "250 OK".
+	Answer string `json:"answer,omitempty"`
+	// Notes name problems that did not make the test fail, such as one refused recipient.
+	Notes []string `json:"notes"`
 }

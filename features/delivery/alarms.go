@@ -1,0 +1,121 @@
+package delivery
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/sinks/definition"
+)
+
+// errNoAlarmTopic marks an alarm sink that is valid, but cannot be stored until the hub has a topic
+// of alarm events.
+var errNoAlarmTopic = errors.New("the hub has no topic of alarm events")
+
+// setAlarmTopic gives an alarm sink the topic that the hub has or would claim.
+func (m *Manager) setAlarmTopic(c *change) error {
+	if !c.Alarms {
+		return nil
+	}
+	topic, _ := m.o.Node.SharedSettings().AlarmTopic()
+	switch {
+	case m.o.Gateway:
+		return invalidf("an edge gateway has no alarms; create the sink on the hub")
+	case c.Topic != "" && c.Topic != topic:
+		return invalidf("topic: a sink that delivers alarms reads the hub's topic %s; remove the option", topic)
+	}
+	c.Topic = topic
+	return nil
+}
+
+// ensureAlarmTopic creates the topic of an alarm sink. Until the hub has claimed the name, the topic
+// could be that of a user, whose rows must not pass for alarms.
+func (m *Manager) ensureAlarmTopic(ctx context.Context, c *change) error {
+	if !c.Alarms {
+		return nil
+	}
+	switch topic, err := m.o.Node.EnsureAlarmTopic(ctx); {
+	case err != nil:
+		return fmt.Errorf("%w%.0w", err, errNoAlarmTopic)
+	case topic != c.Topic:
+		return errChanged
+	}
+	return nil
+}
+
+// postponed is an alarm sink of the configuration that waits for the topic of alarm events.
+type postponed struct {
+	definition definition.Sink
+	cause      error
+}
+
+// postpone keeps a configured sink for later, because neither an unfinished upgrade nor a topic's
+// name may keep a node from starting.
+func (m *Manager) postpone(d definition.Sink, cause error) {
+	m.o.Logger.Warn("an alarm sink of the configuration cannot be created yet; the node keeps trying", "sink", d.Name, "err", cause)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.postponed[d.Name] = postponed{d, cause}
+}
+
+// configurePostponed tries again to store the postponed sinks.
+func (m *Manager) configurePostponed(ctx context.Context) {
+	m.mu.Lock()
+	all := maps.Clone(m.postponed)
+	m.mu.Unlock()
+	for name, p := range all {
+		p.cause = m.Configure(ctx, p.definition)
+		m.mu.Lock()
+		if m.postponed[name] = p; p.cause == nil {
+			delete(m.postponed, name)
+		}
+		m.mu.Unlock()
+	}
+}
+
+func (p *postponed) component() api.Component {
+	return api.Component{
+		Name: "sink " + p.definition.Name, State: api.Degraded, Cause: "the sink of the configuration cannot be created yet",
+		Detail: p.cause.Error(), Impact: "the sink delivers no alarms", Next: "remove the cause; the node then creates the sink",
+	}
+}
+
+// rulesNotifying returns the sorted names of the alarm rules that name a sink.
+func rulesNotifying(values map[string][]byte, sink string) (rules []string) {
+	for key, value := range values {
+		var rule alarm.Rule
+		if name, ok := strings.CutPrefix(key, settings.AlarmRule); ok && json.Unmarshal(value, &rule) == nil && slices.Contains(rule.Notify, sink) {
+			rules = append(rules, name)
+		}
+	}
+	slices.Sort(rules)
+	return rules
+}
+
+// checkNotNotified returns an error if a stored sink delivers alarms, and rules still name it.
+func checkNotNotified(values map[string][]byte, name, remedy string) error {
+	if s, err := definition.DecodeStored(values[settings.Sink+name]); err == nil && s.Definition.Alarms {
+		if rules := rulesNotifying(values, name); len(rules) > 0 {
+			return fmt.Errorf("%w: sink '%s' delivers the alarms of these rules: %.300s; remove the sink from the rules first, or %s",
+				rest.ErrConflict, name, strings.Join(rules, ", "), remedy)
+		}
+	}
+	return nil
+}
+
+// checkStaysAlarmSink keeps a forgotten --alarms from silently ending the notifications of rules.
+func checkStaysAlarmSink(values map[string][]byte, c *change, by device.Audit) error {
+	if c.Alarms || by.Actor == configurationActor {
+		return nil
+	}
+	return checkNotNotified(values, c.Name, "keep --alarms")
+}
