@@ -14,6 +14,7 @@ export const kinds = {
   postgres: 'PostgreSQL',
   files: 'Files',
   webhook: 'Webhook',
+  email: 'E-mail',
   action: 'Action',
 };
 

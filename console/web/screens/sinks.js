@@ -1,6 +1,7 @@
 // The hub's sinks with their state and lag.
 //
-// Address: `sink=NAME` opens the form of a sink, and `do=create` opens an empty form, for `topic`.
+// Address: `sink=NAME` opens the form of a sink, and `do=create` opens an empty form, for `topic`
+// or for the kind `kind`.
 
 import { amend, href } from '../base/address.js';
 import { call, get, path } from '../base/api.js';
@@ -27,8 +28,10 @@ export function open(page, place, signal) {
   const state = {
     list: /** @type {import('./shared-repeat.js').Reading<{ sinks: Sink[] }>} */ ({}),
     error: /** @type {unknown} */ (null),
-    /** What the node remarked on the sink that was saved last. */
+    /** What the node remarked on the sink that was saved or tested last. */
     notes: /** @type {string[]} */ ([]),
+    /** The name of the sink whose test is running. */
+    testing: '',
     form: /** @type {HTMLElement | null} */ (null),
   };
   let editing = new AbortController();
@@ -65,7 +68,7 @@ export function open(page, place, signal) {
             ),
             !value.sinks.length
               ? empty(
-                  'There are no sinks yet. A sink delivers the rows of a topic to PostgreSQL, to files, to a webhook, or as actions to devices.',
+                  'There are no sinks yet. A sink delivers the rows of a topic to PostgreSQL, to files, to a webhook, or as actions to devices. An alarm sink sends alarms by e-mail or to a webhook.',
                 )
               : h(
                   'div',
@@ -114,6 +117,7 @@ export function open(page, place, signal) {
       );
     const post = (/** @type {string} */ verb, /** @type {string} */ done) => () =>
       act(done, () => call('POST', path`sinks/${s.name}/${verb}`));
+    const source = s.definition.alarms ? 'Alarms' : `Topic ${s.topic}`;
     return h(
       'tr',
       { key: s.name },
@@ -133,9 +137,11 @@ export function open(page, place, signal) {
         sinkState(s),
         sinkTrouble(s),
         sinkRetry(s),
-        h('div', { class: 'narrow' }, `Topic ${s.topic}, lag ${sinkLag(s)}`),
+        h('div', { class: 'narrow' }, `${source}, lag ${sinkLag(s)}`),
       ),
-      h('td', { class: 'm' }, h('a', { href: href('results', s.topic) }, s.topic)),
+      s.definition.alarms
+        ? h('td', {}, h('a', { href: href('alarms') }, 'Alarms'))
+        : h('td', { class: 'm' }, h('a', { href: href('results', s.topic) }, s.topic)),
       h('td', { class: 'n m' }, sinkLag(s)),
       h('td', { class: 'n m' }, count(s.delivered)),
       h(
@@ -162,6 +168,7 @@ export function open(page, place, signal) {
           !s.paused &&
             ['postgres', 'webhook'].includes(s.kind) &&
             button('Retry', post('retry', `Retrying the dead letters of sink ${s.name}`)),
+          button(state.testing === s.name ? 'Testing …' : 'Test', () => test(s)),
           button('Edit', () => edit(s)),
           button('Delete', () => remove(s)),
         ),
@@ -176,6 +183,7 @@ export function open(page, place, signal) {
     const form = sinkForm({
       sink,
       topic: place.query.get('topic') ?? '',
+      kind: place.query.get('kind') ?? '',
       signal: AbortSignal.any([signal, editing.signal]),
       exists: (name) => state.list.value?.sinks.some((s) => s.name === name) ?? false,
       done: close,
@@ -191,25 +199,56 @@ export function open(page, place, signal) {
   function close(notes) {
     editing.abort();
     Object.assign(state, { form: null, notes });
-    amend({ sink: null, do: null, topic: null });
+    amend({ sink: null, do: null, topic: null, kind: null });
     redraw();
     reload();
   }
 
+  /** Sends a sample or checks the connection, and shows the answer. @param {Sink} s */
+  async function test(s) {
+    if (state.testing) return;
+    state.testing = s.name;
+    redraw();
+    await act(`Tested sink ${s.name}`, async () => {
+      /** @type {import('../api').TestedSink} */
+      const result = await call('POST', path`sinks/${s.name}/test`).finally(() => {
+        state.testing = '';
+      });
+      state.notes = [
+        result.sent
+          ? `Sent a test alarm to ${result.destination}. The answer was “${result.answer}”`
+          : `The destination of sink ${s.name} works. This kind of sink gets no sample`,
+        ...result.notes,
+      ];
+    });
+  }
+
+  /** Returns the names of the alarm rules that notify a sink. @param {Sink} s */
+  async function rulesOf(s) {
+    if (!s.definition.alarms) return [];
+    /** @type {{ rules: { name: string, notify?: string[] }[] }} */
+    // Without the list, the node still refuses to delete a sink that rules notify.
+    const { rules } = await get('alarm-rules', { signal }).catch(() => ({ rules: [] }));
+    return rules.filter((rule) => rule.notify?.includes(s.name)).map((rule) => rule.name);
+  }
+
   /** @param {Sink} s */
   async function remove(s) {
-    const words =
-      'The sink stops and forgets its position in the topic. The rows that it has delivered stay where they are.';
+    const rules = await rulesOf(s),
+      force = rules.length > 0;
+    const words = force
+      ? `The sink will no longer deliver the alarms of these rules: ${rules.join(', ')}.`
+      : 'The sink stops and forgets its position in the topic. The rows that it has delivered stay where they are.';
     if (
       await confirm({
         title: `Delete sink ${s.name}?`,
         words,
         type: s.name,
         action: 'Delete',
-        command: ['sink', 'delete', operand(s.name)],
+        command: ['sink', 'delete', ...(force ? ['--force'] : []), operand(s.name)],
       })
     ) {
-      act(`Deleted sink ${s.name}`, () => call('DELETE', path`sinks/${s.name}`));
+      act(`Deleted sink ${s.name}`, () => call('DELETE', path`sinks/${s.name}`, force ? { query: { force } } : {}));
     }
   }
 

@@ -1,5 +1,7 @@
 import { equal, match, ok } from 'node:assert/strict';
 import { createServer } from 'node:http';
+import { createServer as createTcpServer } from 'node:net';
+import { createInterface } from 'node:readline';
 import { accessible, call, test, visit } from '../console.js';
 import { until } from '../mock.js';
 
@@ -62,4 +64,48 @@ test('a sink is created, edited, paused and deleted, and its secrets are never s
   await page.keyboard.press('Enter');
   await row.waitFor({ state: 'detached' });
   ok(!(await call('GET', 'sinks')).sinks.some((s) => s.name === 'pager'));
+});
+
+test('an e-mail sink is created, tested and edited, and its deletion names its rules', async (t) => {
+  const subjects = [];
+  const server = createTcpServer((socket) => {
+    let inMessage = false;
+    socket.write('220 ready\r\n');
+    createInterface({ input: socket })
+      .on('error', () => {}) // the node may close the connection at any time
+      .on('line', (line) => {
+        if (line.startsWith('Subject: ')) subjects.push(line);
+        if (inMessage && line !== '.') return;
+        inMessage = line === 'DATA';
+        socket.write(inMessage ? '354 go on\r\n' : '250 queued\r\n');
+      });
+  });
+  await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.after(() => server.close());
+
+  const page = await visit('#/sinks?do=create&kind=email');
+  await page.getByLabel('Name', { exact: true }).fill('ops');
+  equal(await page.getByLabel('Topic', { exact: true }).count(), 0);
+  await page.getByLabel('Recipients').fill('ops@example.com, night@example.com');
+  await page.getByLabel('Mail server').fill(`smtp://127.0.0.1:${server.address().port}`);
+  await accessible(page);
+  await click(page, 'Create');
+  await click(page, 'Test: ops');
+  await page.getByText('250 queued').waitFor();
+  match(subjects.join(), /\[test\]/);
+
+  await click(page, 'Edit: ops');
+  await page.getByLabel('Sender').fill('hub@example.com');
+  await click(page, 'Save');
+  await page.getByLabel('Sink settings').waitFor({ state: 'detached' });
+  const { definition } = await call('GET', 'sinks/ops');
+  equal(`${definition.sender} ${definition.email.length}`, 'hub@example.com 2');
+
+  await call('PUT', 'alarm-rules/mailed', { when: 'temperature > 1000', notify: ['ops'] });
+  t.after(() => call('DELETE', 'alarm-rules/mailed'));
+  await click(page, 'Delete: ops');
+  match(await page.textContent('dialog[open]'), /these rules: mailed/);
+  await page.fill('dialog input', 'ops');
+  await page.keyboard.press('Enter');
+  await page.locator('tr', { hasText: 'night@example.com' }).waitFor({ state: 'detached' });
 });

@@ -1,0 +1,214 @@
+// The settings of each kind of sink, as the form shows them.
+
+/**
+ * One setting of a kind of sink.
+ * @typedef {object} Setting
+ * @property {string} name the member of the sink's definition
+ * @property {string} label
+ * @property {string} [hint]
+ * @property {string} [example]
+ * @property {Record<string, string>} [options]
+ * @property {boolean} [secret] the node does not return the value
+ * @property {boolean} [masked] the value is hidden while it is typed
+ * @property {number} [rows]
+ * @property {boolean} [s3] the setting applies only to a bucket
+ * @property {boolean} [alarms] the setting applies only with alarms (true) or only without (false)
+ * @property {boolean} [required]
+ * @property {boolean} [list] the value is a list, separated by commas
+ */
+
+const columns = {
+  name: 'columns',
+  label: 'Column types',
+  hint: 'Optional. These override the inferred types.',
+  example: 'n:bigint,time:timestamptz',
+};
+
+const consoleUrl = {
+  name: 'consoleUrl',
+  label: 'Console address',
+  hint: 'Optional. The links to alarms begin with this address.',
+  example: 'https://hub.example.com:8080',
+  alarms: true,
+};
+
+/** The first setting of each kind is required. @type {Record<string, Setting[]>} */
+export const settings = {
+  postgres: [
+    {
+      name: 'postgres',
+      label: 'Database URL',
+      example: 'postgres://user:password@host/database',
+      secret: true,
+      masked: true,
+    },
+    {
+      name: 'table',
+      label: 'Table',
+      hint: 'A missing table is created. The default is the topic’s name.',
+    },
+    {
+      name: 'key',
+      label: 'Key columns',
+      hint: 'Optional. A row then replaces the row that has the same key.',
+      example: 'deviceId,windowEnd',
+      list: true,
+    },
+    columns,
+  ],
+  files: [
+    {
+      name: 'files',
+      label: 'Folder, bucket or container',
+      hint: 'A folder below archive.dir, s3://BUCKET/PREFIX, or the SAS URL of an Azure container.',
+      secret: true,
+    },
+    {
+      name: 'format',
+      label: 'Format',
+      options: { parquet: 'Parquet', csv: 'CSV', jsonl: 'JSON Lines' },
+    },
+    { name: 'every', label: 'Close a file after', example: '5m' },
+    { name: 'fileSize', label: 'Close a file at the size', example: '128MiB' },
+    columns,
+    {
+      name: 's3Endpoint',
+      label: 'S3 endpoint',
+      hint: 'Only for services other than Amazon S3.',
+      s3: true,
+    },
+    { name: 's3Region', label: 'S3 region', s3: true },
+    { name: 's3AccessKey', label: 'S3 access key ID', s3: true },
+    { name: 's3SecretKey', label: 'S3 secret access key', secret: true, masked: true, s3: true },
+    {
+      name: 's3SessionToken',
+      label: 'S3 session token',
+      hint: 'Only for a temporary key.',
+      secret: true,
+      masked: true,
+      s3: true,
+    },
+    {
+      name: 's3Addressing',
+      label: 'S3 addressing',
+      options: { '': 'Automatic', virtual: 'Virtual-hosted', path: 'Path' },
+      s3: true,
+    },
+  ],
+  webhook: [
+    { name: 'webhook', label: 'URL', example: 'https://example.com/hook', secret: true },
+    {
+      name: 'authorization',
+      label: 'Authorization header',
+      hint: 'Optional.',
+      example: 'Bearer …',
+      secret: true,
+      masked: true,
+    },
+    {
+      name: 'headers',
+      label: 'Further headers',
+      hint: 'Optional. One header on each line.',
+      example: 'Priority: high',
+      secret: true,
+      rows: 2,
+    },
+    {
+      name: 'secret',
+      label: 'Signing secret',
+      hint: 'If this is empty, the hub generates a secret and shows it once.',
+      secret: true,
+      masked: true,
+    },
+    {
+      name: 'quiet',
+      label: 'Quiet time',
+      hint: 'Optional. At most one alert is posted for each key in this time.',
+      example: '10m',
+      alarms: false,
+    },
+    {
+      name: 'key',
+      label: 'Key columns',
+      hint: 'Optional. These identify an alert for the quiet time.',
+      example: 'deviceId',
+      list: true,
+      alarms: false,
+    },
+    {
+      name: 'template',
+      label: 'Template',
+      hint: 'Optional. The body of each post, as JSON or plain text.',
+      rows: 3,
+    },
+    consoleUrl,
+  ],
+  email: [
+    {
+      name: 'email',
+      label: 'Recipients',
+      hint: 'Separate the addresses with commas.',
+      example: 'ops@example.com',
+      list: true,
+    },
+    {
+      name: 'smtp',
+      label: 'Mail server',
+      hint: 'Use smtp:// for STARTTLS, or smtps:// for implicit TLS.',
+      example: 'smtp://user@mail.example.com:587',
+      secret: true,
+      required: true,
+    },
+    {
+      name: 'smtpPassword',
+      label: 'Password',
+      hint: 'Only if the server’s address has a user.',
+      secret: true,
+      masked: true,
+    },
+    { name: 'sender', label: 'Sender', hint: 'Optional.', example: 'Hub <hub@example.com>' },
+    consoleUrl,
+    {
+      name: 'smtpCa',
+      label: 'CA certificates',
+      hint: 'Optional. In PEM format, for a server with a private CA.',
+      secret: true,
+      rows: 2,
+    },
+  ],
+  action: [
+    {
+      name: 'action',
+      label: 'Action',
+      hint: 'Each row names its device in the column deviceId.',
+      options: {
+        twin: 'Update the twin',
+        command: 'Send a cloud-to-device message',
+        method: 'Invoke a direct method',
+      },
+    },
+    {
+      name: 'maxAge',
+      label: 'Maximum age',
+      hint: 'Optional. An older row causes no action.',
+      example: '5m',
+    },
+    { name: 'rate', label: 'Rate limit per device', hint: 'Optional.', example: '1/s' },
+  ],
+};
+
+/** The checkboxes of each kind. @type {Record<string, Setting[]>} */
+export const switches = {
+  webhook: [
+    { name: 'alarms', label: 'Deliver the alarms of the rules that name this sink' },
+    {
+      name: 'separate',
+      label: 'Post each change on its own, even if many alarms change together',
+      alarms: true,
+    },
+  ],
+  email: [{ name: 'smtpPlain', label: 'Send without TLS, to a relay that needs no password' }],
+  action: [
+    { name: 'allowWriters', label: 'Let Kafka clients write to the topic, and so control devices' },
+  ],
+};
