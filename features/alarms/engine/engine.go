@@ -139,6 +139,11 @@ func (e *Engine) sleep(ctx context.Context) {
 func (e *Engine) failed(err error, failures int) time.Duration {
 	e.metrics.failures.Inc()
 	wait := min(firstRetry<<min(failures-1, 10), lastRetry)
+	if !e.hasRules() { // a hub that does not use alarms may lack the right to look for their topic
+		e.o.Logger.Debug("cannot check for the alarms of deleted rules", "err", err)
+		e.locked(func() { e.failure = nil })
+		return wait
+	}
 	if eventlog.Classify(err) == eventlog.Fenced {
 		e.o.Logger.Info("another node has taken over the alarm rules", "err", err)
 		if e.o.Owns != nil {

@@ -104,13 +104,14 @@ func (t *term) probe(ctx context.Context, f *feed) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	if f.source.Stale() || now-f.refreshedAt >= refreshInterval {
+	refreshes := f.source.Stale() || now-f.refreshedAt >= refreshInterval
+	if refreshes {
 		f.probeError, f.refreshedAt = f.source.Refresh(ctx), now
 	} else {
 		// The device log has no transactions. Those of a topic matter only if a timer may fire.
 		f.probeError = f.source.Probe(ctx, f.topic != devices && t.tracker.NextDeadline(f.topic) <= now)
 	}
-	if f.probedAt = now; f.probeError != nil {
+	if f.probedAt = now; f.probeError != nil || refreshes && f.source.Failure() != nil {
 		f.retryAt = t.now() + retryDelay
 	}
 	return f.probeError

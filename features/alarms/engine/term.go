@@ -144,7 +144,7 @@ func (t *term) resume(ctx context.Context, stored *positions) (err error) {
 	if err := t.tracker.Resume(stored.Clock, now); err != nil {
 		return fmt.Errorf("cannot load the stored alarms: %w", err)
 	}
-	t.alive, t.committedAt = now, now
+	t.alive, t.committedAt = now, now-clockInterval // the first round commits, which shows that the term works
 	t.input, err = input.New(input.Options{Log: t.o.Log, BufferBytes: t.o.BufferBytes, Partitions: int(t.o.Partitions), Now: t.now, OnGap: t.noteGap})
 	if err != nil {
 		return err
