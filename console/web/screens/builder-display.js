@@ -17,7 +17,7 @@ import { levels } from './dashboard-values.js';
  * @property {string} max
  * @property {string} width empty for the default of the kind
  * @property {string} height
- * @property {{ value: string, color: Colour }[]} thresholds
+ * @property {{ value: string, color: Colour, label?: string }[]} thresholds
  */
 
 const MOST_THRESHOLDS = 8;
@@ -40,7 +40,7 @@ export function displayOf({ description = '', unit = '', thresholds = [], ...pan
     panel.width,
     panel.height,
   ].map((n) => String(n ?? ''));
-  const typed = thresholds.map(({ value, color }) => ({ value: String(value), color }));
+  const typed = thresholds.map((t) => ({ ...t, value: String(t.value) }));
   return { description, unit, decimals, min, max, width, height, thresholds: typed };
 }
 
@@ -49,7 +49,7 @@ export function displayMembers(kind, display) {
   const number = (/** @type {string} */ text) => (text === '' ? undefined : Number(text));
   const thresholds = display.thresholds
     .filter((t) => t.value !== '')
-    .map(({ value, color }) => ({ value: Number(value), color }))
+    .map(({ value, color, label }) => ({ value: Number(value), color, label: label || undefined }))
     .sort((a, b) => a.value - b.value);
   const optional = {
     unit: display.unit.trim() || undefined,
@@ -89,14 +89,14 @@ export function displayFields(kind, display, changed) {
       'div',
       { class: 'whole item' },
       choice(
-        `(Level of threshold ${i + 1})`,
+        `(Color of threshold ${i + 1})`,
         threshold.color,
-        Object.entries(levels).map(([color, { word, shape }]) => [
-          color,
-          `${shape} ${word} (${color})`,
-        ]),
+        Object.entries(levels).map(([color, { shape }]) => [color, `${shape} ${color}`]),
         set(threshold, 'color'),
       ),
+      entry(`(Name of threshold ${i + 1})`, threshold.label, set(threshold, 'label'), {
+        placeholder: levels[threshold.color].word,
+      }),
       h('small', {}, 'from'),
       entry(`(Value of threshold ${i + 1})`, threshold.value, set(threshold, 'value'), {
         ...numeric,

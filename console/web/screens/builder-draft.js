@@ -16,13 +16,14 @@ import { formOf, newForm, titleOf, withForm } from './dashboard-query.js';
  * @property {string} range
  * @property {string} rule
  * @property {string} severity
+ * @property {string} device a device ID, or a variable such as `@device`
  * @property {import('./builder-display.js').Display} display
  */
 
 /** @param {Panel | null} original @returns {Draft} */
 export function draftOf(original) {
   const panel = original ?? { kind: 'timeseries' };
-  const { kind, title = '', range = '', rule = '', severity = '' } = panel;
+  const { kind, title = '', range = '', rule = '', severity = '', device = '' } = panel;
   const form = formOf(panel),
     text = panel.sql ?? panel.devices ?? '';
   return {
@@ -31,6 +32,7 @@ export function draftOf(original) {
     range,
     rule,
     severity,
+    device,
     text,
     title: form && title === titleOf(kind, form) ? '' : title,
     mode: form || !text ? 'form' : panel.sql ? 'sql' : 'devices',
@@ -54,7 +56,12 @@ export function panelOf(draft) {
     ...displayMembers(kind, draft.display),
   };
   if (kind === 'alarms')
-    return { ...panel, rule: draft.rule || undefined, severity: draft.severity || undefined };
+    return {
+      ...panel,
+      rule: draft.rule || undefined,
+      severity: draft.severity || undefined,
+      device: draft.device || undefined,
+    };
   const range = (readsPast(draft) && draft.range) || undefined;
   return mode === 'form'
     ? withForm({ ...panel, range }, form)

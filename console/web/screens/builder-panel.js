@@ -50,7 +50,7 @@ function openEditor({ page, save }, draft, dirty) {
   const text = editor({ label: 'Query', value: draft.text, signal, change: set('text') });
   const variables = () => page.dashboard.variables ?? [];
 
-  /** @param {'title' | 'text' | 'mode' | 'range' | 'rule' | 'severity'} name */
+  /** @param {'title' | 'text' | 'mode' | 'range' | 'rule' | 'severity' | 'device'} name */
   function set(name) {
     return (/** @type {string} */ value) => {
       Object.assign(draft, { [name]: value });
@@ -154,6 +154,15 @@ function openEditor({ page, save }, draft, dirty) {
       'Data',
       choice('Rule', draft.rule, options(known.rules() ?? [], draft.rule), set('rule')),
       choice('Severity', draft.severity, options(SEVERITIES, draft.severity), set('severity')),
+      choice(
+        'Device',
+        draft.device,
+        options(
+          variables().map((v) => `@${v.name}`),
+          draft.device,
+        ),
+        set('device'),
+      ),
     );
   }
 

@@ -71,6 +71,15 @@ export function valueOf(name, query, data) {
 }
 
 /**
+ * Returns a panel in which a variable that stands for the device is replaced by its value.
+ * @param {import('../api').DashboardPanel} panel @param {URLSearchParams} query @param {Data | null} data
+ */
+export const withDevice = (panel, query, data) =>
+  panel.device?.startsWith('@')
+    ? { ...panel, device: valueOf(panel.device.slice(1), query, data) }
+    : panel;
+
+/**
  * @param {import('../api').DashboardVariable} variable
  * @param {URLSearchParams} query
  * @param {Data | null} data

@@ -131,8 +131,12 @@ const bodies = {
       return table.node;
     };
   },
-  alarms({ rule, severity, height = 2 }, signal) {
-    const filter = { ...(rule && { rule }), ...(severity && { severity }) };
+  alarms({ rule, severity, device, height = 2 }, signal) {
+    const filter = {
+      ...(rule && { rule }),
+      ...(severity && { severity }),
+      ...(device && { device }),
+    };
     const node = alarmPanel({ ...filter, limit: 5 * height }, signal);
     return (panel) => scrolling(panel, node);
   },
@@ -174,8 +178,8 @@ export function panelView(signal, zoom) {
 
   /** @param {Panel} panel @param {Result | undefined} result @param {Span} axis */
   function content(panel, result, axis) {
-    const { kind, rule, severity, height } = panel;
-    const next = JSON.stringify(kind === 'alarms' ? [rule, severity, height] : kind);
+    const { kind, rule, severity, device, height } = panel;
+    const next = JSON.stringify(kind === 'alarms' ? [rule, severity, device, height] : kind);
     if (next !== settings) {
       life.abort();
       life = new AbortController();
@@ -201,7 +205,8 @@ export function panelView(signal, zoom) {
           {},
           h('h2', { title }, title),
           facts.length > 0 && h('small', { class: 'facts-of' }, facts.join(' · ')),
-          remarks(result?.warnings),
+          // Every young hub has less history than the range, and the charts show that.
+          remarks(result?.warnings?.filter((w) => w.code !== 'beginsLater')),
         ),
         description && h('small', { class: 'about', title: description }, description),
         h('div', { class: 'content' }, content(panel, result, axis)),

@@ -5,7 +5,7 @@
 
 import { h } from '../base/nodes.js';
 import { problem } from '../base/parts.js';
-import { dataRequest, timeAxis } from './dashboard-choice.js';
+import { dataRequest, timeAxis, withDevice } from './dashboard-choice.js';
 import { dataFeed } from './dashboard-data.js';
 import { panelView } from './dashboard-panel.js';
 
@@ -52,7 +52,11 @@ export function panelPreview(page, signal, arrived) {
         if (incomplete) return h('p', { class: 'blank' }, 'Choose the data to see a preview.');
         if (queries && feed.error) return problem(feed.error);
         const shown = panel.kind === followedKind ? result() : undefined;
-        return view.draw(panel, shown, timeAxis(page.query, feed.data));
+        return view.draw(
+          withDevice(panel, page.query, feed.data),
+          shown,
+          timeAxis(page.query, feed.data),
+        );
       }
       const busy = queries && (feed.outdated || wanted !== followed);
       return h(

@@ -2,7 +2,7 @@
 
 import { count } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { levels, numberFormat, withUnit } from './dashboard-values.js';
+import { levelAt, numberFormat, withUnit } from './dashboard-values.js';
 import { resultChart } from './result-chart.js';
 import { MOST_LINES } from './result-choice.js';
 import { groupName } from './result-groups.js';
@@ -75,11 +75,11 @@ export function seriesChart(signal, zoom) {
       all: times.map((t) => point(t, 0)),
       format: (v) => withUnit(panel, format(v)),
       legend: () => (lines.length > 1 ? lines.map(legendItem) : []),
-      limits: panel.thresholds?.map(({ value, color }) => ({
-        value,
-        colour: levels[color].colour,
-        text: `${levels[color].word} from ${withUnit(panel, count(value, 6))}`,
-      })),
+      limits: panel.thresholds?.map((threshold) => {
+        const { value } = threshold,
+          { colour, word } = levelAt(threshold);
+        return { value, colour, text: `${word} from ${withUnit(panel, count(value, 6))}` };
+      }),
     });
   }
 

@@ -39,10 +39,16 @@ export function numberFormat({ decimals }, numbers) {
 /** @param {Panel} panel @param {string} text */
 export const withUnit = ({ unit }, text) => (unit ? `${text} ${unit}` : text);
 
+/** @param {Threshold} threshold */
+export const levelAt = ({ color, label }) => ({
+  ...levels[color],
+  word: label || levels[color].word,
+});
+
 /** Returns the level that a value has reached, if any. @param {Panel} panel @param {number} value */
 export function levelOf({ thresholds = [] }, value) {
   const reached = thresholds.findLast((t) => value >= t.value);
-  return reached && levels[reached.color];
+  return reached && levelAt(reached);
 }
 
 /** Says between which thresholds a value lies. @param {Panel} panel @param {number} value */

@@ -13,7 +13,7 @@ import { badge, command, copy, empty, operand, problem, waiting } from '../base/
 import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { chosenRange, dataRequest, rangeButtons, timeAxis } from './dashboard-choice.js';
-import { valueOf, variableControl } from './dashboard-choice.js';
+import { valueOf, variableControl, withDevice } from './dashboard-choice.js';
 import { dataFeed } from './dashboard-data.js';
 import { panelView } from './dashboard-panel.js';
 import { panelPreview } from './dashboard-preview.js';
@@ -184,7 +184,11 @@ export async function open(page, { id: name, query }, signal) {
           style: { '--width': width, '--height': height },
           ...tools()?.tileAttributes(panel),
         },
-        one.draw(panel, feed.data?.panels.find((p) => p.id === id)?.result, axis),
+        one.draw(
+          withDevice(panel, query, feed.data),
+          feed.data?.panels.find((p) => p.id === id)?.result,
+          axis,
+        ),
         tools()?.tileControls(panel),
       );
     });
@@ -217,9 +221,7 @@ export async function open(page, { id: name, query }, signal) {
   async function arrived() {
     redraw();
     const known = ctx.dashboard;
-    // The node also refuses a request that names a variable which somebody has just removed.
-    const refused = feed.error instanceof Failure && feed.error.status === 400;
-    if (rereading || (feed.error ? !refused : feed.data?.etag === known.etag)) return;
+    if (rereading || feed.error || feed.data?.etag === known.etag) return;
     rereading = true;
     const next = await read().catch(() => known); // the next answer leads here again
     rereading = false;
