@@ -225,7 +225,7 @@ function openEditor({ page, save }, draft, dirty) {
   const dialog = formDialog({
     title: draft.original ? 'Edit panel' : 'Add panel',
     action: 'Save panel',
-    class: 'panel-editor',
+    class: 'dashboard panel-editor',
     fields,
     aside: () =>
       draft.kind !== 'alarms' &&

@@ -16,7 +16,7 @@ import { view } from '../base/state.js';
  * @property {string} [class]
  */
 
-/** Opens the dialog on the current screen. The returned signal ends when the dialog closes. @param {Options} o */
+/** Opens the dialog. The returned signal ends when the dialog closes. @param {Options} o */
 export function formDialog(o) {
   const open = new AbortController(),
     { signal } = open;
@@ -73,9 +73,9 @@ export function formDialog(o) {
       ),
     ),
   );
-  document.querySelector('main')?.append(box);
+  document.body.append(box);
   box.showModal();
-  // The Back button replaces the screen, and the dialog with it.
+  // The Back button leaves the screen, also while the dialog is open.
   addEventListener('hashchange', close, { signal });
   return { signal, redraw, close };
 }
