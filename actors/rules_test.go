@@ -11,6 +11,8 @@ import (
 func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
 	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, Updates: true}
 	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, Updates: true}
+	alarmless := b
+	alarmless.Alarms = false
 	edgeless := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true}
 	earlier := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true}
 	flat := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats, Numbers: true, Sinks: true}
@@ -28,6 +30,7 @@ func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
 		"a member has no graphs":    {fleetView{[]peers.Member{a, flat}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"a member cannot provision": {fleetView{[]peers.Member{a, earlier}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"a member takes no batches": {fleetView{[]peers.Member{a, edgeless}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
+		"a member has no alarms":    {fleetView{[]peers.Member{a, alarmless}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"an owner is cut off":       {fleetView{[]peers.Member{a}, []string{"node-b-01"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"a node is down, or moved":  {fleetView{[]peers.Member{a}, []string{"a-02"}, []string{"node-b-01"}}, []string{"node-b"}, nil},
 	} {

@@ -90,8 +90,12 @@ func printBackup(asJSON func(any) error, json bool, out io.Writer, name string, 
 	if r.Header.WithKey {
 		key = "with the hub key"
 	}
-	_, err := fmt.Fprintf(out, "%s: backup of hub %s from %s, %s: %d device records, %d settings, %d files\n",
-		name, r.Header.Hub, r.Header.Created.Format("2006-01-02T15:04:05Z"), key, s.States, s.Settings, s.Files)
+	var alarms string
+	if s.Alarms > 0 {
+		alarms = fmt.Sprintf(", %d alarm records", s.Alarms)
+	}
+	_, err := fmt.Fprintf(out, "%s: backup of hub %s from %s, %s: %d device records, %d settings, %d files%s\n",
+		name, r.Header.Hub, r.Header.Created.Format("2006-01-02T15:04:05Z"), key, s.States, s.Settings, s.Files, alarms)
 	return err
 }
 

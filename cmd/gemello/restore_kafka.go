@@ -85,7 +85,8 @@ func hubTopicNames(h *backup.Header) (names []string) {
 	for _, t := range eventlog.HubTopics(h.Hub, h.Partitions, eventlog.HubTopicOptions{}) {
 		names = append(names, t.Name)
 	}
-	return names
+	// Also if the backup has no alarms, because the restored hub must not inherit those of an earlier hub.
+	return append(names, eventlog.AlarmStateTopic(h.Hub).Name)
 }
 
 func (t *restoreTarget) checkNoHub(ctx context.Context, log *eventlog.Log) error {

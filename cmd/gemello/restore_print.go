@@ -91,6 +91,9 @@ func notRestored(h *backup.Header, plan *actors.RestorePlan) []string {
 		"the files of the history; keep history.location, or copy the folder history from the old data directory",
 		"uploaded files, firmware images, Event Hubs checkpoints and the files of sinks; copy files.dir and archive.dir",
 	}
+	if h.WithAlarms {
+		list = append(list, "past alarm events; the alarms themselves, with their acknowledgements and mutes, do move")
+	}
 	if !h.WithKey {
 		list = append(list, "the hub key and the TLS files, because the backup was created without --with-key")
 	}

@@ -81,7 +81,7 @@ func TestEveryCutAndEveryFlippedByteIsFound(t *testing.T) {
 	if _, _, err := readAll(append(bytes.Clone(whole), 0)); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("a byte too many: %v", err)
 	}
-	if _, _, err := readAll([]byte("gemello backup 3")); !errors.Is(err, ErrFormat) {
+	if _, _, err := readAll([]byte("gemello backup 4")); !errors.Is(err, ErrFormat) {
 		t.Errorf("another version: %v", err)
 	}
 }
@@ -123,7 +123,49 @@ func TestABackupOfTheFirstVersionReads(t *testing.T) {
 	}
 }
 
+func withAlarm(t testing.TB, announced bool) ([]byte, []Entry) {
+	t.Helper()
+	var out bytes.Buffer
+	h, _, _ := readAll(sample(t))
+	h.WithAlarms = announced
+	entries := []Entry{sampleEntries()[1], {Kind: KindAlarm, Key: "a", Value: []byte("{}")}}
+	w, err := NewWriter(&out, &h, sampleKey())
+	if err == nil {
+		err = errors.Join(w.Add(&entries[0]), w.Add(&entries[1]))
+	}
+	if err == nil {
+		_, err = w.Close()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes(), entries
+}
+
+func TestAlarmsMakeABackupOfTheThirdVersion(t *testing.T) {
+	written, want := withAlarm(t, true)
+	if page := documented(t, "backup 3"); !bytes.Equal(page, written) {
+		t.Errorf("the page has\n%x\nwritten is\n%x", page, written)
+	}
+	if h, entries, err := readAll(written); err != nil || !h.WithAlarms || !reflect.DeepEqual(entries, want) {
+		t.Errorf("%+v %+v %v", h, entries, err)
+	}
+	r, err := NewReader(bytes.NewReader(written))
+	for err == nil {
+		_, err = r.Next()
+	}
+	if own, other := r.Verify(sampleKey()), r.Verify([]byte("other")); own != nil || !errors.Is(other, ErrForeign) {
+		t.Errorf("with the hub's key: %v; with another key: %v", own, other)
+	}
+	unannounced, _ := withAlarm(t, false)
+	if _, _, err := readAll(unannounced); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("an alarm record in the second version: %v", err)
+	}
+}
+
 func FuzzReader(f *testing.F) {
+	third, _ := withAlarm(f, true)
+	f.Add(third)
 	f.Add(sample(f))
 	f.Add([]byte(magicV1))
 	f.Fuzz(func(t *testing.T, b []byte) {

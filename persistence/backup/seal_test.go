@@ -46,7 +46,7 @@ func TestAChangedBackupIsFoundByItsSeal(t *testing.T) {
 	forged[at+2] = 4
 	frame := at - len("d1") - 4 - 4 - 5 // key, its length, partition, head
 	binary.BigEndian.PutUint32(forged[at+3:], crc32.Checksum(forged[frame:at+3], castagnoli()))
-	end := len(forged) - 4 - sha256.Size - sumsBytes - 5
+	end := len(forged) - 4 - sha256.Size - (24 + sha256.Size) - 5
 	sum := sha256.Sum256(forged[:end])
 	copy(forged[end+5+24:], sum[:])
 	binary.BigEndian.PutUint32(forged[len(forged)-4:], crc32.Checksum(forged[end:len(forged)-4], castagnoli()))
