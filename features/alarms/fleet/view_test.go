@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/fleet"
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -40,12 +42,18 @@ func (r *rig) check(err error) {
 	}
 }
 
-func newRig(t *testing.T) *rig {
+func newRig(t *testing.T, changes ...func(*actors.Options)) *rig {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	log, _ := hubtest.StartLog(t)
-	r := &rig{t: t, log: log, node: hubtest.StartActors(t, log, t.TempDir())}
+	r := &rig{t: t}
+	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	r.check(err)
+	t.Cleanup(func() { r.check(server.Close()) })
+	r.log, err = eventlog.Open(t.Context(), eventlog.Options{Broker: server}) // only a node's own log has floors
+	r.check(err)
+	t.Cleanup(r.log.Close)
+	r.node = hubtest.StartActors(t, r.log, t.TempDir(), changes...)
 	t.Cleanup(func() { hubtest.StopActors(t, r.node) })
 	return r
 }
@@ -212,4 +220,42 @@ func TestTheViewReportsDevicesWithoutAnyMessage(t *testing.T) {
 	r.expect(r.ends())
 	r.check(r.view.SetRules([]alarm.Stored{rule, {Rule: alarm.Rule{Name: "second", Silent: "1h"}}}, paths))
 	r.expect(r.ends(), present...)
+}
+
+func TestRetentionKeepsTheTwinsOfTheEnginesPosition(t *testing.T) {
+	var ahead atomic.Int64
+	r := newRig(t, func(o *actors.Options) {
+		o.Topics.Retention = time.Hour // a snapshot is due every half hour
+		o.Clock = func() (at, stamp time.Time) { return time.Now().Add(time.Duration(ahead.Load())), time.Now() }
+	})
+	ids := []string{"a"}
+	for i := 0; len(ids) < 2; i++ {
+		if id := fmt.Sprint("b", i); r.node.PartitionOf(id) != r.node.PartitionOf("a") {
+			ids = append(ids, id)
+		}
+	}
+	for _, id := range ids {
+		r.create(id, "")
+	}
+	rule := r.apply(alarm.Rule{Name: "silent", Silent: "1m"})
+	r.open(rule)
+	r.view.Keep(0, rule.Start[0]) // the engine stands still in the first partition only
+	awaitFloor := func(p int32) {
+		hubtest.Eventually(t, fmt.Sprint("a floor in partition ", p), func() bool {
+			ahead.Add(int64(time.Hour))
+			for _, id := range ids {
+				r.node.RaiseFloor(deviceLog, r.node.PartitionOf(id), r.send(id))
+			}
+			// A change of the settings makes the node look at its floors at once.
+			r.check(r.node.SharedSettings().Put(t.Context(), settings.Entry{Key: settings.Dashboard + "d", Value: fmt.Append(nil, ahead.Load())}))
+			floor, _ := r.node.Floor("hub.twin-history", p)
+			return floor > 10
+		})
+	}
+	awaitFloor(1)
+	if floor, ok := r.node.Floor("hub.twin-history", 0); floor != 0 || !ok {
+		t.Errorf("retention may delete the twins before offset %d, which the engine needs", floor)
+	}
+	r.view.Close()
+	awaitFloor(0)
 }
