@@ -137,7 +137,7 @@ func FuzzParse(f *testing.F) {
 
 // The console can save texts that nobody would write into a file.
 func FuzzTextsSurviveAnExport(f *testing.F) {
-	for _, text := range []string{"", " \t", "\n\n  ", "\n", "\t", "a: b # c", "x \r\n\ty  \n", "null", "1e3", "\u2028\u0085\x1b😀", "\ra", " a\nb", "2026-01-02", "<<"} {
+	for _, text := range []string{"", "\x7f", " \t", "\n\n  ", "\n", "\t", "a: b # c", "x \r\n\ty  \n", "null", "1e3", "\u2028\u0085\x1b😀", "\ra", " a\nb", "2026-01-02", "<<"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

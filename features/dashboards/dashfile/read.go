@@ -98,8 +98,8 @@ func lineOf(root *yaml.Node, err error) int {
 		return root.Line
 	}
 	item := root
-	if list := member(root, e.List); list != nil && e.Index < len(list.Content) {
-		item = list.Content[e.Index]
+	if list := items(root, e.List); e.Index < len(list) {
+		item = list[e.Index]
 	}
 	value := member(item, e.Key)
 	switch {

@@ -28,11 +28,11 @@ const defaultRange = "1h"
 // Dashboard is a page of panels with one time range.
 type Dashboard struct {
 	Name        string `json:"name" yaml:"name"`
-	Title       string `json:"title" yaml:"title,omitempty"`
-	Description string `json:"description,omitempty" yaml:"description,omitempty"`
+	Title       string `json:"title" yaml:"title"`
+	Description string `json:"description,omitempty" yaml:"description"`
 	// Range is how far the panels look back, unless the viewer chooses another range.
-	Range     string     `json:"range" yaml:"range,omitempty"`
-	Variables []Variable `json:"variables" yaml:"variables,omitempty"`
+	Range     string     `json:"range" yaml:"range"`
+	Variables []Variable `json:"variables" yaml:"variables"`
 	Panels    []Panel    `json:"panels" yaml:"panels"`
 }
 
@@ -40,12 +40,12 @@ type Dashboard struct {
 // most one of Values and Query. A value is a string, a float64 or a bool.
 type Variable struct {
 	Name  string `json:"name" yaml:"name"`
-	Label string `json:"label,omitempty" yaml:"label,omitempty"`
+	Label string `json:"label,omitempty" yaml:"label"`
 	// Default is nil for All, or for the first choice if the variable is required.
-	Default any `json:"default,omitempty" yaml:"default,omitempty"`
+	Default any `json:"default,omitempty" yaml:"default"`
 	// Required removes the choice All.
-	Required bool  `json:"required,omitempty" yaml:"required,omitempty"`
-	Values   []any `json:"values,omitempty" yaml:"values,omitempty,flow"`
+	Required bool  `json:"required,omitempty" yaml:"required"`
+	Values   []any `json:"values,omitempty" yaml:"values"`
 	Query    `yaml:",inline"`
 }
 
@@ -63,37 +63,37 @@ const (
 
 // Panel is one chart, number, table or list of alarms.
 type Panel struct {
-	ID          string `json:"id" yaml:"id,omitempty"`
-	Title       string `json:"title,omitempty" yaml:"title,omitempty"`
-	Description string `json:"description,omitempty" yaml:"description,omitempty"`
+	ID          string `json:"id,omitempty" yaml:"id"`
+	Title       string `json:"title,omitempty" yaml:"title"`
+	Description string `json:"description,omitempty" yaml:"description"`
 	Kind        Kind   `json:"kind" yaml:"kind"`
-	Width       int    `json:"width" yaml:"width,omitempty"`
-	Height      int    `json:"height" yaml:"height,omitempty"`
+	Width       int    `json:"width,omitempty" yaml:"width"`
+	Height      int    `json:"height,omitempty" yaml:"height"`
 
 	// Range, if it is set, makes the SQL query read only the end of the dashboard's range.
-	Range string `json:"range,omitempty" yaml:"range,omitempty"`
+	Range string `json:"range,omitempty" yaml:"range"`
 	Query `yaml:",inline"`
 
-	Unit       string      `json:"unit,omitempty" yaml:"unit,omitempty"`
-	Decimals   *int        `json:"decimals,omitempty" yaml:"decimals,omitempty"`
-	Min        *float64    `json:"min,omitempty" yaml:"min,omitempty"`
-	Max        *float64    `json:"max,omitempty" yaml:"max,omitempty"`
-	Thresholds []Threshold `json:"thresholds,omitempty" yaml:"thresholds,omitempty"`
+	Unit       string      `json:"unit,omitempty" yaml:"unit"`
+	Decimals   *int        `json:"decimals,omitempty" yaml:"decimals"`
+	Min        *float64    `json:"min,omitempty" yaml:"min"`
+	Max        *float64    `json:"max,omitempty" yaml:"max"`
+	Thresholds []Threshold `json:"thresholds,omitempty" yaml:"thresholds"`
 
 	// The following fields filter a list of alarms. Device may be @name.
-	Rule     string `json:"rule,omitempty" yaml:"rule,omitempty"`
-	Severity string `json:"severity,omitempty" yaml:"severity,omitempty"`
-	Device   string `json:"device,omitempty" yaml:"device,omitempty"`
+	Rule     string `json:"rule,omitempty" yaml:"rule"`
+	Severity string `json:"severity,omitempty" yaml:"severity"`
+	Device   string `json:"device,omitempty" yaml:"device"`
 
 	// Builder has the choices from which the console has written the query. The hub only stores them.
-	Builder map[string]any `json:"builder,omitempty" yaml:"builder,omitempty,flow"`
+	Builder map[string]any `json:"builder,omitempty" yaml:"builder"`
 }
 
 // Threshold gives a color to the values from Value up.
 type Threshold struct {
 	Value float64 `json:"value" yaml:"value"`
 	Color string  `json:"color" yaml:"color"`
-	Label string  `json:"label,omitempty" yaml:"label,omitempty"`
+	Label string  `json:"label,omitempty" yaml:"label"`
 }
 
 // Variable returns the variable with a name, or nil.

@@ -15,8 +15,8 @@ import (
 
 // Query is where a panel gets its data, or a variable its choices. At most one field is set.
 type Query struct {
-	SQL     string `json:"sql,omitempty" yaml:"sql,omitempty"`
-	Devices string `json:"devices,omitempty" yaml:"devices,omitempty"`
+	SQL     string `json:"sql,omitempty" yaml:"sql"`
+	Devices string `json:"devices,omitempty" yaml:"devices"`
 }
 
 // IsZero reports whether there is no query.

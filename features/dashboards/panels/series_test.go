@@ -65,6 +65,9 @@ func TestAnUpdateEqualsAWholeRun(t *testing.T) {
 		"SELECT EventEnqueuedUtcTime, deviceId, v FROM devices":                                                        false,
 		"WITH d AS (SELECT site, v - LAG(v) OVER (LIMIT DURATION(minute, 5)) AS v FROM devices) " + sum + "d" + bucket: false,
 	} {
+		if testing.Short() && !incremental {
+			continue
+		}
 		for seed := range seeds {
 			past, random := &dashboardtest.Past{}, rand.New(rand.NewPCG(seed, 1))
 			job := newJob(past, definition.TimeSeries, sql)
