@@ -101,7 +101,8 @@ export const groups = [
         title: 'Sinks',
         key: 'k',
         needs: 'list_sinks',
-        about: 'Delivery of a topic to a database, files, a webhook or devices, and of alarms by e-mail',
+        about:
+          'Delivery of a topic to a database, files, a webhook or devices, and of alarms by e-mail',
       },
       {
         name: 'dead-letters',

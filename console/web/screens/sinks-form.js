@@ -84,7 +84,8 @@ export function sinkForm({ sink, topic, kind, signal, exists, done }) {
             { required: true, readonly: sink !== null, list: 'sink-topics' },
           ),
         shown().map(field),
-        !sink && !alarms() &&
+        !sink &&
+          !alarms() &&
           formField(
             values,
             'from',
@@ -106,8 +107,9 @@ export function sinkForm({ sink, topic, kind, signal, exists, done }) {
           { role: 'status' },
           state.busy
             ? 'Trying the connection …'
- : alarms() ? 'The hub tries the connection first. The sink delivers the alarms of the rules that name it.'
-            : 'The hub tries the connection before it saves the sink.',
+            : alarms()
+              ? 'The hub tries the connection first. The sink delivers the alarms of the rules that name it.'
+              : 'The hub tries the connection before it saves the sink.',
         ),
         h('button', { type: 'button', click: () => done([]) }, 'Cancel'),
         h(
@@ -170,12 +172,11 @@ export function sinkForm({ sink, topic, kind, signal, exists, done }) {
     for (const { name, list } of [...source, ...shown()]) {
       const text = String(values[name] ?? '');
       if (text.trim())
-        body[name] =
-          list
-            ? text.split(',').map((item) => item.trim())
-            : name === 'template'
-              ? text
-              : text.trim();
+        body[name] = list
+          ? text.split(',').map((item) => item.trim())
+          : name === 'template'
+            ? text
+            : text.trim();
     }
     for (const { name } of shownSwitches()) body[name] = Boolean(values[name]);
     if (alarms()) body.alarms = true;

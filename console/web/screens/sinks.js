@@ -248,7 +248,9 @@ export function open(page, place, signal) {
         command: ['sink', 'delete', ...(force ? ['--force'] : []), operand(s.name)],
       })
     ) {
-      act(`Deleted sink ${s.name}`, () => call('DELETE', path`sinks/${s.name}`, force ? { query: { force } } : {}));
+      act(`Deleted sink ${s.name}`, () =>
+        call('DELETE', path`sinks/${s.name}`, force ? { query: { force } } : {}),
+      );
     }
   }
 
