@@ -83,7 +83,7 @@ type data struct {
 
 // known returns the request of a page that has all results.
 func (d *data) known() string {
-	var versions []string
+	versions := []string{}
 	for _, i := range append(d.Variables, d.Panels...) {
 		versions = append(versions, i.Version)
 	}

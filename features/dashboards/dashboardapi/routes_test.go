@@ -68,7 +68,7 @@ func TestAViewerLearnsNothingAboutOtherPanels(t *testing.T) {
 	apitest.Expect(t, b.As(viewer, "POST", "dashboards/mixed/data", "{}"), 200, "secret-site", "secret4", "alarms")
 	apitest.Expect(t, b.As(limited, "GET", "dashboards", ""), 200, `"panels":1`, "!secret")
 	apitest.Expect(t, b.As(limited, "GET", "dashboards/mixed", ""), 200, `"hiddenPanels":5`, `{"name":"site"}`, "!secret", "!alarms")
-	apitest.Expect(t, b.As(limited, "POST", "dashboards/mixed/data", `{"variables":{"secretVariable":[]}}`), 200, `"rows":[{"site":"rome"}]`, `"choices":["rome"]`, "!secret", "!alarms")
+	apitest.Expect(t, b.As(limited, "POST", "dashboards/mixed/data", `{"variables":{"secretVariable":1e30}}`), 200, `"rows":[{"site":"rome"}]`, `"choices":["rome"]`, "!secret", "!alarms")
 	apitest.Expect(t, b.As(limited, "GET", "dashboards/secrets", ""), 404)
 	apitest.Expect(t, b.As(limited, "POST", "dashboards/secrets/data", "{}"), 404)
 	apitest.Expect(t, b.As(limited, "POST", "dashboard-preview", `{"dashboard":`+dashboard+`}`), 200, `"rows":[{"site":"rome"}]`, "Forbidden", "!secret-site")
@@ -132,6 +132,14 @@ func TestVariablesAreValues(t *testing.T) {
 	}
 	if d := b.data(apitest.Token, "d", `{"variables":{"top":null},"from":"10m"}`); d.Variables[2].Value != 9.0 || !strings.Contains(string(d.Panels[0].Result), `{"n":0}`) {
 		t.Errorf("a required variable and a shorter range give %s", rest.Marshal(d))
+	}
+}
+
+func TestATypedNumberIsANumberIfTheDefaultIsOne(t *testing.T) {
+	b := newBench(t, time.Minute)
+	b.create("d", `{"variables":[{"name":"limit","default":25,"required":true},{"name":"text"},{"name":"id","values":["7",8]}],"panels":[]}`)
+	if v := b.data(apitest.Token, "d", `{"variables":{"limit":"30.5","text":"30","id":"7"}}`).Variables; v[0].Value != 30.5 || v[1].Value != "30" || v[2].Value != "7" {
+		t.Errorf("the variables are %+v", v)
 	}
 }
 

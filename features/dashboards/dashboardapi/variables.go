@@ -60,6 +60,8 @@ func (x *variable) settle(ctx context.Context, declared *definition.Variable) {
 		x.pending = result.Running && result.State == nil
 	}
 	switch {
+	case len(choices) == 0 && declared.Default != nil:
+		x.value = definition.Choose(x.value, []any{declared.Default})
 	case !needsFirst:
 		x.value = definition.Choose(x.value, choices)
 	case len(choices) > 0:

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
 	"slices"
 	"strconv"
 	"unicode/utf8"
@@ -39,10 +40,11 @@ func CheckValue(value any) (any, error) {
 	return nil, errors.New("a value must be a string, true, false, or a number of at most 15 digits")
 }
 
-// Choose returns the choice that a value stands for, or the value itself. A link can carry only text, so
-// the string "3" stands for the choice 3.
+// Choose returns what a value stands for. A link can carry only text, so the string "3" stands for the
+// number 3 if it is no choice itself, and if there are numbers among the choices.
 func Choose(value any, choices []any) any {
-	if typed, ok := Retyped(value); ok && !slices.Contains(choices, value) && slices.Contains(choices, typed) {
+	typed, ok := Retyped(value)
+	if ok && !slices.Contains(choices, value) && slices.ContainsFunc(choices, func(c any) bool { return reflect.TypeOf(c) == reflect.TypeOf(typed) }) {
 		return typed
 	}
 	return value

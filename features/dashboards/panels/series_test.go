@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/dashboards/dashboardtest"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/results"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/soak"
 )
 
@@ -151,6 +152,17 @@ func TestResultsSayWhenTheyWereCut(t *testing.T) {
 		o, r := run(t, newJob(past, c.kind, c.sql), nil)
 		if size := len(r.Rows) + len(r.Choices) + len(r.Times) + len(r.Series); !r.Truncated || size != c.size || !strings.Contains(string(o.JSON), c.text) {
 			t.Errorf("%s has the size %d: …%s", c.sql, size, o.JSON[max(len(o.JSON)-300, 0):])
+		}
+	}
+}
+
+func TestBothLanesLeaveAPlaceForAViewersOwnQuery(t *testing.T) {
+	for _, own := range []share.Holder{share.User("vic"), share.Admin("admin")} {
+		smallest := share.New(share.Options{Size: 2, Reserved: 1})
+		for _, holder := range []share.Holder{holderOf(results.Slow), holderOf(results.Quick), own} {
+			if _, err := smallest.Take(holder, 1); err != nil {
+				t.Error(err)
+			}
 		}
 	}
 }
