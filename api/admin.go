@@ -122,10 +122,11 @@ type Admin struct {
 	gate    *access.Gate
 	origins *http.CrossOriginProtection // against pages of others
 
-	routes   []adminRoute            // of /api/v1
-	hubOnly  map[string]bool         // names of the features' operations that an edge gateway refuses
-	document []byte                  // openapi.json
-	probes   map[string]http.Handler // by the only segment of their path
+	routes   []adminRoute             // of /api/v1
+	topicOf  map[string]func() string // rest.Route.Topic of the features' operations, by name
+	hubOnly  map[string]bool          // names of the features' operations that an edge gateway refuses
+	document []byte                   // openapi.json
+	probes   map[string]http.Handler  // by the only segment of their path
 }
 
 // NewAdmin checks the options and returns the handler.
@@ -164,6 +165,7 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 	if o.Routes != nil {
 		added = o.Routes(a)
 	}
+	a.topicOf = routeTopics(added)
 	a.routes, a.hubOnly, a.probes = a.allRoutes(added), hubOnlyNames(added), a.allProbes()
 	return a, nil
 }

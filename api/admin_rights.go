@@ -43,9 +43,23 @@ func CheckRights(hub string, u users.User, right users.Right, topics ...string) 
 	return err
 }
 
-// permitRoute checks the right of an operation, and the topic that the route's path calls {topic}.
+// routeTopics returns the Topic functions of the routes that have one, by the route's name.
+func routeTopics(routes []rest.Route) map[string]func() string {
+	topics := map[string]func() string{}
+	for _, r := range routes {
+		if r.Topic != nil {
+			topics[r.Name] = r.Topic
+		}
+	}
+	return topics
+}
+
+// permitRoute checks the right of an operation, and the topic that the route declares or that its
+// path calls {topic}.
 func (a *Admin) permitRoute(c *rest.Call, r *adminRoute, o adminOperation, path []string) error {
 	switch i := slices.Index(strings.Split(r.path, "/"), "{topic}"); {
+	case a.topicOf[o.name] != nil:
+		return a.Permit(c, o.right, a.topicOf[o.name]())
 	case i < 0:
 		return a.Permit(c, o.right)
 	case slices.Contains(viewOperations, o.name):
@@ -61,7 +75,8 @@ func (a *Admin) operationsOf(u users.User) []string {
 	var names []string
 	for _, r := range a.routes {
 		for _, o := range r.methods {
-			if u.May(o.right) && !a.leavesToHub(&r, o) {
+			topic := a.topicOf[o.name]
+			if u.May(o.right) && !a.leavesToHub(&r, o) && (topic == nil || u.MayRead(a.o.HubName, topic())) {
 				names = append(names, o.name)
 			}
 		}

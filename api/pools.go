@@ -151,3 +151,9 @@ func (t *topicReader) release() {
 	t.filter.Release()
 	t.reader.Release()
 }
+
+// AdmitSearch gives the caller a place among the searches for the newest records of a topic, or an
+// error if all places are taken. The caller must release the place.
+func (a *Admin) AdmitSearch(ctx context.Context) (*share.Lease, error) {
+	return take(ctx, a.pools.searches)
+}

@@ -31,9 +31,9 @@ func lowestLevel(method, path string) int {
 		case (method == "PUT" || method == "DELETE") && !in(first, "provisioning linked-hubs"):
 			return apitest.Operator
 		}
-	case method == "GET" && in(first, "devices updates campaigns sinks edge history"), method == "POST" && path == "campaign-plan":
+	case method == "GET" && in(first, "alarm-rules alarms devices updates campaigns sinks edge history"), method == "POST" && path == "campaign-plan":
 		return apitest.Viewer
-	case in(first, "devices updates campaigns edge"):
+	case in(first, "alarm-rules alarms devices updates campaigns edge"):
 		return apitest.Operator
 	}
 	return apitest.Administrator

@@ -39,7 +39,7 @@ func (c *AdminClient) CheckRights(routes []rest.Route, lowestLevel func(method, 
 			c.T.Errorf("%s %s does not declare a right", r.Method, r.Path)
 		}
 		// The handlers of these two routes check the topics themselves.
-		if r.Right == users.ReadTopics && r.Path != "topics" && r.Path != "sql" && !strings.Contains(r.Path, "{topic}") {
+		if r.Right == users.ReadTopics && r.Topic == nil && r.Path != "topics" && r.Path != "sql" && !strings.Contains(r.Path, "{topic}") {
 			c.T.Errorf("%s %s requires only %s, but its path has no {topic} to check", r.Method, r.Path, r.Right)
 		}
 		// No route accepts this body, so nothing changes.

@@ -17,6 +17,9 @@ type Route struct {
 	Name string
 	// Right is checked before Handle is called.
 	Right users.Right
+	// Topic, if set, returns a topic that the user must also be allowed to read. The session of any
+	// other user does not list the operation.
+	Topic func() string
 	// Missing makes the path return 501, because the node lacks the handler's dependency.
 	Missing bool
 	// OnGateway makes a feature's route work on an edge gateway too. Without it, a gateway returns 501

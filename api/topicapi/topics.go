@@ -86,9 +86,10 @@ const (
 	GroupReader    = "group"
 	PipelineReader = "pipeline"
 	SinkReader     = "sink"
+	RuleReader     = "alarm-rule"
 )
 
-// Reader is a consumer group, pipeline or sink that reads a topic.
+// Reader is a consumer group, pipeline, sink or alarm rule that reads a topic.
 type Reader struct {
 	Kind  string `json:"kind"`
 	Name  string `json:"name"`

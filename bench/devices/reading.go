@@ -14,6 +14,7 @@ type weather struct {
 	rng         *rand.Rand
 	base, drift float64
 	site        string // empty: readings name none
+	leak        leak
 
 	// target is set by the goroutine that receives the twin; nil: the thermostat is off.
 	target  atomic.Pointer[float64]
@@ -38,6 +39,9 @@ func (w *weather) appendReading(dst []byte, deviceID string, seq int64, at time.
 	w.heating += (needed - w.heating) / 10
 	temperature := natural + w.drift + w.heating
 	humidity := min(max(70-1.2*(temperature-15)+w.rng.NormFloat64(), 0), 100)
+	if w.leak.covers(seq) {
+		humidity = 89 + humidity/10
+	}
 	dst = append(dst, `{"deviceId":`...)
 	dst = strconv.AppendQuote(dst, deviceID) // ids are ASCII without control characters
 	if w.site != "" {

@@ -55,6 +55,9 @@ type simulated struct {
 func newSimulated(f *fleet, number int, id string, key credential.Key, policy string) *simulated {
 	d := &simulated{fleet: f, id: id, key: key, policy: policy, due: make(chan struct{}, maxDue), sky: newWeather(number), installer: newInstaller(f)}
 	d.sky.site = f.o.siteOf(number)
+	if f.o.Leaks {
+		d.sky.leak = newLeak(number, f.o.Devices)
+	}
 	if f.o.Thermostats {
 		d.delay, d.firmware = newDelayer(number), "1.4.2"
 		if number%7 == 0 {
@@ -165,18 +168,25 @@ func (d *simulated) sendOn(ctx context.Context, lost <-chan struct{}) error {
 	}
 }
 
+// nextReadings takes a reading, and returns the readings to send now.
+func (d *simulated) nextReadings(now time.Time) [][]byte {
+	d.seq++
+	reading := d.sky.appendReading(make([]byte, 0, 128), d.id, d.seq, now)
+	// A reading that was delayed across the start or end of a leak would raise its alarm twice.
+	nearLeak := d.sky.leak.covers(d.seq) || d.sky.leak.covers(d.seq+longDelay)
+	if d.delay == nil || nearLeak && d.delay.held == nil {
+		return [][]byte{reading}
+	}
+	return d.delay.pass(reading)
+}
+
 // publish takes a reading, sends it unless it is delayed, and waits for the acknowledgement.
 func (d *simulated) publish(ctx context.Context) error {
-	d.seq++
 	// The library goes on waiting for the answer to what it sends while the connection ends.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(d.lives, cancel)()
-	readings := [][]byte{d.sky.appendReading(make([]byte, 0, 128), d.id, d.seq, d.fleet.o.Now())}
-	if d.delay != nil {
-		readings = d.delay.pass(readings[0])
-	}
-	for _, reading := range readings {
+	for _, reading := range d.nextReadings(d.fleet.o.Now()) {
 		if err := d.client.publish(ctx, reading); err != nil {
 			return err
 		}

@@ -53,6 +53,7 @@ func (a *app) completeNames(root *cobra.Command) {
 		cmd.ValidArgsFunction = a.complete(from...)
 	}
 	completeSinkFlags(a, root)
+	completeAlarmNames(a, root)
 	for flag, from := range map[string]listing{"device": listedDevices, "policy": listedPolicies} {
 		eachCommand(root, func(cmd *cobra.Command) {
 			if f := cmd.Flags().Lookup(flag); f != nil && cmd.Flags().Lookup("admin") != nil {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/bench/devices"
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/pause"
@@ -55,9 +56,17 @@ FROM devices TIMESTAMP BY COALESCE(time, EventEnqueuedUtcTime)
 	}
 }
 
+// demoRule returns the demo's alarm rule. Each minute, it raises and clears an alarm of another device.
+func demoRule() alarm.Rule {
+	return alarm.Rule{
+		Name: "damp", When: "humidity > 85", Clear: "humidity < 80", For: "5s", Severity: alarm.Major,
+		Description: "The air is too humid. Look for an open window or a water leak.",
+	}
+}
+
 // demoConfig adapts a configuration to the demo: it must be loopback only, it gets the demo's
-// pipelines unless it has others, and by default it logs only warnings and allows webhooks on this
-// machine. Ports that are in use are replaced later, when the listeners open.
+// pipelines and alarm rule unless it has others, and by default it logs only warnings and allows
+// webhooks on this machine. Ports that are in use are replaced later, when the listeners open.
 func demoConfig(c *config.Config, window string) error {
 	if !c.LoopbackOnly() {
 		return c.Bad("hostnames", c.Hostnames[0], "localhost and loopback addresses with --demo", "run gemello serve without --demo")
@@ -69,6 +78,9 @@ func demoConfig(c *config.Config, window string) error {
 	}
 	if len(c.Pipelines) == 0 {
 		c.Pipelines = demoPipelines(window)
+	}
+	if _, given := c.Origin["alarms"]; !given {
+		c.Alarms = []alarm.Rule{demoRule()}
 	}
 	if _, given := c.Origin["logging.level"]; !given {
 		c.Logging.Level = "warn" // results share the terminal
@@ -148,6 +160,7 @@ func demoSuggestions(self, data string) string {
 		{"results per site", "tail " + demoSitePipeline + " --values"},
 		{"explain a pipeline", "pipeline explain " + demoPipeline},
 		{"one device's history", "history demo-0001 --from 1m"},
+		{"a new alarm a minute", "alarm list --all"},
 		{"heat up a device", `twin patch demo-0001 '{"properties":{"desired":{"` + devices.TargetTemperature + `":30}}}'`},
 		{"create your device", "device create mine"},
 		{"get its credentials", "connection-string --device mine"},

@@ -24,7 +24,7 @@ func simulateDemo(ctx context.Context, c *adminClient, info *datadir.RunInfo, th
 		return err
 	}
 	o := devices.Options{
-		Devices: demoDevices, Rate: demoRate, Prefix: "demo", Sites: demoSites(), Thermostats: true,
+		Devices: demoDevices, Rate: demoRate, Prefix: "demo", Sites: demoSites(), Thermostats: true, Leaks: true,
 		Registry: c.devicesOf, Through: through, Logger: logger,
 	}
 	o.Prepare = func(ctx context.Context, id, site string) error { return installDemoDevice(ctx, c, id, site) }

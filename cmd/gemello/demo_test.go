@@ -20,6 +20,9 @@ func TestDemoIsLoopbackOnlyAndBringsAPipeline(t *testing.T) {
 	if len(c.Pipelines) != 2 || c.Pipelines[0].Name != demoPipeline || c.Pipelines[1].Name != demoSitePipeline {
 		t.Errorf("pipelines %+v", c.Pipelines)
 	}
+	if len(c.Alarms) != 1 || c.Alarms[0].Description == "" {
+		t.Errorf("alarm rules %+v", c.Alarms)
+	}
 	if err := c.Validate(); err != nil {
 		t.Errorf("the sample pipeline: %v", err)
 	}
@@ -56,7 +59,7 @@ func TestDemoSaysWhatToTypeWithRealPortsAndPaths(t *testing.T) {
 	}, "gemello")
 	for _, part := range []string{
 		"gemello tail temperature --values --data '/tmp/my demo'\n", "gemello pipeline explain temperature --data '/tmp/my demo'\n",
-		"gemello device create mine", "gemello connection-string --device mine", "gemello trust",
+		"gemello device create mine", "gemello connection-string --device mine", "gemello trust", "gemello alarm list --all",
 		"http://127.0.0.1:17080/metrics", "127.0.0.1:19092", "18883", "1443",
 	} {
 		if !strings.Contains(out.String(), part) {

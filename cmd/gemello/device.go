@@ -147,7 +147,7 @@ func newDeviceCreateCmd(a *app) *cobra.Command {
 
 func newDeviceShowCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "show ID", Short: "Show the details and the latest values of a device or module", Args: cobra.ExactArgs(1),
+		Use: "show ID", Short: "Show the details, latest values and active alarms of a device or module", Args: cobra.ExactArgs(1),
 		Example:     "gemello device show sensor-1",
 		Annotations: readOnly(),
 	}
@@ -162,10 +162,16 @@ func newDeviceShowCmd(a *app) *cobra.Command {
 			}
 			values, err := c.latestValues(ctx, args[0], *module)
 			if err == nil && values != nil && f.json {
-				raw, err = values.addTo(raw)
+				raw, err = addMember(raw, "latest", values)
 			}
 			if err != nil {
 				return err
+			}
+			alarms := f.deviceAlarms(ctx, c, args[0])
+			if len(alarms) > 0 && f.json {
+				if raw, err = addMember(raw, "alarms", alarms); err != nil {
+					return err
+				}
 			}
 			off := ""
 			if values != nil && !values.Enabled {
@@ -179,7 +185,10 @@ func newDeviceShowCmd(a *app) *cobra.Command {
 					{"latest values", off},
 				}
 			})
-			if err != nil || f.json || values == nil {
+			if err != nil || f.json {
+				return err
+			}
+			if err := printDeviceAlarms(a.stdout, alarms); err != nil || values == nil {
 				return err
 			}
 			return values.print(a.stdout, time.Now())

@@ -39,10 +39,10 @@ func (c *adminClient) latestValues(ctx context.Context, id, module string) (*lat
 	return values, err
 }
 
-// addTo appends the values to the JSON object of a device, whose members keep their order.
-func (v *latestValues) addTo(device json.RawMessage) (json.RawMessage, error) {
+// addMember appends a member to the JSON object of a device, whose members keep their order.
+func addMember(device json.RawMessage, name string, v any) (json.RawMessage, error) {
 	out := bytes.NewBuffer(bytes.TrimSuffix(bytes.TrimSpace(device), []byte("}")))
-	out.WriteString(`,"latest":`)
+	out.WriteString(`,"` + name + `":`)
 	encoder := json.NewEncoder(out)
 	encoder.SetEscapeHTML(false)
 	err := encoder.Encode(v)

@@ -43,6 +43,7 @@ func sections() []section {
 		{"Updates", list{newUpdateCmd, newCampaignCmd}},
 		{"Edge", list{newEdgeCmd}},
 		{"Streams", list{newPipelineCmd, newSQLCmd, newDashboardCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
+		{"Alarms", list{newAlarmCmd}},
 		{"Operations", list{
 			newServeCmd, newStatusCmd, newConsoleCmd, newMetricsCmd, newPoolsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,
 			newRestoreCmd, newUserCmd, newPolicyCmd, newIPFilterCmd, newAuditCmd,

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/hub/config"
@@ -85,6 +86,7 @@ func (c *adminClient) summary(ctx context.Context) (*nodeSummary, error) {
 	if c.Call(ctx, http.MethodGet, "/history", nil, nil, nil, &s.History) != nil { // likewise, and a gateway has no history
 		s.History = nil
 	}
+	s.Alarms = c.alarmSummary(ctx)
 	return s, nil
 }
 
@@ -94,6 +96,7 @@ type nodeSummary struct {
 	Pipelines []api.Pipeline    `json:"pipelines"`
 	Sinks     []sinkapi.Status  `json:"sinks,omitempty"`
 	History   *statusapi.Status `json:"history,omitempty"`
+	Alarms    *alarmapi.Summary `json:"alarms,omitempty"`
 	Health    nodeHealth        `json:"health"`
 	Kafka     []string          `json:"kafka,omitempty"` // where Kafka clients read, if the node was found on this machine
 }
@@ -140,6 +143,7 @@ func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 	} else if cause := s.Unknown["devices"]; cause != "" {
 		fmt.Fprintf(&b, "devices: unknown: %s\n", config.OneLine(cause))
 	}
+	s.printAlarms(&b)
 	s.printPipelines(&b)
 	s.printSinks(&b)
 	s.printHistory(&b)

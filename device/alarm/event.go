@@ -48,7 +48,7 @@ type Event struct {
 	// a message, and otherwise the values that raised the alarm.
 	Values json.RawMessage `json:"values"`
 	// By and Note belong to an acknowledgement.
-	By     string `json:"by,omitempty"`
+	By     string `json:"acknowledgedBy,omitempty"`
 	Note   string `json:"note,omitempty"`
 	Reason Reason `json:"reason,omitempty"`
 	// Notify and Description are those of the rule at the time of the change.

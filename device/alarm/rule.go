@@ -64,4 +64,7 @@ type Stored struct {
 	// SQLRules is the version of the SQL semantics (windows.Rules) with which the rule was applied, so
 	// that an upgrade does not change the meaning of its conditions.
 	SQLRules uint32 `json:"sqlRules"`
+	// MutedUntil, if not zero, mutes the rule when this version takes effect, so that the mute covers
+	// the version's first alarms. Later changes of the mute are not stored here.
+	MutedUntil time.Time `json:"mutedUntil,omitzero"`
 }

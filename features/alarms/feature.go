@@ -17,7 +17,7 @@ const ownerPartition = 0
 // engine, for a fault test.
 func Feature(adapt func(*engine.Options)) hub.Feature {
 	return hub.Feature{Name: "alarms", Open: func(p *hub.Parts) (*hub.Hooks, error) {
-		registry := rules.New(rules.Options{Settings: p.Actors.SharedSettings()}) // api: newRegistry(p)
+		registry := newRegistry(p)
 		o := engineOptions(p, registry)
 		if adapt != nil {
 			adapt(&o)
@@ -27,7 +27,7 @@ func Feature(adapt func(*engine.Options)) hub.Feature {
 		if !p.IsGateway() {
 			hooks.Run, hooks.Reporter, hooks.Health = e.Run, reporter(e), func() []api.Component { return health(e) }
 		}
-		// api: addAdmin(p, e, registry, hooks)
+		addAdmin(p, e, registry, hooks)
 		return hooks, nil
 	}}
 }

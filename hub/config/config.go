@@ -3,6 +3,7 @@ package config
 import (
 	"time"
 
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/windows/pipeline"
 )
@@ -36,6 +37,7 @@ type Config struct {
 	Logging   LoggingConfig         `yaml:"logging"`
 	Pipelines []pipeline.Definition `yaml:"pipelines" usage:"pipelines to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
 	Sinks     []definition.Sink     `yaml:"sinks" usage:"sinks to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
+	Alarms    []alarm.Rule          `yaml:"alarms" usage:"alarm rules to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
 	Bridges   []BridgeConfig        `yaml:"bridges" usage:"bridges that receive telemetry from other MQTT brokers; as a flag or environment variable, give YAML text or @FILE"`
 
 	Dashboards []string `yaml:"dashboards" usage:"YAML files of dashboards to apply at startup"`

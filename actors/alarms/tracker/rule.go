@@ -86,6 +86,9 @@ func (t *Tracker) SetRule(s alarm.Stored, now windows.Tick) (done bool) {
 			return false
 		}
 	}
+	if !s.MutedUntil.IsZero() && !r.Applied.Equal(s.Applied) {
+		r.mutedUntil = windows.TickOf(s.MutedUntil)
+	}
 	t.define(r, s)
 	t.saveRule(r)
 	return true

@@ -143,6 +143,21 @@ func TestDeletionsClearAlarms(t *testing.T) {
 	}
 }
 
+func TestAVersionOfARuleBringsItsMuteOnce(t *testing.T) {
+	h := newHarness(t, Options{}, hot(""))
+	s := h.Rule("hot").Stored
+	s.Applied, s.MutedUntil = at(1).Time(), at(100).Time()
+	h.SetRule(s, at(1))
+	h.send(2, "d", "hot")
+	if err := h.Mute("hot", "", at(3), at(3)); err != nil {
+		t.Fatal(err)
+	}
+	h.restart(at(3), 3)
+	h.SetRule(s, at(3))
+	h.send(4, "d", "cool")
+	h.want("d raised 2 muted", "d cleared 4")
+}
+
 func TestAcknowledgeAndMute(t *testing.T) {
 	h := newHarness(t, Options{}, hot(""))
 	if _, err := h.Acknowledge("hot", "d", "ana", "", at(0)); !errors.Is(err, ErrNotActive) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/actors/alarms/conditions"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
@@ -37,13 +38,15 @@ type How struct {
 	DryRun bool
 	// NoSample leaves out the warnings for which recent messages must be read.
 	NoSample bool
-	By       device.Audit
+	// Mute, if not 0, mutes a new or changed rule for this long, before it raises any alarm.
+	Mute time.Duration
+	By   device.Audit
 }
 
-// Apply creates a rule, or replaces the rule with the same name. The error wraps
-// [device.ErrArgument] if the rule is at fault.
+// Apply creates a rule, or replaces the rule with the same name. The error is an
+// [alarm.RuleError] if the rule is at fault.
 func (r *Registry) Apply(ctx context.Context, rule alarm.Rule, how How) (Applied, error) {
-	rule, err := r.o.Check(rule)
+	rule, err := conditions.Check(rule)
 	if err != nil {
 		return Applied{}, err
 	}
@@ -53,24 +56,28 @@ func (r *Registry) Apply(ctx context.Context, rule alarm.Rule, how How) (Applied
 	if err := r.checkTopic(&rule); err != nil {
 		return Applied{}, err
 	}
-	start, err := r.start(ctx, &rule)
-	if err != nil {
-		return Applied{}, err
-	}
-	values, _ := r.o.Settings.WithPrefix(keyPrefix)
+	values, _ := r.o.Settings.WithPrefix(settings.AlarmRule)
 	out, _, err := r.plan(values, &rule)
-	if err == nil && out.Result != Unchanged && !how.DryRun {
-		out, err = r.store(ctx, &rule, start, how.By)
+	switch {
+	case err != nil, out.Result == Unchanged:
+	case how.DryRun:
+		err = r.o.Ready(ctx)
+	default:
+		out, err = r.store(ctx, &rule, how)
 	}
 	if err != nil {
 		return Applied{}, err
 	}
-	if start == nil {
+	if start, err := r.start(ctx, &rule); err == nil && start == nil {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("topic: %s does not exist yet; the rule starts when the topic is created", rule.Topic))
 	} else if !how.NoSample {
 		out.Warnings = append(out.Warnings, r.o.Advise(ctx, rule)...)
 	}
 	return out, nil
+}
+
+func refusef(flag, format string, args ...any) error {
+	return &alarm.RuleError{Flag: flag, Msg: fmt.Sprintf(format, args...)}
 }
 
 // checkTopic refuses a topic that a rule must not read. Every viewer can see the values of an
@@ -80,9 +87,9 @@ func (r *Registry) checkTopic(rule *alarm.Rule) error {
 	case rule.ReadsDevices():
 		return nil
 	case topic == r.o.EventsTopic():
-		return invalidf("topic: a rule cannot read %s, because its own alarms are written there; use a pipeline to query alarm events", topic)
+		return refusef("topic", "a rule cannot read %s, because its own alarms are written there; use a pipeline to query alarm events", topic)
 	case eventlog.ClosedTopic(r.o.Hub, topic) || !(users.User{Role: users.Operator}).MayRead(r.o.Hub, topic):
-		return invalidf("topic: %s contains the hub's internal state, so no rule can read it; leave out the topic to read the messages of devices", topic)
+		return refusef("topic", "%s contains the hub's internal state, so no rule can read it; leave out the topic to read the messages of devices", topic)
 	}
 	return nil
 }
@@ -115,9 +122,9 @@ func (r *Registry) plan(values map[string][]byte, rule *alarm.Rule) (out Applied
 		return out, nil, err
 	}
 	out = Applied{Rule: *rule, Result: Created, Changes: []Change{}, Warnings: []string{}}
-	value := values[keyPrefix+rule.Name]
+	value := values[settings.AlarmRule+rule.Name]
 	if value == nil && countRules(values) >= MaxRules {
-		return out, nil, invalidf("the hub already has %d alarm rules, which is the limit; delete a rule first, or let one rule compare with a limit in each device's twin", MaxRules)
+		return out, nil, refusef("name", "the hub already has %d alarm rules, which is the limit; delete a rule first, or let one rule compare with a limit in each device's twin", MaxRules)
 	}
 	if stored, err := decode(rule.Name, value); err == nil {
 		old = &stored
@@ -139,9 +146,9 @@ func (r *Registry) checkSinks(rule *alarm.Rule) error {
 		switch {
 		case slices.Contains(sinks, name):
 		case len(sinks) == 0:
-			return invalidf("notify: %q is not an alarm sink, and the hub has none; an admin creates one with gemello sink apply NAME --alarms", name)
+			return refusef("notify", "%q is not an alarm sink, and the hub has none; an admin creates one with gemello sink apply NAME --alarms", name)
 		default:
-			return invalidf("notify: %q is not an alarm sink; use one of %s, or let an admin create it with gemello sink apply NAME --alarms", name, strings.Join(sinks, ", "))
+			return refusef("notify", "%q is not an alarm sink; use one of %s, or let an admin create it with gemello sink apply NAME --alarms", name, strings.Join(sinks, ", "))
 		}
 	}
 	return nil
@@ -149,7 +156,7 @@ func (r *Registry) checkSinks(rule *alarm.Rule) error {
 
 func countRules(values map[string][]byte) (n int) {
 	for key := range values {
-		if strings.HasPrefix(key, keyPrefix) {
+		if strings.HasPrefix(key, settings.AlarmRule) {
 			n++
 		}
 	}
@@ -158,8 +165,14 @@ func countRules(values map[string][]byte) (n int) {
 
 // store writes a rule. It plans again within the transaction, because another node may have changed
 // the rule or deleted a sink in the meantime.
-func (r *Registry) store(ctx context.Context, rule *alarm.Rule, start []int64, by device.Audit) (out Applied, err error) {
-	if err := r.o.Prepare(ctx); err != nil {
+func (r *Registry) store(ctx context.Context, rule *alarm.Rule, how How) (out Applied, err error) {
+	done, err := r.o.Prepare(ctx, *rule)
+	if err != nil {
+		return out, err
+	}
+	defer done()
+	start, err := r.start(ctx, rule) // after Prepare, so that the twins at these offsets are known
+	if err != nil {
 		return out, err
 	}
 	err = r.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
@@ -167,8 +180,12 @@ func (r *Registry) store(ctx context.Context, rule *alarm.Rule, start []int64, b
 		if out = planned; err != nil || out.Result == Unchanged {
 			return nil, err
 		}
-		value, err := encode(nextVersion(old, rule, start, r.o.Now()))
-		return entry(rule.Name, value, "put", by), err
+		next := nextVersion(old, rule, start, r.o.Now())
+		if how.Mute > 0 {
+			next.MutedUntil = next.Applied.Add(how.Mute)
+		}
+		value, err := encode(next)
+		return entry(rule.Name, value, "put", how.By), err
 	})
 	return out, err
 }

@@ -29,16 +29,16 @@ type Options struct {
 	Hub      string
 	// Now returns the time of the clock that stamps messages.
 	Now func() time.Time
-	// Check validates a rule and returns its normal form.
-	Check func(alarm.Rule) (alarm.Rule, error)
 	// Ends returns the end offset of each partition of a topic, or eventlog.ErrNoTopic.
 	Ends func(ctx context.Context, topic string) (map[int32]int64, error)
 	// Sinks returns the sorted names of the alarm sinks.
 	Sinks func() []string
 	// EventsTopic returns the name of the topic of alarm events.
 	EventsTopic func() string
-	// Prepare is called before a rule is stored. It fails if the hub cannot run rules yet.
-	Prepare func(context.Context) error
+	// Ready returns why the hub cannot run rules yet, or nil. It changes nothing.
+	Ready func(context.Context) error
+	// Prepare creates what a rule needs before the rule is stored. Apply calls done afterwards.
+	Prepare func(context.Context, alarm.Rule) (done func(), err error)
 	// Advise returns warnings about a valid rule, such as a field that no recent message has.
 	Advise func(context.Context, alarm.Rule) []string
 }
@@ -51,7 +51,7 @@ type Registry struct {
 
 // New returns a registry that follows this node's copy of the settings.
 func New(o Options) *Registry {
-	return &Registry{o: o, view: settings.NewView(o.Settings, keyPrefix, decodeAll)}
+	return &Registry{o: o, view: settings.NewView(o.Settings, settings.AlarmRule, decodeAll)}
 }
 
 // List returns the rules, ordered by name. The caller must not modify them.
@@ -74,7 +74,7 @@ func (r *Registry) Get(name string) (alarm.Stored, error) {
 		return c.rules[i], nil
 	}
 	if err := c.broken[name]; err != nil {
-		return alarm.Stored{}, invalidf("%w", err)
+		return alarm.Stored{}, fmt.Errorf("%w%.0w", err, device.ErrArgument)
 	}
 	return alarm.Stored{}, r.notFound(name)
 }
@@ -94,7 +94,7 @@ func (r *Registry) notFound(name string) error {
 // Delete deletes a rule. The alarm engine then clears the rule's alarms.
 func (r *Registry) Delete(ctx context.Context, name string, by device.Audit) error {
 	return r.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		if values[keyPrefix+name] == nil {
+		if values[settings.AlarmRule+name] == nil {
 			return nil, r.notFound(name)
 		}
 		return entry(name, nil, "delete", by), nil
@@ -103,10 +103,6 @@ func (r *Registry) Delete(ctx context.Context, name string, by device.Audit) err
 
 // entry returns the change that stores a rule, or deletes the rule if value is nil.
 func entry(name string, value []byte, action string, by device.Audit) []settings.Entry {
-	key := keyPrefix + name
+	key := settings.AlarmRule + name
 	return []settings.Entry{{Key: key, Value: value, Audit: &device.SettingChange{Setting: key, Action: action, Object: "alarm-rules/" + name, Audit: by}}}
-}
-
-func invalidf(format string, args ...any) error {
-	return fmt.Errorf("%w%.0w", fmt.Errorf(format, args...), device.ErrArgument)
 }

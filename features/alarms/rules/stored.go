@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device/alarm"
 )
-
-const keyPrefix = "alarm-rule/"
 
 // formatVersion is the version of the stored form that this build writes and reads.
 const formatVersion = 1
@@ -45,7 +44,7 @@ type catalog struct {
 func decodeAll(values map[string][]byte, _ catalog) catalog {
 	c := catalog{broken: map[string]error{}}
 	for key, value := range values {
-		name := strings.TrimPrefix(key, keyPrefix)
+		name := strings.TrimPrefix(key, settings.AlarmRule)
 		if s, err := decode(name, value); err != nil {
 			c.broken[name] = err
 		} else {

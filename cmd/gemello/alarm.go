@@ -1,0 +1,134 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/alarmapi"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/printable"
+)
+
+func newAlarmCmd(a *app) *cobra.Command {
+	return commandGroup("alarm", "Define alarm rules, and list, acknowledge and mute alarms",
+		newAlarmApplyCmd(a), newAlarmRulesCmd(a), newAlarmShowCmd(a), newAlarmDeleteCmd(a),
+		newAlarmListCmd(a), newAlarmAckCmd(a), newAlarmMuteCmd(a), newAlarmUnmuteCmd(a), newAlarmEventsCmd(a), newAlarmTopicCmd(a))
+}
+
+// alarmRulePath returns the path of an alarm rule in the admin API.
+func alarmRulePath(cmd *cobra.Command, name string) (string, error) {
+	if err := alarm.CheckName(name); err != nil {
+		return "", config.Usagef("%s: %v", commandName(cmd), err)
+	}
+	return "/alarm-rules/" + name, nil
+}
+
+func newAlarmRulesCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "rules", Short: "List the alarm rules with the number of their active alarms", Args: cobra.NoArgs,
+		Example:     "gemello alarm rules",
+		Annotations: readOnly(),
+	}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error {
+			var out alarmapi.RuleList
+			if err := c.Call(ctx, http.MethodGet, "/alarm-rules", nil, nil, nil, &out); err != nil {
+				return err
+			}
+			if f.json {
+				return f.printJSON(out.Rules)
+			}
+			return a.printAlarmRules(out.Rules)
+		})
+	}
+	return cmd
+}
+
+func newAlarmShowCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "show RULE", Short: "Show an alarm rule's options and counts", Args: cobra.ExactArgs(1),
+		Example:     "gemello alarm show too-hot",
+		Annotations: readOnly(),
+	}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		path, err := alarmRulePath(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		return callAndPrint(f, http.MethodGet, path, nil, nil, printAlarmRule)
+	}
+	return cmd
+}
+
+func newAlarmDeleteCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "delete RULE", Short: "Delete an alarm rule, which clears its alarms", Args: cobra.ExactArgs(1),
+		Example: "gemello alarm delete too-hot",
+	}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		path, err := alarmRulePath(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		return f.deleteNamed(cmd, path, args[0])
+	}
+	return cmd
+}
+
+func newAlarmTopicCmd(a *app) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "topic [NAME]", Short: "Print or choose the topic of alarm events", Args: cobra.MaximumNArgs(1),
+		Long: "Print the name of the topic to which the hub writes each change of an alarm. The default is " + alarm.DefaultEventsTopic + ".\n\n" +
+			"If one of your topics already has that name, choose another NAME before you apply the first rule or alarm sink. " +
+			"The name cannot be changed after that.",
+		Example: "gemello alarm topic\ngemello alarm topic hub-alarm-events",
+	}
+	f := addAdminFlags(a, cmd)
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		method, prefix, body := http.MethodGet, "", any(nil)
+		if len(args) == 1 {
+			method, prefix, body = http.MethodPut, "the hub writes alarm events to the topic ", alarmapi.Topic{Topic: args[0]}
+		}
+		return callAndPrint(f, method, "/alarms/topic", nil, body, func(w io.Writer, t *alarmapi.Topic) error {
+			_, err := fmt.Fprintln(w, prefix+printable.Text(t.Topic))
+			return err
+		})
+	}
+	return cmd
+}
+
+// completeAlarmNames completes the names of rules, and the flags of the alarm commands.
+func completeAlarmNames(a *app, root *cobra.Command) {
+	group, _, err := root.Find([]string{"alarm"})
+	cobra.CheckErr(err)
+	rules := a.complete(listing{path: "/alarm-rules", list: "rules", name: "name"})
+	var severities []string
+	for _, s := range alarm.Severities() {
+		severities = append(severities, string(s))
+	}
+	flags := map[string]cobra.CompletionFunc{
+		"rule": rules, "notify": a.complete(listedSinks), "topic": a.complete(listing{path: "/topics", list: "topics", name: "topic"}),
+		"severity": cobra.FixedCompletions(severities, cobra.ShellCompDirectiveNoFileComp),
+	}
+	for _, cmd := range group.Commands() {
+		if strings.Contains(cmd.Use, "RULE") {
+			cmd.ValidArgsFunction = rules
+		}
+		for flag, complete := range flags {
+			if cmd.Flags().Lookup(flag) != nil {
+				cobra.CheckErr(cmd.RegisterFlagCompletionFunc(flag, func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+					return complete(cmd, nil, begun)
+				}))
+			}
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package alarmapi
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/engine"
+	"github.com/gemello/gemello/features/alarms/rules"
+)
+
+// How long a request that only reads waits for the newest settings, and for the engine's counts. It
+// then responds with what it has, so that the rules stay visible during an outage.
+const (
+	catchUpTimeout = time.Second
+	statusTimeout  = 5 * time.Second
+)
+
+// RuleStatus is a rule with the counts of its alarms.
+type RuleStatus struct {
+	alarm.Rule
+	Created        time.Time `json:"created"`
+	Applied        time.Time `json:"applied"`
+	Active         int       `json:"active"`
+	Unacknowledged int       `json:"unacknowledged"`
+	Flapping       int       `json:"flapping"`
+	Pending        int       `json:"pending"`
+	MutedUntil     time.Time `json:"mutedUntil,omitzero"`
+	Skipped        int64     `json:"skipped"`
+	Problem        string    `json:"problem,omitempty"`
+}
+
+// RuleList is the response to GET alarm-rules.
+type RuleList struct {
+	Rules []RuleStatus `json:"rules"`
+	Topic string       `json:"topic"`
+	Sinks []string     `json:"sinks"`
+}
+
+// AppliedRule is the response to PUT alarm-rules/{rule}.
+type AppliedRule struct {
+	rules.Applied
+	Muted
+}
+
+func ruleName(c *rest.Call) string { return c.Path[3] }
+
+func (h *handlers) catchUp(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	_ = h.Rules.CatchUp(ctx) // the node's own copy is good enough to show
+}
+
+// status returns the engine's status. If the engine does not answer, the status has only a problem.
+func (h *handlers) status(ctx context.Context) engine.Status {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	s, err := h.Engine.Status(ctx)
+	if err != nil {
+		return engine.Status{Problem: "the counts of alarms are unknown: " + err.Error()}
+	}
+	return s
+}
+
+// describe adds the engine's counts to the rules.
+func (h *handlers) describe(ctx context.Context, stored ...alarm.Stored) []RuleStatus {
+	status := h.status(ctx)
+	counts := map[string]engine.RuleStatus{}
+	for _, s := range status.Rules {
+		counts[s.Name] = s
+	}
+	sinks := h.Rules.Sinks()
+	list := make([]RuleStatus, len(stored))
+	for i := range stored {
+		r, s := &stored[i], counts[stored[i].Name]
+		list[i] = RuleStatus{
+			Rule: r.Rule, Created: r.Created, Applied: r.Applied,
+			Active: s.Active, Unacknowledged: s.Unacknowledged, Flapping: s.Flapping, Pending: s.Pending, MutedUntil: s.MutedUntil,
+			Skipped: s.Skipped, Problem: cmp.Or(status.Problem, missingSink(&r.Rule, sinks), s.Problem),
+		}
+	}
+	return list
+}
+
+// missingSink describes the first sink of a rule that was deleted or is no alarm sink any more.
+func missingSink(r *alarm.Rule, sinks []string) string {
+	for _, name := range r.Notify {
+		if !slices.Contains(sinks, name) {
+			return "the alarm sink " + name + " no longer exists, so it notifies nobody; create the sink again, or apply the rule without it"
+		}
+	}
+	return ""
+}
+
+func (h *handlers) listRules(ctx context.Context, c *rest.Call) error {
+	h.catchUp(ctx)
+	list := h.describe(ctx, h.Rules.List()...)
+
+	for name, err := range h.Rules.Broken() {
+		list = append(list, RuleStatus{Rule: alarm.Rule{Name: name, Severity: alarm.Warning}, Problem: err.Error()})
+	}
+	slices.SortFunc(list, func(a, b RuleStatus) int { return strings.Compare(a.Name, b.Name) })
+	return reply(c, RuleList{Rules: list, Topic: h.topicName(), Sinks: append([]string{}, h.Rules.Sinks()...)})
+}
+
+func (h *handlers) getRule(ctx context.Context, c *rest.Call) error {
+	h.catchUp(ctx)
+	stored, err := h.Rules.Get(ruleName(c))
+	if err != nil {
+		return err
+	}
+	return reply(c, h.describe(ctx, stored)[0])
+}
+
+func (h *handlers) putRule(ctx context.Context, c *rest.Call) error {
+	var rule alarm.Rule
+	if err := decode(c, &rule); err != nil {
+		return err
+	}
+	if rule.Name != "" && rule.Name != ruleName(c) {
+		return invalidf("name: the request body names the rule %.70q, but the path names %.70q", rule.Name, ruleName(c))
+	}
+	rule.Name = ruleName(c)
+	q := c.R.URL.Query()
+	dryRun, err := isTrue(q, "dryRun")
+	if err != nil {
+		return err
+	}
+	mute, err := ParseMute(q.Get("mute"))
+	if q.Has("mute") && err != nil {
+		return invalidf("mute: %w", err)
+	}
+	var out AppliedRule
+	if out.Applied, err = h.Rules.Apply(ctx, rule, rules.How{DryRun: dryRun, Mute: mute, By: c.Audit}); err != nil {
+		return err
+	}
+	if dryRun {
+		return reply(c, out)
+	}
+	if err := h.Engine.Sync(ctx); err != nil {
+		out.Warnings = append(out.Warnings, "the rule is stored, but the hub does not evaluate it yet: "+err.Error())
+	}
+	if q.Has("mute") {
+		// The stored rule has the mute only if the rule has changed, and the audit trail has no record of it.
+		out.Muted, err = h.setMute(ctx, c, rule.Name, "", mute)
+		if err != nil && (out.Result == rules.Unchanged || mute == 0) {
+			return err
+		} else if err != nil {
+			out.Until = h.Now().Add(mute).UTC()
+		}
+	}
+	return reply(c, out)
+}
+
+func (h *handlers) deleteRule(ctx context.Context, c *rest.Call) error {
+	if err := h.Rules.Delete(ctx, ruleName(c), c.Audit); err != nil {
+		return err
+	}
+	_ = h.Engine.Sync(ctx) // the engine clears the rule's alarms later if it cannot now
+	return c.Empty(http.StatusNoContent)
+}
