@@ -119,6 +119,7 @@ export function ruleForm(ctx, stored) {
     if (state.busy) return;
     if (!rule.name) return reject('name', 'Enter a name, such as too-hot.');
     Object.assign(state, { busy: true, error: null });
+    fields.show(fields.notes.filter((n) => n.warning));
     try {
       await checkAndPut(rule);
     } catch (e) {
