@@ -3,14 +3,13 @@
 
 import { href } from '../base/address.js';
 import { get } from '../base/api.js';
-import { json } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { badge, problem, time, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { alarmActions } from './alarms-actions.js';
 import { history } from './alarms-history.js';
 import { definition, engineProblem, followRules, lasted, polled } from './alarms-parts.js';
-import { severity } from './shared-alarms.js';
+import { severity, valueTexts } from './shared-alarms.js';
 
 /** @typedef {import('./alarms-parts.js').Alarm} Alarm */
 /** @typedef {import('./alarms-parts.js').Child} Child */
@@ -40,10 +39,8 @@ const facts = (a) => [
   ),
   fact(
     'Values',
-    Object.keys(a.values ?? {}).length > 0 &&
-      Object.entries(a.values).map(([name, value]) =>
-        h('p', { class: 'm' }, `${name} = ${json(value)}`),
-      ),
+    Object.keys(a.values).length > 0 &&
+      valueTexts(a.values, 2048).map((text) => h('p', { class: 'm' }, text)),
   ),
 ];
 

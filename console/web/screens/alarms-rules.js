@@ -71,7 +71,6 @@ function counts(r) {
     detail(r.flapping, 'flapping', 'late'),
     detail(r.skipped, `${r.skipped === 1 ? 'message' : 'messages'} skipped`, 'late'),
     mutedUntil(r.mutedUntil),
-    r.problem && h('small', { class: 'bad' }, sentence(withoutPaths(r.problem))),
   );
 }
 
@@ -124,7 +123,12 @@ function listSection(ctx) {
           r.description && h('small', { class: 'remark', title: r.description }, r.description),
         ),
       ),
-      h('td', { class: 'text' }, definition(r)),
+      h(
+        'td',
+        { class: 'text' },
+        definition(r),
+        r.problem && h('small', { class: 'bad' }, sentence(withoutPaths(r.problem))),
+      ),
       h('td', { class: 'state' }, counts(r)),
       editable &&
         h(

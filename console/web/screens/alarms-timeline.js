@@ -43,6 +43,7 @@ export function lanesOf(events, active = []) {
     const id = JSON.stringify([rule, key]);
     const lane = lanes.get(id) ?? { rule, key, severity, periods: new Map() };
     const from = ms(since);
+    lane.severity = severity; // an edit of the rule can change it
     const period = lane.periods.get(from) ?? { from, to: Infinity, acknowledged: Infinity };
     lanes.set(id, lane);
     lane.periods.set(from, period);
@@ -51,8 +52,10 @@ export function lanesOf(events, active = []) {
   for (const alarm of active) {
     periodOf(alarm).acknowledged = alarm.acknowledged ? ms(alarm.acknowledgedAt) : Infinity;
   }
-  for (const event of events) {
+  for (const event of events.toReversed()) {
     const period = periodOf(event);
+    // An alarm can be cleared and raised again within one millisecond.
+    if (event.state === 'raised') period.to = Infinity;
     if (event.state === 'cleared') period.to = ms(event.time);
     if (event.state === 'acknowledged') period.acknowledged = ms(event.time);
   }

@@ -2,7 +2,7 @@
 
 import { href } from '../base/address.js';
 import { get } from '../base/api.js';
-import { count, json } from '../base/format.js';
+import { count, json, when } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { problem, time } from '../base/parts.js';
 import { ALARM_PACE, activeAlarms, alarmSummary } from '../frame/alarms.js';
@@ -24,14 +24,19 @@ export const severity = (name) => h('span', { class: `severity ${name}` }, capit
 /** The address of one alarm. @param {{ rule: string, key: string }} alarm */
 export const alarmHref = ({ rule, key }) => href('alarms', '', { rule, key });
 
-/** The values of an alarm or event as one text, which wraps only between values. @param {object | null | undefined} values */
-export const valuesText = (values) =>
-  Object.entries(values ?? {})
-    .map(
-      ([name, v]) =>
-        `${name}\u00a0=\u00a0${typeof v === 'number' ? number(v) : json(v, { longest: 80 })}`,
-    )
-    .join(', ');
+/** The values of an alarm or event, one text for each. @param {Record<string, any>} values */
+export function valueTexts(values, longest = 80) {
+  // A rule that watches for silence has these two values.
+  if (Object.keys(values).sort().join() === 'lastMessage,silent') {
+    return [values.lastMessage ? `Last message ${when(values.lastMessage)}` : 'No message seen'];
+  }
+  const text = (/** @type {unknown} */ v) =>
+    typeof v === 'number' ? number(v) : json(v, { longest });
+  return Object.entries(values).map(([name, v]) => `${name}\u00a0=\u00a0${text(v)}`);
+}
+
+/** @param {Record<string, any>} values */
+export const valuesText = (values) => valueTexts(values).join(', ');
 
 /** Shortens a long fraction, such as that of an average. @param {number} n */
 const number = (n) => (Number.isInteger(n) || Math.abs(n) >= 1e5 ? n : Number(n.toPrecision(8)));

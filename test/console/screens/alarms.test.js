@@ -91,7 +91,9 @@ test('a rule is tried and saved, and its alarm is shown, handled and cleared', a
   await button(page, 'Mute: hot for d1').waitFor();
 
   // The link of an e-mail, opened on a phone by a viewer who must sign in first.
-  const phone = await visitAsViewer(hub, 'vera', [], '#/alarms?rule=hot&key=d1', { width: 390 });
+  const phone = await visitAsViewer(hub, 'vera', undefined, '#/alarms?rule=hot&key=d1', {
+    width: 390,
+  });
   await shows(region(phone, 'State'), /by admin\s+Note\s+<img/);
   equal(await phone.locator('main button:visible').count(), 0);
   await device.send({ temperature: 21 });
