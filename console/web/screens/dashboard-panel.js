@@ -198,7 +198,7 @@ export function panelView(signal, zoom) {
     /** @param {Panel} panel @param {Result | undefined} result @param {Span} axis */
     draw(panel, result, axis) {
       const { title, description, kind, unit, range } = panel;
-      const facts = [kind === 'timeseries' && unit, range && `last ${range}`].filter(Boolean);
+      const facts = [kind === 'timeseries' && unit, kind !== 'number' && range && `last ${range}`].filter(Boolean);
       return [
         h(
           'header',

@@ -14,6 +14,9 @@ import { groupName } from './result-groups.js';
 /** When the colours run out, the lines differ by their dashes. */
 const DASHES = [undefined, '6 4', '1 4'];
 
+/** A window of at most this many ms is drawn only once it has ended. */
+const SHORT = 30_000;
+
 /** @param {AbortSignal} signal @param {(from: number, to: number) => void} zoom */
 export function seriesChart(signal, zoom) {
   const chart = resultChart({ signal, zoom });
@@ -23,9 +26,12 @@ export function seriesChart(signal, zoom) {
   /** @param {Panel} panel @param {Result} result @param {Span} axis */
   function show(panel, result, axis) {
     const { times = [], series = [], bucketMs = 0 } = result;
+    // The newest window is still open, so it ends after the range. With few rows, it would bend the
+    // end of each line.
+    const complete = bucketMs <= SHORT ? times.findLastIndex((t) => t <= axis.to) + 1 : 0;
+    const length = complete || times.length;
     /** @param {number} time @param {number} value */
     const point = (time, value) => {
-      // The newest window is still open, so it ends after the range.
       const t = Math.min(Math.max(time, axis.from), axis.to);
       return { first: t, last: t, count: 0, sum: value, min: value, max: value };
     };
@@ -33,7 +39,7 @@ export function seriesChart(signal, zoom) {
       name: groupName(name),
       colour: `var(--series-${(i % MOST_LINES) + 1})`,
       dashes: DASHES[Math.floor(i / MOST_LINES)],
-      points: values.flatMap((v, n) => (v === null ? [] : point(times[n], v))),
+      points: values.slice(0, length).flatMap((v, n) => (v === null ? [] : point(times[n], v))),
     }));
     if (!lines.some((line) => line.name === only)) only = null;
     const format = numberFormat(
@@ -72,7 +78,7 @@ export function seriesChart(signal, zoom) {
       min: panel.min,
       max: panel.max,
       lines: lines.filter((line) => only === null || line.name === only),
-      all: times.map((t) => point(t, 0)),
+      all: times.slice(0, length).map((t) => point(t, 0)),
       format: (v) => withUnit(panel, format(v)),
       legend: () => (lines.length > 1 ? lines.map(legendItem) : []),
       limits: panel.thresholds?.map((threshold) => {

@@ -71,14 +71,11 @@ export function singleValue(panel, value) {
     'div',
     { class: 'single', style: { '--length': length, '--colour': level?.colour ?? 'var(--ink)' } },
     h('p', { class: 'value' }, text, panel.unit && h('small', {}, ` ${panel.unit}`)),
-    isNumber &&
-      Boolean(panel.thresholds?.length) &&
-      h(
-        'p',
-        { class: 'level' },
-        level &&
-          h('b', {}, h('span', { 'aria-hidden': 'true' }, `${level.shape} `), `${level.word} `),
-        h('span', {}, band(panel, value)),
-      ),
+    h('div', { class: 'caption' },
+    isNumber && Boolean(panel.thresholds?.length) &&
+      h('p', { class: 'level' },
+        level && h('b', {}, h('span', { 'aria-hidden': 'true' }, `${level.shape} `), `${level.word} `),
+        h('span', {}, band(panel, value))),
+    panel.range && h('p', {}, `last ${panel.range}`)),
   );
 }

@@ -82,8 +82,8 @@ export async function open(page, { id: name, query }, signal) {
         'div',
         { class: 'title' },
         h('h1', {}, title),
-        h('span', {}, wall.isOn() ? summary() : description),
         status(),
+h('span', {}, wall.isOn() ? summary() : description),
         h(
           'span',
           { class: 'end' },

@@ -127,6 +127,36 @@ test('a dashboard is built by clicking, and a viewer sees only the permitted pan
   deepEqual(viewer.refused, []);
 });
 
+test('the form writes a query that runs, whatever is chosen', async () => {
+  const panels = await inPage(async (load) => {
+    const { newForm, withForm } = await load('screens/dashboard-query.js');
+    const [field, site] = [['temperature'], ['$twin', 'tags', 'site']];
+    const filters = [
+      { field: site, type: 'text', test: '@site', value: '' },
+      { field: site, type: 'text', test: 'IN', value: "turin, o'hare\\" },
+      { field, type: 'number', test: '<>', value: '-99.5' },
+    ];
+    const both = [
+      ['number', { aggregate: 'count' }],
+      ['bar', { aggregate: 'min', by: site, lowest: true }],
+      ['bar', { aggregate: 'sum', by: field, byType: 'number' }],
+      ['table', { aggregate: 'count', by: ['deviceId'] }],
+      ['table', { aggregate: 'none', columns: [['deviceId'], ['time'], site, ['a b', 'order']] }],
+    ];
+    return [
+      ...both.map(([kind, form]) => [kind, { ...form, source: 'latest' }]),
+      ...both,
+      ['timeseries', { aggregate: 'last', by: site }],
+    ].map(([kind, form]) => withForm({ kind }, newForm({ field, filters, ...form })));
+  });
+  const dashboard = { range: '1m', variables: [{ name: 'site' }], panels };
+  await eventually(async () => {
+    const data = await call('POST', 'dashboard-preview', { dashboard });
+    for (const [i, { result }] of data.panels.entries())
+      ok((result?.rows ?? result?.series)?.length, JSON.stringify([panels[i], result]));
+  });
+});
+
 test('panels are arranged, and no edit is lost to another user or to a reload', async (t) => {
   const panels = ['a', 'b'].map((id) => ({ ...DEVICES, id, title: id }));
   await create(t, 'arranged', { panels });
