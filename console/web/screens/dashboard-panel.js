@@ -2,7 +2,7 @@
 // preview of the panel editor both use it.
 
 import { sentence } from '../base/editor.js';
-import { count, json, ms, span, utc, when } from '../base/format.js';
+import { count, counted, json, ms, span, utc, when } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
 import { waiting } from '../base/parts.js';
 import { withoutPaths } from '../frame/hub.js';
@@ -73,7 +73,7 @@ function bars(panel, { columns = [], rows = [] }) {
       );
     return {
       ...bar,
-      colour: level?.colour ?? bar.colour,
+      colour: level?.fill ?? level?.colour ?? bar.colour,
       text: [mark, withUnit(panel, format(bar.value))],
     };
   });
@@ -157,7 +157,7 @@ const remarks = (warnings = []) =>
   h(
     'details',
     { class: 'remarks' },
-    h('summary', {}, warnings.length === 1 ? 'Warning' : `${warnings.length} warnings`),
+    h('summary', {}, counted(warnings.length, 'note')),
     h(
       'div',
       {},

@@ -18,11 +18,15 @@ export const ranges = {
   '30d': '30 d',
 };
 
-/** Each colour of a threshold also has a word and a shape, so that nothing relies on colour alone. */
+/**
+ * Each colour of a threshold also has a word and a shape, so that nothing relies on colour alone.
+ * A colour that is dark enough for text may look brown in a bar, which then has its own `fill`.
+ * @type {Record<Threshold['color'], { word: string, shape: string, colour: string, fill?: string }>}
+ */
 export const levels = {
   green: { word: 'Good', shape: '●', colour: 'var(--green)' },
-  yellow: { word: 'Warning', shape: '▲', colour: 'var(--amber)' },
-  orange: { word: 'Serious', shape: '◆', colour: 'var(--orange)' },
+  yellow: { word: 'Warning', shape: '▲', colour: 'var(--amber)', fill: 'light-dark(#d9a013, #f2c451)' },
+  orange: { word: 'Serious', shape: '◆', colour: 'var(--orange)', fill: 'var(--series-4)' },
   red: { word: 'Critical', shape: '■', colour: 'var(--red)' },
   blue: { word: 'Notable', shape: '★', colour: 'var(--series-1)' },
   gray: { word: 'Neutral', shape: '○', colour: 'var(--ink-2)' },

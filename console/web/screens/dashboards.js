@@ -148,5 +148,5 @@ const invitation = () =>
         : 'Ask an operator to create one.',
     ),
     newButton(),
-    manual('guides/dashboards.md', 'Read about dashboards'),
+    manual('guides/build-a-dashboard.md', 'Read about dashboards'),
   );
