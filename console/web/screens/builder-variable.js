@@ -228,6 +228,12 @@ export function editVariable({ page, save }, original) {
       await save((d) => {
         d.variables = d.variables?.filter((v) => v.name !== name);
         refilter(d, (form) => form.filters.filter((f) => f.test !== `@${name}`));
+        const mention = new RegExp(`@${name}\\b`);
+        const user = d.panels.find((p) => mention.test(p.sql ?? p.devices ?? p.device ?? ''));
+        if (user)
+          throw new Error(
+            `The panel ${user.title ?? user.id} uses @${name}. Edit that panel first.`,
+          );
       });
       amend({ [`var-${name}`]: null });
       dialog.close();

@@ -131,13 +131,15 @@ const bodies = {
       return table.node;
     };
   },
-  alarms({ rule, severity, device, height = 2 }, signal) {
+  alarms({ rule, severity, device, width = 6, height = 2 }, signal) {
     const filter = {
       ...(rule && { rule }),
       ...(severity && { severity }),
       ...(device && { device }),
     };
-    const node = alarmPanel({ ...filter, limit: 5 * height }, signal);
+    // Nobody scrolls on a wall display, so the panel lists about what fits, and counts the rest.
+    const limit = Math.floor((width < 8 ? 1.5 : 3) * height);
+    const node = alarmPanel({ ...filter, limit }, signal);
     return (panel) => scrolling(panel, node);
   },
 };
@@ -178,8 +180,8 @@ export function panelView(signal, zoom) {
 
   /** @param {Panel} panel @param {Result | undefined} result @param {Span} axis */
   function content(panel, result, axis) {
-    const { kind, rule, severity, device, height } = panel;
-    const next = JSON.stringify(kind === 'alarms' ? [rule, severity, device, height] : kind);
+    const { kind, rule, severity, device, width, height } = panel;
+    const next = JSON.stringify(kind === 'alarms' ? [rule, severity, device, width, height] : kind);
     if (next !== settings) {
       life.abort();
       life = new AbortController();
@@ -198,7 +200,10 @@ export function panelView(signal, zoom) {
     /** @param {Panel} panel @param {Result | undefined} result @param {Span} axis */
     draw(panel, result, axis) {
       const { title, description, kind, unit, range } = panel;
-      const facts = [kind === 'timeseries' && unit, kind !== 'number' && range && `last ${range}`].filter(Boolean);
+      const facts = [
+        kind === 'timeseries' && unit,
+        kind !== 'number' && range && `last ${range}`,
+      ].filter(Boolean);
       return [
         h(
           'header',

@@ -25,7 +25,12 @@ export const ranges = {
  */
 export const levels = {
   green: { word: 'Good', shape: '●', colour: 'var(--green)' },
-  yellow: { word: 'Warning', shape: '▲', colour: 'var(--amber)', fill: 'light-dark(#d9a013, #f2c451)' },
+  yellow: {
+    word: 'Warning',
+    shape: '▲',
+    colour: 'var(--amber)',
+    fill: 'light-dark(#d9a013, #f2c451)',
+  },
   orange: { word: 'Serious', shape: '◆', colour: 'var(--orange)', fill: 'var(--series-4)' },
   red: { word: 'Critical', shape: '■', colour: 'var(--red)' },
   blue: { word: 'Notable', shape: '★', colour: 'var(--series-1)' },
@@ -75,11 +80,19 @@ export function singleValue(panel, value) {
     'div',
     { class: 'single', style: { '--length': length, '--colour': level?.colour ?? 'var(--ink)' } },
     h('p', { class: 'value' }, text, panel.unit && h('small', {}, ` ${panel.unit}`)),
-    h('div', { class: 'caption' },
-    isNumber && Boolean(panel.thresholds?.length) &&
-      h('p', { class: 'level' },
-        level && h('b', {}, h('span', { 'aria-hidden': 'true' }, `${level.shape} `), `${level.word} `),
-        h('span', {}, band(panel, value))),
-    panel.range && h('p', {}, `last ${panel.range}`)),
+    h(
+      'div',
+      { class: 'caption' },
+      isNumber &&
+        Boolean(panel.thresholds?.length) &&
+        h(
+          'p',
+          { class: 'level' },
+          level &&
+            h('b', {}, h('span', { 'aria-hidden': 'true' }, `${level.shape} `), `${level.word} `),
+          h('span', {}, band(panel, value)),
+        ),
+      panel.range && h('p', {}, `last ${panel.range}`),
+    ),
   );
 }

@@ -83,7 +83,7 @@ export async function open(page, { id: name, query }, signal) {
         { class: 'title' },
         h('h1', {}, title),
         status(),
-h('span', {}, wall.isOn() ? summary() : description),
+        h('span', {}, wall.isOn() ? summary() : description),
         h(
           'span',
           { class: 'end' },
