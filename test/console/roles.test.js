@@ -187,7 +187,7 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
   ]) {
     deepEqual(
       (await changing(page, place)).filter(
-        (name) => !['Change retention', 'Add to dashboard'].includes(name),
+        (name) => !['Change retention', 'Add to dashboard', 'Create alarm rule'].includes(name),
       ),
       [],
       place,

@@ -16,7 +16,12 @@ import { kinds, sinkLag, sinkState, sinkTrouble } from './sinks-state.js';
 /** @typedef {import('./sinks-state.js').Sink} Sink */
 
 /** @type {Record<string, string>} */
-const READERS = { group: 'consumer group', pipeline: 'pipeline', sink: 'sink', 'alarm-rule': 'alarm rule' };
+const READERS = {
+  group: 'consumer group',
+  pipeline: 'pipeline',
+  sink: 'sink',
+  'alarm-rule': 'alarm rule',
+};
 
 /** @param {Topic} first @param {AbortSignal} signal @param {(topic: Topic) => void} changed */
 export function topicFacts(first, signal, changed) {
