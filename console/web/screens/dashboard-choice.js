@@ -85,9 +85,11 @@ export const withDevice = (panel, query, data) =>
  * @param {Data | null} data
  * @param {Change} change
  */
-export function variableControl({ name, label, values, required }, query, data, change) {
+export function variableControl(variable, query, data, change) {
+  const { name, label, values, required } = variable;
   const result = data?.variables.find((v) => v.name === name)?.result;
-  const choices = (values ?? result?.choices)?.map(String).filter(Boolean);
+  const loading = !result && (variable.sql || variable.devices);
+  const choices = (loading ? [] : (values ?? result?.choices))?.map(String).filter(Boolean);
   const value = valueOf(name, query, data);
   const attributes = {
     name: `var-${name}`,
