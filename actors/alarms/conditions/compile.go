@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/windows"
@@ -94,21 +95,9 @@ func (c *Compiled) NeedsTwins() bool { return c.Devices != nil || c.ReadsTwin() 
 // ParseDevices compiles the condition that selects the devices of a rule. It returns nil if the
 // condition selects all devices. An error wraps an *alarm.RuleError.
 func ParseDevices(text string) (*query.Query, error) {
-	q, err := query.ParseCondition(text)
+	q, err := twins.ParseSelector(text)
 	if err != nil {
 		return nil, ruleError("devices", err)
-	}
-	refuse := func(msg string) (*query.Query, error) { return nil, &alarm.RuleError{Flag: "devices", Msg: msg} }
-	if q.From != query.Devices {
-		return refuse("the condition cannot select modules, because the messages of a module count for its device; test moduleId in when instead")
-	}
-	if q.ReadsLatest() {
-		return refuse("the condition cannot read latest values, which change with every message; test the field in when instead")
-	}
-	for _, use := range q.Uses() {
-		if f := use.Field(); f == query.FieldConnectionState || f == query.FieldLastActivity || f == query.FieldQueued {
-			return refuse("the condition cannot read " + use.String() + ", which changes while the twin stays the same; to find devices that are offline, use silent")
-		}
 	}
 	if q.Where == nil {
 		return nil, nil

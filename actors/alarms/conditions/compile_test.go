@@ -89,7 +89,7 @@ var invalidRules = []struct {
 	{alarm.Rule{When: "a", Devices: "tags.site ="}, "devices: line 1, column 12: "},
 	{alarm.Rule{When: "a", Devices: "latest.a > 1"}, "devices: the condition cannot read latest values"},
 	{alarm.Rule{When: "a", Devices: "connectionState = 'Connected'"}, "devices: the condition cannot read connectionState"},
-	{alarm.Rule{When: "a", Devices: "FROM devices.modules"}, "devices: the condition cannot select modules"},
+	{alarm.Rule{When: "a", Devices: "FROM devices.modules"}, "devices: the condition must select devices"},
 }
 
 func TestCheckNamesTheSettingAndThePlace(t *testing.T) {

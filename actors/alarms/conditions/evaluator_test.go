@@ -136,7 +136,8 @@ func TestKeysOfATopic(t *testing.T) {
 	for _, site := range []string{`null`, `""`, `[1]`, `{}`, `"` + strings.Repeat("x", 257) + `"`} {
 		r.expect("", `{"t":31,"site":`+site+`}`, "")
 	}
-	want := Problems{Skipped: 5, Last: "a record of rows at 2026-01-01T00:00:08Z was skipped: key: the value is longer than 256 bytes"}
+	const reason = "key: the value is longer than 256 bytes"
+	want := Problems{Skipped: 5, Reason: reason, Last: "a record of rows at 2026-01-01T00:00:08Z was skipped: " + reason}
 	if got := r.Problems("r0"); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}

@@ -14,6 +14,10 @@ type Problems struct {
 	// Last names the newest such event and its fault, or says why the whole rule cannot run. It is empty if
 	// there was no problem.
 	Last string
+	// Reason is the part of Last that describes the event's fault. Unreadable says that the event was not a
+	// JSON object.
+	Reason     string
+	Unreadable bool
 	// Fatal says that the rule cannot run.
 	Fatal bool
 }
@@ -63,7 +67,8 @@ func (e *Evaluator) Problems(name string) Problems {
 	if p.flag != "" {
 		reason = p.flag + ": " + reason
 	}
-	return Problems{Skipped: p.skipped, Last: fmt.Sprintf("%s at %s was skipped: %s", what, p.arrival.Time().Format("2006-01-02T15:04:05.999Z"), reason)}
+	last := fmt.Sprintf("%s at %s was skipped: %s", what, p.arrival.Time().Format("2006-01-02T15:04:05.999Z"), reason)
+	return Problems{Skipped: p.skipped, Last: last, Reason: reason, Unreadable: p.flag == ""}
 }
 
 // condition is the raising or the clearing condition of a rule.
