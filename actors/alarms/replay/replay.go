@@ -1,0 +1,162 @@
+package replay
+
+import (
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors/alarms/conditions"
+	"github.com/gemello/gemello/actors/alarms/tracker"
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/twins"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/windows"
+)
+
+// Options configure a Replay.
+type Options struct {
+	// Rule is a rule that conditions.Check has returned.
+	Rule alarm.Rule
+	// MaxBytes limits the memory for alarms, and separately that for twins. 0 means no limit.
+	MaxBytes int64
+	// MaxEvents limits Result.Events, and MaxEventBytes limits their texts. 0 means no limit.
+	MaxEvents, MaxEventBytes int
+	// Load returns the binary device.Twin of a sender that the replay has not been told of, or nil if the
+	// sender has no twin. If Load is nil, no such sender has a twin.
+	Load func(sender device.Ref) ([]byte, error)
+}
+
+// Result is what a rule has done.
+type Result struct {
+	// Events are the earliest events, in the order of their times. Truncated says that there were more.
+	Events    []alarm.Event
+	Truncated bool
+	// Raised and Cleared count all events.
+	Raised, Cleared int
+}
+
+// Replay runs a rule. The caller calls Start, reports devices and records in the order of time, and calls
+// Finish. A Replay must be used by one goroutine.
+type Replay struct {
+	o         Options
+	compiled  *conditions.Compiled
+	tracker   *tracker.Tracker
+	evaluator *conditions.Evaluator
+	rule      *tracker.Rule
+	twins     *twins.Table // nil if the rule needs no twins
+	selected  [1]bool
+	// missing has the senders for which Load has found no twin.
+	missing      map[device.Ref]bool
+	missingBytes int64
+
+	records    int
+	until      windows.Tick // later events are dropped
+	result     Result
+	eventBytes int       // of result.Events
+	cutoff     time.Time // of the earliest event that was dropped
+}
+
+// advanceEvery is the number of records after which the timers of the other keys are fired. The events do
+// not depend on it, and each search for silent devices looks at the whole fleet.
+const advanceEvery = 1 << 16
+
+// New returns a replay that has not started.
+func New(o Options) (*Replay, error) {
+	compiled, err := conditions.Compile(o.Rule, windows.NewestRules)
+	if err != nil {
+		return nil, err
+	}
+	r := &Replay{o: o, compiled: compiled, missing: map[device.Ref]bool{}, until: windows.Unlimited}
+	r.tracker = tracker.New(tracker.Options{MaxBytes: o.MaxBytes, Selects: func(_ *tracker.Rule, id string) bool { return r.selects(id) }})
+	r.evaluator = conditions.NewEvaluator(r.tracker, o.Rule.Topic)
+	return r, nil
+}
+
+// Start applies the rule at a time.
+func (r *Replay) Start(at windows.Tick) {
+	r.tracker.SetRule(alarm.Stored{Rule: r.o.Rule, Created: at.Time(), Applied: at.Time(), SQLRules: uint32(windows.NewestRules)}, at)
+	r.rule = r.tracker.Rule(r.o.Rule.Name)
+	r.evaluator.Sync()
+	r.planTwins()
+}
+
+// Apply gives the rule the next record of its source.
+func (r *Replay) Apply(partition int32, record *partition.Record) error {
+	sender, err := r.senderOf(record)
+	if err != nil {
+		return err
+	}
+	if r.records++; r.records%advanceEvery == 0 {
+		r.advance(record.Arrival)
+	}
+	r.evaluator.Apply(partition, record, sender)
+	r.collect()
+	return nil
+}
+
+// Finish lets the clock run up to a time, and returns the result.
+func (r *Replay) Finish(until windows.Tick) Result {
+	if r.o.Rule.Silent != "" { // the tracker may find a silent key a moment after its time
+		r.until = until
+		until += windows.Second
+	}
+	r.advance(until)
+	r.trim()
+	return r.result
+}
+
+// Problems returns what the conditions could not use so far.
+func (r *Replay) Problems() conditions.Problems { return r.evaluator.Problems(r.o.Rule.Name) }
+
+// Ignored returns what the tracker could not use so far.
+func (r *Replay) Ignored() tracker.Ignored { return r.rule.Ignored() }
+
+func (r *Replay) advance(to windows.Tick) {
+	for done := false; !done; r.collect() {
+		done = r.tracker.Advance(r.o.Rule.Topic, to)
+	}
+}
+
+// collect takes the tracker's events.
+func (r *Replay) collect() {
+	if r.tracker.Pending() == 0 {
+		return
+	}
+	for _, e := range r.tracker.TakeEvents() {
+		if windows.TickOf(e.Time) > r.until {
+			continue
+		}
+		if e.State == alarm.Raised {
+			r.result.Raised++
+		} else {
+			r.result.Cleared++
+		}
+		if !r.result.Truncated || e.Time.Before(r.cutoff) {
+			r.result.Events, r.eventBytes = append(r.result.Events, e), r.eventBytes+sizeOf(&e)
+		}
+	}
+	if r.exceeds(len(r.result.Events)/2, r.eventBytes/2) {
+		r.trim()
+	}
+}
+
+func (r *Replay) exceeds(events, bytes int) bool {
+	return r.o.MaxEvents > 0 && events > r.o.MaxEvents || r.o.MaxEventBytes > 0 && bytes > r.o.MaxEventBytes
+}
+
+// trim sorts the events, and drops the latest ones that exceed the limits.
+func (r *Replay) trim() {
+	events := r.result.Events
+	slices.SortStableFunc(events, func(a, b alarm.Event) int { return a.Time.Compare(b.Time) })
+	r.eventBytes = 0
+	for i := range events {
+		if r.exceeds(i+1, r.eventBytes+sizeOf(&events[i])) {
+			r.cutoff, r.result.Truncated = events[i].Time, true
+			r.result.Events = slices.Delete(events, i, len(events))
+			return
+		}
+		r.eventBytes += sizeOf(&events[i])
+	}
+}
+
+func sizeOf(e *alarm.Event) int { return 2*len(e.Key) + len(e.Values) + len(e.Description) }
