@@ -20,13 +20,17 @@ import (
 func newPipelineTestCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test CASE.yaml|DIRECTORY...",
-		Short: "Test queries against input files and expected rows, without a node",
+		Short: "Test queries and alarm rules against expected rows, without a node",
 		Long: "Run queries over records from files, and compare the results with the expected rows. The\n" +
 			"command needs no running node, and writes files only with --update or --junit.\n\n" +
 			"A minimal test case:\n\n" +
 			"    query: alarms.asaql\n" +
 			"    inputs: {telemetry: in.jsonl}\n" +
 			"    expect: {alarms: out.jsonl}\n\n" +
+			"To test an alarm rule, give rule instead of query, and list the events that you expect:\n\n" +
+			"    rule: {when: temperature > 30}\n" +
+			"    inputs: [{deviceId: d1, temperature: 31}]\n" +
+			"    expect: [{key: d1, state: raised}]\n\n" +
 			"To test a query over CSV or CBOR messages, set format in the test case, with delimiter, header\n" +
 			"and columns for CSV. The flags with these names override the settings of all test cases.\n\n" +
 			"For a DIRECTORY, the command runs all files in it and in its subdirectories that are named\n" +

@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
-// Case is a query with records and the rows that it is expected to make of them.
+// Case is a query or an alarm rule, with records and the rows that it is expected to make of them.
 type Case struct {
 	File string // that it is from
 	Name string // empty: the only one of its file
@@ -35,6 +37,13 @@ type Case struct {
 	// RunOnly says that the case compares no output on purpose.
 	RunOnly bool
 
+	// Rule is the alarm rule that the case tests instead of a query; nil: it tests a query.
+	Rule *alarm.Rule
+	// From is when the rule is applied, and Until is when its test ends; 0: the case does not say.
+	From, Until windows.Tick
+
+	ruleFile  string // that the rule is taken from, as the case names it
+	queryKey  string // a key of the case that has no meaning for a rule
 	every     every
 	ofProject bool // of a testConfig.json, whose functions lie beside the query file
 }
@@ -133,6 +142,9 @@ func (c *Case) prepare() error {
 	c.Definition.Inputs = pipeline.NamesOf(bound)
 	if c.Definition.Query == "" {
 		return errors.New("the test case has no query; set the key 'query' to a file name or to SQL text")
+	}
+	if c.From != 0 || c.Until != 0 {
+		return errors.New("the keys 'from' and 'until' apply only to an alarm rule; remove them from the test case of a query")
 	}
 	if len(c.Expect) == 0 && !c.RunOnly {
 		return errNothing

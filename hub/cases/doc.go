@@ -1,11 +1,11 @@
-// Package cases tests SQL queries without a node. It reads test cases from files, runs each
-// case in memory, and compares the resulting rows with the expected rows.
+// Package cases tests SQL queries and alarm rules without a node. It reads test cases from files,
+// runs each case in memory, and compares the resulting rows with the expected rows.
 //
 // Main types:
 //
 //   - A [Case] holds a query, its settings, its input records and its expected output rows. A
 //     file contains one or more cases, in YAML or in the testConfig.json format of Azure's
-//     tools.
+//     tools. A case may hold an alarm rule instead of a query. Its rows are then alarm events.
 //   - An [Outcome] describes how the rows differ, or why the case cannot run.
 //   - A [Finding] identifies an error at a position in a query.
 //

@@ -39,7 +39,11 @@ func (o *Outcome) Print(w io.Writer) error {
 			fmt.Fprintf(&b, "  %s rejected, expected %d\n", count(o.Refused(), "record"), *want)
 		}
 		o.putAside(&b, "rejected", o.Result.Refused)
-		o.putAside(&b, "sent to the late topic by a time policy", o.Result.Late)
+		late := "sent to the late topic by a time policy"
+		if o.Case.Rule != nil {
+			late = "ignored because of the event time"
+		}
+		o.putAside(&b, late, o.Result.Late)
 	default:
 		for _, file := range o.Updated {
 			fmt.Fprintf(&b, "written: %s\n", file)

@@ -46,19 +46,12 @@ func (c *Case) Run(opt Options) *Outcome { return c.RunContext(context.Backgroun
 // RunContext is Run, but the case ends with the error of ctx as soon as ctx ends.
 func (c *Case) RunContext(ctx context.Context, opt Options) *Outcome {
 	o := &Outcome{Case: c, origins: map[string]origin{}}
-	if o.Err = c.prepare(); o.Err != nil {
-		return o
-	}
-	sources, outputs, err := trial.Ends(&c.Definition, c.Partitions)
-	if err != nil {
-		o.Err = err
-		return o
-	}
-	expect, err := c.expectations(outputs)
 	lenient := opt.AllowRefused || c.Refused != nil
-	if err == nil {
-		o.Result, err = o.trial(ctx, sources, lenient)
+	run := o.runQuery
+	if c.Rule != nil {
+		run = o.runRule
 	}
+	expect, err := run(ctx, lenient)
 	if err == nil && !lenient {
 		err = o.checkRead(opt.Update)
 	}
@@ -75,6 +68,23 @@ func (c *Case) RunContext(ctx context.Context, opt Options) *Outcome {
 		o.Result, o.Differences = nil, nil
 	}
 	return o
+}
+
+// runQuery runs a case that has a query, and returns what the outputs are compared with.
+func (o *Outcome) runQuery(ctx context.Context, lenient bool) ([]Expectation, error) {
+	c := o.Case
+	if err := c.prepare(); err != nil {
+		return nil, err
+	}
+	sources, outputs, err := trial.Ends(&c.Definition, c.Partitions)
+	if err != nil {
+		return nil, err
+	}
+	expect, err := c.expectations(outputs)
+	if err == nil {
+		o.Result, err = o.trial(ctx, sources, lenient)
+	}
+	return expect, err
 }
 
 // trial runs the query over the records of the case.

@@ -31,6 +31,7 @@ var pages = []string{
 	"docs/guides/history.md",
 	"docs/guides/write-a-query.md",
 	"docs/guides/test-a-query.md",
+	"docs/guides/test-an-alarm-rule.md",
 	"docs/guides/read-results.md",
 	"docs/guides/bridge-a-broker.md",
 	"docs/guides/updates.md",
