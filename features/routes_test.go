@@ -31,7 +31,7 @@ func lowestLevel(method, path string) int {
 		case (method == "PUT" || method == "DELETE") && !in(first, "provisioning linked-hubs"):
 			return apitest.Operator
 		}
-	case method == "GET" && in(first, "alarm-rules alarms devices updates campaigns sinks edge history"), method == "POST" && path == "campaign-plan":
+	case method == "GET" && in(first, "alarm-rules alarms devices updates campaigns sinks edge history"), method == "POST" && in(path, "campaign-plan alarms/try"):
 		return apitest.Viewer
 	case in(first, "alarm-rules alarms devices updates campaigns edge"):
 		return apitest.Operator

@@ -17,7 +17,7 @@ import (
 
 func newAlarmCmd(a *app) *cobra.Command {
 	return commandGroup("alarm", "Define alarm rules, and list, acknowledge and mute alarms",
-		newAlarmApplyCmd(a), newAlarmRulesCmd(a), newAlarmShowCmd(a), newAlarmDeleteCmd(a),
+		newAlarmApplyCmd(a), newAlarmTryCmd(a), newAlarmRulesCmd(a), newAlarmShowCmd(a), newAlarmDeleteCmd(a),
 		newAlarmListCmd(a), newAlarmAckCmd(a), newAlarmMuteCmd(a), newAlarmUnmuteCmd(a), newAlarmEventsCmd(a), newAlarmTopicCmd(a))
 }
 

@@ -17,11 +17,17 @@ type pastFlags struct {
 	skipDamaged              bool
 }
 
-func addPastFlags(cmd *cobra.Command, formats string) *pastFlags {
+// addRangeFlags declares only --from and --to.
+func addRangeFlags(cmd *cobra.Command) *pastFlags {
 	p := &pastFlags{}
 	fs := cmd.Flags()
 	fs.StringVar(&p.from, "from", "", "start at this arrival time"+timeUsage+" (default: one day before --to)")
 	fs.StringVar(&p.to, "to", "", "end before this arrival time, in the same forms as --from (default: now)")
+	return p
+}
+
+func addPastFlags(cmd *cobra.Command, formats string) *pastFlags {
+	p, fs := addRangeFlags(cmd), cmd.Flags()
 	fs.StringVar(&p.format, "format", "", formats)
 	fs.StringVarP(&p.output, "output", "o", "-", "new file to write; - is standard output")
 	fs.BoolVar(&p.skipDamaged, "skip-damaged", false, "skip missing and damaged history files with a warning, instead of failing")

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
+	"github.com/gemello/gemello/features/alarms/tryout"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/windows/pipeline"
 )
@@ -53,10 +54,10 @@ func newRegistry(p *hub.Parts) *rules.Registry {
 func addAdmin(p *hub.Parts, e *engine.Engine, registry *rules.Registry, hooks *hub.Hooks) {
 	shared := p.Actors.SharedSettings()
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
-		return alarmapi.Routes(alarmapi.Options{
+		return append(alarmapi.Routes(alarmapi.Options{
 			Rules: registry, Engine: e, Log: p.Log, Topic: shared.AlarmTopic, SetTopic: p.Actors.SetAlarmTopic,
 			Audit: shared.Audit, AdmitSearch: a.AdmitSearch, Now: logClock(p),
-		})
+		}), tryout.Routes(tryout.Options{Past: p.Past, Devices: p.Actors.Registry, Endless: a.Endless})...)
 	}
 	hooks.TopicReaders = func(_ context.Context, topic string) (readers []topicapi.Reader) {
 		for _, r := range registry.List() {
