@@ -13,11 +13,11 @@ import (
 	"github.com/gemello/gemello/sinks/email/emailtest"
 )
 
-func TestAlarmSinksAreAppliedAndTested(t *testing.T) {
+func TestAlarmSinksAreTestedAndDeliverTheRulesThatNameThem(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	server, posts := emailtest.Start(t, nil), make(chan string, 10)
+	server, posts := emailtest.Start(t, nil), make(chan string, 1000)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		posts <- string(body)
@@ -55,9 +55,29 @@ func TestAlarmSinksAreAppliedAndTested(t *testing.T) {
 		t.Errorf("a refused test has the code %d: %s", code, stderr)
 	}
 	server.Reply(nil)
+
+	rows := newNumberedTopic(t, n.info.Kafka, "rows", 2)
+	for name, more := range map[string]string{"loud": " --notify ops,pager", "muted": " --notify ops --mute 1h", "other": ""} {
+		n.expect(t, exitDone, "", "alarm apply "+name+" --topic rows --key [row] --when [row]>=0"+more)
+	}
+	rows.write(t, 300, 0)
+	for _, name := range []string{"ops", "pager"} {
+		n.awaitSink(t, name, "300 delivered alarms", func(s sinkapi.Status) bool {
+			return s.Delivered == 300 && s.Skipped == 600 && s.Lag != nil && *s.Lag == 0 && s.State == sinkapi.Running && s.Warning == ""
+		})
+	}
+	if m := server.Messages(); len(m) != 2 || !strings.Contains(m[1].Text, "Subject: [warning] loud: 300 alarms raised") {
+		t.Errorf("got the messages %q", m)
+	}
+	if post := <-posts; !strings.Contains(post, `"type":"gemello.rows"`) {
+		t.Errorf("got the post %.500s", post)
+	}
+	n.expect(t, exitFailed, "", "sink apply pager --topic rows", "these rules: loud;", "keep --alarms")
+	n.expect(t, exitFailed, "", "sink delete ops", "these rules: loud, muted;", "--force")
+	n.expect(t, exitDone, "", "sink delete ops --force", "deleted ops")
 }
 
-func TestAConfiguredAlarmSinkStartsWhileItsServerIsDown(t *testing.T) {
+func TestAConfiguredAlarmSinkWaitsForTheAlarmTopic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
@@ -67,8 +87,14 @@ func TestAConfiguredAlarmSinkStartsWhileItsServerIsDown(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	n := startTestNode(t, filepath.Join(t.TempDir(), "data"), "--routing.private_webhooks", "--config", file)
+	n := startTestNode(t, filepath.Join(t.TempDir(), "data"))
+	n.must(t, "topic", "create", "alarm-events")
+	n.stop()
+	n = startTestNode(t, n.data, "--routing.private_webhooks", "--config", file)
+	n.awaitStatus(t, "sink ops is degraded: .*gemello alarm topic NAME")
+	n.must(t, "alarm", "topic", "incidents")
+	poll(t, "the sink", func() bool { return strings.Contains(n.must(t, "sink", "list"), "ops") })
 	n.awaitSink(t, "ops", "running on the topic of alarm events", func(s sinkapi.Status) bool {
-		return s.State == sinkapi.Running && s.Topic == "alarm-events"
+		return s.State == sinkapi.Running && s.Topic == "incidents"
 	})
 }
