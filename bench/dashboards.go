@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/pause"
 )
@@ -23,6 +24,7 @@ type DashboardsOptions struct {
 	// Fleet creates the dashboard, and then sends messages to the node until ctx ends.
 	Fleet     func(ctx context.Context, node *datadir.RunInfo) error
 	Dashboard string
+	Rule      alarm.Rule // gives the list of alarms something to show
 	Copies    int
 	// Fill is how long the fleet sends before the first round. Duration is that of one measurement.
 	Fill, Duration time.Duration
@@ -30,7 +32,7 @@ type DashboardsOptions struct {
 }
 
 // Dashboards measures the CPU time of a node with no, one and many open copies of a dashboard, in turns.
-// Each copy makes the requests of the console's page.
+// Each copy repeats the requests that the console makes for the panels and for the count of alarms.
 func Dashboards(ctx context.Context, o DashboardsOptions, out io.Writer) error {
 	if o.Copies < 2 || o.Rounds < 1 || o.Duration < time.Second {
 		return errors.New("the benchmark needs at least two copies, one round and a duration of one second")
@@ -40,6 +42,9 @@ func Dashboards(ctx context.Context, o DashboardsOptions, out io.Writer) error {
 		return err
 	}
 	defer end()
+	if err := node.admin.Call(ctx, http.MethodPut, "/alarm-rules/"+o.Rule.Name, nil, nil, o.Rule, nil); err != nil {
+		return fmt.Errorf("cannot apply the alarm rule: %w", err)
+	}
 	ctx, stop := context.WithCancelCause(ctx)
 	var fleet errgroup.Group
 	fleet.Go(func() error { stop(o.Fleet(ctx, node.info)); return nil })
@@ -76,12 +81,8 @@ func (o *DashboardsOptions) measure(ctx context.Context, node *nodeProcess, copi
 	pages, ctx := errgroup.WithContext(ctx)
 	var count atomic.Int64
 	for range copies {
-		pages.Go(func() error {
-			if err := viewDashboard(ctx, node, o.Dashboard, &count); ctx.Err() == nil {
-				return err
-			}
-			return nil
-		})
+		pages.Go(func() error { return viewDashboard(ctx, node, o.Dashboard, &count) })
+		pages.Go(func() error { return viewAlarms(ctx, node, &count) })
 	}
 	pause.For(ctx, dashboardOpening)
 	before, began := node.cpu(), time.Now()
@@ -90,12 +91,33 @@ func (o *DashboardsOptions) measure(ctx context.Context, node *nodeProcess, copi
 	seconds := time.Since(began).Seconds()
 	cpu, requests = (node.cpu()-before).Seconds()*1000/seconds, float64(count.Load())/seconds
 	closeAll()
-	return cpu, requests, pages.Wait()
+	if err := pages.Wait(); !errors.Is(err, context.Canceled) && err != nil {
+		return 0, 0, err
+	}
+	return cpu, requests, nil
+}
+
+// alarmPace is ALARM_PACE of the console.
+const alarmPace = 3 * time.Second
+
+// viewAlarms makes the requests of a list of alarms and of the console's frame, until ctx ends.
+func viewAlarms(ctx context.Context, node *nodeProcess, requests *atomic.Int64) error {
+	for {
+		for _, path := range []string{"/alarms?limit=10", "/alarms/summary"} {
+			if err := node.call(ctx, http.MethodGet, path, nil, nil); err != nil {
+				return err
+			}
+			requests.Add(1)
+		}
+		if !pause.For(ctx, alarmPace) {
+			return nil
+		}
+	}
 }
 
 // viewDashboard keeps a dashboard current until ctx ends or a panel fails.
 func viewDashboard(ctx context.Context, node *nodeProcess, name string, requests *atomic.Int64) error {
-	var known []string
+	known := []string{}
 	for {
 		var data struct {
 			RefreshMs         int64
@@ -108,13 +130,10 @@ func viewDashboard(ctx context.Context, node *nodeProcess, name string, requests
 		if err == nil {
 			err = node.call(ctx, http.MethodPost, "/dashboards/"+name+"/data", body, &data)
 		}
-		if err == nil {
-			err = node.call(ctx, http.MethodGet, "/alarms?limit=10", nil, nil)
-		}
 		if err != nil {
 			return err
 		}
-		requests.Add(2)
+		requests.Add(1)
 		known = known[:0]
 		for _, p := range append(data.Variables, data.Panels...) {
 			if p.Result.Error != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 func (a *app) newBenchDashboardsCmd() *cobra.Command {
-	o := bench.DashboardsOptions{Dashboard: demoDashboard, Fleet: func(ctx context.Context, node *datadir.RunInfo) error {
+	o := bench.DashboardsOptions{Dashboard: demoDashboard, Rule: demoRule(), Fleet: func(ctx context.Context, node *datadir.RunInfo) error {
 		return simulateDemoAt(ctx, node, nil, slog.New(slog.DiscardHandler))
 	}}
 	cmd := &cobra.Command{
