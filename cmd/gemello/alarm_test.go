@@ -126,6 +126,11 @@ func TestAlarmCommands(t *testing.T) {
 	code, stdout, stderr := n.run(t, "- {name: a, silent: 1m}\n- {name: b, silent: 1m, notify: [pager]}", "alarm", "apply", "-f", "-")
 	wantOneLine(t, code, exitFailed, stdout, stderr, "no rule was changed")
 	n.want("alarm rules", `^RULE.*\nwarm .*\n$`)
+
+	n.must(t, "pipeline", "apply", "sites", "--query", "SELECT site, COUNT(*) AS n INTO sites FROM devices GROUP BY site, TumblingWindow(day, 1)")
+	n.want("alarm apply busy --topic sites --when n>1 --json", `names no column deviceId`)
+	n.want("alarm apply busy --topic sites --when n>1 --key site --dry-run --json", `"warnings": \[\s+"key: the key changes[^"]*"\s+\]`)
+	n.want("topic show sites", `\nbusy +alarm-rule `)
 }
 
 func TestConfiguredRulesWaitForAFreeTopicName(t *testing.T) {

@@ -2,6 +2,8 @@ package alarms
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/actors/alarms/conditions"
@@ -14,6 +16,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/features/alarms/tryout"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -43,11 +46,23 @@ func newRegistry(p *hub.Parts) *rules.Registry {
 			}
 			return p.Actors.StartTwinsFor(ctx, rule)
 		},
-		Advise: func(ctx context.Context, rule alarm.Rule) []string {
-			sample, _ := p.Actors.Fields(ctx, conditions.Source(rule), pipeline.Payload{}) // a warning is not worth failing the request
-			return conditions.Warnings(rule, sample)
-		},
+		Advise: func(ctx context.Context, rule alarm.Rule) []string { return advise(ctx, p, rule) },
 	})
+}
+
+// advise returns the probable mistakes in a rule, judging by the recent records of its source. For a
+// query's topic that has no rows yet, it looks at the query's columns.
+func advise(ctx context.Context, p *hub.Parts, rule alarm.Rule) []string {
+	sample, _ := p.Actors.Fields(ctx, conditions.Source(rule), pipeline.Payload{}) // a warning is not worth failing the request
+	warnings := conditions.Warnings(rule, sample)
+	if rule.ReadsDevices() || !rule.PerDevice() || sample != nil && sample.Records() > 0 {
+		return warnings
+	}
+	columns := p.DeclaredColumns(rule.Topic)
+	if len(columns) > 0 && !slices.ContainsFunc(columns, func(c rows.Column) bool { return strings.EqualFold(c.Name, alarm.DeviceKey) }) {
+		warnings = append(warnings, "key: the query that writes "+rule.Topic+" names no column deviceId, and the rule skips rows without one; set key to the column that tells the alarms apart")
+	}
+	return warnings
 }
 
 // addAdmin adds the hooks through which people manage alarms: the routes and the configuration.
