@@ -16,6 +16,7 @@ export type Alarm = components["schemas"]["Alarm"];
 export type AlarmEvent = components["schemas"]["AlarmEvent"];
 export type AlarmSummary = components["schemas"]["AlarmSummary"];
 export type AlarmTopic = components["schemas"]["AlarmTopic"];
+export type TriedAlarmRule = components["schemas"]["TriedAlarmRule"];
 export type CampaignStatus = components["schemas"]["CampaignStatus"];
 export type CampaignRowStatus = components["schemas"]["CampaignRowStatus"];
 export type CampaignRequest = components["schemas"]["CampaignRequest"];
@@ -131,6 +132,7 @@ export type Session = components["schemas"]["Session"];
 export type SinkDefinition = components["schemas"]["SinkDefinition"];
 export type Sink = components["schemas"]["Sink"];
 export type SinkRetry = components["schemas"]["SinkRetry"];
+export type TestedSink = components["schemas"]["TestedSink"];
 export type AppliedSink = components["schemas"]["AppliedSink"];
 export type Follow = components["schemas"]["Follow"];
 export type StatusEvent = components["schemas"]["StatusEvent"];
@@ -301,6 +303,11 @@ export interface components {
                 to: string;
             }[];
             warnings: string[];
+            /**
+             * Format: date-time
+             * @description When the mute that the request asked for ends.
+             */
+            mutedUntil?: string;
         };
         Alarm: {
             /** @description The name of the rule. */
@@ -362,7 +369,7 @@ export interface components {
                 [key: string]: unknown;
             };
             /** @description The user who acknowledged the alarm. */
-            by?: string;
+            acknowledgedBy?: string;
             /** @description The note of the acknowledgement. */
             note?: string;
             /**
@@ -394,6 +401,32 @@ export interface components {
         AlarmTopic: {
             /** @description The topic of alarm events. */
             topic: string;
+        };
+        TriedAlarmRule: {
+            /**
+             * Format: date-time
+             * @description When the rule was taken to be applied. If the history lacks the start of the range, a rule with `silent` starts at the first record.
+             */
+            from: string;
+            /**
+             * Format: date-time
+             * @description The end of the range, which is never in the future.
+             */
+            to: string;
+            /** @description The number of messages or rows that were read. */
+            records: number;
+            /** @description The earliest events, oldest first: at most 10,000, and fewer if their values are long. */
+            events: components["schemas"]["AlarmEvent"][];
+            /** @description Whether there were more events than `events` lists. */
+            truncated: boolean;
+            /** @description How often an alarm was raised. */
+            raised: number;
+            /** @description How often an alarm was cleared. */
+            cleared: number;
+            /** @description The number of alarms that were active at the end of the range. */
+            active: number;
+            /** @description Gaps in the history, probable mistakes in the rule, and records that the rule skipped. */
+            warnings: string[];
         };
         /** @enum {unknown} */
         CampaignStatus: "running" | "paused" | "halted" | "completed" | "cancelled";
@@ -674,9 +707,7 @@ export interface components {
             /** @description For `alarms`: show only the alarms of this device. `@name` stands for the value of a variable, which the client looks up. */
             device?: string;
             /** @description The choices from which the console has written the query, in at most 4 KiB. The hub only stores them. */
-            builder?: {
-                [key: string]: unknown;
-            };
+            builder?: JSONObject;
         };
         DashboardThreshold: {
             /** @description The color applies from this value up. */
@@ -691,7 +722,7 @@ export interface components {
             from?: string | number;
             /** @description The end of the range. The default is `now`. */
             to?: string | number;
-            /** @description The values of variables by name. `null` means All. A variable that is left out has its default. A string that spells a number or a boolean among the choices selects that choice. */
+            /** @description The values of variables by name. `null` means All. A variable that is left out has its default. A string that spells a number or a boolean stands for that value if the choices or the default have its type. */
             variables?: {
                 [key: string]: string | number | boolean | null;
             };
@@ -750,13 +781,12 @@ export interface components {
                 message: string;
                 line?: number;
                 column?: number;
+                expected?: string;
             };
             /** @description For a bar chart, a number and a table. */
             columns?: string[];
             /** @description For a bar chart, a number and a table. Each row has its values by column name. */
-            rows?: {
-                [key: string]: unknown;
-            }[];
+            rows?: JSONObject[];
             /** @description For a time series: ascending Unix milliseconds. The time of a window is its end, so the last time can be after `to`. */
             times?: number[];
             /** @description For a time series: at most 20, ordered by name. Each numeric column gives one series for each combination of the text columns. */
@@ -2327,14 +2357,18 @@ export interface components {
             /** Format: date-time */
             expires?: string;
         };
-        /** @description One of `postgres`, `files`, `webhook` and `action` selects the kind of the sink. Options of other kinds are rejected. */
+        /** @description One of `postgres`, `files`, `webhook`, `email` and `action` selects the kind of the sink. Options of other kinds are rejected. */
         SinkDefinition: {
             /** @description The name of the sink. In a request, it must be absent or equal to the name in the path. */
             name?: string;
-            /** @description Topic whose records the sink delivers. */
-            topic: string;
-            /** @description Where a new sink starts: start, now, a time or a duration such as 1h (default: start, and now for actions). */
+            /** @description Topic whose records the sink delivers. Required unless `alarms` is set. */
+            topic?: string;
+            /** @description Where a new sink starts: start, now, a time or a duration such as 1h (default: start, and now for actions and alarms). */
             from?: string;
+            /** @description Instead of a topic, deliver the alarms of the rules that name this sink, unless they are muted. Only for `email` and `webhook`. */
+            alarms?: boolean;
+            /** @description Address of the console in the links to alarms (default: from hostnames and listen.admin). */
+            consoleUrl?: string;
             /** @description URL of the PostgreSQL database that receives the rows. Never returned in responses. */
             postgres?: string;
             /** @description Table that receives the rows, as NAME or SCHEMA.NAME (default: the topic's name). */
@@ -2375,6 +2409,20 @@ export interface components {
             template?: string;
             /** @description Post at most one alert for each key in this time, such as 10m. */
             quiet?: string;
+            /** @description Post each change of an alarm at once and on its own, however many alarms change together. */
+            separate?: boolean;
+            /** @description E-mail addresses that receive the alarms. */
+            email?: string[];
+            /** @description Sender of the e-mails (default: the mail server's user name if that is an address, or else gemello at the hub's host name). */
+            sender?: string;
+            /** @description Mail server: smtp://[USER@]HOST[:587] for STARTTLS, or smtps://[USER@]HOST[:465] for implicit TLS. Never returned in responses. */
+            smtp?: string;
+            /** @description Password of the mail server's user. Never returned in responses. */
+            smtpPassword?: string;
+            /** @description PEM certificates of the CAs that the mail server's certificate is checked against, or none to use the system's CAs again. Never returned in responses. */
+            smtpCa?: string;
+            /** @description Send e-mails without TLS, to a relay that needs no password. */
+            smtpPlain?: boolean;
             /** @description What each row does to its device: twin, command or method. */
             action?: string;
             /** @description Age after which a row no longer causes an action (default: 5m). */
@@ -2387,7 +2435,7 @@ export interface components {
         Sink: {
             name: string;
             topic: string;
-            /** @description `postgres`, `files`, `webhook` or `action`. */
+            /** @description `postgres`, `files`, `webhook`, `email` or `action`. */
             kind: string;
             /** @description Where the sink delivers, without credentials. */
             destination: string;
@@ -2410,7 +2458,7 @@ export interface components {
             lagSeconds?: number;
             /** @description Records delivered since the running nodes started. */
             delivered: number;
-            /** @description Records left out on purpose since the running nodes started, for example because of `quiet`. */
+            /** @description Records left out on purpose since the running nodes started, for example because of `quiet`, or because an alarm is muted or meant for another sink. */
             skipped: number;
             /** @description Records sent to the dead-letter topic since the running nodes started, without those that a retry has delivered or skipped. */
             deadLetters: number;
@@ -2448,6 +2496,16 @@ export interface components {
             expired: number;
             /** @description Why one of the records was rejected again. */
             cause?: string;
+        };
+        TestedSink: {
+            /** @description Where the sink delivers, without credentials. */
+            destination: string;
+            /** @description False if only the connection was checked. */
+            sent: boolean;
+            /** @description What the destination said about the sample, such as 250 OK. */
+            answer?: string;
+            /** @description Problems that did not make the test fail, such as one refused recipient. */
+            notes: string[];
         };
         AppliedSink: {
             sink: components["schemas"]["Sink"];
@@ -2516,7 +2574,7 @@ export interface components {
             newest?: string;
             /** @description How long the history keeps the topic's records, such as `365d`. It is absent if the topic has no history. */
             history?: string;
-            /** @description Each writer is `devices`, `hub`, `pipeline NAME` or `route NAME`. External producers are not listed. */
+            /** @description Each writer is `devices`, `hub`, `alarms`, `pipeline NAME` or `route NAME`. External producers are not listed. */
             writers: string[];
         };
         Traffic: {
@@ -2624,11 +2682,11 @@ export interface components {
                  */
                 source: "query" | "records";
             }[];
-            /** @description Each entry is `devices`, `hub`, `pipeline NAME` or `route NAME`. */
+            /** @description Each entry is `devices`, `hub`, `alarms`, `pipeline NAME` or `route NAME`. */
             writers: string[];
             readers: {
                 /** @enum {unknown} */
-                kind: "group" | "pipeline" | "sink";
+                kind: "group" | "pipeline" | "sink" | "alarm-rule";
                 name: string;
                 /** @description The state of a pipeline or sink, or `connected` or `idle` for a consumer group. */
                 state: string;
