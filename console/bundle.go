@@ -42,7 +42,7 @@ async function $load(name){
 if($m[name])return $m[name];
 const part=await import('./'+name+'?'+$attempt++).catch(()=>{throw new Error('Cannot load this page, because the node is not responding.')});
 if(part.version!=='%s')throw new Error('The node now has another version of the console. Reload the page.');
-part.add($m);
+part.add($m,$load);
 return $m[name]}
 `
 
@@ -83,7 +83,7 @@ func bundle(modules map[string][]byte, later []string) (map[string][]byte, error
 		if err := part.add(screen); err != nil {
 			return nil, err
 		}
-		scripts[screen] = fmt.Appendf(nil, "export const version='%s';\nexport function add($m){\n%s}\n", version, &part.out)
+		scripts[screen] = fmt.Appendf(nil, "export const version='%s';\nexport function add($m,$load){\n%s}\n", version, &part.out)
 	}
 	return scripts, nil
 }
