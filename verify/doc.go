@@ -2,7 +2,8 @@
 // publishing, and then verifies the stored data. The command "gemello verify" runs these tests.
 //
 // This package tests messages, pipelines, twins and clusters. The packages below it test sinks
-// (sinksim), the history (historysim), edge gateways (edgesim), update campaigns (campaignsim),
+// (sinksim), the history (historysim), alarms (alarmsim),
+// edge gateways (edgesim), update campaigns (campaignsim),
 // provisioning (provisioningsim) and the embedded log (torture). Package simhub starts a temporary hub
 // for such a test.
 //

@@ -36,7 +36,7 @@ const (
 // parseFault checks a name; empty is no fault.
 func parseFault(name string) (fault, error) {
 	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultCut, faultStandby, faultShuffle, faultPosition, faultFile, faultAction, faultEdgeRepeat,
-		faultHistoryLose, faultHistoryRepeat, faultLatest}
+		faultHistoryLose, faultHistoryRepeat, faultLatest, faultAlarmState, faultAlarmRepeat}
 	if f := fault(name); name == "" || slices.Contains(all, f) {
 		return f, nil
 	}
@@ -54,6 +54,8 @@ func (f fault) plant(o *hub.Options, added *features.Options) {
 		added.Sink = f.breakSink
 	case faultEdgeRepeat:
 		added.Batches = func(n forwarded.Node) forwarded.Node { return neverAsks{n} }
+	case faultAlarmState, faultAlarmRepeat:
+		added.Alarms = f.breakAlarms
 	case faultRoute:
 		o.Peers = func(p actors.Peers) actors.Peers { return repeating{p} }
 	case faultCut:

@@ -143,12 +143,7 @@ func (r *run) freeze(ctx context.Context, n *simhub.Node, pid int, takeover bool
 	if !takeover {
 		return n.Freeze(ctx, freezeTime)
 	}
-	frozen, thaw := context.WithCancel(ctx)
-	thawed := make(chan error)
-	go func() { thawed <- n.Freeze(frozen, simhub.Timeout) }()
-	err := r.awaitWork(ctx, pid, copying, merging)
-	thaw()
-	return cmp.Or(err, <-thawed)
+	return n.FreezeDuring(func() error { return r.awaitWork(ctx, pid, copying, merging) })
 }
 
 // takeDown stops or kills a node, and prepares its next start.

@@ -44,7 +44,7 @@ func (r *run) readOnce(ctx context.Context, n *simhub.Node, check func(context.C
 	case errors.Is(err, errIncomplete):
 		explained = phase%2 == 1 || phase != r.phase.Load()
 	default:
-		explained = unavailable(err)
+		explained = simhub.Unavailable(err)
 	}
 	if !explained {
 		r.ledger.wrong("a read at node %s failed: %v", n.Name, err)

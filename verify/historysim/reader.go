@@ -10,11 +10,9 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/client"
-	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/verify/simhub"
 )
 
@@ -30,29 +28,12 @@ type reader struct {
 
 // readFrom calls read with a reader for a node. It may be called while the node is killed and started.
 func readFrom(n *simhub.Node, l *ledger, read func(*reader) error) error {
-	info := n.Ready()
-	if info == nil {
-		return fmt.Errorf("node %s is not ready", n.Name)
-	}
-	token, err := textfile.Secret(info.TokenFile)
-	if err != nil {
-		return err
-	}
-	admin, err := client.New(client.Options{URL: info.Admin, Token: strings.TrimSpace(token)})
+	admin, err := n.Dial()
 	if err != nil {
 		return err
 	}
 	defer admin.Close()
 	return read(&reader{node: n.Name, admin: admin, ledger: l})
-}
-
-// unavailable reports whether a failure of a node explains an error.
-func unavailable(err error) bool {
-	switch client.StatusOf(err) {
-	case 0, http.StatusTooManyRequests, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		return true
-	}
-	return false
 }
 
 // farFuture returns a time after all messages, in Unix milliseconds. The default end of a range would

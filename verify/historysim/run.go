@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/verify"
 	"github.com/gemello/gemello/verify/simhub"
 )
@@ -98,21 +96,13 @@ func (r *run) setUp(ctx context.Context) error {
 	}
 	for i := range devices + modules {
 		s := &sender{device: fmt.Sprint("device-", i%devices), random: rand.New(rand.NewPCG(r.o.Seed, uint64(i))), byBody: map[string]*message{}}
-		path, identity := "/devices/"+s.device, map[string]string{"deviceId": s.device}
 		if i >= devices {
 			s.module = "probe"
-			path, identity["moduleId"] = path+"/modules/"+s.module, s.module
 		} else if i == devices-1 {
 			s.limit = 5 // its latest values must outlast all rounds
 		}
-		var created struct {
-			Authentication struct{ SymmetricKey struct{ PrimaryKey string } }
-		}
-		err := r.hub.Call(ctx, http.MethodPut, path, nil, identity, &created)
-		if err == nil {
-			s.key, err = credential.ParseKey(created.Authentication.SymmetricKey.PrimaryKey)
-		}
-		if err != nil {
+		var err error
+		if s.client, err = r.hub.CreateDevice(ctx, s.String()); err != nil {
 			return err
 		}
 		r.ledger.senders = append(r.ledger.senders, s)
@@ -128,7 +118,7 @@ func (r *run) runRounds(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for _, s := range r.ledger.senders {
-		background.Go(func() { s.send(ctx, r.hub, r.ledger) })
+		background.Go(func() { s.send(ctx, r.ledger) })
 	}
 	for i, n := range r.hub.Nodes {
 		background.Go(func() { r.keepReading(ctx, n, rand.New(rand.NewPCG(r.o.Seed, uint64(100+i)))) })

@@ -5,25 +5,16 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/verify"
 	"github.com/gemello/gemello/verify/simhub"
 )
 
-const (
-	// meanPause is the average time between two messages of a sender.
-	meanPause = 60 * time.Millisecond
-	// maxUnacknowledged limits the messages of a sender that wait for their PUBACK.
-	maxUnacknowledged = 4
-	// ackTimeout is how long a sender waits for a PUBACK before it leaves a node that may be frozen.
-	ackTimeout = time.Second
-)
+// meanPause is the average time between two messages of a sender.
+const meanPause = 60 * time.Millisecond
 
 // sender is a device or a module.
 type sender struct {
 	device, module string
-	key            credential.Key
+	client         *simhub.Device
 	random         *rand.Rand
 	limit          int // the sender falls silent after this many messages; 0 means never
 
@@ -39,47 +30,17 @@ func (s *sender) String() string {
 	return s.device + "/" + s.module
 }
 
-// send sends messages until ctx ends, and connects to any ready node after each failure.
-func (s *sender) send(ctx context.Context, hub *simhub.Hub, l *ledger) {
-	for silent := false; !silent && pause.For(ctx, 50*time.Millisecond); {
-		address, err := hub.Address("mqtt", s.random.IntN)
-		if err != nil {
-			continue
-		}
-		if p, err := verify.DialPublisher(ctx, address, hub.Host, s.String(), s.key); err == nil {
-			silent = s.sendOn(ctx, p, l)
-			p.Close()
-		}
-	}
-}
-
-// sendOn sends messages on one connection, and reports whether the sender has reached its limit.
-func (s *sender) sendOn(ctx context.Context, p *verify.Publisher, l *ledger) bool {
-	waiting := make(chan struct{}, maxUnacknowledged)
-	for pause.For(ctx, time.Duration(s.random.Int64N(int64(2*meanPause)))) {
-		select {
-		case <-p.Done():
-			return false
-		default:
-		}
-		select {
-		case waiting <- struct{}{}:
-		case <-p.Done():
-			return false
-		case <-time.After(ackTimeout):
-			return false
-		}
-		m := l.next(s)
-		if m == nil {
-			return true
-		}
-		acked := func() {
-			l.acknowledge(m)
-			<-waiting
-		}
-		if p.PublishWith(m.bag(), []byte(m.body), acked) != nil {
-			return false
-		}
-	}
-	return false
+// send sends messages until ctx ends or the sender has reached its limit.
+func (s *sender) send(ctx context.Context, l *ledger) {
+	s.client.Send(ctx, simhub.Script{
+		Random: s.random,
+		Pause:  func() time.Duration { return time.Duration(s.random.Int64N(int64(2 * meanPause))) },
+		Next: func() (simhub.Message, bool) {
+			m := l.next(s)
+			if m == nil {
+				return simhub.Message{}, false
+			}
+			return simhub.Message{Bag: m.bag(), Body: m.body, Acknowledged: func() { l.acknowledge(m) }}, true
+		},
+	})
 }

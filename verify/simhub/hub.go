@@ -193,6 +193,14 @@ func (n *Node) Freeze(ctx context.Context, d time.Duration) error {
 	return n.process.Thaw()
 }
 
+// FreezeDuring suspends the process while f runs.
+func (n *Node) FreezeDuring(f func() error) error {
+	if err := n.process.Freeze(); err != nil {
+		return err
+	}
+	return cmp.Or(f(), n.process.Thaw())
+}
+
 func (n *Node) markDown() {
 	n.process = nil
 	if n.Admin != nil {
