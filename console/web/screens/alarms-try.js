@@ -9,15 +9,7 @@ import { RANGES } from './alarms-history.js';
 import { select, warning } from './alarms-parts.js';
 import { fitted, lanesOf, timeline } from './alarms-timeline.js';
 
-/**
- * @typedef {object} Answer
- * @property {import('../api').AlarmEvent[]} events
- * @property {number} raised
- * @property {number} cleared
- * @property {number} active
- * @property {boolean} truncated
- * @property {string[]} warnings
- */
+/** @typedef {import('../api').TriedAlarmRule} Answer */
 /** @typedef {Answer & { tried: string, lanes: ReturnType<typeof lanesOf>, axis: ReturnType<typeof fitted> }} Result */
 
 /** @param {string} warning */
