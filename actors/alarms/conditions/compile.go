@@ -65,7 +65,10 @@ func Compile(rule alarm.Rule, rules windows.Rules) (*Compiled, error) {
 		}
 		x, err := sql.CompileExpression(s.text, Source(rule), s.role, rules)
 		if err != nil {
-			return nil, ruleError(s.flag, err)
+			return nil, ruleError(s.flag, suggestBrackets(err, s.text, func(text string) error {
+				_, err := sql.CompileExpression(text, Source(rule), s.role, rules)
+				return err
+			}))
 		}
 		*s.into = &expression{x, s.flag, s.text}
 	}

@@ -275,3 +275,9 @@ func FuzzCheck(f *testing.F) {
 		r.send("a", payload)
 	})
 }
+
+func TestTrueAndFalseAreNotValuesOfAnAlarm(t *testing.T) {
+	r := newRig(t, alarm.Rule{When: "leak = true", Clear: "leak = FALSE"})
+	r.expect("a", `{"leak":true}`, `r0 raised a/a {"leak":true}`)
+	r.expect("a", `{"leak":false}`, `r0 cleared a/a {"leak":false}`)
+}

@@ -2,6 +2,8 @@ package conditions
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/sql"
@@ -81,7 +83,10 @@ func newCondition(x *expression) condition {
 	if x == nil {
 		return condition{}
 	}
-	return condition{bound{x: x}, x.Operands()}
+	// The SQL compiler reads true and false as fields with a fallback, but they are not values of an alarm.
+	return condition{bound{x: x}, slices.DeleteFunc(x.Operands(), func(o sql.Operand) bool {
+		return strings.EqualFold(o.Text, "true") || strings.EqualFold(o.Text, "false")
+	})}
 }
 
 // mismatch returns why the condition was NULL although the event has all of its operands, or "". A

@@ -1,6 +1,7 @@
 package conditions
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -28,6 +29,12 @@ func Warnings(rule alarm.Rule, sample *fields.Sample) []string {
 		}
 	}
 	for _, x := range c.expressions() {
+		if name := quotedName(x.text); name != "" {
+			add(x, fmt.Sprintf("'%.100s' is a text and not a field; write [%.100[1]s] for the field", name))
+		}
+		if x == c.time && namesNumber(x, sample) {
+			add(x, fmt.Sprintf("%.100s is a number in the recent records, so the rule skips them; for a Unix time, write DATEADD(second, %.100[1]s, '1970-01-01T00:00:00Z'), or the same with millisecond", x.text))
+		}
 		var marked []sql.Pos
 		for _, w := range x.Query.Warnings {
 			add(x, w.Msg)
