@@ -1,6 +1,7 @@
 package email
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -36,13 +37,6 @@ type outcome struct {
 
 // errContent marks a permanent refusal that came after the server had seen the message.
 var errContent = errors.New("the content was refused")
-
-// isPermanent reports whether an error is a reply that repeating the same request will not change
-// (RFC 5321, 4.2.1).
-func isPermanent(err error) bool {
-	reply, ok := errors.AsType[*textproto.Error](err)
-	return ok && reply.Code/100 == 5
-}
 
 // send offers a message to the recipients, on a connection of its own. If message is nil, send stops
 // before the content. An error means that no recipient is known to have the message.
@@ -179,7 +173,7 @@ func (s *server) transact(c *smtp.Client, from string, to []string, message []by
 	if _, err = data.Write(message); err == nil {
 		err = data.Close()
 	}
-	if isPermanent(err) {
+	if isPermanent(err) && remedyFor(err) == "" {
 		return out, fmt.Errorf("%w%.0w", s.failed("refused the message", err, ""), errContent)
 	} else if err != nil {
 		return out, s.failed("did not accept the message", err, "")
@@ -192,7 +186,7 @@ func (s *server) transact(c *smtp.Client, from string, to []string, message []by
 
 // failed returns an error that quotes the server safely, and still wraps err.
 func (s *server) failed(what string, err error, remedy string) error {
-	if remedy != "" {
+	if remedy = cmp.Or(remedyFor(err), remedy); remedy != "" {
 		remedy = "; " + remedy
 	}
 	return fmt.Errorf("the mail server %s %s: %s%s%.0w", s.address, what, s.quoteError(err), remedy, err)

@@ -17,7 +17,7 @@ import (
 	"github.com/gemello/gemello/sinks/notice"
 )
 
-// refusalPause is the pause after a permanent refusal. Only a person can remove its cause, and many
+// refusalPause is the pause after a permanent refusal or a rate limit. Neither ends soon, and many
 // servers lock an account after a quick series of wrong passwords.
 const refusalPause = time.Minute
 
@@ -117,7 +117,7 @@ func (s *sink) send(ctx context.Context, p *sinks.Partition, n *notice.Notice) (
 			s.problems.noteLoss(refusal.Error() + "; the sink sent a message without the details instead")
 		}
 	}
-	if isPermanent(err) {
+	if isPermanent(err) || isThrottled(err) {
 		err = sinks.RetryAfter(err, refusalPause)
 	}
 	return receipt, err
