@@ -20,8 +20,6 @@ import (
 const (
 	// maxSingly is the number of alarms that change together up to which each gets its own post.
 	maxSingly = 10
-	// maxDetails keeps {{$text}} within what chat services accept. Discord allows 2,000 characters.
-	maxDetails = 1400
 )
 
 // newNotifier returns the notifier of a sink. A sink without alarms uses it only for a test.
@@ -72,8 +70,9 @@ func (s *sink) postNotice(ctx context.Context, p *sinks.Partition, n *notice.Not
 		return receipt, sinks.Refused(err)
 	}
 	receipt.Answer, err = s.postBody(ctx, a.id, body)
-	if errors.Is(err, ErrRefused) && n.Total > len(n.Events) && s.template.uses("$text") {
-		// A summary cannot become a dead letter, so a device's text must not block later alarms.
+	indivisible := n.Total == 1 || n.Total > len(n.Events)
+	if errors.Is(err, ErrRefused) && indivisible && !n.Test && s.template != nil && s.template.uses("$text") {
+		// A device's text must neither hide its alarm nor block later alarms.
 		a.brief = true
 		if body, err = s.body(a); err == nil {
 			receipt.Answer, err = s.postBody(ctx, a.id, body)
@@ -136,7 +135,7 @@ func alarmColumns() (names []string) {
 func alarmPlaceholder(name string) func(*alert) rows.Value {
 	switch name {
 	case "$subject":
-		return func(a *alert) rows.Value { return textValue(a.notice.Subject()) }
+		return func(a *alert) rows.Value { return textValue(defuse(a.notice.Subject())) }
 	case "$link":
 		return func(a *alert) rows.Value { return textValue(a.notice.Link()) }
 	case "$count":
@@ -146,7 +145,7 @@ func alarmPlaceholder(name string) func(*alert) rows.Value {
 			if a.brief {
 				return textValue(a.notice.Headline() + "\n\n" + a.notice.ListLink())
 			}
-			return textValue(a.notice.Subject() + "\n\n" + a.notice.Text(maxDetails))
+			return textValue(chatText(a.notice))
 		}
 	}
 	return nil

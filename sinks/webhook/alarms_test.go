@@ -109,3 +109,32 @@ func TestARejectedAlarmIsADeadLetterThatCanBeRetried(t *testing.T) {
 	repaired.Store(true)
 	worker.Retry(t, definition.RetryCounts{Delivered: 1})
 }
+
+func TestADevicesTextCannotPingAChatOrHideItsAlarm(t *testing.T) {
+	key := "<<!channel> @here <@U1> [a](b) x@y.example " + strings.Repeat("温", 70)
+	record := sinks.Record{Value: fmt.Appendf(nil,
+		`{"rule":"hot","key":%q,"state":"raised","notify":["test"],"values":{"a":%[2]q,"b":%[2]q,"c":%[2]q,"d":%[2]q,"e":%[2]q}}`, key, strings.Repeat("x", 190))}
+	posts := make(chan string, 2)
+	s := alarmSink(t, definition.Sink{Template: "- {{$text}}"}, func(body string) int {
+		if posts <- body; strings.Contains(body, "温") {
+			return http.StatusBadRequest
+		}
+		return http.StatusOK
+	})
+	w, _ := s.Open(t.Context(), sinks.Partition{Sink: "test"})
+	if err := w.Write(t.Context(), sinks.Batch{Next: 1, Records: []*sinks.Record{&record}}); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := w.(sinks.Flusher).Flush(t.Context(), time.Now().Add(time.Minute)); err != nil || len(posts) != 2 {
+		t.Fatalf("got %d posts: %v", len(posts), err)
+	}
+	full, brief := <-posts, <-posts
+	for _, markup := range []string{"<!", "@here", "<@", "]("} {
+		if strings.Contains(full, markup) {
+			t.Errorf("the post has %s", markup)
+		}
+	}
+	if len(full) > 2000 || !strings.Contains(full, "x@y.example") || !strings.Contains(brief, "hot: 1 alarm raised") {
+		t.Errorf("got %d bytes: %s\nand then: %s", len(full), full, brief)
+	}
+}
