@@ -66,6 +66,11 @@ func TestTheExampleIsValid(t *testing.T) {
 
 func TestErrorsNameTheLineAndThePanel(t *testing.T) {
 	for _, c := range [][3]string{
+		{"value: 30", "value: null", `f.yaml:23: panel "Heat": thresholds: a threshold needs a value`},
+		{"value: 30, ", "", `f.yaml:23: panel "Heat": thresholds: a threshold needs a value`},
+		{"unit: °C", "unit: %", `f.yaml:20: found character that cannot start any token; put a value`},
+		{"site = @site", "site = '@site'", `f.yaml:15: panel "Heat": sql: '@site' is a text and not the variable; write @site`},
+		{"site = @site", "site = '$site'", `f.yaml:15: panel "Heat": sql: '$site' is a text and not the variable; write @site`},
 		{"range: 24h", "rang: 24h", `f.yaml:3: unknown key "rang"; did you mean range?`},
 		{"range: 24h", "range: soon", `f.yaml:3: range: "soon" is not a range`},
 		{"name: plant", "name: a b", `f.yaml:1: name: "a b" cannot be the name`},
@@ -151,4 +156,14 @@ func FuzzTextsSurviveAnExport(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestACodeKeepsItsLeadingZeros(t *testing.T) {
+	d, err := Parse("f.yaml", []byte("variables: [{name: line, values: [010, 09]}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := d.Variables[0].Values; got[0] != "010" || got[1] != "09" {
+		t.Errorf("got %#v", got)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -32,12 +33,17 @@ func keepDatesAsText(n *yaml.Node) {
 	}
 }
 
+// leadingZero matches a code such as 010, which YAML would read as the number 8.
+var leadingZero = regexp.MustCompile(`^0\d`)
+
 func check(n *yaml.Node, t reflect.Type) (line int, err error) {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
 	expected := ""
 	switch kind := t.Kind(); {
+	case kind == reflect.Interface && leadingZero.MatchString(n.Value):
+		n.Tag = "!!str"
 	case n.Tag == "!!null" || kind == reflect.Interface || n.Kind == yaml.AliasNode: // checked at its anchor
 	case (kind == reflect.Struct || kind == reflect.Map) && n.Kind != yaml.MappingNode:
 		expected = "keys with values, as in 'title: Fleet'"
@@ -100,6 +106,9 @@ func checkMapping(mapping *yaml.Node, t reflect.Type) (line int, err error) {
 			err = fmt.Errorf("%s: %w", key.Value, err)
 		}
 		return line, err
+	}
+	if value := cmp.Or(member(mapping, "value"), member(mapping, "<<")); t == reflect.TypeFor[definition.Threshold]() && (value == nil || value.Tag == "!!null") {
+		return mapping.Line, errors.New("a threshold needs a value; for a base color, use the lowest value that can occur")
 	}
 	return 0, nil
 }

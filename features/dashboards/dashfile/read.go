@@ -84,6 +84,9 @@ func yamlError(path string, err error) error {
 	if list, ok := errors.AsType[*yaml.TypeError](err); ok {
 		text = list.Errors[0]
 	}
+	if strings.HasSuffix(text, "cannot start any token") {
+		text += "; put a value that begins with % or @ in quotes, indent with spaces, and remove Markdown code fences"
+	}
 	prefix := linePrefix.FindStringSubmatch(text)
 	if prefix[1] != "" {
 		path += ":" + prefix[1]

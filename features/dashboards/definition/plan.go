@@ -74,7 +74,24 @@ func (d *Dashboard) planPanel(p *Panel) (uses Uses) {
 			return nil
 		})
 	}
+	if uses.Err == nil {
+		uses.Err = d.quotedVariable(&p.Query, &uses)
+	}
 	return uses
+}
+
+// quotedVariable returns an error if a query has a variable only in quotes, as Grafana writes it. Such a
+// query is valid, but never matches a row.
+func (d *Dashboard) quotedVariable(q *Query, uses *Uses) error {
+	for i := range d.Variables {
+		name := d.Variables[i].Name
+		for _, form := range []string{"'@" + name + "'", "'$" + name + "'", "'${" + name + "}'"} {
+			if !uses.Has(name) && strings.Contains(q.SQL+q.Devices, form) {
+				return fmt.Errorf("%s is a text and not the variable; write @%s without quotes", form, name)
+			}
+		}
+	}
+	return nil
 }
 
 // example returns a value that the variable can have, or unknown.

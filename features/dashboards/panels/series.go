@@ -27,6 +27,7 @@ const (
 	nameSeparator = " · "
 	noValue       = "(none)" // the name of a group whose key is NULL
 	repeatedCode  = "repeatedTime"
+	textCode      = "numberAsText"
 )
 
 // lineKey identifies a line by the texts of its rows, and by the column that has its values.
@@ -65,6 +66,7 @@ func (c *series) add(row []byte) error {
 	members, err := split(&c.scanner, row)
 	var labels []string
 	var values []*rows.Member
+	var numeric *rows.Member // a text that holds a number
 	at, hasTime := int64(0), false
 	for i := range members {
 		switch m := &members[i]; {
@@ -75,12 +77,19 @@ func (c *series) add(row []byte) error {
 			labels = append(labels, noValue)
 		case c.keys[string(m.Name)] || m.Kind == rows.String:
 			labels = append(labels, string(m.Text))
+			if _, ok := numberOf(&m.Value); ok && !c.keys[string(m.Name)] {
+				numeric = m
+			}
 		case m.Kind == rows.Number || m.Kind == rows.Bool:
 			values = append(values, m)
 		}
 	}
 	if !hasTime {
 		return err
+	}
+	// Beside a real number, a whole number in a text is probably a name, such as a device's ID.
+	if numeric != nil && (len(values) == 0 || slices.Contains(numeric.Text, '.')) && !c.notes.has(textCode) {
+		c.notes.warn(history.Warning{Code: textCode, Message: "the column " + clip(string(numeric.Name)) + " has numbers as text, which name lines; to draw them, use CAST(… AS float)"})
 	}
 	if c.window != nil {
 		at = c.window.endOf(at)
@@ -94,9 +103,13 @@ func (c *series) add(row []byte) error {
 	return nil
 }
 
+// millisOf reads a time, or a Unix time in milliseconds or seconds.
 func millisOf(v *rows.Value) (int64, bool) {
 	if t, ok := v.Time(); ok {
 		return t.UnixMilli(), true
+	}
+	if f, ok := numberOf(v); ok && f >= 1e9 && f < 1e10 { // as milliseconds, this would be in 1970
+		return int64(math.Round(f * 1000)), true
 	}
 	return v.Int64()
 }
