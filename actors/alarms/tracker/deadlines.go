@@ -36,17 +36,17 @@ func (t *Tracker) Advance(topic string, watermark windows.Tick) (done bool) {
 		return true
 	}
 	s.watermark = max(s.watermark, watermark)
+	for _, table := range s.senders { // first, because an alarm may have been due during a mute that ends below
+		if !t.findSilent(table, s.watermark) {
+			return false
+		}
+	}
 	for len(s.deadlines) > 0 && s.deadlines[0].deadline <= s.watermark {
 		if t.pieceFull() {
 			return false
 		}
 		e := s.deadlines[0]
 		t.settle(e, e.deadline)
-	}
-	for _, table := range s.senders {
-		if !t.findSilent(table, s.watermark) {
-			return false
-		}
 	}
 	return true
 }
@@ -92,13 +92,13 @@ func (e *entry) next() (next task, at windows.Tick) {
 			next, at = k, due
 		}
 	}
-	c, r := e.clock, e.rule
+	c, r := e.clock, e.rule // what an edit has made due happens at the edit, and not before it
 	if c != nil && len(c.held) > 0 {
-		consider(releaseMessage, c.reaches(c.held[0].time+r.outOfOrder))
+		consider(releaseMessage, max(c.reaches(c.held[0].time+r.outOfOrder), r.applied))
 	}
 	switch {
 	case e.timer != nil && c != nil:
-		consider(fireTimer, c.reaches(e.timerEnd()+r.outOfOrder+timerDelay))
+		consider(fireTimer, max(c.reaches(e.timerEnd()+r.outOfOrder+timerDelay), r.applied))
 	case e.timer != nil:
 		consider(fireTimer, e.timerEnd())
 	case c != nil && len(c.held) == 0 && !e.active:
@@ -108,7 +108,7 @@ func (e *entry) next() (next task, at windows.Tick) {
 		consider(forgetAlarm, e.expires)
 	}
 	if e.mutedUntil != windows.Unset {
-		consider(endMute, e.mutedUntil)
+		consider(endMute, e.mutedUntil+scanDistance) // a scan may still find a silence that was due before
 	}
 	return next, at
 }

@@ -81,7 +81,7 @@ func (t *Tracker) DeviceDeleted(id string, at windows.Tick) {
 	id = strings.Clone(id)
 	t.deleted.add(id, at+ignoreDeleted)
 	t.records[deletedKey(id)] = encodeTime(at + ignoreDeleted)
-	t.forgetDeleted(at)
+	t.forgetDeleted(windows.Unset) // other partitions may be behind, so only the watermark lets deletions expire
 }
 
 // withdraw clears the alarm and stops the timer of an entry that may be nil.

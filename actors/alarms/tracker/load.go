@@ -43,7 +43,9 @@ func (t *Tracker) Resume(lastClock, now windows.Tick) error {
 	tables := map[string]*Senders{}
 	for _, r := range t.sorted {
 		if r.senders != nil {
-			tables[r.senders.id] = r.senders
+			if tables[r.senders.id] = r.senders; !r.senders.stored() {
+				r.senders.forgotten = now
+			}
 		}
 	}
 	for _, key := range keys {

@@ -62,7 +62,8 @@ func (t *Tracker) Rules() []*Rule { return t.sorted }
 func (t *Tracker) Rule(name string) *Rule { return t.rules[name] }
 
 // SetRule adds a rule, or replaces its version. If many alarms are affected, SetRule returns false
-// before it is done. The caller must then commit, and repeat the call.
+// before it is done. The caller must then commit, and repeat the call. Unless the topic changes, the
+// caller must have applied all messages that the earlier version reads.
 //
 // After a change of the Devices condition, or when the first rule about the silence of devices is added,
 // the caller must call DeviceChanged for each device.
@@ -73,6 +74,9 @@ func (t *Tracker) SetRule(s alarm.Stored, now windows.Tick) (done bool) {
 			return false
 		}
 		r = nil
+	}
+	if r != nil && r.Topic == s.Topic && !t.catchUp(r, now) {
+		return false
 	}
 	switch {
 	case r == nil:
@@ -90,8 +94,18 @@ func (t *Tracker) SetRule(s alarm.Stored, now windows.Tick) (done bool) {
 		r.mutedUntil = windows.TickOf(s.MutedUntil)
 	}
 	t.define(r, s)
+	t.adaptGrace(r)
 	t.saveRule(r)
 	return true
+}
+
+// catchUp does what was due under a version of a rule that is replaced now. The watermark trails the
+// edit, but the version has seen all of its messages. catchUp returns false like SetRule.
+func (t *Tracker) catchUp(r *Rule, now windows.Tick) (done bool) {
+	if r.senders != nil && !t.scan(r, now) {
+		return false
+	}
+	return t.inPieces(r, func(e *entry) bool { return e.deadline <= now }, func(e *entry) { t.settle(e, now) })
 }
 
 // DeleteRule clears the alarms of a rule and removes the rule. It returns false like SetRule.

@@ -27,8 +27,11 @@ type Senders struct {
 	devices bool   // the keys are the hub's devices
 	rules   []*Rule
 	step    windows.Tick // how far a bound is moved ahead; 0 if no rule needs stored times
-	list    []sender
-	index   map[string]int
+	// forgotten is the time of a restart that has lost the times of the last messages, or windows.Unset.
+	// No silence begins before it, or an edit that makes a rule longer could raise alarms too early.
+	forgotten windows.Tick
+	list      []sender
+	index     map[string]int
 }
 
 type sender struct {
@@ -60,7 +63,7 @@ func (t *Tracker) joinSenders(r *Rule) {
 		at := slices.IndexFunc(r.source.senders, func(s *Senders) bool { return s.id == id })
 		if at < 0 {
 			at = len(r.source.senders)
-			r.source.senders = append(r.source.senders, &Senders{id: id, devices: r.ReadsDevices() && r.perDevice, index: map[string]int{}})
+			r.source.senders = append(r.source.senders, &Senders{id: id, devices: r.ReadsDevices() && r.perDevice, forgotten: windows.Unset, index: map[string]int{}})
 		}
 		r.senders = r.source.senders[at]
 		r.senders.rules = append(r.senders.rules, r)
@@ -102,6 +105,10 @@ func (t *Tracker) chooseStep(s *Senders) {
 	}
 	s.step = step
 	for i := range s.list {
+		// After a restart, the bound stands in for a message, so moving it ahead would add to the delay.
+		if step > 0 && s.list[i].bound <= s.list[i].from+step {
+			continue
+		}
 		if t.moveBound(s, &s.list[i]); !s.stored() {
 			t.records[senderKey(s.id, s.list[i].key)] = nil
 		}
@@ -137,7 +144,7 @@ func (t *Tracker) addSender(s *Senders, key string, from windows.Tick) *sender {
 		}
 		return nil
 	}
-	added := t.putSender(s, sender{key: strings.Clone(key), from: from})
+	added := t.putSender(s, sender{key: strings.Clone(key), from: max(from, s.forgotten)})
 	t.moveBound(s, added)
 	for _, r := range s.rules {
 		r.nextScan = min(r.nextScan, r.overdueAt(added))

@@ -59,16 +59,32 @@ func (t *Tracker) Heard(r *Rule, key string, arrival windows.Tick) {
 // period for the next. So no alarm about silence is raised for the length of the outage plus an hour, or
 // for the rule's own time if that is shorter.
 func (t *Tracker) Outage(from, to windows.Tick) {
+	t.outage = &outage{from, to}
 	for _, r := range t.sorted {
-		grace := r.silent
-		if from != windows.Unset {
-			grace = min(grace, max(0, to-from)+windows.Ticks(leastGrace))
-		}
-		if r.silent > 0 && to+grace > r.graceUntil {
-			r.graceUntil = to + grace
+		if until := t.outage.graceUntil(r); r.silent > 0 && until > r.graceUntil {
+			r.graceUntil = until
 			r.nextScan = r.earliestSilence()
 			t.saveRule(r)
 		}
+	}
+}
+
+// outage holds the arguments of [Tracker.Outage].
+type outage struct{ from, to windows.Tick }
+
+func (o *outage) graceUntil(r *Rule) windows.Tick {
+	if o.from == windows.Unset {
+		return o.to + r.silent
+	}
+	return o.to + min(r.silent, max(0, o.to-o.from)+windows.Ticks(leastGrace))
+}
+
+// adaptGrace gives a new version of a rule the grace that fits its time. What is left of the grace of an
+// earlier, longer outage stays.
+func (t *Tracker) adaptGrace(r *Rule) {
+	if o := t.outage; o != nil && r.silent > 0 {
+		r.graceUntil = max(o.graceUntil(r), min(r.graceUntil, o.to+r.silent))
+		r.nextScan = r.earliestSilence()
 	}
 }
 
@@ -87,23 +103,28 @@ func (r *Rule) overdueAt(s *sender) windows.Tick { return max(s.from+r.silent, r
 // the rule's time ahead, so scans are rare. A timer for each sender would have to move with every message.
 func (t *Tracker) findSilent(table *Senders, watermark windows.Tick) (done bool) {
 	for _, r := range table.rules {
-		if r.nextScan > watermark {
-			continue
+		if r.nextScan <= watermark && !t.scan(r, watermark) {
+			return false
 		}
-		next := windows.Unlimited
-		for i := range table.list {
-			s := &table.list[i]
-			switch at := r.overdueAt(s); {
-			case at > watermark:
-				next = min(next, at)
-			case t.pieceFull():
-				return false
-			case !t.raiseSilent(r, s, at):
-				next = min(next, watermark+retryDistance)
-			}
-		}
-		r.nextScan = max(next, watermark+scanDistance)
 	}
+	return true
+}
+
+// scan is findSilent for one rule.
+func (t *Tracker) scan(r *Rule, watermark windows.Tick) (done bool) {
+	next := windows.Unlimited
+	for i := range r.senders.list {
+		s := &r.senders.list[i]
+		switch at := r.overdueAt(s); {
+		case at > watermark:
+			next = min(next, at)
+		case t.pieceFull():
+			return false
+		case !t.raiseSilent(r, s, at):
+			next = min(next, watermark+retryDistance)
+		}
+	}
+	r.nextScan = max(next, watermark+scanDistance)
 	return true
 }
 

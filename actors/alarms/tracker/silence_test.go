@@ -88,3 +88,22 @@ func TestSilenceFollowsTheSelectedDevices(t *testing.T) {
 	h.advance(1000)
 	h.want("a raised 60", "a cleared 110 device-not-selected", "b raised 110")
 }
+
+func TestASilenceDuringAMuteIsMutedHoweverFarTheWatermarkJumps(t *testing.T) {
+	h := newHarness(t, Options{}, silent("1m"))
+	h.send(1, "a", "null")
+	if err := h.Mute("silent", "a", at(100), at(2)); err != nil {
+		t.Fatal(err)
+	}
+	h.advance(200)
+	h.want("a raised 61 muted")
+}
+
+func TestADeletionInAnotherPartitionDoesNotLetStragglersIn(t *testing.T) {
+	h := newHarness(t, Options{}, silent("1m"))
+	h.DeviceDeleted("a", at(10))
+	h.DeviceDeleted("b", at(1000))
+	h.send(11, "a", "null")
+	h.advance(2000)
+	h.want()
+}

@@ -49,6 +49,7 @@ type Tracker struct {
 	sorted  []*Rule            // by name
 	sources map[string]*source // by topic
 	deleted deletedDevices
+	outage  *outage // the newest one, or nil
 
 	used      int64     // bytes of entries and senders
 	evictable list.List // of *entry, the least recently changed first
