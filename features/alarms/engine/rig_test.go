@@ -33,9 +33,10 @@ const (
 // rig is a log with the rules and the registry of a hub, on which tests start engines.
 type rig struct {
 	*testing.T
-	log      *eventlog.Log
-	appender *eventlog.Appender
-	ahead    atomic.Int64 // of the engines' clock, in nanoseconds
+	partitions int32 // of the device log
+	log        *eventlog.Log
+	appender   *eventlog.Appender
+	ahead      atomic.Int64 // of the engines' clock, in nanoseconds
 
 	mu      sync.Mutex
 	rules   []alarm.Stored
@@ -64,8 +65,10 @@ func slow(t *testing.T) {
 	}
 }
 
-func newRig(t *testing.T, embedded bool) *rig {
-	r := &rig{T: t, changed: make(chan struct{}), refused: map[string]bool{}, gone: map[string]bool{}}
+func newRig(t *testing.T, embedded bool) *rig { return newRigOf(t, embedded, partitions) }
+
+func newRigOf(t *testing.T, embedded bool, partitions int32) *rig {
+	r := &rig{T: t, partitions: partitions, changed: make(chan struct{}), refused: map[string]bool{}, gone: map[string]bool{}}
 	server, err := broker.Start(context.Background(), broker.Options{Dir: "log", FS: vfs.NewMem()})
 	r.must(err)
 	t.Cleanup(func() { r.must(server.Close()) })
@@ -138,9 +141,14 @@ func (r *rig) Identity(_ context.Context, ref device.Ref) (device.Entry, error) 
 // apply stores a rule as the admin API does, but does not wait for an engine.
 func (r *rig) apply(rule alarm.Rule) {
 	r.Helper()
+	r.applyAt(rule, r.now())
+}
+
+func (r *rig) applyAt(rule alarm.Rule, at time.Time) {
+	r.Helper()
 	rule, err := conditions.Check(rule)
 	r.must(err)
-	s := alarm.Stored{Rule: rule, Created: r.now(), Applied: r.now(), SQLRules: uint32(windows.NewestRules)}
+	s := alarm.Stored{Rule: rule, Created: at, Applied: at, SQLRules: uint32(windows.NewestRules)}
 	topic := rule.Topic
 	if topic == "" {
 		topic = deviceLog
@@ -207,7 +215,7 @@ type node struct {
 
 func (r *rig) start(changes ...func(*Options)) node {
 	o := Options{
-		Log: r.log, Hub: "hub", Partitions: partitions, Rules: r, RulesChanged: r.rulesChanged, Registry: r, Now: r.now,
+		Log: r.log, Hub: "hub", Partitions: r.partitions, Rules: r, RulesChanged: r.rulesChanged, Registry: r, Now: r.now,
 		EnsureTopics: func(ctx context.Context) (string, error) {
 			return alarm.DefaultEventsTopic, r.log.EnsureTopics(ctx, eventlog.AlarmStateTopic("hub"), eventlog.AlarmEventsTopic(alarm.DefaultEventsTopic))
 		},
