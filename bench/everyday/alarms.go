@@ -36,7 +36,7 @@ func scheduleAlarms(count, rate int) (positions map[int]bool, duration time.Dura
 // timeAlarms continues the fleet's load with rare alarms. It returns the delays from their PUBACKs
 // to a reader of the alarm topic, and fails unless each alarm arrives.
 func timeAlarms(ctx context.Context, node *bench.Node, f *fleet, count int) (*bench.Latencies, *phase, error) {
-	if err := startPipeline(ctx, node, "alarms", fmt.Sprintf("SELECT deviceId, seq INTO alarms FROM devices WHERE temperature > %d", alarmAbove)); err != nil {
+	if err := node.StartPipeline(ctx, "alarms", fmt.Sprintf("SELECT deviceId, seq INTO alarms FROM devices WHERE temperature > %d", alarmAbove)); err != nil {
 		return nil, nil, err
 	}
 	// One more alarm comes first and is not timed, because the reader is still connecting then.
@@ -47,7 +47,7 @@ func timeAlarms(ctx context.Context, node *bench.Node, f *fleet, count int) (*be
 	g, ctx := errgroup.WithContext(ctx)
 	arrived := map[int]time.Time{}
 	g.Go(func() error {
-		err := readRows(ctx, node, "alarms", func(row struct{ Seq int }, received time.Time) (bool, error) {
+		err := bench.ReadRows(ctx, node, "alarms", func(row struct{ Seq int }, received time.Time) (bool, error) {
 			if _, twice := arrived[row.Seq]; twice || !positions[row.Seq-untimed] {
 				return false, fmt.Errorf("the row for message %d is a duplicate, or that message is not an alarm", row.Seq)
 			}

@@ -13,7 +13,7 @@ const hopsPerWindow = 3
 
 func startWindow(ctx context.Context, node *bench.Node, hop time.Duration) error {
 	seconds := int(hop.Seconds())
-	return startPipeline(ctx, node, "mean", fmt.Sprintf(
+	return node.StartPipeline(ctx, "mean", fmt.Sprintf(
 		"SELECT deviceId, AVG(temperature) AS t, COUNT(*) AS n, System.Timestamp() AS windowEnd INTO mean FROM devices GROUP BY deviceId, HoppingWindow(second, %d, %d)",
 		hopsPerWindow*seconds, seconds))
 }
@@ -84,7 +84,7 @@ func verifyWindow(ctx context.Context, node *bench.Node, hop time.Duration, acke
 	ctx, cancel := context.WithTimeout(ctx, hop+patience)
 	defer cancel()
 	a := newAudit(hop, acked)
-	if err := readRows(ctx, node, "mean", a.add); err != nil {
+	if err := bench.ReadRows(ctx, node, "mean", a.add); err != nil {
 		return fmt.Errorf("the windows match the acknowledged messages of only %d of %d devices: %w", len(a.confirmed), len(acked), err)
 	}
 	return nil

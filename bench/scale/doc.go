@@ -13,4 +13,6 @@
 //
 // The load generator usually shares a machine with the nodes. It therefore writes AMQP frames
 // itself, and has no goroutine or timer for each device.
+//
+// [RunAlarms] is the workload of `gemello bench alarms`, which uses the same fleet.
 package scale

@@ -123,9 +123,13 @@ func (f *fleet) send(ctx context.Context) {
 func readings() [][]byte {
 	messages := make([][]byte, 8192)
 	for i := range messages {
-		body := fmt.Appendf(nil, `{"temperature":%.2f,"humidity":%.1f,"pressure":%.1f,"battery":%d,"uptime":%d,"status":"ok"}`,
-			15+15*rand.Float64(), 30+40*rand.Float64(), 980+50*rand.Float64(), rand.IntN(100), rand.IntN(1e8))
-		messages[i] = (&codec.Message{Data: [][]byte{body}}).Append(nil)
+		messages[i] = reading("ok")
 	}
 	return messages
+}
+
+func reading(status string) []byte {
+	body := fmt.Appendf(nil, `{"temperature":%.2f,"humidity":%.1f,"pressure":%.1f,"battery":%d,"uptime":%d,"status":%q}`,
+		15+15*rand.Float64(), 30+40*rand.Float64(), 980+50*rand.Float64(), rand.IntN(100), rand.IntN(1e8), status)
+	return (&codec.Message{Data: [][]byte{body}}).Append(nil)
 }

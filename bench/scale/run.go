@@ -151,24 +151,27 @@ GROUP BY $twin.tags.site, HoppingWindow(second, 60, 5)`
 	})
 }
 
-// connect connects the fleet. Refused devices try again for as long as each attempt gets at least
+// connectAll connects the fleet. Refused devices try again for as long as each attempt gets at least
 // one percent of them in.
+func (r *run) connectAll(ctx context.Context) error {
+	for {
+		waiting := float64(r.Devices) - r.connected()
+		if err := r.fleet.connect(ctx, r.nodes, -1); err != nil {
+			return err
+		}
+		if refused := float64(r.Devices) - r.connected(); refused == 0 || refused > 0.99*waiting || !pause.For(ctx, time.Second) {
+			return r.catchUp(ctx)
+		}
+	}
+}
+
+// connect measures connectAll.
 func (r *run) connect(ctx context.Context) (err error) {
 	if r.registeredLive, err = r.liveMemory(ctx, "registered"); err != nil {
 		return err
 	}
 	var after usage
-	r.registered, after, err = r.measure(ctx, "connect", profilePart, func(ctx context.Context) error {
-		for {
-			waiting := float64(r.Devices) - r.connected()
-			if err := r.fleet.connect(ctx, r.nodes, -1); err != nil {
-				return err
-			}
-			if refused := float64(r.Devices) - r.connected(); refused == 0 || refused > 0.99*waiting || !pause.For(ctx, time.Second) {
-				return r.catchUp(ctx)
-			}
-		}
-	})
+	r.registered, after, err = r.measure(ctx, "connect", profilePart, r.connectAll)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package everyday
+package bench
 
 import (
 	"context"
@@ -9,20 +9,19 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/gemello/gemello/bench"
 	"github.com/gemello/gemello/internal/pause"
 )
 
-// startPipeline applies a pipeline, and waits until the pipeline is running.
-func startPipeline(ctx context.Context, node *bench.Node, name, query string) error {
-	if err := node.Call(ctx, http.MethodPut, "/pipelines/"+name, fmt.Appendf(nil, `{"query":%q}`, query), nil); err != nil {
+// StartPipeline applies a pipeline, and waits until the pipeline is running.
+func (n *Node) StartPipeline(ctx context.Context, name, query string) error {
+	if err := n.Call(ctx, http.MethodPut, "/pipelines/"+name, fmt.Appendf(nil, `{"query":%q}`, query), nil); err != nil {
 		return fmt.Errorf("cannot apply the pipeline %s: %w", name, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
 		var status struct{ State string }
-		if err := node.Call(ctx, http.MethodGet, "/pipelines/"+name, nil, &status); err != nil || status.State == "running" {
+		if err := n.Call(ctx, http.MethodGet, "/pipelines/"+name, nil, &status); err != nil || status.State == "running" {
 			return err
 		}
 		if !pause.For(ctx, 50*time.Millisecond) {
@@ -31,9 +30,9 @@ func startPipeline(ctx context.Context, node *bench.Node, name, query string) er
 	}
 }
 
-// readRows visits the rows of a topic from its start, as a read_committed Kafka client receives
+// ReadRows visits the rows of a topic from its start, as a read_committed Kafka client receives
 // them, until visit reports that it is done, or fails.
-func readRows[Row any](ctx context.Context, node *bench.Node, topic string, visit func(row Row, received time.Time) (done bool, err error)) error {
+func ReadRows[Row any](ctx context.Context, node *Node, topic string, visit func(row Row, received time.Time) (done bool, err error)) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(node.Kafka...), kgo.ConsumeTopics(topic),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMinAge(100*time.Millisecond))
 	if err != nil {
