@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
@@ -119,7 +118,7 @@ func TestOnlyTheHubWritesAlarmEvents(t *testing.T) {
 			"write": client.ProduceSync(ctx, &kgo.Record{Topic: "pages", Value: []byte("{}")}).FirstErr(),
 			"grow":  grown.Error(), "configure": altered[0].Err, "empty": emptied.Error(), "delete": deleted,
 		} {
-			if !errors.Is(err, kerr.TopicAuthorizationFailed) {
+			if err == nil || !strings.Contains(err.Error(), "TOPIC_AUTHORIZATION_FAILED") {
 				t.Errorf("client %d tries to %s the topic: %v", i, what, err)
 			}
 		}

@@ -20,6 +20,7 @@ const referencePage = "../../docs/reference/configuration.md"
 var withoutUsage = map[string]string{
 	"pipelines[].name":  "name of the pipeline: 1 to 64 letters, digits, hyphens, underscores or dots",
 	"sinks[].name":      "name of the sink: 1 to 64 letters, digits, hyphens, underscores or dots",
+	"alarms[].name":     "name of the alarm rule: 1 to 64 letters, digits, hyphens, underscores or dots",
 	"pipelines[].query": "SQL query, of the form 'SELECT … INTO … FROM …'",
 }
 
