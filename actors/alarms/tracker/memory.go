@@ -68,7 +68,13 @@ func (t *Tracker) roomFor(e *entry, more int64) bool {
 	return t.evictUntil(e, func() bool { return 4*(e.rule.used+more) <= 3*(t.o.MaxBytes-t.used+e.rule.used) })
 }
 
-// room reports whether the tracker may grow by some bytes, for a user's request or a sender.
+// roomForText reports whether a note or a mute may make the tracker grow by some bytes. They can use more
+// than their rule's share, but leave a sixteenth of the memory for new alarms.
+func (t *Tracker) roomForText(keep *entry, more int64) bool {
+	return t.room(keep, more+t.o.MaxBytes/16)
+}
+
+// room reports whether the tracker may grow by some bytes.
 func (t *Tracker) room(keep *entry, more int64) bool {
 	return t.evictUntil(keep, func() bool { return t.used+more <= t.o.MaxBytes })
 }

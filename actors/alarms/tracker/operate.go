@@ -36,7 +36,7 @@ func (t *Tracker) Acknowledge(rule, key, by, note string, now windows.Tick) (ala
 	case e == nil || !e.active:
 		return alarm.Alarm{}, fmt.Errorf("the rule %s has no active alarm for %q; run gemello alarm list to list the active alarms%.0w", rule, key, ErrNotActive)
 	case e.ack == nil && !t.acknowledge(e, by, note, now):
-		return alarm.Alarm{}, ErrNoMemory
+		return alarm.Alarm{}, noMemoryToAcknowledge(note)
 	}
 	return e.describe(now), nil
 }
@@ -48,20 +48,28 @@ func (t *Tracker) AcknowledgeAll(rule, by, note string, now windows.Tick) (count
 	if err != nil {
 		return 0, true, err
 	}
+	refusal := noMemoryToAcknowledge(note)
 	done = t.inPieces(r, func(e *entry) bool { return e.active && e.ack == nil }, func(e *entry) {
 		if t.acknowledge(e, by, note, now) {
 			count++
 		} else {
-			err = ErrNoMemory
+			err = refusal
 		}
 	})
 	return count, done || err != nil, err
 }
 
+func noMemoryToAcknowledge(note string) error {
+	if note == "" {
+		return ErrNoMemory
+	}
+	return fmt.Errorf("the hub has no memory left for the notes of alarms; acknowledge without a note%.0w", ErrNoMemory)
+}
+
 // acknowledge returns false if there is no memory for the acknowledgement.
 func (t *Tracker) acknowledge(e *entry, by, note string, now windows.Tick) bool {
 	ack := &acknowledgement{At: max(now, e.newest), By: by, Note: note}
-	if !t.room(e, ack.bytes()) {
+	if note != "" && !t.roomForText(e, ack.bytes()) || !t.room(e, ack.bytes()) {
 		return false
 	}
 	e.ack = ack
@@ -88,7 +96,7 @@ func (t *Tracker) Mute(rule, key string, until, now windows.Tick) error {
 	}
 	e := r.entries[key]
 	if e == nil {
-		if e = newEntry(r, key); until != windows.Unset && !t.room(e, e.bytes()) {
+		if e = newEntry(r, key); until != windows.Unset && !t.roomForText(e, e.bytes()) {
 			return ErrNoMemory
 		}
 	}

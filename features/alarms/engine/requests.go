@@ -15,6 +15,9 @@ const (
 	// requestTimeout is how long a request waits for an owner. It outlasts a usual failover.
 	requestTimeout = 10 * time.Second
 	syncTimeout    = 3 * time.Second
+	// answerMargin is how long before its deadline a request of many steps stops, so that the caller
+	// learns how far it has come.
+	answerMargin = 5 * time.Second
 )
 
 // ErrUnavailable says that no node could answer in time. It wraps [device.ErrUnavailable].
@@ -62,11 +65,18 @@ func (e *Engine) Acknowledge(ctx context.Context, rule, key, by, note string) (a
 }
 
 // AcknowledgeAll acknowledges the active alarms of a rule, and returns how many were not acknowledged
-// before. Many alarms take several commits, so some may be acknowledged after an error.
+// before. Many alarms take several commits, so an error says how many were acknowledged.
 func (e *Engine) AcknowledgeAll(ctx context.Context, rule, by, note string) (count int, err error) {
 	for {
 		r, err := e.ask(ctx, &request{Op: opAcknowledgeAll, Rule: rule, By: by, Note: note}, requestTimeout)
-		if count += r.Count; err != nil || !r.More {
+		count += r.Count
+		if deadline, ok := ctx.Deadline(); ok && err == nil && r.More && time.Until(deadline) < answerMargin {
+			err = fmt.Errorf("there are too many alarms for one request; repeat it for the others%.0w", ErrUnavailable)
+		}
+		if err != nil && count > 0 {
+			return count, fmt.Errorf("only %d of the alarms were acknowledged: %w", count, err)
+		}
+		if err != nil || !r.More {
 			return count, err
 		}
 	}

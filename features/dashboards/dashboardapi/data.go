@@ -52,15 +52,16 @@ func (h *handler) preview(ctx context.Context, c *rest.Call) error {
 		dataRequest
 		Dashboard definition.Dashboard
 	}
-	if err := c.Decode(maxBody, &request); err != nil {
-		return err
-	}
 	v := view{Dashboard: &request.Dashboard}
-	v.Name = "preview"
-	if err := v.NormalizeLayout(); err != nil {
-		return err
-	}
-	if err := h.compile(ctx, func() error { v.plan = v.Plan(); return nil }); err != nil {
+	err := h.decodeDashboard(ctx, c, &request, func() error {
+		v.Name = "preview"
+		if err := v.NormalizeLayout(); err != nil {
+			return err
+		}
+		v.plan = v.Plan()
+		return nil
+	})
+	if err != nil {
 		return err
 	}
 	return h.answer(ctx, c, v, "", &request.dataRequest)

@@ -15,9 +15,6 @@ import (
 	"github.com/gemello/gemello/users"
 )
 
-// maxBody has room for the largest dashboard with indentation and escapes.
-const maxBody = 4 * definition.MaxBytes
-
 // Options configure the routes. All fields but Wait are required.
 type Options struct {
 	Catalog *catalog.Catalog
@@ -34,8 +31,8 @@ type Options struct {
 
 type handler struct {
 	Options
-	// compiling has a token while a request compiles queries, which can take much memory.
-	compiling chan struct{}
+	// checking has a token while a request decodes and checks a dashboard.
+	checking chan struct{}
 }
 
 // Routes returns the routes of dashboards.
@@ -110,14 +107,14 @@ func reply(c *rest.Call, status int, r Response) error {
 
 func (h *handler) put(ctx context.Context, c *rest.Call) error {
 	var d definition.Dashboard
-	if err := c.Decode(maxBody, &d); err != nil {
-		return err
-	}
-	if d.Name != "" && d.Name != nameOf(c) {
-		return fmt.Errorf("%w: the body names the dashboard %.70q, but the path names %.70q; use the same name in both", device.ErrArgument, d.Name, nameOf(c))
-	}
-	d.Name = nameOf(c)
-	if err := h.compile(ctx, d.Normalize); err != nil {
+	err := h.decodeDashboard(ctx, c, &d, func() error {
+		if d.Name != "" && d.Name != nameOf(c) {
+			return fmt.Errorf("%w: the body names the dashboard %.70q, but the path names %.70q; use the same name in both", device.ErrArgument, d.Name, nameOf(c))
+		}
+		d.Name = nameOf(c)
+		return d.Normalize()
+	})
+	if err != nil {
 		return err
 	}
 	stored, created, err := h.Catalog.Put(ctx, &d, conditionOf(c), c.Audit)
@@ -140,15 +137,4 @@ func (h *handler) delete(ctx context.Context, c *rest.Call) error {
 
 func conditionOf(c *rest.Call) catalog.Condition {
 	return catalog.Condition{ETag: rest.IfMatch(c.R.Header), Absent: c.R.Header.Get("If-None-Match") == "*"}
-}
-
-// compile calls a function that compiles queries, when no other request does so.
-func (h *handler) compile(ctx context.Context, compile func() error) error {
-	select {
-	case h.compiling <- struct{}{}:
-		defer func() { <-h.compiling }()
-		return compile()
-	case <-ctx.Done():
-		return fmt.Errorf("%w: too many dashboards are being checked at once; try again", device.ErrBusy)
-	}
 }

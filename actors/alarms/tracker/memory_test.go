@@ -1,0 +1,46 @@
+package tracker
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/device/alarm"
+)
+
+func TestNoCallerTakesTheMemoryOfOtherRules(t *testing.T) {
+	for name, fill := range map[string]func(h *harness){
+		"mutes": func(h *harness) {
+			for i := 0; h.Mute("hot", fmt.Sprint(i), at(100), at(1)) == nil; i++ {
+				h.commit()
+			}
+		},
+		"notes": func(h *harness) {
+			for i := range 1000 {
+				h.send(1, fmt.Sprint(i), "hot")
+			}
+			if _, _, err := h.AcknowledgeAll("hot", "ada", strings.Repeat("x", 100), at(1)); !errors.Is(err, ErrNoMemory) {
+				h.t.Errorf("acknowledging with a note: %v", err)
+			}
+			var key string
+			for key = range h.Rule("hot").entries {
+				if h.Rule("hot").entries[key].ack == nil {
+					break
+				}
+			}
+			if _, err := h.Acknowledge("hot", key, "ada", "", at(1)); err != nil {
+				h.t.Errorf("acknowledging without a note: %v", err)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHarness(t, Options{MaxBytes: 50_000}, hot(""))
+			fill(h)
+			h.apply(2, alarm.Rule{Name: "fire", When: "fire"})
+			if h.send(3, "kitchen", "hot"); h.Rule("fire").Active() != 1 {
+				t.Errorf("another rule cannot raise an alarm; %d bytes are used", h.Used())
+			}
+		})
+	}
+}

@@ -1,0 +1,58 @@
+package dashboardapi
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/dashboards/definition"
+)
+
+const (
+	// maxBody has room for the largest dashboard with indentation and escapes.
+	maxBody = 4 * definition.MaxBytes
+	// maxItems has room for the choices of all variables, and as much again for the panels.
+	maxItems = 2 * definition.MaxVariables * definition.MaxChoices
+)
+
+// decodeDashboard decodes a body that contains a dashboard, and then calls check.
+//
+// Two bytes in a list of panels decode to hundreds, and compiling queries can take much memory too. So
+// the items are counted first, and only one request at a time decodes and checks its dashboard.
+func (h *handler) decodeDashboard(ctx context.Context, c *rest.Call, into any, check func() error) error {
+	var raw json.RawMessage
+	if err := c.Decode(maxBody, &raw); err != nil {
+		return err
+	}
+	if countItems(raw) > maxItems {
+		return fmt.Errorf("%w: the dashboard has more than %d keys and list items; split it into several dashboards", device.ErrArgument, maxItems)
+	}
+	select {
+	case h.checking <- struct{}{}:
+		defer func() { <-h.checking }()
+	case <-ctx.Done():
+		return fmt.Errorf("%w: too many dashboards are being checked at once; try again", device.ErrBusy)
+	}
+	if err := rest.DecodeJSON(raw, into); err != nil {
+		return err
+	}
+	return check()
+}
+
+// countItems counts the members and elements in valid JSON. An empty object or array counts as having one.
+func countItems(text []byte) (n int) {
+	inString := false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			inString = !inString
+		case !inString && (c == ',' || c == '[' || c == '{'):
+			n++
+		}
+	}
+	return n
+}
