@@ -43,6 +43,11 @@ func (t *Tracker) account(e *entry, size int64) {
 	e.size = size
 }
 
+func (t *Tracker) accountSenders(s *Senders, more int64) {
+	t.used += more
+	s.used += more
+}
+
 // dispensable reports whether the entry holds at most a cleared alarm and a clock.
 func (e *entry) dispensable() bool {
 	return !e.active && e.timer == nil && e.mutedUntil == windows.Unset && (e.clock == nil || len(e.clock.held) == 0)
@@ -66,6 +71,15 @@ func (t *Tracker) setEvictable(e *entry, evictable bool) {
 func (t *Tracker) roomFor(e *entry, more int64) bool {
 	more += e.bytes() - e.size
 	return t.evictUntil(e, func() bool { return 4*(e.rule.used+more) <= 3*(t.o.MaxBytes-t.used+e.rule.used) })
+}
+
+// roomForSender reports whether a table may grow by some bytes. A message can invent any key, so such keys
+// must leave half of the memory that nothing else uses. Only people can add devices.
+func (t *Tracker) roomForSender(s *Senders, more int64) bool {
+	if s.devices {
+		return t.room(nil, more)
+	}
+	return t.evictUntil(nil, func() bool { return 2*(s.used+more) <= t.o.MaxBytes-t.used+s.used })
 }
 
 // roomForText reports whether a note or a mute may make the tracker grow by some bytes. They can use more

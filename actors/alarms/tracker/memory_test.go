@@ -11,6 +11,15 @@ import (
 
 func TestNoCallerTakesTheMemoryOfOtherRules(t *testing.T) {
 	for name, fill := range map[string]func(h *harness){
+		"invented keys": func(h *harness) {
+			h.apply(0, alarm.Rule{Name: "quiet", Silent: "1s", Key: "site"})
+			for i := range 1000 {
+				h.Heard(h.Rule("quiet"), fmt.Sprint(i), at(0))
+			}
+			if h.advance(2); h.Rule("quiet").Active() == 0 {
+				h.t.Error("the keys have left no memory for their own alarms")
+			}
+		},
 		"mutes": func(h *harness) {
 			for i := 0; h.Mute("hot", fmt.Sprint(i), at(100), at(1)) == nil; i++ {
 				h.commit()

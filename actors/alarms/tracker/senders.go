@@ -32,6 +32,7 @@ type Senders struct {
 	forgotten windows.Tick
 	list      []sender
 	index     map[string]int
+	used      int64 // bytes of the senders
 }
 
 type sender struct {
@@ -138,7 +139,7 @@ func (s *Senders) find(key string) *sender {
 
 // addSender adds a key whose silence begins at a time. It returns nil if there is no memory for the key.
 func (t *Tracker) addSender(s *Senders, key string, from windows.Tick) *sender {
-	if !t.room(nil, senderBytes+int64(len(key))) {
+	if !t.roomForSender(s, senderBytes+int64(len(key))) {
 		for _, r := range s.rules {
 			r.ignored.NoMemory++
 		}
@@ -153,7 +154,7 @@ func (t *Tracker) addSender(s *Senders, key string, from windows.Tick) *sender {
 }
 
 func (t *Tracker) putSender(s *Senders, added sender) *sender {
-	t.used += senderBytes + int64(len(added.key))
+	t.accountSenders(s, senderBytes+int64(len(added.key)))
 	s.index[added.key] = len(s.list)
 	s.list = append(s.list, added)
 	return &s.list[len(s.list)-1]
@@ -169,7 +170,7 @@ func (t *Tracker) removeSender(s *Senders, key string) {
 	s.index[s.list[i].key] = i
 	s.list = slices.Delete(s.list, last, last+1)
 	delete(s.index, key)
-	t.used -= senderBytes + int64(len(key))
+	t.accountSenders(s, -senderBytes-int64(len(key)))
 	if s.stored() {
 		t.records[senderKey(s.id, key)] = nil
 	}

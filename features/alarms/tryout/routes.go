@@ -71,10 +71,6 @@ func (o Options) try(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	request.Rule.Name = cmp.Or(request.Rule.Name, unnamed)
-	rule, err := conditions.Check(request.Rule)
-	if err != nil {
-		return err
-	}
 	now := o.Past.Now()
 	span, err := pastsql.ParseRange(string(request.From), string(request.To), now)
 	if err != nil {
@@ -87,6 +83,10 @@ func (o Options) try(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	defer place.Release()
+	rule, err := conditions.Check(request.Rule) // with a place, because compiling can take much memory
+	if err != nil {
+		return err
+	}
 	ctx, cancel := o.Endless(c)
 	defer cancel()
 	response, err := run(ctx, rule, span, place, o.Devices)

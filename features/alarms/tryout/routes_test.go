@@ -34,6 +34,7 @@ type past struct {
 	warnings []history.Warning
 	docs     []device.Document
 	places   int
+	admitted int
 }
 
 func newPast(t *testing.T) *past {
@@ -57,6 +58,7 @@ func (p *past) Partitions() int32                          { return 1 }
 
 func (p *past) Admit(context.Context, users.User) (pastsql.Place, error) {
 	p.places++
+	p.admitted++
 	return p, nil
 }
 
@@ -173,5 +175,13 @@ func TestBadRequestsAreRefused(t *testing.T) {
 		`{"rule":{"when":"t"},"from":"monday"}`: "monday",
 	} {
 		apitest.Expect(t, p.Call("POST", "/api/v1/alarms/try", body), 400, want)
+	}
+}
+
+func TestARuleIsCompiledOnlyWithAPlace(t *testing.T) {
+	p := newPast(t)
+	apitest.Expect(t, p.Call("POST", "/api/v1/alarms/try", `{"rule":{"when":"t >"}}`), 400)
+	if p.admitted != 1 || p.places != 0 {
+		t.Errorf("%d places were taken, and %d are held", p.admitted, p.places)
 	}
 }
