@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 
 	"github.com/spf13/cobra"
 
@@ -159,9 +160,25 @@ func newAlarmMuteCmd(a *app) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return f.muteAlarm(rule, key, mute.text)
+		if err := f.muteAlarm(rule, key, mute.text); err != nil || key == "" {
+			return err
+		}
+		f.noteUnknownKey(rule, key)
+		return nil
 	}
 	return cmd
+}
+
+// noteUnknownKey tells the user if a rule has had no alarm with the key lately. Any key can be muted, so
+// a mistyped key would otherwise go unnoticed until somebody is notified.
+func (f *adminFlags) noteUnknownKey(rule, key string) {
+	var page alarmapi.Page
+	err := f.withClient(f.cmd, func(ctx context.Context, c *adminClient) error {
+		return c.Call(ctx, http.MethodGet, "/alarms", url.Values{"rule": {rule}, "exactKey": {key}, "all": {"true"}}, nil, nil, &page)
+	})
+	if err == nil && page.Total == 0 {
+		fmt.Fprintf(f.app.stderr, "note: %s has no active or recent alarm for %q; the mute applies only to exactly this key\n", rule, key)
+	}
 }
 
 func newAlarmUnmuteCmd(a *app) *cobra.Command {

@@ -124,6 +124,9 @@ func (a *app) readRules(cmd *cobra.Command, args []string, file string, rule ala
 		return nil, config.Usagef("alarm apply: give either the name of a rule with its options, or -f and a YAML file")
 	case file == "":
 		rule.Name = args[0]
+		if rule.When == "" && rule.Silent == "" && givenRuleFlag(cmd) != "" {
+			return nil, config.Usagef("alarm apply: --when: the rule needs a condition, or --silent; to change a rule, repeat all of its options, which gemello alarm show lists")
+		}
 		rule, err := checkRule(cmd, rule)
 		return []alarm.Rule{rule}, err
 	case givenRuleFlag(cmd) != "":

@@ -18,6 +18,7 @@ func TestWrongAlarmCommandsNeedNoNode(t *testing.T) {
 		"apply r --when x>1 --mute soon": "--mute: invalid duration",
 		"apply r --for 5m --mute 2h":     "--when: the rule needs a condition",
 		"apply -f r.yaml --for 5m":       "--for cannot be combined with -f",
+		"apply r --notify pager":         "repeat all of its options",
 		"ack r":                          "give the KEY",
 		"ack r k --all":                  "not both",
 		"mute r":                         "--for 2h",

@@ -2,6 +2,8 @@ package alarms
 
 import (
 	"context"
+	"errors"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -10,12 +12,14 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/features/alarms/tryout"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
@@ -31,7 +35,16 @@ func logClock(p *hub.Parts) func() time.Time {
 func newRegistry(p *hub.Parts) *rules.Registry {
 	shared := p.Actors.SharedSettings()
 	return rules.New(rules.Options{
-		Settings: shared, Hub: p.Config.Hub, Now: logClock(p), Ends: p.Log.Stable, Sinks: shared.AlarmSinks,
+		Settings: shared, Hub: p.Config.Hub, Now: logClock(p), Sinks: shared.AlarmSinks,
+		Ends: func(ctx context.Context, topic string) (map[int32]int64, error) {
+			ends, err := p.Log.Stable(ctx, topic)
+			if err != nil { // Stable does not tell a missing topic from other failures
+				if _, missing := p.Log.Topic(ctx, topic); errors.Is(missing, eventlog.ErrNoTopic) {
+					return nil, missing
+				}
+			}
+			return ends, err
+		},
 		EventsTopic: func() string {
 			name, _ := shared.AlarmTopic()
 			return name
@@ -50,11 +63,11 @@ func newRegistry(p *hub.Parts) *rules.Registry {
 	})
 }
 
-// advise returns the probable mistakes in a rule, judging by the recent records of its source. For a
-// query's topic that has no rows yet, it looks at the query's columns.
+// advise returns the probable mistakes in a rule, judging by the recent records of its source and by
+// the twins. For a query's topic that has no rows yet, it looks at the query's columns.
 func advise(ctx context.Context, p *hub.Parts, rule alarm.Rule) []string {
 	sample, _ := p.Actors.Fields(ctx, conditions.Source(rule), pipeline.Payload{}) // a warning is not worth failing the request
-	warnings := conditions.Warnings(rule, sample)
+	warnings := append(conditions.Warnings(rule, sample), conditions.TwinWarnings(rule, someDevices(ctx, p.Actors.Registry))...)
 	if rule.ReadsDevices() || !rule.PerDevice() || sample != nil && sample.Records() > 0 {
 		return warnings
 	}
@@ -63,6 +76,30 @@ func advise(ctx context.Context, p *hub.Parts, rule alarm.Rule) []string {
 		warnings = append(warnings, "key: the query that writes "+rule.Topic+" names no column deviceId, and the rule skips rows without one; set key to the column that tells the alarms apart")
 	}
 	return warnings
+}
+
+// someDevices returns the first devices of the hub, as many as it can read in a short time.
+func someDevices(ctx context.Context, devices tryout.Devices) iter.Seq[*device.Document] {
+	const most, page, timeout = 2000, 100, 2 * time.Second
+	return func(yield func(*device.Document) bool) {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		var after device.Ref
+		for partition, read := int32(0), 0; partition < devices.Partitions() && read < most; {
+			docs, err := devices.Documents(ctx, partition, after, page)
+			if err != nil {
+				return
+			}
+			if read += len(docs); len(docs) == 0 {
+				partition, after = partition+1, device.Ref{}
+			}
+			for i := range docs {
+				if after = docs[i].Identity.Ref(); !yield(&docs[i]) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // addAdmin adds the hooks through which people manage alarms: the routes and the configuration.
