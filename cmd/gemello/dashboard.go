@@ -37,7 +37,7 @@ type appliedDashboard struct {
 
 func newDashboardApplyCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "apply FILE...", Short: "Create or replace dashboards from YAML files", Args: cobra.MinimumNArgs(1),
+		Use: "apply FILE...", Short: "Create or replace dashboards from YAML files", Args: cobra.ArbitraryArgs,
 		Long: "Create or replace one dashboard for each YAML file, or for standard input if FILE is -. " +
 			"A dashboard without a name is named after its file. The command checks all files and their queries before it applies any of them.",
 		Example: "gemello dashboard apply fleet.yaml\n" +
@@ -45,7 +45,11 @@ func newDashboardApplyCmd(a *app) *cobra.Command {
 	}
 	f := addAdminFlags(a, cmd)
 	check := cmd.Flags().Bool("check", false, "only check the files, which needs no hub")
+	flagged := cmd.Flags().StringArrayP("file", "f", nil, "same as FILE")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
+		if files = append(*flagged, files...); len(files) == 0 {
+			return config.Usagef("%s: give a YAML file, or - for standard input", commandName(cmd))
+		}
 		all, err := a.readDashboards(files)
 		if err != nil {
 			return config.Usagef("%s: %v", commandName(cmd), err)

@@ -18,6 +18,8 @@ func TestDashboardFilesAreCheckedWithoutAHub(t *testing.T) {
 		"apply " + exampleDashboard + " -":                   `standard input:2: panel 1: unknown key "knd"`,
 		"apply " + exampleDashboard + " " + exampleDashboard: "both have the dashboard climate",
 		"apply missing.yaml":                                 "missing.yaml",
+		"apply -f missing.yaml":                              "missing.yaml",
+		"apply":                                              "give a YAML file",
 		"export a/b":                                         "cannot be the name",
 	} {
 		if code, stdout, stderr := f.run(t, "panels:\n- knd: bar\n", strings.Fields("dashboard "+line)...); code != exitUsage || stdout != "" || !strings.Contains(stderr, want) {

@@ -68,12 +68,14 @@ export function sources(signal, changed) {
   const lists = new Map();
   /** @type {unknown} */
   let error = null;
+  /** @type {Promise<void>[]} */
+  const requests = [];
 
   /** @template T @param {string} key @param {() => Promise<T[]>} load @returns {T[] | null} */
   function cached(key, load) {
     if (!lists.has(key)) {
       lists.set(key, null);
-      load()
+      const request = load()
         .catch((e) => {
           error = e;
           return [];
@@ -82,6 +84,7 @@ export function sources(signal, changed) {
           lists.set(key, list);
           if (!signal.aborted) changed();
         });
+      requests.push(request);
     }
     return lists.get(key) ?? null;
   }
@@ -90,6 +93,8 @@ export function sources(signal, changed) {
     get error() {
       return error;
     },
+    /** Waits for the lists that have been asked for. */
+    loaded: () => Promise.all(requests),
     topics: () =>
       cached('topics', async () => {
         /** @type {{ topics: import('../api').Topic[] }} */

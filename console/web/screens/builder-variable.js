@@ -73,6 +73,17 @@ function listings(dashboard, known) {
   return all;
 }
 
+/**
+ * Returns the field of a panel's source that holds the values of a listing. In another source, this
+ * is the field with the same name, such as the column site of a topic for tags.site.
+ * @param {Listing} listing @param {Form} form @param {ReturnType<typeof sources>} known
+ */
+function counterpart({ topic, field }, form, known) {
+  if (form.topic === topic) return field;
+  const name = fieldName(field.path);
+  return known.fields(form)?.find((f) => f.type === field.type && fieldName(f.path) === name);
+}
+
 /** Changes the filters of all panels that have a form. @param {Dashboard} dashboard @param {(form: Form) => Form['filters']} filters */
 function refilter(dashboard, filters) {
   dashboard.panels = dashboard.panels.map((panel) => {
@@ -214,12 +225,12 @@ export function editVariable({ page, save }, original) {
       chosen = listing();
     all[index < 0 ? all.length : index] = variable(name);
     if (original || !chosen || !state.filter) return;
-    const { path, type } = chosen.field;
-    refilter(d, ({ topic, filters }) =>
-      topic === chosen.topic && !filters.some((f) => same(f.field, path))
-        ? [...filters, { field: path, type, test: `@${name}`, value: '' }]
-        : filters,
-    );
+    refilter(d, (form) => {
+      const field = counterpart(chosen, form, known);
+      return field && !form.filters.some((f) => same(f.field, field.path))
+        ? [...form.filters, { field: field.path, type: field.type, test: `@${name}`, value: '' }]
+        : form.filters;
+    });
   }
 
   /** @param {Variable} variable */
@@ -248,7 +259,12 @@ export function editVariable({ page, save }, original) {
     fields,
     aside: () =>
       original && h('button', { type: 'button', click: () => remove(original) }, 'Remove variable'),
-    save: () => save(store),
+    async save() {
+      // The new filters depend on the fields of every panel's source.
+      for (const form of page.dashboard.panels.flatMap((p) => formOf(p) ?? [])) known.fields(form);
+      await known.loaded();
+      return save(store);
+    },
   });
   dialog.signal.addEventListener('abort', () => life.abort());
 }

@@ -11,15 +11,14 @@ import { formField } from './shared-field.js';
 
 /** Stands for a new dashboard. No dashboard can have this name. */
 const NEW = '+';
-/** The dashboard that got the last panel is likely to get the next one too. */
-let last = '';
 
 /** @param {(offer: typeof offers) => import('./dashboard-offers.js').Offer[]} panels */
 export async function askWhereToAdd(panels) {
   const offered = panels(offers);
   /** @type {import('../api').DashboardList} */
   const { dashboards } = await get('dashboards');
-  const first = dashboards.find((d) => d.name === last) ?? dashboards[0];
+  // The dashboard that was changed last is likely to be the one that the user is building.
+  const [first] = dashboards.toSorted((a, b) => Date.parse(b.updated) - Date.parse(a.updated));
   const values = { offer: '0', title: '', dashboard: first?.name ?? NEW, newTitle: '' };
   let stay = false;
   const chosen = () => offered[Number(values.offer)].panel;
@@ -64,10 +63,11 @@ export async function askWhereToAdd(panels) {
       ),
     async save() {
       const panel = { ...chosen(), title: values.title.trim() || chosen().title };
-      if (values.dashboard === NEW) last = await createDashboard(values.newTitle.trim(), [panel]);
-      else await changeDashboard((last = values.dashboard), (d) => d.panels.push(panel));
+      let name = values.dashboard;
+      if (name === NEW) name = await createDashboard(values.newTitle.trim(), [panel]);
+      else await changeDashboard(name, (d) => d.panels.push(panel));
       said.set(`Added the panel ${panel.title}`);
-      if (!stay) go('dashboards', last);
+      if (!stay) go('dashboards', name);
     },
   });
 }

@@ -24,10 +24,11 @@ import { TIME, cell, typedColumns } from './sql-columns.js';
 const MOST_BARS = 100;
 
 /** @type {Body} */
-function number(panel, { columns = [], rows = [] }) {
+function number(panel, result) {
+  const { columns = [], rows = [] } = result;
   const values = columns.map((name) => cell(rows[0], name));
   const value = values.find((v) => typeof v === 'number') ?? values[0] ?? null;
-  if (value === null) return nothing(panel);
+  if (value === null) return nothing(panel, result);
   if (typeof value === 'string')
     return singleValue(panel, TIME.test(value) ? when(ms(value)) : value);
   return singleValue(panel, typeof value === 'number' ? value : json(value, { longest: 100 }));
@@ -97,9 +98,19 @@ const scrolling = (panel, content) =>
     content,
   );
 
-/** @param {Panel} panel */
-const nothing = (panel) =>
-  h('p', { class: 'blank' }, panel.devices ? 'No device matches.' : 'No data in this time range.');
+/** Every young hub has less history than the range, and the charts show that. @param {Result | undefined} result */
+const notesOf = (result) => result?.warnings?.filter((w) => w.code !== 'beginsLater') ?? [];
+
+/** A note, such as one about a mistyped field, probably says why a panel is empty. @param {Panel} panel @param {Result} result */
+function nothing(panel, result) {
+  const [note] = notesOf(result);
+  const usual = panel.devices ? 'No device matches.' : 'No data in this time range.';
+  if (!note) return h('p', { class: 'blank' }, usual);
+  return scrolling(
+    panel,
+    h('p', { class: 'blank' }, 'No data. ', sentence(withoutPaths(note.message))),
+  );
+}
 
 /** For each kind, a function that creates the parts with a state of their own. @type {Record<Panel['kind'], (panel: Panel, signal: AbortSignal, zoom: Zoom) => Body>} */
 const bodies = {
@@ -192,7 +203,7 @@ export function panelView(signal, zoom) {
     if (!result) return waiting('Running the query');
     if (result.error) return scrolling(panel, failure(result.error));
     const found = kind === 'timeseries' ? result.series : result.rows;
-    return found?.length ? body(panel, result, axis) : nothing(panel);
+    return found?.length ? body(panel, result, axis) : nothing(panel, result);
   }
 
   return {
@@ -210,8 +221,7 @@ export function panelView(signal, zoom) {
           {},
           h('h2', { title }, title),
           facts.length > 0 && h('small', { class: 'facts-of' }, facts.join(' · ')),
-          // Every young hub has less history than the range, and the charts show that.
-          remarks(result?.warnings?.filter((w) => w.code !== 'beginsLater')),
+          remarks(notesOf(result)),
         ),
         description && h('small', { class: 'about', title: description }, description),
         h('div', { class: 'content' }, content(panel, result, axis)),

@@ -127,6 +127,42 @@ test('a dashboard is built by clicking, and a viewer sees only the permitted pan
   deepEqual(viewer.refused, []);
 });
 
+test('a new variable filters the panels of all sources that have its field', async (t) => {
+  const topic = 'temperature-by-site';
+  await until(async () => (await call('GET', `topics/${topic}/fields`)).records, 'results');
+  const panels = await inPage(async (load) => {
+    const { newForm, withForm } = await load('screens/dashboard-query.js');
+    return ['', 'temperature-by-site', 'temperature'].map((topic) => {
+      const form = newForm({ source: topic ? 'topic' : 'messages', topic, aggregate: 'count' });
+      return withForm({ kind: 'number' }, form);
+    });
+  });
+  for (const choices of ['Values of tags.site', `Values of site in the topic ${topic}`]) {
+    const name = `filtered-${choices.length}`;
+    await create(t, name, { panels });
+    const page = await visit(`#/dashboards/${name}?do=edit`);
+    await button(page, 'Add variable').click();
+    await choose(page, 'Choices', choices);
+    await button(page, 'Save variable').click();
+    await field(page, 'Site').waitFor();
+    const saved = await call('GET', `dashboards/${name}`);
+    deepEqual(
+      saved.panels.map((p) => p.sql.includes('[site] = @site')),
+      [true, true, false],
+    );
+  }
+});
+
+test('an empty panel names a mistyped field, and the newest dashboard is offered first', async (t) => {
+  const sql = 'SELECT AVG(temprature) AS t FROM devices';
+  await create(t, 'typo', { panels: [{ title: 'Typo', kind: 'number', sql }] });
+  const page = await visit('#/dashboards/typo');
+  match(await tile(page, 'Typo').locator('.blank').textContent(), /^No data\. .*temprature/);
+  await go(page, '#/devices/demo-0003');
+  await button(tile(page, 'Latest values'), 'Add to dashboard').click();
+  equal(await field(page, 'Dashboard').inputValue(), 'typo');
+});
+
 test('the form writes a query that runs, whatever is chosen', async () => {
   const panels = await inPage(async (load) => {
     const { newForm, withForm } = await load('screens/dashboard-query.js');
