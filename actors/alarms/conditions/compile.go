@@ -33,6 +33,9 @@ type expression struct {
 func Check(rule alarm.Rule) (alarm.Rule, error) {
 	rule, err := rule.Normalize()
 	if err == nil {
+		err = checkPatterns(&rule)
+	}
+	if err == nil {
 		_, err = Compile(rule, windows.NewestRules)
 	}
 	if err != nil {

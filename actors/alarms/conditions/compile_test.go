@@ -70,6 +70,7 @@ var invalidRules = []struct {
 	{alarm.Rule{When: "a AND air.pm2.5 > 50"}, "when: line 1, column 11: a name with a hyphen, a dot or a space needs square brackets; expected [pm2.5]"},
 	{alarm.Rule{When: "a OR Battery Level < 10"}, "when: line 1, column 6: a name with a hyphen, a dot or a space needs square brackets; expected [Battery Level]"},
 	{alarm.Rule{When: "t above 30"}, "when: line 1, column 3: unexpected 'above'"},
+	{alarm.Rule{When: "REGEXMATCH(a, '" + strings.Repeat("[a-z]{900}", 10) + "') > 0"}, "when: the patterns of REGEXMATCH"},
 	{alarm.Rule{When: "a >"}, "when: line 1, column 4: unexpected end of the expression"},
 	{alarm.Rule{When: "-- nothing"}, "when: line 1, column 11: unexpected end of the expression"},
 	{alarm.Rule{When: "a == 1"}, "when: line 1, column 3: the operator '==' is not supported"},

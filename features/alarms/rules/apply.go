@@ -126,6 +126,9 @@ func (r *Registry) plan(values map[string][]byte, rule *alarm.Rule) (out Applied
 	if value == nil && countRules(values) >= MaxRules {
 		return out, nil, refusef("name", "the hub already has %d alarm rules, which is the limit; delete a rule first, or let one rule compare with a limit in each device's twin", MaxRules)
 	}
+	if err := checkPatternBytes(values, rule); err != nil {
+		return out, nil, err
+	}
 	if stored, err := decode(rule.Name, value); err == nil {
 		old = &stored
 		out.Result, out.Changes = Updated, Compare(&old.Rule, rule)
@@ -205,4 +208,26 @@ func nextVersion(old *alarm.Stored, rule *alarm.Rule, start []int64, now time.Ti
 		s.SQLRules = old.SQLRules // another severity must not change what the conditions mean
 	}
 	return s
+}
+
+// maxPatternBytes limits the memory for the regular expressions of all rules together.
+const maxPatternBytes = 32 << 20
+
+// checkPatternBytes refuses a rule whose regular expressions do not fit beside those of the other rules.
+func checkPatternBytes(values map[string][]byte, rule *alarm.Rule) error {
+	total := conditions.PatternBytes(rule)
+	if total == 0 {
+		return nil
+	}
+	for key, value := range values {
+		if name, ok := strings.CutPrefix(key, settings.AlarmRule); ok && name != rule.Name {
+			if other, err := decode(name, value); err == nil {
+				total += conditions.PatternBytes(&other.Rule)
+			}
+		}
+	}
+	if total > maxPatternBytes {
+		return refusef("when", "the patterns of REGEXMATCH in all alarm rules would need more than %d MiB; shorten them, or delete a rule that has such patterns", maxPatternBytes>>20)
+	}
+	return nil
 }

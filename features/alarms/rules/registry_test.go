@@ -196,6 +196,18 @@ func TestTheLimitAllowsEditsButNoNewRule(t *testing.T) {
 	}
 }
 
+func TestRulesShareTheMemoryForPatterns(t *testing.T) {
+	g := newRig(t)
+	when := "REGEXMATCH(a, '" + strings.Repeat("[a-z]{900}", 8) + "') > 0"
+	for i := range 20 {
+		g.values[fmt.Sprint(settings.AlarmRule, i)] = fmt.Appendf(nil, `{"version":1,"name":"%d","when":%q}`, i, when)
+	}
+	if _, err := g.Apply(t.Context(), alarm.Rule{Name: "r", When: when}, How{}); err == nil || !strings.Contains(err.Error(), "in all alarm rules") {
+		t.Errorf("one pattern too many: %v", err)
+	}
+	g.apply(alarm.Rule{Name: "r", When: "x > 1"}, Created)
+}
+
 func TestARuleThatCannotBeDecodedIsReportedAndCanBeReplaced(t *testing.T) {
 	g := newRig(t)
 	g.values["alarm-rule/new"], g.values["alarm-rule/bad"] = []byte(`{"version":2,"name":"new","when":{}}`), []byte(`{"ver`)
