@@ -42,7 +42,7 @@ func compare(t *testing.T, seed int, f fault) (diff string, events []alarm.Event
 }
 
 // latestSilence returns when a rule of more than an hour must raise an alarm. After a restart, it may be
-// an eighth of its time late. If the rule got its key only afterwards, it may count from the restart.
+// an eighth of its time late. If the rule got its time or key only afterwards, it may count from the restart.
 func (h *History) latestSilence(r *Rule, heard, now Millis) (latest Millis) {
 	for _, o := range h.Outages[1:] {
 		if o.To < heard || o.Watermark >= now {
@@ -54,7 +54,7 @@ func (h *History) latestSilence(r *Rule, heard, now Millis) (latest Millis) {
 				then = s.Rule
 			}
 		}
-		if then.Silent == 0 || then.BySite != r.BySite {
+		if then.Silent != r.Silent || then.BySite != r.BySite {
 			heard = o.To
 		}
 		latest = heard + r.Silent + longestSilence/8
