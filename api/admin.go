@@ -119,6 +119,8 @@ type Admin struct {
 	mover *Mover
 	open  openCalls
 
+	statusCalls statusCalls
+
 	gate    *access.Gate
 	origins *http.CrossOriginProtection // against pages of others
 

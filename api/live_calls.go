@@ -70,62 +70,6 @@ func withoutNow(object []byte) []byte {
 	return rest.Marshal(members)
 }
 
-// followStatus puts the answers of several calls into a feed, each as one member, and later
-// those that have changed. What one of them refuses stands in its place.
-func (a *Admin) followStatus(ctx context.Context, c *rest.Call, f *liveFeed) error {
-	last := map[string][]byte{}
-	return every(ctx, statusEvery, func() error {
-		changed := map[string]json.RawMessage{}
-		for _, member := range []string{"status", "health", "statistics", "pipelines"} {
-			answer, err := a.statusMemberSoon(ctx, c, member, last["health"])
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			if err != nil {
-				answer = a.errorJSON(c, err)
-			}
-			if !bytes.Equal(answer, last[member]) {
-				last[member], changed[member] = answer, answer
-			}
-		}
-		if len(changed) == 0 {
-			return nil
-		}
-		return f.put(ctx, rest.Marshal(changed), "")
-	})
-}
-
-// statusMemberSoon is statusMember, except that on a node whose last health report was bad it
-// gives up early on the members that ask all partitions. They would hold back that report for
-// as long as a partition is out of reach.
-func (a *Admin) statusMemberSoon(ctx context.Context, c *rest.Call, member string, health []byte) ([]byte, error) {
-	var report healthReport
-	if member == "status" || member == "health" || json.Unmarshal(health, &report) != nil || report.Status == Available {
-		return a.statusMember(ctx, c, member)
-	}
-	ctx, cancel := context.WithTimeout(ctx, rest.TroubledTimeout)
-	defer cancel()
-	return a.statusMember(ctx, c, member)
-}
-
-func (a *Admin) statusMember(ctx context.Context, c *rest.Call, member string) ([]byte, error) {
-	switch member {
-	case "health":
-		w := &innerAnswer{}
-		err := a.health(ctx, a.inner(ctx, c, w, nil, nil))
-		return w.body.Bytes(), err
-	case "pipelines":
-		answer, err := a.get(ctx, c, nil, member)
-		if err != nil {
-			return nil, err
-		}
-		var list struct{ Pipelines json.RawMessage }
-		err = json.Unmarshal(answer, &list)
-		return list.Pipelines, err
-	}
-	return a.get(ctx, c, nil, member)
-}
-
 // followMetrics puts the newest values of series into a feed.
 func (a *Admin) followMetrics(ctx context.Context, names []string, scope string, f *liveFeed) error {
 	if a.o.Figures == nil {
