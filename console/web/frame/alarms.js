@@ -14,6 +14,12 @@ export const alarmSummary = new Shared(/** @type {Reading} */ ({}));
 
 export const activeAlarms = () => alarmSummary.value.value?.active ?? 0;
 
+/** Whether the newest numbers are known, and count no active alarm. */
+export function surelyNoAlarms() {
+  const { value, error } = alarmSummary.value;
+  return !error && !value?.problem && value?.active === 0;
+}
+
 let again = () => {};
 
 /** Reads the numbers at once, for example after the user has changed an alarm. */

@@ -1,15 +1,13 @@
 // The list of active alarms as a panel of a dashboard.
 
 import { href } from '../base/address.js';
-import { get } from '../base/api.js';
 import { count } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
 import { empty, problem, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
-import { ALARM_PACE } from '../frame/alarms.js';
-import { alarmList } from './shared-alarms.js';
-import { repeat } from './shared-repeat.js';
+import { surelyNoAlarms } from '../frame/alarms.js';
+import { alarmList, followActive } from './shared-alarms.js';
 
 /**
  * Returns a node that keeps itself up to date until the signal is aborted.
@@ -20,14 +18,15 @@ export function alarmPanel({ limit = 10, ...filter }, signal) {
   if (!may('list_alarms')) return keep(() => empty('Your role does not allow you to see alarms.'));
   /** @type {import('./shared-alarms.js').PageReading} */
   let reading = {};
-  const again = repeat(
+  const query = String(new URLSearchParams({ ...filter, limit: String(limit) }));
+  const again = followActive(
+    () => query,
     signal,
-    () => get('alarms', { query: { ...filter, limit }, signal }),
     (next) => {
       reading = next;
       redraw();
     },
-    ALARM_PACE,
+    surelyNoAlarms, // the panel must not say that no alarm is active while that is unknown
   );
   const node = keep(() => h('div'));
   const redraw = view(node, signal, () => {

@@ -18,7 +18,7 @@ import { pause, seen } from '../base/state.js';
  */
 
 /** The times in ms after which a request is given up, and after which a failed request is repeated. */
-const PATIENCE = 30_000,
+const TIMEOUT = 30_000,
   RETRY = 3000;
 
 /** @param {AbortSignal} signal @param {() => void} changed @returns {Feed} */
@@ -61,7 +61,7 @@ export function dataFeed(signal, changed) {
       try {
         const data = await call('POST', to, {
           body: { ...body, known: [...results.keys()] },
-          signal: AbortSignal.any([until, AbortSignal.timeout(PATIENCE)]),
+          signal: AbortSignal.any([until, AbortSignal.timeout(TIMEOUT)]),
         });
         until.throwIfAborted();
         take(data);

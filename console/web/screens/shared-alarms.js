@@ -72,10 +72,11 @@ export const alarmList = (alarms) =>
  * @param {() => string} query the parameters of the request, or '' if there is nothing to ask for
  * @param {AbortSignal} signal
  * @param {(reading: PageReading) => void} tell
+ * @param {() => boolean} [hasNone] whether the hub counts as having no active alarm
  */
-export function followActive(query, signal, tell) {
+export function followActive(query, signal, tell, hasNone = () => !activeAlarms()) {
   const ask = async () =>
-    activeAlarms() && query() ? get(`alarms?${query()}`, { signal }) : { alarms: [], total: 0 };
+    !hasNone() && query() ? get(`alarms?${query()}`, { signal }) : { alarms: [], total: 0 };
   const again = repeat(signal, ask, tell, ALARM_PACE);
   let known = activeAlarms();
   alarmSummary.watch(() => {
