@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,7 +33,7 @@ type DashboardsOptions struct {
 }
 
 // Dashboards measures the CPU time of a node with no, one and many open copies of a dashboard, in turns.
-// Each copy repeats the requests that the console makes for the panels and for the count of alarms.
+// Like a page of the console, each copy follows the status stream and asks for the panels and the alarms.
 func Dashboards(ctx context.Context, o DashboardsOptions, out io.Writer) error {
 	if o.Copies < 2 || o.Rounds < 1 || o.Duration < time.Second {
 		return errors.New("the benchmark needs at least two copies, one round and a duration of one second")
@@ -81,8 +82,11 @@ func (o *DashboardsOptions) measure(ctx context.Context, node *nodeProcess, copi
 	pages, ctx := errgroup.WithContext(ctx)
 	var count atomic.Int64
 	for range copies {
+		pages.Go(func() error { return viewStatus(ctx, node) })
 		pages.Go(func() error { return viewDashboard(ctx, node, o.Dashboard, &count) })
 		pages.Go(func() error { return viewAlarms(ctx, node, &count) })
+		// People open their pages at different times. Requests that came together would cost the node less.
+		pause.For(ctx, alarmPace/time.Duration(copies))
 	}
 	pause.For(ctx, dashboardOpening)
 	before, began := node.cpu(), time.Now()
@@ -97,14 +101,37 @@ func (o *DashboardsOptions) measure(ctx context.Context, node *nodeProcess, copi
 	return cpu, requests, nil
 }
 
+// viewStatus reads the stream that the console's frame follows, until ctx ends or the stream fails.
+func viewStatus(ctx context.Context, node *nodeProcess) error {
+	header := http.Header{"Accept": {"text/event-stream"}}
+	resp, err := node.admin.Request(ctx, http.MethodPost, "/live", nil, header, []byte(`{"follow":{"hub":{"status":true}}}`))
+	if err != nil {
+		return fmt.Errorf("cannot open the status stream: %w", err)
+	}
+	defer resp.Body.Close()
+	if _, err = io.Copy(io.Discard, resp.Body); ctx.Err() != nil {
+		return nil //nolint:nilerr // the measurement has closed the stream
+	}
+	return fmt.Errorf("the status stream has ended early: %w", cmp.Or(err, io.EOF))
+}
+
 // alarmPace is ALARM_PACE of the console.
 const alarmPace = 3 * time.Second
 
-// viewAlarms makes the requests of a list of alarms and of the console's frame, until ctx ends.
+// viewAlarms makes the requests of the console's frame and of a panel of alarms, until ctx ends. Like
+// that panel, it asks for the list only while an alarm may be active.
 func viewAlarms(ctx context.Context, node *nodeProcess, requests *atomic.Int64) error {
 	for {
-		for _, path := range []string{"/alarms?limit=10", "/alarms/summary"} {
-			if err := node.call(ctx, http.MethodGet, path, nil, nil); err != nil {
+		var summary struct {
+			Active  int
+			Problem string
+		}
+		if err := node.call(ctx, http.MethodGet, "/alarms/summary", nil, &summary); err != nil {
+			return err
+		}
+		requests.Add(1)
+		if summary.Active > 0 || summary.Problem != "" {
+			if err := node.call(ctx, http.MethodGet, "/alarms?limit=3", nil, nil); err != nil {
 				return err
 			}
 			requests.Add(1)

@@ -19,7 +19,7 @@ func (a *app) newBenchDashboardsCmd() *cobra.Command {
 		Use:   "dashboards",
 		Short: "Measure what open copies of a dashboard cost a node",
 		Long: "Connect the demo's devices to a temporary node, and measure the node's CPU time while no copy, one copy and many copies " +
-			"of the demo's dashboard are open. Each copy makes the requests that the console makes. CPU time is measured on Linux only.",
+			"of the demo's dashboard are open. Each copy makes the requests that the console makes, and follows its status stream. CPU time is measured on Linux only.",
 	}
 	onUnprofiledNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return bench.Dashboards(ctx, o, a.stdout)
