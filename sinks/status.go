@@ -234,7 +234,7 @@ func (w *Worker) backlog(ctx context.Context) (backlog eventlog.Backlog, measure
 		return backlog, 0, err
 	}
 	positions := map[int32]int64{}
-	var leftOut int64 // behind records that a Flusher holds
+	var leftOut int64 // skipped records and dead letters that the position has not passed yet
 	w.mu.Lock()
 	for _, p := range partitions {
 		r := ranges[p.number]

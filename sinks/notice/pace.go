@@ -9,18 +9,18 @@ import (
 type Pace struct {
 	// Gathering ends when no event has come for Settle, or else after Gather.
 	Settle, Gather time.Duration
-	// Any is the distance between any two notices.
+	// Any is the least pause between any two notices.
 	Any Distance
-	// Repeat is the distance between two notices about the same rule and state, and Flapping is that
-	// distance for alarms that flap. Other events do not wait for these, and take waiting events along.
+	// Repeat is the pause between two notices about the same rule and state, and Flapping is that pause
+	// for alarms that flap. A notice about other events is not delayed, and includes the waiting events.
 	Repeat, Flapping Distance
 }
 
 // Distance is a pause that begins at Min, and doubles up to Max while events keep coming.
 type Distance struct{ Min, Max time.Duration }
 
-// ForPeople returns the pace of messages that people read. News leave within ten seconds, and more
-// of the same is gathered for minutes.
+// ForPeople returns the pace of messages that people read. After a quiet time, an event is sent within
+// ten seconds. Further events of the same rule and state are gathered for minutes.
 func ForPeople() Pace {
 	return Pace{
 		Settle: 3 * time.Second, Gather: 8 * time.Second, Any: Distance{5 * time.Second, time.Minute},

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// A page asks again after at most maxRefresh, to notice a changed dashboard and new alarms.
+	// A page asks again after at most maxRefresh, to notice a changed dashboard.
 	minRefresh, maxRefresh = 100 * time.Millisecond, 10 * time.Second
 	// dueMargin keeps a page whose timer fires a little early from asking twice.
 	dueMargin = 20 * time.Millisecond
