@@ -35,7 +35,7 @@ const (
 type deviceRequests struct {
 	verdicts     map[int32]map[int64]device.Verdict // by partition and offset
 	failingSince map[int32]windows.Tick
-	suspects     []string // devices that may have been deleted during a gap
+	suspects     []string // devices that may have been deleted during a gap or a backup
 }
 
 func header(r *eventlog.Record, name string) []byte {
@@ -131,7 +131,7 @@ func (t *term) waitsFor(partition int32, err error) bool {
 	return !failing || t.now()-since < verdictPatience
 }
 
-// findDeleted asks the registry about some of the devices whose deletion may have been lost in a gap.
+// findDeleted asks the registry about some of the devices whose deletion may have been lost in a gap or a restore.
 func (t *term) findDeleted(ctx context.Context) {
 	if len(t.requests.suspects) == 0 {
 		return

@@ -40,6 +40,7 @@ type feed struct {
 	probedAt, refreshedAt windows.Tick
 	retryAt               windows.Tick // the feed rests until then
 	probeError            error
+	readableAt            windows.Tick // when the feed was last known to have no problem
 
 	gap   input.Gap // the newest one
 	gapAt windows.Tick
@@ -73,7 +74,7 @@ func (t *term) openFeed(topic string, at input.Position) *feed {
 	}
 	f := &feed{
 		topic: topic, source: t.input.Add(name, at), evaluator: conditions.NewEvaluator(t.tracker, topic),
-		advanced: windows.MinTick, gapAt: windows.MinTick,
+		advanced: windows.MinTick, gapAt: windows.MinTick, readableAt: t.now(),
 	}
 	t.feeds = append(t.feeds, f)
 	return f

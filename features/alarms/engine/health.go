@@ -10,6 +10,8 @@ import (
 const (
 	// badLag is the lag from which the engine reports a problem.
 	badLag = windows.Minute
+	// badWait is how long a rule may wait for its topic before the engine reports a problem.
+	badWait = windows.Minute
 	// memoryShownFor is how long the engine reports that it had no memory for an alarm.
 	memoryShownFor = 5 * windows.Minute
 )
@@ -75,6 +77,25 @@ func (t *term) problem(now windows.Tick) *Problem {
 		return &Problem{
 			Cause: cause, Detail: fmt.Sprintf("the alarm rules are %d seconds behind %s", lag/windows.Second, lagging.name()),
 			Impact: "alarms are raised and cleared late", Next: "wait until they have caught up, or use fewer or simpler rules",
+		}
+	}
+	return nil
+}
+
+// unreadableTopic returns the problem of a rule that has long been unable to read its topic, or nil. It
+// is not a part of [term.problem], because it does not affect the other rules.
+func (t *term) unreadableTopic(now windows.Tick) *Problem {
+	for _, f := range t.feeds {
+		if f.problem() == "" {
+			f.readableAt = now
+		}
+	}
+	for _, r := range t.tracker.Rules() {
+		if f := t.feed(r.Topic); now-f.readableAt >= badWait {
+			return &Problem{
+				Cause: "an alarm rule cannot read its topic", Detail: fmt.Sprintf("the alarm rule %s cannot read its topic: %s", r.Name, f.problem()),
+				Impact: "no message raises or clears the rule's alarms", Next: "run gemello alarm rules, and repair the topic or delete the rule",
+			}
 		}
 	}
 	return nil

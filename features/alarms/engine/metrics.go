@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"cmp"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
@@ -96,7 +98,7 @@ func (t *term) publishProgress(now windows.Tick) {
 	_, lag := t.mostLagging(now)
 	t.metrics.lag.Set(float64(lag) / float64(windows.Second))
 	t.metrics.memory.Set(float64(t.tracker.Used()))
-	problem := t.problem(now)
+	problem := cmp.Or(t.problem(now), t.unreadableTopic(now))
 	t.locked(func() { t.trouble = problem.after(t.trouble) })
 }
 

@@ -137,12 +137,17 @@ func (t *term) load(ctx context.Context) (*positions, error) {
 
 // resume starts to read for the rules of the loaded tracker, and queues the changes since its last commit.
 func (t *term) resume(ctx context.Context, stored *positions) (err error) {
-	if stored == nil {
+	restored := stored == nil
+	if restored {
 		stored = &positions{Clock: windows.Unset}
 	}
 	now := t.now()
 	if err := t.tracker.Resume(stored.Clock, now); err != nil {
 		return fmt.Errorf("cannot load the stored alarms: %w", err)
+	}
+	if restored {
+		// A backup does not take its alarms and its devices at the same moment, and the new log has no deletions.
+		t.requests.suspects = t.tracker.Devices()
 	}
 	t.alive, t.committedAt = now, now-clockInterval // the first round commits, which shows that the term works
 	t.input, err = input.New(input.Options{Log: t.o.Log, BufferBytes: t.o.BufferBytes, Partitions: int(t.o.Partitions), Now: t.now, OnGap: t.noteGap})
