@@ -6,9 +6,11 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
@@ -23,11 +25,24 @@ const alarmsWithin = 6 * time.Second
 func (c *adminClient) alarmSummary(ctx context.Context) *alarmapi.Summary {
 	ctx, cancel := context.WithTimeout(ctx, alarmsWithin)
 	defer cancel()
-	var s alarmapi.Summary
-	if c.Call(ctx, http.MethodGet, "/alarms/summary", nil, nil, nil, &s) != nil || s.Active+s.Flapping == 0 && s.Problem == "" {
+	s := alarmapi.Summary{BySeverity: map[alarm.Severity]int{}}
+	switch err := c.Call(ctx, http.MethodGet, "/alarms/summary", nil, nil, nil, &s); {
+	case hasNoAlarms(err), client.StatusOf(err) == http.StatusForbidden:
+		return nil
+	case err != nil && ctx.Err() != nil:
+		s.Problem = "unknown: the node that runs the alarm rules did not answer in time"
+	case err != nil:
+		s.Problem = "unknown: " + err.Error()
+	case s.Active+s.Flapping == 0 && s.Problem == "":
 		return nil
 	}
 	return &s
+}
+
+// hasNoAlarms reports whether an error says that the node does not have the feature.
+func hasNoAlarms(err error) bool {
+	status := client.StatusOf(err)
+	return status == http.StatusNotFound || status == http.StatusNotImplemented
 }
 
 // printAlarms counts the active alarms. They are about the fleet, and so do not affect the node's health.
@@ -53,6 +68,10 @@ func (s *nodeSummary) printAlarms(b *strings.Builder) {
 	count(a.Muted, "muted")
 	count(a.Flapping, "flapping")
 	b.WriteString("; run gemello alarm list\n")
+	// Only the node that runs the rules has their problem in its health report.
+	if a.Problem != "" && !slices.ContainsFunc(s.Health.Components, func(c api.Component) bool { return c.Name == "alarms" }) {
+		fmt.Fprintf(b, "  %s\n", config.OneLine(a.Problem))
+	}
 }
 
 // deviceAlarms returns the active alarms of a device. If the node cannot tell, it returns none and
@@ -62,7 +81,7 @@ func (f *adminFlags) deviceAlarms(ctx context.Context, c *adminClient, id string
 	defer cancel()
 	var page alarmapi.Page
 	err := c.Call(ctx, http.MethodGet, "/alarms", url.Values{"device": {id}, "limit": {"1000"}}, nil, nil, &page)
-	if status := client.StatusOf(err); err != nil && status != http.StatusNotFound && status != http.StatusNotImplemented {
+	if err != nil && !hasNoAlarms(err) {
 		fmt.Fprintf(f.app.stderr, "warning: cannot list the device's alarms: %s\n", config.OneLine(err.Error()))
 	}
 	return page.Alarms
