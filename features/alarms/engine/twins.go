@@ -117,7 +117,7 @@ func (t *term) followTwins(ctx context.Context, f *feed) error {
 	within, cancel := context.WithTimeout(ctx, twinsTimeout)
 	defer cancel()
 	w.failure = nil
-	for p := range min(f.source.Partitions(), t.o.Partitions) {
+	for p := range f.source.Partitions() {
 		w.failure = cmp.Or(w.failure, w.view.Follow(within, p, f.source.Offset(p)))
 		if err := t.reportDevices(ctx); err != nil {
 			return err

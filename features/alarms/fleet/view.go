@@ -107,6 +107,10 @@ func (v *View) SetRules(rules []alarm.Stored, paths [][]string) error {
 // Active reports whether a rule needs the view. An inactive view knows no devices, and never waits.
 func (v *View) Active() bool { return v.partitions != nil }
 
+// has reports whether the view is active and has a table for a partition. Somebody may have added
+// partitions to the device log in an external Kafka cluster. No device belongs to those.
+func (v *View) has(partition int32) bool { return int(partition) < len(v.partitions) }
+
 // Ready reports whether all partitions are loaded, or the view is inactive.
 func (v *View) Ready() bool {
 	return !slices.ContainsFunc(v.partitions, func(p *partition) bool { return p.loading })
@@ -115,7 +119,7 @@ func (v *View) Ready() bool {
 // Follow applies the committed changes of a partition that precede the engine's next unread offset. It
 // does not wait for changes that are not committed yet.
 func (v *View) Follow(ctx context.Context, partition int32, next int64) error {
-	if !v.Active() {
+	if !v.has(partition) {
 		return nil
 	}
 	p := v.partitions[partition]
@@ -129,7 +133,7 @@ func (v *View) Follow(ctx context.Context, partition int32, next int64) error {
 // Await makes the view of a partition that of a message's offset. If it returns a channel, the devices core
 // has not committed that offset yet, and the caller calls Await again when the channel is closed.
 func (v *View) Await(ctx context.Context, partition int32, offset int64) (wait <-chan struct{}, err error) {
-	if !v.Active() || v.partitions[partition].follower.Holds(offset) {
+	if !v.has(partition) || v.partitions[partition].follower.Holds(offset) {
 		return nil, nil
 	}
 	p := v.partitions[partition]
@@ -143,7 +147,7 @@ func (v *View) Await(ctx context.Context, partition int32, offset int64) (wait <
 // Twin returns the twin columns of a device, or of its module. The values never change, so the caller may
 // keep them.
 func (v *View) Twin(partition int32, deviceID, moduleID string) []windows.Value {
-	if !v.Active() {
+	if !v.has(partition) {
 		return nil
 	}
 	_ = v.partitions[partition].Find(&v.sender, deviceID, moduleID, 0) // only scratch space can fail
@@ -164,7 +168,7 @@ func (v *View) Selector(condition string) int {
 
 // Selection returns the selection of a device.
 func (v *View) Selection(partition int32, deviceID string) Selection {
-	if !v.Active() {
+	if !v.has(partition) {
 		return ""
 	}
 	return v.partitions[partition].Selection(deviceID)
@@ -184,7 +188,7 @@ func (v *View) find(deviceID string) Selection {
 
 // Keep tells retention that the engine would continue at an offset of the device log after a restart.
 func (v *View) Keep(partition int32, offset int64) {
-	if v.Active() {
+	if v.has(partition) {
 		v.o.Twins.Hold(partition, offset)
 	}
 }

@@ -178,6 +178,14 @@ func TestEachMessageSeesTheTwinOfItsOffset(t *testing.T) {
 		}
 	}
 
+	added := r.node.Partitions() // a partition that somebody has added to the device log
+	r.view.Keep(added, 0)
+	r.check(r.view.Follow(t.Context(), added, 0))
+	r.await(added, 0)
+	if r.view.Twin(added, "d", "") != nil || r.view.Selection(added, "d").Exists() {
+		t.Error("a partition that the hub does not have knows a device")
+	}
+
 	r.check(r.view.SetRules([]alarm.Stored{plain}, nil))
 	if wait, err := r.view.Await(t.Context(), p, 1<<40); wait != nil || err != nil || r.view.Bytes() != 0 {
 		t.Errorf("a view that no rule needs waits or takes memory: %v", err)
