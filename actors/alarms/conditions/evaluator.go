@@ -1,8 +1,6 @@
 package conditions
 
 import (
-	"slices"
-
 	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
@@ -65,9 +63,6 @@ func NewEvaluator(t *tracker.Tracker, topic string) *Evaluator {
 	return e
 }
 
-// Len returns the number of rules that read the source.
-func (e *Evaluator) Len() int { return len(e.byName) }
-
 // TwinPaths returns the paths of the twin columns that the rules read, as [sql.Scanner.TwinPaths] does.
 func (e *Evaluator) TwinPaths() [][]string { return e.twinPaths }
 
@@ -78,20 +73,14 @@ func (e *Evaluator) Selectors() []string { return e.selectors }
 // NeedsTwins reports whether Apply needs a [Sender].
 func (e *Evaluator) NeedsTwins() bool { return len(e.twinPaths)+len(e.selectors) > 0 }
 
-// ReadsPayloads reports whether Apply looks at the value of a record.
-func (e *Evaluator) ReadsPayloads() bool { return e.scanner != nil }
-
-// ReadsProperties reports whether Apply looks at the properties of a message or the headers of a row.
-func (e *Evaluator) ReadsProperties() bool { return e.properties }
-
 // IsTelemetry reports whether a record of the device log is a message that rules read.
 func IsTelemetry(r *partition.Record) bool {
 	kind := r.Header(device.HeaderKind)
 	return len(kind) == 0 || string(kind) == device.KindTelemetry
 }
 
-// Apply gives a record of a partition to the rules that have started at its offset. It ignores the
-// records of the device log that are not telemetry, and keeps no reference to the record.
+// Apply gives a record of a partition to the rules. It ignores the records of
+// the device log that are not telemetry, and keeps no reference to the record.
 func (e *Evaluator) Apply(partition int32, r *partition.Record, s Sender) {
 	if e.topic == "" && !IsTelemetry(r) {
 		return
@@ -155,11 +144,8 @@ func (e *Evaluator) applyEvent() {
 	}
 }
 
-// concerns reports whether a rule has started at the current record, and selects its sender.
+// concerns reports whether a rule selects the sender of the current record.
 func (e *Evaluator) concerns(r *rule) bool {
-	if p := int(e.envelope.Partition); p < len(r.start) && e.envelope.Offset < r.start[p] {
-		return false
-	}
 	return r.selector < 0 || r.selector < len(e.sender.Selected) && e.sender.Selected[r.selector]
 }
 
@@ -167,7 +153,7 @@ func (e *Evaluator) concerns(r *rule) bool {
 func (e *Evaluator) hear(wanted func(key *derived) bool) {
 	for _, l := range e.listeners {
 		key := l[0].key
-		if !wanted(key) || !slices.ContainsFunc(l, e.concerns) {
+		if !wanted(key) {
 			continue
 		}
 		if e.deriveKey(key); key.problem == "" {

@@ -185,16 +185,17 @@ func TestAnyPayloadEndsASilence(t *testing.T) {
 	}
 }
 
-func TestAVersionOfARuleAppliesFromItsStart(t *testing.T) {
+func TestSyncTakesNewVersionsAndReportsRulesThatCannotRun(t *testing.T) {
 	r := newRig(t, alarm.Rule{When: "t > 30"})
 	r.send("a", "?")
 	r.set(alarm.Stored{Rule: alarm.Rule{Name: "broken", When: "t >"}})
 	r.set(alarm.Stored{Rule: alarm.Rule{Name: "newer", When: "t > 1"}, SQLRules: uint32(windows.NewestRules) + 1})
-	if !r.Problems("broken").Fatal || !r.Problems("newer").Fatal || r.Problems("r0").Skipped != 1 {
+	if !strings.Contains(r.Problems("broken").Last, "cannot run") || !strings.Contains(r.Problems("newer").Last, "newer version") ||
+		r.Problems("r0").Skipped != 1 {
 		t.Errorf("%+v, %+v, %+v", r.Problems("broken"), r.Problems("newer"), r.Problems("r0"))
 	}
-	r.set(alarm.Stored{Rule: alarm.Rule{Name: "r0", When: "h > 5"}, Created: t0, Applied: t0.Add(time.Second), Start: []int64{2}})
-	r.expect("a", `{"t":31,"h":6}`, "")
+	r.set(alarm.Stored{Rule: alarm.Rule{Name: "r0", When: "h > 5"}, Created: t0, Applied: t0.Add(time.Second)})
+	r.expect("a", `{"t":31,"h":5}`, "")
 	r.expect("a", `{"t":31,"h":7}`, `r0 raised a/a {"h":7}`)
 }
 

@@ -13,7 +13,6 @@ import (
 // rule is one version of a rule as an evaluator runs it.
 type rule struct {
 	tracked  *tracker.Rule
-	start    []int64
 	selector int // in Evaluator.selectors, or -1
 	key      *derived
 	time     *derived // nil if the rule uses the arrival time
@@ -61,7 +60,7 @@ func (e *Evaluator) Sync() {
 		if r == nil || r.tracked != tracked || !r.applied.Equal(tracked.Applied) {
 			r = compileRule(tracked)
 		}
-		e.byName[tracked.Name], r.start = r, tracked.Start
+		e.byName[tracked.Name] = r
 		if r.compiled != nil {
 			e.add(r, p)
 		}

@@ -20,8 +20,6 @@ type Problems struct {
 	// JSON object.
 	Reason     string
 	Unreadable bool
-	// Fatal says that the rule cannot run.
-	Fatal bool
 }
 
 // problems keeps the parts of Problems.Last. A fleet may send nothing but messages that a rule skips, so
@@ -57,7 +55,7 @@ func (e *Evaluator) Problems(name string) Problems {
 	}
 	p := &r.problems
 	if p.skipped == 0 {
-		return Problems{Last: p.fatal, Fatal: p.fatal != ""}
+		return Problems{Last: p.fatal}
 	}
 	what, reason := "a record of "+e.topic, p.reason
 	if e.topic == "" {

@@ -44,11 +44,12 @@ func (t *term) openTwins() {
 	if t.o.Twins == nil {
 		return
 	}
-	// Creations and deletions come from the device log, because their order among the messages matters.
+	// The tracker learns of creations and deletions from the device log, because their order among the
+	// messages matters. The view reports only which rules select a device.
 	changed := func(id string, at time.Time) {
 		t.twins.reports = append(t.twins.reports, deviceReport{id, max(windows.TickOf(at), t.twins.since)})
 	}
-	t.twins.view = fleet.New(fleet.Options{Twins: t.o.Twins, Partitions: t.o.Partitions, MaxBytes: t.o.MaxBytes, Changed: changed, Created: changed})
+	t.twins.view = fleet.New(fleet.Options{Twins: t.o.Twins, Partitions: t.o.Partitions, MaxBytes: t.o.MaxBytes, Changed: changed})
 }
 
 func (w *twins) active() bool { return w.view != nil && w.view.Active() }

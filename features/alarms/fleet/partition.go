@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"bytes"
-	"time"
 
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/actors/partition/twins"
@@ -61,12 +60,8 @@ func (p *partition) store(put func(key, twin []byte) error, key, twin []byte) er
 		if !before.Exists() {
 			p.loaded = append(append(p.loaded, key...), 0)
 		}
-	case !before.Exists():
-		report(p.o.Created, id, p.follower.Time())
-	case !after.Exists():
-		report(p.o.Deleted, id, p.follower.Time())
-	default:
-		report(p.o.Changed, id, p.follower.Time())
+	case after.Exists():
+		p.o.Changed(id, p.follower.Time())
 	}
 	return nil
 }
@@ -80,16 +75,7 @@ func (p *partition) finishLoading() {
 	p.loading, p.loaded = false, nil
 	for key := range bytes.SplitSeq(loaded, []byte{0}) {
 		if id := string(key); p.Selection(id).Exists() {
-			report(p.o.Changed, id, now)
+			p.o.Changed(id, now)
 		}
-	}
-	if p.o.Listed != nil {
-		p.o.Listed(p.number)
-	}
-}
-
-func report(to func(string, time.Time), id string, at time.Time) {
-	if to != nil {
-		to(id, at)
 	}
 }

@@ -14,20 +14,17 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Options configure a View. Twins and Partitions are required. The functions are called from Follow and
-// Await. They may keep the ID, and may ask the view about that device.
+// Options configure a View. All fields but MaxBytes are required.
 type Options struct {
 	Twins      *twinfeed.Keeper
 	Partitions int32
 	// MaxBytes limits the memory for twin columns; 0 is 256 MiB. See [View.Problem].
 	MaxBytes int64
 
-	// Changed reports a device of a partition that was just loaded, or a device whose selection has changed.
+	// Changed reports each device of a partition that was just loaded, and later each device that is created
+	// or whose selection changes. It does not report deletions. Follow and Await call it. It may keep the ID,
+	// and may ask the view about that device.
 	Changed func(id string, at time.Time)
-	// Created and Deleted report the changes after a partition was loaded.
-	Created, Deleted func(id string, at time.Time)
-	// Listed follows the calls of Changed for a partition that was just loaded.
-	Listed func(partition int32)
 }
 
 const defaultMaxBytes = 256 << 20
@@ -176,14 +173,7 @@ func (v *View) Selection(partition int32, deviceID string) Selection {
 
 // Selects reports whether a rule's Devices condition selects a device.
 func (v *View) Selects(condition, deviceID string) bool {
-	return v.find(deviceID).Has(v.Selector(condition))
-}
-
-// Exists reports whether a device exists. The answer counts only while the view is active and ready.
-func (v *View) Exists(deviceID string) bool { return v.find(deviceID).Exists() }
-
-func (v *View) find(deviceID string) Selection {
-	return v.Selection(eventlog.Partition([]byte(deviceID), v.o.Partitions), deviceID)
+	return v.Selection(eventlog.Partition([]byte(deviceID), v.o.Partitions), deviceID).Has(v.Selector(condition))
 }
 
 // Keep tells retention that the engine would continue at an offset of the device log after a restart.
@@ -193,16 +183,7 @@ func (v *View) Keep(partition int32, offset int64) {
 	}
 }
 
-// Bytes returns the memory that the view takes.
-func (v *View) Bytes() (bytes int64) {
-	for _, p := range v.partitions {
-		size, _ := p.Size()
-		bytes += size + int64(cap(p.loaded))
-	}
-	return bytes
-}
-
-// Problem tells users that some twin columns did not fit into memory, and is otherwise empty.
+// Problem returns a text for users if some twin columns did not fit into memory, and otherwise "".
 func (v *View) Problem() string {
 	if !slices.ContainsFunc(v.partitions, func(p *partition) bool { return p.Dropped() }) {
 		return ""

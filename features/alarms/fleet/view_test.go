@@ -72,17 +72,13 @@ func (r *rig) apply(rule alarm.Rule) alarm.Stored {
 
 // open starts a new view, as a new owner of the engine does.
 func (r *rig) open(rules ...alarm.Stored) {
-	note := func(what string) func(string, time.Time) {
-		return func(id string, at time.Time) {
-			if at.IsZero() {
-				r.t.Errorf("%s was %s at no time", id, what)
-			}
-			r.reports = append(r.reports, fmt.Sprint(id, " ", what, " ", r.view.Selects(inMilan, id)))
+	changed := func(id string, at time.Time) {
+		if at.IsZero() {
+			r.t.Errorf("%s was changed at no time", id)
 		}
+		r.reports = append(r.reports, fmt.Sprint(id, " changed ", r.view.Selects(inMilan, id)))
 	}
-	r.view = fleet.New(fleet.Options{
-		Twins: r.node.TwinKeeper(), Partitions: r.node.Partitions(), Changed: note("changed"), Created: note("created"), Deleted: note("deleted"),
-	})
+	r.view = fleet.New(fleet.Options{Twins: r.node.TwinKeeper(), Partitions: r.node.Partitions(), Changed: changed})
 	r.t.Cleanup(r.view.Close)
 	r.check(r.view.SetRules(rules, [][]string{{"tags", "site"}}))
 }
@@ -187,8 +183,8 @@ func TestEachMessageSeesTheTwinOfItsOffset(t *testing.T) {
 	}
 
 	r.check(r.view.SetRules([]alarm.Stored{plain}, nil))
-	if wait, err := r.view.Await(t.Context(), p, 1<<40); wait != nil || err != nil || r.view.Bytes() != 0 {
-		t.Errorf("a view that no rule needs waits or takes memory: %v", err)
+	if wait, err := r.view.Await(t.Context(), p, 1<<40); wait != nil || err != nil || r.view.Active() {
+		t.Errorf("a view that no rule needs waits or keeps its tables: %v", err)
 	}
 	r.check(r.node.SharedSettings().Put(t.Context(), settings.Entry{Key: settings.AlarmRule + "hot"}))
 	hubtest.Eventually(t, "the end of the twin history", func() bool { return !r.historyRuns() })
@@ -214,13 +210,13 @@ func TestTheViewReportsDevicesWithoutAnyMessage(t *testing.T) {
 	r.check(r.node.DeleteIdentity(t.Context(), device.Ref{Device: "c"}, "", device.Audit{}))
 	r.create("d", "")
 	r.expect(rule.Start) // the engine has not come that far
-	r.expect(r.ends(), "a changed false", "b changed true", "c deleted false", "d created false")
+	r.expect(r.ends(), "a changed false", "b changed true", "d changed false")
 
 	// A new view starts at the old snapshot, but reports only the present.
 	r.open(rule)
 	present := []string{"a changed false", "b changed true", "d changed false"}
 	r.expect(r.ends(), present...)
-	if r.view.Exists("c") || !r.view.Exists("d") || !r.view.Selects("", "d") {
+	if r.view.Selects("", "c") || !r.view.Selects("", "d") {
 		t.Error("the view is wrong about which devices exist")
 	}
 	paths := [][]string{{"tags", "site"}}
