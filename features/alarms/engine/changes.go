@@ -15,9 +15,9 @@ import (
 const (
 	// maxWaitingVersions is how many versions of one rule may wait for their offsets in a feed.
 	maxWaitingVersions = 16
-	// deletionPatience is how long a deletion waits for the records that arrived before it. A user may
-	// well delete a rule because that rule has made the engine fall behind.
-	deletionPatience = windows.Second
+	// deletionTimeout is how long a deletion waits for the records that arrived before it. It is short,
+	// because a user may delete a rule that has made the engine fall behind.
+	deletionTimeout = windows.Second
 )
 
 // version identifies a version of a rule.
@@ -76,15 +76,16 @@ func (t *term) readRules(ctx context.Context, resumed map[string]input.Position)
 	for _, name := range slices.Sorted(maps.Keys(gone)) {
 		f := t.feed(gone[name].topic)
 		c := change{name: name, cut: []int64{}, at: now, giveUp: now}
-		// At the start of a term, nobody knows which records arrived before the deletion.
+		// A term that is starting cannot know which records arrived before the deletion.
 		if !starting && t.probe(ctx, f) == nil {
-			c.cut, c.giveUp = f.source.Ends(), now+deletionPatience
+			c.cut, c.giveUp = f.source.Ends(), now+deletionTimeout
 		}
 		t.queue(f, c)
 		delete(t.known, name)
 	}
 }
 
+// queueVersion queues a version of a rule, and opens the feeds that the version needs.
 func (t *term) queueVersion(s *alarm.Stored, resumed map[string]input.Position, now windows.Tick) {
 	at := min(windows.TickOf(s.Applied), now)
 	open := func(topic string, p input.Position) *feed {

@@ -16,8 +16,8 @@ import (
 const (
 	// commitSize is the number of events and changed records at which a burst is committed.
 	commitSize = 4096
-	// eventPatience is how long an event may wait for more events while records are ready.
-	eventPatience = 50 * time.Millisecond
+	// maxEventDelay is how long an event may wait for more events while records are ready.
+	maxEventDelay = 50 * time.Millisecond
 	// progressInterval is how often positions and timers are committed if there is no event. A new owner
 	// reads the records since then again.
 	progressInterval = 5 * windows.Second
@@ -49,7 +49,7 @@ func (t *term) commitDue(busy bool) bool {
 		if t.eventsSince.IsZero() {
 			t.eventsSince = time.Now()
 		}
-		return !busy || time.Since(t.eventsSince) >= eventPatience
+		return !busy || time.Since(t.eventsSince) >= maxEventDelay
 	case len(t.feeds) == 0:
 		return pending > 0
 	case t.outage != nil: // the stored clock must stay at the start of the outage

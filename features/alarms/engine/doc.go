@@ -11,6 +11,8 @@
 //     (docs/internals/formats/alarm-state.md). A new owner fences its predecessor, loads those
 //     records and goes on. Ownership is only a hint, so two owners cause no harm.
 //   - A version of a rule judges the records from its start offsets on, however far the engine is behind.
+//     If the engine has passed those offsets when it learns of the version, the version starts with the
+//     next record.
 //   - A timer fires only when all records that arrived before its time were applied.
 //   - Answers show only committed state, and a change is confirmed only after its commit.
 //   - A hub without rules and alarms reads and writes nothing.

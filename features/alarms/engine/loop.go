@@ -99,7 +99,7 @@ func (t *term) idleFor() time.Duration {
 			next = min(next, t.wakeAt(f, now))
 		}
 	}
-	wait := time.Duration(next-now) * 100
+	wait := (next - now).Duration()
 	if rest := time.Until(t.readsAt); rest > 0 {
 		wait = min(wait, rest)
 	}
@@ -137,7 +137,7 @@ func (t *term) checkLog(ctx context.Context) {
 	now := t.now()
 	if now-t.alive > outageAfter {
 		t.o.Logger.Info("the alarm rules go on after an interruption; devices get time to reconnect before they count as silent",
-			"interruption", (time.Duration(now-t.alive) * 100).Round(time.Second))
+			"interruption", (now - t.alive).Duration().Round(time.Second))
 		t.tracker.Outage(t.alive, now)
 	}
 	t.alive = now

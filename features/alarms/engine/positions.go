@@ -18,7 +18,7 @@ const (
 // (docs/internals/formats/alarm-state.md).
 type positions struct {
 	Version int `json:"version"`
-	// Clock is when the record was written.
+	// Clock is when the log was last known to accept messages. The next term counts an outage from then.
 	Clock windows.Tick `json:"clock"`
 	// Sources has the topics that are read. The key of the device log is empty.
 	Sources map[string]input.Position `json:"sources"`

@@ -21,7 +21,7 @@ const (
 // whether more is ready.
 func (t *term) step(ctx context.Context, f *feed) (more bool, err error) {
 	now := t.now()
-	if _, due := f.dueChange(now); due && f.source.Unread() > 0 { // a deletion may have lost its patience
+	if _, due := f.dueChange(now); due && f.source.Unread() > 0 { // a deletion may have timed out while records are unread
 		return true, t.makeChanges(ctx, f)
 	}
 	if now >= f.retryAt {

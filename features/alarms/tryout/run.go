@@ -30,8 +30,8 @@ const (
 	sampleAll, sampleEvery = 1000, 101
 )
 
-// trial is one run of a rule over the past.
-type trial struct {
+// dryRun is one run of a rule over the past.
+type dryRun struct {
 	rule    alarm.Rule
 	devices Devices
 	reading pastquery.Options
@@ -49,7 +49,7 @@ func run(ctx context.Context, rule alarm.Rule, span pastsql.Range, place pastsql
 	if err != nil {
 		return nil, err
 	}
-	t := &trial{rule: rule, devices: devices, reading: place.Options(compiled.NeedsTwins()), sample: fields.NewSample(pipeline.Payload{})}
+	t := &dryRun{rule: rule, devices: devices, reading: place.Options(compiled.NeedsTwins()), sample: fields.NewSample(pipeline.Payload{})}
 	t.response = Response{From: time.UnixMilli(span.From).UTC(), To: time.UnixMilli(span.To).UTC(), Warnings: []string{}}
 	t.reading.From, t.reading.To = span.From, span.To
 	t.reading.Warn = func(w history.Warning) {
@@ -75,12 +75,12 @@ func run(ctx context.Context, rule alarm.Rule, span pastsql.Range, place pastsql
 	return &t.response, nil
 }
 
-func (t *trial) warn(format string, args ...any) {
+func (t *dryRun) warn(format string, args ...any) {
 	t.response.Warnings = append(t.response.Warnings, fmt.Sprintf(format, args...))
 }
 
 // read gives the records of the range to the rule.
-func (t *trial) read(ctx context.Context) error {
+func (t *dryRun) read(ctx context.Context) error {
 	columns := history.Module | history.Properties | history.Body
 	fleet := t.replay.WatchesFleet()
 	if fleet {
@@ -106,7 +106,7 @@ func (t *trial) read(ctx context.Context) error {
 
 // start applies the rule, unless it has been applied. If the history lacks the beginning of the range, the
 // rule starts with the first record, because all devices would seem silent before.
-func (t *trial) start(ctx context.Context, first windows.Tick) error {
+func (t *dryRun) start(ctx context.Context, first windows.Tick) error {
 	if t.started {
 		return nil
 	}
@@ -129,7 +129,7 @@ func (t *trial) start(ctx context.Context, first windows.Tick) error {
 }
 
 // addDevices reports a page of devices to the rule. It returns the page's last entry, if it has one.
-func (t *trial) addDevices(ctx context.Context, partition int32, after device.Ref) (last device.Ref, more bool, err error) {
+func (t *dryRun) addDevices(ctx context.Context, partition int32, after device.Ref) (last device.Ref, more bool, err error) {
 	if t.reading.Pace != nil {
 		if err := t.reading.Pace(ctx); err != nil {
 			return last, false, err
@@ -162,7 +162,7 @@ func (t *trial) addDevices(ctx context.Context, partition int32, after device.Re
 }
 
 // finish completes the response.
-func (t *trial) finish() {
+func (t *dryRun) finish() {
 	r, result := &t.response, t.replay.Finish(windows.TickOf(t.response.To))
 	r.Events, r.Truncated = append([]alarm.Event{}, result.Events...), result.Truncated
 	r.Raised, r.Cleared, r.Active = result.Raised, result.Cleared, result.Raised-result.Cleared
