@@ -14,6 +14,7 @@ import (
 
 // changingCommands are the commands that talk to a node and are not read-only.
 var changingCommands = []string{
+	"alarm ack", "alarm apply", "alarm delete", "alarm mute", "alarm topic", "alarm unmute", "dashboard apply", "dashboard delete",
 	"bench scale", "campaign cancel", "campaign create", "campaign next", "campaign pause", "campaign resume", "update add", "update delete",
 	"command purge", "command send", "configuration create", "configuration delete", "configuration update",
 	"device create", "device delete", "device import", "edge deploy", "edge disable", "file delete", "file rotate-key", "index create", "index drop",
@@ -23,7 +24,7 @@ var changingCommands = []string{
 	"ipfilter set", "job cancel", "job create-message", "job create-method", "job create-twin", "method invoke", "node drain", "node forget",
 	"pipeline apply", "pipeline delete", "pipeline resume", "pipeline upgrade", "pipeline reference set", "policy create", "policy delete", "policy rotate", "policy update",
 	"route apply", "route delete", "route fallback", "route system-events", "route twin-activity", "simulate",
-	"sink apply", "sink delete", "sink pause", "sink resume", "sink retry", "topic create", "topic delete", "topic set", "twin patch",
+	"sink apply", "sink delete", "sink pause", "sink resume", "sink retry", "sink test", "topic create", "topic delete", "topic set", "twin patch",
 	"user create", "user delete", "user rotate",
 }
 

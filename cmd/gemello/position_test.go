@@ -60,10 +60,7 @@ func TestCommandsWaitForAPositionAndPrintTheirs(t *testing.T) {
 			if strings.Contains(stdout+stderr, "position") || seen[0] != "3:4" {
 				t.Errorf("asked after %q, printed %q, %q", seen, stdout, stderr)
 			}
-			want := "0:11,1:19"
-			if len(seen) > 1 {
-				want = "0:11,1:18" // of two answers, what both reflect
-			}
+			want := fmt.Sprint("0:11,1:", 20-len(seen)) // of several answers, what all reflect
 			if _, stderr, _ := run("--position"); stderr != "position "+want+"\n" {
 				t.Errorf("standard error is %q, want position %s", stderr, want)
 			}

@@ -51,7 +51,7 @@ func ParseMute(text string) (time.Duration, error) {
 
 func (h *handlers) acknowledge(ctx context.Context, c *rest.Call) error {
 	var in Acknowledgement
-	if err := decode(c, &in); err != nil {
+	if err := Decode(c, &in); err != nil {
 		return err
 	}
 	switch {
@@ -79,7 +79,7 @@ func (h *handlers) acknowledge(ctx context.Context, c *rest.Call) error {
 
 func (h *handlers) mute(ctx context.Context, c *rest.Call) error {
 	var in Mute
-	if err := decode(c, &in); err != nil {
+	if err := Decode(c, &in); err != nil {
 		return err
 	}
 	d, err := ParseMute(in.For)

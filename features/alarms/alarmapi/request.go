@@ -27,9 +27,9 @@ func invalidf(format string, args ...any) error {
 
 func reply(c *rest.Call, v any) error { return c.Reply(http.StatusOK, rest.Marshal(v)) }
 
-// decode reads a JSON body. It refuses unknown members, because a misspelled key would mute a whole
+// Decode reads a JSON body. It refuses unknown members, because a misspelled key would mute a whole
 // rule, and a misspelled notify would tell nobody.
-func decode(c *rest.Call, into any) error {
+func Decode(c *rest.Call, into any) error {
 	var raw json.RawMessage
 	if err := c.Decode(maxBody, &raw); err != nil {
 		return err

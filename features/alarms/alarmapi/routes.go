@@ -82,7 +82,7 @@ func (h *handlers) getTopic(ctx context.Context, c *rest.Call) error {
 
 func (h *handlers) putTopic(ctx context.Context, c *rest.Call) error {
 	var in Topic
-	if err := decode(c, &in); err != nil {
+	if err := Decode(c, &in); err != nil {
 		return err
 	}
 	if err := h.SetTopic(ctx, in.Topic, c.Audit); err != nil {

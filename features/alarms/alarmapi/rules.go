@@ -119,7 +119,7 @@ func (h *handlers) getRule(ctx context.Context, c *rest.Call) error {
 
 func (h *handlers) putRule(ctx context.Context, c *rest.Call) error {
 	var rule alarm.Rule
-	if err := decode(c, &rule); err != nil {
+	if err := Decode(c, &rule); err != nil {
 		return err
 	}
 	if rule.Name != "" && rule.Name != ruleName(c) {

@@ -14,9 +14,9 @@ import (
 const (
 	// verdictTimeout bounds one question to the registry, during which no rule is evaluated.
 	verdictTimeout = 500 * time.Millisecond
-	// verdictPatience is how long the messages of all devices wait for a partition that does not answer.
+	// maxVerdictWait is how long the messages of all devices wait for a partition that does not answer.
 	// After that, its requests count as accepted, as most requests are.
-	verdictPatience = 30 * windows.Second
+	maxVerdictWait = 30 * windows.Second
 	// suspectsTimeout is how long each upkeep may look for devices that were deleted during a gap.
 	suspectsTimeout = 100 * time.Millisecond
 )
@@ -96,7 +96,7 @@ func (t *term) accepted(ctx context.Context, f *feed, r input.Record, does effec
 		return v.Refused == "", nil
 	}
 	timeout := verdictTimeout
-	if since, ok := t.requests.failingSince[r.Partition]; ok && t.now()-since >= verdictPatience {
+	if since, ok := t.requests.failingSince[r.Partition]; ok && t.now()-since >= maxVerdictWait {
 		timeout /= 10
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -128,7 +128,7 @@ func (t *term) waitsFor(partition int32, err error) bool {
 		t.requests.failingSince[partition] = t.now()
 		t.o.Logger.Debug("the alarm rules wait to learn whether a device was created or deleted", "partition", partition, "err", err)
 	}
-	return !failing || t.now()-since < verdictPatience
+	return !failing || t.now()-since < maxVerdictWait
 }
 
 // findDeleted asks the registry about some of the devices whose deletion may have been lost in a gap or a restore.

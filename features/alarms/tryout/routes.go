@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/users"
 )
@@ -53,9 +54,6 @@ type Response struct {
 	Warnings []string `json:"warnings"`
 }
 
-// maxBody has room for the longest rule, even if a client escapes each of its bytes.
-const maxBody = 256 << 10
-
 // unnamed is the name of a rule that has none.
 const unnamed = "rule"
 
@@ -67,7 +65,7 @@ func Routes(o Options) []rest.Route {
 // try answers a call, whose context bounds only the wait for a place.
 func (o Options) try(ctx context.Context, c *rest.Call) error {
 	var request Request
-	if err := c.Decode(maxBody, &request); err != nil {
+	if err := alarmapi.Decode(c, &request); err != nil {
 		return err
 	}
 	request.Rule.Name = cmp.Or(request.Rule.Name, unnamed)

@@ -181,6 +181,7 @@ func TestBadRequestsAreRefused(t *testing.T) {
 func TestARuleIsCompiledOnlyWithAPlace(t *testing.T) {
 	p := newPast(t)
 	apitest.Expect(t, p.Call("POST", "/api/v1/alarms/try", `{"rule":{"when":"t >"}}`), 400)
+	apitest.Expect(t, p.Call("POST", "/api/v1/alarms/try", `{"rule":{"when":"t > 1","fro":"5m"}}`), 400, "unknown field")
 	if p.admitted != 1 || p.places != 0 {
 		t.Errorf("%d places were taken, and %d are held", p.admitted, p.places)
 	}
