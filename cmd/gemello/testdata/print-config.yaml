@@ -165,7 +165,9 @@ pipelines:
     columns: ""
     shuffle_partitions: 0
 sinks: []
+alarms: []
 bridges: []
+dashboards: []
 latest_values: ""
 routing:
   fallback: ""
