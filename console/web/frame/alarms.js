@@ -20,6 +20,18 @@ export function surelyNoAlarms() {
   return !error && !value?.problem && value?.active === 0;
 }
 
+/**
+ * Calls a function when the number of active alarms changes, so that a list can keep up with the number.
+ * @param {() => void} changed @param {AbortSignal} signal
+ */
+export function watchActiveAlarms(changed, signal) {
+  let known = activeAlarms();
+  alarmSummary.watch(() => {
+    if (known !== activeAlarms()) changed();
+    known = activeAlarms();
+  }, signal);
+}
+
 let again = () => {};
 
 /** Reads the numbers at once, for example after the user has changed an alarm. */

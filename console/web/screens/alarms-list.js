@@ -10,7 +10,7 @@ import { count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, problem, time, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
-import { alarmSummary } from '../frame/alarms.js';
+import { alarmSummary, watchActiveAlarms } from '../frame/alarms.js';
 import { alarmActions } from './alarms-actions.js';
 import { deviceFilter, followRules, polled, ruleSelect, table } from './alarms-parts.js';
 import { keyLink, lasted, stateOf } from './alarms-parts.js';
@@ -48,6 +48,7 @@ export function listSection(ctx) {
       turn(cursors.slice(0, -1));
     return { ...page, skipped };
   });
+  watchActiveAlarms(list.again, signal);
   const rules = followRules(ctx);
   const ruleNamed = (/** @type {string} */ name) => rules.value?.rules.find((r) => r.name === name);
   const actions = alarmActions(signal, () => {

@@ -5,7 +5,7 @@ import { get } from '../base/api.js';
 import { count, json, when } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { problem, time } from '../base/parts.js';
-import { ALARM_PACE, activeAlarms, alarmSummary } from '../frame/alarms.js';
+import { ALARM_PACE, activeAlarms, watchActiveAlarms } from '../frame/alarms.js';
 import { repeat } from './shared-repeat.js';
 
 /** @typedef {import('../api').Alarm} Alarm */
@@ -78,11 +78,7 @@ export function followActive(query, signal, tell, hasNone = () => !activeAlarms(
   const ask = async () =>
     !hasNone() && query() ? get(`alarms?${query()}`, { signal }) : { alarms: [], total: 0 };
   const again = repeat(signal, ask, tell, ALARM_PACE);
-  let known = activeAlarms();
-  alarmSummary.watch(() => {
-    if (known !== activeAlarms()) again();
-    known = activeAlarms();
-  }, signal);
+  watchActiveAlarms(again, signal);
   return again;
 }
 
