@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"go.uber.org/goleak"
 
 	"github.com/gemello/gemello/actors/alarms/conditions"
@@ -69,7 +68,7 @@ func newRig(t *testing.T, embedded bool) *rig { return newRigOf(t, embedded, par
 
 func newRigOf(t *testing.T, embedded bool, partitions int32) *rig {
 	r := &rig{T: t, partitions: partitions, changed: make(chan struct{}), refused: map[string]bool{}, gone: map[string]bool{}}
-	server, err := broker.Start(context.Background(), broker.Options{Dir: "log", FS: vfs.NewMem()})
+	server, err := broker.Start(context.Background(), broker.Options{Dir: t.TempDir()})
 	r.must(err)
 	t.Cleanup(func() { r.must(server.Close()) })
 	o := eventlog.Options{Seeds: []string{server.Addr()}}
