@@ -28,7 +28,11 @@ export const alarmHref = ({ rule, key }) => href('alarms', '', { rule, key });
 export function valueTexts(values, longest = 80) {
   // A rule that watches for silence has these two values.
   if (Object.keys(values).sort().join() === 'lastMessage,silent') {
-    return [values.lastMessage ? `Last message ${when(values.lastMessage)}` : 'Time of the last message unknown'];
+    return [
+      values.lastMessage
+        ? `Last message ${when(values.lastMessage)}`
+        : 'Time of the last message unknown',
+    ];
   }
   const text = (/** @type {unknown} */ v) =>
     typeof v === 'number' ? number(v) : json(v, { longest });
