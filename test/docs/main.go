@@ -17,9 +17,10 @@ import (
 	"time"
 )
 
-// pages run unless the command line names others. The two slowest pages come first, so that the
+// pages run unless the command line names others. The slowest pages come first, so that the
 // other pages run beside them.
 var pages = []string{
+	"docs/guides/alarms.md",
 	"docs/guides/use-the-results.md",
 	"docs/guides/provisioning.md",
 	"README.md",
@@ -29,6 +30,7 @@ var pages = []string{
 	"docs/guides/several-hubs.md",
 	"docs/guides/edge.md",
 	"docs/guides/history.md",
+	"docs/guides/build-a-dashboard.md",
 	"docs/guides/write-a-query.md",
 	"docs/guides/test-a-query.md",
 	"docs/guides/test-an-alarm-rule.md",
