@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
 // Feature is a part of the product that plugs into a node from above, such as provisioning. This
@@ -43,6 +44,10 @@ type Hooks struct {
 	HTTPS *Mount
 	// AMQP changes the options of the AMQP server.
 	AMQP func(*amqp.Options)
+	// Broker passes messages between MQTT clients. Only one feature may have a broker.
+	Broker bus.Broker
+	// MQTT becomes [Parts.MQTT] for the features that are opened later. Only one feature may set it.
+	MQTT bus.Publisher
 	// Registrar answers the devices that register. Only one feature may have a registrar.
 	Registrar ingest.Registrar
 

@@ -30,6 +30,9 @@ func openFeatures(list []Feature, parts *Parts) (featureSet, error) {
 		if h.Past != nil {
 			parts.Past = h.Past
 		}
+		if h.MQTT != nil {
+			parts.MQTT = h.MQTT
+		}
 		s = append(s, h)
 	}
 	return s, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/files"
 	"github.com/gemello/gemello/persistence/files/sharing"
@@ -42,6 +43,9 @@ type Parts struct {
 	HTTPSHost string
 	// Past runs SQL over past messages. It is nil until the feature that sets [Hooks.Past] is open.
 	Past pastsql.Service
+	// MQTT publishes to MQTT subscribers. It is nil without the setting mqtt.broker, and until the feature
+	// that sets [Hooks.MQTT] is open.
+	MQTT bus.Publisher
 }
 
 func (n *nodeServers) parts(access *admission.Hub) *Parts {

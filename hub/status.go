@@ -103,7 +103,7 @@ func (a statusAdapter) Status(ctx context.Context) (api.Status, error) {
 		Version: n.Env.Version, Node: n.Env.Node, Hub: n.cfg.Hub, Started: n.started.UTC(), Hostnames: n.cfg.Hostnames,
 		Listeners: map[string]string{}, Members: statusMembers(n.node), Absent: report.absent(),
 		Bridges: n.bridges.Status(), Program: program(), Data: n.Env.Data.Path, Edge: n.Env.IsGateway(),
-		GenericMQTT: n.cfg.MQTT.Generic,
+		GenericMQTT: n.cfg.MQTT.AcceptsGeneric(),
 	}
 	load := n.node.DeviceLoad()
 	s.NodeDevices = &api.NodeDevices{Connected: load.Connected, Limit: load.Limit}

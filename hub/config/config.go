@@ -114,8 +114,14 @@ type ListenersConfig struct {
 
 // MQTTConfig holds the settings of the MQTT server.
 type MQTTConfig struct {
-	Generic bool `yaml:"generic" usage:"accept off-the-shelf MQTT devices: a device can sign in over TLS with its ID as the user name and its key as the password, and what it publishes outside Azure's topics is its telemetry"`
+	Generic             bool `yaml:"generic" usage:"accept off-the-shelf MQTT devices: a device can sign in over TLS with its ID as the user name and its key as the password, and what it publishes outside Azure's topics is its telemetry"`
+	Broker              bool `yaml:"broker" usage:"pass messages between MQTT clients, as a standard broker does: users can sign in, subscribers get what devices, users and MQTT sinks publish, and rules say who may use which topic; implies mqtt.generic"`
+	PasswordsWithoutTLS bool `yaml:"passwords_without_tls" usage:"accept device keys and user secrets on the unencrypted MQTT port (listeners.mqtt); use this only on a trusted network"`
+	WrapValues          bool `yaml:"wrap_values" usage:"store a bare value such as 21.5 or ON from a generic topic as a JSON object whose field is named after the topic; subscribers still get the original bytes"`
 }
+
+// AcceptsGeneric reports whether the node accepts devices that do not follow Azure's conventions.
+func (c *MQTTConfig) AcceptsGeneric() bool { return c.Generic || c.Broker }
 
 // TLSConfig names a certificate of the user's; without one the node has a CA of
 // its own under the data directory.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 // connect is a decoded CONNECT.
@@ -192,7 +193,7 @@ func (c *connect) will(id identity, generic bool) (*ingest.Message, error) {
 		return nil, nil
 	}
 	t := id.parseTopic(c.willTopic)
-	other := len(c.willTopic) > 0 && t.kind != topicTelemetry && !isAzureTopic(string(c.willTopic))
+	other := len(c.willTopic) > 0 && t.kind != topicTelemetry && !mqtttopic.IsAzure(string(c.willTopic))
 	if t.kind != topicTelemetry && (!other || !generic) || len(c.willTopic) > maxTopic {
 		hint := ""
 		if bytes.HasPrefix(c.willTopic, []byte("$SYS/broker/connection/")) {

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 // This file holds what Options.Generic adds for off-the-shelf devices, which can neither choose
@@ -42,35 +43,10 @@ func (c *connect) identifyGeneric(enabled, encrypted bool) (ingest.Credentials, 
 	return ingest.Credentials{DeviceID: c.userName, Key: c.password}, nil
 }
 
-// isAzureTopic reports whether a topic or filter belongs to Azure's conventions, for any device.
-// Such a topic is never generic: storing a misspelled twin request, or a message that is addressed
-// as another device's, as telemetry would hide the mistake. Other topics below devices/ are generic,
-// because firmware uses that prefix too.
-func isAzureTopic(topic string) bool {
-	levels := strings.SplitN(topic, "/", 7)
-	switch {
-	case levels[0] == "$iothub", levels[0] == "$dps":
-		return true
-	case levels[0] != "devices" || len(levels) < 4:
-		return false
-	}
-	levels = levels[2:]
-	if levels[0] == "modules" && len(levels) > 2 {
-		if levels = levels[2:]; levels[0] == "inputs" {
-			return true
-		}
-	}
-	if levels[0] != "messages" || len(levels) < 2 {
-		return false
-	}
-	kind, _, _ := strings.Cut(levels[1], "?")
-	return kind == "events" || strings.EqualFold(kind, "devicebound")
-}
-
 // publishOther handles a PUBLISH to a topic that is none of the connection's own Azure topics.
 func (c *conn) publishOther(kind topicKind, p publication) error {
 	topic := string(p.topic)
-	switch azure := isAzureTopic(topic); {
+	switch azure := mqtttopic.IsAzure(topic); {
 	case azure && kind == topicForeign:
 		return c.withDetail(errForeignTopic, p.topic)
 	case azure:
@@ -123,7 +99,7 @@ func jsonProperties(body []byte, given *properties) []ingest.Property {
 // some of it disconnects when a subscription is rejected.
 func (c *conn) parseFilter(filter string) ([]filterMatch, *violation) {
 	wants, refused := c.id.parseFilter(filter)
-	if refused != nil && refused != errSharedFilter && c.s.generic && !isAzureTopic(filter) {
+	if refused != nil && refused != errSharedFilter && c.s.generic && !mqtttopic.IsAzure(filter) {
 		return nil, nil
 	}
 	return wants, refused

@@ -11,6 +11,7 @@ import (
 	"github.com/eclipse/paho.golang/paho"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 const (
@@ -279,7 +280,7 @@ func FuzzGenericBag(f *testing.F) {
 		if !isText([]byte(topic)) || !isText([]byte(key)) {
 			return
 		}
-		if kind := (identity{device: "d"}).parseTopic([]byte(topic)).kind; kind != topicUnknown && kind != topicForeign && !isAzureTopic(topic) {
+		if kind := (identity{device: "d"}).parseTopic([]byte(topic)).kind; kind != topicUnknown && kind != topicForeign && !mqtttopic.IsAzure(topic) {
 			t.Fatalf("%q is one of the device's Azure topics, but counts as generic", topic)
 		}
 		bag, size, err := genericBag(topic, body, false, &properties{user: []ingest.Property{{Key: key, Value: "v"}}}, nil)

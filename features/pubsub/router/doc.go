@@ -1,0 +1,2 @@
+// Package router passes MQTT messages from publishers to the subscribers of one node.
+package router

@@ -1,0 +1,30 @@
+package router
+
+import (
+	"context"
+
+	"github.com/gemello/gemello/ingest/mqtt/bus"
+)
+
+// Rights decides who may use which topic.
+type Rights interface {
+	// Admit verifies a user's secret, and returns the rights of a user or device for one connection. The
+	// error wraps ingest.ErrUnauthorized if the client is refused. If the user's secret is rotated or the
+	// user is deleted before [Grant.Release], Admit's caller is told through revoked, which does not block.
+	Admit(ctx context.Context, h *bus.Hello, revoked func()) (Grant, error)
+	// Lookup returns the current rights of a user or device that need not be connected. The error wraps
+	// ingest.ErrUnauthorized only if the user or device is known not to exist.
+	Lookup(ctx context.Context, who bus.Principal) (Grant, error)
+}
+
+// Grant holds the rights of a user or device. It follows changes of rules, roles and tags until it is
+// released. Its methods are called for every message, so they neither block nor allocate.
+type Grant interface {
+	// MayPublish lists a refusal if the answer is no. A disabled device may publish nothing.
+	MayPublish(topic string) bool
+	MayRead(topic string) bool
+	// Generation differs between two users or devices that had the same name one after the other. It does
+	// not change with a new secret or key.
+	Generation() string
+	Release()
+}
