@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"container/list"
 	"context"
-	"errors"
 	"fmt"
-	"strconv"
 	"sync"
 	"time"
 
@@ -152,7 +150,7 @@ func (w *writer) take(record *sinks.Record) {
 		w.partition.Skip(record)
 		return
 	}
-	deadline := inputTime(record).Add(w.limits.MaxAge)
+	deadline := sinks.InputTime(record).Add(w.limits.MaxAge)
 	if deadline.Before(record.Timestamp) {
 		w.counters.count(backfill)
 		w.warn(aboutBackfill, fmt.Sprintf("rows are ignored as a backfill, because their query computed them from input that was older than the query or more than %s old", duration.Format(w.limits.MaxAge)))
@@ -195,22 +193,12 @@ func copyOf(r *sinks.Record) *sinks.Record {
 	}
 }
 
-// inputTime returns the time of the input from which a query computed a row. That is the row's own
-// time, unless the query noted that its input was older.
-func inputTime(r *sinks.Record) time.Time {
-	for _, h := range r.Headers {
-		if h.Key == device.HeaderInputTime {
-			if ms, err := strconv.ParseInt(string(h.Value), 10, 64); err == nil && ms < r.Timestamp.UnixMilli() {
-				return time.UnixMilli(ms)
-			}
-		}
-	}
-	return r.Timestamp
-}
-
 // prepare fills in the request of a row, or returns why the row causes no action.
 func (w *writer) prepare(r *row, record *sinks.Record, deadline time.Time) *refusal {
-	err := w.checkWriter(record)
+	var err error
+	if !w.allowWriters {
+		err = sinks.CheckWriter(record)
+	}
 	if err == nil {
 		r.request, err = parse(w.kind, record.Value)
 	}
@@ -223,27 +211,6 @@ func (w *writer) prepare(r *row, record *sinks.Record, deadline time.Time) *refu
 	a := &r.action
 	a.Source, a.Offset, a.Deadline, a.Caller = w.source, record.Offset, deadline, w.caller
 	a.Audit = device.Audit{Actor: ActorPrefix + w.name, RequestID: fmt.Sprintf("%s/%d/%d", w.partition.Topic, w.partition.Number, record.Offset)}
-	return nil
-}
-
-// routedHeader is present in every message and event that a route copies to a topic.
-const routedHeader = "iothub-message-source"
-
-// checkWriter refuses a record that no query of the hub has written. The embedded log keeps clients
-// out of the topic, but a route writes with the hub's rights what a device has sent, and another log
-// may let anyone write. Queries write in transactions, which ordinary producers do not use.
-func (w *writer) checkWriter(r *sinks.Record) error {
-	if w.allowWriters {
-		return nil
-	}
-	for _, h := range r.Headers {
-		if h.Key == routedHeader {
-			return errors.New("the sink does not act on this device message, because a route copied it to the sink's topic and one device could thus control another; write the rows with a query, or apply the sink with --allow-writers")
-		}
-	}
-	if !r.Attrs.IsTransactional() {
-		return errors.New("a Kafka client wrote this row, but only the hub's queries may write to a topic that triggers device actions; to accept such rows, apply the sink with --allow-writers")
-	}
 	return nil
 }
 

@@ -315,7 +315,7 @@ func TestRowsOfOtherWritersAreRefused(t *testing.T) {
 	withRig(t, definition.Sink{Action: "twin"}, func(r *rig) {
 		r.sink.allowWriters = false
 		all := rows("d0", 2)
-		all[1].Headers = []eventlog.Header{{Key: routedHeader, Value: []byte("Telemetry")}}
+		all[1].Headers = []eventlog.Header{{Key: "iothub-message-source", Value: []byte("Telemetry")}}
 		r.write(all...)
 		r.wantEffects("d0")
 		r.wantLetters(map[int64]string{0: "a Kafka client wrote", 1: "a route copied"})

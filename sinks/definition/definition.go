@@ -1,7 +1,7 @@
 package definition
 
-// Sink is the definition of one sink. Exactly one of Postgres, Files, Webhook, Email and Action is
-// set, and selects the kind of the sink. Durations and sizes are kept as the user wrote them.
+// Sink is the definition of one sink. Exactly one of Postgres, Files, Webhook, Email, Action and
+// MQTT is set, and selects the kind of the sink. Durations and sizes are kept as the user wrote them.
 //
 // The YAML names are the keys in the configuration file. A field with a usage is also a flag of
 // "gemello sink apply". A field that is tagged sealed is stored encrypted and is never shown.
@@ -9,7 +9,7 @@ package definition
 type Sink struct {
 	Name  string `json:"name" yaml:"name"`
 	Topic string `json:"topic" yaml:"topic" usage:"topic whose records the sink delivers"`
-	From  string `json:"from,omitempty" yaml:"from" usage:"where a new sink starts: start, now, a time ago such as 1h or -1d, or a UTC date or time (default: start, and now for actions and alarms)"`
+	From  string `json:"from,omitempty" yaml:"from" usage:"where a new sink starts: start, now, a time ago such as 1h or -1d, or a UTC date or time (default: start, and now for actions, MQTT and alarms)"`
 
 	// With Alarms, the hub sets Topic to its topic of alarm events. Operators choose the rules that
 	// notify a sink, so the kinds that control devices or fill storage do not have the option.
@@ -38,7 +38,7 @@ type Sink struct {
 	Authorization string `json:"authorization,omitempty" yaml:"authorization" kinds:"webhook" sealed:"true" usage:"value of the Authorization header of each post, or none to remove the stored value"`
 	Headers       string `json:"headers,omitempty" yaml:"headers" kinds:"webhook" sealed:"true" usage:"further headers of each post, with one NAME: VALUE on each line, or none to remove the stored headers"`
 	Secret        string `json:"secret,omitempty" yaml:"secret" kinds:"webhook" sealed:"true" usage:"secret that signs each post, as Standard Webhooks describes"`
-	Template      string `json:"template,omitempty" yaml:"template" kinds:"webhook" usage:"template for the body of each post, as JSON or plain text with placeholders"`
+	Template      string `json:"template,omitempty" yaml:"template" kinds:"webhook,mqtt" usage:"template for the body of each post or MQTT message, as JSON or plain text with placeholders"`
 	Quiet         string `json:"quiet,omitempty" yaml:"quiet" kinds:"webhook" usage:"post at most one alert for each key in this time, such as 10m"`
 	Separate      bool   `json:"separate,omitempty" yaml:"separate" kinds:"webhook" usage:"post each change of an alarm at once and on its own, however many alarms change together"`
 
@@ -50,7 +50,11 @@ type Sink struct {
 	SMTPPlain    bool     `json:"smtpPlain,omitempty" yaml:"smtp_plain" kinds:"email" usage:"send e-mails without TLS, to a relay that needs no password"`
 
 	Action       string `json:"action,omitempty" yaml:"action" kinds:"action" usage:"what each row does to its device: twin, command or method"`
-	MaxAge       string `json:"maxAge,omitempty" yaml:"max_age" kinds:"action" usage:"age after which a row no longer causes an action (default: 5m)"`
+	MaxAge       string `json:"maxAge,omitempty" yaml:"max_age" kinds:"action,mqtt" usage:"age after which a row no longer causes an action or an MQTT message (default: 5m for actions, no limit for MQTT)"`
 	Rate         string `json:"rate,omitempty" yaml:"rate" kinds:"action" usage:"maximum rate of actions for each device, such as 10/s, 1/m or 5/10m (default: 100/10s)"`
-	AllowWriters bool   `json:"allowWriters,omitempty" yaml:"allow_writers" kinds:"action" usage:"let Kafka clients write to the topic of an action, and so control devices"`
+	AllowWriters bool   `json:"allowWriters,omitempty" yaml:"allow_writers" kinds:"action,mqtt" usage:"let Kafka clients write to the topic of an action or an MQTT sink, and so control devices"`
+
+	MQTT   string `json:"mqtt,omitempty" yaml:"mqtt" kinds:"mqtt" usage:"MQTT topic that each row is published to, with placeholders such as results/{{deviceId}}"`
+	Retain bool   `json:"retain,omitempty" yaml:"retain" kinds:"mqtt" usage:"publish retained messages, so that a new subscriber gets the last row of each MQTT topic"`
+	QoS    string `json:"qos,omitempty" yaml:"qos" kinds:"mqtt" usage:"quality of service of the MQTT messages: 0, 1 or 2 (default: 1)"`
 }

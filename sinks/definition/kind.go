@@ -13,6 +13,7 @@ const (
 	KindWebhook  = "webhook"
 	KindEmail    = "email"
 	KindAction   = "action"
+	KindMQTT     = "mqtt"
 )
 
 // The values of From other than a time or a duration.
@@ -39,6 +40,16 @@ func (s *Sink) kinds() (kinds []string) {
 	return kinds
 }
 
+// ReachesDevices reports whether the sink's rows can control devices, so that its topic must be guarded.
+func (s *Sink) ReachesDevices() bool { return s.Action != "" || s.MQTT != "" }
+
+// MQTTFirstLevel returns the first level of an MQTT sink's topic, which has no placeholder. ok is false
+// for other kinds of sink.
+func (s *Sink) MQTTFirstLevel() (level string, ok bool) {
+	level, _, _ = strings.Cut(s.MQTT, "/")
+	return level, s.MQTT != ""
+}
+
 // WithDefaults returns the definition with the default values of the options that are not set.
 func (s Sink) WithDefaults() Sink {
 	switch s.Kind() {
@@ -48,6 +59,8 @@ func (s Sink) WithDefaults() Sink {
 		s.Format, s.Every, s.FileSize = cmp.Or(s.Format, "parquet"), cmp.Or(s.Every, "5m"), cmp.Or(s.FileSize, "128MiB")
 	case KindAction:
 		s.From = cmp.Or(s.From, FromNow)
+	case KindMQTT:
+		s.From, s.QoS = cmp.Or(s.From, FromNow), cmp.Or(s.QoS, "1")
 	}
 	if s.Alarms {
 		s.From = cmp.Or(s.From, FromNow)

@@ -31,6 +31,8 @@ func (s *Sink) Destination() string {
 			return hidden
 		}
 		return u.Scheme + "://" + u.Host + u.Path
+	case KindMQTT:
+		return s.MQTT
 	case KindEmail:
 		return s.mailDestination()
 	case KindWebhook:
@@ -98,7 +100,7 @@ func (s Sink) Redacted() Sink {
 func (s *Sink) KeepSecrets(stored *Sink) {
 	if s.Kind() == "" {
 		s.Postgres, s.Files, s.Webhook, s.Action = stored.Postgres, stored.Files, stored.Webhook, stored.Action
-		s.Email = stored.Email
+		s.Email, s.MQTT = stored.Email, stored.MQTT
 	}
 	if len(s.Email) > 0 {
 		s.keepMailServer(stored)

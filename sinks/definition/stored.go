@@ -13,11 +13,16 @@ const (
 	storedVersion2 = 2
 	// storedVersion3 adds alarm sinks, including all e-mail sinks.
 	storedVersion3 = 3
+	// storedVersion4 adds MQTT sinks.
+	storedVersion4 = 4
 )
 
 // FormatVersion returns the oldest version of [Stored] that has all options of the definition. In a
 // rolling upgrade, an older node thus runs the sinks that it understands, and no others.
 func (s *Sink) FormatVersion() int {
+	if s.MQTT != "" {
+		return storedVersion4
+	}
 	if s.Alarms {
 		return storedVersion3
 	}
@@ -61,7 +66,7 @@ func DecodeStored(value []byte) (*Stored, error) {
 	if err := json.Unmarshal(value, s); err != nil {
 		return nil, fmt.Errorf("cannot parse the stored sink definition: %w", err)
 	}
-	if s.Version < StoredVersion || s.Version > storedVersion3 {
+	if s.Version < StoredVersion || s.Version > storedVersion4 {
 		return nil, fmt.Errorf("the sink is stored in format version %d, which this release cannot read; upgrade this node", s.Version)
 	}
 	return s, nil

@@ -56,7 +56,7 @@ func (s *Sink) Validate() *Error {
 	}
 	switch kinds := s.kinds(); len(kinds) {
 	case 0:
-		return &Error{"destination", "a sink needs one of the options postgres, files, webhook, email and action"}
+		return &Error{"destination", "a sink needs one of the options postgres, files, webhook, email, action and mqtt"}
 	case 1:
 	default:
 		return &Error{kinds[1], "a sink has one destination, but " + kinds[0] + " is also set; create a separate sink for each destination"}
@@ -104,6 +104,14 @@ func (s *Sink) validateValues() *Error {
 	}
 	if s.Action != "" && !slices.Contains([]string{"twin", "command", "method"}, s.Action) {
 		return invalid("action", s.Action, "twin, command or method")
+	}
+	if s.QoS != "" && !slices.Contains([]string{"0", "1", "2"}, s.QoS) {
+		return invalid("qos", s.QoS, "0, 1 or 2")
+	}
+	// A device owns the topics that begin with its ID, unless a sink uses that first level. So the
+	// level must be known in advance.
+	if level, ok := s.MQTTFirstLevel(); ok && strings.Contains(level, "{{") {
+		return &Error{"mqtt", "the first level of the topic must not have a placeholder, because a row could then choose any device's topics; begin with a fixed level, as in results/{{deviceId}}"}
 	}
 	for _, o := range []struct{ key, value string }{{"every", s.Every}, {"quiet", s.Quiet}, {"max_age", s.MaxAge}} {
 		if d, err := duration.Parse(o.value); o.value != "" && (err != nil || d == 0) {

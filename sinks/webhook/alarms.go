@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/notice"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/sinks/template"
 )
 
 const (
@@ -33,7 +34,7 @@ func (s *sink) newNotifier(d *definition.Sink, o *SinkOptions) *notice.Notifier 
 		n.KeepAll, n.Singly = true, n.Limits().Records
 	case s.template == nil:
 		n.KeepAll, n.Pace = true, notice.ForPrograms()
-	case s.template.uses("$text"):
+	case s.template.Uses("$text"):
 		n.Pace, n.Singly = notice.ForPeople(), 1
 	default:
 		n.Pace = notice.ForPeople()
@@ -71,7 +72,7 @@ func (s *sink) postNotice(ctx context.Context, p *sinks.Partition, n *notice.Not
 	}
 	receipt.Answer, err = s.postBody(ctx, a.id, body)
 	indivisible := n.Total == 1 || n.Total > len(n.Events)
-	if errors.Is(err, ErrRefused) && indivisible && !n.Test && s.template != nil && s.template.uses("$text") {
+	if errors.Is(err, ErrRefused) && indivisible && !n.Test && s.template != nil && s.template.Uses("$text") {
 		// A device's text must neither hide its alarm nor block later alarms.
 		a.brief = true
 		if body, err = s.body(a); err == nil {
@@ -118,7 +119,7 @@ func listEnvelope(p *sinks.Partition, a *alert) ([]byte, error) {
 		Subject   string `json:"subject"`
 		Link      string `json:"link,omitempty"`
 		Rows      []item `json:"rows"`
-	}{"gemello.rows", a.id, a.timestamp(), a.sink, a.record.Topic, n.Subject(), n.Link(), items})
+	}{"gemello.rows", a.id, a.Timestamp(), a.sink, a.Record.Topic, n.Subject(), n.Link(), items})
 }
 
 // alarmColumns returns the names of the members of an alarm event.
@@ -130,23 +131,23 @@ func alarmColumns() (names []string) {
 	return names
 }
 
-// alarmPlaceholder returns the value of a placeholder that only alarm sinks have, or nil if name is
-// not such a placeholder.
-func alarmPlaceholder(name string) func(*alert) rows.Value {
+// alarmPlaceholders are the placeholders that only alarm sinks have.
+var alarmPlaceholders = []string{"$subject", "$text", "$link", "$count"}
+
+// special returns the value of {{$id}} or of one of alarmPlaceholders.
+func (a *alert) special(name string) rows.Value {
 	switch name {
 	case "$subject":
-		return func(a *alert) rows.Value { return textValue(defuse(a.notice.Subject())) }
+		return template.Text(defuse(a.notice.Subject()))
 	case "$link":
-		return func(a *alert) rows.Value { return textValue(a.notice.Link()) }
+		return template.Text(a.notice.Link())
 	case "$count":
-		return func(a *alert) rows.Value { return valueOf(fmt.Append(nil, a.notice.Total)) }
+		return template.ValueOf(fmt.Append(nil, a.notice.Total))
 	case "$text":
-		return func(a *alert) rows.Value {
-			if a.brief {
-				return textValue(a.notice.Headline() + "\n\n" + a.notice.ListLink())
-			}
-			return textValue(chatText(a.notice))
+		if a.brief {
+			return template.Text(a.notice.Headline() + "\n\n" + a.notice.ListLink())
 		}
+		return template.Text(chatText(a.notice))
 	}
-	return nil
+	return template.Text(a.id)
 }

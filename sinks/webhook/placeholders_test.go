@@ -27,8 +27,8 @@ func TestPlaceholdersWithoutAValueGetAWarning(t *testing.T) {
 	if err := s.post(t.Context(), testAlert(`{"deviceId":"d1"}`)); err != nil {
 		t.Fatal(err)
 	}
-	want("no posted row has had a column for the template's {{at}};")
-	s.placeholders.observe(testAlert(`{"at":null}`))
+	want("no delivered row has had a column for the template's {{at}};")
+	s.placeholders.Observe(testAlert(`{"at":null}`).Row)
 	want("")
 
 	s = newSink(t, definition.Sink{Webhook: url + "/{{deviceId}}", Headers: "Title: {{deviceId}}"}, o)

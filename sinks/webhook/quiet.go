@@ -102,7 +102,7 @@ func (q *quiet) keyOf(a *alert) quietKey {
 	h := sha256.New()
 	add := func(text []byte) { fmt.Fprintf(h, "%d:%s", len(text), text) }
 	for _, name := range q.columns {
-		v, found := member(a.members, name)
+		v, found := a.Column(name)
 		if !found {
 			q.mu.Lock()
 			q.missing, q.missingAt = name, q.now()
@@ -114,9 +114,9 @@ func (q *quiet) keyOf(a *alert) quietKey {
 		add(v.Text)
 	}
 	if len(q.columns) == 0 {
-		key := a.record.Key
+		key := a.Record.Key
 		if len(key) == 0 {
-			device, _ := member(a.members, "deviceId")
+			device, _ := a.Column("deviceId")
 			key = device.Text
 		}
 		add(key)

@@ -95,7 +95,7 @@ func TestQuietKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 		a := testAlert(value)
-		a.record.Key = []byte(recordKey)
+		a.Record.Key = []byte(recordKey)
 		k := q.keyOf(a)
 		if missing := slices.Contains(columns, "typo"); missing != (len(q.warnings()) == 1) {
 			t.Errorf("the columns %q give the warnings %q", columns, q.warnings())

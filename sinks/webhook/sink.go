@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/notice"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/sinks/template"
 )
 
 // SinkOptions are what a webhook sink needs of its node.
@@ -49,8 +50,8 @@ type sink struct {
 	authorization string
 	signer        signer
 	header        http.Header
-	secrets       []string  // the signing keys and the headers' values, which a receiver may repeat
-	template      *template // nil: the row is posted in an envelope
+	secrets       []string       // the signing keys and the headers' values, which a receiver may repeat
+	template      *template.Body // nil: the row is posted in an envelope
 	placeholders  *placeholderCheck
 	quiet         *quiet // nil: every row is posted
 	alarms        bool   // the notifier writes the rows
@@ -91,12 +92,12 @@ func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
 		if s.template, err = parseTemplate(d.Template, contentType); err != nil {
 			return nil, err
 		}
-		for _, part := range s.template.parts {
-			if !d.Alarms && alarmPlaceholder(part.name) != nil {
-				return nil, fmt.Errorf("the template's placeholder {{%s}} works only in a sink with --alarms", part.name)
+		for _, name := range alarmPlaceholders {
+			if !d.Alarms && s.template.Uses(name) {
+				return nil, fmt.Errorf("the template's placeholder {{%s}} works only in a sink with --alarms", name)
 			}
 		}
-		if contentType == "" && !s.template.isJSON {
+		if contentType == "" && !s.template.IsJSON() {
 			s.header.Set("Content-Type", "text/plain; charset=utf-8")
 		}
 	}
@@ -109,6 +110,15 @@ func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
 	s.alarms, s.notifier = d.Alarms, s.newNotifier(&d, &o)
 	s.poster = New(Options{Private: o.Private, TLS: o.TLS})
 	return s, nil
+}
+
+// parseTemplate parses the template of a post with a content type, which may be empty.
+func parseTemplate(text, contentType string) (*template.Body, error) {
+	t, err := template.ParseBody(text, contentType, append([]string{"$id"}, alarmPlaceholders...)...)
+	if errors.Is(err, template.ErrNotJSON) {
+		return nil, fmt.Errorf("%w; for other text, add Content-Type: text/plain to the headers", err)
+	}
+	return t, err
 }
 
 func (s *sink) Limits() sinks.Limits {
@@ -167,7 +177,7 @@ func (w *writer) Write(ctx context.Context, b sinks.Batch) error {
 	}
 	posted, err := w.sink.quiet.pass(ctx, w.partition.SinkID, a, func() error { return w.sink.post(ctx, a) })
 	if err == nil && !posted {
-		w.partition.Skip(a.record)
+		w.partition.Skip(a.Record)
 	}
 	return err
 }
@@ -177,7 +187,7 @@ func (s *sink) post(ctx context.Context, a *alert) error {
 	if err != nil {
 		return sinks.Refused(err)
 	}
-	s.placeholders.observe(a)
+	s.placeholders.Observe(a.Row)
 	_, err = s.postBody(ctx, a.id, body)
 	return err
 }
@@ -198,7 +208,7 @@ func (s *sink) postBody(ctx context.Context, id string, body []byte) (status str
 
 func (s *sink) body(a *alert) ([]byte, error) {
 	if s.template != nil {
-		return s.template.render(a)
+		return s.template.Render(a.Row)
 	}
 	return a.envelope()
 }

@@ -1,4 +1,4 @@
-package webhook
+package template
 
 import (
 	"encoding/json"
@@ -8,34 +8,11 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/rows"
 )
 
-func testAlert(value string, headers ...eventlog.Header) *alert {
-	r := &sinks.Record{
-		Topic: "alarms", Partition: 2, Offset: 17, Key: []byte("d1"), Value: []byte(value), Headers: headers,
-		Timestamp: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC),
-	}
-	return newAlert(new(rows.Scanner), &sinks.Partition{HubID: "h", Sink: "pager", SinkID: "s", Number: 2}, r)
-}
-
-// Receivers remember IDs, so the ID of a record must not change between releases.
-func TestEnvelope(t *testing.T) {
-	const head = `{"type":"gemello.row","id":"msg_ab82b6c9e968d79c15570449fc78d265","timestamp":"2030-01-02T03:04:05.000Z","sink":"pager","topic":"alarms","partition":2,"offset":17,"key":"d1",`
-	for value, want := range map[string]string{
-		`{"a": "<b>", "n": 12345678901234567890}`: `"data":{"a":"<b>","n":12345678901234567890}}`,
-		`[1]`: `"data":[1]}`, `too "hot"`: `"data":"too \"hot\""}`, ``: `"data":null}`, "\xff": `"dataBase64":"/w=="}`,
-	} {
-		if got, err := testAlert(value).envelope(); err != nil || string(got) != head+want {
-			t.Errorf("%q: got %s, %v", value, got, err)
-		}
-	}
-	got, err := testAlert(`{"deviceId":"other","t":1}`, eventlog.Header{Key: "iothub-connection-device-id", Value: []byte("d1")}).envelope()
-	var post struct{ Data map[string]any }
-	if err != nil || json.Unmarshal(got, &post) != nil || post.Data["deviceId"] != "d1" || post.Data["payload_deviceId"] != "other" || post.Data["t"] != 1.0 {
-		t.Errorf("a device message: got %s, %v", got, err)
-	}
+func testRow(value string) *Row {
+	return NewRow(new(rows.Scanner), &eventlog.Record{Topic: "alarms", Key: []byte("d1"), Value: []byte(value), Timestamp: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)})
 }
 
 func TestTemplates(t *testing.T) {
@@ -52,12 +29,12 @@ func TestTemplates(t *testing.T) {
 		`{{.}}`:                                             row,
 		`{"text":"\u007b{not a placeholder}}","a":{"b":1}}`: `{"text":"\u007b{not a placeholder}}","a":{"b":1}}`,
 	} {
-		tmpl, err := parseTemplate(text, "")
+		tmpl, err := ParseBody(text, "")
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
 			continue
 		}
-		if got, err := tmpl.render(testAlert(row)); err != nil || string(got) != want {
+		if got, err := tmpl.Render(testRow(row)); err != nil || string(got) != want {
 			t.Errorf("%s: got %s, %v; want %s", text, got, err, want)
 		}
 	}
@@ -68,19 +45,19 @@ func TestBadTemplatesAreRejected(t *testing.T) {
 		`{{a is hot`, `["{{a}}",]`, `{"a":"{{a}"}`, `{"a":"{{}}"}`, `{"a":{{json .a}}}`, `{"a":"{{a..b}}"}`, `{"a":"{{$nothing}}"}`,
 		`{"a":"\{{a}}"}`, `{"a":"\u00{{a}}41"}`, `{"a":1{{a}}}`, `{ {{a}}:1}`, `{"a":"{{a}}"`,
 	} {
-		if _, err := parseTemplate(text, ""); err == nil {
+		if _, err := ParseBody(text, ""); err == nil {
 			t.Errorf("%s is accepted", text)
 		}
 	}
 }
 
 func TestRowsThatATemplateCannotRender(t *testing.T) {
-	tmpl, err := parseTemplate(`"`+strings.Repeat("{{a}}", 100)+`"`, "")
+	tmpl, err := ParseBody(`"`+strings.Repeat("{{a}}", 100)+`"`, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for value, want := range map[string]string{`[1]`: "not a JSON object", `{"a":"` + strings.Repeat("x", 100_000) + `"}`: "more than 4 MiB"} {
-		if _, err := tmpl.render(testAlert(value)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := tmpl.Render(testRow(value)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}
 	}
@@ -90,20 +67,20 @@ func TestRowsThatATemplateCannotRender(t *testing.T) {
 func FuzzTemplate(f *testing.F) {
 	f.Add(`{"text":"{{a}}","v":{{b.c[0]}},"all":{{.}}}`, `{"a":"\",\"x\":\"","b":{"c":[{"d":"\ud800"}]}}`)
 	f.Add(`["\\{{a}}\"",{{a}}]`, "{\"a\":\"\\\\\\u0000{{a}}\xff\"}")
-	fixed, err := parseTemplate(`{"text":"<{{a}}>"}`, "")
+	fixed, err := ParseBody(`{"text":"<{{a}}>"}`, "")
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, text, row string) {
-		if tmpl, err := parseTemplate(text, ""); err == nil {
-			if body, err := tmpl.render(testAlert(row)); err == nil && tmpl.isJSON && !json.Valid(body) {
+		if tmpl, err := ParseBody(text, ""); err == nil {
+			if body, err := tmpl.Render(testRow(row)); err == nil && tmpl.isJSON && !json.Valid(body) {
 				t.Errorf("the body is not JSON: %s", body)
 			}
 		}
 		if !utf8.ValidString(row) {
 			return
 		}
-		body, err := fixed.render(testAlert(`{"a":` + string(quote(row)) + `}`))
+		body, err := fixed.Render(testRow(`{"a":` + string(quote(row)) + `}`))
 		var got map[string]string
 		if err != nil || json.Unmarshal(body, &got) != nil || len(got) != 1 || got["text"] != "<"+row+">" {
 			t.Errorf("the text %q gives %s, %v", row, body, err)
