@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/persistence/files"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/users"
 )
 
 // Parts are what a [Feature] or an [Extension] can use of the running node.
@@ -33,6 +34,8 @@ type Parts struct {
 	Memory     *memory.Guard
 	// DiskFree returns the free bytes on the disk of the data directory, and false if they are unknown.
 	DiskFree func() (int64, bool)
+	// Users returns the hub's users as this node knows them. It does not wait for the log.
+	Users func() *users.Directory
 	// Refused adds an entry to the list that "gemello refusals" shows.
 	Refused func(ingest.Refusal)
 	// Trouble returns why the node cannot write to its disk, or nil if it can.
@@ -52,7 +55,7 @@ func (n *nodeServers) parts(access *admission.Hub) *Parts {
 	return &Parts{
 		Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, DeviceCAs: n.cas, Files: n.files, Sealer: n.sealer,
 		Registerer: n.registry, Refused: n.refusals.note, Trouble: n.disk.Trouble, OtherNodes: n.sharingOptions().Peers, HTTPSHost: n.filesHost(""),
-		Memory: n.memory, DiskFree: n.disk.free,
+		Memory: n.memory, DiskFree: n.disk.free, Users: n.accounts().Users,
 	}
 }
 

@@ -37,7 +37,7 @@ func sections() []section {
 	return []section{
 		{"Devices", list{
 			newDeviceCmd, newTwinCmd, newQueryCmd, newHistoryCmd, newIndexCmd, newMethodCmd, newCommandCmd, newJobCmd, newConfigurationCmd,
-			newFileCmd, newConnectionStringCmd, newTokenCmd, newRefusalsCmd,
+			newFileCmd, newMQTTCmd, newConnectionStringCmd, newTokenCmd, newRefusalsCmd,
 		}},
 		{"Provisioning", list{newProvisioningCmd, newEnrollmentCmd, newEnrollmentGroupCmd, newRegistrationCmd, newLinkedHubCmd}},
 		{"Updates", list{newUpdateCmd, newCampaignCmd}},

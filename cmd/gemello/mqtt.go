@@ -1,0 +1,8 @@
+package main
+
+import "github.com/spf13/cobra"
+
+func newMQTTCmd(a *app) *cobra.Command {
+	cmd := commandGroup("mqtt", "Manage the MQTT broker's clients, topics and rules")
+	return cmd
+}
