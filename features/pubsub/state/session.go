@@ -91,7 +91,7 @@ func (s *State) connect(c *Connect, now int64) {
 	if session != nil && session.Connected() {
 		s.effect.Ended = append(s.effect.Ended, session.Ref)
 		s.setProcess(session, "")
-		session.Changed = now
+		session.Changed, session.Unreleased = now, nil // as in gone
 	}
 	s.effect.Resumed = session != nil && !c.Clean && session.Generation == c.Generation && session.Persistent() && now < session.Ends()
 	if !s.effect.Resumed {
