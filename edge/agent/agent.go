@@ -100,9 +100,10 @@ type Agent struct {
 	desiredChanged, statusChanged signal
 
 	// Only the deploy loop uses the following.
-	saved    documents         // what the file holds
-	unused   []manifest.Module // modules that may have left something behind since the last cleanup
-	unpruned bool              // the hub may still have the identity of a dropped module
+	saved     documents         // what the file holds
+	attempted documents         // the last pair that the hub has confirmed, even if its attempt was superseded
+	unused    []manifest.Module // modules that may have left something behind since the last cleanup
+	unpruned  bool              // the hub may still have the identity of a dropped module
 
 	mu       sync.Mutex // guards the following, and the mutable fields of both halves
 	current  deployment // what runs; only the deploy loop writes it

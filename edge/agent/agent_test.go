@@ -141,7 +141,10 @@ func TestPullIsRetriedAndCanBeSuperseded(t *testing.T) {
 		s.deploy("two", "a=a:2")
 		s.instance("a").exit(1) // the restart does not wait for the pull
 		s.pass(time.Minute)
-		s.deploy("three", "a=a:3")
+		s.setDesired(hubID, hubDoc("three"))
+		s.pass(0) // the agent sees the first twin before the hub has written the second
+		s.setDesired(agentID, agentDoc("a=a:3"))
+		s.pass(1500 * time.Millisecond)
 		s.expectSteps("pull a:2, start a:1, pull a:3, routes three, stop a:1, start a:3")
 	})
 }

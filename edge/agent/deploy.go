@@ -79,6 +79,7 @@ func (a *Agent) deploy(ctx, latest context.Context, docs documents) {
 	if !a.confirm(latest, docs) {
 		return
 	}
+	a.attempted = docs
 	for failures, rollbacks := 0, 0; ; failures++ {
 		next, apply, err := a.prepare(latest, docs)
 		if latest.Err() != nil {
@@ -122,6 +123,10 @@ func (a *Agent) confirm(ctx context.Context, docs documents) bool {
 		return true // such as after a restart without the hub
 	}
 	a.doing("waiting for the hub to confirm that both twins are current")
+	if a.attempted.Agent != nil {
+		// A superseded attempt has no outcome, but its documents are not the first half of a new deployment.
+		agentIsNew, hubIsNew = agentVersion != manifest.Version(a.attempted.Agent), hubVersion != manifest.Version(a.attempted.Hub)
+	}
 	if agentIsNew != hubIsNew && !pause.For(ctx, settleFor) {
 		return false
 	}
