@@ -67,7 +67,7 @@ func (r *Router) Sweep(ctx context.Context) error {
 			}
 		}
 		if st.NextExpiry() <= now.UnixMilli() && now.Sub(w.expired) >= expireEvery {
-			w.expired, records = now, append(records, &state.Expire{})
+			w.expired, records = now, append(records, &state.Expire{At: now.UnixMilli()})
 		}
 	})
 	for _, process := range processes {

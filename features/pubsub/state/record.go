@@ -83,8 +83,10 @@ type End struct{ Ref }
 // Discard drops the will of a client that may not publish it.
 type Discard struct{ Ref }
 
-// Expire deletes the retained messages whose lifetime is over.
-type Expire struct{}
+// Expire deletes the retained messages whose lifetime is over at a time.
+type Expire struct {
+	At int64 `json:"at"`
+}
 
 // Saved says that the state as of a position is in the compacted topic.
 type Saved struct {

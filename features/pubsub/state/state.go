@@ -110,7 +110,7 @@ func (s *State) Apply(offset, now int64, record Record) Effect {
 			s.dropWill(session)
 		}
 	case *Expire:
-		s.expire(now)
+		s.expire(r.At)
 	case *Saved:
 		s.saved(r.Position)
 	case *Limits:
