@@ -56,6 +56,15 @@ func (s *session) leave(f bus.Farewell) {
 		d.Will = state.Displaced
 	case min(s.will.Delay, d.Expiry) > 0:
 		d.Will = state.Delayed
+	case f.Reason == ingest.ReasonDisabled:
+		// Only a new look at the owner tells a deleted or disabled device from a device with a new key.
+		ctx, cancel := context.WithTimeout(r.running, requestTime)
+		_ = r.withOwners(ctx, []offline{{ref: s.ref, generation: s.grant.Generation()}}, func(_ offline, grant Grant) { // no answer, no will
+			if grant != nil {
+				records = r.willRecords(s.will, grant)
+			}
+		})
+		cancel()
 	default:
 		records = r.willRecords(s.will, s.grant)
 	}

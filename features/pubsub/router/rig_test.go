@@ -70,6 +70,7 @@ func (r *rig) Lookup(_ context.Context, who bus.Principal) (Grant, error) {
 
 func (r *rig) MayPublish(topic string) bool { return r.MayRead(topic) }
 func (r *rig) Generation() string           { return "1" }
+func (r *rig) Subscribed(string)            {}
 func (r *rig) Release()                     {}
 
 func (r *rig) MayRead(topic string) bool {

@@ -23,6 +23,8 @@ type Grant interface {
 	// MayPublish lists a refusal if the answer is no. A disabled device may publish nothing.
 	MayPublish(topic string) bool
 	MayRead(topic string) bool
+	// Subscribed lists a refusal if a valid filter matches no topic that the client may read.
+	Subscribed(filter string)
 	// Generation differs between two users or devices that had the same name one after the other. It does
 	// not change with a new secret or key.
 	Generation() string

@@ -202,6 +202,12 @@ func TestWills(t *testing.T) {
 	c.leave(true)
 	r.closed.Delete("lwt")
 	step("without the right", 0)
+	c = b.connect(plug(0, 0))
+	r.deleted.Store("plug", true)
+	c.Close(bus.Farewell{Reason: ingest.ReasonDisabled, Will: true})
+	c.leave(true)
+	r.deleted.Delete("plug")
+	step("after the device was deleted", 0)
 
 	a.connect(plug(3600, forever)).leave(true)
 	b.sweepAfter(time.Minute)

@@ -13,7 +13,8 @@ import (
 // change is a subscription that was accepted.
 type change struct {
 	state.Filter
-	logged   bool // it takes effect through a record, because other nodes must know it
+	pattern  string // without the prefix of a shared subscription
+	logged   bool   // it takes effect through a record, because other nodes must know it
 	isNew    bool
 	retained bool // the client wants the retained messages
 }
@@ -30,6 +31,7 @@ func (s *session) Subscribe(all []bus.Subscription) (refused []error, err error)
 	changes, refused := s.plan(all)
 	record := &state.Subscribe{Ref: s.ref}
 	for _, c := range changes {
+		s.grant.Subscribed(c.pattern)
 		if c.logged {
 			record.Add = append(record.Add, c.Filter)
 		}
@@ -105,12 +107,12 @@ func (s *session) plan(all []bus.Subscription) (changes []change, refused []erro
 	r.mu.RLock()
 	used := room{count: len(s.subs), shared: s.sharedSubs, filterBytes: s.filterBytes}
 	for i, wanted := range all {
-		group, _, err := mqtttopic.CutShare(wanted.Filter)
+		group, pattern, err := mqtttopic.CutShare(wanted.Filter)
 		if err != nil {
 			refused[i] = fmt.Errorf("%w: %w", bus.ErrFilter, err)
 			continue
 		}
-		c, old := change{Filter: state.FilterOf(wanted)}, s.subs[wanted.Filter]
+		c, old := change{Filter: state.FilterOf(wanted), pattern: pattern}, s.subs[wanted.Filter]
 		c.isNew = old == nil
 		// Most clients subscribe again after each reconnect, which need not cost a record.
 		c.logged = (group != "" || s.hello.SessionExpiry > 0) && (c.isNew || old.Filter != c.Filter || planned[c.Text])
