@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
@@ -29,16 +28,7 @@ func hasAlarms(m peers.Member) bool { return m.Alarms }
 // AlarmsReady returns an error that wraps device.ErrUnavailable while a node of the hub may run a build
 // without alarms and e-mail sinks.
 func (n *Node) AlarmsReady() error {
-	const refusal = "alarm rules, alarm sinks and e-mail sinks cannot be used until all nodes are upgraded"
-	if n.owners != nil {
-		if old := n.fleetView().without(hasAlarms); len(old) > 0 {
-			return fmt.Errorf("%s; upgrade or stop these nodes: %s%.0w", refusal, strings.Join(old, ", "), device.ErrUnavailable)
-		}
-	}
-	if !n.settings.Has(settings.AlarmsReady) {
-		return fmt.Errorf("%s; the log names the nodes that the hub waits for%.0w", refusal, device.ErrUnavailable)
-	}
-	return nil
+	return n.checkGate("alarm rules, alarm sinks and e-mail sinks", settings.AlarmsReady, hasAlarms)
 }
 
 // TwinKeeper returns the node's access to the twin history.

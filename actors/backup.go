@@ -28,7 +28,8 @@ type BackupFile struct {
 // Backup writes the hub's state while it runs: for each partition what the core
 // committed at one position, which is at or above the end of the device log when
 // Backup was called, so that all that was acknowledged by then is contained; and
-// the settings and the alarms. files go along. withKey is noted in the header; the whole is sealed
+// the settings, the alarms and the state of the MQTT broker. files go along.
+// withKey is noted in the header; the whole is sealed
 // under the hub's key.
 func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, withKey bool, hubKey []byte) (backup.Summary, error) {
 	header, ranges, err := n.backupPoint(ctx)
@@ -39,7 +40,11 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 	if err != nil {
 		return backup.Summary{}, err
 	}
-	header.WithKey, header.WithAlarms = withKey, len(alarms) > 0
+	mqtt, err := n.brokerRecords(ctx)
+	if err != nil {
+		return backup.Summary{}, err
+	}
+	header.WithKey, header.WithAlarms, header.WithMQTT = withKey, len(alarms) > 0, len(mqtt) > 0
 	values := n.settings.Snapshot()
 	var hub struct {
 		ID string `json:"id"`
@@ -76,6 +81,11 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 	}
 	for _, k := range slices.Sorted(maps.Keys(alarms)) {
 		if err := out.Add(&backup.Entry{Kind: backup.KindAlarm, Key: k, Value: alarms[k]}); err != nil {
+			return backup.Summary{}, err
+		}
+	}
+	for _, k := range slices.Sorted(maps.Keys(mqtt)) {
+		if err := out.Add(&backup.Entry{Kind: backup.KindMQTT, Key: k, Value: mqtt[k]}); err != nil {
 			return backup.Summary{}, err
 		}
 	}

@@ -2,9 +2,12 @@ package actors
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/cluster/peers"
+	"github.com/gemello/gemello/device"
 )
 
 // gate keeps a feature off during a rolling upgrade, until all nodes announce that they have it.
@@ -73,6 +76,12 @@ func gates() []gate {
 		closed:  "alarm rules, alarm sinks and e-mail sinks cannot be created",
 		opened:  "alarm rules, alarm sinks and e-mail sinks can now be created",
 		tooOld:  "alarms and e-mail sinks, and may stop them",
+	}, {
+		feature: "standard MQTT", has: hasMQTT,
+		setting: settings.MQTTReady,
+		closed:  "the MQTT broker, MQTT sinks and commands with a topic cannot be used",
+		opened:  "the MQTT broker, MQTT sinks and commands with a topic can now be used",
+		tooOld:  "commands with a topic and MQTT sinks, and shows the MQTT broker's topics to users",
 	}}
 }
 
@@ -80,6 +89,27 @@ func gates() []gate {
 func (n *Node) UpdatesReady() bool { return n.settings.Has(settings.UpdatesReady) }
 
 func hasSinks(m peers.Member) bool { return m.Sinks }
+
+func hasMQTT(m peers.Member) bool { return m.MQTT }
+
+// MQTTReady returns an error that wraps device.ErrUnavailable while a node of the hub may run a build
+// without standard MQTT. what names the refused feature, such as "MQTT sinks".
+func (n *Node) MQTTReady(what string) error { return n.checkGate(what, settings.MQTTReady, hasMQTT) }
+
+// checkGate returns an error that wraps device.ErrUnavailable if a gate is closed, or if a node without
+// the gate's feature has joined since.
+func (n *Node) checkGate(what, setting string, has func(peers.Member) bool) error {
+	refusal := what + " cannot be used until all nodes are upgraded"
+	if n.owners != nil {
+		if old := n.fleetView().without(has); len(old) > 0 {
+			return fmt.Errorf("%s; upgrade or stop these nodes: %s%.0w", refusal, strings.Join(old, ", "), device.ErrUnavailable)
+		}
+	}
+	if !n.settings.Has(setting) {
+		return fmt.Errorf("%s; the log names the nodes that the hub waits for%.0w", refusal, device.ErrUnavailable)
+	}
+	return nil
+}
 
 // open stores the gate's setting.
 func (g gate) open(ctx context.Context, s *settings.Settings) error {

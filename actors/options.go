@@ -109,6 +109,8 @@ type Options struct {
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
 	// Pools lists the limits that the node's callers share. It may be nil.
 	Pools *share.Registry
+	// Broker says that the node runs the MQTT broker.
+	Broker bool
 	// NoLatestValues keeps the latest values of devices off, whatever the hub's setting says.
 	NoLatestValues bool
 	// Clock reads the wall clock and the stamp that a record gets at that moment; nil: that

@@ -123,8 +123,11 @@ func (r *restore) close() {
 // begin creates the topics.
 func (r *restore) begin(ctx context.Context) (err error) {
 	specs := eventlog.HubTopics(r.header.Hub, r.o.Plan.Partitions, r.o.Topics)
-	if r.header.WithAlarms {
+	if r.o.Plan.HasAlarms() {
 		specs = append(specs, eventlog.AlarmStateTopic(r.header.Hub))
+	}
+	if r.header.WithMQTT { // the broker creates its log, with the retention that the nodes configure
+		specs = append(specs, eventlog.MQTTStateTopic(r.header.Hub))
 	}
 	if r.o.Begin == nil {
 		if err := r.beginBesideNodes(ctx, specs); err != nil {
@@ -195,6 +198,9 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 		return r.o.File(e.Key, e.Value)
 	case backup.KindAlarm:
 		return r.alarm(ctx, e.Key, e.Value)
+	case backup.KindMQTT:
+		r.add(r.topics.MQTTState, 0, e.Key, e.Value)
+		return r.commitFullBatch(ctx)
 	}
 	return nil
 }
@@ -360,6 +366,9 @@ func (r *restore) writeSettings(ctx context.Context) error {
 	entries := append(settings.AllGateEntries(), settings.RestoredPartitionsEntry(r.o.Plan.Partitions))
 	if !slices.ContainsFunc(r.settings, func(s eventlog.Record) bool { return string(s.Key) == settings.IDScope }) {
 		entries = append(entries, settings.NewIDScopeEntry())
+	}
+	if r.header.WithMQTT {
+		entries = append(entries, settings.BrokerTopicsEntry())
 	}
 	var rules []byte
 	if i := slices.IndexFunc(r.settings, func(s eventlog.Record) bool { return string(s.Key) == settings.Rules }); i >= 0 {

@@ -156,3 +156,6 @@ func cannotMove(e *backup.Entry, err error) error {
 	}
 	return fmt.Errorf("cannot move the record %.200q to another partition: %w", e.Key, err)
 }
+
+// HasAlarms reports whether the backup has records of alarms.
+func (p *RestorePlan) HasAlarms() bool { return p.verified.Summary().Alarms > 0 }

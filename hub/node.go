@@ -78,7 +78,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Topics:  TopicOptions(cfg),
 		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: webhookSender{poster, sealer}},
 		Sealer: sealer, Logger: env.Logger, Registerer: registry,
-		Pools: env.Pools, FlushRecords: env.FlushRecords, NewTerm: env.NewTerm, NoLatestValues: env.IsGateway(),
+		Pools: env.Pools, FlushRecords: env.FlushRecords, NewTerm: env.NewTerm, NoLatestValues: env.IsGateway(), Broker: cfg.MQTT.Broker,
 	})
 	if cfg.Cluster.Listen == "" && !env.IsGateway() {
 		cores.NewHubSettings = []settings.Entry{settings.DefaultHistoryEntry()}

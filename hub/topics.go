@@ -51,7 +51,7 @@ func (t topicsAdapter) Find(ctx context.Context, topic string) error {
 
 // offsets are those of a topic that may be read.
 func (t topicsAdapter) offsets(ctx context.Context, topic string) (map[int32]eventlog.Range, error) {
-	if eventlog.ClosedTopic(t.hub, topic) {
+	if t.log.Closed(t.hub, topic) {
 		return nil, fmt.Errorf("topic %q contains internal state and cannot be read%.0w", topic, device.ErrNoObject)
 	}
 	offsets, err := t.log.Offsets(ctx, topic)
@@ -124,7 +124,7 @@ func (t topicsAdapter) meant(ctx context.Context, topic string) string {
 		return ""
 	}
 	closed := EmbeddedAccess(t.hub).Private
-	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(closed, name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(closed, name) || t.log.Closed(t.hub, name) })
 	if own := eventlog.HubTopic(t.hub, topic); slices.Contains(names, own) {
 		return "; did you mean " + own + "?"
 	}

@@ -17,7 +17,7 @@ func (t topicsAdapter) List(ctx context.Context) ([]api.Topic, error) {
 	list := make([]api.Topic, 0, len(all))
 	for i := range all {
 		e := &all[i]
-		if eventlog.ClosedTopic(t.hub, e.Topic) {
+		if t.log.Closed(t.hub, e.Topic) {
 			continue
 		}
 		one := api.Topic{Topic: e.Topic, Partitions: e.Partitions, Records: e.Records, Newest: e.Newest.UTC(), Writers: []string{}}

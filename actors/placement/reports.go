@@ -109,6 +109,9 @@ func (t *Table) out(process string) bool {
 	return h != nil && (h.stale || h.Aside)
 }
 
+// Heard reports whether a process still publishes its reports.
+func (t *Table) Heard(process string) bool { return t.reports[process].fresh() }
+
 // HasSteppedAside reports whether a process has said so, and therefore has no sessions.
 func (t *Table) HasSteppedAside(process string) bool {
 	h := t.reports[process]

@@ -28,10 +28,13 @@ const (
 	// AlarmsReady allows alarm rules, alarm sinks and e-mail sinks. An earlier build would not evaluate the
 	// rules, would end the twin history that they need, and would let pipelines write alarm events.
 	AlarmsReady = "alarms-ready"
+	// MQTTReady allows commands with a topic, MQTT sinks, the payload formats of off-the-shelf devices and
+	// the MQTT broker. An earlier build would not understand the former, and would show the broker's topics to users.
+	MQTTReady = "mqtt-ready"
 )
 
 func gateKeys() []string {
-	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady}
+	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady, MQTTReady}
 }
 
 // GateEntry returns the setting that opens a gate.

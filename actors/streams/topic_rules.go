@@ -93,7 +93,7 @@ func (rn *Runner) unreadable(topic string, output bool) (cause, expected string)
 	switch {
 	case output:
 		return "", ""
-	case eventlog.ClosedTopic(rn.Hub, topic):
+	case rn.log.Closed(rn.Hub, topic):
 		return "holds internal state of the hub and cannot be read", sql.DevicesSource + ` or one of the topics that "gemello topic list" shows`
 	}
 	return pipelines.InvalidTopicName(topic, false)

@@ -32,6 +32,8 @@ type Member struct {
 	Activity   bool // it reads activity records
 	Latest     bool // it keeps latest values
 	Alarms     bool // it runs alarm rules, alarm sinks and e-mail sinks
+	MQTT       bool // it knows commands with a topic, MQTT sinks, and the topics of the MQTT broker
+	Broker     bool // it has the setting mqtt.broker
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -81,6 +83,8 @@ const (
 	metaActivity
 	metaLatest
 	metaAlarms
+	metaMQTT
+	metaBroker
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -133,6 +137,12 @@ func (m Member) meta(linksPort int) []byte {
 	if m.Alarms {
 		more |= metaAlarms
 	}
+	if m.MQTT {
+		more |= metaMQTT
+	}
+	if m.Broker {
+		more |= metaBroker
+	}
 	return append(b, more)
 }
 
@@ -170,6 +180,8 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		Activity:   more&metaActivity != 0,
 		Latest:     more&metaLatest != 0,
 		Alarms:     more&metaAlarms != 0,
+		MQTT:       more&metaMQTT != 0,
+		Broker:     more&metaBroker != 0,
 	}
 	return m, m.check()
 }

@@ -90,12 +90,15 @@ func printBackup(asJSON func(any) error, json bool, out io.Writer, name string, 
 	if r.Header.WithKey {
 		key = "with the hub key"
 	}
-	var alarms string
+	var more string
 	if s.Alarms > 0 {
-		alarms = fmt.Sprintf(", %d alarm records", s.Alarms)
+		more = fmt.Sprintf(", %d alarm records", s.Alarms)
+	}
+	if s.MQTT > 0 {
+		more += fmt.Sprintf(", %d records of the MQTT broker", s.MQTT)
 	}
 	_, err := fmt.Fprintf(out, "%s: backup of hub %s from %s, %s: %d device records, %d settings, %d files%s\n",
-		name, r.Header.Hub, r.Header.Created.Format("2006-01-02T15:04:05Z"), key, s.States, s.Settings, s.Files, alarms)
+		name, r.Header.Hub, r.Header.Created.Format("2006-01-02T15:04:05Z"), key, s.States, s.Settings, s.Files, more)
 	return err
 }
 

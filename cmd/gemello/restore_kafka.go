@@ -85,6 +85,9 @@ func hubTopicNames(h *backup.Header) (names []string) {
 	for _, t := range eventlog.HubTopics(h.Hub, h.Partitions, eventlog.HubTopicOptions{}) {
 		names = append(names, t.Name)
 	}
+	if own := eventlog.NamesOf(h.Hub); h.WithMQTT {
+		names = append(names, own.MQTTLog, own.MQTTState)
+	}
 	// Also if the backup has no alarms, because the restored hub must not inherit those of an earlier hub.
 	return append(names, eventlog.AlarmStateTopic(h.Hub).Name)
 }

@@ -37,6 +37,9 @@ func newRegistry(p *hub.Parts) *rules.Registry {
 	return rules.New(rules.Options{
 		Settings: shared, Hub: p.Config.Hub, Now: logClock(p), Sinks: shared.AlarmSinks,
 		Ends: func(ctx context.Context, topic string) (map[int32]int64, error) {
+			if p.Log.Closed(p.Config.Hub, topic) {
+				return nil, eventlog.ErrNoTopic // as far as users can tell
+			}
 			ends, err := p.Log.Stable(ctx, topic)
 			if err != nil { // Stable does not tell a missing topic from other failures
 				if _, missing := p.Log.Topic(ctx, topic); errors.Is(missing, eventlog.ErrNoTopic) {

@@ -175,7 +175,7 @@ func (m *Manager) prepare(c *change) (sinks.Sink, error) {
 	}
 	c.Sink = c.WithDefaults()
 	switch {
-	case eventlog.ClosedTopic(m.o.Hub, c.Topic) || !(users.User{Role: users.Viewer}).MayRead(m.o.Hub, c.Topic):
+	case m.o.Log.Closed(m.o.Hub, c.Topic) || !(users.User{Role: users.Viewer}).MayRead(m.o.Hub, c.Topic):
 		return nil, invalidf("topic %s contains the hub's internal state, so no sink can read it; for the messages of devices, use %s",
 			c.Topic, eventlog.HubTopic(m.o.Hub, eventlog.TopicEvents))
 	case c.Action != "" && eventlog.OwnTopic(m.o.Hub, c.Topic):

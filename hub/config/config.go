@@ -118,6 +118,11 @@ type MQTTConfig struct {
 	Broker              bool `yaml:"broker" usage:"pass messages between MQTT clients, as a standard broker does: users can sign in, subscribers get what devices, users and MQTT sinks publish, and rules say who may use which topic; implies mqtt.generic"`
 	PasswordsWithoutTLS bool `yaml:"passwords_without_tls" usage:"accept device keys and user secrets on the unencrypted MQTT port (listeners.mqtt); use this only on a trusted network"`
 	WrapValues          bool `yaml:"wrap_values" usage:"store a bare value such as 21.5 or ON from a generic topic as a JSON object whose field is named after the topic; subscribers still get the original bytes"`
+
+	Retention      Duration `yaml:"retention" usage:"how long the MQTT broker keeps messages for subscribers that are offline or slow, at least 1h; retained messages stay until they are replaced"`
+	RetentionBytes Size     `yaml:"retention_bytes" usage:"maximum size of the messages that the MQTT broker keeps on disk; at this size, the oldest messages are deleted even if mqtt.retention has not passed"`
+	RetainedMemory Size     `yaml:"retained_memory" usage:"maximum memory for the retained messages of the MQTT broker, all of which every node holds; 0 is 1/32 of the node's memory, and at most 256MiB"`
+	SessionMemory  Size     `yaml:"session_memory" usage:"maximum memory for the stored sessions of the MQTT broker with their subscriptions, all of which every node holds; 0 is 1/32 of the node's memory, and at most 256MiB"`
 }
 
 // AcceptsGeneric reports whether the node accepts devices that do not follow Azure's conventions.
@@ -236,6 +241,7 @@ func Default() *Config {
 			Memory:          320 << 20,
 			WindowMemory:    256 << 20,
 		},
+		MQTT:     defaultMQTT(),
 		Commands: defaultCommands(),
 		Files:    defaultFiles(),
 		Updates:  defaultUpdates(),

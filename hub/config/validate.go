@@ -32,7 +32,7 @@ const (
 // Validate checks every key; the first that is wrong is the error.
 func (c *Config) Validate() error {
 	for _, check := range []func() error{
-		c.validateNames, c.validateNode, c.validateLog, c.validateListeners, c.validateTLS,
+		c.validateNames, c.validateNode, c.validateLog, c.validateListeners, c.validateMQTT, c.validateTLS,
 		c.validateSecrets, c.validateCluster, c.validateLimits, c.validateCommands, c.validateFiles, c.validateUpdates, c.validateHistory, c.validateThrottle, c.validateIPFilter, c.ValidatePipelines, c.validateQueries, c.validateBridges, c.validateRouting, c.validateSinks, c.ValidateAlarms, c.validateEdge,
 	} {
 		if err := check(); err != nil {

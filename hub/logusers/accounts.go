@@ -61,6 +61,9 @@ func ownTopicsOf(hub string, hubs []string) ownTopics {
 		for _, t := range eventlog.AllHubTopics(name, 1, eventlog.HubTopicOptions{}) {
 			own.hidden[t.Name] = t.Internal || name != hub
 		}
+		if names := eventlog.NamesOf(name); name != hub { // the log hides those of hub once they are claimed
+			own.hidden[names.MQTTLog], own.hidden[names.MQTTState] = true, true
+		}
 	}
 	return own
 }

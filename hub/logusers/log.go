@@ -38,7 +38,7 @@ type Log struct {
 	hub      string        // the hub whose settings are followed, or ""
 	topicID  [16]byte      // of the settings topic
 	position int64
-	values   map[string][]byte // the settings of users, sinks and the topic of alarm events
+	values   map[string][]byte // the settings of users, sinks and claimed topics
 }
 
 // Start starts a log with the users of the named hub. If hub is empty, the log uses the only hub
@@ -128,7 +128,7 @@ func (l *Log) refresh(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	err = l.client.ReadRange(ctx, topic.Name, 0, max(start, l.position), end, func(r *eventlog.Record) error {
-		if key := string(r.Key); strings.HasPrefix(key, users.SettingPrefix) || strings.HasPrefix(key, settings.Sink) || key == settings.AlarmTopic {
+		if key := string(r.Key); strings.HasPrefix(key, users.SettingPrefix) || strings.HasPrefix(key, settings.Sink) || key == settings.AlarmTopic || key == settings.BrokerTopics {
 			read[key] = slices.Clone(r.Value)
 		}
 		return nil
@@ -183,6 +183,10 @@ func (l *Log) publish() {
 
 // publishLocked gives the log its accounts and protected topics. The caller has the turn.
 func (l *Log) publishLocked() {
-	l.Protect(settings.ProtectedTopics(l.values))
+	var hidden []string
+	if names := eventlog.NamesOf(l.hub); l.values[settings.BrokerTopics] != nil {
+		hidden = []string{names.MQTTLog, names.MQTTState}
+	}
+	l.Protect(settings.ProtectedTopics(l.values), hidden...)
 	l.SetAccounts(l.hub, accountsOf(l.hub, l.hubs, l.values, l.logger))
 }

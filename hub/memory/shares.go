@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"cmp"
 	"fmt"
 	"runtime"
 
@@ -23,6 +24,11 @@ type Shares struct {
 	Readers  int64 // fetched ahead for readers that are behind: Event Hubs links, tail, webhooks
 	Appends  int64 // messages on their way into the log
 	Sessions int64 // connections, device actors and all else that grows with devices
+
+	// These shares are 0 without mqtt.broker.
+	MQTTRetained int64 // retained messages
+	MQTTSessions int64 // stored sessions
+	MQTTRouter   int64 // recent messages, and the subscriptions of this node's clients
 }
 
 // shareMemory divides total. The defaults of limits.window_memory and
@@ -42,9 +48,16 @@ func shareMemory(total int64, c *config.Config) Shares {
 		Windows: set("limits.window_memory", 5, c.Limits.WindowMemory),
 		Appends: set("limits.append_bytes", 1, c.Limits.AppendBytes),
 	}
-	s.Sessions = total - s.System - s.Garbage - s.Log - s.Stores - s.Windows - s.Rows - s.Input - s.Readers - s.Appends
+	if m := &c.MQTT; m.Broker {
+		s.MQTTRetained = cmp.Or(int64(m.RetainedMemory), part(1, 256<<20))
+		s.MQTTSessions = cmp.Or(int64(m.SessionMemory), part(1, 256<<20))
+		s.MQTTRouter = part(1, 128<<20)
+	}
+	s.Sessions = total - s.System - s.Garbage - s.Log - s.Stores - s.Windows - s.Rows - s.Input - s.Readers - s.Appends - s.mqtt()
 	return s
 }
+
+func (s Shares) mqtt() int64 { return s.MQTTRetained + s.MQTTSessions + s.MQTTRouter }
 
 // memtableBytes is what the empty memtables of two stores per partition take, beyond those of the
 // default 8 partitions. Without this allowance, about 100 partitions would leave no block cache.
@@ -54,6 +67,9 @@ func memtableBytes(partitions int) int64 { return int64(max(0, partitions-8)) * 
 func (s Shares) fits() error {
 	if s.Total < config.LeastMemory {
 		return fmt.Errorf("the node has %s of memory but needs at least %s; give it more memory", megabytes(s.Total), megabytes(config.LeastMemory))
+	}
+	if s.Sessions <= 0 && s.Sessions+s.mqtt() > 0 {
+		return fmt.Errorf("the MQTT broker needs %s of the node's %s of memory and leaves none for devices; lower mqtt.retained_memory and mqtt.session_memory, or raise limits.total_memory", megabytes(s.mqtt()), megabytes(s.Total))
 	}
 	if s.Sessions <= 0 {
 		return fmt.Errorf("the settings limits.window_memory and limits.append_bytes use up all %s of memory and leave none for devices; lower them or raise limits.total_memory", megabytes(s.Total))

@@ -167,7 +167,7 @@ func (m *Manager) checkChange(ctx context.Context, d *topicapi.Detail, c topicap
 
 // Delete implements topicapi.Manager.
 func (m *Manager) Delete(ctx context.Context, topic string, force bool, by device.Audit) error {
-	if eventlog.OwnTopic(m.Config.Hub, topic) || strings.HasPrefix(topic, "__") {
+	if eventlog.OwnTopic(m.Config.Hub, topic) || m.Log.Closed(m.Config.Hub, topic) || strings.HasPrefix(topic, "__") {
 		return fmt.Errorf("%w: topic %s belongs to the hub and cannot be deleted", device.ErrArgument, topic)
 	}
 	if m.hasAlarms(topic) {

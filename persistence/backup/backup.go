@@ -26,6 +26,8 @@ const (
 	magic = "gemello backup 2"
 	// magicV3 begins a backup that has alarms. Other backups stay readable for earlier builds.
 	magicV3 = "gemello backup 3"
+	// magicV4 begins a backup that has the state of the MQTT broker.
+	magicV4 = "gemello backup 4"
 	// magicV1 begins a backup of the first version, whose end has no seal.
 	magicV1 = "gemello backup 1"
 	// maxFrame bounds a frame: a device with its queue has far less.
@@ -42,6 +44,7 @@ const (
 	KindSetting Kind = 3
 	KindFile    Kind = 4
 	KindAlarm   Kind = 6
+	KindMQTT    Kind = 7
 	KindEnd     Kind = 5
 )
 
@@ -63,6 +66,9 @@ type Header struct {
 	Positions  []Position `json:"positions"`
 	// WithAlarms says that the backup may have entries of KindAlarm, which makes it version 3.
 	WithAlarms bool `json:"-"`
+	// WithMQTT says that the backup may have entries of KindMQTT, which makes it version 4. That version
+	// may have alarms too, so a Reader also sets WithAlarms.
+	WithMQTT bool `json:"-"`
 }
 
 // Position is where the device log stood: all records below Begin are contained,
@@ -73,7 +79,7 @@ type Position struct {
 }
 
 // Entry is a record of the state topic, a setting, a file of the data directory, or a record of the
-// alarms' state.
+// state of alarms or of the MQTT broker.
 type Entry struct {
 	Kind      Kind
 	Partition int32  // of a record of the state topic
@@ -87,11 +93,15 @@ type Summary struct {
 	Settings int64 `json:"settings"`
 	Files    int64 `json:"files"`
 	Alarms   int64 `json:"alarmRecords,omitempty"`
+	MQTT     int64 `json:"mqttRecords,omitempty"`
 }
 
 // counts returns the numbers that the end of a backup has.
-func (s *Summary) counts(withAlarms bool) []*int64 {
-	if withAlarms {
+func (s *Summary) counts(h *Header) []*int64 {
+	switch {
+	case h.WithMQTT:
+		return []*int64{&s.States, &s.Settings, &s.Files, &s.Alarms, &s.MQTT}
+	case h.WithAlarms:
 		return []*int64{&s.States, &s.Settings, &s.Files, &s.Alarms}
 	}
 	return []*int64{&s.States, &s.Settings, &s.Files}
@@ -107,25 +117,30 @@ func (s *Summary) count(k Kind) {
 		s.Files++
 	case KindAlarm:
 		s.Alarms++
+	case KindMQTT:
+		s.MQTT++
 	}
 }
 
 // Writer writes a backup.
 type Writer struct {
-	key        []byte
-	out        *bufio.Writer
-	hash       hash.Hash
-	summary    Summary
-	payload    []byte
-	withAlarms bool
+	key     []byte
+	out     *bufio.Writer
+	hash    hash.Hash
+	summary Summary
+	payload []byte
+	header  Header
 }
 
 // NewWriter writes the header. The end will be sealed under the hub's key.
 func NewWriter(w io.Writer, h *Header, hubKey []byte) (*Writer, error) {
-	b := &Writer{key: hubKey, hash: sha256.New(), withAlarms: h.WithAlarms}
+	b := &Writer{key: hubKey, hash: sha256.New(), header: *h}
 	b.out = bufio.NewWriterSize(io.MultiWriter(w, b.hash), 64<<10)
 	stamp := magic
-	if h.WithAlarms {
+	switch {
+	case h.WithMQTT:
+		stamp = magicV4
+	case h.WithAlarms:
 		stamp = magicV3
 	}
 	if _, err := b.out.WriteString(stamp); err != nil {
@@ -158,7 +173,7 @@ func (w *Writer) Close() (Summary, error) {
 		return w.summary, err
 	}
 	var p []byte
-	for _, n := range w.summary.counts(w.withAlarms) {
+	for _, n := range w.summary.counts(&w.header) {
 		p = binary.BigEndian.AppendUint64(p, uint64(*n))
 	}
 	p = w.hash.Sum(p)
@@ -203,7 +218,8 @@ func NewReader(r io.Reader) (*Reader, error) {
 	if _, err := io.ReadFull(b.in, stamp[:]); err != nil && !cutShort(err) {
 		return nil, err
 	}
-	b.Header.WithAlarms = string(stamp[:]) == magicV3
+	b.Header.WithMQTT = string(stamp[:]) == magicV4
+	b.Header.WithAlarms = string(stamp[:]) == magicV3 || b.Header.WithMQTT
 	b.sealed = string(stamp[:]) == magic || b.Header.WithAlarms
 	if !b.sealed && string(stamp[:]) != magicV1 {
 		return nil, ErrFormat
@@ -244,8 +260,8 @@ func (r *Reader) Next() (*Entry, error) {
 			return nil, fmt.Errorf("%w: an entry has the invalid partition number %d", ErrCorrupt, e.Partition)
 		}
 	case KindSetting, KindFile:
-	case KindAlarm:
-		if r.Header.WithAlarms {
+	case KindAlarm, KindMQTT:
+		if r.Header.WithMQTT || k == KindAlarm && r.Header.WithAlarms {
 			break
 		}
 		fallthrough
@@ -269,7 +285,7 @@ func (r *Reader) SameAs(other *Reader) bool { return r.end != nil && bytes.Equal
 
 func (r *Reader) finish(p []byte) error {
 	var said Summary
-	counts := said.counts(r.Header.WithAlarms)
+	counts := said.counts(&r.Header)
 	sumsBytes := 8*len(counts) + sha256.Size
 	want := sumsBytes
 	if r.sealed {

@@ -168,10 +168,14 @@ const maxTopicName = 249
 
 // Protect replaces the set of topics that only a hub's nodes may write, create, delete or
 // configure. The nodes are the clients of the server's own process, and those of Options.Users who
-// can write to the topics of the hub that SetAccounts has named.
-func (s *Server) Protect(topics []string) {
+// can write to the topics of the hub that SetAccounts has named. Only the nodes may see or read the
+// hidden topics.
+func (s *Server) Protect(topics []string, hidden ...string) {
 	set := make(map[string]bool, len(topics))
 	for _, topic := range topics {
+		set[topic] = false
+	}
+	for _, topic := range hidden {
 		set[topic] = true
 	}
 	s.guard.protected.Store(&set)
@@ -179,12 +183,12 @@ func (s *Server) Protect(topics []string) {
 
 // protects reports whether Protect keeps a principal from performing an operation on a topic.
 func (g *guard) protects(p access.Principal, op kmsg.ACLOperation, topic string) bool {
-	switch op {
-	case kmsg.ACLOperationRead, kmsg.ACLOperationDescribe, kmsg.ACLOperationDescribeConfigs:
+	set := g.protected.Load()
+	if set == nil {
 		return false
 	}
-	set := g.protected.Load()
-	if set == nil || !(*set)[topic] {
+	reads := op == kmsg.ACLOperationRead || op == kmsg.ACLOperationDescribe || op == kmsg.ACLOperationDescribeConfigs
+	if hidden, protected := (*set)[topic]; !protected || reads && !hidden {
 		return false
 	}
 	return p.Account != "" || p.Name != nodeUser && !g.writesFor(p, g.accounts.Load().hub)

@@ -30,7 +30,7 @@ type guard struct {
 	limited []access.Principal
 
 	accounts  atomic.Pointer[accounts]        // never nil
-	protected atomic.Pointer[map[string]bool] // see Server.Protect
+	protected atomic.Pointer[map[string]bool] // see Server.Protect; true: the topic is hidden as well
 
 	mu       sync.Mutex // guards throttle; not held while an answer waits
 	throttle access.Throttle

@@ -25,6 +25,8 @@ const (
 	TopicSinkFiles   = "sink-files"
 	TopicSinkAlerts  = "sink-alerts"
 	TopicAlarms      = "alarm-state"
+	TopicMQTTLog     = "mqtt-log"
+	TopicMQTTState   = "mqtt-state"
 )
 
 // ShuffleTopicCount is how many shuffle topics a hub can have.
@@ -36,6 +38,9 @@ func HubTopic(hub, topic string) string { return hub + "." + topic }
 // TopicNames are the full names of a hub's topics.
 type TopicNames struct {
 	DeviceLog, Checkpoints, Journal, State, Twins, Settings, Events, DeadLetter, Late, TwinHistory string
+
+	// MQTTLog and MQTTState are ordinary names until the hub first runs the MQTT broker.
+	MQTTLog, MQTTState string
 
 	Shuffles [ShuffleTopicCount]string
 }
@@ -51,7 +56,7 @@ func NamesOf(hub string) TopicNames {
 		DeviceLog: name(TopicDeviceLog), Checkpoints: name(TopicCheckpoints), Journal: name(TopicJournal),
 		State: name(TopicState), Twins: name(TopicTwins), Settings: name(TopicSettings),
 		Events: name(TopicEvents), DeadLetter: name(TopicDeadLetter), Late: name(TopicLate),
-		TwinHistory: name(TopicTwinHistory), Shuffles: shuffles,
+		TwinHistory: name(TopicTwinHistory), Shuffles: shuffles, MQTTLog: name(TopicMQTTLog), MQTTState: name(TopicMQTTState),
 	}
 }
 
@@ -164,7 +169,19 @@ func AlarmStateTopic(hub string) TopicSpec {
 // name that users can choose, and the log's default retention.
 func AlarmEventsTopic(name string) TopicSpec { return TopicSpec{Name: name, Partitions: 1} }
 
-// AllHubTopics returns the topics that a hub starts with, and those that it creates on demand.
+// MQTTLogTopic returns the topic that has the messages of the MQTT broker and the changes of its sessions.
+func MQTTLogTopic(hub string, retention time.Duration, retentionBytes int64) TopicSpec {
+	return TopicSpec{Name: HubTopic(hub, TopicMQTTLog), Partitions: 1, Retention: retention, RetentionBytes: retentionBytes, Internal: true}
+}
+
+// MQTTStateTopic returns the topic that stores the sessions and retained messages of the MQTT broker. Its
+// compaction lag lets [Log.ReadSnapshot] finish while the broker writes.
+func MQTTStateTopic(hub string) TopicSpec {
+	return TopicSpec{Name: HubTopic(hub, TopicMQTTState), Partitions: 1, Compacted: true, CompactionLag: snapshotLag, Internal: true}
+}
+
+// AllHubTopics returns the topics that a hub starts with, and those that it creates on demand. It leaves
+// out the topics of the MQTT broker, whose names are not reserved in every hub; see [Log.Closed].
 func AllHubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
 	all := append(HubTopics(hub, partitions, o), ShuffleTopics(hub, partitions, o)...)
 	return append(all, TwinHistoryTopic(hub, partitions, o), SinkFilesTopic(hub), SinkAlertsTopic(hub), AlarmStateTopic(hub))

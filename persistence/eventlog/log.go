@@ -42,9 +42,10 @@ type Log struct {
 	cl      *kgo.Client // administration and offsets only
 	adm     *kadm.Client
 
-	termBatches sync.Pool
-	packers     packers
-	continued   atomic.Pointer[continuedTopics] // nil: none
+	termBatches  sync.Pool
+	packers      packers
+	continued    atomic.Pointer[continuedTopics]   // nil: none
+	closedTopics atomic.Pointer[func(string) bool] // nil: none
 
 	reads   *readBudget
 	layouts layouts

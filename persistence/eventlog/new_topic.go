@@ -32,6 +32,9 @@ func CheckNewTopic(name string, isHub func(hub string) bool) error {
 
 // CheckNewTopic applies [CheckNewTopic] for a hub, and for the other hubs that it can see in this log.
 func (l *Log) CheckNewTopic(ctx context.Context, hub, name string) error {
+	if l.closedByHub(name) {
+		return fmt.Errorf("the topic name is reserved for the hub %s", hub)
+	}
 	return CheckNewTopic(name, func(other string) bool {
 		if other == hub {
 			return true

@@ -42,7 +42,7 @@ func (s *Service) permitSource(user users.User, source string) error {
 	if err := api.CheckRights(s.Hub, user, users.ReadTopics, source); err != nil {
 		return err
 	}
-	if eventlog.ClosedTopic(s.Hub, source) || source == eventlog.NamesOf(s.Hub).DeviceLog {
+	if eventlog.ClosedTopic(s.Hub, source) || s.Closed != nil && s.Closed(s.Hub, source) || source == eventlog.NamesOf(s.Hub).DeviceLog {
 		return fmt.Errorf("%w: topic %q contains internal state and cannot be queried; for the messages of devices, use FROM devices", rest.ErrForbidden, source)
 	}
 	return nil

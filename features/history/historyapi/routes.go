@@ -31,6 +31,8 @@ type Options struct {
 	Devices Devices
 	// FindTopic returns an error that helps the user if a topic does not exist in the log.
 	FindTopic func(ctx context.Context, topic string) error
+	// Closed reports whether the running hub keeps a further topic to itself. It may be nil.
+	Closed func(hub, topic string) bool
 	// Hub is the name of the hub, with which the names of its internal topics begin.
 	Hub string
 	// Location is the folder or the bucket, as errors spell it. It is empty without a history.
