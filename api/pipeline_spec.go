@@ -36,6 +36,10 @@ type PipelineSpec struct {
 	Delimiter string           `json:"delimiter,omitempty"`
 	Header    pipeline.Header  `json:"header,omitempty"`
 	Columns   pipeline.Columns `json:"columns,omitempty"`
+	Proto     pipeline.Source  `json:"proto,omitempty"`
+	Message   string           `json:"message,omitempty"`
+	Precision string           `json:"precision,omitempty"`
+	Decoder   pipeline.Source  `json:"decoder,omitempty"`
 }
 
 // SpecOf is a definition as requests and answers have it.
@@ -46,6 +50,7 @@ func SpecOf(d *pipeline.Definition) PipelineSpec {
 		OnLate: d.OnLate, OnOutOfOrder: d.OnOutOfOrder, OnEarly: d.OnEarly, Key: d.Key, Arrival: d.Arrival,
 		Inputs: d.Inputs, Outputs: d.Outputs, Functions: d.Functions, References: d.References,
 		Format: d.Format, Delimiter: d.Delimiter, Header: d.Header, Columns: d.Columns,
+		Proto: d.Proto, Message: d.Message, Precision: d.Precision, Decoder: d.Decoder,
 		ShufflePartitions: d.ShufflePartitions,
 	}
 	if d.Grace != 0 {
@@ -72,6 +77,7 @@ func (b *pipelineBody) definition() (pipeline.Definition, *pipeline.Error) {
 	d.Name, d.Query, d.Inputs, d.Outputs = b.Name, b.Query, b.Inputs, b.Outputs
 	d.Functions, d.References = b.Functions, b.References
 	d.Format, d.Delimiter, d.Header, d.Columns = b.Format, b.Delimiter, b.Header, b.Columns
+	d.Proto, d.Message, d.Precision, d.Decoder = b.Proto, b.Message, b.Precision, b.Decoder
 	d.OnLate = cmp.Or(b.OnLate, b.FileOnLate, d.OnLate)
 	d.OnOutOfOrder = cmp.Or(b.OnOutOfOrder, b.FileOnOutOfOrder, d.OnOutOfOrder)
 	d.OnEarly = cmp.Or(b.OnEarly, b.FileOnEarly, d.OnEarly)

@@ -168,7 +168,10 @@ func formatOf(p *api.Pipeline) string {
 	if p.Format == pipeline.JSON {
 		return ""
 	}
-	return pipeline.Payload{Format: p.Format, Delimiter: p.Delimiter, Header: p.Header, Columns: p.Columns}.String()
+	return pipeline.Payload{
+		Format: p.Format, Delimiter: p.Delimiter, Header: p.Header, Columns: p.Columns,
+		Message: p.Message, Precision: p.Precision, Decoder: p.Decoder,
+	}.String()
 }
 
 // readPipelines reads one pipeline from flags, or several from YAML.

@@ -46,7 +46,7 @@ func newPipelineTestCmd(a *app) *cobra.Command {
 	junit := fs.String("junit", "", "also write the results to this file as JUnit XML")
 	allowRefused := fs.Bool("allow-refused", false, "run the test even if some input records are unreadable, and count those records (default: fail with exit code 2)")
 	defaults := pipeline.Default()
-	settings := pipelineFlags(cmd, &defaults, "format", "delimiter", "header", "columns")
+	settings := pipelineFlags(cmd, &defaults, "format", "delimiter", "header", "columns", "proto", "message", "precision", "decoder")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		// The process ends before most of its garbage is worth collecting.
 		defer debug.SetGCPercent(debug.SetGCPercent(400))

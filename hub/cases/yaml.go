@@ -132,7 +132,7 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 			every.device, err = r.text(key, v)
 		case "cases":
 			list = v
-		case "columns", "functions":
+		case "columns", "functions", "proto", "decoder":
 			field, _, _ := config.FieldNamed(reflect.ValueOf(&c.Definition).Elem(), key)
 			err = config.DecodeLeafOrStruct(r.file, key, v, field, map[string]string{})
 		default:

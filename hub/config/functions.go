@@ -24,23 +24,47 @@ func decodeFunctions(file, path string, n *yaml.Node) (pipeline.Functions, error
 	}
 	for i := 0; i < len(n.Content); i += 2 {
 		key := resolveAlias(n.Content[i])
-		if isCode(code[key.Value]) {
+		if pipeline.Source(code[key.Value]).IsCode() {
 			continue
 		}
-		name := filepath.FromSlash(code[key.Value])
-		if !filepath.IsAbs(name) {
-			name = filepath.Join(filepath.Dir(file), name)
-		}
-		if code[key.Value], err = ReadFunction(name); err != nil {
+		if code[key.Value], err = ReadFunction(besideFile(file, code[key.Value])); err != nil {
 			return "", Usagef("%s:%d: %s.%s: %v", file, key.Line, path, key.Value, err)
 		}
 	}
 	return pipeline.FunctionsOf(code), nil
 }
 
-// isCode tells JavaScript from the name of a file.
-func isCode(text string) bool {
-	return strings.ContainsAny(text, "{\n") || strings.Contains(text, "=>")
+// besideFile returns the path of a file that a YAML file names.
+func besideFile(file, name string) string {
+	if name = filepath.FromSlash(name); filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(filepath.Dir(file), name)
+}
+
+// decodeSource reads a pipeline's .proto file or decoder. The value is the name of a file, relative
+// to the YAML file, or the text itself.
+func decodeSource(file, path string, n *yaml.Node) (pipeline.Source, error) {
+	if text := pipeline.Source(n.Value); text == "" || text.IsCode() {
+		return text, nil
+	}
+	text, err := readSource(besideFile(file, n.Value))
+	if err != nil {
+		return "", Usagef("%s:%d: %s: cannot read the file: %v", file, n.Line, path, err)
+	}
+	return text, nil
+}
+
+// readSource returns the text of a .proto file or decoder. Both have the comments of JavaScript.
+func readSource(file string) (pipeline.Source, error) {
+	if file == "" {
+		return "", nil
+	}
+	text, err := textfile.Text(file, textfile.JavaScriptComments)
+	if err == nil && len(text) == 0 {
+		err = fmt.Errorf("%s is empty", file)
+	}
+	return pipeline.Source(strings.ReplaceAll(string(text), "\r\n", "\n")), err
 }
 
 // parseFunctions reads the files that a flag names as name=file.js,name=file.js.

@@ -77,6 +77,13 @@ func SetText(v reflect.Value, text string) (allowed string, ok bool) {
 		}
 		*x = f
 		return "", true
+	case *pipeline.Source:
+		s, err := readSource(text)
+		if err != nil {
+			return fmt.Sprintf("a readable file (%v)", err), false
+		}
+		*x = s
+		return "", true
 	case *pipeline.References:
 		r, err := parseReferences(text)
 		if err != nil {
@@ -206,6 +213,12 @@ func DecodeLeafOrStruct(file, path string, n *yaml.Node, v reflect.Value, origin
 			return err
 		}
 		v.Set(reflect.ValueOf(f))
+	case v.Type() == reflect.TypeFor[pipeline.Source]() && n.Kind == yaml.ScalarNode:
+		s, err := decodeSource(file, path, n)
+		if err != nil {
+			return err
+		}
+		v.Set(reflect.ValueOf(s))
 	case v.Type() == reflect.TypeFor[pipeline.References]():
 		r, err := decodeReferences(file, path, n)
 		if err != nil {

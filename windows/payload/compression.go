@@ -39,6 +39,9 @@ func (f *Format) Decompress(value []byte, limit int) ([]byte, Compression, *Erro
 //  3. Raw deflate has no header, so the inflater tries it. The payload counts as compressed if
 //     what comes out begins like the format, or exceeds the limit.
 //
+// Protobuf, and so Sparkplug, can begin like zlib or deflate, but never like gzip. So only gzip is
+// detected for those formats. The format bytes has no compression, because its payloads can be anything.
+//
 // The first byte can't decide: deflate turns a JSON object into bytes that begin like a CBOR map,
 // and a byte order mark into bytes that begin with a brace. The content-encoding property can't
 // decide either: topics have no such property, and devices often set it to utf-8 for the text
@@ -69,7 +72,7 @@ var (
 const leastEvidence = 8
 
 func (z *inflater) decompress(f *Format, value []byte, limit int) ([]byte, Compression, *Error) {
-	if f.kind == pipeline.CBOR && isCBOR(value) || f.kind != pipeline.CBOR && isText(value, f.delimiter) {
+	if isPlain(f, value) {
 		return value, "", nil
 	}
 	if !z.done {
@@ -94,6 +97,17 @@ func (z *inflater) decompress(f *Format, value []byte, limit int) ([]byte, Compr
 		return nil, z.compression, &Error{Compression: true, Detail: fmt.Sprintf("the %s stream is corrupt: %v", z.compression, z.err)}
 	}
 	return z.out, z.compression, nil
+}
+
+// isPlain reports whether a payload is certainly not compressed.
+func isPlain(f *Format, b []byte) bool {
+	switch {
+	case f.kind.Opaque():
+		return f.kind == pipeline.Bytes || compressionOf(b) != Gzip
+	case f.kind == pipeline.CBOR:
+		return isCBOR(b)
+	}
+	return isText(b, f.delimiter)
 }
 
 // compressionOf returns the compression whose header a payload has, or else Deflate.

@@ -13,7 +13,7 @@ import (
 const (
 	// MaxDecompressed limits a payload after decompression.
 	MaxDecompressed = sql.MaxPayload
-	// MaxConverted limits the JSON that CSV or CBOR is converted to. Each line of CSV repeats the
+	// MaxConverted limits the JSON that another format is converted to. Each line of CSV repeats the
 	// names of the columns, so the size of the payload alone does not bound the JSON.
 	MaxConverted = 4 << 20
 )
@@ -37,7 +37,8 @@ type Format struct {
 	kind      pipeline.Format
 	delimiter rune
 	header    bool
-	columns   *columns // nil: the header names them
+	columns   *columns          // nil: the header names them
+	decoder   *sql.UserFunction // of bytes; may be nil
 }
 
 // NewFormat prepares valid settings.
@@ -47,6 +48,9 @@ func NewFormat(p pipeline.Payload) Format {
 	f.delimiter, _ = utf8.DecodeRuneInString(p.Delimiter)
 	if names := p.Columns.List(); len(names) > 0 {
 		f.columns = newColumns(names)
+	}
+	if p.Decoder != "" {
+		f.decoder = sql.NewDecoder(string(p.Decoder))
 	}
 	return f
 }
@@ -75,12 +79,17 @@ type Batch struct {
 type Decoder struct {
 	// Uncompressed turns off decompression, as earlier processing rules require.
 	Uncompressed bool
+	// Envelope describes the record of the current payload. It may be nil.
+	Envelope *sql.Envelope
+	// Functions runs the JavaScript decoder of a format. Without it, no such payload can be read.
+	Functions sql.Functions
 
-	value    []byte
-	inflater inflater
-	splitter *sql.Scanner
-	out      converted
-	csv      csvDecoder
+	value     []byte
+	inflater  inflater
+	splitter  *sql.Scanner
+	out       converted
+	csv       csvDecoder
+	sparkplug sparkplugDecoder
 }
 
 // Reset starts a payload. The payload is decompressed at most once, however many formats it is
@@ -115,9 +124,14 @@ func (d *Decoder) Decode(f *Format) (Batch, *Error) {
 		return Batch{}, &Error{TooLarge: true, Detail: fmt.Sprintf("the payload has %d bytes, and the limit is %d", len(data), sql.MaxPayload)}
 	}
 	var err *Error
-	if f.kind == pipeline.CSV {
+	switch f.kind {
+	case pipeline.CSV:
 		err = d.csv.convert(f, data, &d.out)
-	} else {
+	case pipeline.Sparkplug:
+		err = d.convertSparkplug(data)
+	case pipeline.Bytes:
+		err = d.convertBytes(f, data)
+	default:
 		err = convertCBOR(data, &d.out)
 	}
 	if err != nil {
@@ -157,6 +171,7 @@ func (d *Decoder) Scan(f *Format, value []byte, s *sql.Scanner, e *sql.Envelope,
 		return
 	}
 	d.Reset(value)
+	d.Envelope = e
 	batch, _ := d.Decode(f) // a payload with an error has no events
 	for i := range batch.Events {
 		if event := &batch.Events[i]; event.Err == nil && s.Scan(event.JSON, e) == nil && !yield() {

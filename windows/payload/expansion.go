@@ -37,6 +37,10 @@ func countValues(f *Format, data []byte) int {
 	case pipeline.CBOR:
 		values, _ := walkCBOR(data)
 		return values
+	case pipeline.Protobuf, pipeline.Sparkplug:
+		return len(data) / 2 // a value with its tag has at least two bytes
+	case pipeline.Influx:
+		return count('=') + count('\n')
 	case pipeline.CSV:
 		if isUTF16(data) {
 			data = fromUTF16(data)

@@ -32,11 +32,15 @@ type Definition struct {
 	Functions Functions `json:"functions,omitempty" yaml:"functions" usage:"JavaScript files of the functions that the query calls as udf.NAME or uda.NAME, such as hex2Int=hex2Int.js"`
 	// References are the tables that the query may join.
 	References References `json:"references,omitempty" yaml:"references" usage:"reference data that the query joins: CSV or JSON files, or compacted topics, such as sites=sites.csv,limits=topic:limits; sites:id=text declares the type of a column"`
-	// Format and the settings of CSV say how payloads are read: see Payload.
-	Format    Format  `json:"format,omitempty" yaml:"format" usage:"format of the input payloads: json, csv or cbor; gzip and deflate are detected automatically"`
+	// Format and the settings of the formats say how payloads are read: see Payload.
+	Format    Format  `json:"format,omitempty" yaml:"format" usage:"format of the input payloads: json, csv, cbor, protobuf, sparkplug, influx or bytes; compression is detected automatically"`
 	Delimiter string  `json:"delimiter,omitempty" yaml:"delimiter" usage:"character between the cells of a CSV line, or comma, semicolon, tab, space or pipe (default: comma)"`
 	Header    Header  `json:"header,omitempty" yaml:"header" usage:"whether each CSV message begins with a header line (default: true, unless columns is set)"`
 	Columns   Columns `json:"columns,omitempty" yaml:"columns" usage:"names of the CSV columns in their order, for messages without a header, such as time,temperature"`
+	Proto     Source  `json:"proto,omitempty" yaml:"proto" usage:"the .proto file that defines the payloads of the format protobuf"`
+	Message   string  `json:"message,omitempty" yaml:"message" usage:"name of the payloads' message type in the .proto file (default: the file's only message)"`
+	Precision string  `json:"precision,omitempty" yaml:"precision" usage:"unit of the timestamps in the format influx: ns, us, ms or s (default: ns)"`
+	Decoder   Source  `json:"decoder,omitempty" yaml:"decoder" usage:"JavaScript file that decodes the payloads of the format bytes, such as a LoRaWAN codec with decodeUplink"`
 	// ShufflePartitions is 0 in a stored definition that uses all partitions: see ShuffleWidth.
 	ShufflePartitions int `json:"shufflePartitions,omitempty" yaml:"shuffle_partitions" usage:"maximum number of partitions that merge the groups and joins that span partitions, up to 1024; with 0, a new pipeline gets 8 and an existing pipeline keeps its number"`
 	// Grace is how long closed windows still take late records. The configuration says
@@ -105,7 +109,7 @@ func (d Definition) EnsureDefaults() Definition {
 	d.Key = cmp.Or(d.Key, "deviceId")
 	d.Arrival = cmp.Or(d.Arrival, "record")
 	p := d.Payload()
-	d.Delimiter, d.Header = p.Delimiter, p.Header
+	d.Delimiter, d.Header, d.Precision = p.Delimiter, p.Header, p.Precision
 	return d
 }
 

@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 )
 
 // Format is the format of the payloads that a pipeline reads.
@@ -17,10 +14,20 @@ type Format string
 // The formats. JSON is empty so that it is left out of stored definitions, whose hashes are the
 // IDs of pipelines.
 const (
-	JSON Format = ""
-	CSV  Format = "csv"
-	CBOR Format = "cbor"
+	JSON      Format = ""
+	CSV       Format = "csv"
+	CBOR      Format = "cbor"
+	Protobuf  Format = "protobuf"
+	Sparkplug Format = "sparkplug"
+	Influx    Format = "influx"
+	Bytes     Format = "bytes"
 )
+
+// Binary reports whether the payloads of a format cannot be written as text.
+func (f Format) Binary() bool { return f == CBOR || f.Opaque() }
+
+// Opaque reports whether nothing in a payload shows its format, or where the payload ends.
+func (f Format) Opaque() bool { return f == Protobuf || f == Sparkplug || f == Bytes }
 
 func (f Format) String() string { return cmp.Or(string(f), "json") }
 
@@ -133,91 +140,5 @@ func (c *Columns) UnmarshalText(b []byte) error {
 		names[i] = strings.TrimSpace(names[i])
 	}
 	*c = ColumnsOf(names...)
-	return nil
-}
-
-// Payload has the settings of a pipeline that say how payloads are read. The zero value is JSON.
-type Payload struct {
-	Format    Format
-	Delimiter string
-	Header    Header
-	Columns   Columns
-}
-
-// Payload returns the payload settings, with their defaults spelled out.
-func (d *Definition) Payload() Payload {
-	return Payload{d.Format, d.Delimiter, d.Header, d.Columns}.EnsureDefaults()
-}
-
-// EnsureDefaults returns the settings with the defaults of CSV spelled out, and with a character
-// in place of a delimiter's name.
-func (p Payload) EnsureDefaults() Payload {
-	if p.Format != CSV {
-		return p
-	}
-	switch strings.ToLower(p.Delimiter) {
-	case "", "comma":
-		p.Delimiter = ","
-	case "semicolon":
-		p.Delimiter = ";"
-	case "tab", `\t`:
-		p.Delimiter = "\t"
-	case "space":
-		p.Delimiter = " "
-	case "pipe":
-		p.Delimiter = "|"
-	}
-	p.Header = cmp.Or(p.Header, Header(strconv.FormatBool(p.Columns == "")))
-	return p
-}
-
-// String describes the settings for people, such as: csv, delimiter ";", header in each message.
-func (p Payload) String() string {
-	if p = p.EnsureDefaults(); p.Format != CSV {
-		return p.Format.String()
-	}
-	text := fmt.Sprintf("csv, delimiter %q", p.Delimiter)
-	if p.Header == "true" {
-		text += ", header in each message"
-	}
-	if p.Columns != "" {
-		text += ", columns " + p.Columns.String()
-	}
-	return text
-}
-
-// Validate checks the settings, with or without their defaults.
-func (p Payload) Validate() *Error {
-	switch p = p.EnsureDefaults(); p.Format {
-	case CSV:
-		return p.validateCSV()
-	case JSON, CBOR:
-	default:
-		return &Error{Key: "format", Value: string(p.Format), Allowed: "one of json, csv, cbor"}
-	}
-	for _, s := range [][2]string{{"delimiter", p.Delimiter}, {"header", string(p.Header)}, {"columns", p.Columns.String()}} {
-		if s[1] != "" {
-			return &Error{Key: s[0], Value: s[1], Allowed: "no value, because the setting applies only to the format csv"}
-		}
-	}
-	return nil
-}
-
-func (p Payload) validateCSV() *Error {
-	d, size := utf8.DecodeRuneInString(p.Delimiter)
-	if size != len(p.Delimiter) || unicode.IsLetter(d) || unicode.IsDigit(d) || strings.ContainsRune("\"\r\n\x00\ufffd", d) {
-		return &Error{Key: "delimiter", Value: p.Delimiter, Allowed: "one character other than a letter, digit, quotation mark or line end, or one of comma, semicolon, tab, space, pipe"}
-	}
-	names := p.Columns.List()
-	if p.Header != "true" && len(names) == 0 {
-		return &Error{Key: "header", Value: string(p.Header), Allowed: "true, unless the setting columns lists the names of the columns"}
-	}
-	seen := make(map[string]bool, len(names))
-	for _, name := range names {
-		if name == "" || seen[name] || len(seen) == MaxColumns {
-			return &Error{Key: "columns", Value: p.Columns.String(), Allowed: fmt.Sprintf("at most %d names, none of them empty or repeated", MaxColumns)}
-		}
-		seen[name] = true
-	}
 	return nil
 }

@@ -15,12 +15,17 @@ type UserFunction struct {
 	Base64 bool
 	// Codec prefers decodeUplink, the entry point of a LoRaWAN codec, to the first function in the code.
 	Codec bool
+	// Decoder is set for the decoder of a pipeline's payloads: see [NewDecoder].
+	Decoder bool
 	// Rules is the version of the rules by which the query was compiled.
 	Rules windows.Rules
 }
 
 // String returns the name by which a query calls the function.
 func (f *UserFunction) String() string {
+	if f.Decoder {
+		return "decodeUplink"
+	}
 	if f.Aggregate {
 		return "uda." + f.Name
 	}

@@ -63,6 +63,9 @@ func (e *Engine) Run(c *sql.UserCall, limit time.Duration) (result windows.Value
 	// A call without a time limit is a replay, and earlier builds have allowed a stack of any size.
 	exemptStack := limit == 0 && c.Function.Rules.OrNewest() < windows.Rules4
 	took, err = e.run(limit, exemptStack, func(m *machine, l limits) { result = m.call(c, l) })
+	if err != nil && c.Function.Decoder {
+		return windows.Value{}, took, decoderError(err)
+	}
 	if err != nil {
 		return windows.Value{}, took, withTimeHint(err, c.Args)
 	}

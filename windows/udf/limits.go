@@ -29,6 +29,7 @@ type usage struct {
 	limits
 	arguments, frames uintptr // bytes of stack
 	polls             int
+	countsSteps       bool // the call is limited to maxDecoderSteps
 }
 
 const (
@@ -62,6 +63,9 @@ func poll(tls *libc.TLS, runtime, context uintptr) int32 {
 	h.require(h.top)
 	if u.polls++; u.deadline > 0 && u.polls%pollsPerClock == 0 && threadTime() > u.deadline {
 		panic(failure{errTime})
+	}
+	if u.countsSteps && u.polls > maxDecoderSteps/pollEvery {
+		panic(failure{errSteps})
 	}
 	return 0
 }

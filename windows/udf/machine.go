@@ -112,6 +112,7 @@ func (m *machine) restore(snapshot []byte, c *sql.UserCall, l limits) {
 	copy(m.memory, snapshot)
 	m.heap.end = addressOf(m.heap) + uintptr(l.memory)
 	m.heap.usage, at[qjs.TJSContext](m.context).Finterrupt_counter = usage{limits: l}, pollEvery
+	m.heap.usage.countsSteps = c.Function.Decoder
 	m.heap.clock, m.heap.clockRead = float64(c.Clock.Millis()), false
 	*m.randomState() = c.Seed | 1 // the generator never leaves zero
 }
@@ -143,6 +144,9 @@ func (m *machine) compileFunction(f *sql.UserFunction) value {
 // runScript runs the top level of a function's file, and returns the entry point.
 func (m *machine) runScript(f *sql.UserFunction, script value) value {
 	result := m.check(qjs.XJS_EvalFunction(m.tls, m.context, script))
+	if f.Decoder {
+		return m.decoderEntry()
+	}
 	preferred := undefined
 	if f.Codec {
 		preferred = m.text("decodeUplink")
@@ -203,6 +207,9 @@ func (m *machine) call(c *sql.UserCall, l limits) windows.Value {
 	entry := m.enter(c, l)
 	if c.Function.Aggregate {
 		return m.result(m.aggregate(entry, c))
+	}
+	if c.Function.Decoder {
+		return m.result(m.decode(entry, c))
 	}
 	args := make([]value, 0, 8)
 	for i := range c.Args {

@@ -15,25 +15,27 @@ import (
 // run without some of the pipelines. Pipelines share a timeline only within a format.
 type format struct {
 	payload.Format
-	json  bool
-	pipes []*pipeline
-	name  string // of the definition that all of these pipelines belong to, or ""
+	json     bool
+	scripted bool // it has a JavaScript decoder
+	pipes    []*pipeline
+	name     string // of the definition that all of these pipelines belong to, or ""
 }
 
 // formatsOf gives each pipeline its format, and returns the formats. If all pipelines read JSON,
 // there are no formats, so that a record costs nothing for them.
 func formatsOf(pipes []*pipeline) (list []*format) {
 	mixed := slices.ContainsFunc(pipes, func(p *pipeline) bool { return p.def.Format != spec.JSON })
-	known := map[spec.Payload]*format{}
+	known := map[formatKey]*format{}
 	for _, p := range pipes {
 		if p.format = nil; !mixed {
 			continue
 		}
 		settings := p.def.Payload()
-		f := known[settings]
+		key := formatKeyOf(&p.def)
+		f := known[key]
 		if f == nil {
-			f = &format{Format: payload.NewFormat(settings), json: settings.Format == spec.JSON, name: p.def.Name}
-			known[settings], list = f, append(list, f)
+			f = &format{Format: payload.NewFormat(settings), json: settings.Format == spec.JSON, scripted: settings.Decoder != "", name: p.def.Name}
+			known[key], list = f, append(list, f)
 		}
 		if f.name != p.def.Name {
 			f.name = ""
@@ -46,14 +48,18 @@ func formatsOf(pipes []*pipeline) (list []*format) {
 // readFormats reads a record in each format that a pipeline wants it in.
 func (c *Core) readFormats(r *partition.Record) (err error) {
 	c.decoder.Reset(r.Value)
+	c.decoder.Envelope = &c.envelope
 	for _, f := range c.formats {
 		if !slices.ContainsFunc(f.pipes, func(p *pipeline) bool { return p.reads(r.Offset) }) {
 			continue
 		}
 		c.only, c.envelope.Share, c.envelope.Event, c.unread = f, 0, 0, yield{}
-		if f.json {
+		switch {
+		case f.json:
 			err = c.readJSON(r)
-		} else {
+		case f.scripted:
+			err = c.runDecoder(r, f)
+		default:
 			err = c.decode(r, &f.Format)
 		}
 		if err != nil {

@@ -31,10 +31,13 @@ const (
 // work by which the metrics divide a core's processing time among its pipelines.
 const RecordTime = 250 * time.Nanosecond
 
-// CheckFunctions refuses a definition whose queries call a function that cannot be loaded.
+// CheckFunctions refuses a definition whose decoder, or a function that its queries call, cannot be loaded.
 func CheckFunctions(d *Definition, queries []*sql.Query, engine FunctionEngine) error {
-	if d.Functions == "" || engine == nil {
+	if engine == nil {
 		return nil
+	}
+	if err := checkDecoder(d, engine); err != nil || d.Functions == "" {
+		return err
 	}
 	var checked []sql.UserFunction
 	var errs []error
@@ -108,7 +111,7 @@ var (
 
 // bindFunctions gives the environments of a pipeline access to its functions.
 func (p *pipeline) bindFunctions() {
-	if p.def.Functions == "" || p.core.o.Functions == nil {
+	if p.def.Functions == "" && p.def.Decoder == "" || p.core.o.Functions == nil {
 		return
 	}
 	if p.calls == nil {

@@ -327,6 +327,6 @@ func (c *Core) reportedElsewhere(offset int64) bool {
 	}
 	duty := l.duty()
 	return !duty.reports(offset) || slices.ContainsFunc(l.main.pipes, func(p *pipeline) bool {
-		return reports(p) && p.def.Name != l.def.Name && p.def.Payload() == l.def.Payload()
+		return reports(p) && p.def.Name != l.def.Name && formatKeyOf(&p.def) == formatKeyOf(&l.def)
 	})
 }

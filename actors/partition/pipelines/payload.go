@@ -47,6 +47,11 @@ func (c *Core) readJSON(r *partition.Record) error {
 // decode gives the events of the decoder's record to the pipelines of a format.
 func (c *Core) decode(r *partition.Record, f *payload.Format) error {
 	batch, fault := c.decoder.Decode(f)
+	return c.readBatch(r, batch, fault)
+}
+
+// readBatch gives the pipelines what the decoder has made of a record.
+func (c *Core) readBatch(r *partition.Record, batch payload.Batch, fault *payload.Error) error {
 	if fault != nil {
 		return c.unreadable(r, fault)
 	}

@@ -1,0 +1,24 @@
+package sql
+
+import (
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// NewDecoder returns the function that decodes a pipeline's payloads with this JavaScript code.
+//
+// Unlike a function of a query, a decoder gets whatever a device sends. So the engine also limits its
+// steps, and every limit that depends on the call alone is an ordinary error, not a [Runaway].
+func NewDecoder(code string) *UserFunction {
+	return &UserFunction{
+		Name: "decoder", Code: code, Hash: hashOf(code) + "+decoder", Decoder: true, Rules: windows.Rules4,
+		RegExpStatics: strings.Contains(code, "RegExp"), Base64: base64Name.MatchString(code),
+	}
+}
+
+// DecoderCall returns the call of a decoder for the record of an envelope.
+func (e *Envelope) DecoderCall(decoder *UserFunction, input windows.Value) *UserCall {
+	id := appendNumbers([]byte{'d'}, int64(e.Partition), e.Offset)
+	return &UserCall{Function: decoder, Args: []windows.Value{input}, Clock: e.Enqueued, Row: hash64(id), Seed: hash64(append(id, 0))}
+}

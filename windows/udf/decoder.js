@@ -1,0 +1,25 @@
+// This script runs after the code of a decoder. It evaluates to a function that calls the decoder as
+// LoRaWAN network servers do, or to undefined if the code has no entry point.
+/* global decodeUplink, Decoder, Decode */
+(() => {
+  /** @typedef {{ bytes: number[], fPort: number | null }} Input */
+
+  /** @type {((input: any) => any) | undefined} */
+  let decode;
+  // @ts-expect-error: the decoder's code declares one of these functions
+  if (typeof decodeUplink === 'function') decode = decodeUplink;
+  // @ts-expect-error: the form of The Things Network V2
+  else if (typeof Decoder === 'function') decode = (i) => ({ data: Decoder(i.bytes, i.fPort) });
+  // @ts-expect-error: the form of ChirpStack V3
+  else if (typeof Decode === 'function') decode = (i) => ({ data: Decode(i.fPort, i.bytes, {}) });
+  else return undefined;
+
+  /** @param {any} e */
+  const text = (e) => (typeof e === 'string' ? e : (e?.message ?? JSON.stringify(e)));
+
+  return (/** @type {Input} */ { bytes, fPort }) => {
+    const result = decode({ bytes, fPort: fPort ?? undefined, recvTime: new Date(), variables: {} });
+    const errors = [result?.errors || []].flat();
+    return { data: result?.data, error: errors.length ? errors.map(text).join('; ') || 'error' : '' };
+  };
+})();
