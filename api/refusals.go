@@ -30,6 +30,8 @@ type RefusedSignIn struct {
 	Count    int64     `json:"count"`  // how often it happened in the same way
 	// Disconnected is set if the hub admitted the device and then ended its connection.
 	Disconnected bool `json:"disconnected,omitempty"`
+	// Denied is "publish" or "subscribe" if the hub refused that to an MQTT client, which stayed connected.
+	Denied string `json:"denied,omitempty"`
 	// Resolved is set if the hub has admitted the device since.
 	Resolved bool `json:"resolved,omitempty"`
 }

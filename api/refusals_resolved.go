@@ -25,6 +25,9 @@ func (a *Admin) markResolved(ctx context.Context, list []RefusedSignIn) {
 	defer cancel()
 	presences := map[device.Ref]device.Presence{}
 	for i := range list {
+		if list[i].Denied != "" {
+			continue // the client was connected all along, so its activity proves nothing
+		}
 		// A registered device usually has its registration ID as its device ID.
 		ref := device.ParseRef(strings.TrimPrefix(list[i].Device, "registrations/"))
 		if _, ok := presences[ref]; !ok && device.ValidID(ref.Device) == nil && ctx.Err() == nil {

@@ -20,7 +20,7 @@ import (
 const (
 	maxRefusals = 1000
 	// maxRefusalReason bounds the text of one, in bytes.
-	maxRefusalReason = 1 << 10
+	maxRefusalReason = 2 << 10
 )
 
 // refusedSignIns are the newest refused sign-ins of this node.
@@ -28,7 +28,8 @@ const (
 // Devices try again for ever, so what is equal but for its time is one entry with a
 // count. When there are maxRefusals, the oldest goes; but while one address has more than
 // half of them, the oldest of that one. So a stranger who tries a thousand ids from one
-// place drives out his own entries, and a device with a wrong key is still found.
+// place drives out his own entries, and a device with a wrong key is still found. Likewise,
+// while more than half of the entries are about clients that stayed connected, the oldest of those goes.
 type refusedSignIns struct {
 	now func() time.Time
 
@@ -37,11 +38,20 @@ type refusedSignIns struct {
 	by        map[refusalKey]*list.Element
 	addresses map[netip.Addr]int // entries of each
 	crowd     netip.Addr         // the last address that had more than half
+	denials   int                // entries about clients that stayed connected
+}
+
+// denial is the error of a refusal after which an MQTT client stays connected.
+type denial interface {
+	error
+	// Denied returns "publish" or "subscribe".
+	Denied() string
 }
 
 // refusalKey is what equal refusals have in common. Their texts may differ in times.
 type refusalKey struct {
 	client, listener, cause string
+	denied                  string // see denial
 	address                 netip.Addr
 }
 
@@ -70,7 +80,10 @@ func (f *refusedSignIns) note(r ingest.Refusal) {
 	if next != "" {
 		reason += "; " + next
 	}
-	key := refusalKey{r.Client, r.Listener, r.Cause + " " + next, r.Remote.Addr().Unmap()}
+	key := refusalKey{client: r.Client, listener: r.Listener, cause: r.Cause + " " + next, address: r.Remote.Addr().Unmap()}
+	if d, ok := errors.AsType[denial](r.Err); ok {
+		key.denied = d.Denied()
+	}
 	now := f.now()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -81,6 +94,9 @@ func (f *refusedSignIns) note(r ingest.Refusal) {
 		}
 		at = f.entries.PushFront(&refusalEntry{refusalKey: key})
 		f.by[key] = at
+		if key.denied != "" {
+			f.denials++
+		}
 		if f.addresses[key.address]++; f.addresses[key.address] > maxRefusals/2 {
 			f.crowd = key.address
 		}
@@ -99,9 +115,16 @@ func (f *refusedSignIns) dropLocked() {
 		for at.Value.(*refusalEntry).address != f.crowd {
 			at = at.Prev()
 		}
+	} else if f.denials > maxRefusals/2 {
+		for at.Value.(*refusalEntry).denied == "" {
+			at = at.Prev()
+		}
 	}
 	e := f.entries.Remove(at).(*refusalEntry)
 	delete(f.by, e.refusalKey)
+	if e.denied != "" {
+		f.denials--
+	}
 	if f.addresses[e.address]--; f.addresses[e.address] == 0 {
 		delete(f.addresses, e.address)
 	}
@@ -117,7 +140,7 @@ func (f *refusedSignIns) Refusals(device string, limit int) []api.RefusedSignIn 
 		if device != "" && !isClientOf(e.client, device) {
 			continue
 		}
-		r := api.RefusedSignIn{Time: e.time.UTC(), Device: e.client, Listener: e.listener, Reason: e.reason, Count: e.count, Disconnected: e.disconnected}
+		r := api.RefusedSignIn{Time: e.time.UTC(), Device: e.client, Listener: e.listener, Reason: e.reason, Count: e.count, Disconnected: e.disconnected, Denied: e.denied}
 		if e.remote.IsValid() {
 			r.Address = e.remote.String()
 		}

@@ -24,7 +24,7 @@ type userJSON struct {
 }
 
 func userOf(a users.Account, secret string) userJSON {
-	return userJSON{a.User, a.Created, a.Rotated, secret}
+	return userJSON{a.User, a.Created.Truncate(time.Second), a.Rotated, secret}
 }
 
 func (g *Gate) userRoutes() []rest.Route {
@@ -70,7 +70,7 @@ func (g *Gate) createUser(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	a := users.Account{Created: g.Now().UTC().Truncate(time.Second)}
+	a := users.Account{Created: g.Now().UTC()} // exact, because it tells a user from an earlier namesake
 	if err := rest.DecodeText(body, 1, &a.User); err != nil {
 		return err
 	}

@@ -1,0 +1,101 @@
+package rights
+
+import (
+	"net/netip"
+	"sync/atomic"
+
+	"github.com/gemello/gemello/features/pubsub/rules"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
+)
+
+// grant implements router.Grant.
+type grant struct {
+	keeper     *Keeper
+	connection *connection // nil for a client that was looked up
+	access     atomic.Pointer[rules.Access]
+
+	// Keeper.mu guards the following, except for the client's Device and Generation, which never change.
+	client     rules.Client
+	prev, next *grant // the other grants of the same device or user
+	selections uint32 // counts the changes of client.Selected, so that a slow read cannot undo a later one
+	released   bool
+}
+
+// connection is what a grant knows of a connected client.
+type connection struct {
+	listener   string
+	remote     netip.AddrPort
+	credential string // the ID of a user's secret
+	revoked    func()
+	refusals   pace
+}
+
+// MayPublish implements router.Grant.
+func (g *grant) MayPublish(topic string) bool {
+	if g.access.Load().Allows(rules.Publish, topic) {
+		return true
+	}
+	g.refuse(rules.Publish, topic)
+	return false
+}
+
+// MayRead implements router.Grant.
+func (g *grant) MayRead(topic string) bool { return g.access.Load().Allows(rules.Subscribe, topic) }
+
+// Subscribed implements router.Grant.
+func (g *grant) Subscribed(filter string) {
+	if !g.access.Load().ReadsAny(filter) {
+		g.refuse(rules.Subscribe, filter)
+	}
+}
+
+// Generation implements router.Grant.
+func (g *grant) Generation() string { return g.client.Generation }
+
+// Release implements router.Grant. The grant keeps its last rights.
+func (g *grant) Release() {
+	k := g.keeper
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if g.released {
+		return
+	}
+	g.released = true
+	delete(k.doubtful, g)
+	if g.next != nil {
+		g.next.prev = g.prev
+	}
+	switch {
+	case g.prev != nil:
+		g.prev.next = g.next
+	case g.next != nil:
+		k.grants[g.who()] = g.next
+	default:
+		delete(k.grants, g.who())
+	}
+	g.prev, g.next = nil, nil
+}
+
+// link adds the grant to its Keeper, whose lock must be held.
+func (g *grant) link() {
+	if g.next = g.keeper.grants[g.who()]; g.next != nil {
+		g.next.prev = g
+	}
+	g.keeper.grants[g.who()] = g
+}
+
+func (g *grant) who() bus.Principal { return principalOf(g.client.Subject()) }
+
+func principalOf(s rules.Subject) bus.Principal {
+	if s.Device != "" {
+		return bus.Principal{Kind: bus.Device, Name: s.Device}
+	}
+	return bus.Principal{Kind: bus.User, Name: s.User}
+}
+
+// snapshot returns what the grant's rights are derived from.
+func (g *grant) snapshot() (*rules.Policy, rules.Client) {
+	g.keeper.mu.Lock()
+	defer g.keeper.mu.Unlock()
+	return g.keeper.policy, g.client
+}

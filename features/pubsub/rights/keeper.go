@@ -1,0 +1,170 @@
+package rights
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gemello/gemello/actors/queries"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/features/pubsub/rules"
+	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/users"
+)
+
+// Settings is the part of [settings.Settings] that a Keeper uses.
+type Settings interface {
+	settings.Source
+	NextChange() <-chan struct{}
+	CatchUpShared(ctx context.Context) error
+	Transact(ctx context.Context, change func(values map[string][]byte) ([]settings.Entry, error)) error
+}
+
+// Devices is the part of actors.Node that a Keeper uses.
+type Devices interface {
+	SealedIdentity(ctx context.Context, ref device.Ref) (*device.Identity, error)
+	Twin(ctx context.Context, ref device.Ref) (device.Document, error)
+	Follow(ctx context.Context, q *query.Query, after []device.LogPosition) (*queries.LiveQuery, error)
+}
+
+// Options configure a Keeper. All fields are required.
+type Options struct {
+	Settings Settings
+	Users    func() *users.Directory
+	Devices  Devices
+	// Refused adds an entry to the list that "gemello refusals" shows.
+	Refused func(ingest.Refusal)
+	Now     func() time.Time
+	Logger  *slog.Logger
+}
+
+// Keeper holds the rules and the open grants of a node. It is safe for concurrent use.
+//
+// A grant decides with an immutable rules.Access. The Keeper replaces that value whenever one of its
+// inputs changes: the policy and the users, which come from the settings, and the conditions that select
+// a device, which come from its twin (see tags.go).
+type Keeper struct {
+	o        Options
+	rules    *settings.View[[]*rules.Stored]
+	sinks    *settings.View[map[string]string]
+	refusals pace // of all clients together
+
+	refreshing sync.Mutex // held during refresh; guards the following
+	version    uint64     // of the settings that policy and directory reflect
+	lastRules  []*rules.Stored
+	lastSinks  map[string]string
+
+	mu        sync.Mutex // guards the following, and the fields of each grant that say so
+	policy    *rules.Policy
+	directory *users.Directory
+	grants    map[bus.Principal]*grant // the first of a list
+	selected  map[string][]string      // what the live query has reported, by device ID
+	doubtful  map[*grant]struct{}      // grants whose selection the live query has not confirmed
+}
+
+// New returns a Keeper. It does no I/O. Open grants follow changes only while [Keeper.Run] runs.
+func New(o Options) *Keeper {
+	return &Keeper{
+		o: o, rules: settings.NewView(o.Settings, settings.MQTTRule, decodeRules), sinks: settings.NewView(o.Settings, settings.Sink, sinkLevels),
+		grants: map[bus.Principal]*grant{}, selected: map[string][]string{}, doubtful: map[*grant]struct{}{},
+	}
+}
+
+// sinkLevels returns the first level of each MQTT sink's topic. A sink that cannot be decoded does not run.
+func sinkLevels(values map[string][]byte, _ map[string]string) map[string]string {
+	levels := map[string]string{}
+	for key, value := range values {
+		if stored, err := definition.DecodeStored(value); err == nil {
+			if level, ok := stored.Definition.MQTTFirstLevel(); ok {
+				levels[strings.TrimPrefix(key, settings.Sink)] = level
+			}
+		}
+	}
+	return levels
+}
+
+// Run applies changes of rules, sinks, users and tags to the open grants until ctx ends.
+func (k *Keeper) Run(ctx context.Context) {
+	var followed []string
+	stop := func() {}
+	defer func() { stop() }()
+	for {
+		changed := k.o.Settings.NextChange()
+		if policy := k.refresh(); !slices.Equal(policy.TagConditions(), followed) {
+			stop()
+			followed, stop = policy.TagConditions(), k.startFollowing(ctx, policy)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-changed:
+		}
+	}
+}
+
+// refresh applies this node's settings to the open grants, and returns the current policy.
+func (k *Keeper) refresh() *rules.Policy {
+	k.refreshing.Lock()
+	defer k.refreshing.Unlock()
+	policy, version := k.policy, k.o.Settings.Version() // only refresh writes k.policy
+	if policy != nil && version == k.version {
+		return policy
+	}
+	all, sinks, directory := k.rules.Get(), k.sinks.Get(), k.o.Users()
+	changed := policy == nil || !slices.Equal(all, k.lastRules) || !maps.Equal(sinks, k.lastSinks)
+	if changed {
+		policy = rules.NewPolicy(all, sinks)
+	}
+	k.version, k.lastRules, k.lastSinks = version, all, sinks
+
+	k.mu.Lock()
+	k.policy, k.directory = policy, directory
+	affected := k.grantsLocked(func(g *grant) bool { return changed || g.client.Device == "" })
+	k.mu.Unlock()
+	for _, g := range affected {
+		k.mu.Lock()
+		revoked := k.updateLocked(g)
+		k.mu.Unlock()
+		if revoked != nil {
+			revoked()
+		}
+	}
+	return policy
+}
+
+func (k *Keeper) grantsLocked(keep func(*grant) bool) (list []*grant) {
+	for _, first := range k.grants {
+		for g := first; g != nil; g = g.next {
+			if keep(g) {
+				list = append(list, g)
+			}
+		}
+	}
+	return list
+}
+
+// updateLocked gives a grant its current rights. If its user has just lost the right to be connected, it
+// returns the function to call after unlocking.
+func (k *Keeper) updateLocked(g *grant) (revoked func()) {
+	if g.client.Device == "" && !g.client.Disabled {
+		a, ok := k.directory.Find(g.client.User.Name)
+		if ok && generationOf(&a) == g.client.Generation && (g.connection == nil || a.ID == g.connection.credential) {
+			g.client.User = a.User
+		} else if g.client.Disabled = true; g.connection != nil && !g.released {
+			revoked = g.connection.revoked
+		}
+	}
+	if len(k.policy.TagConditions()) == 0 {
+		g.client.Selected = nil // nobody follows the tags now, so a later rule must not find this selection
+	}
+	g.access.Store(k.policy.Access(&g.client))
+	return revoked
+}

@@ -1,0 +1,79 @@
+package rights
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/gemello/gemello/features/pubsub/rules"
+	"github.com/gemello/gemello/ingest"
+)
+
+// A connection lists a burst of refusals, since firmware uses several topics when it starts, and then
+// one per interval. A node has a limit of the same kind for all its connections.
+const (
+	clientBurst, clientInterval = 16, time.Second
+	nodeBurst, nodeInterval     = 1000, 5 * time.Millisecond
+)
+
+// pace is a token bucket in one word: the time at which the bucket is full again, in Unix nanoseconds.
+type pace struct{ full atomic.Int64 }
+
+// allow takes a token if there is one. It writes nothing otherwise.
+func (p *pace) allow(now time.Time, burst int64, interval time.Duration) bool {
+	at, step, old := now.UnixNano(), int64(interval), p.full.Load()
+	ahead := max(old-at, 0)
+	if ahead > 2*burst*step { // the clock was set back
+		ahead = 0
+	}
+	return ahead+step <= burst*step && p.full.CompareAndSwap(old, at+ahead+step)
+}
+
+// denial is the error of a refusal after which the client stays connected.
+type denial struct {
+	action rules.Action
+	text   string
+}
+
+func (d *denial) Error() string { return d.text }
+
+// Denied tells the list of refusals which action was refused.
+func (d *denial) Denied() string { return d.action.String() }
+
+// refuse lists that a client may not use a topic or a filter.
+func (g *grant) refuse(action rules.Action, topic string) {
+	c, k := g.connection, g.keeper
+	if c == nil {
+		return
+	}
+	if now := k.o.Now(); !c.refusals.allow(now, clientBurst, clientInterval) || !k.refusals.allow(now, nodeBurst, nodeInterval) {
+		return
+	}
+	policy, client := g.snapshot()
+	if client.Disabled {
+		return // the connection is about to end
+	}
+	var effect string
+	switch {
+	case action == rules.Publish && client.Device != "":
+		effect = "the message to %.100q is stored as telemetry, but reaches no subscriber"
+	case action == rules.Publish:
+		effect = "the message to %.100q reaches no subscriber"
+	case client.Device != "":
+		effect = "the subscription to %.100q delivers only the device's own commands"
+	default:
+		effect = "the subscription to %.100q delivers nothing"
+	}
+	d := policy.Refuse(&client, action, topic)
+	text := fmt.Sprintf(effect, topic) + ": " + d.Reason
+	if d.Command != "" {
+		text += "; to allow it, run: " + d.Command
+	}
+	name := client.Device
+	if name == "" {
+		name = client.Subject().String()
+	}
+	// Topics that need the same rule share one entry.
+	cause := action.String() + " " + d.Command
+	k.o.Refused(ingest.Refusal{Listener: c.listener, Client: name, Remote: c.remote, Cause: cause, Err: &denial{action, text}})
+}

@@ -1,0 +1,95 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/internal/shellword"
+	"github.com/gemello/gemello/users"
+)
+
+// Decision says whether a client may use a topic, and why.
+type Decision struct {
+	Allowed bool   `json:"allowed"`
+	Reason  string `json:"reason"`
+	Rule    string `json:"rule,omitempty"`    // the ID of a rule that allows it
+	Command string `json:"command,omitempty"` // adds a rule that would allow it
+}
+
+// Explain returns the decision of [Access.Allows] with its reason.
+func (p *Policy) Explain(c *Client, action Action, topic string) Decision {
+	a := p.Access(c)
+	switch r := a.rule(action, topic); {
+	case c.Disabled:
+		return Decision{Reason: "the device is disabled"}
+	case a.all[action] && c.User.Role == users.Viewer:
+		return Decision{Allowed: true, Reason: "a viewer who is not limited to topics may subscribe to all topics"}
+	case a.all[action]:
+		return Decision{Allowed: true, Reason: fmt.Sprintf("an %s may use all topics", c.User.Role)}
+	case r == nil:
+		return p.Refuse(c, action, topic)
+	case r.ID == "":
+		return Decision{Allowed: true, Reason: "the topic is one of the device's default topics"}
+	default:
+		return Decision{Allowed: true, Reason: fmt.Sprintf("the rule %s for %s allows it", r.ID, r.Subject), Rule: r.ID}
+	}
+}
+
+// Refuse returns the decision for a topic or a filter that a client may not use.
+func (p *Policy) Refuse(c *Client, action Action, topic string) Decision {
+	d := Decision{Reason: "no rule allows it", Command: suggest(c, action, topic)}
+	first, _, _ := strings.Cut(topic, "/")
+	switch {
+	case slices.ContainsFunc(p.rules, func(r *Stored) bool { return isForNamesake(r, c, action, topic) }):
+		d.Reason = fmt.Sprintf("the rule that allowed it is for an earlier %s, which was deleted", c.Subject())
+	case c.Device == "" && action == Publish:
+		d.Reason += ", and a viewer needs a rule to publish"
+	case c.Device == "":
+		d.Reason += ", and a viewer who is limited to topics needs a rule to subscribe"
+	case strings.Contains(c.Device, "/"):
+		d.Reason += ", and a module has no default topics"
+	case !isLevel(c.Device):
+		d.Reason += ", and an ID with +, # or a leading $ has no default topics"
+	case first == c.Device && p.Reserves(first):
+		d.Reason += fmt.Sprintf(", and the default {id}/# does not apply, because %s is the first level of %s", first, p.reserved[first])
+	}
+	return d
+}
+
+func isForNamesake(r *Stored, c *Client, action Action, topic string) bool {
+	return r.Subject == c.Subject() && r.Generation != c.Generation && slices.ContainsFunc(r.Filters(action), func(filter string) bool {
+		return mqtttopic.Match(strings.ReplaceAll(filter, placeholder, c.Device), topic)
+	})
+}
+
+// Family returns the filter that a new rule should have for a topic or a filter that a client uses.
+// Firmware uses many topics below one prefix, so the filter covers the whole prefix. That prefix ends
+// with the first level, unless a later level names a device.
+func Family(c *Client, topic string) string {
+	levels := strings.Split(topic, "/")
+	end := 1
+	if i := slices.Index(levels, c.Device); c.Device != "" && i > 0 {
+		end = i + 1
+	} else if levels[0] == "" || levels[0] == "devices" || slices.Contains(Defaults(), levels[0]+"/{id}/#") {
+		end = 2
+	}
+	if end >= len(levels) || slices.Contains(levels[:end], "+") {
+		return topic
+	}
+	return strings.Join(levels[:end], "/") + "/#"
+}
+
+// suggest returns the command that adds a rule for a topic, or "" if no rule can name the topic.
+func suggest(c *Client, action Action, topic string) string {
+	subject, filter := c.Subject(), Family(c, topic)
+	if strings.Contains(filter, placeholder) || subject.checkFilter(filter) != nil {
+		return ""
+	}
+	who := "--user " + shellword.Quote(subject.User)
+	if subject.Device != "" {
+		who = "--device " + shellword.Quote(subject.Device)
+	}
+	return fmt.Sprintf("gemello mqtt allow %s --%s %s", who, action, shellword.Quote(filter))
+}

@@ -1,0 +1,161 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/users"
+)
+
+// Defaults returns the filters that every device may publish and subscribe to.
+func Defaults() []string {
+	return []string{"cmnd/{id}/#", "stat/{id}/#", "tele/{id}/#", "shellies/{id}/#", "{id}/#"}
+}
+
+// Policy is an immutable set of rules, arranged for quick decisions. It is safe for concurrent use.
+type Policy struct {
+	rules         []*Stored
+	defaults      filters
+	named         map[named]*filters
+	conditions    []*condition // sorted by text
+	tagConditions []string
+	reserved      map[string]string // says for each reserved first level who uses it
+}
+
+// named identifies one device or user over time.
+type named struct {
+	Subject
+	generation string
+}
+
+// NewPolicy returns the policy of a hub's rules. sinks has the first level of each MQTT sink's topic, by
+// the sink's name.
+func NewPolicy(all []*Stored, sinks map[string]string) *Policy {
+	p := &Policy{rules: all, named: map[named]*filters{}, reserved: map[string]string{}}
+	for name, level := range sinks {
+		p.reserve(level, "the topic of the sink "+name)
+	}
+	for _, r := range all {
+		if f := p.filtersOf(r); f != nil {
+			f.add(r)
+			for _, filter := range slices.Concat(r.Publish, r.Subscribe) {
+				p.reserve(filter, "a filter of the rule "+r.ID)
+			}
+		}
+	}
+	p.defaults.add(&Stored{Rule: Rule{Publish: Defaults(), Subscribe: Defaults()}})
+	for _, filter := range Defaults() {
+		p.reserve(filter, "a default topic")
+	}
+	p.reserve("devices", "Azure's topics")
+	for _, c := range p.conditions {
+		if c.readsTags {
+			p.tagConditions = append(p.tagConditions, c.text)
+		}
+	}
+	return p
+}
+
+// reserve notes the first level of a filter. A wildcard reserves nothing: a rule for # is meant to
+// reach the topics of devices, not to take them away.
+func (p *Policy) reserve(filter, by string) {
+	level, _, _ := strings.Cut(filter, "/")
+	// The least text wins, so that the explanation does not depend on the order of a map.
+	if old, ok := p.reserved[level]; isLevel(level) && level != placeholder && (!ok || by < old) {
+		p.reserved[level] = by
+	}
+}
+
+// filtersOf returns the filters of a rule's subject, or nil if the rule cannot be read.
+func (p *Policy) filtersOf(r *Stored) *filters {
+	if r.Err != nil {
+		return nil
+	}
+	if r.Devices == "" {
+		key := named{r.Subject, r.Generation}
+		if p.named[key] == nil {
+			p.named[key] = &filters{}
+		}
+		return p.named[key]
+	}
+	i, found := slices.BinarySearchFunc(p.conditions, r.Devices, func(c *condition, text string) int { return strings.Compare(c.text, text) })
+	if !found {
+		q, err := parseCondition(r.Devices)
+		if err != nil {
+			return nil
+		}
+		readsTags := slices.ContainsFunc(q.Uses(), func(u query.Use) bool { return u.Field() == query.FieldTags })
+		p.conditions = slices.Insert(p.conditions, i, &condition{r.Devices, q, readsTags, &filters{}})
+	}
+	return p.conditions[i].filters
+}
+
+// Reserves reports whether a filter that begins with {id} does not apply to a device with this ID.
+func (p *Policy) Reserves(id string) bool { return p.reserved[id] != "" }
+
+// Client is what the rights of a device or a user depend on.
+type Client struct {
+	Device     string     // ID or ID/MODULE; "" for a user
+	User       users.User // zero for a device
+	Generation string
+	Disabled   bool     // the client has no rights
+	Selected   []string // the result of Policy.Select for a device
+}
+
+// Subject returns the subject of a rule for this client alone.
+func (c *Client) Subject() Subject { return Subject{Device: c.Device, User: c.User.Name} }
+
+// Access is what one client may do. It is immutable. The zero Access allows nothing.
+type Access struct {
+	own     ownLevel
+	all     [2]bool // by Action
+	filters []*filters
+}
+
+// Access returns the rights of a client.
+func (p *Policy) Access(c *Client) *Access {
+	a := &Access{}
+	if c.Disabled {
+		return a
+	}
+	if isLevel(c.Device) {
+		a.own = ownLevel{c.Device, !p.Reserves(c.Device)}
+		a.filters = append(a.filters, &p.defaults)
+	}
+	if f := p.named[named{c.Subject(), c.Generation}]; f != nil {
+		a.filters = append(a.filters, f)
+	}
+	if c.Device == "" {
+		a.all = [2]bool{Publish: c.User.May(users.Operate), Subscribe: c.User.May(users.ReadHub)}
+	} else if len(p.conditions) > 0 && !strings.Contains(c.Device, "/") {
+		r := query.Source(row{id: c.Device})
+		for _, cond := range p.conditions {
+			if cond.readsTags && slices.Contains(c.Selected, cond.text) || !cond.readsTags && cond.query.Match(r) {
+				a.filters = append(a.filters, cond.filters)
+			}
+		}
+	}
+	return a
+}
+
+// Allows reports whether the client may publish to a topic, or read its messages. The caller has
+// checked that the topic is valid, and not one of Azure's.
+func (a *Access) Allows(action Action, topic string) bool {
+	return a.all[action] || a.rule(action, topic) != nil
+}
+
+// rule returns a rule that allows an action, or nil. The rule of the defaults has no ID.
+func (a *Access) rule(action Action, topic string) *Stored {
+	for _, f := range a.filters {
+		if r := f[action].match(topic, a.own, true); r != nil {
+			return r
+		}
+	}
+	return nil
+}
+
+// ReadsAny reports whether the client may read at least one topic that matches a valid filter.
+func (a *Access) ReadsAny(filter string) bool {
+	return a.all[Subscribe] || slices.ContainsFunc(a.filters, func(f *filters) bool { return f[Subscribe].overlaps(filter, a.own, true) })
+}
