@@ -41,7 +41,7 @@ func (d *deviceActor) commandWindow() int {
 type commandsReceived struct {
 	Session  string
 	Commands []device.Delivery
-	Waiting  int // commands that are left in the queue
+	Waiting  int // commands that are left in the queue for this session
 	Err      *wire.Error
 	Tries    int // for which the session was not known yet
 }
@@ -66,7 +66,7 @@ const (
 // of a lock: commands that a client does not settle return to the queue.
 func (d *deviceActor) fetchCommands() {
 	f := &d.commands
-	if d.current == nil || !d.features[ingest.FeatureCommands] {
+	if d.current == nil || !d.features[ingest.FeatureCommands] && d.filters == nil {
 		return
 	}
 	now, window := d.node.now(), d.commandWindow()
@@ -78,14 +78,34 @@ func (d *deviceActor) fetchCommands() {
 		f.unsettled = 0
 	}
 	f.fetching, f.more, f.fetchedAt = true, false, now
-	node, ref, session := d.node, d.ref, d.current.Session
+	node, ref, session, filters := d.node, d.ref, d.current.Session, d.filters
 	room := int64(window - f.unsettled)
-	ctx, cancel := context.WithTimeout(node.ctx, registry.RequestTimeout)
-	h := append(devices.ReceiveHeaders(ref, device.Audit{Actor: "device:" + ref.String()}, room, node.options.Commands.Lock),
+	if filters == nil {
+		node.receiveCommands(ref, session, room, device.Receiver{})
+		return
+	}
+	to := device.Receiver{OnlyTopics: !d.features[ingest.FeatureCommands]}
+	go func() { // the actor must not wait for the core; the read ends with the node
+		ctx, cancel := context.WithTimeout(node.ctx, registry.RequestTimeout)
+		defer cancel()
+		var err error
+		if to.Topics, err = node.matchingTopics(ctx, ref, filters); err != nil || to.OnlyTopics && len(to.Topics) == 0 {
+			node.send(ref.String(), &commandsReceived{Session: session, Err: node.codec.Pack(err)})
+			return
+		}
+		node.receiveCommands(ref, session, room, to)
+	}()
+}
+
+// receiveCommands has the core lock up to room commands for a session, and sends them to its actor.
+func (n *Node) receiveCommands(ref device.Ref, session string, room int64, to device.Receiver) {
+	ctx, cancel := context.WithTimeout(n.ctx, registry.RequestTimeout)
+	h := append(devices.ReceiveHeaders(ref, device.Audit{Actor: "device:" + ref.String()}, room, n.options.Commands.Lock),
 		partition.Header{Key: device.HeaderSession, Value: []byte(session)})
-	node.Submit(ctx, device.KindReceive, ref.Device, nil, h, func(r partition.Reply) {
+	body, h := devices.ForReceiver(h, to)
+	n.Submit(ctx, device.KindReceive, ref.Device, body, h, func(r partition.Reply) {
 		cancel()
-		node.send(ref.String(), &commandsReceived{Session: session, Commands: r.Commands, Waiting: r.Count, Err: node.codec.Pack(r.Err)})
+		n.send(ref.String(), &commandsReceived{Session: session, Commands: r.Commands, Waiting: r.Count, Err: n.codec.Pack(r.Err)})
 	})
 }
 
@@ -111,7 +131,7 @@ func (d *deviceActor) commandsReceived(m *commandsReceived) {
 	for i := range m.Commands {
 		c := &m.Commands[i]
 		d.tell(&ingest.Command{
-			Lock: c.Lock, Bag: c.Bag, Body: c.Body, Packet: c.Packet, Again: c.Again,
+			Lock: c.Lock, Topic: c.Topic, Bag: c.Bag, Body: c.Body, Packet: c.Packet, Again: c.Again,
 			Sequence: c.Sequence, Enqueued: c.Enqueued, Deliveries: c.Deliveries,
 		})
 	}

@@ -140,6 +140,9 @@ func (c *connections) deliver(id string, m any) bool {
 		}
 	case *methodRequest:
 		return k.session.Method(m.RID, m.Name, m.Payload)
+	case *ingest.TopicRequest:
+		session, ok := k.session.(ingest.TopicSession)
+		return ok && session.Request(*m)
 	case *ingest.Command:
 		return k.session.Command(*m)
 	case *identityChanged:

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 // mailboxItems bounds what waits for one device actor.
@@ -25,6 +26,7 @@ type deviceActor struct {
 	offset   int64              // of the record of the current connection; 0: not known
 	newest   int64              // that of the newest connection that was replaced
 	features [featureCount]bool // that the client of the current session has subscribed to
+	filters  *mqtttopic.Set     // its generic MQTT subscriptions; nil without any
 	change   int                // number of the change that made them so
 	methods  methodQueue
 	commands commandFlow
@@ -64,7 +66,7 @@ func (d *deviceActor) Receive(ctx actor.Context) {
 	case *invoke:
 		d.invoke(ctx, m)
 	case *callable:
-		ctx.Respond(&callableReply{d.current != nil && d.features[featureMethods]})
+		ctx.Respond(&callableReply{d.subscribed(m.Topic), d.current != nil, d.filters})
 	case *methodAnswer:
 		d.methodAnswered(m)
 	case *undelivered:

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 const (
@@ -24,10 +25,11 @@ func (d *deviceActor) feature(m *featureChange) {
 	}
 	d.change = m.Change
 	d.features[m.Feature] = m.On
-	if m.On && m.Feature == featureMethods {
+	d.filters = m.Filters
+	if m.On && m.Feature == featureMethods || d.filters != nil {
 		d.sendWaiting()
 	}
-	if m.On && m.Feature == ingest.FeatureCommands {
+	if m.On && m.Feature == ingest.FeatureCommands || d.filters != nil {
 		d.fetchCommands()
 	}
 }
@@ -36,7 +38,7 @@ func (d *deviceActor) feature(m *featureChange) {
 func (d *deviceActor) endSession() {
 	d.offset, d.change = 0, 0
 	d.current = nil
-	d.features = [featureCount]bool{}
+	d.features, d.filters = [featureCount]bool{}, nil
 	d.commands = commandFlow{}
 	d.session.disconnectedAt = d.node.now()
 	d.methods.sessionEnded()
@@ -46,14 +48,15 @@ func (d *deviceActor) endSession() {
 // does not block.
 func (n *Node) Ready(ref device.Ref, session string, f ingest.Feature, on bool) {
 	change := 0
+	var filters *mqtttopic.Set
 	n.connections.change(session, func(s *sessionAt) {
 		if f < featureCount {
 			s.Features[f] = on
 		}
 		s.Changes++
-		change = s.Changes
+		change, filters = s.Changes, s.Filters
 	})
-	n.send(ref.String(), &featureChange{session, f, on, change})
+	n.send(ref.String(), &featureChange{session, f, on, change, filters})
 }
 
 // Messages that must not get lost are sent again while a mailbox is full.

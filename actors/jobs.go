@@ -11,8 +11,13 @@ import (
 
 // CreateJob schedules a job as [fleet.JobRunner.CreateJob] does. It rejects a message job while a
 // node may run an earlier build, which would drop the job's message, take the job for a method job,
-// and show it to Azure's clients.
+// and show it to Azure's clients. A job with an MQTT topic also needs [Node.TopicsReady].
 func (n *Node) CreateJob(ctx context.Context, j device.Job, a device.Audit) (device.JobView, error) {
+	if j.UsesTopic() {
+		if err := n.TopicsReady(); err != nil {
+			return device.JobView{}, err
+		}
+	}
 	if j.Type != device.JobMessage {
 		return n.JobRunner.CreateJob(ctx, j, a)
 	}

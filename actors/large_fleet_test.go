@@ -162,7 +162,7 @@ func TestSessionsSurviveTheMoveOfTheirPartitionsWithoutAnyRecords(t *testing.T) 
 	s.Settle()
 	for i := range devices {
 		hubtest.Eventually(t, "an actor for each session", func() bool {
-			yes, _ := a.Callable(t.Context(), device.Ref{Device: fmt.Sprintf("device-%07d", i)})
+			yes, _ := a.Callable(t.Context(), device.Ref{Device: fmt.Sprintf("device-%07d", i)}, "")
 			return yes
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 // messages are the types that the parts of nodes send each other.
@@ -41,6 +42,7 @@ func messages() []wire.Type {
 		wire.Of[*recorded]("device.recorded"),
 		wire.Of[*undelivered]("device.undelivered"),
 		wire.Of[*methodRequest]("session.method"),
+		wire.Of[*ingest.TopicRequest]("session.topic-request"),
 		wire.Of[*ingest.Command]("session.command"),
 	}
 }
@@ -90,7 +92,8 @@ type (
 		Session string
 		Feature ingest.Feature
 		On      bool
-		Change  int // of this session, counted from 1
+		Change  int            // of this session, counted from 1
+		Filters *mqtttopic.Set // all generic MQTT subscriptions; nil without any
 	}
 	// subscriptionsChanged tells the subscriptions of a session. The reply is a reply.
 	subscriptionsChanged struct{ Session, Subscriptions string }
@@ -125,9 +128,13 @@ type (
 		// Stalled says that the call was not sent, because the owner has not committed lately.
 		Stalled bool
 	}
-	// callable asks whether a method would reach the client now.
-	callable      struct{}
-	callableReply struct{ Yes bool }
+	// callable asks whether a method would reach the client now, on an MQTT topic if one is given.
+	callable      struct{ Topic string }
+	callableReply struct {
+		Yes       bool
+		Connected bool
+		Filters   *mqtttopic.Set
+	}
 )
 
 // Size is what the actor's mailbox counts.
@@ -136,7 +143,7 @@ func (m *invoke) Size() int { return len(m.Call.Payload) + methodOverhead }
 // Size is what the actor's mailbox counts.
 func (m *methodAnswer) Size() int { return len(m.Payload) + methodOverhead }
 
-// What an actor tells the gateway of its session, beside *ingest.Command.
+// What an actor tells the gateway of its session, beside *ingest.Command and *ingest.TopicRequest.
 type (
 	closeSession   struct{ Reason string }
 	desiredChanged struct {

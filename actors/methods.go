@@ -43,6 +43,7 @@ func (*methodTimeout) toItself() {}
 type methodCall struct {
 	device.MethodCall
 	rid   string
+	began time.Time
 	sent  bool // to the session; else it waits for one
 	timer *time.Timer
 	reply func(methodEnd)
@@ -66,7 +67,7 @@ type methodQueue struct {
 // when it may, and is refused otherwise.
 func (d *deviceActor) invoke(ctx actor.Context, m *invoke) {
 	sender, root := ctx.Sender(), ctx.ActorSystem().Root
-	c := &methodCall{MethodCall: m.Call, rid: d.node.nextRID(), reply: func(r methodEnd) {
+	c := &methodCall{MethodCall: m.Call, rid: d.node.nextRID(), began: d.node.now(), reply: func(r methodEnd) {
 		root.Send(sender, &invoked{Status: r.status, Payload: r.payload, Err: d.node.codec.Pack(r.err), Stalled: r.stalled})
 	}}
 	q := &d.methods
@@ -85,11 +86,14 @@ func (d *deviceActor) invoke(ctx actor.Context, m *invoke) {
 		return
 	}
 	wait := c.ConnectTimeout
+	if d.awaitsTurn(c) {
+		wait += c.ResponseTimeout / 2
+	}
 	if d.node.owners != nil && d.node.owners.isGathering(d.node.PartitionOf(d.ref.Device)) {
 		wait = max(wait, gatherWithin) // it may be connected, and this process doesn't know yet
 	}
 	if wait <= 0 {
-		c.reply(methodEnd{err: d.whyNotCallable()})
+		c.reply(methodEnd{err: d.whyNotCallable(c)})
 		return
 	}
 	d.node.underWay.begin(p, c)
@@ -108,7 +112,10 @@ func (notSubscribedError) Error() string {
 func (notSubscribedError) Unwrap() error { return device.ErrNotOnline }
 
 // whyNotCallable returns the error for a call that could not be sent.
-func (d *deviceActor) whyNotCallable() error {
+func (d *deviceActor) whyNotCallable(c *methodCall) error {
+	if c.Topic != "" {
+		return d.whyNotPublished(c)
+	}
 	if d.current != nil && !d.features[featureMethods] {
 		return notSubscribedError{}
 	}
@@ -124,11 +131,11 @@ func (q *methodQueue) add(c *methodCall) {
 
 // sendMethod hands a call to the session.
 func (d *deviceActor) sendMethod(c *methodCall) bool {
-	if d.current == nil || !d.features[featureMethods] || !d.tell(&methodRequest{c.rid, c.Name, c.Payload}) {
+	if !d.subscribed(c.Topic) || d.awaitsTurn(c) || !d.tell(c.request()) {
 		return false
 	}
 	c.sent, c.Payload = true, nil
-	d.startTimer(c, c.ResponseTimeout)
+	d.startTimer(c, c.timeToRespond(d.node.now()))
 	return true
 }
 
@@ -141,7 +148,7 @@ func (d *deviceActor) startTimer(c *methodCall, after time.Duration) {
 	c.timer = time.AfterFunc(after, func() { node.send(id, timeout) })
 }
 
-// sendWaiting sends what has waited for the client to subscribe.
+// sendWaiting sends what has waited for the client to subscribe, or for its turn.
 func (d *deviceActor) sendWaiting() {
 	q := &d.methods
 	q.waiting = slices.DeleteFunc(q.waiting, d.sendMethod)
@@ -154,13 +161,13 @@ func (d *deviceActor) methodAnswered(m *methodAnswer) {
 		d.node.metrics.dropped.WithLabelValues("late").Inc()
 		return
 	}
-	d.methods.end(c, methodEnd{status: m.Status, payload: m.Payload})
+	d.endCall(c, methodEnd{status: m.Status, payload: m.Payload})
 }
 
 // methodUndelivered ends a call that the gateway of the session could not pass on.
 func (d *deviceActor) methodUndelivered(m *undelivered) {
 	if c := d.methods.calls[m.RID]; c != nil {
-		d.methods.end(c, methodEnd{err: device.ErrNotOnline})
+		d.endCall(c, methodEnd{err: device.ErrNotOnline})
 	}
 }
 
@@ -172,9 +179,17 @@ func (d *deviceActor) methodTimedOut(m *methodTimeout) {
 	}
 	err := device.ErrNoAnswer
 	if !c.sent {
-		err = d.whyNotCallable()
+		err = d.whyNotCallable(c)
 	}
-	d.methods.end(c, methodEnd{err: err})
+	d.endCall(c, methodEnd{err: err})
+}
+
+// endCall ends a call, and sends the next call that waits for the same response topic.
+func (d *deviceActor) endCall(c *methodCall, r methodEnd) {
+	d.methods.end(c, r)
+	if c.sent && c.Topic != "" {
+		d.sendWaiting()
+	}
 }
 
 func (q *methodQueue) end(c *methodCall, r methodEnd) {
@@ -206,12 +221,12 @@ func (q *methodQueue) stop() {
 	}
 }
 
-// Callable reports whether a call of a method would be sent at once. The error is
-// device.ErrNotFound, ErrModuleNotFound, or that of asking.
-func (n *Node) Callable(ctx context.Context, ref device.Ref) (bool, error) {
+// Callable reports whether a call of a method would be sent at once, on an MQTT topic unless topic is
+// empty. The error is device.ErrNotFound, ErrModuleNotFound, or that of asking.
+func (n *Node) Callable(ctx context.Context, ref device.Ref, topic string) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, registry.RequestTimeout)
 	defer cancel()
-	r, err := ask[*callableReply](ctx, n, ref, &callable{})
+	r, err := ask[*callableReply](ctx, n, ref, &callable{topic})
 	if err != nil {
 		return false, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
 	}
@@ -244,6 +259,11 @@ func (n *Node) invokeMethod(ctx context.Context, ref device.Ref, c device.Method
 	if err := c.Check(); err != nil {
 		return none, err
 	}
+	if c.Topic != "" {
+		if err := n.TopicsReady(); err != nil {
+			return none, err
+		}
+	}
 	memory, err := n.methodBytes.Take(share.FromContext(ctx), int64(len(c.Payload)+methodOverhead))
 	if err != nil {
 		return none, fmt.Errorf("%w: %w", device.ErrBusy, err)
@@ -270,6 +290,9 @@ func (n *Node) invokeMethod(ctx context.Context, ref device.Ref, c device.Method
 	}
 	if failed != nil {
 		return none, failed
+	}
+	if c.Topic != "" && len(r.Payload) <= device.MaxMethodPayload {
+		r.Payload = device.TopicResponse(r.Payload)
 	}
 	return device.ReadMethodResult(r.Status, r.Payload)
 }

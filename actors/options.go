@@ -111,6 +111,8 @@ type Options struct {
 	Pools *share.Registry
 	// Broker says that the node runs the MQTT broker.
 	Broker bool
+	// GenericMQTT allows commands and method calls on MQTT topics other than Azure's.
+	GenericMQTT bool
 	// NoLatestValues keeps the latest values of devices off, whatever the hub's setting says.
 	NoLatestValues bool
 	// Clock reads the wall clock and the stamp that a record gets at that moment; nil: that

@@ -11,6 +11,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -24,9 +26,10 @@ type sessionAt struct {
 	Status   device.Status
 	Expiry   uint32
 	Commands int
+	Filters  *mqtttopic.Set // generic MQTT subscriptions; nil without any
+	Changes  int            // of Features and Filters so far
+	Desired  int64          // version of the newest desired properties that the client was sent
 	Features [featureCount]bool
-	Changes  int   // of Features so far
-	Desired  int64 // version of the newest desired properties that the client was sent
 
 	attached bool // an actor has taken the session
 	closed   bool // and has ended it
@@ -230,7 +233,7 @@ func (d *deviceActor) resume(m *resume) {
 	}
 	d.offset = m.Offset
 	if m.Changes >= d.change {
-		d.features, d.change = m.Features, m.Changes
+		d.features, d.filters, d.change = m.Features, m.Filters, m.Changes
 	}
 	if !m.known.Known || m.known.ETag != m.ETag || m.known.Status != m.Status {
 		d.tell(&identityChanged{})
@@ -364,7 +367,10 @@ func (c *connections) forward(t *toSession) {
 		c.node.send(t.Entity, &detach{Session: t.Session, At: c.node.now()})
 		return
 	}
-	if call, ok := m.(*methodRequest); ok {
+	switch call := m.(type) {
+	case *methodRequest:
+		c.node.send(t.Entity, &undelivered{call.RID})
+	case *ingest.TopicRequest:
 		c.node.send(t.Entity, &undelivered{call.RID})
 	}
 }

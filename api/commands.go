@@ -15,8 +15,8 @@ import (
 type Commands interface {
 	// SendCommand returns the sequence number of the queued command.
 	SendCommand(ctx context.Context, c device.NewCommand) (int64, error)
-	// Commands lists what is queued for a device or module, oldest first.
-	Commands(ctx context.Context, ref device.Ref) ([]device.Command, error)
+	// QueuedCommands lists what is queued for a device or module, oldest first.
+	QueuedCommands(ctx context.Context, ref device.Ref) ([]device.QueuedCommand, error)
 	// PurgeCommands ends all commands of a device or module and says how many.
 	PurgeCommands(ctx context.Context, ref device.Ref, a device.Audit) (int, error)
 	// ReceiveFeedback locks feedback; nil when there is none.
@@ -61,6 +61,8 @@ type commandJSON struct {
 	Expires    time.Time `json:"expires"`
 	Deliveries int       `json:"deliveryCount"`
 	Size       int       `json:"size"`
+	Topic      string    `json:"mqttTopic,omitempty"`
+	Waits      string    `json:"waitReason,omitempty"`
 }
 
 func (a *Admin) listCommands(ctx context.Context, c *rest.Call) error {
@@ -68,14 +70,14 @@ func (a *Admin) listCommands(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	list, err := a.o.Commands.Commands(ctx, ref)
+	list, err := a.o.Commands.QueuedCommands(ctx, ref)
 	if err != nil {
 		return err
 	}
 	out := make([]commandJSON, len(list))
 	for i := range list {
 		m := &list[i]
-		out[i] = commandJSON{m.Sequence, m.MessageID, m.Ack.String(), "enqueued", m.Enqueued, m.Expires, m.Deliveries, m.Size}
+		out[i] = commandJSON{m.Sequence, m.MessageID, m.Ack.String(), "enqueued", m.Enqueued, m.Expires, m.Deliveries, m.Size, m.Topic, m.Waits}
 		if m.Locked() {
 			out[i].State = "invisible"
 		}

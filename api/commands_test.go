@@ -54,10 +54,14 @@ func (q *queues) SendCommand(_ context.Context, c device.NewCommand) (int64, err
 	return int64(len(q.sent)), nil
 }
 
-func (q *queues) Commands(_ context.Context, ref device.Ref) (list []device.Command, err error) {
+func (q *queues) QueuedCommands(_ context.Context, ref device.Ref) (list []device.QueuedCommand, err error) {
 	for i := range q.sent {
 		if q.sent[i].Ref() == ref {
-			list = append(list, device.Command{Sequence: int64(i + 1), MessageID: q.sent[i].MessageID, Lock: q.sent[i].MessageID})
+			c := device.QueuedCommand{Command: device.Command{Sequence: int64(i + 1), MessageID: q.sent[i].MessageID, Lock: q.sent[i].MessageID}}
+			if c.Topic = q.sent[i].Topic; c.Topic != "" {
+				c.Waits = "the device is not connected"
+			}
+			list = append(list, c)
 		}
 	}
 	return list, nil

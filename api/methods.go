@@ -39,10 +39,12 @@ type methodInput struct {
 	Payload                  json.RawMessage
 	ResponseTimeoutInSeconds device.Number
 	ConnectTimeoutInSeconds  device.Number
+
+	MQTTTopic, MQTTResponseTopic string // not in Azure's API
 }
 
 func (in *methodInput) call() (device.MethodCall, error) {
-	c := device.MethodCall{Name: in.MethodName, Payload: in.Payload}
+	c := device.MethodCall{Name: in.MethodName, Payload: in.Payload, Topic: in.MQTTTopic, ResponseTopic: in.MQTTResponseTopic}
 	var err error
 	c.ConnectTimeout, c.ResponseTimeout, err = methodTimes(int(in.ConnectTimeoutInSeconds), int(in.ResponseTimeoutInSeconds))
 	if err != nil {

@@ -150,6 +150,7 @@ func (a Ack) wants(e CommandEnd) bool {
 type Command struct {
 	Sequence   int64 // log offset of the record that sent it; unique for a device
 	MessageID  string
+	Topic      string // MQTT topic; empty for a message that follows Azure's conventions
 	Ack        Ack
 	Size       int       // bytes, as the limit counts them
 	Enqueued   time.Time // arrival of the record that sent it
@@ -199,6 +200,7 @@ type NewCommand struct {
 	DeviceID  string
 	ModuleID  string // of the device; empty for the device itself
 	MessageID string
+	Topic     string // see Command
 	Ack       Ack
 	Expires   time.Time // zero: as the hub's rules say
 	Size      int       // bytes, as the limit counts them
@@ -213,6 +215,10 @@ func (n *NewCommand) Validate() error {
 		return fmt.Errorf("%w: the cloud-to-device message has %d bytes of body and properties; at most %d are allowed", ErrTooLarge, n.Size, MaxCommandBytes)
 	case len(n.MessageID) > MaxMessageID:
 		return fmt.Errorf("%w: the message id has %d bytes; at most %d are allowed", ErrArgument, len(n.MessageID), MaxMessageID)
+	case n.Topic != "":
+		if err := CheckTopic(n.Topic); err != nil {
+			return err
+		}
 	}
 	return n.Ref().Valid()
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -12,12 +13,17 @@ const (
 	queueFormat   = 3
 	contentFormat = 1
 
+	queueWithTopics     = 4 // only for a queue that has a command with an MQTT topic, so that earlier builds read the others
 	queueWithoutPackets = 2 // of before deliveries had packet ids
 )
 
 // AppendBinary appends the stored form of the queue's heads.
 func (q *CommandQueue) AppendBinary(dst []byte) ([]byte, error) {
-	dst = append(dst, queueFormat)
+	format := byte(queueFormat)
+	if hasTopic(q.items) {
+		format = queueWithTopics
+	}
+	dst = append(dst, format)
 	dst = binary.AppendUvarint(dst, uint64(q.packet))
 	dst = binary.AppendUvarint(dst, uint64(len(q.items)))
 	for i := range q.items {
@@ -35,6 +41,9 @@ func (q *CommandQueue) AppendBinary(dst []byte) ([]byte, error) {
 		dst = appendText(dst, c.Session)
 		dst = binary.AppendUvarint(dst, uint64(ticks(c.LockedUntil)))
 		dst = binary.AppendUvarint(dst, uint64(c.Packet))
+		if format == queueWithTopics {
+			dst = appendText(dst, c.Topic)
+		}
 	}
 	return dst, nil
 }
@@ -43,9 +52,10 @@ func (q *CommandQueue) AppendBinary(dst []byte) ([]byte, error) {
 func (q *CommandQueue) UnmarshalBinary(b []byte) error {
 	d := decoder{in: string(b)}
 	packet := func() uint16 { return 0 }
-	switch d.byte() {
+	format := d.byte()
+	switch format {
 	case queueWithoutPackets:
-	case queueFormat:
+	case queueFormat, queueWithTopics:
 		packet = d.packet
 	default:
 		d.fail()
@@ -68,16 +78,23 @@ func (q *CommandQueue) UnmarshalBinary(b []byte) error {
 		c.FeedbackTTL = time.Duration(ms) * time.Millisecond
 		c.Lock, c.Session, c.LockedUntil = d.string(), d.string(), d.time()
 		c.Packet = packet()
+		if format == queueWithTopics {
+			c.Topic = d.string()
+		}
 		if c.Ack > AckFull || c.MaxDeliveries > maxDeliveries || ms > MaxCommandTTL.Milliseconds() {
 			d.fail()
 		}
 		items = append(items, c)
 	}
-	if d.bad || d.in != "" {
+	if d.bad || d.in != "" || format == queueWithTopics && !hasTopic(items) {
 		return fmt.Errorf("cannot decode a stored cloud-to-device message queue (%d bytes): %w", len(b), ErrCorrupt)
 	}
 	q.items, q.packet = items, last
 	return nil
+}
+
+func hasTopic(all []Command) bool {
+	return slices.ContainsFunc(all, func(c Command) bool { return c.Topic != "" })
 }
 
 func (d *decoder) packet() uint16 {

@@ -18,6 +18,7 @@ type CommandMessage struct {
 	Body                             []byte
 	MessageID, CorrelationID, UserID string
 	ContentType, ContentEncoding     string
+	Topic                            string // see Command
 	Ack                              Ack
 	Expires                          *time.Time
 	Properties                       map[string]string // application properties
@@ -26,7 +27,7 @@ type CommandMessage struct {
 // To builds the request that queues the message for a device or module, with the message's
 // property bag (azure-iot-wire 2.3). The error wraps ErrArgument or ErrTooLarge.
 func (m *CommandMessage) To(ref Ref) (NewCommand, error) {
-	c := NewCommand{DeviceID: ref.Device, ModuleID: ref.Module, MessageID: m.MessageID, Ack: m.Ack, Size: len(m.Body), Content: Content{Body: m.Body}}
+	c := NewCommand{DeviceID: ref.Device, ModuleID: ref.Module, MessageID: m.MessageID, Topic: m.Topic, Ack: m.Ack, Size: len(m.Body) + len(m.Topic), Content: Content{Body: m.Body}}
 	var bag []string
 	add := func(key, value string, name int) {
 		c.Size += name + len(value)
@@ -54,6 +55,9 @@ func (m *CommandMessage) To(ref Ref) (NewCommand, error) {
 		add(k, m.Properties[k], len(k))
 	}
 	c.Bag = strings.Join(bag, "&")
+	if err := c.TakeTopicProperty(); err != nil {
+		return c, err
+	}
 	if len(c.Bag) > maxCommandBag {
 		return c, fmt.Errorf("%w: the properties have %d bytes when encoded; at most %d are allowed", ErrTooLarge, len(c.Bag), maxCommandBag)
 	}
@@ -72,6 +76,7 @@ type CommandInput struct {
 	Ack             string            `json:"ack"`
 	Expiry          *time.Time        `json:"expiry"`
 	Properties      map[string]string `json:"properties"`
+	Topic           string            `json:"mqttTopic,omitempty"`
 }
 
 // To builds the request that queues the message for a device or module. The error wraps
@@ -80,6 +85,7 @@ func (in *CommandInput) To(ref Ref) (none NewCommand, err error) {
 	m := CommandMessage{
 		Body: []byte(in.Body), MessageID: in.MessageID, CorrelationID: in.CorrelationID, UserID: in.UserID,
 		ContentType: in.ContentType, ContentEncoding: in.ContentEncoding, Expires: in.Expiry, Properties: in.Properties,
+		Topic: in.Topic,
 	}
 	if in.BodyBase64 != "" {
 		if in.Body != "" {

@@ -43,6 +43,17 @@ func (q *CommandQueue) Waiting() int {
 	return n
 }
 
+// WaitingFor counts the commands that can be delivered to a receiver.
+func (q *CommandQueue) WaitingFor(to Receiver) int {
+	n := 0
+	for i := range q.items {
+		if c := &q.items[i]; !c.Locked() && to.Takes(c) {
+			n++
+		}
+	}
+	return n
+}
+
 // Next returns when time alone will change the queue, zero if never.
 func (q *CommandQueue) Next() time.Time {
 	var next time.Time
@@ -98,14 +109,14 @@ func (q *CommandQueue) Advance(now time.Time) []EndedCommand {
 	})
 }
 
-// Receive locks the first commands that wait, up to max of them and up to size
+// Receive locks the first commands that wait for the receiver, up to max of them and up to size
 // bytes, but at least one, and returns them without their contents. token makes
 // the lock of the i-th, which is in force for the given time.
-func (q *CommandQueue) Receive(session string, now time.Time, lock time.Duration, max, size int, token func(i int) string) []Delivery {
+func (q *CommandQueue) Receive(session string, to Receiver, now time.Time, lock time.Duration, max, size int, token func(i int) string) []Delivery {
 	var out []Delivery
 	sum := 0
 	q.filter(func(c *Command) CommandEnd {
-		if c.Locked() || len(out) >= max || len(out) > 0 && sum+c.Size > size {
+		if c.Locked() || !to.Takes(c) || len(out) >= max || len(out) > 0 && sum+c.Size > size {
 			return ""
 		}
 		sum += c.Size

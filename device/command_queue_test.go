@@ -47,19 +47,19 @@ func given(list []Delivery) (out []int64) {
 func TestCommandsAreDeliveredInTheOrderOfSending(t *testing.T) {
 	var q CommandQueue
 	sendN(t, &q, 5)
-	if got := given(q.Receive("s", at(1), CommandLock, 2, 1000, tokens("a"))); !slices.Equal(got, []int64{0, 1}) {
+	if got := given(q.Receive("s", Receiver{}, at(1), CommandLock, 2, 1000, tokens("a"))); !slices.Equal(got, []int64{0, 1}) {
 		t.Fatalf("received %v", got)
 	}
-	if got := given(q.Receive("s", at(1), CommandLock, 10, 25, tokens("b"))); !slices.Equal(got, []int64{2, 3}) {
+	if got := given(q.Receive("s", Receiver{}, at(1), CommandLock, 10, 25, tokens("b"))); !slices.Equal(got, []int64{2, 3}) {
 		t.Fatalf("received %v within 25 bytes", got)
 	}
-	if got := given(q.Receive("s", at(1), CommandLock, 10, 1, tokens("c"))); !slices.Equal(got, []int64{4}) {
+	if got := given(q.Receive("s", Receiver{}, at(1), CommandLock, 10, 1, tokens("c"))); !slices.Equal(got, []int64{4}) {
 		t.Fatalf("one command is always given, got %v", got)
 	}
 	if _, err := q.Settle("s", "a0", OutcomeAbandon); err != nil {
 		t.Fatal(err)
 	}
-	got := q.Receive("s", at(2), CommandLock, 10, 1000, tokens("d"))
+	got := q.Receive("s", Receiver{}, at(2), CommandLock, 10, 1000, tokens("d"))
 	if !slices.Equal(given(got), []int64{0}) || got[0].Deliveries != 2 {
 		t.Fatalf("after abandon %+v", got)
 	}
@@ -71,7 +71,7 @@ func TestTheFiftyFirstCommandIsRefused(t *testing.T) {
 	if err := q.Send(Command{}, at(0)); !errors.Is(err, ErrQueueFull) {
 		t.Fatalf("err %v", err)
 	}
-	q.Receive("", at(0), CommandLock, 1, 1, tokens("l"))
+	q.Receive("", Receiver{}, at(0), CommandLock, 1, 1, tokens("l"))
 	if err := q.Send(Command{}, at(0)); !errors.Is(err, ErrQueueFull) {
 		t.Fatalf("a locked command still counts: %v", err)
 	}
@@ -111,7 +111,7 @@ func TestALockedCommandExpiresWhenItsLockEnds(t *testing.T) {
 	if err := q.Send(Command{Expires: at(10)}, at(0)); err != nil {
 		t.Fatal(err)
 	}
-	q.Receive("s", at(9), CommandLock, 1, 1, tokens("l"))
+	q.Receive("s", Receiver{}, at(9), CommandLock, 1, 1, tokens("l"))
 	if ended := q.Advance(at(68)); len(ended) > 0 {
 		t.Fatalf("ended under its lock: %v", ended)
 	}
@@ -135,7 +135,7 @@ func TestADeliveryEndsOnlyWithItsOwnLockAndSession(t *testing.T) {
 	} {
 		var q CommandQueue
 		sendN(t, &q, 1)
-		q.Receive("s", at(0), CommandLock, 1, 1, tokens("l"))
+		q.Receive("s", Receiver{}, at(0), CommandLock, 1, 1, tokens("l"))
 		_, err := q.Settle(c.session, c.lock, OutcomeComplete)
 		if errors.Is(err, ErrLockLost) != c.lost || (q.Len() == 0) == c.lost {
 			t.Errorf("%s: %v, %d left", name, err, q.Len())
@@ -159,7 +159,7 @@ func TestDeliveriesAreLimitedHoweverTheyEnd(t *testing.T) {
 		sendN(t, &q, 1)
 		for i := range MaxDeliveries {
 			now := at(i * 61)
-			if got := q.Receive("s", now, CommandLock, 1, 1, tokens("l")); len(got) != 1 || got[0].Deliveries != i+1 {
+			if got := q.Receive("s", Receiver{}, now, CommandLock, 1, 1, tokens("l")); len(got) != 1 || got[0].Deliveries != i+1 {
 				t.Fatalf("%s: delivery %d: %+v", name, i, got)
 			}
 			ended := undo(&q, now)
@@ -175,11 +175,11 @@ func TestDeliveriesAreLimitedHoweverTheyEnd(t *testing.T) {
 func TestALostConnectionKeepsTheLocksOfPollsAndOfItself(t *testing.T) {
 	var q CommandQueue
 	sendN(t, &q, 3)
-	q.Receive("", at(0), CommandLock, 1, 1, tokens("poll"))
-	q.Receive("old", at(0), CommandLock, 1, 1, tokens("old"))
-	q.Receive("new", at(0), CommandLock, 1, 1, tokens("new"))
+	q.Receive("", Receiver{}, at(0), CommandLock, 1, 1, tokens("poll"))
+	q.Receive("old", Receiver{}, at(0), CommandLock, 1, 1, tokens("old"))
+	q.Receive("new", Receiver{}, at(0), CommandLock, 1, 1, tokens("new"))
 	q.Release("new", false)
-	if got := q.Receive("new", at(0), CommandLock, 10, 1000, tokens("again")); !slices.Equal(given(got), []int64{1}) {
+	if got := q.Receive("new", Receiver{}, at(0), CommandLock, 10, 1000, tokens("again")); !slices.Equal(given(got), []int64{1}) {
 		t.Fatalf("released %v", got)
 	}
 }
@@ -294,7 +294,7 @@ func TestARandomRunEndsLikeAPlainModel(t *testing.T) {
 				seq++
 			case 3, 4:
 				want := m.waiting[:min(len(m.waiting), 1+r.IntN(3))]
-				got := q.Receive(session, now, CommandLock, max(1, len(want)), 1000, func(int) string {
+				got := q.Receive(session, Receiver{}, now, CommandLock, max(1, len(want)), 1000, func(int) string {
 					lock++
 					locks = append(locks, fmt.Sprint(lock))
 					return fmt.Sprint(lock)
@@ -397,7 +397,7 @@ func TestAnEarlierCopyOfAQueueStaysAsItWas(t *testing.T) {
 	var q CommandQueue
 	sendN(t, &q, 3)
 	old := q
-	q.Receive("s", at(0), CommandLock, 1, 1, tokens("l"))
+	q.Receive("s", Receiver{}, at(0), CommandLock, 1, 1, tokens("l"))
 	if _, err := q.Settle("s", "l0", OutcomeComplete); err != nil {
 		t.Fatal(err)
 	}
@@ -418,7 +418,7 @@ func FuzzCommandQueueBytes(f *testing.F) {
 	if err := q.Send(Command{Sequence: 41, MessageID: "m", Ack: AckFull, Size: 12}, at(0)); err != nil {
 		f.Fatal(err)
 	}
-	q.Receive("s", at(1), CommandLock, 1, 1, tokens("l"))
+	q.Receive("s", Receiver{}, at(1), CommandLock, 1, 1, tokens("l"))
 	b, err := q.AppendBinary(nil)
 	if err != nil {
 		f.Fatal(err)
@@ -477,7 +477,7 @@ func TestAQueueWithoutPacketIDsIsRead(t *testing.T) {
 	}
 	// Whoever had it is gone: it is delivered anew, and that counts.
 	q.Release("s2", false)
-	if got := q.Receive("s2", at(1), CommandLock, 1, 1, tokens("l")); len(got) != 1 || got[0].Again || got[0].Deliveries != 2 || got[0].Packet != 1 {
+	if got := q.Receive("s2", Receiver{}, at(1), CommandLock, 1, 1, tokens("l")); len(got) != 1 || got[0].Again || got[0].Deliveries != 2 || got[0].Packet != 1 {
 		t.Errorf("delivered %+v", got)
 	}
 }
@@ -487,7 +487,7 @@ func TestAResumedSessionGetsTheSameDeliveryAgain(t *testing.T) {
 	if err := q.Send(Command{MaxDeliveries: 2, Expires: at(1000)}, at(0)); err != nil {
 		t.Fatal(err)
 	}
-	first := q.Receive("s0", at(0), CommandLock, 1, 1, tokens("0-"))[0]
+	first := q.Receive("s0", Receiver{}, at(0), CommandLock, 1, 1, tokens("0-"))[0]
 	if first.Again || first.Packet == 0 || first.Deliveries != 1 {
 		t.Fatalf("the first time %+v", first)
 	}
@@ -499,14 +499,14 @@ func TestAResumedSessionGetsTheSameDeliveryAgain(t *testing.T) {
 		if ended := q.Release(session, true); len(ended) > 0 {
 			t.Fatalf("connection %d: ended %v", i, ended)
 		}
-		got := q.Receive(session, at(i*30), 20*time.Second, 1, 1, tokens(session))
+		got := q.Receive(session, Receiver{}, at(i*30), 20*time.Second, 1, 1, tokens(session))
 		if len(got) != 1 || !got[0].Again || got[0].Packet != first.Packet || got[0].Deliveries != 1 {
 			t.Fatalf("connection %d: %+v", i, got)
 		}
 	}
 	// On a live connection the end of the lock is that of the delivery.
 	q.Advance(at(20*30 + 20))
-	got := q.Receive("s20", at(620), CommandLock, 1, 1, tokens("again"))
+	got := q.Receive("s20", Receiver{}, at(620), CommandLock, 1, 1, tokens("again"))
 	if len(got) != 1 || got[0].Again || got[0].Packet == first.Packet || got[0].Deliveries != 2 {
 		t.Fatalf("after its lock %+v", got)
 	}
@@ -523,14 +523,14 @@ func TestPacketIDsGoRoundTheOnesInUse(t *testing.T) {
 	q := CommandQueue{packet: math.MaxUint16 - 1}
 	sendN(t, &q, 4)
 	var ids []uint16
-	for _, d := range q.Receive("s", at(0), CommandLock, 3, 1000, tokens("l")) {
+	for _, d := range q.Receive("s", Receiver{}, at(0), CommandLock, 3, 1000, tokens("l")) {
 		ids = append(ids, d.Packet)
 	}
 	if want := []uint16{math.MaxUint16, 1, 2}; !slices.Equal(ids, want) {
 		t.Errorf("ids %d, want %d", ids, want)
 	}
 	q.packet = 0
-	if d := q.Receive("s", at(0), CommandLock, 1, 1, tokens("m"))[0]; d.Packet != 3 {
+	if d := q.Receive("s", Receiver{}, at(0), CommandLock, 1, 1, tokens("m"))[0]; d.Packet != 3 {
 		t.Errorf("id %d is in use", d.Packet)
 	}
 }

@@ -87,6 +87,9 @@ type jobMethod struct {
 	Payload  json.RawMessage `json:"payload"`
 	Response Number          `json:"responseTimeoutInSeconds"`
 	Connect  Number          `json:"connectTimeoutInSeconds"`
+
+	Topic         string `json:"mqttTopic"`
+	ResponseTopic string `json:"mqttResponseTopic"`
 }
 
 // ParseJob reads the document that creates a job. The error wraps ErrFormat,
@@ -152,7 +155,7 @@ func ParseJob(id string, body []byte) (Job, error) {
 			return Job{}, fmt.Errorf("%w: a job of type %s requires the field cloudToDeviceMethod", ErrArgument, j.Type)
 		}
 		j.Method = compactJSON(in.Method)
-		_, err := j.MethodCall()
+		_, err := j.MethodCall(Ref{Device: "any"})
 		return j, err
 	case JobMessage:
 		if !isObject(in.Message) {
@@ -194,8 +197,8 @@ func (j *Job) TwinChange() (body []byte, ifMatch string, err error) {
 	return j.Twin, ifMatch, nil
 }
 
-// MethodCall returns the call of a method job.
-func (j *Job) MethodCall() (MethodCall, error) {
+// MethodCall returns the call of a method job for a device or module.
+func (j *Job) MethodCall(ref Ref) (MethodCall, error) {
 	var in jobMethod
 	if err := json.Unmarshal(j.Method, &in); err != nil {
 		return MethodCall{}, fmt.Errorf("%w: cannot parse the job's cloudToDeviceMethod: %w", ErrArgument, err)
@@ -207,11 +210,25 @@ func (j *Job) MethodCall() (MethodCall, error) {
 	if response < int(MinResponseTimeout/time.Second) || response > maxResponseTimeout || in.Connect < 0 || int(in.Connect) > maxConnectTimeout {
 		return MethodCall{}, fmt.Errorf("%w: responseTimeoutInSeconds must be from 5 to %d, and connectTimeoutInSeconds from 0 to %d", ErrArgument, maxResponseTimeout, maxConnectTimeout)
 	}
+	if err := checkJobTopics(jobTopic(in.Topic, Ref{}), jobTopic(in.ResponseTopic, Ref{})); err != nil {
+		return MethodCall{}, err
+	}
 	c := MethodCall{
-		Name: in.Name, Payload: in.Payload,
+		Name: in.Name, Payload: in.Payload, Topic: jobTopic(in.Topic, ref), ResponseTopic: jobTopic(in.ResponseTopic, ref),
 		ConnectTimeout: time.Duration(in.Connect) * time.Second, ResponseTimeout: time.Duration(response) * time.Second,
 	}
 	return c, c.Check()
+}
+
+// UsesTopic reports whether a valid job sends its message or method call on an MQTT topic.
+func (j *Job) UsesTopic() bool {
+	ref := Ref{Device: "any"}
+	if j.Type == JobMessage {
+		c, _ := j.Command(ref, j.Start)
+		return c.Topic != ""
+	}
+	c, _ := j.MethodCall(ref)
+	return c.Topic != ""
 }
 
 // Deadline is when devices that have not been begun are given up.

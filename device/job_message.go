@@ -34,5 +34,9 @@ func (j *Job) Command(ref Ref, now time.Time) (NewCommand, error) {
 		in.Expiry = new(now.Add(time.Duration(in.TTL) * time.Second))
 	}
 	in.MessageID = cmp.Or(in.MessageID, j.ID)
+	if err := checkJobTopics(jobTopic(in.Topic, Ref{})); err != nil {
+		return NewCommand{}, err
+	}
+	in.Topic = jobTopic(in.Topic, ref)
 	return in.To(ref)
 }

@@ -22,6 +22,8 @@ const (
 	HeaderAck        = "ack"      // command: what feedback is asked for, absent for none
 	HeaderExpires    = "expires"  // command: Unix milliseconds, absent for the default
 	HeaderMessageID  = "mid"      // command: its message id, absent when it has none
+	HeaderTopic      = "topic"    // command: its MQTT topic, absent when it has none
+	HeaderOnlyTopics = "only"     // receive: "true" leaves the commands without an MQTT topic in the queue
 	HeaderTTL        = "ttl"      // command, file: milliseconds that it waits when it has no expiry, absent for the default
 	HeaderDeliveries = "deliv"    // command: how often it is delivered at most, absent for the default
 	HeaderFeedback   = "fbttl"    // command: milliseconds that feedback on it waits, absent for the default
@@ -55,7 +57,7 @@ const (
 	KindSubscribed   = "subscribed"   // body: all that the session has subscribed to, as its protocol writes it
 	KindCommand      = "command"      // body: the command's
 	KindMethod       = "method"       // body: the name of a direct method that an action sink is about to invoke
-	KindReceive      = "receive"      // body: empty; locks commands for a session, or for a poll without one
+	KindReceive      = "receive"      // body: the MQTT topics that the session takes, each ended by NUL; locks commands for a session, or for a poll without one
 	KindSettle       = "settle"       // body: empty; ends a delivery
 	KindPurge        = "purge"        // body: empty; ends all commands of a device
 	KindDue          = "due"          // body: empty; time has come for something in a device's queue

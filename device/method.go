@@ -31,6 +31,9 @@ var (
 type MethodCall struct {
 	Name    string
 	Payload []byte // JSON, passed on byte for byte; empty stands for null
+	// Topic and ResponseTopic are both set for a call that is published on an MQTT topic, and that the
+	// device's next message on the response topic answers. Such a call needs no name.
+	Topic, ResponseTopic string
 	// ConnectTimeout is how long to wait for the device to come online and
 	// subscribe; zero: not at all.
 	ConnectTimeout time.Duration
@@ -42,8 +45,13 @@ type MethodCall struct {
 // Check reports what is wrong with a call: ErrArgument, ErrFormat or
 // ErrTooLarge. Time-outs are the caller's business.
 func (c *MethodCall) Check() error {
+	if c.Topic != "" || c.ResponseTopic != "" {
+		if err := c.checkTopics(); err != nil {
+			return err
+		}
+	}
 	switch {
-	case c.Name == "":
+	case c.Name == "" && c.Topic == "":
 		return fmt.Errorf("%w: the direct method name is required", ErrNull)
 	case len(c.Name) > MaxMethodName:
 		return fmt.Errorf("%w: the direct method name has %d bytes; at most %d are allowed", ErrArgument, len(c.Name), MaxMethodName)

@@ -77,7 +77,8 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Heartbeat:   heartbeat(cfg), Compress: cfg.Log.Compression == config.CompressionLZ4,
 		Topics:  TopicOptions(cfg),
 		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: webhookSender{poster, sealer}},
-		Sealer: sealer, Logger: env.Logger, Registerer: registry,
+		GenericMQTT: cfg.MQTT.AcceptsGeneric() && !env.IsGateway(),
+		Sealer:      sealer, Logger: env.Logger, Registerer: registry,
 		Pools: env.Pools, FlushRecords: env.FlushRecords, NewTerm: env.NewTerm, NoLatestValues: env.IsGateway(), Broker: cfg.MQTT.Broker,
 	})
 	if cfg.Cluster.Listen == "" && !env.IsGateway() {

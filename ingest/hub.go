@@ -93,6 +93,7 @@ type Session interface {
 // set, as the client may have the command already.
 type Command struct {
 	Lock   string
+	Topic  string // MQTT topic; set only for a client whose TopicLink.Filters match it
 	Bag    string
 	Body   []byte
 	Packet uint16

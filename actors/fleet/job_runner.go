@@ -30,7 +30,7 @@ const (
 // Devices calls methods of devices.
 type Devices interface {
 	// Callable reports whether a call would be sent at once.
-	Callable(ctx context.Context, ref device.Ref) (bool, error)
+	Callable(ctx context.Context, ref device.Ref, topic string) (bool, error)
 	InvokeMethod(ctx context.Context, ref device.Ref, c device.MethodCall) (device.MethodResult, error)
 }
 

@@ -200,9 +200,15 @@ func (r *jobRun) sendMessage(ctx context.Context, row *devices.JobDevice) {
 // callMethod appends the intent, calls the method and appends the result. After a crash
 // between the two records the result is unknown, and the call is not repeated.
 func (r *jobRun) callMethod(ctx context.Context, row *devices.JobDevice) {
+	job := r.snapshot()
+	method, err := job.MethodCall(device.ParseRef(row.Entity))
+	if err != nil {
+		r.fail(ctx, row, "", device.ErrorName(err), err.Error())
+		return
+	}
 	// No intent for a device that can't be called: after a crash its result would be
 	// unknown.
-	ready, err := r.jobs.Devices.Callable(ctx, device.ParseRef(row.Entity))
+	ready, err := r.jobs.Devices.Callable(ctx, device.ParseRef(row.Entity), method.Topic)
 	switch {
 	case errors.Is(err, device.ErrNotFound), errors.Is(err, device.ErrModuleNotFound):
 		r.fail(ctx, row, "", device.ErrorName(err), err.Error())
@@ -214,12 +220,6 @@ func (r *jobRun) callMethod(ctx context.Context, row *devices.JobDevice) {
 	// The token tells this call from an earlier one of the same device, whose
 	// records may come late.
 	token := r.newCallToken()
-	job := r.snapshot()
-	method, err := job.MethodCall()
-	if err != nil {
-		r.fail(ctx, row, "", device.ErrorName(err), err.Error())
-		return
-	}
 	if reply, err := r.appendStep(ctx, row, device.StepCall, nil, driverHeader(token)); err != nil || !reply.Changed && !isDrivenBy(reply.Row, token) {
 		return
 	}

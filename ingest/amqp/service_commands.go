@@ -65,5 +65,8 @@ func command(m *codec.Message) (device.NewCommand, error) {
 	if m.Properties.Expiry != 0 {
 		c.Expires = m.Properties.Expiry.Time()
 	}
+	if err := c.TakeTopicProperty(); err != nil {
+		return c, err
+	}
 	return c, c.Validate()
 }

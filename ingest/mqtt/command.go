@@ -14,6 +14,9 @@ func (c *conn) Command(m ingest.Command) bool {
 	if err != nil {
 		return false
 	}
+	if m.Topic != "" {
+		return c.topicCommand(&m, props)
+	}
 	sent, settled := c.sendCommand(&m, props)
 	if settled {
 		c.link.Settle(m.Lock, device.OutcomeComplete, func(error) {})
@@ -29,17 +32,26 @@ func (c *conn) sendCommand(m *ingest.Command, props []ingest.Property) (sent, se
 		return false, false
 	}
 	t := appendCommandBag([]byte(topic), c.id, props, c.java)
-	l := &c.s.limits
 	qos0 := c.subs.qos0&(1<<filter) != 0
 	size := publishSize(c.level, len(t), len(m.Body)) + 2
-	switch {
-	case size > c.maxOut, len(t) > 1<<16-1:
+	if size > c.maxOut || len(t) > 1<<16-1 {
 		return false, false
-	case c.outItems >= l.OutboundPackets, len(c.out)+c.inWrite+size > l.OutboundBytes:
+	}
+	return c.queueCommandLocked(m, size, qos0, func(out []byte) []byte {
+		if qos0 {
+			return appendPublish(out, c.level, t, m.Body)
+		}
+		return appendPublish1(out, c.level, m.Packet, m.Again, t, m.Body)
+	})
+}
+
+// queueCommandLocked has appendPacket queue the PUBLISH of a command, unless the client cannot take it
+// now or already has it. settled says that the command is complete.
+func (c *conn) queueCommandLocked(m *ingest.Command, size int, qos0 bool, appendPacket func([]byte) []byte) (sent, settled bool) {
+	switch {
+	case !c.hasRoomLocked(size):
 		return false, false // its lock ends, and it is delivered again
 	case qos0:
-		c.publishLocked(t, m.Body)
-		return true, true
 	case m.Again && c.acked[m.Packet]:
 		delete(c.acked, m.Packet)
 		return true, true
@@ -48,17 +60,28 @@ func (c *conn) sendCommand(m *ingest.Command, props []ingest.Property) (sent, se
 		// connection only [MQTT-4.4.0-1].
 		c.commands[m.Packet] = m.Lock
 		return true, false
-	case c.unackedLocked() >= c.window, c.inputs != nil && c.inputs.unacked[m.Packet] != nil:
+	case c.unackedLocked() >= c.window, c.packetTakenLocked(m.Packet):
 		return false, false
+	case c.commands == nil:
+		c.commands = map[uint16]string{m.Packet: m.Lock}
+	default:
+		c.commands[m.Packet] = m.Lock
 	}
-	if c.commands == nil {
-		c.commands = map[uint16]string{}
-	}
-	c.commands[m.Packet] = m.Lock
 	c.ensureOutLocked()
-	c.out = appendPublish1(c.out, c.level, m.Packet, m.Again, t, m.Body)
+	c.out = appendPacket(c.out)
 	c.limitOutLocked()
-	return true, false
+	return true, qos0
+}
+
+// packetTakenLocked reports whether a message other than a command awaits its answer under a packet ID.
+func (c *conn) packetTakenLocked(id uint16) bool {
+	return c.inputs != nil && c.inputs.unacked[id] != nil
+}
+
+// hasRoomLocked reports whether a packet can be queued without making the client count as too slow.
+func (c *conn) hasRoomLocked(size int) bool {
+	l := &c.s.limits
+	return c.outItems < l.OutboundPackets && len(c.out)+c.inWrite+size <= l.OutboundBytes
 }
 
 // commandTopicLocked returns the subscription that commands come by and what

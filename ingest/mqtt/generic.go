@@ -54,6 +54,7 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 	case !c.s.generic:
 		return c.withDetail(errGenericTopic, p.topic)
 	}
+	c.noteResponse(topic, p)
 	bag, size, err := genericBag(topic, p.body, p.retain, p.props, nil)
 	if err != nil {
 		return c.refuseBag(err, p)
@@ -95,7 +96,7 @@ func jsonProperties(body []byte, given *properties) []ingest.Property {
 }
 
 // parseFilter is identity.parseFilter, but with Options.Generic it also grants filters outside
-// Azure's topics, on which nothing is ever sent. Firmware subscribes to its own command topics, and
+// Azure's topics (see noteFilter). Firmware subscribes to its own command topics, and
 // some of it disconnects when a subscription is rejected.
 func (c *conn) parseFilter(filter string) ([]filterMatch, *violation) {
 	wants, refused := c.id.parseFilter(filter)

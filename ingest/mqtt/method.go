@@ -12,6 +12,8 @@ import (
 type methodCalls struct {
 	rids [maxMethodCalls]string
 	next int
+
+	awaited []awaitedResponse // calls on generic topics, oldest first
 }
 
 // maxMethodCalls is above what the hub keeps in flight for one device.
@@ -45,7 +47,11 @@ func (c *conn) Method(rid, name string, payload []byte) bool {
 	if len(payload) == 0 {
 		payload = []byte("null") // Node takes an empty request for a broken one
 	}
-	sent := c.sendMethod(rid, name, payload)
+	return c.countMethod(c.sendMethod(rid, name, payload))
+}
+
+// countMethod counts a request as sent or dropped, and returns sent.
+func (c *conn) countMethod(sent bool) bool {
 	outcome := "dropped"
 	if sent {
 		outcome = "sent"
@@ -57,7 +63,6 @@ func (c *conn) Method(rid, name string, payload []byte) bool {
 func (c *conn) sendMethod(rid, name string, payload []byte) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	l := &c.s.limits
 	spelled := c.subs.method(name)
 	topic := make([]byte, 0, 64)
 	topic = append(topic, topicMethods...)
@@ -67,7 +72,7 @@ func (c *conn) sendMethod(rid, name string, payload []byte) bool {
 	switch {
 	case !c.attached, spelled == "", len(topic) > maxTopic:
 		return false
-	case c.outItems >= l.OutboundPackets, len(c.out)+c.inWrite+len(topic)+len(payload)+16 > l.OutboundBytes:
+	case !c.hasRoomLocked(len(topic) + len(payload) + 16):
 		return false // who calls a device that reads slowly shall not cost it its connection
 	case !c.publishLocked(topic, payload):
 		return false
@@ -124,8 +129,11 @@ func (c *conn) methodResponse(rid string, status []byte, p publication) error {
 	return nil
 }
 
-// featureSet has a bit for each ingest.Feature.
+// featureSet has a bit for each ingest.Feature, and the bit hasFilters.
 type featureSet uint8
+
+// hasFilters says that the client has generic subscriptions.
+const hasFilters featureSet = 1 << ingest.Features
 
 // features are those that the client's subscriptions ask for.
 func (c *conn) features() (f featureSet) {
@@ -136,6 +144,9 @@ func (c *conn) features() (f featureSet) {
 	}
 	if c.subs.has(filterDevicebound) || c.subs.has(filterModule) || c.subs.has(filterModuleDevicebound) {
 		f |= 1 << ingest.FeatureCommands
+	}
+	if c.subs.has(filterGeneric) {
+		f |= hasFilters
 	}
 	return f
 }
@@ -149,6 +160,9 @@ func (c *conn) announce(before featureSet) {
 		if bit := featureSet(1) << f; (before^now)&bit != 0 {
 			c.link.Ready(f, now&bit != 0)
 		}
+	}
+	if (before|now)&hasFilters != 0 {
+		c.announceFilters()
 	}
 	c.mu.Lock()
 	c.outHeld = false

@@ -6,11 +6,12 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 // subscriptions are what a session has subscribed to. A bit of granted stands
 // for each filterKind; prefixes holds the literal prefix of the kinds whose
-// filter was not spelled in the usual way, and the names of single methods.
+// filter was not spelled in the usual way, the names of single methods, and the generic filters.
 type subscriptions struct {
 	granted  uint16
 	qos0     uint16 // those granted with QoS 0
@@ -40,7 +41,8 @@ func (s *subscriptions) add(k filterKind, qos byte, prefix, usual string) {
 }
 
 // maxMethodNames bounds the names of the methods that were subscribed to one by one, in
-// bytes: with all else they fit into device.MaxSubscriptions.
+// bytes: with all else they fit into device.MaxSubscriptions. Only a client that also has nearly
+// mqtttopic.MaxSetBytes of generic filters can exceed that limit; the hub then refuses to store them.
 const maxMethodNames = 2 << 10
 
 // addMethod adds one method by its name as the client spells it. It is false when there
@@ -99,7 +101,7 @@ func (s *subscriptions) equal(o *subscriptions) bool {
 const subscriptionsFormat = 1
 
 // storedKinds have the numbers of filters in that format, from 1.
-var storedKinds = [...]filterKind{0, filterTwinRes, filterDesired, filterMethods, filterDevicebound, filterInputs, filterModule, filterModuleDevicebound, filterMethod}
+var storedKinds = [...]filterKind{0, filterTwinRes, filterDesired, filterMethods, filterDevicebound, filterInputs, filterModule, filterModuleDevicebound, filterMethod, filterGeneric}
 
 // encode writes the subscriptions as the hub keeps them.
 func (s *subscriptions) encode() string {
@@ -140,6 +142,9 @@ func decodeSubscriptions(text string) (s subscriptions, ok bool) {
 		b = b[1+n:]
 		prefix := string(b[:length])
 		if storedKinds[number] == filterMethod && (!strings.HasSuffix(prefix, "/") || strings.Contains("/"+prefix, "//")) {
+			return subscriptions{}, false
+		}
+		if storedKinds[number] == filterGeneric && (prefix == "" || !mqtttopic.Set(prefix).Valid()) {
 			return subscriptions{}, false
 		}
 		s.add(storedKinds[number], qos, prefix, "")

@@ -97,13 +97,16 @@ func (c *conn) subscribe(to *subscriptions, filter string, qos byte) *violation 
 			return errTooManyMethods
 		}
 	}
+	if refused == nil {
+		c.noteFilter(to, filter, qos, 0)
+	}
 	return refused
 }
 
 // unsubscribe removes what a filter had brought. It is false when that was nothing.
 func (c *conn) unsubscribe(from *subscriptions, filter string) bool {
 	wants, refused := c.parseFilter(filter)
-	found := refused == nil && len(wants) == 0
+	found := from.removeFilter(filter) || refused == nil && len(wants) == 0
 	for _, w := range wants {
 		if w.kind == filterMethod {
 			found = from.removeMethod(w.prefix) || found

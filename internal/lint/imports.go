@@ -20,7 +20,9 @@ type direction struct {
 // persistence keeps log and stores; actors own one partition each; the cluster
 // says where; api and console show it; cmd connects.
 var directions = []direction{
-	{from: []string{"device", "windows", "windows/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
+	{from: []string{"device"}, not: []string{"..."}, but: []string{"internal/mqtttopic"},
+		why: "it is at the bottom, so that everything may build on it"},
+	{from: []string{"internal/mqtttopic", "windows", "windows/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
 		why: "it is at the bottom, so that everything may build on it"},
 	{from: []string{"console"}, not: []string{"..."}, but: []string{"internal/share", "internal/turns"},
 		why: "it serves pages, which reach the hub only through the admin API"},
@@ -171,7 +173,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"device", "device/manifest", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "actors/alarms/tracker", "actors/alarms/conditions", "actors/alarms/replay"}
+var pure = []string{"internal/mqtttopic", "device", "device/manifest", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "actors/alarms/tracker", "actors/alarms/conditions", "actors/alarms/replay"}
 
 // Imports checks directions and libraries.
 func Imports(t *Tree) []string {

@@ -52,9 +52,10 @@ func (d *Core) changeQueue(kind string, r *partition.Record) (partition.Reply, e
 		err = d.send(r, &n)
 		reply.Offset = r.Offset
 	case device.KindReceive:
-		waiting := n.Queue.Waiting()
-		reply.Commands, err = d.receive(r, &n)
-		reply.Count = n.Queue.Waiting()
+		to := receiverOf(r)
+		waiting := n.Queue.WaitingFor(to)
+		reply.Commands, err = d.receive(r, &n, to)
+		reply.Count = n.Queue.WaitingFor(to)
 		changed = changed || reply.Count != waiting
 		d.figure(&d.commands.Delivered, waiting-reply.Count)
 	case device.KindSettle:
@@ -117,13 +118,13 @@ func (d *Core) send(r *partition.Record, n *Device) error {
 }
 
 // receive locks commands for the session, or the poll, that asks.
-func (d *Core) receive(r *partition.Record, n *Device) ([]device.Delivery, error) {
+func (d *Core) receive(r *partition.Record, n *Device, to device.Receiver) ([]device.Delivery, error) {
 	most, lock, err := receiveOf(r)
 	if err != nil {
 		return nil, err
 	}
 	session := string(r.Header(device.HeaderSession))
-	locked := n.Queue.Receive(session, r.Arrival.Time(), lock, most, maxReceive, func(i int) string {
+	locked := n.Queue.Receive(session, to, r.Arrival.Time(), lock, most, maxReceive, func(i int) string {
 		return lockToken(d.o.Partition, r.Offset, i)
 	})
 	if d.suppressed {
@@ -209,6 +210,9 @@ func (d *Core) advance(q *device.CommandQueue, now time.Time) []device.EndedComm
 // endDetail says in a dead letter what became of a command.
 func endDetail(ref device.Ref, e *device.EndedCommand) string {
 	s := string(e.End) + ", message id " + strconv.Quote(e.MessageID)
+	if e.Topic != "" {
+		s += ", MQTT topic " + strconv.Quote(e.Topic)
+	}
 	if ref.Module != "" {
 		s += ", module " + strconv.Quote(ref.Module)
 	}

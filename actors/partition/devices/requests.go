@@ -3,6 +3,7 @@ package devices
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
@@ -114,6 +115,9 @@ func CommandHeaders(c *device.NewCommand, rules *device.CommandRules) []partitio
 	if c.MessageID != "" {
 		h = append(h, text(device.HeaderMessageID, c.MessageID))
 	}
+	if c.Topic != "" {
+		h = append(h, text(device.HeaderTopic, c.Topic))
+	}
 	if !c.Expires.IsZero() {
 		h = append(h, number(device.HeaderExpires, c.Expires.UnixMilli()))
 	}
@@ -139,6 +143,11 @@ func commandOf(r *partition.Record) (c device.Command, err error) {
 	c = device.Command{
 		Sequence: r.Offset, MessageID: string(r.Header(device.HeaderMessageID)), Ack: ack, Size: size,
 		Expires: r.Arrival.Time().Add(rules.TTL), MaxDeliveries: rules.MaxDeliveries, FeedbackTTL: rules.FeedbackTTL,
+	}
+	if c.Topic = string(r.Header(device.HeaderTopic)); c.Topic != "" {
+		if err := device.CheckTopic(c.Topic); err != nil {
+			return c, err
+		}
 	}
 	if v := r.Header(device.HeaderExpires); len(v) > 0 {
 		ms, err := strconv.ParseInt(string(v), 10, 64)
@@ -201,6 +210,26 @@ func receiveOf(r *partition.Record) (most int, lock time.Duration, err error) {
 	}
 	rules, err := rulesOf(r)
 	return most, rules.Lock, err
+}
+
+// ForReceiver returns the body and the headers of a receive record whose client takes other commands
+// than those without an MQTT topic.
+func ForReceiver(h []partition.Header, to device.Receiver) (body []byte, _ []partition.Header) {
+	for _, topic := range to.Topics {
+		body = append(append(body, topic...), 0)
+	}
+	if to.OnlyTopics {
+		h = append(h, text(device.HeaderOnlyTopics, "true"))
+	}
+	return body, h
+}
+
+func receiverOf(r *partition.Record) device.Receiver {
+	to := device.Receiver{OnlyTopics: string(r.Header(device.HeaderOnlyTopics)) == "true"}
+	if len(r.Value) > 0 {
+		to.Topics = strings.SplitN(string(r.Value), "\x00", device.MaxCommands+1)
+	}
+	return to
 }
 
 // SettleHeaders end the delivery of a command or of feedback.
