@@ -18,8 +18,12 @@ func lowestLevel(method, path string) int {
 	first, _, _ := strings.Cut(path, "/")
 	in := func(word, list string) bool { return slices.Contains(strings.Fields(list), word) }
 	switch {
-	case path == "sql":
+	case in(path, "sql mqtt mqtt/topics mqtt/messages"):
 		return apitest.LimitedViewer
+	case path == "mqtt/clients" && method == "GET":
+		return apitest.Viewer
+	case in(path, "mqtt/clients mqtt/publish mqtt/retained"):
+		return apitest.Operator
 	case first == "dashboards" && (method == "PUT" || method == "DELETE"):
 		return apitest.Operator
 	case in(first, "dashboards dashboard-preview"):
