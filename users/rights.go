@@ -125,7 +125,7 @@ func kindOf(hub, topic string) topicKind {
 		return eventsTopic
 	case "twins", "late", "dead-letter":
 		return deviceTopic
-	case "device-log", "checkpoints", "journal", "state", "settings", "twin-history", "sink-files", "sink-alerts", "alarm-state",
+	case "device-log", "checkpoints", "journal", "state", "settings", "twin-history", "sink-files", "sink-alerts", "alarm-state", "sparkplug-births",
 		"shuffle", "2.shuffle", "3.shuffle", "4.shuffle", "5.shuffle", "6.shuffle", "7.shuffle", "8.shuffle":
 		return internalTopic
 	}

@@ -53,6 +53,8 @@ type PipelineFigures struct {
 	Suspended   bool
 
 	GatewayAdjusted int64 `json:",omitempty"` // of Adjusted: messages that an edge gateway has forwarded
+	UnknownAliases  int64 `json:",omitempty"` // metrics of Sparkplug that kept the number of their alias
+	BirthsDropped   int64 `json:",omitempty"` // births of Sparkplug that were beyond a limit of memory
 
 	// SlowsOthers is the pipeline's share of the core's work in percent if that slows down the core's
 	// other pipelines, and otherwise 0. The core leaves it to its caller, who has a clock.

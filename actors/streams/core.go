@@ -307,7 +307,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		State:     r.Store, Scratch: &lazyScratch{store: r.Store}, Budget: rn.budget,
 		Partitions: partitions, Shuffles: rn.topics.Shuffles[:], ShufflePartitions: rn.Group.Partitions, Merges: rn.isShuffle(s.topic),
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
-		Functions: engine, PieceBytes: pieceBytes, Deleted: s.lacks,
+		Functions: engine, PieceBytes: pieceBytes, Deleted: s.lacks, Births: rn.birthStore(s.topic, p),
 		Pause: func(mayCommit bool) error { return c.pauseIn(r.Pause, mayCommit) },
 	}, 0)}
 	engine.core = c

@@ -67,7 +67,7 @@ func (l *lane) Await(ctx context.Context, offset int64) (<-chan struct{}, error)
 // Lose implements host.Lane.
 func (l *lane) Lose(next int64) error {
 	l.core.skipped.lose(l.Name(), next-l.Position())
-	return l.Skip(next)
+	return l.Feed.Lose(next)
 }
 
 func (l *lane) close() {

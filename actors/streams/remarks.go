@@ -132,13 +132,14 @@ func (s *Status) Remarks() []string {
 // RecordRemarks returns warnings about the records that the pipeline has read, each with a count
 // since the node started to read them.
 func (s *Status) RecordRemarks() (list []string) {
-	var strays, untimed, others, unread, forwarded int64
+	var strays, untimed, others, unread, forwarded, unnamed, births int64
 	reason, unreadable := "", ""
 	for i := range s.Partitions {
 		f := &s.Partitions[i].Figures
 		strays, untimed, others = strays+f.KeyMismatch, untimed+f.TsInvalid, others+f.OtherDevice
 		reason, forwarded = cmp.Or(reason, f.TsReason), forwarded+f.GatewayAdjusted
 		unread, unreadable = unread+f.Malformed+f.TooLarge, cmp.Or(unreadable, f.Unreadable)
+		unnamed, births = unnamed+f.UnknownAliases, births+f.BirthsDropped
 	}
 	if s.Upgrade != "" {
 		list = append(list, s.Upgrade)
@@ -148,6 +149,13 @@ func (s *Status) RecordRemarks() (list []string) {
 	}
 	if format := s.Definition.Format; unread > 0 && format != pipeline.JSON { // the settings may be wrong
 		list = append(list, fmt.Sprintf("%s could not be read as %s and went to the dead-letter topic: %s", plural(unread, "record"), format, unreadable))
+	}
+	if unnamed > 0 {
+		list = append(list, fmt.Sprintf("in %s, the name is the number of the alias, because the pipeline has no birth message that defines the alias; "+
+			"restart the Sparkplug edge node or request a rebirth", plural(unnamed, "metric")))
+	}
+	if births > 0 {
+		list = append(list, fmt.Sprintf("the names of %s were dropped, because they exceeded a limit in docs/reference/sparkplug.md", plural(births, "Sparkplug birth message")))
 	}
 	if untimed > 0 {
 		list = append(list, fmt.Sprintf("%s had no valid event time and went to the dead-letter topic: %s", plural(untimed, "record"), reason))

@@ -22,6 +22,7 @@ type pipelineTopics struct {
 	queries []queryTopics
 	several error
 	shuffle eventlog.TopicSpec // for the queries that need one
+	births  eventlog.TopicSpec // has a name only if the format is sparkplug
 	// refused says why a hub can't run the queries although they compile: see refuseTopics.
 	refused  error
 	warnings []pipeline.Warning // about the definition
@@ -38,6 +39,9 @@ type queryTopics struct {
 
 // writes reports whether rows or partials of the pipeline go to a topic.
 func (t *pipelineTopics) writes(topic string) bool {
+	if topic == t.births.Name {
+		return topic != ""
+	}
 	return slices.ContainsFunc(t.queries, func(q queryTopics) bool { return q.into == topic || q.twoStages && topic == t.shuffle.Name })
 }
 
@@ -67,6 +71,9 @@ func (rn *Runner) topicsOf(d *pipelines.Definition) (pipelineTopics, error) {
 	}
 	several, err := pipelines.Compile(d, false)
 	t = pipelineTopics{several: err, shuffle: rn.shuffleOf(d), plans: [2][]*sql.Query{queries, several}}
+	if d.Format == pipeline.Sparkplug {
+		t.births = rn.birthsTopic()
+	}
 	t.refused, t.warnings = cmp.Or(rn.refuseTopics(d, queries), rn.refuseReferenceTopics(d)), pipelines.Warnings(d, queries)
 	for i, q := range queries {
 		for _, leaf := range q.Leaves() {
@@ -178,6 +185,9 @@ func (rn *Runner) findTopics(ctx context.Context, defs []pipelines.Definition, l
 		for _, q := range p.queries {
 			names = append(names, q.source, q.into, p.shuffle.Name)
 		}
+		if p.births.Name != "" {
+			names = append(names, p.births.Name)
+		}
 	}
 	if len(names) == 0 {
 		return nil
@@ -246,6 +256,9 @@ func (rn *Runner) findTopicsOf(p *prepared, topics eventlog.Topics) (missing []e
 		} else {
 			p.results = append(p.results, q.into)
 		}
+	}
+	if _, err := topics.Info(p.births.Name); p.births.Name != "" && errors.Is(err, eventlog.ErrNoTopic) {
+		missing = append(missing, p.births)
 	}
 	return missing
 }

@@ -98,7 +98,7 @@ func (t *restoreTarget) checkNoHub(ctx context.Context, log *eventlog.Log) error
 	if t.plan.Change != nil {
 		// A hub creates these topics on demand, and could not use them with the old number of partitions.
 		own := eventlog.NamesOf(h.Hub)
-		names = append(append(names, own.TwinHistory), own.Shuffles[:]...)
+		names = append(append(names, own.TwinHistory, eventlog.HubTopic(h.Hub, eventlog.TopicBirths)), own.Shuffles[:]...)
 	}
 	topics, err := log.Topics(ctx, names...)
 	if err != nil {

@@ -21,6 +21,7 @@ const (
 	TopicDeadLetter  = "dead-letter"
 	TopicLate        = "late"
 	TopicShuffle     = "shuffle"
+	TopicBirths      = "sparkplug-births"
 	TopicTwinHistory = "twin-history"
 	TopicSinkFiles   = "sink-files"
 	TopicSinkAlerts  = "sink-alerts"
@@ -147,6 +148,12 @@ func TwinHistoryTopic(hub string, partitions int32, o HubTopicOptions) TopicSpec
 	return TopicSpec{Name: NamesOf(hub).TwinHistory, Partitions: partitions, Retention: 2 * retention, MaxMessageBytes: o.MaxMessageBytes, Internal: true}
 }
 
+// SparkplugBirthsTopic returns the topic in which pipelines keep the names of Sparkplug's aliases. The first
+// pipeline with that format creates it. A standby copy reads it while the owner writes on.
+func SparkplugBirthsTopic(hub string, partitions int32) TopicSpec {
+	return TopicSpec{Name: HubTopic(hub, TopicBirths), Partitions: partitions, Compacted: true, CompactionLag: StateCompactionLag, Internal: true}
+}
+
 // SinkFilesTopic returns the topic that stores the positions of file sinks. The first file sink
 // creates it.
 func SinkFilesTopic(hub string) TopicSpec {
@@ -184,5 +191,5 @@ func MQTTStateTopic(hub string) TopicSpec {
 // out the topics of the MQTT broker, whose names are not reserved in every hub; see [Log.Closed].
 func AllHubTopics(hub string, partitions int32, o HubTopicOptions) []TopicSpec {
 	all := append(HubTopics(hub, partitions, o), ShuffleTopics(hub, partitions, o)...)
-	return append(all, TwinHistoryTopic(hub, partitions, o), SinkFilesTopic(hub), SinkAlertsTopic(hub), AlarmStateTopic(hub))
+	return append(all, TwinHistoryTopic(hub, partitions, o), SinkFilesTopic(hub), SinkAlertsTopic(hub), AlarmStateTopic(hub), SparkplugBirthsTopic(hub, partitions))
 }

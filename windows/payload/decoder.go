@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows/payload/sparkplug"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -83,6 +84,9 @@ type Decoder struct {
 	Envelope *sql.Envelope
 	// Functions runs the JavaScript decoder of a format. Without it, no such payload can be read.
 	Functions sql.Functions
+	// Births returns the Sparkplug birth that holds for the current payload in a scope, or nil. Without
+	// it, all aliases are unknown.
+	Births func(sparkplug.Scope) *sparkplug.Birth
 
 	value     []byte
 	inflater  inflater

@@ -57,6 +57,9 @@ type Options struct {
 	// version. It is needed only for pipelines that have references.
 	Reference func(key string, id uint64) (*sql.Table, error)
 
+	// Births is needed only for pipelines that read Sparkplug.
+	Births BirthStore
+
 	// SplitFrom is the first offset whose payload may hold several events: see
 	// payload.go.
 	SplitFrom int64
@@ -111,6 +114,9 @@ type Core struct {
 	formats        []*format // nil: all pipelines read JSON
 	only           *format   // in which the current record is being read; nil: it concerns all
 	badCompression bool      // the current record has a dead letter about its compression
+	badSparkplug   bool      // the current record has a dead letter from a pipeline that reads Sparkplug
+	learns         bool      // a pipeline reads Sparkplug
+	births         birthTables
 
 	// Of pipelines that idle apart: see idling.
 	byLog    bool         // the log has set the timestamp of the newest record
@@ -162,7 +168,7 @@ func New(o Options, position int64) *Core {
 func (c *Core) rescan() {
 	slices.SortStableFunc(c.pipes, func(a, b *pipeline) int { return strings.Compare(a.def.Name, b.def.Name) })
 	c.stamps, c.sharing = false, sharing{alone: c.pipes}
-	c.formats = formatsOf(c.pipes)
+	c.formats, c.learns = formatsOf(c.pipes), slices.ContainsFunc(c.pipes, (*pipeline).readsSparkplug)
 	for _, p := range c.pipes {
 		c.stamps, p.duty = c.stamps || p.stamped(), c.duties[RunOf(&p.def)]
 	}
@@ -213,6 +219,9 @@ func (c *Core) Suppress(on bool) {
 	if c.suppressed = on; on {
 		return
 	}
+	if c.births.checked { // a standby copy takes over
+		c.births.byID = nil
+	}
 	for _, p := range c.pipes { // the rows of a replay are no rows
 		if p.stamped() {
 			c.stamp = max(c.stamp, p.timeline.Arrival())
@@ -240,6 +249,7 @@ func (c *Core) Take(next *partition.Effects) *partition.Effects {
 	for _, l := range c.lanes {
 		l.tell()
 	}
+	c.tidyBirths()
 	e := c.effects
 	c.effects, c.rare.found = next, false
 	if paused != nil {
@@ -294,6 +304,11 @@ func (c *Core) applyRecord(r *partition.Record) error {
 	c.position = r.Offset + 1
 	c.quiet, c.quietRead = windows.Unset, windows.Unset
 	c.unsaved++
+	if c.learns {
+		if err := c.learnBirth(r); err != nil {
+			return err
+		}
+	}
 	if c.sharing.retryIn >= 0 {
 		if err := c.attempt(r.Offset); err != nil {
 			return err

@@ -15,10 +15,11 @@ import (
 // run without some of the pipelines. Pipelines share a timeline only within a format.
 type format struct {
 	payload.Format
-	json     bool
-	scripted bool // it has a JavaScript decoder
-	pipes    []*pipeline
-	name     string // of the definition that all of these pipelines belong to, or ""
+	json      bool
+	scripted  bool // it has a JavaScript decoder
+	sparkplug bool // it has one pipeline, because each pipeline has its own births
+	pipes     []*pipeline
+	name      string // of the definition that all of these pipelines belong to, or ""
 }
 
 // formatsOf gives each pipeline its format, and returns the formats. If all pipelines read JSON,
@@ -42,6 +43,21 @@ func formatsOf(pipes []*pipeline) (list []*format) {
 		}
 		p.format, f.pipes = f, append(f.pipes, p)
 	}
+	return splitSparkplug(list)
+}
+
+// splitSparkplug gives each pipeline that reads Sparkplug a format of its own.
+func splitSparkplug(formats []*format) (list []*format) {
+	for _, f := range formats {
+		if !f.pipes[0].readsSparkplug() {
+			list = append(list, f)
+			continue
+		}
+		for _, p := range f.pipes {
+			p.format = &format{Format: f.Format, sparkplug: true, pipes: []*pipeline{p}, name: f.name}
+			list = append(list, p.format)
+		}
+	}
 	return list
 }
 
@@ -57,6 +73,8 @@ func (c *Core) readFormats(r *partition.Record) (err error) {
 		switch {
 		case f.json:
 			err = c.readJSON(r)
+		case f.sparkplug:
+			err = c.decodeSparkplug(r, f)
 		case f.scripted:
 			err = c.runDecoder(r, f)
 		default:
@@ -66,7 +84,7 @@ func (c *Core) readFormats(r *partition.Record) (err error) {
 			break
 		}
 	}
-	c.only, c.badCompression = nil, false
+	c.only, c.badCompression, c.badSparkplug = nil, false, false
 	c.decoder.Reset(nil)
 	return err
 }

@@ -100,8 +100,10 @@ func (c *Core) unreadable(r *partition.Record, fault *payload.Error) error {
 	case c.reportedElsewhere(r.Offset):
 		return c.pass(r)
 	case c.only == nil:
+	case c.only.sparkplug && c.badSparkplug && r.Event == 0:
+		return c.pass(r) // one dead letter stands for all pipelines that read Sparkplug
 	case !fault.Compression:
-		f.Pipeline = c.only.name
+		f.Pipeline, c.badSparkplug = c.only.name, c.badSparkplug || c.only.sparkplug
 	case c.badCompression:
 		return c.pass(r) // one dead letter stands for all formats
 	default:

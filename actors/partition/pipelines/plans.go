@@ -15,6 +15,18 @@ import (
 // starts anew, unless the core parks it (see [Core.Direct]). It reports whether anything changed, which the first look at the
 // node's clocks does as well. The host makes it a barrier.
 func (c *Core) Switch(defs []Definition, version uint64, refused map[string]string) (bool, error) {
+	before, err := c.prepareBirths(defs)
+	if err != nil {
+		return false, err
+	}
+	changed, err := c.switchPlans(defs, version, refused)
+	if err == nil {
+		c.startBirths(before)
+	}
+	return changed, err
+}
+
+func (c *Core) switchPlans(defs []Definition, version uint64, refused map[string]string) (bool, error) {
 	if err := c.part(); err != nil {
 		return false, err
 	}
@@ -161,6 +173,8 @@ func (c *Core) Close() {
 		l.core.Close()
 	}
 	c.releaseTwins()
+	c.births.byID = nil
+	c.bookBirths()
 	for _, p := range c.pipes {
 		for _, s := range p.stages {
 			s.Release()

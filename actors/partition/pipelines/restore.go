@@ -232,6 +232,9 @@ func (c *Core) Check(checkpoint []Clock) error {
 	suppressed := c.suppressed
 	c.suppressed = true
 	err := c.passDue(c.position)
+	if c.births.checked = true; suppressed { // the owner deletes these births from the topic
+		c.forgetBirths(checkpoint)
+	}
 	if c.suppressed = suppressed; err != nil {
 		return err
 	}

@@ -1,0 +1,2 @@
+// Package sparkplugtest encodes small Sparkplug B payloads for tests.
+package sparkplugtest
