@@ -1,17 +1,15 @@
 package bridge
 
 import (
-	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/barevalue"
 )
 
 const (
@@ -76,7 +74,7 @@ func (c *config) convert(p *publication) (telemetry, *Refusal) {
 
 	props := append(match.Properties, p.properties...)
 	props = withDefault(props, topicProperty, p.topic)
-	t.Body, props = c.body(p.payload, cmp.Or(match.LastLevel, "value"), props)
+	t.Body, props = c.body(p.payload, match.LastLevel, props)
 	t.Bag = string(ingest.AppendBag(nil, props...))
 	size, err := ingest.CheckBag(t.Bag)
 	if errors.Is(err, ingest.ErrTooLarge) {
@@ -95,7 +93,7 @@ func (c *config) convert(p *publication) (telemetry, *Refusal) {
 // read a body only if its type is JSON and its encoding is known.
 func (c *config) body(payload []byte, field string, props []ingest.Property) ([]byte, []ingest.Property) {
 	if c.WrapValues {
-		if wrapped, ok := wrapValue(field, payload); ok {
+		if wrapped, ok := barevalue.Wrap(field, payload); ok {
 			// The publisher's content type described the bare value.
 			payload, props = wrapped, slices.DeleteFunc(props, func(p ingest.Property) bool { return p.Key == contentTypeProperty })
 			props = withDefault(props, contentTypeProperty, jsonType)
@@ -103,7 +101,7 @@ func (c *config) body(payload []byte, field string, props []ingest.Property) ([]
 	}
 	contentType := property(props, contentTypeProperty)
 	if contentType == "" {
-		if contentType = c.ContentType; contentType == "" && startsDocument(payload) && json.Valid(payload) {
+		if contentType = c.ContentType; contentType == "" && barevalue.StartsDocument(payload) && json.Valid(payload) {
 			contentType = jsonType
 		}
 		props = withDefault(props, contentTypeProperty, contentType)
@@ -131,36 +129,4 @@ func withDefault(props []ingest.Property, key, value string) []ingest.Property {
 		return props
 	}
 	return append(props, ingest.Property{Key: key, Value: value})
-}
-
-const jsonSpace = " \t\r\n"
-
-// startsDocument reports whether a payload begins like a JSON object or array.
-func startsDocument(payload []byte) bool {
-	text := bytes.TrimLeft(payload, jsonSpace)
-	return len(text) > 0 && (text[0] == '{' || text[0] == '[')
-}
-
-// wrapValue returns a JSON object with one field that holds a bare value. A JSON number, string,
-// true, false or null keeps its type, and any other text becomes a string.
-//
-// wrapValue reports false if the payload is empty, is binary, or begins like a JSON object or
-// array. A truncated object thus remains an error that pipelines report.
-func wrapValue(field string, payload []byte) ([]byte, bool) {
-	value := bytes.Trim(payload, jsonSpace)
-	binary := func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune(jsonSpace, r) }
-	if len(value) == 0 || startsDocument(value) || !utf8.Valid(value) || bytes.ContainsFunc(value, binary) {
-		return nil, false
-	}
-	var content any = string(value)
-	if json.Valid(value) {
-		content = json.RawMessage(value)
-	}
-	var object bytes.Buffer
-	encoder := json.NewEncoder(&object)
-	encoder.SetEscapeHTML(false)
-	if encoder.Encode(map[string]any{field: content}) != nil {
-		return nil, false
-	}
-	return bytes.TrimSuffix(object.Bytes(), []byte("\n")), true
 }

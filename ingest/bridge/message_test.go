@@ -120,7 +120,7 @@ func FuzzConvert(f *testing.F) {
 			t.Fatalf("%q is wrapped as %q: %v", payload, m.Body, err)
 		}
 		var text string
-		if value := strings.Trim(string(payload), jsonSpace); string(object[field]) != value && (json.Unmarshal(object[field], &text) != nil || text != value) {
+		if value := strings.Trim(string(payload), " \t\r\n"); string(object[field]) != value && (json.Unmarshal(object[field], &text) != nil || text != value) {
 			t.Fatalf("%q is wrapped as %q, which has another value", payload, m.Body)
 		}
 	})

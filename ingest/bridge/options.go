@@ -86,7 +86,7 @@ type Options struct {
 	// objects and arrays get a content type.
 	ContentType string
 
-	// WrapValues turns bare values into JSON objects; see wrapValue.
+	// WrapValues turns bare values into JSON objects; see barevalue.Wrap.
 	WrapValues bool
 
 	// MaxInflight bounds the messages between broker and log; 0 means 512, at
