@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/amqp"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
 // featureSet has the hooks of a node's open features, in the order of [Options.Features]. Each method
@@ -105,6 +106,15 @@ func (s featureSet) registrar() ingest.Registrar {
 	for _, h := range s {
 		if h.Registrar != nil {
 			return h.Registrar
+		}
+	}
+	return nil
+}
+
+func (s featureSet) broker() bus.Broker {
+	for _, h := range s {
+		if h.Broker != nil {
+			return h.Broker
 		}
 	}
 	return nil

@@ -33,7 +33,7 @@ func (n *nodeServers) addBackground(g *actor.Group, s *service, in *intake, admi
 	ctx, stop := s.Context, func(error) { s.end() }
 	tasks := []func(context.Context){
 		func(ctx context.Context) { <-ctx.Done() },
-		func(ctx context.Context) { in.filters.follow(ctx, in.access.RecheckAddresses) },
+		func(ctx context.Context) { in.filters.follow(ctx, in.recheckAddresses) },
 		func(ctx context.Context) {
 			ticker := pause.NewTicker(ctx, certificateCheck)
 			defer ticker.Stop()

@@ -25,6 +25,12 @@ type intake struct {
 	amqp    *amqp.Server
 }
 
+// recheckAddresses disconnects the devices and MQTT users whose addresses the IP filter rejects.
+func (in *intake) recheckAddresses() {
+	in.access.RecheckAddresses()
+	in.mqtt.RecheckUsers()
+}
+
 // openAccess prepares the checks that a device must pass: rate limits, IP filters and credentials.
 func (n *nodeServers) openAccess(ctx context.Context) (*intake, error) {
 	limiter, err := admission.NewLimiter(&n.cfg.Throttle, n.registry)
@@ -70,7 +76,9 @@ func (n *nodeServers) openProtocols(in *intake) {
 	handshakes := min(n.cfg.Limits.Handshakes, max(n.cfg.Limits.Connections/4, 1))
 	in.mqtt = mqtt.New(mqtt.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData, Gate: n.Env.Listeners.Gate,
-		Limits: mqtt.Limits{Handshakes: handshakes}, Generic: n.cfg.MQTT.AcceptsGeneric(), Refused: n.refusals.note, HeldUntil: n.node.HeldUntil})
+		Limits: mqtt.Limits{Handshakes: handshakes}, Refused: n.refusals.note, HeldUntil: n.node.HeldUntil,
+		Generic: n.cfg.MQTT.AcceptsGeneric(), PasswordsWithoutTLS: n.cfg.MQTT.PasswordsWithoutTLS, WrapValues: n.cfg.MQTT.WrapValues,
+		Broker: n.features.broker(), AcceptsUser: in.filters.Accepts(ipfilter.Service)})
 	o := amqp.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Verify: n.role.Verify, VerifyShared: in.access.VerifyShared,
 		Services: admission.Services{Hub: in.access, Accepts: in.filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
 		IsEdge: in.access.IsEdge, Queued: in.access.QueuedCommands, Hostname: n.cfg.Hostnames[0],

@@ -97,7 +97,7 @@ func (a *applicant) handle(h header, b []byte) error {
 // responses: a client that publishes a request gets the response in any case.
 func (a *applicant) handleFilters(h header, b []byte) error {
 	d := decoder{b: b}
-	id, err := a.requestHead(h.kind, h.flags, &d)
+	id, _, err := a.requestHead(h.kind, h.flags, &d)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package mqtt
 import (
 	"bytes"
 	"encoding/binary"
+	"math/bits"
 	"unicode/utf8"
 )
 
@@ -144,6 +145,9 @@ func appendVarint(dst []byte, v int) []byte {
 	return append(dst, byte(v))
 }
 
+// varintSize returns the number of bytes that appendVarint writes.
+func varintSize(v int) int { return max(1, (bits.Len(uint(v))+6)/7) }
+
 func appendU16(dst []byte, v uint16) []byte { return binary.BigEndian.AppendUint16(dst, v) }
 
 func appendU32(dst []byte, v uint32) []byte { return binary.BigEndian.AppendUint32(dst, v) }
@@ -163,7 +167,7 @@ func publishSize(level byte, topic, body int) int {
 	if level == level5 {
 		n++
 	}
-	return 1 + len(appendVarint(make([]byte, 0, 4), n)) + n
+	return 1 + varintSize(n) + n
 }
 
 // appendPublish writes a QoS 0 PUBLISH without properties.

@@ -60,7 +60,7 @@ func (c *conn) queueCommandLocked(m *ingest.Command, size int, qos0 bool, append
 		// connection only [MQTT-4.4.0-1].
 		c.commands[m.Packet] = m.Lock
 		return true, false
-	case c.unackedLocked() >= c.window, c.packetTakenLocked(m.Packet):
+	case c.unackedLocked() >= c.window, c.packetTakenLocked(m.Packet), c.windowFullLocked():
 		return false, false
 	case c.commands == nil:
 		c.commands = map[uint16]string{m.Packet: m.Lock}
@@ -75,6 +75,9 @@ func (c *conn) queueCommandLocked(m *ingest.Command, size int, qos0 bool, append
 
 // packetTakenLocked reports whether a message other than a command awaits its answer under a packet ID.
 func (c *conn) packetTakenLocked(id uint16) bool {
+	if session := c.brokerSession(); session != nil {
+		return session.HoldsPacketID(id)
+	}
 	return c.inputs != nil && c.inputs.unacked[id] != nil
 }
 

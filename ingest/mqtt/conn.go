@@ -18,8 +18,9 @@ type conn struct {
 	nc               net.Conn
 	socket           *poller.Socket // below nc; nil if the poller cannot take the connection
 	polled           bool           // the poller has taken the connection
-	link             ingest.Link    // nil for an applicant
+	link             ingest.Link    // nil for an applicant or a user
 	applicant        *applicant     // nil unless the client registers
+	member           *member        // nil without a broker; if a device joins later, the reader sets it under mu
 	clientID         string
 	listener         string // name of the listener that accepted the connection
 	id               identity
@@ -49,7 +50,6 @@ type conn struct {
 	resumed          bool   // the session is an earlier one
 	cleanDisconnect  bool   // the client has sent DISCONNECT: no will
 	unmatchedAnswers int    // in a row, to methods that were not called
-	unreleased       unreleased
 
 	lastSeen   atomic.Int64 // server clock of the last read
 	busy       atomic.Bool  // the reader works or waits for the hub, not for the client
@@ -72,6 +72,7 @@ type conn struct {
 	detail       string            // of reason, such as a topic
 	refusals     *loglimit.Limiter // nil until the first refusal, to keep connections small
 	subs         subscriptions     // changed by the reader alone
+	unreleased   unreleased
 	queue        inflight
 	qos1         int          // entries of queue with QoS 1 or 2
 	twins        int          // twin requests that wait for the hub
@@ -189,6 +190,7 @@ func (c *conn) finish(b *violation) {
 	c.subs, c.earlyPatches, c.methods, c.commands, c.acked = subscriptions{}, nil, nil, nil, nil
 	c.mu.Unlock()
 	c.switchInputs()
+	c.leaveBroker(reason, !c.cleanDisconnect)
 	switch reason {
 	case ingest.ReasonProtocol, ingest.ReasonForbidden, ingest.ReasonTooLarge, ingest.ReasonSlow, ingest.ReasonBusy:
 		s.metrics.refuse(cause.label)
@@ -198,10 +200,12 @@ func (c *conn) finish(b *violation) {
 	s.metrics.ended(reason)
 	if reason == ingest.ReasonTakenOver {
 		s.metrics.takeovers.Inc()
-		if s.flapping.add(c.clientID, s.now()) {
+		if s.flapping.add(c.sessionName(), s.now()) {
 			s.metrics.flapping.Inc()
-			s.log.Warn("several mqtt clients use the same client ID and keep disconnecting each other; give each client its own device identity", "client", c.clientID, "remote", c.nc.RemoteAddr().String())
+			s.log.Warn("several mqtt clients use the same client ID and keep disconnecting each other; give each client its own device identity, or each client of a user its own client ID", "client", c.sessionName(), "remote", c.nc.RemoteAddr().String())
 		}
 	}
-	c.closeLink(reason)
+	if c.link != nil {
+		c.closeLink(reason)
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"strings"
 
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
@@ -18,14 +17,17 @@ type connect struct {
 	clientID    string
 	userName    string
 	hasUser     bool
-	generic     bool // the user name is a bare device ID
-	applicant   bool // the client registers, and gets no session
+	generic     bool   // the user name is a bare device ID
+	applicant   bool   // the client registers, and gets no session
+	broker      bool   // the client can publish and subscribe
+	assignedID  string // the client ID that a user gets if it has sent none
 	password    string
 	props       properties
 	hasWill     bool
 	willTopic   []byte
 	willPayload []byte
-	willFlags   byte // of the PUBLISH that the will becomes
+	willQoS     byte
+	willRetain  bool
 	willProps   properties
 }
 
@@ -124,10 +126,7 @@ func (c *connect) decodeWill(d *decoder, flags byte) (err error) {
 	}
 	c.willTopic = d.text()
 	c.willPayload = d.bytes()
-	if qos == 2 {
-		qos = 1
-	}
-	c.willFlags = qos<<1 | flags>>5&1
+	c.willQoS, c.willRetain = qos, flags&0x20 != 0
 	return nil
 }
 
@@ -188,7 +187,7 @@ func (c *connect) identify(generic, encrypted bool) (ingest.Credentials, error) 
 }
 
 // will builds the telemetry that the will stands for; nil without a will.
-func (c *connect) will(id identity, generic bool) (*ingest.Message, error) {
+func (c *connect) will(id identity, generic, wrap bool) (*ingest.Message, error) {
 	if !c.hasWill {
 		return nil, nil
 	}
@@ -204,22 +203,23 @@ func (c *connect) will(id identity, generic bool) (*ingest.Message, error) {
 		return nil, refuseWill.withCause("the MQTT will topic is %s, but must be %s%s", visible(c.willTopic), id.telemetryTopic(), hint)
 	}
 	extra := []ingest.Property{{Key: "iothub-MessageType", Value: "Will"}}
-	retain := c.willFlags&1 != 0
-	var bag string
+	var m ingest.Message
 	var size int
 	var err error
 	if other {
-		bag, size, err = genericBag(string(c.willTopic), c.willPayload, retain, &c.willProps, extra)
+		p := publication{body: c.willPayload, retain: c.willRetain, props: &c.willProps}
+		m, size, err = id.genericTelemetry(string(c.willTopic), p, wrap, extra)
 	} else {
-		bag, size, err = buildBag(string(t.arg), retain, &c.willProps, extra)
+		m.Body = ownCopy(c.willPayload)
+		m.Bag, size, err = buildBag(string(t.arg), c.willRetain, &c.willProps, extra)
 	}
 	if err != nil {
 		return nil, refuseWill.withCause("invalid MQTT will topic %s: %w", visible(c.willTopic), err)
 	}
-	if size+len(c.willPayload) > ingest.MaxMessage {
-		return nil, refuseWill.withCause("the MQTT will message has %d bytes; at most %d are allowed", size+len(c.willPayload), ingest.MaxMessage)
+	if size+len(m.Body) > ingest.MaxMessage {
+		return nil, refuseWill.withCause("the MQTT will message has %d bytes; at most %d are allowed", size+len(m.Body), ingest.MaxMessage)
 	}
-	return &ingest.Message{Body: append([]byte(nil), c.willPayload...), Bag: bag}, nil
+	return &m, nil
 }
 
 // client returns the device or module that the client claims to be, as DEVICE or DEVICE/MODULE.
@@ -228,86 +228,4 @@ func (c *connect) client() string {
 		return c.userName
 	}
 	return c.clientID
-}
-
-// commandWindow is how many commands the client takes before it has acknowledged one
-// [MQTT-3.3.4-9].
-func (c *connect) commandWindow() int {
-	if c.props.has(propReceiveMaximum) {
-		return min(maxUnacked, int(c.props.receiveMaximum))
-	}
-	return maxUnacked
-}
-
-// connack builds the answer to a CONNECT that was accepted.
-func (c *connect) connack(dst []byte, present, generic bool, l *Limits) []byte {
-	flags := byte(0)
-	if present && !c.mqtt31 { // the byte is reserved in MQTT 3.1
-		flags = 1
-	}
-	if c.level != level5 {
-		return append(dst, typeConnack<<4, 2, flags, connAccepted)
-	}
-	props := append(make([]byte, 0, 64), propReceiveMaximum)
-	props = appendU16(props, uint16(l.ReceiveMaximum))
-	if !generic {
-		props = append(props, propMaximumQoS, 1)
-	}
-	if c.clientID == "" { // only a generic client or an applicant gets this far without one [MQTT-3.2.2-16]
-		props = append(appendU16(append(props, propAssignedClientID), uint16(len(c.userName))), c.userName...)
-	}
-	props = append(props, propMaximumPacket)
-	if c.applicant {
-		props = appendU32(props, maxApplicantPacket)
-	} else {
-		props = appendU32(props, maxPacket)
-	}
-	props = append(props, propSubscriptionIDs, 0, propSharedSubscripts, 0)
-	if granted := c.sessionExpiry(l); granted != c.props.sessionExpiry {
-		props = append(props, propSessionExpiry)
-		props = appendU32(props, granted)
-	}
-	if ka := c.grantedKeepAlive(); ka != int(c.keepAlive) {
-		props = append(props, propServerKeepAlive)
-		props = appendU16(props, uint16(ka))
-	}
-	dst = append(dst, typeConnack<<4)
-	dst = appendVarint(dst, 2+len(appendVarint(nil, len(props)))+len(props))
-	dst = append(dst, flags, codeSuccess)
-	dst = appendVarint(dst, len(props))
-	return append(dst, props...)
-}
-
-func appendRefusal(dst []byte, level byte, r *refusal) []byte {
-	if level == level5 {
-		return append(dst, typeConnack<<4, 3, 0, r.v5, 0)
-	}
-	return append(dst, typeConnack<<4, 2, 0, r.v3)
-}
-
-// sessionExpiry is how many seconds the session lives on after its connection;
-// for ever for MQTT 3.1.1 without CleanSession.
-func (c *connect) sessionExpiry(l *Limits) uint32 {
-	if c.applicant {
-		return 0
-	}
-	if c.level != level5 {
-		if c.clean {
-			return 0
-		}
-		return device.NeverExpires
-	}
-	return min(c.props.sessionExpiry, uint32(l.SessionExpiry.Seconds()))
-}
-
-// maxKeepAlive in seconds holds also for clients that ask for no keep-alive, or
-// dead connections would pile up. 1.5 times this is 1767 s, the silence that
-// the SDKs are used to.
-const maxKeepAlive = 1178
-
-func (c *connect) grantedKeepAlive() int {
-	if c.keepAlive == 0 || c.keepAlive > maxKeepAlive {
-		return maxKeepAlive
-	}
-	return int(c.keepAlive)
 }

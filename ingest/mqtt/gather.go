@@ -4,25 +4,35 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
-// gathered is telemetry that has arrived in one read and that the hub does not have yet. The hub takes
-// several messages at once for little more than the cost of one. The messages have consecutive
-// entries in the connection's queue, because the reader submits them before it queues anything else.
+// gathered holds the messages that have arrived in one read and that the hub and the broker do not have
+// yet. Both take several messages at once for little more than the cost of one. The messages have
+// consecutive entries in the connection's queue, because the reader submits them before it queues
+// anything else.
+//
+// Each message of a device is telemetry, and may also be shared with subscribers. Each message of a
+// user is only shared.
 type gathered struct {
-	messages []ingest.Message
-	first    uint64        // sequence number of the first message
-	start    time.Duration // server's clock when the first message came in
+	telemetry []ingest.Message
+	// shared points into the read buffer, so the reader submits before it moves or returns that buffer.
+	shared []bus.Message
+	// origins has the index in telemetry of each shared message of a device.
+	origins []int
+	first   uint64        // sequence number of the first message
+	start   time.Duration // server's clock when the first message came in
 }
 
-// gather queues a message for its acknowledgement, and keeps it for submit.
-func (c *conn) gather(e entry, m ingest.Message) error {
+// reserve queues a message for its acknowledgement, and returns the batch to which the caller must add it.
+func (c *conn) reserve(p publication) (*gathered, error) {
+	e := entry{id: p.id, qos: p.qos, dup: p.dup}
 	if c.gathered != nil {
 		e.start = c.gathered.start
 	}
 	seq, err := c.push(e)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if c.gathered == nil { // also if push had to wait, and submitted the others
 		if c.gathered, _ = c.s.gatherPool.Get().(*gathered); c.gathered == nil {
@@ -30,32 +40,77 @@ func (c *conn) gather(e entry, m ingest.Message) error {
 		}
 		c.gathered.first, c.gathered.start = seq, c.s.now()
 	}
-	c.gathered.messages = append(c.gathered.messages, m)
-	return nil
+	return c.gathered, nil
 }
 
-// submit hands the gathered messages to the hub: together if the hub can take them at once, and
-// otherwise one by one, so that each is acknowledged as soon as a rate limit has let it pass.
+// share adds a user's message, or adds the latest telemetry in the form that subscribers get.
+func (g *gathered) share(m bus.Message) {
+	g.shared = append(g.shared, m)
+	if len(g.telemetry) > 0 {
+		g.origins = append(g.origins, len(g.telemetry)-1)
+	}
+}
+
+// submit hands the gathered messages over: together if the hub can take them at once, and otherwise one
+// by one, so that each is acknowledged as soon as a rate limit has let it pass. The broker gets a
+// device's message after the hub, so that the rate limit also protects subscribers.
 func (c *conn) submit() {
 	g := c.gathered
 	if g == nil {
 		return
 	}
 	c.gathered = nil
-	first, n := g.first, len(g.messages)
-	quick, ok := c.link.(ingest.TryPublisher)
-	if !ok || !quick.TryPublish(g.messages, func(err error) { c.complete(first, n, err) }) {
-		c.leaveWorker()
-		for i, m := range g.messages {
-			if i > 0 && c.isClosing() { // a rate limit could make the rest take long
-				break
-			}
-			c.link.Publish(m, func(err error) { c.complete(first+uint64(i), 1, err) })
+	if len(g.telemetry) == 0 {
+		c.publishShared(g.shared, c.completer(g.first, len(g.shared), false))
+	} else {
+		done := c.completer(g.first, len(g.telemetry), len(g.shared) > 0)
+		if quick, ok := c.link.(ingest.TryPublisher); !ok || !quick.TryPublish(g.telemetry, done) {
+			c.submitEach(g)
+		} else if len(g.shared) > 0 {
+			c.publishShared(g.shared, done)
 		}
 	}
-	clear(g.messages)
-	g.messages = g.messages[:0]
+	clear(g.telemetry)
+	clear(g.shared)
+	g.telemetry, g.shared, g.origins = g.telemetry[:0], g.shared[:0], g.origins[:0]
 	c.s.gatherPool.Put(g)
+}
+
+func (c *conn) submitEach(g *gathered) {
+	c.leaveWorker()
+	next := 0 // in g.shared
+	for i, m := range g.telemetry {
+		if i > 0 && c.isClosing() { // a rate limit could make the rest take long
+			c.complete(g.first+uint64(i), len(g.telemetry)-i, ingest.ErrClosed)
+			return
+		}
+		shared := next < len(g.origins) && g.origins[next] == i
+		done := c.completer(g.first+uint64(i), 1, shared)
+		c.link.Publish(m, done)
+		if shared {
+			c.publishShared(g.shared[next:next+1], done)
+			next++
+		}
+	}
+}
+
+func (c *conn) publishShared(all []bus.Message, done func(error)) {
+	if session := c.member.session; !session.TryPublish(all, done) {
+		c.leaveWorker()
+		session.Publish(all, done)
+	}
+}
+
+// completer returns the callback that completes n messages. If both is set, the hub and the broker must
+// each call it.
+func (c *conn) completer(first uint64, n int, both bool) func(error) {
+	done := func(err error) { c.complete(first, n, err) }
+	if !both {
+		return done
+	}
+	parts := ingest.NewParts(done)
+	_ = parts.Add() // no part can have failed yet
+	return parts.Finish
 }
 
 func (c *conn) isClosing() bool {

@@ -2,7 +2,10 @@ package mqtt
 
 import (
 	"bytes"
+	"crypto/x509"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -10,6 +13,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/barevalue"
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
@@ -36,11 +40,26 @@ func (c *connect) identifyGeneric(enabled, encrypted bool) (ingest.Credentials, 
 	case !enabled:
 		return ingest.Credentials{}, refuseUserName.withCause("the MQTT user name %s must have the form HOST/%[1]s/?api-version=2021-04-12; to let devices sign in with their ID and key, set mqtt.generic: true", id)
 	case !encrypted:
-		return ingest.Credentials{}, refuseUnencrypted.withCause("a device can sign in with its ID and key only over TLS; connect to the port of listeners.mqtts, and replace the key if it was sent over an untrusted network")
+		return ingest.Credentials{}, refuseUnencrypted.withCause("a device can sign in with its ID and key only over TLS; connect to the port of listeners.mqtts, or set mqtt.passwords_without_tls: true on a trusted network; replace the key if it was sent over an untrusted network")
 	case !validID(c.userName):
 		return ingest.Credentials{}, refuseUserName.withCause("the MQTT user name %s is not a valid device ID; use the device ID as the user name and the device's key as the password", id)
 	}
 	return ingest.Credentials{DeviceID: c.userName, Key: c.password}, nil
+}
+
+// nameByCertificate makes a generic sign-in of a CONNECT without a user name and a password. The device ID
+// is the common name of the client's certificate, as it must be for a certificate that a CA vouches for.
+// If the common name is no device ID, the client ID names the device.
+func (c *connect) nameByCertificate(chain []*x509.Certificate) {
+	if c.userName != "" || c.password != "" || len(chain) == 0 {
+		return
+	}
+	for _, name := range [...]string{chain[0].Subject.CommonName, c.clientID} {
+		if validID(name) {
+			c.userName, c.generic = name, true
+			return
+		}
+	}
 }
 
 // publishOther handles a PUBLISH to a topic that is none of the connection's own Azure topics.
@@ -55,12 +74,58 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 		return c.withDetail(errGenericTopic, p.topic)
 	}
 	c.noteResponse(topic, p)
-	bag, size, err := genericBag(topic, p.body, p.retain, p.props, nil)
-	if err != nil {
-		return c.refuseBag(err, p)
+	msg, size, err := c.id.genericTelemetry(topic, p, c.s.wrapValues, nil)
+	switch {
+	case errors.Is(err, ingest.ErrTooLarge):
+		return c.drop(errTopicSize, p, fmt.Sprintf("its topic and properties have more than %d KiB; the client stays connected", ingest.MaxBag>>10))
+	case err != nil:
+		return c.refuse(errBag, p)
+	case size+len(msg.Body) > ingest.MaxMessage:
+		return c.dropOversized(errMessageSize, p, size+len(msg.Body))
 	}
-	return c.store(bag, size, p)
+	shared, ok, err := c.forSubscribers(p)
+	if err != nil {
+		return err
+	}
+	if size := len(shared.Payload) + len(shared.Properties); size > ingest.MaxMessage {
+		return c.dropOversized(errMessageSize, p, size)
+	}
+	g, err := c.store(msg, p)
+	if err == nil && ok {
+		g.share(shared)
+	}
+	return err
 }
+
+// genericTelemetry returns the telemetry for a message with a generic topic, and what its bag counts for
+// in ingest.MessageSize. If wrap is set, a bare value becomes a JSON object, unless the object would be
+// too large.
+func (id identity) genericTelemetry(topic string, p publication, wrap bool, extra []ingest.Property) (m ingest.Message, size int, err error) {
+	if wrap {
+		if object, ok := barevalue.Wrap(barevalue.Field(topic, id.device), p.body); ok {
+			m.Bag, size, err = genericBag(topic, object, p.retain, p.props.withoutContentType(), extra)
+			if m.Body = object; err == nil && size+len(object) <= ingest.MaxMessage {
+				return m, size, nil
+			}
+		}
+	}
+	m.Body = ownCopy(p.body)
+	m.Bag, size, err = genericBag(topic, p.body, p.retain, p.props, extra)
+	return m, size, err
+}
+
+// withoutContentType returns the properties without those that describe a bare value. p may be nil.
+func (p *properties) withoutContentType() *properties {
+	if p == nil {
+		return nil
+	}
+	rest := *p
+	rest.seen &^= 1 << propContentType
+	rest.user = slices.DeleteFunc(slices.Clone(p.user), describesContent)
+	return &rest
+}
+
+func describesContent(u ingest.Property) bool { return u.Key == "$.ct" || u.Key == "$.ce" }
 
 // genericBag is buildBag for a message with a generic topic. It drops a user property that could be
 // mistaken for the topic, and marks a JSON body as JSON so that routes can filter on $body.
@@ -81,7 +146,7 @@ func jsonProperties(body []byte, given *properties) []ingest.Property {
 	const contentType = "application/json"
 	typed := given.has(propContentType)
 	if typed && !strings.EqualFold(string(given.contentType), contentType) ||
-		slices.ContainsFunc(given.user, func(u ingest.Property) bool { return u.Key == "$.ct" || u.Key == "$.ce" }) {
+		slices.ContainsFunc(given.user, describesContent) {
 		return nil
 	}
 	text := bytes.TrimLeft(device.JSONText(body), " \t\r\n")
@@ -100,7 +165,7 @@ func jsonProperties(body []byte, given *properties) []ingest.Property {
 // some of it disconnects when a subscription is rejected.
 func (c *conn) parseFilter(filter string) ([]filterMatch, *violation) {
 	wants, refused := c.id.parseFilter(filter)
-	if refused != nil && refused != errSharedFilter && c.s.generic && !mqtttopic.IsAzure(filter) {
+	if refused != nil && (refused != errSharedFilter || c.s.broker != nil) && c.s.generic && !mqtttopic.IsAzure(filter) {
 		return nil, nil
 	}
 	return wants, refused

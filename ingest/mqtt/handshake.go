@@ -6,12 +6,11 @@ import (
 	"errors"
 	"io"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/connlimit"
-	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/users"
 )
 
 // handshake leads a connection from accept to CONNACK. Then the poller takes it over,
@@ -106,9 +105,17 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 			Token: msg.password, PeerCertificates: state.PeerCertificates,
 		})
 	}
+	msg.broker = s.broker != nil
+	confidential := state.HandshakeComplete || s.plainPasswords
+	if err == nil && users.LooksLikeSecret(msg.password) {
+		return s.admitUser(ctx, c, &msg, budget, confidential)
+	}
 	var cred ingest.Credentials
 	if err == nil {
-		cred, err = msg.identify(s.generic, state.HandshakeComplete)
+		if msg.broker {
+			msg.nameByCertificate(state.PeerCertificates)
+		}
+		cred, err = msg.identify(s.generic, confidential)
 	}
 	if err != nil {
 		c.clientID = visible(msg.client())
@@ -116,14 +123,22 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 	}
 	c.clientID = msg.client()
 	cred.Protocol, cred.PeerCertificates, cred.Remote = protocol, state.PeerCertificates, ingest.AddrPort(c.nc.RemoteAddr())
+	return s.admitDevice(ctx, c, &msg, budget, cred)
+}
+
+// admitDevice finishes the handshake of a device or module. It returns the errors of admit.
+func (s *Server) admitDevice(ctx context.Context, c *conn, msg *connect, budget *connlimit.Budget, cred ingest.Credentials) (err error) {
 	c.id = identity{cred.DeviceID, cred.ModuleID}
 	c.java = isJava(cred.Agent)
-	if c.will, err = msg.will(c.id, s.generic); err != nil {
+	if c.will, err = msg.will(c.id, s.generic, s.wrapValues); err != nil {
 		c.clientID = visible(c.clientID)
 		return err
 	}
 	c.willDelay = msg.willProps.willDelay
-	c.negotiate(&msg)
+	c.negotiate(msg)
+	if msg.broker && (msg.generic || msg.level == level5) {
+		c.member = newMember(msg)
+	}
 	cred.Silence, cred.CleanStart, cred.SessionExpiry, cred.Commands = c.keepAliveTimeout, msg.clean, c.expiry, c.window
 
 	link, err := s.hub.Connect(ctx, cred, c)
@@ -147,8 +162,13 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 			c.Close(ingest.ReasonExpired)
 		}
 	}
+	present, err := c.joinAtConnect(ctx, msg)
+	if err != nil {
+		link.Close(ingest.ReasonBusy, nil)
+		return err
+	}
 	budget.Lift()
-	return s.register(c, &msg)
+	return s.register(c, msg, present)
 }
 
 // negotiate sets the limits that the client has asked for in CONNECT.
@@ -162,19 +182,19 @@ func (c *conn) negotiate(msg *connect) {
 	}
 }
 
-// register makes an admitted connection the one of its client id.
-func (s *Server) register(c *conn, msg *connect) error {
+// register makes an admitted connection the one of its client id. present is the flag of CONNACK.
+func (s *Server) register(c *conn, msg *connect, present bool) error {
 	c.nc.SetDeadline(time.Time{})
 	now := s.now()
 	c.lastSeen.Store(int64(now))
 	c.busy.Store(true)
 	if !s.add(c) {
-		c.link.Close(ingest.ReasonShutdown, nil)
+		c.abandon(ingest.ReasonShutdown)
 		return refuseOther
 	}
-	if !c.admit(msg.connack(nil, c.resumed, s.generic, &s.limits)) {
+	if !c.admit(msg.connack(nil, present, s.generic, &s.limits)) {
 		s.remove(c)
-		c.link.Close(c.reason, nil)
+		c.abandon(c.reason)
 		switch c.reason {
 		case ingest.ReasonDisabled, ingest.ReasonExpired:
 			return refuseAuth
@@ -186,6 +206,9 @@ func (s *Server) register(c *conn, msg *connect) error {
 	c.resolveWill()
 	c.announce(0)
 	c.resumeInputs()
+	if session := c.brokerSession(); session != nil {
+		session.Resume()
+	}
 	s.wg.Add(1)
 	if c.polled {
 		c.socket.Start()
@@ -193,6 +216,14 @@ func (s *Server) register(c *conn, msg *connect) error {
 		go c.run()
 	}
 	return nil
+}
+
+// abandon tells the hub and the broker that a connection has ended before its CONNACK.
+func (c *conn) abandon(reason ingest.Reason) {
+	c.leaveBroker(reason, false)
+	if c.link != nil {
+		c.link.Close(reason, nil)
+	}
 }
 
 // firstPacket reads the first packet, which must be a CONNECT of bounded size.
@@ -224,57 +255,6 @@ func (c *conn) firstPacket(from io.Reader) ([]byte, error) {
 	}
 }
 
-// refusalDelay is how long a refused client waits for its answer. Addresses that were wrong
-// too often wait, and devices that connect too often until they may again, since
-// some would try at once.
-func (s *Server) refusalDelay(c *conn, no *refusal, err error) time.Duration {
-	var t *ingest.Throttled
-	if errors.As(err, &t) {
-		return min(t.Wait, maxRefusalDelay)
-	}
-	if no.v3 == connUnavailable {
-		return 0
-	}
-	return s.failures.add(ingest.AddrPort(c.nc.RemoteAddr()).Addr(), s.now())
-}
-
-// maxRefusalDelay is less than the patience of any client.
-const maxRefusalDelay = 5 * time.Second
-
-// deny sends the CONNACK that says no, after a while if the client is to wait for it:
-// without a slot of the handshakes, and while too many wait the others are closed
-// without an answer.
-func (s *Server) deny(c *conn, from share.Holder, no *refusal, after time.Duration) {
-	defer c.nc.Close()
-	lease, full := s.delays.Take(from, 1)
-	defer lease.Release()
-	if after > 0 {
-		if full != nil {
-			return
-		}
-		s.metrics.delayed.Inc()
-		t := time.NewTimer(after)
-		defer t.Stop()
-		select {
-		case <-t.C:
-		case <-s.stop:
-			return
-		}
-	}
-	c.nc.SetDeadline(time.Now().Add(denyTime))
-	if _, err := c.nc.Write(appendRefusal(nil, c.level, no)); err != nil {
-		return
-	}
-	// A close with unread bytes would reset the connection and could take the
-	// answer with it.
-	if half, ok := c.nc.(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil && full == nil {
-		_, _ = io.CopyN(io.Discard, c.nc, preAuth)
-	}
-}
-
-// denyTime is how long a refused client has to read its answer and go.
-const denyTime = time.Second
-
 // completeTLS completes the TLS handshake and returns its state, which is zero without TLS.
 func completeTLS(ctx context.Context, nc net.Conn) (tls.ConnectionState, error) {
 	if t, ok := nc.(ingest.TLSConn); ok {
@@ -286,47 +266,4 @@ func completeTLS(ctx context.Context, nc net.Conn) (tls.ConnectionState, error) 
 		return t.ConnectionState(), nil
 	}
 	return tls.ConnectionState{}, nil
-}
-
-type tlsFailure struct{ err error }
-
-func (e *tlsFailure) Error() string { return "TLS handshake: " + e.err.Error() }
-func (e *tlsFailure) Unwrap() error { return e.err }
-
-// handshakeFailure is the metric's label for a handshake without an answer.
-func handshakeFailure(err error) string {
-	var t *tlsFailure
-	var n net.Error
-	switch {
-	case errors.Is(err, connlimit.ErrBudget):
-		return "budget"
-	case errors.Is(err, connlimit.ErrTurnedAway):
-		return "turned_away"
-	case errors.As(err, &n) && n.Timeout():
-		return "timeout"
-	case errors.As(err, &t):
-		return "tls"
-	}
-	return asViolation(err).label
-}
-
-// isWorthTelling reports whether anybody wants to know of a handshake without an answer. Those
-// that only went away or fell silent are not worth it: ports are probed all day.
-func isWorthTelling(err error) bool {
-	var n net.Error
-	var said *net.OpError
-	switch {
-	case errors.As(err, &said) && said.Op == "remote error": // the client's own alert
-		return true
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.As(err, &n):
-		return false
-	}
-	return true
-}
-
-// isTold reports whether the log has the failure already: crypto/tls ends so what whoever made
-// the configuration has told of, with what helps.
-func isTold(err error) bool {
-	var t *tlsFailure
-	return errors.As(err, &t) && strings.Contains(err.Error(), "client offered")
 }

@@ -585,6 +585,7 @@ func (b *bytesConn) Read(p []byte) (int, error) {
 	return n, nil
 }
 
+func (b *bytesConn) RemoteAddr() net.Addr            { return &net.TCPAddr{} }
 func (b *bytesConn) SetReadDeadline(time.Time) error { return nil }
 
 func changeDuringConnect(_ context.Context, _ ingest.Credentials, s ingest.Session) error {

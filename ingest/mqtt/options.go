@@ -2,11 +2,13 @@ package mqtt
 
 import (
 	"log/slog"
+	"net/netip"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
 )
@@ -26,6 +28,16 @@ type Options struct {
 	Gate *connlimit.Gate
 	// Generic accepts devices that do not follow Azure's conventions (the setting mqtt.generic).
 	Generic bool
+	// Broker, if not nil, lets users sign in, and passes generic messages to subscribers (the setting
+	// mqtt.broker). It implies Generic.
+	Broker bus.Broker
+	// AcceptsUser, if not nil, reports whether a user may connect from an address. Call
+	// Server.RecheckUsers when its answers change.
+	AcceptsUser func(netip.Addr) bool
+	// PasswordsWithoutTLS accepts keys and secrets on unencrypted connections.
+	PasswordsWithoutTLS bool
+	// WrapValues stores a bare value from a generic topic as a JSON object.
+	WrapValues bool
 	// Refused, if not nil, receives each failed sign-in (unless the client only fell silent
 	// or left) and each disconnect that a client's mistake caused. It must not block.
 	Refused func(ingest.Refusal)

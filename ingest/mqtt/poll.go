@@ -9,7 +9,8 @@ import (
 // The reader of a connection is whichever goroutine handles its packets. A connection that the poller
 // cannot take, such as a WebSocket, has a dedicated goroutine (run in read.go). All others have a
 // reader only while they have data: the poller calls Readable on one of its workers. A worker handles
-// telemetry and pings itself. For everything that may wait, the reader first calls mayWait.
+// messages, the acknowledgements of deliveries and pings itself. For everything that may wait, the
+// reader first calls mayWait.
 
 // maxWorkerReads bounds how long one connection keeps a worker. The size of the buffer is no bound,
 // because a TLS record with one byte of data can be padded, or follow expensive key updates.

@@ -1,6 +1,10 @@
 package mqtt
 
-import "github.com/gemello/gemello/ingest"
+import (
+	"bytes"
+
+	"github.com/gemello/gemello/ingest"
+)
 
 // Identifiers of MQTT 5 properties (table 2-4).
 const (
@@ -75,7 +79,13 @@ type properties struct {
 	sessionExpiry  uint32
 	maximumPacket  uint32
 	willDelay      uint32
+	messageExpiry  uint32
+	subscriptionID uint32
 	receiveMaximum uint16
+	topicAlias     uint16
+	topicAliasMax  uint16
+	encoded        []byte // all properties, without their length
+	responseTopic  []byte
 	contentType    []byte
 	correlation    []byte
 	user           []ingest.Property
@@ -90,6 +100,7 @@ func (d *decoder) properties(allowed propertySet) (p properties, err error) {
 	if d.bad {
 		return p, errMalformed
 	}
+	p.encoded = block.b
 	for len(block.b) > 0 && !block.bad {
 		id := block.varint()
 		if id > 0x2a || allowed&(1<<id) == 0 {
@@ -105,7 +116,7 @@ func (d *decoder) properties(allowed propertySet) (p properties, err error) {
 				return p, errProtocol
 			}
 		case propMessageExpiry:
-			block.u32()
+			p.messageExpiry = block.u32()
 		case propSessionExpiry:
 			p.sessionExpiry = block.u32()
 		case propWillDelay:
@@ -118,15 +129,19 @@ func (d *decoder) properties(allowed propertySet) (p properties, err error) {
 			if p.receiveMaximum = block.u16(); p.receiveMaximum == 0 {
 				return p, errProtocol
 			}
-		case propTopicAliasMax, propTopicAlias:
-			block.u16()
+		case propTopicAliasMax:
+			p.topicAliasMax = block.u16()
+		case propTopicAlias:
+			p.topicAlias = block.u16()
 		case propSubscriptionID:
-			if block.varint() == 0 {
+			if p.subscriptionID = uint32(block.varint()); p.subscriptionID == 0 {
 				return p, errProtocol
 			}
 		case propContentType:
 			p.contentType = block.text()
-		case propResponseTopic, propAuthMethod, propReasonString:
+		case propResponseTopic:
+			p.responseTopic = block.text()
+		case propAuthMethod, propReasonString:
 			block.text()
 		case propCorrelation:
 			p.correlation = block.bytes()
@@ -141,4 +156,38 @@ func (d *decoder) properties(allowed propertySet) (p properties, err error) {
 		return p, errMalformed
 	}
 	return p, nil
+}
+
+// appendForwarded appends the properties of a PUBLISH or a will that subscribers get unchanged, in their
+// order [MQTT-3.3.2-18].
+func (p *properties) appendForwarded(dst []byte) []byte {
+	for d := (decoder{b: p.encoded}); len(d.b) > 0; {
+		id := d.varint()
+		value := d.b
+		switch id {
+		case propMessageExpiry, propWillDelay:
+			d.u32()
+			continue
+		case propTopicAlias:
+			d.u16()
+			continue
+		case propPayloadFormat:
+			d.u8()
+		case propUser:
+			d.bytes()
+			d.bytes()
+		default:
+			d.bytes()
+		}
+		if dst == nil {
+			dst = make([]byte, 0, 1+len(value))
+		}
+		dst = append(append(dst, byte(id)), value[:len(value)-len(d.b)]...)
+	}
+	return dst
+}
+
+// validResponseTopic reports false if a subscriber could not publish to the response topic [MQTT-3.3.2-14].
+func (p *properties) validResponseTopic() bool {
+	return !p.has(propResponseTopic) || len(p.responseTopic) > 0 && !bytes.ContainsAny(p.responseTopic, "+#")
 }

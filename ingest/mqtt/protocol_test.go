@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
 // Each violation ends its connection, with its reason, and no other connection.
@@ -143,13 +144,22 @@ func FuzzPackets(f *testing.F) {
 		f.Add(append(connect, frame(0x82, []byte{0, 1}, str("$iothub/twin/res/#"), []byte{0})...))
 		generic := hello{level: level, id: "-", user: "d", password: "key", will: "tele/d/LWT"}.packet()
 		f.Add(slices.Concat(generic, c.publishPacket(5, "tele/d/SENSOR", 1, nil, `{"t":1}`), []byte{0x62, 2, 0, 1}))
+		user := hello{level: level, user: "anna", password: userSecret, persist: true, will: "a"}.packet()
+		alias := []byte{propTopicAlias, 0, 1}
+		f.Add(slices.Concat(user, c.publishPacket(4, "a", 1, alias, "x"), c.publishPacket(2, "$iothub/twin/GET/?$rid=1", 2, nil, ""), ackOf(typePubrec, firstID), ackOf(typePuback, 1)))
+		for _, first := range [][]byte{connect, generic, user} {
+			head := []byte{0, 1, 0}[:level-2]
+			f.Add(slices.Concat(first, frame(0x82, head, str("$share/g/+/#"), []byte{2}, str("devices/d/#"), []byte{1}), frame(0xa2, head, str("a"))))
+		}
 		f.Add(append(connect, frame(0xe0, []byte{0}, block([]byte{propSessionExpiry, 0, 0, 0, 9}))...))
 	}
 	f.Add(hello{name: "MQIsdp", level: 3, user: "d", password: "key"}.packet())
 	azure, generic := New(Options{Hub: ackHub{}}), New(Options{Hub: ackHub{}, Generic: true})
+	broker := New(Options{Hub: ackHub{}, Broker: newFakeBroker(), WrapValues: true})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		serveBytes(t, azure, b)
 		serveBytes(t, generic, b)
+		serveBytes(t, broker, b)
 	})
 }
 
@@ -163,20 +173,41 @@ func serveBytes(t *testing.T, s *Server, b []byte) {
 	if err != nil {
 		return
 	}
-	cred, err := msg.identify(s.generic, true)
-	if err != nil {
-		return
+	c.level, c.mqtt31 = msg.level, msg.mqtt31
+	c.negotiate(&msg)
+	if msg.broker = s.broker != nil; msg.broker {
+		c.member = newMember(&msg)
 	}
-	if cred.Key != "" && !s.generic {
-		t.Fatal("a key was accepted without Options.Generic")
-	}
-	c.clientID, c.id, c.level, c.mqtt31 = msg.client(), identity{cred.DeviceID, cred.ModuleID}, msg.level, msg.mqtt31
-	c.maxOut, c.link = 1<<20, ackLink{}
-	if _, err := msg.will(c.id, s.generic); err != nil {
+	if msg.broker && msg.password == userSecret {
+		c.member.user = "anna" // has no link, so a packet that reaches the code for devices panics
+		will, _ := msg.busWill()
+		if _, err := c.join(t.Context(), bus.Hello{Secret: userSecret, Will: will}); err != nil {
+			t.Fatal(err)
+		}
+	} else if !admitBytes(t, c, &msg) {
 		return
 	}
 	msg.connack(nil, false, s.generic, &s.limits)
 	if b := c.serve(); b == nil {
 		t.Fatal("the end of the stream had no reason")
 	}
+}
+
+// admitBytes prepares the connection of a device, and reports whether its CONNECT is acceptable.
+func admitBytes(t *testing.T, c *conn, msg *connect) bool {
+	cred, err := msg.identify(c.s.generic, true)
+	if err != nil {
+		return false
+	}
+	if cred.Key != "" && !c.s.generic {
+		t.Fatal("a key was accepted without Options.Generic")
+	}
+	c.clientID, c.id, c.link = msg.client(), identity{cred.DeviceID, cred.ModuleID}, ackLink{}
+	if c.will, err = msg.will(c.id, c.s.generic, c.s.wrapValues); err != nil {
+		return false
+	}
+	if _, err := c.joinAtConnect(t.Context(), msg); err != nil {
+		t.Fatal(err)
+	}
+	return true
 }

@@ -2,12 +2,8 @@ package mqtt
 
 import (
 	"bytes"
-	"encoding/base64"
 	"errors"
-	"fmt"
-	"slices"
 
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 )
 
@@ -32,32 +28,54 @@ func (c *conn) handlePublish(flags byte, b []byte) error {
 	if qos > 0 && id == 0 {
 		return errPacketID
 	}
-	var props *properties
+	p := publication{topic: topic, id: id, qos: qos, dup: dup, retain: retain}
 	if c.level == level5 {
-		if len(d.b) > 0 && d.b[0] == 0 {
-			d.b = d.b[1:]
-		} else {
-			p, err := d.properties(propsOf(typePublish))
-			if err != nil {
-				return err
-			}
-			if p.has(propTopicAlias) {
-				return errTopicAlias
-			}
-			props = &p
+		if err := c.decodePublishProperties(&d, &p); err != nil {
+			return err
 		}
 	}
-	if len(topic) == 0 || !isText(topic) {
-		return c.withDetail(errMalformed, topic)
+	if p.body = d.b; len(p.topic) == 0 || !isText(p.topic) {
+		return c.withDetail(errMalformed, p.topic)
 	}
-	p := publication{topic: topic, id: id, qos: qos, dup: dup, retain: retain, props: props, body: d.b}
-	if qos == 2 && c.unreleased.repeats(id, dup) {
-		return c.acknowledge(p, codeSuccess)
+	if qos == 2 {
+		return c.publishOnce(p)
 	}
-	if len(topic) > maxTopic {
+	return c.route(p)
+}
+
+// decodePublishProperties reads the properties of an MQTT 5 PUBLISH, and resolves its topic alias.
+func (c *conn) decodePublishProperties(d *decoder, p *publication) error {
+	if len(d.b) > 0 && d.b[0] == 0 {
+		d.b = d.b[1:]
+		return nil
+	}
+	props, err := d.properties(propsOf(typePublish))
+	if err != nil {
+		return err
+	}
+	if props.has(propTopicAlias) {
+		if c.member == nil {
+			return errTopicAlias
+		}
+		if p.topic, err = c.member.received.resolve(props.topicAlias, p.topic); err != nil {
+			return err
+		}
+	}
+	if props.seen != 1<<propTopicAlias {
+		p.props = new(props)
+	}
+	return nil
+}
+
+// route handles a message according to its topic.
+func (c *conn) route(p publication) error {
+	if c.isUser() {
+		return c.publishAsUser(p)
+	}
+	if len(p.topic) > maxTopic {
 		return c.refuse(errTopicSize, p)
 	}
-	switch t := c.id.parseTopic(topic); t.kind {
+	switch t := c.id.parseTopic(p.topic); t.kind {
 	case topicTelemetry:
 		return c.telemetry(t.arg, p)
 	case topicTwinGet:
@@ -100,7 +118,11 @@ func (c *conn) telemetry(raw []byte, p publication) error {
 			c.bag, c.bagSize = bag, size
 		}
 	}
-	return c.store(bag, size, p)
+	if size+len(p.body) > ingest.MaxMessage {
+		return c.refuse(errMessageSize, p)
+	}
+	_, err := c.store(ingest.Message{Body: ownCopy(p.body), Bag: bag}, p)
+	return err
 }
 
 // refuseBag rejects a message whose properties caused err.
@@ -111,20 +133,20 @@ func (c *conn) refuseBag(err error, p publication) error {
 	return c.refuse(errBag, p)
 }
 
-// store hands telemetry to the hub. size is what the bag counts for in ingest.MessageSize.
-func (c *conn) store(bag string, size int, p publication) error {
-	if size+len(p.body) > ingest.MaxMessage {
-		return c.refuse(errMessageSize, p)
+// ownCopy returns a copy of a message's body that the hub may keep.
+func ownCopy(body []byte) []byte { return append(make([]byte, 0, len(body)), body...) }
+
+// store gathers the telemetry that p stands for, and returns its batch.
+func (c *conn) store(msg ingest.Message, p publication) (*gathered, error) {
+	g, err := c.reserve(p)
+	if err != nil {
+		return nil, err
 	}
-	// The copy is the message's own memory, so that the hub may keep it.
-	msg := ingest.Message{Body: append(make([]byte, 0, len(p.body)), p.body...), Bag: bag}
-	if err := c.gather(entry{id: p.id, qos: p.qos, dup: p.dup}, msg); err != nil {
-		return err
-	}
+	g.telemetry = append(g.telemetry, msg)
 	m := c.s.metrics
 	m.received[p.qos].Inc()
 	m.bytes.Add(float64(len(p.body)))
-	return nil
+	return g, nil
 }
 
 // maxCachedBag bounds what an idle connection remembers, in bytes.
@@ -171,6 +193,9 @@ func (c *conn) complete(first uint64, n int, err error) {
 		}
 		e.done = true
 		c.s.metrics.ack.Observe((now - e.start).Seconds())
+		if err != nil && e.qos == 2 {
+			delete(c.unreleased, e.id) // the message is not stored, so the next one with its ID is no repeat
+		}
 		if err != nil && !c.closing {
 			refused = c.failLocked(e, err)
 		}
@@ -216,6 +241,9 @@ func (c *conn) ackLocked() {
 			continue
 		}
 		c.qos1--
+		if e.qos == 2 && e.code >= codeUnspecified {
+			delete(c.unreleased, e.id) // no PUBREL follows a refusal
+		}
 		if !c.closing {
 			c.ensureOutLocked()
 			kind := byte(typePuback)
@@ -268,96 +296,4 @@ func (c *conn) refuse(b *violation, p publication) error {
 
 func (c *conn) mayAnswer(id uint16, dup bool) bool {
 	return id != 0 && (c.level == level5 || dup)
-}
-
-// maxSkipped is the size of the largest packet that is read and discarded to give it an answer.
-const maxSkipped = 16 << 20
-
-// skipOversized deals with a packet that is greater than the connection may send; b is what has
-// come of it after its fixed header. A reported patch gets the status 413, because an SDK would
-// otherwise reconnect and send it again. Other messages follow the rule of refuse. ok is false
-// while too little has come to decide.
-func (c *conn) skipOversized(h header, b []byte) (ok bool, err error) {
-	p := publication{qos: h.flags >> 1 & 3, dup: h.flags&8 != 0}
-	validQoS := p.qos < 2 || p.qos == 2 && c.s.generic
-	if h.kind != typePublish || c.level == level5 || !validQoS || h.length > maxSkipped && !p.dup {
-		return false, errPacketSize
-	}
-	d := decoder{b: b}
-	p.topic = d.bytes()
-	if p.qos > 0 {
-		p.id = d.u16()
-	}
-	if d.bad {
-		return false, nil
-	}
-	if p.qos > 0 && p.id == 0 {
-		return false, errPacketID
-	}
-	if t := c.id.parseTopic(p.topic); t.kind == topicTwinPatch && len(p.topic) <= maxTopic && isText(p.topic) {
-		return true, c.refusePatch(string(t.arg), p, fmt.Errorf("%w: the patch has about %d bytes; reported properties can have at most %d", ingest.ErrTooLarge, h.length, device.MaxReportedSize))
-	}
-	return true, c.refuse(errPacketSize, p)
-}
-
-// buildBag makes the canonical bag of a message: what the topic carries, as
-// sent, and behind it the MQTT 5 properties and extra. size is what the bag
-// counts for in ingest.MessageSize.
-func buildBag(raw string, retain bool, p *properties, extra []ingest.Property) (bag string, size int, err error) {
-	raw = ingest.TrimBag(raw)
-	if size, err = ingest.CheckBag(raw); err != nil {
-		return "", 0, err
-	}
-	var add []ingest.Property
-	if retain {
-		add = append(add, ingest.Property{Key: "mqtt-retain", Value: "true"})
-	}
-	if p != nil {
-		more, err := fromProperties(raw, p)
-		if err != nil {
-			return "", 0, err
-		}
-		add = append(add, more...)
-	}
-	add = append(add, extra...)
-	if len(add) == 0 {
-		return raw, size, nil
-	}
-	b := ingest.AppendBag([]byte(raw), add...)
-	if len(b) > ingest.MaxBag {
-		return "", 0, ingest.ErrTooLarge
-	}
-	return string(b), size + ingest.MessageSize(0, add), nil
-}
-
-// fromProperties maps MQTT 5 properties to the bag's. What the topic says wins.
-// Correlation data that is no text is written as base64.
-func fromProperties(raw string, p *properties) ([]ingest.Property, error) {
-	have, err := ingest.ParseBag(raw)
-	if err != nil {
-		return nil, err
-	}
-	var add []ingest.Property
-	system := func(key, value string) {
-		if !slices.ContainsFunc(have, func(h ingest.Property) bool { return h.Key == key }) {
-			add = append(add, ingest.Property{Key: key, Value: value})
-		}
-	}
-	if p.has(propContentType) {
-		system("$.ct", string(p.contentType))
-	}
-	if p.has(propCorrelation) {
-		v := string(p.correlation)
-		if !isText(p.correlation) {
-			v = base64.StdEncoding.EncodeToString(p.correlation)
-		}
-		system("$.cid", v)
-	}
-	for _, u := range p.user {
-		if u.Key == "" {
-			return nil, ingest.ErrInvalid
-		}
-		add = append(add, u)
-	}
-	return add, nil
 }

@@ -7,9 +7,10 @@ const maxUnreleased = 1024
 // unreleased holds the packet IDs of QoS 2 messages whose PUBREL has not arrived yet.
 //
 // A QoS 2 message takes the same path as a QoS 1 message, and gets a PUBREC instead of a PUBACK when
-// it is durable. The IDs belong to the connection, not to the session, so a message that the client
-// resends after it reconnects can be stored twice. To prevent that, the ID would have to be
-// committed atomically with the message, and be known to the node that the client reconnects to.
+// it is durable. Without a broker, the IDs belong to the connection, so a message that the client resends
+// after it reconnects can be stored twice. A broker keeps the IDs with the session when the connection
+// ends, so a message is stored twice only if the node dies. To prevent that too, the ID would have to be
+// committed atomically with the message.
 type unreleased map[uint16]struct{}
 
 // repeats records a QoS 2 message and reports whether the connection has already received it. Only
@@ -28,6 +29,35 @@ func (u *unreleased) repeats(id uint16, dup bool) bool {
 	return false
 }
 
+// publishOnce handles a QoS 2 message.
+func (c *conn) publishOnce(p publication) error {
+	c.mu.Lock()
+	repeat := c.unreleased.repeats(p.id, p.dup)
+	open := len(c.unreleased)
+	c.mu.Unlock()
+	if repeat {
+		return c.acknowledge(p, codeSuccess)
+	}
+	var err error
+	// A message counts toward the Receive Maximum until it is released. A client may have forgotten the
+	// messages of its earlier connections, so those do not count.
+	if m := c.member; m != nil && c.level == level5 && open > c.s.limits.ReceiveMaximum+m.inherited {
+		err = errReceiveMax
+	} else {
+		err = c.route(p)
+	}
+	if err != nil {
+		c.forgetUnreleased(p.id)
+	}
+	return err
+}
+
+func (c *conn) forgetUnreleased(id uint16) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.unreleased, id)
+}
+
 // handlePubrel completes a QoS 2 exchange. An unknown packet ID is completed too, because the
 // message may have arrived on an earlier connection.
 func (c *conn) handlePubrel(flags byte, b []byte) error {
@@ -37,11 +67,11 @@ func (c *conn) handlePubrel(flags byte, b []byte) error {
 	if !c.validRequestFlags(flags) {
 		return errMalformed
 	}
-	id, err := c.decodeAck(b)
+	id, _, err := c.decodeAck(b)
 	if err != nil {
 		return err
 	}
-	delete(c.unreleased, id)
+	c.forgetUnreleased(id)
 	c.send(appendAck(nil, typePubcomp, id, codeSuccess))
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 )
 
@@ -91,7 +90,7 @@ func (c *conn) consume() error {
 			if ok, err = c.skipOversized(h, c.buf[c.r+h.size:c.w]); err != nil {
 				return err
 			} else if !ok {
-				c.ensureBuffer(min(h.size+h.length, maxControl+maxTopic))
+				c.ensureBuffer(min(h.size+h.length, maxSkippedHead))
 				return nil
 			}
 			c.skip = h.size + h.length
@@ -109,6 +108,7 @@ func (c *conn) consume() error {
 		}
 	}
 	if c.r == c.w {
+		c.submit() // gathered messages point into the buffer
 		c.r, c.w = 0, 0
 		if len(c.buf) > pooledBufferSize {
 			c.buf = c.s.takeReadBuffer()
@@ -125,6 +125,7 @@ func (c *conn) consume() error {
 // ensureBuffer moves what is unread to the front and grows the buffer towards size: to
 // the pool's size at once, further only as data comes in.
 func (c *conn) ensureBuffer(size int) {
+	c.submit() // gathered messages point into the buffer
 	if c.r > 0 {
 		copy(c.buf, c.buf[c.r:c.w])
 		c.r, c.w = 0, c.w-c.r
@@ -187,6 +188,7 @@ func (s *Server) putReadBuffer(b []byte) {
 func (c *conn) handle(h header, b []byte) error {
 	switch h.kind {
 	case typePublish: // handlePublish knows from the topic whether it may have to wait
+	case typePuback, typePubrec, typePubcomp: // handlePuback knows from the packet ID
 	case typePingreq, typePubrel:
 		c.submit()
 	default:
@@ -197,6 +199,8 @@ func (c *conn) handle(h header, b []byte) error {
 		return c.handlePublish(h.flags, b)
 	case typePuback:
 		return c.handlePuback(h.flags, b)
+	case typePubrec, typePubcomp:
+		return c.handleReceipt(h, b)
 	case typePubrel:
 		return c.handlePubrel(h.flags, b)
 	case typeSubscribe:
@@ -215,51 +219,6 @@ func (c *conn) handle(h header, b []byte) error {
 		return errSecondConnect
 	}
 	return errProtocol
-}
-
-// decodeAck reads a PUBACK or a PUBREL, which have the same form, and returns its packet id.
-func (c *conn) decodeAck(b []byte) (uint16, error) {
-	d := decoder{b: b}
-	id := d.u16()
-	if d.bad || c.level == level311 && len(d.b) > 0 {
-		return 0, errMalformed
-	}
-	if len(d.b) > 0 {
-		d.u8()
-	}
-	if len(d.b) > 0 {
-		if _, err := d.properties(propsOf(typePuback)); err != nil {
-			return 0, err
-		}
-	}
-	if len(d.b) > 0 {
-		return 0, errMalformed
-	}
-	if id == 0 {
-		return 0, errPacketID
-	}
-	return id, nil
-}
-
-// handlePuback takes the acknowledgement of a command or an input that was sent with QoS 1,
-// which completes it. An unknown id is no reason to close, see takeCommand.
-func (c *conn) handlePuback(flags byte, b []byte) error {
-	if flags != 0 {
-		return errMalformed
-	}
-	id, err := c.decodeAck(b)
-	if err != nil {
-		return err
-	}
-	if c.ackInput(id) {
-		return nil
-	}
-	if lock, ok := c.takeCommand(id); ok {
-		c.link.Settle(lock, device.OutcomeComplete, func(error) {})
-		return nil
-	}
-	c.s.metrics.refuse("unknown_puback")
-	return nil
 }
 
 func (c *conn) handleDisconnect(flags byte, b []byte) error {
@@ -298,7 +257,9 @@ func (c *conn) setExpiry(seconds uint32) error {
 		return errProtocol
 	}
 	c.expiry = min(seconds, uint32(c.s.limits.SessionExpiry.Seconds()))
-	c.link.Expire(c.expiry)
+	if c.link != nil {
+		c.link.Expire(c.expiry)
+	}
 	return nil
 }
 

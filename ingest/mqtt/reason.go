@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
 // Codes of MQTT 5 that this server sends (table 2-6).
@@ -27,6 +28,7 @@ const (
 	codeTakenOver        = 0x8e
 	codeTopicFilter      = 0x8f
 	codeTopicName        = 0x90
+	codeUnknownPacketID  = 0x92
 	codeReceiveMaximum   = 0x93
 	codeTopicAlias       = 0x94
 	codePacketTooLarge   = 0x95
@@ -66,6 +68,7 @@ var (
 	errPacketID         = &violation{ingest.ReasonProtocol, codeProtocol, "packet_id_zero"}
 	errQoS              = &violation{ingest.ReasonProtocol, codeQoS, "qos_2"}
 	errTopicAlias       = &violation{ingest.ReasonProtocol, codeTopicAlias, "topic_alias"}
+	errUnknownAlias     = &violation{ingest.ReasonProtocol, codeProtocol, "topic_alias"}
 	errReceiveMax       = &violation{ingest.ReasonProtocol, codeReceiveMaximum, "receive_maximum"}
 	errUnknownTopic     = &violation{ingest.ReasonProtocol, codeTopicName, "unknown_topic"}
 	errGenericTopic     = &violation{ingest.ReasonProtocol, codeTopicName, "unknown_topic"} // Options.Generic would accept it
@@ -149,6 +152,10 @@ var (
 	refuseDeviceLimit = &refusal{connUnavailable, codeBusy, "device_limit"}
 	refuseOther       = &refusal{connUnavailable, codeUnavailable, "unavailable"}
 	refuseWill        = &refusal{connNotAuthorized, codeNotAuthorized, "will"}
+	refuseWillTopic   = &refusal{connNotAuthorized, codeTopicName, "will"}
+	refuseNoBroker    = &refusal{connNotAuthorized, codeNotAuthorized, "no_broker"}
+	refuseFiltered    = &refusal{connNotAuthorized, codeNotAuthorized, "ip_filter"}
+	refuseQuota       = &refusal{connUnavailable, codeQuota, "broker_limit"}
 )
 
 // refusalOf maps what the hub answered to Connect. A client gives up for good
@@ -162,6 +169,8 @@ func refusalOf(err error) *refusal {
 		return refuseCreds
 	case errors.Is(err, device.ErrDeviceLimit):
 		return refuseDeviceLimit
+	case errors.Is(err, bus.ErrQuota):
+		return refuseQuota
 	case errors.Is(err, device.ErrBusy):
 		return refuseBusy
 	}

@@ -13,7 +13,12 @@ const maxShown = 200
 
 // secret finds what no log may hold: clients put tokens, connection strings and keys where
 // they don't belong, such as into the user name.
-var secret = regexp.MustCompile(`(?i)sharedaccess|sig(=|%3d)|[a-z0-9+/]{40,}(=|%3d)`)
+var secret = regexp.MustCompile(`(?i)sharedaccess|sig(=|%3d)|[a-z0-9+/]{40,}(=|%3d)|` + userSecretPattern)
+
+// userSecretPattern matches the beginning of a user's secret.
+const userSecretPattern = `gemello_[0-9a-f]{24}`
+
+var containsUserSecret = regexp.MustCompile(userSecretPattern)
 
 // longestKey is how far behind what is shown a key may end that begins in it.
 const longestKey = 100

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/poller"
 	"github.com/gemello/gemello/internal/share"
@@ -36,6 +38,11 @@ type Server struct {
 	started    time.Time
 	maxWriters int
 
+	broker         bus.Broker            // nil: clients cannot publish to each other
+	acceptsUser    func(netip.Addr) bool // nil accepts all addresses
+	plainPasswords bool
+	wrapValues     bool
+
 	flapping   flapping
 	wills      wills
 	applicants ingest.Applicants[applicant]
@@ -49,9 +56,9 @@ type Server struct {
 	stop             chan struct{} // closed when Shutdown begins
 	quit             chan struct{} // closed when it ends: flushers and sweep go
 	flushes          chan *conn    // to an idle flusher
-	outPool          sync.Pool     // *[outBuffer]byte
 	readPool         sync.Pool     // *[pooledBufferSize]byte
 	gatherPool       sync.Pool     // *gathered
+	outPools         outPools
 	writes           writeQueue
 
 	flushers atomic.Int32   // that are idle
@@ -79,7 +86,11 @@ func New(o Options) *Server {
 		log:              o.Logger,
 		clock:            o.Clock,
 		limits:           o.Limits,
-		generic:          o.Generic,
+		generic:          o.Generic || o.Broker != nil,
+		broker:           o.Broker,
+		acceptsUser:      o.AcceptsUser,
+		plainPasswords:   o.PasswordsWithoutTLS,
+		wrapValues:       o.WrapValues,
 		metrics:          newMetrics(o.Registerer),
 		refused:          o.Refused,
 		heldUntil:        o.HeldUntil,

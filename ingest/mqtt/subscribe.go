@@ -2,78 +2,122 @@ package mqtt
 
 var errSubscriptionID = &violation{errProtocol.reason, codeSubscriptionID, "subscription_identifier"}
 
+// filterRequest is one filter of a SUBSCRIBE or an UNSUBSCRIBE.
+type filterRequest struct {
+	filter   string
+	options  byte // of a SUBSCRIBE
+	inBroker bool // the broker has the subscription, or had it until an UNSUBSCRIBE
+	refused  *violation
+}
+
+func (r *filterRequest) qos() byte { return r.options & 3 }
+
 // validRequestFlags checks the flags of SUBSCRIBE, UNSUBSCRIBE and PUBREL. An MQTT 3.1 client sets
 // DUP when it sends one of them again.
 func (c *conn) validRequestFlags(flags byte) bool {
 	return flags == 2 || c.mqtt31 && flags == 8|2
 }
 
-// requestHead reads what SUBSCRIBE and UNSUBSCRIBE begin with.
-func (c *conn) requestHead(kind, flags byte, d *decoder) (uint16, error) {
-	id := d.u16()
+// requestHead reads what SUBSCRIBE and UNSUBSCRIBE begin with. subscriptionID is 0 if there is none.
+func (c *conn) requestHead(kind, flags byte, d *decoder) (id uint16, subscriptionID uint32, err error) {
+	id = d.u16()
 	if !c.validRequestFlags(flags) || d.bad {
-		return 0, errMalformed
+		return 0, 0, errMalformed
 	}
 	if id == 0 {
-		return 0, errPacketID
+		return 0, 0, errPacketID
 	}
 	if c.level == level5 {
 		p, err := d.properties(propsOf(kind))
 		if err != nil {
-			return 0, err
+			return 0, 0, err
 		}
-		if p.has(propSubscriptionID) {
-			return 0, errSubscriptionID
+		if subscriptionID = p.subscriptionID; subscriptionID != 0 && c.member == nil {
+			return 0, 0, errSubscriptionID
 		}
 	}
 	if len(d.b) == 0 {
-		return 0, errProtocol
+		return 0, 0, errProtocol
 	}
-	return id, nil
+	return id, subscriptionID, nil
+}
+
+// decodeFilters reads the rest of a SUBSCRIBE or an UNSUBSCRIBE.
+func (c *conn) decodeFilters(kind byte, d *decoder) (all []filterRequest, err error) {
+	for len(d.b) > 0 {
+		r := filterRequest{filter: string(d.text())}
+		if kind == typeSubscribe {
+			r.options = d.u8()
+		}
+		if d.bad || r.filter == "" || !c.validOptions(r.options) {
+			return nil, c.withDetail(errMalformed, []byte(r.filter))
+		}
+		all = append(all, r)
+	}
+	return all, nil
 }
 
 func (c *conn) handleSubscribe(flags byte, b []byte) error {
 	d := decoder{b: b}
-	id, err := c.requestHead(typeSubscribe, flags, &d)
+	id, subscriptionID, err := c.requestHead(typeSubscribe, flags, &d)
 	if err != nil {
 		return err
 	}
-	var codes []byte
-	var first *violation // of those refused; a packet is one line in the log
-	about, refused := "", 0
+	all, err := c.decodeFilters(typeSubscribe, &d)
+	if err != nil {
+		return err
+	}
+	if paused, err := c.subscribeInBroker(all, subscriptionID); err != nil {
+		return err
+	} else if paused {
+		defer c.member.session.Resume()
+	}
 	next := c.subs.clone()
 	var asked subscriptions // by this packet alone
-	for len(d.b) > 0 {
-		filter := string(d.text())
-		opts := d.u8()
-		if d.bad || filter == "" || !c.validOptions(opts) {
-			return c.withDetail(errMalformed, []byte(filter))
-		}
-		b := c.subscribe(&next, filter, min(opts&3, 1))
-		if c.id.module != "" {
-			_ = c.subscribe(&asked, filter, 0) // refuses what the call above has refused
-		}
-		switch {
-		case b == nil:
-			codes = append(codes, min(opts&3, 1))
+	for i := range all {
+		r := &all[i]
+		if r.refused != nil || c.isUser() {
 			continue
-		case c.level == level5:
-			codes = append(codes, b.code)
-		default:
-			codes = append(codes, codeUnspecified)
 		}
-		c.s.metrics.refuse(b.label)
-		if refused++; refused == 1 {
-			first, about = b, filter
+		r.refused = c.subscribe(&next, r.filter, min(r.qos(), 1), subscriptionID)
+		if c.id.module != "" {
+			_ = c.subscribe(&asked, r.filter, 0, 0) // refuses what the call above has refused
 		}
-	}
-	if refused > 0 {
-		c.logRefusal("mqtt subscription rejected", first, about, "filters", refused)
 	}
 	if asked.has(filterInputs) || asked.has(filterModule) {
 		defer c.switchInputs()
 	}
-	return c.applySubscriptions(next, typeSuback, id, codes)
+	return c.applySubscriptions(next, typeSuback, id, c.subscribeCodes(all))
+}
+
+// subscribeCodes returns the reason codes of a SUBACK. It logs the refusals, in one line.
+func (c *conn) subscribeCodes(all []filterRequest) []byte {
+	codes := make([]byte, len(all))
+	var first *filterRequest // of those refused
+	refused := 0
+	for i := range all {
+		r := &all[i]
+		switch {
+		case r.inBroker:
+			codes[i] = r.qos()
+			continue
+		case r.refused == nil:
+			codes[i] = min(r.qos(), 1)
+			continue
+		case c.level == level5:
+			codes[i] = r.refused.code
+		default:
+			codes[i] = codeUnspecified
+		}
+		c.s.metrics.refuse(r.refused.label)
+		if refused++; refused == 1 {
+			first = r
+		}
+	}
+	if first != nil {
+		c.logRefusal("mqtt subscription rejected", first.refused, first.filter, "filters", refused)
+	}
+	return codes
 }
 
 // validOptions checks the options byte of a filter: level 4 has the QoS alone.
@@ -88,7 +132,7 @@ func (c *conn) validOptions(opts byte) bool {
 }
 
 // subscribe adds a filter, or returns why not.
-func (c *conn) subscribe(to *subscriptions, filter string, qos byte) *violation {
+func (c *conn) subscribe(to *subscriptions, filter string, qos byte, subscriptionID uint32) *violation {
 	wants, refused := c.parseFilter(filter)
 	for _, w := range wants {
 		if w.kind != filterMethod {
@@ -98,7 +142,7 @@ func (c *conn) subscribe(to *subscriptions, filter string, qos byte) *violation 
 		}
 	}
 	if refused == nil {
-		c.noteFilter(to, filter, qos, 0)
+		c.noteFilter(to, filter, qos, subscriptionID)
 	}
 	return refused
 }
@@ -106,7 +150,7 @@ func (c *conn) subscribe(to *subscriptions, filter string, qos byte) *violation 
 // unsubscribe removes what a filter had brought. It is false when that was nothing.
 func (c *conn) unsubscribe(from *subscriptions, filter string) bool {
 	wants, refused := c.parseFilter(filter)
-	found := from.removeFilter(filter) || refused == nil && len(wants) == 0
+	found := from.removeFilter(filter) || refused == nil && len(wants) == 0 && c.s.broker == nil
 	for _, w := range wants {
 		if w.kind == filterMethod {
 			found = from.removeMethod(w.prefix) || found
@@ -120,19 +164,22 @@ func (c *conn) unsubscribe(from *subscriptions, filter string) bool {
 
 func (c *conn) handleUnsubscribe(flags byte, b []byte) error {
 	d := decoder{b: b}
-	id, err := c.requestHead(typeUnsubscribe, flags, &d)
+	id, _, err := c.requestHead(typeUnsubscribe, flags, &d)
 	if err != nil {
+		return err
+	}
+	all, err := c.decodeFilters(typeUnsubscribe, &d)
+	if err != nil {
+		return err
+	}
+	if err := c.unsubscribeInBroker(all); err != nil {
 		return err
 	}
 	var codes []byte
 	next := c.subs.clone()
-	for len(d.b) > 0 {
-		filter := string(d.text())
-		if d.bad || filter == "" {
-			return c.withDetail(errMalformed, []byte(filter))
-		}
+	for _, r := range all {
 		code := byte(codeNoSubscription)
-		if c.unsubscribe(&next, filter) {
+		if !c.isUser() && c.unsubscribe(&next, r.filter) || r.inBroker {
 			code = codeSuccess
 		}
 		codes = append(codes, code)

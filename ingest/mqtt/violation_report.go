@@ -21,6 +21,9 @@ func (c *conn) reportViolation(cause *violation, about string) {
 
 // explainViolation returns the cause and the remedy, or "" if the client made no mistake.
 func (c *conn) explainViolation(cause *violation, about string) string {
+	if c.isUser() && cause != errSlow && cause != errHubBusy {
+		return fmt.Sprintf("the client sent an invalid MQTT packet (%s); check the user's MQTT client", cause.label)
+	}
 	own := c.id.telemetryTopic()
 	switch cause {
 	case errGenericTopic:

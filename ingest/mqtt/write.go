@@ -42,8 +42,8 @@ func (c *conn) limitOutLocked() {
 	c.outItems++
 	l := &c.s.limits
 	most := l.OutboundBytes
-	if c.inputs != nil {
-		most += maxInput
+	if c.inputs != nil || c.brokerSession() != nil {
+		most += maxInput // also covers the largest delivery
 	}
 	if c.outItems > l.OutboundPackets || len(c.out)+c.inWrite > most {
 		c.closeLocked(errSlow)
@@ -89,6 +89,7 @@ func (c *conn) beginWrite() []byte {
 	buf := c.out
 	c.out, c.outItems, c.inWrite = nil, 0, len(buf)
 	c.space.Signal()
+	c.unblockDeliveriesLocked()
 	if len(buf) > 0 {
 		c.mu.Unlock()
 		c.writeSince.Store(c.s.coarse.Load())
@@ -119,23 +120,6 @@ func (c *conn) endWrite(err error) bool {
 	c.mu.Unlock()
 	c.nc.Close()
 	return false
-}
-
-// outBuffer is the size of the write buffers that are lent to connections with
-// something to write. One that had to grow is not kept.
-const outBuffer = 512
-
-func (s *Server) takeOut() []byte {
-	if p, ok := s.outPool.Get().(*[outBuffer]byte); ok {
-		return p[:0]
-	}
-	return make([]byte, 0, outBuffer)
-}
-
-func (s *Server) putOut(b []byte) {
-	if cap(b) == outBuffer {
-		s.outPool.Put((*[outBuffer]byte)(b[:outBuffer]))
-	}
 }
 
 // startFlush hands c, which is not polled, to a flusher that waits for work, else to a new one. A

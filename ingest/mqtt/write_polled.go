@@ -81,5 +81,6 @@ func (c *conn) endPolledWrite(err error) {
 	c.writing, c.inWrite = false, 0
 	c.space.Signal()
 	c.unblockInputsLocked()
+	c.unblockDeliveriesLocked()
 	c.flushLocked()
 }

@@ -1,0 +1,70 @@
+package mqtt
+
+import (
+	"encoding/base64"
+	"slices"
+
+	"github.com/gemello/gemello/ingest"
+)
+
+// buildBag makes the canonical bag of a message: what the topic carries, as
+// sent, and behind it the MQTT 5 properties and extra. size is what the bag
+// counts for in ingest.MessageSize.
+func buildBag(raw string, retain bool, p *properties, extra []ingest.Property) (bag string, size int, err error) {
+	raw = ingest.TrimBag(raw)
+	if size, err = ingest.CheckBag(raw); err != nil {
+		return "", 0, err
+	}
+	var add []ingest.Property
+	if retain {
+		add = append(add, ingest.Property{Key: "mqtt-retain", Value: "true"})
+	}
+	if p != nil {
+		more, err := fromProperties(raw, p)
+		if err != nil {
+			return "", 0, err
+		}
+		add = append(add, more...)
+	}
+	add = append(add, extra...)
+	if len(add) == 0 {
+		return raw, size, nil
+	}
+	b := ingest.AppendBag([]byte(raw), add...)
+	if len(b) > ingest.MaxBag {
+		return "", 0, ingest.ErrTooLarge
+	}
+	return string(b), size + ingest.MessageSize(0, add), nil
+}
+
+// fromProperties maps MQTT 5 properties to the bag's. What the topic says wins.
+// Correlation data that is no text is written as base64.
+func fromProperties(raw string, p *properties) ([]ingest.Property, error) {
+	have, err := ingest.ParseBag(raw)
+	if err != nil {
+		return nil, err
+	}
+	var add []ingest.Property
+	system := func(key, value string) {
+		if !slices.ContainsFunc(have, func(h ingest.Property) bool { return h.Key == key }) {
+			add = append(add, ingest.Property{Key: key, Value: value})
+		}
+	}
+	if p.has(propContentType) {
+		system("$.ct", string(p.contentType))
+	}
+	if p.has(propCorrelation) {
+		v := string(p.correlation)
+		if !isText(p.correlation) {
+			v = base64.StdEncoding.EncodeToString(p.correlation)
+		}
+		system("$.cid", v)
+	}
+	for _, u := range p.user {
+		if u.Key == "" {
+			return nil, ingest.ErrInvalid
+		}
+		add = append(add, u)
+	}
+	return add, nil
+}

@@ -1,0 +1,99 @@
+package mqtt
+
+import (
+	"fmt"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/mqtttopic"
+)
+
+// denial is the error of an ingest.Refusal whose client has stayed connected.
+type denial struct {
+	error
+	action string
+}
+
+// Denied returns "publish" or "subscribe". The list of refusals looks for this method.
+func (d denial) Denied() string { return d.action }
+
+func deniedf(action, format string, args ...any) error {
+	return denial{fmt.Errorf(format, args...), action}
+}
+
+// drop discards a message and keeps the connection. An MQTT 5 client gets the reason code. If why is not
+// empty, the list of refusals shows it.
+func (c *conn) drop(b *violation, p publication, why string) error {
+	c.s.metrics.refuse(b.label)
+	c.logRefusal("mqtt message dropped", b, string(p.topic))
+	if why != "" {
+		c.s.tellRefused(c, b.label, deniedf("publish", `the message on the topic "%s" was dropped: %s`, visible(p.topic), why))
+	}
+	if c.level != level5 {
+		return c.acknowledge(p, codeSuccess)
+	}
+	if b == errPacketSize { // its code is only for DISCONNECT
+		return c.acknowledge(p, codeQuota)
+	}
+	return c.acknowledge(p, b.code)
+}
+
+// dropOversized discards a message of about size bytes that has a generic topic. Some programs, such as
+// Zigbee2MQTT, send such a message after each connect, and would never get further if they were
+// disconnected for it.
+func (c *conn) dropOversized(b *violation, p publication, size int) error {
+	return c.drop(b, p, fmt.Sprintf("it has about %d KiB, but the limit is %d KiB; the client stays connected", (size+1023)>>10, ingest.MaxMessage>>10))
+}
+
+const (
+	// maxSkipped is the size of the largest packet for one of Azure's topics that is read and discarded to
+	// give it an answer.
+	maxSkipped = 16 << 20
+	// maxSkippedHead is how much of an oversized packet is read to find its topic and properties.
+	maxSkippedHead = maxControl + maxTopic
+)
+
+// skipOversized deals with a packet that is greater than the connection may send; b is what has
+// come of it after its fixed header. A message with a generic topic is dropped. A reported patch gets
+// the status 413, because an SDK would otherwise reconnect and send it again. Other messages follow the
+// rule of refuse. ok is false while too little has come to decide.
+func (c *conn) skipOversized(h header, b []byte) (ok bool, err error) {
+	p := publication{qos: h.flags >> 1 & 3, dup: h.flags&8 != 0}
+	validQoS := p.qos < 2 || p.qos == 2 && c.s.generic
+	answerable := c.level != level5 && (h.length <= maxSkipped || p.dup) // if the topic is one of Azure's
+	if h.kind != typePublish || !validQoS || !answerable && !c.s.generic {
+		return false, errPacketSize
+	}
+	d := decoder{b: b}
+	p.topic = d.bytes()
+	if p.qos > 0 {
+		p.id = d.u16()
+	}
+	properties := d
+	if c.level == level5 {
+		d.take(d.varint())
+	}
+	switch {
+	case d.bad && h.size+len(b) >= maxSkippedHead:
+		return false, errPacketSize
+	case d.bad:
+		return false, nil
+	case p.qos > 0 && p.id == 0:
+		return false, errPacketID
+	}
+	if c.level == level5 { // the packet may define an alias that later packets use
+		if err := c.decodePublishProperties(&properties, &p); err != nil {
+			return false, err
+		}
+	}
+	if c.isUser() || c.s.generic && !mqtttopic.IsAzure(string(p.topic)) {
+		return true, c.dropOversized(errPacketSize, p, h.length)
+	}
+	if !answerable {
+		return false, errPacketSize
+	}
+	if t := c.id.parseTopic(p.topic); t.kind == topicTwinPatch && len(p.topic) <= maxTopic && isText(p.topic) {
+		return true, c.refusePatch(string(t.arg), p, fmt.Errorf("%w: the patch has about %d bytes; reported properties can have at most %d", ingest.ErrTooLarge, h.length, device.MaxReportedSize))
+	}
+	return true, c.refuse(errPacketSize, p)
+}

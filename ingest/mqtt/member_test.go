@@ -1,0 +1,147 @@
+package mqtt
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
+)
+
+func TestAnAzureDeviceJoinsOnlyWhenItNeedsTheBroker(t *testing.T) {
+	for name, use := range map[string]func(*client){
+		"publish":   func(c *client) { c.publish(0, "d/a", 0, "x") },
+		"subscribe": func(c *client) { c.subscribe("d/#") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := startBroker(t)
+			c, _ := f.connect(hello{persist: true, will: events})
+			c.subscribe("$iothub/twin/res/#", "devices/d/messages/devicebound/#", "devices/d/#")
+			c.publish(2, events, 1, "x")
+			if c.acked(1); len(f.broker.sessions) > 0 {
+				t.Fatal("Azure's topics have made the device join")
+			}
+			use(c)
+			s := f.session()
+			if h := s.hello; h.Who != (bus.Principal{Kind: bus.Device, Name: "d"}) || !h.CleanStart || h.ClientID != "" || h.Will != nil {
+				t.Errorf("hello %+v", h)
+			}
+			take(f.fixture, s.resumes, "Resume")
+			c.nc.Close()
+			take(f.fixture, s.ended, "farewell")
+
+			if _, connack := f.connect(hello{persist: true}); connack.body[0] != 1 || f.session().hello.CleanStart {
+				t.Error("the device has not resumed its session in the broker")
+			}
+		})
+	}
+}
+
+func TestAGenericDeviceHasASessionOnlyIfHubAndBrokerHaveOne(t *testing.T) {
+	f := startBroker(t)
+	present := func() bool {
+		c, connack := f.connect(hello{user: "d", password: testKey, persist: true})
+		c.nc.Close()
+		take(f.fixture, f.session().ended, "farewell")
+		take(f.fixture, f.link().ended, "end of the link")
+		return connack.body[0] == 1
+	}
+	got := []bool{present(), present()}
+	clear(f.broker.stored)
+	got = append(got, present(), present())
+	clear(f.hub.sessions)
+	if got = append(got, present()); !slices.Equal(got, []bool{false, true, false, true, false}) {
+		t.Errorf("session present: %v", got)
+	}
+}
+
+func TestADeviceRetriesWhileTheBrokerIsDown(t *testing.T) {
+	f := startBroker(t)
+	f.broker.down.Store(true)
+	c := f.dial()
+	c.write(hello{user: "d", password: testKey, will: "d/LWT"}.packet())
+	c.expectBytes([]byte{typeConnack << 4, 2, 0, connUnavailable})
+	f.refused("the broker is starting")
+	if end := take(f.fixture, f.link().ended, "end of the link"); end.will != nil {
+		t.Error("a refused connection has left a will")
+	}
+
+	c, _ = f.connect(hello{level: level5})
+	c.publish(2, "d/a", 1, "x")
+	if code := c.closed(); code != codeBusy || len(f.link().published) > 0 {
+		t.Errorf("DISCONNECT %x, or the message that will come again is stored", code)
+	}
+}
+
+func TestBareValuesAreWrappedOnlyForTelemetry(t *testing.T) {
+	f := startBroker(t, func(o *Options) { o.WrapValues = true })
+	c, _ := f.connect(hello{level: level5, will: "tele/d/LWT", willBody: "Offline"}) // a generic will makes it join
+	l, s := f.link(), f.session()
+	quotes := strings.Repeat(`"`, 200<<10)
+	for _, tt := range []struct{ topic, payload, body, bag string }{
+		{"power/d", "21.5", `{"power":21.5}`, "topic=power%2Fd" + jsonBag},
+		{"d", "ON", `{"value":"ON"}`, "topic=d" + jsonBag},
+		{"a", "[1]", "[1]", "topic=a&%24.ct=text%2Fplain"},
+		{"a", quotes, quotes, "topic=a&%24.ct=text%2Fplain"}, // too large when wrapped
+	} {
+		c.write(c.publishPacket(0, tt.topic, 0, property(propContentType, "text/plain"), tt.payload))
+		if m := take(f.fixture, l.published, "telemetry"); string(m.Body) != tt.body || m.Bag != tt.bag {
+			t.Errorf("%.20s is stored as %.20s with %s", tt.payload, m.Body, m.Bag)
+		}
+		if m := f.shared(s, 1)[0]; string(m.Payload) != tt.payload {
+			t.Errorf("subscribers get %.20s for %.20s", m.Payload, tt.payload)
+		}
+	}
+	c.nc.Close()
+	stored, will := take(f.fixture, l.ended, "end of the link").will, s.hello.Will
+	if string(stored.Body) != `{"LWT":"Offline"}` || string(will.Message.Payload) != "Offline" || !bytes.Equal(will.Telemetry, stored.Body) || will.Bag != stored.Bag {
+		t.Errorf("the will is stored as %+v, and published as %+v", stored, will)
+	}
+}
+
+func TestUnreleasedMessagesAreRecognizedAfterAReconnect(t *testing.T) {
+	f := startBroker(t)
+	c, s := f.user(hello{persist: true})
+	for id := range byte(2) {
+		c.publish(4, "a", uint16(id+1), "x")
+		c.expectBytes([]byte{typePubrec << 4, 2, 0, id + 1})
+	}
+	c.write([]byte{0x62, 2, 0, 1})
+	c.expect(typePubcomp)
+	f.shared(s, 2)
+	f.broker.hold.Store(true)
+	c.publish(4, "a", 3, "stored while the connection ends")
+	stored := take(f.fixture, s.published, "message")
+	c.publish(4, "a", 4, "not stored")
+	take(f.fixture, s.published, "message").done(ingest.ErrClosed)
+	c.closed()
+	stored.done(nil)
+	// A very slow machine may give up waiting for the message 3.
+	if got := take(f.fixture, s.ended, "farewell").Unreleased; !slices.Equal(got, []uint16{2, 3}) && !slices.Equal(got, []uint16{2}) {
+		t.Fatalf("unreleased: %v", got)
+	}
+
+	f.broker.hold.Store(false)
+	c, s = f.user(hello{persist: true})
+	c.write(c.publishPacket(8|4, "a", 2, nil, "repeat"), c.publishPacket(8|4, "a", 4, nil, "new"))
+	c.expectBytes([]byte{typePubrec << 4, 2, 0, 2})
+	c.expectBytes([]byte{typePubrec << 4, 2, 0, 4})
+	if got := f.shared(s, 1); len(got) != 1 || string(got[0].Payload) != "new" {
+		t.Errorf("subscribers get %+v", got)
+	}
+}
+
+func TestUnreleasedMessagesCountTowardTheReceiveMaximum(t *testing.T) {
+	f := startBroker(t, func(o *Options) { o.Limits.ReceiveMaximum = 2 })
+	c, _ := f.user(hello{level: level5})
+	for i, topic := range []string{"forbidden/a", "forbidden/b", "forbidden/c", "a", "b"} { // a refusal ends the exchange
+		c.publish(4, topic, uint16(i+1), "x")
+		c.expect(typePubrec)
+	}
+	c.publish(4, "c", 9, "x")
+	if code := c.closed(); code != codeReceiveMaximum {
+		t.Errorf("DISCONNECT %x", code)
+	}
+}
