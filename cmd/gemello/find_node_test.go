@@ -25,6 +25,7 @@ var changingCommands = []string{
 	"pipeline apply", "pipeline delete", "pipeline resume", "pipeline upgrade", "pipeline reference set", "policy create", "policy delete", "policy rotate", "policy update",
 	"route apply", "route delete", "route fallback", "route system-events", "route twin-activity", "simulate",
 	"sink apply", "sink delete", "sink pause", "sink resume", "sink retry", "sink test", "topic create", "topic delete", "topic set", "twin patch",
+	"mqtt clear", "mqtt disconnect", "mqtt publish",
 	"user create", "user delete", "user rotate",
 }
 
