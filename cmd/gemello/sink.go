@@ -34,7 +34,7 @@ func sinkPath(cmd *cobra.Command, name string) (string, error) {
 func newSinkApplyCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "apply NAME", Short: "Create or update a sink", Args: cobra.ExactArgs(1),
-		Long: "Create or update a sink, which delivers the records of a topic to one destination: --postgres, --files, --webhook or --action. " +
+		Long: "Create or update a sink, which delivers the records of a topic to one destination: --postgres, --files, --webhook, --action or --mqtt. " +
 			"The node tries the connection first, and stores nothing if that fails.\n\n" +
 			"With --alarms instead of --topic, the sink delivers the alarms of the rules that name it in --notify, to --email or --webhook.\n\n" +
 			"An existing sink keeps its position, and keeps the destination and secrets that you do not give again. Its other options return " +
@@ -45,7 +45,8 @@ func newSinkApplyCmd(a *app) *cobra.Command {
 			"gemello sink apply pager --alarms --webhook https://pager.example.com/hook\n" +
 			"gemello sink apply ops --alarms --email ops@example.com \\\n" +
 			"  --smtp smtp://hub@mail.example.com --smtp-password @password.txt\n" +
-			"gemello sink apply cool-down --topic too-hot --action twin",
+			"gemello sink apply cool-down --topic too-hot --action twin\n" +
+			"gemello sink apply live --topic temperature --mqtt 'results/{{deviceId}}'",
 	}
 	f := addAdminFlags(a, cmd)
 	d, secrets := &definition.Sink{}, a.secretFlags("sink apply")
@@ -261,7 +262,7 @@ func completeSinkFlags(a *app, root *cobra.Command) {
 	cobra.CheckErr(err)
 	for flag, values := range map[string][]string{
 		"format": {"parquet", "csv", "jsonl"}, "action": {"twin", "command", "method"}, "from": {definition.FromStart, definition.FromNow},
-		"s3-addressing": {"auto", "path", "virtual"},
+		"s3-addressing": {"auto", "path", "virtual"}, "qos": {"0", "1", "2"},
 	} {
 		cobra.CheckErr(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
 	}

@@ -77,7 +77,7 @@ func (a *app) printSink(s *sinkapi.Status) error {
 	line("kind", s.Kind)
 	line("destination", s.Destination)
 	for _, o := range s.Definition.Options() {
-		if !o.IsSet() || o.Secret || o.Key == definition.KindAction {
+		if !o.IsSet() || o.Secret || o.Key == s.Kind {
 			continue
 		}
 		switch v := o.Value.(type) {

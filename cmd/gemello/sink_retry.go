@@ -21,7 +21,7 @@ func newSinkRetryCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "retry NAME", Short: "Deliver a sink's dead letters again", Args: cobra.ExactArgs(1),
 		Long: "Read the records of a sink's dead letters from its topic again, and deliver them with the sink's usual guarantee. " +
-			"A record that is rejected again stays a dead letter. Actions cannot be retried.\n\n" +
+			"A record that is rejected again stays a dead letter. Actions and MQTT sinks cannot be retried.\n\n" +
 			"The command waits for the result. If you interrupt the command, the retry continues, and gemello sink show reports it.",
 		Example: "gemello sink retry warehouse",
 	}

@@ -3,23 +3,16 @@ package delivery
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/sinks/definition"
 )
-
-// errNoAlarmTopic marks an alarm sink that is valid, but cannot be stored until the hub has a topic
-// of alarm events.
-var errNoAlarmTopic = errors.New("the hub has no topic of alarm events")
 
 // setAlarmTopic gives an alarm sink the topic that the hub has or would claim.
 func (m *Manager) setAlarmTopic(c *change) error {
@@ -45,48 +38,11 @@ func (m *Manager) ensureAlarmTopic(ctx context.Context, c *change) error {
 	}
 	switch topic, err := m.o.Node.EnsureAlarmTopic(ctx); {
 	case err != nil:
-		return fmt.Errorf("%w%.0w", err, errNoAlarmTopic)
+		return fmt.Errorf("%w%.0w", err, errNotYet)
 	case topic != c.Topic:
 		return errChanged
 	}
 	return nil
-}
-
-// postponed is an alarm sink of the configuration that waits for the topic of alarm events.
-type postponed struct {
-	definition definition.Sink
-	cause      error
-}
-
-// postpone keeps a configured sink for later, because neither an unfinished upgrade nor a topic's
-// name may keep a node from starting.
-func (m *Manager) postpone(d definition.Sink, cause error) {
-	m.o.Logger.Warn("an alarm sink of the configuration cannot be created yet; the node keeps trying", "sink", d.Name, "err", cause)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.postponed[d.Name] = postponed{d, cause}
-}
-
-// configurePostponed tries again to store the postponed sinks.
-func (m *Manager) configurePostponed(ctx context.Context) {
-	m.mu.Lock()
-	all := maps.Clone(m.postponed)
-	m.mu.Unlock()
-	for name, p := range all {
-		p.cause = m.Configure(ctx, p.definition)
-		m.mu.Lock()
-		if m.postponed[name] = p; p.cause == nil {
-			delete(m.postponed, name)
-		}
-		m.mu.Unlock()
-	}
-}
-
-func (p *postponed) component() api.Component {
-	return api.Component{
-		Name: "sink " + p.definition.Name, State: api.Degraded, Cause: "the sink of the configuration cannot be created yet",
-		Detail: p.cause.Error(), Impact: "the sink delivers no alarms", Next: "remove the cause; the node then creates the sink",
-	}
 }
 
 // rulesNotifying returns the sorted names of the alarm rules that name a sink.

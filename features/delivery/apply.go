@@ -180,6 +180,10 @@ func (m *Manager) prepare(c *change) (sinks.Sink, error) {
 			c.Topic, eventlog.HubTopic(m.o.Hub, eventlog.TopicEvents))
 	case c.Action != "" && eventlog.OwnTopic(m.o.Hub, c.Topic):
 		return nil, invalidf("an action cannot read topic %s, because devices decide what it contains; use the results of a query", c.Topic)
+	case c.MQTT != "" && eventlog.OwnTopic(m.o.Hub, c.Topic):
+		return nil, invalidf("an MQTT sink cannot read topic %s, because devices decide what it contains; use the results of a query", c.Topic)
+	case c.MQTT != "" && m.o.Gateway:
+		return nil, invalidf("an edge gateway has no MQTT broker; create the sink on the hub")
 	}
 	sink, err := m.o.Build(c.Sink)
 	if err != nil {
@@ -198,8 +202,8 @@ func (m *Manager) checkTopic(ctx context.Context, c *change) error {
 	if !errors.Is(err, device.ErrNoObject) {
 		return err
 	}
-	// An action may come before its query, so that its topic is protected from the beginning.
-	if c.keepsPosition() || c.Action != "" || len(m.o.Node.QueriesInto(c.Topic)) > 0 || slices.Contains(m.o.Node.Plan().Routing.Topics(), c.Topic) {
+	// A sink that reaches devices may come before its query, so that its topic is protected from the beginning.
+	if c.keepsPosition() || c.ReachesDevices() || len(m.o.Node.QueriesInto(c.Topic)) > 0 || slices.Contains(m.o.Node.Plan().Routing.Topics(), c.Topic) {
 		c.notef("topic %s does not exist yet; the sink starts when the topic is created", c.Topic)
 		return nil
 	}
@@ -212,6 +216,12 @@ var errChanged = fmt.Errorf("%w: the sink was changed by another request at the 
 func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 	if err := m.ensureAlarmTopic(ctx, c); err != nil {
 		return err
+	}
+	if c.MQTT != "" {
+		// An older node would neither deliver its partitions nor protect the topic.
+		if err := m.o.Node.MQTTReady("MQTT sinks"); err != nil {
+			return fmt.Errorf("%w%.0w", err, errNotYet)
+		}
 	}
 	next := &definition.Stored{ID: strings.ToLower(rand.Text()), Created: m.o.Now().UTC()}
 	if !c.keepsPosition() {
@@ -292,6 +302,9 @@ func (c *change) describe() {
 		c.notef("the action has changed from %s to %s; the sink continues at its position", c.stored.Destination, c.Action)
 	case c.Destination() != c.stored.Destination && !c.Alarms:
 		c.notef("the destination was %s; the sink continues at its position, so the new destination does not receive the records that are already delivered (add --restart to deliver them again)", c.stored.Destination)
+	}
+	if c.current.Retain && (c.MQTT != c.current.MQTT || !c.Retain) {
+		c.notef("the retained messages that the sink has published to %s stay in the broker; remove them with gemello mqtt clear", c.current.MQTT)
 	}
 	if c.current.Authorization != "" && c.Webhook != "" && c.Authorization == "" {
 		c.notef("the posts no longer have an Authorization header; the stored value is kept only while the URL stays the same")

@@ -106,7 +106,7 @@ func applySinks(ctx context.Context, p *hub.Parts, m *Manager) error {
 			all = slices.DeleteFunc(all, func(d definition.Sink) bool { return p.Actors.Setting(settings.Sink+d.Name) != nil })
 		}
 		for _, d := range all {
-			if err := m.Configure(ctx, d); errors.Is(err, errNoAlarmTopic) {
+			if err := m.Configure(ctx, d); errors.Is(err, errNotYet) {
 				m.postpone(d, err)
 			} else if errors.Is(err, device.ErrArgument) {
 				return config.Usagef("cannot apply sink '%s' from the configuration: %w", d.Name, err)

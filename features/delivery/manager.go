@@ -34,7 +34,7 @@ type Options struct {
 	FindTopic func(ctx context.Context, topic string) error
 	// LogBytes is the size at which the log deletes its oldest records; 0: there is no such limit.
 	LogBytes int64
-	// Gateway is true on an edge gateway, which has no alarms.
+	// Gateway is true on an edge gateway, which has neither alarms nor an MQTT broker.
 	Gateway bool
 
 	Now        func() time.Time

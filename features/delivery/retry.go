@@ -25,6 +25,8 @@ func (m *Manager) Retry(ctx context.Context, name string, by device.Audit) error
 		switch {
 		case s.Kind == definition.KindAction:
 			refusal = invalidf("sink %s performs actions, which cannot be retried, because a late action could undo a newer one; write a new row to topic %s instead", name, s.Definition.Topic)
+		case s.Kind == definition.KindMQTT:
+			refusal = invalidf("sink %s publishes MQTT messages, which cannot be retried, because a late message could undo a newer one; write a new row to topic %s instead", name, s.Definition.Topic)
 		case s.Paused:
 			refusal = fmt.Errorf("%w: sink '%s' is paused; run gemello sink resume %[2]s first", rest.ErrConflict, name)
 		case slices.ContainsFunc(reports[name], func(r nodeReport) bool { return r.Process == "" }):
@@ -91,8 +93,11 @@ func rejectionWarning(s *sinkapi.Status, r *sinks.Rejections) string {
 	}
 	typical := r.Typical()
 	remedy := fmt.Sprintf("%s, and then run gemello sink retry %s", cmp.Or(typical.Remedy, "repair the destination or the sink's options"), s.Name)
-	if s.Kind == definition.KindAction {
+	switch s.Kind {
+	case definition.KindAction:
 		remedy = "check the devices and the query that writes topic " + s.Topic
+	case definition.KindMQTT:
+		remedy = "check the sink's options and the query that writes topic " + s.Topic
 	}
 	return fmt.Sprintf("the last %d or more rows have all become dead letters: %s; %s", sinks.RunLength, typical.Cause, remedy)
 }

@@ -17,8 +17,20 @@ func TestTheStoredFormKeepsItsBytes(t *testing.T) {
 	if again, _ := json.Marshal(s); string(again) != stored || s.StartOffsets[0] != 7 {
 		t.Errorf("got %s", again)
 	}
-	if _, err := DecodeStored([]byte(strings.Replace(stored, `"version":1`, `"version":4`, 1))); err == nil {
+	if _, err := DecodeStored([]byte(strings.Replace(stored, `"version":1`, `"version":5`, 1))); err == nil {
 		t.Error("a later version was accepted")
+	}
+}
+
+func TestAnMQTTSinkNeedsVersion4(t *testing.T) {
+	const stored = `{"version":4,"id":"abc","definition":{"name":"s","topic":"t","mqtt":"r/{{a}}","retain":true,"qos":"1"},"sealed":"AQI=",` +
+		`"kind":"mqtt","destination":"r/{{a}}","created":"2030-01-02T03:04:05Z"}`
+	s, err := DecodeStored([]byte(stored))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if again, _ := json.Marshal(s); string(again) != stored || s.Definition.FormatVersion() != 4 {
+		t.Errorf("%s needs version %d", again, s.Definition.FormatVersion())
 	}
 }
 

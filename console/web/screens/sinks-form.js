@@ -30,6 +30,7 @@ export function sinkForm({ sink, topic, kind, signal, exists, done }) {
     topic,
     format: 'parquet',
     action: 'twin',
+    qos: '1',
     ...sink?.definition,
     name: sink?.name ?? '',
     kind: sink?.kind ?? (Object.hasOwn(kinds, kind) ? kind : 'postgres'),
@@ -90,7 +91,7 @@ export function sinkForm({ sink, topic, kind, signal, exists, done }) {
             values,
             'from',
             { label: 'Start from', hint: 'start, now, 1h, -1d, or a UTC date or time.', changed },
-            { placeholder: values.kind === 'action' ? 'now' : 'start' },
+            { placeholder: ['action', 'mqtt'].includes(values.kind) ? 'now' : 'start' },
           ),
       ),
       h(

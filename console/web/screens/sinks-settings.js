@@ -195,6 +195,37 @@ export const settings = {
     },
     { name: 'rate', label: 'Rate limit per device', hint: 'Optional.', example: '1/s' },
   ],
+  mqtt: [
+    {
+      name: 'mqtt',
+      label: 'MQTT topic',
+      hint: 'Placeholders insert the values of a row. The first level must be fixed.',
+      example: 'results/{{deviceId}}',
+    },
+    {
+      name: 'qos',
+      label: 'Quality of service',
+      options: { 0: 'QoS 0', 1: 'QoS 1', 2: 'QoS 2' },
+    },
+    {
+      name: 'maxAge',
+      label: 'Maximum age',
+      hint: 'Optional. An older row is not published.',
+      example: '5m',
+    },
+    {
+      name: 'template',
+      label: 'Template',
+      hint: 'Optional. The payload, as JSON or plain text. The default is the row as JSON.',
+      example: '{{state}}',
+      rows: 3,
+    },
+  ],
+};
+
+const allowWriters = {
+  name: 'allowWriters',
+  label: 'Let Kafka clients write to the topic, and so control devices',
 };
 
 /** The checkboxes of each kind. @type {Record<string, Setting[]>} */
@@ -208,7 +239,6 @@ export const switches = {
     },
   ],
   email: [{ name: 'smtpPlain', label: 'Send without TLS, to a relay that needs no password' }],
-  action: [
-    { name: 'allowWriters', label: 'Let Kafka clients write to the topic, and so control devices' },
-  ],
+  action: [allowWriters],
+  mqtt: [{ name: 'retain', label: 'Retain the last message of each MQTT topic' }, allowWriters],
 };

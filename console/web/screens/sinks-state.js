@@ -16,6 +16,7 @@ export const kinds = {
   webhook: 'Webhook',
   email: 'E-mail',
   action: 'Action',
+  mqtt: 'MQTT',
 };
 
 /** @type {Record<string, 'good' | 'off' | 'fail'>} */

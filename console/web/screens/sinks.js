@@ -68,7 +68,7 @@ export function open(page, place, signal) {
             ),
             !value.sinks.length
               ? empty(
-                  'There are no sinks yet. A sink delivers the rows of a topic to PostgreSQL, to files, to a webhook, or as actions to devices. An alarm sink sends alarms by e-mail or to a webhook.',
+                  'There are no sinks yet. A sink delivers the rows of a topic to PostgreSQL, to files, to a webhook, to MQTT subscribers, or as actions to devices. An alarm sink sends alarms by e-mail or to a webhook.',
                 )
               : h(
                   'div',
