@@ -47,7 +47,7 @@ func New(d definition.Sink, o Options) (*Sink, error) {
 	}
 	used := s.topic.Columns()
 	if d.Template != "" {
-		if s.body, err = template.ParseBody(d.Template, ""); err != nil {
+		if s.body, err = template.ParsePayload(d.Template); err != nil {
 			return nil, err
 		}
 		used = append(used, s.body.Columns()...)

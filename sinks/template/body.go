@@ -58,6 +58,16 @@ func ParseBody(text, contentType string, special ...string) (*Body, error) {
 	return &Body{parts, false}, nil
 }
 
+// ParsePayload parses the template of an MQTT payload. It differs from ParseBody in that a lone
+// placeholder is plain text, because devices expect ON and not "ON".
+func ParsePayload(text string) (*Body, error) {
+	t, err := ParseBody(text, "")
+	if err == nil && len(t.parts) == 2 && strings.TrimSpace(t.parts[0].text+t.parts[1].text) == "" {
+		return ParseBody(text, "text/plain")
+	}
+	return t, err
+}
+
 // prepareJSON makes the placeholders inside strings escape their values. It returns the body with a
 // stand-in for each placeholder.
 func prepareJSON(parts []part) (sample []byte) {
