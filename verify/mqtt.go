@@ -54,36 +54,36 @@ func dialMQTT(conn net.Conn, s *session, e *endpoint, id, token string) error {
 func (m *mqttWire) begin(e *endpoint, id, token string) error {
 	m.conn.SetDeadline(time.Now().Add(dialTimeout))
 	var b []byte
-	b = text(b, "MQTT")
+	b = AppendText(b, "MQTT")
 	b = append(b, 4, 0xC2, 0, keepAlive) // 3.1.1; user name, password, clean session
 	for _, v := range []string{id, e.host + "/" + id + "/?api-version=2021-04-12", token} {
-		b = text(b, v)
+		b = AppendText(b, v)
 	}
 	if err := m.send(0x10, b); err != nil {
 		return err
 	}
 	r := bufio.NewReader(m.conn)
-	kind, body, err := readPacket(r)
+	kind, body, err := ReadPacket(r)
 	if err != nil {
 		return err
 	}
 	if kind>>4 != packetConnack || len(body) < 2 || body[1] != 0 {
 		return fmt.Errorf("%w: expected a successful MQTT CONNACK, but received a packet with the body %x", errRefused, body)
 	}
-	filters := append(text([]byte{0, 1}, twinAnswers), 0)
+	filters := append(AppendText([]byte{0, 1}, twinAnswers), 0)
 	if m.of.hears.desired != nil {
-		filters = append(text(filters, desiredChanges+"#"), 0)
+		filters = append(AppendText(filters, desiredChanges+"#"), 0)
 	}
 	if m.of.hears.method != nil {
-		filters = append(text(filters, methodRequests+"#"), 0)
+		filters = append(AppendText(filters, methodRequests+"#"), 0)
 	}
 	if m.of.hears.command != nil {
-		filters = append(text(filters, "devices/"+id+commandTopic+"#"), 1)
+		filters = append(AppendText(filters, "devices/"+id+commandTopic+"#"), 1)
 	}
 	if err := m.send(0x82, filters); err != nil {
 		return err
 	}
-	if kind, _, err = readPacket(r); err != nil || kind>>4 != packetSuback {
+	if kind, _, err = ReadPacket(r); err != nil || kind>>4 != packetSuback {
 		return fmt.Errorf("cannot subscribe: expected an MQTT SUBACK, but received packet type %d: %w", kind>>4, errors.Join(errRefused, err))
 	}
 	m.next = 1
@@ -97,7 +97,7 @@ func (m *mqttWire) read(r *bufio.Reader) {
 	defer close(m.of.done)
 	defer m.conn.Close()
 	for {
-		kind, body, err := readPacket(r)
+		kind, body, err := ReadPacket(r)
 		if err != nil {
 			return
 		}
@@ -177,17 +177,17 @@ func (m *mqttWire) publishWith(id, bag string, payload []byte, again bool, acked
 	if again {
 		flags |= 8
 	}
-	b := text(nil, resourceOf(id)+"/messages/events/"+bag)
+	b := AppendText(nil, resourceOf(id)+"/messages/events/"+bag)
 	b = binary.BigEndian.AppendUint16(b, number)
 	return m.send(flags, append(b, payload...))
 }
 
 func (m *mqttWire) ask(topic, rid string, body []byte) error {
-	return m.send(0x30, append(text(nil, topic+rid), body...))
+	return m.send(0x30, append(AppendText(nil, topic+rid), body...))
 }
 
 func (m *mqttWire) answer(rid string, status int, payload []byte) error {
-	return m.send(0x30, append(text(nil, fmt.Sprintf("%s%d/?$rid=%s", methodResponse, status, url.QueryEscape(rid))), payload...))
+	return m.send(0x30, append(AppendText(nil, fmt.Sprintf("%s%d/?$rid=%s", methodResponse, status, url.QueryEscape(rid))), payload...))
 }
 
 func (m *mqttWire) settle(packet uint16) error {
@@ -197,22 +197,19 @@ func (m *mqttWire) settle(packet uint16) error {
 func (m *mqttWire) close() { m.conn.Close() }
 
 func (m *mqttWire) send(first byte, body []byte) error {
-	b := []byte{first}
-	for n := len(body); ; {
-		digit := byte(n & 127)
-		if n >>= 7; n == 0 {
-			b = append(b, digit)
-			break
-		}
-		b = append(b, digit|128)
-	}
 	m.write.Lock()
 	defer m.write.Unlock()
-	_, err := m.conn.Write(append(b, body...))
+	_, err := m.conn.Write(Packet(first, body))
 	return err
 }
 
-func readPacket(r *bufio.Reader) (kind byte, body []byte, err error) {
+// Packet returns the MQTT packet with a first byte and a body.
+func Packet(first byte, body []byte) []byte {
+	return append(binary.AppendUvarint([]byte{first}, uint64(len(body))), body...)
+}
+
+// ReadPacket returns the first byte and the body of the next MQTT packet.
+func ReadPacket(r *bufio.Reader) (kind byte, body []byte, err error) {
 	if kind, err = r.ReadByte(); err != nil {
 		return 0, nil, err
 	}
@@ -228,7 +225,8 @@ func readPacket(r *bufio.Reader) (kind byte, body []byte, err error) {
 	return kind, body, err
 }
 
-func text(b []byte, s string) []byte {
+// AppendText appends a string as MQTT encodes it.
+func AppendText(b []byte, s string) []byte {
 	b = binary.BigEndian.AppendUint16(b, uint16(len(s)))
 	return append(b, s...)
 }

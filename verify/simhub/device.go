@@ -21,9 +21,10 @@ const (
 
 // Device is a device or a module that sends messages over plain MQTT. The hub needs --listeners.mqtt.
 type Device struct {
-	hub  *Hub
-	name string
-	key  credential.Key
+	hub      *Hub
+	name     string
+	key      credential.Key
+	password string
 }
 
 // Message is a message of a [Device]. Acknowledged is called if the hub acknowledges the message.
@@ -56,8 +57,11 @@ func (h *Hub) CreateDevice(ctx context.Context, name string) (*Device, error) {
 		return nil, err
 	}
 	key, err := credential.ParseKey(created.Authentication.SymmetricKey.PrimaryKey)
-	return &Device{hub: h, name: name, key: key}, err
+	return &Device{hub: h, name: name, key: key, password: created.Authentication.SymmetricKey.PrimaryKey}, err
 }
+
+// Password returns the device's key as the password of a generic MQTT client.
+func (d *Device) Password() string { return d.password }
 
 // Send sends messages until ctx or the script ends, and connects to any ready node after each failure.
 func (d *Device) Send(ctx context.Context, s Script) {

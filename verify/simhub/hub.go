@@ -38,7 +38,7 @@ const (
 )
 
 // Hub is the processes of a hub. A single node runs its embedded log, so both are killed
-// together. The nodes of a cluster share a `gemello log` process, which is never killed.
+// together. The nodes of a cluster share a `gemello log` process, which only RestartLog kills.
 type Hub struct {
 	Options verify.Options
 	Name    string
@@ -133,6 +133,19 @@ func (h *Hub) StartNodes(ctx context.Context) error {
 		}
 	}
 	return g.Wait()
+}
+
+// RestartLog kills the log's own process, and starts it again at the same address.
+func (h *Hub) RestartLog(ctx context.Context) error {
+	h.Log.Kill()
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	log, _, err := child.StartLog(ctx, verify.ProcessOptions(&h.Options, "log"), h.Options.Binary,
+		"--data", filepath.Join(h.Options.Dir, "log"), "--listen", h.Seeds[0], "--log-level", "info")
+	if err == nil {
+		h.Log = log
+	}
+	return err
 }
 
 // Start starts the process, and waits until the node is ready.
