@@ -10,9 +10,11 @@ import (
 	"github.com/gemello/gemello/features/gateways/forwarded"
 	"github.com/gemello/gemello/features/history"
 	"github.com/gemello/gemello/features/provisioning"
+	"github.com/gemello/gemello/features/pubsub"
 	"github.com/gemello/gemello/features/updates"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/ingest/hawkbit"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/persistence/history/recorder"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -29,6 +31,7 @@ type Options struct {
 	Batches func(forwarded.Node) forwarded.Node          // replaces the node that takes the batches of gateways
 	History func(*recorder.Options)                      // changes the options of the history's recorder
 	Alarms  func(*engine.Options)                        // changes the options of the alarm engine
+	MQTT    func(bus.Broker) bus.Broker                  // replaces the broker that the MQTT server uses
 }
 
 // All returns the features of the product, in the order in which a node opens them. If two features
@@ -38,6 +41,7 @@ func All(o Options) []hub.Feature {
 		provisioning.Feature(),
 		updates.Feature(o.Hawkbit),
 		gateways.Feature(o.Gateway, o.Batches),
+		pubsub.Feature(o.MQTT), // before delivery, whose MQTT sinks need Parts.MQTT
 		delivery.Feature(o.Sink),
 		history.Feature(o.History),
 		dashboards.Feature(),

@@ -121,7 +121,7 @@ func (r *Router) applyAll(records []*eventlog.Record, next int64) {
 	r.metrics.retainedBytes.Set(float64(usage.RetainedBytes))
 	if notRetained != nil && (r.o.Leader == nil || r.o.Leader()) {
 		r.refuse(notRetained.From, nil, "retained_limit", fmt.Errorf(
-			`%w: a message to the topic %.200q reached its subscribers but was not retained, because retained messages take %d bytes and %s has its share of them; delete some with "gemello mqtt clear", or raise the limit`,
+			`%w: a message to the topic %.200q reached its subscribers but was not retained, because retained messages take %d bytes and %s has its share of them; delete some with "gemello mqtt clear", or raise mqtt.retained_memory`,
 			bus.ErrQuota, notRetained.Topic, usage.RetainedBytes, notRetained.From))
 	}
 }

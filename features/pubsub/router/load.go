@@ -86,7 +86,7 @@ func (s *session) loadAndDeliver(offset int64) {
 	s.mu.Unlock()
 	if lost > 0 {
 		r.metrics.lost.Add(float64(lost))
-		r.warn("the log's retention removed mqtt messages before their subscriber got them; raise the retention of the broker's log, or let the client connect more often",
+		r.warn("the log's retention removed mqtt messages before their subscriber got them; raise mqtt.retention and mqtt.retention_bytes, or let the client connect more often",
 			"client", s.ref.Who().String(), "client_id", s.ref.ClientID, "at_most", lost)
 	}
 	s.deliver(&batch{}, c)

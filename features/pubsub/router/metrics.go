@@ -46,3 +46,6 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 		noSession: refused.WithLabelValues("session"), noSubscription: refused.WithLabelValues("subscription"), notRetained: refused.WithLabelValues("retained"),
 	}
 }
+
+// CountLost adds to the queued messages that no subscriber will get.
+func (m *Metrics) CountLost(messages int64) { m.lost.Add(float64(messages)) }

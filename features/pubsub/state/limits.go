@@ -63,7 +63,7 @@ func (s *State) CheckGrowth(key Key, bytes int64) error {
 	if s.sessionBytes.allows(key.Who(), bytes, limit) {
 		return nil
 	}
-	return fmt.Errorf(`%w: stored sessions take %d of %d bytes, and %s has %d bytes of them; delete sessions that "gemello mqtt clients" lists, or raise the limit`,
+	return fmt.Errorf(`%w: stored sessions take %d of %d bytes, and %s has %d bytes of them; delete sessions that "gemello mqtt clients" lists, or raise mqtt.session_memory`,
 		bus.ErrQuota, s.sessionBytes.total, limit, key.Who(), s.sessionBytes.held[key.Who()])
 }
 

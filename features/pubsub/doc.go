@@ -1,0 +1,15 @@
+// Package pubsub makes a node a standard MQTT broker (the setting mqtt.broker). It connects these packages
+// to the node:
+//
+//   - state derives sessions and retained messages from the broker's log.
+//   - router passes messages from the log to the node's subscribers.
+//   - supervisor loads and saves that state, and keeps a router running.
+//   - rights decides who may use which topic, and rightsapi manages its rules.
+//   - pubsubapi shows clients and topics, and publishes for users of the admin API.
+//
+// Other parts of the feature are the protocol in ingest/mqtt, the contract in ingest/mqtt/bus, the claim
+// of the topic names and the backup in actors/broker_topics.go, the choice of the leader in
+// actors/broker_nodes.go, the keys in hub/config, and the command "gemello mqtt".
+//
+// Without mqtt.broker, the feature creates no topic and starts no goroutine.
+package pubsub

@@ -1,0 +1,127 @@
+package pubsub
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/pubsub/pubsubapi"
+	"github.com/gemello/gemello/features/pubsub/rights"
+	"github.com/gemello/gemello/features/pubsub/rightsapi"
+	"github.com/gemello/gemello/features/pubsub/router"
+	"github.com/gemello/gemello/features/pubsub/state"
+	"github.com/gemello/gemello/features/pubsub/supervisor"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// startWait is how long a starting node keeps its ports closed for a broker that is still loading. A device
+// that signs in like an Azure device resumes its subscriptions only if the broker is loaded by then.
+const startWait = time.Second
+
+// Feature returns the feature that passes messages between MQTT clients. If wrap is not nil, it replaces
+// the broker that the MQTT server uses, for a fault test.
+func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
+	return hub.Feature{Name: "pubsub", Open: func(p *hub.Parts) (*hub.Hooks, error) {
+		keeper := rights.New(rights.Options{
+			Settings: p.Actors.SharedSettings(), Users: p.Users, Devices: p.Actors, Refused: p.Refused, Now: p.Clock.Now, Logger: p.Logger,
+		})
+		hooks := &hub.Hooks{}
+		var admin pubsubapi.Options
+		if p.Config.MQTT.Broker {
+			s := supervisor.Start(supervisorOptions(p, keeper))
+			hooks = brokerHooks(p, s, keeper)
+			if wrap != nil {
+				hooks.Broker = wrap(s)
+			}
+			admin = pubsubapi.Options{
+				Router: s.Router, NotReady: s.NotReady, Rights: keeper,
+				Node: p.Node, Peers: p.Actors, Audit: p.Actors.SharedSettings().Audit, Now: p.Clock.Now,
+			}
+			hooks.Reporter = func(next actors.Reporter) actors.Reporter { return pubsubapi.Reporter(admin, next) }
+		}
+		hooks.AdminRoutes = func(a *api.Admin) (routes []rest.Route) {
+			routes = append(routes, rightsapi.Routes(rightsapi.Options{Rights: keeper, Broker: p.Config.MQTT.Broker})...)
+			routes = append(routes, pubsubapi.Routes(admin, a.AdmitSearch)...)
+			return routes
+		}
+		return hooks, nil
+	}}
+}
+
+func supervisorOptions(p *hub.Parts, r router.Rights) supervisor.Options {
+	shares := &p.Memory.Shares
+	return supervisor.Options{
+		Hub: p.Config.Hub, LogTopic: logTopic(p.Config), Claim: p.Actors.ClaimBrokerTopics,
+		Process: p.Actors.Process(), Runs: p.Actors.ProcessRuns, Alone: p.OtherNodes == nil, Leads: p.Actors.LeadsBroker,
+		Limits: state.Limits{RetainedBytes: shares.MQTTRetained, SessionBytes: shares.MQTTSessions},
+		Router: router.Options{
+			Log: p.Log, Rights: r, Refused: p.Refused, OrphanedWill: orphanedWills(p),
+			// The router's appends take half as much again as its cache.
+			CacheBytes: shares.MQTTRouter / 3, SubscriptionBytes: shares.MQTTRouter / 2,
+			Pools: p.Pools, Logger: p.Logger, Registerer: p.Registerer, Now: p.Clock.Now,
+		},
+	}
+}
+
+func logTopic(c *config.Config) eventlog.TopicSpec {
+	return eventlog.MQTTLogTopic(c.Hub, time.Duration(c.MQTT.Retention), int64(c.MQTT.RetentionBytes))
+}
+
+func brokerHooks(p *hub.Parts, s *supervisor.Supervisor, keeper *rights.Keeper) *hub.Hooks {
+	p.Actors.SetBroker(actors.BrokerHooks{Floor: s.Floor, Save: s.SaveSoon, AwaitSaved: s.AwaitSaved})
+	return &hub.Hooks{
+		Broker: s, MQTT: s, Close: s.Close,
+		Health:    func() []api.Component { return []api.Component{health(s.Problem())} },
+		Configure: func(ctx context.Context) error { return configure(ctx, p, s) },
+		Run: func(ctx context.Context) {
+			var wg sync.WaitGroup
+			wg.Go(func() { keeper.Run(ctx) })
+			s.Sweep(ctx)
+			wg.Wait()
+		},
+	}
+}
+
+// configure stops a node whose broker cannot have its topics, and applies the retention keys.
+func configure(ctx context.Context, p *hub.Parts, s *supervisor.Supervisor) error {
+	if !p.Actors.SharedSettings().Has(settings.BrokerTopics) {
+		if err := p.Actors.CheckBrokerTopics(ctx); errors.Is(err, device.ErrArgument) {
+			return config.Usagef("mqtt.broker: %v; until then, start the node without mqtt.broker", err)
+		}
+		return nil // the supervisor creates the topics, and reports any other error
+	}
+	if err := applyRetention(ctx, p); err != nil {
+		return fmt.Errorf("cannot apply the retention of the MQTT broker: %w", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, startWait)
+	defer cancel()
+	_, _ = s.Await(ctx) // the node starts either way
+	return nil
+}
+
+// health describes the broker, which does not affect the node's readiness.
+func health(p *supervisor.Problem) api.Component {
+	c := api.Component{Name: "mqtt broker", State: api.Available}
+	switch {
+	case p == nil:
+		return c
+	case p.Running:
+		c.Cause, c.Impact = "the broker cannot save its sessions and retained messages", "messages still pass, but the next start takes longer"
+		c.Next = "check that the log has free disk space and accepts transactions"
+	default:
+		c.Cause, c.Impact = "the broker is not running yet", "standard MQTT clients cannot connect to this node, and MQTT sinks wait; Azure devices are not affected"
+		c.Next = "see the node's log for the reason"
+	}
+	c.State, c.Since, c.Detail = api.Degraded, p.Since, c.Cause+": "+p.Err.Error()
+	return c
+}
