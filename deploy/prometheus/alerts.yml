@@ -228,6 +228,13 @@ groups:
           summary: 'Retention deleted up to {{ $value }} records before sink {{ $labels.sink }} of {{ $labels.job }} delivered them.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
+      - alert: GemelloMQTTLostMessages
+        expr: sum by (job) (increase(gemello_pubsub_lost_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'The MQTT broker of {{ $labels.job }} has deleted queued messages before their subscribers got them.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
       - alert: GemelloHistoryWaiting
         expr: max by (job) (gemello_history_waiting) == 1
         for: 15m

@@ -478,6 +478,22 @@ tests:
               summary: 'Gateway gw1:7081 has dropped messages that waited for module filter.'
               runbook_url: *runbook
 
+  - name: retention overtakes an MQTT session
+    interval: 1m
+    input_series:
+      - series: gemello_pubsub_lost_total{job="gemello", instance="a:7081"}
+        values: 0x5 3x30
+    alert_rule_test:
+      - alertname: GemelloMQTTLostMessages
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello}
+            exp_annotations:
+              summary: 'The MQTT broker of gemello has deleted queued messages before their subscribers got them.'
+              runbook_url: *runbook
+      - alertname: GemelloMQTTLostMessages
+        eval_time: 30m
+
   - name: the backlog of one gateway grows quickly, and that of another gateway slowly
     interval: 1m
     input_series:

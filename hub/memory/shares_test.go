@@ -14,12 +14,13 @@ func TestSharesAddUpToTheBudget(t *testing.T) {
 	for i := range 10_000 {
 		total := int64(config.LeastMemory) + r.Int64N(1<<(28+i%14))
 		c := config.Default()
+		c.MQTT.Broker = i%3 == 0
 		s := shareMemory(total, c)
 		var sum int64
 		v := reflect.ValueOf(s)
 		for f := range v.NumField() {
 			n := v.Field(f).Int()
-			if n <= 0 {
+			if unused := !c.MQTT.Broker && strings.HasPrefix(v.Type().Field(f).Name, "MQTT"); n < 0 || (n == 0) != unused {
 				t.Fatalf("of %d: %s has %d", total, v.Type().Field(f).Name, n)
 			}
 			if v.Type().Field(f).Name != "Total" {
@@ -47,6 +48,11 @@ func TestSharesLeaveWhatAUserHasSet(t *testing.T) {
 	}
 	if err := s.fits(); err == nil || !strings.Contains(err.Error(), "limits.window_memory") {
 		t.Errorf("400 MiB of windows in 1 GiB: %v", err)
+	}
+	c = config.Default()
+	c.MQTT.Broker, c.MQTT.RetainedMemory = true, 400<<20
+	if err := shareMemory(1<<30, c).fits(); err == nil || !strings.Contains(err.Error(), "mqtt.retained_memory") {
+		t.Errorf("400 MiB of retained messages in 1 GiB: %v", err)
 	}
 	if err := shareMemory(64<<20, config.Default()).fits(); err == nil || !strings.Contains(err.Error(), "64 MiB") {
 		t.Errorf("a node in 64 MiB: %v", err)

@@ -175,3 +175,33 @@ func FuzzReader(f *testing.F) {
 		}
 	})
 }
+
+func TestTheMQTTBrokerMakesABackupOfTheFourthVersion(t *testing.T) {
+	want := []Entry{{Kind: KindMQTT, Key: "h", Value: []byte("\x01{}")}}
+	write := func(h Header) []byte {
+		var out bytes.Buffer
+		w, err := NewWriter(&out, &h, sampleKey())
+		if err == nil {
+			err = w.Add(&want[0])
+		}
+		if err == nil {
+			_, err = w.Close()
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return out.Bytes()
+	}
+	page := documented(t, "backup 4")
+	h, entries, err := readAll(page)
+	if err != nil || !h.WithMQTT || !reflect.DeepEqual(entries, want) {
+		t.Fatalf("%+v %+v %v", h, entries, err)
+	}
+	if written := write(h); !bytes.Equal(page, written) {
+		t.Errorf("the page has\n%x\nwritten is\n%x", page, written)
+	}
+	h.WithMQTT = false
+	if _, _, err := readAll(write(h)); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("an MQTT record in the third version: %v", err)
+	}
+}
