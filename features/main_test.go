@@ -13,9 +13,13 @@ import (
 	"github.com/gemello/gemello/hub/wiretest"
 )
 
+// brokerEnv turns on the MQTT broker of a node in a process of its own.
+const brokerEnv = "GEMELLO_TEST_MQTT_BROKER"
+
 func TestMain(m *testing.M) {
 	if wiretest.IsNodeProcess() {
 		os.Exit(wiretest.RunNode(func(ctx context.Context, c *config.Config, ready func(*datadir.RunInfo)) error {
+			c.MQTT.Broker = os.Getenv(brokerEnv) != ""
 			return hub.Serve(ctx, hub.Options{Config: c, Features: All(Options{}), Logger: hub.NewLogger(c.Logging, os.Stderr), Ready: ready})
 		}))
 	}
