@@ -149,3 +149,21 @@ func TestRefusedDevicesFindOutWhy(t *testing.T) {
 		plain.Close()
 	}
 }
+
+type deniedPublish struct{ error }
+
+func (deniedPublish) Denied() string { return "publish" }
+
+func TestDeniedTopicsDoNotDriveOutRefusedSignIns(t *testing.T) {
+	f := newRefusedSignIns(time.Now)
+	f.note(refusalOf("wrong-key", "192.0.2.1", credential.ErrSignature))
+	for i := range 2 * maxRefusals {
+		r := refusalOf(fmt.Sprint("plug-", i), netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)}).String(), io.EOF)
+		r.Err = deniedPublish{errors.New("no rule allows it")}
+		f.note(r)
+	}
+	got := f.Refusals("", 2*maxRefusals)
+	if first, last := got[0], got[len(got)-1]; len(got) != maxRefusals || first.Denied != "publish" || last.Device != "wrong-key" || last.Denied != "" {
+		t.Errorf("%d entries, from %+v to %+v", len(got), first, last)
+	}
+}

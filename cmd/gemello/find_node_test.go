@@ -26,6 +26,7 @@ var changingCommands = []string{
 	"route apply", "route delete", "route fallback", "route system-events", "route twin-activity", "simulate",
 	"sink apply", "sink delete", "sink pause", "sink resume", "sink retry", "sink test", "topic create", "topic delete", "topic set", "twin patch",
 	"mqtt clear", "mqtt disconnect", "mqtt publish",
+	"mqtt allow", "mqtt revoke",
 	"user create", "user delete", "user rotate",
 }
 

@@ -24,6 +24,8 @@ func newRefusalsCmd(a *app) *cobra.Command {
 	cmd.Long = "Show why a node rejected or disconnected devices, newest first, and how to fix each problem. The list " +
 		"includes failed sign-ins, failed registrations, and MQTT mistakes such as publishing to an unknown topic. Specify " +
 		"a device ID or a registration ID to see only that device. An entry is marked as resolved if the hub has admitted the device since.\n\n" +
+		"With mqtt.broker, the list also has the topics that a connected device or user was not allowed to use, each with the command that adds a rule. " +
+		"The count of such an entry grows by at most one per second, after the first 16.\n\n" +
 		"Each node keeps its own list, and clears it when it restarts."
 	f := addAdminFlags(a, cmd)
 	limit := cmd.Flags().Int("limit", 20, "maximum number of entries to print; a node keeps the latest 1000")
@@ -57,6 +59,8 @@ func newRefusalsCmd(a *app) *cobra.Command {
 			for _, r := range list.Refusals {
 				if r.Resolved {
 					r.Reason = "(resolved) " + r.Reason
+				} else if r.Denied != "" {
+					r.Reason = "(stayed connected) " + r.Reason
 				}
 				w.printf("%s\t%d\t%s\t%s\t%s\t%s\n", r.Time.Format(time.RFC3339), r.Count, cmp.Or(r.Device, "-"), r.Listener, r.Address, config.OneLine(r.Reason))
 			}

@@ -124,7 +124,7 @@ export function identity(ctx) {
   return {
     enable, remove, refused, readOrigin,
     show() { open = !open; ctx.redraw(); },
-    get newest() { return refusals[0]; },
+    get newest() { return refusals.find((r) => !r.denied); },
     actions: () => [
       ctx.twin?.authenticationType === 'sas' && may('connection_string') && h('button', { type: 'button', 'aria-expanded': open, click: () => { open = !open; ctx.redraw(); } }, 'Connection string'),
       !ctx.module && may('put_device') && h('button', { type: 'button', disabled: busy, click: () => enable(ctx.twin?.status === 'disabled') }, ctx.twin?.status === 'disabled' ? 'Enable' : 'Disable'),
@@ -152,7 +152,7 @@ export function identity(ctx) {
         ctx.module ? null : fact('Modules', modules.length ? h('ul', {}, modules.map((m) => h('li', { key: m.moduleId }, h('a', { class: 'm', href: href('devices', [ctx.id, 'modules', m.moduleId]) }, m.moduleId), ' ', presence(m)))) : 'None')),
       command('device', 'show', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : [])));
     },
-    refusals: () => (refusals.length || unknown ? h('section', { class: 'sheet' }, h('h2', {}, 'Rejected connections'),
+    refusals: () => (refusals.length || unknown ? h('section', { class: 'sheet' }, h('h2', {}, refusals.some((r) => r.denied) ? 'Rejected connections and topics' : 'Rejected connections'),
       unknown ? problem(unknown, refused) : h('ul', { class: 'life' }, refusals.slice(0, 8).map((r) => h('li', { key: `${r.time} ${r.address} ${r.reason}` }, time(r.time), h('span', {}, h('span', { class: r.resolved ? '' : 'bad' }, r.resolved && 'Resolved: ', r.reason), h('small', {}, `over ${r.listener.toUpperCase()} from ${r.address}${(r.count ?? 1) > 1 ? `, ${count(r.count)} times` : ''}`)))))) : null),
   };
 }

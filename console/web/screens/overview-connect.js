@@ -89,7 +89,7 @@ export function connect(place, signal) {
       if (state.connected) continue;
       // Who doesn't trust the hub goes before he says who he is.
       const { refusals } = await get('refusals', { query: { limit: 20, scope: 'cluster' }, signal: both });
-      state.refusal = refusals.find((/** @type {import('../api').RefusedSignIn} */ r) => (r.device.split('/')[0] === id || (!r.device && ms(r.time) > state.since)) && now() - ms(r.time) < 120_000) ?? null;
+      state.refusal = refusals.find((/** @type {import('../api').RefusedSignIn} */ r) => !r.denied && (r.device.split('/')[0] === id || (!r.device && ms(r.time) > state.since)) && now() - ms(r.time) < 120_000) ?? null;
       redraw();
     }
   }

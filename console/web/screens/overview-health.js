@@ -86,8 +86,18 @@ function ofAlarms() {
   }, ...list];
 }
 
-/** @param {import('../api').RefusedSignIn[]} refusals the newest first @returns {Finding[]} */
-function ofRefusals(refusals) {
+/** One finding covers all MQTT clients that stayed connected. @param {import('../api').RefusedSignIn[]} refusals the newest first @returns {Finding[]} */
+function ofDenials(refusals) {
+  const recent = refusals.filter((r) => r.denied && now() - ms(r.time) < QUIET);
+  if (!recent.length) return [];
+  const clients = new Set(recent.map((r) => r.device)).size;
+  // The reason may end with a command, so it gets no full stop.
+  return [{ tone: 'late', fact: `The hub did not pass on some MQTT messages from or to ${counted(clients, 'client')}.`, more: `${recent[0].device}: ${recent[0].reason}`, next: ['refusals'] }];
+}
+
+/** @param {import('../api').RefusedSignIn[]} all the newest first @returns {Finding[]} */
+function ofRefusals(all) {
+  const refusals = all.filter((r) => !r.denied);
   const recent = refusals.filter((r, i) => !r.resolved && now() - ms(r.time) < (r.device ? RECENT : QUIET) && refusals.findIndex((x) => x.device === r.device) === i); // the newest of each device
   /** @type {Finding[]} */
   const list = recent.slice(0, 3).map((r) => {
@@ -97,7 +107,7 @@ function ofRefusals(refusals) {
       to: id && href('devices', id), link: 'View device', next: ['refusals', ...(id ? [id] : [])] };
   });
   if (recent.length > 3) list.push({ tone: 'bad', fact: `The hub rejected ${counted(recent.length - 3, 'more client')} in the last hour.`, next: ['refusals'] });
-  return list;
+  return [...list, ...ofDenials(all)];
 }
 
 /** @param {{ devices: number, where: string } | null} outOfSync @returns {Finding[]} */

@@ -64,10 +64,10 @@ func isForNamesake(r *Stored, c *Client, action Action, topic string) bool {
 	})
 }
 
-// Family returns the filter that a new rule should have for a topic or a filter that a client uses.
+// family returns the filter that a new rule should have for a topic or a filter that a client uses.
 // Firmware uses many topics below one prefix, so the filter covers the whole prefix. That prefix ends
 // with the first level, unless a later level names a device.
-func Family(c *Client, topic string) string {
+func family(c *Client, topic string) string {
 	levels := strings.Split(topic, "/")
 	end := 1
 	if i := slices.Index(levels, c.Device); c.Device != "" && i > 0 {
@@ -83,7 +83,7 @@ func Family(c *Client, topic string) string {
 
 // suggest returns the command that adds a rule for a topic, or "" if no rule can name the topic.
 func suggest(c *Client, action Action, topic string) string {
-	subject, filter := c.Subject(), Family(c, topic)
+	subject, filter := c.Subject(), family(c, topic)
 	if strings.Contains(filter, placeholder) || subject.checkFilter(filter) != nil {
 		return ""
 	}
