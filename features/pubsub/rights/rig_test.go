@@ -99,7 +99,7 @@ func (r *Rig) check(err error) {
 // CreateDevice replaces a device of that ID.
 func (r *Rig) CreateDevice(id string) {
 	_ = r.DeleteIdentity(r.t.Context(), device.Ref{Device: id}, "", device.Audit{}) // there may be none
-	_, err := r.PutIdentity(r.t.Context(), device.Change{Wanted: device.Identity{DeviceID: id}})
+	_, err := r.PutIdentity(r.t.Context(), device.Change{Wanted: device.Identity{DeviceID: id, Auth: device.Auth{Type: device.AuthCA}}})
 	r.check(err)
 }
 
