@@ -40,7 +40,7 @@ func TestRoutes(t *testing.T) {
 	apitest.Expect(t, c.Call("GET", ask+"device=other", ""), http.StatusNotFound)
 	apitest.Expect(t, c.Call("GET", ask+"device=plug&user=ops", ""), http.StatusBadRequest)
 	apitest.Expect(t, c.Call("GET", "/api/v1/mqtt/rights?user=ops&topic=$iothub/twin/GET", ""), http.StatusBadRequest, "Azure")
-	apitest.Expect(t, c.As(c.CreateUser("operator", users.Operator), "DELETE", path+"/"+stored.ID, ""), http.StatusForbidden)
+	apitest.Expect(t, c.As(c.CreateUser("operator", users.Operator), "DELETE", "mqtt/rules/"+stored.ID, ""), http.StatusForbidden)
 	apitest.Expect(t, c.Call("DELETE", path+"/"+stored.ID, ""), http.StatusNoContent)
 	apitest.Expect(t, c.Call("DELETE", path+"/"+stored.ID, ""), http.StatusNotFound, "gemello mqtt rules")
 }
