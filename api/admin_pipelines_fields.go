@@ -36,9 +36,9 @@ func (a *Admin) sourceFields(ctx context.Context, c *rest.Call) error {
 			return err
 		}
 	}
-	format, wrong := payloadSettings(c.R.URL.Query())
-	if wrong != nil {
-		return wrong
+	format, err := a.sampleFormat(ctx, c)
+	if err != nil {
+		return err
 	}
 	fields, err := a.o.Pipelines.Fields(ctx, c.Path[3], format)
 	if err != nil {
@@ -47,9 +47,27 @@ func (a *Admin) sourceFields(ctx context.Context, c *rest.Call) error {
 	return c.Reply(http.StatusOK, rest.Marshal(fields))
 }
 
+// sampleFormat returns the payload settings of a request for fields. A .proto file or decoder does not
+// fit into a URL, so the request can name a pipeline that has the settings.
+func (a *Admin) sampleFormat(ctx context.Context, c *rest.Call) (pipeline.Payload, error) {
+	q := c.R.URL.Query()
+	if !q.Has("pipeline") {
+		format, wrong := payloadSettings(q)
+		if wrong != nil {
+			return format, wrong
+		}
+		return format, nil
+	}
+	if err := a.Permit(c, users.ReadHub); err != nil {
+		return pipeline.Payload{}, err
+	}
+	p, err := a.o.Pipelines.Get(ctx, q.Get("pipeline"))
+	return p.Payload(), err
+}
+
 // payloadSettings reads the payload settings of a pipeline from the parameters of a URL.
 func payloadSettings(q url.Values) (pipeline.Payload, *pipeline.Error) {
-	p := pipeline.Payload{Delimiter: q.Get("delimiter")}
+	p := pipeline.Payload{Delimiter: q.Get("delimiter"), Precision: q.Get("precision")}
 	for _, s := range []struct {
 		key string
 		to  encoding.TextUnmarshaler

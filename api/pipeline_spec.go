@@ -59,6 +59,14 @@ func SpecOf(d *pipeline.Definition) PipelineSpec {
 	return s
 }
 
+// Payload returns the settings that say how payloads are read.
+func (s *PipelineSpec) Payload() pipeline.Payload {
+	return pipeline.Payload{
+		Format: s.Format, Delimiter: s.Delimiter, Header: s.Header, Columns: s.Columns,
+		Proto: s.Proto, Message: s.Message, Precision: s.Precision, Decoder: s.Decoder,
+	}
+}
+
 // pipelineBody takes the keys of the configuration, too: who sends a part of the file
 // would lose them without a word.
 type pipelineBody struct {

@@ -1,10 +1,14 @@
 package pastquery
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -16,6 +20,8 @@ type CompileOptions struct {
 	References map[string]*sql.Table
 	// Variables gives the values of @name. It may be nil.
 	Variables sql.Variables
+	// Payload says how the payloads of all sources are read. The zero value is JSON.
+	Payload pipeline.Payload
 }
 
 // Query is a compiled query. It is immutable, and may run several times at once.
@@ -37,12 +43,22 @@ type Query struct {
 
 	leaves     []*sql.Query // the plans that read records; their index identifies them in sort keys
 	references map[string]*sql.Table
+	payload    pipeline.Payload
+	format     payload.Format
 	timed      bool // a leaf has TIMESTAMP BY
 	sorted     bool // the query has ORDER BY
 }
 
-// Compile compiles the text of a query. An error is a [*sql.Error] or [sql.Errors].
+// Compile compiles the text of a query. An error is a [*sql.Error] or [sql.Errors], unless it is about the
+// payload settings, in which case it wraps [device.ErrArgument].
 func Compile(text string, o CompileOptions) (*Query, error) {
+	if wrong := o.Payload.Validate(); wrong != nil {
+		return nil, fmt.Errorf("%w: the payload setting %s", device.ErrArgument, wrong.Error())
+	}
+	format := payload.NewFormat(o.Payload)
+	if err := format.Err(); err != nil {
+		return nil, fmt.Errorf("%w: %w", device.ErrArgument, err)
+	}
 	options := sql.Options{Functions: o.Functions, Variables: o.Variables, References: slices.Sorted(maps.Keys(o.References))}
 	_, asPipeline := sql.Compile(text, options)
 	options.Finite, options.SinglePartition = true, true
@@ -51,7 +67,7 @@ func Compile(text string, o CompileOptions) (*Query, error) {
 		return nil, err
 	}
 	q := &Query{
-		Outputs: outputs, IsPipeline: asPipeline == nil,
+		Outputs: outputs, IsPipeline: asPipeline == nil, payload: o.Payload, format: format,
 		leaves: sql.Leaves(outputs), references: o.References, sorted: outputs[0].Sorted(),
 	}
 	for _, out := range outputs {
@@ -88,6 +104,9 @@ func (q *Query) filter(source string, from, to int64) history.Filter {
 	// The key is always read, because a warning about a bad record must name its device.
 	f := history.Filter{From: from, To: to, Columns: history.Key | history.Body}
 	var needs sql.Needs
+	if q.payload.Format == pipeline.Bytes || q.payload.Format == pipeline.Sparkplug {
+		needs = sql.NeedsProperties | sql.NeedsArrival | sql.NeedsPosition // these formats look at the envelope
+	}
 	for _, leaf := range q.leaves {
 		if leaf.Source != source {
 			continue

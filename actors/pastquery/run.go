@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
 )
 
 // run is one execution of a query.
@@ -125,6 +126,11 @@ func (q *Query) Run(ctx context.Context, options Options) (Stats, error) {
 
 // checkFunctions returns an error if a JavaScript function that the query calls cannot be loaded.
 func (r *run) checkFunctions() error {
+	if code := r.q.payload.Decoder; code != "" && r.o.Functions != nil {
+		if err := r.o.Functions.Check(sql.NewDecoder(string(code)), pipelines.MaxCallTime); err != nil {
+			return fmt.Errorf("%w: cannot load the decoder: %w", device.ErrArgument, err)
+		}
+	}
 	for _, out := range r.q.Outputs {
 		for _, f := range out.UserFunctions() {
 			if r.o.Functions == nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -46,6 +47,9 @@ func newWorker(r *run) *worker {
 	w := &worker{readers: map[string]*sourceReader{}, oldestFirst: !q.sorted && !q.timed && slices.Equal(q.leaves, q.Outputs)}
 	buffer := r.shares.buffer / len(q.leaves)
 	w.init(r, buffer)
+	if w.decoder.Envelope = &w.envelope; r.o.Functions != nil {
+		w.decoder.Functions = &w.evaluator
+	}
 	for _, name := range q.Sources {
 		plans := slices.DeleteFunc(slices.Clone(q.leaves), func(l *sql.Query) bool { return l.Source != name })
 		s := &sourceReader{devices: plans[0].FromDevices, plans: plans}
@@ -163,15 +167,21 @@ func (w *worker) record(b *history.Batch, i int) (err error) {
 	}
 	w.rows, w.rejected = 0, false
 	// One small JSON object, the usual payload, needs no decoder.
-	if len(body) < largeEvent && w.source.scanner.Scan(device.JSONText(body), e) == nil {
+	if w.run.q.payload.Format == pipeline.JSON && len(body) < largeEvent && w.source.scanner.Scan(device.JSONText(body), e) == nil {
 		return w.toLeaves()
 	}
 	return w.decode(body)
 }
 
-// decode processes the events of a payload that is compressed, large, malformed or a batch.
+// decode processes the events of a payload that is compressed, large, malformed, a batch or not JSON.
 func (w *worker) decode(body []byte) error {
-	if len(body) == 0 {
+	q := w.run.q
+	if q.payload.Decoder != "" { // the time of a decoder does not depend on the size of the payload
+		if err := w.pacer.pause(); err != nil {
+			return err
+		}
+	}
+	if len(body) == 0 && (q.payload.Format != pipeline.Protobuf || !w.source.devices) {
 		w.reject("the record has no payload")
 		return nil
 	}
@@ -181,7 +191,7 @@ func (w *worker) decode(body []byte) error {
 		w.decoder.Reset(nil)
 		e.Event, e.Share = 0, 0
 	}()
-	batch, fault := w.decoder.Decode(&payload.Format{})
+	batch, fault := w.decoder.Decode(&q.format)
 	if fault != nil {
 		w.reject(fault.Detail)
 	}
@@ -190,7 +200,9 @@ func (w *worker) decode(body []byte) error {
 		if w.rejected = false; batch.Several {
 			e.Event, e.Share = i+1, float64(len(text))/float64(max(batch.Size, 1))
 		}
-		if err := w.event(text); err != nil {
+		if fault := batch.Events[i].Err; fault != nil {
+			w.reject(fault.Detail)
+		} else if err := w.event(text); err != nil {
 			return err
 		}
 	}

@@ -64,7 +64,8 @@ func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipelin
 	partitions := slices.Sorted(maps.Keys(offsets))
 	partitions = partitions[:min(len(partitions), fieldPartitions)]
 	sample := fields.NewSample(format)
-	var mu sync.Mutex // guards sample
+	calls := &sampleCalls{engine: rn.functions}
+	var mu sync.Mutex // guards sample and calls
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(fieldConcurrency)
 	for _, p := range partitions {
@@ -75,7 +76,7 @@ func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipelin
 				if topic != rn.topics.DeviceLog || isTelemetry(rec) {
 					mu.Lock()
 					before := sample.Decompressed()
-					sample.Add(rec.Value)
+					sample.AddRecord(rec.Value, envelopeOf(rec, topic == rn.topics.DeviceLog), calls)
 					bytes -= sample.Decompressed() - before
 					mu.Unlock()
 				}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // RequireUpgrade returns an error that names a feature of a pipeline, unless all nodes of the hub
@@ -28,6 +29,9 @@ func upgradeError(pipeline, feature string) error {
 func (rn *Runner) checkUpgrade(d *pipelines.Definition) error {
 	if err := rn.checkShufflePartitions(d); err != nil {
 		return err
+	}
+	if (d.Format.Opaque() || d.Format == pipeline.Influx) && !rn.Settings.Has(settings.MQTTReady) {
+		return upgradeError(d.Name, "the format "+d.Format.String())
 	}
 	if rn.Settings.Has(settings.GraphsReady) && rn.Settings.Has(settings.EdgeReady) {
 		return nil

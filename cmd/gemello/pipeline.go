@@ -168,10 +168,7 @@ func formatOf(p *api.Pipeline) string {
 	if p.Format == pipeline.JSON {
 		return ""
 	}
-	return pipeline.Payload{
-		Format: p.Format, Delimiter: p.Delimiter, Header: p.Header, Columns: p.Columns,
-		Message: p.Message, Precision: p.Precision, Decoder: p.Decoder,
-	}.String()
+	return p.Payload().String()
 }
 
 // readPipelines reads one pipeline from flags, or several from YAML.

@@ -31,8 +31,8 @@ func newPipelineTestCmd(a *app) *cobra.Command {
 			"    rule: {when: temperature > 30}\n" +
 			"    inputs: [{deviceId: d1, temperature: 31}]\n" +
 			"    expect: [{key: d1, state: raised}]\n\n" +
-			"To test a query over CSV or CBOR messages, set format in the test case, with delimiter, header\n" +
-			"and columns for CSV. The flags with these names override the settings of all test cases.\n\n" +
+			"To test a query over messages that are not JSON, set format and its settings in the test case,\n" +
+			"as in a pipeline. The flags with these names override the settings of all test cases.\n\n" +
 			"For a DIRECTORY, the command runs all files in it and in its subdirectories that are named\n" +
 			"case.yaml, NAME.case.yaml or testConfig.json.\n\n" +
 			"The exit code is 0 if all rows are as expected, 1 if some rows differ, and 2 if a test case\ncannot run, for example because an input record is unreadable.",

@@ -29,13 +29,15 @@ func newSQLCmd(a *app) *cobra.Command {
 			"If the history does not cover the whole range, the command prints a warning to standard error.",
 		Args: cobra.MaximumNArgs(1),
 		Example: "gemello sql \"SELECT COUNT(*) AS messages FROM devices\" --from 1h\n" +
-			"gemello sql --file hottest.sql --from 7d --output hottest.parquet",
+			"gemello sql --file hottest.sql --from 7d --output hottest.parquet\n" +
+			"gemello sql \"SELECT * FROM devices\" --payload protobuf --proto plug.proto",
 		Annotations: readOnly(),
 	}
 	f := addAdminFlags(a, cmd)
 	p := addPastFlags(cmd, "table, json, jsonl, csv or parquet (default: the extension of --output, or table)")
 	file := cmd.Flags().StringP("file", "f", "", "file that contains the query; - is standard input")
 	limit := cmd.Flags().Int64("limit", 0, "print at most this many rows; 0 prints all rows")
+	payloadSettings := addPayloadFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *limit < 0 {
 			return config.Usagef("invalid value \"%d\" for --limit; use a positive number, or 0 for all rows", *limit)
@@ -58,8 +60,11 @@ func newSQLCmd(a *app) *cobra.Command {
 		if format == formatTable {
 			format = "jsonl"
 		}
-		d.body, err = json.Marshal(map[string]any{"query": query, "from": p.from, "to": p.to, "format": format, "limit": *limit, "skipDamaged": p.skipDamaged})
-		if err != nil {
+		body := map[string]any{"query": query, "from": p.from, "to": p.to, "format": format, "limit": *limit, "skipDamaged": p.skipDamaged}
+		if err := payloadSettings(body); err != nil {
+			return err
+		}
+		if d.body, err = json.Marshal(body); err != nil {
 			return err
 		}
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error { return f.save(ctx, c, &d) })

@@ -46,6 +46,12 @@ func (d *Driver) define(ctx context.Context, module string, s *settings) (pipeli
 			return def, err
 		}
 	}
+	if def.Proto, err = d.readSource(ctx, s.proto, def.Proto); err != nil {
+		return def, err
+	}
+	if def.Decoder, err = d.readSource(ctx, s.decoder, def.Decoder); err != nil {
+		return def, err
+	}
 	code := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(s.functions)) {
 		if code[name], err = d.readText(ctx, s.functions[name], textfile.JavaScriptComments); err != nil {
@@ -63,6 +69,15 @@ func (d *Driver) define(ctx context.Context, module string, s *settings) (pipeli
 	}
 	def.Functions, def.References = pipeline.FunctionsOf(code), pipeline.ReferencesOf(references...)
 	return def, d.bind(ctx, module, &def)
+}
+
+// readSource returns the text of a .proto file or decoder, or inline if the setting names no file.
+func (d *Driver) readSource(ctx context.Context, f *file, inline pipeline.Source) (pipeline.Source, error) {
+	if f == nil {
+		return inline, nil
+	}
+	text, err := d.readText(ctx, *f, textfile.JavaScriptComments)
+	return pipeline.Source(text), err
 }
 
 func (d *Driver) readText(ctx context.Context, f file, comments textfile.Comments) (string, error) {

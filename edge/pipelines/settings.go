@@ -21,6 +21,7 @@ type settings struct {
 	// definition lacks the name, the topics and the content of the files.
 	definition            pipeline.Definition
 	query                 *file // nil: the query is in the definition
+	proto, decoder        *file // nil: there is none, or its text is in the definition
 	functions, references map[string]file
 }
 
@@ -50,6 +51,12 @@ func parseSettings(raw json.RawMessage) (*settings, error) {
 	if check.Name = "module"; s.query != nil {
 		check.Query = "in a file"
 	}
+	if s.proto != nil {
+		check.Proto = "{in a file}"
+	}
+	if s.decoder != nil {
+		check.Decoder = "{in a file}"
+	}
 	if err := check.Validate(); err != nil {
 		return nil, manifest.Unreadable("settings.%v", err)
 	}
@@ -59,16 +66,20 @@ func parseSettings(raw json.RawMessage) (*settings, error) {
 // set reads one setting, whose name is in lower case.
 func (s *settings) set(name string, value json.RawMessage) (err error) {
 	d := &s.definition
-	texts := map[string]*string{"onlate": &d.OnLate, "onoutoforder": &d.OnOutOfOrder, "onearly": &d.OnEarly, "delimiter": &d.Delimiter}
+	texts := map[string]*string{
+		"onlate": &d.OnLate, "onoutoforder": &d.OnOutOfOrder, "onearly": &d.OnEarly,
+		"delimiter": &d.Delimiter, "message": &d.Message, "precision": &d.Precision,
+	}
 	spans := map[string]*windows.Tick{"late": &d.Late, "outoforder": &d.OutOfOrder, "early": &d.Early, "grace": &d.Grace}
 	payload := map[string]any{"format": &d.Format, "header": &d.Header, "columns": &d.Columns}
 	switch {
 	case name == "image", name == "createoptions": // tools for Azure add them to every module
 	case name == "query":
-		if json.Unmarshal(value, &d.Query) != nil {
-			s.query = new(file)
-			*s.query, err = parseFile(value)
-		}
+		s.query, err = parseTextOrFile(value, &d.Query)
+	case name == "proto":
+		s.proto, err = parseTextOrFile(value, &d.Proto)
+	case name == "decoder":
+		s.decoder, err = parseTextOrFile(value, &d.Decoder)
 	case name == "functions":
 		s.functions, err = parseFiles(value, pipeline.MaxFunctions)
 	case name == "references":
@@ -90,9 +101,18 @@ func (s *settings) set(name string, value json.RawMessage) (err error) {
 		}
 		*spans[name] = windows.Ticks(span)
 	default:
-		err = errors.New("unknown setting; a pipeline has the settings query, functions, references, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, format, delimiter, header and columns")
+		err = errors.New("unknown setting; a pipeline has the settings query, functions, references, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, format, delimiter, header, columns, proto, message, precision and decoder")
 	}
 	return err
+}
+
+// parseTextOrFile stores a string in text, or else returns the file that the value names.
+func parseTextOrFile[T ~string](value json.RawMessage, text *T) (*file, error) {
+	if json.Unmarshal(value, text) == nil {
+		return nil, nil
+	}
+	f, err := parseFile(value)
+	return &f, err
 }
 
 func parseFiles(value json.RawMessage, most int) (map[string]file, error) {
@@ -133,8 +153,10 @@ func isHash(text string) bool {
 
 // hashes returns the SHA-256 of each file that the module needs.
 func (s *settings) hashes() (all []string) {
-	if s.query != nil {
-		all = append(all, s.query.SHA256)
+	for _, f := range []*file{s.query, s.proto, s.decoder} {
+		if f != nil {
+			all = append(all, f.SHA256)
+		}
 	}
 	for _, files := range []map[string]file{s.functions, s.references} {
 		for _, f := range files {

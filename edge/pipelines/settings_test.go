@@ -75,3 +75,12 @@ func FuzzSettings(f *testing.F) {
 		}
 	})
 }
+
+func TestAProtoFileOrDecoderIsAFileOfTheDeployment(t *testing.T) {
+	for _, members := range []string{`"format":"protobuf","message":"M","proto":`, `"format":"bytes","decoder":`} {
+		s, err := parseSettings([]byte(`{"query":"q",` + members + aFile + `}`))
+		if err != nil || len(s.hashes()) != 1 {
+			t.Errorf("%s: %+v, %v", members, s, err)
+		}
+	}
+}

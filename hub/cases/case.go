@@ -51,6 +51,7 @@ type Case struct {
 // every holds for all inputs or outputs that don't say otherwise.
 type every struct {
 	arrivalBy, device string
+	properties        map[string]string
 	ordered           bool
 	ignore            []string
 }
@@ -79,6 +80,8 @@ type Input struct {
 	ArrivalBy string
 	// Device sent the records; empty: the one that their field deviceId names.
 	Device string
+	// Properties are the application properties of all records.
+	Properties map[string]string
 }
 
 // Expectation is what an output should have.

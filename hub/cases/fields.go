@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
@@ -22,12 +23,13 @@ type fields struct {
 	format  payload.Format
 	decoder payload.Decoder
 	arrives bool
+	devices bool // the records are messages of devices
 }
 
 // newFields returns how to fill the records of an input; a source of one partition that no
 // device sends to needs no keys.
 func newFields(in *Input, s *trial.Source, c *Case) (*fields, error) {
-	f := &fields{device: in.Device, needs: s.Devices && in.Device == "", arrives: in.ArrivalBy != ""}
+	f := &fields{device: in.Device, devices: s.Devices, needs: s.Devices && in.Device == "", arrives: in.ArrivalBy != ""}
 	if in.Device != "" && !s.Devices {
 		return nil, fmt.Errorf("the key \"device\" in a test case applies only to the source %s, because the records of a topic have no sender; remove the key", sql.DevicesSource)
 	}
@@ -62,7 +64,9 @@ func newFields(in *Input, s *trial.Source, c *Case) (*fields, error) {
 func (f *fields) fill(r *trial.Record) (err error) {
 	r.Arrival, r.Key = windows.Unset, []byte(f.device)
 	if f.scanner != nil {
-		f.decoder.Scan(&f.format, r.Payload, f.scanner, &sql.Envelope{}, func() bool {
+		e := &sql.Envelope{Key: r.Key}
+		pipelines.ShowProperties(e, r.Headers, f.devices)
+		f.decoder.Scan(&f.format, r.Payload, f.scanner, e, func() bool {
 			err = f.fillScanned(r)
 			return false
 		})

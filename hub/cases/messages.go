@@ -11,9 +11,10 @@ import (
 
 // item is an entry of a list of records, as the message that a device would send.
 type item struct {
-	value  []byte
-	file   string // that has the value instead
-	binary bool   // the entry has one of the tags !!binary, !hex and !file
+	value      []byte
+	file       string            // that has the value instead
+	binary     bool              // the entry has one of the tags !!binary, !hex, !file and !message
+	properties map[string]string // of a !message
 }
 
 // messages returns the payloads that a pipeline with these settings gets from an input.
@@ -34,10 +35,10 @@ func (c *Content) messages(p pipeline.Payload, keepBroken bool) (records, error)
 	if format == pipeline.JSON && c.format() == CBOR {
 		format = pipeline.CBOR
 	}
-	if c.File == "" && format == pipeline.CBOR && len(c.Text) > 0 {
-		return records{}, errors.New("CBOR cannot be written as text; name a file, or list the messages with !hex or !!binary")
+	if c.File == "" && format.Binary() && len(c.Text) > 0 {
+		return records{}, fmt.Errorf("the format %s cannot be written as text; name a file, or list the messages with !hex or !!binary", format)
 	}
-	c.numbered = c.File != "" && format == pipeline.CBOR
+	c.numbered = c.File != "" && format.Binary()
 	data := c.Text
 	var err error
 	if c.File != "" {
@@ -80,7 +81,7 @@ func (c *Content) divide(data []byte, format pipeline.Format, p pipeline.Payload
 		if data, _, fault = f.Decompress(data, maxFile); fault != nil {
 			return records{}, fault
 		}
-		if format != pipeline.CBOR {
+		if !format.Binary() {
 			if data, err = decodeText(c.File, data); err != nil {
 				return records{}, err
 			}

@@ -101,7 +101,7 @@ func (r *ruleRun) records(lenient bool) ([]trial.Record, error) {
 	if in.ArrivalBy = cmp.Or(in.ArrivalBy, r.rule.TimestampBy); in.ArrivalBy == "" && len(in.Text)+len(in.File) > 0 && r.rule.For+r.rule.Silent != "" {
 		return nil, errors.New("the rule depends on time, but the records have no arrival times; set arrival_by to the field that holds them")
 	}
-	records, lines, err := in.records(&trial.Source{Name: r.source, Devices: r.rule.ReadsDevices()}, c, lenient)
+	records, lines, err := in.records(&trial.Source{Name: r.source, Devices: r.rule.ReadsDevices()}, c, nil, lenient)
 	if err != nil {
 		return nil, fmt.Errorf("cannot load the test input '%s': %w", r.source, err)
 	}

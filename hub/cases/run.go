@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -90,6 +91,8 @@ func (o *Outcome) runQuery(ctx context.Context, lenient bool) ([]Expectation, er
 // trial runs the query over the records of the case.
 func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken bool) (*trial.Result, error) {
 	c := o.Case
+	engine := udf.NewEngine()
+	defer engine.Close()
 	inputs := map[string][]trial.Record{}
 	for i := range c.Inputs {
 		in := c.Inputs[i]
@@ -107,14 +110,12 @@ func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken 
 		if _, twice := inputs[sources[at].Name]; twice {
 			return nil, fmt.Errorf("inputs: %s is listed twice; remove one of the entries", in.Name)
 		}
-		records, lines, err := in.records(&sources[at], c, keepBroken)
+		records, lines, err := in.records(&sources[at], c, engine, keepBroken)
 		if err != nil {
 			return nil, fmt.Errorf("cannot load the test input '%s': %w", in.Name, err)
 		}
 		inputs[sources[at].Name], o.origins[sources[at].Name] = records, origin{&in.Content, lines}
 	}
-	engine := udf.NewEngine()
-	defer engine.Close()
 	twins, err := c.loadTwins()
 	if err != nil {
 		return nil, err
@@ -136,7 +137,7 @@ func names(sources []trial.Source) string { return strings.Join(sourceNames(sour
 
 // records reads the records of an input with what the log would know of them, and the
 // line of each.
-func (in *Input) records(s *trial.Source, c *Case, keepBroken bool) ([]trial.Record, []int, error) {
+func (in *Input) records(s *trial.Source, c *Case, engine pipelines.FunctionEngine, keepBroken bool) ([]trial.Record, []int, error) {
 	read, err := in.messages(c.Definition.Payload(), keepBroken)
 	if err != nil {
 		return nil, nil, err
@@ -145,10 +146,11 @@ func (in *Input) records(s *trial.Source, c *Case, keepBroken bool) ([]trial.Rec
 	if err != nil {
 		return nil, nil, err
 	}
+	f.decoder.Functions = trial.Calls(engine)
 	records := make([]trial.Record, len(read.texts))
 	for i, payload := range read.texts {
 		r := &records[i]
-		r.Payload = payload
+		r.Payload, r.Headers = payload, in.headers(c, i, s.Devices)
 		if err := f.fill(r); err != nil {
 			return nil, nil, fmt.Errorf("%s: record %d: %w", in.place(read.lines[i]), i+1, err)
 		}

@@ -74,7 +74,7 @@ func settings() []string {
 	return names
 }
 
-var caseKeys = []string{"name", "query", "inputs", "twins", "expect", "ordered", "ignore", "partitions", "arrival_by", "device", "refused", "rule", "from", "until", "cases"}
+var caseKeys = []string{"name", "query", "inputs", "twins", "expect", "ordered", "ignore", "partitions", "arrival_by", "device", "properties", "refused", "rule", "from", "until", "cases"}
 
 // read adds the cases of a mapping to the list. They begin as a copy of base.
 func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
@@ -83,7 +83,7 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 	var list *yaml.Node
 	every := &c.every
 	err := r.each(n, append(slices.Clone(caseKeys), settings()...), func(key string, v *yaml.Node) (err error) {
-		if key == "query" || key == "partitions" || !slices.Contains(caseKeys, key) {
+		if key == "query" || key == "partitions" || key == "properties" || !slices.Contains(caseKeys, key) {
 			c.queryKey = key
 		}
 		switch key {
@@ -130,6 +130,8 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 			every.arrivalBy, err = r.text(key, v)
 		case "device":
 			every.device, err = r.text(key, v)
+		case "properties":
+			every.properties, err = r.properties(v)
 		case "cases":
 			list = v
 		case "columns", "functions", "proto", "decoder":

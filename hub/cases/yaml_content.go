@@ -19,10 +19,12 @@ import (
 func (r *reader) inputs(n *yaml.Node) (all []Input, err error) {
 	add := func(name string, v *yaml.Node) (err error) {
 		in := Input{Name: name}
-		in.Content, err = r.content("inputs", v, []string{"from", "arrival_by", "device"}, func(key string, v *yaml.Node) (err error) {
+		in.Content, err = r.content("inputs", v, []string{"from", "arrival_by", "device", "properties"}, func(key string, v *yaml.Node) (err error) {
 			switch key {
 			case "from":
 				in.From, err = r.text(key, v)
+			case "properties":
+				in.Properties, err = r.properties(v)
 			case "device":
 				in.Device, err = r.text(key, v)
 			default:
@@ -123,6 +125,8 @@ func (r *reader) content(key string, n *yaml.Node, more []string, visit func(key
 func (r *reader) item(key string, n *yaml.Node, asJSON []byte) (it item, err error) {
 	digits := strings.Join(strings.Fields(n.Value), "")
 	switch {
+	case n.Tag == "!message":
+		return r.message(key, n)
 	case n.Kind != yaml.ScalarNode:
 		return item{value: asJSON}, nil
 	case n.Tag == "!!binary":

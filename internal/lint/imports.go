@@ -134,6 +134,8 @@ var libraries = []library{
 		why: "the engine can be replaced in one place"},
 	{prefix: "github.com/fxamacker/cbor", by: []string{"actors/wire"}, tests: []string{"windows/payload"},
 		why: "what processes tell each other is written and read in one place"},
+	{prefix: "github.com/bufbuild/protocompile", by: []string{"windows/payload/protoschema"},
+		why: "it can read any file that a .proto file imports, so one package decides what it gets"},
 	{prefix: "github.com/hashicorp/memberlist", by: []string{"cluster/peers"}, tests: []string{"cluster/peers"},
 		why: "only one package knows members"},
 	{prefix: "google.golang.org/grpc", by: []string{"cluster/peers"}, tests: []string{"cluster/peers"},
@@ -173,7 +175,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/payload/sparkplug", "actors/partition/births", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "actors/alarms/tracker", "actors/alarms/conditions", "actors/alarms/replay"}
+var pure = []string{"internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/payload/protoschema", "windows/payload/sparkplug", "actors/partition/births", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "actors/alarms/tracker", "actors/alarms/conditions", "actors/alarms/replay"}
 
 // Imports checks directions and libraries.
 func Imports(t *Tree) []string {

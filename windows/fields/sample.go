@@ -68,9 +68,13 @@ func NewSample(p pipeline.Payload) *Sample {
 }
 
 // Add reads a payload. It ignores a payload that a pipeline could not read.
-func (s *Sample) Add(value []byte) {
+func (s *Sample) Add(value []byte) { s.AddRecord(value, &sql.Envelope{}, nil) }
+
+// AddRecord is Add for formats that need the record's properties, or an engine for their decoder.
+func (s *Sample) AddRecord(value []byte, e *sql.Envelope, functions sql.Functions) {
 	events := 0
-	s.decoder.Scan(&s.format, value, s.scanner, &sql.Envelope{}, func() bool {
+	s.decoder.Functions = functions
+	s.decoder.Scan(&s.format, value, s.scanner, e, func() bool {
 		if events++; events > maxEvents {
 			s.root.partial, s.truncated = true, true
 			return false

@@ -115,11 +115,17 @@ func appendSimple(dst []byte, h cborHead) []byte {
 	case infoDouble:
 		f = math.Float64frombits(h.argument)
 	}
+	return appendFloatText(dst, f, 64)
+}
+
+// appendFloatText appends the shortest number that identifies a float with so many bits, or null for
+// NaN and the infinities.
+func appendFloatText(dst []byte, f float64, bits int) []byte {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return append(dst, "null"...)
 	}
 	from := len(dst)
-	if dst = strconv.AppendFloat(dst, f, 'g', -1, 64); !bytes.ContainsAny(dst[from:], ".e") {
+	if dst = strconv.AppendFloat(dst, f, 'g', -1, bits); !bytes.ContainsAny(dst[from:], ".e") {
 		dst = append(dst, ".0"...) // or the float would be read as a bigint
 	}
 	return dst

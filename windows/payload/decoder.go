@@ -40,6 +40,9 @@ type Format struct {
 	header    bool
 	columns   *columns          // nil: the header names them
 	decoder   *sql.UserFunction // of bytes; may be nil
+	perSecond int64             // units of a timestamp in the line protocol
+	message   *protoType
+	broken    error // why there is no message
 }
 
 // NewFormat prepares valid settings.
@@ -53,8 +56,18 @@ func NewFormat(p pipeline.Payload) Format {
 	if p.Decoder != "" {
 		f.decoder = sql.NewDecoder(string(p.Decoder))
 	}
+	switch p.Format {
+	case pipeline.Influx:
+		f.perSecond = unitsPerSecond(p.Precision)
+	case pipeline.Protobuf:
+		f.message, f.broken = compileProto(p)
+	}
 	return f
 }
+
+// Err returns why no payload can be read in the format: its .proto file has a mistake, or lacks the
+// message type.
+func (f *Format) Err() error { return f.broken }
 
 // Event is one event of a payload.
 type Event struct {
@@ -133,6 +146,13 @@ func (d *Decoder) Decode(f *Format) (Batch, *Error) {
 		err = d.csv.convert(f, data, &d.out)
 	case pipeline.Sparkplug:
 		err = d.convertSparkplug(data)
+	case pipeline.Protobuf:
+		if f.broken != nil {
+			return Batch{}, malformed("%v", f.broken)
+		}
+		err = convertProtobuf(f.message, data, &d.out)
+	case pipeline.Influx:
+		err = convertInflux(f, data, &d.out)
 	case pipeline.Bytes:
 		err = d.convertBytes(f, data)
 	default:

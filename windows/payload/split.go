@@ -16,20 +16,26 @@ const (
 // Message is a payload with one event of a file.
 type Message struct {
 	Value []byte
-	// Number is the line of CSV on which the event begins, or the position of a CBOR event among
+	// Number is the line of text on which the event begins, or the position of a CBOR event among
 	// the events of the file. It counts from 1.
 	Number int
 }
 
-// Split divides an uncompressed CSV or CBOR file into messages with one event each, so that a file
+// Split divides an uncompressed file, other than JSON, into messages with one event each, so that a file
 // may be larger than a payload. If the format has a header, each message begins with the header of
-// the file. A bad line of CSV is a message, too, and Decode then reports its error.
+// the file. A bad line of CSV is a message, too, and Decode then reports its error. A file in an
+// opaque format is one message.
 func (f *Format) Split(file []byte) ([]Message, *Error) {
 	if f.kind == pipeline.CSV {
 		return f.splitCSV(file)
 	}
-	if len(file) == 0 {
+	switch {
+	case len(file) == 0:
 		return nil, nil
+	case f.kind == pipeline.Influx:
+		return f.splitInflux(file)
+	case f.kind.Opaque():
+		return []Message{{file, 1}}, nil
 	}
 	var out converted
 	out.reset(maxSplitMessages, maxSplitBytes)

@@ -14,12 +14,17 @@
   else if (typeof Decode === 'function') decode = (i) => ({ data: Decode(i.fPort, i.bytes, {}) });
   else return undefined;
 
+  const MEMBERS = ['data', 'warnings', 'errors'];
+
   /** @param {any} e */
   const text = (e) => (typeof e === 'string' ? e : (e?.message ?? JSON.stringify(e)));
 
   return (/** @type {Input} */ { bytes, fPort }) => {
     const result = decode({ bytes, fPort: fPort ?? undefined, recvTime: new Date(), variables: {} });
     const errors = [result?.errors || []].flat();
-    return { data: result?.data, error: errors.length ? errors.map(text).join('; ') || 'error' : '' };
+    if (errors.length) return { error: errors.map(text).join('; ') || 'it reported an error' };
+    // A codec returns no data for a payload without measurements. Other members are a mistake.
+    const empty = result?.constructor === Object && Object.keys(result).every((key) => MEMBERS.includes(key));
+    return { data: result?.data ?? (empty ? [] : null), error: '' };
   };
 })();

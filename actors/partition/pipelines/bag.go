@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
 )
 
 // propertyOf finds an application property of a message: of devices in the bag, else among the
@@ -29,6 +30,13 @@ func eachProperty(r *partition.Record, fromDevices bool, yield func(name, value 
 		return
 	}
 	device.Bag(r.Header(device.HeaderBag)).EachApplicationProperty(yield)
+}
+
+// ShowProperties lets an envelope read the application properties of a record outside a core.
+func ShowProperties(e *sql.Envelope, headers []partition.Header, fromDevices bool) {
+	r := &partition.Record{Headers: headers}
+	e.Property = func(name string) (string, bool) { return propertyOf(r, fromDevices, name) }
+	e.Properties = func(yield func(name, value string) bool) { eachProperty(r, fromDevices, yield) }
 }
 
 // systemProperty returns a system property by the name of its header in the events topic.

@@ -15,6 +15,9 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	if err := full.Validate(); err != nil {
 		return nil, fmt.Errorf("pipeline %q: %w", d.Name, err)
 	}
+	if err := checkProto(d); err != nil {
+		return nil, err
+	}
 	queries, err := sql.Compile(d.Query, sql.Options{
 		PartitionKey: d.Key, SinglePartition: singlePartition, Regroup: d.Regroup, Inputs: d.Inputs.Map(), Outputs: d.Outputs.Map(),
 		Functions: d.Functions.Map(), References: d.References.Names(), Assume: d.Assume, Messages: d.Messages, Rules: d.Rules,

@@ -325,6 +325,9 @@ func (c *Core) applyRecord(r *partition.Record) error {
 			return err
 		}
 	}
+	if len(r.Value) == 0 {
+		return c.readEmpty(r)
+	}
 	if c.formats != nil {
 		return c.readFormats(r)
 	}
@@ -358,8 +361,8 @@ func (c *Core) describe(r *partition.Record) bool {
 			}
 		}
 	}
-	if len(r.Value) == 0 {
-		c.refuse(r, partition.ReasonEmpty, "the record has no payload")
+	if len(r.Value) == 0 && !c.readsEmpty() {
+		c.refuse(r, partition.ReasonEmpty, noPayload)
 		return false
 	}
 	return true

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
@@ -20,7 +21,7 @@ func (s *source) arrive(ctx context.Context, format payload.Format, inOrder bool
 	for _, q := range s.queries {
 		if timed == nil && q.Timestamp != nil {
 			timed = &timeReader{query: q, scanner: sql.NewScanner(q), format: format, twin: twin, last: windows.MinTick}
-			timed.scanner.Env(0).Functions = s.calls
+			timed.scanner.Env(0).Functions, timed.decoder.Functions = s.calls, s.calls
 		}
 	}
 	if inOrder && timed != nil {
@@ -118,6 +119,9 @@ func (t *timeReader) eventTime(r *Record, arrival windows.Tick) (at windows.Tick
 // describe fills in what a query sees of a record beside its payload.
 func (r *Record) describe(env *sql.Envelope, q *sql.Query, arrival windows.Tick) {
 	*env = sql.Envelope{Enqueued: arrival, Processed: arrival, Partition: r.Partition, Key: r.Key}
+	if len(r.Headers) > 0 {
+		pipelines.ShowProperties(env, r.Headers, q.FromDevices)
+	}
 	if q.FromDevices {
 		env.DeviceID = partition.Text(r.Key)
 	}

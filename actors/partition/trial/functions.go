@@ -16,6 +16,9 @@ type sideCalls struct {
 	runaway error
 }
 
+// Calls returns what runs functions for a caller that looks at the records before a trial.
+func Calls(engine pipelines.FunctionEngine) sql.Functions { return &sideCalls{engine: engine} }
+
 // Call implements sql.Functions.
 func (s *sideCalls) Call(c *sql.UserCall) (windows.Value, error) {
 	if s.engine == nil {

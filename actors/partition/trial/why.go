@@ -188,7 +188,7 @@ func (s *source) follow(q, window *sql.Query, d *pipelines.Definition, visit fun
 	var row []windows.Value
 	var envelope sql.Envelope
 	var tuple, over, text []byte
-	var decoder payload.Decoder
+	decoder := payload.Decoder{Functions: s.calls}
 	format, env := payload.NewFormat(d.Payload()), scanner.Env(0)
 	env.Functions, carried.Functions = s.calls, s.calls
 	// look follows the event that the scanner shows, which is of the record with the index i.

@@ -44,7 +44,7 @@ export function editing(o) {
   const given = !start && o.query;
   if (given) Object.assign(state, { base: null, body: { query: given }, restored: false });
 
-  const known = fields({ signal, inputs: () => state.body.inputs ?? {}, format: () => formatQuery(state.body), changed }), tried = trial({ name, signal, changed });
+  const known = fields({ signal, inputs: () => state.body.inputs ?? {}, format: () => formatQuery(state.body, name), changed }), tried = trial({ name, signal, changed });
   const text = editor({
     label: 'Query', value: state.body.query, signal, enter: () => apply(), complete: (word, before) => known.complete(word, before, text.value),
     change: (query) => { state.body = { ...state.body, query }; typed(); },

@@ -2,7 +2,21 @@
 
 import { h } from '../base/nodes.js';
 
-/** @typedef {Pick<import('../api').PipelineInput, 'format' | 'delimiter' | 'header' | 'columns'>} Format */
+/** @typedef {Pick<import('../api').PipelineInput, 'format' | 'delimiter' | 'header' | 'columns' | 'proto' | 'message' | 'precision' | 'decoder'>} Format */
+
+/** @type {Record<string, string>} */
+const FORMATS = {
+  json: 'JSON',
+  csv: 'CSV',
+  cbor: 'CBOR',
+  protobuf: 'Protobuf',
+  sparkplug: 'Sparkplug B',
+  influx: 'InfluxDB line protocol',
+  bytes: 'Bytes',
+};
+
+/** @type {Record<string, string>} */
+const PRECISIONS = { ns: 'nanoseconds', us: 'microseconds', ms: 'milliseconds', s: 'seconds' };
 
 /** @type {Record<string, string>} */
 const DELIMITERS = { ',': 'comma', ';': 'semicolon', '\t': 'tab', '|': 'pipe', ' ': 'space' };
@@ -32,30 +46,39 @@ function parseColumns(text) {
 }
 
 /**
- * The settings as URL parameters for the fields of a topic.
+ * The settings as URL parameters for the fields of a topic. A .proto file or a decoder does not fit
+ * into a URL, so the node takes those from the pipeline as it was last applied.
  * @param {Format} settings
+ * @param {string} pipeline
  */
-export const formatQuery = ({ format, delimiter, header, columns }) => ({
-  format,
-  delimiter,
-  header,
-  columns: columnsText(columns),
-});
+export function formatQuery({ format, delimiter, header, columns, precision, decoder }, pipeline) {
+  if (format === 'protobuf' || decoder) return { pipeline };
+  return { format, delimiter, header, precision, columns: columnsText(columns) };
+}
 
 /**
  * The flags of gemello pipeline apply for the settings that differ from their defaults.
  * @param {Format} settings
  */
-export function formatFlags({ format = 'json', delimiter = ',', header, columns }) {
+export function formatFlags(settings) {
+  const { format = 'json', delimiter = ',', header, columns, precision = 'ns' } = settings;
   const flags = format === 'json' ? [] : ['--format', format];
   if (delimiter !== ',') flags.push('--delimiter', DELIMITERS[delimiter] ?? delimiter);
   if (columns) flags.push('--columns', columnsText(columns), ...(header ? ['--header'] : []));
+  if (settings.proto) flags.push('--proto', 'payload.proto');
+  if (settings.message) flags.push('--message', settings.message);
+  if (precision !== 'ns') flags.push('--precision', precision);
+  if (settings.decoder) flags.push('--decoder', 'decoder.js');
   return flags;
 }
 
 /** @param {Format} settings */
-export function describeFormat({ format = 'json', delimiter = ',', header, columns }) {
-  if (format !== 'csv') return format.toUpperCase();
+export function describeFormat(settings) {
+  const { format = 'json', delimiter = ',', header, columns, message, precision } = settings;
+  if (message) return `${FORMATS[format]}, message ${message}`;
+  if (precision) return `${FORMATS[format]}, times in ${PRECISIONS[precision]}`;
+  if (settings.decoder) return `${FORMATS[format]}, with a JavaScript decoder`;
+  if (format !== 'csv') return FORMATS[format];
   const parts = [`CSV, separated by ${DELIMITERS[delimiter] ?? delimiter}`];
   if (header) parts.push('with a header');
   if (columns) parts.push(`columns ${columnsText(columns)}`);
@@ -121,14 +144,72 @@ export function formatControls(put) {
     ];
   }
 
+  /**
+   * @param {string} label
+   * @param {'proto' | 'decoder'} setting
+   * @param {string} placeholder
+   * @param {Format} settings
+   */
+  const sourceControl = (label, setting, placeholder, settings) =>
+    h(
+      'label',
+      {},
+      label,
+      h('textarea', {
+        value: settings[setting] ?? '',
+        placeholder,
+        rows: 8,
+        spellcheck: 'false',
+        input: (e) => put({ [setting]: e.currentTarget.value || undefined }),
+      }),
+    );
+
+  /** @param {Format} settings */
+  const protobufControls = (settings) => [
+    sourceControl('Text of the .proto file', 'proto', 'message Reading { … }', settings),
+    h(
+      'label',
+      {},
+      'Message type',
+      h('input', {
+        value: settings.message ?? '',
+        placeholder: 'the only message of the file',
+        spellcheck: 'false',
+        autocomplete: 'off',
+        input: (e) => put({ message: e.currentTarget.value.trim() || undefined }),
+      }),
+    ),
+  ];
+
+  /** @param {Format} settings */
+  const precisionControl = ({ precision = 'ns' }) =>
+    h(
+      'label',
+      {},
+      'Unit of the timestamps',
+      h(
+        'select',
+        {
+          value: precision,
+          change: (e) =>
+            put({ precision: /** @type {Format['precision']} */ (e.currentTarget.value) }),
+        },
+        Object.entries(PRECISIONS).map(([value, name]) => h('option', { value }, name)),
+      ),
+    );
+
   /** @param {string} name */
   function setFormat(name) {
     const csv = name === 'csv';
     put({
-      format: csv || name === 'cbor' ? name : undefined,
+      format: name === 'json' ? undefined : /** @type {Format['format']} */ (name),
       delimiter: csv ? ',' : undefined,
       header: csv || undefined,
       columns: undefined,
+      proto: undefined,
+      message: undefined,
+      precision: name === 'influx' ? 'ns' : undefined,
+      decoder: undefined,
     });
   }
 
@@ -140,9 +221,13 @@ export function formatControls(put) {
       h(
         'select',
         { value: settings.format ?? 'json', change: (e) => setFormat(e.currentTarget.value) },
-        ['json', 'csv', 'cbor'].map((value) => h('option', { value }, value.toUpperCase())),
+        Object.entries(FORMATS).map(([value, name]) => h('option', { value }, name)),
       ),
     ),
     settings.format === 'csv' && csvControls(settings),
+    settings.format === 'protobuf' && protobufControls(settings),
+    settings.format === 'influx' && precisionControl(settings),
+    settings.format === 'bytes' &&
+      sourceControl('JavaScript decoder', 'decoder', 'function decodeUplink(input) { … }', settings),
   ];
 }

@@ -62,6 +62,6 @@ export const pipelineState = (p) => h('span', { class: `status ${p.state === 'ru
 const brief = (text) => text?.replace(/(?<=m)0s$/, '').replace(/(?<=h)0m$/, '');
 
 /** What PUT takes of a pipeline. @param {import('../api').Pipeline} p @returns {import('../api').PipelineInput} */
-export function definition({ query: text, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, key, arrival, inputs, outputs, functions, references, format, delimiter, header, columns }) {
-  return { query: text, late: brief(late), outOfOrder: brief(outOfOrder), early: brief(early), onLate, onOutOfOrder, onEarly, grace: brief(grace), key, arrival, inputs, outputs, functions, references, format, delimiter, header, columns };
+export function definition({ query: text, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, key, arrival, inputs, outputs, functions, references, format, delimiter, header, columns, proto, message, precision, decoder }) {
+  return { query: text, late: brief(late), outOfOrder: brief(outOfOrder), early: brief(early), onLate, onOutOfOrder, onEarly, grace: brief(grace), key, arrival, inputs, outputs, functions, references, format, delimiter, header, columns, proto, message, precision, decoder };
 }

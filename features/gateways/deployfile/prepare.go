@@ -84,7 +84,8 @@ func (p *preparer) members(object map[string]any, path []string) error {
 			splitCreateOptions(object, key)
 		case isSetting(at, 0, "query") && len(text) > device.MaxTwinString:
 			object[key] = p.add(at[3]+".sql", []byte(text))
-		case isObject && (isSetting(at, 0, "query") || isSetting(at, 1, "functions") || isSetting(at, 1, "references")):
+		case isObject && (isSetting(at, 0, "proto") || isSetting(at, 0, "decoder")),
+			isObject && (isSetting(at, 0, "query") || isSetting(at, 1, "functions") || isSetting(at, 1, "references")):
 			err = p.file(child)
 		case isObject:
 			if err := p.members(child, at); err != nil {

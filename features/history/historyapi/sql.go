@@ -13,11 +13,12 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
-// maxSQLBody has room for the longest query, even if a client escapes each of its bytes.
-const maxSQLBody = 8 * sql.MaxText
+// maxSQLBody has room for the longest query and decoder, even if a client escapes each of their bytes.
+const maxSQLBody = 8 * (sql.MaxText + pipeline.MaxSourceBytes)
 
 // Summary describes the rows of a query's result.
 type Summary struct {
@@ -69,6 +70,7 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (run *sqlRun, er
 		From, To      pastsql.TimeText
 		Limit         int64
 		SkipDamaged   bool
+		Payload       pipeline.Payload
 	}
 	switch err := c.Decode(maxSQLBody, &body); {
 	case err != nil:
@@ -95,7 +97,9 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (run *sqlRun, er
 			p.Release()
 		}
 	}(run.place)
-	if run.query, err = pastquery.Compile(body.Query, pastquery.CompileOptions{}); err != nil {
+	if run.query, err = pastquery.Compile(body.Query, pastquery.CompileOptions{Payload: body.Payload}); errors.Is(err, device.ErrArgument) {
+		return nil, err
+	} else if err != nil {
 		return nil, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
 	if err := h.Permit(c.User, run.query); err != nil {

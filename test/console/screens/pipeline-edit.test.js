@@ -32,6 +32,15 @@ test('the payload format is chosen in the editor, and it and the functions survi
     await page.getByLabel('Payload format').selectOption('cbor');
     await apply();
     deepEqual(await settings(), { format: 'cbor', delimiter: undefined, header: undefined, columns: undefined });
+
+    const proto = 'syntax = "proto3";\nmessage Reading { int32 v = 1; }';
+    await edit();
+    await page.getByLabel('Payload format').selectOption('protobuf');
+    await page.getByLabel('Text of the .proto file').fill(proto);
+    await page.getByLabel('Message type').fill('Reading');
+    await apply();
+    await page.getByText('Protobuf, message Reading').waitFor();
+    equal((await call('GET', `pipelines/${name}`)).proto, proto);
     deepEqual((await call('GET', `pipelines/${name}`)).functions, functions);
   } finally {
     await call('DELETE', `pipelines/${name}`);

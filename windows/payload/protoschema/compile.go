@@ -1,0 +1,162 @@
+package protoschema
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bufbuild/protocompile/ast"
+	"github.com/bufbuild/protocompile/linker"
+	"github.com/bufbuild/protocompile/options"
+	"github.com/bufbuild/protocompile/parser"
+	"github.com/bufbuild/protocompile/reporter"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/descriptorpb"
+	"google.golang.org/protobuf/types/known/anypb"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/fieldmaskpb"
+	"google.golang.org/protobuf/types/known/structpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+)
+
+// maxName limits the length of a name. The full name of each field repeats the names around it, so
+// long names would let a small file take much memory.
+const maxName = 128
+
+// Compile returns the message type with a name, which may leave out the package. Without a name, it
+// returns the file's only message.
+func Compile(source, message string) (protoreflect.MessageDescriptor, error) {
+	file, err := compileFile(source)
+	if err != nil {
+		return nil, fmt.Errorf("cannot compile the .proto file: %w", err)
+	}
+	return findMessage(file, strings.TrimPrefix(message, "."))
+}
+
+func compileFile(source string) (file linker.Result, err error) {
+	defer func() { // a bug in the compiler must not end the node
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("the compiler failed: %v", cause)
+		}
+	}()
+	h := reporter.NewHandler(nil)
+	tree, err := parser.Parse("payload.proto", strings.NewReader(source), h)
+	if err == nil {
+		err = checkNames(tree)
+	}
+	if err != nil {
+		return nil, withPosition(err)
+	}
+	parsed, err := parser.ResultFromAST(tree, true, h)
+	if err != nil {
+		return nil, withPosition(err)
+	}
+	dropCustomOptions(parsed.FileDescriptorProto().ProtoReflect())
+	imports, ignored, err := takeImports(parsed.FileDescriptorProto())
+	if err != nil {
+		return nil, err
+	}
+	if file, err = linker.Link(parsed, imports, nil, h); err != nil {
+		if len(ignored) > 0 {
+			return nil, fmt.Errorf("%w; only the well-known types can be imported, so copy the definitions that you need from %.200s into the file",
+				withPosition(err), strings.Join(ignored, ", "))
+		}
+		return nil, withPosition(err)
+	}
+	if _, err = options.InterpretOptions(file, h); err != nil {
+		return nil, withPosition(err)
+	}
+	return file, nil
+}
+
+// withPosition replaces the invented file name in an error of the compiler with a line and column.
+func withPosition(err error) error {
+	if e, ok := errors.AsType[reporter.ErrorWithPos](err); ok {
+		return fmt.Errorf("line %d, column %d: %.300s", e.GetPosition().Line, e.GetPosition().Col, e.Unwrap().Error())
+	}
+	return err
+}
+
+func checkNames(tree *ast.FileNode) error {
+	return ast.Walk(tree, &ast.SimpleVisitor{DoVisitIdentNode: func(n *ast.IdentNode) error {
+		if len(n.Val) > maxName {
+			return reporter.Errorf(tree.NodeInfo(n), "the name has more than %d characters", maxName)
+		}
+		return nil
+	}})
+}
+
+// dropCustomOptions removes the options with a name in parentheses from a part of a parsed file.
+func dropCustomOptions(m protoreflect.Message) {
+	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+		switch {
+		case f.Message() == nil:
+		case !f.IsList():
+			dropCustomOptions(v.Message())
+		default:
+			list, kept := v.List(), 0
+			for i := range list.Len() {
+				element := list.Get(i)
+				option, _ := element.Message().Interface().(*descriptorpb.UninterpretedOption)
+				if !slices.ContainsFunc(option.GetName(), (*descriptorpb.UninterpretedOption_NamePart).GetIsExtension) {
+					dropCustomOptions(element.Message())
+					list.Set(kept, element)
+					kept++
+				}
+			}
+			list.Truncate(kept)
+		}
+		return true
+	})
+}
+
+// takeImports returns the well-known files that a file imports, and removes its other imports.
+func takeImports(file *descriptorpb.FileDescriptorProto) (imports linker.Files, ignored []string, err error) {
+	known := []protoreflect.FileDescriptor{
+		anypb.File_google_protobuf_any_proto, descriptorpb.File_google_protobuf_descriptor_proto,
+		durationpb.File_google_protobuf_duration_proto, emptypb.File_google_protobuf_empty_proto,
+		fieldmaskpb.File_google_protobuf_field_mask_proto, structpb.File_google_protobuf_struct_proto,
+		timestamppb.File_google_protobuf_timestamp_proto, wrapperspb.File_google_protobuf_wrappers_proto,
+	}
+	paths := file.GetDependency()
+	file.Dependency, file.PublicDependency, file.WeakDependency = nil, nil, nil
+	for _, path := range paths {
+		i := slices.IndexFunc(known, func(f protoreflect.FileDescriptor) bool { return f.Path() == path })
+		if i < 0 {
+			ignored = append(ignored, fmt.Sprintf("%q", path))
+			continue
+		}
+		imported, err := linker.NewFileRecursive(known[i])
+		if err != nil {
+			return nil, nil, fmt.Errorf("cannot import %s: %w", path, err)
+		}
+		imports, file.Dependency = append(imports, imported), append(file.Dependency, path)
+	}
+	return imports, ignored, nil
+}
+
+func findMessage(file linker.Result, name string) (protoreflect.MessageDescriptor, error) {
+	all := file.Messages()
+	switch {
+	case all.Len() == 0:
+		return nil, errors.New("the .proto file defines no message")
+	case name == "" && all.Len() == 1:
+		return all.Get(0), nil
+	}
+	for _, full := range []string{name, string(file.Package()) + "." + name} {
+		if m, ok := file.FindDescriptorByName(protoreflect.FullName(full)).(protoreflect.MessageDescriptor); ok && !m.IsMapEntry() {
+			return m, nil
+		}
+	}
+	names := make([]string, all.Len())
+	for i := range names {
+		names[i] = string(all.Get(i).Name())
+	}
+	if name == "" {
+		return nil, fmt.Errorf("the .proto file defines several messages; set message to one of %.300s", strings.Join(names, ", "))
+	}
+	return nil, fmt.Errorf("the .proto file defines no message %.80q; set message to one of %.300s", name, strings.Join(names, ", "))
+}
