@@ -9,7 +9,6 @@ import (
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/duration"
-	"github.com/gemello/gemello/sinks/definition"
 )
 
 func (a *app) printAppliedSink(out *sinkapi.Applied) error {
