@@ -25,6 +25,7 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	if err != nil {
 		return nil, fmt.Errorf("pipeline %q: %w", d.Name, err)
 	}
+	DropTagHints(d.Format, queries)
 	windowed := false
 	for _, q := range queries {
 		accepts := d.OnLate == "accept" || d.OnOutOfOrder == "accept"

@@ -56,3 +56,16 @@ func TestAnEmptyMessageIsAProtobufMessageOfZeros(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestTheTagsOfTheLineProtocolAreNotMistakenForTheTwin(t *testing.T) {
+	for format, want := range map[spec.Format]int{spec.JSON: 1, spec.Influx: 0} {
+		d := Definition{Name: "p", Query: "SELECT tags.host INTO o FROM devices", Late: DefaultLate, Early: DefaultEarly, Key: "deviceId", Format: format}
+		queries, err := Compile(&d, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Warnings(&d, queries); len(got) != want {
+			t.Errorf("%s: %v, want %d warnings", format, got, want)
+		}
+	}
+}

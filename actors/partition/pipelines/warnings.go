@@ -2,6 +2,7 @@ package pipelines
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	spec "github.com/gemello/gemello/windows/pipeline"
@@ -33,6 +34,21 @@ func Warnings(d *Definition, queries []*sql.Query) (list []spec.Warning) {
 				"to use event time, add TIMESTAMP BY and the field that holds the time after the source in FROM", subject)})
 	}
 	return list
+}
+
+// DropTagHints removes the warnings that tags.NAME does not read the twin, if the format's events have
+// tags of their own.
+func DropTagHints(format spec.Format, queries []*sql.Query) {
+	if format != spec.Influx {
+		return
+	}
+	for _, q := range queries {
+		for _, node := range q.Nodes() {
+			node.Warnings = slices.DeleteFunc(slices.Clone(node.Warnings), func(w sql.Warning) bool {
+				return strings.Contains(strings.ToLower(w.Msg), "write $twin.tags.")
+			})
+		}
+	}
 }
 
 // unusedTimePolicies returns the time settings that differ from their defaults although no query
