@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows/payload"
@@ -66,6 +67,7 @@ func Compile(text string, o CompileOptions) (*Query, error) {
 	if err != nil {
 		return nil, err
 	}
+	pipelines.DropTagHints(o.Payload.Format, outputs)
 	q := &Query{
 		Outputs: outputs, IsPipeline: asPipeline == nil, payload: o.Payload, format: format,
 		leaves: sql.Leaves(outputs), references: o.References, sorted: outputs[0].Sorted(),
