@@ -52,6 +52,8 @@ func (s *session) leave(f bus.Farewell) {
 	var records []state.Record
 	switch {
 	case !f.Will || s.will == nil:
+	case s.ref.Who().Kind == bus.User && !s.mayPublishWill():
+		// A later look at the user would find a valid account, although the connection's secret was rotated.
 	case f.Reason == ingest.ReasonShutdown || f.Reason == ingest.ReasonBusy:
 		d.Will = state.Displaced
 	case min(s.will.Delay, d.Expiry) > 0:
@@ -79,6 +81,11 @@ func (s *session) leave(f bus.Farewell) {
 		r.warn("cannot store the end of an mqtt connection; trying again", "client", s.ref.Who().String(), "err", err)
 		pause.For(r.running, retryAfter)
 	}
+}
+
+func (s *session) mayPublishWill() bool {
+	m, err := s.will.Message()
+	return err == nil && s.grant.MayPublish(m.Topic)
 }
 
 const (
