@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/features/gateways/forwarded"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -36,7 +37,7 @@ const (
 // parseFault checks a name; empty is no fault.
 func parseFault(name string) (fault, error) {
 	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultCut, faultStandby, faultShuffle, faultPosition, faultFile, faultAction, faultEdgeRepeat,
-		faultHistoryLose, faultHistoryRepeat, faultLatest, faultAlarmState, faultAlarmRepeat}
+		faultHistoryLose, faultHistoryRepeat, faultLatest, faultAlarmState, faultAlarmRepeat, faultMQTTAck, faultMQTTSession, faultMQTTRetain, faultMQTTWill}
 	if f := fault(name); name == "" || slices.Contains(all, f) {
 		return f, nil
 	}
@@ -56,6 +57,8 @@ func (f fault) plant(o *hub.Options, added *features.Options) {
 		added.Batches = func(n forwarded.Node) forwarded.Node { return neverAsks{n} }
 	case faultAlarmState, faultAlarmRepeat:
 		added.Alarms = f.breakAlarms
+	case faultMQTTAck, faultMQTTSession, faultMQTTRetain, faultMQTTWill:
+		added.MQTT = func(b bus.Broker) bus.Broker { return faultyBroker{b, f} }
 	case faultRoute:
 		o.Peers = func(p actors.Peers) actors.Peers { return repeating{p} }
 	case faultCut:
@@ -166,10 +169,15 @@ func (s twiceTold) DesiredChanged(version int64, patch []byte) {
 // called by the goroutine of the connection.
 type hastyLink struct {
 	ingest.Link
+	delayed
+}
+
+// delayed calls functions after faultDelay, in order.
+type delayed struct {
 	last chan struct{} // closed when all has been handed on; nil: there was nothing
 }
 
-func (l *hastyLink) later(do func()) {
+func (l *delayed) later(do func()) {
 	before, done := l.last, make(chan struct{})
 	l.last = done
 	time.AfterFunc(faultDelay, func() {

@@ -42,6 +42,10 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"acknowledges them, each round kills, freezes or stops a node, usually the node that runs the rules. The events of each " +
 			"alarm must alternate between raised and cleared, equal what the devices' messages call for, and agree with the list of " +
 			"alarms. The test ends at the first fault that it finds.\n\n" +
+			"--mqtt tests the MQTT broker instead, on three nodes or on --nodes. While devices and a user publish, each round kills, " +
+			"freezes or stops a node, or kills the log. Every acknowledged QoS 1 message must reach each persistent subscriber in order, " +
+			"the retained messages on every node must be the last ones published, and the wills of clients that stay away must " +
+			"arrive. The test ends at the first fault that it finds.\n\n" +
 			"--provisioning tests the provisioning service instead. By default, 10,000 devices register at three nodes over MQTT, " +
 			"AMQP and HTTPS, and a node is killed in each of five rounds. Afterwards, every device must be assigned, exist once " +
 			"and have its initial twin. With --rounds 0, the result shows the rate and duration of registrations without failures.\n\n" +
@@ -62,7 +66,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 	}
 	o := verify.Options{}
 	var disturb, dir string
-	var keep, twins, sinks, history, alarms, provisioning, linkedHubs, edge, campaigns bool
+	var keep, twins, sinks, history, alarms, mqtt, provisioning, linkedHubs, edge, campaigns bool
 	var patches, moves int
 	var cluster clusterFlags
 	fs := cmd.Flags()
@@ -74,12 +78,14 @@ func newVerifyCmd(a *app) *cobra.Command {
 	fs.StringVar(&o.Fault, "break", "", "name of a bug to inject on purpose, to check that the test detects the bug. The default test accepts ack, fence, commit or shuffle. "+
 		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle. "+
 		"The --sinks test accepts position, file or action. The --edge test accepts edge-repeat. "+
-		"The --history test accepts history-lose, history-repeat or latest. The --alarms test accepts alarm-state or alarm-repeat")
+		"The --history test accepts history-lose, history-repeat or latest. The --alarms test accepts alarm-state or alarm-repeat. "+
+		"The --mqtt test accepts mqtt-ack, mqtt-session, mqtt-retain or mqtt-will")
 	fs.BoolVar(&campaigns, "campaign", false, "test that an update campaign makes each offer once and keeps to its stages while nodes are killed")
 	fs.BoolVar(&edge, "edge", false, "test that an edge gateway delivers each message once while it, the link and the hub fail")
 	fs.BoolVar(&sinks, "sinks", false, "test that PostgreSQL, file and action sinks deliver each row exactly once")
 	fs.BoolVar(&history, "history", false, "test that the history has each message exactly once, and that the latest values are correct")
 	fs.BoolVar(&alarms, "alarms", false, "test that each alarm is raised and cleared exactly once while nodes fail")
+	fs.BoolVar(&mqtt, "mqtt", false, "test that MQTT subscribers get each acknowledged message in order while nodes fail")
 	fs.BoolVar(&provisioning, "provisioning", false, "test that devices register with the provisioning service while nodes are killed")
 	fs.BoolVar(&linkedHubs, "linked-hubs", false, "test that devices are spread over linked hubs, and move between them while a node is killed")
 	fs.IntVar(&moves, "moves", 200, "with --linked-hubs, the number of devices that move to another hub")
@@ -113,6 +119,12 @@ func newVerifyCmd(a *app) *cobra.Command {
 				return err
 			}
 			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyAlarms(ctx, o, cluster.nodes) })
+		}
+		if mqtt {
+			if err := applyMQTTFlags(cmd, o.Fault, &cluster.nodes); err != nil {
+				return err
+			}
+			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyMQTT(ctx, o, cluster.nodes) })
 		}
 		if campaigns {
 			if err := applyCampaignFlags(cmd, &o, &cluster.nodes); err != nil {
