@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/internal/pki"
@@ -27,15 +28,16 @@ func (n *Node) Broker(secure bool) *Broker {
 }
 
 // StartMosquitto starts Mosquitto on a free port of host, without persistence or authentication. With
-// secure, Mosquitto uses TLS and the same kind of certificate as a node. The caller must call stop.
-func StartMosquitto(ctx context.Context, parent, host string, secure bool) (b *Broker, stop func(), err error) {
+// secure, Mosquitto uses TLS and the same kind of certificate as a node. Each of lines is a further line of
+// its configuration. The caller must call stop.
+func StartMosquitto(ctx context.Context, parent, host string, secure bool, lines ...string) (b *Broker, stop func(), err error) {
 	dir, err := os.MkdirTemp(parent, "gemello-bench-")
 	if err != nil {
 		return nil, nil, err
 	}
 	defer os.RemoveAll(dir) // Mosquitto reads its files only when it starts
 	b = &Broker{secure: secure}
-	var settings string
+	settings := strings.Join(lines, "\n") + "\n"
 	if secure {
 		id, err := pki.Open(pki.Options{Dir: dir, Names: []string{host}})
 		if err != nil {
@@ -46,7 +48,7 @@ func StartMosquitto(ctx context.Context, parent, host string, secure bool) (b *B
 			return nil, nil, err
 		}
 		b.listeners.tls = &tls.Config{RootCAs: roots, ServerName: host, MinVersion: tls.VersionTLS12}
-		settings = fmt.Sprintf("certfile %s\nkeyfile %s\n", filepath.Join(dir, "server.pem"), filepath.Join(dir, "server.key"))
+		settings += fmt.Sprintf("certfile %s\nkeyfile %s\n", filepath.Join(dir, "server.pem"), filepath.Join(dir, "server.key"))
 	}
 	var addr string
 	if b.process, addr, err = startMosquitto(ctx, dir, host, settings); err != nil {

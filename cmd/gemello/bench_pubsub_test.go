@@ -1,0 +1,40 @@
+package main
+
+import (
+	"runtime"
+	"strings"
+	"testing"
+)
+
+func TestBenchPubSubMeasuresANodeAndMosquitto(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	if runtime.GOOS != "linux" {
+		t.Skip("bench pubsub runs on Linux only")
+	}
+	t.Setenv(programEnv, "1")
+	code, stdout, stderr := shell{}.run(t, "bench", "pubsub", "--host", "127.67.0.1", "--dir", t.TempDir(), "--rounds", "1", "--publishers", "3",
+		"--subscribers", "5", "--deliveries", "200", "--rate", "200", "--duration", "100ms", "--serve-arg=--log.partitions=2")
+	if strings.Contains(stderr, "mosquitto is not installed") {
+		t.Skip("mosquitto is not installed; apt-get install mosquitto")
+	}
+	if code != exitDone {
+		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
+	}
+	for _, want := range []string{
+		"workload=fan-in/server=gemello/devices=3/subscribers=1 \t200\t", "workload=fan-out/server=mosquitto/devices=1/subscribers=5 \t200\t",
+		"workload=latency/server=gemello/devices=3/subscribers=1 \t20\t", "max_inflight_messages 0", "\tratio=", "\tmosquitto_p99_ms=",
+	} {
+		if !strings.Contains(stdout, want) {
+			t.Errorf("no %q in %s", want, stdout)
+		}
+	}
+}
+
+func TestBenchPubSubNamesAnInvalidFlag(t *testing.T) {
+	for _, args := range [][]string{{"--workloads", "ring"}, {"--payload", "5"}, {"--subscribers", "0"}, {"--duration", "0"}} {
+		code, stdout, stderr := shell{}.run(t, append([]string{"bench", "pubsub"}, args...)...)
+		wantOneLine(t, code, exitUsage, stdout, stderr, args[0])
+	}
+}
