@@ -110,9 +110,10 @@ type shares struct {
 	state   int64 // groups and the rows that operators keep
 	blocks  int64 // sorted blocks that need not go to disk
 	twins   int64
-	buffer  int // of one worker, and of each sorter of the run's own goroutine
-	workers int // together they have a quarter of the memory
-	large   int // workers that may parse a large event at once
+	births  int64 // of Sparkplug
+	buffer  int   // of one worker, and of each sorter of the run's own goroutine
+	workers int   // together they have a quarter of the memory
+	large   int   // workers that may parse a large event at once
 }
 
 const (
@@ -128,7 +129,7 @@ func sharesOf(o *Options) shares {
 	m := o.MaxMemory
 	buffer := min(max(m/32, 4<<10), 8<<20)
 	return shares{
-		state: m / 2, blocks: m / 16, twins: m / 16, buffer: int(buffer),
+		state: m / 2, blocks: m / 16, twins: m / 16, births: m / 16, buffer: int(buffer),
 		workers: min(cmp.Or(max(o.Workers, 0), runtime.GOMAXPROCS(0)), int(max(m/4/max(buffer, workerBytes), 1))),
 		large:   int(max(m/4/largeEventBytes, 1)),
 	}

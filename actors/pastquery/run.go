@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -55,6 +56,7 @@ type run struct {
 	// Shared with the workers.
 	blocks  blockStore
 	twins   twinCache
+	births  *birthIndex   // nil unless the format is sparkplug
 	large   chan struct{} // has an element for each large event that is being processed
 	records atomic.Int64  // that have been read
 	read    atomic.Int64  // Progress.Read
@@ -63,7 +65,8 @@ type run struct {
 	stats   Stats
 	skipped map[string]bool // names of damaged files
 
-	seen seenFields
+	seen    seenFields
+	unnamed int // metrics of Sparkplug with an unknown alias, in the parts so far
 }
 
 // part is a part of a source, and what a worker has made of it.
@@ -76,6 +79,7 @@ type part struct {
 	done          chan struct{} // closed when the following fields are set
 	input, output []*sortedRun
 	rejects       rejects
+	unnamed       int
 	err           error
 }
 
@@ -119,6 +123,11 @@ func (q *Query) Run(ctx context.Context, options Options) (Stats, error) {
 	}
 	slices.SortStableFunc(parts, func(a, b *part) int { return cmp.Compare(a.info.MinTime, b.info.MinTime) })
 	r.warnOfText()
+	if q.payload.Format == pipeline.Sparkplug {
+		if err := r.collectBirths(parts); err != nil {
+			return Stats{}, err
+		}
+	}
 	err := r.execute(parts)
 	r.stats.Records, r.stats.SpilledBytes = r.records.Load(), r.blocks.size
 	return r.stats, err
@@ -198,6 +207,9 @@ func (r *run) execute(parts []*part) (err error) {
 	if g.rejects.count > 0 {
 		r.warn(g.rejects.warning())
 	}
+	if r.unnamed > 0 {
+		r.warn(unnamedWarning(r.unnamed))
+	}
 	r.report(r.total)
 	return nil
 }
@@ -212,6 +224,7 @@ func (r *run) process(g *graph, parts []*part, queue chan<- *part) error {
 		if err := r.await(p); err != nil {
 			return err
 		}
+		r.unnamed += p.unnamed
 		if err := g.adopt(p); err != nil {
 			return err
 		}

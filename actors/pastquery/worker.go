@@ -29,8 +29,9 @@ type worker struct {
 	source   *sourceReader
 	envelope sql.Envelope
 	metadata metadata
-	rows     uint32 // that the record has given so far
-	rejected bool   // the current event has been counted in rejects
+	arrival  arrival // set only for Sparkplug
+	rows     uint32  // that the record has given so far
+	rejected bool    // the current event has been counted in rejects
 }
 
 // sourceReader is what a worker has for one source.
@@ -49,6 +50,9 @@ func newWorker(r *run) *worker {
 	w.init(r, buffer)
 	if w.decoder.Envelope = &w.envelope; r.o.Functions != nil {
 		w.decoder.Functions = &w.evaluator
+	}
+	if r.births != nil {
+		w.decoder.Births = w.birthOf
 	}
 	for _, name := range q.Sources {
 		plans := slices.DeleteFunc(slices.Clone(q.leaves), func(l *sql.Query) bool { return l.Source != name })
@@ -99,7 +103,7 @@ func (w *worker) scan(p *part) (err error) {
 	w.part, w.source, w.rejects = p, w.readers[p.source], rejects{}
 	w.envelope = sql.Envelope{}
 	w.metadata.bind(&w.envelope, w.source.devices)
-	unread := p.info.Rows
+	unread, unnamed := p.info.Rows, w.decoder.Unnamed()
 	err = p.Scan(r.ctx, func(b *history.Batch) error {
 		for i := range b.Len {
 			if err := w.record(b, i); err != nil {
@@ -127,7 +131,7 @@ func (w *worker) scan(p *part) (err error) {
 	if p.input, err = w.input.finish(); err == nil {
 		p.output, err = w.output.finish()
 	}
-	p.rejects = w.rejects
+	p.rejects, p.unnamed = w.rejects, w.decoder.Unnamed()-unnamed
 	return err
 }
 
@@ -164,6 +168,9 @@ func (w *worker) record(b *history.Batch, i int) (err error) {
 		if e.Twin, err = w.source.twins.find(w.run.ctx, device.Ref{Device: e.DeviceID, Module: e.ModuleID}); err != nil {
 			return err
 		}
+	}
+	if w.run.births != nil {
+		w.arrival = arrival{b.Time[i], b.Offset[i]}
 	}
 	w.rows, w.rejected = 0, false
 	// One small JSON object, the usual payload, needs no decoder.
