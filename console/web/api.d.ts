@@ -73,6 +73,22 @@ export type HistorySource = components["schemas"]["HistorySource"];
 export type HistoryProblem = components["schemas"]["HistoryProblem"];
 export type LinkedHub = components["schemas"]["LinkedHub"];
 export type LinkedHubChange = components["schemas"]["LinkedHubChange"];
+export type MQTTRuleRequest = components["schemas"]["MQTTRuleRequest"];
+export type MQTTRule = components["schemas"]["MQTTRule"];
+export type MQTTRuleList = components["schemas"]["MQTTRuleList"];
+export type MQTTRights = components["schemas"]["MQTTRights"];
+export type MQTTDecision = components["schemas"]["MQTTDecision"];
+export type MQTTStatus = components["schemas"]["MQTTStatus"];
+export type MQTTUsage = components["schemas"]["MQTTUsage"];
+export type MQTTClients = components["schemas"]["MQTTClients"];
+export type MQTTClient = components["schemas"]["MQTTClient"];
+export type MQTTPublisher = components["schemas"]["MQTTPublisher"];
+export type MQTTMessage = components["schemas"]["MQTTMessage"];
+export type MQTTTopic = components["schemas"]["MQTTTopic"];
+export type MQTTTopics = components["schemas"]["MQTTTopics"];
+export type MQTTMessages = components["schemas"]["MQTTMessages"];
+export type MQTTPublication = components["schemas"]["MQTTPublication"];
+export type MQTTCleared = components["schemas"]["MQTTCleared"];
 export type Health = components["schemas"]["Health"];
 export type State = components["schemas"]["State"];
 export type AbsentNode = components["schemas"]["AbsentNode"];
@@ -1056,6 +1072,11 @@ export interface components {
             count: number;
             /** @description The hub admitted the device and then ended its connection. */
             disconnected?: boolean;
+            /**
+             * @description The hub refused this action to an MQTT client, which stayed connected. For a user, `device` is `user NAME`.
+             * @enum {unknown}
+             */
+            denied?: "publish" | "subscribe";
             /** @description The hub has admitted the device since. */
             resolved?: boolean;
         };
@@ -1265,6 +1286,216 @@ export interface components {
             networks?: string[];
             /** @description The PEM certificates that verify the hub's certificate. Empty text selects the system's CAs. */
             ca?: string;
+        };
+        /** @description Specify exactly one of `device`, `devices` and `user`, and at least one topic filter. */
+        MQTTRuleRequest: {
+            /** @description The ID of an existing device, or `DEVICE/MODULE`. */
+            device?: string;
+            /** @description A condition on `tags` and `deviceId`, or `*` for all devices. */
+            devices?: string;
+            /** @description The name of an existing user. */
+            user?: string;
+            /** @description At most 16 topic filters. The level `{id}` stands for the device's ID. */
+            publish?: string[];
+            /** @description At most 16 topic filters, as for `publish`. */
+            subscribe?: string[];
+        };
+        MQTTRule: {
+            /** @description Equal rules have the same ID. */
+            id: string;
+            device?: string;
+            devices?: string;
+            user?: string;
+            publish: string[];
+            subscribe: string[];
+            /** Format: date-time */
+            created?: string;
+            /** @description Why the rule has no effect, for example because its device was deleted. */
+            problem?: string;
+            /** @description Effects that you may not expect. Only the response to `POST` has them. */
+            warnings?: string[];
+        };
+        MQTTRuleList: {
+            rules: components["schemas"]["MQTTRule"][];
+            /** @description The topic filters that a device may publish and subscribe to without a rule. */
+            defaults: string[];
+        };
+        MQTTRights: {
+            publish: components["schemas"]["MQTTDecision"];
+            subscribe: components["schemas"]["MQTTDecision"];
+        };
+        MQTTDecision: {
+            allowed: boolean;
+            reason: string;
+            /** @description The ID of a rule that allows the action. */
+            rule?: string;
+            /** @description A command that adds a rule which would allow the action. */
+            command?: string;
+        };
+        MQTTStatus: {
+            /** @description The node has the setting `mqtt.broker`. */
+            enabled: boolean;
+            /** @description Why the broker is not working, and what to do about it. */
+            problem?: string;
+            /** @description The number of stored sessions. A viewer with topic patterns gets none of the numbers. */
+            sessions?: number;
+            /** @description The number of retained messages. */
+            retained?: number;
+            usage?: components["schemas"]["MQTTUsage"][];
+        };
+        MQTTUsage: {
+            /** @description What is limited, such as `retainedBytes`. */
+            name: string;
+            used: number;
+            limit: number;
+        };
+        MQTTClients: {
+            clients: components["schemas"]["MQTTClient"][];
+            /** @description The number of matching clients on all pages. */
+            total: number;
+            /** @description The value of `after` for the next page. It is omitted on the last page. */
+            next?: string;
+            /** @description The nodes that did not answer. Some of their clients, and the details of the others, are missing. */
+            missingNodes?: string[];
+        };
+        MQTTClient: {
+            /** @enum {unknown} */
+            kind: "device" | "user" | "sink";
+            /** @description The name of a module is `DEVICE/MODULE`. */
+            name: string;
+            /** @description The client ID of a user's connection. */
+            clientId?: string;
+            connected: boolean;
+            /** @description The session outlives the connection. */
+            persistent: boolean;
+            /** @description The node that the client is connected to. */
+            node?: string;
+            /** @description The MQTT version of the connection. */
+            version?: string;
+            listener?: string;
+            /** @description The client's IP address and port. */
+            address?: string;
+            /**
+             * Format: date-time
+             * @description When the client connected, or when it went offline.
+             */
+            since: string;
+            /**
+             * Format: date-time
+             * @description When the session of an offline client ends. It is omitted if the session never expires.
+             */
+            expires?: string;
+            /** @description The first 100 subscriptions. */
+            subscriptions: {
+                filter: string;
+                /** @enum {unknown} */
+                qos: 0 | 1 | 2;
+            }[];
+            subscriptionCount: number;
+            /** @description An upper bound of the number of messages that wait for the client. */
+            backlog: number;
+            will?: {
+                topic: string;
+                /** @enum {unknown} */
+                qos: 0 | 1 | 2;
+                retain: boolean;
+                /** @description The bytes of the payload. */
+                size: number;
+                delaySeconds: number;
+            };
+        };
+        /** @description Who published a message. A viewer with topic patterns does not see publishers. */
+        MQTTPublisher: {
+            /** @enum {unknown} */
+            kind: "device" | "user" | "sink";
+            /** @description The name of a module is `DEVICE/MODULE`. */
+            name: string;
+            /** @description The client ID of a user's connection. */
+            clientId?: string;
+        };
+        MQTTMessage: {
+            topic: string;
+            /** @description The message's position in the broker's log. */
+            position: number;
+            /**
+             * Format: date-time
+             * @description When the message was published.
+             */
+            time: string;
+            from?: components["schemas"]["MQTTPublisher"];
+            /** @enum {unknown} */
+            qos: 0 | 1 | 2;
+            /** @description The publisher asked the broker to retain the message. */
+            retain: boolean;
+            /** @description The bytes of the whole payload. */
+            size: number;
+            /** @description The payload, if it is UTF-8 text and not empty. */
+            body?: string;
+            /** @description The payload in Base64, if it is not text. */
+            bodyBase64?: string;
+            /** @description The response has only the beginning of the payload. */
+            truncated?: boolean;
+        };
+        MQTTTopic: {
+            topic: string;
+            /** @description The message's position in the broker's log. */
+            position: number;
+            /**
+             * Format: date-time
+             * @description When the message was published.
+             */
+            time: string;
+            from?: components["schemas"]["MQTTPublisher"];
+            /** @enum {unknown} */
+            qos: 0 | 1 | 2;
+            /** @description The publisher asked the broker to retain the message. */
+            retain: boolean;
+            /** @description The bytes of the whole payload. */
+            size: number;
+            /** @description The payload, if it is UTF-8 text and not empty. */
+            body?: string;
+            /** @description The payload in Base64, if it is not text. */
+            bodyBase64?: string;
+            /** @description The response has only the beginning of the payload. */
+            truncated?: boolean;
+            /** @description The topic has a retained message, which may be older than this message. */
+            retained: boolean;
+        };
+        MQTTTopics: {
+            topics: components["schemas"]["MQTTTopic"][];
+            /** @description The position from which to follow the messages. */
+            position: number;
+            /** @description The value of `after` for the next page. It is omitted on the last page. */
+            next?: string;
+        };
+        MQTTMessages: {
+            messages: components["schemas"]["MQTTMessage"][];
+            /** @description The position for the next request. */
+            position: number;
+            /** @description More messages are waiting. */
+            more: boolean;
+            /** @description Messages may be missing, because the requested position is no longer recent. */
+            skipped: boolean;
+        };
+        MQTTPublication: {
+            topic: string;
+            /** @description The payload as text. */
+            body?: string;
+            /** @description The payload in Base64, instead of `body`. */
+            bodyBase64?: string;
+            /**
+             * @description The default is 0.
+             * @enum {unknown}
+             */
+            qos?: 0 | 1 | 2;
+            /** @description Keep the message for later subscribers. */
+            retain?: boolean;
+        };
+        MQTTCleared: {
+            /** @description The number of cleared topics. */
+            cleared: number;
+            /** @description The value of `after` for the next request. It is omitted if no more topics match. */
+            next?: string;
         };
         Health: {
             status: components["schemas"]["State"];
@@ -1500,6 +1731,21 @@ export interface components {
             format?: "json" | "jsonl" | "csv" | "parquet";
             /** @description Return at most this many rows. By default, all rows are returned. */
             limit?: number;
+            /** @description How the payloads are read, with the settings of a pipeline. By default, they are JSON. */
+            payload?: {
+                /** @enum {unknown} */
+                format?: "json" | "csv" | "cbor" | "protobuf" | "sparkplug" | "influx" | "bytes";
+                delimiter?: string;
+                header?: boolean;
+                columns?: string[];
+                /** @description The text of the `.proto` file. */
+                proto?: string;
+                message?: string;
+                /** @enum {unknown} */
+                precision?: "ns" | "us" | "ms" | "s";
+                /** @description JavaScript code with a function `decodeUplink`. */
+                decoder?: string;
+            };
             /** @description Skip missing and damaged history files with a warning, instead of failing. */
             skipDamaged?: boolean;
         };
@@ -1576,13 +1822,24 @@ export interface components {
              * @description The format of the input payloads. The default is `json`, which responses omit.
              * @enum {unknown}
              */
-            format?: "json" | "csv" | "cbor";
+            format?: "json" | "csv" | "cbor" | "protobuf" | "sparkplug" | "influx" | "bytes";
             /** @description CSV only: the character between cells. The default is a comma. */
             delimiter?: string;
             /** @description CSV only: whether each message begins with a header line. The default is true, unless `columns` is set. */
             header?: boolean;
             /** @description CSV only: the names of the columns, in their order. */
             columns?: string[];
+            /** @description Protobuf only: the text of the `.proto` file. */
+            proto?: string;
+            /** @description Protobuf only: the name of the payloads' message type. It is required if the file defines several messages. */
+            message?: string;
+            /**
+             * @description Influx only: the unit of the timestamps. The default is `ns`.
+             * @enum {unknown}
+             */
+            precision?: "ns" | "us" | "ms" | "s";
+            /** @description Bytes only: JavaScript code with a function `decodeUplink`. */
+            decoder?: string;
             /** @description The JavaScript code of each function that the query calls as `udf.NAME` or `uda.NAME`, by name. */
             functions?: {
                 [key: string]: string;
@@ -1644,13 +1901,24 @@ export interface components {
              * @description The format of the input payloads. The default is `json`, which responses omit.
              * @enum {unknown}
              */
-            format?: "json" | "csv" | "cbor";
+            format?: "json" | "csv" | "cbor" | "protobuf" | "sparkplug" | "influx" | "bytes";
             /** @description CSV only: the character between cells. The default is a comma. */
             delimiter?: string;
             /** @description CSV only: whether each message begins with a header line. The default is true, unless `columns` is set. */
             header?: boolean;
             /** @description CSV only: the names of the columns, in their order. */
             columns?: string[];
+            /** @description Protobuf only: the text of the `.proto` file. */
+            proto?: string;
+            /** @description Protobuf only: the name of the payloads' message type. It is required if the file defines several messages. */
+            message?: string;
+            /**
+             * @description Influx only: the unit of the timestamps. The default is `ns`.
+             * @enum {unknown}
+             */
+            precision?: "ns" | "us" | "ms" | "s";
+            /** @description Bytes only: JavaScript code with a function `decodeUplink`. */
+            decoder?: string;
             /** @description The JavaScript code of each function that the query calls as `udf.NAME` or `uda.NAME`, by name. */
             functions?: {
                 [key: string]: string;
@@ -2357,13 +2625,13 @@ export interface components {
             /** Format: date-time */
             expires?: string;
         };
-        /** @description One of `postgres`, `files`, `webhook`, `email` and `action` selects the kind of the sink. Options of other kinds are rejected. */
+        /** @description One of `postgres`, `files`, `webhook`, `email`, `action` and `mqtt` selects the kind of the sink. Options of other kinds are rejected. */
         SinkDefinition: {
             /** @description The name of the sink. In a request, it must be absent or equal to the name in the path. */
             name?: string;
             /** @description Topic whose records the sink delivers. Required unless `alarms` is set. */
             topic?: string;
-            /** @description Where a new sink starts: start, now, a time or a duration such as 1h (default: start, and now for actions and alarms). */
+            /** @description Where a new sink starts: start, now, a time or a duration such as 1h (default: start, and now for actions, MQTT and alarms). */
             from?: string;
             /** @description Instead of a topic, deliver the alarms of the rules that name this sink, unless they are muted. Only for `email` and `webhook`. */
             alarms?: boolean;
@@ -2405,7 +2673,7 @@ export interface components {
             secret?: string;
             /** @description Further headers of each post, with one NAME: VALUE on each line, or none to remove the stored headers. Never returned in responses. */
             headers?: string;
-            /** @description Template for the body of each post, as JSON or plain text with placeholders. */
+            /** @description Template for the body of each post or MQTT message, as JSON or plain text with placeholders. */
             template?: string;
             /** @description Post at most one alert for each key in this time, such as 10m. */
             quiet?: string;
@@ -2425,17 +2693,23 @@ export interface components {
             smtpPlain?: boolean;
             /** @description What each row does to its device: twin, command or method. */
             action?: string;
-            /** @description Age after which a row no longer causes an action (default: 5m). */
+            /** @description Age after which a row no longer causes an action or an MQTT message (default: 5m for actions, no limit for MQTT). */
             maxAge?: string;
             /** @description Maximum rate of actions for each device, such as 10/s, 1/m or 5/10m (default: 100/10s). */
             rate?: string;
-            /** @description Let Kafka clients write to the topic of an action, and so control devices. */
+            /** @description Let Kafka clients write to the topic of an action or an MQTT sink, and so control devices. */
             allowWriters?: boolean;
+            /** @description MQTT topic that each row is published to, with placeholders such as `results/{{deviceId}}`. The first level must not have a placeholder. The hub needs `mqtt.broker`. */
+            mqtt?: string;
+            /** @description Publish retained messages, so that a new subscriber gets the last row of each MQTT topic. */
+            retain?: boolean;
+            /** @description Quality of service of the MQTT messages: 0, 1 or 2 (default: 1). */
+            qos?: string;
         };
         Sink: {
             name: string;
             topic: string;
-            /** @description `postgres`, `files`, `webhook`, `email` or `action`. */
+            /** @description `postgres`, `files`, `webhook`, `email`, `action` or `mqtt`. */
             kind: string;
             /** @description Where the sink delivers, without credentials. */
             destination: string;

@@ -1,4 +1,5 @@
-// A device that speaks just enough MQTT 3.1.1 to connect, send telemetry and disconnect cleanly.
+// A device that speaks just enough MQTT 3.1.1 to connect, send telemetry and disconnect cleanly,
+// and a client of the broker that subscribes.
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:tls';
@@ -49,5 +50,32 @@ export async function connectDevice(node, id, key) {
       await once(socket, 'data');
     },
     disconnect: () => socket.end(packet(0xe0)),
+  };
+}
+
+/**
+ * Connects to the broker of a node of own.js with a persistent session and a will, and subscribes
+ * with QoS 1. The will's topic is `NAME/state`.
+ * @param {Awaited<ReturnType<typeof import('./own.js').own>>} node
+ * @param {{ name: string, password: string, clientId?: string, filters: string[] }} o
+ */
+export async function connectSubscriber(node, { name, password, clientId = name, filters }) {
+  const port = node.info.ports.mqtts;
+  const socket = connect({ host: '127.0.0.1', port, rejectUnauthorized: false }).unref();
+  socket.on('error', () => {}); // tests kill nodes
+  const fields = [clientId, `${name}/state`, 'offline', name, password].map(text);
+  socket.write(packet(0x10, text('MQTT'), Buffer.from([4, 0xc4, 2, 0]), ...fields));
+  const [ack] = await once(socket, 'data');
+  if (ack[3] !== 0) throw new Error(`the node rejected ${name} with code ${ack[3]}`);
+  const wanted = filters.flatMap((filter) => [text(filter), Buffer.from([1])]);
+  socket.write(packet(0x82, Buffer.from([0, 1]), ...wanted));
+  await once(socket, 'data');
+  return {
+    /** Publishes a retained message with QoS 0. @param {string} topic @param {string} body */
+    retain: (topic, body) => socket.write(packet(0x31, text(topic), Buffer.from(body))),
+    disconnect: () => socket.end(packet(0xe0)),
+    get closed() {
+      return socket.resume().destroyed;
+    },
   };
 }

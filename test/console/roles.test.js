@@ -204,6 +204,7 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
     'Results',
     'Dashboards',
     'SQL',
+    'MQTT',
     'Files',
     'Pipelines',
     'Routes',
@@ -219,7 +220,7 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
 test('a viewer with topics sees only those results, until the user is deleted', async () => {
   const page = await visitAs(await createUser('tina', 'viewer', ['temperature']), '');
   await page.waitForSelector('main.results .body a');
-  deepEqual(await links(page, '.sidebar li'), ['Results', 'Dashboards', 'SQL']);
+  deepEqual(await links(page, '.sidebar li'), ['Results', 'Dashboards', 'SQL', 'MQTT']);
   deepEqual(await page.locator('.sidebar p').allTextContents(), ['Data']);
   deepEqual(await links(page, 'main .body'), ['temperature']);
   equal(await page.locator('.ask').count(), 0);

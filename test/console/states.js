@@ -81,7 +81,7 @@ export const screens = {
   attempts: 'provisioning/refused', 'device-code': 'provisioning/code', 'linked-hubs': 'provisioning/hubs',
   results: 'results', result: 'results/temperature', 'result-records': 'results/temperature/records', 'telemetry-chart': 'telemetry/chart',
   sql: 'sql?query=SELECT TOP 10 deviceId, MAX(temperature) AS highest FROM devices GROUP BY deviceId ORDER BY highest DESC',
-  dashboards: 'dashboards', dashboard: 'dashboards/fleet', 'edit-dashboard': 'dashboards/fleet?do=edit',
+  mqtt: 'mqtt', dashboards: 'dashboards', dashboard: 'dashboards/fleet', 'edit-dashboard': 'dashboards/fleet?do=edit',
   topics: 'topics', topic: 'topics/temperature', jobs: 'jobs', job: 'jobs/reboot-turin', 'new-job': "jobs?do=create&type=twin&where=tags.site = 'turin'",
   campaigns: 'updates', 'new-campaign': 'updates/campaigns?do=create', images: 'updates/images', 'new-image': 'updates/images?do=add',
   routes: 'routes', webhooks: 'webhooks', sinks: 'sinks', 'new-sink': 'sinks?do=create', users: 'users', files: 'files', nodes: 'nodes', access: 'access', audit: 'audit', metrics: 'metrics', pools: 'pools', 'dead-letters': 'dead-letters',

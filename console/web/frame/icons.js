@@ -17,6 +17,7 @@ const paths = {
   results: 'M2 2v12h12M5 10l3-4 2 2 4-4',
   dashboards: 'M2 2h5v7H2zM9 2h5v3H9zM9 7h5v7H9zM2 11h5v3H2z',
   sql: 'M3 4a5 2 0 0 1 10 0v8a5 2 0 0 1-10 0zM3 4a5 2 0 0 0 10 0M3 8a5 2 0 0 0 10 0',
+  mqtt: 'M2 2a12 12 0 0 1 12 12M2 6a8 8 0 0 1 8 8M2 10a4 4 0 0 1 4 4H2z',
   files: 'M3 2h6l4 4v8H3zM9 2v4h4',
   pipelines: 'M2 3h12L9.5 8.5V14l-3-2V8.5z',
   routes: 'M2 8h3l4-4h5M5 8l4 4h5M12 2l2 2-2 2m0 4l2 2-2 2',

@@ -63,6 +63,7 @@ export const groups = [
         item: () => 'dashboard',
       },
       { name: 'sql', title: 'SQL', key: 'y', needs: 'sql' },
+      { name: 'mqtt', title: 'MQTT', key: 'b', needs: 'mqtt_status' },
       {
         name: 'files',
         title: 'Files',

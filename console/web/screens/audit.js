@@ -134,6 +134,7 @@ const setting = (l) => /** @type {{ action?: string, object?: string }} */ (['se
 const actions = {
   create: ['created', 'create'], put: ['updated', 'update'], delete: ['deleted', 'delete'], pause: ['paused', 'pause'], resume: ['resumed', 'resume'],
   next: ['began', 'begin', 'the next stage of'], cancel: ['cancelled', 'cancel'], halt: ['halted', 'halt'], change: ['updated', 'update'],
+  publish: ['published', 'publish', 'to'],
 };
 
 /** Says that something was done only if the hub accepted the request. @param {Line} l */

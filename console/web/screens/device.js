@@ -5,7 +5,7 @@
 // URL: `#/devices/ID` or `#/devices/ID/modules/MODULE`. `at` shows the twin at a past time, `range` or
 // `from` and `to` select the telemetry, and `do` starts an action that was typed in the search box.
 
-import { amend } from '../base/address.js';
+import { amend, href } from '../base/address.js';
 import { Failure, get, now, path } from '../base/api.js';
 import { clock, counted, ms, when } from '../base/format.js';
 import { keys, typing } from '../base/keys.js';
@@ -50,7 +50,7 @@ import { seconds } from './telemetry-time.js';
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export async function open(page, place, signal) {
   const id = place.id, module = place.rest[0] === 'modules' ? place.rest[1] ?? '' : '';
-  let missing = false;
+  let missing = false, broker = false;
   /** @type {unknown} */
   let error = null;
   /** Draws the panels of an edge device, once they are loaded. @type {(() => import('../base/nodes.js').Child) | undefined} */
@@ -124,7 +124,7 @@ export async function open(page, place, signal) {
     const t = ctx.twin, refusal = who.newest, kept = twin.edited > 0;
     return [
       h('div', { class: 'title' }, h('h1', { class: 'm' }, module ? `${id}/${module}` : id), state(),
-        t && ctx.gone === null && h('span', { class: 'end' }, who.actions())),
+        t && ctx.gone === null && h('span', { class: 'end' }, broker && h('a', { class: 'button', href: href('mqtt', 'clients', { device: module ? `${id}/${module}` : id }) }, 'MQTT client'), who.actions())),
       ctx.gone !== null && h('div', { class: 'problem gone', role: 'alert', key: 'gone' }, h('p', {}, `${module ? 'Module' : 'Device'} ${module || id} was deleted (noticed at ${clock(ctx.gone)}). ${kept ? 'Your unsaved changes are still shown below; they were not sent.' : 'This page shows its last known state.'}`), !module && may('put_device') && h('button', { type: 'button', click: () => create(id, signal) }, 'Create device again')),
       error ? problem(error, ctx.read) : null,
       t && t.connectionState !== 'Connected' && refusal && !refusal.resolved && ms(refusal.time) > now() - 864e5 && h('div', { class: 'problem', key: 'refused' }, h('p', {}, `The hub rejected this device ${seconds(now() - ms(refusal.time))} ago: ${refusal.reason}`)),
@@ -139,6 +139,9 @@ export async function open(page, place, signal) {
       ],
     ];
   });
+
+  // Without an answer, the page only lacks a link.
+  if (may('mqtt_status')) get('mqtt', { signal }).then((status) => { broker = status.enabled; redraw(); }, () => {});
 
   const where = `deviceId = ${literal(id)}`;
   followRows('twin', module ? `SELECT * FROM devices.modules WHERE ${where} AND moduleId = ${literal(module)}` : `SELECT * FROM devices WHERE ${where}`, (e) => {
