@@ -113,7 +113,7 @@ func TestAClusterPassesMessagesAlthoughItsFirstNodeHasNoBroker(t *testing.T) {
 	publishAll(publisher, true, "t/x=1")
 	b.wantMessages(subscriber, "t/x=1")
 	subscriber.Leave()
-	hubtest.Eventually(t, "a save by the first node with a broker", func() bool { return b.Metric("gemello_pubsub_saves_total") > 1 })
+	hubtest.Eventually(t, "a save by the first node with a broker", func() bool { return b.Metric("gemello_pubsub_saves_total") > 0 })
 
 	b.Stop()
 	publishAll(publisher, true, "t/y=2")

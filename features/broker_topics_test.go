@@ -7,12 +7,10 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/gemello/gemello/hub"
-	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
 )
 
@@ -70,13 +68,15 @@ func TestTheBrokersTopicsBelongToUsersUntilTheBrokerFirstRuns(t *testing.T) {
 			{"PUT", "/pipelines/p", `{"query":"SELECT * INTO out FROM [TOPIC]"}`, http.StatusBadRequest, "internal"},
 			{"PUT", "/pipelines/p", `{"query":"SELECT * INTO [TOPIC] FROM devices"}`, http.StatusBadRequest, "reserved"},
 			{"PUT", "/sinks/s", `{"topic":"TOPIC","files":"copy"}`, http.StatusBadRequest, "internal"},
-			{"PUT", "/alarm-rules/r", `{"topic":"TOPIC","when":"t > 1"}`, http.StatusBadRequest, topic},
+			{"PUT", "/alarm-rules/r", `{"topic":"TOPIC","when":"t > 1"}`, http.StatusBadRequest, "internal"},
 			{"POST", "/sql", `{"query":"SELECT * FROM [TOPIC]","from":"1h"}`, http.StatusForbidden, "internal"},
 		} {
 			n.wantRefusal(n.Secret, r.method, strings.Replace(r.path, "TOPIC", topic, 1), strings.Replace(r.body, "TOPIC", topic, 1), r.status, r.text)
 		}
-		hubtest.Eventually(t, "Kafka's refusals", func() bool {
-			return errors.Is(n.describeWithKafka(topic), kerr.TopicAuthorizationFailed) && errors.Is(n.describeWithKafka(topic, admin), kerr.TopicAuthorizationFailed)
-		})
+		for _, err := range []error{n.describeWithKafka(topic), n.describeWithKafka(topic, admin)} {
+			if err == nil || !strings.Contains(err.Error(), "TOPIC_AUTHORIZATION_FAILED") {
+				t.Errorf("a Kafka client asks for %s, and gets the error %v", topic, err)
+			}
+		}
 	}
 }

@@ -35,11 +35,8 @@ func logClock(p *hub.Parts) func() time.Time {
 func newRegistry(p *hub.Parts) *rules.Registry {
 	shared := p.Actors.SharedSettings()
 	return rules.New(rules.Options{
-		Settings: shared, Hub: p.Config.Hub, Now: logClock(p), Sinks: shared.AlarmSinks,
+		Settings: shared, Hub: p.Config.Hub, Now: logClock(p), Sinks: shared.AlarmSinks, Closed: p.Log.Closed,
 		Ends: func(ctx context.Context, topic string) (map[int32]int64, error) {
-			if p.Log.Closed(p.Config.Hub, topic) {
-				return nil, eventlog.ErrNoTopic // as far as users can tell
-			}
 			ends, err := p.Log.Stable(ctx, topic)
 			if err != nil { // Stable does not tell a missing topic from other failures
 				if _, missing := p.Log.Topic(ctx, topic); errors.Is(missing, eventlog.ErrNoTopic) {

@@ -88,7 +88,7 @@ func (r *Registry) checkTopic(rule *alarm.Rule) error {
 		return nil
 	case topic == r.o.EventsTopic():
 		return refusef("topic", "a rule cannot read %s, because its own alarms are written there; use a pipeline to query alarm events", topic)
-	case eventlog.ClosedTopic(r.o.Hub, topic) || !(users.User{Role: users.Operator}).MayRead(r.o.Hub, topic):
+	case eventlog.ClosedTopic(r.o.Hub, topic), r.o.Closed != nil && r.o.Closed(r.o.Hub, topic), !(users.User{Role: users.Operator}).MayRead(r.o.Hub, topic):
 		return refusef("topic", "%s contains the hub's internal state, so no rule can read it; leave out the topic to read the messages of devices", topic)
 	}
 	return nil

@@ -31,6 +31,8 @@ type Options struct {
 	Now func() time.Time
 	// Ends returns the end offset of each partition of a topic, or eventlog.ErrNoTopic.
 	Ends func(ctx context.Context, topic string) (map[int32]int64, error)
+	// Closed reports whether the running hub keeps a further topic to itself. It may be nil.
+	Closed func(hub, topic string) bool
 	// Sinks returns the sorted names of the alarm sinks.
 	Sinks func() []string
 	// EventsTopic returns the name of the topic of alarm events.
