@@ -18,10 +18,11 @@ func commandsPath(id, module string) string { return devicePath(id) + modulePath
 
 func newCommandSendCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "send ID",
-		Short:   "Queue a cloud-to-device message for a device",
-		Args:    cobra.ExactArgs(1),
-		Example: "gemello command send sensor-1 --body '{\"led\":\"on\"}' --ack full --expiry 10m",
+		Use:   "send ID",
+		Short: "Queue a cloud-to-device message for a device",
+		Args:  cobra.ExactArgs(1),
+		Example: "gemello command send sensor-1 --body '{\"led\":\"on\"}' --ack full --expiry 10m\n" +
+			"gemello command send plug-1 --topic cmnd/plug-1/POWER --body ON",
 	}
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)

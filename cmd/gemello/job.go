@@ -77,28 +77,31 @@ func newJobCreateTwinCmd(a *app) *cobra.Command {
 	return cmd
 }
 
+const jobTopicHelp = "In an MQTT topic, the job replaces {{deviceId}} with the ID of each device."
+
 func newJobCreateMethodCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "create-method ID NAME",
+		Use:   "create-method ID [NAME]",
 		Short: "Create a job that invokes a direct method on many devices",
-		Args:  cobra.ExactArgs(2),
 		Example: "gemello job create-method reboot-a reboot --payload '{\"delay\":5}' \\\n" +
 			"  --where \"tags.site = 'a'\" --max-time 12h",
 	}
-	cmd.Long = "Create a job that invokes a direct method on many devices. The job waits for offline devices to connect, until --max-time has passed."
+	cmd.Long = "Create a job that invokes a direct method on many devices. The job waits for offline devices to connect, until --max-time has passed. " +
+		"With --topic and --response-topic instead of NAME, the job publishes the payload on an MQTT topic. " + jobTopicHelp
 	f, j := addAdminFlags(a, cmd), addJobFlags(cmd)
 	f.addPositionFlags(cmd)
-	payload := cmd.Flags().String("payload", "null", "payload of the method: JSON, @FILE or - for standard input")
+	m := addMethodFlags(cmd)
 	timeout := cmd.Flags().Duration("timeout", 30*time.Second, "how long to wait for each device's response, from 5s to 5m")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		raw, err := a.jsonArgument("job create-method: --payload", *payload)
+		request, err := m.request(a, cmd, args)
 		if err != nil {
 			return err
 		}
 		doc := j.document("scheduleDeviceMethod")
-		doc["cloudToDeviceMethod"] = map[string]any{
-			"methodName": args[1], "payload": raw, "responseTimeoutInSeconds": int(*timeout / time.Second),
-		}
+		doc["cloudToDeviceMethod"] = struct {
+			methodRequest
+			Response int `json:"responseTimeoutInSeconds"`
+		}{request, int(*timeout / time.Second)}
 		return f.createJob(cmd, args[0], doc)
 	}
 	return cmd
@@ -114,7 +117,7 @@ func newJobCreateMessageCmd(a *app) *cobra.Command {
 	}
 	cmd.Long = "Create a job that queues one cloud-to-device message for each selected device, exactly once. " +
 		"An offline device receives the message if it connects before the message expires. " +
-		"A device whose queue is full counts as failed. The message ID defaults to the job ID."
+		"A device whose queue is full counts as failed. The message ID defaults to the job ID. " + jobTopicHelp
 	f, j, m := addAdminFlags(a, cmd), addJobFlags(cmd), addMessageFlags(cmd)
 	f.addPositionFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -122,7 +125,7 @@ func newJobCreateMessageCmd(a *app) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if !cmd.Flags().Changed("body") && m.file == "" && len(m.properties) == 0 {
+		if !cmd.Flags().Changed("body") && m.file == "" && len(m.properties) == 0 && m.topic == "" {
 			return config.Usagef("job create-message: the message is missing; use --body, --file or --property")
 		}
 		in.TTL = int64((m.expiry + time.Second - 1) / time.Second)

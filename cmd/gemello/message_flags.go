@@ -17,6 +17,7 @@ type newCommand struct {
 	Body       string            `json:"body,omitempty"`
 	BodyBase64 string            `json:"bodyBase64,omitempty"`
 	MessageID  string            `json:"messageId,omitempty"`
+	Topic      string            `json:"mqttTopic,omitempty"`
 	Ack        string            `json:"ack,omitempty"`
 	Expiry     *time.Time        `json:"expiry,omitempty"`
 	TTL        int64             `json:"ttlInSeconds,omitempty"` // only in a job
@@ -25,9 +26,9 @@ type newCommand struct {
 
 // messageFlags describe a cloud-to-device message.
 type messageFlags struct {
-	body, file, ack, id string
-	properties          []string
-	expiry              time.Duration
+	body, file, ack, id, topic string
+	properties                 []string
+	expiry                     time.Duration
 }
 
 func addMessageFlags(cmd *cobra.Command) *messageFlags {
@@ -39,12 +40,13 @@ func addMessageFlags(cmd *cobra.Command) *messageFlags {
 	fs.StringVar(&m.ack, "ack", "", "delivery feedback to request: none, positive, negative or full")
 	fs.DurationVar(&m.expiry, "expiry", 0, "how long the message stays in the queue before it expires (default: the hub's commands.ttl setting)")
 	fs.StringVar(&m.id, "message-id", "", "message ID, which also appears in the delivery feedback")
+	fs.StringVar(&m.topic, "topic", "", "publish the message on this MQTT topic when the device has subscribed to it; needs the setting mqtt.generic")
 	return m
 }
 
 // message checks the flags and returns the message without its expiry. Usage errors name the command.
 func (m *messageFlags) message(command string) (newCommand, error) {
-	in := newCommand{MessageID: m.id, Ack: m.ack, Properties: map[string]string{}}
+	in := newCommand{MessageID: m.id, Topic: m.topic, Ack: m.ack, Properties: map[string]string{}}
 	content := []byte(m.body)
 	if m.file != "" {
 		if m.body != "" {

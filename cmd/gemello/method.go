@@ -30,24 +30,31 @@ var errMethodStatus = errors.New("the device responded with an error")
 
 func newMethodInvokeCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "invoke ID NAME",
+		Use:   "invoke ID [NAME]",
 		Short: "Invoke a direct method and print the device's response",
 		Long: "Invoke a direct method on a device or module and print the payload of the response. With --json, the command " +
 			"prints both the status and the payload.\n\n" +
+			"For a device that does not follow Azure's conventions, give --topic and --response-topic instead of NAME. The hub " +
+			"publishes the payload on the topic, and the device's next message on the response topic is the response.\n\n" +
 			"The exit code is 0 if the device responds with a status below 400. The exit code is 1 if the status is 400 or " +
 			"higher, or if the device does not respond.",
-		Args: cobra.ExactArgs(2),
 		Example: "gemello method invoke sim-0001 reboot --payload '{\"delay\":5}'\n" +
-			"gemello method invoke sensor-1 reboot --connect-timeout 30s",
+			"gemello method invoke sensor-1 reboot --connect-timeout 30s\n" +
+			"gemello method invoke plug-1 --topic cmnd/plug-1/POWER --payload TOGGLE \\\n" +
+			"  --response-topic stat/plug-1/RESULT",
 	}
 	f := addAdminFlags(a, cmd)
 	f.addPositionFlags(cmd)
-	payload := cmd.Flags().String("payload", "null", "payload of the method: JSON, @FILE or - for standard input")
+	m := addMethodFlags(cmd)
 	timeout := cmd.Flags().Duration("timeout", 30*time.Second, "how long to wait for the response, from 5s to 5m")
 	module := addModuleFlag(cmd)
 	connect := cmd.Flags().Duration("connect-timeout", 0, "how long to wait for an offline device to connect, at most 5m")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		body, err := a.methodBody(args[1], *payload, *timeout, *connect)
+		request, err := m.request(a, cmd, args)
+		if err != nil {
+			return err
+		}
+		body, err := methodBody(request, *timeout, *connect)
 		if err != nil {
 			return err
 		}
@@ -71,11 +78,7 @@ func newMethodInvokeCmd(a *app) *cobra.Command {
 }
 
 // methodBody is the request of a call; time-outs are in whole seconds.
-func (a *app) methodBody(name, payload string, timeout, connect time.Duration) ([]byte, error) {
-	raw, err := a.jsonArgument("method invoke: --payload", payload)
-	if err != nil {
-		return nil, err
-	}
+func methodBody(request methodRequest, timeout, connect time.Duration) ([]byte, error) {
 	for _, t := range []struct {
 		flag        string
 		value       time.Duration
@@ -86,11 +89,10 @@ func (a *app) methodBody(name, payload string, timeout, connect time.Duration) (
 		}
 	}
 	return json.Marshal(struct {
-		Name     string          `json:"methodName"`
-		Payload  json.RawMessage `json:"payload"`
-		Response int             `json:"responseTimeoutInSeconds"`
-		Connect  int             `json:"connectTimeoutInSeconds"`
-	}{name, raw, int(timeout / time.Second), int(connect / time.Second)})
+		methodRequest
+		Response int `json:"responseTimeoutInSeconds"`
+		Connect  int `json:"connectTimeoutInSeconds"`
+	}{request, int(timeout / time.Second), int(connect / time.Second)})
 }
 
 // invokeMethod waits longer than other calls do: as long as the device may take.

@@ -3,7 +3,6 @@ package main
 import (
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestMethodInvokeExitCodes(t *testing.T) {
@@ -41,9 +40,24 @@ func TestMethodInvokeSendsItsRequest(t *testing.T) {
 	f.called(t, `POST /api/v1/twins/d200/methods {"methodName":"a*b","payload":"foo","responseTimeoutInSeconds":60,"connectTimeoutInSeconds":7}`)
 }
 
-func TestMethodBodyDefaultsToNull(t *testing.T) {
-	b, err := new(app).methodBody("m", "null", 30*time.Second, 0)
-	if want := `{"methodName":"m","payload":null,"responseTimeoutInSeconds":30,"connectTimeoutInSeconds":0}`; err != nil || string(b) != want {
-		t.Errorf("%s, %v", b, err)
+func TestMethodInvokeWithAndWithoutTopics(t *testing.T) {
+	const timeouts = `,"responseTimeoutInSeconds":30,"connectTimeoutInSeconds":0}`
+	for _, tt := range []struct{ args, request, usage string }{
+		{args: "m", request: `{"methodName":"m","payload":null`},
+		{args: "--topic c --response-topic r", request: `{"mqttTopic":"c","mqttResponseTopic":"r","payload":null`},
+		{args: "--topic c --response-topic r --payload ON", request: `{"mqttTopic":"c","mqttResponseTopic":"r","payload":"ON"`},
+		{args: "--topic c --response-topic r --payload -", request: `{"mqttTopic":"c","mqttResponseTopic":"r","payload":"{\"a\": 1}"`},
+		{args: "", usage: "gemello"},
+		{args: "--topic c", usage: "must be used together"},
+		{args: "m --response-topic r", usage: "must be used together"},
+		{args: "m --topic c --response-topic r", usage: "has no method name"},
+	} {
+		f := newFakeAdmin(t)
+		code, _, stderr := f.run(t, `{"a": 1}`, strings.Fields("method invoke d200 "+tt.args)...)
+		if tt.usage == "" {
+			f.called(t, "POST /api/v1/twins/d200/methods "+tt.request+timeouts)
+		} else if code != exitUsage || !strings.Contains(stderr, tt.usage) {
+			t.Errorf("%s: code %d, stderr %q", tt.args, code, stderr)
+		}
 	}
 }

@@ -64,6 +64,8 @@ func (h *testHub) append(kind, id string, body []byte, headers []partition.Heade
 	return err
 }
 
+func (h *testHub) TopicsReady() error { return nil }
+
 func (h *testHub) ActionsReady() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

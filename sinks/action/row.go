@@ -2,6 +2,7 @@ package action
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,7 +27,7 @@ const maxPath = 16
 type columns map[string]json.RawMessage
 
 // parse reads a row for an action of the given kind. The error says what is wrong with the row.
-func parse(kind string, value []byte) (request, error) {
+func parse(kind string, value []byte, on topics) (request, error) {
 	r := request{action: device.Action{Kind: kind}}
 	var row columns
 	if err := json.Unmarshal(value, &row); err != nil || row == nil {
@@ -50,10 +51,10 @@ func parse(kind string, value []byte) (request, error) {
 	case device.KindTwin:
 		r.action.Body, err = row.patch()
 	case device.KindCommand:
-		r.action.Command, err = row.command(*ref)
+		r.action.Command, err = row.command(*ref, on.topic)
 	default:
-		r.call, err = row.call()
-		r.action.Body = []byte(r.call.Name)
+		r.call, err = row.call(on)
+		r.action.Body = []byte(cmp.Or(on.topic, r.call.Name))
 	}
 	return r, err
 }
@@ -79,8 +80,8 @@ func (c columns) patch() ([]byte, error) {
 }
 
 // command returns the row's cloud-to-device message.
-func (c columns) command(ref device.Ref) (none device.NewCommand, err error) {
-	var m device.CommandMessage
+func (c columns) command(ref device.Ref, topic string) (none device.NewCommand, err error) {
+	m := device.CommandMessage{Topic: topic}
 	if m.Body, err = c.value("message"); err != nil {
 		return none, err
 	}
@@ -109,6 +110,9 @@ func (c columns) command(ref device.Ref) (none device.NewCommand, err error) {
 		}
 		m.Properties = make(map[string]string, len(all))
 		for name, v := range all {
+			if strings.EqualFold(name, device.TopicProperty) { // a device's data could otherwise choose any topic
+				return none, fmt.Errorf("a row cannot set the property %s; give the sink an MQTT topic with --mqtt-topic", device.TopicProperty)
+			}
 			if !isNull(v) {
 				m.Properties[name] = textOf(v)
 			}
@@ -118,11 +122,12 @@ func (c columns) command(ref device.Ref) (none device.NewCommand, err error) {
 }
 
 // call returns the row's direct method call.
-func (c columns) call() (m device.MethodCall, err error) {
+func (c columns) call(on topics) (m device.MethodCall, err error) {
+	m.Topic, m.ResponseTopic = on.topic, on.response
 	if m.Name, err = c.text("method"); err != nil {
 		return m, err
 	}
-	if m.Name == "" {
+	if m.Name == "" && m.Topic == "" {
 		return m, errors.New("the row has no method; make the query select the name of the direct method as a column named 'method'")
 	}
 	if m.Payload, err = c.value("payload"); err != nil {

@@ -40,7 +40,7 @@ var rowCases = []struct{ kind, row, want string }{
 
 func TestRowsBecomeRequests(t *testing.T) {
 	for _, c := range rowCases {
-		r, err := parse(c.kind, []byte(c.row))
+		r, err := parse(c.kind, []byte(c.row), topics{})
 		if part, fails := strings.CutPrefix(c.want, "!"); fails || err != nil {
 			if !fails || err == nil || !strings.Contains(err.Error(), part) {
 				t.Errorf("%.80s: error %v, want %s", c.row, err, c.want)
@@ -64,7 +64,7 @@ func FuzzRow(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, row []byte) {
 		for _, kind := range []string{device.KindTwin, device.KindCommand, device.KindMethod} {
-			r, err := parse(kind, row)
+			r, err := parse(kind, row, topics{})
 			if err == nil && (r.action.Ref.Valid() != nil || kind == device.KindTwin && !json.Valid(r.action.Body)) {
 				t.Errorf("%s: the request is %+v", kind, r)
 			}

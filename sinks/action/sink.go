@@ -23,6 +23,8 @@ const ActorPrefix = "sink:"
 type Hub interface {
 	// ActionsReady returns an error while a node of the hub cannot drop repeated actions.
 	ActionsReady() error
+	// TopicsReady returns an error if the hub cannot send messages and method calls on MQTT topics.
+	TopicsReady() error
 	// Act applies an action unless it is a repeat. The errors are those of package device.
 	Act(ctx context.Context, a *device.Action) error
 	// InvokeMethod has a device or module run a method, and returns the response.
@@ -46,6 +48,7 @@ type Sink struct {
 	kind         string // of the records in the device log
 	rate         string // as the user wrote it
 	limits       definition.ActionLimits
+	topics       topicTemplates
 	allowWriters bool
 	counters     counters
 	warnings     warnings
@@ -64,6 +67,10 @@ func New(def definition.Sink, o Options) (*Sink, error) {
 	if err != nil {
 		return nil, err
 	}
+	templates, err := parseTopics(&def)
+	if err != nil {
+		return nil, err
+	}
 	if o.Metrics == nil {
 		o.Metrics = NewMetrics(nil)
 	}
@@ -78,7 +85,7 @@ func New(def definition.Sink, o Options) (*Sink, error) {
 	}
 	return &Sink{
 		Options: o, name: def.Name, topic: def.Topic, kind: kinds[def.Action], rate: cmp.Or(def.Rate, definition.DefaultRate),
-		limits: limits, allowWriters: def.AllowWriters, counters: counters{metrics: o.Metrics, sink: def.Name},
+		limits: limits, topics: templates, allowWriters: def.AllowWriters, counters: counters{metrics: o.Metrics, sink: def.Name},
 		limiter: newLimiter(limits.Count, limits.Period), bounds: defaultBounds,
 	}, nil
 }
@@ -90,11 +97,11 @@ func (s *Sink) Limits() sinks.Limits {
 }
 
 // Check implements sinks.Sink.
-func (s *Sink) Check(context.Context) error { return s.Hub.ActionsReady() }
+func (s *Sink) Check(context.Context) error { return s.ready() }
 
 // Open implements sinks.Sink.
 func (s *Sink) Open(_ context.Context, p sinks.Partition) (sinks.Writer, error) {
-	if err := s.Hub.ActionsReady(); err != nil {
+	if err := s.ready(); err != nil {
 		return nil, err
 	}
 	w := &writer{

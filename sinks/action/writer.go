@@ -199,8 +199,12 @@ func (w *writer) prepare(r *row, record *sinks.Record, deadline time.Time) *refu
 	if !w.allowWriters {
 		err = sinks.CheckWriter(record)
 	}
+	var on topics
 	if err == nil {
-		r.request, err = parse(w.kind, record.Value)
+		on, err = w.topics.render(record)
+	}
+	if err == nil {
+		r.request, err = parse(w.kind, record.Value, on)
 	}
 	if err != nil {
 		return &refusal{invalid, err}

@@ -2,6 +2,7 @@ package definition
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -39,6 +40,14 @@ type ActionLimits struct {
 func (s *Sink) ActionLimits() (l ActionLimits, err error) {
 	if s.Action != ActionTwin && s.Action != ActionCommand && s.Action != ActionMethod {
 		return l, fmt.Errorf("unknown action %.40q; use 'twin', 'command' or 'method'", s.Action)
+	}
+	switch hasTopic, hasResponse := s.MQTTTopic != "", s.MQTTResponseTopic != ""; {
+	case s.Action == ActionTwin && hasTopic:
+		return l, errors.New("a twin update has no MQTT topic; remove the topic, or use the action 'command' or 'method'")
+	case s.Action != ActionMethod && hasResponse:
+		return l, errors.New("only the action 'method' has an MQTT response topic")
+	case s.Action == ActionMethod && hasTopic != hasResponse:
+		return l, errors.New("a method call on MQTT topics needs both an MQTT topic and an MQTT response topic")
 	}
 	l.MaxAge, err = duration.Parse(cmp.Or(s.MaxAge, DefaultMaxAge))
 	if err != nil || l.MaxAge < time.Second || l.MaxAge > device.MaxActionAge {

@@ -54,6 +54,9 @@ type Sink struct {
 	Rate         string `json:"rate,omitempty" yaml:"rate" kinds:"action" usage:"maximum rate of actions for each device, such as 10/s, 1/m or 5/10m (default: 100/10s)"`
 	AllowWriters bool   `json:"allowWriters,omitempty" yaml:"allow_writers" kinds:"action,mqtt" usage:"let Kafka clients write to the topic of an action or an MQTT sink, and so control devices"`
 
+	MQTTTopic         string `json:"mqttTopic,omitempty" yaml:"mqtt_topic" kinds:"action" usage:"MQTT topic of each command or method call, with placeholders such as cmnd/{{deviceId}}/POWER; only the row's device gets the message"`
+	MQTTResponseTopic string `json:"mqttResponseTopic,omitempty" yaml:"mqtt_response_topic" kinds:"action" usage:"MQTT topic on which the device responds to a method call that has an MQTT topic, with placeholders"`
+
 	MQTT   string `json:"mqtt,omitempty" yaml:"mqtt" kinds:"mqtt" usage:"MQTT topic that each row is published to, with placeholders such as results/{{deviceId}}"`
 	Retain bool   `json:"retain,omitempty" yaml:"retain" kinds:"mqtt" usage:"publish retained messages, so that a new subscriber gets the last row of each MQTT topic"`
 	QoS    string `json:"qos,omitempty" yaml:"qos" kinds:"mqtt" usage:"quality of service of the MQTT messages: 0, 1 or 2 (default: 1)"`

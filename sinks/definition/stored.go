@@ -13,14 +13,14 @@ const (
 	storedVersion2 = 2
 	// storedVersion3 adds alarm sinks, including all e-mail sinks.
 	storedVersion3 = 3
-	// storedVersion4 adds MQTT sinks.
+	// storedVersion4 adds MQTT sinks, and the MQTT topics of actions.
 	storedVersion4 = 4
 )
 
 // FormatVersion returns the oldest version of [Stored] that has all options of the definition. In a
 // rolling upgrade, an older node thus runs the sinks that it understands, and no others.
 func (s *Sink) FormatVersion() int {
-	if s.MQTT != "" {
+	if s.MQTT != "" || s.MQTTTopic != "" {
 		return storedVersion4
 	}
 	if s.Alarms {

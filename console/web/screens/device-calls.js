@@ -7,7 +7,7 @@ import { command, confirm, operand, problem, time } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { pause } from '../base/state.js';
 
-/** @typedef {{ sequence: number, id: string, body: string, at: number, state: string, words: string }} Sent */
+/** @typedef {{ sequence: number, id: string, body: string, topic: string, at: number, state: string, words: string }} Sent */
 /** @type {Record<string, string>} */
 const outcomes = { complete: 'Completed by the device', reject: 'Rejected by the device' };
 /** How far the log and the queue may be apart, in ms. */
@@ -15,8 +15,8 @@ const APART = 3000;
 
 /** @param {import('./device.js').Context} ctx @param {{ method: string, payload: string }} typed @param {(words: string, by: string) => void} tell */
 export function calls(ctx, typed, tell) {
-  const method = { name: typed.method, payload: typed.payload, within: '30', busy: false, answer: /** @type {{ status: number, payload: any, after: number } | null} */ (null), error: /** @type {unknown} */ (null) };
-  const message = { body: '', ack: 'full', minutes: '60', busy: false, error: /** @type {unknown} */ (null) };
+  const method = { name: typed.method, payload: typed.payload, within: '30', topic: '', responseTopic: '', busy: false, answer: /** @type {{ status: number, payload: any, after: number } | null} */ (null), error: /** @type {unknown} */ (null) };
+  const message = { body: '', topic: '', ack: 'full', minutes: '60', busy: false, error: /** @type {unknown} */ (null) };
   /** @type {Sent[]} */
   const sent = [];
   /** @type {import('../api').QueuedCommand[]} */
@@ -29,17 +29,27 @@ export function calls(ctx, typed, tell) {
   const of = () => (ctx.module ? ['--module', ctx.module] : []);
   const input = (/** @type {any} */ state, /** @type {string} */ name, /** @type {any} */ more = {}) => ({ autocomplete: 'off', spellcheck: 'false', value: state[name], input: (/** @type {any} */ e) => { state[name] = e.currentTarget.value; ctx.redraw(); }, ...more });
 
+  const onTopics = () => Boolean(method.topic || method.responseTopic);
+
+  /** The call that the form describes. On MQTT topics, the payload is any text. */
+  function request() {
+    if (onTopics()) return { mqttTopic: method.topic, mqttResponseTopic: method.responseTopic, payload: method.payload };
+    try {
+      return { methodName: method.name, payload: JSON.parse(method.payload || 'null') };
+    } catch (wrong) {
+      throw new Error(`The payload is not valid JSON: ${wrong instanceof Error ? wrong.message : wrong}`);
+    }
+  }
+
   /** @param {Event} e */
   async function invoke(e) {
     e.preventDefault();
     if (method.busy) return;
     Object.assign(method, { busy: true, error: null, answer: null });
     ctx.redraw();
-    const began = performance.now(), name = method.name;
+    const began = performance.now(), name = onTopics() ? method.topic : method.name;
     try {
-      let payload = null;
-      try { payload = JSON.parse(method.payload || 'null'); } catch (wrong) { throw new Error(`The payload is not valid JSON: ${wrong instanceof Error ? wrong.message : wrong}`); }
-      const answer = await call('POST', ctx.path('twins', 'methods'), { body: { methodName: name, payload, responseTimeoutInSeconds: Number(method.within) || 30 }, signal: ctx.signal });
+      const answer = await call('POST', ctx.path('twins', 'methods'), { body: { ...request(), responseTimeoutInSeconds: Number(method.within) || 30 }, signal: ctx.signal });
       method.answer = { ...answer, after: performance.now() - began };
       tell(`Direct method ${name} returned status ${answer.status}`, `invoked on this page, took ${duration(performance.now() - began)}`);
     } catch (failure) {
@@ -59,8 +69,8 @@ export function calls(ctx, typed, tell) {
     ctx.redraw();
     try {
       const id = `console-${now().toString(36)}`, expiry = iso(now() + (Number(message.minutes) || 60) * 60_000);
-      const { sequenceNumber } = await call('POST', ctx.path('devices', 'commands'), { body: { body: message.body, messageId: id, ack: message.ack, expiry }, signal: ctx.signal });
-      sent.unshift({ sequence: sequenceNumber, id, body: message.body, at: now(), state: 'enqueued', words: 'Queued' });
+      const { sequenceNumber } = await call('POST', ctx.path('devices', 'commands'), { body: { body: message.body, messageId: id, ack: message.ack, expiry, mqttTopic: message.topic || undefined }, signal: ctx.signal });
+      sent.unshift({ sequence: sequenceNumber, id, body: message.body, topic: message.topic, at: now(), state: 'enqueued', words: 'Queued' });
       sent.length = Math.min(sent.length, 10);
       message.body = '';
       look();
@@ -102,7 +112,7 @@ export function calls(ctx, typed, tell) {
     for (const [sequence, since] of [...known].sort(([a], [b]) => a - b)) {
       const there = queue.find((q) => q.sequenceNumber === sequence), one = sent.find((s) => s.sequence === sequence);
       if (there) {
-        if (one) [one.state, one.words] = [there.state, there.state === 'invisible' ? 'Delivered, waiting for the device to acknowledge' : there.deliveryCount ? `Queued again after ${counted(there.deliveryCount, 'delivery attempt')}` : 'Queued'];
+        if (one) [one.state, one.words] = [there.state, there.state === 'invisible' ? 'Delivered, waiting for the device to acknowledge' : there.waitReason ? `Queued: ${there.waitReason}` : there.deliveryCount ? `Queued again after ${counted(there.deliveryCount, 'delivery attempt')}` : 'Queued'];
         continue;
       }
       const end = told.find(({ offset }) => offset > sequence); // the number of a command is its offset
@@ -128,6 +138,13 @@ export function calls(ctx, typed, tell) {
     look();
   }
 
+  /** Lists the messages with an MQTT topic that were sent from elsewhere and that the device cannot receive now. */
+  function waiting() {
+    const all = queue.filter((q) => q.waitReason && !sent.some((one) => one.sequence === q.sequenceNumber));
+    return all.length > 0 && h('ul', { class: 'life', key: 'waiting' }, all.map((q) => h('li', { key: q.sequenceNumber }, time(q.enqueued, { day: false }),
+      h('span', {}, h('span', { class: 'm' }, q.mqttTopic), h('small', { class: 'late' }, `Queued: ${q.waitReason}`)))));
+  }
+
   return {
     look,
     /** @param {string} kind @param {Record<string, string>} headers of a record of the log @param {number} offset */
@@ -137,19 +154,24 @@ export function calls(ctx, typed, tell) {
     },
     methods: () => h('section', { class: 'sheet methods', key: 'methods' }, h('h2', {}, 'Direct methods'),
       h('form', { class: 'call', submit: invoke },
-        h('div', { class: 'row' }, h('label', {}, 'Method name', h('input', input(method, 'name', { required: true, name: 'method' }))), h('label', {}, 'Timeout (seconds)', h('input', input(method, 'within', { inputmode: 'numeric', size: 4 })))),
-        h('label', {}, 'Payload (JSON)', h('textarea', input(method, 'payload', { rows: 2 }))),
+        h('div', { class: 'row' }, h('label', {}, 'Method name', h('input', input(method, 'name', { required: true, disabled: onTopics(), name: 'method' }))), h('label', {}, 'Timeout (seconds)', h('input', input(method, 'within', { inputmode: 'numeric', size: 4 })))),
+        h('label', {}, onTopics() ? 'Payload (text)' : 'Payload (JSON)', h('textarea', input(method, 'payload', { rows: 2 }))),
+        h('details', {}, h('summary', {}, 'Use the device’s own MQTT topics'),
+          h('div', { class: 'row' }, h('label', {}, 'Request topic', h('input', input(method, 'topic', { required: onTopics(), placeholder: `cmnd/${ctx.id}/POWER` }))),
+            h('label', {}, 'Response topic', h('input', input(method, 'responseTopic', { required: onTopics(), placeholder: `stat/${ctx.id}/RESULT` }))))),
         h('button', { class: 'go', type: 'submit', disabled: method.busy || ctx.gone !== null }, method.busy ? 'Waiting for the device …' : 'Invoke method')),
       method.error ? problem(method.error) : null,
       method.answer && h('div', { class: 'answer', role: 'status' }, h('output', {}, h('b', { class: method.answer.status >= 400 ? 'bad' : '' }, method.answer.status), ' ', json(method.answer.payload)), h('small', {}, `took ${duration(method.answer.after)}`)),
-      command('method', 'invoke', operand(ctx.id), operand(method.name || 'NAME'), ...of(), ...(method.payload.trim() ? ['--payload', method.payload.trim()] : []))),
+      command('method', 'invoke', operand(ctx.id), ...(onTopics() ? ['--topic', method.topic || 'TOPIC', '--response-topic', method.responseTopic || 'TOPIC'] : [operand(method.name || 'NAME')]), ...of(), ...(method.payload.trim() ? ['--payload', method.payload.trim()] : []))),
     commands: () => h('section', { class: 'sheet commands', key: 'commands' }, h('h2', {}, 'Cloud-to-device messages ', h('small', {}, 'A message stays queued until the device receives it.')),
       !may('send_command') ? !queue.length && h('p', { class: 'empty' }, 'No messages are queued.') : h('form', { class: 'call', submit: send },
-        h('label', {}, 'Message body', h('textarea', input(message, 'body', { rows: 2, required: true }))),
+        h('label', {}, 'Message body', h('textarea', input(message, 'body', { rows: 2, required: !message.topic }))),
+        h('details', {}, h('summary', {}, 'Use the device’s own MQTT topic'), h('label', {}, 'MQTT topic', h('input', input(message, 'topic', { placeholder: `cmnd/${ctx.id}/POWER` })))),
         h('div', { class: 'row' }, h('label', {}, 'Expires after (minutes)', h('input', input(message, 'minutes', { inputmode: 'numeric', size: 6 }))), h('button', { type: 'submit', disabled: message.busy || ctx.gone !== null }, 'Send message'))),
       message.error ? problem(message.error) : null,
-      sent.length > 0 && h('ul', { class: 'life' }, sent.map((one) => h('li', { key: one.id }, time(one.at, { day: false }), h('span', {}, h('span', { class: 'm' }, one.body.slice(0, 200)), h('small', { class: one.words.startsWith('Rejected') || one.state === 'gone' ? 'bad' : one.state === 'taken' ? '' : 'late' }, one.words))))),
+      sent.length > 0 && h('ul', { class: 'life' }, sent.map((one) => h('li', { key: one.id }, time(one.at, { day: false }), h('span', {}, h('span', { class: 'm' }, one.topic && `${one.topic}: `, one.body.slice(0, 200)), h('small', { class: one.words.startsWith('Rejected') || one.state === 'gone' ? 'bad' : one.state === 'taken' ? '' : 'late' }, one.words))))),
+      waiting(),
       queue.length > 0 && h('div', { class: 'bar' }, h('span', {}, `${counted(queue.length, 'message')} in the queue. The oldest message was sent at `, time(queue.map((q) => q.enqueued).sort((a, b) => ms(a) - ms(b))[0])), may('purge_commands') && h('span', { class: 'end' }, h('button', { type: 'button', click: purge }, 'Purge queue'))),
-      may('send_command') && command('command', 'send', operand(ctx.id), ...of(), '--body', message.body || 'BODY', '--ack', message.ack, '--expiry', `${message.minutes || 60}m`)),
+      may('send_command') && command('command', 'send', operand(ctx.id), ...of(), ...(message.topic ? ['--topic', message.topic] : []), '--body', message.body || (message.topic ? '' : 'BODY'), '--ack', message.ack, '--expiry', `${message.minutes || 60}m`)),
   };
 }

@@ -1,6 +1,6 @@
 // A new job. Affected devices is shown before it begins, and counted again as it does.
 //
-// The address may fill the form: where, type (twin, method or message), desired, tags, method, payload, message (JSON), rate, halt.
+// The address may fill the form: where, type (twin, method or message), desired, tags, method, topic, response, payload, message (JSON), rate, halt.
 
 import { amend, go, href } from '../base/address.js';
 import { call, path } from '../base/api.js';
@@ -25,6 +25,7 @@ export function create(page, place, signal) {
   const form = {
     id: `job-${wall(Date.now()).slice(0, 16).replace(/[-:]/g, '').replace('T', '-')}`, type: q('type') || (q('method') ? 'method' : 'twin'),
     desired: q('desired'), tags: q('tags'), method: q('method'), payload: q('payload'), timeout: '30', start: '', limit: '60', rate: q('rate'), halt: q('halt') || '5',
+    topic: String(copied.mqttTopic ?? q('topic')), response: q('response'),
     body: String(copied.body ?? ''), properties: copied.properties ? JSON.stringify(copied.properties) : '', ttl: String(copied.ttlInSeconds ?? ''),
   };
   const state = { touched: /** @type {Touched | null} */ (null), error: /** @type {any} */ (null), refused: /** @type {unknown} */ (null), busy: false };
@@ -57,6 +58,10 @@ export function create(page, place, signal) {
       startTime: iso(start) || undefined, maxExecutionTimeInSeconds: (number(form.limit) ?? 60) * 60,
       maxDevicesPerSecond: number(form.rate), haltAboveFailedPercent: number(form.halt),
     };
+    if (form.type === 'method' && (form.topic || form.response)) {
+      made.cloudToDeviceMethod = { mqttTopic: form.topic, mqttResponseTopic: form.response, payload: payload.value ?? null, responseTimeoutInSeconds: number(form.timeout) };
+      return { job: made, wrong: payload.wrong ?? (form.topic && form.response ? late : 'Enter both the request topic and the response topic.') };
+    }
     if (form.type === 'method') {
       made.cloudToDeviceMethod = { methodName: form.method.trim(), payload: payload.value ?? null, responseTimeoutInSeconds: number(form.timeout) };
       return { job: made, wrong: payload.wrong ?? (form.method.trim() ? late : 'Enter a method name.') };
@@ -65,9 +70,9 @@ export function create(page, place, signal) {
       const properties = parsed('the properties', form.properties), { value = {} } = properties;
       const strings = value?.constructor === Object && Object.values(value).every((v) => typeof v === 'string');
       const message = made.cloudToDeviceMessage = {
-        ...copied, body: form.body || undefined, bodyBase64: form.body ? undefined : copied.bodyBase64, expiry: undefined, ttlInSeconds: number(form.ttl), properties: strings ? properties.value : undefined,
+        ...copied, mqttTopic: form.topic || undefined, body: form.body || undefined, bodyBase64: form.body ? undefined : copied.bodyBase64, expiry: undefined, ttlInSeconds: number(form.ttl), properties: strings ? properties.value : undefined,
       };
-      const empty = !message.body && !message.bodyBase64 && !message.properties;
+      const empty = !message.body && !message.bodyBase64 && !message.properties && !message.mqttTopic;
       return { job: made, wrong: properties.wrong ?? (!strings ? 'Enter the properties as a JSON object whose values are strings.' : empty ? 'Enter a message body.' : late) };
     }
     made.updateTwin = { etag: '*', ...(tags.value && { tags: tags.value }), ...(desired.value && { properties: { desired: desired.value } }) };
@@ -100,6 +105,8 @@ export function create(page, place, signal) {
                 ? h('div', { class: 'pair', key: 'message' }, area('body', 'Message body', copied.bodyBase64 ? 'Leave empty to send the same binary body' : 'Maintenance starts at noon'),
                   h('div', { class: 'stack' }, field('properties', 'Properties (JSON)', { placeholder: '{"kind": "notice"}' }), field('ttl', 'Time to live (seconds)', { type: 'number', min: 1, max: 172800, placeholder: 'The hub’s default' })))
                 : h('div', { class: 'pair', key: 'twin' }, area('desired', 'Desired properties (JSON merge patch)', '{"interval": 5}'), area('tags', 'Tags (JSON merge patch)', '{"ring": 2}')),
+            ['method', 'message'].includes(form.type) && h('div', { class: 'pair', key: 'topics' }, field('topic', 'MQTT topic (optional)', { placeholder: 'cmnd/{{deviceId}}/POWER' }),
+              form.type === 'method' && field('response', 'MQTT response topic', { placeholder: 'stat/{{deviceId}}/RESULT' })),
             h('div', { class: 'four' }, field('halt', 'Failure threshold (% of devices)', { type: 'number', min: 0, max: 100 }), field('rate', 'Rate limit (devices per second)', { type: 'number', min: 0, placeholder: 'No limit' }),
               field('limit', 'Maximum run time (minutes)', { type: 'number', min: 1 }), field('start', `Start time (${zoneName()})`, { placeholder: 'Now' })),
             h('div', { class: 'end' }, wrong && h('small', {}, wrong),
@@ -166,7 +173,7 @@ export function create(page, place, signal) {
     try {
       const touched = state.touched = await touch(made.queryCondition, signal);
       const sure = touched.all <= MANY || await confirm({
-        title: `${made.cloudToDeviceMethod ? `Invoke ${made.cloudToDeviceMethod.methodName} on` : made.cloudToDeviceMessage ? 'Send the message to' : 'Update'} ${things(touched)}?`,
+        title: `${made.cloudToDeviceMethod ? `Invoke ${made.cloudToDeviceMethod.methodName ?? made.cloudToDeviceMethod.mqttTopic} on` : made.cloudToDeviceMessage ? 'Send the message to' : 'Update'} ${things(touched)}?`,
         words: made.haltAboveFailedPercent ? `The job stops if more than ${made.haltAboveFailedPercent} % of the finished devices have failed.` : 'The job has no failure threshold, so failed devices do not stop it.',
         type: touched.all, action: 'Start job', command: commandOf(form.id, made),
       });

@@ -25,9 +25,9 @@ export async function ask(query, { size = 1000, after = '', signal } = {}) {
 export function commandOf(id, job) {
   const { tags, properties } = job.updateTwin ?? {}, method = job.cloudToDeviceMethod, message = job.cloudToDeviceMessage;
   const text = (/** @type {unknown} */ v) => json(v, { longest: 2000 });
-  return ['job', ...(method ? ['create-method', operand(id), operand(method.methodName || 'NAME')] : message ? ['create-message', operand(id), ...messageFlags(message)] : ['create-twin', operand(id)]),
+  return ['job', ...(method ? ['create-method', operand(id), ...(method.mqttTopic ? ['--topic', method.mqttTopic, '--response-topic', method.mqttResponseTopic || 'TOPIC'] : [operand(method.methodName || 'NAME')])] : message ? ['create-message', operand(id), ...messageFlags(message)] : ['create-twin', operand(id)]),
     ...(properties?.desired ? ['--desired', text(properties.desired)] : []), ...(tags ? ['--tags', text(tags)] : []),
-    ...(method?.payload != null ? ['--payload', text(method.payload)] : []),
+    ...(method?.payload != null ? ['--payload', method.mqttTopic && typeof method.payload === 'string' ? method.payload : text(method.payload)] : []),
     ...(method?.responseTimeoutInSeconds && method.responseTimeoutInSeconds !== 30 ? ['--timeout', `${method.responseTimeoutInSeconds}s`] : []),
     '--where', job.queryCondition || 'CONDITION',
     ...(job.startTime ? ['--start', job.startTime] : []),
@@ -37,13 +37,14 @@ export function commandOf(id, job) {
 
 /** The flags that describe a job's message. @param {import('../api').JobMessage} m @returns {import('../base/parts.js').Word[]} */
 function messageFlags(m) {
-  return [...(m.bodyBase64 ? ['--file', 'FILE'] : m.body || !m.properties ? ['--body', m.body || 'TEXT'] : []),
+  return [...(m.mqttTopic ? ['--topic', m.mqttTopic] : []), ...(m.bodyBase64 ? ['--file', 'FILE'] : m.body || !(m.properties || m.mqttTopic) ? ['--body', m.body || 'TEXT'] : []),
     ...Object.entries(m.properties ?? {}).flatMap(([name, value]) => ['--property', `${name}=${value}`]),
     ...(m.ttlInSeconds ? ['--expiry', `${m.ttlInSeconds}s`] : []), ...(m.ack ? ['--ack', m.ack] : []), ...(m.messageId ? ['--message-id', m.messageId] : [])];
 }
 
 /** What a job does, in a few words. @param {JobInput | import('../api').Job} job */
 export function deed(job) {
+  if (job.cloudToDeviceMethod?.mqttTopic) return `sends a request on the MQTT topic ${job.cloudToDeviceMethod.mqttTopic}`;
   if (job.cloudToDeviceMethod) return `invokes the method ${job.cloudToDeviceMethod.methodName}`;
   if (job.cloudToDeviceMessage) return 'sends a cloud-to-device message';
   const all = changes(job.updateTwin);

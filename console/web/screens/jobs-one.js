@@ -51,9 +51,10 @@ export function openJob(page, place, signal) {
     return h('section', { class: 'sheet' }, h('h2', {}, 'Details'),
       h('dl', { class: 'facts' },
         h('dt', {}, 'Target'), h('dd', { class: 'm' }, job.queryCondition === '*' ? 'All devices' : job.queryCondition),
-        method ? [h('dt', {}, 'Method'), h('dd', { class: 'm' }, method.methodName), method.payload != null && [h('dt', {}, 'Payload'), h('dd', { class: 'm' }, json(method.payload, { longest: 500 }))]]
+        method ? [method.mqttTopic ? [h('dt', {}, 'Request topic'), h('dd', { class: 'm' }, method.mqttTopic), h('dt', {}, 'Response topic'), h('dd', { class: 'm' }, method.mqttResponseTopic)] : [h('dt', {}, 'Method'), h('dd', { class: 'm' }, method.methodName)], method.payload != null && [h('dt', {}, 'Payload'), h('dd', { class: 'm' }, json(method.payload, { longest: 500 }))]]
           : changes(job.updateTwin).map(([name, value]) => [h('dt', { class: 'm' }, name), h('dd', { class: 'm' }, value === null ? 'removed' : json(value, { longest: 500 }))]),
         message && [h('dt', {}, 'Message'), h('dd', { class: 'm' }, message.bodyBase64 ? 'Binary data' : json(message.body ?? '', { longest: 500 })),
+          message.mqttTopic && [h('dt', {}, 'MQTT topic'), h('dd', { class: 'm' }, message.mqttTopic)],
           message.properties && [h('dt', {}, 'Properties'), h('dd', { class: 'm' }, json(message.properties, { longest: 500 }))]],
         h('dt', {}, 'Created'), h('dd', {}, time(job.createdTime)),
         h('dt', {}, ended(job) || job.status === 'running' ? 'Started' : 'Starts'), h('dd', {}, time(job.startTime)),
@@ -98,7 +99,7 @@ function again(job) {
   const method = job.cloudToDeviceMethod, { tags, properties } = job.updateTwin ?? {};
   const text = (/** @type {unknown} */ v) => (v == null ? '' : JSON.stringify(v));
   return {
-    do: 'create', where: job.queryCondition, ...(method ? { type: 'method', method: method.methodName, payload: text(method.payload) }
+    do: 'create', where: job.queryCondition, ...(method ? { type: 'method', method: method.methodName, topic: method.mqttTopic, response: method.mqttResponseTopic, payload: text(method.payload) }
       : job.cloudToDeviceMessage ? { type: 'message', message: text(job.cloudToDeviceMessage) } : { desired: text(properties?.desired), tags: text(tags) }),
     rate: job.maxDevicesPerSecond, halt: job.haltAboveFailedPercent,
   };

@@ -194,6 +194,18 @@ export const settings = {
       example: '5m',
     },
     { name: 'rate', label: 'Rate limit per device', hint: 'Optional.', example: '1/s' },
+    {
+      name: 'mqttTopic',
+      label: 'MQTT topic on the device',
+      hint: 'Optional, for messages and methods. Placeholders insert the values of a row.',
+      example: 'cmnd/{{deviceId}}/POWER',
+    },
+    {
+      name: 'mqttResponseTopic',
+      label: 'MQTT response topic',
+      hint: 'Only for methods with an MQTT topic.',
+      example: 'stat/{{deviceId}}/RESULT',
+    },
   ],
   mqtt: [
     {
