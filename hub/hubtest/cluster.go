@@ -148,7 +148,7 @@ func (s *Cluster) launch(name, dir string, met <-chan struct{}) *actors.Node {
 	}
 	n, err := actors.Start(s.T.Context(), actors.Options{
 		Log: log, Cluster: s.startActors, Hub: "hub", Data: dir, Partitions: 4, Node: name, Weight: 1, Standbys: s.Standbys, Logger: logger,
-		CommitEvery: 20 * time.Millisecond, IdleTick: 20 * time.Millisecond,
+		CommitEvery: 20 * time.Millisecond, IdleTick: 20 * time.Millisecond, GenericMQTT: true,
 		Peers: func(n actors.PeerNeeds) (actors.Peers, error) {
 			if s.Announce != nil {
 				s.Announce(&n.Self)

@@ -1,0 +1,119 @@
+package actors_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/cluster/peers"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/mqtttopic"
+)
+
+// plug is a session that takes method calls on MQTT topics.
+type plug struct {
+	*phone
+	requests chan ingest.TopicRequest
+}
+
+func (p plug) Request(r ingest.TopicRequest) bool {
+	p.requests <- r
+	return true
+}
+
+func TestTopicsReachADeviceOnAnotherNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	s, ref := hubtest.NewCluster(t, "a", "b"), device.Ref{Device: "d"}
+	owner, gateway := "a", s.Nodes["b"]
+	if gateway.Owns(gateway.PartitionOf(ref.Device)) {
+		owner, gateway = "b", s.Nodes["a"]
+	}
+	s.Put(gateway, ref.Device)
+	hubtest.Eventually(t, "the end of the upgrade", func() bool { return gateway.TopicsReady() == nil })
+	p, session := plug{newPhone(), make(chan ingest.TopicRequest, 8)}, gateway.NewSession(0)
+	if err := gateway.Attach(t.Context(), ref, actors.Attachment{ID: session, Session: p, Check: func(*device.Identity) error { return nil }}); err != nil {
+		t.Fatal(err)
+	}
+	send := func(topic string) {
+		t.Helper()
+		if _, err := gateway.SendCommand(t.Context(), device.NewCommand{DeviceID: ref.Device, Topic: topic}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	receive := func(topic string) {
+		t.Helper()
+		c := await(t, p.commands, "the command on "+topic)
+		done := make(chan error, 1)
+		gateway.SettleDelivery(ref, session, c.Lock, device.OutcomeComplete, device.Audit{}, func(err error) { done <- err })
+		if err := await(t, done, "the end of the delivery"); err != nil || c.Topic != topic {
+			t.Fatalf("received a command on %q, want %q: %v", c.Topic, topic, err)
+		}
+	}
+	send("")
+	send("other")
+	send("cmnd/1")
+	filters, _ := mqtttopic.Set("").With(mqtttopic.Subscription{Filter: "cmnd/#"})
+	gateway.SetFilters(ref, session, filters)
+	receive("cmnd/1")
+
+	// Calls with one response topic take turns, and a call with another response topic passes them.
+	call := func(responseTopic string) <-chan outcome {
+		done := make(chan outcome, 1)
+		go func() {
+			r, err := gateway.InvokeMethod(t.Context(), ref, device.MethodCall{Topic: "cmnd/x", ResponseTopic: responseTopic, ResponseTimeout: time.Minute})
+			done <- outcome{r, err}
+		}()
+		return done
+	}
+	answer := func(r ingest.TopicRequest, responseTopic string, call <-chan outcome) {
+		t.Helper()
+		gateway.MethodResponse(ref, r.RID, 200, []byte(r.RID+"!"))
+		if got := await(t, call, "the result"); r.ResponseTopic != responseTopic || got.err != nil || string(got.Payload) != `"`+r.RID+`!"` {
+			t.Fatalf("the request %+v ended with %s, %v", r, got.Payload, got.err)
+		}
+	}
+	first := call("r")
+	request := await(t, p.requests, "the first request")
+	second, third := call("r"), call("r2")
+	answer(await(t, p.requests, "the third request"), "r2", third)
+	if len(p.requests) > 0 {
+		t.Error("two requests wait for one response topic")
+	}
+	answer(request, "r", first)
+	answer(await(t, p.requests, "the second request"), "r", second)
+
+	// The next owner of the partition learns the filters.
+	s.Stop(owner)
+	s.Settle()
+	send("cmnd/2")
+	receive("cmnd/2")
+	queue, err := gateway.QueuedCommands(t.Context(), ref)
+	if err != nil || len(queue) != 2 || queue[0].Deliveries+queue[1].Deliveries != 0 || queue[0].Waits != "" || queue[1].Waits == "" {
+		t.Errorf("the queue is %+v, %v", queue, err)
+	}
+}
+
+func TestTopicsAreRefusedWhileAnEarlierBuildRuns(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	log, addr := hubtest.StartLog(t)
+	s := &hubtest.Cluster{T: t, Addr: addr, Log: log, Nodes: map[string]*actors.Node{}}
+	s.Announce = func(m *peers.Member) { m.MQTT = m.Node != "old" }
+	s.StartTogether("old", "new")
+	n, c := s.Nodes["new"], device.NewCommand{DeviceID: "d", Topic: "c"}
+	_, sent := n.SendCommand(t.Context(), c)
+	_, called := n.InvokeMethod(t.Context(), c.Ref(), device.MethodCall{Topic: "c", ResponseTopic: "r"})
+	_, created := n.CreateJob(t.Context(), device.Job{ID: "j", Type: device.JobMethod, Method: []byte(`{"mqttTopic":"c","mqttResponseTopic":"r"}`)}, device.Audit{})
+	acted := n.Act(t.Context(), &device.Action{Kind: device.KindCommand, Ref: c.Ref(), Command: c})
+	for what, err := range map[string]error{"message": sent, "method": called, "job": created, "action": acted} {
+		if !errors.Is(err, device.ErrUnavailable) {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+}
