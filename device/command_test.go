@@ -47,7 +47,7 @@ func TestACommandKeepsTheRulesOfItsSending(t *testing.T) {
 		t.Fatalf("came back as %+v", c)
 	}
 	for i := range 2 {
-		back.Receive("s", at(i), 5*time.Second, 1, 1, tokens("l"))
+		back.Receive("s", Receiver{}, at(i), 5*time.Second, 1, 1, tokens("l"))
 		if until := back.Next(); !until.Equal(at(i + 5)) {
 			t.Errorf("locked until %v", until)
 		}
