@@ -217,9 +217,9 @@ func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 	if err := m.ensureAlarmTopic(ctx, c); err != nil {
 		return err
 	}
-	if c.MQTT != "" {
+	if c.MQTT != "" || c.MQTTTopic != "" {
 		// An older node would neither deliver its partitions nor protect the topic.
-		if err := m.o.Node.MQTTReady("MQTT sinks"); err != nil {
+		if err := m.o.Node.MQTTReady("MQTT sinks and actions with MQTT topics"); err != nil {
 			return fmt.Errorf("%w%.0w", err, errNotYet)
 		}
 	}
