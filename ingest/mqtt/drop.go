@@ -42,7 +42,7 @@ func (c *conn) drop(b *violation, p publication, why string) error {
 // Zigbee2MQTT, send such a message after each connect, and would never get further if they were
 // disconnected for it.
 func (c *conn) dropOversized(b *violation, p publication, size int) error {
-	return c.drop(b, p, fmt.Sprintf("it has about %d KiB, but the limit is %d KiB; the client stays connected", (size+1023)>>10, ingest.MaxMessage>>10))
+	return c.drop(b, p, fmt.Sprintf("it has about %d KiB, but the limit is %d KiB; send less in one message", (size+1023)>>10, ingest.MaxMessage>>10))
 }
 
 const (

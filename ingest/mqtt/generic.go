@@ -77,7 +77,7 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 	msg, size, err := c.id.genericTelemetry(topic, p, c.s.wrapValues, nil)
 	switch {
 	case errors.Is(err, ingest.ErrTooLarge):
-		return c.drop(errTopicSize, p, fmt.Sprintf("its topic and properties have more than %d KiB; the client stays connected", ingest.MaxBag>>10))
+		return c.drop(errTopicSize, p, fmt.Sprintf("its topic and properties have more than %d KiB; send fewer or shorter properties", ingest.MaxBag>>10))
 	case err != nil:
 		return c.refuse(errBag, p)
 	case size+len(msg.Body) > ingest.MaxMessage:

@@ -141,7 +141,5 @@ func TestUnreleasedMessagesCountTowardTheReceiveMaximum(t *testing.T) {
 		c.expect(typePubrec)
 	}
 	c.publish(4, "c", 9, "x")
-	if code := c.closed(); code != codeReceiveMaximum {
-		t.Errorf("DISCONNECT %x", code)
-	}
+	c.expectBytes([]byte{typeDisconnect << 4, 2, codeReceiveMaximum, 0})
 }

@@ -1,6 +1,9 @@
 package mqtt
 
-import "runtime"
+import (
+	"runtime"
+	"time"
+)
 
 // sendLocked queues a packet.
 func (c *conn) sendLocked(p []byte) {
@@ -98,13 +101,25 @@ func (c *conn) beginWrite() []byte {
 	}
 	c.writing, c.closed = false, c.closing
 	c.unblockInputsLocked()
-	closed := c.closed
+	closed, linger := c.closed, c.cause == errReceiveMax && c.member != nil
 	c.mu.Unlock()
 	c.s.putOut(buf)
-	if closed {
+	if closed && linger {
+		c.s.wg.Go(c.closeLater)
+	} else if closed {
 		c.nc.Close()
 	}
 	return nil
+}
+
+// closeLater closes the socket of a client that is probably still sending. A packet that arrives at a
+// closed socket resets the connection, and the client would then never read why it was disconnected.
+func (c *conn) closeLater() {
+	select {
+	case <-time.After(closeGrace):
+	case <-c.s.quit:
+	}
+	c.nc.Close()
 }
 
 // endWrite closes the connection if a write has failed. It reports whether the write succeeded.
