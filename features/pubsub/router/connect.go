@@ -35,6 +35,7 @@ func (r *Router) Connect(ctx context.Context, h bus.Hello, out bus.Outlet) (bus.
 	r.metrics.clients.Inc()
 
 	err = r.CatchUp(ctx)
+	r.View(func(st *state.State) { s.joined = st.Position() + 1 })
 	if err == nil && (h.Who.Kind != bus.Device || h.SessionExpiry > 0 || s.will != nil || r.HasSession(h.Who)) {
 		err = s.store(ctx, h.CleanStart)
 	}

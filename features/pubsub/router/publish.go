@@ -9,7 +9,7 @@ import (
 )
 
 // withRecords calls use with the records of messages. All values share one allocation.
-func (r *Router) withRecords(from state.Ref, key []byte, all []bus.Message, use func([]eventlog.Record)) {
+func (r *Router) withRecords(from state.Ref, joined int64, key []byte, all []bus.Message, use func([]eventlog.Record)) {
 	size := 0
 	for i := range all {
 		size += state.MaxOverhead + len(from.Name) + len(from.ClientID) + len(all[i].Topic) + len(all[i].Properties) + len(all[i].Payload)
@@ -19,7 +19,7 @@ func (r *Router) withRecords(from state.Ref, key []byte, all []bus.Message, use 
 		m := state.Message{Message: all[i]}
 		m.From, m.ClientID = from.Who(), from.ClientID
 		if m.Retain {
-			m.Conn = from.Conn
+			m.Conn, m.Joined = from.Conn, joined
 		}
 		start := len(values)
 		values = state.AppendMessage(values, &m)
@@ -38,7 +38,7 @@ func (r *Router) Publish(ctx context.Context, from bus.Principal, all []bus.Mess
 			return err
 		}
 	}
-	r.withRecords(state.Ref{Key: state.KeyOf(from, "")}, nil, all, func(records []eventlog.Record) { err = r.appendAndWait(ctx, records) })
+	r.withRecords(state.Ref{Key: state.KeyOf(from, "")}, 0, nil, all, func(records []eventlog.Record) { err = r.appendAndWait(ctx, records) })
 	if err == nil {
 		r.metrics.published.Add(float64(len(all)))
 	}
@@ -59,14 +59,14 @@ func (s *session) publisher() state.Ref {
 // Publish implements bus.Session.
 func (s *session) Publish(all []bus.Message, done func(error)) {
 	r := s.router
-	r.withRecords(s.publisher(), s.key, all, func(records []eventlog.Record) { r.appender.AppendAll(s.ctx, records, done) })
+	r.withRecords(s.publisher(), s.joined, s.key, all, func(records []eventlog.Record) { r.appender.AppendAll(s.ctx, records, done) })
 	r.metrics.published.Add(float64(len(all)))
 }
 
 // TryPublish implements bus.Session.
 func (s *session) TryPublish(all []bus.Message, done func(error)) (taken bool) {
 	r := s.router
-	r.withRecords(s.publisher(), s.key, all, func(records []eventlog.Record) { taken = r.appender.TryAppendAll(records, done) })
+	r.withRecords(s.publisher(), s.joined, s.key, all, func(records []eventlog.Record) { taken = r.appender.TryAppendAll(records, done) })
 	if taken {
 		r.metrics.published.Add(float64(len(all)))
 	}

@@ -24,6 +24,7 @@ type session struct {
 	out    bus.Outlet
 	since  time.Time
 	window int
+	joined int64           // see state.Message.Joined
 	ctx    context.Context // ends with the connection
 	cancel context.CancelFunc
 

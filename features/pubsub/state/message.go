@@ -14,7 +14,10 @@ type Message struct {
 	// Conn is the connection that published a retained message or left a will. It is 0 for other
 	// messages, and if the publisher has no stored session.
 	Conn uint64
-	Will bool
+	// Joined orders the connections of one client: it is the log's position when the connection that
+	// published a retained message began, plus 1. It is 0 for other messages.
+	Joined int64
+	Will   bool
 }
 
 // Bits of a message's flags. The two lowest bits are the QoS.
@@ -23,10 +26,11 @@ const (
 	flagExpires
 	flagConn
 	flagWill
+	flagJoined
 )
 
 // MaxOverhead is the most that AppendMessage adds to the texts and bytes of a message.
-const MaxOverhead = 48
+const MaxOverhead = 56
 
 // AppendMessage appends the value of a message's record. Offset and Time are not part of the value.
 func AppendMessage(b []byte, m *Message) []byte {
@@ -40,6 +44,9 @@ func AppendMessage(b []byte, m *Message) []byte {
 	if m.Conn != 0 {
 		flags |= flagConn
 	}
+	if m.Joined != 0 {
+		flags |= flagJoined
+	}
 	if m.Will {
 		flags |= flagWill
 	}
@@ -49,6 +56,9 @@ func AppendMessage(b []byte, m *Message) []byte {
 	}
 	if m.Conn != 0 {
 		b = binary.BigEndian.AppendUint64(b, m.Conn)
+	}
+	if m.Joined != 0 {
+		b = binary.BigEndian.AppendUint64(b, uint64(m.Joined))
 	}
 	for _, length := range [...]int{len(m.From.Name), len(m.ClientID), len(m.Topic), len(m.Properties)} {
 		b = binary.AppendUvarint(b, uint64(length))
@@ -60,7 +70,7 @@ func AppendMessage(b []byte, m *Message) []byte {
 var errMessage = errors.New("the record of a message is damaged")
 
 func decodeMessage(b []byte) (*Message, error) {
-	if len(b) < 4 || b[0] != version1 || b[1] != kindMessage || b[2]&3 == 3 || b[2] >= flagWill<<1 {
+	if len(b) < 4 || b[0] != version1 || b[1] != kindMessage || b[2]&3 == 3 || b[2] >= flagJoined<<1 {
 		return nil, errMessage
 	}
 	flags, m := b[2], &Message{}
@@ -77,6 +87,12 @@ func decodeMessage(b []byte) (*Message, error) {
 			return nil, errMessage
 		}
 		m.Conn, b = binary.BigEndian.Uint64(b), b[8:]
+	}
+	if flags&flagJoined != 0 {
+		if len(b) < 8 {
+			return nil, errMessage
+		}
+		m.Joined, b = int64(binary.BigEndian.Uint64(b)), b[8:]
 	}
 	var ends [4]int // of the name, the client ID, the topic and the properties
 	end := 0

@@ -47,11 +47,10 @@ func (s *State) NextExpiry() int64 { return s.nextExpiry }
 
 // retain stores or deletes the retained message of a topic. It reports false if there is no room.
 func (s *State) retain(m *Message) bool {
-	if session := s.sessions[KeyOf(m.From, m.ClientID)]; m.Conn != 0 && session != nil && session.Conn != m.Conn {
-		// A stalled node has written this message after the client moved on and perhaps published a newer one.
+	old, _ := s.retained.Get(&m.Message)
+	if s.isStale(m, old) {
 		return true
 	}
-	old, _ := s.retained.Get(&m.Message)
 	more := SizeOf(&m.Message)
 	if old != nil && old.From == m.From {
 		more -= SizeOf(old)
@@ -65,13 +64,26 @@ func (s *State) retain(m *Message) bool {
 		// The record's bytes belong to a whole fetch, which must not stay in memory.
 		kept := m.Message
 		kept.Payload, kept.Properties = slices.Clone(m.Payload), slices.Clone(m.Properties)
-		s.keep(&kept)
+		s.keep(&kept, m.Joined)
 		s.unsavedTopics[kept.Topic] = s.position - 1
 	}
 	return fits
 }
 
-func (s *State) keep(m *bus.Message) {
+// isStale reports whether a stalled node has written m after its client moved on, and perhaps published
+// a newer message. old is the topic's retained message, or nil.
+func (s *State) isStale(m *Message, old *bus.Message) bool {
+	if session := s.sessions[KeyOf(m.From, m.ClientID)]; m.Conn != 0 && session != nil {
+		return session.Conn != m.Conn
+	}
+	// Without a stored session, only the retained message can tell of a later connection.
+	return m.Joined != 0 && old != nil && old.From == m.From && old.ClientID == m.ClientID && m.Joined < s.joined[m.Topic]
+}
+
+func (s *State) keep(m *bus.Message, joined int64) {
+	if joined != 0 {
+		s.joined[m.Topic] = joined
+	}
 	s.retained.ReplaceOrInsert(m)
 	s.retainedBytes.add(m.From, SizeOf(m))
 	s.noteExpiry(m)
@@ -79,6 +91,7 @@ func (s *State) keep(m *bus.Message) {
 
 func (s *State) forget(m *bus.Message) {
 	s.retained.Delete(m)
+	delete(s.joined, m.Topic)
 	s.retainedBytes.add(m.From, -SizeOf(m))
 	s.unsavedTopics[m.Topic] = s.position - 1
 }

@@ -75,7 +75,7 @@ func (s *State) Changes() []Change {
 		c := Change{Key: append([]byte{keyRetained}, topic...)}
 		if m, ok := s.retained.Get(&bus.Message{Topic: topic}); ok {
 			c.Value = binary.AppendVarint(binary.AppendVarint([]byte{version1}, m.Offset), m.Time)
-			c.Value = AppendMessage(c.Value, &Message{Message: *m})
+			c.Value = AppendMessage(c.Value, &Message{Message: *m, Joined: s.joined[topic]})
 		}
 		all = append(all, c)
 	}
@@ -136,7 +136,7 @@ func (s *State) loadRetained(topic string, value []byte) error {
 		return errMessage
 	}
 	m.Offset, m.Time = offsetAndTime[0], offsetAndTime[1]
-	s.keep(&m.Message)
+	s.keep(&m.Message, m.Joined)
 	return nil
 }
 
@@ -184,6 +184,7 @@ func (s *State) loadSession(key Key, value []byte) error {
 // next record to apply is at position.
 func (s *State) Rebase(position int64) {
 	s.position, s.void = position, nil
+	clear(s.joined)
 	// Negative offsets tell the messages apart, and are older than any subscription.
 	offset := int64(0)
 	for _, m := range slices.Collect(s.AllRetained()) {

@@ -33,6 +33,7 @@ type State struct {
 	processes map[string]int // number of connected sessions
 
 	retained   *btree.BTreeG[*bus.Message]
+	joined     map[string]int64 // Message.Joined of the retained messages that have it, by topic
 	nextExpiry int64
 
 	clients, sessionBytes, retainedBytes account
@@ -73,8 +74,8 @@ type Subscribed struct {
 func New() *State {
 	return &State{
 		sessions: map[Key]*Session{}, groups: map[groupKey][]*Session{}, processes: map[string]int{},
-		retained:   btree.NewG(16, func(a, b *bus.Message) bool { return a.Topic < b.Topic }),
-		nextExpiry: math.MaxInt64, unsavedSessions: map[Key]int64{}, unsavedTopics: map[string]int64{},
+		retained: btree.NewG(16, func(a, b *bus.Message) bool { return a.Topic < b.Topic }),
+		joined:   map[string]int64{}, nextExpiry: math.MaxInt64, unsavedSessions: map[Key]int64{}, unsavedTopics: map[string]int64{},
 	}
 }
 

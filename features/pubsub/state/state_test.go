@@ -157,6 +157,43 @@ func TestMessageOfAReplacedConnectionIsNotRetained(t *testing.T) {
 	}
 }
 
+func TestLateMessageOfAClientWithoutASessionIsNotRetained(t *testing.T) {
+	retained := func(name string, joined int64, payload string) *Message {
+		return &Message{Message: bus.Message{From: bus.Principal{Kind: bus.Device, Name: name}, Topic: "t", Payload: []byte(payload), Retain: true}, Joined: joined}
+	}
+	first := New()
+	first.Apply(9, 0, retained("plug", 5, "new"))
+	saved := first.Changes()
+	if want := "\x01\x12\x00\x01m\x44\x01\x00\x00\x00\x00\x00\x00\x00\x05\x04\x00\x01\x00plugtnew"; string(saved[0].Value) != want {
+		t.Errorf("got  %q\nwant %q", saved[0].Value, want)
+	}
+	for name, c := range map[string]struct {
+		next   *Message
+		rebase bool
+		want   string
+	}{
+		"an earlier connection": {retained("plug", 4, "next"), false, "new"},
+		"the same connection":   {retained("plug", 5, "next"), false, "next"},
+		"no connection":         {retained("plug", 0, "next"), false, "next"},
+		"another client":        {retained("lamp", 4, "next"), false, "next"},
+		"a new log":             {retained("plug", 4, "next"), true, "next"},
+	} {
+		s := New()
+		for _, change := range saved {
+			if err := s.Load(change.Key, change.Value); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if c.rebase {
+			s.Rebase(0)
+		}
+		s.Apply(s.Position(), 0, c.next)
+		if got := slices.Collect(s.Retained("t", "")); len(got) != 1 || string(got[0].Payload) != c.want {
+			t.Errorf("%s: retained: %+v", name, got)
+		}
+	}
+}
+
 func FuzzRecords(f *testing.F) {
 	r, s := rand.New(rand.NewPCG(1, 1)), New()
 	for range 20 {
