@@ -56,6 +56,7 @@ func openSettings(t *testing.T) *settings.Settings {
 // Whichever node applies a pipeline again, each sees it in the settings.
 func TestASuspendedPipelineTriesAgainOnceItIsAppliedAgain(t *testing.T) {
 	rn := New(t.Context(), Options{Group: &host.Group{}, Settings: openSettings(t), Shuffles: []eventlog.TopicSpec{{Name: "shuffle"}}})
+	rn.log = new(eventlog.Log) // it is only asked which topics are closed
 	apply := func(name string) {
 		if err := rn.Settings.Put(t.Context(), settings.Entry{Key: settings.Pipeline + name, Value: []byte(`{}`)}); err != nil {
 			t.Fatal(err)

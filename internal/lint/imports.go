@@ -177,6 +177,13 @@ var libraries = []library{
 // randomness.
 var pure = []string{"internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/payload/protoschema", "windows/payload/sparkplug", "actors/partition/births", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "actors/alarms/tracker", "actors/alarms/conditions", "actors/alarms/replay"}
 
+// readsProtobuf reports whether an import is the only kind of library that a pure package may use: the
+// payload decoders need Protobuf's wire format and the compiler of .proto files.
+func readsProtobuf(pkg, target string) bool {
+	return matchesAny([]string{"windows/payload/..."}, pkg) &&
+		(strings.HasPrefix(target, "google.golang.org/protobuf/") || strings.HasPrefix(target, "github.com/bufbuild/protocompile"))
+}
+
 // Imports checks directions and libraries.
 func Imports(t *Tree) []string {
 	var out []string
@@ -196,7 +203,7 @@ func Imports(t *Tree) []string {
 			if isStandard(target) {
 				continue
 			}
-			if matchesAny(pure, f.Package) && !f.Test {
+			if matchesAny(pure, f.Package) && !f.Test && !readsProtobuf(f.Package, target) {
 				out = append(out, fmt.Sprintf("%s: %s imports %s: it is pure and uses the standard library alone", t.at(i), f.Package, target))
 			}
 			if l := libraryOf(target); l != nil && !matchesAny(l.by, f.Package) && !(f.Test && matchesAny(l.tests, f.Package)) {
