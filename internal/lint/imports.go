@@ -148,7 +148,7 @@ var libraries = []library{
 		why: "actors are how requests reach a partition and nothing else"},
 	{prefix: "github.com/mochi-mqtt/server", by: []string{"ingest/mqtt"}, tests: []string{"ingest/mqtt"},
 		why: "its options and clients are exported and mutable"},
-	{prefix: "github.com/eclipse/paho.golang", by: []string{"ingest/bridge", "bench/..."}, tests: []string{"ingest/...", "bench/...", "cmd/...", "verify"},
+	{prefix: "github.com/eclipse/paho.golang", by: []string{"ingest/bridge", "bench/...", "test/sdk/paho"}, tests: []string{"ingest/...", "bench/...", "cmd/...", "verify"},
 		why: "the MQTT client belongs to the bridge and to simulated devices"},
 	{prefix: "github.com/eclipse/paho.mqtt.golang", by: []string{"ingest/bridge"}, tests: []string{"ingest/bridge"},
 		why: "only the bridge needs a second MQTT client, for brokers without MQTT 5"},

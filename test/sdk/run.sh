@@ -8,7 +8,8 @@
 # HOST     address of the node for services, an own one of 127.0.0.0/8 where the system
 #          has all; elsewhere it is the only node. A hub with low rates gets the address
 #          after it, the node for devices the third one after it, a hub for
-#          provisioning to link the fourth, and an edge gateway the fifth
+#          provisioning to link the fourth, an edge gateway the fifth, and the hub of
+#          plug.test.js the sixth
 # GEMELLO_PYTHON_SDK  a Python that has azure-iot-device and azure-eventhub; without it
 #          the one that install.sh makes
 # GEMELLO_JAVA_SDK    0 leaves out the SDKs for Java
