@@ -36,6 +36,7 @@ var pages = []string{
 	"docs/guides/test-an-alarm-rule.md",
 	"docs/guides/read-results.md",
 	"docs/guides/bridge-a-broker.md",
+	"docs/guides/off-the-shelf-devices.md",
 	"docs/guides/updates.md",
 	"test/docs/mixed-fleet.md",
 }
@@ -47,7 +48,7 @@ var isolation = []string{
 }
 
 // ports are the ports that the pages use.
-var ports = []string{"1884", "5433", "5671", "7080", "8099", "8443", "8883", "9092"}
+var ports = []string{"1883", "1884", "5433", "5671", "7080", "8099", "8443", "8883", "9092"}
 
 func main() {
 	binary := flag.String("gemello", "bin/gemello", "the binary to test")

@@ -14,7 +14,7 @@ root=$PWD
 PATH=$PATH:/usr/sbin:/sbin:/usr/local/sbin # for mosquitto and ip
 for dir in /usr/lib/postgresql/*/bin; do PATH=$PATH:$dir; done # Debian keeps the server off the PATH
 missing=''
-for tool in bash cpio jq kcat mosquitto mosquitto_pub openssl postgres psql swupdate; do
+for tool in bash cpio jq kcat mosquitto mosquitto_pub mosquitto_sub openssl postgres psql swupdate; do
 	command -v $tool >/dev/null || missing="$missing, $tool"
 done
 python3 -c 'import ensurepip, venv' 2>/dev/null || missing="$missing, Python 3 with venv"
