@@ -617,6 +617,8 @@ export interface components {
             contentEncoding?: string;
             /** @enum {unknown} */
             ack?: "none" | "positive" | "negative" | "full";
+            /** @description Publish the message on this MQTT topic, to this device alone, once the device has a matching subscription. The hub needs `mqtt.generic`. */
+            mqttTopic?: string;
             /** Format: date-time */
             expiry?: string;
             properties?: {
@@ -638,6 +640,9 @@ export interface components {
             expires: string;
             deliveryCount: number;
             size: number;
+            mqttTopic?: string;
+            /** @description Why the device does not receive a message with an MQTT topic now. */
+            waitReason?: string;
         };
         DashboardList: {
             dashboards: components["schemas"]["DashboardSummary"][];
@@ -935,11 +940,16 @@ export interface components {
         Capabilities: {
             iotEdge?: boolean;
         };
+        /** @description A call has either `methodName`, or `mqttTopic` and `mqttResponseTopic`. A job replaces `{{deviceId}}` in both topics. */
         MethodCall: {
-            methodName: string;
+            methodName?: string;
             payload?: unknown;
             responseTimeoutInSeconds?: number;
             connectTimeoutInSeconds?: number;
+            /** @description Publish the payload on this MQTT topic. A JSON string is published without its quotes, and null as an empty message. The hub needs `mqtt.generic`. */
+            mqttTopic?: string;
+            /** @description The device's next message on this MQTT topic is the response, with the status 200. Text that is not JSON is returned as a string, and binary data as an object with the member `base64`. */
+            mqttResponseTopic?: string;
         };
         EdgeDeployed: {
             deviceId: string;
@@ -1150,6 +1160,8 @@ export interface components {
             contentEncoding?: string;
             /** @enum {unknown} */
             ack?: "none" | "positive" | "negative" | "full";
+            /** @description Publish the message on this MQTT topic. The job replaces `{{deviceId}}` with the ID of each device. */
+            mqttTopic?: string;
             /** @description How long the message stays in each device's queue, at most 172800. The default is the hub's `commands.ttl` setting. */
             ttlInSeconds?: number;
             /**
@@ -2695,6 +2707,10 @@ export interface components {
             action?: string;
             /** @description Age after which a row no longer causes an action or an MQTT message (default: 5m for actions, no limit for MQTT). */
             maxAge?: string;
+            /** @description MQTT topic of each command or method call of an action, with placeholders such as `cmnd/{{deviceId}}/POWER`. */
+            mqttTopic?: string;
+            /** @description MQTT topic on which the device responds to a method call that has an MQTT topic. */
+            mqttResponseTopic?: string;
             /** @description Maximum rate of actions for each device, such as 10/s, 1/m or 5/10m (default: 100/10s). */
             rate?: string;
             /** @description Let Kafka clients write to the topic of an action or an MQTT sink, and so control devices. */

@@ -44,6 +44,13 @@ listeners:
   proxies: []
 mqtt:
   generic: false
+  broker: false
+  passwords_without_tls: false
+  wrap_values: false
+  retention: 7d
+  retention_bytes: 1GiB
+  retained_memory: 0
+  session_memory: 0
 tls:
   cert: ""
   key: ""
@@ -163,6 +170,10 @@ pipelines:
     delimiter: ""
     header: ""
     columns: ""
+    proto: ""
+    message: ""
+    precision: ""
+    decoder: ""
     shuffle_partitions: 0
 sinks: []
 alarms: []
