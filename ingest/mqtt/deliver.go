@@ -153,7 +153,7 @@ type outgoing struct {
 	*bus.Delivery
 	level      byte
 	alias      uint16 // 0 is none
-	aliasKnown bool   // the packet leaves the topic out
+	aliasKnown bool   // the packet can leave the topic out
 
 	// Set by measure.
 	topic      string
@@ -164,7 +164,8 @@ type outgoing struct {
 
 func (p *outgoing) measure() {
 	m := p.Message
-	if p.topic = m.Topic; p.aliasKnown {
+	// MQTT.js 4 loses the topic of a QoS 2 message that has only an alias.
+	if p.topic = m.Topic; p.aliasKnown && p.QoS < 2 {
 		p.topic = ""
 	}
 	p.length = 2 + len(p.topic) + len(m.Payload)

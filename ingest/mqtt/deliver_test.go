@@ -33,6 +33,8 @@ func TestDeliveriesAreEncodedForEachVersion(t *testing.T) {
 	c.expectBytes(c.publishPacket(8|4|1, "a", firstID, slices.Concat([]byte{propMessageExpiry, 0, 0, 0, 9}, alias, []byte{propSubscriptionID, 1, propSubscriptionID, 0xac, 2}, m.Properties), "x"))
 	c.expectBytes(c.publishPacket(0, "b", 0, nil, ""))
 	c.expectBytes(c.publishPacket(0, "", 0, alias, ""))
+	s.send(bus.Delivery{Message: &bus.Message{Topic: "a"}, QoS: 2, PacketID: firstID + 1})
+	c.expectBytes(c.publishPacket(4, "a", firstID+1, alias, ""))
 }
 
 func TestASubscribersAnswersReachTheBroker(t *testing.T) {
