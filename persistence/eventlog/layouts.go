@@ -121,29 +121,52 @@ func (l *Log) locate(ctx context.Context, topic string, partition int32) (r Rang
 	return r, -1, err
 }
 
+// PartitionEnd returns the High of [Log.PartitionOffsets]. It takes one request as long as the partition
+// keeps its leader.
+func (l *Log) PartitionEnd(ctx context.Context, topic string, partition int32) (int64, error) {
+	if known, err := l.sharedLayout(ctx, topic, time.Hour); err == nil {
+		if leader, ok := known.leaders[partition]; ok {
+			if end, err := l.askOffset(ctx, leader, topic, partition, latestOffset, readUncommitted); err == nil {
+				return end, nil
+			}
+		}
+	}
+	r, err := l.PartitionOffsets(ctx, topic, partition)
+	return r.High, err
+}
+
+// The timestamps and isolation levels of a ListOffsets request.
+const (
+	earliestOffset, latestOffset   = -2, -1
+	readUncommitted, readCommitted = 0, 1
+)
+
+// askOffset lists one bound of a partition, without retries.
+func (l *Log) askOffset(ctx context.Context, leader int32, topic string, partition int32, timestamp int64, isolation int8) (int64, error) {
+	req, p := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopicPartition()
+	req.IsolationLevel, p.Partition, p.Timestamp = isolation, partition, timestamp
+	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
+	resp, err := req.RequestWith(ctx, l.cl.Broker(int(leader)))
+	if err != nil {
+		return 0, err
+	}
+	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
+		return 0, errNoAnswer
+	}
+	answer := &resp.Topics[0].Partitions[0]
+	return answer.Offset + l.first(topic), kerr.ErrorForCode(answer.ErrorCode)
+}
+
 // askLeader lists the bounds of a partition in the same order as [Log.Offsets], without retries.
 func (l *Log) askLeader(ctx context.Context, leader int32, topic string, partition int32) (r Range, err error) {
-	const earliest, latest, uncommitted, committed = -2, -1, 0, 1
 	for _, bound := range []struct {
 		timestamp int64
 		isolation int8
 		to        *int64
-	}{{earliest, uncommitted, &r.Start}, {latest, committed, &r.Stable}, {latest, uncommitted, &r.High}} {
-		req, p := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopicPartition()
-		req.IsolationLevel, p.Partition, p.Timestamp = bound.isolation, partition, bound.timestamp
-		req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
-		resp, err := req.RequestWith(ctx, l.cl.Broker(int(leader)))
-		if err != nil {
+	}{{earliestOffset, readUncommitted, &r.Start}, {latestOffset, readCommitted, &r.Stable}, {latestOffset, readUncommitted, &r.High}} {
+		if *bound.to, err = l.askOffset(ctx, leader, topic, partition, bound.timestamp, bound.isolation); err != nil {
 			return Range{}, err
 		}
-		if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-			return Range{}, errNoAnswer
-		}
-		answer := &resp.Topics[0].Partitions[0]
-		if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
-			return Range{}, err
-		}
-		*bound.to = answer.Offset + l.first(topic)
 	}
 	return r, nil
 }

@@ -29,6 +29,12 @@ const requestTime = 15 * time.Second
 
 // CatchUp returns when this node has applied all records that any node had written before the call.
 func (r *Router) CatchUp(ctx context.Context) error {
+	_, err := r.catchUp(ctx)
+	return err
+}
+
+// catchUp is CatchUp that also returns where the log ended. This node may already be further.
+func (r *Router) catchUp(ctx context.Context) (end int64, err error) {
 	r.ends.mu.Lock()
 	if r.ends.next == nil {
 		r.ends.next = &endQuery{done: make(chan struct{})}
@@ -37,12 +43,12 @@ func (r *Router) CatchUp(ctx context.Context) error {
 	q := r.ends.next
 	r.ends.mu.Unlock()
 	if err := r.wait(ctx, q.done); err != nil {
-		return err
+		return 0, err
 	}
 	if q.err != nil {
-		return fmt.Errorf("cannot find the end of the MQTT broker's log: %w", q.err)
+		return 0, fmt.Errorf("cannot find the end of the MQTT broker's log: %w", q.err)
 	}
-	return r.until(ctx, func(s *state.State) bool { return s.Position() >= q.end })
+	return q.end, r.until(ctx, func(s *state.State) bool { return s.Position() >= q.end })
 }
 
 func (r *Router) answerEndQueries() {
@@ -52,9 +58,8 @@ func (r *Router) answerEndQueries() {
 		r.ends.next = nil
 		r.ends.mu.Unlock()
 		ctx, cancel := context.WithTimeout(r.running, requestTime)
-		bounds, err := r.o.Log.PartitionOffsets(ctx, r.o.Topic.Name, 0)
+		q.end, q.err = r.o.Log.PartitionEnd(ctx, r.o.Topic.Name, 0)
 		cancel()
-		q.end, q.err = bounds.High, err
 		close(q.done)
 	}
 }

@@ -33,6 +33,8 @@ type rig struct {
 	closed  sync.Map     // topics that nobody may use
 	deleted sync.Map     // names of principals
 	orphans chan string
+	// subscribing, if not nil, runs in the middle of a call of Subscribe.
+	subscribing func()
 }
 
 func newRig(t *testing.T) *rig {
@@ -70,8 +72,13 @@ func (r *rig) Lookup(_ context.Context, who bus.Principal) (Grant, error) {
 
 func (r *rig) MayPublish(topic string) bool { return r.MayRead(topic) }
 func (r *rig) Generation() string           { return "1" }
-func (r *rig) Subscribed(string)            {}
 func (r *rig) Release()                     {}
+
+func (r *rig) Subscribed(string) {
+	if r.subscribing != nil {
+		r.subscribing()
+	}
+}
 
 func (r *rig) MayRead(topic string) bool {
 	_, closed := r.closed.Load(topic)

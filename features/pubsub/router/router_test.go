@@ -28,6 +28,19 @@ func TestSubscriberOnAnotherNodeGetsRetainedThenLiveMessages(t *testing.T) {
 	c.expect("x/1=one retained", "x/2=new retained", "x/9=live")
 }
 
+func TestMessageThatOvertakesASubscribeIsDeliveredOnce(t *testing.T) {
+	r := newRig(t)
+	n := r.start("a")
+	c := n.connect(user("c", 0), "old")
+	r.subscribing = func() {
+		n.publish(1, true, "old=1", "new=2", "old=3")
+		r.must(n.CatchUp(t.Context()))
+	}
+	c.subscribe(bus.Subscription{Filter: "new", QoS: 1})
+	n.publish(1, false, "old=end")
+	c.expect("old=1", "new=2", "old=3", "old=end")
+}
+
 func TestSubscriptionOptions(t *testing.T) {
 	n := newRig(t).start("a")
 	n.publish(0, true, "x=kept")

@@ -24,8 +24,12 @@ func (s *session) Subscribe(all []bus.Subscription) (refused []error, err error)
 	r := s.router
 	ctx, cancel := context.WithTimeout(s.ctx, requestTime)
 	defer cancel()
-	// A message that another node has just acknowledged must count as older than the subscription.
-	if err := r.CatchUp(ctx); err != nil {
+	s.mu.Lock()
+	s.paused = true
+	s.mu.Unlock()
+	// A message that any node has acknowledged by now counts as older than the subscription.
+	end, err := r.catchUp(ctx)
+	if err != nil {
 		return nil, err
 	}
 	changes, refused := s.plan(all)
@@ -39,9 +43,6 @@ func (s *session) Subscribe(all []bus.Subscription) (refused []error, err error)
 	if len(record.Add) > 0 && !s.stored.Load() {
 		err = s.store(ctx, true)
 	}
-	s.mu.Lock()
-	s.paused = true
-	s.mu.Unlock()
 	if len(record.Add) > 0 && err == nil {
 		err = r.Append(ctx, record)
 	}
@@ -54,9 +55,10 @@ func (s *session) Subscribe(all []bus.Subscription) (refused []error, err error)
 	if r.local[s.ref.Conn] == nil {
 		return nil, ErrStopped
 	}
+	s.reconsider(end)
 	for _, c := range changes {
 		if old := s.subs[c.Text]; !c.logged && (old == nil || old.Filter != c.Filter) {
-			sub, _ := state.Replace(old, c.Filter, r.state.Position()) // plan has checked the filter
+			sub, _ := state.Replace(old, c.Filter, end) // plan has checked the filter
 			s.putSubscription(sub)
 		}
 		if sub := s.subs[c.Text]; sub != nil && c.retained {
@@ -68,6 +70,18 @@ func (s *session) Subscribe(all []bus.Subscription) (refused []error, err error)
 		}
 	}
 	return refused, nil
+}
+
+// reconsider puts all applied records from an offset on into the backlog, because they were matched
+// without the new subscriptions. Deliveries were paused before the log had that offset, so nothing is sent
+// twice. Router.mu must be held.
+func (s *session) reconsider(from int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if to := s.router.state.Position(); from < to {
+		s.backlog = slices.DeleteFunc(s.backlog, func(span state.Span) bool { return span.From >= from })
+		s.backlog = s.backlog.Add(state.Span{From: from, To: to}, maxSpans)
+	}
 }
 
 // room is what the subscriptions of a session take, including those that are planned.
