@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
@@ -39,6 +40,7 @@ func TestTopicsReachADeviceOnAnotherNode(t *testing.T) {
 	if err := gateway.Attach(t.Context(), ref, actors.Attachment{ID: session, Session: p, Check: func(*device.Identity) error { return nil }}); err != nil {
 		t.Fatal(err)
 	}
+	gateway.Presence(t.Context(), registry.Connection{Ref: ref, Session: session, Connected: true})
 	send := func(topic string) {
 		t.Helper()
 		if _, err := gateway.SendCommand(t.Context(), device.NewCommand{DeviceID: ref.Device, Topic: topic}); err != nil {

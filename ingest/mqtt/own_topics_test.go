@@ -107,7 +107,7 @@ func TestOnlyGenericFiltersAreStoredAsSuch(t *testing.T) {
 	}
 	c.noteFilter(&s, "a/b/#", 1, 0)
 	c.noteFilter(&s, "a/c", 0, 3)
-	const want = "\x01\x13\x0c\x01\x00a/b/#\x00\x06\x02c\x00"
+	const want = "\x01\x13\x01\x00a/b/#\x00\x06\x02c\x00"
 	if read, ok := decodeSubscriptions(want); s.encode() != want || !ok || !read.equal(&s) {
 		t.Errorf("stored as %q, and read as %v", s.encode(), read)
 	}

@@ -117,7 +117,9 @@ func (s *subscriptions) encode() string {
 		if s.qos0&(1<<k) == 0 {
 			b[len(b)-1]++
 		}
-		b = binary.AppendUvarint(b, uint64(len(s.prefixes[k])))
+		if k != filterGeneric { // which comes last; its length would not be the valid UTF-8 that other nodes expect
+			b = binary.AppendUvarint(b, uint64(len(s.prefixes[k])))
+		}
 		b = append(b, s.prefixes[k]...)
 	}
 	return string(b)
@@ -135,6 +137,14 @@ func decodeSubscriptions(text string) (s subscriptions, ok bool) {
 	last := 0
 	for b = b[1:]; len(b) > 0; {
 		number, qos := int(b[0]>>1), b[0]&1
+		if number < len(storedKinds) && storedKinds[number] == filterGeneric {
+			filters := mqtttopic.Set(b[1:])
+			if qos != 1 || filters == "" || !filters.Valid() {
+				return subscriptions{}, false
+			}
+			s.setFilters(filters)
+			return s, true
+		}
 		length, n := binary.Uvarint(b[1:])
 		if number <= last || number >= len(storedKinds) || n <= 0 || n > 1 && b[n] == 0 || length > uint64(len(b)-1-n) {
 			return subscriptions{}, false
@@ -142,9 +152,6 @@ func decodeSubscriptions(text string) (s subscriptions, ok bool) {
 		b = b[1+n:]
 		prefix := string(b[:length])
 		if storedKinds[number] == filterMethod && (!strings.HasSuffix(prefix, "/") || strings.Contains("/"+prefix, "//")) {
-			return subscriptions{}, false
-		}
-		if storedKinds[number] == filterGeneric && (prefix == "" || !mqtttopic.Set(prefix).Valid()) {
 			return subscriptions{}, false
 		}
 		s.add(storedKinds[number], qos, prefix, "")

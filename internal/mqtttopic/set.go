@@ -1,12 +1,13 @@
 package mqtttopic
 
 import (
-	"encoding/binary"
 	"strings"
+	"unicode/utf8"
 )
 
 // Set holds the subscriptions of one client in an immutable text, so that it can be shared, compared,
-// stored and sent to other nodes as it is. The zero Set is empty.
+// stored and sent to other nodes as it is. Messages between nodes require that the text is valid UTF-8.
+// The zero Set is empty.
 //
 // The filters of a device mostly begin alike, so an entry has only the part of its filter that differs
 // from the filter before it (docs/internals/formats/device-state.md).
@@ -61,7 +62,7 @@ func (s Set) Valid() bool {
 	for r.next() {
 		count++
 	}
-	return r.rest == "" && count <= MaxSetFilters && len(s) <= MaxSetBytes
+	return r.rest == "" && count <= MaxSetFilters && len(s) <= MaxSetBytes && utf8.ValidString(string(s))
 }
 
 // replace puts sub in the place of a filter or at the end, and removes the filter if sub is nil. It
@@ -100,8 +101,10 @@ func (w *setWriter) add(filter []byte, options uint64) {
 	for shared < min(len(filter), len(w.previous)) && filter[shared] == w.previous[shared] {
 		shared++
 	}
-	w.out = binary.AppendUvarint(w.out, options)
-	w.out = binary.AppendUvarint(w.out, uint64(shared))
+	for shared > 0 && shared < len(filter) && !utf8.RuneStart(filter[shared]) {
+		shared--
+	}
+	w.out = appendNumber(appendNumber(w.out, options), uint64(shared))
 	w.out = append(append(w.out, filter[shared:]...), 0)
 	w.previous = append(w.previous[:shared], filter[shared:]...)
 	w.count++
@@ -115,19 +118,42 @@ type setReader struct {
 
 // next reads an entry. It returns false at the end of the set, and before a malformed entry.
 func (r *setReader) next() bool {
-	head := []byte(r.rest[:min(len(r.rest), 16)])
-	options, i := binary.Uvarint(head)
-	if i <= 0 || options>>1 > maxSubscriptionID {
+	options, rest, ok := cutNumber(string(r.rest))
+	if !ok || options>>1 > maxSubscriptionID {
 		return false
 	}
-	shared, j := binary.Uvarint(head[i:])
-	if j <= 0 || shared > uint64(len(r.filter)) {
+	shared, rest, ok := cutNumber(rest)
+	if !ok || shared > uint64(len(r.filter)) || shared < uint64(len(r.filter)) && !utf8.RuneStart(r.filter[shared]) {
 		return false
 	}
-	suffix, rest, ok := strings.Cut(string(r.rest[i+j:]), "\x00")
+	suffix, rest, ok := strings.Cut(rest, "\x00")
 	if !ok || int(shared)+len(suffix) > MaxLength {
 		return false
 	}
 	r.rest, r.filter, r.options = Set(rest), append(r.filter[:shared], suffix...), options
 	return true
+}
+
+// A number is a varint of ASCII bytes: each byte has 6 bits of the number, and moreDigits if a byte follows.
+const (
+	digitBits  = 6
+	moreDigits = 1 << digitBits
+	maxDigits  = 5
+)
+
+func appendNumber(dst []byte, n uint64) []byte {
+	for ; n >= moreDigits; n >>= digitBits {
+		dst = append(dst, byte(n%moreDigits)|moreDigits)
+	}
+	return append(dst, byte(n))
+}
+
+func cutNumber(text string) (n uint64, rest string, ok bool) {
+	for i := 0; i < min(len(text), maxDigits) && text[i] < utf8.RuneSelf; i++ {
+		n |= uint64(text[i]%moreDigits) << (i * digitBits)
+		if text[i] < moreDigits {
+			return n, text[i+1:], true
+		}
+	}
+	return 0, "", false
 }

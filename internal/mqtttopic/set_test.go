@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 )
 
 func setOf(t testing.TB, all ...Subscription) (s Set) {
@@ -41,6 +42,15 @@ func TestASetReplacesRemovesAndMatches(t *testing.T) {
 		if got := s.Match(topic); !slices.Equal(got, want) {
 			t.Errorf("%s matches %v, want %v", topic, got, want)
 		}
+	}
+}
+
+func TestASetIsValidUTF8(t *testing.T) {
+	long := strings.Repeat("x", 200)
+	last := Subscription{Filter: long + "ö", ID: maxSubscriptionID, Acked: true} // ä and ö have the same first byte
+	s := setOf(t, Subscription{Filter: long + "ä", ID: 100}, last)
+	if !utf8.ValidString(string(s)) || !s.Valid() || !slices.Equal(s.Match(last.Filter), []Subscription{last}) {
+		t.Errorf("the set is %q", s)
 	}
 }
 
