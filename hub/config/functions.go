@@ -3,12 +3,14 @@ package config
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/windows/payload/protoschema"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -55,16 +57,42 @@ func decodeSource(file, path string, n *yaml.Node) (pipeline.Source, error) {
 	return text, nil
 }
 
-// readSource returns the text of a .proto file or decoder. Both have the comments of JavaScript.
+// readSource returns the text of a decoder, or of a .proto file with its imports.
 func readSource(file string) (pipeline.Source, error) {
 	if file == "" {
 		return "", nil
 	}
-	text, err := textfile.Text(file, textfile.JavaScriptComments)
-	if err == nil && len(text) == 0 {
+	text, err := readCode(file)
+	if err == nil && text == "" {
 		err = fmt.Errorf("%s is empty", file)
 	}
-	return pipeline.Source(strings.ReplaceAll(string(text), "\r\n", "\n")), err
+	if err == nil && strings.EqualFold(filepath.Ext(file), ".proto") {
+		text, err = protoschema.Bundle(text, func(path string) (string, error) { return readImport(file, path) })
+	}
+	return pipeline.Source(text), err
+}
+
+// readCode returns the text of a .proto file or decoder. Both have the comments of JavaScript.
+func readCode(file string) (string, error) {
+	text, err := textfile.Text(file, textfile.JavaScriptComments)
+	return strings.ReplaceAll(string(text), "\r\n", "\n"), err
+}
+
+// readImport returns the text of a .proto file's import, or "". The path of an import begins at the root
+// of its project, which is the file's directory or one above it.
+func readImport(file, path string) (string, error) {
+	at, err := filepath.Abs(file)
+	if err != nil {
+		return "", err
+	}
+	for at != filepath.Dir(at) {
+		at = filepath.Dir(at)
+		name := filepath.Join(at, filepath.FromSlash(path))
+		if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
+			return readCode(name)
+		}
+	}
+	return "", nil
 }
 
 // parseFunctions reads the files that a flag names as name=file.js,name=file.js.

@@ -121,8 +121,10 @@ func (b *protoBuilder) enum(e protoreflect.EnumDescriptor) map[int32][]byte {
 
 // shapeOf goes by the file too, because a user's file can define any type with a well-known name.
 func shapeOf(m protoreflect.MessageDescriptor) protoShape {
-	file, _ := strings.CutPrefix(m.ParentFile().Path(), "google/protobuf/")
+	file, wellKnown := strings.CutPrefix(m.ParentFile().Path(), "google/protobuf/")
 	switch {
+	case !wellKnown:
+		return shapeRecord
 	case file == "timestamp.proto":
 		return shapeTimestamp
 	case file == "duration.proto":

@@ -29,21 +29,40 @@ const maxName = 128
 // Compile returns the message type with a name, which may leave out the package. Without a name, it
 // returns the file's only message.
 func Compile(source, message string) (protoreflect.MessageDescriptor, error) {
-	file, err := compileFile(source)
+	file, err := compileBundle(source)
 	if err != nil {
 		return nil, fmt.Errorf("cannot compile the .proto file: %w", err)
 	}
 	return findMessage(file, strings.TrimPrefix(message, "."))
 }
 
-func compileFile(source string) (file linker.Result, err error) {
-	defer func() { // a bug in the compiler must not end the node
-		if cause := recover(); cause != nil {
-			err = fmt.Errorf("the compiler failed: %v", cause)
-		}
-	}()
+func compileBundle(source string) (file linker.Result, err error) {
+	defer survive(&err)
+	main, imported, err := splitBundle(source)
+	if err != nil {
+		return nil, err
+	}
+	c := compiler{texts: imported, files: map[string]linker.File{}}
+	return c.compile(mainPath, main)
+}
+
+// survive turns a panic into an error, because a bug in the compiler must not end the node.
+func survive(err *error) {
+	if cause := recover(); cause != nil {
+		*err = fmt.Errorf("the compiler failed: %v", cause)
+	}
+}
+
+// compiler compiles each file of a bundle at most once.
+type compiler struct {
+	texts   map[string]string      // the imported files, by path
+	files   map[string]linker.File // nil while a file is being compiled
+	symbols linker.Symbols
+}
+
+func (c *compiler) compile(path, source string) (linker.Result, error) {
 	h := reporter.NewHandler(nil)
-	tree, err := parser.Parse("payload.proto", strings.NewReader(source), h)
+	tree, err := parser.Parse(path, strings.NewReader(source), h)
 	if err == nil {
 		err = checkNames(tree)
 	}
@@ -55,13 +74,14 @@ func compileFile(source string) (file linker.Result, err error) {
 		return nil, withPosition(err)
 	}
 	dropCustomOptions(parsed.FileDescriptorProto().ProtoReflect())
-	imports, ignored, err := takeImports(parsed.FileDescriptorProto())
+	imports, ignored, err := c.takeImports(parsed.FileDescriptorProto())
 	if err != nil {
 		return nil, err
 	}
-	if file, err = linker.Link(parsed, imports, nil, h); err != nil {
+	file, err := linker.Link(parsed, imports, &c.symbols, h)
+	if err != nil {
 		if len(ignored) > 0 {
-			return nil, fmt.Errorf("%w; only the well-known types can be imported, so copy the definitions that you need from %.200s into the file",
+			return nil, fmt.Errorf("%w; some imports are missing, so give the path of a .proto file that has them in its directory or above, or copy the definitions that you need from %.200s into the file",
 				withPosition(err), strings.Join(ignored, ", "))
 		}
 		return nil, withPosition(err)
@@ -72,9 +92,12 @@ func compileFile(source string) (file linker.Result, err error) {
 	return file, nil
 }
 
-// withPosition replaces the invented file name in an error of the compiler with a line and column.
+// withPosition gives an error of the compiler a line and column, and the path of an imported file.
 func withPosition(err error) error {
 	if e, ok := errors.AsType[reporter.ErrorWithPos](err); ok {
+		if at := e.GetPosition(); at.Filename != mainPath {
+			return fmt.Errorf("%.200s, line %d: %.300s", at.Filename, at.Line, e.Unwrap().Error())
+		}
 		return fmt.Errorf("line %d, column %d: %.300s", e.GetPosition().Line, e.GetPosition().Col, e.Unwrap().Error())
 	}
 	return err
@@ -113,29 +136,71 @@ func dropCustomOptions(m protoreflect.Message) {
 	})
 }
 
-// takeImports returns the well-known files that a file imports, and removes its other imports.
-func takeImports(file *descriptorpb.FileDescriptorProto) (imports linker.Files, ignored []string, err error) {
-	known := []protoreflect.FileDescriptor{
-		anypb.File_google_protobuf_any_proto, descriptorpb.File_google_protobuf_descriptor_proto,
-		durationpb.File_google_protobuf_duration_proto, emptypb.File_google_protobuf_empty_proto,
-		fieldmaskpb.File_google_protobuf_field_mask_proto, structpb.File_google_protobuf_struct_proto,
-		timestamppb.File_google_protobuf_timestamp_proto, wrapperspb.File_google_protobuf_wrappers_proto,
-	}
-	paths := file.GetDependency()
+// takeImports returns the files that a file imports, and removes the imports that are neither well known
+// nor in the bundle.
+func (c *compiler) takeImports(file *descriptorpb.FileDescriptorProto) (imports linker.Files, ignored []string, err error) {
+	paths, public := file.GetDependency(), file.GetPublicDependency()
 	file.Dependency, file.PublicDependency, file.WeakDependency = nil, nil, nil
-	for _, path := range paths {
-		i := slices.IndexFunc(known, func(f protoreflect.FileDescriptor) bool { return f.Path() == path })
-		if i < 0 {
+	for i, path := range paths {
+		imported, err := c.imported(path)
+		if err != nil {
+			return nil, nil, err
+		}
+		if imported == nil {
 			ignored = append(ignored, fmt.Sprintf("%q", path))
 			continue
 		}
-		imported, err := linker.NewFileRecursive(known[i])
-		if err != nil {
-			return nil, nil, fmt.Errorf("cannot import %s: %w", path, err)
+		if slices.Contains(public, int32(i)) {
+			file.PublicDependency = append(file.PublicDependency, int32(len(imports)))
 		}
 		imports, file.Dependency = append(imports, imported), append(file.Dependency, path)
 	}
 	return imports, ignored, nil
+}
+
+// imported returns the file with a path, or nil if there is none.
+func (c *compiler) imported(path string) (file linker.File, err error) {
+	file, begun := c.files[path]
+	text, bundled := c.texts[path]
+	switch known := wellKnown(path); {
+	case begun && file == nil:
+		return nil, fmt.Errorf("the file %.200q imports itself, directly or through other files", path)
+	case begun:
+		return file, nil
+	case known != nil:
+		if file, err = linker.NewFileRecursive(known); err != nil {
+			return nil, fmt.Errorf("cannot import %s: %w", path, err)
+		}
+	case bundled && !isReserved(path):
+		c.files[path] = nil
+		if file, err = c.compile(path, text); err != nil {
+			return nil, err
+		}
+	default:
+		return nil, nil
+	}
+	c.files[path] = file
+	return file, nil
+}
+
+// isReserved reports whether a bundle must not define a path. Readers recognize the well-known types by
+// their paths, and rely on their fields.
+func isReserved(path string) bool {
+	return path == mainPath || strings.HasPrefix(path, "google/protobuf/")
+}
+
+func wellKnown(path string) protoreflect.FileDescriptor {
+	for _, f := range []protoreflect.FileDescriptor{
+		anypb.File_google_protobuf_any_proto, descriptorpb.File_google_protobuf_descriptor_proto,
+		durationpb.File_google_protobuf_duration_proto, emptypb.File_google_protobuf_empty_proto,
+		fieldmaskpb.File_google_protobuf_field_mask_proto, structpb.File_google_protobuf_struct_proto,
+		timestamppb.File_google_protobuf_timestamp_proto, wrapperspb.File_google_protobuf_wrappers_proto,
+	} {
+		if f.Path() == path {
+			return f
+		}
+	}
+	return nil
 }
 
 func findMessage(file linker.Result, name string) (protoreflect.MessageDescriptor, error) {
