@@ -101,8 +101,8 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 // in ingest.MessageSize. If wrap is set, a bare value becomes a JSON object, unless the object would be
 // too large.
 func (id identity) genericTelemetry(topic string, p publication, wrap bool, extra []ingest.Property) (m ingest.Message, size int, err error) {
-	if wrap {
-		if object, ok := barevalue.Wrap(barevalue.Field(topic, id.device), p.body); ok {
+	if wrap && !barevalue.IsRecords(p.body) && !p.props.marksBytes() {
+		if object, ok := barevalue.Wrap(barevalue.DistinctField(topic, id.device), p.body); ok {
 			m.Bag, size, err = genericBag(topic, object, p.retain, p.props.withoutContentType(), extra)
 			if m.Body = object; err == nil && size+len(object) <= ingest.MaxMessage {
 				return m, size, nil
@@ -112,6 +112,14 @@ func (id identity) genericTelemetry(topic string, p publication, wrap bool, extr
 	m.Body = ownCopy(p.body)
 	m.Bag, size, err = genericBag(topic, p.body, p.retain, p.props, extra)
 	return m, size, err
+}
+
+// marksBytes reports whether the properties say that a payload is binary, even if its bytes happen to be
+// printable. A LoRaWAN port does that. p may be nil.
+func (p *properties) marksBytes() bool {
+	return p != nil && (string(p.contentType) == "application/octet-stream" || slices.ContainsFunc(p.user, func(u ingest.Property) bool {
+		return strings.EqualFold(u.Key, "fPort") || strings.EqualFold(u.Key, "f_port")
+	}))
 }
 
 // withoutContentType returns the properties without those that describe a bare value. p may be nil.

@@ -83,6 +83,8 @@ func TestBareValuesAreWrappedOnlyForTelemetry(t *testing.T) {
 	for _, tt := range []struct{ topic, payload, body, bag string }{
 		{"power/d", "21.5", `{"power":21.5}`, "topic=power%2Fd" + jsonBag},
 		{"d", "ON", `{"value":"ON"}`, "topic=d" + jsonBag},
+		{"d/sensor/power/state", "1", `{"power":1}`, "topic=d%2Fsensor%2Fpower%2Fstate" + jsonBag},
+		{"a", "cpu idle=1", "cpu idle=1", "topic=a&%24.ct=text%2Fplain"},
 		{"a", "[1]", "[1]", "topic=a&%24.ct=text%2Fplain"},
 		{"a", quotes, quotes, "topic=a&%24.ct=text%2Fplain"}, // too large when wrapped
 	} {
@@ -142,4 +144,16 @@ func TestUnreleasedMessagesCountTowardTheReceiveMaximum(t *testing.T) {
 	}
 	c.publish(4, "c", 9, "x")
 	c.expectBytes([]byte{typeDisconnect << 4, 2, codeReceiveMaximum, 0})
+}
+
+func TestPropertiesMarkAPrintablePayloadAsBytes(t *testing.T) {
+	for _, props := range []*properties{
+		{user: []ingest.Property{{Key: "fport", Value: "2"}}},
+		{contentType: []byte("application/octet-stream")},
+	} {
+		m, _, err := identity{device: "d"}.genericTelemetry("d/up", publication{body: []byte("A1"), props: props}, true, nil)
+		if err != nil || string(m.Body) != "A1" {
+			t.Errorf("the body is %s (%v), want it unchanged", m.Body, err)
+		}
+	}
 }
