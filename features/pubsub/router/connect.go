@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/gemello/gemello/features/pubsub/state"
@@ -80,12 +81,25 @@ func (s *session) store(ctx context.Context, clean bool) error {
 	connect := &state.Connect{Ref: s.ref, Process: r.o.Process, Generation: s.grant.Generation(), Clean: clean, Expiry: s.hello.SessionExpiry, Will: s.will}
 	var err error
 	var delayed *state.Will
+	var resumedBytes int64
 	r.View(func(st *state.State) {
 		err = st.CheckConnect(connect)
-		if old := st.Session(s.ref.Key); old != nil && clean && old.Fate == state.Delayed && old.Generation == connect.Generation {
+		switch old := st.Session(s.ref.Key); {
+		case old == nil || old.Generation != connect.Generation:
+		case !clean:
+			resumedBytes = old.SubscriptionBytes()
+		case old.Fate == state.Delayed:
 			delayed = old.Will // the end of a session ends the delay of its will [MQTT-3.1.2-8]
 		}
 	})
+	// A user could otherwise store sessions one by one, and then fill the node's pool by resuming them all.
+	// A device has only one session, which it gets back in any case.
+	if err == nil && s.ref.Kind == bus.User && resumedBytes > 0 {
+		// The lease keeps the bytes until Router.react applies the record, so simultaneous connections count.
+		if err = s.lease.Grow(resumedBytes); err != nil {
+			err = fmt.Errorf("%w: there is no room for the session's subscriptions: %w", bus.ErrQuota, err)
+		}
+	}
 	if err != nil {
 		r.metrics.noSession.Inc()
 		return err

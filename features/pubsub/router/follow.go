@@ -151,7 +151,11 @@ func (r *Router) react(record state.Record, effect *state.Effect) {
 	}
 	switch record := record.(type) {
 	case *state.Connect:
-		if s := r.local[record.Conn]; s != nil && effect.Resumed {
+		s := r.local[record.Conn]
+		if s != nil && !record.Clean {
+			s.lease.Release() // what store has reserved; adopt takes the bytes for good
+		}
+		if s != nil && effect.Resumed {
 			s.adopt(r.state.Session(record.Key))
 		}
 	case *state.End:
@@ -194,6 +198,9 @@ func (r *Router) refuse(who bus.Principal, h *bus.Hello, cause string, err error
 		return
 	}
 	refusal := ingest.Refusal{Client: who.Name, Cause: cause, Err: err}
+	if who.Kind == bus.User {
+		refusal.Client = who.String() // a bare name would be taken for a device
+	}
 	if h != nil {
 		refusal.Listener, refusal.Remote = h.Listener, h.Remote
 	}

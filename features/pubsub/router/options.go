@@ -74,7 +74,7 @@ const (
 	MaxUserSubscriptions   = 10_000
 	MaxDeviceSubscriptions = 1000
 	// MaxFilterBytes bounds a persistent session's filters, so that the session fits into one record.
-	MaxFilterBytes = 640 << 10
+	MaxFilterBytes = 720 << 10
 	// MaxGroupMembers counts the sessions in one share group.
 	MaxGroupMembers = 256
 	// MaxSharedSubscriptions counts the shared subscriptions of one session.

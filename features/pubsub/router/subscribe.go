@@ -93,8 +93,8 @@ type room struct {
 
 // recordOverhead is what a stored subscription adds to its filter, and sharedOverhead what its turns add.
 const (
-	recordOverhead = 64
-	sharedOverhead = 1500
+	recordOverhead = 112
+	sharedOverhead = 1600
 )
 
 // recordBytes estimates the size of a subscription in the stored session. JSON may escape a character

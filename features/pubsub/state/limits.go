@@ -20,6 +20,9 @@ const DefaultLimit = 64 << 20
 // MaxClientsPerUser is the number of client IDs with which one user can have sessions.
 const MaxClientsPerUser = 10_000
 
+// freeWillBytes is the size up to which a will needs no room if its session exists.
+const freeWillBytes = 1024
+
 // Usage says how much the state holds.
 type Usage struct {
 	Sessions, Connected int
@@ -47,8 +50,11 @@ func (s *State) CheckConnect(c *Connect) error {
 	next := Session{Ref: c.Ref, Will: c.Will}
 	if old := s.sessions[c.Key]; old != nil {
 		// The will of the last connection is gone by now. A client must not be locked out because others
-		// have taken its room since, so the first kilobyte of a new will is free.
-		return s.CheckGrowth(c.Key, c.Will.size()-old.Will.size()-1024)
+		// have taken its room since, so a small will is free unless its owner holds most of the room.
+		if c.Will.size() <= freeWillBytes && s.sessionBytes.held[c.Who()] <= s.Limits().SessionBytes/2 {
+			return nil
+		}
+		return s.CheckGrowth(c.Key, c.Will.size()-old.Will.size())
 	}
 	if s.clients.held[c.Who()] >= MaxClientsPerUser {
 		return fmt.Errorf(`%w: %s has sessions for %d client IDs; use the same client ID for each connection of a program, or delete sessions that "gemello mqtt clients" lists`, bus.ErrQuota, c.Who(), MaxClientsPerUser)

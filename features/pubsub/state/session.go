@@ -68,6 +68,9 @@ func (s *Session) Size() int64 {
 	return int64(sessionOverhead+len(s.Name)+len(s.ClientID)+16*len(s.Inflight)+2*len(s.Unreleased)) + s.Will.size() + s.filterBytes
 }
 
+// SubscriptionBytes returns the part of Size that the subscriptions take.
+func (s *Session) SubscriptionBytes() int64 { return s.filterBytes }
+
 func (s *Session) filters() []string { return slices.Sorted(maps.Keys(s.Subscriptions)) }
 
 // current returns the session whose latest connection is ref, or nil.
@@ -116,8 +119,30 @@ func (s *State) disconnect(d *Disconnect, now int64) {
 	// A connection that ends before its node has seen the Connect record knows no better than the state.
 	if d.Next > 0 {
 		session.Backlog, session.Inflight, session.Unreleased = session.Backlog.From(d.Next), d.Inflight, d.Unreleased
+		if !s.sessionBytes.allows(session.Who(), session.Size()-session.charged, s.Limits().SessionBytes) {
+			session.requeue(d.Next)
+		}
 	}
 	s.goOffline(session, d.Will, now)
+}
+
+// requeue makes a session that has no room for its lists look as if its node had been killed: the backlog
+// begins again with the first message that the client has not acknowledged. All messages before next were sent.
+func (s *Session) requeue(next int64) {
+	first := next
+	for _, f := range s.Inflight {
+		if !f.Retained {
+			first = min(first, f.Offset)
+		}
+	}
+	if first < next {
+		backlog := Spans{{first, next}}
+		for _, span := range s.Backlog {
+			backlog = backlog.Add(span, maxBacklogSpans)
+		}
+		s.Backlog = backlog
+	}
+	s.Inflight, s.Unreleased = nil, nil
 }
 
 func (s *State) gone(process string, now int64) {

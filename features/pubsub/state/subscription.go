@@ -3,6 +3,7 @@ package state
 import (
 	"math/bits"
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
@@ -25,6 +26,9 @@ func FilterOf(s bus.Subscription) Filter {
 // Size returns the memory that a subscription takes. Each level may need a node in a tree of filters.
 func (f *Filter) Size() int64 {
 	size := int64(192 + len(f.Text))
+	if strings.HasPrefix(f.Text, "$share/") {
+		size += maxTurns * 24
+	}
 	for i := range len(f.Text) {
 		if f.Text[i] == '/' {
 			size += 96
