@@ -8,7 +8,6 @@ import (
 	"github.com/gemello/gemello/features/history/budget"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/users"
-	"github.com/gemello/gemello/windows/udf"
 )
 
 // Now implements pastsql.Service.
@@ -68,9 +67,8 @@ func (p *place) run(ctx context.Context, q *pastquery.Query, r pastsql.Request) 
 	o := p.Options(q.ReadsTwin)
 	o.From, o.To, o.Limit, o.SkipDamaged = r.From, r.To, r.Limit, r.SkipDamaged
 	o.Row, o.Warn, o.Progress = r.Row, r.Warn, r.Progress
-	engine := udf.NewEngine() // for a decoder; it takes no memory before the first call
-	defer engine.Close()
-	o.Functions = engine
+	o.Functions = p.service.decoders.acquire()
+	defer p.service.decoders.release()
 	stats, err := q.Run(ctx, o)
 	p.service.metrics.records.Add(float64(stats.Records))
 	p.service.metrics.spilled.Add(float64(stats.SpilledBytes))

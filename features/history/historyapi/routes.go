@@ -48,7 +48,8 @@ type Options struct {
 // pastsql.Service.
 type Service struct {
 	Options
-	metrics *metrics
+	metrics  *metrics
+	decoders sharedEngine
 }
 
 // New returns the service and registers its metrics.
@@ -57,7 +58,7 @@ func New(o Options) (*Service, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot register the metrics of queries: %w", err)
 	}
-	return &Service{o, m}, nil
+	return &Service{Options: o, metrics: m}, nil
 }
 
 type handler struct {
