@@ -119,7 +119,7 @@ func health(p *supervisor.Problem) api.Component {
 		c.Cause, c.Impact = "the broker cannot save its sessions and retained messages", "messages still pass, but the next start takes longer"
 		c.Next = "check that the log has free disk space and accepts transactions"
 	default:
-		c.Cause, c.Impact = "the broker is not running yet", "standard MQTT clients cannot connect to this node, and MQTT sinks wait; Azure devices are not affected"
+		c.Cause, c.Impact = "the broker is not running yet", "standard MQTT clients cannot connect to this node, and MQTT sinks wait; devices that use only Azure's topics are not affected"
 		c.Next = "see the node's log for the reason"
 	}
 	c.State, c.Since, c.Detail = api.Degraded, p.Since, c.Cause+": "+p.Err.Error()

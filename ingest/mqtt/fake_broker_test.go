@@ -28,19 +28,20 @@ type fakeBroker struct {
 	full     atomic.Bool // TryPublish takes nothing
 	down     atomic.Bool
 
-	mu     sync.Mutex // guards stored
-	stored map[bus.Principal][]uint16
+	mu      sync.Mutex // guards stored and filters
+	stored  map[bus.Principal][]uint16
+	filters map[bus.Principal][]string // of the latest session that has ended
 }
 
 func newFakeBroker() *fakeBroker {
-	return &fakeBroker{sessions: make(chan *fakeSession, 64), stored: map[bus.Principal][]uint16{}}
+	return &fakeBroker{sessions: make(chan *fakeSession, 64), stored: map[bus.Principal][]uint16{}, filters: map[bus.Principal][]string{}}
 }
 
 func (b *fakeBroker) HasSession(who bus.Principal) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	_, ok := b.stored[who]
-	return ok
+	return ok && !b.down.Load()
 }
 
 func (b *fakeBroker) Connect(_ context.Context, h bus.Hello, out bus.Outlet) (bus.Session, error) {
@@ -58,6 +59,9 @@ func (b *fakeBroker) Connect(_ context.Context, h bus.Hello, out bus.Outlet) (bu
 	defer b.mu.Unlock()
 	if !h.CleanStart {
 		s.unreleased, s.resumed = b.stored[h.Who]
+	}
+	if s.resumed {
+		s.filters = slices.Clone(b.filters[h.Who])
 	}
 	offer(b.sessions, s)
 	return s, nil
@@ -138,6 +142,8 @@ func (s *fakeSession) Subscribe(all []bus.Subscription) ([]error, error) {
 	return refused, nil
 }
 
+func (s *fakeSession) Subscribed(filter string) bool { return slices.Contains(s.filters, filter) }
+
 func (s *fakeSession) Unsubscribe(filters []string) (existed []bool, err error) {
 	for _, f := range filters {
 		existed = append(existed, slices.Contains(s.filters, f))
@@ -165,7 +171,7 @@ func (s *fakeSession) Close(f bus.Farewell) {
 	s.broker.mu.Lock()
 	defer s.broker.mu.Unlock()
 	if delete(s.broker.stored, s.hello.Who); f.SessionExpiry > 0 {
-		s.broker.stored[s.hello.Who] = f.Unreleased
+		s.broker.stored[s.hello.Who], s.broker.filters[s.hello.Who] = f.Unreleased, s.filters
 	}
 	offer(s.ended, f)
 }

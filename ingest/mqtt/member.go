@@ -118,7 +118,10 @@ func (c *conn) joinAtConnect(ctx context.Context, msg *connect) (present bool, e
 		return c.resumed, nil
 	}
 	will, _ := msg.busWill() // a will that the broker refuses is still the device's telemetry
-	if !msg.generic && will == nil && !c.s.broker.HasSession(c.principal()) {
+	// HasSession says no while the broker loads, but the hub's half of the session has the generic filters too.
+	stored := c.storedBrokerSubscriptions()
+	subscribes := msg.generic || len(stored) > 0
+	if !subscribes && will == nil && !c.s.broker.HasSession(c.principal()) {
 		return c.resumed, nil
 	}
 	if will != nil {
@@ -128,11 +131,16 @@ func (c *conn) joinAtConnect(ctx context.Context, msg *connect) (present bool, e
 		}
 	}
 	resumed, err := c.join(ctx, bus.Hello{CleanStart: !c.resumed, Will: will})
+	if err == nil && resumed {
+		if err = c.addMissingSubscriptions(stored); err != nil {
+			c.leaveBroker(ingest.ReasonBusy, false)
+		}
+	}
 	if err != nil {
 		return false, &refusalCause{refusalOf(err), fmt.Errorf("cannot join the MQTT broker: %w", err)}
 	}
-	// A generic device that is told of a session does not subscribe again, so it needs both halves.
-	return c.resumed && (resumed || !msg.generic), nil
+	// A device that is told of a session does not subscribe again, so its generic filters need both halves.
+	return c.resumed && (resumed || !subscribes), nil
 }
 
 // ensureJoined joins the broker for a device with Azure's sign-in that uses its first generic topic.

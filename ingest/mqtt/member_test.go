@@ -57,6 +57,57 @@ func TestAGenericDeviceHasASessionOnlyIfHubAndBrokerHaveOne(t *testing.T) {
 	}
 }
 
+func TestAnAzureDeviceWithGenericFiltersWaitsForTheBroker(t *testing.T) {
+	f := startBroker(t)
+	leave := func(c *client) {
+		c.nc.Close()
+		take(f.fixture, f.link().ended, "end of the link")
+	}
+	c, _ := f.connect(hello{persist: true})
+	c.subscribe("$iothub/twin/res/#", "devices/d/#")
+	leave(c)
+	f.broker.down.Store(true)
+	c, _ = f.connect(hello{persist: true}) // Azure's filters do not need the broker
+	f.broker.down.Store(false)
+	c.subscribe("d/#")
+	leave(c)
+	take(f.fixture, f.session().ended, "farewell")
+
+	f.broker.down.Store(true)
+	c = f.dial()
+	c.write(hello{persist: true}.packet())
+	c.expectBytes([]byte{typeConnack << 4, 2, 0, connUnavailable})
+	leave(c)
+
+	f.broker.down.Store(false)
+	for _, present := range []byte{1, 0} {
+		c, connack := f.connect(hello{persist: true})
+		if connack.body[0] != present {
+			t.Errorf("session present: %d, want %d", connack.body[0], present)
+		}
+		leave(c)
+		take(f.fixture, f.session().ended, "farewell")
+		clear(f.broker.stored) // as if the device had subscribed before the hub had a broker
+	}
+}
+
+func TestTheBrokerGetsTheSubscriptionsThatWereMadeWithoutIt(t *testing.T) {
+	f := startBroker(t)
+	device := hello{user: "d", password: testKey, persist: true}
+	c, _ := f.connect(device)
+	c.subscribeQoS(1, "d/a", "d/b")
+	c.nc.Close()
+	take(f.fixture, f.session().ended, "farewell")
+	take(f.fixture, f.link().ended, "end of the link")
+	f.broker.filters[bus.Principal{Kind: bus.Device, Name: "d"}] = []string{"d/a"}
+
+	_, connack := f.connect(device)
+	got := take(f.fixture, f.session().subscribed, "subscriptions")
+	if want := []bus.Subscription{{Filter: "d/b", QoS: 1, RetainHandling: 2}}; connack.body[0] != 1 || !slices.Equal(got, want) {
+		t.Errorf("session present: %d; the broker gets %+v", connack.body[0], got)
+	}
+}
+
 func TestADeviceRetriesWhileTheBrokerIsDown(t *testing.T) {
 	f := startBroker(t)
 	f.broker.down.Store(true)

@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/ingest"
@@ -101,6 +102,35 @@ func (c *conn) subscribeInBroker(all []filterRequest, subscriptionID uint32) (pa
 		}
 	}
 	return true, nil
+}
+
+// storedBrokerSubscriptions returns the subscriptions in the hub's half of a device's session that belong
+// in the broker too. The hub keeps no options and no QoS above 1.
+func (c *conn) storedBrokerSubscriptions() (all []bus.Subscription) {
+	const noRetainedMessages = 2
+	for stored := range c.subs.filters().All() {
+		if ok, _ := c.isForBroker(stored.Filter); !ok {
+			continue
+		}
+		s := bus.Subscription{Filter: stored.Filter, ID: stored.ID, RetainHandling: noRetainedMessages}
+		if stored.Acked {
+			s.QoS = 1
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
+// addMissingSubscriptions gives a resumed session in the broker those of the stored subscriptions that
+// the device has made on a node without a broker. The broker lists any that its limits refuse.
+func (c *conn) addMissingSubscriptions(stored []bus.Subscription) error {
+	session := c.brokerSession()
+	missing := slices.DeleteFunc(stored, func(s bus.Subscription) bool { return session.Subscribed(s.Filter) })
+	if len(missing) == 0 {
+		return nil
+	}
+	_, err := session.Subscribe(missing)
+	return err
 }
 
 // unsubscribeInBroker removes the generic filters from the broker, and marks those that it had.

@@ -1,6 +1,7 @@
 package mqtttopic
 
 import (
+	"iter"
 	"strings"
 	"unicode/utf8"
 )
@@ -45,10 +46,20 @@ func (s Set) Without(filter string) (Set, bool) {
 	return next, next != s
 }
 
+// All returns the subscriptions in the order in which they were added.
+func (s Set) All() iter.Seq[Subscription] {
+	return func(yield func(Subscription) bool) {
+		for r := (setReader{rest: s}); r.next(); {
+			if !yield(Subscription{string(r.filter), uint32(r.options >> 1), r.options&1 != 0}) {
+				return
+			}
+		}
+	}
+}
+
 // Match returns the subscriptions whose filters match a topic.
 func (s Set) Match(topic string) (found []Subscription) {
-	for r := (setReader{rest: s}); r.next(); {
-		sub := Subscription{string(r.filter), uint32(r.options >> 1), r.options&1 != 0}
+	for sub := range s.All() {
 		if _, filter, err := CutShare(sub.Filter); err == nil && Match(filter, topic) {
 			found = append(found, sub)
 		}

@@ -184,6 +184,13 @@ func (s *session) reserve(used *room, c *change, shared bool) error {
 	return nil
 }
 
+// Subscribed implements bus.Session.
+func (s *session) Subscribed(filter string) bool {
+	s.router.mu.RLock()
+	defer s.router.mu.RUnlock()
+	return s.subs[filter] != nil
+}
+
 // Unsubscribe implements bus.Session.
 func (s *session) Unsubscribe(filters []string) (existed []bool, err error) {
 	r := s.router

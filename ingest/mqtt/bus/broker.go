@@ -86,6 +86,8 @@ type Session interface {
 	// persistent session has stored them. refused has nil, or an error that wraps ErrFilter or ErrQuota,
 	// for each subscription. After err, the server closes the connection.
 	Subscribe(all []Subscription) (refused []error, err error)
+	// Subscribed reports whether the session has a subscription with exactly this filter. It does not block.
+	Subscribed(filter string) bool
 	// Unsubscribe removes subscriptions, and reports for each filter whether it existed. It blocks like
 	// Subscribe, but does not pause deliveries.
 	Unsubscribe(filters []string) (existed []bool, err error)
