@@ -3,6 +3,7 @@ package template
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode"
 
@@ -17,6 +18,9 @@ import (
 // topic. The value is not escaped instead, because MQTT has no escapes, and two values could then
 // share a topic.
 type Topic struct{ parts }
+
+// singleBraces matches a placeholder that is written as in an MQTT rule, such as {id}.
+var singleBraces = regexp.MustCompile(`\{[\w.$]+\}`)
 
 // ParseTopic parses the template of a topic.
 func ParseTopic(text string) (*Topic, error) {
@@ -35,6 +39,13 @@ func ParseTopic(text string) (*Topic, error) {
 	}
 	if err := checkTopic(sample.String()); err != nil {
 		return nil, err
+	}
+	// Both are valid topics, but a sink with one would seem to work while no subscriber gets its rows.
+	if strings.Contains(sample.String(), "://") {
+		return nil, errors.New("expected an MQTT topic such as results/{{deviceId}}, not a URL; the hub publishes only to its own clients, and cannot send to another broker")
+	}
+	if singleBraces.MatchString(sample.String()) {
+		return nil, errors.New("a placeholder needs two pairs of braces and the name of a column, as in results/{{deviceId}}")
 	}
 	return &Topic{all}, nil
 }

@@ -43,6 +43,7 @@ func TestBadTopicsAreRejected(t *testing.T) {
 	for _, text := range []string{
 		"", "r/#", "r/+/{{a}}", "r/{{a", "r/{{}}", "r/{{.}}", "r/{{$id}}", "$SYS/{{a}}", "$iothub/twin/res", "r\n",
 		"devices/{{deviceId}}/messages/devicebound/", strings.Repeat("a/", 64),
+		"mqtt://broker:1883", "r/{id}", "r/{deviceId}/{{a}}",
 	} {
 		if _, err := ParseTopic(text); err == nil {
 			t.Errorf("%q is accepted", text)
