@@ -96,6 +96,9 @@ func (g *Hub) connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 	if err != nil && l.recorded.Load() {
 		l.Close(ingest.ReasonBusy, nil)
 	}
+	if c.Key != "" && errors.Is(err, device.ErrNotFound) {
+		err = unknownNameError{err}
+	}
 	if errors.Is(err, device.ErrNotFound) || errors.Is(err, device.ErrModuleNotFound) {
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)
 	}

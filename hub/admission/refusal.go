@@ -26,6 +26,15 @@ var (
 	errGatewayToken   = errors.New("the GatewayToken is not a key of a policy with the DeviceConnect permission")
 )
 
+// unknownNameError wraps device.ErrNotFound for a client that sent a name and a plain password. That
+// client may also be a user whose password does not have the form of a secret.
+type unknownNameError struct{ error }
+
+func (e unknownNameError) Unwrap() error { return e.error }
+
+const unknownNameRemedy = "fix the device ID that the client uses, or create the device with gemello device create ID; " +
+	"to sign in as a user instead, send the secret that gemello user create printed as the password, which needs mqtt.broker"
+
 // remedies say what to do about an error. The first that fits counts.
 var remedies = []struct {
 	err  error
@@ -81,6 +90,9 @@ func Explain(r *ingest.Refusal) (fact, next string) {
 const trustRemedy = "install the CA as gemello trust describes, and connect to a host name listed in hostnames"
 
 func remedy(r *ingest.Refusal, fact string) string {
+	if errors.As(r.Err, new(unknownNameError)) {
+		return unknownNameRemedy
+	}
 	for _, x := range remedies {
 		if errors.Is(r.Err, x.err) {
 			return x.text

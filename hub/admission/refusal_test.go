@@ -25,6 +25,7 @@ func TestRefusalsSayWhatToDo(t *testing.T) {
 	}
 	proofless := no(ingest.Credentials{DeviceID: "d1"})
 	malformed := no(ingest.Credentials{DeviceID: "d1", Token: "secret"})
+	unknown := no(ingest.Credentials{DeviceID: "node-red", Key: "password"})
 	r.hub.Accepts = func(netip.Addr) bool { return false }
 	filtered := no(ingest.Credentials{DeviceID: "d1", Remote: netip.MustParseAddrPort("192.0.2.1:5000")})
 	for _, x := range []struct {
@@ -34,6 +35,7 @@ func TestRefusalsSayWhatToDo(t *testing.T) {
 	}{
 		{"unauthorized", proofless, "the device sent neither a SAS token nor a client certificate; configure the device with its connection string"},
 		{"unauthorized", malformed, "malformed SAS token: the token must start with SharedAccessSignature; configure the device to send a complete SAS token"},
+		{"unauthorized", unknown, "gemello device create ID; to sign in as a user instead, send the secret"},
 		{"unauthorized", filtered, "the IP filter rejects the address 192.0.2.1; check the rules with gemello ipfilter list"},
 		{"unauthorized", errors.New("unauthorized"), "the device was disabled, or its token expired, while it was connecting"},
 		{"busy", &ingest.Throttled{What: "new connections"}, "the rate limit for new connections was exceeded; try again in 0s; the device can retry later"},
