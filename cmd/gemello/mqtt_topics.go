@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -34,13 +36,15 @@ type mqttViewer struct {
 	whole    bool // payloads are not cut
 	limit    int  // 0 is no limit
 	printed  int
+	width    int // of the longest topic so far, which keeps the columns in place while following
 }
 
 func newMQTTTopicsCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "topics [FILTER]", Short: "List MQTT topics with their last messages, or follow them", Args: cobra.MaximumNArgs(1),
 		Long: "List the topics that have a retained or a recent message, with the last message of each. FILTER is an MQTT topic filter. " +
-			"You see only the topics that you may subscribe to.\n\n" +
+			"You see only the topics that you may subscribe to. " +
+			"Messages from gemello command send and gemello method invoke go only to their device, so they do not appear here.\n\n" +
 			"With --follow, the command then prints each new message until you press Ctrl+C. " +
 			"With --json, it prints one JSON object per line for each topic or message, with the whole payload.",
 		Example:     "gemello mqtt topics\ngemello mqtt topics 'tele/+/LWT' --retained\ngemello mqtt topics 'stat/plug-1/#' --follow",
@@ -72,6 +76,9 @@ func newMQTTTopicsCmd(a *app) *cobra.Command {
 				}
 			case v.printed == 0 && !v.json:
 				fmt.Fprintln(a.stderr, "there is no retained or recent message that matches; add --follow to wait for one")
+				if v.filter != "" && !strings.ContainsAny(v.filter, "+#") {
+					fmt.Fprintln(a.stderr, "note: this filter matches only one topic; use + for any one level and # for all further levels, as in 'stat/#'")
+				}
 			}
 			return nil
 		})
@@ -171,5 +178,6 @@ func (v *mqttViewer) print(w table, object any, m *pubsubapi.Message, retained b
 	if retained {
 		flag = "yes"
 	}
-	w.printf("%s\t%s\t%s\t%s\n", m.Time.Format(time.RFC3339), m.Topic, flag, payload)
+	v.width = max(v.width, utf8.RuneCountInString(m.Topic))
+	w.printf("%s\t%-*s\t%-8s\t%s\n", m.Time.Format(time.RFC3339), v.width, m.Topic, flag, payload)
 }

@@ -42,6 +42,7 @@ func TestMQTTTopicsArePublishedFollowedAndCleared(t *testing.T) {
 		}
 	}
 	prints("no retained or recent message", "", "topics")
+	prints("matches only one topic", "", "topics", "stat/*")
 	prints("has no clients", "", "clients")
 	prints("^published 6 bytes to a/text\n$", "", "publish", "a/text", "--body", "x\x1b[2J\n", "--retain")
 	prints(`"size": 2`, "\xff\x00", "publish", "a/binary", "--file", "-", "--json")
