@@ -103,7 +103,7 @@ export const groups = [
         key: 'k',
         needs: 'list_sinks',
         about:
-          'Delivery of a topic to a database, files, a webhook or devices, and of alarms by e-mail',
+          'Delivery of a topic to a database, files, a webhook, MQTT or devices, and of alarms by e-mail',
       },
       {
         name: 'dead-letters',

@@ -103,15 +103,7 @@ export function sinkForm({ sink, topic, kind, signal, exists, done }) {
       h(
         'div',
         { class: 'end' },
-        h(
-          'small',
-          { role: 'status' },
-          state.busy
-            ? 'Trying the connection …'
-            : alarms()
-              ? 'The hub tries the connection first. The sink delivers the alarms of the rules that name it.'
-              : 'The hub tries the connection before it saves the sink.',
-        ),
+        h('small', { role: 'status' }, status()),
         h('button', { type: 'button', click: () => done([]) }, 'Cancel'),
         h(
           'button',
@@ -122,6 +114,15 @@ export function sinkForm({ sink, topic, kind, signal, exists, done }) {
     ),
     state.error ? problem(state.error) : null,
   ]);
+
+  function status() {
+    if (values.kind === 'mqtt')
+      return 'The sink publishes to the hub’s own MQTT clients, not to another broker.';
+    if (state.busy) return 'Trying the connection …';
+    return alarms()
+      ? 'The hub tries the connection first. The sink delivers the alarms of the rules that name it.'
+      : 'The hub tries the connection before it saves the sink.';
+  }
 
   /** @param {Setting} s */
   function checkbox({ name, label }) {
