@@ -79,7 +79,7 @@ func TestMessagesAndMethodsOnADevicesOwnTopics(t *testing.T) {
 		if got := <-result; !strings.Contains(got, `{"status":200,"payload":"ON"}`) {
 			n.T.Errorf("the result is %s", got)
 		}
-		if got := eventsFrom(n, id); len(got) != 1 || string(got[0].Value) != "ON" {
+		if got := eventsFrom(n, id); len(got) != 1 || string(got[0].Value) != `"ON"` {
 			n.T.Errorf("the telemetry is %+v", got)
 		}
 	})
