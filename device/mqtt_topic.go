@@ -82,7 +82,7 @@ func jobTopic(topic string, ref Ref) string {
 // checkJobTopics refuses a placeholder that [jobTopic] has not replaced.
 func checkJobTopics(topics ...string) error {
 	for _, topic := range topics {
-		if strings.Contains(topic, "{{") {
+		if strings.Contains(topic, "{{") || strings.Contains(topic, "{id}") || strings.Contains(topic, "{deviceId}") {
 			return fmt.Errorf("%w: the job's MQTT topic has an unknown placeholder; only {{deviceId}} is replaced", ErrArgument)
 		}
 	}

@@ -110,7 +110,7 @@ func TestAJobPutsEachDeviceIDIntoItsTopics(t *testing.T) {
 	if c, failed := j.MethodCall(Ref{Device: "d1"}); err != nil || failed != nil || c.Topic != "c/d1" || c.ResponseTopic != "r/d1" || !j.UsesTopic() {
 		t.Errorf("%+v, %v, %v", c, err, failed)
 	}
-	for _, bad := range []string{message + `{"mqttTopic":"c/{{id}}"}}`, method + `{"mqttTopic":"c"}}`, method + `{"mqttTopic":"c","mqttResponseTopic":"r/+"}}`} {
+	for _, bad := range []string{message + `{"mqttTopic":"c/{{id}}"}}`, message + `{"mqttTopic":"c/{id}"}}`, message + `{"mqttTopic":"c/{deviceId}"}}`, method + `{"mqttTopic":"c"}}`, method + `{"mqttTopic":"c","mqttResponseTopic":"r/+"}}`} {
 		if _, err := ParseJob("j", []byte(bad)); !errors.Is(err, ErrArgument) {
 			t.Errorf("%s: %v", bad, err)
 		}
