@@ -100,8 +100,15 @@ func FuzzFilters(f *testing.F) {
 		for name, filter := range filters {
 			tree.Remove(filter, name)
 		}
-		if root := tree.root; len(root.children) > 0 || root.one != nil || root.rest != nil {
+		if root := tree.root; root.first != nil || len(root.children) > 0 || root.one != nil || root.rest != nil {
 			t.Fatal("the tree keeps nodes without values")
 		}
 	})
+}
+
+func TestTreeNeedsOneAllocationForEachLevel(t *testing.T) {
+	filter := strings.Repeat("a/", 63) + "a"
+	if n := testing.AllocsPerRun(1, func() { new(Tree[int]).Add(filter, 1) }); n > 70 {
+		t.Errorf("a filter with 64 levels takes %v allocations", n)
+	}
 }

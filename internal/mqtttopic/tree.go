@@ -12,7 +12,10 @@ type Tree[T comparable] struct {
 }
 
 type node[T comparable] struct {
-	children  map[string]*node[T] // by literal level
+	// Most nodes have at most one literal level below them, and a map takes three times a node's memory.
+	level     string
+	first     *node[T]
+	children  map[string]*node[T] // the other literal levels
 	one, rest *node[T]            // the levels + and #
 	values    []T
 	index     map[T]int // positions in values; nil while there are few values
@@ -59,7 +62,7 @@ func (n *node[T]) match(topic string, wildcards bool, yield func(T) bool) bool {
 		return false
 	}
 	level, rest, more := strings.Cut(topic, "/")
-	next := [2]*node[T]{n.children[level]}
+	next := [2]*node[T]{n.literal(level)}
 	if wildcards {
 		next[1] = n.one
 	}
@@ -100,7 +103,7 @@ func (n *node[T]) remove(filter string, value T) {
 	default:
 		child.drop(value)
 	}
-	if len(child.values) == 0 && len(child.children) == 0 && child.one == nil && child.rest == nil {
+	if len(child.values) == 0 && child.first == nil && len(child.children) == 0 && child.one == nil && child.rest == nil {
 		n.setChild(level, nil)
 	}
 }
@@ -141,6 +144,13 @@ func (n *node[T]) child(level string) *node[T] {
 	case "#":
 		return n.rest
 	}
+	return n.literal(level)
+}
+
+func (n *node[T]) literal(level string) *node[T] {
+	if n.first != nil && n.level == level {
+		return n.first
+	}
 	return n.children[level]
 }
 
@@ -151,8 +161,14 @@ func (n *node[T]) setChild(level string, child *node[T]) {
 		n.one = child
 	case level == "#":
 		n.rest = child
+	case child == nil && n.first != nil && n.level == level:
+		n.level, n.first = "", nil
 	case child == nil:
-		delete(n.children, level)
+		if delete(n.children, level); len(n.children) == 0 {
+			n.children = nil
+		}
+	case n.first == nil:
+		n.level, n.first = level, child
 	case n.children == nil:
 		n.children = map[string]*node[T]{level: child}
 	default:
