@@ -50,7 +50,8 @@ func New(errs map[string]error, types ...Type) (*Codec, error) {
 	if c.enc, err = (cbor.EncOptions{Time: cbor.TimeRFC3339Nano}).EncMode(); err != nil {
 		return nil, err
 	}
-	c.dec, err = (cbor.DecOptions{MaxNestedLevels: maxNested}).DecMode()
+	// A Go string can hold any bytes, and the stored subscriptions of an MQTT session do.
+	c.dec, err = (cbor.DecOptions{MaxNestedLevels: maxNested, UTF8: cbor.UTF8DecodeInvalid}).DecMode()
 	return c, err
 }
 

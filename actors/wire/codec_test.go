@@ -32,7 +32,7 @@ func TestAMessageComesOutAsItWasSent(t *testing.T) {
 	c := newCodec(t)
 	want := &sample{
 		Text: "ü", Bytes: []byte{0, 255}, At: time.Date(2026, 3, 4, 5, 6, 7, 8, time.UTC), Far: time.Hour,
-		List: []sample{{Text: "inner"}}, Err: c.Pack(fmt.Errorf("it failed: %w", errSample)),
+		List: []sample{{Text: "not UTF-8: \x80\x01"}}, Err: c.Pack(fmt.Errorf("it failed: %w", errSample)),
 	}
 	got, err := c.Copy(want)
 	if err != nil || !reflect.DeepEqual(got, want) {
