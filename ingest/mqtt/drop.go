@@ -5,20 +5,12 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
-// denial is the error of an ingest.Refusal whose client has stayed connected.
-type denial struct {
-	error
-	action string
-}
-
-// Denied returns "publish" or "subscribe". The list of refusals looks for this method.
-func (d denial) Denied() string { return d.action }
-
 func deniedf(action, format string, args ...any) error {
-	return denial{fmt.Errorf(format, args...), action}
+	return bus.Denial{Action: action, Err: fmt.Errorf(format, args...)}
 }
 
 // drop discards a message and keeps the connection. An MQTT 5 client gets the reason code. If why is not

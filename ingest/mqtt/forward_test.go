@@ -117,7 +117,7 @@ func TestAnOversizedGenericMessageKeepsItsConnection(t *testing.T) {
 		for qos, kind := range []byte{0, typePuback, typePubrec} {
 			for _, size := range []int{ingest.MaxMessage, 2 << 20} {
 				c.publish(byte(qos)<<1, "zigbee2mqtt/bridge/definitions", 7, strings.Repeat("x", size))
-				if r := f.refused("zigbee2mqtt/bridge/definitions", "the limit is 256 KiB"); r.Client != "d" || !errors.As(r.Err, new(denial)) {
+				if r := f.refused("zigbee2mqtt/bridge/definitions", "the limit is 256 KiB"); r.Client != "d" || !errors.As(r.Err, new(bus.Denial)) {
 					t.Errorf("refusal %+v", r)
 				}
 				if qos > 0 && level == level5 {

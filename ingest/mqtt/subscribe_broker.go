@@ -56,17 +56,9 @@ func (c *conn) subscribeInBroker(all []filterRequest, subscriptionID uint32) (pa
 	}
 	told := false // a packet is one entry in the list of refusals
 	refuse := func(r *filterRequest, why error) {
-		switch {
-		case errors.Is(why, errAzureFilter):
-			r.refused = errForeignFilter
-		case errors.Is(why, bus.ErrQuota):
-			r.refused = errTooManySubscriptions
-		default:
-			r.refused = errInvalidFilter
-		}
-		if !told {
+		if r.refused = filterViolation(why); !told {
 			told = true
-			c.s.tellRefused(c, r.refused.label, deniedf("subscribe", `the subscription to "%s" was refused: %v`, visible(r.filter), why))
+			c.tellRefusedFilter(r.filter, why)
 		}
 	}
 	var wanted []bus.Subscription
@@ -104,6 +96,21 @@ func (c *conn) subscribeInBroker(all []filterRequest, subscriptionID uint32) (pa
 	return true, nil
 }
 
+// filterViolation classifies the reason why a filter is refused.
+func filterViolation(why error) *violation {
+	switch {
+	case errors.Is(why, errAzureFilter):
+		return errForeignFilter
+	case errors.Is(why, bus.ErrQuota):
+		return errTooManySubscriptions
+	}
+	return errInvalidFilter
+}
+
+func (c *conn) tellRefusedFilter(filter string, why error) {
+	c.s.tellRefused(c, filterViolation(why).label, deniedf("subscribe", `the subscription to "%s" was refused: %v`, visible(filter), why))
+}
+
 // storedBrokerSubscriptions returns the subscriptions in the hub's half of a device's session that belong
 // in the broker too. The hub keeps no options and no QoS above 1.
 func (c *conn) storedBrokerSubscriptions() (all []bus.Subscription) {
@@ -122,14 +129,17 @@ func (c *conn) storedBrokerSubscriptions() (all []bus.Subscription) {
 }
 
 // addMissingSubscriptions gives a resumed session in the broker those of the stored subscriptions that
-// the device has made on a node without a broker. The broker lists any that its limits refuse.
+// the device has made on a node without a broker. It lists the first that the broker refuses.
 func (c *conn) addMissingSubscriptions(stored []bus.Subscription) error {
 	session := c.brokerSession()
 	missing := slices.DeleteFunc(stored, func(s bus.Subscription) bool { return session.Subscribed(s.Filter) })
 	if len(missing) == 0 {
 		return nil
 	}
-	_, err := session.Subscribe(missing)
+	refused, err := session.Subscribe(missing)
+	if i := slices.IndexFunc(refused, func(why error) bool { return why != nil }); i >= 0 {
+		c.tellRefusedFilter(missing[i].Filter, refused[i])
+	}
 	return err
 }
 

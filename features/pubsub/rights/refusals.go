@@ -1,12 +1,14 @@
 package rights
 
 import (
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
 // A connection lists a burst of refusals, since firmware uses several topics when it starts, and then
@@ -28,17 +30,6 @@ func (p *pace) allow(now time.Time, burst int64, interval time.Duration) bool {
 	}
 	return ahead+step <= burst*step && p.full.CompareAndSwap(old, at+ahead+step)
 }
-
-// denial is the error of a refusal after which the client stays connected.
-type denial struct {
-	action rules.Action
-	text   string
-}
-
-func (d *denial) Error() string { return d.text }
-
-// Denied tells the list of refusals which action was refused.
-func (d *denial) Denied() string { return d.action.String() }
 
 // refuse lists that a client may not use a topic or a filter.
 func (g *grant) refuse(action rules.Action, topic string) {
@@ -75,5 +66,5 @@ func (g *grant) refuse(action rules.Action, topic string) {
 	}
 	// Topics that need the same rule share one entry.
 	cause := action.String() + " " + d.Command
-	k.o.Refused(ingest.Refusal{Listener: c.listener, Client: name, Remote: c.remote, Cause: cause, Err: &denial{action, text}})
+	k.o.Refused(ingest.Refusal{Listener: c.listener, Client: name, Remote: c.remote, Cause: cause, Err: bus.Denial{Action: action.String(), Err: errors.New(text)}})
 }

@@ -120,9 +120,7 @@ func (r *Router) applyAll(records []*eventlog.Record, next int64) {
 	r.metrics.retained.Set(float64(usage.Retained))
 	r.metrics.retainedBytes.Set(float64(usage.RetainedBytes))
 	if notRetained != nil && (r.o.Leader == nil || r.o.Leader()) {
-		r.refuse(notRetained.From, nil, "retained_limit", fmt.Errorf(
-			`%w: a message to the topic %.200q reached its subscribers but was not retained, because retained messages take %d bytes and %s has its share of them; delete some with "gemello mqtt clear", or raise mqtt.retained_memory`,
-			bus.ErrQuota, notRetained.Topic, usage.RetainedBytes, notRetained.From))
+		r.tellNotRetained(notRetained, usage.RetainedBytes)
 	}
 }
 
@@ -191,18 +189,18 @@ func endReason(record state.Record) ingest.Reason {
 	return ingest.ReasonTakenOver
 }
 
-// refuse lists and logs what a limit has refused. h is nil if the connection is not known.
-func (r *Router) refuse(who bus.Principal, h *bus.Hello, cause string, err error) {
-	r.warn("a limit of the mqtt broker is reached", "client", who.String(), "err", err)
+// tellNotRetained lists and logs that the limits left no room to retain a message.
+func (r *Router) tellNotRetained(m *bus.Message, retainedBytes int64) {
+	err := fmt.Errorf(
+		`%w: a message to the topic %.200q reached its subscribers but was not retained, because retained messages take %d bytes and %s has its share of them; delete some with "gemello mqtt clear", or raise mqtt.retained_memory`,
+		bus.ErrQuota, m.Topic, retainedBytes, m.From)
+	r.warn("a limit of the mqtt broker is reached", "client", m.From.String(), "err", err)
 	if r.o.Refused == nil {
 		return
 	}
-	refusal := ingest.Refusal{Client: who.Name, Cause: cause, Err: err}
-	if who.Kind == bus.User {
-		refusal.Client = who.String() // a bare name would be taken for a device
-	}
-	if h != nil {
-		refusal.Listener, refusal.Remote = h.Listener, h.Remote
+	refusal := ingest.Refusal{Client: m.From.Name, Cause: "retained_limit", Err: bus.Denial{Action: "publish", Err: err}}
+	if m.From.Kind == bus.User {
+		refusal.Client = m.From.String() // a bare name would be taken for a device
 	}
 	r.o.Refused(refusal)
 }

@@ -34,7 +34,6 @@ type Router struct {
 	ready    readyQueue
 	ends     endQueries
 	loaders  chan struct{} // has a token for each read of the log on behalf of subscribers
-	started  time.Time
 	warnings loglimit.Limiter
 	sweeper  sweeper
 
@@ -79,7 +78,7 @@ func New(o Options) (*Router, error) {
 		return nil, err
 	}
 	r := &Router{
-		o: o, metrics: o.Metrics, appender: appender, state: o.State, started: o.Now(),
+		o: o, metrics: o.Metrics, appender: appender, state: o.State,
 		pool:    o.Pools.New(share.Options{Name: "mqtt-subscriptions", What: "MQTT subscriptions", Bytes: true, Size: o.SubscriptionBytes, Largest: 64 << 10}),
 		cache:   newCache(o.CacheBytes),
 		loaders: make(chan struct{}, maxLoaders),

@@ -197,6 +197,19 @@ func TestKilledNodeLosesNothingAndItsWillsArePublished(t *testing.T) {
 	}
 }
 
+func TestTheGraceOfAWillBeginsWithTheFirstSweep(t *testing.T) {
+	r := newRig(t)
+	a, b := r.start("a"), r.start("b")
+	watcher := b.connect(user("watcher", 0), "lwt")
+	c := a.connect(plug(0, 0))
+	c.Close(bus.Farewell{Reason: ingest.ReasonShutdown, Will: true})
+	c.leave(true)
+	b.sweepAfter(time.Hour) // for which b's ports were closed
+	b.publish(1, false, "lwt=open")
+	b.sweepAfter(WillGrace + time.Second)
+	watcher.expect("lwt=open", "lwt=offline")
+}
+
 func TestWills(t *testing.T) {
 	r := newRig(t)
 	a, b := r.start("a"), r.start("b")
@@ -282,15 +295,15 @@ func TestLimitsRefuseOnlyTheGreedy(t *testing.T) {
 	}
 	c := n.connect(plug(0, 0))
 	refused, err := c.Subscribe(all)
-	if last := len(all) - 1; err != nil || !errors.Is(refused[0], bus.ErrFilter) || refused[last-1] != nil || !errors.Is(refused[last], bus.ErrQuota) || (<-refusals).Cause != "subscription_limit" {
-		t.Fatal(err, refused[0], refused[last])
+	if last := len(all) - 1; err != nil || !errors.Is(refused[0], bus.ErrFilter) || refused[last-1] != nil || !errors.Is(refused[last], bus.ErrQuota) || len(refusals) > 0 {
+		t.Fatal(err, refused[0], refused[last], len(refusals))
 	}
 	c.Resume()
 	r.must(n.Append(t.Context(), &state.Limits{RetainedBytes: 10_000, SessionBytes: 1000}))
 	big := "x/999=" + strings.Repeat("v", 9000)
 	n.publish(0, true, big)
 	c.expect(big)
-	if f := <-refusals; f.Cause != "retained_limit" {
+	if f := <-refusals; f.Cause != "retained_limit" || !errors.As(f.Err, new(bus.Denial)) {
 		t.Fatal(f)
 	}
 	if _, err := n.Connect(t.Context(), user("c", 0), outlet{c}); !errors.Is(err, bus.ErrQuota) {

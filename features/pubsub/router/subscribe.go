@@ -112,11 +112,10 @@ func recordBytes(filter string, shared bool) int {
 	return size
 }
 
-// plan checks subscriptions against the limits.
+// plan checks subscriptions against the limits. The MQTT server lists and logs those that are refused.
 func (s *session) plan(all []bus.Subscription) (changes []change, refused []error) {
 	r := s.router
 	refused = make([]error, len(all))
-	var overLimit error
 	planned := map[string]bool{}
 	r.mu.RLock()
 	used := room{count: len(s.subs), shared: s.sharedSubs, filterBytes: s.filterBytes}
@@ -134,7 +133,6 @@ func (s *session) plan(all []bus.Subscription) (changes []change, refused []erro
 		if c.isNew && !planned[c.Text] {
 			if refused[i] = s.reserve(&used, &c, group != ""); refused[i] != nil {
 				r.metrics.noSubscription.Inc()
-				overLimit = refused[i]
 				continue
 			}
 		}
@@ -143,9 +141,6 @@ func (s *session) plan(all []bus.Subscription) (changes []change, refused []erro
 	}
 	r.mu.RUnlock()
 	s.lease.Shrink(used.local) // putSubscription takes the bytes for good
-	if overLimit != nil {
-		r.refuse(s.ref.Who(), &s.hello, "subscription_limit", overLimit)
-	}
 	return changes, refused
 }
 

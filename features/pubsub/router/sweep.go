@@ -29,6 +29,7 @@ const (
 // sweeper is what [Router.Sweep] remembers between calls.
 type sweeper struct {
 	mu          sync.Mutex // held during a sweep
+	first       time.Time  // of the first sweep
 	unchecked   []state.Key
 	checkedFrom time.Time
 	expired     time.Time
@@ -52,6 +53,9 @@ func (r *Router) Sweep(ctx context.Context) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := r.o.Now()
+	if w.first.IsZero() {
+		w.first = now
+	}
 	var processes []string
 	var wills []offline
 	var records []state.Record
@@ -60,7 +64,7 @@ func (r *Router) Sweep(ctx context.Context) error {
 		for s := range st.Sessions() {
 			switch {
 			case s.Connected() || len(wills)+len(records) >= maxSwept:
-			case s.Will != nil && r.willDue(s) <= now.UnixMilli():
+			case s.Will != nil && w.willDue(s) <= now.UnixMilli():
 				wills = append(wills, offlineOf(s))
 			case s.Will == nil && s.Ends() <= now.UnixMilli():
 				records = append(records, &state.End{Ref: s.Ref})
@@ -83,11 +87,12 @@ func (r *Router) Sweep(ctx context.Context) error {
 }
 
 // willDue returns when the will of an offline session is published.
-func (r *Router) willDue(s *state.Session) int64 {
+func (w *sweeper) willDue(s *state.Session) int64 {
 	due := s.Changed + 1000*int64(min(s.Will.Delay, s.Expiry))
 	if s.Fate != state.Delayed {
-		// While the whole hub was down, the client had no node to connect to.
-		due = max(due, max(s.Changed, r.started.UnixMilli())+WillGrace.Milliseconds())
+		// While the whole hub was down, the client had no node to connect to. A Router may run long before
+		// its node opens the ports, but does not sweep until then.
+		due = max(due, max(s.Changed, w.first.UnixMilli())+WillGrace.Milliseconds())
 	}
 	return due
 }

@@ -2,7 +2,6 @@ package bus
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/mqtttopic"
@@ -11,13 +10,8 @@ import (
 // CheckTopic returns why the broker passes on no message with this topic, or nil. The error wraps
 // ingest.ErrInvalid.
 func CheckTopic(topic string) error {
-	switch err := mqtttopic.CheckTopic(topic); {
-	case err != nil:
+	if err := mqtttopic.CheckGeneric(topic); err != nil {
 		return fmt.Errorf("%w%.0w", err, ingest.ErrInvalid)
-	case mqtttopic.IsAzure(topic):
-		return fmt.Errorf("the topic follows the conventions of Azure IoT Hub, so only the hub and its device can use it%.0w", ingest.ErrInvalid)
-	case strings.HasPrefix(topic, "$share/"), strings.HasPrefix(topic, "$SYS/"):
-		return fmt.Errorf("topics that begin with $share/ or $SYS/ are reserved%.0w", ingest.ErrInvalid)
 	}
 	return nil
 }
