@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,9 +34,29 @@ func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 		References: pipeline.ReferencesOf(pipeline.Reference{Name: "r", File: "r.csv", Loaded: true, Rows: "{\"a\":1}\n"}),
 		Format:     pipeline.CSV, Delimiter: ";", Header: "true", Columns: pipeline.ColumnsOf("a", "b"),
 	}
+	// One definition cannot have the settings of several formats.
+	tried := []pipeline.Definition{d}
+	for text, set := range map[string]func(*pipeline.Definition){
+		`"format":"protobuf","proto":"message M {}","message":"M"`: func(d *pipeline.Definition) {
+			d.Format, d.Proto, d.Message = pipeline.Protobuf, "message M {}", "M"
+		},
+		`"format":"influx","precision":"ms"`: func(d *pipeline.Definition) { d.Format, d.Precision = pipeline.Influx, "ms" },
+		`"format":"bytes","decoder":"code"`:  func(d *pipeline.Definition) { d.Format, d.Decoder = pipeline.Bytes, "code" },
+	} {
+		other := pipeline.Default()
+		other.Name, other.Query = "p", "q"
+		set(&other)
+		for _, text := range []string{`{"name":"p","query":"q",` + text + `}`, string(rest.Marshal(SpecOf(&other)))} {
+			if got, err := definitionOf(t, text); err != nil || got != other {
+				t.Errorf("%s\nis read as %+v, %v", text, got, err)
+			}
+		}
+		tried = append(tried, other)
+	}
 	for i, v := 0, reflect.ValueOf(d); i < v.NumField(); i++ {
+		isSet := slices.ContainsFunc(tried, func(d pipeline.Definition) bool { return !reflect.ValueOf(d).Field(i).IsZero() })
 		// Only a gateway sets Messages, and only the hub sets Rules and Shuffle.
-		if f := v.Type().Field(i); v.Field(i).IsZero() && f.Tag.Get("json") != "-" && f.Name != "Messages" && f.Name != "Rules" && f.Name != "Shuffle" {
+		if f := v.Type().Field(i); !isSet && f.Tag.Get("json") != "-" && f.Name != "Messages" && f.Name != "Rules" && f.Name != "Shuffle" {
 			t.Fatalf("%s is not tried", v.Type().Field(i).Name)
 		}
 	}
