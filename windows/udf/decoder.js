@@ -20,11 +20,17 @@
   const text = (e) => (typeof e === 'string' ? e : (e?.message ?? JSON.stringify(e)));
 
   return (/** @type {Input} */ { bytes, fPort }) => {
-    const result = decode({ bytes, fPort: fPort ?? undefined, recvTime: new Date(), variables: {} });
+    const result = decode({
+      bytes,
+      fPort: fPort ?? undefined,
+      recvTime: new Date(),
+      variables: {},
+    });
     const errors = [result?.errors || []].flat();
     if (errors.length) return { error: errors.map(text).join('; ') || 'it reported an error' };
     // A codec returns no data for a payload without measurements. Other members are a mistake.
-    const empty = result?.constructor === Object && Object.keys(result).every((key) => MEMBERS.includes(key));
+    const empty =
+      result?.constructor === Object && Object.keys(result).every((key) => MEMBERS.includes(key));
     return { data: result?.data ?? (empty ? [] : null), error: '' };
   };
 })();

@@ -228,6 +228,11 @@ export function formatControls(put) {
     settings.format === 'protobuf' && protobufControls(settings),
     settings.format === 'influx' && precisionControl(settings),
     settings.format === 'bytes' &&
-      sourceControl('JavaScript decoder', 'decoder', 'function decodeUplink(input) { … }', settings),
+      sourceControl(
+        'JavaScript decoder',
+        'decoder',
+        'function decodeUplink(input) { … }',
+        settings,
+      ),
   ];
 }
