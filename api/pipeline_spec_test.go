@@ -41,7 +41,7 @@ func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 			d.Format, d.Proto, d.Message = pipeline.Protobuf, "message M {}", "M"
 		},
 		`"format":"influx","precision":"ms"`: func(d *pipeline.Definition) { d.Format, d.Precision = pipeline.Influx, "ms" },
-		`"format":"bytes","decoder":"code"`:  func(d *pipeline.Definition) { d.Format, d.Decoder = pipeline.Bytes, "code" },
+		`"format":"bytes","decoder":"{}"`:    func(d *pipeline.Definition) { d.Format, d.Decoder = pipeline.Bytes, "{}" },
 	} {
 		other := pipeline.Default()
 		other.Name, other.Query = "p", "q"

@@ -2,6 +2,7 @@ package features
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,9 +37,12 @@ func TestAnMQTTSinkPublishesTheResultsOfAQuery(t *testing.T) {
 		s := wiretest.AnswerOf[sinkapi.Status](n.Node, "GET", "/sinks/fans", "")
 		return s.Delivered == 2 && s.DeadLetters == 1
 	})
-	hubtest.Eventually(t, "the events", func() bool { return len(n.Records("gemello.events")) >= 4 })
-	if events := n.Records("gemello.events"); len(events) != 4 {
-		t.Errorf("the hub has %d events, but the device has sent 4", len(events))
+	telemetry := func() []wiretest.Record {
+		return slices.DeleteFunc(n.Records("gemello.events"), func(r wiretest.Record) bool { return strings.HasSuffix(r.Headers["iothub-message-source"], "Events") })
+	}
+	hubtest.Eventually(t, "the telemetry", func() bool { return len(telemetry()) >= 4 })
+	if messages := telemetry(); len(messages) != 4 {
+		t.Errorf("the hub has %d telemetry messages, but the device has sent 4", len(messages))
 	}
 	if status, answer := n.Admin("POST", "/sinks/fans/retry", ""); status != http.StatusBadRequest || !strings.Contains(answer, "cannot be retried") {
 		t.Errorf("a retry gets %d: %s", status, answer)
