@@ -51,12 +51,13 @@ const maxIDs = 256
 // offerLocked adds a delivery to the batch, or skips it if the client must not get the message. It reports
 // false if the delivery has to wait for an acknowledgement.
 func (s *session) offerLocked(b *batch, d bus.Delivery, retained bool) bool {
-	m, alive := d.Message, true
+	m := d.Message
 	if !s.grant.MayRead(m.Topic) {
 		s.router.metrics.forbidden.Inc()
 		return true
 	}
 	// A message whose delivery has begun does not expire any more [MQTT-3.3.2-5].
+	var alive bool
 	if d.Expiry, alive = m.Remaining(b.now); !alive && !d.Dup {
 		s.router.metrics.expired.Inc()
 		return true
