@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/ingest"
@@ -48,6 +49,8 @@ type Hooks struct {
 	Broker bus.Broker
 	// MQTT becomes [Parts.MQTT] for the features that are opened later. Only one feature may set it.
 	MQTT bus.Publisher
+	// Issuer becomes [Parts.Issuer] for the features that are opened later. Only one feature may set it.
+	Issuer issuance.Issuer
 	// Registrar answers the devices that register. Only one feature may have a registrar.
 	Registrar ingest.Registrar
 

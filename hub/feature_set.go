@@ -34,6 +34,9 @@ func openFeatures(list []Feature, parts *Parts) (featureSet, error) {
 		if h.MQTT != nil {
 			parts.MQTT = h.MQTT
 		}
+		if h.Issuer != nil {
+			parts.Issuer = h.Issuer
+		}
 		s = append(s, h)
 	}
 	return s, nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/memory"
@@ -49,6 +50,9 @@ type Parts struct {
 	// MQTT publishes to MQTT subscribers. It is nil without the setting mqtt.broker, and until the feature
 	// that sets [Hooks.MQTT] is open.
 	MQTT bus.Publisher
+	// Issuer issues the certificates of devices. It is nil on an edge gateway, and until the feature that
+	// sets [Hooks.Issuer] is open.
+	Issuer issuance.Issuer
 }
 
 func (n *nodeServers) parts(access *admission.Hub) *Parts {
