@@ -105,6 +105,7 @@ type Identity struct {
 	DeviceScope   string
 	ParentScopes  []string
 	Origin        *Origin // nil unless the device registered through provisioning; never modified
+	Issued        *Issued // nil unless the hub's CA has issued the device a certificate; never modified
 }
 
 // Position is where in the log, and when, a change stands: all that ids and
