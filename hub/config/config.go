@@ -23,6 +23,7 @@ type Config struct {
 	MQTT      MQTTConfig            `yaml:"mqtt"`
 	TLS       TLSConfig             `yaml:"tls"`
 	Secrets   SecretsConfig         `yaml:"secrets"`
+	OIDC      OIDCConfig            `yaml:"oidc"`
 	Cluster   ClusterConfig         `yaml:"cluster"`
 	Commit    CommitConfig          `yaml:"commit"`
 	Limits    LimitsConfig          `yaml:"limits"`
@@ -242,6 +243,7 @@ func Default() *Config {
 			WindowMemory:    256 << 20,
 		},
 		MQTT:     defaultMQTT(),
+		OIDC:     defaultOIDC(),
 		Commands: defaultCommands(),
 		Files:    defaultFiles(),
 		Updates:  defaultUpdates(),

@@ -35,7 +35,7 @@ func DefaultGateway() *Config {
 var hubOnlyKeys = []string{
 	"latest_values", "dashboards", "cluster.", "log.kafka", "log.tls.", "log.sasl.", "log.replication", "log.min_insync", "log.partitions",
 	"files.", "updates.signers", "updates.poll", "archive.", "history.", "commands.", "routing.", "routes", "enrichments", "webhooks", "bridges",
-	"alarms", "mqtt.broker", "mqtt.retention", "mqtt.retained_memory", "mqtt.session_memory",
+	"oidc.", "alarms", "mqtt.broker", "mqtt.retention", "mqtt.retained_memory", "mqtt.session_memory",
 }
 
 // IsHubOnly reports whether a key has no meaning on a gateway.
@@ -53,7 +53,7 @@ func (c *Config) ValidateGateway() error {
 		return Usagef("--connection is required; on the hub, run 'gemello device create ID --edge' and save the output of 'gemello connection-string --device ID' in a file")
 	}
 	values, defaults := leafTexts(c), leafTexts(DefaultGateway())
-	lists := map[string]int{"routes": len(c.Routes), "enrichments": len(c.Enrichments), "webhooks": len(c.Webhooks), "bridges": len(c.Bridges), "alarms": len(c.Alarms)}
+	lists := map[string]int{"routes": len(c.Routes), "enrichments": len(c.Enrichments), "webhooks": len(c.Webhooks), "bridges": len(c.Bridges), "alarms": len(c.Alarms), "oidc.roles": len(c.OIDC.Roles)}
 	for _, key := range slices.Sorted(maps.Keys(c.Origin)) {
 		if IsHubOnly(key) && (values[key] != defaults[key] || lists[key] > 0) {
 			return Usagef("%s: %s cannot be used on an edge gateway, which is a single node that takes its routes from the deployment; remove the setting", c.Origin[key], key)

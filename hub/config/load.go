@@ -178,6 +178,7 @@ func (c *Config) readSecrets() error {
 	}{
 		{"log.sasl.password_file", c.Log.SASL.PasswordFile, "password", "log.sasl.password", &c.Log.SASL.Password},
 		{"files.account_key_file", c.Files.AccountKeyFile, "storage account key", "files.account_key", &c.Files.AccountKey},
+		{"oidc.client_secret_file", c.OIDC.ClientSecretFile, "client secret", "oidc.client_secret", &c.OIDC.ClientSecret},
 		{"history.s3.secret_key_file", c.History.S3.SecretKeyFile, "secret access key", "history.s3.secret_key", &c.History.S3.SecretKey},
 		{"history.s3.session_token_file", c.History.S3.SessionTokenFile, "session token", "history.s3.session_token", &c.History.S3.SessionToken},
 	} {
