@@ -82,6 +82,12 @@ func gates() []gate {
 		closed:  "the MQTT broker, MQTT sinks and commands with a topic cannot be used",
 		opened:  "the MQTT broker, MQTT sinks and commands with a topic can now be used",
 		tooOld:  "commands with a topic and MQTT sinks, and shows the MQTT broker's topics to users",
+	}, {
+		feature: "issued certificates and device groups", has: hasIdentity,
+		setting: settings.IdentityReady,
+		closed:  "the hub cannot issue certificates, and limited users cannot run jobs or campaigns",
+		opened:  "the hub can now issue certificates, and limited users can run jobs and campaigns",
+		tooOld:  "issued certificates and the jobs of limited users, and cannot read their records",
 	}}
 }
 
@@ -95,6 +101,13 @@ func hasMQTT(m peers.Member) bool { return m.MQTT }
 // MQTTReady returns an error that wraps device.ErrUnavailable while a node of the hub may run a build
 // without standard MQTT. what names the refused feature, such as "MQTT sinks".
 func (n *Node) MQTTReady(what string) error { return n.checkGate(what, settings.MQTTReady, hasMQTT) }
+
+func hasIdentity(m peers.Member) bool { return m.Identity }
+
+// IdentityReady is like [Node.MQTTReady] for issued certificates, device groups and single sign-on.
+func (n *Node) IdentityReady(what string) error {
+	return n.checkGate(what, settings.IdentityReady, hasIdentity)
+}
 
 // checkGate returns an error that wraps device.ErrUnavailable if a gate is closed, or if a node without
 // the gate's feature has joined since.

@@ -9,8 +9,8 @@ import (
 )
 
 func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
-	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Updates: true}
-	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Updates: true}
+	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true}
+	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true}
 	alarmless := b
 	alarmless.Alarms = false
 	edgeless := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true}

@@ -31,10 +31,13 @@ const (
 	// MQTTReady allows commands with a topic, MQTT sinks, the payload formats of off-the-shelf devices and
 	// the MQTT broker. An earlier build would not understand the former, and would show the broker's topics to users.
 	MQTTReady = "mqtt-ready"
+	// IdentityReady allows issued certificates, and the jobs and campaigns of users who are limited to some
+	// devices. An earlier build cannot read a device with such a certificate, and would run such a job on all devices.
+	IdentityReady = "identity-ready"
 )
 
 func gateKeys() []string {
-	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady, MQTTReady}
+	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady, MQTTReady, IdentityReady}
 }
 
 // GateEntry returns the setting that opens a gate.

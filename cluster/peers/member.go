@@ -34,6 +34,7 @@ type Member struct {
 	Alarms     bool // it runs alarm rules, alarm sinks and e-mail sinks
 	MQTT       bool // it knows commands with a topic, MQTT sinks, and the topics of the MQTT broker
 	Broker     bool // it has the setting mqtt.broker
+	Identity   bool // it knows issued certificates, jobs with a group of devices, and single sign-on
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -85,6 +86,7 @@ const (
 	metaAlarms
 	metaMQTT
 	metaBroker
+	metaIdentity // the last bit of the second flags
 )
 
 func (m Member) meta(linksPort int) []byte {
@@ -143,6 +145,9 @@ func (m Member) meta(linksPort int) []byte {
 	if m.Broker {
 		more |= metaBroker
 	}
+	if m.Identity {
+		more |= metaIdentity
+	}
 	return append(b, more)
 }
 
@@ -182,6 +187,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		Alarms:     more&metaAlarms != 0,
 		MQTT:       more&metaMQTT != 0,
 		Broker:     more&metaBroker != 0,
+		Identity:   more&metaIdentity != 0,
 	}
 	return m, m.check()
 }

@@ -16,7 +16,7 @@ func TestMetadataFitsAndReadsBack(t *testing.T) {
 	long := Member{
 		Process: "p", Node: strings.Repeat("n", maxNode), Zone: strings.Repeat("z", maxZone),
 		Gossip: "127.0.0.1:7946", Links: "127.0.0.1:65535",
-		Weight: maxNumber, Formats: maxNumber, Leaving: true, Full: true, Reports: true, NoLog: true, Provisions: true, Edge: true, Updates: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Broker: true,
+		Weight: maxNumber, Formats: maxNumber, Leaving: true, Full: true, Reports: true, NoLog: true, Provisions: true, Edge: true, Updates: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Broker: true,
 	}
 	for _, m := range []Member{long, {Process: "p", Gossip: "127.0.0.1:7946", Links: "127.0.0.1:65535"}} {
 		meta := m.meta(65535)
