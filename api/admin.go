@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,8 +22,10 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/users"
 )
 
 // AdminOptions says what an Admin works with. Parties that are nil are answered
@@ -32,6 +35,10 @@ type AdminOptions struct {
 	Token string
 	// Users stores the users and the console's sign-ins. If it is nil, only Token is accepted.
 	Users access.Store
+	// Groups finds the devices of limited users. If it is nil, those users can reach no device.
+	Groups group.Finder
+	// UserWarnings implements [access.Options.Warnings]. It may be nil.
+	UserWarnings func(context.Context, users.User) []string
 	// Hosts are the names and addresses, without port, that a Host header may
 	// carry; others are refused, which stops web pages that point a name of
 	// theirs at this node.
@@ -126,6 +133,7 @@ type Admin struct {
 
 	routes   []adminRoute             // of /api/v1
 	topicOf  map[string]func() string // rest.Route.Topic of the features' operations, by name
+	groupOf  map[string]rest.GroupUse // by the operation's name
 	hubOnly  map[string]bool          // names of the features' operations that an edge gateway refuses
 	document []byte                   // openapi.json
 	probes   map[string]http.Handler  // by the only segment of their path
@@ -158,7 +166,8 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 	}
 	a.mover = NewMover(MoverOptions{Hub: o.Hub, Moves: o.Moves, Sealer: o.Sealer, Random: a.Random, Trouble: o.Trouble})
 	a.gate, err = access.New(access.Options{
-		Surface: &a.Surface, Token: o.Token, Hub: o.HubName, Store: o.Users, Operations: a.operationsOf, Registerer: o.Registerer,
+		Surface: &a.Surface, Token: o.Token, Hub: o.HubName, Store: o.Users, Operations: a.operationsOf, Warnings: o.UserWarnings,
+		Registerer: o.Registerer,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("api: %w", err)
@@ -167,8 +176,9 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 	if o.Routes != nil {
 		added = o.Routes(a)
 	}
-	a.topicOf = routeTopics(added)
-	a.routes, a.hubOnly, a.probes = a.allRoutes(added), hubOnlyNames(added), a.allProbes()
+	mounted := slices.Concat(a.gate.Routes(), a.mountedRoutes(), added)
+	a.topicOf, a.groupOf = routeTopics(added), groupUses(mounted)
+	a.routes, a.hubOnly, a.probes = a.allRoutes(mounted), hubOnlyNames(added), a.allProbes()
 	return a, nil
 }
 
@@ -248,6 +258,9 @@ func (a *Admin) serve(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	defer leave()
+	if err := setGroup(c); err != nil {
+		return err
+	}
 	caller := holderOf(c.User)
 	if err := connlimit.Identify(ctx, caller); err != nil {
 		return err
@@ -290,7 +303,7 @@ func (a *Admin) dispatch(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	defer place.Release()
-	return o.handle(ctx, c)
+	return a.handleInGroup(ctx, c, route, o)
 }
 
 func (a *Admin) status(ctx context.Context, c *rest.Call) error {

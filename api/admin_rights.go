@@ -18,7 +18,16 @@ import (
 // Permit returns an error unless the user of a call has a right and may read the topics. Routes,
 // the calls that a live page makes, live feeds and the inputs of pipelines all go through Permit.
 func (a *Admin) Permit(c *rest.Call, right users.Right, topics ...string) error {
-	err := CheckRights(a.o.HubName, c.User, right, topics...)
+	return a.countRefusal(CheckRights(a.o.HubName, c.User, right, topics...))
+}
+
+// PermitInGroup is like [Admin.Permit], but also accepts a user who has the right only for a group of
+// devices. The caller must apply c.Group.
+func (a *Admin) PermitInGroup(c *rest.Call, right users.Right, topics ...string) error {
+	return a.countRefusal(CheckRightsInGroup(a.o.HubName, c.User, right, topics...))
+}
+
+func (a *Admin) countRefusal(err error) error {
 	if err != nil {
 		a.Metrics.Denied.WithLabelValues("permission").Inc()
 	}
@@ -28,14 +37,26 @@ func (a *Admin) Permit(c *rest.Call, right users.Right, topics ...string) error 
 // CheckRights is like [Admin.Permit], but counts no refusal. It is for work that outlasts a request, and
 // for a list that leaves out what the user may not read.
 func CheckRights(hub string, u users.User, right users.Right, topics ...string) error {
+	if u.MayInGroup(right) && !u.May(right) {
+		return closedToLimited(u)
+	}
+	return CheckRightsInGroup(hub, u, right, topics...)
+}
+
+func closedToLimited(u users.User) error {
+	return fmt.Errorf("%w: this request concerns the whole hub, and user %q is limited to a group of devices; ask an admin", rest.ErrForbidden, u.Name)
+}
+
+// CheckRightsInGroup is like [Admin.PermitInGroup], but counts no refusal.
+func CheckRightsInGroup(hub string, u users.User, right users.Right, topics ...string) error {
 	closed := slices.IndexFunc(topics, func(topic string) bool { return !u.MayRead(hub, topic) })
 	var err error
 	switch {
-	case !u.May(right) && right == users.ReadHub:
+	case !u.MayInGroup(right) && right == users.ReadHub:
 		err = fmt.Errorf("%w: user %q can only read the topics %s; ask an admin for access", rest.ErrForbidden, u.Name, strings.Join(u.Topics, ", "))
-	case !u.May(right) && right == users.Operate:
+	case !u.MayInGroup(right) && right == users.Operate:
 		err = fmt.Errorf("%w: this request requires the operator or admin role, and user %q has the %s role", rest.ErrForbidden, u.Name, u.Role)
-	case !u.May(right):
+	case !u.MayInGroup(right):
 		err = fmt.Errorf("%w: this request requires the admin role, and user %q has the %s role", rest.ErrForbidden, u.Name, u.Role)
 	case closed >= 0:
 		err = fmt.Errorf("%w: user %q cannot read topic %.250q; run gemello topic list to see the available topics", rest.ErrForbidden, u.Name, topics[closed])
@@ -55,17 +76,19 @@ func routeTopics(routes []rest.Route) map[string]func() string {
 }
 
 // permitRoute checks the right of an operation, and the topic that the route declares or that its
-// path calls {topic}.
+// path calls {topic}. It refuses a limited user unless the operation declares how it applies a group.
 func (a *Admin) permitRoute(c *rest.Call, r *adminRoute, o adminOperation, path []string) error {
 	switch i := slices.Index(strings.Split(r.path, "/"), "{topic}"); {
+	case c.User.MayInGroup(o.right) && !a.mayCall(c.User, o):
+		return a.countRefusal(closedToLimited(c.User))
 	case a.topicOf[o.name] != nil:
-		return a.Permit(c, o.right, a.topicOf[o.name]())
+		return a.PermitInGroup(c, o.right, a.topicOf[o.name]())
 	case i < 0:
-		return a.Permit(c, o.right)
+		return a.PermitInGroup(c, o.right)
 	case slices.Contains(viewOperations, o.name):
 		return a.permitView(c, o.right, path[i])
 	default:
-		return a.Permit(c, o.right, path[i])
+		return a.PermitInGroup(c, o.right, path[i])
 	}
 }
 
@@ -76,7 +99,7 @@ func (a *Admin) operationsOf(u users.User) []string {
 	for _, r := range a.routes {
 		for _, o := range r.methods {
 			topic := a.topicOf[o.name]
-			if u.May(o.right) && !a.leavesToHub(&r, o) && (topic == nil || u.MayRead(a.o.HubName, topic())) {
+			if a.mayCall(u, o) && !a.leavesToHub(&r, o) && (topic == nil || u.MayRead(a.o.HubName, topic())) {
 				names = append(names, o.name)
 			}
 		}

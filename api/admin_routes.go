@@ -54,7 +54,7 @@ func (a *Admin) Routes() []rest.Route {
 	for _, r := range a.routes {
 		for _, method := range slices.Sorted(maps.Keys(r.methods)) {
 			o := r.methods[method]
-			list = append(list, rest.Route{Method: method, Path: r.path, Name: o.name, Right: o.right})
+			list = append(list, rest.Route{Method: method, Path: r.path, Name: o.name, Right: o.right, Group: a.groupOf[o.name]})
 		}
 	}
 	return list
@@ -76,7 +76,7 @@ func (a *Admin) allProbes() map[string]http.Handler {
 
 // allRoutes is the table of /api/v1. A fixed segment stands before one that takes any
 // text in its place.
-func (a *Admin) allRoutes(added []rest.Route) []adminRoute {
+func (a *Admin) allRoutes(mounted []rest.Route) []adminRoute {
 	type methods = map[string]adminOperation
 	var (
 		noHub            = a.o.Hub == nil
@@ -98,7 +98,7 @@ func (a *Admin) allRoutes(added []rest.Route) []adminRoute {
 		"DELETE": {"purge_commands", users.Operate, a.purgeCommands},
 	}
 	deleteRouting := methods{"DELETE": {"delete_routing", users.Administer, a.deleteRouting}}
-	return joinRoutes(slices.Concat(mount(a.gate.Routes()), a.liveRoutes(), a.topicRoutes(), a.pipelineRoutes(), a.referenceRoutes(), a.figureRoutes(), a.fileRoutes(), a.mountedRoutes(), mount(added), []adminRoute{
+	return joinRoutes(slices.Concat(a.liveRoutes(), a.topicRoutes(), a.pipelineRoutes(), a.referenceRoutes(), a.figureRoutes(), a.fileRoutes(), mount(mounted), []adminRoute{
 		{"openapi.json", false, methods{"GET": {"openapi", users.SignedIn, a.openAPI}}},
 		{"status", a.o.Status == nil, methods{"GET": {"status", users.ReadHub, a.status}}},
 		{"health", false, methods{"GET": {"health", users.ReadHub, a.health}}},

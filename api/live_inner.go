@@ -34,7 +34,7 @@ func (a *Admin) inner(ctx context.Context, c *rest.Call, w http.ResponseWriter, 
 	}
 	return &rest.Call{
 		W: w, R: r.WithContext(ctx), Path: append([]string{"api", "v1"}, path...), Literal: append([]string{"api", "v1"}, path...),
-		RequestID: c.RequestID, Operation: c.Operation, Audit: c.Audit, User: c.User,
+		RequestID: c.RequestID, Operation: c.Operation, Audit: c.Audit, User: c.User, Group: c.Group,
 	}
 }
 
@@ -55,7 +55,7 @@ func (a *Admin) get(ctx context.Context, c *rest.Call, query url.Values, path ..
 	ctx, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	w := &innerAnswer{}
-	if err := o.handle(ctx, a.inner(ctx, c, w, path, query)); err != nil {
+	if err := a.handleInGroup(ctx, a.inner(ctx, c, w, path, query), route, o); err != nil {
 		return nil, err
 	}
 	return bytes.TrimSpace(w.body.Bytes()), nil

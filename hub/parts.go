@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/config"
@@ -37,6 +38,8 @@ type Parts struct {
 	DiskFree func() (int64, bool)
 	// Users returns the hub's users as this node knows them. It does not wait for the log.
 	Users func() *users.Directory
+	// Groups finds the devices of users who are limited to a group.
+	Groups group.Finder
 	// Refused adds an entry to the list that "gemello refusals" shows.
 	Refused func(ingest.Refusal)
 	// Trouble returns why the node cannot write to its disk, or nil if it can.

@@ -8,8 +8,21 @@ import (
 // SettingPrefix, followed by a user's name, is the key of the user's [Record] in the settings topic.
 const SettingPrefix = "user/"
 
-// RecordFormat is the version of [Record] (docs/internals/formats/users.md).
-const RecordFormat = 1
+// The versions of [Record] (docs/internals/formats/users.md).
+const (
+	RecordFormat = 1
+	// LimitedRecordFormat is the version for a user who is limited to devices. An earlier build refuses
+	// the version. It would ignore the member devices, and show that user all devices.
+	LimitedRecordFormat = 2
+)
+
+// RecordFormat returns the version in which the user is stored.
+func (u User) RecordFormat() int {
+	if u.Limited() {
+		return LimitedRecordFormat
+	}
+	return RecordFormat
+}
 
 // Record is the stored form of an account.
 //
@@ -28,11 +41,14 @@ func ParseRecord(value []byte) (a Account, r Record, err error) {
 	if err := json.Unmarshal(value, &r); err != nil {
 		return a, r, fmt.Errorf("cannot decode a stored user: %w", err)
 	}
-	if r.Format != RecordFormat {
-		return a, r, fmt.Errorf("a stored user has format %d, and this version of gemello reads only format %d; upgrade this process", r.Format, RecordFormat)
+	if r.Format != RecordFormat && r.Format != LimitedRecordFormat {
+		return a, r, fmt.Errorf("a stored user has format %d, and this version of gemello reads only formats %d and %d; upgrade this process", r.Format, RecordFormat, LimitedRecordFormat)
 	}
 	if err := json.Unmarshal(r.Account, &a); err != nil {
 		return Account{}, r, fmt.Errorf("cannot decode a stored user: %w", err)
+	}
+	if r.Format != a.RecordFormat() {
+		return Account{}, r, fmt.Errorf("the stored user %.70q has format %d, which does not match the user's devices", a.Name, r.Format)
 	}
 	return a, r, nil
 }

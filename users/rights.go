@@ -28,7 +28,8 @@ const (
 	// ReadTopics is held by every user, but only for the topics that [User.MayRead] allows.
 	ReadTopics Right = "read-topics"
 	// ReadHub covers devices, twins, jobs, pipelines, sinks and the hub's status, without any key.
-	// A viewer with topic patterns does not have this right.
+	// A viewer with topic patterns does not have this right. A user who is limited to a group of devices
+	// has this right and the next only within the group; see [User.MayInGroup].
 	ReadHub Right = "read-hub"
 	// Operate covers changes to devices, twins, jobs and pipelines, without access to any key.
 	Operate Right = "operate"
@@ -45,8 +46,22 @@ type User struct {
 	Name string `json:"name"`
 	Role Role   `json:"role"`
 	// Topics, if not empty, limits a viewer to the topics that match one of these patterns. In a
-	// pattern, * matches any text and ? matches one character.
+	// pattern, * matches any text and ? matches one character. A user with Devices can read no other topics.
 	Topics []string `json:"topics,omitempty"`
+	// Devices, if not empty, limits a viewer or operator to the devices that match this condition.
+	// Package device/group parses it.
+	Devices string `json:"devices,omitempty"`
+	// AlarmTopics are the topics of the hub's alarm events, which a user with Devices cannot read. They
+	// depend on the hub's settings, and are not stored with the user.
+	AlarmTopics []string `json:"-"`
+}
+
+// Limited reports whether the user is limited to a group of devices.
+func (u User) Limited() bool { return u.Devices != "" }
+
+// SameRights reports whether two users have the same role, topics and devices.
+func (u User) SameRights(other User) bool {
+	return u.Role == other.Role && u.Devices == other.Devices && slices.Equal(u.Topics, other.Topics)
 }
 
 // TokenName is the name of the user who holds the admin token.
@@ -55,8 +70,15 @@ const TokenName = "admin"
 // TokenHolder returns the user who holds the admin token.
 func TokenHolder() User { return User{Name: TokenName, Role: Admin} }
 
-// May reports whether the user has a right.
+// May reports whether the user has a right for the whole hub. A limited user has only SignedIn and
+// ReadTopics, so code that does not know about groups refuses that user.
 func (u User) May(r Right) bool {
+	return u.MayInGroup(r) && (!u.Limited() || r == SignedIn || r == ReadTopics)
+}
+
+// MayInGroup reports whether the user has a right at least for a group of devices. Only code that applies
+// the user's group may ask. For a user who is not limited, the answer is that of [User.May].
+func (u User) MayInGroup(r Right) bool {
 	if u.Role != Viewer && u.Role != Operator && u.Role != Admin {
 		return false
 	}
@@ -64,18 +86,18 @@ func (u User) May(r Right) bool {
 	case SignedIn, ReadTopics:
 		return true
 	case ReadHub:
-		return len(u.Topics) == 0
+		return len(u.Topics) == 0 || u.Limited()
 	case Operate:
 		return u.Role != Viewer
 	case Administer:
-		return u.Role == Admin
+		return u.Role == Admin && !u.Limited()
 	}
 	return false
 }
 
-// Rights returns all rights that the user has.
+// Rights returns all rights that the user has, at least for a group of devices.
 func (u User) Rights() []Right {
-	return slices.DeleteFunc(AllRights(), func(r Right) bool { return !u.May(r) })
+	return slices.DeleteFunc(AllRights(), func(r Right) bool { return !u.MayInGroup(r) })
 }
 
 // MayRead reports whether the user may read a topic on the log of the hub with the given name.
@@ -85,6 +107,7 @@ func (u User) Rights() []Right {
 //   - Twins, late records and dead letters require [ReadHub], whatever the user's patterns are.
 //   - The events topic can contain twin changes, so a pattern matches it only if the pattern
 //     begins with the hub's name and a dot. The pattern * does not match it.
+//   - A user who is limited to a group of devices can read neither the events topic nor the alarm topics.
 func (u User) MayRead(hub, topic string) bool {
 	kind := kindOf(hub, topic)
 	switch {
@@ -93,6 +116,8 @@ func (u User) MayRead(hub, topic string) bool {
 	case u.May(ReadHub):
 		return true
 	case kind == deviceTopic || !u.May(ReadTopics):
+		return false
+	case u.Limited() && (kind == eventsTopic || slices.Contains(u.AlarmTopics, topic)):
 		return false
 	}
 	return slices.ContainsFunc(u.Topics, func(pattern string) bool {

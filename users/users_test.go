@@ -14,6 +14,32 @@ import (
 
 func viewerOf(topics ...string) User { return User{Name: "ana", Role: Viewer, Topics: topics} }
 
+func limited(role Role, topics ...string) User {
+	return User{Name: "ana", Role: role, Topics: topics, Devices: "tags.site = 'milan'", AlarmTopics: []string{"alarms"}}
+}
+
+func TestALimitedUserHasNoRightForTheWholeHub(t *testing.T) {
+	for _, role := range []Role{Viewer, Operator, Admin} {
+		if u := limited(role); u.May(ReadHub) || u.May(Operate) || u.May(Administer) {
+			t.Errorf("a limited %s passes a check that does not apply the group", role)
+		}
+	}
+}
+
+func TestTheFormatOfAStoredUserMatchesTheDevices(t *testing.T) {
+	for record, valid := range map[string]bool{
+		`{"format":1,"account":{"name":"a","role":"viewer"}}`:                    true,
+		`{"format":2,"account":{"name":"a","role":"viewer","devices":"tags.a"}}`: true,
+		`{"format":1,"account":{"name":"a","role":"viewer","devices":"tags.a"}}`: false,
+		`{"format":2,"account":{"name":"a","role":"viewer"}}`:                    false,
+		`{"format":3,"account":{"name":"a","role":"viewer"}}`:                    false,
+	} {
+		if _, _, err := ParseRecord([]byte(record)); (err == nil) != valid {
+			t.Errorf("%s: %v", record, err)
+		}
+	}
+}
+
 func TestRightsOfEachRole(t *testing.T) {
 	for _, tt := range []struct {
 		user User
@@ -24,6 +50,8 @@ func TestRightsOfEachRole(t *testing.T) {
 		{viewerOf("*"), []Right{SignedIn, ReadTopics}},
 		{viewerOf(), []Right{SignedIn, ReadTopics, ReadHub}},
 		{User{Role: Operator}, []Right{SignedIn, ReadTopics, ReadHub, Operate}},
+		{limited(Viewer, "t"), []Right{SignedIn, ReadTopics, ReadHub}},
+		{limited(Admin), []Right{SignedIn, ReadTopics, ReadHub, Operate}},
 		{TokenHolder(), AllRights()},
 	} {
 		if got := tt.user.Rights(); !slices.Equal(got, tt.want) || tt.user.May("") {
@@ -46,6 +74,8 @@ func TestWhoMayReadWhichTopic(t *testing.T) {
 		{viewerOf("h.twins", "h.late", "h.dead-letter", "h.device-log", "["), ""},
 		{viewerOf(), "temp temp-max alarms h.results h.events h.twins h.late h.dead-letter"},
 		{User{Role: Operator}, "temp temp-max alarms h.results h.events h.twins h.late h.dead-letter"},
+		{limited(Operator), ""},
+		{limited(Operator, "*", "h.*", "alarms", "h.events"), "temp temp-max h.results"},
 		{TokenHolder(), strings.Join(all, " ")},
 	} {
 		readable := slices.DeleteFunc(slices.Clone(all), func(topic string) bool { return !tt.user.MayRead("h", topic) })
@@ -84,6 +114,9 @@ func TestValidate(t *testing.T) {
 		{User{Name: "plant.d", Role: Viewer}, "reserved"},
 		{User{Name: "ana"}, "invalid role"},
 		{User{Name: "ana", Role: Operator, Topics: []string{"a"}}, "only a viewer"},
+		{limited(Operator, "a"), "<nil>"},
+		{limited(Admin), "an admin cannot be limited"},
+		{limited(Viewer, "plant.events"), "cannot read plant.events"},
 		{viewerOf(""), "invalid topic pattern"},
 		{viewerOf("[a-z]"), "invalid topic pattern"},
 		{viewerOf("plant.twins"), "cannot read plant.twins"},
@@ -122,7 +155,7 @@ func FuzzParseRecord(f *testing.F) {
 	f.Add([]byte(`{"format":2}`))
 	f.Fuzz(func(t *testing.T, value []byte) {
 		a, r, err := ParseRecord(value)
-		if err != nil && a.May(SignedIn) || err == nil && r.Format != RecordFormat || a.Digest != nil {
+		if err != nil && a.May(SignedIn) || err == nil && r.Format != a.RecordFormat() || a.Digest != nil {
 			t.Errorf("%q gives %+v, %v", value, a, err)
 		}
 	})

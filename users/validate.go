@@ -27,7 +27,8 @@ var reservedNames = []string{
 	"anonymous", "gemello-node",
 }
 
-// Validate returns why the user cannot be created on the hub with the given name, or nil.
+// Validate returns why the user cannot be created on the hub with the given name, or nil. The caller
+// must also parse the condition in Devices.
 func (u User) Validate(hub string) error {
 	name, ownName := strings.ToLower(u.Name), strings.ToLower(hub)
 	switch {
@@ -35,10 +36,19 @@ func (u User) Validate(hub string) error {
 		return fmt.Errorf("invalid user name %.70q; use 1 to 64 letters, digits and . _ @ -, and begin with a letter or a digit", u.Name)
 	case slices.Contains(reservedNames, name) || name == ownName || strings.HasPrefix(name, ownName+"."):
 		return fmt.Errorf("the user name %q is reserved, because the hub itself uses it in the audit trail or as a Kafka user; choose another name", u.Name)
+	}
+	return u.ValidateRights(hub)
+}
+
+// ValidateRights is like [User.Validate], but ignores the user's name.
+func (u User) ValidateRights(hub string) error {
+	switch {
 	case !u.May(SignedIn):
 		return fmt.Errorf("invalid role %.20q; use %s, %s or %s", u.Role, Viewer, Operator, Admin)
-	case len(u.Topics) > 0 && u.Role != Viewer:
-		return errors.New("only a viewer can be limited to topics, because operators and admins can copy any topic with a pipeline; use the viewer role, or omit the topics")
+	case u.Limited() && u.Role == Admin:
+		return errors.New("an admin cannot be limited to devices, because admins manage users and keys; use the operator or viewer role, or omit the devices")
+	case len(u.Topics) > 0 && u.Role != Viewer && !u.Limited():
+		return errors.New("only a viewer, or an operator who is limited to devices, can be limited to topics, because other users can copy any topic with a pipeline; use the viewer role, or omit the topics")
 	case len(u.Topics) > MaxPatterns:
 		return fmt.Errorf("the user has %d topic patterns; use at most %d", len(u.Topics), MaxPatterns)
 	}
@@ -47,7 +57,7 @@ func (u User) Validate(hub string) error {
 			return fmt.Errorf("invalid topic pattern %.70q; use a topic name, in which * matches any text and ? matches one character", pattern)
 		}
 		if !strings.ContainsAny(pattern, "*?") && !u.MayRead(hub, pattern) {
-			return fmt.Errorf("a viewer who is limited to topics cannot read %s, which is one of the hub's own topics; remove that topic from the viewer's list of topics", pattern)
+			return fmt.Errorf("a user who is limited to topics or devices cannot read %s, which is one of the hub's own topics; remove that topic from the user's list of topics", pattern)
 		}
 	}
 	return nil

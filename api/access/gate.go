@@ -28,8 +28,10 @@ type Store interface {
 	Users() *users.Directory
 	// CreateUser adds an account. The error wraps rest.ErrConflict if the name is taken.
 	CreateUser(ctx context.Context, a users.Account, by device.Audit) error
-	// RotateUser replaces a user's credentials. Like DeleteUser, it returns an error that wraps
-	// device.ErrNoObject if the user does not exist.
+	// UpdateUser stores the role, topics and devices that change returns for the stored user. Like
+	// RotateUser and DeleteUser, it returns an error that wraps device.ErrNoObject if the user does not exist.
+	UpdateUser(ctx context.Context, name string, change func(users.User) (users.User, error), by device.Audit) (users.Account, error)
+	// RotateUser replaces a user's credentials.
 	RotateUser(ctx context.Context, name string, c users.Credentials, at time.Time, by device.Audit) (users.Account, error)
 	DeleteUser(ctx context.Context, name string, by device.Audit) error
 
@@ -53,6 +55,8 @@ type Options struct {
 	Store Store
 	// Operations returns the names of the operations that a user may call.
 	Operations func(users.User) []string
+	// Warnings returns what the admin who creates or updates a limited user should know. It may be nil.
+	Warnings   func(context.Context, users.User) []string
 	Registerer prometheus.Registerer // nil: metrics are not exposed
 }
 
@@ -221,8 +225,10 @@ func (g *Gate) review() int {
 
 // whyInvalid returns why a running request must end, or nil.
 func (g *Gate) whyInvalid(id identity) error {
-	if _, ok := g.userOf(id.Name, id.credential); !ok {
+	if u, ok := g.userOf(id.Name, id.credential); !ok {
 		return errRevoked
+	} else if !u.SameRights(id.User) {
+		return errRightsChanged
 	}
 	if id.session != "" && !g.signIns.use(id.session) {
 		return errSessionOver
@@ -230,9 +236,9 @@ func (g *Gate) whyInvalid(id identity) error {
 	return nil
 }
 
-// Revoked returns why the credential of a running request has been revoked, or nil.
+// Revoked returns why the credential or the rights of a running request are no longer valid, or nil.
 func Revoked(c *rest.Call) error {
-	if cause := context.Cause(c.R.Context()); errors.Is(cause, rest.ErrUnauthorized) {
+	if cause := context.Cause(c.R.Context()); errors.Is(cause, rest.ErrUnauthorized) || errors.Is(cause, errRightsChanged) {
 		return cause
 	}
 	return nil

@@ -36,10 +36,10 @@ const (
 // Routes returns the routes for signing in and for managing users.
 func (g *Gate) Routes() []rest.Route {
 	return append([]rest.Route{
-		{Method: "POST", Path: "sign-in-codes", Name: "create_sign_in_code", Right: users.SignedIn, Handle: g.createCode},
-		{Method: "POST", Path: "session", Name: "sign_in", Right: users.SignedIn, Handle: g.SignIn},
-		{Method: "GET", Path: "session", Name: "get_session", Right: users.SignedIn, Handle: g.getSession},
-		{Method: "DELETE", Path: "session", Name: "sign_out", Right: users.SignedIn, Handle: g.signOut},
+		{Method: "POST", Path: "sign-in-codes", Name: "create_sign_in_code", Right: users.SignedIn, Group: rest.NoDevices, Handle: g.createCode},
+		{Method: "POST", Path: "session", Name: "sign_in", Right: users.SignedIn, Group: rest.NoDevices, Handle: g.SignIn},
+		{Method: "GET", Path: "session", Name: "get_session", Right: users.SignedIn, Group: rest.NoDevices, Handle: g.getSession},
+		{Method: "DELETE", Path: "session", Name: "sign_out", Right: users.SignedIn, Group: rest.NoDevices, Handle: g.signOut},
 	}, g.userRoutes()...)
 }
 
@@ -207,12 +207,13 @@ type sessionJSON struct {
 	Expires    time.Time     `json:"expires,omitzero"`
 	Role       users.Role    `json:"role"`
 	Topics     []string      `json:"topics,omitempty"`
+	Devices    string        `json:"devices,omitempty"`
 	Rights     []users.Right `json:"rights"`
 	Operations []string      `json:"operations"`
 }
 
 func (g *Gate) describe(u users.User) sessionJSON {
-	return sessionJSON{Actor: u.Name, Role: u.Role, Topics: u.Topics, Rights: u.Rights(), Operations: g.o.Operations(u)}
+	return sessionJSON{Actor: u.Name, Role: u.Role, Topics: u.Topics, Devices: u.Devices, Rights: u.Rights(), Operations: g.o.Operations(u)}
 }
 
 // getSession describes the caller. Only a console session has an expiry time.

@@ -1,9 +1,7 @@
 package access
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"time"
@@ -13,18 +11,18 @@ import (
 	"github.com/gemello/gemello/users"
 )
 
-const maxUserBody = 16 << 10
-
 // userJSON is a user in a response. Only the responses that create a secret contain it.
 type userJSON struct {
 	users.User
 	Created time.Time `json:"created"`
 	Rotated time.Time `json:"rotated,omitzero"`
 	Secret  string    `json:"secret,omitempty"`
+	// Warnings is only in the responses that create or update a user.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 func userOf(a users.Account, secret string) userJSON {
-	return userJSON{a.User, a.Created.Truncate(time.Second), a.Rotated, secret}
+	return userJSON{User: a.User, Created: a.Created.Truncate(time.Second), Rotated: a.Rotated, Secret: secret}
 }
 
 func (g *Gate) userRoutes() []rest.Route {
@@ -35,6 +33,7 @@ func (g *Gate) userRoutes() []rest.Route {
 		route("GET", "users", "list_users", g.listUsers),
 		route("POST", "users", "create_user", g.createUser),
 		route("GET", "users/{user}", "get_user", g.getUser),
+		route("PATCH", "users/{user}", "update_user", g.updateUser),
 		route("DELETE", "users/{user}", "delete_user", g.deleteUser),
 		route("POST", "users/{user}/rotate", "rotate_user", g.rotateUser),
 	}
@@ -66,22 +65,17 @@ func NoUser(name string) error {
 }
 
 func (g *Gate) createUser(ctx context.Context, c *rest.Call) error {
-	body, err := c.Body(maxUserBody)
-	if err != nil {
+	var in struct {
+		Name string `json:"name"`
+		rightsInput
+	}
+	if err := decodeUser(c, &in, "name, role, topics and devices"); err != nil {
 		return err
 	}
 	a := users.Account{Created: g.Now().UTC()} // exact, because it tells a user from an earlier namesake
-	if err := rest.DecodeText(body, 1, &a.User); err != nil {
+	var err error
+	if a.User, err = in.applyTo(users.User{Name: in.Name}); err != nil {
 		return err
-	}
-	// Ignoring a misspelled "topics", or an empty list, would give the viewer every topic.
-	strict := json.NewDecoder(bytes.NewReader(body))
-	strict.DisallowUnknownFields()
-	if err := strict.Decode(new(users.User)); err != nil {
-		return fmt.Errorf("%w: the request body can contain only the fields name, role and topics", device.ErrArgument)
-	}
-	if a.Role == users.Viewer && a.Topics != nil && len(a.Topics) == 0 {
-		return fmt.Errorf("%w: the list of topics is empty; add a pattern, or omit the list for a viewer who can read everything", device.ErrArgument)
 	}
 	if err := a.Validate(g.o.Hub); err != nil {
 		return fmt.Errorf("%w: %w", device.ErrArgument, err)
@@ -93,7 +87,38 @@ func (g *Gate) createUser(ctx context.Context, c *rest.Call) error {
 	if err := g.o.Store.CreateUser(ctx, a, c.Audit); err != nil {
 		return err
 	}
-	return c.Reply(http.StatusCreated, rest.Marshal(userOf(a, secret)))
+	return c.Reply(http.StatusCreated, rest.Marshal(g.withWarnings(ctx, userOf(a, secret))))
+}
+
+func (g *Gate) updateUser(ctx context.Context, c *rest.Call) error {
+	var in rightsInput
+	if err := decodeUser(c, &in, "role, topics and devices"); err != nil {
+		return err
+	}
+	ctx, cancel := g.irrevocable(ctx)
+	defer cancel()
+	a, err := g.o.Store.UpdateUser(ctx, c.Path[3], func(u users.User) (users.User, error) {
+		u, err := in.applyTo(u)
+		if err != nil {
+			return u, err
+		}
+		if err := u.ValidateRights(g.o.Hub); err != nil {
+			return u, fmt.Errorf("%w: %w", device.ErrArgument, err)
+		}
+		return u, nil
+	}, c.Audit)
+	if err != nil {
+		return err
+	}
+	g.review()
+	return c.Reply(http.StatusOK, rest.Marshal(g.withWarnings(ctx, userOf(a, ""))))
+}
+
+func (g *Gate) withWarnings(ctx context.Context, u userJSON) userJSON {
+	if u.Limited() && g.o.Warnings != nil {
+		u.Warnings = g.o.Warnings(ctx, u.User)
+	}
+	return u
 }
 
 func (g *Gate) rotateUser(ctx context.Context, c *rest.Call) error {

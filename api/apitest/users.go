@@ -37,6 +37,21 @@ func (m *MemoryUsers) CreateUser(_ context.Context, a users.Account, _ device.Au
 	return nil
 }
 
+// UpdateUser implements access.Store.
+func (m *MemoryUsers) UpdateUser(_ context.Context, name string, change func(users.User) (users.User, error), _ device.Audit) (users.Account, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	i := slices.IndexFunc(m.accounts, func(a users.Account) bool { return a.Name == name })
+	if i < 0 {
+		return users.Account{}, access.NoUser(name)
+	}
+	u, err := change(m.accounts[i].User)
+	if err == nil {
+		m.accounts[i].User = u
+	}
+	return m.accounts[i], err
+}
+
 // RotateUser implements access.Store.
 func (m *MemoryUsers) RotateUser(ctx context.Context, name string, c users.Credentials, at time.Time, by device.Audit) (users.Account, error) {
 	a, _ := m.Users().Find(name)

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/users"
@@ -78,6 +79,8 @@ type Call struct {
 	Status    int // of the response; 0 until its header is written
 	// User is who makes a request to the admin API. It is set before the handler runs.
 	User users.User
+	// Group has the only devices that User can see. It is nil unless User is limited.
+	Group *group.Group
 
 	bodies *share.Lease // nil until the caller is known
 }

@@ -6,6 +6,22 @@ import (
 	"github.com/gemello/gemello/users"
 )
 
+// GroupUse declares how an operation applies the group of a user who is limited to some devices.
+type GroupUse uint8
+
+// The ways to apply a group.
+const (
+	// Closed refuses limited users. It is the zero value, so a new operation reveals nothing by mistake.
+	Closed GroupUse = iota
+	// NoDevices is for an operation that neither changes, names nor counts devices.
+	NoDevices
+	// PathDevice is for an operation on the device that the segment {device} names. The handler runs
+	// only while that device is in the group.
+	PathDevice
+	// Filtered is for an operation whose handler applies [Call.Group].
+	Filtered
+)
+
 // Route is one operation of the admin API, as a package other than api declares it.
 type Route struct {
 	Method string
@@ -17,6 +33,8 @@ type Route struct {
 	Name string
 	// Right is checked before Handle is called.
 	Right users.Right
+	// Group says how the operation treats a user who is limited to some devices.
+	Group GroupUse
 	// Topic, if set, returns a topic that the user must also be allowed to read. The session of any
 	// other user does not list the operation.
 	Topic func() string

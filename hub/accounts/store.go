@@ -80,11 +80,7 @@ func (s *Store) CreateUser(ctx context.Context, a users.Account, by device.Audit
 	if err != nil {
 		return err
 	}
-	change := audited("create", a.Name, by)
-	change.Object += " role=" + string(a.Role)
-	if len(a.Topics) > 0 {
-		change.Object += " topics=" + strings.Join(a.Topics, ",")
-	}
+	change := auditedRights("create", a.User, by)
 	return s.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		count := 0
 		for key := range values {
@@ -93,7 +89,7 @@ func (s *Store) CreateUser(ctx context.Context, a users.Account, by device.Audit
 				continue
 			}
 			if count++; sameName(name) {
-				return nil, fmt.Errorf("%w: user %q already exists; to get a new secret, run gemello user rotate, and to change the role or topics, delete the user first", rest.ErrConflict, name)
+				return nil, fmt.Errorf("%w: user %q already exists; to get a new secret, run gemello user rotate, and to change the rights, run gemello user update", rest.ErrConflict, name)
 			}
 		}
 		if count >= users.MaxUsers {
@@ -101,6 +97,25 @@ func (s *Store) CreateUser(ctx context.Context, a users.Account, by device.Audit
 		}
 		return []settings.Entry{{Key: users.SettingPrefix + a.Name, Value: value, Audit: change}}, nil
 	})
+}
+
+// UpdateUser implements access.Store.
+func (s *Store) UpdateUser(ctx context.Context, name string, change func(users.User) (users.User, error), by device.Audit) (a users.Account, err error) {
+	key := users.SettingPrefix + name
+	err = s.o.Settings.Transact(ctx, func(values map[string][]byte) (_ []settings.Entry, err error) {
+		if values[key] == nil {
+			return nil, access.NoUser(name)
+		}
+		if a, err = open(s.o.Sealer, key, values[key]); err != nil {
+			return nil, err
+		}
+		if a.User, err = change(a.User); err != nil {
+			return nil, err
+		}
+		value, err := seal(s.o.Sealer, a)
+		return []settings.Entry{{Key: key, Value: value, Audit: auditedRights("update", a.User, by)}}, err
+	})
+	return a, err
 }
 
 // RotateUser implements access.Store.
@@ -137,6 +152,19 @@ func audited(action, name string, by device.Audit) *device.SettingChange {
 	return &device.SettingChange{Setting: "users", Action: action, Object: "users/" + name, Audit: by}
 }
 
+// auditedRights returns an audit entry that also shows the user's rights.
+func auditedRights(action string, u users.User, by device.Audit) *device.SettingChange {
+	change := audited(action, u.Name, by)
+	change.Object += " role=" + string(u.Role)
+	if len(u.Topics) > 0 {
+		change.Object += " topics=" + strings.Join(u.Topics, ",")
+	}
+	if u.Limited() {
+		change.Object += " devices=" + strings.Join(strings.Fields(u.Devices), " ")
+	}
+	return change
+}
+
 // seal returns the stored form of an account.
 func seal(sealer *credential.Sealer, a users.Account) ([]byte, error) {
 	account, err := json.Marshal(a)
@@ -148,7 +176,7 @@ func seal(sealer *credential.Sealer, a users.Account) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot seal user %q: %w", a.Name, err)
 	}
-	return json.Marshal(users.Record{Format: users.RecordFormat, Account: account, Seal: sealed})
+	return json.Marshal(users.Record{Format: a.RecordFormat(), Account: account, Seal: sealed})
 }
 
 // open decodes the account that is stored under a key, and checks that a node has written it.

@@ -1,0 +1,30 @@
+package group
+
+import (
+	"context"
+	"iter"
+)
+
+// Finder looks up which devices are in a group. Its methods are safe for concurrent use, and must not be
+// called with a nil Group.
+type Finder interface {
+	// Has reads the device's twin, and reports whether the device exists and is in the group.
+	Has(ctx context.Context, g *Group, deviceID string) (bool, error)
+	// Watch waits until the group's members are known. The caller must close the result.
+	Watch(ctx context.Context, g *Group) (Members, error)
+}
+
+// Members is the set of a group's devices. The set follows the twins, and is at most 5 seconds behind
+// them. While the set cannot keep up, it is empty and Err says why. Its methods are safe for concurrent
+// use, and do not wait for the log.
+type Members interface {
+	Has(deviceID string) bool
+	// All returns the IDs in no particular order.
+	All() iter.Seq[string]
+	Len() int
+	// Changed returns a channel that is closed at the next change of the set. Call it before reading
+	// the set, so that no change is missed.
+	Changed() <-chan struct{}
+	Err() error
+	Close()
+}
