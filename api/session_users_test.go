@@ -65,6 +65,8 @@ func TestAnUnclearUserIsNotCreated(t *testing.T) {
 	for _, body := range []string{
 		`{"name":"ana"}`, `{"name":"node","role":"viewer"}`, `{"name":"ana","role":"viewer","topics":[]}`,
 		`{"name":"ana","role":"viewer","topic":["a"]}`, `{"name":"ana","role":"viewer","topics":"a"}`, `{"name":"ana","role":"viewer","secret":"mine"}`,
+		`{"name":"ana","role":"viewer","devices":""}`, `{"name":"ana","role":"viewer","devices":"*"}`, `{"name":"ana","role":"viewer","device":"tags.a"}`,
+		`{"name":"ana","role":"admin","devices":"tags.a"}`, `{"name":"ana","role":"viewer","devices":"modelId = 'a'"}`,
 	} {
 		apitest.WantAdminError(t, b.As(apitest.Token, "POST", "users", body), 400, "ArgumentInvalid")
 	}

@@ -1,11 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +15,7 @@ import (
 
 func newUserCmd(a *app) *cobra.Command {
 	return commandGroup("user", "Manage the users of the console, the admin API and Kafka",
-		newUserCreateCmd(a), newUserListCmd(a), newUserRotateCmd(a), newUserDeleteCmd(a))
+		newUserCreateCmd(a), newUserListCmd(a), newUserUpdateCmd(a), newUserRotateCmd(a), newUserDeleteCmd(a))
 }
 
 func userPath(name string) string { return "/users/" + url.PathEscape(name) }
@@ -25,9 +23,10 @@ func userPath(name string) string { return "/users/" + url.PathEscape(name) }
 // userInfo is a user as the admin API returns it. Only create and rotate return the secret.
 type userInfo struct {
 	users.User
-	Created time.Time `json:"created"`
-	Rotated time.Time `json:"rotated,omitzero"`
-	Secret  string    `json:"secret,omitempty"`
+	Created  time.Time `json:"created"`
+	Rotated  time.Time `json:"rotated,omitzero"`
+	Secret   string    `json:"secret,omitempty"`
+	Warnings []string  `json:"warnings,omitempty"`
 }
 
 func newUserCreateCmd(a *app) *cobra.Command {
@@ -37,25 +36,23 @@ func newUserCreateCmd(a *app) *cobra.Command {
 			"It works in the console, as the token of the admin API and of this command, and as the SCRAM password on the Kafka port.\n\n" +
 			"A viewer can read, but never sees a key. With --topics, a viewer sees only those topics. " +
 			"An operator can also change devices, jobs and pipelines. " +
-			"Only an admin can manage users, sinks and routes, and can see or set keys.",
+			"Only an admin can manage users, sinks and routes, and can see or set keys.\n\n" +
+			"With --devices, a viewer or operator sees only the devices that match a condition, and only the result topics in --topics.",
 		Args: cobra.ExactArgs(1),
 		Example: "gemello user create ana --role viewer --topics 'temperature*'\n" +
-			"gemello user create deploy --role operator > deploy.secret",
+			"gemello user create deploy --role operator > deploy.secret\n" +
+			"gemello user create milan-ops --role operator --devices \"tags.site = 'milan'\"",
 	}
-	f := addAdminFlags(a, cmd)
-	role := cmd.Flags().String("role", "", "role of the user: viewer, operator or admin")
-	topics := cmd.Flags().StringSlice("topics", nil, "limit a viewer to the topics that match these patterns, in which * matches any text; separate patterns with commas")
+	f, rights := addAdminFlags(a, cmd), addRightsFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		u := users.User{Name: args[0], Role: users.Role(*role), Topics: *topics}
-		switch {
-		case !u.May(users.SignedIn):
-			return &config.Error{Key: "--role", Value: *role, Allowed: "viewer, operator or admin"}
-		case cmd.Flags().Changed("topics") && (len(u.Topics) == 0 || slices.Contains(u.Topics, "")):
-			return &config.Error{Key: "--topics", Value: strings.Join(u.Topics, ","), Allowed: "topic names or patterns such as 'temperature*'"}
-		case len(u.Topics) > 0 && u.Role != users.Viewer:
-			return config.Usagef("user create: --topics applies only to --role viewer, because operators and admins can copy any topic with a pipeline")
+		u, err := rights.user(cmd, args[0], true)
+		if err != nil {
+			return err
 		}
-		return f.printSecret(cmd, "/users", u, "created "+*role+" %s")
+		if len(u.Topics) > 0 && u.Role != users.Viewer && !u.Limited() {
+			return config.Usagef("user create: --topics applies only to --role viewer, or to an operator with --devices, because other users can copy any topic with a pipeline")
+		}
+		return f.printSecret(cmd, "/users", u, "created "+string(u.Role)+" %s")
 	}
 	return cmd
 }
@@ -84,15 +81,44 @@ func (f *adminFlags) printSecret(cmd *cobra.Command, path string, body any, done
 		if f.json {
 			return f.printJSON(u)
 		}
+		f.printUserWarnings(u)
 		fmt.Fprintf(f.app.stderr, done+"; save this secret now, because it cannot be shown again:\n", u.Name)
 		_, err := fmt.Fprintln(f.app.stdout, u.Secret)
 		return err
 	})
 }
 
+func (f *adminFlags) printUserWarnings(u userInfo) {
+	for _, warning := range u.Warnings {
+		fmt.Fprintln(f.app.stderr, "warning:", warning)
+	}
+}
+
+// topicsOf describes the topics that a user can read.
+func topicsOf(u users.User) string {
+	switch {
+	case len(u.Topics) > 0:
+		return strings.Join(u.Topics, ",")
+	case u.Limited():
+		return "none"
+	}
+	return "all"
+}
+
+// devicesOf describes the devices that a user can see.
+func devicesOf(u users.User) string {
+	switch {
+	case u.Limited():
+		return strings.Join(strings.Fields(u.Devices), " ")
+	case u.May(users.ReadHub):
+		return "all"
+	}
+	return "none"
+}
+
 func newUserListCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "list", Short: "List users with their roles and topics", Args: cobra.NoArgs,
+		Use: "list", Short: "List users with their roles, topics and devices", Args: cobra.NoArgs,
 		Example:     "gemello user list",
 		Annotations: readOnly(),
 	}
@@ -107,13 +133,13 @@ func newUserListCmd(a *app) *cobra.Command {
 				return f.printJSON(out.Users)
 			}
 			w := newTable(a.stdout)
-			fmt.Fprintln(w, "USER\tROLE\tTOPICS\tCREATED\tROTATED")
+			fmt.Fprintln(w, "USER\tROLE\tTOPICS\tCREATED\tROTATED\tDEVICES")
 			for _, u := range out.Users {
 				rotated := "never"
 				if !u.Rotated.IsZero() {
 					rotated = u.Rotated.Format(time.RFC3339)
 				}
-				w.printf("%s\t%s\t%s\t%s\t%s\n", u.Name, string(u.Role), cmp.Or(strings.Join(u.Topics, ","), "all"), u.Created.Format(time.RFC3339), rotated)
+				w.printf("%s\t%s\t%s\t%s\t%s\t%s\n", u.Name, string(u.Role), topicsOf(u.User), u.Created.Format(time.RFC3339), rotated, devicesOf(u.User))
 			}
 			return w.Flush()
 		})
