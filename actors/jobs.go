@@ -13,6 +13,11 @@ import (
 // node may run an earlier build, which would drop the job's message, take the job for a method job,
 // and show it to Azure's clients. A job with an MQTT topic also needs [Node.TopicsReady].
 func (n *Node) CreateJob(ctx context.Context, j device.Job, a device.Audit) (device.JobView, error) {
+	if j.Group != "" {
+		if err := n.IdentityReady("a job for a group of devices"); err != nil {
+			return device.JobView{}, err
+		}
+	}
 	if j.UsesTopic() {
 		if err := n.TopicsReady(); err != nil {
 			return device.JobView{}, err

@@ -72,6 +72,8 @@ type Job struct {
 	// bound.
 	Rate int `json:"maxDevicesPerSecond,omitempty"`
 	Halt int `json:"haltAboveFailedPercent,omitempty"`
+	// Group is the condition of the creator's device group, or "". See [Job.LimitTo] and [Job.Where].
+	Group string `json:"group,omitempty"`
 
 	Status  JobStatus `json:"status"`
 	Created time.Time `json:"createdTime"`

@@ -108,6 +108,7 @@ func (v *JobView) AppendJSON(dst []byte) ([]byte, error) {
 		Twin      json.RawMessage `json:"updateTwin,omitempty"`
 		Send      json.RawMessage `json:"cloudToDeviceMessage,omitempty"`
 		Condition string          `json:"queryCondition"`
+		Group     string          `json:"group,omitempty"`
 		Rate      int             `json:"maxDevicesPerSecond,omitempty"`
 		Halt      int             `json:"haltAboveFailedPercent,omitempty"`
 		Status    JobStatus       `json:"status"`
@@ -116,7 +117,7 @@ func (v *JobView) AppendJSON(dst []byte) ([]byte, error) {
 		Counts    JobCounts       `json:"deviceJobStatistics"`
 	}{
 		v.ID, FormatTime(v.Created), FormatTime(v.Start), optionalTime(v.Ended), v.Seconds, v.Type, v.Method, v.Twin, v.Message,
-		v.Condition, v.Rate, v.Halt, status, v.Reason, message, v.Counts,
+		v.Where(), v.Group, v.Rate, v.Halt, status, v.Reason, message, v.Counts,
 	})
 	return append(dst, b...), err
 }

@@ -29,6 +29,7 @@ type getCampaignRows struct {
 	ID, After string
 	Status    campaign.RowStatus // "" for any
 	Limit     int
+	InGroup   bool `json:",omitempty"`
 }
 
 type campaignRows struct {
@@ -37,12 +38,17 @@ type campaignRows struct {
 }
 
 func (q getCampaignRows) Serve(c *devices.Core) (page campaignRows, err error) {
-	page.Next, err = c.CampaignRows(q.ID, q.After, jobRowsPage, func(r *campaign.Row) bool {
+	take := func(r *campaign.Row) bool {
 		if q.Status == "" || r.Status == q.Status {
 			page.Rows = append(page.Rows, *r)
 		}
 		return len(page.Rows) < q.Limit
-	})
+	}
+	if q.InGroup {
+		page.Next, _, err = c.CampaignRowsInGroup(q.ID, q.After, jobRowsPage, take)
+	} else {
+		page.Next, err = c.CampaignRows(q.ID, q.After, jobRowsPage, take)
+	}
 	return page, err
 }
 

@@ -18,6 +18,8 @@ type RowQuery struct {
 	Status campaign.RowStatus // "" for any
 	After  string             // a device ID; "" for the first page
 	Limit  int                // 0: as many as one call can return
+	// InGroup leaves out the devices that are no longer in the campaign's group.
+	InGroup bool
 }
 
 // Rows returns a page of a campaign's rows in the order of their device IDs, and the value of
@@ -31,7 +33,7 @@ func (cs *Campaigns) Rows(ctx context.Context, id string, q RowQuery) (rows []ca
 	}
 	for next = q.After; ; {
 		pages, err := fanout.Collect(ctx, cs.o.Registry.Partitions(), func(ctx context.Context, p int32) (campaignRows, error) {
-			return registry.Read(ctx, cs.o.Registry, p, getCampaignRows{id, next, q.Status, q.Limit + 1})
+			return registry.Read(ctx, cs.o.Registry, p, getCampaignRows{id, next, q.Status, q.Limit + 1, q.InGroup})
 		})
 		if err != nil {
 			return nil, "", err

@@ -42,7 +42,7 @@ func (cs *Campaigns) Create(ctx context.Context, c campaign.Campaign, a device.A
 	if err := c.Validate(); err != nil {
 		return CampaignView{}, err
 	}
-	if q, err := query.ParseCondition(c.Condition); err != nil {
+	if q, err := query.ParseCondition(c.Where()); err != nil {
 		return CampaignView{}, fmt.Errorf("%w: invalid condition: %w", device.ErrArgument, err)
 	} else if q.From != query.Devices {
 		return CampaignView{}, fmt.Errorf("%w: the campaign's target condition selects from %s, but a campaign can update only devices", device.ErrArgument, q.From)
@@ -50,7 +50,7 @@ func (cs *Campaigns) Create(ctx context.Context, c campaign.Campaign, a device.A
 	if err := cs.checkConfirm(&c); err != nil {
 		return CampaignView{}, err
 	}
-	if err := cs.checkRoom(ctx); err != nil {
+	if err := cs.checkRoom(ctx, c.Group); err != nil {
 		return CampaignView{}, err
 	}
 	created, err := cs.appendAction(ctx, c.ID, campaign.ActionCreate, &c, devices.AuditHeaders(a)...)
@@ -78,8 +78,8 @@ func (cs *Campaigns) checkConfirm(c *campaign.Campaign) error {
 	return err
 }
 
-// checkRoom returns an error if the hub cannot take another campaign.
-func (cs *Campaigns) checkRoom(ctx context.Context) error {
+// checkRoom returns an error if the hub cannot take another campaign of a group, which may be "".
+func (cs *Campaigns) checkRoom(ctx context.Context, group string) error {
 	if !cs.o.Ready() {
 		return fmt.Errorf("%w: not all nodes of the hub support campaigns yet; upgrade every node, then try again", campaign.ErrState)
 	}
@@ -87,7 +87,15 @@ func (cs *Campaigns) checkRoom(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if active := len(slices.DeleteFunc(all, func(c campaign.Campaign) bool { return c.Status.Ended() })); active >= campaign.MaxActive {
+	all = slices.DeleteFunc(all, func(c campaign.Campaign) bool { return c.Status.Ended() })
+	byGroup := groupCounts{}
+	for i := range all {
+		byGroup[all[i].Group]++
+	}
+	if err := byGroup.checkShare(group, "campaigns"); err != nil {
+		return fmt.Errorf("%w: %w", campaign.ErrState, err)
+	}
+	if active := len(all); active >= campaign.MaxActive {
 		return fmt.Errorf("%w: %d campaigns have not ended; wait for one to complete, or cancel one", campaign.ErrState, active)
 	}
 	return nil

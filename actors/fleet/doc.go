@@ -16,4 +16,6 @@
 //     leaves the outcome of a call unknown, the job reports this and does not retry the call.
 //   - A campaign makes no offer twice, and none beyond its current stage. After Pause or Cancel has
 //     returned, the campaign makes no further offer.
+//   - A job or campaign with a device group begins no step on a device that is outside the group at that
+//     moment. A campaign also withdraws an offer that such a device has not begun.
 package fleet

@@ -55,6 +55,8 @@ type JobRunner struct {
 	runs  atomic.Uint64          // of jobs, so far
 	group sync.WaitGroup         // of the running jobs
 
+	checkPatch atomic.Pointer[func([]byte) error] // see SetPatchCheck
+
 	mu      sync.Mutex         // guards running
 	running map[string]*jobRun // by job id
 }
@@ -94,6 +96,10 @@ func (js *JobRunner) begin(ctx context.Context) (jobs int, err error) {
 	now := js.Now()
 	js.mu.Lock()
 	defer js.mu.Unlock()
+	running := groupCounts{}
+	for _, r := range js.running {
+		running[r.snapshot().Group]++
+	}
 	for i := range all {
 		j := &all[i]
 		if r := js.running[j.ID]; r != nil {
@@ -104,9 +110,10 @@ func (js *JobRunner) begin(ctx context.Context) (jobs int, err error) {
 		}
 		over := j.Over(now, js.History)
 		due := !j.Settled && (j.Status.Ended() || !now.Before(j.Start))
-		if !over && !due || len(js.running) >= maxRunningJobs {
+		if !over && !due || !running.mayRun(j.Group) {
 			continue
 		}
+		running[j.Group]++
 		r := newJobRun(js, j)
 		js.running[j.ID] = r
 		var within context.Context

@@ -51,7 +51,13 @@ func (r *jobRun) startDevice(ctx context.Context, row *devices.JobDevice) (bool,
 	if r.closeAction() != "" || r.halted() {
 		return false, nil
 	}
+	if row.Outside {
+		return r.startStep(ctx, row, r.skip)
+	}
 	if r.job.Type == device.JobTwin {
+		if r.job.Group != "" && r.jobs.checkPatch.Load() == nil {
+			return false, nil // the node is still starting
+		}
 		return r.startStep(ctx, row, r.patchTwin)
 	}
 	if r.job.Type == device.JobMessage {
@@ -79,7 +85,7 @@ func (r *jobRun) ready(entity string) bool {
 
 // startStep runs a step in a goroutine, once a slot is free and the rate allows it.
 func (r *jobRun) startStep(ctx context.Context, row *devices.JobDevice, step func(context.Context, *devices.JobDevice)) (bool, error) {
-	if r.job.Rate > 0 && row.Row.Status == device.JobScheduled {
+	if r.job.Rate > 0 && row.Row.Status == device.JobScheduled && !row.Outside {
 		if more, err := r.throttle(ctx); err != nil || !more {
 			return more, err
 		}
@@ -169,10 +175,23 @@ func driverHeader(token string) partition.Header {
 	return partition.Header{Key: device.HeaderSession, Value: []byte(token)}
 }
 
+// skip has the core cancel a device that has left the job's group. The job need not wait for such a device
+// to come online.
+func (r *jobRun) skip(ctx context.Context, row *devices.JobDevice) {
+	_, _ = r.appendStep(ctx, row, device.StepSkip, nil) // after a failure, the next scan finds the row again
+}
+
 // patchTwin has the core change the device's twin, which it does exactly once.
 func (r *jobRun) patchTwin(ctx context.Context, row *devices.JobDevice) {
 	job := r.snapshot()
 	body, ifMatch, err := job.TwinChange()
+	if err == nil && job.Group != "" {
+		// A group that was defined after the job was created may depend on a tag of the patch.
+		if refused := (*r.jobs.checkPatch.Load())(body); refused != nil {
+			r.fail(ctx, row, "", codeProtectedTag, refused.Error())
+			return
+		}
+	}
 	if err != nil {
 		r.fail(ctx, row, "", device.ErrorName(err), err.Error())
 		return
@@ -206,6 +225,9 @@ func (r *jobRun) callMethod(ctx context.Context, row *devices.JobDevice) {
 		r.fail(ctx, row, "", device.ErrorName(err), err.Error())
 		return
 	}
+	if job.Group != "" {
+		method.ConnectTimeout = 0 // the device could leave the group while the call waits; the job tries again instead
+	}
 	// No intent for a device that can't be called: after a crash its result would be
 	// unknown.
 	ready, err := r.jobs.Devices.Callable(ctx, device.ParseRef(row.Entity), method.Topic)
@@ -220,7 +242,7 @@ func (r *jobRun) callMethod(ctx context.Context, row *devices.JobDevice) {
 	// The token tells this call from an earlier one of the same device, whose
 	// records may come late.
 	token := r.newCallToken()
-	if reply, err := r.appendStep(ctx, row, device.StepCall, nil, driverHeader(token)); err != nil || !reply.Changed && !isDrivenBy(reply.Row, token) {
+	if reply, err := r.appendStep(ctx, row, device.StepCall, nil, driverHeader(token)); err != nil || !isDrivenBy(reply.Row, token) {
 		return
 	}
 	result, err := r.jobs.Devices.InvokeMethod(ctx, device.ParseRef(row.Entity), method)

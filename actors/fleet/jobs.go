@@ -23,10 +23,10 @@ func (js *JobRunner) jobCall(ctx context.Context, kind, key, id, action string, 
 // CreateJob schedules a job. The error wraps device.ErrArgument when its
 // condition can't be read, ErrJobExists or ErrJobQuota.
 func (js *JobRunner) CreateJob(ctx context.Context, j device.Job, a device.Audit) (device.JobView, error) {
-	if _, err := query.ParseCondition(j.Condition); err != nil {
+	if _, err := query.ParseCondition(j.Where()); err != nil {
 		return device.JobView{}, fmt.Errorf("%w: invalid queryCondition: %w", device.ErrArgument, err)
 	}
-	active := 0
+	active, byGroup := 0, groupCounts{}
 	all, err := js.allJobs(ctx)
 	if err != nil {
 		return device.JobView{}, err
@@ -34,7 +34,11 @@ func (js *JobRunner) CreateJob(ctx context.Context, j device.Job, a device.Audit
 	for i := range all {
 		if !all[i].Status.Ended() {
 			active++
+			byGroup[all[i].Group]++
 		}
+	}
+	if err := byGroup.checkShare(j.Group, "jobs"); err != nil {
+		return device.JobView{}, fmt.Errorf("%w: %w", device.ErrJobQuota, err)
 	}
 	if active >= device.MaxActiveJobs {
 		return device.JobView{}, fmt.Errorf("%w: %d jobs are still active; wait for one to finish or cancel one", device.ErrJobQuota, active)
@@ -70,7 +74,11 @@ func (js *JobRunner) Job(ctx context.Context, id string) (device.JobView, error)
 	if err != nil {
 		return device.JobView{}, err
 	}
-	parts, err := js.jobParts(ctx, id)
+	return js.view(ctx, j)
+}
+
+func (js *JobRunner) view(ctx context.Context, j *device.Job) (device.JobView, error) {
+	parts, err := js.jobParts(ctx, j.ID)
 	if err != nil {
 		return device.JobView{}, err
 	}
@@ -104,6 +112,15 @@ func sumParts(parts []device.JobPart) (sum device.JobCounts) {
 // Jobs returns up to limit jobs of a type and status, "" for any, with ids above
 // after, in order of id.
 func (js *JobRunner) Jobs(ctx context.Context, t device.JobType, s device.JobStatus, after string, limit int) ([]device.JobView, error) {
+	return js.list(ctx, limit, js.view, func(j *device.Job) bool { return listed(j, t, s, after) })
+}
+
+func listed(j *device.Job, t device.JobType, s device.JobStatus, after string) bool {
+	return j.ID > after && (t == "" || j.Type == t) && (s == "" || j.Status == s)
+}
+
+// list returns the views of the first wanted jobs.
+func (js *JobRunner) list(ctx context.Context, limit int, view func(context.Context, *device.Job) (device.JobView, error), wanted func(*device.Job) bool) ([]device.JobView, error) {
 	all, err := js.allJobs(ctx)
 	if err != nil {
 		return nil, err
@@ -111,17 +128,17 @@ func (js *JobRunner) Jobs(ctx context.Context, t device.JobType, s device.JobSta
 	var out []device.JobView
 	for i := range all {
 		j := &all[i]
-		if j.ID <= after || t != "" && j.Type != t || s != "" && j.Status != s {
+		if !wanted(j) {
 			continue
 		}
 		if len(out) == limit {
 			break
 		}
-		parts, err := js.jobParts(ctx, j.ID)
+		v, err := view(ctx, j)
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, device.JobView{Job: *j, Counts: sumParts(parts)})
+		out = append(out, v)
 	}
 	return out, nil
 }

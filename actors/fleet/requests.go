@@ -18,6 +18,8 @@ func Requests() []registry.RequestType {
 		registry.RequestOf[getCampaignPart]("fleet.campaign-part"),
 		registry.RequestOf[getCampaignRows]("fleet.campaign-rows"),
 		registry.RequestOf[getOffer]("fleet.offer"),
+		registry.RequestOf[tallyJob]("fleet.job-tally"),
+		registry.RequestOf[tallyCampaign]("fleet.campaign-tally"),
 	}
 }
 

@@ -81,6 +81,8 @@ type Campaign struct {
 	Rate        int           `json:"rate,omitempty"` // offers per second; 0 is unlimited
 	// Confirm is a condition that a device's twin must match before its success counts. It may be empty.
 	Confirm string `json:"confirm,omitempty"`
+	// Group is the condition of the creator's device group, or "". See [Campaign.LimitTo] and [Campaign.Where].
+	Group string `json:"group,omitempty"`
 
 	// The devices core sets the remaining fields.
 
@@ -119,10 +121,10 @@ func (c *Campaign) Validate() error {
 	switch {
 	case c.Image.Name == "" || c.Image.Version == "":
 		problem = "the campaign needs an image with a name and a version"
-	case c.Condition == "":
+	case c.Where() == "":
 		problem = "the campaign needs a condition that picks its devices"
-	case len(c.Condition) > MaxCondition:
-		problem = fmt.Sprintf("the condition has %d bytes; at most %d are allowed", len(c.Condition), MaxCondition)
+	case len(c.Where()) > MaxCondition:
+		problem = fmt.Sprintf("the condition has %d bytes; at most %d are allowed", len(c.Where()), MaxCondition)
 	case c.Wait < 0 || c.Wait > MaxDuration:
 		problem = "the wait between stages must be from 0 to 366 days"
 	case c.InstallTime <= 0 || c.InstallTime > MaxDuration:

@@ -101,7 +101,7 @@ func (p *partChange) pick(q *query.Query) (err error) {
 	if p.part.Picked {
 		return nil
 	}
-	p.part.Picked, err = p.d.pickNext(q, &p.part.Cursor, func(id string) error {
+	p.part.Picked, err = p.d.pickNext(q, p.def.Group, &p.part.Cursor, func(id string) error {
 		row := campaign.Row{Place: p.part.Total, Status: campaign.RowWaiting}
 		p.part.Total++
 		p.part.Rest.Waiting++

@@ -81,7 +81,7 @@ func checkCampaign(id string, c *campaign.Campaign) (*query.Query, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	q, err := query.ParseCondition(c.Condition)
+	q, err := query.ParseCondition(c.Where())
 	if err != nil {
 		return nil, fmt.Errorf("%w: invalid condition in campaign %s: %w", device.ErrArgument, id, err)
 	}

@@ -85,7 +85,11 @@ func (d *Core) Offer(deviceID string) (*campaign.Offer, error) {
 		if err != nil {
 			return nil, err
 		}
-		offer.Cancelling = part.Status == campaign.Cancelled
+		inside, err := d.inGroup(def.Group, deviceID) // the cancellation must not reach beyond the group either
+		if err != nil {
+			return nil, err
+		}
+		offer.Cancelling = part.Status == campaign.Cancelled && inside
 	}
 	return &offer, nil
 }

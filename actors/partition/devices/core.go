@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/windows"
 )
@@ -52,6 +53,7 @@ type Core struct {
 	activity   activityTable
 	merger     latestMerger
 	jobs       map[string]*device.Job        // some of the jobs that have devices here, as they were made
+	groups     map[string]*group.Group       // some groups of jobs and campaigns, by condition; nil if invalid
 	campaigns  map[string]*campaign.Campaign // likewise
 	touched    []string                      // keys of entities changed since the last Take, in order of change
 	isTouched  map[string]bool               // the same as a set

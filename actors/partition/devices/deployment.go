@@ -115,6 +115,9 @@ func (d *Core) overruled(n *Device, status map[string]string) {
 // configurations make of it and, when its configurations are others now, of its
 // modules.
 func (d *Core) keepConfigured(r *partition.Record, n *Device) error {
+	if err := d.withdrawIfOutside(r, n); err != nil {
+		return err
+	}
 	changed, err := d.configure(r, n)
 	if err != nil {
 		return err

@@ -175,12 +175,12 @@ func (d *Core) pick(r *partition.Record, id string, part *device.JobPart) error 
 		d.values.put(nameDef+id, append([]byte(nil), r.Value...))
 		d.remember(j)
 	}
-	q, err := query.ParseCondition(j.Condition)
+	q, err := query.ParseCondition(j.Where())
 	if err != nil {
 		return fmt.Errorf("%w: invalid query condition in job %s: %w", device.ErrArgument, id, err)
 	}
 	at := r.Arrival.Time()
-	part.Picked, err = d.pickNext(q, &part.Cursor, func(entity string) error {
+	part.Picked, err = d.pickNext(q, j.Group, &part.Cursor, func(entity string) error {
 		part.Counts.Total++
 		part.Counts.Pending++
 		return d.keep(rowName(id, entity), &device.JobRow{Status: device.JobScheduled, Created: at, Updated: at})
@@ -301,7 +301,8 @@ func (d *Core) jobStep(r *partition.Record) error {
 	if _, err := d.load(namePart+id, &part); err != nil {
 		return err
 	}
-	if action == device.StepApply || action == device.StepSend || action == device.StepCall {
+	begins := action == device.StepApply || action == device.StepSend || action == device.StepCall
+	if begins {
 		over, err := d.jobOver(id, &part)
 		if err != nil {
 			return err
@@ -313,10 +314,14 @@ func (d *Core) jobStep(r *partition.Record) error {
 	}
 	before := row.Status
 	changed := false
-	switch action {
-	case device.StepApply:
+	if begins || action == device.StepSkip {
+		changed, err = d.cancelIfOutside(r, j, &row)
+	}
+	switch {
+	case changed, err != nil, action == device.StepSkip:
+	case action == device.StepApply:
 		changed, err = d.applyStep(r, j, &row)
-	case device.StepSend:
+	case action == device.StepSend:
 		changed, err = d.sendStep(r, j, &row)
 	default:
 		if changed, err = row.Step(action, string(r.Header(device.HeaderSession)), r.Value, r.Arrival.Time()); err != nil {

@@ -39,6 +39,8 @@ type JobDevice struct {
 	Row    device.JobRow
 	// Online says that the entity is connected, or gone for good.
 	Online bool
+	// Outside says that the job has a device group, and that the device is no longer in it.
+	Outside bool `json:",omitempty"`
 }
 
 // Ref splits the entity.
@@ -73,6 +75,11 @@ func (d *Core) JobRows(id, after string, limit int, visit func(*JobDevice) bool)
 			}
 			row.Online = doc == nil || doc.Presence.Connected
 		}
+		inside, err := d.inGroup(j.Group, row.Entity)
+		if err != nil {
+			return false, err
+		}
+		row.Outside = !inside
 		seen++
 		more := visit(&row) && seen < limit
 		if !more {

@@ -40,6 +40,10 @@ func (p *partChange) offer(row campaign.Row) error {
 		return err
 	case doc == nil:
 		return p.end(row, campaign.RowSkipped, reasonDeleted)
+	case p.def.Group != "" && !d.groupContains(p.def.Group, doc):
+		return p.end(row, campaign.RowSkipped, reasonLeftGroup)
+	case other != nil && other.Status.Open() && p.def.Group != "": // the other campaign may be hidden from the group
+		return p.end(row, campaign.RowSkipped, "the device has an open offer from another campaign")
 	case other != nil && other.Status.Open():
 		return p.end(row, campaign.RowSkipped, "the device has an open offer from campaign "+latest.Campaign)
 	}
@@ -95,14 +99,22 @@ func (d *Core) withdraw(r *partition.Record, deviceID string) error {
 	if err != nil || doc == nil {
 		return err
 	}
-	if offer, _ := doc.Twin.Desired.Members().Member(campaign.Property, false); !offer.Exists() {
-		return nil
-	}
 	n := *doc
-	if err := d.changeDesired(r, &n, []byte(`{"`+campaign.Property+`":null}`)); err != nil {
-		return fmt.Errorf("cannot withdraw the firmware update that was offered to device %s: %w", deviceID, err)
+	if removed, err := d.removeOffer(r, &n); err != nil || !removed {
+		return err
 	}
 	return d.keepConfigured(r, &n)
+}
+
+// removeOffer removes the offer from a copy of a device, and reports whether the twin had one.
+func (d *Core) removeOffer(r *partition.Record, n *Device) (bool, error) {
+	if offer, _ := n.Twin.Desired.Members().Member(campaign.Property, false); !offer.Exists() {
+		return false, nil
+	}
+	if err := d.changeDesired(r, n, []byte(`{"`+campaign.Property+`":null}`)); err != nil {
+		return false, fmt.Errorf("cannot withdraw the firmware update that was offered to device %s: %w", n.Identity.DeviceID, err)
+	}
+	return true, nil
 }
 
 // reportedAnswer applies the answer, if there is one, in a patch that the twin has accepted.
