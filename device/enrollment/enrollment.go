@@ -68,6 +68,10 @@ type Enrollment struct {
 	Twin          Twin        `json:"twin,omitzero"`
 	Reprovision   Reprovision `json:"reprovision"`
 
+	// CertificateSeconds is the validity of the certificates that the hub's CA issues to the
+	// enrollment's devices. It is zero if the enrollment does not issue certificates.
+	CertificateSeconds int64 `json:"certificateSeconds,omitempty"`
+
 	Allocation Allocation `json:"allocation"`
 	Hubs       []string   `json:"hubs,omitempty"`    // host names to choose from; empty: all linked hubs
 	HubName    string     `json:"hubName,omitempty"` // iotHubHostName: the hub of a static allocation
@@ -82,6 +86,14 @@ type Enrollment struct {
 	ETag    string    `json:"etag,omitempty"` // without quotes
 	Created time.Time `json:"created,omitzero"`
 	Updated time.Time `json:"updated,omitzero"`
+}
+
+// IssuesCertificates reports whether the enrollment's devices can get certificates from the hub's CA.
+func (e *Enrollment) IssuesCertificates() bool { return e.CertificateSeconds > 0 }
+
+// CertificateValidity returns the validity of those certificates, or zero if there are none.
+func (e *Enrollment) CertificateValidity() time.Duration {
+	return time.Duration(e.CertificateSeconds) * time.Second
 }
 
 // Twin holds the tags and desired properties of a twin. Each is a JSON object or empty, without

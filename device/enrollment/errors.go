@@ -42,6 +42,8 @@ const (
 	CodeWebhookUnauthorized = 400209
 	CodeHubRefused          = 400210 // the hub refuses the device or its twin
 	CodeDisabled            = 403001
+	CodeRevoked             = 403010 // an admin has revoked the device's certificates
+	CodeNoCertificate       = 403011 // the device asks for a certificate that this hub will not issue
 	CodeHubNotLinked        = 404205
 	CodeDeviceTaken         = 409001 // the device exists, and the group may not take it over
 )

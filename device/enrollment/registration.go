@@ -47,6 +47,10 @@ type Registration struct {
 	Issuers        []string        `json:"issuers,omitempty"`        // of that certificate; see device.Origin
 	StorageRootKey []byte          `json:"storageRootKey,omitempty"` // of the device's TPM
 
+	// Chain answers the certificate request that came with the newest attempt. It has the DER of the
+	// issued certificate, and then that of each CA.
+	Chain [][]byte `json:"chain,omitempty"`
+
 	Attempt *Attempt `json:"attempt,omitempty"` // present while the status is Assigning
 
 	ETag    string    `json:"etag,omitempty"` // without quotes

@@ -21,8 +21,13 @@ const (
 	ActionDelete = "delete" // body: empty
 )
 
-// storedVersion is the version of the stored form of enrollments and registrations.
-const storedVersion = 1
+// Versions of the stored form.
+const (
+	storedVersion = 1
+	// issuingVersion is for an enrollment that issues certificates. An older node refuses such an
+	// enrollment, and so cannot store it again without the option.
+	issuingVersion = 2
+)
 
 // maxStored limits the stored form, which must fit into one record of the log.
 const maxStored = 512 << 10
@@ -41,7 +46,14 @@ type (
 
 // Encode returns the stored form of the enrollment.
 func (e *Enrollment) Encode() ([]byte, error) {
-	return encode(KindEnrollment, &storedEnrollment{storedVersion, *e})
+	return encode(KindEnrollment, &storedEnrollment{e.version(), *e})
+}
+
+func (e *Enrollment) version() int {
+	if e.IssuesCertificates() {
+		return issuingVersion
+	}
+	return storedVersion
 }
 
 // Encode returns the stored form of the registration.
@@ -52,14 +64,14 @@ func (r *Registration) Encode() ([]byte, error) {
 // Decode reads the stored form of an enrollment. The error wraps device.ErrCorrupt.
 func Decode(b []byte) (Enrollment, error) {
 	var s storedEnrollment
-	err := decode(KindEnrollment, b, &s, &s.Version)
+	err := decode(KindEnrollment, b, &s, &s.Version, s.version)
 	return s.Enrollment, err
 }
 
 // DecodeRegistration reads the stored form of a registration. The error wraps device.ErrCorrupt.
 func DecodeRegistration(b []byte) (Registration, error) {
 	var s storedRegistration
-	err := decode(KindRegistration, b, &s, &s.Version)
+	err := decode(KindRegistration, b, &s, &s.Version, func() int { return storedVersion })
 	return s.Registration, err
 }
 
@@ -76,11 +88,12 @@ func encode(kind string, stored any) ([]byte, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-func decode(kind string, b []byte, stored any, version *int) error {
+// decode fills stored, and then compares its version with the version that want returns for the content.
+func decode(kind string, b []byte, stored any, version *int, want func() int) error {
 	if err := json.Unmarshal(b, stored); err != nil {
 		return fmt.Errorf("%w: cannot decode a stored %s: %w", device.ErrCorrupt, kind, err)
 	}
-	if *version != storedVersion {
+	if *version != want() {
 		return fmt.Errorf("%w: a stored %s has the unknown format version %d", device.ErrCorrupt, kind, *version)
 	}
 	return nil

@@ -41,12 +41,18 @@ func TestTheStoredFormsAreThoseOfTheFormatPage(t *testing.T) {
 		Twin: Twin{Tags: json.RawMessage(`{"site":"a&b"}`)}, Reprovision: Migrate, Allocation: Static, HubName: OwnHub,
 		ETag: etag, Created: at, Updated: at,
 	})
+	checkStoredForm(t, "issuing-enrollment", (*Enrollment).Encode, Decode, Enrollment{
+		ID: "plant", Group: true, Attestation: SymmetricKey, Primary: []byte{1, 2}, Secondary: []byte{3, 4},
+		Reprovision: Migrate, CertificateSeconds: 7776000, Allocation: Hashed,
+	})
 	checkStoredForm(t, KindRegistration, (*Registration).Encode, DecodeRegistration, Registration{
 		ID: "Pump-1", Group: "pumps", Attestation: SymmetricKey, Operation: "op1", Status: Assigning,
 		Attempt: &Attempt{Hub: OwnHub, DeviceID: "Pump-1", Target: &Seen{Absent: true}},
 		ETag:    etag, Created: at, Updated: at,
 	})
 }
+
+var otherVersion = strings.NewReplacer(`"version":1`, `"version":2`, `"version":2`, `"version":3`)
 
 func checkStoredForm[T any](t *testing.T, name string, encode func(*T) ([]byte, error), decode func([]byte) (T, error), want T) {
 	t.Helper()
@@ -57,7 +63,7 @@ func checkStoredForm[T any](t *testing.T, name string, encode func(*T) ([]byte, 
 	if got, err := decode(example); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v\n got %+v\nwant %+v", err, got, want)
 	}
-	for _, bad := range []string{"", "null", "{}", string(example[:20]), strings.Replace(string(example), `"version":1`, `"version":2`, 1)} {
+	for _, bad := range []string{"", "null", "{}", string(example[:20]), otherVersion.Replace(string(example))} {
 		if _, err := decode([]byte(bad)); !errors.Is(err, device.ErrCorrupt) {
 			t.Errorf("%q: %v", bad, err)
 		}

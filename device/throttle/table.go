@@ -32,6 +32,14 @@ func (t *Table) Reserve(key string, at time.Duration, n int) time.Duration {
 	return t.take(key, at, n, true)
 }
 
+// Allows is Bucket.Allows of a key. It takes nothing, and does not add the key.
+func (t *Table) Allows(key string, at time.Duration, n int) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	b := t.m[key]
+	return b == nil || b.Allows(t.rate, at, n)
+}
+
 func (t *Table) take(key string, at time.Duration, n int, always bool) time.Duration {
 	if t.rate.N == 0 {
 		return 0

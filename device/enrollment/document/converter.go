@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/internal/duration"
 )
 
 // Converter converts between stored enrollments and their JSON objects.
@@ -51,6 +52,9 @@ func (c Converter) FromEnrollment(e *enrollment.Enrollment, detail Detail) (d En
 	if e.Disabled {
 		d.ProvisioningStatus = Disabled
 	}
+	if e.IssuesCertificates() {
+		d.IssueCertificates, d.CertificateValidity = new(true), duration.Format(e.CertificateValidity())
+	}
 	if d.Attestation, err = c.FromAttestation(e, detail); err == nil {
 		err = c.fromAllocation(&d, e, detail)
 	}
@@ -76,6 +80,9 @@ func (c Converter) ToEnrollment(d *Enrollment, group bool) (e enrollment.Enrollm
 			return e, err
 		}
 		e.Disabled = status == Disabled
+	}
+	if e.CertificateSeconds, err = d.certificateSeconds(); err != nil {
+		return e, err
 	}
 	if e.Twin, err = ToTwin(d.InitialTwin); err != nil {
 		return e, err
@@ -128,7 +135,7 @@ func (d *Enrollment) check(group bool) error {
 		{"certificatePolicyName", d.CertificatePolicyName}, {"certificateAuthorityName", d.AuthorityName},
 	} {
 		if !blank(member.value) {
-			return fmt.Errorf("%w: %s is not supported, because the hub has no CA that issues device certificates; remove this field", device.ErrArgument, member.name)
+			return fmt.Errorf("%w: %s is not supported; remove this field, and have an admin set issueCertificates (--issue-certificates) instead", device.ErrArgument, member.name)
 		}
 	}
 	return nil

@@ -22,6 +22,10 @@ type Enrollment struct {
 	ReprovisionPolicy  *ReprovisionPolicy `json:"reprovisionPolicy,omitempty"`
 	// AdoptExisting belongs to groups only. Azure does not have this member.
 	AdoptExisting *bool `json:"adoptExisting,omitempty"`
+	// IssueCertificates lets devices get certificates from the hub's CA, and CertificateValidity is a
+	// duration such as "90d". Azure does not have these members.
+	IssueCertificates   *bool  `json:"issueCertificates,omitempty"`
+	CertificateValidity string `json:"certificateValidity,omitempty"`
 
 	AllocationPolicy string            `json:"allocationPolicy,omitempty"`
 	Hubs             []string          `json:"iotHubs,omitempty"`
