@@ -10,8 +10,8 @@ import (
 
 // The errors that an [Issuer] wraps. Each comment gives a fitting HTTP status.
 var (
-	// ErrRequest means that the CSR is malformed, has a wrong signature or a weak key, or names
-	// another device (400).
+	// ErrRequest means that the CSR is malformed, or has a wrong signature or a weak key (400). A CSR
+	// that asks for another name or for CA:TRUE is no error: its certificate lacks those extras.
 	ErrRequest = errors.New("invalid certificate request")
 	// ErrCredential means that the presented certificate is not, or no longer, one of the device's,
 	// or that it expired too long ago (401).
