@@ -163,7 +163,8 @@ type (
 )
 
 // getDeviceInfo reads what a connection needs to know of its device or module. The
-// identity of a module has the status of its device, which decides whether it may connect.
+// identity of a module has the status of its device, which decides whether it may connect. A module of a
+// revoked device counts as disabled.
 type getDeviceInfo struct{ Ref device.Ref }
 
 type deviceInfo struct {
@@ -191,5 +192,8 @@ func (q getDeviceInfo) Serve(c *devices.Core) (deviceInfo, error) {
 	}
 	info = deviceInfo{d.Identity, d.Presence, d.Persistent, d.Twin.Desired.Version, d.Session}
 	info.Identity.Status = owner.Identity.Status
+	if q.Ref.Module != "" && owner.Identity.Issued.IsRevoked() {
+		info.Identity.Status, info.Identity.Issued = device.Disabled, owner.Identity.Issued
+	}
 	return info, nil
 }

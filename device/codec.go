@@ -127,6 +127,9 @@ func (id *Identity) AppendBinary(dst []byte) ([]byte, error) {
 	if id.Origin != nil {
 		flags |= 2
 	}
+	if id.Issued != nil {
+		flags |= 4
+	}
 	dst = append(dst, flags)
 	dst = appendText(dst, id.DeviceScope)
 	dst = binary.AppendUvarint(dst, uint64(len(id.ParentScopes)))
@@ -135,6 +138,9 @@ func (id *Identity) AppendBinary(dst []byte) ([]byte, error) {
 	}
 	if id.Origin != nil {
 		dst = id.Origin.append(dst)
+	}
+	if id.Issued != nil {
+		dst = id.Issued.append(dst)
 	}
 	return dst, nil
 }
@@ -172,7 +178,7 @@ func (d *decoder) identity() Identity {
 	id.IoTEdge = flags&1 != 0
 	id.DeviceScope = d.string()
 	n := d.uint()
-	if n > MaxParentScopes || flags > 3 || id.Status > Disabled || id.Auth.Type > AuthNone {
+	if n > MaxParentScopes || flags > 7 || id.Status > Disabled || id.Auth.Type > AuthNone {
 		d.fail()
 		return Identity{}
 	}
@@ -181,6 +187,9 @@ func (d *decoder) identity() Identity {
 	}
 	if flags&2 != 0 {
 		id.Origin = d.origin()
+	}
+	if flags&4 != 0 {
+		id.Issued = d.issued()
 	}
 	return id
 }

@@ -1,6 +1,6 @@
 // Package device defines the value types of the device hub: device IDs, identities and their
-// lifecycle (create, update, delete), the device twin and its merge rules, and the names of the
-// records in the device log.
+// lifecycle (create, update, delete), the certificates that the hub has issued to them, the device
+// twin and its merge rules, and the names of the records in the device log.
 //
 // All functions are pure. Callers pass in times, log positions and encrypted keys, so two nodes
 // that apply the same log produce the same bytes. The package never reads a clock, starts a

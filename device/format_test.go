@@ -12,7 +12,12 @@ import (
 // documented returns the bytes of an example in the format page.
 func documented(t testing.TB, name string) []byte {
 	t.Helper()
-	page, err := os.ReadFile("../docs/internals/formats/device-state.md")
+	return documentedIn(t, "device-state.md", name)
+}
+
+func documentedIn(t testing.TB, file, name string) []byte {
+	t.Helper()
+	page, err := os.ReadFile("../docs/internals/formats/" + file)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -127,8 +127,8 @@ func (p Position) generation() string {
 }
 
 // Apply returns the identity that a change at position p makes of the current
-// one, which is nil when the device does not exist. Errors wrap ErrExists, ErrNotFound, ErrPrecondition or
-// ErrArgument; they leave the current identity in force.
+// one, which is nil when the device does not exist. Errors wrap ErrExists, ErrNotFound, ErrPrecondition,
+// ErrRevoked or ErrArgument; they leave the current identity in force.
 func (c *Change) Apply(current *Identity, p Position) (Identity, error) {
 	w := &c.Wanted
 	if err := w.Validate(); err != nil {
@@ -170,6 +170,12 @@ func (c *Change) Apply(current *Identity, p Position) (Identity, error) {
 		c.keepKeys(&next.Auth, &current.Auth)
 		if next.Origin == nil {
 			next.Origin = current.Origin
+		}
+		if err := next.keepIssued(current); err != nil {
+			return Identity{}, err
+		}
+		if current.Issued.IsRevoked() && c.Registers(current, &next) {
+			return Identity{}, RevokedError(w.DeviceID)
 		}
 	}
 	if err := next.scope(current, p, c.KeepScope); err != nil {
@@ -214,6 +220,8 @@ func (id *Identity) Validate() error {
 		return fmt.Errorf("%w: the device has %d parent scopes; at most %d are allowed", ErrArgument, len(id.ParentScopes), MaxParentScopes)
 	case id.Origin != nil && !id.Origin.valid():
 		return fmt.Errorf("%w: the provisioning record of the device needs a registration ID, and may have at most %d issuers and %d bytes in each text field", ErrArgument, MaxOriginIssuers, maxOriginText)
+	case id.Issued != nil && !id.Issued.valid():
+		return fmt.Errorf("%w: the list of the device's issued certificates is malformed", ErrArgument)
 	case len(a.Primary) > maxSealedKey || len(a.Secondary) > maxSealedKey:
 		return fmt.Errorf("%w: an encrypted device key is longer than %d bytes", ErrArgument, maxSealedKey)
 	}

@@ -17,6 +17,7 @@ const MaxCertificatePage = 1000
 type CertificateHolder struct {
 	Cursor   string
 	DeviceID string
+	Deleted  bool // the device no longer exists, but its ID is still blocked
 	Status   Status
 	Issued   Issued // without Former
 }
@@ -25,6 +26,20 @@ type CertificateHolder struct {
 type CertificateCounts struct {
 	CAs     map[string]CACounts // by the ID of the CA
 	Revoked int64               // devices that are blocked
+}
+
+// Add adds counts to those of a CA. It takes over more.Before.
+func (c *CertificateCounts) Add(ca string, more CACounts) {
+	sum := c.CAs[ca]
+	more.Devices += sum.Devices
+	more.Pending += sum.Pending
+	for i := range min(len(sum.Before), len(more.Before)) {
+		more.Before[i] += sum.Before[i]
+	}
+	if sum.Last.After(more.Last) {
+		more.Last = sum.Last
+	}
+	c.CAs[ca] = more
 }
 
 // CACounts counts the certificates of one CA. Devices and Before count each device once, by [Issued.InUse].

@@ -47,6 +47,9 @@ func (d *Document) AppendServiceView(dst []byte) []byte {
 	dst = appendString(dst, id.Auth.Type.String())
 	dst = append(dst, `,"x509Thumbprint":`...)
 	dst = id.AppendThumbprints(dst)
+	if id.Issued != nil {
+		dst = id.Issued.AppendJSON(append(dst, `,"certificate":`...))
+	}
 	dst = append(dst, `,"modelId":`...)
 	dst = appendString(dst, t.ModelID)
 	dst = append(dst, `,"version":`...)

@@ -45,6 +45,8 @@ func Errors() map[string]error {
 		"device.bad-answer":              device.ErrBadAnswer,
 		"device.repeated":                device.ErrRepeated,
 		"device.expired":                 device.ErrExpired,
+		"device.revoked":                 device.ErrRevoked,
+		"device.certificate":             device.ErrCertificate,
 		"campaign.exists":                campaign.ErrExists,
 		"campaign.not-found":             campaign.ErrNotFound,
 		"campaign.state":                 campaign.ErrState,

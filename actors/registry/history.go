@@ -119,7 +119,7 @@ func followRecord(h *devices.History, p int32, rec *eventlog.Record) (*device.Tw
 	switch s.Kind {
 	case device.KindTwin, device.KindReported:
 		s.Body = rec.Value
-	case device.KindIdentity, device.KindDelete, device.KindRestored, device.KindMirror:
+	case device.KindIdentity, device.KindDelete, device.KindRestored, device.KindMirror, device.KindCertificate:
 	default:
 		return nil, nil
 	}

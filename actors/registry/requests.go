@@ -31,6 +31,9 @@ func Requests() []RequestType {
 		RequestOf[getMirrorState]("registry.mirror-state"),
 		RequestOf[getVerdicts]("registry.verdicts"),
 		RequestOf[getLatest]("registry.latest-values"),
+		RequestOf[getCertificates]("registry.certificates"),
+		RequestOf[getCertificateCounts]("registry.certificate-counts"),
+		RequestOf[getRevocations]("registry.revocations"),
 	}
 }
 

@@ -171,6 +171,7 @@ const (
 	FieldParentScopes
 	FieldConfigurations
 	FieldLatest // not a member of the document, but the latest values beside it
+	FieldCertificate
 )
 
 // fieldOf names a field; names are given in lower case. statusUpdatedTime is how
@@ -220,6 +221,8 @@ func fieldOf(lower string) Field {
 		return FieldConfigurations
 	case "latest":
 		return FieldLatest
+	case "certificate":
+		return FieldCertificate
 	}
 	return FieldNone
 }

@@ -28,6 +28,7 @@ var fieldNames = [...]string{
 	FieldAuthType: "authenticationType", FieldThumbprint: "x509Thumbprint", FieldModelID: "modelId", FieldVersion: "version",
 	FieldTags: "tags", FieldProperties: "properties", FieldCapabilities: "capabilities", FieldDeviceScope: "deviceScope",
 	FieldParentScopes: "parentScopes", FieldConfigurations: "configurations", FieldLatest: "latest",
+	FieldCertificate: "certificate",
 }
 
 // IndexText returns the path as the name of its index, the same for all ways of
@@ -41,7 +42,7 @@ func (p *Path) IndexText() (string, bool) {
 	switch first {
 	case FieldNone, FieldDeviceID, FieldModuleID, FieldLatest:
 		return "", false
-	case FieldTags, FieldCapabilities, FieldConfigurations, FieldThumbprint, FieldParentScopes:
+	case FieldTags, FieldCapabilities, FieldConfigurations, FieldThumbprint, FieldParentScopes, FieldCertificate:
 		if len(p.Steps) < 2 {
 			return "", false
 		}

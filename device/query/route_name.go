@@ -64,7 +64,7 @@ func begins(text string, n int) bool {
 	}
 	name := strings.ToLower(text[:n])
 	field := fieldOf(name)
-	return name == "devices" || field != FieldNone && field != FieldLatest
+	return name == "devices" || field != FieldNone && field != FieldLatest && field != FieldCertificate
 }
 
 // called reports whether the text goes on with the arguments of a function.

@@ -74,6 +74,10 @@ func (t *Twin) member(f Field, rest []Step, fold bool) Value {
 	switch f {
 	case FieldThumbprint:
 		return walk(string(id.AppendThumbprints(nil)), rest, fold)
+	case FieldCertificate:
+		if id.Issued != nil {
+			return walk(string(id.Issued.AppendJSON(nil)), rest, fold)
+		}
 	case FieldCapabilities:
 		if len(rest) == 1 && rest[0].Name == "iotEdge" {
 			return OfBool(id.IoTEdge)

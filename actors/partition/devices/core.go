@@ -65,6 +65,7 @@ type Core struct {
 	router     *router
 	sweep      markSweep
 	mirror     mirrorState
+	issued     certificateCache
 	refused    error // of the reply to the current record, even if the reply was not sent
 }
 
@@ -217,6 +218,8 @@ func (d *Core) apply(r *partition.Record) error {
 		return d.identity(r)
 	case device.KindDelete:
 		return d.delete(r)
+	case device.KindCertificate:
+		return d.certificate(r)
 	case device.KindReported:
 		return d.reported(r)
 	case device.KindTwin:
@@ -281,6 +284,11 @@ func (d *Core) identity(r *partition.Record) error {
 		current = &doc.Identity
 	}
 	next, refused := c.Apply(current, d.at(r))
+	if refused == nil && c.Registers(current, &next) {
+		if refused, err = d.refuseBlocked(ref.Device); err != nil {
+			return err
+		}
+	}
 	n := Device{Document: device.Document{Twin: device.NewTwinAt(d.at(r))}}
 	var initial device.DesiredChange
 	if refused == nil && doc == nil && len(c.Twin) > 0 {
@@ -300,6 +308,9 @@ func (d *Core) identity(r *partition.Record) error {
 		d.count(&doc.Entry, -1)
 	}
 	n.Identity = next
+	if err := d.trackCertificates(r, current, &next); err != nil {
+		return err
+	}
 	if doc == nil {
 		d.created(r, &n)
 		d.twinEvent(r, &n, false, &initial.Delta)
@@ -363,6 +374,9 @@ func (d *Core) delete(r *partition.Record) error {
 		d.lifecycleEvent(r, &modules[i], operationDelete)
 	}
 	if err := d.unconfigure(doc); err != nil {
+		return err
+	}
+	if err := d.trackCertificates(r, &doc.Identity, nil); err != nil {
 		return err
 	}
 	d.count(&doc.Entry, -1)

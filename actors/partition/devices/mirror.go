@@ -38,7 +38,7 @@ func (d *Core) Mirrors() (bool, error) {
 // admin API, imports, jobs and action sinks.
 func (d *Core) refuseOnGateway(kind string, r *partition.Record) (bool, error) {
 	switch kind {
-	case device.KindIdentity, device.KindDelete, device.KindTwin, device.KindCommand, device.KindJob,
+	case device.KindIdentity, device.KindDelete, device.KindTwin, device.KindCommand, device.KindJob, device.KindCertificate,
 		campaign.KindCampaign, enrollment.KindEnrollment, enrollment.KindRegistration:
 	default:
 		return false, nil

@@ -43,9 +43,9 @@ func (m *Repartition) ruleOf(key string) (moveRule, error) {
 // ruleOfValue returns the rule for the named values that begin with a letter.
 func (m *Repartition) ruleOfValue(letter string) (moveRule, error) {
 	switch letter {
-	case nameEnrollment, nameRegistration, nameOffer:
+	case nameEnrollment, nameRegistration, nameOffer, nameBlocked, nameRevocations:
 		return moveRule{move: m.follow(firstField)}, nil
-	case nameGroupMember:
+	case nameGroupMember, nameExpiry, nameRenewal, nameRevocationsEnd:
 		return moveRule{move: m.follow(secondField)}, nil
 	case nameMark:
 		// The mark's offset is that of a sink's topic, which can outlive a restore into the same Kafka.

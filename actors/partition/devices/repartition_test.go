@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
@@ -136,6 +137,10 @@ func TestStateSurvivesChangesOfThePartitionCount(t *testing.T) {
 		h.must(f.act(device.KindCommand, "s.3", id, 7, device.HeaderModule, "m").Err)
 		h.must(f.provision(enrollment.KindEnrollment, id, "", &enrollment.Enrollment{ID: id}).Err)
 		h.must(f.provision(enrollment.KindRegistration, id, "", &enrollment.Registration{ID: id, Group: "g"}).Err)
+		h.must(f.certify(id, issueFor(time.Hour)).Err)
+		if i%2 == 0 {
+			h.must(f.certify(id, device.CertificateChange{Action: device.CertificateRevoke}).Err)
+		}
 		onJob(h.home[id], device.KindJobStep, id, device.StepApply, []string{`{"tags":{"job":1}}`, `{"tags":{"job":2}}`, "invalid"}[i%3])
 		if h.offer(id) != nil && i%5 > 0 {
 			h.must(h.device(campaign.KindAnswer, id, campaign.Answer{
