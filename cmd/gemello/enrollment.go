@@ -68,7 +68,8 @@ func (k enrollmentCommands) create() *cobra.Command {
 				"gemello enrollment create pump-2 --certificate pump-2.pem\n"+
 				"gemello enrollment create pump-3 --endorsement-key ek.pub",
 			"gemello enrollment-group create sensors --desired '{\"rate\":5}'\n"+
-				"gemello enrollment-group create meters --certificate factory-ca.pem"),
+				"gemello enrollment-group create meters --certificate factory-ca.pem\n"+
+				"gemello enrollment-group create plant --issue-certificates --valid 90d"),
 	}
 	f, flags := addAdminFlags(k.app, cmd), k.addEditFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -12,8 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/device/enrollment/document"
+	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/features/provisioning/enrollments"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -24,8 +27,8 @@ type editFlags struct {
 	secrets *secretFlags
 
 	primaryKey, secondaryKey, certificate, secondaryCertificate, endorsementKey string
-	deviceID, tags, desired, reprovision, allocation, webhook                   string
-	edge, disabled, adopt                                                       bool
+	deviceID, tags, desired, reprovision, allocation, webhook, valid            string
+	edge, disabled, adopt, issue                                                bool
 	hubs                                                                        []string
 }
 
@@ -47,6 +50,8 @@ func (k enrollmentCommands) addEditFlags(cmd *cobra.Command) *editFlags {
 	fs.StringVar(&e.desired, "desired", "", "desired properties of the initial twin: a JSON object, "+jsonForms)
 	fs.BoolVar(&e.edge, "edge", false, "create devices as IoT Edge devices")
 	fs.BoolVar(&e.disabled, "disabled", false, "refuse registrations; --disabled=false allows them again")
+	fs.BoolVar(&e.issue, "issue-certificates", false, "let devices get a certificate from the hub's CA when they register (admins only); --issue-certificates=false stops that")
+	fs.StringVar(&e.valid, "valid", "", "how long an issued certificate is valid, such as 90d or 12h; a new "+k.Noun+" has "+duration.Format(issuance.DefaultValidity))
 	fs.StringVar(&e.reprovision, "reprovision", "", "what happens when a device registers again: migrate (choose the hub again and keep the twin), "+
 		"reset (choose the hub again and restore the initial twin) or never (keep both); a new "+k.Noun+" has migrate")
 	fs.StringVar(&e.allocation, "allocation", "", "how a device's hub is chosen: hashed, static, geoLatency or custom; a new "+k.Noun+" has hashed")
@@ -70,6 +75,7 @@ func (e *editFlags) edit(id string) (*enrollments.Edit, error) {
 		RemoveSecondaryCertificate: e.cmd.Flags().Changed("secondary-certificate") && e.secondaryCertificate == "",
 		DeviceID:                   given(e.cmd, "device-id", e.deviceID), Hubs: given(e.cmd, "hubs", trimmed(e.hubs)),
 		Edge: given(e.cmd, "edge", e.edge), Disabled: given(e.cmd, "disabled", e.disabled), AdoptExisting: given(e.cmd, "adopt-existing", e.adopt),
+		IssueCertificates: given(e.cmd, "issue-certificates", e.issue), CertificateValidity: e.valid,
 	}
 	var err error
 	if edit.Reprovision, err = oneOf("reprovision", e.reprovision, enrollment.Migrate, enrollment.Reset, enrollment.Never); err != nil {
@@ -109,13 +115,18 @@ func (e *editFlags) check(command string) error {
 	fs := e.cmd.Flags()
 	// An empty value is usually a shell variable that is not set. Ignoring it would enroll the device
 	// with a generated key instead of its own credential.
-	for _, name := range []string{"primary-key", "secondary-key", "certificate", "endorsement-key", "tags", "desired", "reprovision", "allocation", "webhook"} {
+	for _, name := range []string{"primary-key", "secondary-key", "certificate", "endorsement-key", "tags", "desired", "reprovision", "allocation", "webhook", "valid"} {
 		if fs.Changed(name) && fs.Lookup(name).Value.String() == "" {
 			return config.Usagef("%s: --%s is empty; specify a value, or leave the flag out", command, name)
 		}
 	}
+	if _, err := document.ParseValidity(e.valid); e.valid != "" && err != nil {
+		return config.Usagef("%s: --valid: %v", command, err)
+	}
 	keys, certificates := e.primaryKey+e.secondaryKey != "", e.certificate+e.secondaryCertificate != ""
 	switch {
+	case e.valid != "" && !e.issue && (e.cmd.Name() == "create" || fs.Changed("issue-certificates")):
+		return config.Usagef("%s: --valid requires --issue-certificates", command)
 	case keys && certificates:
 		return config.Usagef("%s: specify either keys or certificates, not both", command)
 	case e.endorsementKey != "" && (keys || certificates):

@@ -87,17 +87,34 @@ func (g *Registrar) open(ctx context.Context, a *ingest.Applicant, p *attest.Pro
 	if err != nil {
 		return r, err
 	}
+	if choice.Hub != enrollment.OwnHub {
+		if err := g.mayLeave(ctx, now.device, choice.Hub, request); err != nil {
+			return r, err
+		}
+	}
 	r.Attempt = &enrollment.Attempt{Hub: choice.Hub, DeviceID: now.device, Why: choice.Why, Reset: e.Reprovision == enrollment.Reset, Twin: choice.Twin}
 	if now.hub != choice.Hub {
 		r.Attempt.From = now.hub
 	}
 	r.Status, r.Substatus, r.ErrorCode, r.ErrorMessage = enrollment.Assigning, "", 0, ""
-	r.Payload, r.Certificate, r.Issuers = choice.Payload, nil, p.Issuers
+	r.Payload, r.Certificate, r.Issuers, r.Chain = choice.Payload, nil, p.Issuers, nil
 	if p.Certificate != nil {
 		certificate := *p.Certificate
 		certificate.DER, r.Certificate = nil, &certificate
 	}
 	return g.o.Assigner.Prepare(ctx, r, p)
+}
+
+// mayLeave checks that a device may be assigned to a linked hub, which knows nothing of this hub's CA.
+func (g *Registrar) mayLeave(ctx context.Context, deviceID, hub string, request *request) error {
+	if request.csr != nil {
+		return linkedHubFailure(hub)
+	}
+	issued, err := g.o.Assigner.Issued(ctx, deviceID)
+	if issued.IsRevoked() {
+		return assign.Revoked(deviceID)
+	}
+	return err
 }
 
 // location says which device a registration leads to, and where that device is. hub is empty for a new device.

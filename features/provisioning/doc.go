@@ -7,6 +7,8 @@
 //  2. allocation chooses a hub, and the [Registrar] records the open attempt in the catalog.
 //  3. assign creates the device on that hub, or moves the device there, and records the outcome.
 //
+// If the request has a CSR, the Registrar then gets the device's certificate from the hub's CA.
+//
 // Package catalog stores enrollments and registrations, and package hubs reaches the registries of
 // the own hub and of linked hubs. Package provisioningapi has the routes of the admin API and the
 // service API, and package enrollments is the command line's client of those routes. [Feature]
@@ -19,4 +21,5 @@
 //   - [github.com/gemello/gemello/ingest/mqtt] takes registrations over MQTT (applicant.go).
 //   - [github.com/gemello/gemello/ingest/https] takes registrations over HTTPS (registration.go).
 //   - [github.com/gemello/gemello/ingest/amqp/registration] takes registrations over AMQP.
+//   - [github.com/gemello/gemello/ingest/est] takes registrations and renewals over EST.
 package provisioning

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/features/provisioning/provisioningapi"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/admission"
+	"github.com/gemello/gemello/ingest/est"
 )
 
 // Feature returns the provisioning service.
@@ -21,7 +22,7 @@ func Feature() hub.Feature { return hub.Feature{Name: "provisioning", Open: open
 
 func open(p *hub.Parts) (*hub.Hooks, error) {
 	settings, now := p.Actors.SharedSettings(), p.Clock.Now
-	enrolled := catalog.New(catalog.Options{Registry: p.Actors.Registry, Settings: settings, Sealer: p.Sealer, Now: now})
+	enrolled := catalog.New(catalog.Options{Registry: p.Actors.Registry, Settings: settings, Sealer: p.Sealer, Now: now, IssuingReady: p.Actors.IdentityReady})
 	links := hubs.New(hubs.Options{
 		Settings: settings, Registry: p.Actors.Registry, Sealer: p.Sealer, Hostnames: p.Config.Hostnames, Logger: p.Logger, Registerer: p.Registerer,
 	})
@@ -29,8 +30,8 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 	registrar, err := New(Options{
 		Attester: &attest.Attester{Catalog: enrolled, Sealer: p.Sealer, Revoked: p.DeviceCAs.Revoked, Now: now, Skew: admission.ClockSkew},
 		Assigner: &assign.Assigner{Catalog: enrolled, Links: links, OwnHub: p.Config.Hostnames[0]},
-		Choose:   allocator.Choose,
-		Accepts:  p.Access.Accepts, Throttle: p.Access.Limiter.Registration, Refused: p.Refused,
+		Choose:   allocator.Choose, Issuer: p.Issuer,
+		Accepts: p.Access.Accepts, Throttle: p.Access.Limiter.Registration, Refused: p.Refused,
 		Now: now, Registerer: p.Registerer,
 	})
 	if err != nil {
@@ -45,6 +46,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		},
 		ServiceRoutes: func(g rest.Guard) rest.ServiceRoutes { return provisioningapi.NewService(o, g) },
 		Registrar:     registrar,
+		HTTPS:         mountEST(p, registrar),
 		KeySource: func(ctx context.Context, deviceID string) (string, error) {
 			return provisioningapi.KeySource(ctx, enrolled, deviceID)
 		},
@@ -54,4 +56,15 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 			links.Close()
 		},
 	}, nil
+}
+
+// mountEST returns nil on a node that issues no certificates, such as an edge gateway.
+func mountEST(p *hub.Parts, enroller est.Enroller) *hub.Mount {
+	if p.Issuer == nil {
+		return nil
+	}
+	return &hub.Mount{Handles: est.Handles, Handler: est.New(est.Options{
+		Issuer: p.Issuer, Enroller: enroller, ServerCAs: p.Identity.CACertificates, Accepts: p.Access.Accepts, Refused: p.Refused,
+		Elapsed: p.Clock.Elapsed, Registerer: p.Registerer,
+	})}
 }

@@ -18,6 +18,8 @@ const (
 	resultDelayed  = "delayed"
 )
 
+const reasonNoCertificate = "no_certificate"
+
 func newCounter() *prometheus.CounterVec {
 	c := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "gemello_provisioning_registrations_total",
@@ -44,6 +46,10 @@ func failedReason(code int) string {
 	switch code {
 	case enrollment.CodeDisabled:
 		return "disabled"
+	case enrollment.CodeRevoked:
+		return attest.ReasonRevoked
+	case enrollment.CodeNoCertificate:
+		return reasonNoCertificate
 	case enrollment.CodeDeviceTaken:
 		return "device_exists"
 	case enrollment.CodeHubNotLinked:

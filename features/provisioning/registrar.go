@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/features/provisioning/allocation"
 	"github.com/gemello/gemello/features/provisioning/assign"
 	"github.com/gemello/gemello/features/provisioning/attest"
@@ -19,11 +20,12 @@ import (
 	"github.com/gemello/gemello/internal/share"
 )
 
-// Options are what a Registrar needs. All of them are required.
+// Options are what a Registrar needs. All of them are required, except for Issuer.
 type Options struct {
 	Attester *attest.Attester
 	Assigner *assign.Assigner
 	Choose   func(context.Context, *allocation.Request) (allocation.Choice, error)
+	Issuer   issuance.Issuer // nil refuses all certificate requests
 
 	// Accepts is the IP filter for devices.
 	Accepts func(netip.Addr) bool
@@ -95,6 +97,26 @@ func (g *Registrar) Register(ctx context.Context, a *ingest.Applicant, body []by
 	if err != nil {
 		return g.errorResponse(a, err)
 	}
+	r, p, err := g.start(ctx, a, p, request)
+	switch {
+	case err != nil:
+	case request.csr != nil:
+		err = g.answerCSR(ctx, a, p, r, request)
+	case r.Attempt != nil && !p.Enrollment.Disabled:
+		g.finish(a, r, p)
+	}
+	if err != nil {
+		return g.errorResponse(a, err)
+	}
+	return assigningResponse(r.Operation)
+}
+
+// start returns the registration with the attempt that answers an admitted request, and the applicant's
+// newest proof.
+func (g *Registrar) start(ctx context.Context, a *ingest.Applicant, p *attest.Proof, request *request) (enrollment.Registration, *attest.Proof, error) {
+	if err := g.checkCSR(ctx, a, p, request); err != nil {
+		return enrollment.Registration{}, nil, err
+	}
 	r, err := g.begin(ctx, a, p, request)
 	if errors.Is(err, device.ErrPrecondition) {
 		// Another request came first, and its attempt answers this request too, unless that request has
@@ -105,13 +127,7 @@ func (g *Registrar) Register(ctx context.Context, a *ingest.Applicant, body []by
 			r = *p.Registration
 		}
 	}
-	if err != nil {
-		return g.errorResponse(a, err)
-	}
-	if r.Attempt != nil && !p.Enrollment.Disabled {
-		g.finish(a, r, p)
-	}
-	return assigningResponse(r.Operation)
+	return r, p, err
 }
 
 // pollWait is how long a poll waits for an attempt that this node is working on. The Java SDK gives up on

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/device/enrollment/document"
+	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/features/provisioning/attest"
 	"github.com/gemello/gemello/ingest"
 )
@@ -37,6 +38,7 @@ type deviceState struct {
 	SymmetricKey *groupResult `json:"symmetricKey,omitempty"`
 	X509         *groupResult `json:"x509,omitempty"`
 	TPM          *tpmResult   `json:"tpm,omitempty"`
+	Chain        [][]byte     `json:"issuedCertificateChain,omitempty"`
 }
 
 type groupResult struct {
@@ -60,6 +62,7 @@ func (g *Registrar) state(a *ingest.Applicant, r *enrollment.Registration, p *at
 	if p.Enrollment.Disabled {
 		s.Status = statusDisabled
 	}
+	s.Chain = r.Chain
 	switch {
 	case r.Status != enrollment.Assigned:
 		s.AssignedHub, s.DeviceID, s.Payload = "", "", nil
@@ -101,6 +104,7 @@ func (g *Registrar) errorResponse(a *ingest.Applicant, err error) ingest.Registr
 	var (
 		invalid   invalidRequest
 		throttled *ingest.Throttled
+		looping   *issuance.ThrottledError
 		wait      time.Duration
 	)
 	code, message := codeUnavailable, "the provisioning service is temporarily unavailable; try again"
@@ -115,6 +119,14 @@ func (g *Registrar) errorResponse(a *ingest.Applicant, err error) ingest.Registr
 		code, message = codeNoRegistration, enrollment.ErrNoRegistration.Error()
 	case errors.As(err, &throttled):
 		code, message, wait = codeThrottled, throttled.Error(), randomWait(throttled.Wait)
+	case errors.As(err, &looping):
+		code, message, wait = codeThrottled, looping.Error(), randomWait(looping.RetryAfter)
+	case errors.Is(err, issuance.ErrRequest):
+		code, message = codeInvalid, err.Error()
+	case errors.Is(err, issuance.ErrRevoked):
+		code, message = enrollment.CodeRevoked, err.Error()
+	case errors.Is(err, issuance.ErrNotEnabled), errors.Is(err, issuance.ErrDisabled), errors.Is(err, issuance.ErrNoCA):
+		code, message = enrollment.CodeNoCertificate, err.Error()
 	default:
 		g.note(a, resultDelayed, "unavailable", "cannot answer the request now: "+err.Error())
 		wait = randomWait(0)

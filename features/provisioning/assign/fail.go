@@ -12,7 +12,7 @@ import (
 
 // Failed returns a registration whose newest attempt has failed.
 func Failed(r enrollment.Registration, f *enrollment.Failure) enrollment.Registration {
-	r.Status, r.Substatus, r.Attempt, r.Payload = enrollment.Failed, "", nil, nil
+	r.Status, r.Substatus, r.Attempt, r.Payload, r.Chain = enrollment.Failed, "", nil, nil, nil
 	r.ErrorCode, r.ErrorMessage = f.Code, f.Message
 	return r
 }
@@ -31,6 +31,8 @@ func (a *attempt) failureOf(err error) *enrollment.Failure {
 	case errors.Is(err, enrollment.ErrHubNotFound):
 		return &enrollment.Failure{Code: enrollment.CodeHubNotLinked,
 			Message: fmt.Sprintf("the chosen hub %s is no longer linked; the device can register again", a.r.Attempt.Hub)}
+	case errors.Is(err, device.ErrRevoked):
+		return Revoked(a.r.Attempt.DeviceID)
 	case refused(err):
 		return &enrollment.Failure{Code: enrollment.CodeHubRefused,
 			Message: fmt.Sprintf("cannot assign the device to the hub %s: %.300v", enrollment.HostName(a.r.Attempt.Hub, a.OwnHub), err)}

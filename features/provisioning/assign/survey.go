@@ -111,6 +111,8 @@ func (a *attempt) mayTake(d *hubs.Device, hub string) error {
 	g, origin := a.proof.Enrollment, d.Origin
 	var why string
 	switch {
+	case d.Issued.IsRevoked():
+		return Revoked(d.DeviceID)
 	case !g.Group:
 		return nil
 	case origin != nil && !strings.EqualFold(origin.RegistrationID, a.r.ID):

@@ -143,6 +143,10 @@ func (a *attempt) live(d *hubs.Device) bool {
 }
 
 func (a *attempt) giveCredentials(d *hubs.Device) {
+	if a.keepsCertificate(d) {
+		d.Origin = a.proof.Origin(a.r.ID, d.Origin)
+		return
+	}
 	d.Origin, d.Keys, d.Auth = a.proof.Origin(a.r.ID, d.Origin), a.proof.Keys, device.Auth{Type: device.AuthSAS}
 	if c := a.proof.Certificate; c != nil {
 		d.Auth = device.Auth{Type: device.AuthSelfSigned, PrimaryThumbprint: c.SHA256, SecondaryThumbprint: c.SHA256}
@@ -150,6 +154,9 @@ func (a *attempt) giveCredentials(d *hubs.Device) {
 }
 
 func (a *attempt) hasCredentials(d *hubs.Device) bool {
+	if a.keepsCertificate(d) {
+		return true
+	}
 	if c := a.proof.Certificate; c != nil {
 		return d.Auth.Type == device.AuthSelfSigned && strings.EqualFold(d.Auth.PrimaryThumbprint, c.SHA256)
 	}

@@ -17,6 +17,8 @@ import (
 func (t *Attester) checkCertificate(a *ingest.Applicant, e *enrollment.Enrollment, r *enrollment.Registration) (*Proof, error) {
 	chain, leaf, now := a.PeerCertificates, a.PeerCertificates[0], t.Now()
 	switch name := leaf.Subject.CommonName; {
+	case credential.IssuedByHub(leaf):
+		return nil, refuse(ReasonCertificate, "the device presented a certificate from the hub's own CA, which is never a factory certificate; register with the factory certificate or key, and renew with simplereenroll")
 	case e != nil && e.Attestation != enrollment.X509:
 		return nil, otherKind(e, "a certificate")
 	// Unicode folds some letters that are not ASCII to ASCII letters, so the name must be a valid ID too.

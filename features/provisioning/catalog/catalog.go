@@ -21,6 +21,9 @@ type Options struct {
 	Sealer   *credential.Sealer
 	Random   io.Reader        // for generated keys; nil: crypto/rand
 	Now      func() time.Time // for the times of groups; nil: time.Now
+	// IssuingReady returns an error while some node does not know enrollments that issue certificates.
+	// It may be nil.
+	IssuingReady func(what string) error
 }
 
 // Catalog implements features/provisioning/provisioningapi.Catalog, which describes the arguments of its methods. The
@@ -97,6 +100,11 @@ func (c *Catalog) SetIDScope(ctx context.Context, scope string, a device.Audit) 
 func (c *Catalog) Put(ctx context.Context, e enrollment.Enrollment, ifMatch string, a device.Audit) (enrollment.Enrollment, error) {
 	if err := c.check(ctx, e.ID); err != nil {
 		return enrollment.Enrollment{}, err
+	}
+	if e.IssuesCertificates() && c.o.IssuingReady != nil {
+		if err := c.o.IssuingReady("issuing certificates"); err != nil {
+			return enrollment.Enrollment{}, err
+		}
 	}
 	if e.Group {
 		return c.putGroup(ctx, e, ifMatch, a)

@@ -26,6 +26,9 @@ type Edit struct {
 	Edge, Disabled, AdoptExisting *bool
 	Reprovision                   enrollment.Reprovision
 
+	IssueCertificates   *bool
+	CertificateValidity string
+
 	Allocation enrollment.Allocation
 	Hubs       *[]string
 	Webhook    string // also selects custom allocation
@@ -55,6 +58,14 @@ func (e *Edit) apply(k Kind, o object) error {
 	}
 	if e.AdoptExisting != nil {
 		o["adoptExisting"] = *e.AdoptExisting
+	}
+	if e.IssueCertificates != nil {
+		o["issueCertificates"] = *e.IssueCertificates
+	}
+	if e.CertificateValidity != "" {
+		if o["certificateValidity"] = e.CertificateValidity; o["issueCertificates"] != true {
+			return fmt.Errorf("--valid applies only to an %s that issues certificates; add --issue-certificates", k.Noun)
+		}
 	}
 	if e.Reprovision != "" {
 		o["reprovisionPolicy"] = document.FromReprovision(e.Reprovision)

@@ -41,6 +41,7 @@ func (s *Summary) Rows() [][2]string {
 		{"enrollment", s.RegistrationID}, {"group", s.GroupID}, {"device", s.DeviceID}, {"status", s.ProvisioningStatus},
 		{"attestation", s.Attestation.Type}, {"certificate", describe(certs.Primary)}, {"secondary certificate", describe(certs.Secondary)},
 		{"edge", yes[s.Capabilities.Edge]}, {"adopt existing", yes[orZero(s.AdoptExisting)]},
+		{"issue certificates", yes[orZero(s.IssueCertificates)]}, {"certificate validity", s.CertificateValidity},
 		{"tags", nonEmpty(twin.Tags)}, {"desired", nonEmpty(twin.Properties.Desired)},
 		{"reprovision", string(s.ReprovisionPolicy.Policy())}, {"allocation", s.AllocationPolicy},
 		{"hubs", strings.Join(s.AllHubs(), ", ")}, {"webhook", orZero(s.CustomAllocation).WebhookURL},

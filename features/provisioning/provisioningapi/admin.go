@@ -142,7 +142,7 @@ func (k adminCollection) putOne(ctx context.Context, c *rest.Call, id string) (e
 		}
 		detail = document.Public
 	}
-	e, err := k.put(ctx, given, ifMatch, c.Audit)
+	e, err := k.put(ctx, given, ifMatch, admin, c.Audit)
 	if err != nil {
 		return err
 	}

@@ -42,11 +42,12 @@ type bulkRules struct {
 	// repeatable makes it no error to create an enrollment that exists with the same content, so that
 	// an interrupted import can run again.
 	repeatable bool
+	admin      bool // only admins can send the request
 }
 
 var (
 	serviceBulk = bulkRules{most: 10, modes: []string{modeCreate, modeUpdate, modeUpdateIfMatch, modeDelete}}
-	adminBulk   = bulkRules{most: 1000, modes: []string{modeCreate, modeCreateOrUpdate, modeUpdate, modeUpdateIfMatch, modeDelete}, repeatable: true}
+	adminBulk   = bulkRules{most: 1000, modes: []string{modeCreate, modeCreateOrUpdate, modeUpdate, modeUpdateIfMatch, modeDelete}, repeatable: true, admin: true}
 )
 
 // bulk is a request that applies one mode to several objects. The objects succeed or fail separately.
@@ -150,7 +151,7 @@ func (b *bulk) apply(ctx context.Context, d *document.Enrollment, a device.Audit
 	case modeUpdateIfMatch:
 		ifMatch = cmp.Or(rest.BareETag(d.ETag), rest.NoETag) // without an etag, the put would create
 	}
-	_, err = b.put(ctx, d, ifMatch, a)
+	_, err = b.put(ctx, d, ifMatch, b.rules.admin, a)
 	if !b.rules.repeatable || !errors.Is(err, enrollment.ErrExists) && !errors.Is(err, enrollment.ErrGroupExists) {
 		return false, err
 	}
@@ -158,7 +159,7 @@ func (b *bulk) apply(ctx context.Context, d *document.Enrollment, a device.Audit
 		return same, failed
 	}
 	if b.mode == modeCreateOrUpdate {
-		_, err = b.put(ctx, d, "*", a)
+		_, err = b.put(ctx, d, "*", b.rules.admin, a)
 	}
 	return false, err
 }

@@ -134,21 +134,38 @@ func (k collection) decode(c *rest.Call, id string) (*document.Enrollment, error
 	return &d, nil
 }
 
-// put stores an object. Azure's tools do not know adoptExisting and drop it from a group that they
-// update, so an update without this member keeps the stored value.
-func (k collection) put(ctx context.Context, d *document.Enrollment, ifMatch string, a device.Audit) (enrollment.Enrollment, error) {
-	e, err := k.objects.ToEnrollment(d, k.group)
+// putTries is how often an update without a specific etag starts over because another update came first.
+const putTries = 32
+
+// put stores an object, and keeps the stored options that the object leaves out. admin is false for
+// operators and policies.
+func (k collection) put(ctx context.Context, d *document.Enrollment, ifMatch string, admin bool, a device.Audit) (enrollment.Enrollment, error) {
+	given, err := k.objects.ToEnrollment(d, k.group)
 	if err != nil {
-		return e, err
+		return given, err
 	}
-	if k.group && d.AdoptExisting == nil && ifMatch != "" {
-		stored, err := k.find(ctx, e.ID)
-		if err != nil {
+	for range putTries {
+		e, stored := given, enrollment.Enrollment{}
+		if ifMatch != "" {
+			if stored, err = k.find(ctx, e.ID); err == nil {
+				err = enrollment.Match(stored.ID, stored.ETag, ifMatch)
+			}
+			if err != nil {
+				return e, err
+			}
+			d.KeepOptions(&e, &stored)
+		}
+		if !admin {
+			if err := checkIssuing(e, stored); err != nil {
+				return e, err
+			}
+		}
+		// The change depends on what was read, or it could bring back an option that an admin has just removed.
+		if e, err = k.catalog.Put(ctx, e, stored.ETag, a); ifMatch != "*" || !errors.Is(err, device.ErrPrecondition) {
 			return e, err
 		}
-		e.AdoptExisting = stored.AdoptExisting
 	}
-	return k.catalog.Put(ctx, e, ifMatch, a)
+	return given, fmt.Errorf("%w: other clients keep changing the enrollment %s; try again", device.ErrBusy, given.ID)
 }
 
 func (k collection) delete(ctx context.Context, c *rest.Call, id string) error {

@@ -18,9 +18,7 @@ func (k collection) isStored(ctx context.Context, d *document.Enrollment) (bool,
 		return false, err
 	}
 	given.ETag, given.Created, given.Updated = stored.ETag, stored.Created, stored.Updated
-	if d.AdoptExisting == nil {
-		given.AdoptExisting = stored.AdoptExisting
-	}
+	d.KeepOptions(&given, &stored)
 	given.Inherit(&stored)
 	// Sealed secrets differ each time that they are sealed, so the objects are compared.
 	a, err := k.objects.FromEnrollment(&given, document.Whole)

@@ -40,9 +40,7 @@ func (k collection) adminOnlyChange(ctx context.Context, d *document.Enrollment,
 	givesKey, givesWebhook := len(given.Primary)+len(given.Secondary) > 0, len(given.Webhook) > 0
 	given.Inherit(&stored)
 	switch {
-	case givesKey, given.Attestation != stored.Attestation,
-		!sameThumbprints(given.PrimaryCertificate, stored.PrimaryCertificate), !sameThumbprints(given.SecondaryCertificate, stored.SecondaryCertificate),
-		!bytes.Equal(given.EndorsementKey, stored.EndorsementKey), !bytes.Equal(given.StorageRootKey, stored.StorageRootKey):
+	case givesKey, !sameAttestation(&given, &stored):
 		part = "keys, certificates or attestation type"
 	case cmp.Or(given.DeviceID, stored.ID) != cmp.Or(stored.DeviceID, stored.ID):
 		part = "deviceId"
@@ -84,6 +82,13 @@ func KeySource(ctx context.Context, catalog Catalog, deviceID string) (string, e
 		}
 		after = enrollment.Key(found[len(found)-1].ID)
 	}
+}
+
+// sameAttestation compares the credentials of two enrollments, except for symmetric keys.
+func sameAttestation(a, b *enrollment.Enrollment) bool {
+	return a.Attestation == b.Attestation &&
+		sameThumbprints(a.PrimaryCertificate, b.PrimaryCertificate) && sameThumbprints(a.SecondaryCertificate, b.SecondaryCertificate) &&
+		bytes.Equal(a.EndorsementKey, b.EndorsementKey) && bytes.Equal(a.StorageRootKey, b.StorageRootKey)
 }
 
 // sameThumbprints compares both thumbprints, because either of them may admit a device.

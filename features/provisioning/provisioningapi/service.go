@@ -102,7 +102,7 @@ func (k serviceCollection) putOne(ctx context.Context, c *rest.Call, id string) 
 	if err != nil {
 		return err
 	}
-	e, err := k.put(ctx, given, rest.IfMatch(c.R.Header), c.Audit)
+	e, err := k.put(ctx, given, rest.IfMatch(c.R.Header), false, c.Audit)
 	if err != nil {
 		return err
 	}
