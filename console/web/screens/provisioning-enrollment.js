@@ -85,6 +85,7 @@ export function enrollment(ctx, kind) {
       'IoT Edge': e.capabilities?.iotEdge && 'New devices are edge devices',
       'Existing devices':
         kind.group && (e.adoptExisting ? 'Adopted' : 'Refused, unless this group created them'),
+      'Issued certificates': e.issueCertificates && `Valid for ${e.certificateValidity}`,
       'Initial tags': object(e.initialTwin?.tags),
       'Initial desired properties': object(e.initialTwin?.properties?.desired),
       Reprovisioning:

@@ -33,8 +33,9 @@ export function enrollmentForm(ctx, kind, cancel) {
     allocation: 'hashed',
     hubs: '',
     webhook: '',
+    valid: '90d',
   };
-  const flags = { edge: false, 'adopt-existing': false, disabled: false };
+  const flags = { edge: false, 'adopt-existing': false, 'issue-certificates': false, disabled: false };
   /** @type {{ primary?: File, secondary?: File }} */
   const files = {};
   const act = actions(ctx);
@@ -153,6 +154,10 @@ export function enrollmentForm(ctx, kind, cancel) {
         updateHubAssignment: form.reprovision !== 'never',
         migrateDeviceData: form.reprovision === 'migrate',
       },
+      ...(flags['issue-certificates'] && {
+        issueCertificates: true,
+        certificateValidity: form.valid.trim(),
+      }),
       allocationPolicy: form.allocation,
       iotHubs: hubs(),
       ...(form.allocation === 'custom' && {
@@ -181,6 +186,7 @@ export function enrollmentForm(ctx, kind, cancel) {
       hubs: hubs().join(','),
       webhook: allocation === 'custom' && 'URL',
       ...flags,
+      valid: flags['issue-certificates'] && form.valid.trim(),
     };
     return Object.entries(values).flatMap(([name, value]) =>
       value === true ? [`--${name}`] : value ? [`--${name}`, value] : [],
@@ -266,6 +272,14 @@ export function enrollmentForm(ctx, kind, cancel) {
           checkbox(
             'adopt-existing',
             'Adopt existing devices: give the group’s credentials to devices that the group did not create',
+          ),
+        admin &&
+          checkbox('issue-certificates', 'Issue certificates from the hub’s CA to devices that ask'),
+        flags['issue-certificates'] &&
+          h(
+            'div',
+            { class: 'three' },
+            field('valid', 'Valid for', 'A duration such as 90d or 12h.', { required: true }),
           ),
         checkbox('disabled', 'Start disabled'),
         h(
