@@ -66,6 +66,7 @@ type conn struct {
 	closing      bool      // nothing but what is in out will be written
 	closed       bool      // nc is closed
 	writing      bool      // a flusher is at work
+	issuing      bool      // a request for a certificate waits for the hub
 	outHeld      bool      // the flusher may not take out until the hub knows the subscriptions
 	reason       ingest.Reason
 	cause        *violation

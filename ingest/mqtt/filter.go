@@ -10,7 +10,7 @@ import (
 type filterKind byte
 
 const (
-	filterNone filterKind = iota // what clients publish to: nothing comes by it
+	filterNone filterKind = iota // what clients publish to, or receive without a subscription
 	filterTwinRes
 	filterDesired
 	filterMethods
@@ -36,6 +36,8 @@ var topicShapes = [...]struct {
 	{filterNone, []string{"$iothub", "twin", "GET", anyText}},
 	{filterNone, []string{"$iothub", "twin", "PATCH", "properties", "reported", anyText}},
 	{filterNone, []string{"$iothub", "methods", "res", anyText, anyText}},
+	{filterNone, []string{"$iothub", "credentials", "POST", "issueCertificate", anyText}},
+	{filterNone, []string{"$iothub", "credentials", "res", anyText, anyText}},
 	{filterNone, []string{"devices", ownDevice, "messages", "events", anyText}},
 	{filterNone, []string{"devices", ownDevice, "modules", ownModule, "messages", "events", anyText}},
 }

@@ -42,6 +42,7 @@ type fakeHub struct {
 	links   chan *fakeLink
 	clock   func() time.Time
 	keep    func(text string, done func(error)) // nil: at once
+	wrap    func(ingest.Link) ingest.Link       // nil: Connect returns the fakeLink
 
 	mu       sync.Mutex           // guards sessions
 	sessions map[string]*fakeKept // by client id
@@ -127,6 +128,9 @@ func (h *fakeHub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Se
 	select {
 	case h.links <- l:
 	default:
+	}
+	if h.wrap != nil {
+		return h.wrap(l), nil
 	}
 	return l, nil
 }

@@ -87,6 +87,9 @@ func (c *conn) route(p publication) error {
 	case topicMethod:
 		c.mayWait()
 		return c.methodResponse(string(t.arg), t.status, p)
+	case topicCertificate:
+		c.mayWait()
+		return c.requestCertificate(string(t.arg), p)
 	default:
 		return c.publishOther(t.kind, p)
 	}

@@ -15,12 +15,13 @@ type identity struct {
 type topicKind byte
 
 const (
-	topicUnknown   topicKind = iota
-	topicForeign             // another identity's topic
-	topicTelemetry           // arg is the bag as sent
-	topicTwinGet             // arg is the request id
-	topicTwinPatch           // arg is the request id
-	topicMethod              // arg is the request id
+	topicUnknown     topicKind = iota
+	topicForeign               // another identity's topic
+	topicTelemetry             // arg is the bag as sent
+	topicTwinGet               // arg is the request id
+	topicTwinPatch             // arg is the request id
+	topicMethod                // arg is the request id
+	topicCertificate           // arg is the request id
 )
 
 // publishTopic is a parsed topic; arg and status point into it.
@@ -39,6 +40,9 @@ const (
 	topicTwinRes   = "$iothub/twin/res/"
 	topicDesired   = "$iothub/twin/PATCH/properties/desired/"
 	topicMethods   = "$iothub/methods/POST/"
+
+	topicIssue          = "$iothub/credentials/POST/issueCertificate/"
+	topicCertificateRes = "$iothub/credentials/res/"
 )
 
 // telemetryTopic is where the identity sends its telemetry, for messages.
@@ -71,6 +75,9 @@ func (id identity) parseTopic(t []byte) publishTopic {
 			p.status = status
 		}
 		return p
+	}
+	if q, ok := cutPrefix(t, topicIssue); ok {
+		return request(topicCertificate, q)
 	}
 	return publishTopic{}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
@@ -117,6 +118,9 @@ type twinError struct {
 	TimestampUTC string `json:"timestampUtc"`
 }
 
+// azureTime formats a time for the body of an answer.
+func azureTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.0000000Z") }
+
 // endTwin answers with an error.
 func (c *conn) endTwin(rid string, err error) {
 	e := twinError{ErrorCode: 500001, Message: "the hub could not process the twin request; try again"}
@@ -137,7 +141,7 @@ func (c *conn) endTwin(rid string, err error) {
 		e.ErrorCode, e.Message = 429001, "too many twin requests or responses are pending; try again"
 	}
 	e.TrackingID = c.link.ID() + "/" + rid
-	e.TimestampUTC = c.s.clock().UTC().Format("2006-01-02T15:04:05.0000000Z")
+	e.TimestampUTC = azureTime(c.s.clock())
 	body, err := json.Marshal(e)
 	if err != nil {
 		body = nil
