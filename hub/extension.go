@@ -45,6 +45,7 @@ type Role struct {
 // openRole returns the role of a hub, as changed by the node's extension.
 func (n *nodeServers) openRole(ctx context.Context, parts *Parts) (*Role, error) {
 	access := parts.Access
+	access.IssueCertificates(parts.Issuer)
 	requests := admission.Requests{Hub: access, Uploads: n.uploads()}
 	role := &Role{Devices: access, Requests: requests, Verify: requests.Verify, Registrar: n.features.registrar(), Files: true}
 	if n.Env.Devices != nil {

@@ -126,7 +126,7 @@ func (e *Edge) Member(ctx context.Context, ref device.Ref) (*device.Identity, er
 
 // admit is the counterpart of verifier.verify for an identity that the gateway vouches for.
 func (e *Edge) admit(ctx context.Context, id *device.Identity) (admitted, error) {
-	a := admitted{auth: "device;sas", credential: "gateway " + e.ID, generation: id.GenerationID, etags: id.ETag}
+	a := admitted{auth: "device;sas", credential: "gateway " + e.ID, generation: id.GenerationID, etags: carriedState(id)}
 	owner := id
 	if id.ModuleID != "" {
 		var err error
@@ -134,7 +134,7 @@ func (e *Edge) admit(ctx context.Context, id *device.Identity) (admitted, error)
 			return admitted{}, err
 		}
 		if a.auth = "module;sas"; owner.DeviceID != e.ID {
-			a.etags += " " + owner.ETag
+			a.etags += " " + carriedState(owner)
 		}
 	}
 	if err := e.Holds(owner, id.ModuleID); err != nil {
@@ -144,10 +144,7 @@ func (e *Edge) admit(ctx context.Context, id *device.Identity) (admitted, error)
 		// Its session would replace its uplink, and could send messages in the name of its children.
 		return admitted{}, fmt.Errorf("%w: %s %w %s", ingest.ErrUnauthorized, id.Ref(), errOtherEdge, e.ID)
 	}
-	if owner.Status != device.Enabled {
-		return admitted{}, fmt.Errorf("%w: device %s %w", ingest.ErrUnauthorized, id.DeviceID, errDisabled)
-	}
-	return a, nil
+	return a, checkStatus(owner)
 }
 
 // Keys returns the keys of an identity in the gateway's scope. The keys of edge devices, including

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/edgewire"
 )
 
 // A gateway's uplink has one ordinary session of the gateway, and one carried session for each child
@@ -18,6 +19,8 @@ import (
 //     carried sessions are on the same node as that session, and end with it.
 //   - A carried session ends on every change of its own identity or of its device's identity. The
 //     gateway has verified the client against a copy of the identity, and must now read it again.
+//   - The exception is a device that keeps its current certificate from the hub's CA, as in a renewal.
+//     Its session stays, and the gateway is asked to read the identity.
 
 // checkTimeout bounds the reads of other identities while a credential is checked.
 const checkTimeout = 5 * time.Second
@@ -92,6 +95,21 @@ func (v *verifier) verifyCarried(id *device.Identity) (admitted, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 	defer cancel()
 	return v.carrier.admit(ctx, id)
+}
+
+// carriedState returns a text that changes when a gateway must verify the clients of an identity again.
+// Edge.admit itself notices a change of the status or the parent.
+func carriedState(id *device.Identity) string {
+	if hasIssued(id) && !id.Issued.Current.IsZero() {
+		return id.Issued.Current.Thumbprint
+	}
+	return id.ETag
+}
+
+// announceRenewal asks the gateway of a carried session to read the identity again, so that it knows
+// the device's new certificate before the next outage.
+func (l *link) announceRenewal() {
+	l.session.DesiredChanged(edgewire.RenewalVersion, []byte(edgewire.RenewalPatch))
 }
 
 // errChanged ends a carried session.

@@ -83,8 +83,9 @@ func (g Updates) admitByPolicyKey(ctx context.Context, c hawkbit.Credentials) (h
 		return refuse(err)
 	case err != nil:
 		return nil, IngestError(err)
-	case id.Status != device.Enabled:
-		return refuse(fmt.Errorf("device %s %w", id.DeviceID, errDisabled))
+	}
+	if err := checkStatus(id); err != nil {
+		return nil, err
 	}
 	return updateRequest{r}, nil
 }

@@ -56,6 +56,9 @@ func (g Requests) admitOwn(ctx context.Context, c ingest.Credentials) (*request,
 	if r.admitted, err = v.verify(id); err != nil {
 		return nil, err
 	}
+	if err := v.recordFirstUse(ctx, r.ref.Device, &r.admitted, r.audit()); err != nil {
+		return nil, err
+	}
 	r.identity, r.proof = id, v
 	return r, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/ingest"
 )
@@ -34,8 +35,9 @@ type Hub struct {
 	logger   *slog.Logger
 	Now      func() time.Time
 	open     openLinks
-	cas      *DeviceCAs // nil: no CA is trusted for devices
-	onEdge   bool       // see ActAsEdge
+	cas      *DeviceCAs      // nil: no CA is trusted for devices
+	issuer   issuance.Issuer // nil: the hub issues no certificates
+	onEdge   bool            // see ActAsEdge
 	Limiter  *Limiter
 	Accepts  func(netip.Addr) bool // addresses of devices
 }
@@ -93,6 +95,9 @@ func (g *Hub) connect(ctx context.Context, c ingest.Credentials, s ingest.Sessio
 		Record: l.record,
 		Check:  l.check,
 	})
+	if err == nil {
+		err = v.recordFirstUse(ctx, l.ref.Device, l.admitted.Load(), l.audit())
+	}
 	if err != nil && l.recorded.Load() {
 		l.Close(ingest.ReasonBusy, nil)
 	}
@@ -127,6 +132,8 @@ func (l *link) check(id *device.Identity) error {
 		return fmt.Errorf("%w: %s was deleted and created again after it connected; the device must connect again", ingest.ErrUnauthorized, l.ref)
 	case was.etags != got.etags:
 		return fmt.Errorf("%w: %s %w", ingest.ErrUnauthorized, l.ref, errChanged)
+	case got.etags != "" && hasIssued(id):
+		l.announceRenewal()
 	}
 	return l.checkEdge()
 }
@@ -152,6 +159,7 @@ type admitted struct {
 	generation string
 	etags      string         // of the identities that a carried session depends on
 	byCA       bool           // the certificate counts for the CA that signed it
+	pending    bool           // the certificate is an issued one that has not been used before
 	origin     *device.Origin // set if the device registered with a certificate, which can be revoked
 	expires    time.Time
 }
@@ -206,8 +214,8 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 	if v.unlessEdge != nil && !id.IoTEdge {
 		return admitted{}, v.unlessEdge
 	}
-	if id.Status != device.Enabled {
-		return refuse("device %s %w", id.DeviceID, errDisabled)
+	if err := checkStatus(id); err != nil {
+		return admitted{}, err
 	}
 	a := admitted{generation: id.GenerationID}
 	sas, byCertificate := "device;sas", "device;x509"
@@ -216,7 +224,7 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 	}
 	if v.key != "" {
 		if id.Auth.Type != device.AuthSAS {
-			return refuse("%s %w", id.Ref(), errNoKeys)
+			return admitted{}, noKeys(id)
 		}
 		keys, err := v.hub.sealer.OpenDevice(id)
 		if err != nil {
@@ -230,6 +238,15 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 	}
 	if v.token == "" {
 		a.auth, a.credential = byCertificate, "certificate"
+		if leaf := v.issued(); leaf != nil {
+			var err error
+			a.expires = leaf.NotAfter
+			a.pending, err = verifyIssued(leaf, id, v.hub.Now())
+			return a, err
+		}
+		if hasIssued(id) {
+			return refuse("%w %s, which %w", errCertificate, id.Ref(), errNeedsIssued)
+		}
 		if id.Auth.Type == device.AuthCA {
 			var err error
 			if a.expires, err = v.chain(id.Ref()); err != nil {
@@ -262,7 +279,7 @@ func (v *verifier) verify(id *device.Identity) (admitted, error) {
 		keys, a.auth = ofDevice, sas
 	} else {
 		if id.Auth.Type != device.AuthSAS {
-			return refuse("%s %w", id.Ref(), errNoKeys)
+			return admitted{}, noKeys(id)
 		}
 		var err error
 		if keys, err = v.hub.sealer.OpenDevice(id); err != nil {

@@ -23,7 +23,8 @@ import (
 // with a policy's token. For each request the blob endpoint has the MAC computed again from the
 // identity as it is now. So nothing is stored, every node decides alike, and a URL stays invalid
 // when its device is enabled again or another device gets the same id. The identity's etag would be
-// simpler, but it also changes with harmless updates, which must not break an upload.
+// simpler, but it also changes with harmless updates, which must not break an upload. For the same
+// reason, only the certificate in use counts of those that the hub has issued.
 type UploadBindings struct {
 	Node     *actors.Node
 	Policies *Policies
@@ -47,15 +48,19 @@ func (b UploadBindings) of(id *device.Identity, policy string) (string, error) {
 			shared = p.Keys
 		}
 	}
+	first, second := id.Auth.PrimaryThumbprint, id.Auth.SecondaryThumbprint
+	if hasIssued(id) {
+		first, second = id.Issued.InUse().Thumbprint, ""
+	}
 	h := hmac.New(sha256.New, b.Key)
 	fmt.Fprintf(h, "gemello upload binding\n%d %q", id.StatusUpdated.UnixMilli(), []string{
-		id.DeviceID, id.GenerationID, id.Auth.Type.String(), id.Auth.PrimaryThumbprint, id.Auth.SecondaryThumbprint,
+		id.DeviceID, id.GenerationID, id.Auth.Type.String(), first, second,
 		own.Primary.Reveal(), own.Secondary.Reveal(), policy, shared.Primary.Reveal(), shared.Secondary.Reveal(),
 	})
 	return base64.RawURLEncoding.EncodeToString(append(h.Sum(nil)[:bindingMAC], policy...)), nil
 }
 
-var errUploadRevoked = fmt.Errorf("%w: the device that requested this upload URL was deleted or disabled, or its keys have changed; request a new upload URL from the hub", sas.ErrRefused)
+var errUploadRevoked = fmt.Errorf("%w: the device that requested this upload URL was deleted, disabled or revoked, or its keys have changed; request a new upload URL from the hub", sas.ErrRefused)
 
 // Check is the blob endpoint's rest.CheckBinding. It returns when the device was created: older
 // files belong to an earlier device with the same id.
@@ -78,7 +83,7 @@ func (b UploadBindings) Check(ctx context.Context, deviceID, binding string, fro
 	if err != nil {
 		return since, err
 	}
-	if id.Status != device.Enabled || !hmac.Equal([]byte(current), []byte(binding)) {
+	if checkStatus(id) != nil || !hmac.Equal([]byte(current), []byte(binding)) {
 		return since, errUploadRevoked
 	}
 	return id.Created(), nil
@@ -91,6 +96,11 @@ func (g *Hub) bindings(key []byte) UploadBindings {
 // binding returns the binding for the identity that this request was admitted with.
 func (r *request) binding() (string, error) {
 	b := r.bindings(r.uploads.Key)
+	if r.admitted.pending { // the request has made its certificate the current one
+		used := *r.identity
+		used.Issued = &device.Issued{Current: used.Issued.Pending}
+		return b.of(&used, "")
+	}
 	if r.proof.policy == "" {
 		return b.of(r.identity, "")
 	}

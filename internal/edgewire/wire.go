@@ -1,6 +1,9 @@
 package edgewire
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"time"
+)
 
 // Uplink is the last segment of the AMQP address /devices/{edge}/gemelloUplink. A gateway attaches
 // a receiving link there. The link carries no messages. The hub refuses the link with the condition
@@ -31,6 +34,16 @@ const (
 	ModulesRoute = "gemelloModules"
 	// FilesRoute is GET /devices/{edge}/…/{sha256}.
 	FilesRoute = "gemelloFiles"
+	// CertificateUseRoute is POST /devices/{edge}/…, with a CertificateUse. The response is {}.
+	CertificateUseRoute = "gemelloCertificateUse"
+)
+
+// The hub sends RenewalPatch on a child's session, like a patch of desired properties, when the child
+// may have a new certificate. The gateway then reads the child's identity. No twin has this version, so
+// a gateway that does not know the convention drops the patch as outdated.
+const (
+	RenewalVersion = 0
+	RenewalPatch   = `{"$version":0}`
 )
 
 // ScopeRequest asks for one page of a gateway's scope. Azure does not have Twins and KnownVersion.
@@ -59,7 +72,13 @@ type ModulesRequest struct {
 	Prune bool `json:"prune,omitempty"`
 }
 
-// Scope is the response to all three requests.
+// CertificateUse reports that a child has signed in with its pending certificate.
+type CertificateUse struct {
+	DeviceID   string `json:"deviceId"`
+	Thumbprint string `json:"thumbprint"`
+}
+
+// Scope is the response to a ScopeRequest, an IdentityRequest and a ModulesRequest.
 type Scope struct {
 	Devices          []Device `json:"devices"`
 	Modules          []Module `json:"modules"`
@@ -80,7 +99,23 @@ type Device struct {
 	Capabilities   Capabilities    `json:"capabilities"`
 	DeviceScope    string          `json:"deviceScope"`
 	ParentScopes   []string        `json:"parentScopes"`
+	Certificates   *Certificates   `json:"gemelloCertificates,omitempty"`
 	Twin           json.RawMessage `json:"twin,omitempty"` // as the device reads it
+}
+
+// Certificates are those that the hub's CA has issued to a child, as in device.Issued.
+type Certificates struct {
+	Current Certificate `json:"current,omitzero"`
+	Pending Certificate `json:"pending,omitzero"`
+	Revoked time.Time   `json:"revoked,omitzero"`
+}
+
+// Certificate has the fields of device.Certificate.
+type Certificate struct {
+	Thumbprint string    `json:"thumbprint"`
+	Serial     string    `json:"serial"`
+	CA         string    `json:"ca"`
+	NotAfter   time.Time `json:"notAfter"`
 }
 
 // Module is a module in a gateway's scope.
