@@ -10,9 +10,11 @@ import (
 type occasion uint8
 
 const (
-	unknown  occasion = iota // the gateway has no such identity
-	refused                  // the stored identity refuses the client, but may be outdated
-	accepted                 // the stored identity accepts the client, but may be outdated
+	unknown   occasion = iota // the gateway has no such identity
+	refused                   // the stored identity refuses the client, but may be outdated
+	accepted                  // the stored identity accepts the client, but may be outdated
+	renewed                   // like refused, for a certificate of the hub's CA that may be newer than the stored identity
+	certified                 // like accepted, for a certificate of the hub's CA
 )
 
 // rate allows burst questions at once, and then one in each interval.
@@ -24,9 +26,11 @@ type rate struct {
 // rates limit the questions about one identity. A device that was just enabled or given a new key
 // gets in at once, and a device that retries for ever costs one question a minute.
 var rates = [...]rate{
-	unknown:  {1, time.Minute},
-	refused:  {10, time.Minute},
-	accepted: {10, 10 * time.Minute},
+	unknown:   {1, time.Minute},
+	refused:   {10, time.Minute},
+	accepted:  {10, 10 * time.Minute},
+	renewed:   {10, 5 * time.Second}, // a device may have used up its questions with an expired certificate
+	certified: {10, 5 * time.Second}, // a revocation must also reach a child that only uses HTTPS
 }
 
 // strangers limits the questions about all unknown identities together.

@@ -10,7 +10,7 @@ import (
 )
 
 func TestAClientThatRetriesForAnHourCostsFewQuestions(t *testing.T) {
-	for why, want := range map[occasion]int{unknown: 60, refused: 69, accepted: 15} {
+	for why, want := range map[occasion]int{unknown: 60, refused: 69, accepted: 15, renewed: 729, certified: 729} {
 		var b budget
 		asked, ref := 0, device.Ref{Device: "d1"}
 		for now := time.Duration(0); now < time.Hour; now += time.Second {

@@ -9,6 +9,7 @@
 //   - It opens a session on the hub for each connected client (relay.go). The session carries desired
 //     and reported properties (twin.go), direct methods (methods.go) and cloud-to-device messages
 //     (commands.go).
+//   - It records when a child first uses a new certificate from the hub's CA (certificates.go).
 //   - It keeps the identities of the gateway's own modules, whose keys never leave the gateway
 //     (modules.go).
 //

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/edge/uplink"
+	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/internal/pause"
@@ -40,7 +41,7 @@ type Options struct {
 
 	Logger     *slog.Logger          // nil: nothing is logged
 	Registerer prometheus.Registerer // nil: no metrics are registered
-	Now        func() time.Time      // nil: time.Now; only for times that are shown
+	Now        func() time.Time      // nil: time.Now; no timeout depends on it
 	UpdatesURL string                // the base of the download links in offers; "": the links lead to the hub
 }
 
@@ -55,8 +56,10 @@ type Hub struct {
 	ctx     context.Context // ends when Run returns
 	stop    context.CancelFunc
 	workers sync.WaitGroup
-	reading sync.Mutex // held while the scope is read and stored
-	keying  sync.Mutex // held while an own module is stored, so that it gets only one key
+	reading sync.Mutex    // held while the scope is read and stored
+	keying  sync.Mutex    // held while an own module is stored, so that it gets only one key
+	writing turns.ByKey   // by device; held while a copy of an identity is read and then written; taken after keying
+	reread  chan struct{} // holds a token if the scope must be read before its time
 
 	mu      sync.Mutex // guards the following
 	relays  map[device.Ref]*relay
@@ -101,6 +104,7 @@ func Open(ctx context.Context, o Options) (*Hub, error) {
 	h := &Hub{
 		o: o, metrics: newMetrics(o.Registerer), started: time.Now(),
 		relays: map[device.Ref]*relay{}, lookups: map[device.Ref]*lookup{}, stored: make(chan struct{}),
+		reread: make(chan struct{}, 1),
 	}
 	h.ctx, h.stop = context.WithCancel(context.Background())
 	return h, nil
@@ -158,9 +162,18 @@ func (h *Hub) Verify(ctx context.Context, c ingest.Credentials) error {
 	return err
 }
 
-// admit verifies a credential against the gateway's copy of the identity. The copy may be an hour
-// old, so admit asks the hub if the budget allows it, and waits for the answer until wait ends.
+// admit is check, and also records the first use of an issued certificate.
 func (h *Hub) admit(ctx, wait context.Context, c ingest.Credentials, recheck bool) (https.Device, error) {
+	d, err := h.check(ctx, wait, c, recheck)
+	if leaf := admission.IssuedCertificate(&c); err == nil && leaf != nil {
+		err = h.recordFirstUse(ctx, wait, refOf(c), leaf)
+	}
+	return d, err
+}
+
+// check verifies a credential against the gateway's copy of the identity. The copy may be an hour
+// old, so check asks the hub if the budget allows it, and waits for the answer until wait ends.
+func (h *Hub) check(ctx, wait context.Context, c ingest.Credentials, recheck bool) (https.Device, error) {
 	ref := refOf(c)
 	if ref.Device == h.o.DeviceID && (ref.Module == "" || isSystemModule(ref.Module)) {
 		return nil, fmt.Errorf("%w: %s is the gateway itself; give the client the identity of a child device or of a module", ingest.ErrUnauthorized, ref)
@@ -169,6 +182,8 @@ func (h *Hub) admit(ctx, wait context.Context, c ingest.Credentials, recheck boo
 	d, err := h.o.Requests.Admit(ctx, c)
 	why := refused
 	switch {
+	case err == nil && admission.IssuedCertificate(&c) != nil:
+		why = certified
 	case err == nil && recheck:
 		why = accepted
 	case isNotFound(err):
@@ -176,6 +191,8 @@ func (h *Hub) admit(ctx, wait context.Context, c ingest.Credentials, recheck boo
 	case !errors.Is(err, ingest.ErrUnauthorized), ref.Valid() != nil,
 		errors.Is(err, credential.ErrToken), errors.Is(err, credential.ErrAudience), errors.Is(err, credential.ErrExpired):
 		return d, err // no answer of the hub would change the result
+	case h.showsUnexpiredIssued(&c):
+		why = renewed
 	}
 	asked, failed := h.lookUp(wait, ref, why)
 	if asked {
@@ -186,10 +203,17 @@ func (h *Hub) admit(ctx, wait context.Context, c ingest.Credentials, recheck boo
 	}
 	// The hub may have enabled the client or given it a new key, and SDKs give up when they are refused.
 	// Without the hub, the copy decides, and a hub that is silent for hubWait counts as absent.
-	if why == refused && errors.Is(err, ingest.ErrUnauthorized) && isTransient(failed) && h.online() {
+	if (why == refused || why == renewed) && errors.Is(err, ingest.ErrUnauthorized) && isTransient(failed) && h.online() {
 		return nil, fmt.Errorf("this edge gateway cannot ask the hub whether the credentials of %s have changed (%s), and its cached credentials reject the client (%s); try again later%.0w", ref, failed.Error(), err.Error(), device.ErrUnavailable)
 	}
 	return d, h.explain(ctx, ref, online || asked, err)
+}
+
+// showsUnexpiredIssued reports whether a client signs in with a certificate of the hub's CA that has
+// not expired.
+func (h *Hub) showsUnexpiredIssued(c *ingest.Credentials) bool {
+	leaf := admission.IssuedCertificate(c)
+	return leaf != nil && h.o.Now().Before(leaf.NotAfter)
 }
 
 // explain replaces the node's error for an unknown identity, whose remedy is to create the device on

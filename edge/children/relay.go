@@ -24,7 +24,8 @@ import (
 //  1. sends the client's answers to methods and commands, and subscribes as the client has,
 //  2. sends the reported properties that the hub lacks,
 //  3. reads and stores the hub's twin if it may have changed, and passes the changes to the client, and
-//  4. reads the identity if an earlier session has failed, so that no change of a key goes unnoticed.
+//  4. reads the identity if an earlier session has failed, so that no change of a key goes unnoticed,
+//     or if the hub has announced a renewal.
 //
 // Because one goroutine does steps 2 and 3, a twin that was read is never older than a patch that
 // was confirmed. Nobody waits for a round while the hub is unreachable or lagging.
@@ -48,13 +49,14 @@ type relay struct {
 	told    device.Twin
 	unsent  bool    // the hub may lack reported properties
 	stale   bool    // the hub's twin may have changed
-	unsure  bool    // the identity may have changed while there was no session that the hub could end
+	unsure  bool    // the identity may have changed although the hub has not ended this session
 	patches []patch // of desired properties, which the client has not been sent
 }
 
 // round is what a relay is asked to do next, and the result.
 type round struct {
 	report, read, leave bool
+	renewed             bool // the client may have a new certificate
 	patches             []patch
 	answers             []func(context.Context) error // at most one for each call or command from the hub
 
@@ -154,6 +156,7 @@ func (r *relay) begin() *round {
 		r.client = nil
 	}
 	r.unsent = r.unsent || next.report
+	r.unsure = r.unsure || next.renewed
 	r.stale = r.stale || next.read || len(next.patches) > 0
 	r.patches = appendPatches(r.patches, next.patches...)
 	return next

@@ -28,16 +28,17 @@ func (h *Hub) followScope(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		wait := scopeInterval
+		wait, reread := scopeInterval, h.reread
 		if err := errors.Join(h.relayUnsent(ctx), h.readScope(ctx)); err == nil {
 			retry.reset()
 		} else if ctx.Err() == nil {
-			wait = retry.next()
+			wait, reread = retry.next(), nil
 			h.o.Logger.Warn("cannot read the gateway's child devices on the hub; the stored copies stay in use", "retry", wait, "err", err)
 		}
 		timer := time.NewTimer(wait)
 		select {
 		case <-timer.C:
+		case <-reread:
 		case <-conn.Done():
 		case <-ctx.Done():
 		}
@@ -45,6 +46,14 @@ func (h *Hub) followScope(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+	}
+}
+
+// rereadScope has the scope read now, unless a read has failed and waits for its retry.
+func (h *Hub) rereadScope() {
+	select {
+	case h.reread <- struct{}{}:
+	default:
 	}
 }
 

@@ -26,37 +26,55 @@ func stampOf(doc *device.Document) stamp { return stamp{doc.Identity.ETag, doc.T
 // store makes the copy of an identity and of its twin what the hub has said. It reports whether
 // the identity has changed.
 func (h *Hub) store(ctx context.Context, e *uplink.Identity, before stamp) (bool, error) {
+	changed, unreported, err := h.storeCopy(ctx, *e, before)
+	if err == nil && unreported {
+		err = h.reportUse(ctx, e)
+	}
+	return changed, err
+}
+
+// storeCopy is the part of store that needs no hub. It also reports whether the hub has yet to learn
+// that the child uses its pending certificate.
+func (h *Hub) storeCopy(ctx context.Context, e uplink.Identity, before stamp) (changed, unreported bool, err error) {
 	ref := e.Identity.Ref()
 	own := ref.Device == h.o.DeviceID
 	if own {
 		h.keying.Lock()
 		defer h.keying.Unlock()
 	}
+	done, err := h.writing.Take(ctx, ref.Device)
+	if err != nil {
+		return false, false, err
+	}
+	defer done()
 	var current *device.Document
 	stored, err := h.o.Node.Mirrored(ctx, ref)
 	if err == nil {
 		current = &stored.Document
 	} else if !isNotFound(err) {
-		return false, err
+		return false, false, err
 	}
 	if current != nil && current.Identity.ETag != before.etag {
-		return false, nil
+		return false, false, nil
 	}
 	// The device has been removed since the hub was asked. This does not tell for a module, whose copy
 	// also goes when the same answer replaces its device.
 	if current == nil && before != absent && ref.Module == "" {
-		return false, nil
+		return false, false, nil
+	}
+	if unreported = current != nil && hasUnreportedUse(&e.Identity, &current.Identity); unreported {
+		usePending(&e.Identity)
 	}
 	m := device.Mirror{IfVersion: before.twin}
-	if m.Identity, err = h.identityOf(e, current); err != nil {
-		return false, err
+	if m.Identity, err = h.identityOf(&e, current); err != nil {
+		return false, false, err
 	}
 	if m.Twin, err = h.twinOf(ref, e.Twin, current); err != nil {
-		return false, err
+		return false, false, err
 	}
 	result, err := h.write(ctx, ref, &m, current, stored.Unsent)
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -70,7 +88,7 @@ func (h *Hub) store(ctx context.Context, e *uplink.Identity, before stamp) (bool
 	if r := h.relays[ref]; r != nil && result.TwinChanged {
 		r.request(func(*round) {})
 	}
-	return result.IdentityChanged, nil
+	return result.IdentityChanged, unreported, nil
 }
 
 // write appends a mirror record unless it would change nothing, which spares the gateway's disk.
@@ -91,6 +109,11 @@ func (h *Hub) write(ctx context.Context, ref device.Ref, m *device.Mirror, curre
 
 // remove deletes the copy of an identity that has left the scope, which ends its connection.
 func (h *Hub) remove(ctx context.Context, ref device.Ref) error {
+	done, err := h.writing.Take(ctx, ref.Device)
+	if err != nil {
+		return err
+	}
+	defer done()
 	if err := h.o.Node.DeleteMirror(ctx, ref); isNotFound(err) {
 		return nil // a module has gone with its device
 	} else if err != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/edge/uplink"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/edgewire"
 )
 
 // upstream is a relay's session on the hub.
@@ -19,6 +20,10 @@ func (r *relay) open(conn *uplink.Conn) (*upstream, error) {
 	if r.client != nil {
 		o.ModelID = r.client.model
 		o.Desired = func(version int64, body []byte) {
+			if version == edgewire.RenewalVersion {
+				r.request(func(next *round) { next.renewed = true })
+				return
+			}
 			r.request(func(next *round) { next.patches = appendPatches(next.patches, patch{version, body}) })
 		}
 	}

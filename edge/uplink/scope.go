@@ -149,7 +149,7 @@ func identitiesOf(page *edgewire.Scope) ([]Identity, error) {
 		}
 		statuses[d.DeviceID] = status
 		id := device.Identity{DeviceID: d.DeviceID, GenerationID: d.GenerationID, ETag: d.ETag, Status: status,
-			IoTEdge: d.Capabilities.IoTEdge, DeviceScope: d.DeviceScope, ParentScopes: d.ParentScopes}
+			IoTEdge: d.Capabilities.IoTEdge, DeviceScope: d.DeviceScope, ParentScopes: d.ParentScopes, Issued: issuedOf(d.Certificates)}
 		if err := add(id, d.Authentication, d.Twin); err != nil {
 			return nil, err
 		}

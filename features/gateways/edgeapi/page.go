@@ -45,6 +45,7 @@ func (p *page) add(docs ...device.Document) error {
 		p.Devices = append(p.Devices, edgewire.Device{DeviceID: id.DeviceID, GenerationID: id.GenerationID, ETag: id.ETag,
 			Status: id.Status.String(), Authentication: auth, Capabilities: edgewire.Capabilities{IoTEdge: id.IoTEdge},
 			DeviceScope: id.DeviceScope, ParentScopes: append([]string{}, id.ParentScopes...), Twin: twin})
+		setCertificates(&p.Devices[len(p.Devices)-1], id)
 	}
 	return nil
 }

@@ -86,6 +86,8 @@ func routeOf(r *http.Request) (route, bool) {
 		return route{"identity", http.MethodPost, withJSON((*Server).identity)}, true
 	case len(p) == 3 && word(2, edgewire.ModulesRoute):
 		return route{"modules", http.MethodPut, withJSON((*Server).modules)}, true
+	case len(p) == 3 && word(2, edgewire.CertificateUseRoute):
+		return route{"certificate_use", http.MethodPost, withJSON((*Server).certificateUse)}, true
 	case len(p) == 4 && word(2, edgewire.FilesRoute):
 		return route{"file", http.MethodGet, (*Server).file}, true
 	}
