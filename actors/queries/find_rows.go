@@ -92,10 +92,16 @@ func (p *progress) find(c *devices.Core, q *query.Query, s *search, after string
 		s = &search{reach: q.Reach()}
 	}
 	p.Next = c.Position()
+	owners := q.Owners()
 	p.After, p.More, p.Access, err = c.Find(s.reach, after, q.From == query.Modules, scanSlice, func(r *devices.Row) error {
 		p.Scanned++
 		if !q.Match(r.Source()) {
 			return nil
+		}
+		if owners != nil {
+			if ok, err := deviceMatches(c, owners, r.Ref.Device); !ok {
+				return err
+			}
 		}
 		return visit(r)
 	})

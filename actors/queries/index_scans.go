@@ -32,6 +32,18 @@ func (x *Indexer) NoteScan(reach *query.Reach, p *query.Plan) {
 	if reach == nil || rows < minScanRows || rows < minScanRatio*p.Returned {
 		return
 	}
+	x.countScans(reach, 1)
+}
+
+// noteGroupScan counts a scan for the condition of a device group. Every request of the group's users
+// repeats that condition, so a few scans are enough for an index.
+func (x *Indexer) noteGroupScan(reach *query.Reach, scanned, returned int) {
+	if reach != nil && scanned >= scanSlice && scanned >= 2*returned {
+		x.countScans(reach, autoIndexScans/2)
+	}
+}
+
+func (x *Indexer) countScans(reach *query.Reach, n int) {
 	now := x.Now()
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -45,7 +57,7 @@ func (x *Indexer) NoteScan(reach *query.Reach, p *query.Plan) {
 	}
 	reach.Paths(func(path string) {
 		if x.scans[path] > 0 || len(x.scans) < maxScanPaths {
-			if x.scans[path]++; x.scans[path] == autoIndexScans {
+			if x.scans[path] += n; x.scans[path] >= autoIndexScans && x.scans[path]-n < autoIndexScans {
 				x.Wake()
 			}
 		}

@@ -48,6 +48,9 @@ func (qs *Queries) queryJobs(ctx context.Context, q *query.Query, from query.Cur
 		}
 		for i := range rows {
 			scanned++
+			if q.JobGroup != "" && !rows[i].VisibleTo(q.JobGroup) {
+				continue
+			}
 			did, mid := rows[i].Ref()
 			text, err := rows[i].Job.AppendRow(nil, did, mid, &rows[i].Row)
 			if err != nil {

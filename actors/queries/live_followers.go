@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	pollWait        = 5 * time.Second  // for a change, after which the answer is that there is none
+	pollWait        = time.Second      // for a change; the answer that there is none proves that the follower is up to date
 	followerTimeout = 30 * time.Second // after the last request of a follower
 	maxFollowers    = 256              // of one partition
 )

@@ -36,6 +36,17 @@ type LiveQuery struct {
 // result follows. The errors are device.ErrArgument, device.ErrUnavailable and
 // device.ErrBusy.
 func (l *Live) Follow(ctx context.Context, q *query.Query, after []device.LogPosition) (*LiveQuery, error) {
+	caller := share.FromContext(ctx)
+	return l.follow(ctx, q, after, l.places.Open(caller), l.rows.Open(caller))
+}
+
+// FollowWithin is Follow for a caller that has its own limits. The query takes one place of the first
+// lease, and a place of the second for each row, and returns them after Close.
+func (l *Live) FollowWithin(ctx context.Context, q *query.Query, place, rows *share.Lease) (*LiveQuery, error) {
+	return l.follow(ctx, q, nil, place, rows)
+}
+
+func (l *Live) follow(ctx context.Context, q *query.Query, after []device.LogPosition, place, rows *share.Lease) (*LiveQuery, error) {
 	if err := q.CanFollow(); err != nil {
 		return nil, err
 	}
@@ -46,8 +57,7 @@ func (l *Live) Follow(ctx context.Context, q *query.Query, after []device.LogPos
 	if q.ReadsLatest() {
 		s.merger = newEventMerger(func() { signal(s.ready) })
 	}
-	caller := share.FromContext(ctx)
-	s.place, s.rows = l.places.Open(caller), l.rows.Open(caller)
+	s.place, s.rows = place, rows
 	if err := l.add(s); err != nil {
 		return nil, err
 	}

@@ -13,6 +13,8 @@ func Requests() []registry.RequestType {
 		registry.RequestOf[findRows]("queries.rows"),
 		registry.RequestOf[findRanked]("queries.ranked-rows"),
 		registry.RequestOf[sumUp]("queries.groups"),
+		registry.RequestOf[findEntries]("queries.entries"),
+		registry.RequestOf[countEntries]("queries.statistics"),
 	}
 }
 

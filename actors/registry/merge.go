@@ -13,12 +13,12 @@ type mergeRun[T any] struct {
 	exhausted bool
 }
 
-// merge returns up to limit items of all partitions whose keys lie above after, in the order of their
+// Merge returns up to limit items of all partitions whose keys lie above after, in the order of their
 // keys. read returns a partition's next items, and reports whether more may follow.
 //
 // Each partition is asked for its share of the items, and for more only when that share is used up. So
 // a list of all items reads each item about once, and not once for each partition.
-func merge[T any](ctx context.Context, partitions int32, after string, limit int, key func(*T) string,
+func Merge[T any](ctx context.Context, partitions int32, after string, limit int, key func(*T) string,
 	read func(ctx context.Context, p int32, after string, limit int) (items []T, more bool, err error),
 ) ([]T, error) {
 	if limit <= 0 {

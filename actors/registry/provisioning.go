@@ -101,7 +101,7 @@ func listStored[T any](ctx context.Context, reg *Registry, after string, limit i
 	read func(ctx context.Context, p int32, after string, limit int) (devices.StoredPage, error),
 ) ([]T, error) {
 	key := func(item *devices.StoredItem) string { return item.Key }
-	items, err := merge(ctx, reg.Partitions(), enrollment.Key(after), limit, key, func(ctx context.Context, p int32, after string, limit int) ([]devices.StoredItem, bool, error) {
+	items, err := Merge(ctx, reg.Partitions(), enrollment.Key(after), limit, key, func(ctx context.Context, p int32, after string, limit int) ([]devices.StoredItem, bool, error) {
 		page, err := read(ctx, p, after, limit)
 		return page.Items, page.More, err
 	})

@@ -191,6 +191,11 @@ func (reg *Registry) Do(ctx context.Context, p int32, fn func(*devices.Core)) er
 	return reg.hosts[p].Do(ctx, func(c host.Core) { fn(c.(*devicesCore).Core) })
 }
 
+// AppliedUpTo returns the offset after the last record that the core of a partition has applied.
+func (reg *Registry) AppliedUpTo(ctx context.Context, p int32) (int64, error) {
+	return Ask(ctx, reg, p, getPosition{})
+}
+
 // Bounds of the pause of Await between two reads of a core's position.
 const (
 	minAwaitPoll = time.Millisecond

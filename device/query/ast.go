@@ -28,6 +28,12 @@ type Query struct {
 	// MessageJobs includes the rows of message jobs in devices.jobs. It is not part of the query's
 	// text: the admin API sets it, and Azure's clients never see these rows.
 	MessageJobs bool
+	// JobGroup, if not empty, keeps only the rows of devices.jobs that a user with this condition for
+	// devices may see. It is not part of the text either.
+	JobGroup string
+	// Owner, if not nil, keeps only the rows of devices.modules whose device matches it. It is not part
+	// of the text either, and [Query.Match] ignores it.
+	Owner Expr
 }
 
 // Aggregate is how a column sums rows up.

@@ -39,6 +39,8 @@ func (q *Query) CanFollow() error {
 	switch {
 	case q.From == Jobs:
 		return fmt.Errorf("%w: a live query must select from devices or devices.modules, not %s", device.ErrArgument, q.From)
+	case q.Owner != nil:
+		return fmt.Errorf("%w: a live query of modules cannot depend on the twins of their devices", device.ErrArgument)
 	case q.GroupBy != nil:
 		return fmt.Errorf("%w: a live query cannot use GROUP BY; remove it and group the rows in the client", device.ErrArgument)
 	case q.Aggregates():

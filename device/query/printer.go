@@ -36,17 +36,20 @@ func (q *Query) String() string {
 }
 
 // MarshalBinary returns the query as text, so that it can be sent to another process.
-func (q *Query) MarshalBinary() ([]byte, error) { return []byte(q.String()), nil }
+func (q *Query) MarshalBinary() ([]byte, error) {
+	return append(q.appendOwner(nil), q.String()...), nil
+}
 
 // UnmarshalBinary reads what MarshalBinary returned. The error is an *Error.
 func (q *Query) UnmarshalBinary(b []byte) error {
-	p, err := newParserOf(string(b), false, maxPrinted)
+	owner, text, err := cutOwner(b)
 	if err != nil {
 		return err
 	}
-	parsed, err := p.query()
+	parsed, err := parsePrinted(text)
 	if err == nil {
 		*q = *parsed
+		q.Owner = owner
 	}
 	return err
 }

@@ -26,6 +26,18 @@ const (
 // alone; the visitor evaluates the whole condition.
 func (d *Core) Find(reach *query.Reach, after string, modules bool, limit int, visit func(*Row) error) (last string, more bool, used query.Access, err error) {
 	f := finder{core: d, after: after, modules: modules}
+	return f.find(reach, limit, visit)
+}
+
+// FindFirst is Find for a visitor that needs only the first n devices of a reach. If an index
+// leads to them, it reads only as many entries as that takes, however many devices share a value.
+func (d *Core) FindFirst(reach *query.Reach, after string, n, limit int, visit func(*Row) error) (last string, more bool, used query.Access, err error) {
+	f := finder{core: d, after: after, first: min(n, limit)}
+	return f.find(reach, limit, visit)
+}
+
+func (f *finder) find(reach *query.Reach, limit int, visit func(*Row) error) (last string, more bool, used query.Access, err error) {
+	d, after, modules := f.core, f.after, f.modules
 	w, err := f.look(reach, maxCandidates)
 	used.Entries = f.entries
 	if err != nil {
@@ -47,6 +59,9 @@ func (d *Core) Find(reach *query.Reach, after string, modules bool, limit int, v
 		if w.indexes != nil {
 			used.By = query.ByIndex
 		}
+		if f.first > 0 {
+			limit = f.first // later keys may be missing
+		}
 		last, more, err = d.visitKeys(w.keys, after, modules, limit, counted)
 	}
 	return last, more, used, err
@@ -67,6 +82,7 @@ type finder struct {
 	after   string
 	modules bool
 	entries int // read so far
+	first   int // if positive, a way needs only that many keys, and one more to show that others follow
 }
 
 // look returns the cheapest way to a reach that costs at most budget, nil when
@@ -159,6 +175,9 @@ func disjoint(spans []query.Span) []query.Span {
 	return out
 }
 
+// errFirstFound ends the reading of an index when [finder.first] keys are known.
+var errFirstFound = errors.New("enough index entries were read (a signal to stop scanning, not a failure)")
+
 // indexed reads the keys that an index holds for a reach.
 func (f *finder) indexed(r *query.Reach, budget int) (*way, error) {
 	if len(r.Spans) == 0 {
@@ -197,15 +216,27 @@ func (f *finder) indexed(r *query.Reach, budget int) (*way, error) {
 	prefix := x.prefix()
 	for _, s := range r.Spans {
 		lo, hi := collection+s.Lo, collection+s.Hi
-		if n, err := query.IndexValueLen([]byte(s.Lo)); err == nil && n == len(s.Lo) && f.after != "" && s.One() {
-			lo += f.after + "\x00" // within one value entries are in the order of keys
+		n, err := query.IndexValueLen([]byte(s.Lo))
+		ordered := err == nil && n == len(s.Lo) && s.One() // within one value entries are in the order of keys
+		if ordered && f.after != "" {
+			lo += f.after + "\x00"
 		}
-		err := x.stateScan(f.core, prefix, lo, hi, take)
-		if err == nil {
+		had := len(w.keys)
+		takeFirst := func(entry string) error {
+			if ordered && f.first > 0 && len(w.keys)-had > f.first {
+				return errFirstFound
+			}
+			return take(entry)
+		}
+		if err = x.stateScan(f.core, prefix, lo, hi, takeFirst); err == nil || errors.Is(err, errFirstFound) {
+			had, err = len(w.keys), nil
 			x.overlay.scan(lo, hi, func(e string) bool {
-				err = take(e)
+				err = takeFirst(e)
 				return err == nil
 			})
+		}
+		if errors.Is(err, errFirstFound) {
+			continue
 		}
 		if errors.Is(err, errEnough) {
 			return nil, nil

@@ -114,6 +114,16 @@ func (r *Row) Device() (*Device, error) {
 	return r.doc, r.err
 }
 
+// Entry returns the identity and presence, without decoding the twin.
+func (r *Row) Entry() (device.Entry, error) {
+	if r.doc != nil {
+		return r.doc.Entry, nil
+	}
+	e, err := decodeEntry(r.stored)
+	e.Presence.LastActivity = r.parts.Presence.LastActivity
+	return e, err
+}
+
 // Scan visits devices, or with modules set all modules of them, with keys
 // (device.Ref.Key) above after, in order; it passes up to limit entities of
 // either sort. It returns the last key that it passed and whether others may
