@@ -25,6 +25,9 @@ type Members interface {
 	// Changed returns a channel that is closed at the next change of the set. Call it before reading
 	// the set, so that no change is missed.
 	Changed() <-chan struct{}
+	// Epoch changes whenever a device leaves the set, and when the set fails or recovers. No other set of
+	// the same Finder ever has the same epoch.
+	Epoch() uint64
 	Err() error
 	Close()
 }
