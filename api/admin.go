@@ -23,6 +23,7 @@ import (
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/users"
@@ -37,6 +38,11 @@ type AdminOptions struct {
 	Users access.Store
 	// Groups finds the devices of limited users. If it is nil, those users can reach no device.
 	Groups group.Finder
+	// GroupDevices lists and counts the devices of a group.
+	GroupDevices GroupDevices
+	// ProtectedTags returns the tags that a limited user must not change, beside those of the user's own
+	// group. It may be nil.
+	ProtectedTags func() protect.Tags
 	// UserWarnings implements [access.Options.Warnings]. It may be nil.
 	UserWarnings func(context.Context, users.User) []string
 	// Hosts are the names and addresses, without port, that a Host header may
@@ -308,6 +314,9 @@ func (a *Admin) dispatch(ctx context.Context, c *rest.Call) error {
 
 func (a *Admin) status(ctx context.Context, c *rest.Call) error {
 	s, err := a.o.Status.Status(ctx)
+	if err == nil && c.Group != nil {
+		s = a.statusOfGroup(ctx, c.Group, &s)
+	}
 	if err != nil {
 		return err
 	}

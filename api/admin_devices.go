@@ -36,7 +36,7 @@ func (a *Admin) listDevices(ctx context.Context, c *rest.Call) error {
 		}
 		limit = n
 	}
-	entries, err := a.o.Hub.Identities(ctx, q.Get("after"), limit)
+	entries, err := a.identities(ctx, c, q.Get("after"), limit)
 	if err != nil {
 		return err
 	}
@@ -62,6 +62,9 @@ func (a *Admin) getDevice(ctx context.Context, c *rest.Call) error {
 	}
 	e, err := a.o.Hub.Identity(ctx, ref)
 	if err != nil {
+		return err
+	}
+	if err := a.view(ctx, c).HideParents(&e.Identity); err != nil {
 		return err
 	}
 	return a.replyDevice(c, http.StatusOK, e)
@@ -140,11 +143,11 @@ func (a *Admin) getTwin(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	return replyTwin(c, d)
+	return a.replyTwin(ctx, c, d)
 }
 
 func (a *Admin) patchTwin(ctx context.Context, c *rest.Call) error {
-	ref, err := adminRef(c)
+	ref, err := a.refToChange(c)
 	if err != nil {
 		return err
 	}
@@ -152,14 +155,14 @@ func (a *Admin) patchTwin(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	d, err := a.o.Hub.PatchTwin(ctx, device.TwinChange{
+	d, err := a.changeTwin(ctx, c, device.TwinChange{
 		DeviceID: ref.Device, ModuleID: ref.Module, Body: body, Replace: c.R.Method == http.MethodPut,
 		IfMatch: rest.IfMatch(c.R.Header), Audit: c.Audit,
 	})
 	if err != nil {
 		return err
 	}
-	return replyTwin(c, d)
+	return a.replyTwin(ctx, c, d)
 }
 
 // filesConnectionString answers with what storage tools take, which holds the key of all files.

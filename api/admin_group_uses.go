@@ -10,6 +10,32 @@ func ownGroupUses() map[string]rest.GroupUse {
 		"get_ca":  rest.NoDevices,
 
 		// Devices and twins.
+		"status":               rest.Filtered,
+		"health":               rest.Filtered,
+		"statistics":           rest.Filtered,
+		"live":                 rest.Filtered, // each kind of feed has its own declaration in liveKinds
+		"query":                rest.Filtered,
+		"list_devices":         rest.Filtered,
+		"list_files":           rest.Filtered,
+		"list_refusals":        rest.Filtered,
+		"get_device":           rest.PathDevice,
+		"list_modules":         rest.PathDevice,
+		"get_module":           rest.PathDevice,
+		"device_events":        rest.PathDevice,
+		"get_latest":           rest.PathDevice,
+		"list_commands":        rest.PathDevice,
+		"send_command":         rest.PathDevice,
+		"purge_commands":       rest.PathDevice,
+		"get_twin":             rest.PathDevice,
+		"patch_twin":           rest.PathDevice,
+		"replace_twin":         rest.PathDevice,
+		"get_module_twin":      rest.PathDevice,
+		"patch_module_twin":    rest.PathDevice,
+		"replace_module_twin":  rest.PathDevice,
+		"twin_history":         rest.PathDevice,
+		"twin_diff":            rest.PathDevice,
+		"invoke_method":        rest.PathDevice,
+		"invoke_module_method": rest.PathDevice,
 
 		// Jobs.
 

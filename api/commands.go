@@ -29,7 +29,7 @@ type Commands interface {
 const maxCommandBody = 2*device.MaxCommandBytes + 16<<10
 
 func (a *Admin) sendCommand(ctx context.Context, c *rest.Call) error {
-	ref, err := adminRef(c)
+	ref, err := a.refToChange(c)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ type purged struct {
 }
 
 func (a *Admin) purgeCommands(ctx context.Context, c *rest.Call) error {
-	ref, err := adminRef(c)
+	ref, err := a.refToChange(c)
 	if err != nil {
 		return err
 	}

@@ -74,7 +74,7 @@ func (a *Admin) listFiles(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	list, next, err := a.o.Files.ListFiles(ctx, q.Get("prefix"), q.Get("after"), most)
+	list, next, err := a.filesOf(ctx, c.Group, q.Get("prefix"), q.Get("after"), most)
 	if err != nil {
 		return err
 	}

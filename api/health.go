@@ -90,6 +90,9 @@ func (a *Admin) health(_ context.Context, c *rest.Call) error {
 	for i := range r.Components {
 		component := &r.Components[i]
 		component.Cause = cmp.Or(component.Detail, component.Cause)
+		if c.Group != nil { // the texts can name and count any devices
+			component.Cause, component.Impact, component.Next = "", "", ""
+		}
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(r))
 }

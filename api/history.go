@@ -101,7 +101,7 @@ func (a *Admin) twinHistory(_ context.Context, c *rest.Call) error {
 		return err
 	}
 	w := newLineWriter(c)
-	_, err = a.o.Histories.TwinHistory(c.R.Context(), id, func(step *device.TwinStep) error {
+	_, err = a.twinSteps(c, id, func(step *device.TwinStep) error {
 		if step.Time.Before(s.from) || !s.to.IsZero() && step.Time.After(s.to) {
 			return nil
 		}
@@ -123,7 +123,7 @@ func (a *Admin) past(c *rest.Call, id string, conditions ...func(*device.TwinSte
 	defer place.Release()
 	found := make([]*device.Document, len(conditions))
 	known := make([]bool, len(conditions))
-	whole, err := a.o.Histories.TwinHistory(c.R.Context(), id, func(step *device.TwinStep) error {
+	whole, err := a.twinSteps(c, id, func(step *device.TwinStep) error {
 		for i, holds := range conditions {
 			if holds(step) {
 				found[i], known[i] = step.Document, true
@@ -172,7 +172,7 @@ func (a *Admin) pastTwin(c *rest.Call, ref device.Ref) error {
 	if found[0] == nil {
 		return fmt.Errorf("%s did not exist at the requested time or version%.0w", id, device.ErrNotFound)
 	}
-	return replyTwin(c, *found[0])
+	return a.replyTwin(c.R.Context(), c, *found[0])
 }
 
 // memberChange is one member that differs.

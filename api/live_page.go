@@ -111,6 +111,7 @@ func (a *Admin) live(_ context.Context, c *rest.Call) error {
 type liveKind struct {
 	field  string // of liveFollow in JSON, which selects this kind
 	right  users.Right
+	group  rest.GroupUse
 	asked  bool
 	follow func(context.Context, *liveFeed) error
 }
@@ -118,11 +119,11 @@ type liveKind struct {
 // liveKinds returns all kinds of feeds, prepared for one entry of a request.
 func (a *Admin) liveKinds(c *rest.Call, l *liveFollow) []liveKind {
 	return []liveKind{
-		{"query", users.ReadHub, l.Query != "", func(ctx context.Context, f *liveFeed) error { return a.followRows(ctx, l.Query, f) }},
-		{"topic", users.ReadTopics, l.Topic != "", func(ctx context.Context, f *liveFeed) error { return a.followTopics(ctx, c, &l.topicQuery, f) }},
-		{"pipeline", users.ReadHub, l.Pipeline != "", func(ctx context.Context, f *liveFeed) error { return a.followTime(ctx, c, l, f) }},
-		{"status", users.ReadHub, l.Status, func(ctx context.Context, f *liveFeed) error { return a.followStatus(ctx, c, f) }},
-		{"metrics", users.ReadHub, len(l.Metrics) > 0, func(ctx context.Context, f *liveFeed) error { return a.followMetrics(ctx, l.Metrics, l.Scope, f) }},
+		{"query", users.ReadHub, rest.Filtered, l.Query != "", func(ctx context.Context, f *liveFeed) error { return a.followRows(ctx, a.liveOf(c), l.Query, f) }},
+		{"topic", users.ReadTopics, rest.Filtered, l.Topic != "", func(ctx context.Context, f *liveFeed) error { return a.followTopics(ctx, c, &l.topicQuery, f) }},
+		{"pipeline", users.ReadHub, rest.Closed, l.Pipeline != "", func(ctx context.Context, f *liveFeed) error { return a.followTime(ctx, c, l, f) }},
+		{"status", users.ReadHub, rest.Filtered, l.Status, func(ctx context.Context, f *liveFeed) error { return a.followStatus(ctx, c, f) }},
+		{"metrics", users.ReadHub, rest.Closed, len(l.Metrics) > 0, func(ctx context.Context, f *liveFeed) error { return a.followMetrics(ctx, l.Metrics, l.Scope, f) }},
 	}
 }
 
@@ -132,7 +133,10 @@ func (a *Admin) follow(ctx context.Context, c *rest.Call, l *liveFollow, f *live
 	if len(kinds) != 1 {
 		return fmt.Errorf("%w: the entry %s in the request's \"follow\" field must have exactly one of the fields query, topic, pipeline, status and metrics", device.ErrArgument, f.name)
 	}
-	if err := a.Permit(c, kinds[0].right); err != nil {
+	if c.User.Limited() && kinds[0].group == rest.Closed {
+		return a.countRefusal(closedToLimited(c.User))
+	}
+	if err := a.PermitInGroup(c, kinds[0].right); err != nil {
 		return err
 	}
 	return kinds[0].follow(ctx, f)

@@ -11,8 +11,8 @@ import (
 
 // followRows puts the events of a live query into a feed. A feed that is full keeps it from
 // taking more, and then the live query's own bounds count.
-func (a *Admin) followRows(ctx context.Context, text string, f *liveFeed) error {
-	if a.o.Live == nil {
+func (a *Admin) followRows(ctx context.Context, live LiveQueries, text string, f *liveFeed) error {
+	if live == nil {
 		return rest.ErrNotYet
 	}
 	q, err := query.Parse(text)
@@ -25,7 +25,7 @@ func (a *Admin) followRows(ctx context.Context, text string, f *liveFeed) error 
 	}
 	beginning, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
-	l, err := a.o.Live.Follow(beginning, q, after)
+	l, err := live.Follow(beginning, q, after)
 	if err != nil {
 		return err
 	}

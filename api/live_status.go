@@ -11,6 +11,9 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 )
 
+// maxGroupPause is the most that the status of a group is delayed beyond statusEvery.
+const maxGroupPause = 3 * time.Second
+
 // followStatus puts the answers of several calls into a feed, each as one member, and later
 // those that have changed. If a call fails, its error takes the place of the member.
 //
@@ -19,9 +22,14 @@ import (
 func (a *Admin) followStatus(ctx context.Context, c *rest.Call, f *liveFeed) error {
 	last := map[string][]byte{}
 	troubled := false
+	members := []string{"status", "health", "statistics", "pipelines"}
+	if c.Group != nil {
+		members = members[:3]
+	}
 	for round := time.Now(); ; {
+		began := time.Now()
 		changed := map[string]json.RawMessage{}
-		for _, member := range []string{"status", "health", "statistics", "pipelines"} {
+		for _, member := range members {
 			answer, err := a.statusMemberSoon(ctx, c, member, round, troubled)
 			if ctx.Err() != nil {
 				return ctx.Err()
@@ -44,6 +52,9 @@ func (a *Admin) followStatus(ctx context.Context, c *rest.Call, f *liveFeed) err
 			}
 		}
 		round = time.Now().Truncate(statusEvery).Add(statusEvery)
+		if c.Group != nil { // counting a group can take a scan, which must not keep the partitions busy
+			round = round.Add(min(10*time.Since(began), maxGroupPause))
+		}
 		if !pause.For(ctx, time.Until(round)) {
 			return nil
 		}
@@ -58,6 +69,9 @@ func (a *Admin) statusMemberSoon(ctx context.Context, c *rest.Call, member strin
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, rest.TroubledTimeout)
 		defer cancel()
+	}
+	if c.Group != nil {
+		return a.statusMember(ctx, c, member)
 	}
 	return a.statusCalls.do(ctx, member, round, func() ([]byte, error) { return a.statusMember(ctx, c, member) })
 }
@@ -80,7 +94,7 @@ func (a *Admin) statusMember(ctx context.Context, c *rest.Call, member string) (
 	return a.get(ctx, c, nil, member)
 }
 
-// statusCalls keeps the newest call for each member of the status. All users who may follow the status
+// statusCalls keeps the newest call for each member of the status. All users without a group of devices
 // get the same answers, so they can share a call. The zero value is ready to use.
 type statusCalls struct {
 	mu     sync.Mutex

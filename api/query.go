@@ -62,8 +62,8 @@ func (s *Service) query(ctx context.Context, c *rest.Call) error {
 }
 
 func (a *Admin) query(ctx context.Context, c *rest.Call) error {
-	return answerQuery(ctx, c, a.o.Queries, a.o.Sealer, true, func(q *query.Query) error {
-		return followQuery(ctx, c, a.o.Live, a.Heartbeat, q, func() error { return access.Revoked(c) })
+	return answerQuery(ctx, c, a.queriesOf(c), a.o.Sealer, true, func(q *query.Query) error {
+		return followQuery(ctx, c, a.liveOf(c), a.Heartbeat, q, func() error { return access.Revoked(c) })
 	})
 }
 
@@ -93,6 +93,9 @@ func answerQuery(ctx context.Context, c *rest.Call, queries Queries, sealer *cre
 	}
 	// A continuation is of one query as this version reads it.
 	place := "query continuation\n" + q.String()
+	if c.Group != nil {
+		place += "\ngroup " + c.Group.String()
+	}
 	var from query.Cursor
 	if v := c.R.Header.Get(rest.HeaderContinuation); v != "" {
 		if from, err = openCursor(sealer, place, v); err != nil {

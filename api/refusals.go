@@ -49,6 +49,10 @@ func (a *Admin) listRefusals(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	wanted := limit
+	if c.Group != nil {
+		limit = maxRefusals
+	}
 	list, missing := a.o.Refusals.Refusals(q.Get("device"), limit), []string(nil)
 	if cluster {
 		request := reportRequest{Refusals: &refusalsRequest{q.Get("device"), limit}}
@@ -57,7 +61,9 @@ func (a *Admin) listRefusals(ctx context.Context, c *rest.Call) error {
 			return err
 		}
 		slices.SortStableFunc(list, func(a, b RefusedSignIn) int { return b.Time.Compare(a.Time) })
-		list = list[:min(len(list), limit)]
+	}
+	if list, err = refusalsOf(a.view(ctx, c), list, wanted); err != nil {
+		return err
 	}
 	a.markResolved(ctx, list)
 	return c.Reply(http.StatusOK, rest.Marshal(struct {

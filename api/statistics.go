@@ -7,9 +7,9 @@ import (
 	"github.com/gemello/gemello/api/rest"
 )
 
-// statistics counts the devices of the hub.
+// statistics counts the devices of the hub, or of the user's group.
 func (a *Admin) statistics(ctx context.Context, c *rest.Call) error {
-	n, err := a.o.Hub.Statistics(ctx)
+	n, err := a.countDevices(ctx, c.Group)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/hub/topicadmin"
@@ -67,6 +68,11 @@ type Hooks struct {
 	Past pastsql.Service
 	// KeySource implements [api.AdminOptions.KeySource] for a feature that gives keys to devices.
 	KeySource func(ctx context.Context, deviceID string) (string, error)
+	// ProtectedTags returns the tags by which the feature grants rights. A user who is limited to a group
+	// of devices cannot change them. It must not wait for the log.
+	ProtectedTags func() protect.Tags
+	// TagWriters lists the ways in which the feature lets devices influence their tags.
+	TagWriters func(context.Context) []protect.Writer
 	// HasImages reports whether the feature stores update images, which blob clients must not change.
 	HasImages func() bool
 

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/config"
@@ -40,6 +41,9 @@ type Parts struct {
 	Users func() *users.Directory
 	// Groups finds the devices of users who are limited to a group.
 	Groups group.Finder
+	// GroupTags returns the tags that the groups depend on. ProtectedTags adds those of [Hooks.ProtectedTags],
+	// and so returns the tags that a limited user must not change. Neither waits for the log.
+	GroupTags, ProtectedTags func() protect.Tags
 	// Refused adds an entry to the list that "gemello refusals" shows.
 	Refused func(ingest.Refusal)
 	// Trouble returns why the node cannot write to its disk, or nil if it can.
@@ -63,6 +67,7 @@ func (n *nodeServers) parts(access *admission.Hub) *Parts {
 		Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, DeviceCAs: n.cas, Files: n.files, Sealer: n.sealer,
 		Registerer: n.registry, Refused: n.refusals.note, Trouble: n.disk.Trouble, OtherNodes: n.sharingOptions().Peers, HTTPSHost: n.filesHost(""),
 		Memory: n.memory, DiskFree: n.disk.free, Users: n.accounts().Users,
+		Groups: n.groups, GroupTags: n.groupTags.OfGroups, ProtectedTags: n.groupTags.Protected,
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/hub/bridges"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/figures"
+	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/hub/transfer"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -39,6 +40,9 @@ type nodeServers struct {
 	blobJobs *transfer.Jobs
 	bridges  *bridges.Bridges
 
+	groups    *groups.Finder
+	groupTags *groups.Tags
+
 	features featureSet
 	role     *Role
 
@@ -59,11 +63,16 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		return err
 	}
 	defer n.files.Close()
+	n.openGroups()
+	defer n.groups.Close()
 	parts := n.parts(in.access)
 	if n.features, err = openFeatures(n.Env.Features, parts); err != nil {
 		return err
 	}
 	defer n.features.close()
+	for _, h := range n.features {
+		n.groupTags.Add(h.ProtectedTags, h.TagWriters)
+	}
 	if n.role, err = n.openRole(ctx, parts); err != nil {
 		return err
 	}

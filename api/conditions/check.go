@@ -50,19 +50,27 @@ type Twins interface {
 // Checker compares conditions with a hub's data. If a field is nil, the route returns 501.
 type Checker struct {
 	Twins Twins
+	// TwinsOf returns the twins that the limited user of a call can see.
+	TwinsOf func(*rest.Call) Twins
 	// Recent visits the newest n device messages.
 	Recent func(ctx context.Context, n int, visit func(properties device.Bag, body []byte)) error
 }
 
 // Routes returns the route of the check.
 func Routes(c Checker) []rest.Route {
-	return []rest.Route{{Method: "POST", Path: "conditions/check", Name: "check_condition", Right: users.ReadHub, Missing: c.Twins == nil || c.Recent == nil, Handle: c.handle}}
+	return []rest.Route{{Method: "POST", Path: "conditions/check", Name: "check_condition", Right: users.ReadHub, Group: rest.Filtered, Missing: c.Twins == nil || c.Recent == nil, Handle: c.handle}}
 }
 
 func (c Checker) handle(ctx context.Context, call *rest.Call) error {
 	var r Request
 	if err := call.Decode(maxBody, &r); err != nil {
 		return err
+	}
+	if call.Group != nil {
+		if c.TwinsOf == nil || r.Kind == Route || r.Kind == EventRoute {
+			return fmt.Errorf("%w: routes concern the whole hub, and user %q is limited to a group of devices; ask an admin", rest.ErrForbidden, call.User.Name)
+		}
+		c.Twins = c.TwinsOf(call)
 	}
 	// The response reports no log position, which a command would confuse with that of its own write.
 	ctx, cancel := context.WithTimeout(device.WithPositions(ctx, &device.Positions{}), searchTime)
