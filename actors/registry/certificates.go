@@ -39,7 +39,7 @@ func (reg *Registry) Certificates(ctx context.Context, q device.CertificateQuery
 		return nil, err
 	}
 	cursor := func(h *device.CertificateHolder) string { return h.Cursor }
-	return merge(ctx, reg.Partitions(), q.After, q.Limit, cursor, func(ctx context.Context, p int32, after string, limit int) ([]device.CertificateHolder, bool, error) {
+	return Merge(ctx, reg.Partitions(), q.After, q.Limit, cursor, func(ctx context.Context, p int32, after string, limit int) ([]device.CertificateHolder, bool, error) {
 		part := q
 		part.After, part.Limit = after, limit
 		page, err := Read(ctx, reg, p, getCertificates{part})
@@ -74,7 +74,7 @@ func (reg *Registry) Revocations(ctx context.Context, after string, limit int) (
 		return nil, err
 	}
 	key := func(item *devices.StoredItem) string { return item.Key }
-	items, err := merge(ctx, reg.Partitions(), after, limit, key, func(ctx context.Context, p int32, after string, limit int) ([]devices.StoredItem, bool, error) {
+	items, err := Merge(ctx, reg.Partitions(), after, limit, key, func(ctx context.Context, p int32, after string, limit int) ([]devices.StoredItem, bool, error) {
 		page, err := Read(ctx, reg, p, getRevocations{after, limit})
 		return page.Items, page.More, err
 	})
