@@ -36,6 +36,8 @@ type AdminOptions struct {
 	Token string
 	// Users stores the users and the console's sign-ins. If it is nil, only Token is accepted.
 	Users access.Store
+	// SignOn lets people sign in through an identity provider. It may be nil.
+	SignOn *access.SignOn
 	// Groups finds the devices of limited users. If it is nil, those users can reach no device.
 	Groups group.Finder
 	// GroupDevices lists and counts the devices of a group.
@@ -172,7 +174,7 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 	}
 	a.mover = NewMover(MoverOptions{Hub: o.Hub, Moves: o.Moves, Sealer: o.Sealer, Random: a.Random, Trouble: o.Trouble})
 	a.gate, err = access.New(access.Options{
-		Surface: &a.Surface, Token: o.Token, Hub: o.HubName, Store: o.Users, Operations: a.operationsOf, Warnings: o.UserWarnings,
+		Surface: &a.Surface, Token: o.Token, Hub: o.HubName, Store: o.Users, SignOn: o.SignOn, Operations: a.operationsOf, Warnings: o.UserWarnings,
 		Registerer: o.Registerer,
 	})
 	if err != nil {
@@ -207,6 +209,8 @@ func (a *Admin) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.Answer(c, a.serve, a.render(c))
 	case profiles.Matches(c):
 		a.Answer(c, a.serveProfile, a.render(c))
+	case a.o.SignOn != nil && a.o.SignOn.Handles(r):
+		a.Answer(c, func(ctx context.Context, c *rest.Call) error { return a.o.SignOn.Serve(ctx, a.gate, c) }, a.render(c))
 	case a.o.Console != nil:
 		clear(h) // the pages have headers of their own
 		a.o.Console.ServeHTTP(w, r)
@@ -255,9 +259,8 @@ func (a *Admin) ownHost(host string) bool {
 func (a *Admin) Run(ctx context.Context) { a.gate.Run(ctx) }
 
 func (a *Admin) serve(ctx context.Context, c *rest.Call) error {
-	if access.IsSignIn(c) {
-		c.Operation = "sign_in"
-		return a.gate.SignIn(ctx, c)
+	if handle := a.gate.WithoutCredential(c); handle != nil {
+		return handle(ctx, c)
 	}
 	ctx, leave, err := a.gate.Admit(ctx, c)
 	if err != nil {

@@ -21,7 +21,7 @@ func lowestLevel(method, path string) int {
 	last := path[strings.LastIndex(path, "/")+1:]
 	in := func(word, list string) bool { return slices.Contains(strings.Fields(list), word) }
 	switch {
-	case in(path, "session sign-in-codes live openapi.json ca"), method == "GET" && first == "topics":
+	case in(path, "session sign-in-codes live openapi.json ca"), first == "login", method == "GET" && first == "topics":
 		return apitest.LimitedViewer
 	case method == "GET" && (path == "files" || in(first, "status health statistics cluster refusals metrics devices twins jobs configurations indexes pipelines routing ip-filter")),
 		method == "POST" && (in(path, "query conditions/check routing/test configurations/testQueries") || first == "pipelines" && in(last, "check try")):

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/features/history"
 	"github.com/gemello/gemello/features/provisioning"
 	"github.com/gemello/gemello/features/pubsub"
+	"github.com/gemello/gemello/features/sso"
 	"github.com/gemello/gemello/features/updates"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/ingest/hawkbit"
@@ -45,6 +46,7 @@ func All(o Options) []hub.Feature {
 		delivery.Feature(o.Sink),
 		history.Feature(o.History),
 		dashboards.Feature(),
+		sso.Feature(),
 		alarms.Feature(o.Alarms),
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device/group/protect"
@@ -52,6 +53,8 @@ type Hooks struct {
 	MQTT bus.Publisher
 	// Issuer becomes [Parts.Issuer] for the features that are opened later. Only one feature may set it.
 	Issuer issuance.Issuer
+	// SignOn lets people sign in through an identity provider. Only one feature may set it.
+	SignOn *access.SignOn
 	// Registrar answers the devices that register. Only one feature may have a registrar.
 	Registrar ingest.Registrar
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/hub/topicadmin"
@@ -109,6 +110,15 @@ func (s featureSet) registrar() ingest.Registrar {
 	for _, h := range s {
 		if h.Registrar != nil {
 			return h.Registrar
+		}
+	}
+	return nil
+}
+
+func (s featureSet) signOn() *access.SignOn {
+	for _, h := range s {
+		if h.SignOn != nil {
+			return h.SignOn
 		}
 	}
 	return nil

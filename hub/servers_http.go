@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -70,6 +71,7 @@ func (n *nodeServers) service(limiter *admission.Limiter, filters *ipFilters) (*
 func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.Health) (*api.Admin, error) {
 	o := api.AdminOptions{
 		Stopping:  ctx.Done(),
+		SignOn:    n.features.signOn(),
 		Authority: n.Env.Identity, Users: n.accounts(), Node: n.Env.Node, Pools: n.Env.Pools,
 		Token: n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
@@ -138,6 +140,9 @@ func adminHosts(cfg *config.Config) []string {
 	hosts := append(slices.Clone(cfg.Hostnames), "localhost", "127.0.0.1", "::1")
 	if host, _, err := net.SplitHostPort(cfg.Listeners.Admin); err == nil && host != "" {
 		hosts = append(hosts, host)
+	}
+	if u, err := url.Parse(cfg.OIDC.RedirectURL); err == nil && u.Hostname() != "" {
+		hosts = append(hosts, u.Hostname())
 	}
 	return hosts
 }

@@ -3,13 +3,11 @@ package access
 import (
 	"context"
 	"crypto/sha256"
-	"crypto/subtle"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
-	"strings"
 	"sync"
 	"time"
 
@@ -53,6 +51,8 @@ type Options struct {
 	Hub     string // the hub's name
 	// Store may be nil. Then the hub has no users, and sign-ins end with the process.
 	Store Store
+	// SignOn is nil without single sign-on.
+	SignOn *SignOn
 	// Operations returns the names of the operations that a user may call.
 	Operations func(users.User) []string
 	// Warnings returns what the admin who creates or updates a limited user should know. It may be nil.
@@ -65,6 +65,7 @@ const (
 	credentialToken   = "token"
 	credentialSecret  = "secret"
 	credentialSession = "session"
+	credentialLogin   = "login"
 )
 
 const (
@@ -80,13 +81,14 @@ const (
 // Gate authenticates requests and revokes them. Its methods are safe for concurrent use.
 type Gate struct {
 	*rest.Surface
-	o       Options
-	token   [sha256.Size]byte
-	tokenID string // ties sessions to the current admin token
-	signIns *table
-	guesses limiter[netip.Prefix] // failed sign-ins
-	writes  limiter[string]       // sign-ins and links, by user
-	begun   *prometheus.CounterVec
+	o              Options
+	token          [sha256.Size]byte
+	tokenID        string // ties sessions to the current admin token
+	signIns        *table
+	guesses        limiter[netip.Prefix] // failed sign-ins
+	writes         limiter[string]       // sign-ins and links, by user
+	writesOfPeople limiter[string]       // the same for single sign-on
+	begun          *prometheus.CounterVec
 
 	admitted chan struct{} // holds one token after a request was added to running
 
@@ -97,8 +99,8 @@ type Gate struct {
 // identity is an authenticated user with the credential that was used.
 type identity struct {
 	users.User
-	credential string // the ID of the user's secret or of the admin token
-	kind       string // credentialToken, credentialSecret or credentialSession
+	credential string // the ID of the user's secret or of the admin token; see also SignOn
+	kind       string // such as credentialToken
 	session    string // the ID of the session, or ""
 }
 
@@ -119,9 +121,9 @@ func New(o Options) (*Gate, error) {
 	g := &Gate{
 		Surface: o.Surface, o: o, token: sha256.Sum256([]byte(o.Token)), tokenID: hex.EncodeToString(id[:16]),
 		signIns: newTable(o.Store, o.Surface.Now), running: map[*request]struct{}{}, admitted: make(chan struct{}, 1),
-		guesses: limiter[netip.Prefix]{most: maxGuesses}, writes: limiter[string]{most: maxWrites},
+		guesses: limiter[netip.Prefix]{most: maxGuesses}, writes: limiter[string]{most: maxWrites}, writesOfPeople: limiter[string]{most: maxWrites},
 		begun: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "gemello_api_sessions_total", Help: "Sign-ins to the console, by the credential used: code, token or secret.",
+			Name: "gemello_api_sessions_total", Help: "Sign-ins to the console, by the credential used: code, token or secret. Single sign-on counts as code, and gemello login as login.",
 		}, []string{"credential"}),
 	}
 	if o.Registerer != nil {
@@ -168,7 +170,10 @@ func (g *Gate) Admit(ctx context.Context, c *rest.Call) (_ context.Context, leav
 	}
 	if !ok {
 		c.W.Header().Set("WWW-Authenticate", `Bearer realm="gemello"`)
-		if _, bearer := bearerToken(c.R); !bearer && showsSession(c.R) {
+		g.offerSignOn(c)
+		if token, bearer := bearerToken(c.R); loginID(token) != "" {
+			return nil, nil, g.refuse("login_over", errLoginOver)
+		} else if !bearer && showsSession(c.R) {
 			return nil, nil, g.refuse("session", errSessionOver)
 		}
 		return nil, nil, g.Deny("token")
@@ -225,15 +230,18 @@ func (g *Gate) review() int {
 
 // whyInvalid returns why a running request must end, or nil.
 func (g *Gate) whyInvalid(id identity) error {
-	if u, ok := g.userOf(id.Name, id.credential); !ok {
+	u, ok := g.userOf(id.Name, id.credential)
+	switch {
+	case !ok && !isPerson(id.Name):
 		return errRevoked
-	} else if !u.SameRights(id.User) {
+	case ok && !u.SameRights(id.User):
 		return errRightsChanged
+	case ok && (id.session == "" || g.signIns.use(id.session)):
+		return nil
+	case id.kind == credentialLogin:
+		return errLoginOver
 	}
-	if id.session != "" && !g.signIns.use(id.session) {
-		return errSessionOver
-	}
-	return nil
+	return errSessionOver
 }
 
 // Revoked returns why the credential or the rights of a running request are no longer valid, or nil.
@@ -242,76 +250,4 @@ func Revoked(c *rest.Call) error {
 		return cause
 	}
 	return nil
-}
-
-// identify checks the credentials of a request. A session goes before HTTP Basic authentication,
-// because a browser also sends the password that a proxy has asked for.
-func (g *Gate) identify(r *http.Request) (identity, bool) {
-	if token, ok := bearerToken(r); ok {
-		if id, ok := g.bySecret("", token); ok {
-			return id, true
-		}
-	}
-	if session := sessionID(r); session != "" {
-		if s, ok := g.signIns.session(session); ok {
-			u, ok := g.userOf(s.User, s.Credential)
-			return identity{u, s.Credential, credentialSession, session}, ok
-		}
-	}
-	if name, secret, ok := r.BasicAuth(); ok && name != "" {
-		return g.bySecret(name, secret)
-	}
-	return identity{}, false
-}
-
-// bySecret finds the owner of the admin token or of a user's secret. If name is not empty, the
-// owner must have that name.
-func (g *Gate) bySecret(name, secret string) (id identity, ok bool) {
-	secret = strings.TrimSpace(secret)
-	if digest := sha256.Sum256([]byte(secret)); subtle.ConstantTimeCompare(digest[:], g.token[:]) == 1 {
-		id, ok = identity{User: users.TokenHolder(), credential: g.tokenID, kind: credentialToken}, true
-	} else if a, found := g.users().BySecret(secret); found {
-		id, ok = identity{User: a.User, credential: a.ID, kind: credentialSecret}, true
-	}
-	return id, ok && (name == "" || strings.EqualFold(name, id.Name))
-}
-
-// userOf returns a user if that user still has the credential with the given ID.
-func (g *Gate) userOf(name, credential string) (users.User, bool) {
-	if name == users.TokenName {
-		return users.TokenHolder(), credential == g.tokenID
-	}
-	a, ok := g.users().Find(name)
-	return a.User, ok && a.ID == credential
-}
-
-func (g *Gate) users() *users.Directory {
-	if g.o.Store == nil {
-		return nil
-	}
-	return g.o.Store.Users()
-}
-
-// mayBeNew reports whether a request has a credential that another node may have just issued.
-func mayBeNew(r *http.Request) bool {
-	token, _ := bearerToken(r)
-	_, password, _ := r.BasicAuth()
-	return sessionID(r) != "" || users.LooksLikeSecret(token) || users.LooksLikeSecret(password)
-}
-
-// catchUp waits for the changes of other nodes, because a load balancer can send a client here
-// right after another node has issued the client's credential. It returns false without a Store.
-func (g *Gate) catchUp(ctx context.Context) bool {
-	if g.o.Store == nil {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
-	defer cancel()
-	g.o.Store.CatchUp(ctx)
-	return true
-}
-
-func bearerToken(r *http.Request) (token string, ok bool) {
-	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")
 }

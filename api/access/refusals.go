@@ -11,6 +11,7 @@ import (
 
 var (
 	errSessionOver = unauthorized("the console session has expired, or the request has incomplete session credentials; sign in again, or run gemello console to get a new sign-in link")
+	errLoginOver   = unauthorized("the login has expired or has been ended; run gemello login again")
 	errRevoked     = unauthorized("the user has been deleted or has a new secret; ask an admin for a current secret")
 	// The credential is still valid, so this is no 401, which would make the console sign the user out.
 	errRightsChanged = fmt.Errorf("the user's role, topics or devices have changed; send the request again%.0w", device.ErrUnavailable)

@@ -3,12 +3,9 @@ package access
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,16 +14,7 @@ import (
 	"github.com/gemello/gemello/users"
 )
 
-// A session has two halves, and a request needs both: a cookie, which scripts cannot read, and a
-// key, which the page sends in a header.
-//
-//   - The cookie alone is not enough. Browsers send it to every port of the host, so another
-//     service there receives it, and pages of that service can make requests that carry it.
-//   - The key alone is not enough. A script that got into the page could take it and use it
-//     elsewhere.
 const (
-	// headerSession carries the key of a session.
-	headerSession = "x-gemello-session"
 	// maxSignIn limits the body of a sign-in.
 	maxSignIn = 8 << 10
 	// randomBytes is the size of a code, a cookie and a key: too many bits to guess.
@@ -35,28 +23,43 @@ const (
 
 // Routes returns the routes for signing in and for managing users.
 func (g *Gate) Routes() []rest.Route {
-	return append([]rest.Route{
+	return slices.Concat([]rest.Route{
 		{Method: "POST", Path: "sign-in-codes", Name: "create_sign_in_code", Right: users.SignedIn, Group: rest.NoDevices, Handle: g.createCode},
-		{Method: "POST", Path: "session", Name: "sign_in", Right: users.SignedIn, Group: rest.NoDevices, Handle: g.SignIn},
+		{Method: "POST", Path: "session", Name: "sign_in", Right: users.SignedIn, Group: rest.NoDevices, Handle: g.signIn},
 		{Method: "GET", Path: "session", Name: "get_session", Right: users.SignedIn, Group: rest.NoDevices, Handle: g.getSession},
 		{Method: "DELETE", Path: "session", Name: "sign_out", Right: users.SignedIn, Group: rest.NoDevices, Handle: g.signOut},
-	}, g.userRoutes()...)
+	}, g.loginRoutes(), g.userRoutes())
 }
 
-// IsSignIn reports whether a call is the only one that has its credential in the body. The caller
-// passes that call to [Gate.SignIn] without calling [Gate.Admit].
-func IsSignIn(c *rest.Call) bool {
-	return c.R.Method == http.MethodPost && len(c.Path) == 3 && c.Word(1, "v1") && c.Word(2, "session")
+// WithoutCredential returns the handler of a call that has no credential, or has it in the body. The
+// caller runs that handler without calling [Gate.Admit]. For all other calls, it returns nil.
+func (g *Gate) WithoutCredential(c *rest.Call) func(context.Context, *rest.Call) error {
+	if c.R.Method != http.MethodPost || !c.Word(1, "v1") {
+		return nil
+	}
+	isLogin := g.o.SignOn != nil && len(c.Path) == 4 && c.Word(2, "login")
+	switch {
+	case len(c.Path) == 3 && c.Word(2, "session"):
+		c.Operation = "sign_in"
+		return g.signIn
+	case isLogin && c.Word(3, "start"):
+		c.Operation = "start_login"
+		return g.startLogin
+	case isLogin && c.Word(3, "finish"):
+		c.Operation = "finish_login"
+		return g.finishLogin
+	}
+	return nil
 }
 
-// createCode creates the code of a sign-in link, which signs in as the caller. A session cannot
+// createCode creates the code of a sign-in link, which signs in as the caller. A console session cannot
 // create a code: a script that got into a page could take the code and sign in elsewhere.
 func (g *Gate) createCode(ctx context.Context, c *rest.Call) error {
 	id, ok := g.identify(c.R)
 	if !ok {
 		return errRevoked
 	}
-	if id.session != "" {
+	if id.kind == credentialSession {
 		return g.refuse("code_by_session", fmt.Errorf("%w: creating a sign-in link requires the admin token or a user's secret; run gemello console", rest.ErrForbidden))
 	}
 	if err := g.limitWrites(id.User); err != nil {
@@ -66,7 +69,9 @@ func (g *Gate) createCode(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	expires := g.signIns.add(hashID("code", code), signIn{Code: true, User: id.Name, Credential: id.credential})
+	entry := g.signInOf(id)
+	entry.Code = true
+	expires := g.signIns.add(hashID("code", code), entry)
 	g.share(ctx)
 	return c.Reply(http.StatusCreated, rest.Marshal(struct {
 		Code    string    `json:"code"`
@@ -74,8 +79,8 @@ func (g *Gate) createCode(ctx context.Context, c *rest.Call) error {
 	}{code, expires}))
 }
 
-// SignIn begins a session for the code of a link, the admin token or a user's secret.
-func (g *Gate) SignIn(ctx context.Context, c *rest.Call) error {
+// signIn begins a session for the code of a link, the admin token or a user's secret.
+func (g *Gate) signIn(ctx context.Context, c *rest.Call) error {
 	var in struct{ Code, Token, User, Secret string }
 	if err := c.Decode(maxSignIn, &in); err != nil {
 		return err
@@ -84,6 +89,7 @@ func (g *Gate) SignIn(ctx context.Context, c *rest.Call) error {
 	if (in.Code == "") == (secret == "") || in.Token != "" && in.Secret != "" {
 		return fmt.Errorf(`%w: the request body must be {"user":"…","secret":"…"}, {"code":"…"} with the code from the link that gemello console prints, or {"token":"…"} with the admin token`, device.ErrArgument)
 	}
+	g.offerSignOn(c)
 	cookie, err := g.randomText()
 	if err != nil {
 		return err
@@ -114,17 +120,14 @@ func (g *Gate) SignIn(ctx context.Context, c *rest.Call) error {
 		g.guesses.forgive(from)
 	}
 	if secret != "" { // a code was counted when it was created
+		code = ""
 		if err := g.limitWrites(id.User); err != nil {
 			return err
 		}
 	}
-	expires := g.signIns.add(session, signIn{User: id.Name, Credential: id.credential})
-	g.share(ctx)
-	if secret == "" {
-		if _, state := g.signIns.redeem(code, session); state == codeUsed { // on another node, at the same time
-			g.signIns.remove(session)
-			return g.refuseCode(state)
-		}
+	expires, ok := g.begin(ctx, session, g.signInOf(id), code)
+	if !ok {
+		return g.refuseCode(codeUsed)
 	}
 	g.begun.WithLabelValues(id.kind).Inc()
 	g.Log.Info("signed in to the console", "user", id.Name, "by", id.kind, "address", c.Audit.Address)
@@ -132,6 +135,20 @@ func (g *Gate) SignIn(ctx context.Context, c *rest.Call) error {
 	out := g.describe(id.User)
 	out.Key, out.Expires = key, expires
 	return c.Reply(http.StatusCreated, rest.Marshal(out))
+}
+
+// begin stores a new session, and returns when it expires. If the session comes from a code, and another
+// node has redeemed that code at the same time, begin returns false.
+func (g *Gate) begin(ctx context.Context, session string, s signIn, code string) (time.Time, bool) {
+	expires := g.signIns.add(session, s)
+	g.share(ctx)
+	if code != "" {
+		if _, state := g.signIns.redeem(code, session); state == codeUsed {
+			g.signIns.remove(session)
+			return time.Time{}, false
+		}
+	}
+	return expires, true
 }
 
 // checkSecret authenticates a sign-in with the admin token or a user's secret.
@@ -184,7 +201,11 @@ func (g *Gate) limitWrites(u users.User) error {
 	if u.May(users.Administer) {
 		return nil
 	}
-	if wait := g.writes.take(u.Name, g.signIns.elapsed()); wait > 0 {
+	writes := &g.writes
+	if isPerson(u.Name) { // a limiter has room for only so many names
+		writes = &g.writesOfPeople
+	}
+	if wait := writes.take(ownerOf(u.Name), g.signIns.elapsed()); wait > 0 {
 		return g.refuse("sign_ins", tooMany(fmt.Sprintf("user %q has signed in or created a sign-in link %d times", u.Name, maxWrites), wait))
 	}
 	return nil
@@ -203,7 +224,9 @@ func (g *Gate) share(ctx context.Context) {
 // sessionJSON tells a client who it is and what it may do.
 type sessionJSON struct {
 	Key        string        `json:"key,omitempty"`
+	Token      string        `json:"token,omitempty"`
 	Actor      string        `json:"actor"`
+	Person     string        `json:"person,omitempty"`
 	Expires    time.Time     `json:"expires,omitzero"`
 	Role       users.Role    `json:"role"`
 	Topics     []string      `json:"topics,omitempty"`
@@ -213,13 +236,14 @@ type sessionJSON struct {
 }
 
 func (g *Gate) describe(u users.User) sessionJSON {
-	return sessionJSON{Actor: u.Name, Role: u.Role, Topics: u.Topics, Devices: u.Devices, Rights: u.Rights(), Operations: g.o.Operations(u)}
+	return sessionJSON{Actor: u.Name, Person: labelOf(u.Name), Role: u.Role, Topics: u.Topics, Devices: u.Devices, Rights: u.Rights(), Operations: g.o.Operations(u)}
 }
 
-// getSession describes the caller. Only a console session has an expiry time.
+// getSession describes the caller. Only a console session or a login has an expiry time.
 func (g *Gate) getSession(_ context.Context, c *rest.Call) error {
 	out := g.describe(c.User)
-	if s, ok := g.signIns.session(sessionID(c.R)); ok && c.Audit.Credential == credentialSession {
+	id, _ := g.identify(c.R)
+	if s, ok := g.signIns.session(id.session); ok {
 		out.Expires = s.Expires
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(out))
@@ -228,6 +252,9 @@ func (g *Gate) getSession(_ context.Context, c *rest.Call) error {
 // signOut ends the session of the request, if the request has one.
 func (g *Gate) signOut(ctx context.Context, c *rest.Call) error {
 	session := sessionID(c.R)
+	if token, _ := bearerToken(c.R); c.Audit.Credential == credentialLogin {
+		session = loginID(token)
+	}
 	if _, ok := g.signIns.session(session); ok {
 		g.signIns.remove(session)
 		g.review()
@@ -237,60 +264,4 @@ func (g *Gate) signOut(ctx context.Context, c *rest.Call) error {
 	gone.MaxAge = -1
 	http.SetCookie(c.W, gone)
 	return c.Empty(http.StatusNoContent)
-}
-
-// randomText returns a random text of letters and digits. Terminals and mail programs break a link
-// at other characters.
-func (g *Gate) randomText() (string, error) {
-	var b [randomBytes]byte
-	if _, err := io.ReadFull(g.Random, b[:]); err != nil {
-		return "", fmt.Errorf("cannot generate a random secret: %w", err)
-	}
-	return hex.EncodeToString(b[:]), nil
-}
-
-// hashID returns the ID under which a session or a code is stored. The ID does not reveal the two
-// texts, so the time that a lookup takes does not reveal them either.
-func hashID(a, b string) string {
-	sum := sha256.Sum256([]byte(a + "\n" + b))
-	return hex.EncodeToString(sum[:randomBytes])
-}
-
-// sessionID returns the ID of the session whose two halves a request has, or "".
-func sessionID(r *http.Request) string {
-	key := r.Header.Get(headerSession)
-	if key == "" {
-		return ""
-	}
-	cookie, err := r.Cookie(sessionCookieName(r))
-	if err != nil {
-		return ""
-	}
-	return hashID(cookie.Value, key)
-}
-
-// showsSession reports whether a request has any half of a session.
-func showsSession(r *http.Request) bool {
-	_, err := r.Cookie(sessionCookieName(r))
-	return err == nil || r.Header.Get(headerSession) != ""
-}
-
-// sessionCookie returns the cookie of a session. The cookie is named after the port, because a
-// browser has one set of cookies for all ports of a host. It has no expiry time, because the
-// browser's clock may be wrong. A proxy may terminate TLS, so the Origin header also counts when
-// deciding whether the connection is secure.
-func sessionCookie(r *http.Request, value string) *http.Cookie {
-	return &http.Cookie{
-		Name: sessionCookieName(r), Value: value, Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode,
-		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://"),
-	}
-}
-
-// sessionCookieName uses the port that the browser knows, which differs from the listener's port
-// behind a tunnel.
-func sessionCookieName(r *http.Request) string {
-	if _, port, err := net.SplitHostPort(r.Host); err == nil {
-		return "gemello-" + port
-	}
-	return "gemello"
 }

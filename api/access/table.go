@@ -24,11 +24,6 @@ const (
 	// useStoredEvery is how often a node stores the time at which a session was last used.
 	useStoredEvery = time.Minute
 
-	// maxPerUser limits the sessions of one user, and separately the user's codes.
-	maxPerUser = 64
-	// maxSignIns limits all sessions and codes together, so that they fit into one record of the log.
-	maxSignIns = 2000
-
 	// tableFormat is the version of storedTable (docs/internals/formats/users.md).
 	tableFormat = 1
 )
@@ -63,9 +58,10 @@ type table struct {
 
 // signIn is the stored form of a session or a code.
 type signIn struct {
-	Code       bool      `json:"code,omitempty"` // false for a session
+	Code       bool      `json:"code,omitempty"`  // false for a session
+	Login      bool      `json:"login,omitempty"` // a session of gemello login, which may be idle
 	User       string    `json:"user"`
-	Credential string    `json:"credential"` // the ID of the user's secret or of the admin token
+	Credential string    `json:"credential"` // the ID of the user's secret or of the admin token; see also SignOn
 	Expires    time.Time `json:"expires"`
 	Used       time.Time `json:"used"`              // when it was created or, for a session, last used
 	Session    string    `json:"session,omitempty"` // the session that a code was redeemed for
@@ -84,7 +80,7 @@ type entry struct {
 }
 
 func (e *entry) isLiveSession(at time.Duration) bool {
-	return !e.Code && at < e.expires && at-e.used < sessionIdle
+	return !e.Code && at < e.expires && (e.Login || at-e.used < sessionIdle)
 }
 
 // isObsolete reports whether an entry can be deleted. An idle session is kept a little longer,
@@ -93,7 +89,7 @@ func (e *entry) isObsolete(at time.Duration) bool {
 	if e.Code {
 		return at >= e.expires+codeKept
 	}
-	return at >= e.expires || at-e.used >= sessionIdle+2*useStoredEvery
+	return at >= e.expires || !e.Login && at-e.used >= sessionIdle+2*useStoredEvery
 }
 
 // isPending reports whether the entry has a change that must be stored now.
@@ -160,50 +156,38 @@ func (t *table) lock() (at time.Duration) {
 	return at
 }
 
-// add adds a session or a code, and returns when it expires.
+// add adds a session or a code, and returns when it expires. If s.Expires is set, it can shorten the
+// usual lifetime.
 func (t *table) add(id string, s signIn) time.Time {
 	at := t.lock()
 	defer t.mu.Unlock()
-	e := &entry{signIn: s, expires: at + sessionFor, used: at}
-	if s.Code {
-		e.expires = at + codeFor
+	return t.addLocked(id, s, at)
+}
+
+// addOnce is like add, but returns false and changes nothing if the ID is taken.
+func (t *table) addOnce(id string, s signIn) bool {
+	at := t.lock()
+	defer t.mu.Unlock()
+	if t.entries[id] != nil {
+		return false
 	}
+	t.addLocked(id, s, at)
+	return true
+}
+
+func (t *table) addLocked(id string, s signIn, at time.Duration) time.Time {
+	lifetime := sessionFor
+	if s.Code {
+		lifetime = codeFor
+	}
+	if !s.Expires.IsZero() {
+		lifetime = min(lifetime, s.Expires.Sub(t.now()))
+	}
+	e := &entry{signIn: s, expires: at + lifetime, used: at}
 	e.Expires = t.wall(e.expires)
 	t.entries[id] = e
 	t.trimLocked(at)
 	return e.Expires
-}
-
-// trimLocked deletes obsolete entries and enforces the limits. The user with the most sessions or
-// codes loses the one that has been idle for longest, so one user cannot sign the others out.
-func (t *table) trimLocked(at time.Duration) {
-	type owner struct {
-		user string
-		code bool
-	}
-	groups := map[owner][]string{}
-	for id, e := range t.entries {
-		if e.isObsolete(at) {
-			t.removeLocked(id)
-		} else {
-			groups[owner{e.User, e.Code}] = append(groups[owner{e.User, e.Code}], id)
-		}
-	}
-	for {
-		var largest owner
-		for o, ids := range groups {
-			if len(ids) > len(groups[largest]) {
-				largest = o
-			}
-		}
-		ids := groups[largest]
-		if len(ids) <= maxPerUser && len(t.entries) <= maxSignIns {
-			return
-		}
-		slices.SortFunc(ids, func(a, b string) int { return cmp.Compare(t.entries[a].used, t.entries[b].used) })
-		t.removeLocked(ids[0])
-		groups[largest] = ids[1:]
-	}
 }
 
 func (t *table) removeLocked(id string) {

@@ -88,7 +88,7 @@ func (c *Client) WithoutTimeout() *Client {
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
 // Call sends a request to a path below /api/v1. It encodes body as JSON and decodes the
-// response into out; either may be nil.
+// response into out; either may be nil. A response with status 204 leaves out unchanged.
 func (c *Client) Call(ctx context.Context, method, path string, query url.Values, header http.Header, body, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
@@ -111,7 +111,7 @@ func (c *Client) Call(ctx context.Context, method, path string, query url.Values
 	if len(b) > MaxResponseBytes {
 		return fmt.Errorf("the response to %s %s is larger than the limit of %d MiB", method, path, MaxResponseBytes>>20)
 	}
-	if out == nil {
+	if out == nil || resp.StatusCode == http.StatusNoContent {
 		return nil
 	}
 	if err := json.Unmarshal(b, out); err != nil {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -40,7 +39,7 @@ const dataVariable = config.EnvPrefix + "DATA"
 func addAdminFlags(a *app, cmd *cobra.Command) *adminFlags {
 	f := &adminFlags{app: a, cmd: cmd}
 	fs := cmd.Flags()
-	fs.StringVar(&f.admin, "admin", "", "URL of a remote node's admin listener; requires --token-file")
+	fs.StringVar(&f.admin, "admin", "", "URL of a remote node's admin listener; requires --token-file or gemello login")
 	fs.StringVar(&f.tokenFile, "token-file", "", "file that contains a user's secret or the admin token")
 	fs.StringVar(&f.data, "data", f.defaultData(), "data directory of a node running on this machine")
 	fs.StringVar(&f.ca, "ca", "", "PEM file with the CA certificate to trust")
@@ -72,43 +71,6 @@ type adminClient struct {
 	*client.Client
 	// run is set if the node was found through its data directory.
 	run *datadir.RunInfo
-}
-
-// client finds the node and reads its token.
-func (f *adminFlags) client() (*adminClient, error) {
-	opts := client.Options{URL: f.admin, TokenHint: "check --token-file", OnRequest: f.positions.ask, OnResponse: f.positions.note}
-	tokenFile, ca := f.tokenFile, f.ca
-	var run *datadir.RunInfo
-	if opts.URL == "" {
-		var err error
-		if run, err = f.findNode(); err != nil {
-			return nil, err
-		}
-		if run.Admin == "" {
-			return nil, config.Usagef("the node in %q has its admin listener turned off; set listeners.admin and restart the node", f.data)
-		}
-		opts.URL, opts.PID = run.Admin, run.PID
-		tokenFile, ca = cmp.Or(tokenFile, run.TokenFile), cmp.Or(ca, run.CA)
-	}
-	if err := client.CheckURL(opts.URL); err != nil {
-		return nil, config.Usagef("--admin: %v", err)
-	}
-	if tokenFile == "" {
-		return nil, config.Usagef("--token-file is required with --admin; specify a file with your user's secret, or a copy of admin.token from the node's data directory")
-	}
-	token, err := textfile.Secret(tokenFile)
-	if err != nil {
-		return nil, config.Usagef("cannot read the admin token: %v; check the file's permissions, or specify another file with --token-file", err)
-	}
-	opts.Token = strings.TrimSpace(token)
-	if opts.TLS, err = clientTLS(ca); err != nil {
-		return nil, err
-	}
-	c, err := client.New(opts)
-	if err != nil {
-		return nil, err
-	}
-	return &adminClient{Client: c, run: run}, nil
 }
 
 // clientTLS trusts the CA file, or the system's roots without one.

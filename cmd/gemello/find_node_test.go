@@ -27,6 +27,7 @@ var changingCommands = []string{
 	"sink apply", "sink delete", "sink pause", "sink resume", "sink retry", "sink test", "topic create", "topic delete", "topic set", "twin patch",
 	"mqtt clear", "mqtt disconnect", "mqtt publish",
 	"mqtt allow", "mqtt revoke",
+	"login", "logout",
 	"user create", "user delete", "user rotate", "user update",
 }
 

@@ -45,7 +45,7 @@ func sections() []section {
 		{"Streams", list{newPipelineCmd, newSQLCmd, newDashboardCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},
 		{"Alarms", list{newAlarmCmd}},
 		{"Operations", list{
-			newServeCmd, newStatusCmd, newConsoleCmd, newMetricsCmd, newPoolsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,
+			newServeCmd, newStatusCmd, newConsoleCmd, newLoginCmd, newLogoutCmd, newMetricsCmd, newPoolsCmd, newClusterCmd, newNodeCmd, newLogCmd, newBackupCmd,
 			newRestoreCmd, newUserCmd, newPolicyCmd, newIPFilterCmd, newAuditCmd,
 		}},
 		{toolsSection, list{newSimulateCmd, newTrustCmd, newBenchCmd, newVerifyCmd, newVersionCmd}},

@@ -9,7 +9,7 @@ import { identify, may, pollSession, reloadIfChanged, user } from './base/rights
 import { followAlarms } from './frame/alarms.js';
 import { header } from './frame/header.js';
 import { followHub } from './frame/hub.js';
-import { allowed, movedTo, places, screenOf } from './frame/places.js';
+import { allowed, movedTo, placeNamed, screenOf } from './frame/places.js';
 import { sidebar } from './frame/sidebar.js';
 import { askIn, patiently, useCode } from './frame/signin.js';
 
@@ -74,7 +74,7 @@ async function show(place) {
   }
   visit.abort();
   visit = new AbortController();
-  const { signal } = visit, name = screenOf(place), { title, about } = places.find((p) => p.name === place.name) ?? {};
+  const { signal } = visit, name = screenOf(place), { title, about } = placeNamed(place.name) ?? {};
   // A node of its own for each visit: nothing that comes late for the last one shows here.
   const next = h('main', { id: 'page', class: about ? `${name} titled` : name, tabindex: -1 }), moved = page.childNodes.length > 0;
   page.replaceWith(next);
@@ -88,7 +88,7 @@ async function show(place) {
     page.append(problem(new Error(`The console has no page named “${place.name}”. Choose a page from the menu.`)));
     return;
   }
-  if (!allowed().some((p) => p.name === place.name)) {
+  if (!may(placeNamed(place.name)?.needs ?? '')) {
     page.append(h('div', { class: 'title' }, h('h1', {}, title)), empty('This page is not available to your role, or not on this node. Choose a page from the menu.'));
     return;
   }

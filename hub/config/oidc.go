@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/users"
 )
@@ -60,9 +61,9 @@ func (o *OIDCConfig) Conditions() []string {
 	return conditions
 }
 
-// User returns a user with the given name and the rights of the entry.
-func (r *OIDCRole) User(name string) users.User {
-	return users.User{Name: name, Role: users.Role(r.Role), Topics: r.Topics}
+// Rights returns a user without a name who has the rights of the entry.
+func (r *OIDCRole) Rights() users.User {
+	return users.User{Role: users.Role(r.Role), Topics: r.Topics, Devices: r.Devices}
 }
 
 // validateOIDC checks the keys without contacting the provider.
@@ -134,7 +135,12 @@ func (c *Config) validateOIDCRoles() error {
 		if len(r.Values) == 0 || slices.Contains(r.Values, "") {
 			return &Error{Origin: origin, Key: key + ".values", Value: strings.Join(r.Values, ","), Allowed: "a list of values of the claim " + c.OIDC.Claim + ", such as [hub-admins]"}
 		}
-		if err := r.User("Person@sso").Validate(c.Hub); err != nil {
+		if r.Devices != "" {
+			if _, err := group.Parse(r.Devices); err != nil {
+				return &Error{Origin: origin, Key: key + ".devices", Value: r.Devices, Reason: err.Error()}
+			}
+		}
+		if err := r.Rights().ValidateRights(c.Hub); err != nil {
 			return &Error{Origin: origin, Key: key, Value: strings.Join(r.Values, ","), Reason: err.Error()}
 		}
 	}

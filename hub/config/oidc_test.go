@@ -38,6 +38,8 @@ func TestBadOIDCKeysAreRefusedWithoutSecrets(t *testing.T) {
 		{"roles", "[{role: admin}]", "oidc.roles[0].values"},
 		{"roles", "[{values: a, role: admin}, {values: b, role: boss}]", "oidc.roles[1]"},
 		{"roles", "[{values: a, role: admin, topics: [x]}]", "topics"},
+		{"roles", "[{values: a, role: admin, devices: tags.a = 1}]", "an admin cannot be limited"},
+		{"roles", "[{values: a, role: viewer, devices: properties.reported.a = 1}]", "oidc.roles[0].devices"},
 	} {
 		_, err := loadOIDC(map[string]string{c.key: c.value})
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "SECRET") {

@@ -59,10 +59,11 @@ export function amend(query, { step = false } = {}) {
   else history.replaceState(null, '', to);
 }
 
-/** Takes the sign-in code of a link out of the address and the history. A place begins with a slash, a code doesn't. */
+/** Takes the sign-in code of a link out of the address and the history. A place begins with a slash, a code doesn't.
+ * After single sign-on, the place to return to follows the code. */
 export function takeCode() {
-  const code = /^#([^/?]+)$/.exec(location.hash)?.[1] ?? '';
-  if (code) history.replaceState(null, '', href('overview'));
+  const [, code = '', place] = /^#([^/?]+$|[\da-f]{32}(?=\/))(.*)/.exec(location.hash) ?? [];
+  if (code) history.replaceState(null, '', place ? `#${place}` : href('overview'));
   return code;
 }
 

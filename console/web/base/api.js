@@ -33,8 +33,8 @@ export class Failure extends Error {
  * @type {Shared<{ words: string, until: number } | null>} */
 export const trouble = new Shared(/** @type {{ words: string, until: number } | null} */ (null));
 
-/** The frame puts in how the user signs in; it is asked once for all calls that wait. */
-export const gate = { signIn: /** @type {(why: Failure) => Promise<void>} */ (async (why) => { throw why; }) };
+/** The frame puts in how the user signs in; it is asked once for all calls that wait. `sso` says whether the last 401 offered single sign-on. */
+export const gate = { sso: false, signIn: /** @type {(why: Failure) => Promise<void>} */ (async (why) => { throw why; }) };
 /** @type {Promise<void> | null} */
 let entering = null;
 let wasAway = false;
@@ -128,6 +128,7 @@ export async function request(method, to, o = {}) {
     if (at > asked - 2000 && ahead < 2000) skew.set(0); // it was written between the question and now
     else if (Math.abs(ahead - skew.value) > 2000) skew.set(ahead);
     if (r.ok || r.status === o.also) return r;
+    if (r.status === 401) gate.sso = r.headers.has('x-gemello-sso');
     const after = Number(r.headers.get('retry-after'));
     const said = await r.json().catch(() => null);
     return new Failure(r.status, said?.error, after > 0 ? after * 1000 : undefined);

@@ -52,6 +52,7 @@ export const SECRET_FILE = 'secret.txt';
 
 /** The flags with which a command finds the node. The data directory has the admin token, so other users connect over the network. */
 function nodeFlags() {
+  if (user.person) return ['--admin', location.origin]; // after gemello login
   if (user.actor && !user.admin) return ['--admin', location.origin, '--token-file', SECRET_FILE];
   return target.data ? ['--data', target.data] : [];
 }

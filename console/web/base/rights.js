@@ -10,16 +10,16 @@
 import { get } from './api.js';
 import { pause } from './state.js';
 
-/** The session. The frame reads it before it opens a screen. Only an `admin` sees the server's paths. */
-export const user = { actor: '', role: '', admin: false, operations: /** @type {string[]} */ ([]) };
+/** The session. The frame reads it before it opens a screen. Only an `admin` sees the server's paths. `person` is the readable name after single sign-on. */
+export const user = { actor: '', person: '', role: '', admin: false, operations: /** @type {string[]} */ ([]) };
 
 /** Reports whether the user may call an operation of the admin API. @param {string} operation */
 export const may = (operation) => user.operations.includes(operation);
 
 /** Reads the session, and asks the user to sign in if there is none. */
 export async function identify() {
-  const { actor, role, rights, operations } = await get('session');
-  Object.assign(user, { actor, role, admin: rights.includes('administer'), operations });
+  const { actor, person = '', role, rights, operations } = await get('session');
+  Object.assign(user, { actor, person, role, admin: rights.includes('administer'), operations });
 }
 
 /** Reads the session every few seconds while the page is visible, so that its end leads to the sign-in. */

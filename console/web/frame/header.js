@@ -97,9 +97,11 @@ function commandSwitch() {
     const shown = classList.toggle('with-commands');
     localStorage.setItem(COMMANDS, shown ? 'shown' : '');
     e.currentTarget.ariaPressed = String(shown);
-    const hint = user.admin
-      ? 'Run the commands on the node’s machine.'
-      : `To run a command, first save your secret in the file ${SECRET_FILE}.`;
+    const hint = user.person
+      ? 'To run a command, first run gemello login.'
+      : user.admin
+        ? 'Run the commands on the node’s machine.'
+        : `To run a command, first save your secret in the file ${SECRET_FILE}.`;
     said.set(shown ? `Sections end with the equivalent shell command. ${hint}` : '');
   }
   const shown = classList.toggle('with-commands', localStorage.getItem(COMMANDS) === 'shown');
@@ -119,6 +121,7 @@ function commandSwitch() {
 
 /** The button with the user's name, and the menu that it opens. */
 function account() {
+  const name = user.person || user.actor;
   const theme = h(
     'select',
     {
@@ -158,7 +161,7 @@ function account() {
       'p',
       {},
       'Signed in as ',
-      h('b', {}, user.actor),
+      h('b', { title: user.actor }, name),
       h('br'),
       h('small', {}, `Role: ${user.role}`),
     ),
@@ -197,10 +200,10 @@ function account() {
         class: 'tool user',
         type: 'button',
         popovertarget: 'account',
-        'aria-label': `Account: ${user.actor}${role}`,
+        'aria-label': `Account: ${name}${role}`,
       },
       icon('account'),
-      h('span', {}, user.actor, h('small', {}, role)),
+      h('span', {}, name, h('small', {}, role)),
     ),
     menu,
   ];

@@ -180,9 +180,15 @@ export const places = groups.flatMap((g) => g.places);
 /** The places that the user may open. */
 export const allowed = (among = places) => among.filter((p) => may(p.needs));
 
+/** The places that only their address leads to. @type {typeof places} */
+const unlisted = [{ name: 'login', title: 'Confirm a login', key: '', needs: 'confirm_login' }];
+
+/** @param {string} name */
+export const placeNamed = (name) => [...places, ...unlisted].find((p) => p.name === name);
+
 /** The module of a place, '' if there is none. @param {Place} place */
 export function screenOf(place) {
-  const entry = places.find((p) => p.name === place.name);
+  const entry = placeNamed(place.name);
   return entry ? (place.id && entry.item?.(place)) || entry.name : '';
 }
 

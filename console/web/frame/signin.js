@@ -1,7 +1,7 @@
 // How one gets in, and back in. The page beneath stays as it is, with what was typed; calls that
 // wait go on after the sign-in.
 
-import { Failure, request, signIn, trouble } from '../base/api.js';
+import { Failure, gate, request, signIn, trouble } from '../base/api.js';
 import { draw, h, keep } from '../base/nodes.js';
 import { address, manual, requiredCommand } from '../base/parts.js';
 
@@ -42,10 +42,11 @@ export const askIn = (why, byLink = false) => new Promise((resolve) => keep(() =
   const title = byLink ? 'This sign-in link is not valid' : why.restarted ? 'The node has restarted' : had ? 'Your session has ended' : 'Sign in';
   const reason = byLink ? why.message : why.restarted ? 'The node no longer accepts your session. Sign in again to continue; your unsaved input is kept.' : had ? 'A session ends when it expires, or when its user is deleted or gets a new secret. Sign in again to continue; your unsaved input is kept.' : '';
   const field = h('input', { type: 'password', autocomplete: 'current-password', spellcheck: 'false', required: true });
-  const act = h('button', { class: 'go', type: 'submit' }, 'Sign in'), wrong = h('div', { role: 'alert' });
+  const act = h('button', { class: gate.sso ? '' : 'go', type: 'submit' }, 'Sign in'), wrong = h('div', { role: 'alert' });
   const box = h('dialog', { class: 'signin', 'aria-label': title, cancel: (e) => e.preventDefault(), close: () => { if (!over.signal.aborted) box.showModal(); } },
     h('form', { submit },
       h('h2', {}, title), reason && h('p', {}, sentence(reason)),
+      gate.sso && signOn(),
       h('label', {}, 'Your secret, a sign-in link or the admin token', field), wrong,
       h('p', {}, 'If you have no secret, ask an admin to create a user for you. Or run this command on the node’s machine, and open the link that it prints:'), requiredCommand('console'),
       h('div', { class: 'end' }, manual('guides/use-the-console.md', 'Help with signing in'), act)));
@@ -79,6 +80,17 @@ export const askIn = (why, byLink = false) => new Promise((resolve) => keep(() =
   document.body.append(box);
   box.showModal();
 }));
+
+/** The button that leads to the identity provider, and back to the current address. */
+function signOn() {
+  function click() {
+    const to = `sso/start?${new URLSearchParams({ return: location.hash.startsWith('#/') ? location.hash : '' })}`;
+    // A screen may have unsaved input, so another tab signs in for it.
+    if (document.querySelector('header.frame')) window.open(to, '_blank', 'noopener');
+    else location.assign(to);
+  }
+  return h('button', { class: 'go', type: 'button', click }, 'Sign in with single sign-on');
+}
 
 /** @param {string} text */
 const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? '' : '.');

@@ -1,0 +1,47 @@
+package provider
+
+import "strconv"
+
+// claims is what a token or the UserInfo endpoint says about a person.
+type claims map[string]any
+
+// values returns the values of a claim, and whether the claim exists. A claim is one value or a list.
+func (c claims) values(name string) (values []string, found bool) {
+	claim, found := lookUp(c, name)
+	list, isList := claim.([]any)
+	if !isList {
+		list = []any{claim}
+	}
+	for _, item := range list {
+		switch v := item.(type) {
+		case string:
+			values = append(values, v)
+		case bool:
+			values = append(values, strconv.FormatBool(v))
+		}
+	}
+	return values, found
+}
+
+// lookUp finds a claim whose name may lead into nested objects. A dot can also be part of a member's name,
+// as in https://example.com/roles, so the longest name that exists wins.
+func lookUp(object map[string]any, name string) (any, bool) {
+	if value, ok := object[name]; ok {
+		return value, true
+	}
+	for i := len(name) - 1; i > 0; i-- {
+		if inner, ok := object[name[:i]].(map[string]any); ok && name[i] == '.' {
+			return lookUp(inner, name[i+1:])
+		}
+	}
+	return nil, false
+}
+
+func (c claims) labels() (labels []string) {
+	for _, name := range []string{"preferred_username", "email", "name"} {
+		if label, _ := c[name].(string); label != "" {
+			labels = append(labels, label)
+		}
+	}
+	return labels
+}
