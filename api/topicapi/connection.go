@@ -58,7 +58,8 @@ func (h handlers) connection(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	if user == "" && c.User.Name != users.TokenName { // The admin token cannot sign in to Kafka.
+	// Neither the admin token nor a person from single sign-on can sign in to Kafka.
+	if user == "" && c.User.Name != users.TokenName && userPattern.MatchString(c.User.Name) {
 		user = c.User.Name
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(Connect(topicOf(c), port, user, caFile)))
