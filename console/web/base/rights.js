@@ -11,7 +11,13 @@ import { get } from './api.js';
 import { pause } from './state.js';
 
 /** The session. The frame reads it before it opens a screen. Only an `admin` sees the server's paths. `person` is the readable name after single sign-on. */
-export const user = { actor: '', person: '', role: '', admin: false, operations: /** @type {string[]} */ ([]) };
+export const user = {
+  actor: '',
+  person: '',
+  role: '',
+  admin: false,
+  operations: /** @type {string[]} */ ([]),
+};
 
 /** Reports whether the user may call an operation of the admin API. @param {string} operation */
 export const may = (operation) => user.operations.includes(operation);
