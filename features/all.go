@@ -3,6 +3,7 @@ package features
 import (
 	"github.com/gemello/gemello/features/alarms"
 	"github.com/gemello/gemello/features/alarms/engine"
+	"github.com/gemello/gemello/features/certificates"
 	"github.com/gemello/gemello/features/dashboards"
 	"github.com/gemello/gemello/features/delivery"
 	"github.com/gemello/gemello/features/gateways"
@@ -39,6 +40,7 @@ type Options struct {
 // claim the same request on the HTTPS port, the earlier feature gets it.
 func All(o Options) []hub.Feature {
 	return []hub.Feature{
+		certificates.Feature(), // before provisioning, which needs Parts.Issuer
 		provisioning.Feature(),
 		updates.Feature(o.Hawkbit),
 		gateways.Feature(o.Gateway, o.Batches),

@@ -1,6 +1,7 @@
 // Package features lists the parts of the product that plug into a node. Each feature has one folder,
 // in which doc.go gives an overview and feature.go connects the feature to the node:
 //
+//   - [certificates] issues, renews and revokes the certificates of devices.
 //   - [provisioning] registers new devices and assigns them to hubs.
 //   - [updates] stores firmware images and rolls them out in campaigns.
 //   - [gateways] is the hub's end of edge gateways.

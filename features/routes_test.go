@@ -20,6 +20,10 @@ func lowestLevel(method, path string) int {
 	switch {
 	case in(path, "sql mqtt mqtt/topics mqtt/messages"):
 		return apitest.LimitedViewer
+	case in(path, "devices/{device}/certificate devices/{device}/revocation"):
+		return apitest.Administrator
+	case in(path, "device-ca device-certificates") && method == "GET":
+		return apitest.Viewer
 	case path == "mqtt/clients" && method == "GET":
 		return apitest.Viewer
 	case in(path, "mqtt/clients mqtt/publish mqtt/retained"):

@@ -77,4 +77,6 @@ func (ca *CA) NotAfter() time.Time {
 func (ca *CA) signsCRLs() bool { return allows(ca.Certificate(), x509.KeyUsageCRLSign) }
 
 // allows reports whether a certificate's key may be used in a way. Without a key usage, all ways are allowed.
-func allows(c *x509.Certificate, usage x509.KeyUsage) bool { return c.KeyUsage == 0 || c.KeyUsage&usage != 0 }
+func allows(c *x509.Certificate, usage x509.KeyUsage) bool {
+	return c.KeyUsage == 0 || c.KeyUsage&usage != 0
+}
