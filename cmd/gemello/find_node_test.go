@@ -16,6 +16,7 @@ import (
 var changingCommands = []string{
 	"alarm ack", "alarm apply", "alarm delete", "alarm mute", "alarm topic", "alarm unmute", "dashboard apply", "dashboard delete",
 	"bench scale", "campaign cancel", "campaign create", "campaign next", "campaign pause", "campaign resume", "update add", "update delete",
+	"ca create", "ca issue", "ca revoke", "ca rotate", "ca unrevoke",
 	"command purge", "command send", "configuration create", "configuration delete", "configuration update",
 	"device create", "device delete", "device import", "edge deploy", "edge disable", "file delete", "file rotate-key", "index create", "index drop",
 	"enrollment create", "enrollment delete", "enrollment import", "enrollment update",

@@ -39,7 +39,7 @@ func sections() []section {
 			newDeviceCmd, newTwinCmd, newQueryCmd, newHistoryCmd, newIndexCmd, newMethodCmd, newCommandCmd, newJobCmd, newConfigurationCmd,
 			newFileCmd, newMQTTCmd, newConnectionStringCmd, newTokenCmd, newRefusalsCmd,
 		}},
-		{"Provisioning", list{newProvisioningCmd, newEnrollmentCmd, newEnrollmentGroupCmd, newRegistrationCmd, newLinkedHubCmd}},
+		{"Provisioning", list{newProvisioningCmd, newEnrollmentCmd, newEnrollmentGroupCmd, newRegistrationCmd, newLinkedHubCmd, newCACmd}},
 		{"Updates", list{newUpdateCmd, newCampaignCmd}},
 		{"Edge", list{newEdgeCmd}},
 		{"Streams", list{newPipelineCmd, newSQLCmd, newDashboardCmd, newRouteCmd, newSinkCmd, newTailCmd, newTopicCmd}},

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"crypto/x509"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/features/certificates/catest"
+	"github.com/gemello/gemello/features/certificates/certificateapi"
+	"github.com/gemello/gemello/internal/textfile"
+)
+
+// caFile writes a temporary file, and returns its path.
+func caFile(t *testing.T, content string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+func TestCAFilesAreCheckedBeforeTheNodeIsAsked(t *testing.T) {
+	ca := catest.NewCompanyCA(t, "devices", nil, nil)
+	cert := caFile(t, ca.PEM())
+	for want, args := range map[string][]string{
+		"with --cert":            {"create", "--key", cert},
+		"to import a CA":         {"rotate", "--cert", ""},
+		"no private key":         {"create", "--cert", cert},
+		"--csr is required":      {"issue", "d1"},
+		"no CERTIFICATE REQUEST": {"issue", "d1", "--csr", cert},
+		"for --valid":            {"issue", "d1", "--csr", cert, "--valid", "90"},
+		"for --expiring":         {"certificates", "--expiring", "soon"},
+	} {
+		if code, _, stderr := (shell{}).run(t, append([]string{"ca"}, args...)...); code != exitUsage || !strings.Contains(stderr, want) {
+			t.Errorf("%q: exit code %d, %s", args, code, stderr)
+		}
+	}
+	binary, err := readCAFiles(caFile(t, string(ca.Raw)), caFile(t, string(catest.Must(x509.MarshalPKCS8PrivateKey(ca.Key)))), "")
+	if err != nil || binary.Certificate != ca.PEM() || binary.Key != ca.KeyPEM() {
+		t.Errorf("files in DER give %v", err)
+	}
+}
+
+func TestTheCAIssuesAndRevokesAfterARestore(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	dir := t.TempDir()
+	n := startTestNode(t, filepath.Join(dir, "from"))
+	current := func(c *x509.Certificate) {
+		c.NotBefore, c.NotAfter = time.Now().Add(-time.Hour), time.Now().AddDate(1, 0, 0)
+	}
+	root := catest.NewCompanyCA(t, "root", nil, nil, current)
+	company := catest.NewCompanyCA(t, "devices", root, nil, current)
+	csr := caFile(t, string(catest.CSR(catest.Key(), "other")))
+	issue := func(id, valid string) []*x509.Certificate {
+		t.Helper()
+		return catest.Must(textfile.Certificates([]byte(n.must(t, "ca", "issue", id, "--csr", csr, "--valid", valid))))
+	}
+	want := func(text string, args ...string) {
+		t.Helper()
+		if got := n.must(t, args...); !strings.Contains(got, text) {
+			t.Errorf("%q lacks %q:\n%s", args, text, got)
+		}
+	}
+
+	want("CN=devices", "ca", "create", "--cert", caFile(t, company.PEM()), "--key", caFile(t, company.KeyPEM()), "--chain", caFile(t, root.PEM()))
+	for _, id := range []string{"soon", "stolen"} {
+		n.must(t, "device", "create", id)
+		if chain := issue(id, "5d"); len(chain) != 3 || chain[0].Subject.CommonName != id || chain[0].CheckSignatureFrom(company.Certificate) != nil {
+			t.Errorf("%s got a chain of %d for %v", id, len(chain), chain[0].Subject)
+		}
+	}
+	want(`the name "other"`, "refusals")
+	want("retired", "ca", "rotate")
+	n.must(t, "ca", "revoke", "stolen")
+	want("rotate device-ca/", "audit")
+	before, backup := n.must(t, "ca", "show", "--pem"), filepath.Join(dir, "hub.backup")
+	n.must(t, "backup", backup, "--with-key")
+	n.stop()
+	if code, _, stderr := (shell{}).run(t, "restore", backup, "--data", filepath.Join(dir, "to"), "--partitions", "3"); code != exitDone {
+		t.Fatal(stderr)
+	}
+
+	n = startTestNode(t, filepath.Join(dir, "to"))
+	n.must(t, "device", "list") // waits until all partitions answer
+	want(before, "ca", "show", "--pem")
+	if code, _, stderr := n.run(t, "", "ca", "issue", "stolen", "--csr", csr); code == exitDone || !strings.Contains(stderr, "unrevoke") {
+		t.Errorf("a revoked device: exit code %d, %s", code, stderr)
+	}
+	want("stolen", "ca", "certificates", "--revoked")
+	n.must(t, "ca", "unrevoke", "stolen")
+	if err := issue("stolen", "90d")[0].CheckSignatureFrom(catest.Must(textfile.Certificates([]byte(before)))[0]); err != nil {
+		t.Error(err)
+	}
+	var expiring []certificateapi.Holder
+	if err := json.Unmarshal([]byte(n.must(t, "ca", "certificates", "--expiring", "30d", "--json")), &expiring); err != nil || len(expiring) != 1 || expiring[0].DeviceID != "soon" {
+		t.Errorf("the expiring certificates are %v, %v", expiring, err)
+	}
+}
