@@ -124,6 +124,31 @@ groups:
           summary: 'The {{ $labels.role }} certificate "{{ $labels.subject }}" of node {{ $labels.instance }} has expired.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
+      # A device renews after two thirds of the validity, and is overdue after three quarters.
+      - alert: GemelloDeviceCertificatesExpireSoon
+        expr: max by (job) (gemello_device_certificates{state="overdue"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} devices of {{ $labels.job }} have not renewed a certificate that expires soon.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloDeviceCertificatesExpired
+        expr: max by (job) (gemello_device_certificates{state="expired"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The certificates of {{ $value }} devices of {{ $labels.job }} have expired.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
+      - alert: GemelloDeviceCAExpiresSoon
+        expr: max by (job) (gemello_device_ca_expiry_timestamp_seconds) - time() < 90 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The CA for the devices of {{ $labels.job }} has less than 90 days left.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
   - name: gemello.partitions
     rules:
       - alert: GemelloPartitionsWithoutOwner

@@ -220,6 +220,40 @@ tests:
               summary: 'The server certificate "hub.example.com" of node a:7081 has expired.'
               runbook_url: *runbook
 
+  - name: devices do not renew, and their CA has 60 days left
+    interval: 1m
+    input_series:
+      - series: gemello_device_certificates{job="gemello", instance="a:7081", state="overdue"}
+        values: 3x30
+      - series: gemello_device_certificates{job="gemello", instance="b:7081", state="overdue"}
+        values: 3x30
+      - series: gemello_device_certificates{job="gemello", instance="a:7081", state="expired"}
+        values: 2x30
+      - series: gemello_device_ca_expiry_timestamp_seconds{job="gemello", instance="a:7081"}
+        values: 5184000x30
+    alert_rule_test:
+      - alertname: GemelloDeviceCertificatesExpireSoon
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello}
+            exp_annotations:
+              summary: '3 devices of gemello have not renewed a certificate that expires soon.'
+              runbook_url: *runbook
+      - alertname: GemelloDeviceCertificatesExpired
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello}
+            exp_annotations:
+              summary: 'The certificates of 2 devices of gemello have expired.'
+              runbook_url: *runbook
+      - alertname: GemelloDeviceCAExpiresSoon
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello}
+            exp_annotations:
+              summary: 'The CA for the devices of gemello has less than 90 days left.'
+              runbook_url: *runbook
+
   - name: no node takes over
     interval: 1m
     input_series:
@@ -585,6 +619,17 @@ tests:
         values: 259200x90
       - series: gemello_certificate_start_timestamp_seconds{job="gemello", instance="a:7081", role="server", subject="hub.example.com", serial="1f"}
         values: -259200x90
+    promql_expr_test: *silence
+
+  - name: a device renews a few minutes late, and its CA has a year left
+    interval: 1m
+    input_series:
+      - series: gemello_device_certificates{job="gemello", instance="a:7081", state="valid"}
+        values: 50x90
+      - series: gemello_device_certificates{job="gemello", instance="a:7081", state="overdue"}
+        values: 0 1x5 0x84
+      - series: gemello_device_ca_expiry_timestamp_seconds{job="gemello", instance="a:7081"}
+        values: 31536000x90
     promql_expr_test: *silence
 
   - name: a small disk is half empty, and a large disk has 100 GiB left
