@@ -10,7 +10,7 @@ import { createUser, signIn, visitAs } from './users.js';
 const HARMLESS = new RegExp(
   `^(${[
     'Copy (command|link$|code|value)',
-    'Download (CSV|JSON Lines|Parquet|ca.pem|as JSON Lines)',
+    'Download (CSV|JSON Lines|Parquet|(device-)?ca.pem|as JSON Lines)',
     'Query with SQL',
     'Axis',
     'Show',
@@ -213,6 +213,7 @@ test('an operator changes devices, jobs and pipelines, but no keys or settings o
     'Nodes',
     'Topics',
     'Metrics',
+    'Certificates',
   ]);
   deepEqual(page.refused, []);
 });

@@ -84,7 +84,7 @@ export const screens = {
   mqtt: 'mqtt', dashboards: 'dashboards', dashboard: 'dashboards/fleet', 'edit-dashboard': 'dashboards/fleet?do=edit',
   topics: 'topics', topic: 'topics/temperature', jobs: 'jobs', job: 'jobs/reboot-turin', 'new-job': "jobs?do=create&type=twin&where=tags.site = 'turin'",
   campaigns: 'updates', 'new-campaign': 'updates/campaigns?do=create', images: 'updates/images', 'new-image': 'updates/images?do=add',
-  routes: 'routes', webhooks: 'webhooks', sinks: 'sinks', 'new-sink': 'sinks?do=create', users: 'users', files: 'files', nodes: 'nodes', access: 'access', audit: 'audit', metrics: 'metrics', pools: 'pools', 'dead-letters': 'dead-letters',
+  routes: 'routes', webhooks: 'webhooks', sinks: 'sinks', 'new-sink': 'sinks?do=create', users: 'users', files: 'files', nodes: 'nodes', access: 'access', certificates: 'certificates', audit: 'audit', metrics: 'metrics', pools: 'pools', 'dead-letters': 'dead-letters',
 };
 
 /** A hub as its users have it after some weeks: changes, a job, a configuration, routes, and something wrong in each place. */

@@ -29,6 +29,7 @@ const paths = {
   metrics: 'M3 13a6.5 6.5 0 1 1 10 0zM8 10l3-4',
   pools: `${circle(8, 8, 6)}M8 2v6l5 3`,
   users: `${circle(6, 5, 2.5)}M1 14a5 4 0 0 1 10 0M11 3a2 2 0 0 1 0 4m2 3.5q2 1 2 3.5`,
+  certificates: `${circle(8, 6, 4)}M5.5 9.5v5L8 13l2.5 1.5v-5`,
   access: `${circle(5, 11, 3)}M7 9l7-7m-2 2l2 2`,
   audit: 'M3 2h10v12H3zM6 5h4M6 8h4m-4 3h2',
   manual: 'M8 4Q5 2 1.5 3v10Q5 12 8 14q3-2 6.5-1V3Q11 2 8 4v10',

@@ -165,6 +165,13 @@ export const groups = [
         about: 'Service keys, allowed addresses and the hub’s certificate authority',
       },
       {
+        name: 'certificates',
+        title: 'Certificates',
+        key: 'z',
+        needs: 'list_certificates',
+        about: 'The certificates that the hub issues to devices',
+      },
+      {
         name: 'audit',
         title: 'Audit log',
         key: 'l',
