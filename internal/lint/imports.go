@@ -107,7 +107,7 @@ var directions = []direction{
 	{from: []string{"features/*/*"}, not: []string{"hub"},
 		why: "only the top package of a feature connects the feature to the node"},
 	{from: []string{"...", "!cmd/...", "!bench/...", "!verify/...", "!internal/...", "!edge/edgetest", "!hub/wiretest"},
-		not: []string{"bench/...", "cmd/...", "verify/...", "api/apitest", "features/sso/providertest", "hub/hubtest", "hub/wiretest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/pgserver", "internal/s3server", "internal/testbuild"},
+		not: []string{"bench/...", "cmd/...", "verify/...", "api/apitest", "features/certificates/catest", "features/sso/providertest", "hub/hubtest", "hub/wiretest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/pgserver", "internal/s3server", "internal/testbuild"},
 		why: "nothing is built on workloads, commands and test machinery"},
 }
 

@@ -56,7 +56,10 @@ export function open(page, place, signal) {
   /** @param {Holder[]} holders */
   const rows = (holders) =>
     table(holders, (d) => d.deviceId, {
-      Device: (d) => h('a', { class: 'm', href: href('devices', d.deviceId) }, d.deviceId),
+      Device: (d) =>
+        d.deleted
+          ? [code(d.deviceId), h('small', {}, ' deleted')]
+          : h('a', { class: 'm', href: href('devices', d.deviceId) }, d.deviceId),
       [show === 'revoked' ? 'Revoked' : 'Expires']: (d) =>
         time(d.certificate?.notAfter ?? d.revoked ?? ''),
       State: (d) => [

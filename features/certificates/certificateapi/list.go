@@ -96,7 +96,7 @@ func (h handlers) pageOfGroup(ctx context.Context, q device.CertificateQuery, g 
 
 func holderOf(d *device.CertificateHolder, now time.Time) Holder {
 	s := &d.Issued
-	out := Holder{DeviceID: d.DeviceID, State: "valid", Certificate: s.InUse(), Used: !s.Current.IsZero(), Revoked: s.Revoked}
+	out := Holder{DeviceID: d.DeviceID, State: "valid", Certificate: s.InUse(), Used: !s.Current.IsZero(), Revoked: s.Revoked, Deleted: d.Deleted}
 	if out.Used {
 		out.Renewal = s.Pending
 	}

@@ -25,6 +25,7 @@ type Counts struct {
 	Devices  int64 `json:"devices"`
 	Expiring int64 `json:"expiring"` // within 30 days
 	Expired  int64 `json:"expired"`
+	Deleted  bool  `json:"deleted,omitempty"` // the ID is blocked, but the device is gone
 	Revoked  int64 `json:"revoked"`
 }
 
