@@ -25,7 +25,6 @@ type Counts struct {
 	Devices  int64 `json:"devices"`
 	Expiring int64 `json:"expiring"` // within 30 days
 	Expired  int64 `json:"expired"`
-	Deleted  bool  `json:"deleted,omitempty"` // the ID is blocked, but the device is gone
 	Revoked  int64 `json:"revoked"`
 }
 
@@ -55,6 +54,7 @@ type Holder struct {
 	Used        bool               `json:"used"`
 	Renewal     device.Certificate `json:"renewal,omitzero"` // issued, but not used yet
 	Revoked     time.Time          `json:"revoked,omitzero"`
+	Deleted     bool               `json:"deleted,omitempty"` // the ID is blocked, but the device is gone
 }
 
 // IssueRequest asks for a device's certificate.
