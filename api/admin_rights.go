@@ -81,7 +81,7 @@ func (a *Admin) permitRoute(c *rest.Call, r *adminRoute, o adminOperation, path 
 	switch i := slices.Index(strings.Split(r.path, "/"), "{topic}"); {
 	case c.User.MayInGroup(o.right) && !a.mayCall(c.User, o):
 		return a.countRefusal(closedToLimited(c.User))
-	case a.topicOf[o.name] != nil:
+	case a.topicOf[o.name] != nil && !c.User.Limited(): // such a user gets only the part that the handler selects
 		return a.PermitInGroup(c, o.right, a.topicOf[o.name]())
 	case i < 0:
 		return a.PermitInGroup(c, o.right)
@@ -99,7 +99,7 @@ func (a *Admin) operationsOf(u users.User) []string {
 	for _, r := range a.routes {
 		for _, o := range r.methods {
 			topic := a.topicOf[o.name]
-			if a.mayCall(u, o) && !a.leavesToHub(&r, o) && (topic == nil || u.MayRead(a.o.HubName, topic())) {
+			if a.mayCall(u, o) && !a.leavesToHub(&r, o) && (topic == nil || u.Limited() || u.MayRead(a.o.HubName, topic())) {
 				names = append(names, o.name)
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
@@ -109,6 +110,7 @@ func addAdmin(p *hub.Parts, e *engine.Engine, registry *rules.Registry, hooks *h
 		return append(alarmapi.Routes(alarmapi.Options{
 			Rules: registry, Engine: e, Log: p.Log, Topic: shared.AlarmTopic, SetTopic: p.Actors.SetAlarmTopic,
 			Audit: shared.Audit, AdmitSearch: a.AdmitSearch, Now: logClock(p),
+			Groups: p.Groups, InGroup: func(g *group.Group) alarmapi.View { return e.In(g) },
 		}), tryout.Routes(tryout.Options{Past: p.Past, Devices: p.Actors.Registry, Endless: a.Endless})...)
 	}
 	hooks.TopicReaders = func(_ context.Context, topic string) (readers []topicapi.Reader) {

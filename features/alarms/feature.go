@@ -36,7 +36,7 @@ func engineOptions(p *hub.Parts, registry *rules.Registry) engine.Options {
 	total := p.Memory.Shares.Total
 	o := engine.Options{
 		Log: p.Log, Hub: p.Config.Hub, Partitions: p.Actors.Partitions(), Rules: registry, RulesChanged: p.Actors.SettingsMoved,
-		Registry: p.Actors.Registry, Twins: p.Actors.TwinKeeper(), EnsureTopics: p.Actors.EnsureAlarmTopic, Trouble: p.Trouble,
+		Registry: p.Actors.Registry, Twins: p.Actors.TwinKeeper(), EnsureTopics: p.Actors.EnsureAlarmTopic, Trouble: p.Trouble, Groups: p.Groups,
 		// A node with 512 MiB gets 64 MiB, in which one rule can have 100,000 alarms.
 		MaxBytes: min(total/8, 1<<30), BufferBytes: int(min(max(total/128, 1<<20), 16<<20)),
 		Logger: p.Logger, Registerer: p.Registerer,

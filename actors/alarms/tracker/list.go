@@ -26,6 +26,8 @@ type Filter struct {
 	After *Cursor `json:"after,omitempty"`
 	// Limit is the size of the page. 0 means no limit.
 	Limit int `json:"limit,omitempty"`
+	// Members limits the list to a group of devices.
+	Members Members `json:"-"`
 }
 
 // Cursor is the place of an alarm in the list: active before cleared, then the most urgent first, and then
@@ -96,7 +98,7 @@ func (t *Tracker) List(f Filter, now windows.Tick) Page {
 
 // each calls visit for the entries of a rule that the filter selects, in any order. f.Devices must be sorted.
 func (f *Filter) each(r *Rule, visit func(*entry)) {
-	if f.Rule != "" && f.Rule != r.Name || f.Severity != "" && f.Severity != r.Severity || !f.All && r.active == 0 {
+	if f.Rule != "" && f.Rule != r.Name || f.Severity != "" && f.Severity != r.Severity || !f.All && r.active == 0 || !f.Members.covers(r) {
 		return
 	}
 	try := func(e *entry) {
@@ -123,7 +125,7 @@ func (f *Filter) selects(e *entry) bool {
 		return false
 	}
 	return (e.active || f.All && e.cleared()) && strings.Contains(e.key, f.Key) &&
-		(f.Acknowledged == nil || *f.Acknowledged == (e.ack != nil))
+		(f.Acknowledged == nil || *f.Acknowledged == (e.ack != nil)) && f.Members.has(e)
 }
 
 func (e *entry) describe(now windows.Tick) alarm.Alarm {
@@ -153,26 +155,42 @@ type RuleStatus struct {
 	Active, Unacknowledged, Muted, Flapping int
 	// Pending counts the keys whose raising condition has not held long enough yet.
 	Pending int
+	// Alarms counts the alarms that are active or were cleared recently.
+	Alarms int
 	// MutedUntil is zero unless the whole rule is muted.
 	MutedUntil time.Time
 	Ignored    Ignored
 }
 
 // Status returns the status of each rule, in the order of their names. It looks at every key that has state.
-func (t *Tracker) Status(now windows.Tick) []RuleStatus {
-	all := make([]RuleStatus, len(t.sorted))
-	for i, r := range t.sorted {
-		s := &all[i]
-		*s = RuleStatus{Name: r.Name, Severity: r.Severity, Applied: r.Applied, Active: r.active, Ignored: r.ignored}
+func (t *Tracker) Status(now windows.Tick) []RuleStatus { return t.StatusOf(nil, now) }
+
+// StatusOf is like Status, but counts only the alarms of a group of devices.
+func (t *Tracker) StatusOf(m Members, now windows.Tick) []RuleStatus {
+	all := make([]RuleStatus, 0, len(t.sorted))
+	for _, r := range t.sorted {
+		if !m.covers(r) {
+			continue
+		}
+		s := RuleStatus{Name: r.Name, Severity: r.Severity, Applied: r.Applied}
+		if m == nil {
+			s.Ignored = r.ignored
+		}
 		if now < r.mutedUntil {
 			s.MutedUntil = r.mutedUntil.Time()
 		}
 		for _, e := range r.entries {
+			if !m.has(e) {
+				continue
+			}
+			s.Active += countIf(e.active)
+			s.Alarms += countIf(e.active || e.cleared())
 			s.Unacknowledged += countIf(e.active && e.ack == nil)
 			s.Muted += countIf(e.active && now < e.muteEnd())
 			s.Flapping += countIf(e.flapping(now))
 			s.Pending += countIf(e.timer != nil)
 		}
+		all = append(all, s)
 	}
 	return all
 }

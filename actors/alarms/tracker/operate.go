@@ -44,12 +44,17 @@ func (t *Tracker) Acknowledge(rule, key, by, note string, now windows.Tick) (ala
 // AcknowledgeAll acknowledges the active alarms of a rule, and returns how many were not acknowledged
 // before. If done is false, the caller must commit and repeat the call.
 func (t *Tracker) AcknowledgeAll(rule, by, note string, now windows.Tick) (count int, done bool, err error) {
+	return t.AcknowledgeAllOf(nil, rule, by, note, now)
+}
+
+// AcknowledgeAllOf is like AcknowledgeAll, but acknowledges only the alarms of a group of devices.
+func (t *Tracker) AcknowledgeAllOf(m Members, rule, by, note string, now windows.Tick) (count int, done bool, err error) {
 	r, err := t.findRule(rule)
 	if err != nil {
 		return 0, true, err
 	}
 	refusal := noMemoryToAcknowledge(note)
-	done = t.inPieces(r, func(e *entry) bool { return e.active && e.ack == nil }, func(e *entry) {
+	done = t.inPieces(r, func(e *entry) bool { return e.active && e.ack == nil && m.has(e) }, func(e *entry) {
 		if t.acknowledge(e, by, note, now) {
 			count++
 		} else {

@@ -40,7 +40,7 @@ func (h *handlers) list(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	page, err := h.Engine.List(ctx, f)
+	page, err := h.view(c).List(ctx, f)
 	if err != nil {
 		return withStatus(err)
 	}
@@ -76,7 +76,7 @@ func parseFilter(q url.Values) (f tracker.Filter, err error) {
 }
 
 func (h *handlers) summary(ctx context.Context, c *rest.Call) error {
-	status := h.status(ctx)
+	status := h.status(ctx, c)
 	out := Summary{BySeverity: map[alarm.Severity]int{}, Problem: status.Problem}
 	for _, r := range status.Rules {
 		out.Active += r.Active

@@ -44,6 +44,7 @@ type search struct {
 	rule, key string
 	devices   []string
 	limit     int
+	group     *eventsInGroup // nil unless the user is limited to a group of devices
 	// needles are texts that every matching row contains. They spare decoding most other rows.
 	needles [][]byte
 }
@@ -63,8 +64,17 @@ func (h *handlers) events(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	defer place.Release()
+	if c.Group != nil {
+		if s.group, err = h.eventsInGroup(ctx, c.Group); err != nil {
+			return err
+		}
+		defer s.group.members.Close()
+	}
 	if err := s.run(ctx, h.Log, topic, &out); err != nil && !errors.Is(err, eventlog.ErrNoTopic) {
 		return err
+	}
+	if s.group != nil && s.group.members.Err() != nil { // the search has missed events
+		return s.group.members.Err()
 	}
 	// The topic is in the order of writing, which differs from that of the rules' times.
 	slices.SortStableFunc(out.Events, func(a, b alarm.Event) int { return b.Time.Compare(a.Time) })
@@ -151,7 +161,10 @@ type row struct {
 // read returns the matching events in the offsets [begin, end).
 func (s *search) read(ctx context.Context, log *eventlog.Log, topic string, begin, end int64) (rows []row, err error) {
 	err = log.ScanRange(ctx, topic, 0, begin, end, func(r *eventlog.Record) error {
-		if e, ok := s.match(r.Value); ok {
+		if e, ok := s.match(r.Value); ok && (s.group == nil || s.group.has(&e, r.Timestamp)) {
+			if s.group != nil {
+				e.Notify = nil // sinks concern the whole hub
+			}
 			rows = append(rows, row{e, len(r.Value)})
 		}
 		return nil

@@ -64,7 +64,7 @@ func (h *handlers) acknowledge(ctx context.Context, c *rest.Call) error {
 	err := h.operate(ctx, c, "acknowledge", in.Rule, in.Key, func() (err error) {
 		if in.All {
 			var n int
-			n, err = h.Engine.AcknowledgeAll(ctx, in.Rule, c.User.Name, in.Note)
+			n, err = h.view(c).AcknowledgeAll(ctx, in.Rule, c.User.Name, in.Note)
 			out = Acknowledged{n}
 		} else {
 			out, err = h.Engine.Acknowledge(ctx, in.Rule, in.Key, c.User.Name, in.Note)
@@ -85,6 +85,9 @@ func (h *handlers) mute(ctx context.Context, c *rest.Call) error {
 	d, err := ParseMute(in.For)
 	if err != nil {
 		return invalidf("for: %w", err)
+	}
+	if c.Group != nil && in.Key == "" {
+		return fmt.Errorf("%w: you are limited to a group of devices, and cannot mute a whole rule; give the ID of a device as the key", rest.ErrForbidden)
 	}
 	out, err := h.setMute(ctx, c, in.Rule, in.Key, d)
 	if err != nil {
@@ -116,6 +119,11 @@ func (h *handlers) operate(ctx context.Context, c *rest.Call, action, rule, key 
 	}
 	if err := h.Rules.CatchUp(ctx); err != nil {
 		return err
+	}
+	if c.Group != nil {
+		if err := h.checkTarget(ctx, c.Group, rule, key); err != nil {
+			return err
+		}
 	}
 	if _, err := h.Rules.Get(rule); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/internal/share"
@@ -16,12 +17,17 @@ import (
 	"github.com/gemello/gemello/users"
 )
 
-// Engine has the state of the alarms. [engine.Engine] describes the methods.
-type Engine interface {
+// View has all alarms, or those of a group of devices. [engine.View] describes the methods.
+type View interface {
 	List(ctx context.Context, f tracker.Filter) (tracker.Page, error)
 	Status(ctx context.Context) (engine.Status, error)
-	Acknowledge(ctx context.Context, rule, key, by, note string) (alarm.Alarm, error)
 	AcknowledgeAll(ctx context.Context, rule, by, note string) (int, error)
+}
+
+// Engine has the state of the alarms. [engine.Engine] describes the methods.
+type Engine interface {
+	View
+	Acknowledge(ctx context.Context, rule, key, by, note string) (alarm.Alarm, error)
 	Mute(ctx context.Context, rule, key string, d time.Duration) (until time.Time, err error)
 	Sync(ctx context.Context) error
 }
@@ -40,6 +46,9 @@ type Options struct {
 	// AdmitSearch limits how many requests read the topic at a time.
 	AdmitSearch func(context.Context) (*share.Lease, error)
 	Now         func() time.Time
+	// Groups finds the devices of limited users, and InGroup returns the alarms of those devices.
+	Groups  group.Finder
+	InGroup func(*group.Group) View
 }
 
 type handlers struct{ Options }
@@ -48,20 +57,20 @@ type handlers struct{ Options }
 func Routes(o Options) []rest.Route {
 	h := &handlers{o}
 	read := func(path, name string, handle func(context.Context, *rest.Call) error) rest.Route {
-		return rest.Route{Method: http.MethodGet, Path: path, Name: name, Right: users.ReadTopics, Topic: h.topicName, Handle: handle}
+		return rest.Route{Method: http.MethodGet, Path: path, Name: name, Right: users.ReadTopics, Topic: h.topicName, Group: rest.Filtered, Handle: handle}
 	}
 	return []rest.Route{
-		{Method: http.MethodGet, Path: "alarm-rules", Name: "list_alarm_rules", Right: users.ReadHub, Handle: h.listRules},
-		{Method: http.MethodGet, Path: "alarm-rules/{rule}", Name: "get_alarm_rule", Right: users.ReadHub, Handle: h.getRule},
+		{Method: http.MethodGet, Path: "alarm-rules", Name: "list_alarm_rules", Right: users.ReadHub, Group: rest.Filtered, Handle: h.listRules},
+		{Method: http.MethodGet, Path: "alarm-rules/{rule}", Name: "get_alarm_rule", Right: users.ReadHub, Group: rest.Filtered, Handle: h.getRule},
 		{Method: http.MethodPut, Path: "alarm-rules/{rule}", Name: "put_alarm_rule", Right: users.Operate, Handle: h.putRule},
 		{Method: http.MethodDelete, Path: "alarm-rules/{rule}", Name: "delete_alarm_rule", Right: users.Operate, Handle: h.deleteRule},
 		read("alarms", "list_alarms", h.list),
 		read("alarms/summary", "alarm_summary", h.summary),
 		read("alarms/events", "list_alarm_events", h.events),
-		read("alarms/topic", "get_alarm_topic", h.getTopic),
+		{Method: http.MethodGet, Path: "alarms/topic", Name: "get_alarm_topic", Right: users.ReadTopics, Topic: h.topicName, Handle: h.getTopic},
 		{Method: http.MethodPut, Path: "alarms/topic", Name: "put_alarm_topic", Right: users.Operate, Handle: h.putTopic},
-		{Method: http.MethodPost, Path: "alarms/acknowledge", Name: "acknowledge_alarm", Right: users.Operate, Handle: h.acknowledge},
-		{Method: http.MethodPost, Path: "alarms/mute", Name: "mute_alarm", Right: users.Operate, Handle: h.mute},
+		{Method: http.MethodPost, Path: "alarms/acknowledge", Name: "acknowledge_alarm", Right: users.Operate, Group: rest.Filtered, Handle: h.acknowledge},
+		{Method: http.MethodPost, Path: "alarms/mute", Name: "mute_alarm", Right: users.Operate, Group: rest.Filtered, Handle: h.mute},
 	}
 }
 

@@ -57,19 +57,22 @@ func (h *handlers) catchUp(ctx context.Context) {
 }
 
 // status returns the engine's status. If the engine does not answer, the status has only a problem.
-func (h *handlers) status(ctx context.Context) engine.Status {
+func (h *handlers) status(ctx context.Context, c *rest.Call) engine.Status {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	s, err := h.Engine.Status(ctx)
+	s, err := h.view(c).Status(ctx)
 	if err != nil {
-		return engine.Status{Problem: "the counts of alarms are unknown: " + err.Error()}
+		s = engine.Status{Problem: "the counts of alarms are unknown: " + err.Error()}
+	}
+	if c.Group != nil {
+		return withoutDetails(s)
 	}
 	return s
 }
 
 // describe adds the engine's counts to the rules.
-func (h *handlers) describe(ctx context.Context, stored ...alarm.Stored) []RuleStatus {
-	status := h.status(ctx)
+func (h *handlers) describe(ctx context.Context, c *rest.Call, stored ...alarm.Stored) []RuleStatus {
+	status := h.status(ctx, c)
 	counts := map[string]engine.RuleStatus{}
 	for _, s := range status.Rules {
 		counts[s.Name] = s
@@ -99,7 +102,10 @@ func missingSink(r *alarm.Rule, sinks []string) string {
 
 func (h *handlers) listRules(ctx context.Context, c *rest.Call) error {
 	h.catchUp(ctx)
-	list := h.describe(ctx, h.Rules.List()...)
+	if c.Group != nil {
+		return reply(c, RuleList{Rules: h.rulesInGroup(ctx, c, h.Rules.List()...), Sinks: []string{}})
+	}
+	list := h.describe(ctx, c, h.Rules.List()...)
 
 	for name, err := range h.Rules.Broken() {
 		list = append(list, RuleStatus{Rule: alarm.Rule{Name: name, Severity: alarm.Warning}, Problem: err.Error()})
@@ -111,10 +117,16 @@ func (h *handlers) listRules(ctx context.Context, c *rest.Call) error {
 func (h *handlers) getRule(ctx context.Context, c *rest.Call) error {
 	h.catchUp(ctx)
 	stored, err := h.Rules.Get(ruleName(c))
+	if c.Group != nil {
+		if visible := h.rulesInGroup(ctx, c, stored); err == nil && len(visible) == 1 {
+			return reply(c, visible[0])
+		}
+		return noRule(ruleName(c))
+	}
 	if err != nil {
 		return err
 	}
-	return reply(c, h.describe(ctx, stored)[0])
+	return reply(c, h.describe(ctx, c, stored)[0])
 }
 
 func (h *handlers) putRule(ctx context.Context, c *rest.Call) error {

@@ -161,6 +161,11 @@ func (t *term) takeReads(ctx context.Context, c *call) error {
 }
 
 func (t *term) read(q *request) (r response, cached bool) {
+	if q.Group != "" { // the answer also depends on the members, so it is not kept
+		r = answerFrom(t.tracker, q, t.now())
+		r.Status.Problem = t.problem(t.now()).text()
+		return r, false
+	}
 	key, _ := json.Marshal(q) // texts, numbers and booleans always encode
 	if r, cached = t.answers[string(key)]; !cached {
 		r = answerFrom(t.tracker, q, t.now())
@@ -180,16 +185,18 @@ func answerFrom(t *tracker.Tracker, q *request, now windows.Tick) (r response) {
 	var err error
 	switch q.Op {
 	case opList:
-		r.Page = t.List(q.Filter, now)
+		f := q.Filter
+		f.Members = q.members
+		r.Page = t.List(f, now)
 	case opStatus:
-		for _, s := range t.Status(now) {
+		for _, s := range t.StatusOf(q.members, now) {
 			r.Status.Rules = append(r.Status.Rules, RuleStatus{RuleStatus: s})
 		}
 	case opAcknowledge:
 		r.Alarm, err = t.Acknowledge(q.Rule, q.Key, q.By, q.Note, now)
 	case opAcknowledgeAll:
 		var done bool
-		r.Count, done, err = t.AcknowledgeAll(q.Rule, q.By, q.Note, now)
+		r.Count, done, err = t.AcknowledgeAllOf(q.members, q.Rule, q.By, q.Note, now)
 		r.More = !done
 	case opMute:
 		until := now + windows.Ticks(q.For)

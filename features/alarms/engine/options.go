@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -59,6 +60,9 @@ type Options struct {
 	Registerer prometheus.Registerer // nil registers nothing
 
 	Faults Faults
+
+	// Groups finds the devices of limited users. If it is nil, the view of a group is unavailable.
+	Groups group.Finder
 }
 
 // Faults break the engine's guarantees on purpose, so that a fault test can show that it notices.

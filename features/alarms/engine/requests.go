@@ -41,19 +41,27 @@ type RuleStatus struct {
 
 // List returns a page of the alarms. The caller must not change the page's alarms.
 func (e *Engine) List(ctx context.Context, f tracker.Filter) (tracker.Page, error) {
-	if !e.hasRules() {
+	return e.In(nil).List(ctx, f)
+}
+
+// List is [Engine.List] for the view.
+func (v View) List(ctx context.Context, f tracker.Filter) (tracker.Page, error) {
+	if !v.engine.hasRules() {
 		return tracker.Page{Alarms: []alarm.Alarm{}}, nil
 	}
-	r, err := e.ask(ctx, &request{Op: opList, Filter: f}, requestTimeout)
+	r, err := v.engine.ask(ctx, &request{Op: opList, Group: v.group, Filter: f}, requestTimeout)
 	return r.Page, err
 }
 
 // Status returns the status of the engine and its rules. The caller must not change the list of rules.
-func (e *Engine) Status(ctx context.Context) (Status, error) {
-	if !e.hasRules() {
+func (e *Engine) Status(ctx context.Context) (Status, error) { return e.In(nil).Status(ctx) }
+
+// Status is [Engine.Status] for the view. In the view of a group, the rules have only counts.
+func (v View) Status(ctx context.Context) (Status, error) {
+	if !v.engine.hasRules() {
 		return Status{}, nil
 	}
-	r, err := e.ask(ctx, &request{Op: opStatus}, requestTimeout)
+	r, err := v.engine.ask(ctx, &request{Op: opStatus, Group: v.group}, requestTimeout)
 	return r.Status, err
 }
 
@@ -67,8 +75,13 @@ func (e *Engine) Acknowledge(ctx context.Context, rule, key, by, note string) (a
 // AcknowledgeAll acknowledges the active alarms of a rule, and returns how many were not acknowledged
 // before. Many alarms take several commits, so an error says how many were acknowledged.
 func (e *Engine) AcknowledgeAll(ctx context.Context, rule, by, note string) (count int, err error) {
+	return e.In(nil).AcknowledgeAll(ctx, rule, by, note)
+}
+
+// AcknowledgeAll is [Engine.AcknowledgeAll] for the view.
+func (v View) AcknowledgeAll(ctx context.Context, rule, by, note string) (count int, err error) {
 	for {
-		r, err := e.ask(ctx, &request{Op: opAcknowledgeAll, Rule: rule, By: by, Note: note}, requestTimeout)
+		r, err := v.engine.ask(ctx, &request{Op: opAcknowledgeAll, Group: v.group, Rule: rule, By: by, Note: note}, requestTimeout)
 		count += r.Count
 		if deadline, ok := ctx.Deadline(); ok && err == nil && r.More && time.Until(deadline) < answerMargin {
 			err = fmt.Errorf("there are too many alarms for one request; repeat it for the others%.0w", ErrUnavailable)

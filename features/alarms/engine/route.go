@@ -41,6 +41,9 @@ type request struct {
 	By     string         `json:"by,omitempty"`
 	Note   string         `json:"note,omitempty"`
 	For    time.Duration  `json:"for,omitempty"`
+	// Group is the condition of a group of devices, to which a list, a status or acknowledge-all is limited.
+	Group   string          `json:"group,omitempty"`
+	members tracker.Members // of Group, on the node that answers
 }
 
 type response struct {
@@ -95,7 +98,7 @@ func (e *Engine) ask(ctx context.Context, q *request, timeout time.Duration) (re
 	for wait := askAgainAfter; ; wait = min(2*wait, 10*askAgainAfter) {
 		var r response
 		if e.owns() {
-			r = e.answerHere(within, q)
+			r = e.answerInGroup(within, q)
 		} else {
 			r = e.forward(within, q)
 		}
@@ -111,7 +114,7 @@ func (e *Engine) ask(ctx context.Context, q *request, timeout time.Duration) (re
 func (e *Engine) forward(ctx context.Context, q *request) (r response) {
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
-	body, err := json.Marshal(q)
+	body, err := json.Marshal(q.toWire())
 	if err == nil {
 		body, err = e.o.AskOwner(ctx, body)
 	}
@@ -135,7 +138,7 @@ func (e *Engine) Answer(body []byte) (answer []byte, ok bool, err error) {
 	defer cancel()
 	r := response{Retry: true}
 	if e.owns() {
-		r = e.answerHere(ctx, &q)
+		r = e.answerInGroup(ctx, new(q.fromWire()))
 	}
 	answer, err = json.Marshal(r)
 	return answer, true, err

@@ -1,0 +1,120 @@
+package alarmapi
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/actors/alarms/tracker"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/features/alarms/engine"
+)
+
+// This file has what a user who is limited to a group of devices can see and do.
+
+// hiddenCondition replaces the condition of a rule that may name other devices.
+const hiddenCondition = "(hidden)"
+
+// view returns the alarms that the user of a call can see.
+func (h *handlers) view(c *rest.Call) View {
+	if c.Group == nil {
+		return h.Engine
+	}
+	return h.InGroup(c.Group)
+}
+
+// belongsToDevices reports whether each alarm of a rule depends on one device alone.
+func belongsToDevices(r *alarm.Rule) bool { return r.ReadsDevices() && r.PerDevice() }
+
+func noRule(name string) error {
+	return fmt.Errorf("there is no alarm rule %.70q for your devices; run gemello alarm rules to list the rules%.0w", name, device.ErrNoObject)
+}
+
+// checkTarget returns why a limited user cannot act on an alarm, or nil. An empty key stands for the
+// rule's alarms in the group. A device outside the group gets the same answer as one that does not exist.
+func (h *handlers) checkTarget(ctx context.Context, g *group.Group, rule, key string) error {
+	if stored, err := h.Rules.Get(rule); err != nil || !belongsToDevices(&stored.Rule) {
+		return noRule(rule)
+	}
+	if key == "" {
+		return nil
+	}
+	has, err := h.Groups.Has(ctx, g, key)
+	if err == nil && !has {
+		err = fmt.Errorf("the rule %s has no alarm with this key; run gemello alarm list to list the active alarms%.0w", rule, device.ErrNoObject)
+	}
+	return err
+}
+
+// rulesInGroup returns the rules that concern a group, without anything that may name other devices.
+func (h *handlers) rulesInGroup(ctx context.Context, c *rest.Call, stored ...alarm.Stored) []RuleStatus {
+	status := h.status(ctx, c)
+	counts := map[string]tracker.RuleStatus{}
+	for _, s := range status.Rules {
+		counts[s.Name] = s.RuleStatus
+	}
+	list := []RuleStatus{}
+	for i := range stored {
+		r, s := stored[i].Rule, counts[stored[i].Name]
+		ownDevices := r.Devices == c.Group.String()
+		// A device can be named only in a text constant.
+		namesNobody := !strings.ContainsAny(r.When+r.Clear+r.TimestampBy, `'"`)
+		if !belongsToDevices(&r) || !ownDevices && s.Alarms == 0 && (r.Devices != "" || !namesNobody) {
+			continue
+		}
+		if r.Notify = nil; !ownDevices {
+			r.Devices = ""
+		}
+		if !namesNobody {
+			if r.Clear, r.TimestampBy = "", ""; r.When != "" {
+				r.When = hiddenCondition
+			}
+		}
+		list = append(list, RuleStatus{
+			Rule: r, Created: stored[i].Created, Applied: stored[i].Applied, Active: s.Active, Unacknowledged: s.Unacknowledged,
+			Flapping: s.Flapping, Pending: s.Pending, MutedUntil: s.MutedUntil, Problem: status.Problem,
+		})
+	}
+	return list
+}
+
+// withoutDetails replaces the engine's problem, which describes the whole hub.
+func withoutDetails(s engine.Status) engine.Status {
+	if s.Problem != "" {
+		s.Problem = "alarms may be late or missing at the moment; if this lasts, ask an admin"
+	}
+	return s
+}
+
+// eventsInGroup selects the events of a group's alarms. An event does not say what its rule read, so the
+// events of deleted rules are left out.
+type eventsInGroup struct {
+	members group.Members
+	created map[string]time.Time // of the rules whose alarms belong to devices
+}
+
+func (h *handlers) eventsInGroup(ctx context.Context, g *group.Group) (*eventsInGroup, error) {
+	h.catchUp(ctx)
+	members, err := h.Groups.Watch(ctx, g)
+	if err != nil {
+		return nil, err
+	}
+	in := &eventsInGroup{members, map[string]time.Time{}}
+	for _, r := range h.Rules.List() {
+		if belongsToDevices(&r.Rule) {
+			in.created[r.Name] = r.Created
+		}
+	}
+	return in, nil
+}
+
+// has reports whether the group can see an event that the log took at a time.
+func (in *eventsInGroup) has(e *alarm.Event, written time.Time) bool {
+	created, ok := in.created[e.Rule]
+	return ok && !written.Before(created.Truncate(time.Millisecond)) && e.Reason != alarm.RuleChanged && e.Reason != alarm.RuleDeleted &&
+		e.DeviceID != nil && *e.DeviceID == e.Key && in.members.Has(e.Key)
+}
