@@ -63,7 +63,9 @@ func TestMQTTRulesAndTagsReachTheGrantsOfAnotherNode(t *testing.T) {
 	await := func(what string, lamp, plug bool) {
 		t.Helper()
 		for id, g := range grants {
-			hubtest.Eventually(t, what, func() bool { return g.MayRead("lamp/"+id) == lamp && g.MayRead("plug/"+id) == plug })
+			hubtest.Eventually(t, what, func() bool {
+				return g.MayRead(bus.Principal{}, "lamp/"+id) == lamp && g.MayRead(bus.Principal{}, "plug/"+id) == plug
+			})
 		}
 	}
 	setKind("lamp")

@@ -33,6 +33,7 @@ const startWait = time.Second
 func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 	return hub.Feature{Name: "pubsub", Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		keeper := rights.New(rights.Options{
+			Hub: p.Config.Hub, Groups: p.Groups,
 			Settings: p.Actors.SharedSettings(), Users: p.Users, Devices: p.Actors, Refused: p.Refused, Now: p.Clock.Now, Logger: p.Logger,
 		})
 		hooks := &hub.Hooks{}
@@ -44,11 +45,12 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 				hooks.Broker = wrap(s)
 			}
 			admin = pubsubapi.Options{
-				Router: s.Router, NotReady: s.NotReady, Rights: keeper,
+				Router: s.Router, NotReady: s.NotReady, Rights: keeper, Groups: p.Groups,
 				Node: p.Node, Peers: p.Actors, Audit: p.Actors.SharedSettings().Audit, Now: p.Clock.Now,
 			}
 			hooks.Reporter = func(next actors.Reporter) actors.Reporter { return pubsubapi.Reporter(admin, next) }
 		}
+		hooks.ProtectedTags = keeper.ProtectedTags
 		hooks.AdminRoutes = func(a *api.Admin) (routes []rest.Route) {
 			routes = append(routes, rightsapi.Routes(rightsapi.Options{Rights: keeper, Broker: p.Config.MQTT.Broker})...)
 			routes = append(routes, pubsubapi.Routes(admin, a.AdmitSearch)...)

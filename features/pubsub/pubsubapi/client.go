@@ -116,7 +116,7 @@ func filtersOf(s *state.Session) iter.Seq[state.Filter] {
 
 // matches reports whether a client belongs on any page of the query.
 func (q *clientQuery) matches(key state.Key, filters iter.Seq[state.Filter]) bool {
-	if q.Who.Name != "" && q.Who != key.Who() {
+	if q.Who.Name != "" && q.Who != key.Who() || q.Group != nil && !q.Group.has(key) {
 		return false
 	}
 	if strings.Contains(key.Name, q.Search) || strings.Contains(key.ClientID, q.Search) {

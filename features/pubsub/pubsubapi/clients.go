@@ -1,6 +1,7 @@
 package pubsubapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -49,11 +50,14 @@ type clientQuery struct {
 	Who    bus.Principal `json:"who"`   // zero for all
 	After  string        `json:"after"` // a sortKey
 	Limit  int           `json:"limit"`
+	Group  *groupQuery   `json:"group,omitempty"` // nil for all clients
 }
 
 // reportRequest asks another node for its connected clients.
 type reportRequest struct {
-	Query *clientQuery `json:"mqttClients"`
+	Query *clientQuery `json:"mqttClients,omitempty"`
+	// GroupQuery replaces Query if the query has a group, which an earlier build would ignore.
+	GroupQuery *clientQuery `json:"mqttGroupClients,omitempty"`
 }
 
 // report has the first connected clients of one node that match a query.
@@ -69,14 +73,25 @@ type report struct {
 func Reporter(o Options, next actors.Reporter) actors.Reporter {
 	return func(request []byte) ([]byte, error) {
 		var in reportRequest
-		if json.Unmarshal(request, &in) != nil || in.Query == nil {
+		if json.Unmarshal(request, &in) != nil || in.Query == nil && in.GroupQuery == nil {
 			return next(request)
 		}
 		r, err := o.router()
 		if err != nil {
 			return nil, err
 		}
-		return rest.Marshal(o.report(r, in.Query)), nil
+		ctx, cancel := context.WithTimeout(context.Background(), reportTimeout)
+		defer cancel()
+		var out report
+		q := cmp.Or(in.Query, in.GroupQuery)
+		err = o.withMembers(ctx, q, func() error {
+			out = o.report(r, q)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		return rest.Marshal(out), nil
 	}
 }
 
@@ -95,8 +110,6 @@ func (o *Options) report(r *router.Router, q *clientQuery) report {
 	return out
 }
 
-// listClients merges what each node says about its connections with the sessions of the replicated
-// state. The state has the offline clients, and the outlines of the clients of nodes that do not answer.
 func (h *handlers) listClients(ctx context.Context, c *rest.Call, r *router.Router) error {
 	q, wanted, err := parseClientQuery(c.R.URL.Query())
 	if err != nil {
@@ -107,11 +120,28 @@ func (h *handlers) listClients(ctx context.Context, c *rest.Call, r *router.Rout
 		return err
 	}
 	defer place.Release()
-	var reports []report
 	var out Clients
+	q.limitTo(c)
+	err = h.withMembers(ctx, q, func() (err error) {
+		out, err = h.findClients(ctx, r, q, wanted)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if c.Group != nil {
+		hideBacklogs(out.Clients)
+	}
+	return reply(c, out)
+}
+
+// findClients merges what each node says about its connections with the sessions of the replicated
+// state. The state has the offline clients, and the outlines of the clients of nodes that do not answer.
+func (h *handlers) findClients(ctx context.Context, r *router.Router, q *clientQuery, wanted string) (out Clients, err error) {
+	var reports []report
 	if wanted != offline {
 		if reports, out.MissingNodes, err = h.collect(ctx, r, q); err != nil {
-			return err
+			return out, err
 		}
 	}
 	reported := map[string]bool{}
@@ -146,14 +176,18 @@ func (h *handlers) listClients(ctx context.Context, c *rest.Call, r *router.Rout
 	if out.Clients = append([]Client{}, page...); more {
 		out.Next = base64.RawURLEncoding.EncodeToString([]byte(page[len(page)-1].sortKey()))
 	}
-	return reply(c, out)
+	return out, nil
 }
 
 // collect returns the reports of all nodes, and the names of the nodes that sent none.
 func (h *handlers) collect(ctx context.Context, r *router.Router, q *clientQuery) (reports []report, missing []string, err error) {
+	request := reportRequest{Query: q}
+	if q.Group != nil {
+		request = reportRequest{GroupQuery: q}
+	}
 	var others [][]byte
 	var asking sync.WaitGroup
-	asking.Go(func() { others, missing = h.Peers.CollectReports(ctx, rest.Marshal(reportRequest{q})) })
+	asking.Go(func() { others, missing = h.Peers.CollectReports(ctx, rest.Marshal(request)) })
 	reports = []report{h.report(r, q)}
 	asking.Wait()
 	for _, body := range others {
@@ -212,6 +246,9 @@ func (h *handlers) deleteClient(ctx context.Context, c *rest.Call, r *router.Rou
 	case who.Kind == bus.User && who != principalOf(c) && !c.User.May(users.Administer):
 		return fmt.Errorf("%w: only an admin can delete the session of another user", rest.ErrForbidden)
 	}
+	if err := h.permitClient(ctx, c, key); err != nil {
+		return err
+	}
 	if err := h.findSession(ctx, r, key); err != nil {
 		return err
 	}
@@ -243,7 +280,11 @@ func (h *handlers) findSession(ctx context.Context, r *router.Router, key state.
 		found = len(missing) > 0 || slices.ContainsFunc(reports, func(node report) bool { return node.Total > 0 })
 	}
 	if !found {
-		return fmt.Errorf(`%.200s has no such MQTT session; "gemello mqtt clients" lists the sessions%.0w`, key.Who(), device.ErrNoObject)
+		return noSession(key)
 	}
 	return nil
+}
+
+func noSession(key state.Key) error {
+	return fmt.Errorf(`%.200s has no such MQTT session; "gemello mqtt clients" lists the sessions%.0w`, key.Who(), device.ErrNoObject)
 }

@@ -58,7 +58,8 @@ func (p *Publication) message() (bus.Message, error) {
 	return m, nil
 }
 
-// publish needs no rule, because only operators and admins get here, and they may use all topics.
+// publish needs no rule, because only operators and admins get here, and they may use all topics
+// unless they are limited to a group of devices.
 func (h *handlers) publish(ctx context.Context, c *rest.Call, r *router.Router) error {
 	body, err := c.Body(maxPublication)
 	if err != nil {
@@ -78,6 +79,9 @@ func (h *handlers) publish(ctx context.Context, c *rest.Call, r *router.Router) 
 	if err != nil {
 		return err
 	}
+	if err := h.permitTopic(ctx, c, m.Topic); err != nil {
+		return err
+	}
 	err = h.audited(ctx, c, "publish", "topics/"+m.Topic, func() error { return r.Publish(ctx, principalOf(c), []bus.Message{m}) })
 	if err != nil {
 		return err
@@ -94,10 +98,15 @@ func (h *handlers) clearRetained(ctx context.Context, c *rest.Call, r *router.Ro
 	if err := r.CatchUp(ctx); err != nil {
 		return unavailable(err)
 	}
+	mayClear, release, err := h.clearable(ctx, c)
+	if err != nil {
+		return err
+	}
+	defer release()
 	var out Cleared
 	var empty []bus.Message
 	for m := range retainedNear(r, filter, q.Get("after")) {
-		if !mqtttopic.Match(filter, m.Topic) {
+		if !mqtttopic.Match(filter, m.Topic) || !mayClear(m) {
 			continue
 		}
 		if len(empty) == maxCleared {

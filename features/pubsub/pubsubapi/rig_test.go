@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/users"
 )
 
 // rig serves the routes of node-1, whose peer is node-2. Both nodes have a real router on one log.
@@ -122,7 +123,8 @@ type allTopics struct{}
 func (a allTopics) Admit(context.Context, *bus.Hello, func()) (router.Grant, error) { return a, nil }
 func (a allTopics) Lookup(context.Context, bus.Principal) (router.Grant, error)     { return a, nil }
 func (allTopics) MayPublish(string) bool                                            { return true }
-func (allTopics) MayRead(string) bool                                               { return true }
+func (allTopics) Undecided() bool                                                   { return false }
+func (allTopics) MayRead(bus.Principal, string) bool                                { return true }
 func (allTopics) Subscribed(string)                                                 {}
 func (allTopics) Generation() string                                                { return "1" }
 func (allTopics) Release()                                                          {}
@@ -134,10 +136,12 @@ type oneFilter struct {
 	held     int // grants
 }
 
-func (o *oneFilter) Lookup(context.Context, bus.Principal) (router.Grant, error) {
+func (o *oneFilter) ForRequest(context.Context, users.User) (router.Grant, error) {
 	o.held++
 	return o, nil
 }
 
-func (o *oneFilter) MayRead(topic string) bool { return mqtttopic.Match(o.readable, topic) }
-func (o *oneFilter) Release()                  { o.held-- }
+func (o *oneFilter) MayRead(_ bus.Principal, topic string) bool {
+	return mqtttopic.Match(o.readable, topic)
+}
+func (o *oneFilter) Release() { o.held-- }

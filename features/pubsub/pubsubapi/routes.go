@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/pubsub/router"
 	"github.com/gemello/gemello/features/pubsub/state"
 	"github.com/gemello/gemello/internal/share"
@@ -26,6 +27,12 @@ type Peers interface {
 	CollectReports(ctx context.Context, request []byte) (reports [][]byte, missing []string)
 }
 
+// Rights decides which topics a user may use.
+type Rights interface {
+	// ForRequest returns the rights of a user who need not have an account.
+	ForRequest(ctx context.Context, u users.User) (router.Grant, error)
+}
+
 // Options are the dependencies of the routes. The zero value is for a node without the broker.
 type Options struct {
 	// Router returns the node's current router, or nil while the router is not ready. The field is nil
@@ -33,7 +40,8 @@ type Options struct {
 	Router func() *router.Router
 	// NotReady returns why Router returns nil. Without a reason, the routes say that the broker is starting.
 	NotReady func() error
-	Rights   router.Rights
+	Rights   Rights
+	Groups   group.Finder
 	Node     string // this node's name
 	Peers    Peers
 	// Audit returns when the records are durable in the audit trail.
@@ -51,7 +59,7 @@ type handlers struct {
 func Routes(o Options, admit func(context.Context) (*share.Lease, error)) []rest.Route {
 	h := &handlers{o, admit}
 	route := func(method, path, name string, right users.Right, handle func(context.Context, *rest.Call, *router.Router) error) rest.Route {
-		return rest.Route{Method: method, Path: path, Name: name, Right: right, Handle: func(ctx context.Context, c *rest.Call) error {
+		return rest.Route{Method: method, Path: path, Name: name, Right: right, Group: rest.Filtered, Handle: func(ctx context.Context, c *rest.Call) error {
 			r, err := o.router()
 			if err != nil {
 				return err
@@ -60,7 +68,7 @@ func Routes(o Options, admit func(context.Context) (*share.Lease, error)) []rest
 		}}
 	}
 	return []rest.Route{
-		{Method: http.MethodGet, Path: "mqtt", Name: "mqtt_status", Right: users.ReadTopics, Handle: h.status},
+		{Method: http.MethodGet, Path: "mqtt", Name: "mqtt_status", Right: users.ReadTopics, Group: rest.NoDevices, Handle: h.status},
 		route(http.MethodGet, "mqtt/clients", "list_mqtt_clients", users.ReadHub, h.listClients),
 		route(http.MethodDelete, "mqtt/clients", "delete_mqtt_client", users.Operate, h.deleteClient),
 		route(http.MethodGet, "mqtt/topics", "list_mqtt_topics", users.ReadTopics, h.listTopics),

@@ -2,8 +2,6 @@ package pubsubapi
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net/url"
 	"strconv"
 	"time"
@@ -36,7 +34,7 @@ type selection struct {
 // selectMessages reads the parameters that topics and messages share. The caller must call release.
 func (h *handlers) selectMessages(ctx context.Context, c *rest.Call) (*selection, error) {
 	q := c.R.URL.Query()
-	s := &selection{filter: q.Get("filter"), now: h.Now(), anonymous: !c.User.May(users.ReadHub)}
+	s := &selection{filter: q.Get("filter"), now: h.Now(), anonymous: !c.User.MayInGroup(users.ReadHub)}
 	if s.filter != "" {
 		if err := mqtttopic.CheckFilter(s.filter); err != nil {
 			return nil, invalidf("filter: %w", err)
@@ -53,10 +51,7 @@ func (h *handlers) selectMessages(ctx context.Context, c *rest.Call) (*selection
 	if c.User.May(users.Operate) { // this includes the holder of the admin token, who has no account
 		return s, nil
 	}
-	switch s.grant, err = h.Rights.Lookup(ctx, principalOf(c)); {
-	case errors.Is(err, ingest.ErrUnauthorized):
-		return nil, fmt.Errorf("%w: user %s no longer exists", rest.ErrForbidden, c.User.Name)
-	case err != nil:
+	if s.grant, err = h.Rights.ForRequest(ctx, c.User); err != nil {
 		return nil, unavailable(err)
 	}
 	return s, nil
@@ -70,7 +65,7 @@ func (s *selection) release() {
 
 func (s *selection) takes(m *bus.Message) bool {
 	_, alive := m.Remaining(s.now)
-	return alive && (s.filter == "" || mqtttopic.Match(s.filter, m.Topic)) && (s.grant == nil || s.grant.MayRead(m.Topic))
+	return alive && (s.filter == "" || mqtttopic.Match(s.filter, m.Topic)) && (s.grant == nil || s.grant.MayRead(m.From, m.Topic))
 }
 
 func principalOf(c *rest.Call) bus.Principal {

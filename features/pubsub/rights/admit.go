@@ -133,6 +133,8 @@ func (k *Keeper) register(ctx context.Context, client rules.Client, c *connectio
 	} else if len(policy.TagConditions()) > 0 && client.Device != "" && !strings.Contains(client.Device, "/") {
 		// The live query may not have reported the tags of a new device yet.
 		err = k.readTags(ctx, g)
+	} else {
+		err = k.watchGroup(ctx, g)
 	}
 	if err != nil {
 		g.Release()

@@ -10,4 +10,6 @@
 //     read the change. A grant takes no lock to decide on a message.
 //   - While no rule reads tags, the Keeper reads no twin. Otherwise it follows one live query.
 //   - If the Keeper cannot find out a device's tags, no rule that reads tags applies to the device.
+//   - A limited user reads only what the devices of the group, and the sinks of the user's topics, have
+//     published. While the group is unknown, that user's deliveries wait.
 package rights

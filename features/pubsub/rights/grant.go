@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"sync/atomic"
 
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
@@ -12,13 +13,22 @@ import (
 type grant struct {
 	keeper     *Keeper
 	connection *connection // nil for a client that was looked up
-	access     atomic.Pointer[rules.Access]
+	rights     atomic.Pointer[current]
+	unlisted   bool // the grant is not in Keeper.grants, and follows no change
 
 	// Keeper.mu guards the following, except for the client's Device and Generation, which never change.
 	client     rules.Client
 	prev, next *grant // the other grants of the same device or user
 	selections uint32 // counts the changes of client.Selected, so that a slow read cannot undo a later one
 	released   bool
+	members    group.Members // of a limited user's group; nil until they are known
+	watched    string        // the condition of members
+}
+
+// current is what a grant allows at one time. It is immutable.
+type current struct {
+	*rules.Access
+	limit *limit // nil unless the client is a limited user
 }
 
 // connection is what a grant knows of a connected client.
@@ -32,7 +42,7 @@ type connection struct {
 
 // MayPublish implements router.Grant.
 func (g *grant) MayPublish(topic string) bool {
-	if g.access.Load().Allows(rules.Publish, topic) {
+	if g.rights.Load().Allows(rules.Publish, topic) {
 		return true
 	}
 	g.refuse(rules.Publish, topic)
@@ -40,11 +50,14 @@ func (g *grant) MayPublish(topic string) bool {
 }
 
 // MayRead implements router.Grant.
-func (g *grant) MayRead(topic string) bool { return g.access.Load().Allows(rules.Subscribe, topic) }
+func (g *grant) MayRead(from bus.Principal, topic string) bool {
+	now := g.rights.Load()
+	return now.Allows(rules.Subscribe, topic) && (now.limit == nil || now.limit.mayRead(from))
+}
 
 // Subscribed implements router.Grant.
 func (g *grant) Subscribed(filter string) {
-	if !g.access.Load().ReadsAny(filter) {
+	if !g.rights.Load().ReadsAny(filter) {
 		g.refuse(rules.Subscribe, filter)
 	}
 }
@@ -61,6 +74,13 @@ func (g *grant) Release() {
 		return
 	}
 	g.released = true
+	if g.members != nil {
+		g.members.Close()
+		g.members = nil
+	}
+	if g.unlisted {
+		return
+	}
 	delete(k.doubtful, g)
 	if g.next != nil {
 		g.next.prev = g.prev

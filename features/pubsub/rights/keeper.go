@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest"
@@ -35,8 +36,11 @@ type Devices interface {
 	Follow(ctx context.Context, q *query.Query, after []device.LogPosition) (*queries.LiveQuery, error)
 }
 
-// Options configure a Keeper. All fields are required.
+// Options configure a Keeper. All fields are required, except that without Groups a limited user cannot
+// sign in.
 type Options struct {
+	Hub      string // the hub's name
+	Groups   group.Finder
 	Settings Settings
 	Users    func() *users.Directory
 	Devices  Devices
@@ -52,47 +56,59 @@ type Options struct {
 // inputs changes: the policy and the users, which come from the settings, and the conditions that select
 // a device, which come from its twin (see tags.go).
 type Keeper struct {
-	o        Options
-	rules    *settings.View[[]*rules.Stored]
-	sinks    *settings.View[map[string]string]
-	refusals pace // of all clients together
+	o         Options
+	rules     *settings.View[[]*rules.Stored]
+	sinks     *settings.View[mqttSinks]
+	regrouped chan struct{} // holds one token when a grant needs the members of another group
+	refusals  pace          // of all clients together
 
 	refreshing sync.Mutex // held during refresh; guards the following
 	version    uint64     // of the settings that policy and directory reflect
 	lastRules  []*rules.Stored
 	lastSinks  map[string]string
 
-	mu        sync.Mutex // guards the following, and the fields of each grant that say so
-	policy    *rules.Policy
-	directory *users.Directory
-	grants    map[bus.Principal]*grant // the first of a list
-	selected  map[string][]string      // what the live query has reported, by device ID
-	doubtful  map[*grant]struct{}      // grants whose selection the live query has not confirmed
+	mu         sync.Mutex // guards the following, and the fields of each grant that say so
+	policy     *rules.Policy
+	directory  *users.Directory
+	sinkTopics map[string]string        // see mqttSinks
+	grants     map[bus.Principal]*grant // the first of a list
+	selected   map[string][]string      // what the live query has reported, by device ID
+	doubtful   map[*grant]struct{}      // grants whose selection the live query has not confirmed
 }
 
 // New returns a Keeper. It does no I/O. Open grants follow changes only while [Keeper.Run] runs.
 func New(o Options) *Keeper {
 	return &Keeper{
-		o: o, rules: settings.NewView(o.Settings, settings.MQTTRule, decodeRules), sinks: settings.NewView(o.Settings, settings.Sink, sinkLevels),
+		o: o, rules: settings.NewView(o.Settings, settings.MQTTRule, decodeRules), sinks: settings.NewView(o.Settings, settings.Sink, decodeSinks), regrouped: make(chan struct{}, 1),
 		grants: map[bus.Principal]*grant{}, selected: map[string][]string{}, doubtful: map[*grant]struct{}{},
 	}
 }
 
-// sinkLevels returns the first level of each MQTT sink's topic. A sink that cannot be decoded does not run.
-func sinkLevels(values map[string][]byte, _ map[string]string) map[string]string {
-	levels := map[string]string{}
+// mqttSinks describes the MQTT sinks by their names.
+type mqttSinks struct {
+	levels map[string]string // the first level of the MQTT topic
+	topics map[string]string // the topic whose rows the sink publishes
+}
+
+// decodeSinks returns the MQTT sinks. A sink that cannot be decoded does not run.
+func decodeSinks(values map[string][]byte, _ mqttSinks) mqttSinks {
+	all := mqttSinks{map[string]string{}, map[string]string{}}
 	for key, value := range values {
 		if stored, err := definition.DecodeStored(value); err == nil {
 			if level, ok := stored.Definition.MQTTFirstLevel(); ok {
-				levels[strings.TrimPrefix(key, settings.Sink)] = level
+				name := strings.TrimPrefix(key, settings.Sink)
+				all.levels[name], all.topics[name] = level, stored.Definition.Topic
 			}
 		}
 	}
-	return levels
+	return all
 }
 
 // Run applies changes of rules, sinks, users and tags to the open grants until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { k.followGroups(ctx) })
 	var followed []string
 	stop := func() {}
 	defer func() { stop() }()
@@ -119,14 +135,14 @@ func (k *Keeper) refresh() *rules.Policy {
 		return policy
 	}
 	all, sinks, directory := k.rules.Get(), k.sinks.Get(), k.o.Users()
-	changed := policy == nil || !slices.Equal(all, k.lastRules) || !maps.Equal(sinks, k.lastSinks)
+	changed := policy == nil || !slices.Equal(all, k.lastRules) || !maps.Equal(sinks.levels, k.lastSinks)
 	if changed {
-		policy = rules.NewPolicy(all, sinks)
+		policy = rules.NewPolicy(all, sinks.levels)
 	}
-	k.version, k.lastRules, k.lastSinks = version, all, sinks
+	k.version, k.lastRules, k.lastSinks = version, all, sinks.levels
 
 	k.mu.Lock()
-	k.policy, k.directory = policy, directory
+	k.policy, k.directory, k.sinkTopics = policy, directory, sinks.topics
 	affected := k.grantsLocked(func(g *grant) bool { return changed || g.client.Device == "" })
 	k.mu.Unlock()
 	for _, g := range affected {
@@ -165,6 +181,18 @@ func (k *Keeper) updateLocked(g *grant) (revoked func()) {
 	if len(k.policy.TagConditions()) == 0 {
 		g.client.Selected = nil // nobody follows the tags now, so a later rule must not find this selection
 	}
-	g.access.Store(k.policy.Access(&g.client))
+	k.storeLocked(g)
 	return revoked
+}
+
+// storeLocked derives the rights of a grant from its client.
+func (k *Keeper) storeLocked(g *grant) {
+	before, l := g.rights.Load(), k.limitLocked(g)
+	g.rights.Store(&current{k.policy.Access(&g.client), l})
+	if before != nil && l != nil && l.members == nil { // the creator of a grant looks up the first group
+		select {
+		case k.regrouped <- struct{}{}:
+		default:
+		}
+	}
 }

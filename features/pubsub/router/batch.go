@@ -49,10 +49,13 @@ func (s *session) describe(b *batch, m *bus.Message, subs []*state.Subscription)
 const maxIDs = 256
 
 // offerLocked adds a delivery to the batch, or skips it if the client must not get the message. It reports
-// false if the delivery has to wait for an acknowledgement.
+// false if the delivery has to wait for an acknowledgement or for the grant.
 func (s *session) offerLocked(b *batch, d bus.Delivery, retained bool) bool {
 	m := d.Message
-	if !s.grant.MayRead(m.Topic) {
+	if !s.grant.MayRead(m.From, m.Topic) {
+		if s.awaitsGrantLocked() {
+			return false
+		}
 		s.router.metrics.forbidden.Inc()
 		return true
 	}

@@ -3,12 +3,17 @@ package router
 import (
 	"math"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // stepsPerTurn is how many batches a session may send before the next session has its turn.
 const stepsPerTurn = 4
+
+// grantRetry is the pause before a session asks an undecided grant again.
+const grantRetry = 100 * time.Millisecond
 
 // deliver sends what the client can take now. It sends, in this order:
 //
@@ -18,7 +23,7 @@ const stepsPerTurn = 4
 //     backlog. So a client never gets an older value of a topic after the retained value.
 //
 // deliver never waits. Whatever stops it also arranges the next turn: an acknowledgement, an outlet that has
-// become writable, or a chunk that has been loaded. c is a chunk that may be useful.
+// become writable, a chunk that has been loaded, or a timer. c is a chunk that may be useful.
 func (s *session) deliver(b *batch, c chunk) {
 	s.turn.Lock()
 	defer s.turn.Unlock()
@@ -40,7 +45,7 @@ func (s *session) step(b *batch, c *chunk) (more bool) {
 		return false
 	case len(s.releases) > 0:
 		return s.releaseLocked()
-	case s.inflight.blocked:
+	case s.inflight.blocked, s.awaitsGrantLocked():
 		return false
 	case len(s.resend) > 0:
 		return s.resendLocked(b, c)
@@ -50,6 +55,24 @@ func (s *session) step(b *batch, c *chunk) (more bool) {
 		return s.findLocked(c, s.backlog[0].From) && s.sendBacklogLocked(b, c)
 	}
 	return false
+}
+
+// awaitsGrantLocked reports whether the grant cannot decide on messages now, and arranges another turn if so.
+// Skipping the messages instead would lose them whenever a partition moves to another node.
+func (s *session) awaitsGrantLocked() bool {
+	if !s.grant.Undecided() {
+		return false
+	}
+	if !s.retrying {
+		s.retrying = s.router.spawn(func() {
+			pause.For(s.ctx, grantRetry)
+			s.mu.Lock()
+			s.retrying = false
+			s.mu.Unlock()
+			s.wake()
+		})
+	}
+	return true
 }
 
 // findLocked makes c a chunk that has an offset. If the cache has none, findLocked starts to load the chunk

@@ -25,6 +25,7 @@ const logTopic = "hub.mqtt-log"
 
 // rig is a log on which tests start routers. It implements Rights.
 type rig struct {
+	undecided atomic.Bool
 	*testing.T
 	log     *eventlog.Log
 	topic   eventlog.TopicInfo
@@ -70,7 +71,8 @@ func (r *rig) Lookup(_ context.Context, who bus.Principal) (Grant, error) {
 	return r, nil
 }
 
-func (r *rig) MayPublish(topic string) bool { return r.MayRead(topic) }
+func (r *rig) MayPublish(topic string) bool { return r.MayRead(bus.Principal{}, topic) }
+func (r *rig) Undecided() bool              { return r.undecided.Load() }
 func (r *rig) Generation() string           { return "1" }
 func (r *rig) Release()                     {}
 
@@ -80,7 +82,7 @@ func (r *rig) Subscribed(string) {
 	}
 }
 
-func (r *rig) MayRead(topic string) bool {
+func (r *rig) MayRead(_ bus.Principal, topic string) bool {
 	_, closed := r.closed.Load(topic)
 	return !closed
 }

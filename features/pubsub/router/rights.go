@@ -22,7 +22,11 @@ type Rights interface {
 type Grant interface {
 	// MayPublish lists a refusal if the answer is no. A disabled device may publish nothing.
 	MayPublish(topic string) bool
-	MayRead(topic string) bool
+	// MayRead reports whether the client may read what somebody has published to a topic.
+	MayRead(from bus.Principal, topic string) bool
+	// Undecided reports that the client's group of devices is unknown for now. The other methods then
+	// refuse what they might allow later.
+	Undecided() bool
 	// Subscribed lists a refusal if a valid filter matches no topic that the client may read.
 	Subscribed(filter string)
 	// Generation differs between two users or devices that had the same name one after the other. It does

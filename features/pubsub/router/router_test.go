@@ -41,6 +41,20 @@ func TestMessageThatOvertakesASubscribeIsDeliveredOnce(t *testing.T) {
 	c.expect("old=1", "new=2", "old=3", "old=end")
 }
 
+func TestMessagesWaitForAnUndecidedGrant(t *testing.T) {
+	r := newRig(t)
+	n := r.start("a")
+	c := n.connect(user("c", 0), "x")
+	r.undecided.Store(true)
+	r.closed.Store("x", true)
+	n.publish(1, false, "x=1")
+	r.must(n.CatchUp(t.Context()))
+	n.sessions()[0].deliver(&batch{}, chunk{})
+	r.closed.Delete("x")
+	r.undecided.Store(false)
+	c.expect("x=1")
+}
+
 func TestSubscriptionOptions(t *testing.T) {
 	n := newRig(t).start("a")
 	n.publish(0, true, "x=kept")

@@ -50,6 +50,7 @@ type session struct {
 	paused       bool       // until CONNACK or SUBACK is queued
 	closed       bool
 	loading      bool
+	retrying     bool             // see awaitsGrantLocked
 	began        int64            // older messages with QoS 0 are not delivered
 	resend       []state.Inflight // from the previous connection
 	resendTopics map[int64]string // of the retained messages in resend, once they were looked up

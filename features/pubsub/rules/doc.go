@@ -10,7 +10,9 @@
 //   - {id} matches exactly one level, which must equal the device's ID. It matches nothing for a module,
 //     or for an ID with +, # or a leading $.
 //   - A rule for one device or user does not pass to a later one of the same name.
-//   - [Access.Allows] does not allocate, and looks only at the rules of its own client.
+//   - A user who is limited to a group of devices can publish only to topics that no other device may use.
+//   - [Access.Allows] does not allocate. It looks only at the rules of its own client, unless a limited user
+//     publishes.
 //
 // The package does no I/O and reads no clock. Package rights keeps the policy up to date.
 package rules

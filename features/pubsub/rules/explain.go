@@ -24,6 +24,12 @@ func (p *Policy) Explain(c *Client, action Action, topic string) Decision {
 	switch r := a.rule(action, topic); {
 	case c.Disabled:
 		return Decision{Reason: "the device is disabled"}
+	case a.leavesGroup(action, topic):
+		return p.Refuse(c, action, topic)
+	case c.User.Limited() && action == Subscribe:
+		return Decision{Allowed: true, Reason: "the user gets only the messages of the devices in the user's group, and of the sinks whose topics the user may read"}
+	case c.User.Limited() && a.all[action]:
+		return Decision{Allowed: true, Reason: "only devices in the operator's group may use the topic"}
 	case a.all[action] && c.User.Role == users.Viewer:
 		return Decision{Allowed: true, Reason: "a viewer who is not limited to topics may subscribe to all topics"}
 	case a.all[action]:
@@ -39,6 +45,9 @@ func (p *Policy) Explain(c *Client, action Action, topic string) Decision {
 
 // Refuse returns the decision for a topic or a filter that a client may not use.
 func (p *Policy) Refuse(c *Client, action Action, topic string) Decision {
+	if c.User.Limited() && action == Publish && !p.ownedByGroup(c, topic) {
+		return Decision{Reason: "the user is limited to a group of devices, and can publish only to a topic that those devices alone may use; no rule changes that"}
+	}
 	d := Decision{Reason: "no rule allows it", Command: suggest(c, action, topic)}
 	first, _, _ := strings.Cut(topic, "/")
 	switch {

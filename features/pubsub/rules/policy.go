@@ -17,6 +17,7 @@ func Defaults() []string {
 type Policy struct {
 	rules         []*Stored
 	defaults      filters
+	defaultRule   *Stored
 	named         map[named]*filters
 	conditions    []*condition // sorted by text
 	tagConditions []string
@@ -44,7 +45,8 @@ func NewPolicy(all []*Stored, sinks map[string]string) *Policy {
 			}
 		}
 	}
-	p.defaults.add(&Stored{Rule: Rule{Publish: Defaults(), Subscribe: Defaults()}})
+	p.defaultRule = &Stored{Rule: Rule{Publish: Defaults(), Subscribe: Defaults()}}
+	p.defaults.add(p.defaultRule)
 	for _, filter := range Defaults() {
 		p.reserve(filter, "a default topic")
 	}
@@ -101,6 +103,8 @@ type Client struct {
 	Generation string
 	Disabled   bool     // the client has no rights
 	Selected   []string // the result of Policy.Select for a device
+	// InGroup reports whether a device is in the group of a limited user. If it is nil, no device is.
+	InGroup func(deviceID string) bool
 }
 
 // Subject returns the subject of a rule for this client alone.
@@ -111,6 +115,8 @@ type Access struct {
 	own     ownLevel
 	all     [2]bool // by Action
 	filters []*filters
+	// inGroup is nil unless the client is a limited user, who can publish only to the topics that it accepts.
+	inGroup func(topic string) bool
 }
 
 // Access returns the rights of a client.
@@ -127,7 +133,11 @@ func (p *Policy) Access(c *Client) *Access {
 		a.filters = append(a.filters, f)
 	}
 	if c.Device == "" {
-		a.all = [2]bool{Publish: c.User.May(users.Operate), Subscribe: c.User.May(users.ReadHub)}
+		a.all = [2]bool{Publish: c.User.MayInGroup(users.Operate), Subscribe: c.User.MayInGroup(users.ReadHub)}
+		if c.User.Limited() {
+			client := *c
+			a.inGroup = func(topic string) bool { return p.ownedByGroup(&client, topic) }
+		}
 	} else if len(p.conditions) > 0 && !strings.Contains(c.Device, "/") {
 		r := query.Source(row{id: c.Device})
 		for _, cond := range p.conditions {
@@ -140,9 +150,15 @@ func (p *Policy) Access(c *Client) *Access {
 }
 
 // Allows reports whether the client may publish to a topic, or read its messages. The caller has
-// checked that the topic is valid, and not one of Azure's.
+// checked that the topic is valid, and not one of Azure's. For a limited user who reads, the caller
+// must also check who has published each message.
 func (a *Access) Allows(action Action, topic string) bool {
-	return a.all[action] || a.rule(action, topic) != nil
+	return (a.all[action] || a.rule(action, topic) != nil) && !a.leavesGroup(action, topic)
+}
+
+// leavesGroup reports whether a limited user would publish to a topic that is not the group's own.
+func (a *Access) leavesGroup(action Action, topic string) bool {
+	return action == Publish && a.inGroup != nil && !a.inGroup(topic)
 }
 
 // rule returns a rule that allows an action, or nil. The rule of the defaults has no ID.

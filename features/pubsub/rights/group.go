@@ -1,0 +1,154 @@
+package rights
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/device/group/protect"
+	"github.com/gemello/gemello/features/pubsub/router"
+	"github.com/gemello/gemello/features/pubsub/rules"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/fanout"
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/users"
+)
+
+// watchTimeout limits one attempt to learn the members of the new group of a connected user.
+const watchTimeout = 2 * time.Second
+
+// limit is what the grant of a limited user knows besides its topics. It is immutable.
+type limit struct {
+	condition string
+	members   group.Members   // nil until they are known
+	sinks     map[string]bool // the MQTT sinks whose topics the user may read
+}
+
+func (l *limit) has(deviceID string) bool { return l.members != nil && l.members.Has(deviceID) }
+
+// mayRead reports whether the user may read what a client has published. The messages of other users are
+// hidden, because they may be about any device.
+func (l *limit) mayRead(from bus.Principal) bool {
+	switch from.Kind {
+	case bus.Device:
+		return l.has(device.ParseRef(from.Name).Device)
+	case bus.Sink:
+		return l.sinks[from.Name]
+	default:
+		return false
+	}
+}
+
+// Undecided implements router.Grant.
+func (g *grant) Undecided() bool {
+	l := g.rights.Load().limit
+	return l != nil && (l.members == nil || l.members.Err() != nil)
+}
+
+// limitLocked returns the limit of a grant's client, or nil if the client has none. It lets go of the
+// members of the client's earlier group.
+func (k *Keeper) limitLocked(g *grant) *limit {
+	var l *limit
+	if u := g.client.User; u.Limited() && !g.client.Disabled {
+		l = &limit{condition: u.Devices, sinks: map[string]bool{}}
+		for name, topic := range k.sinkTopics {
+			l.sinks[name] = u.MayRead(k.o.Hub, topic)
+		}
+	}
+	if g.members != nil && (l == nil || l.condition != g.watched) {
+		g.members.Close()
+		g.members = nil
+	}
+	if g.client.InGroup = nil; l == nil {
+		return nil
+	}
+	l.members, g.client.InGroup = g.members, l.has
+	return l
+}
+
+// watchGroup gives a grant the members of its user's group, if it needs and lacks them.
+func (k *Keeper) watchGroup(ctx context.Context, g *grant) error {
+	l := g.rights.Load().limit
+	if l == nil || l.members != nil {
+		return nil
+	}
+	if k.o.Groups == nil {
+		return errors.New("this node cannot look up groups of devices")
+	}
+	parsed, err := group.Parse(l.condition)
+	if err != nil {
+		return err
+	}
+	members, err := k.o.Groups.Watch(ctx, parsed)
+	if err != nil {
+		return fmt.Errorf("cannot look up the user's group of devices: %w", err)
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if g.released || g.members != nil {
+		members.Close()
+		return nil
+	}
+	g.members, g.watched = members, l.condition
+	k.storeLocked(g) // closes the members if the user's group has changed again
+	return nil
+}
+
+// followGroups looks up the new groups of connected users until ctx ends.
+func (k *Keeper) followGroups(ctx context.Context) {
+	for {
+		k.mu.Lock()
+		waiting := k.grantsLocked(func(g *grant) bool {
+			l := g.rights.Load().limit
+			return l != nil && l.members == nil
+		})
+		k.mu.Unlock()
+		if len(waiting) == 0 {
+			select {
+			case <-ctx.Done():
+				return
+			case <-k.regrouped:
+				continue
+			}
+		}
+		within, cancel := context.WithTimeout(ctx, watchTimeout)
+		_, errs := fanout.Gather(int32(len(waiting)), func(i int32) (struct{}, error) { return struct{}{}, k.watchGroup(within, waiting[i]) })
+		cancel()
+		if errors.Join(errs...) != nil && !pause.For(ctx, followRetry) {
+			return
+		}
+	}
+}
+
+// ProtectedTags returns the tags that the rules read. With such a tag, a limited user could give a device of
+// the group the topics of other devices.
+func (k *Keeper) ProtectedTags() (tags protect.Tags) {
+	for _, condition := range k.refresh().TagConditions() {
+		if g, err := group.Parse(condition); err == nil {
+			tags = append(tags, g.Tags()...)
+		} else {
+			tags = append(tags, []string{}) // all tags
+		}
+	}
+	return tags
+}
+
+// ForRequest returns the rights of a user for one request of the admin API. The user need not have an
+// account, as after single sign-on. The grant does not follow changes of rules or roles.
+func (k *Keeper) ForRequest(ctx context.Context, u users.User) (router.Grant, error) {
+	k.refresh()
+	g := &grant{keeper: k, client: rules.Client{User: u}, unlisted: true}
+	if a, ok := k.o.Users().Find(u.Name); ok {
+		g.client.Generation = generationOf(&a)
+	}
+	k.mu.Lock()
+	k.storeLocked(g)
+	k.mu.Unlock()
+	if err := k.watchGroup(ctx, g); err != nil {
+		return nil, err
+	}
+	return g, nil
+}
