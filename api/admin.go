@@ -56,11 +56,12 @@ type AdminOptions struct {
 	// HubName is the prefix of the hub's own topics, which not every user may read.
 	HubName string
 
-	Hub      Hub
-	Moves    Moves
-	Methods  Methods
-	Commands Commands
-	Jobs     Jobs
+	Hub       Hub
+	Moves     Moves
+	Methods   Methods
+	Commands  Commands
+	Jobs      Jobs
+	GroupJobs GroupJobs
 	// Configurations manages desired properties of many devices.
 	Configurations Configurations
 	Backups        Backups

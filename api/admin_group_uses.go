@@ -38,6 +38,10 @@ func ownGroupUses() map[string]rest.GroupUse {
 		"invoke_module_method": rest.PathDevice,
 
 		// Jobs.
+		"list_jobs":  rest.Filtered,
+		"get_job":    rest.Filtered,
+		"create_job": rest.Filtered,
+		"cancel_job": rest.Filtered,
 
 		// Topics.
 	}

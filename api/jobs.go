@@ -50,7 +50,7 @@ func (s *Service) createJob(ctx context.Context, c *rest.Call) error {
 }
 
 func (a *Admin) createJob(ctx context.Context, c *rest.Call) error {
-	return createJob(ctx, c, a.o.Jobs, c.Path[3])
+	return createJob(ctx, c, a.jobsOf(c), c.Path[3])
 }
 
 func createJob(ctx context.Context, c *rest.Call, jobs Jobs, id string) error {
@@ -74,7 +74,7 @@ func (s *Service) getJob(ctx context.Context, c *rest.Call) error {
 }
 
 func (a *Admin) getJob(ctx context.Context, c *rest.Call) error {
-	return getJob(ctx, c, a.o.Jobs, c.Path[3])
+	return getJob(ctx, c, a.jobsOf(c), c.Path[3])
 }
 
 func getJob(ctx context.Context, c *rest.Call, jobs Jobs, id string) error {
@@ -90,7 +90,7 @@ func (s *Service) cancelJob(ctx context.Context, c *rest.Call) error {
 }
 
 func (a *Admin) cancelJob(ctx context.Context, c *rest.Call) error {
-	return cancelJob(ctx, c, a.o.Jobs, c.Path[3])
+	return cancelJob(ctx, c, a.jobsOf(c), c.Path[3])
 }
 
 func cancelJob(ctx context.Context, c *rest.Call, jobs Jobs, id string) error {
@@ -116,7 +116,9 @@ func (s *Service) listJobs(ctx context.Context, c *rest.Call) error {
 	return listJobs(ctx, c, s.azureJobs())
 }
 
-func (a *Admin) listJobs(ctx context.Context, c *rest.Call) error { return listJobs(ctx, c, a.o.Jobs) }
+func (a *Admin) listJobs(ctx context.Context, c *rest.Call) error {
+	return listJobs(ctx, c, a.jobsOf(c))
+}
 
 // listJobs answers a page of jobs. Page size and continuation come as headers
 // or, from older clients, in the query string.

@@ -73,6 +73,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	for _, h := range n.features {
 		n.groupTags.Add(h.ProtectedTags, h.TagWriters)
 	}
+	n.node.SetPatchCheck(func(patch []byte) error { return n.groupTags.Protected().CheckPatch(patch) })
 	if n.role, err = n.openRole(ctx, parts); err != nil {
 		return err
 	}

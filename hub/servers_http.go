@@ -74,7 +74,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		SignOn:    n.features.signOn(),
 		Authority: n.Env.Identity, Users: n.accounts(), Node: n.Env.Node, Pools: n.Env.Pools,
 		Token: n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
-		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, Configurations: n.node,
+		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, GroupJobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Latest: n.node, Indexes: n.node, Moves: n.node, Histories: n.node, Verdicts: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: referencesAdapter{n.node}, TopicManager: n.topicManager(),
 		Groups: n.groups, GroupDevices: n.node, ProtectedTags: n.groupTags.Protected, UserWarnings: n.userWarnings,

@@ -20,7 +20,7 @@ func printCampaign(out io.Writer, c *campaignapi.Campaign) error {
 	}
 	w := newTable(out)
 	for _, row := range [][2]string{
-		{"campaign", c.ID}, {"update", c.Update.Name + ":" + c.Update.Version}, {"where", c.Where}, {"confirm", c.Confirm},
+		{"campaign", c.ID}, {"update", c.Update.Name + ":" + c.Update.Version}, {"where", c.Where}, {"group", c.Group}, {"confirm", c.Confirm},
 		{"status", c.Status}, {"reason", c.Reason}, {"waiting for", c.WaitingFor},
 		{"stage", fmt.Sprintf("%d of %d", c.Stage, len(c.Stages))}, {"devices", campaignProgress(c)},
 		{"halt above", fmt.Sprintf("%g%% failed", c.HaltAbove)}, {"wait", c.Wait}, {"install time", c.InstallTime},

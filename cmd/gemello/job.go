@@ -159,6 +159,7 @@ type jobSummary struct {
 	Type           string `json:"type"`
 	Status         string `json:"status"`
 	QueryCondition string `json:"queryCondition"`
+	Group          string `json:"group"`
 	CreatedTime    string `json:"createdTime"`
 	StartTime      string `json:"startTime"`
 	EndTime        string `json:"endTime"`
@@ -216,8 +217,8 @@ func printJob(a *app, cmd *cobra.Command, method, suffix string) *cobra.Command 
 			}
 			w := newTable(a.stdout)
 			for _, row := range [][2]string{
-				{"job", j.JobID}, {"type", j.Type}, {"status", j.Status}, {"condition", j.QueryCondition}, {"created", j.CreatedTime},
-				{"start", j.StartTime}, {"end", j.EndTime}, {"failure", j.FailureReason}, {"devices", j.devices()},
+				{"job", j.JobID}, {"type", j.Type}, {"status", j.Status}, {"condition", j.QueryCondition}, {"group", j.Group},
+				{"created", j.CreatedTime}, {"start", j.StartTime}, {"end", j.EndTime}, {"failure", j.FailureReason}, {"devices", j.devices()},
 			} {
 				if row[1] != "" {
 					w.printf("%s\t%s\n", row[0], row[1])

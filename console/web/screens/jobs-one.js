@@ -51,6 +51,7 @@ export function openJob(page, place, signal) {
     return h('section', { class: 'sheet' }, h('h2', {}, 'Details'),
       h('dl', { class: 'facts' },
         h('dt', {}, 'Target'), h('dd', { class: 'm' }, job.queryCondition === '*' ? 'All devices' : job.queryCondition),
+        job.group && [h('dt', {}, 'Limited to'), h('dd', { class: 'm' }, job.group)],
         method ? [method.mqttTopic ? [h('dt', {}, 'Request topic'), h('dd', { class: 'm' }, method.mqttTopic), h('dt', {}, 'Response topic'), h('dd', { class: 'm' }, method.mqttResponseTopic)] : [h('dt', {}, 'Method'), h('dd', { class: 'm' }, method.methodName)], method.payload != null && [h('dt', {}, 'Payload'), h('dd', { class: 'm' }, json(method.payload, { longest: 500 }))]]
           : changes(job.updateTwin).map(([name, value]) => [h('dt', { class: 'm' }, name), h('dd', { class: 'm' }, value === null ? 'removed' : json(value, { longest: 500 }))]),
         message && [h('dt', {}, 'Message'), h('dd', { class: 'm' }, message.bodyBase64 ? 'Binary data' : json(message.body ?? '', { longest: 500 })),

@@ -232,6 +232,7 @@ const details = (c) =>
     facts({
       Image: imageLink(c.update),
       Target: c.where === '*' ? 'All devices' : code(c.where),
+      'Limited to': c.group && code(c.group),
       'Confirmation condition': c.confirm ? code(c.confirm) : 'None',
       Devices: count(c.devices),
       'Failure limit': `${c.haltAbovePercent} %`,

@@ -25,7 +25,7 @@ export function offerPanel(ctx) {
             Image: imageLink(offer),
             Status: rowBadge(offer.status),
             Detail: offer.detail,
-            Campaign: campaignLink(offer.campaign),
+            Campaign: offer.campaign && campaignLink(offer.campaign),
           }),
       ),
     );

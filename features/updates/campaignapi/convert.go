@@ -13,17 +13,25 @@ func describe(s *State, now time.Time) Campaign {
 	c := &s.Campaign
 	sum := campaign.Summarize(c, s.Parts)
 	out := Campaign{
-		ID: c.ID, Update: Update{c.Image.Name, c.Image.Version, c.Image.Size, c.Image.SHA256}, Where: c.Condition, Confirm: c.Confirm, HaltAbove: c.HaltAbove,
+		ID: c.ID, Update: Update{c.Image.Name, c.Image.Version, c.Image.Size, c.Image.SHA256}, Where: c.Where(), Group: c.Group, Confirm: c.Confirm, HaltAbove: c.HaltAbove,
 		Wait: duration.Format(c.Wait), InstallTime: duration.Format(c.InstallTime), OfferTime: duration.Format(c.OfferTime), Rate: c.Rate,
 		Status: string(c.Status), Reason: c.Reason, WaitingFor: strings.TrimPrefix(campaign.Decide(c, s.Parts, now).Waiting, "waiting for "),
 		Stage: max(c.Stage, 1), Created: c.Created.UTC(), Ended: c.Ended.UTC(),
-		Devices: sum.Total.Total(), Counts: countsOf(sum.Total), Failures: []Failure{},
+		Devices: sum.Total.Total(), Counts: countsOf(sum.Total), Failures: failuresOf(sum.Failures),
 	}
 	for i, stage := range planOf(c.Stages, c.Total()).Stages {
 		out.Stages = append(out.Stages, Stage{stage, countsOf(sum.Stages[i])})
 	}
-	for _, f := range sum.Failures {
-		out.Failures = append(out.Failures, Failure{f.Reason, f.Count})
+	if s.Remaining != nil {
+		withoutLeavers(&out, c, s.Remaining)
+	}
+	return out
+}
+
+func failuresOf(all []campaign.Failure) []Failure {
+	out := make([]Failure, len(all))
+	for i, f := range all {
+		out[i] = Failure{f.Reason, f.Count}
 	}
 	return out
 }

@@ -8,6 +8,7 @@ type Campaign struct {
 	Update      Update  `json:"update"`
 	Where       string  `json:"where"`
 	Confirm     string  `json:"confirm,omitempty"`
+	Group       string  `json:"group,omitempty"` // the condition of the creator's group of devices
 	HaltAbove   float64 `json:"haltAbovePercent"`
 	Wait        string  `json:"wait"`
 	InstallTime string  `json:"installTime"`

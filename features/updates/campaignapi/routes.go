@@ -26,6 +26,8 @@ const (
 type State struct {
 	Campaign campaign.Campaign
 	Parts    []campaign.Part
+	// Remaining is nil unless the user is limited to the campaign's group, and a device has left that group.
+	Remaining *campaign.Tally
 }
 
 // Runner stores campaigns and carries them out. Its errors wrap those of the packages campaign and device.
@@ -47,6 +49,9 @@ type Runner interface {
 	Cancel(ctx context.Context, id string, a device.Audit) (State, error)
 	// Offer returns the latest offer to a device, or nil.
 	Offer(ctx context.Context, deviceID string) (*campaign.Offer, error)
+	// InGroup returns the view of a user who is limited to the devices of a condition. The campaigns that
+	// the view creates keep that condition, and the view finds no others.
+	InGroup(condition string) Runner
 }
 
 // Queries counts the devices of a dry run.
@@ -64,16 +69,16 @@ type handlers struct {
 func Routes(runner Runner, queries Queries, now func() time.Time) []rest.Route {
 	h := handlers{runner, queries, now}
 	return []rest.Route{
-		{Method: http.MethodGet, Path: "campaigns", Name: "list_campaigns", Right: users.ReadHub, Handle: h.list},
-		{Method: http.MethodPost, Path: "campaign-plan", Name: "plan_campaign", Right: users.ReadHub, Handle: h.plan},
-		{Method: http.MethodGet, Path: "campaigns/{campaign}", Name: "get_campaign", Right: users.ReadHub, Handle: h.replyWith(h.get)},
-		{Method: http.MethodPut, Path: "campaigns/{campaign}", Name: "create_campaign", Right: users.Operate, Handle: h.replyWith(h.create)},
-		{Method: http.MethodGet, Path: "campaigns/{campaign}/rows", Name: "list_campaign_rows", Right: users.ReadHub, Handle: h.rows},
-		{Method: http.MethodPost, Path: "campaigns/{campaign}/next", Name: "advance_campaign", Right: users.Operate, Handle: h.change(Runner.Next)},
-		{Method: http.MethodPost, Path: "campaigns/{campaign}/pause", Name: "pause_campaign", Right: users.Operate, Handle: h.change(Runner.Pause)},
-		{Method: http.MethodPost, Path: "campaigns/{campaign}/resume", Name: "resume_campaign", Right: users.Operate, Handle: h.replyWith(h.resume)},
-		{Method: http.MethodPost, Path: "campaigns/{campaign}/cancel", Name: "cancel_campaign", Right: users.Operate, Handle: h.change(Runner.Cancel)},
-		{Method: http.MethodGet, Path: "devices/{device}/offer", Name: "get_device_offer", Right: users.ReadHub, Handle: h.offer},
+		{Method: http.MethodGet, Path: "campaigns", Name: "list_campaigns", Right: users.ReadHub, Group: rest.Filtered, Handle: h.list},
+		{Method: http.MethodPost, Path: "campaign-plan", Name: "plan_campaign", Right: users.ReadHub, Group: rest.Filtered, Handle: h.plan},
+		{Method: http.MethodGet, Path: "campaigns/{campaign}", Name: "get_campaign", Right: users.ReadHub, Group: rest.Filtered, Handle: h.replyWith(h.get)},
+		{Method: http.MethodPut, Path: "campaigns/{campaign}", Name: "create_campaign", Right: users.Operate, Group: rest.Filtered, Handle: h.replyWith(h.create)},
+		{Method: http.MethodGet, Path: "campaigns/{campaign}/rows", Name: "list_campaign_rows", Right: users.ReadHub, Group: rest.Filtered, Handle: h.rows},
+		{Method: http.MethodPost, Path: "campaigns/{campaign}/next", Name: "advance_campaign", Right: users.Operate, Group: rest.Filtered, Handle: h.change(Runner.Next)},
+		{Method: http.MethodPost, Path: "campaigns/{campaign}/pause", Name: "pause_campaign", Right: users.Operate, Group: rest.Filtered, Handle: h.change(Runner.Pause)},
+		{Method: http.MethodPost, Path: "campaigns/{campaign}/resume", Name: "resume_campaign", Right: users.Operate, Group: rest.Filtered, Handle: h.replyWith(h.resume)},
+		{Method: http.MethodPost, Path: "campaigns/{campaign}/cancel", Name: "cancel_campaign", Right: users.Operate, Group: rest.Filtered, Handle: h.change(Runner.Cancel)},
+		{Method: http.MethodGet, Path: "devices/{device}/offer", Name: "get_device_offer", Right: users.ReadHub, Group: rest.PathDevice, Handle: h.offer},
 	}
 }
 
@@ -103,12 +108,12 @@ func (h handlers) replyWith(operation func(ctx context.Context, c *rest.Call, id
 // change returns the handler of an action without a body.
 func (h handlers) change(action func(Runner, context.Context, string, device.Audit) (State, error)) func(context.Context, *rest.Call) error {
 	return h.replyWith(func(ctx context.Context, c *rest.Call, id string) (State, error) {
-		return action(h.runner, ctx, id, c.Audit)
+		return action(h.runnerOf(c), ctx, id, c.Audit)
 	})
 }
 
-func (h handlers) get(ctx context.Context, _ *rest.Call, id string) (State, error) {
-	return h.runner.Get(ctx, id)
+func (h handlers) get(ctx context.Context, c *rest.Call, id string) (State, error) {
+	return h.runnerOf(c).Get(ctx, id)
 }
 
 // definition reads the campaign in a request's body, and looks up its image.
@@ -119,7 +124,7 @@ func (h handlers) definition(ctx context.Context, c *rest.Call, dryRun bool) (ca
 	}
 	def, err := r.Definition(dryRun)
 	if err == nil && def.Image.Name != "" {
-		def.Image, err = h.runner.Image(ctx, def.Image.Name, def.Image.Version)
+		def.Image, err = h.runnerOf(c).Image(ctx, def.Image.Name, def.Image.Version)
 	}
 	return def, err
 }
@@ -130,7 +135,7 @@ func (h handlers) create(ctx context.Context, c *rest.Call, id string) (State, e
 		return State{}, err
 	}
 	def.ID = id
-	return h.runner.Create(ctx, def, c.Audit)
+	return h.runnerOf(c).Create(ctx, def, c.Audit)
 }
 
 func (h handlers) plan(ctx context.Context, c *rest.Call) error {
@@ -140,6 +145,9 @@ func (h handlers) plan(ctx context.Context, c *rest.Call) error {
 	}
 	q, err := parseWhere(def.Condition)
 	if err != nil {
+		return err
+	}
+	if q, err = c.Group.Restrict(q); err != nil {
 		return err
 	}
 	q.Items = []query.Item{{Aggregate: query.Count, Alias: "devices", Name: "devices"}}
@@ -168,7 +176,7 @@ func (h handlers) resume(ctx context.Context, c *rest.Call, id string) (State, e
 	if err != nil {
 		return State{}, err
 	}
-	return h.runner.Resume(ctx, id, r.HaltAbove, c.Audit)
+	return h.runnerOf(c).Resume(ctx, id, r.HaltAbove, c.Audit)
 }
 
 // statusFilter returns the parameter status, which must be empty or one of the known statuses.
@@ -185,7 +193,7 @@ func (h handlers) list(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	all, err := h.runner.List(ctx)
+	all, err := h.runnerOf(c).List(ctx)
 	if err != nil {
 		return err
 	}
@@ -212,7 +220,7 @@ func (h handlers) rows(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	rows, next, err := h.runner.Rows(ctx, id, status, parameters.Get("after"), limit)
+	rows, next, err := h.runnerOf(c).Rows(ctx, id, status, parameters.Get("after"), limit)
 	if err != nil {
 		return err
 	}
@@ -230,7 +238,7 @@ func (h handlers) offer(ctx context.Context, c *rest.Call) error {
 	if err := device.ValidID(c.Path[3]); err != nil {
 		return err
 	}
-	o, err := h.runner.Offer(ctx, c.Path[3])
+	o, err := h.runnerOf(c).Offer(ctx, c.Path[3])
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,8 @@ func (*oneCampaign) Query(context.Context, *query.Query, query.Cursor, int) (que
 	return page, nil
 }
 
+func (f *oneCampaign) InGroup(string) campaignapi.Runner { return f }
+
 func (*oneCampaign) Image(_ context.Context, name, version string) (campaign.Image, error) {
 	if name != "fw" {
 		return campaign.Image{}, fmt.Errorf("%w: %s", device.ErrNoObject, name)

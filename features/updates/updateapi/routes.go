@@ -81,8 +81,8 @@ func Routes(catalog Catalog, endless func(*rest.Call) (context.Context, context.
 	h := handlers{catalog, endless}
 	const one = "updates/{name}/{version}"
 	return []rest.Route{
-		{Method: http.MethodGet, Path: "updates", Name: "list_updates", Right: users.ReadHub, Handle: h.list},
-		{Method: http.MethodGet, Path: one, Name: "get_update", Right: users.ReadHub, Handle: h.get},
+		{Method: http.MethodGet, Path: "updates", Name: "list_updates", Right: users.ReadHub, Group: rest.NoDevices, Handle: h.list},
+		{Method: http.MethodGet, Path: one, Name: "get_update", Right: users.ReadHub, Group: rest.NoDevices, Handle: h.get},
 		{Method: http.MethodPut, Path: one, Name: "add_update", Right: users.Operate, Handle: h.add},
 		{Method: http.MethodDelete, Path: one, Name: "delete_update", Right: users.Operate, Handle: h.delete},
 	}
@@ -107,7 +107,9 @@ func (h handlers) get(ctx context.Context, c *rest.Call) error {
 	}
 	shown := show(image)
 	if err := h.catalog.Check(ctx, image); err != nil {
-		shown.Problem = err.Error()
+		if shown.Problem = err.Error(); c.Group != nil { // the error describes the hub's storage
+			shown.Problem = "the image's file cannot be served; ask an admin"
+		}
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(shown))
 }
