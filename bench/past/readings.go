@@ -42,14 +42,15 @@ func newFleet(o *Options, now time.Time) *fleet {
 
 func (f *fleet) readings() int64 { return int64(f.each) * int64(f.devices) }
 
-func deviceID(i int) string { return fmt.Sprintf("sensor-%07d", i) }
+// DeviceID returns the ID of the device with a number, which begins at 0.
+func DeviceID(i int) string { return fmt.Sprintf("sensor-%07d", i) }
 
 // rows yields all readings in the order of their arrival, and stops when ctx ends. The devices take
 // turns, and each message is a little late at random.
 func (f *fleet) rows(ctx context.Context) iter.Seq[*history.Row] {
 	keys, places := make([][]byte, f.devices), make([]int32, f.devices)
 	for i := range keys {
-		keys[i] = []byte(deviceID(i))
+		keys[i] = []byte(DeviceID(i))
 		places[i] = eventlog.Partition(keys[i], partitions)
 	}
 	return func(yield func(*history.Row) bool) {

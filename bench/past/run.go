@@ -139,7 +139,7 @@ func (r *run) measure(ctx context.Context, name string, e engine, round int, t *
 	f := r.fleet
 	var times []float64
 	for i := range devicesPerRound {
-		device := deviceID((i*f.devices/devicesPerRound + round*97) % f.devices)
+		device := DeviceID((i*f.devices/devicesPerRound + round*97) % f.devices)
 		n, c, err := e.messages(ctx, device)
 		if err != nil {
 			return err
