@@ -47,6 +47,8 @@ type AdminOptions struct {
 	ProtectedTags func() protect.Tags
 	// UserWarnings implements [access.Options.Warnings]. It may be nil.
 	UserWarnings func(context.Context, users.User) []string
+	// AlarmTopic returns the name of the topic of alarm events, which limited users cannot read. It may be nil.
+	AlarmTopic func() string
 	// Hosts are the names and addresses, without port, that a Host header may
 	// carry; others are refused, which stops web pages that point a name of
 	// theirs at this node.
@@ -268,6 +270,7 @@ func (a *Admin) serve(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	defer leave()
+	c.User = a.withAlarmTopics(c.User)
 	if err := setGroup(c); err != nil {
 		return err
 	}

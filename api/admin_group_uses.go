@@ -44,5 +44,8 @@ func ownGroupUses() map[string]rest.GroupUse {
 		"cancel_job": rest.Filtered,
 
 		// Topics.
+		"list_topics": rest.NoDevices,
+		"tail_topic":  rest.Filtered,
+		"list_fields": rest.Filtered,
 	}
 }

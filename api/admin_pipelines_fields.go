@@ -31,16 +31,27 @@ type SourceField struct {
 }
 
 func (a *Admin) sourceFields(ctx context.Context, c *rest.Call) error {
-	if strings.EqualFold(c.Path[3], sql.DevicesSource) { // the devices' messages, whatever topic patterns match the word
-		if err := a.Permit(c, users.ReadHub); err != nil {
+	topic := c.Path[3]
+	if strings.EqualFold(topic, sql.DevicesSource) { // the devices' messages, whatever topic patterns match the word
+		if err := a.PermitInGroup(c, users.ReadHub); err != nil {
 			return err
 		}
+		topic = a.deviceLog()
 	}
 	format, err := a.sampleFormat(ctx, c)
 	if err != nil {
 		return err
 	}
-	fields, err := a.o.Pipelines.Fields(ctx, c.Path[3], format)
+	view, err := a.openView(ctx, c, topic)
+	if err != nil {
+		return err
+	}
+	defer view.close()
+	var senders func(string) bool
+	if view.members != nil {
+		senders = view.members.Has
+	}
+	fields, err := a.o.Pipelines.Fields(ctx, c.Path[3], format, senders)
 	if err != nil {
 		return err
 	}

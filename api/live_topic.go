@@ -46,7 +46,7 @@ func (a *Admin) followTopics(ctx context.Context, c *rest.Call, q *topicQuery, f
 		return err
 	}
 	for again := false; ; again = true {
-		err := a.followTopic(ctx, c.User, q, f, again)
+		err := a.followTopic(ctx, c, q, f, again)
 		if !errors.Is(err, device.ErrNoObject) {
 			return err
 		}
@@ -71,7 +71,7 @@ var errFound = errors.New("the topic exists")
 // topicEvery is how often a page looks for a topic that is missing.
 const topicEvery = 2 * time.Second
 
-func (a *Admin) followTopic(ctx context.Context, u users.User, q *topicQuery, f *liveFeed, again bool) error {
+func (a *Admin) followTopic(ctx context.Context, c *rest.Call, q *topicQuery, f *liveFeed, again bool) error {
 	r, err := q.request()
 	if err != nil {
 		return err
@@ -98,14 +98,24 @@ func (a *Admin) followTopic(ctx context.Context, u users.User, q *topicQuery, f 
 	if err := a.o.Topics.Find(finding, r.Topic); err != nil {
 		return err
 	}
+	// The topic may have become that of alarm events while the feed waited for it.
+	if err := a.permitView(&rest.Call{User: a.withAlarmTopics(c.User)}, users.ReadTopics, q.Topic); err != nil {
+		return err
+	}
+	view, err := a.openView(finding, c, r.Topic)
+	if err != nil {
+		return err
+	}
+	defer view.close()
 	t := &topicFollower{ctx: ctx, feed: f, rate: recordRate{rate: q.Rate}, left: a.Metrics.Skipped, since: time.Now()}
 	r.Progress = func(p TailProgress) error {
 		places.search.Release()
 		return t.progress(p)
 	}
 	r.Rest = func() time.Duration { return t.rate.rest(time.Now()) }
+	view.limit(&r)
 	return a.o.Topics.Tail(ctx, r, func(record *TopicRecord) error {
-		if record = a.viewOf(u, r.Topic, record); record == nil {
+		if record = view.show(record); record == nil {
 			return nil
 		}
 		return t.record(record)

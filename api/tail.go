@@ -54,7 +54,7 @@ func (a *Admin) tailTopic(ctx context.Context, c *rest.Call) error {
 		limit, request.Limit = request.Limit, 0
 	}
 	return a.stream(ctx, c, request, q.Where, func(w *lineWriter, r *TopicRecord) error {
-		if r = a.viewOf(c.User, q.Topic, r); r == nil || !w.pass(q.Rate) {
+		if !w.pass(q.Rate) {
 			return nil
 		}
 		err := w.line(recordLine(r))
@@ -81,8 +81,8 @@ func (a *Admin) Endless(c *rest.Call) (context.Context, context.CancelFunc) {
 // errEnough ends a stream before the topic does.
 var errEnough = errors.New("the stream ended because the requested number of records has been read")
 
-// stream lets write send the lines that records become. ctx bounds the search for the
-// topic alone.
+// stream lets write send the lines that records become, as the user may see them. ctx bounds
+// the search for the topic alone.
 func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, condition string, write func(*lineWriter, *TopicRecord) error) error {
 	places, err := a.openReader(ctx, &request, condition)
 	if err != nil {
@@ -93,6 +93,11 @@ func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, c
 	if err := a.o.Topics.Find(ctx, request.Topic); err != nil {
 		return err
 	}
+	view, err := a.openView(ctx, c, request.Topic)
+	if err != nil {
+		return err
+	}
+	defer view.close()
 	// The stream lasts as long as the client listens and its session lasts, not as long as a
 	// call.
 	ctx, cancel := a.Endless(c)
@@ -107,7 +112,11 @@ func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, c
 		w.progress(p.Skipped)
 		return ctx.Err()
 	}
+	view.limit(&request)
 	err = a.o.Topics.Tail(ctx, request, func(r *TopicRecord) error {
+		if r = view.show(r); r == nil {
+			return ctx.Err()
+		}
 		if err := write(w, r); err != nil {
 			return err
 		}

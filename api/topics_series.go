@@ -15,7 +15,7 @@ import (
 )
 
 func (a *Admin) seriesRoutes() []rest.Route {
-	return []rest.Route{{Method: "GET", Path: "topics/{topic}/series", Name: "topic_series", Right: users.ReadTopics, Missing: a.o.Topics == nil, Handle: a.topicSeries}}
+	return []rest.Route{{Method: "GET", Path: "topics/{topic}/series", Name: "topic_series", Right: users.ReadTopics, Group: rest.NoDevices, Missing: a.o.Topics == nil, Handle: a.topicSeries}}
 }
 
 // topicSeries reduces a time range of a topic to points for a chart. If two thirds of the

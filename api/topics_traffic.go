@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/users"
 )
 
 // maxTrafficSteps limits the work of a request, because each step costs a lookup in every partition.
@@ -61,6 +62,9 @@ func trafficRequestOf(q url.Values) (r TrafficRequest, err error) {
 func (a *Admin) countTraffic(ctx context.Context, c *rest.Call) error {
 	if c.Path[3] != a.deviceLog() {
 		return fmt.Errorf("%w: the parameters 'steps' and 'maxStep' work only for topic %s; use the API's time series endpoint to chart another topic", device.ErrArgument, a.deviceLog())
+	}
+	if err := a.Permit(c, users.ReadHub); err != nil { // the counts include every device
+		return err
 	}
 	request, err := trafficRequestOf(c.R.URL.Query())
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/windows/sql"
 )
 
-func (p pipelinesAdapter) Fields(ctx context.Context, source string, format pipeline.Payload) (api.SourceFields, error) {
-	sample, err := p.node.Fields(ctx, source, format)
+func (p pipelinesAdapter) Fields(ctx context.Context, source string, format pipeline.Payload, senders func(string) bool) (api.SourceFields, error) {
+	sample, err := p.node.FieldsOf(ctx, source, format, senders)
 	if err != nil {
 		return api.SourceFields{}, err
 	}

@@ -82,6 +82,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
 		Topics:     n.settledTopics(),
 		Exports:    n.exportAdapter(),
+		AlarmTopic: func() string { name, _ := n.node.SharedSettings().AlarmTopic(); return name },
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,
 		Health: &monitor.SharedHealth{Health: health}, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,

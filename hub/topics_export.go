@@ -34,7 +34,7 @@ func (e exportAdapter) Export(ctx context.Context, r exportapi.Request, w io.Wri
 	switch err := e.topics.Find(ctx, r.Topic); {
 	case r.Topic == exportapi.Devices && (r.Device != "" || errors.Is(err, device.ErrNoObject)):
 		if !r.MayReadDevices {
-			return 0, fmt.Errorf("%w: a user who is limited to some topics cannot export the telemetry of devices; ask an admin for access", rest.ErrForbidden)
+			return 0, fmt.Errorf("%w: a user who is limited to some topics or devices cannot export the telemetry of all devices; use gemello sql for the devices of a group, or ask an admin for access", rest.ErrForbidden)
 		}
 		// The built-in endpoint would lack the messages that routes have sent elsewhere.
 		r.Topic = eventlog.NamesOf(e.topics.hub).DeviceLog

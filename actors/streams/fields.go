@@ -35,6 +35,12 @@ const (
 // topic, for valid payload settings. It reads the log, so it works on any node. The error wraps
 // device.ErrNoObject if there is no such topic that a pipeline may read.
 func (rn *Runner) Fields(ctx context.Context, source string, format pipeline.Payload) (*fields.Sample, error) {
+	return rn.FieldsOf(ctx, source, format, nil)
+}
+
+// FieldsOf is like [Runner.Fields], but leaves out the messages of the devices for which senders returns
+// false. Several goroutines call senders, which may be nil.
+func (rn *Runner) FieldsOf(ctx context.Context, source string, format pipeline.Payload, senders func(deviceID string) bool) (*fields.Sample, error) {
 	topic := source
 	if strings.EqualFold(source, sql.DevicesSource) {
 		topic = rn.topics.DeviceLog
@@ -48,14 +54,14 @@ func (rn *Runner) Fields(ctx context.Context, source string, format pipeline.Pay
 		return nil, err
 	}
 	defer place.Release()
-	sample, err := rn.sampleFields(ctx, topic, format)
+	sample, err := rn.sampleFields(ctx, topic, format, senders)
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		return nil, fmt.Errorf("%w: topic %q does not exist", device.ErrNoObject, topic)
 	}
 	return sample, err
 }
 
-func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipeline.Payload) (*fields.Sample, error) {
+func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipeline.Payload, senders func(string) bool) (*fields.Sample, error) {
 	offsets, err := rn.log.Offsets(ctx, topic)
 	if err != nil {
 		return nil, err
@@ -73,7 +79,7 @@ func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipelin
 			r, bytes := offsets[p], fieldBytes/len(partitions)
 			from := max(r.Start, r.Stable-int64(fieldRecords/len(partitions)))
 			err := rn.log.ScanRange(ctx, topic, p, from, r.Stable, func(rec *eventlog.Record) error {
-				if topic != rn.topics.DeviceLog || isTelemetry(rec) {
+				if topic != rn.topics.DeviceLog || isTelemetry(rec) && (senders == nil || senders(string(rec.Key))) {
 					mu.Lock()
 					before := sample.Decompressed()
 					sample.AddRecord(rec.Value, envelopeOf(rec, topic == rn.topics.DeviceLog), calls)

@@ -95,10 +95,16 @@ func (c *AdminClient) As(secret, method, path, body string, header ...string) *h
 // CreateUser creates a user and returns the secret.
 func (c *AdminClient) CreateUser(name string, role users.Role, topics ...string) string {
 	c.T.Helper()
-	w := c.Call("POST", "/api/v1/users", string(rest.Marshal(users.User{Name: name, Role: role, Topics: topics})))
+	return c.Create(users.User{Name: name, Role: role, Topics: topics})
+}
+
+// Create is like CreateUser, for a user who may be limited to devices.
+func (c *AdminClient) Create(u users.User) string {
+	c.T.Helper()
+	w := c.Call("POST", "/api/v1/users", string(rest.Marshal(u)))
 	var out struct{ Secret string }
 	if err := json.Unmarshal(w.Body.Bytes(), &out); err != nil || w.Code != 201 {
-		c.T.Fatalf("create %s: %d %s", name, w.Code, w.Body)
+		c.T.Fatalf("create %s: %d %s", u.Name, w.Code, w.Body)
 	}
 	return out.Secret
 }

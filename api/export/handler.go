@@ -66,7 +66,10 @@ type handler struct {
 // Routes returns the route of exports.
 func Routes(o Options) []rest.Route {
 	h := &handler{o, o.Pools.New(share.Options{Name: "topic-exports", What: "topic exports", Size: maxExports, Reserved: 1})}
-	return []rest.Route{{Method: "GET", Path: "topics/{topic}/export", Name: "export_topic", Right: users.ReadTopics, Missing: o.Exporter == nil, Handle: h.export}}
+	return []rest.Route{{
+		Method: "GET", Path: "topics/{topic}/export", Name: "export_topic", Right: users.ReadTopics, Missing: o.Exporter == nil, Handle: h.export,
+		Group: rest.NoDevices, // a limited user does not get Request.MayReadDevices
+	}}
 }
 
 // export streams the file. The call's context bounds only the wait for other exports.

@@ -34,11 +34,11 @@ type handlers struct{ topics Manager }
 func Routes(topics Manager) []rest.Route {
 	h := handlers{topics}
 	routes := []rest.Route{
-		{Method: http.MethodGet, Path: "topics/{topic}", Name: "show_topic", Right: users.ReadTopics, Handle: h.show},
+		{Method: http.MethodGet, Path: "topics/{topic}", Name: "show_topic", Right: users.ReadTopics, Group: rest.NoDevices, Handle: h.show},
 		{Method: http.MethodPut, Path: "topics/{topic}", Name: "create_topic", Right: users.Operate, Handle: h.create},
 		{Method: http.MethodPatch, Path: "topics/{topic}", Name: "set_topic", Right: users.Administer, Handle: h.set},
 		{Method: http.MethodDelete, Path: "topics/{topic}", Name: "delete_topic", Right: users.Administer, Handle: h.delete},
-		{Method: http.MethodGet, Path: "topics/{topic}/connection", Name: "topic_connection", Right: users.ReadTopics, Handle: h.connection},
+		{Method: http.MethodGet, Path: "topics/{topic}/connection", Name: "topic_connection", Right: users.ReadTopics, Group: rest.NoDevices, Handle: h.connection},
 	}
 	for i := range routes {
 		handle := routes[i].Handle

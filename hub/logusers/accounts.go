@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/broker/access"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/users"
@@ -15,9 +16,11 @@ import (
 //
 // An operator can write to topics, because an operator's pipelines can write to them anyway.
 // Deleting a topic or changing its retention destroys data, and is left to admins.
+// A user who is limited to a group of devices only reads, and only the topics that the user's patterns name.
 func accountsOf(hub string, hubs []string, values map[string][]byte, logger *slog.Logger) []access.Account {
 	own := ownTopicsOf(hub, hubs)
 	isHub := func(name string) bool { return name == hub || slices.Contains(hubs, name) }
+	alarmTopic, _ := settings.ParseAlarmTopic(values[settings.AlarmTopic])
 	var all []access.Account
 	for key, value := range values {
 		name, ok := strings.CutPrefix(key, users.SettingPrefix)
@@ -29,6 +32,7 @@ func accountsOf(hub string, hubs []string, values map[string][]byte, logger *slo
 			logger.Warn("a user cannot sign in to Kafka, because the stored user is invalid or from a newer version", "user", name, "err", err)
 			continue
 		}
+		a.AlarmTopics = []string{alarmTopic}
 		account := access.Account{
 			Name: name, May: access.Read,
 			Verifiers: map[string]access.Verifier{access.ScramSHA256: access.Verifier(a.SHA256), access.ScramSHA512: access.Verifier(a.SHA512)},

@@ -10,4 +10,6 @@
 //   - A login waits until the settings are read to their end, so a user can sign in as soon as
 //     the user has been created, and never with a secret that was replaced.
 //   - No user can read a hub's internal topics or write a hub's own topics, whatever the role is.
+//   - A user who is limited to a group of devices can read neither the events topic nor the topic of
+//     alarm events, and can write no topic.
 package logusers

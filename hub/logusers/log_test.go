@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/users"
@@ -43,7 +44,7 @@ func TestALogFindsTheUsersOfItsHub(t *testing.T) {
 		check(t, err)
 		account, err := json.Marshal(users.Account{User: u, Credentials: credentials})
 		check(t, err)
-		value, err := json.Marshal(users.Record{Format: users.RecordFormat, Account: account})
+		value, err := json.Marshal(users.Record{Format: u.RecordFormat(), Account: account})
 		check(t, err)
 		check(t, term.Commit(ctx, []eventlog.Record{{Topic: "plant.settings", Key: []byte(users.SettingPrefix + u.Name), Value: value}}))
 		return secret
@@ -67,6 +68,18 @@ func TestALogFindsTheUsersOfItsHub(t *testing.T) {
 		t.Error("a replaced secret still works")
 	}
 	sees("ana", secret, "results")
+
+	// The name of the alarm topic is closed to a limited user, whether or not the hub has claimed it.
+	secret = store(users.User{Name: "mia", Role: users.Operator, Devices: "tags.a", Topics: []string{"*", "plant.*"}})
+	sees("mia", secret, "results")
+	for _, c := range []struct {
+		alarms string
+		want   []string
+	}{{"results", nil}, {"pages", []string{"results"}}} {
+		e := settings.AlarmTopicEntry(c.alarms, false)
+		check(t, term.Commit(ctx, []eventlog.Record{{Topic: "plant.settings", Key: []byte(e.Key), Value: e.Value}}))
+		sees("mia", secret, c.want...)
+	}
 
 	check(t, node.EnsureTopics(ctx, eventlog.HubTopics("other", 1, eventlog.HubTopicOptions{})...))
 	secret = store(users.User{Name: "boss", Role: users.Admin})
