@@ -21,7 +21,8 @@ func openQueries(p *hub.Parts, reader history.Reader, location, scratch string) 
 		return nil, err
 	}
 	return historyapi.New(historyapi.Options{
-		Reader: reader, Devices: p.Actors.Registry, FindTopic: p.FindTopic, Closed: p.Log.Closed, Hub: p.Config.Hub, Location: location, Budget: limits,
+		Reader: reader, Devices: p.Actors.Registry, Groups: p.Groups,
+		FindTopic: p.FindTopic, Closed: p.Log.Closed, Hub: p.Config.Hub, Location: location, Budget: limits,
 		// Arrival times come from the log's clock. If that clock is ahead, "now" must still include the
 		// newest messages.
 		Now:    func() time.Time { return p.Clock.Now().Add(max(p.Log.ClockOffset(), 0)) },

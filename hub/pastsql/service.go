@@ -24,10 +24,11 @@ type Service interface {
 
 // Place is the permission to run one query at a time, with a share of the node's memory, disk and CPU.
 type Place interface {
-	// Run checks the user's rights, runs a query and counts it in the metrics.
+	// Run checks the user's rights, runs a query and counts it in the metrics. The query of a limited user
+	// reads only the group's devices, and fails if one of them leaves the group in the meantime.
 	Run(ctx context.Context, q *pastquery.Query, r Request) (pastquery.Stats, error)
 	// Options returns the reader and the limits that Run uses, for a caller that reads records itself.
-	// The reader opens only the sources that the user may read. Twin is set if twins is true and the
+	// The reader opens only the sources and devices that the user may read. Twin is set if twins is true and the
 	// user may read twins.
 	Options(twins bool) pastquery.Options
 	// Explain gives an error of such a read the status and the advice that a client needs. ctx is the

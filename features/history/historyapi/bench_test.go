@@ -119,6 +119,8 @@ type bench struct {
 	warnings []history.Warning
 	down     error // what Open returns
 	devices  memoryDevices
+	groups   apitest.ListedGroups
+	keys     atomic.Pointer[[]string] // of the filter that was opened last
 	pools    share.Registry
 	scratch  string
 	free     atomic.Int64 // bytes of disk
@@ -135,7 +137,7 @@ func newBench(t *testing.T, parts ...memoryPart) *bench {
 		t.Fatal(err)
 	}
 	b.service, err = New(Options{
-		Reader: b, Devices: &b.devices, FindTopic: b.findTopic, Hub: "gemello", Budget: limits,
+		Reader: b, Devices: &b.devices, Groups: &b.groups, FindTopic: b.findTopic, Hub: "gemello", Budget: limits,
 		Now: func() time.Time { return testNow }, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
@@ -143,14 +145,15 @@ func newBench(t *testing.T, parts ...memoryPart) *bench {
 	}
 	b.admin, err = api.NewAdmin(api.AdminOptions{
 		Token: apitest.Token, Hosts: []string{"localhost", "127.0.0.1"}, HubName: "gemello", Users: &apitest.MemoryUsers{}, Routes: b.service.Routes,
+		Groups: &b.groups, AlarmTopic: func() string { return "pages" },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	b.AdminClient = apitest.NewAdminClient(t, b.admin)
 	t.Cleanup(func() {
-		if left, _ := os.ReadDir(b.scratch); len(left) > 0 || b.open.Load() != 0 {
-			t.Errorf("the files %v and %d snapshots are left", left, b.open.Load())
+		if left, _ := os.ReadDir(b.scratch); len(left) > 0 || b.open.Load() != 0 || b.groups.Open() != 0 {
+			t.Errorf("the files %v, %d snapshots and %d groups are left", left, b.open.Load(), b.groups.Open())
 		}
 		for _, p := range b.pools.Usage(0) {
 			if p.Used != 0 {
@@ -174,6 +177,7 @@ func (b *bench) Open(_ context.Context, source string, f history.Filter) (*histo
 		return nil, eventlog.ErrNoTopic
 	}
 	b.open.Add(1)
+	b.keys.Store(&f.Keys)
 	s := &history.Snapshot{Warnings: b.warnings, Close: func() { b.open.Add(-1) }}
 	for _, p := range b.sources[source] {
 		p.filter = f

@@ -28,7 +28,11 @@ func (s *Service) admit(ctx context.Context, user users.User) (*place, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &place{s, user, grant}, nil
+	p := &place{service: s, user: user, grant: grant}
+	if user.Limited() {
+		p.group = &groupScope{finder: s.Groups, condition: user.Devices}
+	}
+	return p, nil
 }
 
 // place implements pastsql.Place.
@@ -36,18 +40,22 @@ type place struct {
 	service *Service
 	user    users.User
 	grant   *budget.Grant
+	group   *groupScope // nil unless the user is limited
 }
 
 // Options implements pastsql.Place.
 func (p *place) Options(twins bool) pastquery.Options {
 	g := p.grant
 	o := pastquery.Options{
-		Reader:  permittedReader{p.service, p.user},
+		Reader:  permittedReader{p.service, p.user, p.group},
 		Workers: g.Workers, MaxMemory: g.Memory, ScratchDir: g.Dir, MaxDisk: g.SortDisk, Pace: g.Pace,
 	}
-	if twins && p.user.May(users.ReadHub) {
+	if twins && p.user.MayInGroup(users.ReadHub) {
 		twinMemory := o.MaxMemory / 4
 		o.Twin, o.MaxMemory = newTwins(p.service.Devices, twinMemory).get, o.MaxMemory-twinMemory
+		if p.group != nil {
+			o.Twin = p.group.twinsOnly(o.Twin)
+		}
 	}
 	return o
 }
@@ -55,7 +63,10 @@ func (p *place) Options(twins bool) pastquery.Options {
 // Run implements pastsql.Place.
 func (p *place) Run(ctx context.Context, q *pastquery.Query, r pastsql.Request) (stats pastquery.Stats, err error) {
 	if err = p.service.Permit(p.user, q); err == nil {
-		stats, err = p.run(ctx, q, r)
+		guarded, stop := p.group.guard(ctx)
+		defer stop()
+		stats, err = p.run(guarded, q, r)
+		err = causeOf(guarded, err)
 	}
 	err = explain(ctx, err)
 	p.service.metrics.countQuery(ctx, err)
@@ -79,4 +90,7 @@ func (p *place) run(ctx context.Context, q *pastquery.Query, r pastsql.Request) 
 func (p *place) Explain(ctx context.Context, err error) error { return explain(ctx, err) }
 
 // Release implements pastsql.Place.
-func (p *place) Release() { p.grant.Release() }
+func (p *place) Release() {
+	p.group.close()
+	p.grant.Release()
+}

@@ -26,9 +26,9 @@ type result struct {
 	names   columnNames
 }
 
-func newResult(run *sqlRun, w *export.Response) *result {
+func newResult(ctx context.Context, run *sqlRun, w *export.Response) *result {
 	r := &result{
-		run: run, w: w, out: bufio.NewWriterSize(w, sendChunk),
+		run: run, w: w, out: bufio.NewWriterSize(endingWriter{ctx, w}, sendChunk),
 		survey: encode.NewSurvey(run.format, rows.OfQueries(run.query.Outputs...)), names: newColumnNames(run.query.Columns),
 	}
 	if run.format != encode.JSONL || !w.Framed() {

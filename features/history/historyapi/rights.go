@@ -25,7 +25,7 @@ func (s *Service) Permit(user users.User, q *pastquery.Query) error {
 		}
 	}
 	if q.ReadsTwin {
-		if err := api.CheckRights(s.Hub, user, users.ReadHub); err != nil {
+		if err := api.CheckRightsInGroup(s.Hub, user, users.ReadHub); err != nil {
 			return fmt.Errorf("the query reads $twin: %w", err)
 		}
 	}
@@ -34,7 +34,7 @@ func (s *Service) Permit(user users.User, q *pastquery.Query) error {
 
 func (s *Service) permitSource(user users.User, source string) error {
 	if source == history.Devices {
-		return api.CheckRights(s.Hub, user, users.ReadHub)
+		return api.CheckRightsInGroup(s.Hub, user, users.ReadHub) // permittedReader applies the group
 	}
 	if err := topicname.Check(source); err != nil {
 		return fmt.Errorf("%w: invalid topic name %.40q: %w; a topic name must have %s", rest.ErrSQL, source, err, topicname.Allowed)
@@ -48,19 +48,31 @@ func (s *Service) permitSource(user users.User, source string) error {
 	return nil
 }
 
-// permittedReader opens only the sources that a user may read. The rights then hold even if a query
-// should read a source that it has not declared.
+// permittedReader opens only the sources that a user may read, and only the devices of the user's group. The
+// rights then hold even if a query should read a source that it has not declared.
 type permittedReader struct {
 	service *Service
 	user    users.User
+	group   *groupScope // nil unless the user is limited
 }
 
 // Open implements history.Reader.
-func (r permittedReader) Open(ctx context.Context, source string, f history.Filter) (*history.Snapshot, error) {
+func (r permittedReader) Open(ctx context.Context, source string, f history.Filter) (s *history.Snapshot, err error) {
 	if err := r.service.permitSource(r.user, source); err != nil {
 		return nil, err
 	}
-	s, err := r.service.readerFor(r.user).Open(ctx, source, f)
+	inGroup := r.group != nil && source == history.Devices
+	if inGroup {
+		if f.Keys, err = r.group.narrow(ctx, f.Keys); err != nil {
+			return nil, err
+		}
+	}
+	s, err = r.service.readerFor(r.user).Open(ctx, source, f)
+	if err == nil && inGroup {
+		for i, p := range s.Parts {
+			s.Parts[i] = uncountedPart{p}
+		}
+	}
 	// The topic is not looked up first, because after a restore it may have a history but no log.
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		if hint := spelling.DidYouMean(source, []string{history.Devices}); hint != "" {

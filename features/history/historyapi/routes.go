@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/history/budget"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/users"
@@ -29,6 +30,8 @@ type Devices interface {
 type Options struct {
 	Reader  history.Reader
 	Devices Devices
+	// Groups finds the devices of limited users.
+	Groups group.Finder
 	// FindTopic returns an error that helps the user if a topic does not exist in the log.
 	FindTopic func(ctx context.Context, topic string) error
 	// Closed reports whether the running hub keeps a further topic to itself. It may be nil.
@@ -70,9 +73,9 @@ type handler struct {
 func (s *Service) Routes(a *api.Admin) []rest.Route {
 	h := &handler{s, a}
 	return []rest.Route{
-		{Method: "GET", Path: "devices/{device}/history", Name: "device_history", Right: users.ReadHub, Handle: h.deviceHistory},
-		{Method: "GET", Path: "devices/{device}/history/chart", Name: "device_history_chart", Right: users.ReadHub, Handle: h.deviceChart},
+		{Method: "GET", Path: "devices/{device}/history", Name: "device_history", Right: users.ReadHub, Group: rest.PathDevice, Handle: h.deviceHistory},
+		{Method: "GET", Path: "devices/{device}/history/chart", Name: "device_history_chart", Right: users.ReadHub, Group: rest.PathDevice, Handle: h.deviceChart},
 		// The handler checks the rights for each source that the query names.
-		{Method: "POST", Path: "sql", Name: "sql", Right: users.ReadTopics, Handle: h.sql},
+		{Method: "POST", Path: "sql", Name: "sql", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.sql},
 	}
 }

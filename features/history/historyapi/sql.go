@@ -114,9 +114,11 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (run *sqlRun, er
 
 // execute runs the query and writes its result.
 func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) (export.Status, error) {
+	ctx, stop := run.group.guard(ctx)
+	defer stop()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	out := newResult(run, w)
+	out := newResult(ctx, run, w)
 	defer out.close()
 	r := pastsql.Request{
 		Range: run.Range, Limit: run.limit, SkipDamaged: run.skipDamaged,
@@ -132,7 +134,7 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	stats, err := run.run(ctx, run.query, r)
 	h.metrics.spilled.Add(float64(out.spilled()))
 	if err != nil {
-		return export.Status{}, err
+		return export.Status{}, causeOf(ctx, err)
 	}
 	summary := Summary{
 		Columns: out.names.list, From: string(pastsql.AppendTime(nil, run.From)), To: string(pastsql.AppendTime(nil, run.To)),
@@ -141,5 +143,5 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	if stats.Truncated && run.format != formatJSON { // the other formats have no place for the summary
 		w.Warn(export.Warning{Code: "truncated", Message: fmt.Sprintf("the query has more rows than the limit of %d", run.limit)})
 	}
-	return export.Status{Rows: stats.Rows, Summary: rest.Marshal(summary)}, out.finish(ctx, summary)
+	return export.Status{Rows: stats.Rows, Summary: rest.Marshal(summary)}, causeOf(ctx, out.finish(ctx, summary))
 }

@@ -1,0 +1,173 @@
+package historyapi
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/history"
+)
+
+const (
+	// recheckGroupEvery is how often a running query checks that its devices are still in the group.
+	recheckGroupEvery = time.Second
+	// membersTimeout limits the wait for the members, because a query has no deadline.
+	membersTimeout = 20 * time.Second
+)
+
+var errLeftGroup = fmt.Errorf("a device has left your group while the query ran; run the query again%.0w", device.ErrUnavailable)
+
+// groupScope limits the reads of one place to the devices of a limited user.
+//
+// The members become the keys of the reader's filter, exactly as the IDs in WHERE deviceId IN (...) do.
+// The reader then skips the same files, row groups and partitions, and no operator, statistic or warning
+// ever sees a message of another device. The messages of a device that has left may already be part of
+// aggregates or sorted rows, so such a query ends with an error.
+//
+// Its methods are safe for concurrent use.
+type groupScope struct {
+	finder    group.Finder
+	condition string
+
+	mu      sync.Mutex    // guards the following
+	members group.Members // nil until the first read of devices
+	read    []string      // the keys of the snapshots of the running query
+}
+
+// open returns the group's members, and waits for them in the first call.
+func (s *groupScope) open(ctx context.Context) (group.Members, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.members != nil {
+		return s.members, nil
+	}
+	if s.finder == nil {
+		return nil, rest.ErrNotYet
+	}
+	g, err := group.Parse(s.condition)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, membersTimeout)
+	defer cancel()
+	members, err := s.finder.Watch(ctx, g)
+	if err == nil {
+		s.members = members
+	}
+	return members, err
+}
+
+// narrow returns those keys of a filter that are in the group. It never returns nil without an error,
+// because nil stands for all keys.
+func (s *groupScope) narrow(ctx context.Context, keys []string) ([]string, error) {
+	members, err := s.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if keys == nil {
+		keys = slices.AppendSeq(make([]string, 0, members.Len()), members.All())
+		slices.Sort(keys)
+	} else {
+		keys = slices.DeleteFunc(slices.Clone(keys), func(id string) bool { return !members.Has(id) })
+	}
+	if err := members.Err(); err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.read = append(s.read, keys...)
+	return keys, nil
+}
+
+// check returns an error if a device that was read can no longer be shown.
+func (s *groupScope) check() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.ContainsFunc(s.read, func(id string) bool { return !s.members.Has(id) }) {
+		return nil
+	}
+	if err := s.members.Err(); err != nil {
+		return err
+	}
+	return errLeftGroup
+}
+
+// guard returns a context for one query, which ends with the error of check. The caller must call stop.
+// A nil scope returns ctx.
+func (s *groupScope) guard(ctx context.Context) (_ context.Context, stop func()) {
+	if s == nil {
+		return ctx, func() {}
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		for pause.Tick(ctx, recheckGroupEvery) {
+			if err := s.check(); err != nil {
+				cancel(err)
+			}
+		}
+	})
+	return ctx, func() {
+		cancel(nil)
+		watcher.Wait()
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.read = nil
+	}
+}
+
+// twinsOnly makes a function for $twin ignore all other devices.
+func (s *groupScope) twinsOnly(twin func(context.Context, device.Ref) ([]byte, error)) func(context.Context, device.Ref) ([]byte, error) {
+	return func(ctx context.Context, sender device.Ref) ([]byte, error) {
+		if members, err := s.open(ctx); err != nil || !members.Has(sender.Device) {
+			return nil, err
+		}
+		return twin(ctx, sender)
+	}
+}
+
+// close releases the members. The scope may be nil.
+func (s *groupScope) close() {
+	if s != nil && s.members != nil {
+		s.members.Close()
+	}
+}
+
+// uncountedPart hides the size of a part, which includes the messages of other devices. The progress of
+// a query then counts parts.
+type uncountedPart struct{ history.Part }
+
+// Info implements history.Part.
+func (p uncountedPart) Info() history.PartInfo {
+	info := p.Part.Info()
+	info.Rows = 1
+	return info
+}
+
+// endingWriter fails once its context has ended, so that a slow client gets no further rows.
+type endingWriter struct {
+	ctx context.Context
+	w   io.Writer
+}
+
+func (e endingWriter) Write(p []byte) (int, error) {
+	if e.ctx.Err() != nil {
+		return 0, context.Cause(e.ctx)
+	}
+	return e.w.Write(p)
+}
+
+// causeOf returns why ctx has ended if err is not nil and ctx has ended, and otherwise err.
+func causeOf(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
