@@ -33,6 +33,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		AdminRoutes: func(*api.Admin) []rest.Route {
 			return dashboardapi.Routes(dashboardapi.Options{
 				Catalog: dashboards, Results: cache, Sources: panels.Sources{Past: p.Past, Fleet: p.Actors}, Hub: p.Config.Hub, Now: p.Clock.Now,
+				Groups:     p.Groups,
 				AlarmTopic: func() string { name, _ := settings.AlarmTopic(); return name },
 			})
 		},

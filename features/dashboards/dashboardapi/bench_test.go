@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"reflect"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -23,6 +25,8 @@ type bench struct {
 	*apitest.AdminClient
 	past     dashboardtest.Past
 	settings dashboardtest.Settings
+	groups   apitest.ListedGroups
+	fleet    []string // the devices that a lookup of IDs finds
 	// A device query returns its own text, after it has received from hold if that is set.
 	hold          chan struct{}
 	deviceQueries atomic.Int64
@@ -41,7 +45,7 @@ func newBench(t *testing.T, wait time.Duration) *bench {
 		Routes: func(*api.Admin) []rest.Route {
 			return Routes(Options{
 				Catalog: catalog.New(&b.settings, b.past.Now), Results: cache, Sources: panels.Sources{Past: &b.past, Fleet: b},
-				Hub: dashboardtest.Hub, AlarmTopic: func() string { return "alarm-events" }, Now: b.past.Now, Wait: wait,
+				Groups: &b.groups, Hub: dashboardtest.Hub, AlarmTopic: func() string { return "alarm-events" }, Now: b.past.Now, Wait: wait,
 			})
 		},
 	})
@@ -53,6 +57,15 @@ func newBench(t *testing.T, wait time.Duration) *bench {
 }
 
 func (b *bench) Query(ctx context.Context, q *query.Query, _ query.Cursor, _ int) (query.Page, error) {
+	if in, ok := q.Where.(*query.In); ok {
+		var page query.Page
+		for _, id := range b.fleet {
+			if slices.ContainsFunc(in.List, func(v query.Value) bool { return reflect.DeepEqual(v, query.OfString(id)) }) {
+				page.Rows = append(page.Rows, rest.Marshal(map[string]string{"deviceId": id}))
+			}
+		}
+		return page, nil
+	}
 	b.deviceQueries.Add(1)
 	if b.hold != nil {
 		select {

@@ -37,14 +37,21 @@ func (h *handler) data(ctx context.Context, c *rest.Call) (err error) {
 			return err
 		}
 	}
-	v, ok := h.viewOf(c.User, e)
+	who, err := h.viewerOf(ctx, c)
+	if err != nil {
+		return err
+	}
+	defer who.close()
+	v, err := h.viewOf(ctx, who, e)
 	switch {
-	case !ok:
+	case err != nil:
+		return err
+	case v.Dashboard == nil:
 		return catalog.NotFound(e.Name)
 	case e.Err != nil:
 		return e.Err
 	}
-	return h.answer(ctx, c, v, e.ETag, &request)
+	return h.answer(ctx, c, who, v, e.ETag, &request)
 }
 
 func (h *handler) preview(ctx context.Context, c *rest.Call) error {
@@ -64,15 +71,20 @@ func (h *handler) preview(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	return h.answer(ctx, c, v, "", &request.dataRequest)
+	who, err := h.viewerOf(ctx, c)
+	if err != nil {
+		return err
+	}
+	defer who.close()
+	return h.answer(ctx, c, who, v, "", &request.dataRequest)
 }
 
 // answer starts the queries that are due, waits briefly for them, and sends the results.
-func (h *handler) answer(ctx context.Context, c *rest.Call, v view, etag string, request *dataRequest) error {
+func (h *handler) answer(ctx context.Context, c *rest.Call, who viewer, v view, etag string, request *dataRequest) error {
 	if len(request.From) > maxTimeText || len(request.To) > maxTimeText {
 		return fmt.Errorf("%w: 'from' and 'to' can have at most %d characters", device.ErrArgument, maxTimeText)
 	}
-	base := panels.Job{Sources: h.Sources, User: c.User, From: string(request.From), To: string(request.To), Span: v.Range}
+	base := panels.Job{Sources: h.Sources, User: who.User, Group: who.group, From: string(request.From), To: string(request.To), Span: v.Range}
 	r, err := base.Range(h.Sources.Past.Now())
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package dashboardapi
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -19,11 +20,14 @@ func (h *handler) permitQuery(user users.User, uses *definition.Uses) error {
 	case uses.Reads != nil:
 		return h.Sources.Past.Permit(user, uses.Reads)
 	}
-	return api.CheckRights(h.Hub, user, users.ReadHub) // a device query
+	return api.CheckRightsInGroup(h.Hub, user, users.ReadHub) // a device query
 }
 
 func (h *handler) permitPanel(user users.User, p *definition.Panel, uses *definition.Uses) error {
-	if p.Kind == definition.Alarms {
+	switch {
+	case p.Kind == definition.Alarms && user.Limited():
+		return nil // the page reads the list from the routes of alarms, which apply the group
+	case p.Kind == definition.Alarms:
 		return api.CheckRights(h.Hub, user, users.ReadTopics, h.AlarmTopic())
 	}
 	return h.permitQuery(user, uses)
@@ -35,31 +39,37 @@ type view struct {
 	plan definition.Plan
 }
 
-// visible returns the part of a dashboard that a user may see, and false if there is none.
-func (h *handler) visible(user users.User, e *catalog.Entry) (*definition.Dashboard, bool) {
-	if user.May(users.ReadHub) {
-		return &e.Dashboard, true
+// visible returns the part of a dashboard that a user may see, or nil if there is none.
+func (h *handler) visible(ctx context.Context, who viewer, e *catalog.Entry) (*definition.Dashboard, error) {
+	if who.May(users.ReadHub) {
+		return &e.Dashboard, nil
 	}
-	v, ok := h.viewOf(user, e)
-	return v.Dashboard, ok
+	v, err := h.viewOf(ctx, who, e)
+	return v.Dashboard, err
 }
 
 // viewOf is like visible, and also returns the plan.
 //
-// Only a viewer who is limited to some topics misses anything. Other users must get all panels, or they
-// would lose some by saving the dashboard. A query that they cannot run shows its error instead.
-func (h *handler) viewOf(user users.User, e *catalog.Entry) (view, bool) {
+// Only a user who is limited to some topics or devices misses anything. Other users must get all panels, or
+// they would lose some by saving the dashboard. A query that they cannot run shows its error instead.
+func (h *handler) viewOf(ctx context.Context, who viewer, e *catalog.Entry) (view, error) {
 	whole := view{&e.Dashboard, e.Plan()}
-	if user.May(users.ReadHub) {
-		return whole, true
+	if who.May(users.ReadHub) {
+		return whole, nil
+	}
+	others, err := h.othersIn(ctx, who, &e.Dashboard)
+	if err != nil || others.in(e.Names()) {
+		return view{}, err
 	}
 	d := e.Dashboard
 	d.Panels, d.Variables = nil, []definition.Variable{}
 	part := view{Dashboard: &d}
 	var needed []string
 	for i := range whole.Panels {
-		if uses := whole.plan.Panels[i]; h.permitPanel(user, &whole.Panels[i], &uses) == nil {
-			d.Panels, part.plan.Panels = append(d.Panels, whole.Panels[i]), append(part.plan.Panels, uses)
+		p, uses := &whole.Panels[i], whole.plan.Panels[i]
+		labelsOther := func(name string) bool { v := whole.Variable(name); return v != nil && others.in(v.Names()) }
+		if h.permitPanel(who.User, p, &uses) == nil && !others.in(p.Names()) && !slices.ContainsFunc(uses.Variables, labelsOther) {
+			d.Panels, part.plan.Panels = append(d.Panels, *p), append(part.plan.Panels, uses)
 			needed = append(needed, uses.Variables...)
 		}
 	}
@@ -68,10 +78,13 @@ func (h *handler) viewOf(user users.User, e *catalog.Entry) (view, bool) {
 			continue
 		}
 		uses := whole.plan.Variables[i]
-		if h.permitQuery(user, &uses) != nil {
+		if !v.IsZero() && (h.permitQuery(who.User, &uses) != nil || others.in(v.Query.Names())) {
 			v.Query, uses = definition.Query{}, definition.Uses{}
 		}
-		d.Variables, part.plan.Variables = append(d.Variables, v), append(part.plan.Variables, uses)
+		d.Variables, part.plan.Variables = append(d.Variables, others.without(v)), append(part.plan.Variables, uses)
 	}
-	return part, len(d.Panels) > 0
+	if len(d.Panels) == 0 {
+		return view{}, nil
+	}
+	return part, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/dashboards/catalog"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/panels"
@@ -20,6 +21,7 @@ type Options struct {
 	Catalog *catalog.Catalog
 	Results *results.Cache
 	Sources panels.Sources
+	Groups  group.Finder
 	Hub     string
 	// AlarmTopic returns the name of the topic whose readers may see a list of alarms.
 	AlarmTopic func() string
@@ -43,12 +45,12 @@ func Routes(o Options) []rest.Route {
 	h := &handler{o, make(chan struct{}, 1)}
 	// The handlers check the rights for each panel.
 	return []rest.Route{
-		{Method: "GET", Path: "dashboards", Name: "list_dashboards", Right: users.ReadTopics, Handle: h.list},
-		{Method: "GET", Path: "dashboards/{name}", Name: "get_dashboard", Right: users.ReadTopics, Handle: h.get},
+		{Method: "GET", Path: "dashboards", Name: "list_dashboards", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.list},
+		{Method: "GET", Path: "dashboards/{name}", Name: "get_dashboard", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.get},
 		{Method: "PUT", Path: "dashboards/{name}", Name: "put_dashboard", Right: users.Operate, Handle: h.put},
 		{Method: "DELETE", Path: "dashboards/{name}", Name: "delete_dashboard", Right: users.Operate, Handle: h.delete},
-		{Method: "POST", Path: "dashboards/{name}/data", Name: "dashboard_data", Right: users.ReadTopics, Handle: h.data},
-		{Method: "POST", Path: "dashboard-preview", Name: "preview_dashboard", Right: users.ReadTopics, Handle: h.preview},
+		{Method: "POST", Path: "dashboards/{name}/data", Name: "dashboard_data", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.data},
+		{Method: "POST", Path: "dashboard-preview", Name: "preview_dashboard", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.preview},
 	}
 }
 
@@ -76,9 +78,18 @@ func (h *handler) list(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	who, err := h.viewerOf(ctx, c)
+	if err != nil {
+		return err
+	}
+	defer who.close()
 	list := []Summary{}
 	for _, e := range entries {
-		if d, ok := h.visible(c.User, e); ok {
+		d, err := h.visible(ctx, who, e)
+		if err != nil {
+			return err
+		}
+		if d != nil {
 			list = append(list, Summary{d.Name, d.Title, d.Description, len(d.Panels), e.Updated})
 		}
 	}
@@ -90,9 +101,16 @@ func (h *handler) get(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	d, ok := h.visible(c.User, e)
+	who, err := h.viewerOf(ctx, c)
+	if err != nil {
+		return err
+	}
+	defer who.close()
+	d, err := h.visible(ctx, who, e)
 	switch {
-	case !ok:
+	case err != nil:
+		return err
+	case d == nil:
 		return catalog.NotFound(e.Name)
 	case e.Err != nil:
 		return e.Err

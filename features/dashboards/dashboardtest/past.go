@@ -51,11 +51,11 @@ func (p *Past) Add(source, key string, ago time.Duration, body string) {
 // Permit implements pastsql.Service.
 func (p *Past) Permit(user users.User, q *pastquery.Query) error {
 	for _, source := range q.Sources {
-		right := users.ReadTopics
+		err := api.CheckRights(Hub, user, users.ReadTopics, source)
 		if source == history.Devices {
-			right = users.ReadHub
+			err = api.CheckRightsInGroup(Hub, user, users.ReadHub)
 		}
-		if err := api.CheckRights(Hub, user, right, source); err != nil {
+		if err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/results"
@@ -41,12 +42,23 @@ type Sources struct {
 	Fleet Fleet
 }
 
+// Group is the state of a limited user's group when a job is asked for.
+type Group struct {
+	*group.Group
+	// Epoch is that of the group's members, so no result is shown again after one of its devices has left.
+	Epoch uint64
+	// Size is the number of members.
+	Size int
+}
+
 // Job is a query with all that its result depends on. It implements results.Job.
 type Job struct {
 	Sources
 	// User is the viewer who has started the job. The caller has checked that this user may run the query.
 	User users.User
-	Kind definition.Kind
+	// Group is the user's group of devices. It is the zero value unless the user is limited.
+	Group Group
+	Kind  definition.Kind
 	definition.Query
 	Values definition.Values
 	// From and To are the range as the viewer has written it, so a relative range moves with each run. If
@@ -56,10 +68,13 @@ type Job struct {
 	Last string
 }
 
-// Key returns a text that is equal for jobs with equal results. Rows do not depend on the user, but the
+// Key returns a text that is equal for jobs with equal results. Rows depend on the user's group, and the
 // details in errors and warnings depend on the user's rights.
 func (j *Job) Key() string {
 	key := fmt.Appendf(nil, "%t %t %s %d:%s", j.User.May(users.ReadHub), j.User.May(users.Administer), j.shape(), len(j.Devices), j.Devices)
+	if j.User.Limited() {
+		key = fmt.Appendf(key, " %q %d", j.User.Devices, j.Group.Epoch)
+	}
 	if j.SQL != "" {
 		key = fmt.Appendf(key, " %d:%s %q %q %q %q", len(j.SQL), j.SQL, j.From, j.To, j.Span, j.Last)
 	}
@@ -122,7 +137,13 @@ func (j *Job) Run(ctx context.Context, lane results.Lane, state any) (results.Ou
 	var outcome results.Outcome
 	if j.Kind == definition.TimeSeries {
 		earlier, _ := state.(*seriesState)
+		if earlier != nil && earlier.groupSize != j.Group.Size { // the older windows lack the devices that have joined
+			earlier = nil
+		}
 		outcome, err = seriesRun{place, q, j.Past.Now}.run(ctx, r, earlier)
+		if next, ok := outcome.State.(*seriesState); ok {
+			next.groupSize = j.Group.Size
+		}
 	} else {
 		outcome, err = j.runRows(ctx, place, q, r)
 	}
@@ -182,6 +203,9 @@ func (j *Job) runDevices(ctx context.Context) (results.Outcome, error) {
 		return results.Outcome{}, err
 	}
 	q.MessageJobs = true
+	if j.Group.Group != nil {
+		q = q.Within(j.Group.Condition().Where)
+	}
 	var columns []string
 	for _, item := range q.Items {
 		columns = append(columns, item.Name)

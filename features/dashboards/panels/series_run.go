@@ -32,6 +32,8 @@ type seriesState struct {
 	read   pastsql.Range
 	bucket time.Duration // the value of @bucket
 	whole  time.Time     // when the next whole run is due
+
+	groupSize int // see Group.Size
 }
 
 // seriesRun computes a time series.
@@ -70,7 +72,7 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range, earlier *seriesStat
 	if !incremental || c.notes.Truncated || len(c.lines) == 0 {
 		return outcome, nil
 	}
-	state := &seriesState{c.lines, c.notes, r, bucket, began.Add(max(wholeAfter, 100*outcome.Cost))}
+	state := &seriesState{lines: c.lines, notes: c.notes, read: r, bucket: bucket, whole: began.Add(max(wholeAfter, 100*outcome.Cost))}
 	if isUpdate {
 		state.whole = earlier.whole
 	} else {
