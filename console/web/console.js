@@ -21,6 +21,7 @@ gate.signIn = async (why) => {
   await askIn(why);
   checkUser();
 };
+addEventListener('reconnected', checkUser); // the node ends the stream of a user whose rights change
 addEventListener('storage', (e) => { if (e.key === 'gemello.session') checkUser(); });
 addEventListener('hashchange', async (e) => {
   const later = takeCode(); // a link that was opened in this very tab
@@ -61,7 +62,7 @@ keys(always, {
 let visit = new AbortController();
 /** @param {import('./base/address.js').Place} place */
 async function show(place) {
-  const [first] = allowed();
+  const first = allowed().find((p) => p.name !== 'alarms' || !user.devices);
   // Every sign-in link leads to the overview, which not every user may open.
   if (place.name === 'overview' && first && first.name !== 'overview') {
     redirect(href(first.name));

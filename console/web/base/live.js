@@ -53,7 +53,7 @@ async function run() {
     connection.set('connecting');
     const began = Date.now();
     try {
-      await read(signal);
+      await read(signal, failed > 0);
     } catch (e) {
       if (signal.aborted) return;
       if (e instanceof Failure) for (const f of [...follows.values()]) tell(f, { error: { code: e.code, message: e.message, trackingId: e.trackingId } });
@@ -65,8 +65,8 @@ async function run() {
   }
 }
 
-/** @param {AbortSignal} signal */
-async function read(signal) {
+/** @param {AbortSignal} signal @param {boolean} again the previous stream has broken */
+async function read(signal, again) {
   const quiet = new AbortController();
   let heard = Infinity;
   const timer = setInterval(() => { if (performance.now() - heard > SILENCE) quiet.abort(); }, 1000);
@@ -77,6 +77,7 @@ async function read(signal) {
       reads: true, signal: AbortSignal.any([signal, quiet.signal]),
     });
     connection.set('connected');
+    if (again) dispatchEvent(new Event('reconnected'));
     heard = performance.now();
     for await (const { event, data, id } of events(response)) {
       if (signal.aborted) return;

@@ -10,11 +10,13 @@
 import { get } from './api.js';
 import { pause } from './state.js';
 
-/** The session. The frame reads it before it opens a screen. Only an `admin` sees the server's paths. `person` is the readable name after single sign-on. */
+/** The session. The frame reads it before it opens a screen. Only an `admin` sees the server's paths. `person` is the readable name after single sign-on.
+ * `devices` is the condition of a user who is limited to a group of devices. */
 export const user = {
   actor: '',
   person: '',
   role: '',
+  devices: '',
   admin: false,
   operations: /** @type {string[]} */ ([]),
 };
@@ -22,17 +24,21 @@ export const user = {
 /** Reports whether the user may call an operation of the admin API. @param {string} operation */
 export const may = (operation) => user.operations.includes(operation);
 
+/** Reports whether the user may see the whole hub, and not only some topics or devices. */
+export const seesHub = () => may('status') && !user.devices;
+
 /** Reads the session, and asks the user to sign in if there is none. */
 export async function identify() {
-  const { actor, person = '', role, rights, operations } = await get('session');
-  Object.assign(user, { actor, person, role, admin: rights.includes('administer'), operations });
+  const { actor, person = '', role, devices = '', rights, operations } = await get('session');
+  const admin = rights.includes('administer');
+  Object.assign(user, { actor, person, role, devices, admin, operations });
 }
 
-/** Reads the session every few seconds while the page is visible, so that its end leads to the sign-in. */
+/** Reads the session every few seconds while the page is visible, so that the page notices its end or other rights. */
 export async function pollSession() {
   for (;;) {
     await pause(3000);
-    await get('session').catch(() => {}); // the screen's own requests report other failures
+    await reloadIfChanged().catch(() => {}); // the screen's own requests report other failures
   }
 }
 

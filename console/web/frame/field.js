@@ -19,8 +19,10 @@ const verbs = {
   call: 'invoke a direct method: call DEVICE METHOD', send: 'send a cloud-to-device message: send DEVICE', edit: 'edit the device twin: edit DEVICE',
   enable: 'enable a device: enable DEVICE', disable: 'disable a device: disable DEVICE', delete: 'delete a device: delete DEVICE', create: 'create a device: create DEVICE',
 };
+/** Reports whether the user may do what a verb stands for. A limited operator cannot change identities. @param {string} verb */
+export const mayDo = (verb) => may(['call', 'send', 'edit'].includes(verb) ? 'patch_twin' : 'put_device');
 /** Reports whether a word is a verb that the user may use. @param {string} word */
-const isVerb = (word) => Object.hasOwn(verbs, word) && may('put_device');
+const isVerb = (word) => Object.hasOwn(verbs, word) && mayDo(word);
 const condition = /[<>=]|\b(and|or|in|like|is|between|not)\b.*\S|\w\(/i;
 
 /** What may be meant; the first is what Enter does. @param {string} text @param {string[]} ids of devices that begin so @returns {Option[]} */

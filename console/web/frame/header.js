@@ -31,6 +31,13 @@ export function header(menu, signal) {
     { class: 'frame' },
     menu,
     may('query') && ask.node,
+    user.devices &&
+      h(
+        'span',
+        { class: 'group m', title: `You see only the devices that match: ${user.devices}` },
+        h('span', { class: 'unseen' }, 'Your device group: '),
+        user.devices,
+      ),
     h('div', { class: 'clocks m' }, behind, time),
     may('status') && commandSwitch(),
     account(),
@@ -164,6 +171,7 @@ function account() {
       h('b', { title: user.actor }, name),
       h('br'),
       h('small', {}, `Role: ${user.role}`),
+      user.devices && [h('br'), h('small', {}, `Devices: ${user.devices}`)],
     ),
     h('label', {}, 'Time zone', zone),
     h('label', {}, 'Theme', theme),

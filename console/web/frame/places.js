@@ -1,7 +1,7 @@
 // The places of the console, in the groups and the order of the side bar.
 
 import { href } from '../base/address.js';
-import { may } from '../base/rights.js';
+import { may, seesHub } from '../base/rights.js';
 
 /** @typedef {import('../base/address.js').Place} Place */
 /**
@@ -10,6 +10,7 @@ import { may } from '../base/rights.js';
  * @property {string} title
  * @property {string} key the shortcut, which is pressed after g
  * @property {string} needs the operation without which the place is left out
+ * @property {boolean} [wholeHub] leaves the place out for a user who is limited to a group of devices
  * @property {string} [about] a subtitle; if it is set, the frame draws the screen's heading
  * @property {(place: Place) => string} [item] chooses the module for an address with an ID
  */
@@ -19,7 +20,7 @@ export const groups = [
   {
     title: '',
     places: [
-      { name: 'overview', title: 'Overview', key: 'o', needs: 'status' },
+      { name: 'overview', title: 'Overview', key: 'o', needs: 'status', wholeHub: true },
       {
         name: 'alarms',
         title: 'Alarms',
@@ -46,14 +47,14 @@ export const groups = [
         title: 'Telemetry',
         key: 't',
         needs: 'status',
-        item: ({ id }) => (id === 'chart' ? 'result' : 'telemetry'),
+        item: ({ id }) => (id === 'chart' && seesHub() ? 'result' : 'telemetry'),
       },
       {
         name: 'results',
         title: 'Results',
         key: 'r',
         needs: 'list_topics',
-        item: ({ rest }) => (rest[0] === 'records' && may('status') ? 'topics' : 'result'),
+        item: ({ rest }) => (rest[0] === 'records' && seesHub() ? 'topics' : 'result'),
       },
       {
         name: 'dashboards',
@@ -110,6 +111,7 @@ export const groups = [
         title: 'Dead letters',
         key: 'x',
         needs: 'status',
+        wholeHub: true,
         about: 'Records that could not be processed or delivered',
       },
     ],
@@ -129,6 +131,7 @@ export const groups = [
         title: 'Topics',
         key: 's',
         needs: 'status',
+        wholeHub: true,
         item: ({ rest }) => (rest[0] === 'chart' ? 'result' : 'topics'),
       },
       {
@@ -185,7 +188,8 @@ export const groups = [
 export const places = groups.flatMap((g) => g.places);
 
 /** The places that the user may open. */
-export const allowed = (among = places) => among.filter((p) => may(p.needs));
+export const allowed = (among = places) =>
+  among.filter((p) => may(p.needs) && (!p.wholeHub || seesHub()));
 
 /** The places that only their address leads to. @type {typeof places} */
 const unlisted = [{ name: 'login', title: 'Confirm a login', key: '', needs: 'confirm_login' }];

@@ -2,6 +2,7 @@
 
 import { href } from '../base/address.js';
 import { h } from '../base/nodes.js';
+import { may } from '../base/rights.js';
 
 /** The names of the kinds of attestation. @type {Record<string, string>} */
 export const ATTESTATION = { symmetricKey: 'Symmetric key', x509: 'X.509 certificate', tpm: 'TPM' };
@@ -13,7 +14,8 @@ export const ATTESTATION = { symmetricKey: 'Symmetric key', x509: 'X.509 certifi
 export const registrationIdOf = (refusal) => /^registrations\/(.*)/s.exec(refusal.device)?.[1];
 
 /** @param {string} section @param {string} id @param {string} text */
-const link = (section, id, text) => h('a', { href: href('provisioning', [section, id]) }, text);
+const link = (section, id, text) =>
+  may('get_provisioning') ? h('a', { href: href('provisioning', [section, id]) }, text) : text;
 
 /** A link to the enrollment that a device registered with. @param {{ registrationId: string, enrollmentGroupId?: string }} origin */
 export const enrollmentLink = ({ registrationId, enrollmentGroupId: group }) =>

@@ -11,8 +11,9 @@ import { clock, counted, ms, when } from '../base/format.js';
 import { keys, typing } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { badge, presence, problem, waiting } from '../base/parts.js';
-import { may } from '../base/rights.js';
+import { may, user } from '../base/rights.js';
 import { view } from '../base/state.js';
+import { mayDo } from '../frame/field.js';
 import { hub } from '../frame/hub.js';
 import { calls } from './device-calls.js';
 import { identity } from './device-identity.js';
@@ -130,11 +131,11 @@ export async function open(page, place, signal) {
     return [
       h('div', { class: 'title' }, h('h1', { class: 'm' }, module ? `${id}/${module}` : id), state(),
         t && ctx.gone === null && h('span', { class: 'end' }, broker && h('a', { class: 'button', href: href('mqtt', 'clients', { device: module ? `${id}/${module}` : id }) }, 'MQTT client'), who.actions())),
-      ctx.gone !== null && h('div', { class: 'problem gone', role: 'alert', key: 'gone' }, h('p', {}, `${module ? 'Module' : 'Device'} ${module || id} was deleted (noticed at ${clock(ctx.gone)}). ${kept ? 'Your unsaved changes are still shown below; they were not sent.' : 'This page shows its last known state.'}`), !module && may('put_device') && h('button', { type: 'button', click: () => create(id, signal) }, 'Create device again')),
+      ctx.gone !== null && h('div', { class: 'problem gone', role: 'alert', key: 'gone' }, h('p', {}, `${module ? 'Module' : 'Device'} ${module || id} was deleted${user.devices ? ' or has left your group' : ''} (noticed at ${clock(ctx.gone)}). ${kept ? 'Your unsaved changes are still shown below; they were not sent.' : 'This page shows its last known state.'}`), !module && may('put_device') && h('button', { type: 'button', click: () => create(id, signal) }, 'Create device again')),
       error ? problem(error, ctx.read) : null,
       t && t.connectionState !== 'Connected' && refusal && !refusal.resolved && ms(refusal.time) > now() - 864e5 && h('div', { class: 'problem', key: 'refused' }, h('p', {}, `The hub rejected this device ${seconds(now() - ms(refusal.time))} ago: ${refusal.reason}`)),
       missing ? [
-        h('div', { class: 'empty', key: 'missing' }, h('p', {}, module ? `Device ${id} has no module with the ID ${module}.` : `This hub has no device with the ID ${id}.`), !module && may('put_device') && h('p', {}, h('button', { type: 'button', class: 'go', click: () => create(id, signal) }, 'Create device'))),
+        h('div', { class: 'empty', key: 'missing' }, h('p', {}, module ? `Device ${id} has no module with the ID ${module}.` : `${user.devices ? 'Your group' : 'This hub'} has no device with the ID ${id}.`), !module && may('put_device') && h('p', {}, h('button', { type: 'button', class: 'go', click: () => create(id, signal) }, 'Create device'))),
         who.refusals(),
       ] : !t ? !error && waiting('Loading the device') : [
         ...who.way(),
@@ -163,7 +164,7 @@ export async function open(page, place, signal) {
   if (ctx.twin) asks.look();
 
   const wanted = q.get('do');
-  if (!wanted || !ctx.twin || !may('put_device')) return;
+  if (!wanted || !ctx.twin || !mayDo(wanted)) return;
   amend({ do: null });
   // Unless one types elsewhere already.
   const to = (/** @type {string} */ what) => { if (!typing(document.activeElement)) /** @type {HTMLElement | null} */ (page.querySelector(what))?.focus(); };

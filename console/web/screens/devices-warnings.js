@@ -3,6 +3,7 @@
 import { call } from '../base/api.js';
 import { sentence } from '../base/editor.js';
 import { h } from '../base/nodes.js';
+import { may } from '../base/rights.js';
 import { pause } from '../base/state.js';
 
 /** @typedef {{ condition: string, matches: boolean, warnings: string[] }} Check */
@@ -33,7 +34,7 @@ export function conditionWarnings(signal, redraw, kind = 'target') {
   return (/** @type {string} */ condition, /** @type {boolean} */ matches) => {
     if (condition !== current.condition || matches !== current.matches) {
       current = { condition, matches, warnings: [] };
-      if (condition) load(current).catch(() => {}); // The page works without the warnings.
+      if (condition && may('check_condition')) load(current).catch(() => {}); // The page works without the warnings.
     }
     return current.warnings.map((w) => h('p', { key: w, class: 'body late' }, sentence(w)));
   };

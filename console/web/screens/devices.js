@@ -11,7 +11,7 @@ import { count, json, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { badge, command, empty, presence, problem, time, waiting } from '../base/parts.js';
-import { may } from '../base/rights.js';
+import { may, user } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
@@ -176,6 +176,7 @@ export function open(page, place, signal) {
     const id = BY_ID.exec(state.where)?.[1];
     if (id) return h('div', { class: 'empty' }, h('p', {}, `No device ID starts with ${id}. If a device with this ID cannot connect, `, h('a', { href: href('devices', id) }, 'view its rejected connections'), '.'));
     if (state.where || state.lag) return h('div', { class: 'empty' }, h('p', {}, state.lag && !state.where ? 'No device is out of sync.' : 'No device matches this filter. The list updates automatically.'));
+    if (user.devices) return empty(`No device matches your group, ${user.devices}.`);
     if (!may('put_device')) return empty('This hub has no devices yet.');
     return empty('This hub has no devices yet. Click Create device to add the first device.', 'device', 'create', 'sensor-1');
   }

@@ -59,7 +59,7 @@ function list(page, place, signal) {
     ],
     open: (j) => go('jobs', j.jobId),
   });
-  const aside = configurations(place, signal);
+  const aside = may('list_configurations') ? configurations(place, signal) : null;
   const make = () => go('jobs', '', { do: 'create' });
   if (may('create_job')) keys(signal, { n: ['Create a job', make] });
 

@@ -9,7 +9,7 @@ import { Failure, get, now, path } from '../base/api.js';
 import { count, counted, duration, iso, utc } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { badge, command, copy, empty, operand, problem, waiting } from '../base/parts.js';
-import { may } from '../base/rights.js';
+import { may, seesHub } from '../base/rights.js';
 import { pause, view } from '../base/state.js';
 import { resultChart } from './result-chart.js';
 import { NONE, choiceOf, fixed, rangeOf, statistics } from './result-choice.js';
@@ -61,7 +61,7 @@ export async function open(page, place, signal) {
     return;
   }
   // Results has no raw messages, except for a user who may open no other place.
-  if (place.name === 'results' && may('status') && topic.writers.length && !holdsResults(topic)) {
+  if (place.name === 'results' && seesHub() && topic.writers.length && !holdsResults(topic)) {
     const events = topic.own && name.endsWith('.events');
     redirect(events ? href('telemetry', 'chart', query) : href('topics', [name, 'chart'], query));
     return;
@@ -189,7 +189,7 @@ export async function open(page, place, signal) {
           { class: 'sheet table', key: 'table' },
           h('h2', {}, 'Rows', h('small', {}, aboutRows(answer))),
           table.node,
-          may('status') &&
+          seesHub() &&
             command(
               'topic',
               'export',

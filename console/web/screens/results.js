@@ -7,7 +7,7 @@ import { get } from '../base/api.js';
 import { bytes } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, empty, problem, time, waiting } from '../base/parts.js';
-import { may } from '../base/rights.js';
+import { may, seesHub } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { view } from '../base/state.js';
 import { repeat } from './shared-repeat.js';
@@ -70,7 +70,7 @@ export function open(page, place, signal) {
       h(
         'span',
         {},
-        may('status')
+        seesHub()
           ? [
               'The rows that pipelines write. All other data is under ',
               h('a', { href: href('topics') }, 'Topics'),
@@ -97,7 +97,7 @@ export function open(page, place, signal) {
           'section',
           { class: 'sheet' },
           shown().length ? table.node : nothing(),
-          may('status') && command('topic', 'list'),
+          seesHub() && command('topic', 'list'),
         ),
   ]);
 

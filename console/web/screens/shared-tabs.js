@@ -3,7 +3,7 @@
 
 import { href } from '../base/address.js';
 import { h } from '../base/nodes.js';
-import { may } from '../base/rights.js';
+import { seesHub } from '../base/rights.js';
 import { hub } from '../frame/hub.js';
 import { screenOf } from '../frame/places.js';
 
@@ -14,7 +14,7 @@ export function topicTabs(place) {
     charted = screenOf(place) === 'result';
   // A gateway forwards its messages to the hub, and the device log mixes many kinds of records.
   const noChart = name === 'telemetry' ? status?.edge : id === `${status?.hub}.device-log`;
-  if (!may('status') || (noChart && !charted)) return null;
+  if (!seesHub() || (noChart && !charted)) return null;
   const tabs = {
     telemetry: { Messages: [], Chart: ['chart'] },
     results: { Chart: [id], Records: [id, 'records'] },

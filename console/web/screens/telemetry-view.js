@@ -11,6 +11,7 @@ import { editor } from '../base/editor.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { command, empty, operand, problem, waiting } from '../base/parts.js';
+import { seesHub } from '../base/rights.js';
 import { moving, view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
 import { save } from './shared-download.js';
@@ -46,7 +47,7 @@ export function records(page, place, signal, o) {
   const pick = (/** @type {number} */ t) => go(t);
   const spread = bars({ label: 'Records over time', signal, pick }), field = fieldChart({ label: 'Values of the selected field', signal, pick }), one = opened(signal);
   field.state.field = q.get('field') ?? '';
-  const put = o.messages ? aside(signal, () => redraw()) : null;
+  const put = o.messages && seesHub() ? aside(signal, () => redraw()) : null;
   const source = tail({ signal, took: take, changed: show });
   const table = recordRows({
     signal, timing: state, messages: o.messages,
@@ -228,6 +229,7 @@ export function records(page, place, signal, o) {
     if (!source.state.ready) return waiting(live() ? 'Loading the newest records' : `Loading records since ${when(state.at, now())}`);
     if (state.where || state.key !== undefined) return empty(live() ? 'No recent records match this filter. New matching records appear here automatically.' : 'No records after this time match this filter.');
     if (!live()) return empty('No records arrived after this time.');
+    if (!seesHub()) return empty('No device of your group has sent a message recently.');
     return o.messages ? empty('No device has sent a message yet. Click CLI for a command that starts a simulated device.', 'simulate', '--devices', 1) : empty('This topic has no records yet.');
   }
   function numbers() {

@@ -4,6 +4,7 @@ import { call, get, path } from '../base/api.js';
 import { href } from '../base/address.js';
 import { clock, count, duration, iso, ms, span } from '../base/format.js';
 import { h } from '../base/nodes.js';
+import { seesHub } from '../base/rights.js';
 import { hub } from '../frame/hub.js';
 import { eventTime, timeField } from './telemetry-time.js';
 
@@ -33,6 +34,7 @@ export async function wayOf(r, signal) {
   if (r.topic === `${hub.value.status?.hub}.device-log`) {
     const took = ms(r.timestamp) - Number(r.headers?.clock ?? NaN);
     steps.push({ state: 'done', words: isFinite(took) ? `Stored in the log ${duration(Math.max(0, took))} after it arrived` : 'Stored in the log' });
+    if (!seesHub()) return steps; // routes and pipelines concern the whole hub
     steps.push(...await routes(r, signal));
   }
   const { source, partition, offset } = /** @type {any} */ (r.value) ?? {};

@@ -3,6 +3,7 @@
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
 import { waiting } from '../base/parts.js';
+import { seesHub } from '../base/rights.js';
 import { hub } from '../frame/hub.js';
 import { records } from './telemetry-view.js';
 
@@ -14,7 +15,7 @@ export function open(page, place, signal) {
     if (!status || begun) return;
     begun = true;
     const topic = `${status.hub}.device-log`, partitions = () => hub.value.status?.topics?.find((t) => t.topic === topic)?.partitions ?? 0;
-    const all = records(page, place, signal, { topic, partitions, messages: true, title: () => [h('h1', {}, 'Telemetry'), h('span', {}, 'Messages from all devices')] });
-    follow('rate', { metrics: ['messages'], scope: 'cluster' }, (e) => { if (!e.error) all.all(Number(e.series[0]?.value ?? NaN)); }, signal);
+    const all = records(page, place, signal, { topic, partitions, messages: true, title: () => [h('h1', {}, 'Telemetry'), h('span', {}, seesHub() ? 'Messages from all devices' : 'Messages from the devices of your group')] });
+    if (seesHub()) follow('rate', { metrics: ['messages'], scope: 'cluster' }, (e) => { if (!e.error) all.all(Number(e.series[0]?.value ?? NaN)); }, signal);
   }, signal);
 }

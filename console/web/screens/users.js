@@ -11,12 +11,15 @@ import { showSecret } from './shared-secret.js';
 
 /** @typedef {import('../api').User} User */
 
+/** @typedef {{ name: string, role: string, topics: string, devices: string, edits: boolean }} Draft */
+
 /** @type {Record<string, string>} */
 const roles = { viewer: 'Viewer', operator: 'Operator', admin: 'Admin' };
 /** @type {Record<string, string>} */
 const hints = {
   viewer: 'A viewer reads, changes nothing, and never sees a key.',
   operator: 'An operator also changes devices, jobs and pipelines.',
+  limited: 'An operator with a group also changes twins, calls methods and runs jobs in that group.',
   admin: 'An admin also manages users, sinks, routes and keys.',
 };
 
@@ -28,7 +31,9 @@ const hints = {
 export function open(page, _place, signal) {
   const state = {
     list: /** @type {import('./shared-repeat.js').Reading<{ users: User[] }>} */ ({}),
-    draft: /** @type {{ name: string, role: string, topics: string } | null} */ (null),
+    draft: /** @type {Draft | null} */ (null),
+    /** The node's warnings about the user who was saved last. */
+    warnings: /** @type {string[]} */ ([]),
     error: /** @type {unknown} */ (null),
     busy: false,
   };
@@ -47,12 +52,17 @@ export function open(page, _place, signal) {
           { class: 'end' },
           h(
             'button',
-            { type: 'button', 'aria-expanded': state.draft !== null, click: toggle },
+            { type: 'button', 'aria-expanded': state.draft?.edits === false, click: toggle },
             'New user',
           ),
         ),
       ),
       state.draft && form(state.draft),
+      h(
+        'div',
+        { role: 'status' },
+        state.warnings.map((w) => h('p', { key: w, class: 'body late' }, w)),
+      ),
       state.error || error ? problem(state.error || error) : null,
       !value
         ? !error && waiting('Loading users')
@@ -72,7 +82,7 @@ export function open(page, _place, signal) {
                   h(
                     'tr',
                     {},
-                    ['User', 'Role', 'Topics', 'Secret created'].map((title) => h('th', {}, title)),
+                    ['User', 'Role', 'Devices', 'Topics', 'Secret created'].map((title) => h('th', {}, title)),
                     h('th', { class: 'stay' }, h('span', { class: 'unseen' }, 'Actions')),
                   ),
                 ),
@@ -104,62 +114,84 @@ export function open(page, _place, signal) {
         'td',
         {},
         roles[u.role] ?? u.role,
+        u.devices && h('div', { class: 'narrow m' }, u.devices),
         u.topics && h('div', { class: 'narrow m' }, u.topics.join(', ')),
       ),
-      h('td', { class: u.topics ? 'wide m' : '' }, u.topics?.join(', ') ?? 'All'),
+      h('td', { class: u.devices ? 'wide m' : '' }, u.devices ?? (u.topics ? 'None' : 'All')),
+      h('td', { class: u.topics ? 'wide m' : '' }, u.topics?.join(', ') ?? (u.devices ? 'None' : 'All')),
       h('td', {}, time(u.rotated ?? u.created)),
       h(
         'td',
         { class: 'n actions stay' },
+        button('Edit', edit),
         button('Rotate secret', rotate),
         button('Delete', remove),
       ),
     );
   }
 
-  /** @param {NonNullable<typeof state.draft>} draft */
+  /** @param {Draft} draft */
   function form(draft) {
-    const topics = draft.role === 'viewer' ? draft.topics.split(/[\s,]+/).filter(Boolean) : [];
+    const devices = draft.role === 'admin' ? '' : draft.devices.trim();
+    const hasTopics = draft.role === 'viewer' || devices !== '';
+    const topics = hasTopics ? draft.topics.split(/[\s,]+/).filter(Boolean) : [];
+    const rights = { role: draft.role, devices: devices || null, topics: topics.length ? topics : null };
     /** @param {Event} e */
     const submit = (e) => {
       e.preventDefault();
       act(async () => {
-        const created = await call('POST', 'users', {
-          body: {
-            name: draft.name.trim(),
-            role: draft.role,
-            topics: topics.length ? topics : undefined,
-          },
-        });
+        const name = draft.name.trim();
+        const saved = draft.edits
+          ? await call('PATCH', path`users/${name}`, { body: rights })
+          : await call('POST', 'users', { body: { name, ...rights } });
         state.draft = null;
-        reveal(`Created user ${created.name}`, created);
+        state.warnings = (saved.warnings ?? []).map((/** @type {string} */ w) => `Warning for ${name}: ${w}`);
+        if (draft.edits) said.set(`Changed user ${name}`);
+        else reveal(`Created user ${name}`, saved);
       });
     };
     return h(
       'form',
-      { class: 'call made', submit },
+      { class: 'call made', key: draft.edits ? draft.name : '(new)', submit },
       h(
         'div',
         { class: 'three' },
         formField(
           draft,
           'name',
-          { label: 'Name', hint: 'The audit log shows this name.', changed: redraw },
-          { required: true },
+          {
+            label: 'Name',
+            hint: draft.edits ? 'The user keeps the secret.' : 'The audit log shows this name.',
+            changed: redraw,
+          },
+          { required: true, disabled: draft.edits },
         ),
         formField(draft, 'role', {
           label: 'Role',
-          hint: hints[draft.role],
+          hint: hints[devices && draft.role === 'operator' ? 'limited' : draft.role],
           options: roles,
           changed: redraw,
         }),
-        draft.role === 'viewer' &&
+        draft.role !== 'admin' &&
+          formField(
+            draft,
+            'devices',
+            {
+              label: 'Devices',
+              hint: 'Optional. The user then sees only the devices that match this condition on tags and deviceId.',
+              changed: redraw,
+            },
+            { placeholder: "tags.site = 'milan'" },
+          ),
+        hasTopics &&
           formField(
             draft,
             'topics',
             {
               label: 'Topics',
-              hint: 'Optional. The viewer then sees these topics and nothing else.',
+              hint: devices
+                ? 'Optional. The user can read these topics whole, with the rows of any device.'
+                : 'Optional. The viewer then sees these topics and nothing else.',
               changed: redraw,
             },
             { placeholder: 'temperature, sales-*' },
@@ -168,17 +200,27 @@ export function open(page, _place, signal) {
       h(
         'div',
         { class: 'end' },
-        h('button', { type: 'button', click: toggle }, 'Cancel'),
-        h('button', { class: 'go', type: 'submit', disabled: state.busy }, 'Create'),
+        h('button', { type: 'button', click: () => showForm(null) }, 'Cancel'),
+        h('button', { class: 'go', type: 'submit', disabled: state.busy }, draft.edits ? 'Save' : 'Create'),
       ),
     );
   }
 
-  function toggle() {
-    state.draft = state.draft ? null : { name: '', role: 'viewer', topics: '' };
-    state.error = null;
+  /** @param {Draft | null} draft */
+  function showForm(draft) {
+    Object.assign(state, { draft, error: null, warnings: [] });
     redraw();
-    requestAnimationFrame(() => page.querySelector('input')?.focus());
+    requestAnimationFrame(() => /** @type {HTMLElement | null} */ (page.querySelector('form :enabled'))?.focus());
+  }
+
+  function toggle() {
+    const isOpen = state.draft?.edits === false;
+    showForm(isOpen ? null : { name: '', role: 'viewer', topics: '', devices: '', edits: false });
+  }
+
+  /** @param {User} u */
+  function edit({ name, role, topics = [], devices = '' }) {
+    showForm({ name, role, topics: topics.join(', '), devices, edits: true });
   }
 
   /** @param {string} title @param {{ name: string, secret: string }} u */
