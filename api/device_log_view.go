@@ -1,10 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/api/ingroup"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
@@ -98,6 +100,8 @@ func (v topicView) show(r *TopicRecord) *TopicRecord {
 		return redacted(r)
 	case !v.members.Has(string(r.Key)) || !slices.Contains(kindsInGroup, kindOfRecord(r)):
 		return nil
+	case recordHeader(r, device.HeaderModule) == ingroup.HubModule: // that module reports a gateway's clients
+		return nil
 	}
 	view := *redacted(r)
 	view.Headers = slices.DeleteFunc(slices.Clone(view.Headers), func(h RecordHeader) bool { return !slices.Contains(headersInGroup, h.Key) })
@@ -118,10 +122,7 @@ var (
 )
 
 func kindOfRecord(r *TopicRecord) string {
-	if i := slices.IndexFunc(r.Headers, func(h RecordHeader) bool { return h.Key == device.HeaderKind }); i >= 0 {
-		return string(r.Headers[i].Value)
-	}
-	return device.KindTelemetry
+	return cmp.Or(recordHeader(r, device.HeaderKind), device.KindTelemetry)
 }
 
 // redacted returns a record of the device log without keys and audit details, or nil for a setting.

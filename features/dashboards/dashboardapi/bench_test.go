@@ -44,8 +44,8 @@ func newBench(t *testing.T, wait time.Duration) *bench {
 		Token: apitest.Token, Hosts: []string{"localhost"}, HubName: dashboardtest.Hub, Users: &apitest.MemoryUsers{},
 		Routes: func(*api.Admin) []rest.Route {
 			return Routes(Options{
-				Catalog: catalog.New(&b.settings, b.past.Now), Results: cache, Sources: panels.Sources{Past: &b.past, Fleet: b},
-				Groups: &b.groups, Hub: dashboardtest.Hub, AlarmTopic: func() string { return "alarm-events" }, Now: b.past.Now, Wait: wait,
+				Catalog: catalog.New(&b.settings, b.past.Now), Results: cache, Sources: panels.Sources{Past: &b.past, Fleet: b, Groups: &b.groups},
+				Hub: dashboardtest.Hub, AlarmTopic: func() string { return "alarm-events" }, Now: b.past.Now, Wait: wait,
 			})
 		},
 	})

@@ -8,7 +8,6 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/dashboards/catalog"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/panels"
@@ -21,7 +20,6 @@ type Options struct {
 	Catalog *catalog.Catalog
 	Results *results.Cache
 	Sources panels.Sources
-	Groups  group.Finder
 	Hub     string
 	// AlarmTopic returns the name of the topic whose readers may see a list of alarms.
 	AlarmTopic func() string

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/pastquery"
+	"github.com/gemello/gemello/api/ingroup"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/query"
@@ -38,8 +39,9 @@ type Fleet interface {
 
 // Sources are where jobs get their data.
 type Sources struct {
-	Past  pastsql.Service
-	Fleet Fleet
+	Past   pastsql.Service
+	Fleet  Fleet
+	Groups group.Finder
 }
 
 // Group is the state of a limited user's group when a job is asked for.
@@ -203,8 +205,10 @@ func (j *Job) runDevices(ctx context.Context) (results.Outcome, error) {
 		return results.Outcome{}, err
 	}
 	q.MessageJobs = true
-	if j.Group.Group != nil {
-		q = q.Within(j.Group.Condition().Where)
+	view := ingroup.NewView(j.Group.Group, func(deviceID string) (bool, error) { return j.Groups.Has(ctx, j.Group.Group, deviceID) })
+	limited, err := view.Restrict(q)
+	if err != nil {
+		return results.Outcome{}, err
 	}
 	var columns []string
 	for _, item := range q.Items {
@@ -213,12 +217,15 @@ func (j *Job) runDevices(ctx context.Context) (results.Outcome, error) {
 	c := j.collector(columns)
 	next := &query.Cursor{}
 	for left := c.limit(); next != nil && left > 0; {
-		page, err := j.Fleet.Query(ctx, q, *next, min(left, devicePage))
+		page, err := j.Fleet.Query(ctx, limited, *next, min(left, devicePage))
 		if err != nil {
 			return results.Outcome{}, err
 		}
 		for _, row := range page.Rows {
-			if err := c.add(row); err != nil {
+			if row, err = view.Row(q, row); err == nil {
+				err = c.add(row)
+			}
+			if err != nil {
 				return results.Outcome{}, err
 			}
 		}
