@@ -19,7 +19,7 @@ import (
 )
 
 // auditLine is one control record as the audit trail shows it; bodies stay
-// behind, but for those of settings, which hold no secret.
+// behind, but for those of settings and certificates, which hold no secret.
 type auditLine struct {
 	Time       time.Time       `json:"time"`
 	Kind       string          `json:"kind"`
@@ -65,6 +65,8 @@ func auditOf(r *TopicRecord) (l auditLine, ok bool) {
 		if json.Valid(r.Value) {
 			l.Detail = slices.Clone(r.Value)
 		}
+	case device.KindCertificate:
+		l.Detail = certificateDetail(l.Object, r.Value)
 	case campaign.KindCampaign:
 		l.Detail = rest.Marshal(map[string]string{"action": action, "object": l.Object})
 	case enrollment.KindEnrollment, enrollment.KindRegistration:

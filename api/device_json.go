@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"time"
@@ -28,6 +29,7 @@ type deviceJSON struct {
 	ParentScopes           []string           `json:"parentScopes"`
 	Authentication         authenticationJSON `json:"authentication"`
 	Provisioning           *device.Origin     `json:"provisioning,omitempty"` // Azure does not have this member
+	Certificate            json.RawMessage    `json:"certificate,omitempty"`  // nor this one, which describes issued certificates
 }
 
 // deviceInput is what is read of a device or module.
@@ -125,6 +127,9 @@ func deviceOf(s *credential.Sealer, e device.Entry) (deviceJSON, error) {
 			SymmetricKey:   keysJSON{nullable(keys.Primary.Reveal()), nullable(keys.Secondary.Reveal())},
 			X509Thumbprint: thumbprintJSON{nullable(id.Auth.PrimaryThumbprint), nullable(id.Auth.SecondaryThumbprint)},
 		},
+	}
+	if id.Issued != nil {
+		d.Certificate = id.Issued.AppendJSON(nil)
 	}
 	if d.ParentScopes == nil {
 		d.ParentScopes = []string{}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 )
@@ -59,7 +60,7 @@ func newAuditCmd(a *app) *cobra.Command {
 				}
 				_, err := fmt.Fprintf(a.stdout, "%s  %-12s  %s  by %s%s%s%s%s\n", visibleArgs([]any{l.Time, l.Kind, l.Object,
 					cmp.Or(l.Actor, "the hub"), unlessEmpty(" (%s)", l.Credential), unlessEmpty(" from %s", l.Address),
-					unlessEmpty("  %s", settingChangeText(l.Detail)), outcomeText(l.Outcome, l.Refused)})...)
+					unlessEmpty("  %s", detailText(l.Kind, l.Detail)), outcomeText(l.Outcome, l.Refused)})...)
 				return err
 			})
 		})
@@ -76,6 +77,14 @@ func settingChangeText(detail json.RawMessage) string {
 		return ""
 	}
 	return change.Action + " " + change.Object
+}
+
+// detailText returns what an audit line's detail adds to its kind and object.
+func detailText(kind string, detail json.RawMessage) string {
+	if kind == device.KindCertificate {
+		return certificateChangeText(detail)
+	}
+	return settingChangeText(detail)
 }
 
 // outcomeText marks a request unless the hub accepted it. Nodes of earlier releases send no outcome.

@@ -36,7 +36,8 @@ type deviceSummary struct {
 	Authentication   struct {
 		Type string `json:"type"`
 	} `json:"authentication"`
-	Provisioning *device.Origin `json:"provisioning"`
+	Provisioning *device.Origin     `json:"provisioning"`
+	Certificate  *deviceCertificate `json:"certificate"`
 	Capabilities struct {
 		IoTEdge bool `json:"iotEdge"`
 	} `json:"capabilities"`
@@ -181,6 +182,7 @@ func newDeviceShowCmd(a *app) *cobra.Command {
 				return [][2]string{
 					{"device", d.DeviceID}, {"module", d.ModuleID}, {"managed by", d.ManagedBy}, {"status", d.Status}, {"reason", d.StatusReason},
 					{"connection", d.ConnectionState}, {"last activity", d.lastActivity()}, {"authentication", d.Authentication.Type},
+					{"certificate", d.Certificate.describe()},
 					{"parent", d.parents()}, {"registered", describeOrigin(d.Provisioning)}, {"generation", d.GenerationID}, {"etag", d.ETag},
 					{"latest values", off},
 				}

@@ -18,6 +18,7 @@ var twinMembers = []string{
 	"tags", "properties", "deviceId", "moduleId", "etag", "deviceEtag", "version", "status", "statusReason", "statusUpdateTime",
 	"connectionState", "connectionStateUpdatedTime", "lastActivityTime", "cloudToDeviceMessageCount", "authenticationType", "x509Thumbprint",
 	"modelId", "capabilities", "deviceScope", "parentScopes", "configurations", "hub", "hubName", "generationId", "managedBy",
+	"certificate",
 }
 
 // checkTwinPatch refuses what a patch would lose without a word: members that a twin
