@@ -37,7 +37,8 @@ const (
 // parseFault checks a name; empty is no fault.
 func parseFault(name string) (fault, error) {
 	all := []fault{faultAck, faultFence, faultCommit, faultNotice, faultRoute, faultCut, faultStandby, faultShuffle, faultPosition, faultFile, faultAction, faultEdgeRepeat,
-		faultHistoryLose, faultHistoryRepeat, faultLatest, faultAlarmState, faultAlarmRepeat, faultMQTTAck, faultMQTTSession, faultMQTTRetain, faultMQTTWill}
+		faultHistoryLose, faultHistoryRepeat, faultLatest, faultAlarmState, faultAlarmRepeat, faultMQTTAck, faultMQTTSession, faultMQTTRetain, faultMQTTWill,
+		faultCertificateLockout, faultCertificateAccept, faultCertificateLinger}
 	if f := fault(name); name == "" || slices.Contains(all, f) {
 		return f, nil
 	}
@@ -59,6 +60,8 @@ func (f fault) plant(o *hub.Options, added *features.Options) {
 		added.Alarms = f.breakAlarms
 	case faultMQTTAck, faultMQTTSession, faultMQTTRetain, faultMQTTWill:
 		added.MQTT = func(b bus.Broker) bus.Broker { return faultyBroker{b, f} }
+	case faultCertificateLockout, faultCertificateAccept, faultCertificateLinger:
+		o.Devices = func(h ingest.Hub) ingest.Hub { return &carelessHub{Hub: h, fault: f} }
 	case faultRoute:
 		o.Peers = func(p actors.Peers) actors.Peers { return repeating{p} }
 	case faultCut:

@@ -59,6 +59,10 @@ func newVerifyCmd(a *app) *cobra.Command {
 			"--campaign tests an update campaign on three nodes. By default, 200 devices install an update in ten stages, and each " +
 			"round kills a node. Afterwards, every device must have had one offer and one outcome, and no stage may have begun " +
 			"early.\n\n" +
+			"--certificates tests the CA for devices. By default, 10,000 devices enroll at three nodes, and renew their short-lived " +
+			"certificates over EST and MQTT in each of the following rounds. Some answers are lost, each round kills a node, and one " +
+			"round rotates the CA. No device may ever be locked out, and 5 seconds after a device was revoked, disabled or deleted, " +
+			"its connection must have ended and no node may accept its certificates.\n\n" +
 			"--break injects a bug on purpose, to prove that the test detects it. The test must then fail.\n\n" +
 			"The last line of output is the result. The exit code is 1 if the test failed.",
 		Args:    cobra.NoArgs,
@@ -66,7 +70,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 	}
 	o := verify.Options{}
 	var disturb, dir string
-	var keep, twins, sinks, history, alarms, mqtt, provisioning, linkedHubs, edge, campaigns bool
+	var keep, twins, sinks, history, alarms, mqtt, provisioning, linkedHubs, edge, campaigns, certificates bool
 	var patches, moves int
 	var cluster clusterFlags
 	fs := cmd.Flags()
@@ -79,8 +83,10 @@ func newVerifyCmd(a *app) *cobra.Command {
 		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle. "+
 		"The --sinks test accepts position, file or action. The --edge test accepts edge-repeat. "+
 		"The --history test accepts history-lose, history-repeat or latest. The --alarms test accepts alarm-state or alarm-repeat. "+
-		"The --mqtt test accepts mqtt-ack, mqtt-session, mqtt-retain or mqtt-will")
+		"The --mqtt test accepts mqtt-ack, mqtt-session, mqtt-retain or mqtt-will. "+
+		"The --certificates test accepts certificate-lockout, certificate-accept or certificate-linger")
 	fs.BoolVar(&campaigns, "campaign", false, "test that an update campaign makes each offer once and keeps to its stages while nodes are killed")
+	fs.BoolVar(&certificates, "certificates", false, "test that devices renew their certificates while nodes are killed and the CA is rotated")
 	fs.BoolVar(&edge, "edge", false, "test that an edge gateway delivers each message once while it, the link and the hub fail")
 	fs.BoolVar(&sinks, "sinks", false, "test that PostgreSQL, file and action sinks deliver each row exactly once")
 	fs.BoolVar(&history, "history", false, "test that the history has each message exactly once, and that the latest values are correct")
@@ -125,6 +131,12 @@ func newVerifyCmd(a *app) *cobra.Command {
 				return err
 			}
 			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyMQTT(ctx, o, cluster.nodes) })
+		}
+		if certificates {
+			if err := applyCertificateFlags(cmd, &o, &cluster.nodes); err != nil {
+				return err
+			}
+			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyCertificates(ctx, o, cluster.nodes) })
 		}
 		if campaigns {
 			if err := applyCampaignFlags(cmd, &o, &cluster.nodes); err != nil {

@@ -1,0 +1,45 @@
+package main
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestVerifyCertificates(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Setenv(programEnv, "1")
+	for _, c := range []struct {
+		args string
+		code int
+		want string
+	}{
+		{"--nodes 1", exitDone, "PASSED: 30 devices in 2 rounds"},
+		{"--nodes 1 --break certificate-lockout", exitFailed, "is locked out"},
+		{"--nodes 1 --break certificate-accept", exitFailed, "accepted a connection"},
+		{"--nodes 1 --break certificate-linger", exitFailed, "is still open"},
+	} {
+		t.Run(c.args, func(t *testing.T) {
+			args := append([]string{"verify", "--certificates", "--devices", "30", "--rounds", "2", "--data", t.TempDir()}, strings.Fields(c.args)...)
+			code, stdout, stderr := shell{}.run(t, args...)
+			if code != c.code || !regexp.MustCompile(c.want).MatchString(stdout) {
+				t.Errorf("exit code %d: %s%s", code, stdout, stderr)
+			}
+		})
+	}
+}
+
+func TestVerifyCertificatesNamesWhatIsWrong(t *testing.T) {
+	for args, want := range map[string]string{
+		"--certificates --break ack": "certificate-lockout, certificate-accept",
+		"--certificates --sinks":     "--sinks cannot be used with --certificates",
+		"--certificates --rounds 1":  "use 2 to",
+		"--certificates --devices 3": "use 24 to",
+		"--certificates --nodes 0":   "use 1 to 9",
+	} {
+		code, stdout, stderr := shell{}.run(t, append([]string{"verify"}, strings.Fields(args)...)...)
+		wantOneLine(t, code, exitUsage, stdout, stderr, want)
+	}
+}

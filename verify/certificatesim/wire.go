@@ -1,0 +1,195 @@
+package certificatesim
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/ingest/est"
+	"github.com/gemello/gemello/verify"
+)
+
+const (
+	// requestTimeout limits a connection, from the handshake to the last answer.
+	requestTimeout = 20 * time.Second
+	maxAnswerBytes = 64 << 20 // enough for the revocation list
+
+	credentialAnswers = "$iothub/credentials/res/"
+	credentialRequest = "$iothub/credentials/POST/issueCertificate/?$rid=1"
+)
+
+// The first bytes of MQTT packets.
+const (
+	packetConnect    = 0x10
+	packetConnack    = 0x20
+	packetPublish    = 0x30
+	packetSubscribe  = 0x82
+	packetPing       = 0xC0
+	packetPong       = 0xD0
+	packetDisconnect = 0xE0
+)
+
+var (
+	// errRefused means that the hub has decided against a request. After any other error, the request
+	// may or may not have taken effect, and the device tries again.
+	errRefused = errors.New("refused")
+	errLost    = errors.New("the device has lost the answer")
+)
+
+// conn is a TLS connection to a node. The test speaks HTTP and MQTT on it by itself, because it hangs up
+// at chosen moments and must tell a refusal from a failure.
+type conn struct {
+	net.Conn
+	in   *bufio.Reader
+	stop func() bool
+}
+
+// dial connects with a client certificate, which may be nil. The connection ends with ctx at the latest.
+func (r *run) dial(ctx context.Context, address string, with *tls.Certificate) (*conn, error) {
+	config := r.hub.TLS.Clone()
+	config.CurvePreferences = []tls.CurveID{tls.X25519} // the cheapest, which leaves the CPU to the nodes
+	if with != nil {
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return with, nil }
+	}
+	socket, err := (&tls.Dialer{NetDialer: &net.Dialer{Timeout: requestTimeout}, Config: config}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	socket.SetDeadline(time.Now().Add(requestTimeout))
+	return &conn{socket, bufio.NewReader(socket), context.AfterFunc(ctx, func() { socket.Close() })}, nil
+}
+
+func (c *conn) close() {
+	c.stop()
+	c.Close()
+}
+
+// statusError returns the error for the status of an answer over HTTP or MQTT.
+func statusError(status int, body []byte) error {
+	switch {
+	case status == http.StatusOK:
+		return nil
+	case status == http.StatusTooManyRequests || status >= http.StatusInternalServerError:
+		return fmt.Errorf("status %d: %.200s", status, bytes.TrimSpace(body))
+	}
+	return fmt.Errorf("%w with status %d: %.200s", errRefused, status, bytes.TrimSpace(body))
+}
+
+// readHTTP returns the body of a successful response.
+func (c *conn) readHTTP() ([]byte, error) {
+	response, err := http.ReadResponse(c.in, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes))
+	if err != nil {
+		return nil, err
+	}
+	return body, statusError(response.StatusCode, body)
+}
+
+// sendEST sends a certificate request. With a password it enrolls, and without one it renews.
+func (c *conn) sendEST(host, id, password string, csr []byte) error {
+	operation, authorization := "simplereenroll", ""
+	if password != "" {
+		operation, authorization = "simpleenroll", "Authorization: Basic "+base64.StdEncoding.EncodeToString([]byte(id+":"+password))+"\r\n"
+	}
+	body := base64.StdEncoding.EncodeToString(csr)
+	_, err := fmt.Fprintf(c, "POST /.well-known/est/%s HTTP/1.1\r\nHost: %s\r\n%sContent-Type: application/pkcs10\r\nContent-Length: %d\r\n\r\n%s",
+		operation, host, authorization, len(body), body)
+	return err
+}
+
+func (c *conn) readEST() (*x509.Certificate, error) {
+	body, err := c.readHTTP()
+	if err != nil {
+		return nil, err
+	}
+	chain, err := est.DecodeCertificates(body)
+	if err != nil || len(chain) == 0 {
+		return nil, fmt.Errorf("the answer has no certificate: %.200q", body)
+	}
+	return chain[0], nil
+}
+
+// signIn begins an MQTT session.
+func (c *conn) signIn(host, id string) error {
+	b := append(verify.AppendText(nil, "MQTT"), 4, 0x82, 0, 120) // 3.1.1, a user name, a clean session, the keep-alive time
+	b = verify.AppendText(verify.AppendText(b, id), host+"/"+id+"/?api-version=2025-08-01-preview")
+	if _, err := c.Write(verify.Packet(packetConnect, b)); err != nil {
+		return err
+	}
+	first, body, err := verify.ReadPacket(c.in)
+	switch {
+	case err != nil:
+		return err
+	case first != packetConnack || len(body) != 2:
+		return fmt.Errorf("the node has sent the packet %x instead of a CONNACK", first)
+	case body[1] == 4 || body[1] == 5: // wrong credentials, not authorized
+		return fmt.Errorf("%w with the MQTT return code %d", errRefused, body[1])
+	case body[1] != 0:
+		return fmt.Errorf("MQTT return code %d", body[1])
+	}
+	return nil
+}
+
+func (c *conn) signOut() {
+	_, _ = c.Write(verify.Packet(packetDisconnect, nil)) // the connection may have ended already
+	c.close()
+}
+
+// sendMQTT sends a certificate request in Azure's protocol.
+func (c *conn) sendMQTT(id string, csr []byte) error {
+	subscribe := verify.Packet(packetSubscribe, append(verify.AppendText([]byte{0, 1}, credentialAnswers+"#"), 0))
+	publish := fmt.Appendf(verify.AppendText(nil, credentialRequest), `{"id":%q,"csr":%q}`, id, base64.StdEncoding.EncodeToString(csr))
+	_, err := c.Write(append(subscribe, verify.Packet(packetPublish, publish)...))
+	return err
+}
+
+func (c *conn) readMQTT() (*x509.Certificate, error) {
+	for {
+		first, body, err := verify.ReadPacket(c.in)
+		if err != nil {
+			return nil, err
+		}
+		if first != packetPublish || len(body) < 2 {
+			continue
+		}
+		end := min(len(body), 2+int(binary.BigEndian.Uint16(body)))
+		var status int
+		if _, err := fmt.Sscanf(strings.TrimPrefix(string(body[2:end]), credentialAnswers), "%d/", &status); err != nil || status == http.StatusAccepted {
+			continue
+		}
+		if err := statusError(status, body[end:]); err != nil {
+			return nil, err
+		}
+		var answer struct{ Certificates [][]byte }
+		if err := json.Unmarshal(body[end:], &answer); err != nil || len(answer.Certificates) == 0 {
+			return nil, fmt.Errorf("the answer has no certificate: %.200q", body[end:])
+		}
+		return x509.ParseCertificate(answer.Certificates[0])
+	}
+}
+
+// isOpen reports whether the node still answers on an MQTT connection.
+func (c *conn) isOpen() bool {
+	c.SetDeadline(time.Now().Add(requestTimeout))
+	if _, err := c.Write(verify.Packet(packetPing, nil)); err != nil {
+		return false
+	}
+	first, _, err := verify.ReadPacket(c.in)
+	return err == nil && first == packetPong
+}
