@@ -87,7 +87,7 @@ func TestTheCAIssuesAndRevokesAfterARestore(t *testing.T) {
 		t.Fatal(stderr)
 	}
 
-	n = startTestNode(t, filepath.Join(dir, "to"))
+	n = startTestNode(t, filepath.Join(dir, "to"), "--log.partitions", "3")
 	n.must(t, "device", "list") // waits until all partitions answer
 	want(before, "ca", "show", "--pem")
 	if code, _, stderr := n.run(t, "", "ca", "issue", "stolen", "--csr", csr); code == exitDone || !strings.Contains(stderr, "unrevoke") {

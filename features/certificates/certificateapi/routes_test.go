@@ -41,6 +41,9 @@ type bench struct {
 
 func newBench(t *testing.T) bench {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	h := catest.NewHub()
 	admin, err := api.NewAdmin(api.AdminOptions{
 		Token: apitest.Token, Hosts: []string{"localhost"}, HubName: "gemello", Users: &apitest.MemoryUsers{}, Groups: milanFinder{},

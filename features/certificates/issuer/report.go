@@ -17,6 +17,7 @@ const (
 	resultIssued      = "issued"
 	resultAfterExpiry = "issued_after_expiry"
 	resultBadRequest  = "bad_request"
+	resultThrottled   = "throttled"
 	resultUnavailable = "unavailable"
 )
 
@@ -47,7 +48,7 @@ func resultOf(err error) string {
 	case errors.Is(err, issuance.ErrNoCA):
 		return "no_ca"
 	case errors.As(err, new(*issuance.ThrottledError)):
-		return "throttled"
+		return resultThrottled
 	}
 	return resultUnavailable
 }
@@ -60,8 +61,8 @@ func (s *Issuer) noteFailure(r *issuance.Request, err error) {
 	case resultUnavailable:
 	case resultBadRequest:
 		s.list(r, err.Error(), err)
-	case "throttled":
-		s.list(r, result, fmt.Errorf("no certificate was issued, and the device was throttled: %w", err))
+	case resultThrottled: // not wrapped, or the list would add the advice for a busy hub
+		s.list(r, result, errors.New("no certificate was issued, and the device was throttled: "+err.Error()))
 	default:
 		s.list(r, result, fmt.Errorf("no certificate was issued: %w", err))
 	}
