@@ -122,7 +122,7 @@ type library struct {
 var libraries = []library{
 	{prefix: "github.com/twmb/franz-go/pkg/kfake",
 		why: "it does not keep what the embedded log promises, on which tests run as well"},
-	{prefix: "github.com/twmb/franz-go/pkg/kmsg", by: []string{"persistence/broker/...", "persistence/eventlog", "bench/..."}, tests: []string{"persistence/...", "verify/torture", "test/conformance"},
+	{prefix: "github.com/twmb/franz-go/pkg/kmsg", by: []string{"persistence/broker/...", "persistence/eventlog", "bench/..."}, tests: []string{"persistence/...", "features", "verify/torture", "test/conformance"},
 		why: "Kafka's wire format stays in persistence"},
 	{prefix: "github.com/twmb/franz-go/pkg/kbin", by: []string{"persistence/broker/...", "persistence/eventlog"}, tests: []string{"persistence/...", "test/conformance"},
 		why: "Kafka's wire format stays in persistence"},
