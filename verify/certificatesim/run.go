@@ -122,9 +122,9 @@ func (r *run) round(ctx context.Context, number int, random *rand.Rand) error {
 	var finished atomic.Int64
 	kill := make(chan struct{})
 	g.Go(func() error {
-		return inParallel(ctx, len(devices), func(ctx context.Context, i int) error {
+		return inParallel(ctx, len(devices), func(turn context.Context, i int) error {
 			d := devices[i]
-			err := d.refresh(ctx)
+			err := d.refresh(turn)
 			if b := bans[i]; b != nil && err == nil && !d.lockedOut {
 				g.Go(func() error { return d.undergo(ctx, b) }) // it mostly waits, so it takes no turn
 			}
