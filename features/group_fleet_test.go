@@ -202,15 +202,21 @@ func TestALimitedOperatorUsesMQTTOnlyWithTheGroup(t *testing.T) {
 	r.want(200, "GET /mqtt/clients", `"total":3`, "milan-2", "a-operator", "!rome")
 	r.want(404, "DELETE /mqtt/clients?device=rome-1")
 
-	// Of two sinks, the user reads the one whose topic matches a pattern.
+	// The user reads a sink whose topic matches a pattern, unless that is the topic of alarm events.
 	for _, name := range []string{"closed", "open"} {
 		r.Must("PUT", "/pipelines/"+name, `{"query":"SELECT n INTO `+name+`_rows FROM devices WHERE n > 0"}`)
 		hubtest.Eventually(t, "the pipeline", func() bool { return strings.Contains(r.Must("GET", "/pipelines/"+name, ""), `"state":"running"`) })
 		r.Must("PUT", "/sinks/"+name, `{"topic":"`+name+`_rows","mqtt":"results/`+name+`","template":"{{n}}","from":"start"}`)
 	}
+	r.Must("PUT", "/alarm-rules/high", `{"when":"n > 0"}`)
+	r.Must("PUT", "/sinks/alarms", `{"topic":"alarm-events","mqtt":"results/alarms","from":"start"}`)
 	r.Message("rome-1", `{"n":7}`)
 	r.wantMessages(app, "results/open=7")
-	hubtest.Eventually(t, "the other sink", func() bool { return strings.Contains(r.Must("GET", "/mqtt/topics", ""), "results/closed") })
+	hubtest.Eventually(t, "the other sinks", func() bool {
+		topics := r.Must("GET", "/mqtt/topics", "")
+		return strings.Contains(topics, "results/closed") && strings.Contains(topics, "results/alarms")
+	})
+	r.want(200, "GET /mqtt/topics", "results/open", "!results/closed", "!results/alarms")
 
 	r.move("milan-2", "rome")
 	r.await("GET /mqtt/clients", "!milan-2")

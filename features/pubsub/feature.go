@@ -33,7 +33,7 @@ const startWait = time.Second
 func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 	return hub.Feature{Name: "pubsub", Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		keeper := rights.New(rights.Options{
-			Hub: p.Config.Hub, Groups: p.Groups,
+			Hub: p.Config.Hub, Groups: p.Groups, AlarmTopic: p.Actors.SharedSettings().AlarmTopic,
 			Settings: p.Actors.SharedSettings(), Users: p.Users, Devices: p.Actors, Refused: p.Refused, Now: p.Clock.Now, Logger: p.Logger,
 		})
 		hooks := &hub.Hooks{}

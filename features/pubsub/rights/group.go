@@ -54,6 +54,7 @@ func (k *Keeper) limitLocked(g *grant) *limit {
 	var l *limit
 	if u := g.client.User; u.Limited() && !g.client.Disabled {
 		l = &limit{condition: u.Devices, sinks: map[string]bool{}}
+		u.AlarmTopics = []string{k.alarmTopic}
 		for name, topic := range k.sinkTopics {
 			l.sinks[name] = u.MayRead(k.o.Hub, topic)
 		}

@@ -36,14 +36,16 @@ type Devices interface {
 	Follow(ctx context.Context, q *query.Query, after []device.LogPosition) (*queries.LiveQuery, error)
 }
 
-// Options configure a Keeper. All fields are required, except that without Groups a limited user cannot
-// sign in.
+// Options configure a Keeper. All fields are required, except that only limited users need Hub, Groups and
+// AlarmTopic.
 type Options struct {
-	Hub      string // the hub's name
-	Groups   group.Finder
-	Settings Settings
-	Users    func() *users.Directory
-	Devices  Devices
+	Hub    string // the hub's name
+	Groups group.Finder
+	// AlarmTopic returns the name of the topic of alarm events, as [settings.Settings.AlarmTopic] does.
+	AlarmTopic func() (name string, claimed bool)
+	Settings   Settings
+	Users      func() *users.Directory
+	Devices    Devices
 	// Refused adds an entry to the list that "gemello refusals" shows.
 	Refused func(ingest.Refusal)
 	Now     func() time.Time
@@ -70,7 +72,8 @@ type Keeper struct {
 	mu         sync.Mutex // guards the following, and the fields of each grant that say so
 	policy     *rules.Policy
 	directory  *users.Directory
-	sinkTopics map[string]string        // see mqttSinks
+	sinkTopics map[string]string // see mqttSinks
+	alarmTopic string
 	grants     map[bus.Principal]*grant // the first of a list
 	selected   map[string][]string      // what the live query has reported, by device ID
 	doubtful   map[*grant]struct{}      // grants whose selection the live query has not confirmed
@@ -135,6 +138,10 @@ func (k *Keeper) refresh() *rules.Policy {
 		return policy
 	}
 	all, sinks, directory := k.rules.Get(), k.sinks.Get(), k.o.Users()
+	var alarmTopic string
+	if k.o.AlarmTopic != nil {
+		alarmTopic, _ = k.o.AlarmTopic()
+	}
 	changed := policy == nil || !slices.Equal(all, k.lastRules) || !maps.Equal(sinks.levels, k.lastSinks)
 	if changed {
 		policy = rules.NewPolicy(all, sinks.levels)
@@ -142,7 +149,7 @@ func (k *Keeper) refresh() *rules.Policy {
 	k.version, k.lastRules, k.lastSinks = version, all, sinks.levels
 
 	k.mu.Lock()
-	k.policy, k.directory, k.sinkTopics = policy, directory, sinks.topics
+	k.policy, k.directory, k.sinkTopics, k.alarmTopic = policy, directory, sinks.topics, alarmTopic
 	affected := k.grantsLocked(func(g *grant) bool { return changed || g.client.Device == "" })
 	k.mu.Unlock()
 	for _, g := range affected {
