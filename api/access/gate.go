@@ -123,7 +123,7 @@ func New(o Options) (*Gate, error) {
 		signIns: newTable(o.Store, o.Surface.Now), running: map[*request]struct{}{}, admitted: make(chan struct{}, 1),
 		guesses: limiter[netip.Prefix]{most: maxGuesses}, writes: limiter[string]{most: maxWrites}, writesOfPeople: limiter[string]{most: maxWrites},
 		begun: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "gemello_api_sessions_total", Help: "Sign-ins to the console, by the credential used: code, token or secret. Single sign-on counts as code, and gemello login as login.",
+			Name: "gemello_api_sessions_total", Help: "Sign-ins to the console, by the credential used: code, token or secret.",
 		}, []string{"credential"}),
 	}
 	if o.Registerer != nil {

@@ -142,7 +142,7 @@ func (g *Gate) finishLogin(ctx context.Context, c *rest.Call) error {
 		entry := g.signInOf(identity{User: u, credential: s.Credential})
 		entry.Login = true
 		if expires, ok := g.begin(ctx, session, entry, code); ok {
-			g.begun.WithLabelValues(credentialLogin).Inc()
+			g.begun.WithLabelValues("code").Inc()
 			g.Log.Info("signed in with gemello login", "user", u.Name, "address", c.Audit.Address)
 			out := g.describe(u)
 			out.Token, out.Expires = token, expires

@@ -126,6 +126,9 @@ func FuzzPlaceOf(f *testing.F) {
 }
 
 func TestAPersonNeedsAnEntry(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	w := newWorld(t)
 	n, c := w.node(), w.client()
 	c.wantRefused(n, c.visitProvider(n, person("1", "ana", "Admins", "<script>")), 403, `"realm.roles", which has the values ["Admins" "<script>"]`)
@@ -142,6 +145,9 @@ func TestAPersonNeedsAnEntry(t *testing.T) {
 }
 
 func TestANameAtTheProviderIdentifiesNobody(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	w := newWorld(t)
 	n := w.node()
 	n.CreateUser("ada", users.Admin)
@@ -192,6 +198,9 @@ func TestSessionsFollowTheConfiguration(t *testing.T) {
 }
 
 func TestOnlyNewSignInsNeedTheProvider(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	w := newWorld(t)
 	n := w.node()
 	in, _ := w.signIn(n, person("1", "ana", "admins"))
@@ -218,6 +227,9 @@ func TestOnlyNewSignInsNeedTheProvider(t *testing.T) {
 }
 
 func TestAWrongClientSecretIsExplainedAndNotShown(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	w := newWorld(t)
 	n, c := w.node(func(c *config.OIDCConfig) { c.ClientSecret += "-old" }), w.client()
 	c.wantRefused(n, c.visitProvider(n, person("1", "ana", "admins")), 401, "check oidc.client_id, the client secret")

@@ -60,6 +60,9 @@ func TestALoginNeedsTheSecretAndAPersonWhoConfirmsItsCode(t *testing.T) {
 }
 
 func TestCodesExpireAndGuessesAreLimited(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	w := newWorld(t)
 	n, terminal := w.node(), w.client()
 	browser, _ := w.signIn(n, person("1", "ana", "admins"))
@@ -78,6 +81,9 @@ func TestCodesExpireAndGuessesAreLimited(t *testing.T) {
 }
 
 func TestNothingOutlastsTheSignInAtTheProvider(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	w := newWorld(t)
 	n := w.node()
 	browser, first := w.signIn(n, person("1", "ana", "admins"))
