@@ -2,6 +2,7 @@ package edgetest
 
 import (
 	"bufio"
+	"crypto/tls"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -54,6 +55,21 @@ func (n *Node) Dial(t *testing.T, id, token string) (*Device, int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return signIn(t, conn, id, token)
+}
+
+// DialTLS is Dial over TLS, for a client whose configuration may have a certificate. The token may be "".
+func (n *Node) DialTLS(t *testing.T, id, token string, config *tls.Config) (*Device, int) {
+	t.Helper()
+	conn, err := (&tls.Dialer{Config: config}).DialContext(t.Context(), "tcp", n.Addr("mqtts"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return signIn(t, conn, id, token)
+}
+
+func signIn(t *testing.T, conn net.Conn, id, token string) (*Device, int) {
+	t.Helper()
 	d := &Device{t: t, conn: conn, changed: make(chan struct{})}
 	var reader sync.WaitGroup
 	reader.Go(d.read)
@@ -74,6 +90,12 @@ func (r *Rig) Connect(t *testing.T, n *Node, id string) (d *Device) {
 		return code == 0
 	})
 	return d
+}
+
+// Resumed reports whether the connection has resumed an earlier TLS session.
+func (d *Device) Resumed() bool {
+	conn, ok := d.conn.(*tls.Conn)
+	return ok && conn.ConnectionState().DidResume
 }
 
 // Close breaks the connection.

@@ -21,7 +21,7 @@ import (
 // sends, with a clean session.
 type Hello struct {
 	ID        string // client id
-	User      string // "": HOST/ID/?api-version=2021-04-12
+	User      string // "": HOST/ID/?api-version=2021-04-12; None: no user name
 	Password  string // "": the device's token; None: no password
 	Persist   bool
 	KeepAlive uint16
@@ -89,7 +89,7 @@ func (n *Client) Dial(h Hello) (*Frames, error) {
 	if h.Password == "" {
 		h.Password = n.DeviceToken(h.ID)
 	}
-	flags, tail := byte(0x80), text(nil, h.ID)
+	flags, tail := byte(0), text(nil, h.ID)
 	if !h.Persist {
 		flags |= 0x02
 	}
@@ -97,7 +97,11 @@ func (n *Client) Dial(h Hello) (*Frames, error) {
 		flags |= 0x04
 		tail = text(text(tail, h.Will), h.WillBody)
 	}
-	if tail = text(tail, h.User); h.Password != None {
+	if h.User != None {
+		flags |= 0x80
+		tail = text(tail, h.User)
+	}
+	if h.Password != None {
 		flags |= 0x40
 		tail = text(tail, h.Password)
 	}
