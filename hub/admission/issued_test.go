@@ -15,9 +15,11 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/https"
+	"github.com/gemello/gemello/internal/edgewire"
 	"github.com/gemello/gemello/internal/pki/pkitest"
 )
 
@@ -85,30 +87,91 @@ func TestOnlyTheIdentityAdmitsAnIssuedCertificate(t *testing.T) {
 	}
 }
 
+// changeCertificate changes the certificates of the device d1.
+func (r *rig) changeCertificate(c device.CertificateChange) {
+	r.t.Helper()
+	id, err := r.SealedIdentity(r.t.Context(), device.Ref{Device: "d1"})
+	if err == nil {
+		c.DeviceID, c.Generation, c.Audit = "d1", id.GenerationID, hubtest.Audit
+		_, err = r.ChangeCertificate(r.t.Context(), c)
+	}
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// issue gives the device d1 a pending certificate.
+func (r *rig) issue() *x509.Certificate {
+	r.t.Helper()
+	leaf := signMarked(r.t, (*pkitest.Signer)(nil).Sign(r.t, "ca", true))
+	r.changeCertificate(device.CertificateChange{Action: device.CertificateIssue, New: credential.DescribeIssued(leaf, "ca"), Validity: time.Hour, Via: device.ViaAdmin})
+	return leaf
+}
+
+// carriedSession also collects the patches that a gateway would get.
+type carriedSession struct {
+	fakeSession
+	patches chan string
+}
+
+func (s *carriedSession) DesiredChanged(_ int64, patch []byte) { s.patches <- string(patch) }
+
+func TestACarriedSessionLastsAsLongAsTheCurrentCertificate(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	r, ctx, from := newRig(t), t.Context(), netip.MustParseAddrPort("192.0.2.7:4000")
+	r.make(device.Identity{DeviceID: "gw", IoTEdge: true})
+	uplink, err := r.hub.connect(ctx, ingest.Credentials{DeviceID: "gw", Token: r.token(device.Ref{Device: "gw"}, ""), Remote: from}, &fakeSession{closed: make(chan ingest.Reason, 1)}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer uplink.Close(ingest.ReasonClient, nil)
+	gateway, err := uplink.Edge(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.make(device.Identity{DeviceID: "d1", DeviceScope: gateway.Scope})
+	report := func(by *Edge, leaf *x509.Certificate) error {
+		child, err := r.SealedIdentity(ctx, device.Ref{Device: "d1"})
+		if err != nil {
+			return err
+		}
+		return by.UseCertificate(ctx, child, credential.DescribeIssued(leaf, "").Thumbprint, from.String())
+	}
+	if err := report(gateway, r.issue()); err != nil {
+		t.Fatal(err)
+	}
+	s := &carriedSession{fakeSession{closed: make(chan ingest.Reason, 1)}, make(chan string, 8)}
+	carried, err := uplink.Carry(ctx, ingest.Credentials{DeviceID: "d1", Remote: from}, s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer carried.Close(ingest.ReasonClient, nil)
+	if _, err := carried.(*link).IssueCertificate(ctx, issuance.Request{}); !errors.Is(err, ingest.ErrUnauthorized) {
+		t.Errorf("a gateway that asks for its child's certificate got %v", err)
+	}
+
+	renewed := r.issue()
+	hubtest.Eventually(t, "the announcement of the renewal", func() bool { return len(s.patches) > 0 || len(s.closed) > 0 })
+	if err := report(&Edge{ID: "other", Scope: "other", hub: r.hub}, renewed); !errors.Is(err, ingest.ErrUnauthorized) {
+		t.Errorf("the report of another gateway got %v", err)
+	}
+	s.wantOpen(t)
+	if patch := <-s.patches; patch != edgewire.RenewalPatch {
+		t.Errorf("the gateway got %s", patch)
+	}
+	if err := report(gateway, renewed); err != nil {
+		t.Fatal(err)
+	}
+	s.wantClosed(t, ingest.ReasonDisabled)
+}
+
 func TestAnUploadURLLastsAsLongAsItsIssuedCertificate(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
 	r := newUploadRig(t)
-	var self *pkitest.Signer
-	ca := self.Sign(t, "ca", true)
-	change := func(c device.CertificateChange) {
-		t.Helper()
-		id, err := r.SealedIdentity(t.Context(), device.Ref{Device: "d1"})
-		if err == nil {
-			c.DeviceID, c.Generation, c.Audit = "d1", id.GenerationID, hubtest.Audit
-			_, err = r.ChangeCertificate(t.Context(), c)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	issue := func() *x509.Certificate {
-		t.Helper()
-		leaf := signMarked(t, ca)
-		change(device.CertificateChange{Action: device.CertificateIssue, New: credential.DescribeIssued(leaf, "ca"), Validity: time.Hour, Via: device.ViaAdmin})
-		return leaf
-	}
 	begin := func(leaf *x509.Certificate) https.Upload {
 		t.Helper()
 		d, err := Requests{Hub: r.hub, Uploads: r.uploads}.Admit(t.Context(), ingest.Credentials{
@@ -123,12 +186,12 @@ func TestAnUploadURLLastsAsLongAsItsIssuedCertificate(t *testing.T) {
 		}
 		return u
 	}
-	first := begin(issue())
-	renewed := issue()
+	first := begin(r.issue())
+	renewed := r.issue()
 	r.blob("during a renewal", 201, "PUT", first, "", strings.NewReader("x"))
 	second := begin(renewed)
 	r.blob("requested in the first use of a certificate", 201, "PUT", second, "", strings.NewReader("x"))
 	r.blob("of the previous certificate", 403, "GET", first, "", nil)
-	change(device.CertificateChange{Action: device.CertificateRevoke})
+	r.changeCertificate(device.CertificateChange{Action: device.CertificateRevoke})
 	r.blob("revoked", 403, "GET", second, "", nil)
 }
