@@ -3,8 +3,10 @@ package hub
 import (
 	"context"
 
+	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/hub/groups"
+	"github.com/gemello/gemello/ingest/bridge"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/users"
 )
@@ -13,6 +15,11 @@ import (
 // n.groups.
 func (n *nodeServers) openGroups() {
 	n.groupTags = groups.NewTags(n.accounts().Users, n.cfg.OIDC.Conditions())
+	if len(n.cfg.Bridges) > 0 {
+		n.groupTags.Add(nil, func(context.Context) []protect.Writer {
+			return []protect.Writer{{What: "an MQTT bridge", Tags: protect.Tags{{bridge.NameTag}}, Advice: "base the group on another tag"}}
+		})
+	}
 	n.groups = groups.New(groups.Options{
 		Devices: n.node.Registry, Pools: n.Env.Pools, Logger: n.Env.Logger,
 		Follow: func(ctx context.Context, q *query.Query, place, rows *share.Lease) (groups.LiveQuery, error) {

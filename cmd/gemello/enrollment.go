@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/url"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/features/provisioning/enrollments"
+	"github.com/gemello/gemello/internal/printable"
 )
 
 // enrollmentCommands makes the commands that individual enrollments and groups have in common.
@@ -83,6 +85,7 @@ func (k enrollmentCommands) create() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			k.printWarnings(made)
 			if f.json {
 				return f.printRaw(made)
 			}
@@ -99,6 +102,15 @@ func (k enrollmentCommands) create() *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// printWarnings prints the warnings in the response to a change of an enrollment.
+func (k enrollmentCommands) printWarnings(response json.RawMessage) {
+	var r struct{ Warnings []string }
+	_ = json.Unmarshal(response, &r) // the change has succeeded either way
+	for _, warning := range r.Warnings {
+		fmt.Fprintln(k.app.stderr, "warning:", printable.Text(warning))
+	}
 }
 
 func (k enrollmentCommands) update() *cobra.Command {
@@ -124,6 +136,7 @@ func (k enrollmentCommands) update() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			k.printWarnings(made)
 			if f.json {
 				return f.printRaw(made)
 			}

@@ -89,6 +89,9 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 	if warner, ok := sink.(sinks.Warner); ok {
 		c.out.Notes = append(c.out.Notes, warner.Warnings()...)
 	}
+	if warning := m.tagWarning(&c.Sink); warning != "" {
+		c.notef("warning: %s", warning)
+	}
 	if err := m.store(ctx, c, by); err != nil {
 		return c.out, err
 	}

@@ -41,7 +41,7 @@ func open(p *hub.Parts, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub
 	kinds := &sinkKinds{Parts: p, archive: folders, appender: appender, actions: action.NewMetrics(p.Registerer)}
 	o := Options{
 		Hub: p.Config.Hub, NodeName: p.Node, Node: p.Actors, Log: p.Log, Appender: appender, Sealer: p.Sealer,
-		Build: kinds.build, FindTopic: p.FindTopic, Gateway: p.IsGateway(),
+		Build: kinds.build, FindTopic: p.FindTopic, Gateway: p.IsGateway(), GroupTags: p.GroupTags,
 		Now: p.Clock.Now, Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if wrap != nil {
@@ -65,6 +65,7 @@ func open(p *hub.Parts, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub
 		AdminRoutes:  func(*api.Admin) []rest.Route { return sinkapi.Routes(m, p.Config.Hub) },
 		Health:       m.Components,
 		Reporter:     func(next actors.Reporter) actors.Reporter { return m.Reporter(folders.Reporter(next)) },
+		TagWriters:   m.tagWriters,
 		TopicReaders: m.readersOf,
 		Configure:    func(ctx context.Context) error { return applySinks(ctx, p, m) },
 		Run:          m.Run,

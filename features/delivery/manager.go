@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
@@ -32,6 +33,8 @@ type Options struct {
 	Build func(definition.Sink) (sinks.Sink, error)
 	// FindTopic returns an error that helps the user if a topic does not exist.
 	FindTopic func(ctx context.Context, topic string) error
+	// GroupTags returns the tags that the groups of limited users depend on.
+	GroupTags func() protect.Tags
 	// LogBytes is the size at which the log deletes its oldest records; 0: there is no such limit.
 	LogBytes int64
 	// Gateway is true on an edge gateway, which has neither alarms nor an MQTT broker.

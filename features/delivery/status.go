@@ -112,7 +112,7 @@ func (m *Manager) merge(s *definition.Stored, reports []nodeReport, missing, sil
 	if covered && sum.Measured >= partitions {
 		out.Lag, out.LagSeconds = &sum.Lag, new(age.Round(time.Millisecond).Seconds())
 	}
-	warnings := append([]string{lossWarning(&out), rejectionWarning(&out, &sum.Rejections), m.retentionWarning(&out, age)}, sum.Warnings...)
+	warnings := append([]string{lossWarning(&out), rejectionWarning(&out, &sum.Rejections), m.retentionWarning(&out, age), m.tagWarning(&s.Definition)}, sum.Warnings...)
 	if s.Kind == definition.KindPostgres { // a query with GRACE may be applied after the sink
 		warnings = append(warnings, m.revisionAdvice(&s.Definition, s.Kind))
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/features/provisioning/allocation"
 	"github.com/gemello/gemello/features/provisioning/assign"
 	"github.com/gemello/gemello/features/provisioning/attest"
@@ -39,7 +40,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		links.Close()
 		return nil, err
 	}
-	o := provisioningapi.Options{Catalog: enrolled, Sealer: p.Sealer, Hostnames: p.Config.Hostnames, Logger: p.Logger}
+	o := provisioningapi.Options{Catalog: enrolled, Sealer: p.Sealer, Hostnames: p.Config.Hostnames, GroupTags: p.GroupTags, Logger: p.Logger}
 	return &hub.Hooks{
 		AdminRoutes: func(a *api.Admin) []rest.Route {
 			return slices.Concat(provisioningapi.AdminRoutes(o, a.Permit), provisioningapi.LinkedHubRoutes(links))
@@ -50,6 +51,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		KeySource: func(ctx context.Context, deviceID string) (string, error) {
 			return provisioningapi.KeySource(ctx, enrolled, deviceID)
 		},
+		TagWriters: func(ctx context.Context) []protect.Writer { return provisioningapi.TagWriters(ctx, enrolled) },
 		Close: func() {
 			registrar.Close()
 			allocator.Close()

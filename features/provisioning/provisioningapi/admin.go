@@ -153,10 +153,15 @@ func (k adminCollection) putOne(ctx context.Context, c *rest.Call, id string) (e
 	if !admin {
 		hideWebhook(&d)
 	}
+	status := http.StatusOK
 	if ifMatch == "" {
-		return replyEnrollment(c, http.StatusCreated, &d)
+		status = http.StatusCreated
 	}
-	return replyEnrollment(c, http.StatusOK, &d)
+	rest.SetETag(c.W.Header(), rest.BareETag(d.ETag))
+	return c.Reply(status, rest.Marshal(struct {
+		*document.Enrollment
+		Warnings []string `json:"warnings,omitempty"`
+	}{&d, k.groupTags().Warnings(tagWritersOf(e)...)}))
 }
 
 func (k adminCollection) postBulk(ctx context.Context, c *rest.Call) error {

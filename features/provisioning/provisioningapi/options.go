@@ -7,28 +7,35 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment/document"
+	"github.com/gemello/gemello/device/group/protect"
 )
 
 // Options are what the routes of both APIs work with.
 type Options struct {
 	Catalog   Catalog
 	Sealer    *credential.Sealer
-	Hostnames []string     // of the own hub; the first name is shown
+	Hostnames []string // of the own hub; the first name is shown
+	// GroupTags returns the tags that the groups of limited users depend on. It may be nil.
+	GroupTags func() protect.Tags
 	Logger    *slog.Logger // records who was shown keys; nil: discard
 }
 
 // handlers has the operations that the two APIs share.
 type handlers struct {
-	catalog Catalog
-	objects document.Converter
-	log     *slog.Logger
+	catalog   Catalog
+	objects   document.Converter
+	log       *slog.Logger
+	groupTags func() protect.Tags
 }
 
 func newHandlers(o Options) handlers {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return handlers{o.Catalog, document.Converter{Sealer: o.Sealer, Hostnames: o.Hostnames}, o.Logger}
+	if o.GroupTags == nil {
+		o.GroupTags = func() protect.Tags { return nil }
+	}
+	return handlers{o.Catalog, document.Converter{Sealer: o.Sealer, Hostnames: o.Hostnames}, o.Logger, o.GroupTags}
 }
 
 // logKeys records that a response contains keys. The ID is empty for a list.
