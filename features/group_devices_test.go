@@ -191,7 +191,7 @@ func (r *siteRig) follow(text string, headers ...string) (rows func() string) {
 func TestLiveQueriesFollowTheGroup(t *testing.T) {
 	r := newSiteRig(t)
 	var start []string
-	for p := range r.Config.Log.Partitions {
+	for p := range wiretest.Config("").Log.Partitions {
 		start = append(start, fmt.Sprint(p, ":0"))
 	}
 	modules := r.follow("SELECT moduleId AS m FROM devices.modules WHERE moduleId = 'm'")

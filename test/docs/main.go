@@ -38,6 +38,7 @@ var pages = []string{
 	"docs/guides/bridge-a-broker.md",
 	"docs/guides/off-the-shelf-devices.md",
 	"docs/guides/updates.md",
+	"docs/operate/device-groups.md",
 	"test/docs/mixed-fleet.md",
 }
 
