@@ -98,9 +98,16 @@ func (v topicView) show(r *TopicRecord) *TopicRecord {
 		return r
 	case v.members == nil:
 		return redacted(r)
-	case !v.members.Has(string(r.Key)) || !slices.Contains(kindsInGroup, kindOfRecord(r)):
+	case !v.members.Has(string(r.Key)):
 		return nil
-	case recordHeader(r, device.HeaderModule) == ingroup.HubModule: // that module reports a gateway's clients
+	}
+	return redactedInGroup(r)
+}
+
+// redactedInGroup returns a record of one of the group's devices as a limited user may see it, or nil.
+func redactedInGroup(r *TopicRecord) *TopicRecord {
+	// The module $edgeHub reports a gateway's clients.
+	if !slices.Contains(kindsInGroup, kindOfRecord(r)) || recordHeader(r, device.HeaderModule) == ingroup.HubModule {
 		return nil
 	}
 	view := *redacted(r)
@@ -144,7 +151,10 @@ func redacted(r *TopicRecord) *TopicRecord {
 }
 
 // viewOf returns a record of a topic as the user may see it, or nil if the user must not see it. The
-// caller must apply the user's group.
+// caller must have checked that the record's device is in the user's group.
 func (a *Admin) viewOf(u users.User, topic string, r *TopicRecord) *TopicRecord {
+	if u.Limited() && topic == a.deviceLog() {
+		return redactedInGroup(r)
+	}
 	return topicView{redacts: topic == a.deviceLog() && !u.MayRead(a.o.HubName, topic)}.show(r)
 }

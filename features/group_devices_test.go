@@ -70,6 +70,11 @@ func TestALimitedUserReadsNothingAboutOtherDevices(t *testing.T) {
 		r.want(200, "GET", path, "", `"deviceScope":"","parentScopes":[]`)
 	}
 	r.want(404, "GET", "/twins/rome-gw", "", "")
+	r.Must("PUT", "/jobs/rome-job", `{"type":"scheduleUpdateTwin","queryCondition":"*","updateTwin":{"tags":{"done":true}}}`)
+	hubtest.Eventually(t, "the job", func() bool { return strings.Contains(r.Must("GET", "/twins/own", ""), "done") })
+	r.want(200, "GET", "/devices/own/events", "", "milan")
+	r.want(200, "GET", "/twins/own/history", "", "milan")
+	r.want(200, "POST", "/query", queryBody("SELECT * FROM devices.jobs"), "[]")
 	const count = "SELECT COUNT() AS n FROM devices"
 	for text, want := range map[string]string{
 		"SELECT * FROM devices": `"deviceScope":"","parentScopes":[]`,
