@@ -90,12 +90,21 @@ func (reg *Registry) Revocations(ctx context.Context, after string, limit int) (
 	return list, nil
 }
 
+// Blocked reports whether an admin has revoked a device ID. The device may have been deleted since.
+func (reg *Registry) Blocked(ctx context.Context, deviceID string) (bool, error) {
+	return ReadDevice(ctx, reg, deviceID, getBlocked{deviceID})
+}
+
 func checkCertificatePage(limit int) error {
 	if limit < 1 || limit > device.MaxCertificatePage {
 		return fmt.Errorf("%w: a page of certificates must have from 1 to %d items, not %d", device.ErrArgument, device.MaxCertificatePage, limit)
 	}
 	return nil
 }
+
+type getBlocked struct{ ID string }
+
+func (q getBlocked) Serve(c *devices.Core) (bool, error) { return c.Blocked(q.ID) }
 
 type getCertificates struct{ Query device.CertificateQuery }
 

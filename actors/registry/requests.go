@@ -34,6 +34,7 @@ func Requests() []RequestType {
 		RequestOf[getCertificates]("registry.certificates"),
 		RequestOf[getCertificateCounts]("registry.certificate-counts"),
 		RequestOf[getRevocations]("registry.revocations"),
+		RequestOf[getBlocked]("registry.blocked"),
 	}
 }
 

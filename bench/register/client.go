@@ -67,6 +67,8 @@ type Device struct {
 	Key credential.Key
 	// Payload is passed to a custom allocation webhook; nil sends none.
 	Payload json.RawMessage
+	// CSR asks for a certificate, in DER; nil asks for none.
+	CSR []byte
 }
 
 // Result is an assignment.
@@ -75,6 +77,7 @@ type Result struct {
 	DeviceID  string          `json:"deviceId"`
 	Substatus string          `json:"substatus"`
 	Payload   json.RawMessage `json:"payload"`
+	Chain     [][]byte        `json:"issuedCertificateChain"` // in DER, the device's certificate first
 
 	// The counts are also set when Register returns an error.
 	Throttled int `json:"-"` // responses with status 429
@@ -101,7 +104,8 @@ func (c *Client) Register(ctx context.Context, d Device) (Result, error) {
 	body, err := json.Marshal(struct {
 		ID      string          `json:"registrationId"`
 		Payload json.RawMessage `json:"payload,omitempty"`
-	}{d.ID, d.Payload})
+		CSR     []byte          `json:"csr,omitempty"`
+	}{d.ID, d.Payload, d.CSR})
 	if err != nil {
 		return Result{}, fmt.Errorf("invalid payload: %w", err)
 	}

@@ -29,7 +29,7 @@ case $id in
 esac
 [ -r "$ca" ] || fail "cannot read $ca; set HUB_CA to the file with the hub's CA"
 
-# A hub that may not use port 443 listens on port 8443.
+# The guide runs its hub on port 8443, because port 443 needs root.
 if [ -z "${HUB-}" ]; then
 	HUB=localhost
 	curl --silent --output /dev/null --max-time 10 --cacert "$ca" "https://$HUB/readyz" || HUB=localhost:8443

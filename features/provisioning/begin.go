@@ -110,8 +110,8 @@ func (g *Registrar) mayLeave(ctx context.Context, deviceID, hub string, request 
 	if request.csr != nil {
 		return linkedHubFailure(hub)
 	}
-	issued, err := g.o.Assigner.Issued(ctx, deviceID)
-	if issued.IsRevoked() {
+	blocked, err := g.o.Blocked(ctx, deviceID)
+	if blocked {
 		return assign.Revoked(deviceID)
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/group/protect"
@@ -22,16 +23,23 @@ import (
 func Feature() hub.Feature { return hub.Feature{Name: "provisioning", Open: open} }
 
 func open(p *hub.Parts) (*hub.Hooks, error) {
-	settings, now := p.Actors.SharedSettings(), p.Clock.Now
-	enrolled := catalog.New(catalog.Options{Registry: p.Actors.Registry, Settings: settings, Sealer: p.Sealer, Now: now, IssuingReady: p.Actors.IdentityReady})
+	shared, now := p.Actors.SharedSettings(), p.Clock.Now
+	enrolled := catalog.New(catalog.Options{Registry: p.Actors.Registry, Settings: shared, Sealer: p.Sealer, Now: now, IssuingReady: p.Actors.IdentityReady})
 	links := hubs.New(hubs.Options{
-		Settings: settings, Registry: p.Actors.Registry, Sealer: p.Sealer, Hostnames: p.Config.Hostnames, Logger: p.Logger, Registerer: p.Registerer,
+		Settings: shared, Registry: p.Actors.Registry, Sealer: p.Sealer, Hostnames: p.Config.Hostnames, Logger: p.Logger, Registerer: p.Registerer,
 	})
 	allocator := allocation.New(allocation.Options{Links: links, Sealer: p.Sealer, PrivateWebhooks: p.Config.Routing.PrivateWebhooks})
 	registrar, err := New(Options{
 		Attester: &attest.Attester{Catalog: enrolled, Sealer: p.Sealer, Revoked: p.DeviceCAs.Revoked, Now: now, Skew: admission.ClockSkew},
 		Assigner: &assign.Assigner{Catalog: enrolled, Links: links, OwnHub: p.Config.Hostnames[0]},
 		Choose:   allocator.Choose, Issuer: p.Issuer,
+		Blocked: func(ctx context.Context, deviceID string) (bool, error) {
+			// No device is blocked until all nodes know issued certificates, and an older node cannot answer.
+			if !shared.Has(settings.IdentityReady) {
+				return false, nil
+			}
+			return p.Actors.Registry.Blocked(ctx, deviceID)
+		},
 		Accepts: p.Access.Accepts, Throttle: p.Access.Limiter.Registration, Refused: p.Refused,
 		Now: now, Registerer: p.Registerer,
 	})

@@ -27,6 +27,8 @@ type Options struct {
 	Choose   func(context.Context, *allocation.Request) (allocation.Choice, error)
 	Issuer   issuance.Issuer // nil refuses all certificate requests
 
+	// Blocked reports whether an admin has revoked a device ID on the own hub.
+	Blocked func(ctx context.Context, deviceID string) (bool, error)
 	// Accepts is the IP filter for devices.
 	Accepts func(netip.Addr) bool
 	// Throttle counts a request, and returns how long the device has to wait if the request is refused.

@@ -39,6 +39,7 @@ var pages = []string{
 	"docs/guides/off-the-shelf-devices.md",
 	"docs/guides/updates.md",
 	"docs/operate/device-groups.md",
+	"docs/guides/certificates.md",
 	"test/docs/mixed-fleet.md",
 }
 

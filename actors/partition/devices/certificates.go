@@ -135,6 +135,12 @@ func (d *Core) refuseBlocked(id string) (refused, err error) {
 	return refused, err
 }
 
+// Blocked reports whether a device ID is revoked. The device may have been deleted since.
+func (d *Core) Blocked(id string) (bool, error) {
+	refused, err := d.refuseBlocked(id)
+	return refused != nil, err
+}
+
 func (d *Core) block(id string, at time.Time) error {
 	blocked, err := d.refuseBlocked(id)
 	if err == nil && blocked == nil {

@@ -192,6 +192,8 @@ test('the form explains bad input, and stores every option', async () => {
   await page.getByLabel('Hubs to choose from').fill(hostName);
   await page.getByLabel('Webhook URL').fill('https://hooks.invalid/allocate?code=secret');
   await page.getByLabel('Create IoT Edge devices').check();
+  await page.getByLabel('Issue certificates').check();
+  await page.getByLabel('Valid for').fill('30d');
   await page.getByLabel('Start disabled').check();
   await press(page, 'Create');
   match(
@@ -207,6 +209,8 @@ test('the form explains bad input, and stores every option', async () => {
   await press(page, 'Enable');
   await fact(page, 'Status').getByText('Enabled').waitFor();
   const e = await node.call('GET', 'enrollments/meter-1?keys=true');
+  equal(await fact(page, 'Issued certificates').innerText(), 'Valid for 30d');
+  deepEqual([e.issueCertificates, e.certificateValidity], [true, '30d']);
   deepEqual(
     [
       e.deviceId,
