@@ -96,7 +96,7 @@ func TestEnrollmentsIssueCertificates(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	node := newWireNode(t, func(c *config.Config) { c.Throttle.DeviceRegistrations = "100/min" })
+	node := newWireNode(t, func(c *config.Config) { c.Throttle.DeviceRegistrations, c.Listeners.AMQPS = "100/min", "127.0.0.1:0" })
 	node.Must("PUT", "/provisioning", `{"idScope":"`+registrationScope+`"}`)
 	keys := fmt.Sprintf(`"attestation":{"type":"symmetricKey","symmetricKey":{"primaryKey":%q}}`, node.Keys.Primary.Reveal())
 	setGroup := func(n *wiretest.Client, members string) {
@@ -185,7 +185,7 @@ func TestEnrollmentsIssueCertificates(t *testing.T) {
 	run("a revoked device cannot register, even after it is deleted", "stolen", func(t *testing.T, d enrollee) {
 		c := d.enroll()
 		d.Must("PUT", "/devices/stolen/revocation", "")
-		d.est("simplereenroll", c, 401, "")
+		d.est("simplereenroll", c, 403, "revoked")
 		d.est("simpleenroll", nil, 403, "revoked")
 		d.applicant().wantState("errorCode", 403010.0)
 		d.Must("DELETE", "/devices/stolen", "")

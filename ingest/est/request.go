@@ -50,6 +50,7 @@ func (x *exchange) readBody() ([]byte, error) {
 	case err != nil:
 		return nil, &statusError{http.StatusBadRequest, "the request body is incomplete; send the request again"}
 	}
+	x.oneLine = x.r.UserAgent() == "" && len(withoutSpace(body)) == len(body)
 	csr, err := decodeRequest(body)
 	if err == nil && x.r.TLS != nil {
 		err = checkBinding(csr, x.r.TLS.TLSUnique)
@@ -78,8 +79,10 @@ func decodeRequest(body []byte) ([]byte, error) {
 
 // decodeBase64 ignores white space anywhere in the text.
 func decodeBase64(text []byte) ([]byte, error) {
-	return base64.StdEncoding.AppendDecode(nil, bytes.Join(bytes.Fields(text), nil))
+	return base64.StdEncoding.AppendDecode(nil, withoutSpace(text))
 }
+
+func withoutSpace(text []byte) []byte { return bytes.Join(bytes.Fields(text), nil) }
 
 // checkBinding refuses a request that its client has bound to another TLS connection (RFC 7030,
 // section 3.5). The binding is the tls-unique value in base64, which TLS 1.3 does not have.

@@ -104,6 +104,9 @@ type exchange struct {
 	remote netip.AddrPort
 	client string // as in ingest.Refusal; empty until the request has named a device
 	status int    // of the response; 0 until it is sent
+	// oneLine is set for a client that sends base64 without white space, and has no user agent. That is
+	// the pki tool of strongSwan 5.9.8, which cannot read line breaks. OpenSSL needs them.
+	oneLine bool
 }
 
 // ServeHTTP answers a request that Handles accepts.
@@ -140,6 +143,10 @@ func (x *exchange) respond(status int, contentType string, body []byte) {
 	h.Set("Cache-Control", "no-store")
 	x.status = status
 	x.w.WriteHeader(status)
+	if x.oneLine {
+		// That client also reads only twice, so the body must not be split between two TLS records.
+		_ = http.NewResponseController(x.w).Flush() // if the client has gone, the write fails too
+	}
 	x.w.Write(body)
 }
 
@@ -149,6 +156,9 @@ func (x *exchange) sendCertificates(contentType string, list []*x509.Certificate
 	body, err := EncodeCertificates(list)
 	if err != nil {
 		return err
+	}
+	if x.oneLine {
+		body = withoutSpace(body)
 	}
 	x.w.Header().Set("Content-Transfer-Encoding", "base64")
 	x.respond(http.StatusOK, contentType, body)

@@ -57,6 +57,19 @@ func TestAResponseIsCertsOnlyCMSInShortLines(t *testing.T) {
 	}
 }
 
+func TestOnlyAClientLikeStrongSwanGetsOneLine(t *testing.T) {
+	r := newRig(t)
+	for _, c := range []struct {
+		body, agent string
+		lines       bool
+	}{{r.body(), "", false}, {r.body(), "curl/8", true}, {r.body() + "\n", "", true}} {
+		w := r.call("POST", "simplereenroll", c.body, showing(r.leaf), header("User-Agent", c.agent))
+		if wantCertificates(t, w, typeIssued, r.leaf); strings.Contains(w.Body.String(), "\n") != c.lines {
+			t.Errorf("the agent %q got %q", c.agent, w.Body)
+		}
+	}
+}
+
 func TestOperationsThatNeedNoCredentials(t *testing.T) {
 	r := newRig(t)
 	wantCertificates(t, r.call("GET", "cacerts", ""), "application/pkcs7-mime", r.ca, r.serverCA)
