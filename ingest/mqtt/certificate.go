@@ -38,6 +38,13 @@ type CertificateLink interface {
 
 var errCertificateAtGateway = fmt.Errorf("%w: an edge gateway does not issue certificates; send the request to the hub, over MQTT or EST", ingest.ErrUnauthorized)
 
+// deniedRequest tells the list of refusals that the client has stayed connected, so that its further
+// activity does not mark the refusal as resolved.
+type deniedRequest struct{ error }
+
+func (deniedRequest) Denied() string  { return "publish" }
+func (d deniedRequest) Unwrap() error { return d.error }
+
 // requestCertificate answers $iothub/credentials/POST/issueCertificate. Like the answers to twin
 // requests, the answers do not depend on a subscription.
 func (c *conn) requestCertificate(rid string, p publication) error {
@@ -53,7 +60,7 @@ func (c *conn) requestCertificate(rid string, p publication) error {
 		err = errCertificateAtGateway
 	}
 	if err != nil {
-		c.s.tellRefused(c, "certificate_request", err)
+		c.s.tellRefused(c, "certificate_request", deniedRequest{err})
 		c.endIssue(rid, nil, err)
 		return nil
 	}
@@ -63,7 +70,7 @@ func (c *conn) requestCertificate(rid string, p publication) error {
 		defer cancel()
 		issued, err := link.IssueCertificate(ctx, request)
 		if errors.Is(err, ingest.ErrUnauthorized) { // the issuer lists its own refusals
-			c.s.tellRefused(c, "certificate_credential", err)
+			c.s.tellRefused(c, "certificate_credential", deniedRequest{err})
 		}
 		c.endIssue(rid, issued, err)
 	})
