@@ -8,7 +8,8 @@ import { visitAs } from './users.js';
 const GROUP = "tags.plant = 'milan'";
 
 const places = (page) => page.locator('.sidebar li a').allTextContents();
-const buttons = async (page) => (await page.locator('main button').allTextContents()).map((text) => text.trim());
+const buttons = async (page) =>
+  (await page.locator('main button').allTextContents()).map((text) => text.trim());
 
 async function open(page, place) {
   await go(page, `#/${place}`);
@@ -18,10 +19,18 @@ async function open(page, place) {
 
 test('an admin limits a user to a group, whose console shows only that group', async (t) => {
   t.after(async () => {
-    for (const path of ['users/mia', 'dashboards/grouped', 'devices/milan-1', 'devices/elsewhere-1'])
+    for (const path of [
+      'users/mia',
+      'dashboards/grouped',
+      'devices/milan-1',
+      'devices/elsewhere-1',
+    ])
       await call('DELETE', path);
   });
-  for (const [id, plant] of [['milan-1', 'milan'], ['elsewhere-1', 'elsewhere']]) {
+  for (const [id, plant] of [
+    ['milan-1', 'milan'],
+    ['elsewhere-1', 'elsewhere'],
+  ]) {
     await call('PUT', `devices/${id}`, {});
     await call('PATCH', `twins/${id}`, { tags: { plant } });
     await send(id, { load: 5 });
@@ -48,15 +57,47 @@ test('an admin limits a user to a group, whose console shows only that group', a
   const page = await visitAs(secret, '');
   await page.waitForSelector('main.devices .body a');
   match(await page.textContent('header .group'), /tags\.plant = 'milan'/);
-  const offered = ['Alarms', 'Devices', 'Jobs', 'Updates', 'Telemetry', 'Results', 'Dashboards', 'SQL', 'MQTT'];
+  const offered = [
+    'Alarms',
+    'Devices',
+    'Jobs',
+    'Updates',
+    'Telemetry',
+    'Results',
+    'Dashboards',
+    'SQL',
+    'MQTT',
+    'Certificates',
+  ];
   deepEqual(await places(page), offered);
   /** Opens every screen, and waits for the group's device where a screen shows it. */
   async function tour(...more) {
-    const withDevice = ['devices', "devices?where=tags.plant != ''", 'devices/milan-1', 'telemetry', 'dashboards/grouped', 'sql?query=SELECT deviceId FROM devices'];
-    const others = ['alarms', 'alarms/timeline', 'alarms/rules', 'jobs', 'updates', 'updates/images', 'results', 'dashboards', 'dashboards/fleet', 'sql', 'mqtt'];
+    const withDevice = [
+      'devices',
+      "devices?where=tags.plant != ''",
+      'devices/milan-1',
+      'telemetry',
+      'dashboards/grouped',
+      'sql?query=SELECT deviceId FROM devices',
+    ];
+    const others = [
+      'alarms',
+      'alarms/timeline',
+      'alarms/rules',
+      'jobs',
+      'updates',
+      'updates/images',
+      'results',
+      'dashboards',
+      'dashboards/fleet',
+      'sql',
+      'mqtt',
+      'certificates',
+    ];
     for (const place of [...withDevice, ...others, ...more]) {
       await open(page, place);
-      if (withDevice.includes(place)) await page.locator('main').getByText('milan-1').first().waitFor();
+      if (withDevice.includes(place))
+        await page.locator('main').getByText('milan-1').first().waitFor();
       deepEqual(await page.locator('main .problem').allTextContents(), [], place);
       doesNotMatch(await page.innerText('main'), /elsewhere|demo-\d/, place);
       deepEqual(page.refused, [], place);
@@ -74,14 +115,20 @@ test('an admin limits a user to a group, whose console shows only that group', a
   await page.getByRole('button', { name: 'Invoke method' }).waitFor();
   const { role, devices, topics } = await call('GET', 'users/mia');
   deepEqual({ role, devices, topics }, { role: 'operator', devices: GROUP, topics: ['none-*'] });
-  deepEqual((await buttons(page)).filter((name) => /^(Delete|Disable|Connection string)$/.test(name)), []);
+  deepEqual(
+    (await buttons(page)).filter((name) => /^(Delete|Disable|Connection string)$/.test(name)),
+    [],
+  );
   deepEqual(await places(page), offered);
   await tour('jobs?do=create', 'updates/campaigns?do=create');
   await open(page, 'devices');
   equal(await page.getByRole('button', { name: 'Create device' }).count(), 0);
 
   await call('PATCH', 'twins/milan-1', { tags: { plant: 'rome' } });
-  await until(async () => /No device matches your group/.test(await page.innerText('main')), 'the device leaves the list');
+  await until(
+    async () => /No device matches your group/.test(await page.innerText('main')),
+    'the device leaves the list',
+  );
 }, 600_000);
 
 test('the form shows the warnings about a group', async (t) => {
@@ -90,7 +137,10 @@ test('the form shows the warnings about a group', async (t) => {
   const page = await visit('#/users');
   await page.route('**/api/v1/users/wanda', async (route) => {
     const response = await route.fetch();
-    await route.fulfill({ response, json: { ...(await response.json()), warnings: ['an action can write the tag plant'] } });
+    await route.fulfill({
+      response,
+      json: { ...(await response.json()), warnings: ['an action can write the tag plant'] },
+    });
   });
   await page.getByRole('button', { name: 'Edit: wanda' }).click();
   await page.getByRole('button', { name: 'Save' }).click();

@@ -19,7 +19,8 @@ const roles = { viewer: 'Viewer', operator: 'Operator', admin: 'Admin' };
 const hints = {
   viewer: 'A viewer reads, changes nothing, and never sees a key.',
   operator: 'An operator also changes devices, jobs and pipelines.',
-  limited: 'An operator with a group also changes twins, calls methods and runs jobs in that group.',
+  limited:
+    'An operator with a group also changes twins, calls methods and runs jobs in that group.',
   admin: 'An admin also manages users, sinks, routes and keys.',
 };
 
@@ -82,7 +83,9 @@ export function open(page, _place, signal) {
                   h(
                     'tr',
                     {},
-                    ['User', 'Role', 'Devices', 'Topics', 'Secret created'].map((title) => h('th', {}, title)),
+                    ['User', 'Role', 'Devices', 'Topics', 'Secret created'].map((title) =>
+                      h('th', {}, title),
+                    ),
                     h('th', { class: 'stay' }, h('span', { class: 'unseen' }, 'Actions')),
                   ),
                 ),
@@ -118,7 +121,11 @@ export function open(page, _place, signal) {
         u.topics && h('div', { class: 'narrow m' }, u.topics.join(', ')),
       ),
       h('td', { class: u.devices ? 'wide m' : '' }, u.devices ?? (u.topics ? 'None' : 'All')),
-      h('td', { class: u.topics ? 'wide m' : '' }, u.topics?.join(', ') ?? (u.devices ? 'None' : 'All')),
+      h(
+        'td',
+        { class: u.topics ? 'wide m' : '' },
+        u.topics?.join(', ') ?? (u.devices ? 'None' : 'All'),
+      ),
       h('td', {}, time(u.rotated ?? u.created)),
       h(
         'td',
@@ -135,7 +142,11 @@ export function open(page, _place, signal) {
     const devices = draft.role === 'admin' ? '' : draft.devices.trim();
     const hasTopics = draft.role === 'viewer' || devices !== '';
     const topics = hasTopics ? draft.topics.split(/[\s,]+/).filter(Boolean) : [];
-    const rights = { role: draft.role, devices: devices || null, topics: topics.length ? topics : null };
+    const rights = {
+      role: draft.role,
+      devices: devices || null,
+      topics: topics.length ? topics : null,
+    };
     /** @param {Event} e */
     const submit = (e) => {
       e.preventDefault();
@@ -145,7 +156,9 @@ export function open(page, _place, signal) {
           ? await call('PATCH', path`users/${name}`, { body: rights })
           : await call('POST', 'users', { body: { name, ...rights } });
         state.draft = null;
-        state.warnings = (saved.warnings ?? []).map((/** @type {string} */ w) => `Warning for ${name}: ${w}`);
+        state.warnings = (saved.warnings ?? []).map(
+          (/** @type {string} */ w) => `Warning for ${name}: ${w}`,
+        );
         if (draft.edits) said.set(`Changed user ${name}`);
         else reveal(`Created user ${name}`, saved);
       });
@@ -201,7 +214,11 @@ export function open(page, _place, signal) {
         'div',
         { class: 'end' },
         h('button', { type: 'button', click: () => showForm(null) }, 'Cancel'),
-        h('button', { class: 'go', type: 'submit', disabled: state.busy }, draft.edits ? 'Save' : 'Create'),
+        h(
+          'button',
+          { class: 'go', type: 'submit', disabled: state.busy },
+          draft.edits ? 'Save' : 'Create',
+        ),
       ),
     );
   }
@@ -210,7 +227,9 @@ export function open(page, _place, signal) {
   function showForm(draft) {
     Object.assign(state, { draft, error: null, warnings: [] });
     redraw();
-    requestAnimationFrame(() => /** @type {HTMLElement | null} */ (page.querySelector('form :enabled'))?.focus());
+    requestAnimationFrame(() =>
+      /** @type {HTMLElement | null} */ (page.querySelector('form :enabled'))?.focus(),
+    );
   }
 
   function toggle() {
