@@ -89,7 +89,7 @@ func TestALimitedUserReadsOnlyThePastOfTheGroup(t *testing.T) {
 	r.want("POST", "/sql", total, `{"total":22,"site":"milan"}`, `"rowsScanned":4`)
 	r.want("GET", "/devices/b/history", "", `{"n":10}`)
 	r.wantRefusal(r.secret, "GET", "/devices/secret-1/history", "", 404, "DeviceNotFound")
-	r.want("GET", "/topics/devices/fields", "", `"records":4`, `"name":"n"`)
+	r.want("GET", "/topics/devices/fields", "", `"records":4`, `"path":["n"]`)
 	r.want("GET", "/topics/gemello.device-log/fields", "", `"records":4`)
 	r.want("GET", "/topics/gemello.device-log/records?from=start", "", `{"n":1}`, `{"n":10}`)
 	r.want("GET", "/topics/gemello.device-log/records?last=1", "", `{"n":10}`)
