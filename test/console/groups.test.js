@@ -1,6 +1,6 @@
 // The console of a user who is limited to a group of devices, and the form that creates such a user.
 import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict';
-import { call, go, test, visit } from './console.js';
+import { call, go, home, test, visit } from './console.js';
 import { until } from './mock.js';
 import { send, settled } from './states.js';
 import { visitAs } from './users.js';
@@ -67,6 +67,7 @@ test('an admin limits a user to a group, whose console shows only that group', a
     'Dashboards',
     'SQL',
     'MQTT',
+    'Files',
     'Certificates',
   ];
   deepEqual(await places(page), offered);
@@ -92,13 +93,15 @@ test('an admin limits a user to a group, whose console shows only that group', a
       'dashboards/fleet',
       'sql',
       'mqtt',
+      'files',
       'certificates',
     ];
     for (const place of [...withDevice, ...others, ...more]) {
       await open(page, place);
       if (withDevice.includes(place))
         await page.locator('main').getByText('milan-1').first().waitFor();
-      deepEqual(await page.locator('main .problem').allTextContents(), [], place);
+      const problems = page.locator('main .problem', { hasNotText: 'before the history does' });
+      deepEqual(await problems.allTextContents(), [], place);
       doesNotMatch(await page.innerText('main'), /elsewhere|demo-\d/, place);
       deepEqual(page.refused, [], place);
     }
@@ -120,7 +123,18 @@ test('an admin limits a user to a group, whose console shows only that group', a
     [],
   );
   deepEqual(await places(page), offered);
-  await tour('jobs?do=create', 'updates/campaigns?do=create');
+  const job = {
+    type: 'scheduleUpdateTwin',
+    updateTwin: { properties: { desired: { pace: 2 } } },
+    queryCondition: "deviceId != ''",
+    maxExecutionTimeInSeconds: 60,
+  };
+  await call('PUT', 'jobs/grouped', job, { home, token: secret });
+  await tour('jobs/grouped', 'jobs?do=create', 'updates/campaigns?do=create');
+  await open(page, 'telemetry');
+  await page.locator('main .rows').getByText('milan-1').first().click();
+  await page.getByText('Stored in the log').waitFor();
+  deepEqual(page.refused, []);
   await open(page, 'devices');
   equal(await page.getByRole('button', { name: 'Create device' }).count(), 0);
 

@@ -11,7 +11,7 @@ import { Shared, pause } from './state.js';
 /** @typedef {{ what: import('../api').Follow, handler: (data: any) => void, seen: Map<number, number> }} Following */
 /** @type {Map<string, Following>} */
 const follows = new Map();
-let count = 0, position = '', asked = false;
+let count = 0, position = '', asked = false, broken = false;
 /** @type {AbortController | null} */
 let stream = null;
 
@@ -53,20 +53,21 @@ async function run() {
     connection.set('connecting');
     const began = Date.now();
     try {
-      await read(signal, failed > 0);
+      await read(signal);
     } catch (e) {
       if (signal.aborted) return;
       if (e instanceof Failure) for (const f of [...follows.values()]) tell(f, { error: { code: e.code, message: e.message, trackingId: e.trackingId } });
     }
     if (signal.aborted) return;
+    broken = true;
     if (Date.now() - began > 5000) failed = 0;
     connection.set('connecting');
     await pause(Math.min(250 * 2 ** failed, 15_000) * (0.75 + Math.random() / 2), signal).catch(() => {});
   }
 }
 
-/** @param {AbortSignal} signal @param {boolean} again the previous stream has broken */
-async function read(signal, again) {
+/** @param {AbortSignal} signal */
+async function read(signal) {
   const quiet = new AbortController();
   let heard = Infinity;
   const timer = setInterval(() => { if (performance.now() - heard > SILENCE) quiet.abort(); }, 1000);
@@ -77,7 +78,8 @@ async function read(signal, again) {
       reads: true, signal: AbortSignal.any([signal, quiet.signal]),
     });
     connection.set('connected');
-    if (again) dispatchEvent(new Event('reconnected'));
+    if (broken) dispatchEvent(new Event('reconnected'));
+    broken = false;
     heard = performance.now();
     for await (const { event, data, id } of events(response)) {
       if (signal.aborted) return;
@@ -98,6 +100,7 @@ function tell(f, data) {
     if (data.offset <= (f.seen.get(data.partition) ?? -1)) return;
     f.seen.set(data.partition, data.offset);
   }
+  broken ||= data.error?.code === 'ServiceUnavailable'; // a handler may restart the stream before it ends
   if (data.error) f.seen.clear(); // the topic may be another one when it is back
   try {
     f.handler(data);
