@@ -3,14 +3,12 @@ package features
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
@@ -161,7 +159,7 @@ func TestALimitedUserCannotReadTheEventsOrAlarmTopics(t *testing.T) {
 	}
 	wantDenied := func(what string, err error) {
 		t.Helper()
-		if !errors.Is(err, kerr.TopicAuthorizationFailed) {
+		if !strings.Contains(fmt.Sprint(err), "TOPIC_AUTHORIZATION_FAILED") {
 			t.Errorf("%s: %v, want a refusal", what, err)
 		}
 	}
