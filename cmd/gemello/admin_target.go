@@ -105,7 +105,7 @@ func adminFlagsOf(all []logins.Login) string {
 }
 
 func (a *app) logins() logins.Dir {
-	if a.lookupEnv == nil { // a node that calls itself
+	if a == nil || a.lookupEnv == nil { // a client that no command line has created
 		return ""
 	}
 	return logins.DirOf(a.lookupEnv)
