@@ -62,6 +62,16 @@ tls:
 secrets:
   # key: '***'
   key_file: ""
+oidc:
+  issuer: ""
+  client_id: ""
+  client_secret_file: ""
+  redirect_url: ""
+  ca: ""
+  scopes: [openid, profile, email]
+  claim: roles
+  roles: []
+  session: 8h
 cluster:
   listen: ""
   advertise: ""
