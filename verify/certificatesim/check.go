@@ -21,12 +21,15 @@ func (r *run) checkEnd(ctx context.Context) error {
 		if d.ban != nil {
 			return d.checkBan(ctx)
 		}
-		if err := d.connectOnce(ctx, d.current); err != nil && expired(d.current) {
-			return d.refresh(ctx)
-		} else if err != nil && ctx.Err() == nil {
-			r.note(&r.verdict.LockedOut, "%s is locked out after the last round: %v", d.id, err)
+		if !expired(d.current) {
+			if err := d.connectOnce(ctx, d.current); err == nil || ctx.Err() != nil {
+				return ctx.Err()
+			} else if !expired(d.current) {
+				r.note(&r.verdict.LockedOut, "%s is locked out after the last round: %v", d.id, err)
+				return nil
+			}
 		}
-		return nil
+		return d.refresh(ctx)
 	})
 	if err != nil {
 		return err
@@ -93,7 +96,7 @@ func (r *run) revokedSerials(ctx context.Context) (map[string]bool, error) {
 	}
 	var text []byte
 	err = retry(ctx, func() error {
-		c, err := r.dial(ctx, r.hub.Nodes[0].Ready().Listen["https"][0], nil)
+		c, err := r.dial(ctx, nil, r.hub.Nodes[0].Ready().Listen["https"][0], nil)
 		if err != nil {
 			return err
 		}

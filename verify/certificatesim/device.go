@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"time"
 )
 
@@ -29,6 +30,7 @@ const (
 type simDevice struct {
 	*run
 	id     string
+	source net.Addr
 	random *rand.Rand
 
 	current *tls.Certificate // the latest that has worked; nil before the device has enrolled
@@ -57,7 +59,7 @@ func (d *simDevice) replaceCertificate(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("its request for a certificate failed: %w", err)
 		}
-		if d.current != nil && d.random.IntN(overlapEvery) == 0 {
+		if d.current != nil && d.random.IntN(overlapEvery) == 0 && !expired(d.current) {
 			if err := d.connectOnce(ctx, d.current); err != nil && !expired(d.current) {
 				return fmt.Errorf("its old certificate stopped working before it used the new one: %w", err)
 			}
@@ -150,7 +152,7 @@ func (d *simDevice) requestAt(ctx context.Context, address string, q request) (*
 	if err != nil {
 		return nil, err
 	}
-	c, err := d.dial(ctx, address, q.with)
+	c, err := d.dial(ctx, d.source, address, q.with)
 	if err != nil {
 		return nil, err
 	}
@@ -196,7 +198,7 @@ func (d *simDevice) checkIssued(leaf *x509.Certificate, key *ecdsa.PrivateKey, r
 
 // connectAt signs in over MQTT at a node.
 func (d *simDevice) connectAt(ctx context.Context, address string, with *tls.Certificate) (*conn, error) {
-	c, err := d.dial(ctx, address, with)
+	c, err := d.dial(ctx, d.source, address, with)
 	if err != nil {
 		return nil, err
 	}

@@ -98,7 +98,9 @@ func (r *run) setUp(ctx context.Context) error {
 	}
 	r.groupKey = keys.Primary
 	for i := range r.o.Devices {
-		r.devices = append(r.devices, &simDevice{run: r, id: fmt.Sprintf("device-%06d", i+1), random: rand.New(rand.NewPCG(r.o.Seed, uint64(i+1)))})
+		r.devices = append(r.devices, &simDevice{
+			run: r, id: fmt.Sprintf("device-%06d", i+1), source: sourceAddress(i + 1), random: rand.New(rand.NewPCG(r.o.Seed, uint64(i+1))),
+		})
 	}
 	if err := r.hub.Call(ctx, http.MethodPost, "/device-ca", nil, struct{}{}, nil); err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"runtime"
 	"strings"
 	"time"
 
@@ -22,8 +23,9 @@ import (
 )
 
 const (
-	// requestTimeout limits a connection, from the handshake to the last answer.
-	requestTimeout = 20 * time.Second
+	// requestTimeout limits a connection, from the handshake to the last answer. A node holds back a
+	// refusal for up to 32 seconds if the address has had many.
+	requestTimeout = 40 * time.Second
 	maxAnswerBytes = 64 << 20 // enough for the revocation list
 
 	credentialAnswers = "$iothub/credentials/res/"
@@ -56,14 +58,25 @@ type conn struct {
 	stop func() bool
 }
 
-// dial connects with a client certificate, which may be nil. The connection ends with ctx at the latest.
-func (r *run) dial(ctx context.Context, address string, with *tls.Certificate) (*conn, error) {
+// sourceAddress returns a loopback address for the device with an index. If all devices shared one, the
+// nodes would take the refusals of banned devices for guessing, and slow them down. Systems other than
+// Linux have only one such address, so the result is nil there.
+func sourceAddress(index int) net.Addr {
+	if runtime.GOOS != "linux" {
+		return nil
+	}
+	return &net.TCPAddr{IP: net.IPv4(127, byte(200+index>>16), byte(index>>8), byte(index))}
+}
+
+// dial connects from a source address with a client certificate, both of which may be nil. The
+// connection ends with ctx at the latest.
+func (r *run) dial(ctx context.Context, from net.Addr, address string, with *tls.Certificate) (*conn, error) {
 	config := r.hub.TLS.Clone()
 	config.CurvePreferences = []tls.CurveID{tls.X25519} // the cheapest, which leaves the CPU to the nodes
 	if with != nil {
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return with, nil }
 	}
-	socket, err := (&tls.Dialer{NetDialer: &net.Dialer{Timeout: requestTimeout}, Config: config}).DialContext(ctx, "tcp", address)
+	socket, err := (&tls.Dialer{NetDialer: &net.Dialer{Timeout: requestTimeout, LocalAddr: from}, Config: config}).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
