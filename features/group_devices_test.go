@@ -13,20 +13,20 @@ import (
 	"github.com/gemello/gemello/hub/wiretest"
 )
 
-// siteRig is a hub with an operator for the site milan. The gateway gw and its child own are in milan. The
+// scopeRig is a hub with an operator for the site milan. The gateway gw and its child own are in milan. The
 // gateway rome-gw is elsewhere, but its child stray is in milan, too.
-type siteRig struct {
+type scopeRig struct {
 	*wiretest.Node
 	t      *testing.T
 	secret string
 	scopes map[string]string
 }
 
-func newSiteRig(t *testing.T) *siteRig {
+func newScopeRig(t *testing.T) *scopeRig {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	r := &siteRig{Node: startNode(t, All(Options{})), t: t, scopes: map[string]string{}}
+	r := &scopeRig{Node: startNode(t, All(Options{})), t: t, scopes: map[string]string{}}
 	for _, id := range []string{"gw", "rome-gw"} {
 		r.scopes[id] = wiretest.AnswerOf[struct{ DeviceScope string }](r.Node, "PUT", "/devices/"+id, `{"capabilities":{"iotEdge":true}}`).DeviceScope
 	}
@@ -41,14 +41,14 @@ func newSiteRig(t *testing.T) *siteRig {
 	return r
 }
 
-func (r *siteRig) move(site string, ids ...string) {
+func (r *scopeRig) move(site string, ids ...string) {
 	for _, id := range ids {
 		r.Must("PATCH", "/twins/"+id, fmt.Sprintf(`{"tags":{"site":%q}}`, site))
 	}
 }
 
 // want makes a request as the operator. No answer may name a device in rome, unless the request does.
-func (r *siteRig) want(status int, method, path, body, part string, headers ...string) string {
+func (r *scopeRig) want(status int, method, path, body, part string, headers ...string) string {
 	r.t.Helper()
 	got, answer := r.Do(method, r.Info.Admin+"/api/v1"+path, body, append(headers, "Authorization", "Bearer "+r.secret)...)
 	if got != status || !strings.Contains(answer, part) || strings.Contains(answer, "rome-") && !strings.Contains(path, "rome-") {
@@ -60,7 +60,7 @@ func (r *siteRig) want(status int, method, path, body, part string, headers ...s
 func queryBody(text string) string { return fmt.Sprintf(`{"query":%q}`, text) }
 
 func TestALimitedUserReadsNothingAboutOtherDevices(t *testing.T) {
-	r := newSiteRig(t)
+	r := newScopeRig(t)
 	r.want(200, "GET", "/devices?limit=2", "", `"next":"own"`)
 	r.want(200, "GET", "/devices?after=own", "", `"deviceId":"stray"`)
 	r.want(200, "GET", "/statistics", "", `"devices":3`)
@@ -108,7 +108,7 @@ func TestALimitedUserReadsNothingAboutOtherDevices(t *testing.T) {
 }
 
 func TestALimitedOperatorCannotChangeWhatGrantsRights(t *testing.T) {
-	r := newSiteRig(t)
+	r := newScopeRig(t)
 	r.Must("POST", "/users", `{"name":"other","role":"viewer","devices":"tags.line.number = 2"}`)
 	r.Must("POST", "/mqtt/rules", `{"devices":"tags.kind = 'lamp'","subscribe":["lamps/#"]}`)
 	for _, tags := range []string{`{"site":"x"}`, `{"Site":"milan"}`, `null`, `{"line":{"number":2}}`, `{"kind":"lamp"}`} {
@@ -145,7 +145,7 @@ func TestALimitedOperatorCannotChangeWhatGrantsRights(t *testing.T) {
 }
 
 // follow runs a live query as the operator, and returns a function that gives the rows that a client holds.
-func (r *siteRig) follow(text string, headers ...string) (rows func() string) {
+func (r *scopeRig) follow(text string, headers ...string) (rows func() string) {
 	request, err := http.NewRequestWithContext(r.t.Context(), "POST", r.Info.Admin+"/api/v1/query", strings.NewReader(queryBody(text)))
 	if err != nil {
 		r.t.Fatal(err)
@@ -194,7 +194,7 @@ func (r *siteRig) follow(text string, headers ...string) (rows func() string) {
 }
 
 func TestLiveQueriesFollowTheGroup(t *testing.T) {
-	r := newSiteRig(t)
+	r := newScopeRig(t)
 	var start []string
 	for p := range wiretest.Config("").Log.Partitions {
 		start = append(start, fmt.Sprint(p, ":0"))
@@ -215,7 +215,7 @@ func TestLiveQueriesFollowTheGroup(t *testing.T) {
 }
 
 func TestWhatLetsADeviceChooseItsGroupGetsAWarning(t *testing.T) {
-	r := newSiteRig(t)
+	r := newScopeRig(t)
 	want := func(method, path, body, part string) {
 		t.Helper()
 		if answer := r.Must(method, path, body); strings.Contains(answer, "can write") != (part != "") || !strings.Contains(answer, part) {
