@@ -35,7 +35,12 @@ export function enrollmentForm(ctx, kind, cancel) {
     webhook: '',
     valid: '90d',
   };
-  const flags = { edge: false, 'adopt-existing': false, 'issue-certificates': false, disabled: false };
+  const flags = {
+    edge: false,
+    'adopt-existing': false,
+    'issue-certificates': false,
+    disabled: false,
+  };
   /** @type {{ primary?: File, secondary?: File }} */
   const files = {};
   const act = actions(ctx);
@@ -273,8 +278,7 @@ export function enrollmentForm(ctx, kind, cancel) {
             'adopt-existing',
             'Adopt existing devices: give the group’s credentials to devices that the group did not create',
           ),
-        admin &&
-          checkbox('issue-certificates', 'Issue certificates from the hub’s CA to devices that ask'),
+        admin && checkbox('issue-certificates', 'Issue certificates to devices that ask for one'),
         flags['issue-certificates'] &&
           h(
             'div',
