@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"sync/atomic"
 
 	"github.com/gemello/gemello/ingest"
 )
@@ -21,7 +20,7 @@ type carelessHub struct {
 	ingest.Hub
 	fault    fault
 	first    sync.Map // serial numbers by device ID
-	admitted atomic.Pointer[ingest.Credentials]
+	admitted sync.Map // credentials by device ID
 }
 
 func (h *carelessHub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Session) (ingest.Link, error) {
@@ -36,9 +35,13 @@ func (h *carelessHub) Connect(ctx context.Context, c ingest.Credentials, s inges
 	}
 	l, err := h.Hub.Connect(ctx, c, s)
 	if err == nil {
-		h.admitted.Store(&c)
-	} else if other := h.admitted.Load(); h.fault == faultCertificateAccept && other != nil && errors.Is(err, ingest.ErrUnauthorized) {
-		return h.Hub.Connect(ctx, *other, s)
+		h.admitted.Store(c.DeviceID, c)
+	} else if h.fault == faultCertificateAccept && errors.Is(err, ingest.ErrUnauthorized) {
+		for _, other := range h.admitted.Range {
+			if l, err := h.Hub.Connect(ctx, other.(ingest.Credentials), s); err == nil {
+				return l, nil
+			}
+		}
 	}
 	return l, err
 }
