@@ -27,6 +27,11 @@ export type CampaignCounts = components["schemas"]["CampaignCounts"];
 export type Campaign = components["schemas"]["Campaign"];
 export type CampaignRow = components["schemas"]["CampaignRow"];
 export type DeviceOffer = components["schemas"]["DeviceOffer"];
+export type NewDeviceCA = components["schemas"]["NewDeviceCA"];
+export type DeviceCAs = components["schemas"]["DeviceCAs"];
+export type DeviceCA = components["schemas"]["DeviceCA"];
+export type CertificateHolder = components["schemas"]["CertificateHolder"];
+export type HeldCertificate = components["schemas"]["HeldCertificate"];
 export type DeviceChart = components["schemas"]["DeviceChart"];
 export type ChartField = components["schemas"]["ChartField"];
 export type ChartMessage = components["schemas"]["ChartMessage"];
@@ -46,6 +51,7 @@ export type DashboardPanelData = components["schemas"]["DashboardPanelData"];
 export type DashboardResult = components["schemas"]["DashboardResult"];
 export type LatestValues = components["schemas"]["LatestValues"];
 export type Device = components["schemas"]["Device"];
+export type DeviceCertificate = components["schemas"]["DeviceCertificate"];
 export type DeviceInput = components["schemas"]["DeviceInput"];
 export type DeviceOrigin = components["schemas"]["DeviceOrigin"];
 export type Module = components["schemas"]["Module"];
@@ -73,6 +79,9 @@ export type HistorySource = components["schemas"]["HistorySource"];
 export type HistoryProblem = components["schemas"]["HistoryProblem"];
 export type LinkedHub = components["schemas"]["LinkedHub"];
 export type LinkedHubChange = components["schemas"]["LinkedHubChange"];
+export type PersonLabel = components["schemas"]["PersonLabel"];
+export type StartedLogin = components["schemas"]["StartedLogin"];
+export type FinishedLogin = components["schemas"]["FinishedLogin"];
 export type MQTTRuleRequest = components["schemas"]["MQTTRuleRequest"];
 export type MQTTRule = components["schemas"]["MQTTRule"];
 export type MQTTRuleList = components["schemas"]["MQTTRuleList"];
@@ -172,6 +181,7 @@ export type UpdateList = components["schemas"]["UpdateList"];
 export type UpdateImage = components["schemas"]["UpdateImage"];
 export type Role = components["schemas"]["Role"];
 export type TopicPatterns = components["schemas"]["TopicPatterns"];
+export type DeviceGroup = components["schemas"]["DeviceGroup"];
 export type User = components["schemas"]["User"];
 
 export interface components {
@@ -517,6 +527,8 @@ export interface components {
             };
             where: string;
             confirm?: string;
+            /** @description The condition of the creator's group of devices, if the creator was limited to one. The campaign reaches no other device. */
+            group?: string;
             haltAbovePercent: number;
             wait: string;
             installTime: string;
@@ -563,11 +575,89 @@ export interface components {
         DeviceOffer: {
             /** @description The `id` of the offer in the device's twin. */
             id: number;
+            /** @description Empty if the user is limited to a group of devices, and cannot see the campaign. */
             campaign: string;
             name: string;
             version: string;
             status: components["schemas"]["CampaignRowStatus"];
             detail?: string;
+        };
+        /** @description An intermediate CA of a company's PKI. Without these members, the hub creates a self-signed CA. */
+        NewDeviceCA: {
+            /** @description The CA's certificate, and optionally its issuers in any order, as PEM. */
+            certificate?: string;
+            /** @description The CA's private key as PEM without a password, unless `certificate` contains it. The key is never returned. */
+            key?: string;
+        };
+        DeviceCAs: {
+            /** @description The issuing CA, and then the retired CAs. */
+            cas: components["schemas"]["DeviceCA"][];
+            /** @description The URL of the revocation lists of all CAs, as PEM. */
+            crl?: string;
+            /** @description Numbers of devices. It is missing while some devices are unavailable. */
+            counts?: {
+                devices: number;
+                /** @description Within 30 days. */
+                expiring: number;
+                expired: number;
+                revoked: number;
+            };
+            warnings?: string[];
+        };
+        DeviceCA: {
+            id: string;
+            /** @enum {unknown} */
+            state: "issuing" | "retired";
+            subject: string;
+            issuer: string;
+            /** @description SHA-256. */
+            thumbprint: string;
+            /**
+             * Format: date-time
+             * @description When the CA or one of its issuers expires.
+             */
+            notAfter: string;
+            imported: boolean;
+            /** Format: date-time */
+            created: string;
+            /** Format: date-time */
+            retired?: string;
+            /**
+             * Format: date-time
+             * @description When the last certificate of a retired CA has expired.
+             */
+            until?: string;
+            /** @description The devices that use a certificate of this CA. */
+            devices?: number;
+            /** @description The URL of the CA's revocation list, as DER. */
+            crl?: string;
+            /** @description The CA's certificate and its issuers, as PEM. */
+            certificate: string;
+        };
+        CertificateHolder: {
+            deviceId: string;
+            /**
+             * @description A certificate is overdue in the last quarter of its validity, but for at most 30 days.
+             * @enum {unknown}
+             */
+            state: "valid" | "overdue" | "expired" | "disabled" | "revoked";
+            certificate?: components["schemas"]["HeldCertificate"];
+            /** @description False until the device has signed in with its first certificate. */
+            used: boolean;
+            /** @description True if a revoked device was deleted. Its ID stays blocked. */
+            deleted?: boolean;
+            renewal?: components["schemas"]["HeldCertificate"];
+            /** Format: date-time */
+            revoked?: string;
+        };
+        HeldCertificate: {
+            /** @description SHA-256. */
+            thumbprint: string;
+            serial: string;
+            /** @description The ID of the CA. */
+            ca: string;
+            /** Format: date-time */
+            notAfter: string;
         };
         DeviceChart: {
             /** Format: date-time */
@@ -866,6 +956,31 @@ export interface components {
             deviceScope: string;
             parentScopes: string[];
             provisioning?: components["schemas"]["DeviceOrigin"];
+            certificate?: components["schemas"]["DeviceCertificate"];
+        };
+        /** @description The certificate that the hub's CA has issued to the device. It is absent for other devices, and requests cannot set it. */
+        DeviceCertificate: {
+            /**
+             * @description `issued` until the device first uses a certificate, and `renewing` while it has a new one that it has not used yet.
+             * @enum {unknown}
+             */
+            state: "issued" | "active" | "renewing" | "revoked";
+            thumbprint?: string;
+            serial?: string;
+            /** @description The ID of the CA that signed the certificate. */
+            ca?: string;
+            /** Format: date-time */
+            notAfter?: string;
+            /** @description The new certificate of a device that is renewing. */
+            pending?: {
+                thumbprint: string;
+                serial: string;
+                ca: string;
+                /** Format: date-time */
+                notAfter: string;
+            };
+            /** Format: date-time */
+            revokedTime?: string;
         };
         DeviceInput: {
             /** @description Generate keys of 32 characters instead of 44. */
@@ -1072,10 +1187,10 @@ export interface components {
             /** @description The ID that the client sent, as `DEVICE` or `DEVICE/MODULE`. It is empty if the connection ended before the client sent an ID. */
             device: string;
             /**
-             * @description The listener that the client connected to. WebSocket connections use `https`.
+             * @description The listener that the client connected to. WebSocket connections use `https`, and single sign-on and `gemello ca issue` use `admin`.
              * @enum {unknown}
              */
-            listener: "mqtts" | "mqtt" | "amqps" | "https";
+            listener: "mqtts" | "mqtt" | "amqps" | "https" | "admin";
             address: string;
             /** @description Why the connection was rejected, and how to fix the problem. */
             reason: string;
@@ -1109,6 +1224,8 @@ export interface components {
             type: string;
             status: string;
             queryCondition: string;
+            /** @description The condition of the creator's group of devices, if the creator was limited to one. The job reaches no other device. */
+            group?: string;
             /** Format: date-time */
             createdTime: string;
             /** Format: date-time */
@@ -1298,6 +1415,32 @@ export interface components {
             networks?: string[];
             /** @description The PEM certificates that verify the hub's certificate. Empty text selects the system's CAs. */
             ca?: string;
+        };
+        /** @description The name under which the identity provider knows the person. It is present only after single sign-on, and need not be unique. */
+        PersonLabel: string;
+        StartedLogin: {
+            secret: string;
+            code: string;
+            /** @description The URL of the console in which people sign in. */
+            console: string;
+            /** @description How long the person has to confirm the code. */
+            expiresInSeconds: number;
+        };
+        FinishedLogin: {
+            /** @description A bearer token for the admin API. Kafka and MQTT do not accept it. */
+            token: string;
+            actor: string;
+            person: components["schemas"]["PersonLabel"];
+            /**
+             * Format: date-time
+             * @description When the person's sign-in at the provider is too old.
+             */
+            expires: string;
+            role: components["schemas"]["Role"];
+            topics?: components["schemas"]["TopicPatterns"];
+            devices?: components["schemas"]["DeviceGroup"];
+            rights: string[];
+            operations: string[];
         };
         /** @description Specify exactly one of `device`, `devices` and `user`, and at least one topic filter. */
         MQTTRuleRequest: {
@@ -2255,10 +2398,16 @@ export interface components {
             registrationState?: components["schemas"]["Registration"];
             /** @description Kept for clients; it has no effect. */
             optionalDeviceInformation?: unknown;
+            /** @description Devices can get a certificate from the hub's CA when they register. An update without this member keeps the stored value. */
+            issueCertificates?: boolean;
+            /** @description How long an issued certificate is valid, such as `90d` (the default) or `12h`. It requires `issueCertificates`. */
+            certificateValidity?: string;
             /** @description Kept for clients; it has no effect. */
             credentialPolicy?: unknown;
             /** @description Read-only. The text includes its quotes. */
             etag?: string;
+            /** @description Only in the response to a PUT: how the enrollment lets a device influence a tag that a device group depends on. */
+            warnings?: string[];
             /** Format: date-time */
             createdDateTimeUtc?: string;
             /** Format: date-time */
@@ -2285,10 +2434,16 @@ export interface components {
             adoptExisting?: boolean;
             /** @description Kept for clients; it has no effect. */
             optionalDeviceInformation?: unknown;
+            /** @description Devices can get a certificate from the hub's CA when they register. An update without this member keeps the stored value. */
+            issueCertificates?: boolean;
+            /** @description How long an issued certificate is valid, such as `90d` (the default) or `12h`. It requires `issueCertificates`. */
+            certificateValidity?: string;
             /** @description Kept for clients; it has no effect. */
             credentialPolicy?: unknown;
             /** @description Read-only. The text includes its quotes. */
             etag?: string;
+            /** @description Only in the response to a PUT: how the enrollment lets a device influence a tag that a device group depends on. */
+            warnings?: string[];
             /** Format: date-time */
             createdDateTimeUtc?: string;
             /** Format: date-time */
@@ -2614,12 +2769,14 @@ export interface components {
         NewSession: {
             role: components["schemas"]["Role"];
             topics?: components["schemas"]["TopicPatterns"];
+            devices?: components["schemas"]["DeviceGroup"];
             rights: ("signed-in" | "read-topics" | "read-hub" | "operate" | "administer")[];
             /** @description The operations that the user may call, named as in the metric `gemello_api_requests_total`. */
             operations: string[];
             /** @description Send this value in the `x-gemello-session` header. */
             key: string;
             actor: string;
+            person?: components["schemas"]["PersonLabel"];
             /**
              * Format: date-time
              * @description When the session expires. It ends earlier after 30 minutes without a request.
@@ -2629,10 +2786,12 @@ export interface components {
         Session: {
             role: components["schemas"]["Role"];
             topics?: components["schemas"]["TopicPatterns"];
+            devices?: components["schemas"]["DeviceGroup"];
             rights: ("signed-in" | "read-topics" | "read-hub" | "operate" | "administer")[];
             /** @description The operations that the user may call, named as in the metric `gemello_api_requests_total`. */
             operations: string[];
-            /** @description The user's name. The holder of the admin token is `admin`. */
+            person?: components["schemas"]["PersonLabel"];
+            /** @description The user's name. The holder of the admin token is `admin`, and a person from single sign-on is `sso:NAME:ID`. */
             actor: string;
             /** Format: date-time */
             expires?: string;
@@ -3092,6 +3251,7 @@ export interface components {
             deviceScope?: string;
             parentScopes?: string[];
             configurations?: JSONObject;
+            certificate?: components["schemas"]["DeviceCertificate"];
         };
         TwinPatch: {
             tags?: JSONObject | null;
@@ -3153,12 +3313,17 @@ export interface components {
         };
         /** @enum {string} */
         Role: "viewer" | "operator" | "admin";
-        /** @description If present, the viewer sees only the topics that match these patterns. `*` matches any text, and `?` matches one character. */
+        /** @description If present, the user sees only the topics that match these patterns. `*` matches any text, and `?` matches one character. */
         TopicPatterns: string[];
+        /** @description If present, the user sees only the devices that match this condition, such as `tags.site = 'milan'`. The condition can use tags and `deviceId`. */
+        DeviceGroup: string;
         User: {
             name: string;
             role: components["schemas"]["Role"];
             topics?: components["schemas"]["TopicPatterns"];
+            devices?: components["schemas"]["DeviceGroup"];
+            /** @description The ways in which devices could enter the user's group by themselves. Present only in the responses that create or update a user. */
+            warnings?: string[];
             /** Format: date-time */
             created: string;
             /**
