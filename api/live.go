@@ -173,7 +173,7 @@ func cutMessage(reason string) string {
 	case "missed":
 		return "changes were missed while the query was being resumed; resume it again with " + headerLastID
 	case cutUnauthorized:
-		return "the token has expired or has been revoked; resume with " + headerLastID + " and a new token"
+		return "the token has expired or has been revoked, or the user's rights have changed; resume with " + headerLastID + ", and with a new token if this one is refused"
 	}
 	return "the live query failed; see the node's log for the cause"
 }
