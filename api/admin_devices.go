@@ -86,8 +86,8 @@ func (a *Admin) putDevice(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	var in deviceInput
-	if err := c.Decode(maxDeviceBody, &in); err != nil {
+	in := new(deviceInput)
+	if err := c.Decode(maxDeviceBody, in); err != nil {
 		return err
 	}
 	match := rest.IfMatch(c.R.Header)
@@ -95,8 +95,11 @@ func (a *Admin) putDevice(ctx context.Context, c *rest.Call) error {
 	if create && match != "" {
 		return fmt.Errorf("%w: If-Match and If-None-Match cannot be used together", device.ErrArgument)
 	}
+	if in, err = in.keepIssued(ctx, a.o.Hub, ref, create); err != nil {
+		return err
+	}
 	if !c.User.May(users.Administer) {
-		if match, create, err = a.keepCredentials(ctx, c, ref, &in, match, create); err != nil {
+		if match, create, err = a.keepCredentials(ctx, c, ref, in, match, create); err != nil {
 			return err
 		}
 	}

@@ -168,7 +168,11 @@ func given(etag string) string {
 }
 
 func (s *importer) putIdentity(ctx context.Context, r *importRecord, match string, a device.Audit) error {
-	change, err := r.change(r.ref(), match, s.sealer, s.random, a)
+	in, err := r.keepIssued(ctx, s.hub, r.ref(), match == "")
+	if err != nil {
+		return err
+	}
+	change, err := in.change(r.ref(), match, s.sealer, s.random, a)
 	if err != nil {
 		return err
 	}

@@ -47,6 +47,8 @@ type deviceInput struct {
 	// Provisioning is set by the provisioning service of a hub that has linked this hub, and by
 	// imports. Without it, a device keeps the record that it has.
 	Provisioning *device.Origin `json:"provisioning"`
+	// Certificate sets nothing. It shows that the thumbprints are those of issued certificates.
+	Certificate json.RawMessage `json:"certificate"`
 }
 
 type capabilitiesJSON struct {

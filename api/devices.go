@@ -45,7 +45,12 @@ func (s *Service) putDevice(ctx context.Context, c *rest.Call) error {
 	if in.DeviceID == c.Literal[1] { // an id that looks encoded and is not
 		id = in.DeviceID
 	}
-	change, err := in.change(device.Ref{Device: id}, rest.IfMatch(c.R.Header), s.sealer, s.Random, c.Audit)
+	ref, match := device.Ref{Device: id}, rest.IfMatch(c.R.Header)
+	wanted, err := in.keepIssued(ctx, s.hub, ref, match == "")
+	if err != nil {
+		return err
+	}
+	change, err := wanted.change(ref, match, s.sealer, s.Random, c.Audit)
 	if err != nil {
 		return err
 	}

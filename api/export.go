@@ -47,6 +47,7 @@ type exportLine struct {
 	DeviceScope    string             `json:"deviceScope"`
 	ParentScopes   []string           `json:"parentScopes"`
 	Provisioning   *device.Origin     `json:"provisioning,omitempty"`
+	Certificate    json.RawMessage    `json:"certificate,omitempty"`
 }
 
 type exportProperties struct {
@@ -72,6 +73,7 @@ func exportOf(s *credential.Sealer, d *device.Document, keys bool, mode importMo
 		Authentication: e.Authentication, TwinETag: t.ETag(), Tags: t.Tags.AppendDocument(nil),
 		Properties:   exportProperties{desired, t.Reported.AppendDocument(nil)},
 		Capabilities: e.Capabilities, DeviceScope: e.DeviceScope, ParentScopes: e.ParentScopes, Provisioning: e.Provisioning,
+		Certificate: e.Certificate,
 	}), nil
 }
 

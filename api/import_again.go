@@ -39,7 +39,7 @@ func (r *importRun) again(ctx context.Context, record *importRecord, exists erro
 
 // same reports whether the record would make the identity as it is.
 func (r *importRun) same(record *importRecord, have *device.Identity) (bool, error) {
-	change, err := record.change(record.ref(), "", r.records.sealer, r.records.random, r.o.Audit)
+	change, err := record.keepingIssued(have).change(record.ref(), "", r.records.sealer, r.records.random, r.o.Audit)
 	if err != nil {
 		return false, err
 	}
@@ -52,7 +52,7 @@ func (r *importRun) same(record *importRecord, have *device.Identity) (bool, err
 		(w.IoTEdge || w.DeviceScope == "") && !slices.Equal(w.ParentScopes, have.ParentScopes) {
 		return false, nil
 	}
-	if w.Auth.Type != device.AuthSAS {
+	if w.Auth.Type != device.AuthSAS || record.copiesIssued() {
 		return true, nil
 	}
 	keys, err := r.records.sealer.OpenDevice(have)
