@@ -48,9 +48,10 @@ type lists struct {
 	inPEM []byte
 }
 
-// build signs a list for each CA. It fails rather than leave out an entry.
-func build(ctx context.Context, cas []castore.CA, registry Registry, now time.Time) (*lists, error) {
-	entries, total := map[string][]x509.RevocationListEntry{}, 0
+// build signs a list for each CA. It fails rather than leave out an entry. total counts the entries
+// that it has read.
+func build(ctx context.Context, cas []castore.CA, registry Registry, now time.Time) (_ *lists, total int, _ error) {
+	entries := map[string][]x509.RevocationListEntry{}
 	err := Each(ctx, registry, func(r *device.Revocation) error {
 		serial, ok := new(big.Int).SetString(r.Serial, 16)
 		if !ok {
@@ -67,16 +68,16 @@ func build(ctx context.Context, cas []castore.CA, registry Registry, now time.Ti
 		return nil
 	})
 	if err != nil {
-		return nil, err
+		return nil, total, err
 	}
 	l := &lists{at: now, byCA: map[string][]byte{}}
 	for _, ca := range cas {
 		der, err := ca.CRL(entries[ca.ID()], now)
 		if err != nil {
-			return nil, err
+			return nil, total, err
 		}
 		l.byCA[ca.ID()] = der
 		l.inPEM = append(l.inPEM, pem.EncodeToMemory(&pem.Block{Type: "X509 CRL", Bytes: der})...)
 	}
-	return l, nil
+	return l, total, nil
 }

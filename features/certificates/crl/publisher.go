@@ -21,9 +21,9 @@ const Path = "/crl"
 func PathOf(caID string) string { return Path + "/" + caID + ".crl" }
 
 const (
-	// A result is kept for minAge, or for ageFactor times as long as it took to build.
-	minAge    = 2 * time.Second
-	ageFactor = 10
+	// A result is kept for minAge, and a long one for up to maxAge. The time that a build takes
+	// says nothing about its cost, because a build waits for partitions during a failover.
+	minAge, maxAge = 2 * time.Second, time.Minute
 	// maxStale is how long the last lists are served while no new ones can be built.
 	maxStale     = time.Hour
 	buildTimeout = 20 * time.Second
@@ -101,13 +101,12 @@ func (p *Publisher) current(ctx context.Context) (*lists, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if start := p.o.Elapsed(); p.changed.Swap(false) || start >= p.until || p.lacksCA() {
+	if p.changed.Swap(false) || p.o.Elapsed() >= p.until || p.lacksCA() {
 		// Other clients wait for the result, so the build goes on if this client leaves.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), buildTimeout)
 		defer cancel()
-		p.refresh(ctx)
-		end := p.o.Elapsed()
-		p.until = end + min(max(minAge, ageFactor*(end-start)), time.Minute)
+		entries := p.refresh(ctx)
+		p.until = p.o.Elapsed() + max(minAge, maxAge/MaxEntries*time.Duration(entries))
 	}
 	if p.err != nil && (p.last == nil || p.o.Now().Sub(p.last.at) > maxStale) {
 		return nil, p.err
@@ -124,11 +123,12 @@ func (p *Publisher) lacksCA() bool {
 	return errors.Is(p.err, issuance.ErrNoCA) || p.err == nil && p.last.byCA[cas[0].ID()] == nil
 }
 
-func (p *Publisher) refresh(ctx context.Context) {
+// refresh builds new lists, and returns the number of entries that it has read, also after a failure.
+func (p *Publisher) refresh(ctx context.Context) (entries int) {
 	var next *lists
 	cas, err := p.o.CAs.List(ctx)
 	if err == nil {
-		next, err = build(ctx, cas, p.o.Registry, p.o.Now())
+		next, entries, err = build(ctx, cas, p.o.Registry, p.o.Now())
 	}
 	switch {
 	case err == nil:
@@ -137,4 +137,5 @@ func (p *Publisher) refresh(ctx context.Context) {
 		p.o.Logger.Warn("cannot build the CRL of device certificates, so other systems get an outdated list or none; the hub still enforces revocations", "err", err)
 	}
 	p.err = err
+	return entries
 }

@@ -1,6 +1,7 @@
 package crl_test
 
 import (
+	"context"
 	"crypto/x509"
 	"log/slog"
 	"net/http/httptest"
@@ -93,5 +94,29 @@ func TestRequestsShareOneList(t *testing.T) {
 	b.want(503, "GET", crl.Path)
 	if b.want(503, "GET", crl.Path); b.Scans != scans+1 {
 		t.Error("each request repeats a failed build")
+	}
+}
+
+// waiting is a registry whose partitions are moving.
+type waiting struct{ *catest.Hub }
+
+func (w waiting) Revocations(ctx context.Context, after string, limit int) ([]device.Revocations, error) {
+	w.Pass(5 * time.Second)
+	return w.Hub.Revocations(ctx, after, limit)
+}
+
+func TestAFailoverDoesNotDelayTheNextList(t *testing.T) {
+	b := newBench(t)
+	b.p = crl.New(crl.Options{CAs: b.CAs, Registry: waiting{b.Hub}, Logger: slog.New(slog.DiscardHandler), Now: b.Now, Elapsed: b.Elapsed})
+	ca := b.StartCA(t)
+	b.Enroll(t, "d1", time.Hour)
+	b.Err = device.ErrUnavailable
+	b.want(503, "GET", crl.Path)
+	b.Err = nil
+	b.Pass(2 * time.Second)
+	b.want(200, "GET", crl.Path)
+	b.Revoke("d1")
+	if b.Pass(2 * time.Second); len(b.entries(ca)) != 1 {
+		t.Error("the list is outdated")
 	}
 }

@@ -21,6 +21,7 @@ const (
 	Soon = 30 * day
 
 	// The pause between two looks is pauseFactor times as long as a look took, within these limits.
+	// The faster of the last two looks counts, because a single one may have waited for a failover.
 	minPause, maxPause = 5 * time.Second, 5 * time.Minute
 	pauseFactor        = 100
 	lookTimeout        = time.Minute
@@ -56,10 +57,12 @@ func New(o Options) *Watcher { return &Watcher{o, newMetrics(o.Registerer)} }
 // Run calls Look until ctx ends.
 func (w *Watcher) Run(ctx context.Context) {
 	const warnAfter = 3 // a partition that moves to another node makes a look fail
+	var previous time.Duration
 	for wait, failures := minPause, 0; pause.For(ctx, wait); {
 		start := time.Now()
 		if err := w.Look(ctx); err == nil {
-			failures, wait = 0, min(max(minPause, pauseFactor*time.Since(start)), maxPause)
+			took := time.Since(start)
+			failures, wait, previous = 0, min(max(minPause, pauseFactor*min(took, previous)), maxPause), took
 		} else if failures++; failures == warnAfter && ctx.Err() == nil {
 			w.o.Logger.Warn("cannot count the certificates of devices, so their metrics are outdated; the node keeps trying", "err", err)
 		}
