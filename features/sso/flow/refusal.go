@@ -75,7 +75,11 @@ func (f *Flow) refuse(g *access.Gate, c *rest.Call, r *refusal) error {
 	f.results.WithLabelValues(r.result).Inc()
 	g.Metrics.Denied.WithLabelValues("sso").Inc()
 	remote, _ := netip.ParseAddrPort(c.R.RemoteAddr) // an address that cannot be read is left out
-	f.o.Refused(ingest.Refusal{Listener: "admin", Remote: remote, Cause: "sso_" + r.result, Err: fmt.Errorf("single sign-on: %w", r.error)})
+	cause := "sso_" + r.result
+	if r.result == "no_role" { // the list merges equal causes, and people often share an address
+		cause += fmt.Sprintf(" %.200s", r.Error())
+	}
+	f.o.Refused(ingest.Refusal{Listener: "admin", Remote: remote, Cause: cause, Err: fmt.Errorf("single sign-on: %w", r.error)})
 
 	reason := r.Error()
 	switch r.result {

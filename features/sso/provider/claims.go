@@ -1,6 +1,10 @@
 package provider
 
-import "strconv"
+import (
+	"errors"
+	"fmt"
+	"strconv"
+)
 
 // claims is what a token or the UserInfo endpoint says about a person.
 type claims map[string]any
@@ -35,6 +39,19 @@ func lookUp(object map[string]any, name string) (any, bool) {
 		}
 	}
 	return nil, false
+}
+
+// check returns an error if the provider says that a claim cannot decide a person's role.
+func (c claims) check(name string) error {
+	_, found := lookUp(c, name)
+	elsewhere, _ := c["_claim_names"].(map[string]any)
+	switch verified := c["email_verified"]; {
+	case name == "email" && (verified == false || verified == "false"): // Amazon Cognito sends text
+		return errors.New("the identity provider has not verified the person's email address, so it cannot decide the role; verify the address at the provider, or use another claim in oidc.claim")
+	case !found && elsewhere[name] != nil:
+		return fmt.Errorf("the identity provider has left the claim %q out of the ID token, as Entra ID does for a person in more than 200 groups; use app roles, or send only the groups that are assigned to the application", name)
+	}
+	return nil
 }
 
 func (c claims) labels() (labels []string) {

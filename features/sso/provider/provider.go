@@ -68,7 +68,8 @@ type State struct {
 // anew, so the hub stops trusting a key that the provider has withdrawn.
 type discovery struct {
 	*oidc.Provider
-	oauth oauth2.Config
+	oauth      oauth2.Config
+	bothStyles bool // the provider takes the client secret in the header and in the body
 }
 
 // New returns a Provider without contacting it. The caller must call Close.
@@ -157,14 +158,15 @@ func (p *Provider) fetch(ctx context.Context) (*discovery, error) {
 			return nil, fmt.Errorf("its discovery document has the endpoint %.150q, which is not an https URL", address)
 		}
 	}
-	// Left to itself, the library would send a refused code a second time in the other style.
+	// Left to itself, the library would send every refused code a second time in the other style.
 	endpoint.AuthStyle = oauth2.AuthStyleInHeader
-	if slices.Contains(document.AuthMethods, "client_secret_post") && !slices.Contains(document.AuthMethods, "client_secret_basic") {
+	post, basic := slices.Contains(document.AuthMethods, "client_secret_post"), slices.Contains(document.AuthMethods, "client_secret_basic")
+	if post && !basic {
 		endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
 	return &discovery{found, oauth2.Config{
 		ClientID: p.o.ClientID, ClientSecret: p.o.ClientSecret, Endpoint: endpoint, RedirectURL: p.o.RedirectURL, Scopes: p.o.Scopes,
-	}}, nil
+	}, post && basic}, nil
 }
 
 // quote returns the text of an error that may repeat a response of the provider, on one short line and

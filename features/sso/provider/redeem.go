@@ -52,7 +52,7 @@ func (p *Provider) Redeem(ctx context.Context, code string, a Attempt) (Person, 
 		return Person{}, err
 	}
 	ctx = oidc.ClientContext(ctx, p.client)
-	tokens, err := d.oauth.Exchange(ctx, code, oauth2.VerifierOption(a.Verifier))
+	tokens, err := d.exchange(ctx, code, a.Verifier)
 	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.Response.StatusCode < http.StatusInternalServerError {
 		remedy := "check oidc.client_id, the client secret and oidc.redirect_url"
 		if refusal.ErrorCode == "invalid_grant" {
@@ -69,19 +69,36 @@ func (p *Provider) Redeem(ctx context.Context, code string, a Attempt) (Person, 
 	}
 	values, found := fromToken.values(p.o.Claim)
 	person := Person{Subject: subject, Labels: fromToken.labels(), Values: values}
+	unfit := fromToken.check(p.o.Claim)
 	if found && len(person.Labels) > 0 || d.UserInfoEndpoint() == "" {
-		return person, nil
+		return person, unfit
 	}
 	// In the code flow, the standard lets a provider keep claims out of the ID token.
 	fromEndpoint, err := userInfo(ctx, d, tokens, subject)
 	if err != nil && !found {
 		return Person{}, fmt.Errorf("the ID token has no claim %q, and the provider's UserInfo endpoint has failed: %s; add the claim to the ID token", p.o.Claim, p.quote(err, tokens.AccessToken))
 	}
-	if !found {
-		person.Values, _ = fromEndpoint.values(p.o.Claim)
+	if values, there := fromEndpoint.values(p.o.Claim); there && !found {
+		person.Values, unfit = values, fromEndpoint.check(p.o.Claim)
 	}
 	person.Labels = append(person.Labels, fromEndpoint.labels()...)
-	return person, nil
+	return person, unfit
+}
+
+// exchange sends the client secret in the header, and then in the body if the provider does not know
+// the client that way. Discovery lists the ways of all clients, but a client may have only one of them.
+func (d *discovery) exchange(ctx context.Context, code, verifier string) (*oauth2.Token, error) {
+	tokens, err := d.oauth.Exchange(ctx, code, oauth2.VerifierOption(verifier))
+	refusal, refused := errors.AsType[*oauth2.RetrieveError](err)
+	if !d.bothStyles || !refused || refusal.ErrorCode != "invalid_client" && refusal.Response.StatusCode != http.StatusUnauthorized {
+		return tokens, err
+	}
+	inBody := d.oauth
+	inBody.Endpoint.AuthStyle = oauth2.AuthStyleInParams
+	if tokens, again := inBody.Exchange(ctx, code, oauth2.VerifierOption(verifier)); again == nil {
+		return tokens, nil
+	}
+	return nil, err // the first attempt may have used up the code, which would hide the cause
 }
 
 // verify checks an ID token, and returns its subject and claims. The library checks the algorithm, the

@@ -34,6 +34,8 @@ type Behavior struct {
 	UserInfo Claims
 	// Discovery replaces members of the discovery document.
 	Discovery Claims
+	// SecretInBody makes the client use client_secret_post instead of client_secret_basic.
+	SecretInBody bool
 	// Down makes every request fail.
 	Down bool
 }
@@ -121,7 +123,11 @@ func (p *Provider) answer(r *http.Request) (int, Claims) {
 	case r.URL.Path == "/token":
 		code := r.PostFormValue("code")
 		g, challenge := p.grants[code], sha256.Sum256([]byte(r.PostFormValue("code_verifier")))
-		if id, secret, _ := r.BasicAuth(); id != ClientID || secret != ClientSecret {
+		id, secret, _ := r.BasicAuth()
+		if p.behavior.SecretInBody {
+			id, secret = r.PostFormValue("client_id"), r.PostFormValue("client_secret")
+		}
+		if id != ClientID || secret != ClientSecret {
 			return http.StatusUnauthorized, Claims{"error": "invalid_client", "error_description": "wrong secret " + secret}
 		}
 		if g.request.Get("code_challenge") != encode(challenge[:]) || g.request.Get("redirect_uri") != r.PostFormValue("redirect_uri") {
