@@ -32,7 +32,9 @@ type RefusedSignIn struct {
 	Disconnected bool `json:"disconnected,omitempty"`
 	// Denied is "publish" or "subscribe" if the hub refused that to an MQTT client, which stayed connected.
 	Denied string `json:"denied,omitempty"`
-	// Resolved is set if the hub has admitted the device since.
+	// Certificate is set if the hub refused a request for a certificate.
+	Certificate bool `json:"certificate,omitempty"`
+	// Resolved is set if the hub has admitted the device since, or has issued the certificate that it refused.
 	Resolved bool `json:"resolved,omitempty"`
 }
 

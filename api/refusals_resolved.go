@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -23,18 +24,21 @@ func (a *Admin) markResolved(ctx context.Context, list []RefusedSignIn) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, resolveWithin)
 	defer cancel()
-	presences := map[device.Ref]device.Presence{}
+	entries := map[device.Ref]device.Entry{}
 	for i := range list {
 		if list[i].Denied != "" {
 			continue // the client was connected all along, so its activity proves nothing
 		}
 		// A registered device usually has its registration ID as its device ID.
 		ref := device.ParseRef(strings.TrimPrefix(list[i].Device, "registrations/"))
-		if _, ok := presences[ref]; !ok && device.ValidID(ref.Device) == nil && ctx.Err() == nil {
-			entry, _ := a.o.Hub.Identity(ctx, ref) // the refusal stands if the device cannot be read
-			presences[ref] = entry.Presence
+		if _, ok := entries[ref]; !ok && device.ValidID(ref.Device) == nil && ctx.Err() == nil {
+			entries[ref], _ = a.o.Hub.Identity(ctx, ref) // the refusal stands if the device cannot be read
 		}
-		list[i].Resolved = list[i].isResolvedBy(presences[ref])
+		if list[i].Certificate {
+			list[i].Resolved = issuedAfter(entries[ref].Identity.Issued, list[i].Time)
+		} else {
+			list[i].Resolved = list[i].isResolvedBy(entries[ref].Presence)
+		}
 	}
 }
 
@@ -44,4 +48,13 @@ func (r *RefusedSignIn) isResolvedBy(p device.Presence) bool {
 		since = since.Add(disconnectWithin)
 	}
 	return p.Connected && p.Updated.After(r.Time) || p.LastActivity.After(since)
+}
+
+// issuedAfter reports whether a device has got a certificate after t. The hub stores only the expiry.
+func issuedAfter(s *device.Issued, t time.Time) bool {
+	if s == nil {
+		return false
+	}
+	newest := cmp.Or(s.Pending, s.Current)
+	return newest.NotAfter.Add(-s.Validity).After(t)
 }

@@ -56,3 +56,20 @@ func TestARefusalIsResolvedByALaterAdmission(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusedRenewalIsResolvedOnlyByALaterCertificate(t *testing.T) {
+	at := func(d time.Duration) device.Certificate {
+		return device.Certificate{NotAfter: apitest.Time.Add(d + time.Hour)}
+	}
+	for s, want := range map[*device.Issued]bool{
+		nil:                                   false,
+		{Validity: time.Hour}:                 false,
+		{Validity: time.Hour, Current: at(0)}: false,
+		{Validity: time.Hour, Current: at(time.Second)}:                 true,
+		{Validity: time.Hour, Current: at(0), Pending: at(time.Second)}: true,
+	} {
+		if issuedAfter(s, apitest.Time) != want {
+			t.Errorf("%+v: want resolved = %v", s, want)
+		}
+	}
+}

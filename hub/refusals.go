@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/ingest"
 )
@@ -62,7 +63,7 @@ type refusalEntry struct {
 	time   time.Time
 	count  int64
 
-	disconnected bool
+	disconnected, certificate bool
 }
 
 var _ api.Refusals = (*refusedSignIns)(nil)
@@ -105,6 +106,7 @@ func (f *refusedSignIns) note(r ingest.Refusal) {
 	e := at.Value.(*refusalEntry)
 	e.remote, e.reason, e.time = r.Remote, reason, now
 	e.disconnected = errors.Is(r.Err, ingest.ErrDisconnected)
+	e.certificate = errors.As(r.Err, new(issuance.RefusedError))
 	e.count++
 }
 
@@ -140,7 +142,10 @@ func (f *refusedSignIns) Refusals(device string, limit int) []api.RefusedSignIn 
 		if device != "" && !isClientOf(e.client, device) {
 			continue
 		}
-		r := api.RefusedSignIn{Time: e.time.UTC(), Device: e.client, Listener: e.listener, Reason: e.reason, Count: e.count, Disconnected: e.disconnected, Denied: e.denied}
+		r := api.RefusedSignIn{
+			Time: e.time.UTC(), Device: e.client, Listener: e.listener, Reason: e.reason, Count: e.count,
+			Disconnected: e.disconnected, Denied: e.denied, Certificate: e.certificate,
+		}
 		if e.remote.IsValid() {
 			r.Address = e.remote.String()
 		}

@@ -38,3 +38,11 @@ func (e *ThrottledError) Error() string {
 }
 
 func (e *ThrottledError) Unwrap() error { return device.ErrBusy }
+
+// RefusedError marks the error of an ingest.Refusal as that of a request for a certificate. The device
+// may go on using its old certificate, so only a new certificate resolves such a refusal.
+type RefusedError struct{ Err error }
+
+func (e RefusedError) Error() string { return e.Err.Error() }
+
+func (e RefusedError) Unwrap() error { return e.Err }

@@ -76,5 +76,6 @@ func (x *exchange) fail(err error) {
 
 // note lists a refusal that neither the enroller nor the issuer has seen.
 func (x *exchange) note(cause, text string) {
-	x.o.Refused(ingest.Refusal{Listener: listener, Client: x.client, Remote: x.remote, Cause: cause, Err: errors.New("EST: " + text)})
+	err := issuance.RefusedError{Err: errors.New("EST: " + text)}
+	x.o.Refused(ingest.Refusal{Listener: listener, Client: x.client, Remote: x.remote, Cause: cause, Err: err})
 }

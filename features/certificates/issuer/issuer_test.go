@@ -86,7 +86,8 @@ func TestRefusedRequestsAreListedAndChangeNothing(t *testing.T) {
 		if _, err := h.Issuer.Issue(t.Context(), r); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
-		if len(h.Refusals) != 1 || !errors.Is(h.Refusals[0].Err, c.want) || strings.Contains(h.Refusals[0].Client, "\n") {
+		if len(h.Refusals) != 1 || !errors.Is(h.Refusals[0].Err, c.want) || !errors.As(h.Refusals[0].Err, new(issuance.RefusedError)) ||
+			strings.Contains(h.Refusals[0].Client, "\n") {
 			t.Errorf("%s: the refusals are %v", name, h.Refusals)
 		}
 		for _, change := range h.Changes[1:] {

@@ -57,15 +57,18 @@ func resultOf(err error) string {
 func (s *Issuer) noteFailure(r *issuance.Request, err error) {
 	result := resultOf(err)
 	s.requests.WithLabelValues(string(r.Way), result).Inc()
+	cause := result
 	switch result {
 	case resultUnavailable:
+		return
 	case resultBadRequest:
-		s.list(r, err.Error(), err)
+		cause = err.Error()
 	case resultThrottled: // not wrapped, or the list would add the advice for a busy hub
-		s.list(r, result, errors.New("no certificate was issued, and the device was throttled: "+err.Error()))
+		err = errors.New("no certificate was issued, and the device was throttled: " + err.Error())
 	default:
-		s.list(r, result, fmt.Errorf("no certificate was issued: %w", err))
+		err = fmt.Errorf("no certificate was issued: %w", err)
 	}
+	s.list(r, cause, issuance.RefusedError{Err: err})
 }
 
 // noteIssued counts an issued certificate. If the request asked for more, it lists that and returns the text.
