@@ -6,14 +6,13 @@ import (
 	"crypto/x509"
 	"encoding/asn1"
 	"encoding/base64"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"mime"
 	"net/http"
-	"strings"
 	"time"
 
+	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/internal/bodies"
 	"github.com/gemello/gemello/internal/connlimit"
 )
@@ -64,17 +63,11 @@ func (x *exchange) readBody() ([]byte, error) {
 // decodeRequest returns the DER in a body. The body is base64 whatever the headers say (RFC 8951,
 // section 3). A PEM file is accepted too, because many scripts send what openssl req has written.
 func decodeRequest(body []byte) ([]byte, error) {
-	if block, _ := pem.Decode(body); block != nil {
-		if !strings.HasSuffix(block.Type, "CERTIFICATE REQUEST") || len(block.Bytes) == 0 {
-			return nil, errors.New("the PEM file in the request body does not begin with a certificate request; create one with openssl req -new")
-		}
-		return block.Bytes, nil
+	der, err := issuance.DecodeRequest(body)
+	if errors.Is(err, issuance.ErrNoRequest) {
+		return nil, errors.New("the request body must be a certificate request (PKCS #10) in base64 or PEM; create one with openssl req -new, or encode its DER with openssl base64")
 	}
-	der, err := decodeBase64(body)
-	if err != nil || len(der) == 0 {
-		return nil, errors.New("the request body must be a certificate request (PKCS #10) in base64; encode the DER with openssl base64")
-	}
-	return der, nil
+	return der, err
 }
 
 // decodeBase64 ignores white space anywhere in the text.

@@ -88,10 +88,13 @@ func TestOperationsThatNeedNoCredentials(t *testing.T) {
 
 func TestEveryUsualEncodingOfARequestIsAccepted(t *testing.T) {
 	r := newRig(t)
-	text := r.body()
+	text, file := r.body(), string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: r.csr}))
 	for _, body := range []string{
 		text, text + "\n", text[:64] + "\r\n" + text[64:] + "\r\n", " " + text[:7] + "\t " + text[7:],
-		string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: r.csr})),
+		file, "\ufeff" + file, "\ufeff" + text, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n" + file,
+		strings.ReplaceAll(file, "\n", ""),                                  // curl --data
+		strings.ReplaceAll(file, "\n", " "),                                 // echo $CSR
+		"\xff\xfe" + strings.Join(strings.Split(file, ""), "\x00") + "\x00", // > in Windows PowerShell
 	} {
 		r.got = nil
 		w := r.call("POST", "simpleenroll", body, password("aa:bb", rightKey), header("Content-Type", "Application/PKCS10; charset=utf-8"), header("Content-Transfer-Encoding", "binary"))
@@ -111,7 +114,7 @@ func TestABadBodyIsListedAndGoesNoFurther(t *testing.T) {
 	}{
 		{"", typeRequest, 400, "in base64"},
 		{string(r.csr), typeRequest, 400, "in base64"},
-		{"-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", typeRequest, 400, "does not begin with a certificate request"},
+		{"-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", typeRequest, 400, "must be a certificate request"},
 		{strings.Repeat("A", maxBody+4), typeRequest, 413, "more than 16384 bytes"},
 		{r.body(), "application/x-www-form-urlencoded", 415, typeRequest},
 	} {

@@ -141,5 +141,3 @@ func (ca *CA) Warnings(now time.Time) (list []string) {
 	}
 	return list
 }
-
-func name(c *x509.Certificate) string { return fmt.Sprintf("%.200q", c.Subject.String()) }

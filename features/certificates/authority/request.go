@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device/issuance"
-	"github.com/gemello/gemello/internal/textfile"
 )
 
 var (
+	oidCommonName       = asn1.ObjectIdentifier{2, 5, 4, 3}
 	oidKeyUsage         = asn1.ObjectIdentifier{2, 5, 29, 15}
 	oidBasicConstraints = asn1.ObjectIdentifier{2, 5, 29, 19}
 	oidNameConstraints  = asn1.ObjectIdentifier{2, 5, 29, 30}
@@ -40,6 +40,9 @@ func parseRequest(b []byte) (*x509.CertificateRequest, error) {
 	}
 	csr, err := x509.ParseCertificateRequest(der)
 	switch {
+	case err != nil && isOddECKey(err):
+		return nil, errors.New("the EC key has explicit curve parameters or a compressed point, which TLS does not allow; " +
+			"convert the key with: openssl ec -in KEY -param_enc named_curve -conv_form uncompressed -out NEW.key")
 	case err != nil && strings.Contains(err.Error(), "curve"):
 		return nil, errors.New("the key's curve is not supported; " + goodKeys)
 	case err != nil: // its text describes Go's structures, which helps nobody
@@ -50,7 +53,7 @@ func parseRequest(b []byte) (*x509.CertificateRequest, error) {
 	}
 	err = csr.CheckSignature()
 	if errors.As(err, new(x509.InsecureAlgorithmError)) || errors.Is(err, x509.ErrUnsupportedAlgorithm) {
-		return nil, errors.New("the signature's algorithm is weak or not supported; sign the request with SHA-256")
+		return nil, errors.New("the signature's algorithm is weak or not supported; sign the request with SHA-256, and with RSA-PSS use a salt of 32 bytes")
 	}
 	if err != nil {
 		return nil, errors.New("the signature is wrong; sign the request with the key that it contains")
@@ -58,8 +61,14 @@ func parseRequest(b []byte) (*x509.CertificateRequest, error) {
 	return csr, nil
 }
 
-// RequestDER returns the one request of a PEM text, which may have other blocks too. It returns
-// binary data as it is.
+// isOddECKey reports whether an error of package x509 is about the encoding of an EC key. Only the
+// text of such an error says so.
+func isOddECKey(err error) bool {
+	text := strings.ToLower(err.Error())
+	return strings.Contains(text, "ecdsa") || strings.Contains(text, "point")
+}
+
+// RequestDER returns the one request of a text, as issuance.DecodeRequest does, and binary data as it is.
 func RequestDER(b []byte) ([]byte, error) {
 	const sequence = 0x30
 	switch {
@@ -70,21 +79,11 @@ func RequestDER(b []byte) ([]byte, error) {
 	case len(b) > 1 && b[0] == sequence && b[1] >= 0x80:
 		return b, nil
 	}
-	blocks, err := textfile.Blocks(b)
-	if err != nil {
-		return nil, fmt.Errorf("the request is neither DER nor valid PEM: %.200q", err.Error())
+	der, err := issuance.DecodeRequest(b)
+	if errors.Is(err, issuance.ErrNoRequest) && b[0] == sequence {
+		return b, nil // the request of an Ed25519 key can be too short for the test above
 	}
-	// Windows and Java write NEW CERTIFICATE REQUEST.
-	blocks = slices.DeleteFunc(blocks, func(b textfile.Block) bool { return !strings.HasSuffix(b.Type, "CERTIFICATE REQUEST") })
-	switch {
-	case len(blocks) > 1:
-		return nil, fmt.Errorf("the text contains %d requests; send only one", len(blocks))
-	case len(blocks) == 1:
-		return blocks[0].Bytes, nil
-	case b[0] == sequence: // the request of an Ed25519 key can be too short for the test above
-		return b, nil
-	}
-	return nil, errors.New("the data contains no CERTIFICATE REQUEST; create one with: openssl req -new -key KEY")
+	return der, err
 }
 
 // Key returns the public key to certify.

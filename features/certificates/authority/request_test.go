@@ -10,6 +10,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
+	"encoding/base64"
 	"errors"
 	"math/big"
 	"slices"
@@ -39,6 +40,7 @@ func TestRequestsAreReadInTheFormsThatToolsWrite(t *testing.T) {
 	for name, b := range map[string]string{
 		"DER": string(der), "PEM": text, "Windows": "\ufeff" + strings.ReplaceAll(catest.PEM("NEW CERTIFICATE REQUEST", der), "\n", "\r\n"),
 		"with a key and text": "0 Subject: d1\n" + catest.PEM("PRIVATE KEY", []byte("x")) + text,
+		"base64":              base64.StdEncoding.EncodeToString(der) + "\n",
 		"short DER":           string(catest.CSR(edKey(), "")),
 		"P-384":               string(catest.CSR(catest.Must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader)), "d1")),
 	} {
@@ -59,6 +61,8 @@ func TestBadRequestsAreRefusedWithTheReason(t *testing.T) {
 		"2 requests":             text + text,
 		"no END line":            text[:100],
 		"signature is wrong":     strings.Replace(string(der), "\x02d1", "\x02d2", 1),
+		"param_enc named_curve":  strings.Replace(string(der), "\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07", "\x30\x08\x02\x06\x01\x01\x01\x01\x01\x01", 1),
+		"compressed point":       strings.Replace(string(der), "\x03\x42\x00\x04", "\x03\x42\x00\x02", 1),
 		"1024 bits is too weak":  string(catest.CSR(catest.Must(rsa.GenerateKey(rand.Reader, 1024)), "d1")), //nolint:gosec // the weak key under test
 		"P-224 is too weak":      string(catest.CSR(catest.Must(ecdsa.GenerateKey(elliptic.P224(), rand.Reader)), "d1")),
 	} {

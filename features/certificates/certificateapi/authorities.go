@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/issuance"
+	"github.com/gemello/gemello/features/certificates/authority"
 	"github.com/gemello/gemello/features/certificates/castore"
 	"github.com/gemello/gemello/features/certificates/crl"
 	"github.com/gemello/gemello/features/certificates/expiry"
@@ -75,8 +76,9 @@ func (h handlers) describe(ctx context.Context, list []castore.CA) CAs {
 	for _, ca := range list {
 		id, c := ca.ID(), ca.Certificate()
 		item := CA{
-			ID: id, State: "issuing", Subject: c.Subject.String(), Issuer: c.Issuer.String(), Thumbprint: credential.DescribeIssued(c, id).Thumbprint,
-			NotAfter: ca.NotAfter().UTC(), Imported: ca.Imported, Created: ca.Created, Retired: ca.Retired,
+			ID: id, State: "issuing", Subject: authority.NameText(c.Subject), Issuer: authority.NameText(c.Issuer),
+			Thumbprint: credential.DescribeIssued(c, id).Thumbprint,
+			NotAfter:   ca.NotAfter().UTC(), Imported: ca.Imported, Created: ca.Created, Retired: ca.Retired,
 			CRL: h.URL(crl.PathOf(id)), Certificate: PEM(ca.Chain),
 		}
 		if out.Counts != nil {
