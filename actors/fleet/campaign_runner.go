@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device/campaign"
+	"github.com/gemello/gemello/internal/turns"
 )
 
 // CampaignOptions configure Campaigns. All but Registerer are required.
@@ -34,6 +35,8 @@ type Campaigns struct {
 	missing atomic.Pointer[func(context.Context, campaign.Image) bool]
 	wake    chan struct{}  // holds one token when a campaign was created or changed
 	group   sync.WaitGroup // of the runs
+
+	creating turns.ByKey // see takeTurn
 
 	salvaged map[int32]bool // the partitions that salvageParts has checked; only Run's goroutine uses it
 

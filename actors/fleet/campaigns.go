@@ -50,10 +50,7 @@ func (cs *Campaigns) Create(ctx context.Context, c campaign.Campaign, a device.A
 	if err := cs.checkConfirm(&c); err != nil {
 		return CampaignView{}, err
 	}
-	if err := cs.checkRoom(ctx, c.Group); err != nil {
-		return CampaignView{}, err
-	}
-	created, err := cs.appendAction(ctx, c.ID, campaign.ActionCreate, &c, devices.AuditHeaders(a)...)
+	created, err := cs.add(ctx, &c, a)
 	if err != nil {
 		return CampaignView{}, err
 	}
@@ -63,6 +60,19 @@ func (cs *Campaigns) Create(ctx context.Context, c campaign.Campaign, a device.A
 	}
 	// The campaign exists, and its runner picks the remaining devices.
 	return newView(created, make([]campaign.Part, cs.o.Registry.Partitions()), cs.o.Now()), nil
+}
+
+// add stores a new campaign if the hub has room for it.
+func (cs *Campaigns) add(ctx context.Context, c *campaign.Campaign, a device.Audit) (*campaign.Campaign, error) {
+	done, err := takeTurn(ctx, &cs.creating, c.Group)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	if err := cs.checkRoom(ctx, c); err != nil {
+		return nil, err
+	}
+	return cs.appendAction(ctx, c.ID, campaign.ActionCreate, c, devices.AuditHeaders(a)...)
 }
 
 // checkConfirm refuses a confirmation condition during a rolling upgrade. A build without
@@ -78,8 +88,8 @@ func (cs *Campaigns) checkConfirm(c *campaign.Campaign) error {
 	return err
 }
 
-// checkRoom returns an error if the hub cannot take another campaign of a group, which may be "".
-func (cs *Campaigns) checkRoom(ctx context.Context, group string) error {
+// checkRoom returns an error if the hub cannot take a new campaign.
+func (cs *Campaigns) checkRoom(ctx context.Context, added *campaign.Campaign) error {
 	if !cs.o.Ready() {
 		return fmt.Errorf("%w: not all nodes of the hub support campaigns yet; upgrade every node, then try again", campaign.ErrState)
 	}
@@ -87,12 +97,18 @@ func (cs *Campaigns) checkRoom(ctx context.Context, group string) error {
 	if err != nil {
 		return err
 	}
+	group, kept := added.Group, campaignSize(added)
+	for i := range all {
+		if all[i].Group == group {
+			kept += campaignSize(&all[i])
+		}
+	}
 	all = slices.DeleteFunc(all, func(c campaign.Campaign) bool { return c.Status.Ended() })
 	byGroup := groupCounts{}
 	for i := range all {
 		byGroup[all[i].Group]++
 	}
-	if err := byGroup.checkShare(group, "campaigns"); err != nil {
+	if err := cmp.Or(byGroup.checkShare(group, "campaigns"), checkKept(group, kept, "campaigns", cs.o.History)); err != nil {
 		return fmt.Errorf("%w: %w", campaign.ErrState, err)
 	}
 	if active := len(all); active >= campaign.MaxActive {

@@ -3,12 +3,15 @@ package fleet
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
+	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/fanout"
+	"github.com/gemello/gemello/internal/turns"
 )
 
 // This file has what limited users see of jobs and campaigns, and their share of the hub's limits. The
@@ -21,6 +24,11 @@ const (
 	// The jobs of groups run in addition to maxRunningJobs.
 	maxRunningInGroup  = 5
 	maxRunningInGroups = 10
+	// maxKeptInGroup limits the bytes of a group's jobs, and separately of its campaigns, including those that
+	// have ended. Every list and every search for due work decodes all of them.
+	maxKeptInGroup = 2 << 20
+	// keptOverhead is what a job or campaign counts in addition to the texts of its author.
+	keptOverhead = 1 << 10
 )
 
 // codeProtectedTag is the code of a device whose twin a job did not change, because a group depends on a tag.
@@ -47,6 +55,30 @@ func (c groupCounts) checkShare(group, what string) error {
 		return fmt.Errorf("the hub has no room for more %s of users who are limited to a group of devices; try again later, or ask an admin", what)
 	}
 	return nil
+}
+
+func jobSize(j *device.Job) int {
+	return keptOverhead + len(j.Method) + len(j.Twin) + len(j.Message) + len(j.Condition)
+}
+
+func campaignSize(c *campaign.Campaign) int { return keptOverhead + len(c.Condition) + len(c.Confirm) }
+
+// checkKept returns why a group cannot keep jobs or campaigns of a total size, or nil. what is the plural.
+func checkKept(group string, size int, what string, history time.Duration) error {
+	if group == "" || size <= maxKeptInGroup {
+		return nil
+	}
+	return fmt.Errorf("the %s of your group of devices would take more than %d MiB, which is the limit; the hub deletes each one %s after its end, so try again later, or ask an operator who has no such limit",
+		what, maxKeptInGroup>>20, duration.Format(history))
+}
+
+// takeTurn makes a group's creations on this node wait for each other. Otherwise simultaneous requests
+// would all find room in the group's share.
+func takeTurn(ctx context.Context, creating *turns.ByKey, group string) (done func(), err error) {
+	if group == "" {
+		return func() {}, nil
+	}
+	return creating.Take(ctx, group)
 }
 
 // mayRun reports whether another job of a group can run beside the counted jobs.

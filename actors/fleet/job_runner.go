@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/turns"
 )
 
 // Bounds of the work on jobs.
@@ -56,6 +57,7 @@ type JobRunner struct {
 	group sync.WaitGroup         // of the running jobs
 
 	checkPatch atomic.Pointer[func([]byte) error] // see SetPatchCheck
+	creating   turns.ByKey                        // see takeTurn
 
 	mu      sync.Mutex         // guards running
 	running map[string]*jobRun // by job id

@@ -26,22 +26,13 @@ func (js *JobRunner) CreateJob(ctx context.Context, j device.Job, a device.Audit
 	if _, err := query.ParseCondition(j.Where()); err != nil {
 		return device.JobView{}, fmt.Errorf("%w: invalid queryCondition: %w", device.ErrArgument, err)
 	}
-	active, byGroup := 0, groupCounts{}
-	all, err := js.allJobs(ctx)
+	done, err := takeTurn(ctx, &js.creating, j.Group)
 	if err != nil {
 		return device.JobView{}, err
 	}
-	for i := range all {
-		if !all[i].Status.Ended() {
-			active++
-			byGroup[all[i].Group]++
-		}
-	}
-	if err := byGroup.checkShare(j.Group, "jobs"); err != nil {
-		return device.JobView{}, fmt.Errorf("%w: %w", device.ErrJobQuota, err)
-	}
-	if active >= device.MaxActiveJobs {
-		return device.JobView{}, fmt.Errorf("%w: %d jobs are still active; wait for one to finish or cancel one", device.ErrJobQuota, active)
+	defer done()
+	if err := js.checkRoom(ctx, &j); err != nil {
+		return device.JobView{}, err
 	}
 	if j.Twin, err = js.Registry.SealPasswords(j.Twin); err != nil {
 		return device.JobView{}, err
@@ -56,6 +47,31 @@ func (js *JobRunner) CreateJob(ctx context.Context, j device.Job, a device.Audit
 	}
 	js.signal()
 	return device.JobView{Job: *r.Job, Fresh: true}, nil
+}
+
+// checkRoom returns an error if the hub cannot take a new job.
+func (js *JobRunner) checkRoom(ctx context.Context, j *device.Job) error {
+	all, err := js.allJobs(ctx)
+	if err != nil {
+		return err
+	}
+	active, byGroup, kept := 0, groupCounts{}, jobSize(j)
+	for i := range all {
+		if all[i].Group == j.Group {
+			kept += jobSize(&all[i])
+		}
+		if !all[i].Status.Ended() {
+			active++
+			byGroup[all[i].Group]++
+		}
+	}
+	if err := cmp.Or(byGroup.checkShare(j.Group, "jobs"), checkKept(j.Group, kept, "jobs", js.History)); err != nil {
+		return fmt.Errorf("%w: %w", device.ErrJobQuota, err)
+	}
+	if active >= device.MaxActiveJobs {
+		return fmt.Errorf("%w: %d jobs are still active; wait for one to finish or cancel one", device.ErrJobQuota, active)
+	}
+	return nil
 }
 
 // CancelJob ends a job: devices that it has not started stay as they are. The error
