@@ -58,6 +58,8 @@ func CheckRightsInGroup(hub string, u users.User, right users.Right, topics ...s
 		err = fmt.Errorf("%w: this request requires the operator or admin role, and user %q has the %s role", rest.ErrForbidden, u.Name, u.Role)
 	case !u.MayInGroup(right):
 		err = fmt.Errorf("%w: this request requires the admin role, and user %q has the %s role", rest.ErrForbidden, u.Name, u.Role)
+	case closed >= 0 && u.Limited() && topics[closed] == hub+".events":
+		err = fmt.Errorf("%w: user %q cannot read topic %q, because it has the messages of all devices; run gemello history DEVICE or gemello sql to read the messages of your group", rest.ErrForbidden, u.Name, topics[closed])
 	case closed >= 0:
 		err = fmt.Errorf("%w: user %q cannot read topic %.250q; run gemello topic list to see the available topics", rest.ErrForbidden, u.Name, topics[closed])
 	}

@@ -74,7 +74,11 @@ func (c *adminClient) summary(ctx context.Context) (*nodeSummary, error) {
 		defer cancel()
 	}
 	var list struct{ Pipelines []api.Pipeline }
-	if err := c.Call(ctx, http.MethodGet, "/pipelines", nil, nil, nil, &list); err != nil {
+	if err := c.Call(ctx, http.MethodGet, "/pipelines", nil, nil, nil, &list); client.StatusOf(err) == http.StatusForbidden {
+		// The user may read the status, and so is limited to a group of devices.
+		s.limited, s.Pipelines, s.Alarms = true, []api.Pipeline{}, c.alarmSummary(ctx)
+		return s, nil
+	} else if err != nil {
 		if cause == "" {
 			return nil, err
 		}
@@ -99,6 +103,8 @@ type nodeSummary struct {
 	Alarms    *alarmapi.Summary `json:"alarms,omitempty"`
 	Health    nodeHealth        `json:"health"`
 	Kafka     []string          `json:"kafka,omitempty"` // where Kafka clients read, if the node was found on this machine
+
+	limited bool // the user sees only a group of devices
 }
 
 type nodeHealth struct {
@@ -196,6 +202,10 @@ func (s *nodeSummary) printNodes(b *strings.Builder) {
 }
 
 func (s *nodeSummary) printPipelines(b *strings.Builder) {
+	if s.limited {
+		b.WriteString("you are limited to a group of devices, so the counts include only those devices\n")
+		return
+	}
 	if cause := s.Unknown["pipelines"]; cause != "" {
 		fmt.Fprintf(b, "pipelines: unknown: %s\n", config.OneLine(cause))
 		return
