@@ -1202,7 +1202,9 @@ export interface components {
              * @enum {unknown}
              */
             denied?: "publish" | "subscribe";
-            /** @description The hub has admitted the device since. */
+            /** @description The hub refused a request for a certificate. */
+            certificate?: boolean;
+            /** @description The hub has admitted the device since. With `certificate`, it has issued the device a certificate since. */
             resolved?: boolean;
         };
         /** @enum {unknown} */
@@ -3189,6 +3191,7 @@ export interface components {
             deviceScope?: string;
             parentScopes?: string[];
             provisioning?: components["schemas"]["DeviceOrigin"];
+            certificate?: components["schemas"]["DeviceCertificate"];
         };
         ImportReport: {
             imported: number;
