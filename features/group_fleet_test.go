@@ -158,6 +158,8 @@ func TestALimitedOperatorHandlesOnlyTheAlarmsOfTheGroup(t *testing.T) {
 	r.await("GET /alarms", `"total":4`, "!rome", "!by-line")
 	r.want(200, "GET /alarms?device=rome-1", `"total":0`)
 	r.want(200, "GET /alarms/summary", `"active":4`)
+	// An event becomes readable a moment after its alarm is listed.
+	hubtest.Eventually(t, "all events", func() bool { return len(r.Records("alarm-events")) >= 8 })
 	r.want(200, "GET /alarms/events", "milan-1", "milan-2", "!rome", "!by-line")
 	r.want(200, "GET /alarm-rules", "hot", "picky", `"active":2`, `!"active":3`, "!rome", "!by-line")
 	for _, request := range []string{

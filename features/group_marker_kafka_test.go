@@ -53,7 +53,7 @@ func aimAt(v reflect.Value, name, topic string) {
 
 // askKafka sends each kind of request that the log supports for each topic, and returns the responses.
 func (r *markerRig) askKafka(role string, topics []string, wanted func(kmsg.Key) bool) map[string]string {
-	ctx, cancel := context.WithTimeout(r.T.Context(), hubtest.Patience)
+	ctx, cancel := context.WithTimeout(r.T.Context(), 5*hubtest.Patience) // for hundreds of requests
 	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(r.Info.Kafka[0]), kgo.SASL(scram.Auth{User: "a-" + role, Pass: r.secrets[role]}.AsSha256Mechanism()))
 	if err != nil {

@@ -1,13 +1,9 @@
 package features
 
 import (
-	"bufio"
-	"context"
 	"fmt"
-	"net/http"
 	"strings"
 
-	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
 )
 
@@ -19,7 +15,7 @@ const lastWords = "the-end"
 type openFeed struct {
 	role, request string
 	until         string // a text in the last event that the test reads
-	lines         *bufio.Scanner
+	lines         *eventStream
 }
 
 func (r *markerRig) openFeeds() (feeds []openFeed) {
@@ -41,30 +37,10 @@ func (r *markerRig) openFeeds() (feeds []openFeed) {
 	}
 	for request, until := range requests {
 		for _, role := range limitedRoles() {
-			feeds = append(feeds, openFeed{role, request, until, r.openStream(role, request)})
+			feeds = append(feeds, openFeed{role, request, until, openEventStream(r.Node, r.secrets[role], request)})
 		}
 	}
 	return feeds
-}
-
-func (r *markerRig) openStream(role, request string) *bufio.Scanner {
-	parts := append(strings.SplitN(request, " ", 3), "")
-	ctx, cancel := context.WithTimeout(r.T.Context(), 10*hubtest.Patience)
-	r.T.Cleanup(cancel)
-	q, err := http.NewRequestWithContext(ctx, parts[0], r.Info.Admin+"/api/v1/"+parts[1], strings.NewReader(parts[2]))
-	if err != nil {
-		r.T.Fatal(err)
-	}
-	q.Header.Set("Authorization", "Bearer "+r.secrets[role])
-	if strings.HasPrefix(parts[1], "query") {
-		q.Header.Set("Accept", "text/event-stream")
-	}
-	response, err := r.HTTP.Do(q)
-	if err != nil {
-		r.T.Fatal(err)
-	}
-	r.T.Cleanup(func() { _ = response.Body.Close() })
-	return bufio.NewScanner(response.Body)
 }
 
 func (r *markerRig) wantCleanFeeds(feeds []openFeed) {

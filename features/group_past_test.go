@@ -1,10 +1,8 @@
 package features
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -47,20 +45,8 @@ func (r pastRig) want(method, path, body string, texts ...string) {
 }
 
 // follow opens a stream as the limited user, and returns a function that reads up to a line with a text.
-func (r pastRig) follow(method, path, body string) (until func(text string) (before string)) {
-	ctx, cancel := context.WithTimeout(r.T.Context(), time.Minute)
-	r.T.Cleanup(cancel)
-	request, err := http.NewRequestWithContext(ctx, method, r.Info.Admin+"/api/v1"+path, strings.NewReader(body))
-	if err != nil {
-		r.T.Fatal(err)
-	}
-	request.Header = http.Header{"Authorization": {"Bearer " + r.secret}, "Accept": {"text/event-stream"}}
-	response, err := http.DefaultClient.Do(request) //nolint:bodyclose // the test's cleanup closes it
-	if err != nil {
-		r.T.Fatal(err)
-	}
-	r.T.Cleanup(func() { response.Body.Close() })
-	lines := bufio.NewScanner(response.Body)
+func (r pastRig) follow(request string) (until func(text string) (before string)) {
+	lines := openEventStream(r.Node, r.secret, request)
 	return func(text string) (before string) {
 		r.T.Helper()
 		for lines.Scan() {
@@ -69,7 +55,7 @@ func (r pastRig) follow(method, path, body string) (until func(text string) (bef
 			}
 			before += lines.Text() + "\n"
 		}
-		r.T.Fatalf("%s has ended without %s: %s (%v)", path, text, before, lines.Err())
+		r.T.Fatalf("%s has ended without %s: %s (%v)", request, text, before, lines.Err())
 		return ""
 	}
 }
@@ -103,8 +89,8 @@ func TestALimitedUserReadsOnlyThePastOfTheGroup(t *testing.T) {
 	r.want("GET", "/dashboards/plant", "", `"hiddenPanels":1`)
 
 	streams := []func(string) string{
-		r.follow("GET", "/topics/gemello.device-log/records?follow=true&last=1&telemetry=true", ""),
-		r.follow("POST", "/live", `{"follow":{"log":{"topic":"gemello.device-log","last":1}}}`),
+		r.follow("GET topics/gemello.device-log/records?follow=true&last=1&telemetry=true"),
+		r.follow(`POST live {"follow":{"log":{"topic":"gemello.device-log","last":1}}}`),
 	}
 	for _, until := range streams {
 		until(`{"n":10}`)
@@ -128,7 +114,7 @@ func TestALimitedUserReadsOnlyThePastOfTheGroup(t *testing.T) {
 func TestALimitedUserCannotReadTheEventsOrAlarmTopics(t *testing.T) {
 	r := newPastRig(t, `["*","gemello.*","pages"]`)
 	r.Must("PUT", "/topics/results", "")
-	waiting := r.follow("POST", "/live", `{"follow":{"t":{"topic":"pages"}}}`)
+	waiting := r.follow(`POST live {"follow":{"t":{"topic":"pages"}}}`)
 	waiting("NotFound")
 	r.Must("PUT", "/alarms/topic", `{"topic":"pages"}`)
 	r.Must("PUT", "/alarm-rules/hot", `{"when":"n > 1"}`)
@@ -147,7 +133,7 @@ func TestALimitedUserCannotReadTheEventsOrAlarmTopics(t *testing.T) {
 		t.Errorf("the list of topics is %s", list)
 	}
 
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*hubtest.Patience) // for all clients together
 	defer cancel()
 	kafka := func(options ...kgo.Opt) *kgo.Client {
 		client, err := kgo.NewClient(append(options, kgo.SeedBrokers(r.Info.Kafka...), kgo.SASL(scram.Auth{User: "mia", Pass: r.secret}.AsSha512Mechanism()))...)
