@@ -129,12 +129,17 @@ const isBy = (l, by) => by === 'all' || (by === 'devices' ? l.actor.startsWith('
 const isDevice = (l) => !['setting', 'config', 'job', 'jobpart', 'campaign', 'campaignpart', 'enrollment', 'registration'].includes(l.kind);
 
 /** The action and the object, for the kinds of change that record them. @param {Line} l */
-const setting = (l) => /** @type {{ action?: string, object?: string }} */ (['setting', 'campaign', 'enrollment', 'registration'].includes(l.kind) && l.detail ? l.detail : {});
+const setting = (l) => /** @type {{ action?: string, object?: string }} */ (['setting', 'campaign', 'enrollment', 'registration', 'certificate'].includes(l.kind) && l.detail ? l.detail : {});
 /** @type {typeof deeds} */
 const actions = {
   create: ['created', 'create'], put: ['updated', 'update'], delete: ['deleted', 'delete'], pause: ['paused', 'pause'], resume: ['resumed', 'resume'],
   next: ['began', 'begin', 'the next stage of'], cancel: ['cancelled', 'cancel'], halt: ['halted', 'halt'], change: ['updated', 'update'],
   publish: ['published', 'publish', 'to'],
+  rotate: ['rotated', 'rotate'],
+  issue: ['got', 'get', 'a certificate for'],
+  use: ['first used', 'use', 'the new certificate of'],
+  revoke: ['revoked', 'revoke', 'the certificates of'],
+  lift: ['lifted', 'lift', 'the revocation of'],
 };
 
 /** Says that something was done only if the hub accepted the request. @param {Line} l */

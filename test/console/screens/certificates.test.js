@@ -1,6 +1,6 @@
 // The Certificates screen, and the certificate on a device's page.
 import { deepEqual, match } from 'node:assert/strict';
-import { accessible, test, visit } from '../console.js';
+import { accessible, go, test, visit } from '../console.js';
 import { eventually } from '../mock.js';
 import { own } from '../own.js';
 
@@ -64,4 +64,13 @@ test('an admin creates and rotates the CA, and revokes a certificate that expire
   await page.reload();
   await panel.getByText(serial).waitFor();
   await accessible(page);
+
+  await go(page, '#/audit');
+  for (const action of [
+    'got a certificate for later',
+    'rotated device-ca/',
+    'revoked the certificates of soon',
+    'lifted the revocation of soon',
+  ])
+    await page.getByRole('row', { name: `admin ${action}` }).waitFor();
 });
