@@ -118,7 +118,7 @@ func (a *Admin) auditRequest(c *rest.Call) (r auditRequest, err error) {
 }
 
 func (r *auditRequest) wants(l *auditLine) bool {
-	return (r.device == "" || l.Object == r.device && l.Kind != device.KindSetting) && (r.actor == "" || l.Actor == r.actor) && !l.Time.Before(r.since)
+	return (r.device == "" || l.Object == r.device && l.Kind != device.KindSetting) && matchesActor(l.Actor, r.actor) && !l.Time.Before(r.since)
 }
 
 // next is the last line of a page that is not the last: how to ask for the next.
@@ -205,4 +205,10 @@ func appendAuditLine(lines []auditLine, l auditLine) []auditLine {
 		}
 	}
 	return append(lines, l)
+}
+
+// matchesActor reports whether a filter selects an actor. An empty filter selects every actor. A person
+// from single sign-on is recorded as sso:NAME:ID, and the filter can leave out the ID.
+func matchesActor(actor, filter string) bool {
+	return filter == "" || actor == filter || strings.HasPrefix(filter, "sso:") && strings.HasPrefix(actor, filter+":")
 }

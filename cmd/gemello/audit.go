@@ -28,7 +28,7 @@ func newAuditCmd(a *app) *cobra.Command {
 		"\"refused\" and the reason, or with \"outcome unknown\"."
 	f := addAdminFlags(a, cmd)
 	device := cmd.Flags().String("device", "", "show only changes to this device")
-	actor := cmd.Flags().String("actor", "", "show only changes made by this actor, such as admin or policy:service")
+	actor := cmd.Flags().String("actor", "", "show only changes made by this actor, such as admin, policy:service or sso:ana@example.com")
 	since := cmd.Flags().String("since", "24h", "show changes since this time"+timeUsage)
 	limit := cmd.Flags().Int("limit", 0, "maximum number of changes to print, oldest first (default: no limit)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
