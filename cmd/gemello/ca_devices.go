@@ -19,6 +19,7 @@ import (
 func newCACertificatesCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "certificates", Short: "List the issued certificates in the order of their expiry", Args: cobra.NoArgs,
+		Long:        "List the issued certificates in the order of their expiry. Revoked devices are listed only with --revoked.",
 		Example:     "gemello ca certificates --expiring 30d\ngemello ca certificates --revoked",
 		Annotations: readOnly(),
 	}
@@ -105,7 +106,7 @@ func newCARevokeCmd(a *app) *cobra.Command {
 }
 
 func newCAUnrevokeCmd(a *app) *cobra.Command {
-	return newCARevocationCmd(a, http.MethodDelete, "lifted", "lifted the revocation of %s, which can now get a new certificate\n", &cobra.Command{
+	return newCARevocationCmd(a, http.MethodDelete, "lifted", "%s is not blocked now; if it was revoked, it must enroll again or get a certificate from \"gemello ca issue\"\n", &cobra.Command{
 		Use: "unrevoke DEVICE", Short: "Lift a revocation, so that the device can get a new certificate",
 		Long: "Lift the revocation of a device. Its old certificates stay revoked, but it can enroll again, or get a certificate " +
 			"from \"gemello ca issue\".",
