@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 
 	"github.com/gemello/gemello/ingest"
@@ -10,7 +11,7 @@ import (
 
 // The faults that gemello verify --certificates must detect.
 const (
-	faultCertificateLockout fault = "certificate-lockout" // a node accepts only the first certificate that it sees of a device
+	faultCertificateLockout fault = "certificate-lockout" // one device in a hundred cannot connect with its certificate
 	faultCertificateAccept  fault = "certificate-accept"  // a client with a refused certificate is admitted as another device
 	faultCertificateLinger  fault = "certificate-linger"  // the hub never ends a connection
 )
@@ -19,7 +20,6 @@ const (
 type carelessHub struct {
 	ingest.Hub
 	fault    fault
-	first    sync.Map // serial numbers by device ID
 	admitted sync.Map // credentials by device ID
 }
 
@@ -27,11 +27,9 @@ func (h *carelessHub) Connect(ctx context.Context, c ingest.Credentials, s inges
 	if h.fault == faultCertificateLinger {
 		s = neverClosed{s}
 	}
-	if h.fault == faultCertificateLockout && len(c.PeerCertificates) > 0 {
-		serial := c.PeerCertificates[0].SerialNumber.String()
-		if first, _ := h.first.LoadOrStore(c.DeviceID, serial); first != serial {
-			return nil, ingest.ErrUnauthorized
-		}
+	// The lockout needs no memory, which a kill at the wrong moment would erase.
+	if h.fault == faultCertificateLockout && strings.HasSuffix(c.DeviceID, "01") {
+		return nil, ingest.ErrUnauthorized
 	}
 	l, err := h.Hub.Connect(ctx, c, s)
 	if err == nil {

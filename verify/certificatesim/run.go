@@ -32,6 +32,9 @@ const (
 	// A certificate lasts for about two rounds on a small machine.
 	minValidity       = 30 * time.Second
 	validityPerDevice = 12 * time.Millisecond
+	// faultValidity is the least validity in a run with an injected fault. A certificate that expires
+	// during a slow restart is refused anyway, which would hide the fault.
+	faultValidity = 9 * time.Minute
 
 	// takesEffect is how long a revocation or a rotation may take to reach all nodes.
 	takesEffect = 5 * time.Second
@@ -106,6 +109,9 @@ func (r *run) setUp(ctx context.Context) error {
 		return err
 	}
 	validity := max(minValidity, time.Duration(r.o.Devices)*validityPerDevice)
+	if r.o.Fault != "" {
+		validity = max(validity, faultValidity)
+	}
 	group := fmt.Appendf(nil, `{"enrollmentGroupId":"fleet","attestation":{"type":"symmetricKey","symmetricKey":{"primaryKey":%q,"secondaryKey":%q}},"issueCertificates":true,"certificateValidity":"%ds"}`,
 		keys.Primary.Reveal(), keys.Secondary.Reveal(), validity/time.Second)
 	return r.hub.Call(ctx, http.MethodPut, "/enrollment-groups/fleet", nil, json.RawMessage(group), nil)
