@@ -51,7 +51,7 @@ func (s *Issuer) entitled(ctx context.Context, r *issuance.Request) (*device.Ide
 	case id.IoTEdge && id.Auth.Type == device.AuthSAS:
 		return nil, fmt.Errorf("%w: it is an edge gateway, which signs in with its key, and a certificate would replace that key", issuance.ErrNotEnabled)
 	case r.Way != issuance.Admin && r.Validity == 0 && validityOf(id.Issued) == 0:
-		return nil, fmt.Errorf("%w; an admin must turn on --issue-certificates in its enrollment, or run \"gemello ca issue\"", issuance.ErrNotEnabled)
+		return nil, fmt.Errorf("%w; the device must get its first certificate by registering through an enrollment with --issue-certificates, or from \"gemello ca issue\"", issuance.ErrNotEnabled)
 	}
 	return id, nil
 }
