@@ -48,9 +48,14 @@ func (r *markerRig) wantCleanFeeds(feeds []openFeed) {
 	r.Message(insider, fmt.Sprintf(`{"note":%q}`, lastWords))
 	for _, f := range feeds {
 		last := ""
-		for !strings.Contains(last, f.until) && !strings.Contains(last, `"error"`) && f.lines.Scan() {
+		for reopened := 0; !strings.Contains(last, f.until) && !strings.Contains(last, `"error"`) && f.lines.Scan(); {
 			last = f.lines.Text()
 			r.wantNoMarker(f.role, f.request, last)
+			// A node that has stalled for 5 seconds must end the stream. The next stream begins with the same records.
+			if strings.Contains(last, "the devices of your group are not known") && reopened < 10 {
+				f.lines, last = openEventStream(r.Node, r.secrets[f.role], f.request), ""
+				reopened++
+			}
 		}
 		if !strings.Contains(last, f.until) {
 			r.T.Errorf("%s: %s ends with %.300s (%v)", f.role, f.request, last, f.lines.Err())
