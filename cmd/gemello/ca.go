@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"cmp"
 	"fmt"
 	"io"
@@ -61,6 +62,15 @@ func newCAStartCmd(a *app, path string, cmd *cobra.Command) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// warnWithoutCA tells an admin who has turned on issuing that the hub cannot issue yet.
+func (f *adminFlags) warnWithoutCA(ctx context.Context, cmd *cobra.Command, c *adminClient) {
+	var list certificateapi.CAs
+	// The change has succeeded, so a failure of this request is not worth reporting.
+	if c.Call(ctx, http.MethodGet, deviceCAPath, nil, nil, nil, &list) == nil && len(list.CAs) == 0 {
+		fmt.Fprintf(f.app.stderr, "warning: the hub has no CA for devices, so it cannot issue certificates yet; run \"gemello ca create%s\"\n", f.sameNode(cmd))
+	}
 }
 
 func newCAShowCmd(a *app) *cobra.Command {

@@ -52,6 +52,9 @@ func TestTheCAIssuesAndRevokesAfterARestore(t *testing.T) {
 	}
 	dir := t.TempDir()
 	n := startTestNode(t, filepath.Join(dir, "from"))
+	if code, _, stderr := n.run(t, "", "enrollment-group", "create", "early", "--issue-certificates"); code != exitDone || !strings.Contains(stderr, "gemello ca create") {
+		t.Errorf("an enrollment group that issues without a CA: exit code %d, %s", code, stderr)
+	}
 	current := func(c *x509.Certificate) {
 		c.NotBefore, c.NotAfter = time.Now().Add(-time.Hour), time.Now().AddDate(1, 0, 0)
 	}

@@ -86,6 +86,9 @@ func (k enrollmentCommands) create() *cobra.Command {
 				return err
 			}
 			k.printWarnings(made)
+			if flags.issue {
+				f.warnWithoutCA(ctx, cmd, c)
+			}
 			if f.json {
 				return f.printRaw(made)
 			}
@@ -137,6 +140,9 @@ func (k enrollmentCommands) update() *cobra.Command {
 				return err
 			}
 			k.printWarnings(made)
+			if flags.issue {
+				f.warnWithoutCA(ctx, cmd, c)
+			}
 			if f.json {
 				return f.printRaw(made)
 			}
