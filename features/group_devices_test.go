@@ -154,7 +154,7 @@ func (r *scopeRig) follow(text string, headers ...string) (rows func() string) {
 	for i := 0; i < len(headers); i += 2 {
 		request.Header.Set(headers[i], headers[i+1])
 	}
-	response, err := http.DefaultClient.Do(request) //nolint:bodyclose // the goroutine closes it
+	response, err := http.DefaultClient.Do(request)
 	if err != nil || response.StatusCode != http.StatusOK {
 		r.t.Fatal(response, err)
 	}

@@ -32,7 +32,7 @@ func openEventStream(n *wiretest.Node, secret, request string) *eventStream {
 	q.Header = http.Header{"Authorization": {"Bearer " + secret}, "Accept": {"text/event-stream"}}
 	defer time.AfterFunc(hubtest.Patience, cancel).Stop()
 	client := http.Client{Transport: n.HTTP.Transport} // the timeout of n.HTTP includes reading the body
-	response, err := client.Do(q)                      //nolint:bodyclose // the test's cleanup closes it
+	response, err := client.Do(q)
 	if err != nil {
 		n.T.Fatal(err)
 	}
