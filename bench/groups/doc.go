@@ -10,6 +10,9 @@
 //	sql             an aggregate of the history  the same, with WHERE deviceId IN (...)
 //	device-history  the messages of one device   the same
 //
+// A long IN list slows the admin's SQL down. With a single site the admin needs no list, and both users
+// list the same devices, so that run shows the cost of the group alone.
+//
 // The two users take turns, and each round begins with the other user. Every answer is checked, and
 // every round is reported. The first request of the limited user also finds the group's devices, so it
 // is reported separately.

@@ -42,6 +42,7 @@ type site struct {
 	devices []string // sorted
 	each    int      // readings of each device
 	from    string   // a time before the first reading
+	isAll   bool     // the hub has no other devices
 }
 
 // request is one kind of request. Its function checks the answer, and gets the number of the turn.
@@ -119,7 +120,7 @@ func (s *site) query(ctx context.Context, u user, _ int) error {
 // aggregate reads all of the site's readings.
 func (s *site) aggregate(ctx context.Context, u user, _ int) error {
 	where := ""
-	if !u.limited {
+	if !u.limited && !s.isAll {
 		where = " WHERE deviceId IN ('" + strings.Join(s.devices, "','") + "')"
 	}
 	body := map[string]string{"query": "SELECT deviceId, COUNT(*) AS n, MAX(temperature) AS hottest FROM devices" + where + " GROUP BY deviceId", "from": s.from}

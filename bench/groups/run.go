@@ -60,7 +60,7 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 		return err
 	}
 	defer n.Stop()
-	s := &site{from: from.Format(time.RFC3339), each: o.Readings / o.Devices}
+	s := &site{from: from.Format(time.RFC3339), each: o.Readings / o.Devices, isAll: o.Sites == 1}
 	for i := 0; i < o.Devices; i += o.Sites {
 		s.devices = append(s.devices, past.DeviceID(i))
 	}
