@@ -201,6 +201,8 @@ func userPoolCases() []poolCase {
 			})
 		}},
 		{pool: "live-query-rows", testedBy: "actors.TestTheRowsOfLiveQueriesAreShared"},
+		{pool: "device-groups", testedBy: "hub/groups.TestUsersShareAQueryThatOutlastsThem"},
+		{pool: "device-group-members", testedBy: "hub/groups.TestOneGroupCannotTakeTheRoomOfAllMembers"},
 	}
 }
 

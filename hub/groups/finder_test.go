@@ -174,3 +174,29 @@ func TestIdleGroupsMakeRoom(t *testing.T) {
 		}
 	})
 }
+
+func TestOneGroupCannotTakeTheRoomOfAllMembers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &scripted{}
+		sizes := map[string]int64{"tags.huge": maxMembers, "tags.million": 1_000_000, "tags.small": 100_000}
+		f := New(Options{Devices: s, Follow: func(ctx context.Context, q *query.Query, place, rows *share.Lease) (LiveQuery, error) {
+			if err := rows.Grow(sizes[q.Uses()[0].String()]); err != nil {
+				return nil, fmt.Errorf("%w: %w", device.ErrBusy, err)
+			}
+			return s.follow(ctx, q, place, rows)
+		}})
+		defer f.Close()
+		for _, tt := range []struct {
+			tag  string
+			want error
+		}{{"tags.huge", device.ErrBusy}, {"tags.million", nil}, {"tags.small", nil}} {
+			g, err := group.Parse(tt.tag + " = 1")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := f.Watch(t.Context(), g); !errors.Is(err, tt.want) {
+				t.Errorf("the group of %s: %v, want %v", tt.tag, err, tt.want)
+			}
+		}
+	})
+}
