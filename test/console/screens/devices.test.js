@@ -161,7 +161,7 @@ test('a SELECT has the columns that it names', async () => {
   await bar(page).press('Enter');
   await page.getByText('1 row, updated live').waitFor();
   await call('PATCH', `twins/${own}-a-0000`, { tags: { line: 77 } });
-  await page.getByRole('gridcell', { name: '77' }).waitFor();
+  await page.getByRole('gridcell', { name: '77', exact: true }).waitFor();
   await call('PATCH', `twins/${own}-a-0000`, { tags: { line: 0 } });
 });
 
