@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/hub/cases"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -21,9 +20,9 @@ func (p pipelinesAdapter) Check(ctx context.Context, d pipeline.Definition) (api
 	if len(c.Sources) > 0 {
 		out.Source, out.Sources = c.Sources[0], several(c.Sources)
 	}
-	for _, e := range cases.Each(c.Err) {
+	for _, e := range sql.SplitErrors(c.Err) {
 		m := api.PipelineMistake{Message: e.Error()}
-		if at, ok := e.(*sql.Error); ok { //nolint:errorlint // Each has taken it out of what it was in
+		if at, ok := e.(*sql.Error); ok { //nolint:errorlint // SplitErrors has unwrapped the error
 			m = api.PipelineMistake{Line: at.Line, Column: at.Column, Message: at.Msg, Expected: at.Expected}
 		}
 		out.Errors = append(out.Errors, m)

@@ -136,7 +136,7 @@ func (a *app) readRules(cmd *cobra.Command, args []string, file string, rule ala
 	if err != nil {
 		return nil, config.Usagef("alarm apply: cannot read the file given with -f: %v", err)
 	}
-	return config.ParseAlarms(name, text)
+	return config.ParseAlarms(name, text, conditions.Check)
 }
 
 // applyRules applies rules in order, and prints each result unless the output is JSON. The node first

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/gemello/gemello/actors/alarms/conditions"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/windows"
 )
@@ -38,7 +39,11 @@ func (s *configSource) load() (*config.Config, error) {
 			from.Flags[path] = f.texts
 		}
 	}
-	return from.Load()
+	c, err := from.Load()
+	if err != nil {
+		return nil, err
+	}
+	return c, c.ValidateAlarms(conditions.Check)
 }
 
 // args returns the flags as they were given, for another process.

@@ -14,8 +14,8 @@ type Finding struct {
 // Findings lists what is wrong with a query by the error of compiling it, which may hold
 // several.
 func Findings(err error) (all []Finding) {
-	for _, e := range Each(err) {
-		at, ok := e.(*sql.Error) //nolint:errorlint // Each has taken it out of what it was in
+	for _, e := range sql.SplitErrors(err) {
+		at, ok := e.(*sql.Error) //nolint:errorlint // SplitErrors has unwrapped the error
 		if !ok {
 			all = append(all, Finding{Message: e.Error()})
 			continue

@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/gemello/gemello/actors/alarms/conditions"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/textfile"
@@ -53,7 +54,7 @@ func loadRule(file, name string) (alarm.Rule, error) {
 	if err != nil {
 		return alarm.Rule{}, err
 	}
-	rules, err := config.ParseAlarms(file, text)
+	rules, err := config.ParseAlarms(file, text, conditions.Check)
 	if err != nil {
 		return alarm.Rule{}, err
 	}

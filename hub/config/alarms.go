@@ -9,15 +9,17 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
 	"github.com/gemello/gemello/device/alarm"
 )
 
+// AlarmCheck compiles an alarm rule. Callers pass the compiler in, because it belongs to a feature.
+type AlarmCheck func(alarm.Rule) (alarm.Rule, error)
+
 // ValidateAlarms checks the alarm rules, except for the sinks and topics that they name.
-func (c *Config) ValidateAlarms() error {
+func (c *Config) ValidateAlarms(check AlarmCheck) error {
 	names := map[string]bool{}
 	for i, rule := range c.Alarms {
-		if _, err := conditions.Check(rule); err != nil {
+		if _, err := check(rule); err != nil {
 			return c.AlarmError(i, err)
 		}
 		if names[rule.Name] {
@@ -46,7 +48,7 @@ func (c *Config) AlarmError(i int, err error) error {
 }
 
 // ParseAlarms reads a configuration file's alarms section, a bare list of rules or a single rule.
-func ParseAlarms(file string, text []byte) ([]alarm.Rule, error) {
+func ParseAlarms(file string, text []byte, check AlarmCheck) ([]alarm.Rule, error) {
 	root, err := ParseYAML(file, text)
 	if err != nil {
 		return nil, err
@@ -69,5 +71,5 @@ func ParseAlarms(file string, text []byte) ([]alarm.Rule, error) {
 	if len(c.Alarms) == 0 {
 		return nil, Usagef("%s contains no alarm rules", file)
 	}
-	return c.Alarms, c.ValidateAlarms()
+	return c.Alarms, c.ValidateAlarms(check)
 }

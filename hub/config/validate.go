@@ -29,11 +29,12 @@ const (
 	MaxTransaction = 7 * 24 * time.Hour
 )
 
-// Validate checks every key; the first that is wrong is the error.
+// Validate returns an error for the first key that is wrong. It leaves the alarm rules to
+// [Config.ValidateAlarms].
 func (c *Config) Validate() error {
 	for _, check := range []func() error{
 		c.validateNames, c.validateNode, c.validateLog, c.validateListeners, c.validateMQTT, c.validateTLS,
-		c.validateSecrets, c.validateOIDC, c.validateCluster, c.validateLimits, c.validateCommands, c.validateFiles, c.validateUpdates, c.validateHistory, c.validateThrottle, c.validateIPFilter, c.ValidatePipelines, c.validateQueries, c.validateBridges, c.validateRouting, c.validateSinks, c.ValidateAlarms, c.validateEdge,
+		c.validateSecrets, c.validateOIDC, c.validateCluster, c.validateLimits, c.validateCommands, c.validateFiles, c.validateUpdates, c.validateHistory, c.validateThrottle, c.validateIPFilter, c.ValidatePipelines, c.validateQueries, c.validateBridges, c.validateRouting, c.validateSinks, c.validateEdge,
 	} {
 		if err := check(); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/gemello/gemello/windows"
@@ -66,3 +67,27 @@ type RowError struct {
 }
 
 func (e *RowError) Error() string { return e.Expr + ": " + e.Reason }
+
+// SplitErrors returns the separate errors in the error of compiling a query: an [*Error] for each
+// mistake in the text.
+func SplitErrors(err error) []error {
+	if err == nil {
+		return nil
+	}
+	if _, ok := err.(*Error); ok { //nolint:errorlint // wrapped errors are handled below
+		return []error{err}
+	}
+	if several, ok := err.(interface{ Unwrap() []error }); ok {
+		var all []error
+		for _, e := range several.Unwrap() {
+			all = append(all, SplitErrors(e)...)
+		}
+		return all
+	}
+	var several interface{ Unwrap() []error }
+	var one *Error
+	if errors.As(err, &several) || errors.As(err, &one) {
+		return SplitErrors(errors.Unwrap(err)) // the wrapper only names the pipeline
+	}
+	return []error{err}
+}

@@ -1,15 +1,25 @@
-package config_test
+package conditions_test
 
 import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/actors/alarms/conditions"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/config/configtest"
 )
 
+func loadConfig(t *testing.T, text string) (*config.Config, error) {
+	t.Helper()
+	c, err := (&config.Source{File: configtest.File(t, "hub.yaml", text), LookupEnv: func(string) (string, bool) { return "", false }}).Load()
+	if err != nil {
+		return nil, err
+	}
+	return c, c.ValidateAlarms(conditions.Check)
+}
+
 func TestAlarmRulesSurvivePrinting(t *testing.T) {
-	c, err := loadSinks(t, "alarms:\n  - {name: a, when: x > 1, severity: major, timestamp_by: time, notify: [ops]}\n  - {name: b, silent: 10m}\n")
+	c, err := loadConfig(t, "alarms:\n  - {name: a, when: x > 1, severity: major, timestamp_by: time, notify: [ops]}\n  - {name: b, silent: 10m}\n")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -17,7 +27,7 @@ func TestAlarmRulesSurvivePrinting(t *testing.T) {
 	if err := c.Print(&printed); err != nil {
 		t.Fatal(err)
 	}
-	if c, err = loadSinks(t, printed.String()); err != nil {
+	if c, err = loadConfig(t, printed.String()); err != nil {
 		t.Fatal(err)
 	}
 	if len(c.Alarms) != 2 || c.Alarms[0].Severity != "major" || c.Alarms[0].TimestampBy != "time" || c.Alarms[0].Notify[0] != "ops" || c.Alarms[1].Silent != "10m" {
@@ -33,19 +43,19 @@ func TestAnInvalidAlarmRuleIsNamedWithItsLine(t *testing.T) {
 		"  - {name: a, silent: 1m}\n  - {name: a, silent: 2m}\n":   "hub.yaml:3: alarms[1].name: another rule",
 		"  - {name: a, when: x > 1, severity: very, notify: []}\n": "alarms[0].severity: ",
 	} {
-		_, err := loadSinks(t, "alarms:\n"+rules)
+		_, err := loadConfig(t, "alarms:\n"+rules)
 		configtest.WantUsage(t, err, want)
 	}
 }
 
 func TestAFileOfRulesHasThreeForms(t *testing.T) {
 	for _, text := range []string{"{name: r, silent: 1m}", "- {name: r, silent: 1m}", "hub: h\nalarms:\n  - {name: r, silent: 1m}"} {
-		if list, err := config.ParseAlarms("f", []byte(text)); err != nil || len(list) != 1 || list[0].Silent != "1m" {
+		if list, err := config.ParseAlarms("f", []byte(text), conditions.Check); err != nil || len(list) != 1 || list[0].Silent != "1m" {
 			t.Errorf("%q: %+v, %v", text, list, err)
 		}
 	}
 	for text, want := range map[string]string{"": "no alarm rules", "alarms: []": "no alarm rules", "{name: r, silnt: 1m}": "silnt"} {
-		_, err := config.ParseAlarms("f", []byte(text))
+		_, err := config.ParseAlarms("f", []byte(text), conditions.Check)
 		configtest.WantUsage(t, err, want)
 	}
 }
