@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
-	"github.com/gemello/gemello/actors/alarms/replay"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/conditions"
+	"github.com/gemello/gemello/features/alarms/replay"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 )

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/textfile"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/windows"
 )

@@ -7,5 +7,5 @@
 //   - An [Alarm] is the state of one rule for one key, which is usually a device ID.
 //   - An [Event] is one change of an alarm, and one row of the topic of alarm events.
 //
-// The package only declares and validates. Package actors/alarms/tracker decides when alarms change.
+// The package only declares and validates. Package features/alarms/tracker decides when alarms change.
 package alarm

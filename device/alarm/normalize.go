@@ -66,7 +66,7 @@ func checkName(flag, name, what string) error {
 }
 
 // Normalize validates all of a rule but the meaning of its expressions, which package
-// actors/alarms/conditions checks. It returns the rule with its severity, and with one spelling for
+// features/alarms/conditions checks. It returns the rule with its severity, and with one spelling for
 // every other default, so that equal rules compare equal. An error is a *RuleError.
 func (r *Rule) Normalize() (Rule, error) {
 	n := *r

@@ -11,7 +11,7 @@
 // Parts in other folders:
 //
 //   - device/alarm declares rules, alarms and events.
-//   - actors/alarms/conditions evaluates conditions, and actors/alarms/tracker decides when alarms change.
+//   - features/alarms/conditions evaluates conditions, and features/alarms/tracker decides when alarms change.
 //   - hub/config has the configuration key alarms, and cmd/gemello has the command "gemello alarm".
 //   - features/delivery runs the sinks that notify people of alarms.
 package alarms

@@ -7,9 +7,9 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/tracker"
 )
 
 // The sizes of a page of alarms.

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/alarms/engine"
+	"github.com/gemello/gemello/features/alarms/tracker"
 )
 
 // This file has what a user who is limited to a group of devices can see and do.

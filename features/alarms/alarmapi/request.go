@@ -9,9 +9,9 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/alarms/tracker"
 )
 
 const (

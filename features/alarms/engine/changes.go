@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/engine/input"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/windows"
 )
 

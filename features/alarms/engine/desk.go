@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/alarms/tracker"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/windows"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
-	"github.com/gemello/gemello/actors/alarms/tracker"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/engine/input"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 )

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/features/alarms/tracker"
 )
 
 func TestTheOwnerAppliesTheGroupOfAnotherNodesRequest(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors/alarms/model"
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/model"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/eventlog"

@@ -13,9 +13,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"

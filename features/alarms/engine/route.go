@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/internal/pause"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gemello/gemello/actors/alarms/tracker"
+	"github.com/gemello/gemello/features/alarms/tracker"
 )
 
 // explain adds to the tracker's counts what the term knows about each rule.

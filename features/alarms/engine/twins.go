@@ -5,12 +5,12 @@ import (
 	"context"
 	"time"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/fleet"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/windows"
 )
 

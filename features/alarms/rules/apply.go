@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"

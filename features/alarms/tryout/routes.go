@@ -6,11 +6,11 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/users"
 )

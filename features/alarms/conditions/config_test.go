@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/config/configtest"
 )

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/windows"
 )
 

@@ -1,9 +1,9 @@
 package conditions
 
 import (
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/sql"

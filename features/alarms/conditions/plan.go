@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/sql"
 )

@@ -4,12 +4,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/alarms/conditions"
-	"github.com/gemello/gemello/actors/alarms/tracker"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/alarms/conditions"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/windows"
 )
 
