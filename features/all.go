@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/features/gateways/edgeadmin"
 	"github.com/gemello/gemello/features/gateways/forwarded"
 	"github.com/gemello/gemello/features/history"
+	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/provisioning"
 	"github.com/gemello/gemello/features/pubsub"
 	"github.com/gemello/gemello/features/sso"
@@ -17,7 +18,6 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/ingest/hawkbit"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
-	"github.com/gemello/gemello/persistence/history/recorder"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )

@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/bench"
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/recorder"
 )
 
 // finishedDays matches the files that other programs may read, within the history's location.

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/history/recorder"
 	"github.com/gemello/gemello/verify/historysim"
 )
 

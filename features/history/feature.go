@@ -7,12 +7,12 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/reader"
+	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/features/history/topics"
 	"github.com/gemello/gemello/hub"
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/reader"
-	"github.com/gemello/gemello/persistence/history/recorder"
 )
 
 // scratchDir is the directory in the data directory for files that are useless after a restart.

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/features/history/topics"
 	"github.com/gemello/gemello/hub"
@@ -14,8 +16,6 @@ import (
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/recorder"
 )
 
 const (

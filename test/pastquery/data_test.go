@@ -14,8 +14,8 @@ import (
 
 	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/rowfile"
 )
 
 // start is 2026-01-01T00:00:00Z. All times are Unix milliseconds.

@@ -7,8 +7,8 @@ import (
 	"io/fs"
 	"strings"
 
+	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/rowfile"
 	"github.com/gemello/gemello/users"
 )
 

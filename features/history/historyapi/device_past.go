@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/reader"
 )
 
 // paceRows is how many rows take about a millisecond to encode.

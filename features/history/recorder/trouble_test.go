@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/disk"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/reader"
 )
 
 func TestARestoredHubContinuesItsHistory(t *testing.T) {

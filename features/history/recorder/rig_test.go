@@ -16,13 +16,13 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/reader"
 )
 
 const (

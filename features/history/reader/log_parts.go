@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
 const (

@@ -1,8 +1,8 @@
 package recorder
 
 import (
+	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/rowfile"
 )
 
 // maxDays limits the files of one copy. Only a producer's own timestamps reach it.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
 // A batch of the log's rows ends at either limit.

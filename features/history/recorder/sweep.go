@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/persistence/history/manifest"
+	"github.com/gemello/gemello/features/history/manifest"
 )
 
 // sweepState is owned by the goroutine that tidies.

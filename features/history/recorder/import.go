@@ -6,8 +6,8 @@ import (
 	"iter"
 	"time"
 
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
 // Import gives a source that has no history yet the files that a recorder would have made of some

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/persistence/history/rowfile"
+	"github.com/gemello/gemello/features/history/rowfile"
 )
 
 func example() *Manifest {

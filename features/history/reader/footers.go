@@ -4,7 +4,7 @@ import (
 	"container/list"
 	"sync"
 
-	"github.com/gemello/gemello/persistence/history/rowfile"
+	"github.com/gemello/gemello/features/history/rowfile"
 )
 
 // footerCache keeps the parsed footers that were used last. A file never changes and its name is never

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
 // maxGapWarnings limits the warnings about gaps. The last one covers all further gaps.

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
 var errKilled = errors.New("killed")

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/features/history/logsource"
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/logsource"
-	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
 // The memory of a row is taken as firstRowBytes until rows have been seen, and at least as minRowBytes.

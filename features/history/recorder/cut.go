@@ -3,8 +3,8 @@ package recorder
 import (
 	"context"
 
-	"github.com/gemello/gemello/persistence/history/logsource"
-	"github.com/gemello/gemello/persistence/history/manifest"
+	"github.com/gemello/gemello/features/history/logsource"
+	"github.com/gemello/gemello/features/history/manifest"
 )
 
 // maxProbes limits the requests that search for a cut.

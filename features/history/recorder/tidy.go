@@ -10,9 +10,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/rowfile"
 )
 
 // tidyStep deletes what is due, and then does at most one merge or move, so that the size limit and

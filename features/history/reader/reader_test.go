@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/recorder"
 )
 
 // The tests of package recorder check the reader against files that change.

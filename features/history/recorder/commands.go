@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/gemello/gemello/persistence/history/logsource"
-	"github.com/gemello/gemello/persistence/history/manifest"
+	"github.com/gemello/gemello/features/history/logsource"
+	"github.com/gemello/gemello/features/history/manifest"
 )
 
 // Flush copies all records of this node's sources that are committed now.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/gemello/gemello/persistence/history/manifest"
+	"github.com/gemello/gemello/features/history/manifest"
 )
 
 // merge says which files become one file of a level.

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/rowfile"
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/rowfile"
 )
 
 var errSuperseded = errors.New("the newest manifest at the history's location is not the one that this node wrote last")

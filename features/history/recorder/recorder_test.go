@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/reader"
 )
 
 func TestFilesAreMergedByHourAndThenByDay(t *testing.T) {

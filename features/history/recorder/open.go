@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/gemello/gemello/features/history/logsource"
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/history/logsource"
-	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
 // sessionStride is how far a new session raises the manifest's number. A writer with another log

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/features/history/logsource"
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/logsource"
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/rowfile"
 )
 
 // manifestTimeout is how long a query waits for a location that does not answer.

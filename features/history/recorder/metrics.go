@@ -3,7 +3,7 @@ package recorder
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/gemello/gemello/persistence/history/manifest"
+	"github.com/gemello/gemello/features/history/manifest"
 )
 
 // metrics have a series for each source that this node records.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
 // Begin returns the time before which the log may lack records of some partitions, and the time of

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/gemello/gemello/persistence/history/rowfile"
+	"github.com/gemello/gemello/features/history/rowfile"
 )
 
 const (

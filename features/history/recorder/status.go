@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/features/history/logsource"
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/history/logsource"
-	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
 // Status describes the history of a source. Any node can report it, except for Trouble.

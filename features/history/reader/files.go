@@ -9,10 +9,10 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/history/manifest"
-	"github.com/gemello/gemello/persistence/history/rowfile"
 )
 
 // concurrentFooters is how many footers a query reads at a time. Each takes two requests to a bucket.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/history/manifest"
 )
 
 // Source is a source that has a history.
