@@ -15,10 +15,10 @@ import (
 
 	"github.com/gemello/gemello/bench/register"
 	"github.com/gemello/gemello/features/certificates/catest"
+	"github.com/gemello/gemello/features/provisioning/est"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
-	"github.com/gemello/gemello/ingest/est"
 	"github.com/gemello/gemello/internal/pki/pkitest"
 )
 

@@ -21,5 +21,5 @@
 //   - [github.com/gemello/gemello/ingest/mqtt] takes registrations over MQTT (applicant.go).
 //   - [github.com/gemello/gemello/ingest/https] takes registrations over HTTPS (registration.go).
 //   - [github.com/gemello/gemello/ingest/amqp/registration] takes registrations over AMQP.
-//   - [github.com/gemello/gemello/ingest/est] takes registrations and renewals over EST.
+//   - [github.com/gemello/gemello/features/provisioning/est] takes registrations and renewals over EST.
 package provisioning

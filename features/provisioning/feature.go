@@ -12,11 +12,11 @@ import (
 	"github.com/gemello/gemello/features/provisioning/assign"
 	"github.com/gemello/gemello/features/provisioning/attest"
 	"github.com/gemello/gemello/features/provisioning/catalog"
+	"github.com/gemello/gemello/features/provisioning/est"
 	"github.com/gemello/gemello/features/provisioning/hubs"
 	"github.com/gemello/gemello/features/provisioning/provisioningapi"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/admission"
-	"github.com/gemello/gemello/ingest/est"
 )
 
 // Feature returns the provisioning service.

@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/ingest/est"
+	"github.com/gemello/gemello/features/provisioning/est"
 	"github.com/gemello/gemello/verify"
 )
 
