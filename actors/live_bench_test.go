@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // BenchmarkReportedPatchesUnderLiveQueries patches twins, durable and answered,
@@ -19,7 +19,7 @@ import (
 func BenchmarkReportedPatchesUnderLiveQueries(b *testing.B) {
 	for _, queries := range []int{0, 1, 10, 60} {
 		b.Run(fmt.Sprint(queries), func(b *testing.B) {
-			server, err := broker.Start(b.Context(), broker.Options{Dir: b.TempDir()})
+			server, err := logserver.Start(b.Context(), logserver.Options{Dir: b.TempDir()})
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -15,8 +15,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/persistence/store"
 	"github.com/gemello/gemello/windows"
 )
@@ -145,7 +145,7 @@ func BenchmarkScanOfStoredTwins(b *testing.B) {
 
 // BenchmarkQuery asks a node with two partitions.
 func BenchmarkQuery(b *testing.B) {
-	server, err := broker.Start(b.Context(), broker.Options{Dir: b.TempDir()})
+	server, err := logserver.Start(b.Context(), logserver.Options{Dir: b.TempDir()})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // kept is a record that release a1f756f left in a topic or, in a result topic, a
@@ -38,7 +38,7 @@ func TestWindowsThatReleaseA1f756fLeftOpenGoOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir(), Retention: always})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir(), Retention: always})
 	if err != nil {
 		t.Fatal(err)
 	}

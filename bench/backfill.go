@@ -19,8 +19,8 @@ import (
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -53,7 +53,7 @@ func Backfill(ctx context.Context, o BackfillOptions, out io.Writer) (err error)
 		return err
 	}
 	defer os.RemoveAll(dir)
-	server, err := broker.Start(ctx, broker.Options{Dir: filepath.Join(dir, "log"), SyncWrites: true, Logger: o.Logger})
+	server, err := logserver.Start(ctx, logserver.Options{Dir: filepath.Join(dir, "log"), SyncWrites: true, Logger: o.Logger})
 	if err != nil {
 		return err
 	}

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // fleetLog holds messages of device 0 and the rows of one pipeline.
 func fleetLog(t *testing.T, seqs, rows []int64) *eventlog.Log {
 	t.Helper()
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 func TestTheJobEndsWithItsLastCheckpoint(t *testing.T) {
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

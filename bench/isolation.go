@@ -18,8 +18,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -92,7 +92,7 @@ type isolationRound struct {
 }
 
 func (r *isolationRound) run(ctx context.Context, dir string) (err error) {
-	server, err := broker.Start(ctx, broker.Options{Dir: filepath.Join(dir, "log"), SyncWrites: true, Logger: r.Logger})
+	server, err := logserver.Start(ctx, logserver.Options{Dir: filepath.Join(dir, "log"), SyncWrites: true, Logger: r.Logger})
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/gemello/gemello/persistence/broker/batch"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 func TestOneRecordIsABatch(t *testing.T) {

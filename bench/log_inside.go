@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // inside measures one record alone from the process that the log runs in, as
@@ -19,11 +19,11 @@ import (
 func (t *logTarget) inside(ctx context.Context, o *LogOptions, out io.Writer) (err error) {
 	dir := filepath.Join(t.dir, strings.ReplaceAll(t.name, "/", "-")+"-inside")
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	bo := broker.Options{Dir: dir, Listen: "127.0.0.1:0", SyncWrites: true}
+	bo := logserver.Options{Dir: dir, Listen: "127.0.0.1:0", SyncWrites: true}
 	if t.syncDelay > 0 {
-		bo.FS = broker.SlowDisk(t.syncDelay)
+		bo.FS = logserver.SlowDisk(t.syncDelay)
 	}
-	server, err := broker.Start(ctx, bo)
+	server, err := logserver.Start(ctx, bo)
 	if err != nil {
 		return err
 	}

@@ -93,9 +93,9 @@ func kafkaPoolCases() []poolCase {
 				r.sendAndStall(1, r.Info.Kafka[0], nil, join)
 			}
 		}},
-		{pool: "kafka-groups", testedBy: "persistence/broker/group.TestGroupsAreShared"},
-		{pool: "kafka-offsets", testedBy: "persistence/broker.TestCommittedOffsetsAreShared"},
-		{pool: "kafka-transactional-ids", testedBy: "persistence/broker.TestTransactionalIDsAreShared"},
-		{pool: "kafka-connections", testedBy: "persistence/broker.TestConnectionsAreShared"},
+		{pool: "kafka-groups", testedBy: "persistence/logserver/group.TestGroupsAreShared"},
+		{pool: "kafka-offsets", testedBy: "persistence/logserver.TestCommittedOffsetsAreShared"},
+		{pool: "kafka-transactional-ids", testedBy: "persistence/logserver.TestTransactionalIDsAreShared"},
+		{pool: "kafka-connections", testedBy: "persistence/logserver.TestConnectionsAreShared"},
 	}
 }

@@ -26,7 +26,7 @@ type poolCase struct {
 	greedy func(r *poolRig)
 	// served fails the test unless other callers can use the pool meanwhile.
 	served func(r *poolRig)
-	// testedBy names a test, as in "persistence/broker.TestName", that replaces greedy and served for
+	// testedBy names a test, as in "persistence/logserver.TestName", that replaces greedy and served for
 	// a pool that is too costly to fill on a whole node.
 	testedBy string
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/gemello/gemello/hub/logusers"
 	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/persistence/broker"
-	"github.com/gemello/gemello/persistence/broker/access"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logserver/access"
 )
 
 // openLog starts the embedded log when no Kafka is configured and returns how
@@ -28,7 +28,7 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 	}
 	o := logOptions(cfg, env)
 	o.Registerer, o.ReadBytes = registry, shares.Readers
-	bo := broker.Options{
+	bo := logserver.Options{
 		Dir: env.Data.Join("log"), SyncWrites: true, Pools: env.Pools,
 		Reserved:  EmbeddedAccess(cfg.Hub),
 		Retention: time.Duration(cfg.Log.Retention), RetentionBytes: int64(cfg.Log.RetentionBytes),
@@ -51,7 +51,7 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 		}
 	}
 	if env.SyncDelay > 0 {
-		bo.FS = broker.SlowDisk(env.SyncDelay)
+		bo.FS = logserver.SlowDisk(env.SyncDelay)
 	}
 	if disk.quota != nil {
 		bo.FS = disk.quota
@@ -137,8 +137,8 @@ func kafkaTLS(c *config.KafkaTLS) (*tls.Config, error) {
 }
 
 // Endpoints gives each socket the address that its clients are told.
-func Endpoints(l *config.LogAddresses, sockets []net.Listener) []broker.Endpoint {
-	all := make([]broker.Endpoint, len(sockets))
+func Endpoints(l *config.LogAddresses, sockets []net.Listener) []logserver.Endpoint {
+	all := make([]logserver.Endpoint, len(sockets))
 	for i, s := range sockets {
 		all[i].Listener = s
 		if len(l.Advertise) > 0 {
@@ -149,9 +149,9 @@ func Endpoints(l *config.LogAddresses, sockets []net.Listener) []broker.Endpoint
 }
 
 // ServeOn has the log serve all endpoints. Without an endpoint, only this process can reach the log.
-func ServeOn(o *broker.Options, all []broker.Endpoint) {
+func ServeOn(o *logserver.Options, all []logserver.Endpoint) {
 	if len(all) == 0 {
-		o.Listener = broker.NoSocket()
+		o.Listener = logserver.NoSocket()
 		return
 	}
 	o.Listener, o.Advertise, o.More = all[0].Listener, all[0].Advertise, all[1:]

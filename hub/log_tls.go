@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/internal/connlimit"
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // kafkaStrangers limits the connections to log.listen_tls that have not signed in, so that they
@@ -17,7 +17,7 @@ import (
 const kafkaStrangers = 256
 
 // kafkaTLSEndpoints returns the embedded log's sockets with TLS, or nil if there are none.
-func kafkaTLSEndpoints(cfg *config.Config, env *Env) []broker.Endpoint {
+func kafkaTLSEndpoints(cfg *config.Config, env *Env) []logserver.Endpoint {
 	l := env.Listeners.Named(listen.KafkaTLS)
 	if l == nil {
 		return nil
@@ -26,9 +26,9 @@ func kafkaTLSEndpoints(cfg *config.Config, env *Env) []broker.Endpoint {
 	secure := env.TLS.Clone()
 	secure.ClientAuth = tls.NoClientCert
 	strangers := connlimit.New(kafkaStrangers, nil).Report(env.Pools, "kafka-tls-handshakes", "connections to log.listen_tls that have not signed in")
-	var all []broker.Endpoint
+	var all []logserver.Endpoint
 	for _, socket := range l.Sockets {
-		e := broker.Endpoint{Listener: strangers.Listener(socket), Advertise: kafkaTLSAddress(cfg, env.Listeners), TLS: secure}
+		e := logserver.Endpoint{Listener: strangers.Listener(socket), Advertise: kafkaTLSAddress(cfg, env.Listeners), TLS: secure}
 		if cfg.Log.AdvertiseTLS == "" {
 			e.Names = cfg.Hostnames
 		}

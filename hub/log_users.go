@@ -7,19 +7,19 @@ import (
 
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/persistence/broker"
-	"github.com/gemello/gemello/persistence/broker/access"
+	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logserver/access"
 )
 
 // ReadUsers reads lines of USER:PASSWORD and, after blanks, grants. Who has none
 // may do everything. A password holds no blanks. Errors hold no password; they begin
 // with key, the setting that names the file.
-func ReadUsers(key, file string) ([]broker.User, map[string][]access.Grant, error) {
+func ReadUsers(key, file string) ([]logserver.User, map[string][]access.Grant, error) {
 	b, err := textfile.SecretText(file, textfile.HashComments)
 	if err != nil {
 		return nil, nil, config.Usagef("%s: %v; specify a readable file with one USER:PASSWORD [GRANT …] per line", key, err)
 	}
-	var users []broker.User
+	var users []logserver.User
 	grants := make(map[string][]access.Grant)
 	seen := make(map[string]bool)
 	lines := bufio.NewScanner(bytes.NewReader(b))
@@ -37,7 +37,7 @@ func ReadUsers(key, file string) ([]broker.User, map[string][]access.Grant, erro
 			return nil, nil, config.Usagef("%s: %s:%d: user %q is listed twice; remove one of the lines", key, file, n, name)
 		}
 		seen[name] = true
-		users = append(users, broker.User{Name: name, Password: password})
+		users = append(users, logserver.User{Name: name, Password: password})
 		for _, word := range words[1:] {
 			g, err := access.ParseGrant(word)
 			if err != nil {

@@ -15,9 +15,9 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
-	"github.com/gemello/gemello/persistence/broker"
-	"github.com/gemello/gemello/persistence/broker/access"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logserver/access"
 )
 
 // collectedLog collects what a node logs.
@@ -50,9 +50,9 @@ type retentionRig struct {
 
 func newRetentionRig(t *testing.T) *retentionRig {
 	t.Helper()
-	server, err := broker.Start(t.Context(), broker.Options{
+	server, err := logserver.Start(t.Context(), logserver.Options{
 		Dir:   t.TempDir(),
-		Users: []broker.User{{Name: "admin", Password: "secret"}, {Name: "writer", Password: "secret"}, {Name: "stranger", Password: "secret"}},
+		Users: []logserver.User{{Name: "admin", Password: "secret"}, {Name: "writer", Password: "secret"}, {Name: "stranger", Password: "secret"}},
 		Grants: map[string][]access.Grant{
 			"writer": {{May: access.Write}}, "stranger": {{May: access.Read, Prefix: "other."}},
 		},
@@ -159,7 +159,7 @@ func TestAChangeOfRetentionReachesTheEmbeddedLog(t *testing.T) {
 		cfg.Log.Retention = config.Duration(retention)
 		startTestNode(t, Options{Config: cfg}).Stop()
 	}
-	server, err := broker.Start(t.Context(), broker.Options{Dir: filepath.Join(data, "log")})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: filepath.Join(data, "log")})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,14 +17,14 @@ import (
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // sharedLog is a log for nodes that name it with log.kafka.
 func sharedLog(t *testing.T) (addr string) {
 	t.Helper()
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/persistence/broker/access"
+	"github.com/gemello/gemello/persistence/logserver/access"
 	"github.com/gemello/gemello/sinks/rows"
 )
 

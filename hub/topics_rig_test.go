@@ -9,8 +9,8 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/hubtest"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // topicsRig reads topics of a log without a node.
@@ -22,7 +22,7 @@ type topicsRig struct {
 
 func newTopicsRig(t *testing.T) *topicsRig {
 	t.Helper()
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

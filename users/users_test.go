@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/persistence/broker/access"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver/access"
 )
 
 func viewerOf(topics ...string) User { return User{Name: "ana", Role: Viewer, Topics: topics} }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/nodetime"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // testLog is a log with topics and what appends to it, for tests of a node's parts. A
@@ -22,7 +22,7 @@ func newTestLog(t *testing.T, clock *nodetime.Clock, topics ...eventlog.TopicSpe
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 	defer cancel()
-	server, err := broker.Start(ctx, broker.Options{Dir: t.TempDir(), Clock: clock})
+	server, err := logserver.Start(ctx, logserver.Options{Dir: t.TempDir(), Clock: clock})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -43,7 +43,7 @@ func newRig(t *testing.T) *rig {
 		t.Skip("slow: runs in make test-all")
 	}
 	r := &rig{t: t, now: time.UnixMilli(1_700_000_000_000), declared: map[string]pipeline.Reference{"p/r": {}}, needed: map[string]uint64{}}
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	r.check(err)
 	t.Cleanup(func() { r.check(server.Close()) })
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})

@@ -11,8 +11,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 func TestMain(m *testing.M) {
@@ -42,7 +42,7 @@ func newLog(t testing.TB) *hubLog {
 	kafka := os.Getenv("GEMELLO_KAFKA")
 	o := eventlog.Options{Seeds: []string{kafka}}
 	if kafka == "" {
-		server, err := broker.Start(within(t), broker.Options{Dir: t.TempDir()})
+		server, err := logserver.Start(within(t), logserver.Options{Dir: t.TempDir()})
 		if err != nil {
 			t.Fatal(err)
 		}

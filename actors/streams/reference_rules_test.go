@@ -8,8 +8,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/references"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
@@ -21,7 +21,7 @@ func TestNewerRulesNameAReferenceWhoseTypesWouldChange(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	check(err)
 	t.Cleanup(func() { check(server.Close()) })
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})

@@ -10,14 +10,14 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // openSettings returns the settings of a new log.
 func openSettings(t *testing.T) *settings.Settings {
 	t.Helper()
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/persistence/broker/storage"
+	"github.com/gemello/gemello/persistence/logserver/storage"
 )
 
 func TestATopicThatKafkaRefusesIsAnErrorForTheUser(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 func newLogCmd(a *app) *cobra.Command {
@@ -151,7 +151,7 @@ func (f *logFlags) run(cmd *cobra.Command) error {
 }
 
 // serveMetrics gives the log a registry and shows what is in it.
-func (f *logFlags) serveMetrics(o *broker.Options) (stop func(), err error) {
+func (f *logFlags) serveMetrics(o *logserver.Options) (stop func(), err error) {
 	if f.metrics == "" {
 		return func() {}, nil
 	}
@@ -169,14 +169,14 @@ func (f *logFlags) serveMetrics(o *broker.Options) (stop func(), err error) {
 }
 
 // options checks the flags.
-func (f *logFlags) options(logger *slog.Logger) (broker.Options, error) {
-	o := broker.Options{
+func (f *logFlags) options(logger *slog.Logger) (logserver.Options, error) {
+	o := logserver.Options{
 		Dir: f.data, SyncWrites: true, MaxTransactionTimeout: time.Duration(f.maxTransaction),
 		Retention: time.Duration(f.retention), RetentionBytes: int64(f.retentionBytes), Logger: logger,
 		Housekeeping: f.housekeeping,
 	}
 	if f.syncDelay > 0 {
-		o.FS = broker.SlowDisk(f.syncDelay)
+		o.FS = logserver.SlowDisk(f.syncDelay)
 	}
 	if f.data == "" {
 		return o, config.Usagef("log: --data is required; specify the directory where the log is stored")

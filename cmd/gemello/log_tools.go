@@ -9,7 +9,7 @@ import (
 
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
-	"github.com/gemello/gemello/persistence/broker/storage"
+	"github.com/gemello/gemello/persistence/logserver/storage"
 )
 
 // newLogToolCmds returns the commands that look at a log which nothing has open.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/persistence/broker/storage"
+	"github.com/gemello/gemello/persistence/logserver/storage"
 )
 
 func TestLogToolsLookAtALogThatNothingUses(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/persistence/backup"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // restoreTarget is a hub in the making. Until the hub is complete, nodes refuse its data directory
@@ -114,7 +114,7 @@ func (t *restoreTarget) fill(ctx context.Context, in *backup.Reader, o actors.Re
 
 // fillOwnLog starts a log in the directory and fills it.
 func (t *restoreTarget) fillOwnLog(ctx context.Context, in *backup.Reader) (err error) {
-	server, err := broker.Start(ctx, broker.Options{
+	server, err := logserver.Start(ctx, logserver.Options{
 		Dir: filepath.Join(t.dir, "log"), Listen: "127.0.0.1:0", SyncWrites: true,
 		Reserved: hub.EmbeddedAccess(t.header.Hub),
 	})

@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/cluster"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // watchedContext calls waits whenever someone begins to wait with it.
@@ -35,7 +35,7 @@ func TestOpenOutlastsASlowRecovery(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	check(err)
 	defer server.Close()
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})

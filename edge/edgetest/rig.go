@@ -21,7 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/relay"
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 const (
@@ -75,7 +75,7 @@ func (r *Rig) startHub(nodes int) {
 	r.t.Helper()
 	var key string
 	if nodes > 1 {
-		log, err := broker.Start(r.t.Context(), broker.Options{Dir: r.t.TempDir()})
+		log, err := logserver.Start(r.t.Context(), logserver.Options{Dir: r.t.TempDir()})
 		if err != nil {
 			r.t.Fatal(err)
 		}

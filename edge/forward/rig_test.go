@@ -15,8 +15,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/edgebatch"
 	"github.com/gemello/gemello/internal/nodetime"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 var (
@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "forward")
 	must(err)
 	defer os.RemoveAll(dir)
-	server, err := broker.Start(context.Background(), broker.Options{Dir: dir})
+	server, err := logserver.Start(context.Background(), logserver.Options{Dir: dir})
 	must(err)
 	defer server.Close()
 	sharedLog, err = eventlog.Open(context.Background(), eventlog.Options{Broker: server})

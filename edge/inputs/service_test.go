@@ -20,8 +20,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/edge/forward"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // sharedLog serves all tests. Each test has another hub name.
@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "inputs")
 	must(err)
 	defer os.RemoveAll(dir)
-	server, err := broker.Start(context.Background(), broker.Options{Dir: dir})
+	server, err := logserver.Start(context.Background(), logserver.Options{Dir: dir})
 	must(err)
 	defer server.Close()
 	sharedLog, err = eventlog.Open(context.Background(), eventlog.Options{Broker: server})

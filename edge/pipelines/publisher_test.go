@@ -13,8 +13,8 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 func TestPositionBytes(t *testing.T) {
@@ -43,7 +43,7 @@ func TestEachRowIsPublishedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	check(err)
 	defer server.Close()
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})

@@ -31,12 +31,12 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/features/updates/updateapi"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/files"
 	"github.com/gemello/gemello/persistence/files/sas"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/persistence/files/store"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // bench is a catalog whose blobs are stored in dir.
@@ -106,7 +106,7 @@ func TestCatalog(t *testing.T) {
 }
 
 func openSettings(t *testing.T) *settings.Settings {
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	must(t, err)
 	t.Cleanup(func() { server.Close() })
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/broker/access"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver/access"
 	"github.com/gemello/gemello/users"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/users"
 )
 
@@ -25,7 +25,7 @@ const (
 
 // Log is a running log with the users of a hub.
 type Log struct {
-	*broker.Server
+	*logserver.Server
 
 	wanted string // the name of the hub, or "" for the only one
 	logger *slog.Logger
@@ -43,14 +43,14 @@ type Log struct {
 
 // Start starts a log with the users of the named hub. If hub is empty, the log uses the only hub
 // that it stores, as soon as there is one.
-func Start(ctx context.Context, o broker.Options, hub string) (*Log, error) {
+func Start(ctx context.Context, o logserver.Options, hub string) (*Log, error) {
 	l := &Log{wanted: hub, logger: o.Logger, turn: make(chan struct{}, 1), values: map[string][]byte{}}
 	if l.logger == nil {
 		l.logger = slog.New(slog.DiscardHandler)
 	}
 	o.RefreshAccounts = l.refresh
 	var err error
-	if l.Server, err = broker.Start(ctx, o); err != nil {
+	if l.Server, err = logserver.Start(ctx, o); err != nil {
 		return nil, err
 	}
 	if l.client, err = eventlog.Open(ctx, eventlog.Options{Broker: l.Server, ClientID: "gemello-log-users", Logger: o.Logger}); err != nil {
@@ -150,7 +150,7 @@ func (l *Log) refresh(ctx context.Context) error {
 func (l *Log) chooseHub() (changed bool) {
 	var hubs []string
 	for _, t := range l.Topics() {
-		if hub, ok := strings.CutSuffix(t.Name, broker.HubTopic); ok && hub != "" {
+		if hub, ok := strings.CutSuffix(t.Name, logserver.HubTopic); ok && hub != "" {
 			if _, ok := l.Topic(eventlog.HubTopic(hub, eventlog.TopicSettings)); ok {
 				hubs = append(hubs, hub)
 			}

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/users"
 )
 
@@ -25,7 +25,7 @@ func check(t *testing.T, err error) {
 func TestALogFindsTheUsersOfItsHub(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	options := broker.Options{Dir: t.TempDir(), Users: []broker.User{{Name: "node", Password: "pw"}}}
+	options := logserver.Options{Dir: t.TempDir(), Users: []logserver.User{{Name: "node", Password: "pw"}}}
 	l, err := Start(ctx, options, "")
 	check(t, err)
 	defer func() { check(t, l.Close()) }()

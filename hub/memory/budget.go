@@ -12,7 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // Total returns the memory that a node may use, and where that number comes from.
@@ -61,7 +61,7 @@ func (g *Guard) Cores(o actors.Options) actors.Options {
 
 // BoundLog bounds what the embedded log holds: its cache, as much in tables, and of the
 // rest two thirds for requests and one for answers.
-func (s Shares) BoundLog(o *broker.Options) {
+func (s Shares) BoundLog(o *logserver.Options) {
 	o.CacheBytes = min(32<<20, s.Log/4)
 	rest := s.Log - 2*o.CacheBytes
 	o.MaxInflightBytes, o.MaxFetchBytes = rest*2/3, rest/3

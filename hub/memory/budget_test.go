@@ -5,13 +5,13 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // The budget is one for all of the node: it is of no use to who is not told of it.
 func TestEveryPartGetsItsShareOfMemory(t *testing.T) {
 	g := &Guard{Shares: shareMemory(1<<30, config.Default())}
-	var b broker.Options
+	var b logserver.Options
 	g.Shares.BoundLog(&b)
 	o := g.Cores(actors.Options{})
 	s := &g.Shares

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 func TestOnlyOtherGroupsOnTheHubsTopicsAreMeasuredUpToALimit(t *testing.T) {
@@ -17,7 +17,7 @@ func TestOnlyOtherGroupsOnTheHubsTopicsAreMeasuredUpToALimit(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	must(err)
 	defer server.Close()
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})

@@ -3,7 +3,7 @@ package topicadmin
 import (
 	"slices"
 
-	"github.com/gemello/gemello/persistence/broker/access"
+	"github.com/gemello/gemello/persistence/logserver/access"
 	"github.com/gemello/gemello/users"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/gemello/gemello/persistence/broker"
-	"github.com/gemello/gemello/persistence/broker/batch"
+	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 // Batch is what a Poll brings of one partition.
@@ -97,12 +97,12 @@ func (b *Batch) left() int {
 // Decoding them in the goroutine that uses them, a few at a time, takes no memory for each
 // record, and leaves the one that fetches free for other partitions.
 type packedRecords struct {
-	raw     []byte           // batches that were not begun
-	from    int64            // the log's own offset of the first record that is wanted
-	first   int64            // see continuedTopics
-	aborted []broker.Aborted // transactions whose records are left out
-	control bool             // control records are wanted
-	left    int              // records, those to be left out included
+	raw     []byte              // batches that were not begun
+	from    int64               // the log's own offset of the first record that is wanted
+	first   int64               // see continuedTopics
+	aborted []logserver.Aborted // transactions whose records are left out
+	control bool                // control records are wanted
+	left    int                 // records, those to be left out included
 	cursor  batch.Cursor
 	attrs   kgo.RecordAttrs // of the cursor's batch
 
@@ -226,7 +226,7 @@ func (p *packedRecords) leaveOut(h *batch.Header) bool {
 	if !h.Transactional() {
 		return h.Control() && !p.control
 	}
-	at := slices.IndexFunc(p.aborted, func(a broker.Aborted) bool { return a.ProducerID == h.ProducerID && a.FirstOffset <= h.Base })
+	at := slices.IndexFunc(p.aborted, func(a logserver.Aborted) bool { return a.ProducerID == h.ProducerID && a.FirstOffset <= h.Base })
 	if h.Control() {
 		if at >= 0 {
 			p.aborted = slices.Delete(p.aborted, at, at+1) // this ends it

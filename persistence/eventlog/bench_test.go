@@ -12,8 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 const benchPartitions = 8
@@ -24,7 +24,7 @@ func durable(b *testing.B) *underTest {
 	if kafka != "" {
 		return newLog(b)
 	}
-	s, err := broker.Start(within(b), broker.Options{Dir: b.TempDir(), SyncWrites: true})
+	s, err := logserver.Start(within(b), logserver.Options{Dir: b.TempDir(), SyncWrites: true})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -3,7 +3,7 @@ package eventlog
 import (
 	"sync"
 
-	"github.com/gemello/gemello/persistence/broker/batch"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 // packers compress batches for all who write to a log. Each has large buffers, so they

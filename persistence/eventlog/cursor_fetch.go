@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/gemello/gemello/persistence/broker"
-	"github.com/gemello/gemello/persistence/broker/batch"
+	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 // cursorFetchTimeout bounds how long a broker that does not answer takes one of the few
@@ -26,7 +26,7 @@ func (c *Cursor) fetch(ctx context.Context, maxBytes int) (Batch, error) {
 	if from < 0 {
 		return Batch{}, kerr.OffsetOutOfRange
 	}
-	var got broker.Fetched
+	var got logserver.Fetched
 	if c.log.Remote() {
 		got = c.fetchRemote(ctx, from, maxBytes)
 	} else {
@@ -52,23 +52,23 @@ func (c *Cursor) fetch(ctx context.Context, maxBytes int) (Batch, error) {
 	return b, nil
 }
 
-func (c *Cursor) fetchDirect(from int64, maxBytes int) broker.Fetched {
+func (c *Cursor) fetchDirect(from int64, maxBytes int) logserver.Fetched {
 	server := c.log.opts.Broker
 	topic, ok := server.Topic(c.topic)
 	if !ok || c.topicID != [16]byte{} && c.topicID != topic.ID {
-		return broker.Fetched{Err: kerr.UnknownTopicOrPartition}
+		return logserver.Fetched{Err: kerr.UnknownTopicOrPartition}
 	}
 	c.topicID = topic.ID
-	ask := broker.Read{Offset: from, MaxBytes: maxBytes, Committed: true, AtLeastOne: true}
+	ask := logserver.Read{Offset: from, MaxBytes: maxBytes, Committed: true, AtLeastOne: true}
 	ask.Topic, ask.Partition = c.topic, c.partition
 	return server.Read(ask, 0)
 }
 
-func (c *Cursor) fetchRemote(ctx context.Context, from int64, maxBytes int) broker.Fetched {
+func (c *Cursor) fetchRemote(ctx context.Context, from int64, maxBytes int) logserver.Fetched {
 	if c.remote == nil {
 		client, err := c.log.reads.sharedClient(c.log)
 		if err != nil {
-			return broker.Fetched{Err: err}
+			return logserver.Fetched{Err: err}
 		}
 		c.remote = &fetcher{cl: client, topic: c.topic, partition: c.partition, leader: -1, wireLevel: 1}
 	}
@@ -80,11 +80,11 @@ func (c *Cursor) fetchRemote(ctx context.Context, from int64, maxBytes int) brok
 	}
 	if err != nil {
 		c.remote.leader = -1
-		return broker.Fetched{Err: closedError(err)}
+		return logserver.Fetched{Err: closedError(err)}
 	}
-	got := broker.Fetched{HighWatermark: p.HighWatermark, LastStable: p.LastStableOffset}
+	got := logserver.Fetched{HighWatermark: p.HighWatermark, LastStable: p.LastStableOffset}
 	for _, a := range p.AbortedTransactions {
-		got.Aborted = append(got.Aborted, broker.Aborted{ProducerID: a.ProducerID, FirstOffset: a.FirstOffset})
+		got.Aborted = append(got.Aborted, logserver.Aborted{ProducerID: a.ProducerID, FirstOffset: a.FirstOffset})
 	}
 	got.Batches, got.Err = wholeBatches(p.RecordBatches)
 	if got.Err != nil { // the answer may have messages in an old format

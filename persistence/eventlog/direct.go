@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gemello/gemello/persistence/broker"
-	"github.com/gemello/gemello/persistence/broker/batch"
+	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 // directProducer writes the records of an appender to a log in this process, without the
@@ -18,15 +18,15 @@ import (
 // durable. Records that wait for a shared sync do not wake that goroutine: the scheduler's
 // goroutine sends them, unless a record that cannot wait takes them along earlier.
 type directProducer struct {
-	log       *broker.Server
+	log       *logserver.Server
 	linger    time.Duration
 	maxBatch  int
 	timeout   time.Duration
 	packers   *packers  // nil: batches are not compressed
 	batchPool sync.Pool // *recordBatch
 
-	wake    chan struct{}          // holds a token when there may be something to send
-	results chan []broker.Appended // of the request that was sent
+	wake    chan struct{}             // holds a token when there may be something to send
+	results chan []logserver.Appended // of the request that was sent
 	sender  *directSender
 	cancel  context.CancelFunc
 	stopped chan struct{} // closed when the goroutine has ended
@@ -57,7 +57,7 @@ type recordBatch struct {
 	batch     batch.Builder
 	records   []delivery
 	tried     bool // an earlier attempt may have written it
-	result    broker.Appended
+	result    logserver.Appended
 }
 
 // delivery is of one record, or of those of a call that are in the same batch.
@@ -75,12 +75,12 @@ const (
 	headerOverhead = 8
 )
 
-func newDirectProducer(log *broker.Server, o AppenderOptions, p *packers) *directProducer {
+func newDirectProducer(log *logserver.Server, o AppenderOptions, p *packers) *directProducer {
 	ctx, cancel := context.WithCancel(context.Background())
 	d := &directProducer{
 		log: log, linger: o.Linger, maxBatch: int(o.MaxBatchBytes), timeout: o.DeliveryTimeout, packers: p,
 		batchPool: sync.Pool{New: func() any { return new(recordBatch) }},
-		wake:      make(chan struct{}, 1), results: make(chan []broker.Appended, 1),
+		wake:      make(chan struct{}, 1), results: make(chan []logserver.Appended, 1),
 		cancel: cancel, stopped: make(chan struct{}), partitions: map[topicPartition]*partition{},
 	}
 	d.sender = &directSender{directProducer: d, ctx: ctx, timer: time.NewTimer(time.Hour), id: -1}

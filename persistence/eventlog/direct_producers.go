@@ -5,8 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/gemello/gemello/persistence/broker"
-	"github.com/gemello/gemello/persistence/broker/batch"
+	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 // directSenders is how many requests of an appender are under way at a time, each for other
@@ -16,12 +16,12 @@ const directSenders = 2
 
 // directProducers share the partitions of an appender.
 type directProducers struct {
-	log      *broker.Server
+	log      *logserver.Server
 	maxBatch int
 	senders  [directSenders]*directProducer
 }
 
-func newDirectProducers(log *broker.Server, o AppenderOptions, p *packers) *directProducers {
+func newDirectProducers(log *logserver.Server, o AppenderOptions, p *packers) *directProducers {
 	d := &directProducers{log: log, maxBatch: int(o.MaxBatchBytes)}
 	for i := range d.senders {
 		d.senders[i] = newDirectProducer(log, o, p)

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/gemello/gemello/persistence/broker"
-	"github.com/gemello/gemello/persistence/broker/batch"
+	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 // busyBatch is the size from which batches are compressed: about three small messages. Records of
@@ -43,7 +43,7 @@ func (s *directSender) run() {
 	defer close(s.stopped)
 	defer s.timer.Stop()
 	for {
-		var results []broker.Appended
+		var results []logserver.Appended
 		var late bool
 		select {
 		case <-s.ctx.Done():
@@ -61,7 +61,7 @@ func (s *directSender) run() {
 
 // step handles the results of a request or the timer, and sends the next request. It returns the
 // batches that are finished.
-func (s *directSender) step(results []broker.Appended, timer bool) (finished []*recordBatch) {
+func (s *directSender) step(results []logserver.Appended, timer bool) (finished []*recordBatch) {
 	s.sending.Lock()
 	defer s.sending.Unlock()
 	now := time.Now()
@@ -69,7 +69,7 @@ func (s *directSender) step(results []broker.Appended, timer bool) (finished []*
 		finished = s.handleResults(results, now)
 	}
 	if timer && s.retrying || len(s.batches) == 0 && s.takeBatches(now) {
-		s.send(broker.WriteOptions{})
+		s.send(logserver.WriteOptions{})
 	}
 	return finished
 }
@@ -87,7 +87,7 @@ func (s *directSender) release() {
 	s.sending.Lock()
 	defer s.sending.Unlock()
 	if len(s.batches) == 0 && s.takeBatches(time.Now()) {
-		s.send(broker.WriteOptions{Later: true})
+		s.send(logserver.WriteOptions{Later: true})
 	}
 }
 
@@ -132,7 +132,7 @@ func (d *directProducer) lingerLeft(now time.Time) time.Duration {
 }
 
 // send gives the batches to the log.
-func (s *directSender) send(o broker.WriteOptions) {
+func (s *directSender) send(o logserver.WriteOptions) {
 	s.retrying = false
 	if s.id < 0 {
 		var err error
@@ -141,7 +141,7 @@ func (s *directSender) send(o broker.WriteOptions) {
 			if s.ctx.Err() != nil {
 				return // nobody waits for results any more
 			}
-			results := make([]broker.Appended, len(s.batches))
+			results := make([]logserver.Appended, len(s.batches))
 			for i := range results {
 				results[i].Err = err
 			}
@@ -149,7 +149,7 @@ func (s *directSender) send(o broker.WriteOptions) {
 			return
 		}
 	}
-	batches := make([]broker.Append, len(s.batches))
+	batches := make([]logserver.Append, len(s.batches))
 	for i, c := range s.batches {
 		batches[i].Topic, batches[i].Partition = c.partition.topic, c.partition.partition
 		if s.packers != nil {
@@ -159,12 +159,12 @@ func (s *directSender) send(o broker.WriteOptions) {
 		checked := c.batch.Checked()
 		batches[i].Checked = &checked
 	}
-	s.log.Write(batches, o, func(results []broker.Appended) { s.results <- results })
+	s.log.Write(batches, o, func(results []logserver.Appended) { s.results <- results })
 }
 
 // handleResults returns the batches that were written or refused, or that have timed out.
 // The others are sent again after a pause.
-func (s *directSender) handleResults(results []broker.Appended, now time.Time) []*recordBatch {
+func (s *directSender) handleResults(results []logserver.Appended, now time.Time) []*recordBatch {
 	var late bool
 	for _, c := range s.batches {
 		late = late || now.Sub(c.since) >= s.timeout

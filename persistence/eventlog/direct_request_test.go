@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // The next batch would be taken for a repetition of one that the log has, and be lost.
@@ -27,7 +27,7 @@ func TestABatchThatMayBeWrittenKeepsItsSequence(t *testing.T) {
 			one.batch.Add(1, nil, nil, nil)
 			s.batches = []*recordBatch{one}
 			for _, err := range c.answers {
-				s.handleResults([]broker.Appended{{Err: err}}, now)
+				s.handleResults([]logserver.Appended{{Err: err}}, now)
 			}
 			if s.id != c.producer || len(s.batches) > 0 {
 				t.Errorf("goes on as producer %d with %d batches left, want %d and none", s.id, len(s.batches), c.producer)

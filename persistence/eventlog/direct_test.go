@@ -14,8 +14,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // failingDisk holds a log of this process. What it was given before a sync that fails
@@ -37,7 +37,7 @@ func newFailingDisk(t *testing.T) (*failingDisk, *underTest) {
 		}
 		return nil
 	}))
-	server, err := broker.Start(within(t), broker.Options{Dir: "log", FS: fs, SyncWrites: true})
+	server, err := logserver.Start(within(t), logserver.Options{Dir: "log", FS: fs, SyncWrites: true})
 	if err != nil {
 		t.Fatal(err)
 	}

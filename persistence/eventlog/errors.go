@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 var (
@@ -216,7 +216,7 @@ func worse(a, b error) error {
 
 // closedError gives other words for being closed our name.
 func closedError(err error) error {
-	if errors.Is(err, kgo.ErrClientClosed) || errors.Is(err, broker.ErrClosed) {
+	if errors.Is(err, kgo.ErrClientClosed) || errors.Is(err, logserver.ErrClosed) {
 		return ErrClosed
 	}
 	return err

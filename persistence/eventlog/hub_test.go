@@ -3,12 +3,12 @@ package eventlog
 import (
 	"testing"
 
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 func TestTheLogKnowsAHubByItsDeviceLog(t *testing.T) {
-	if got := HubTopic("hub", TopicDeviceLog); got != "hub"+broker.HubTopic {
-		t.Errorf("the device log is %s, the log looks for hub%s", got, broker.HubTopic)
+	if got := HubTopic("hub", TopicDeviceLog); got != "hub"+logserver.HubTopic {
+		t.Errorf("the device log is %s, the log looks for hub%s", got, logserver.HubTopic)
 	}
 }
 

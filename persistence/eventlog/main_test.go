@@ -11,15 +11,15 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // The log leaves databases behind whose disk has failed.
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m,
-		goleak.IgnoreAnyFunction("github.com/gemello/gemello/persistence/broker/storage.park"),
-		goleak.IgnoreAnyFunction("github.com/gemello/gemello/persistence/broker/storage.(*engine).openWith"),
+		goleak.IgnoreAnyFunction("github.com/gemello/gemello/persistence/logserver/storage.park"),
+		goleak.IgnoreAnyFunction("github.com/gemello/gemello/persistence/logserver/storage.(*engine).openWith"),
 		goleak.IgnoreAnyFunction("github.com/cockroachdb/pebble/v2.(*cleanupManager).mainLoop"),
 		goleak.IgnoreAnyFunction("github.com/cockroachdb/pebble/v2/internal/genericcache.(*shard[...]).releaseLoop"))
 }
@@ -33,7 +33,7 @@ type underTest struct {
 	*eventlog.Log
 	seed   string
 	prefix string // of all names, so that tests can share a log
-	server *broker.Server
+	server *logserver.Server
 }
 
 // within returns a context that ends a test that hangs.
@@ -49,7 +49,7 @@ func newLog(t testing.TB) *underTest {
 	u := &underTest{seed: kafka, prefix: "t" + strings.ToLower(rand.Text()[:8])}
 	if kafka == "" {
 		var err error
-		u.server, err = broker.Start(within(t), broker.Options{Dir: t.TempDir()})
+		u.server, err = logserver.Start(within(t), logserver.Options{Dir: t.TempDir()})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/gemello/gemello/internal/nodetime"
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // Record is a record of the log. Fields that the log fills (Offset, Attrs,
@@ -27,7 +27,7 @@ type Options struct {
 	// Broker, when set, is a log in this process, which needs neither sockets nor
 	// credentials: Seeds, TLS, SASL and DialContext are not used. Appenders, readers
 	// and terms skip Kafka's protocol as well.
-	Broker *broker.Server
+	Broker *logserver.Server
 	// Seeds are host:port addresses of at least one broker.
 	Seeds []string
 	// ClientID is what brokers log and quota; empty is "gemello".

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 func TestReadRangeEndsBehindTrailingControlRecords(t *testing.T) {
@@ -140,7 +140,7 @@ func TestLastByKeyFindsWhatIsWrittenAgainAndAgain(t *testing.T) {
 	if kafka != "" {
 		t.Skip("needs a log that compacts all the time")
 	}
-	server, err := broker.Start(within(t), broker.Options{Dir: t.TempDir(), Housekeeping: time.Millisecond})
+	server, err := logserver.Start(within(t), logserver.Options{Dir: t.TempDir(), Housekeeping: time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}

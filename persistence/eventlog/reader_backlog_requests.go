@@ -6,8 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/gemello/gemello/persistence/broker"
-	"github.com/gemello/gemello/persistence/broker/batch"
+	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 // lookUp finds the leaders of partitions, and marks those without a leader as failed.
@@ -105,7 +105,7 @@ func (s *backlogSource) read(p *askedPartition, got *kmsg.FetchResponseTopicPart
 	packed := &packedRecords{raw: raw, from: p.next - first, first: first, control: s.options.control, decompressor: s.decompressor}
 	if !s.options.ReadUncommitted {
 		for _, a := range got.AbortedTransactions {
-			packed.aborted = append(packed.aborted, broker.Aborted{ProducerID: a.ProducerID, FirstOffset: a.FirstOffset})
+			packed.aborted = append(packed.aborted, logserver.Aborted{ProducerID: a.ProducerID, FirstOffset: a.FirstOffset})
 		}
 	}
 	var last batch.Header

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/gemello/gemello/persistence/broker"
-	"github.com/gemello/gemello/persistence/broker/batch"
+	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 // directSource reads from a log in this process, without requests, answers and the goroutines
@@ -141,7 +141,7 @@ func (d *directSource) read(p *directPartition, room int) (b Batch, n int, err e
 	p.id, p.known = topic.ID, true
 	first := d.log.first(p.topic)
 	from := d.log.ownOffset(p.topic, p.next)
-	ask := broker.Read{Offset: from, MaxBytes: min(room, int(d.options.MaxPartitionBytes)), Committed: !d.options.ReadUncommitted, AtLeastOne: true}
+	ask := logserver.Read{Offset: from, MaxBytes: min(room, int(d.options.MaxPartitionBytes)), Committed: !d.options.ReadUncommitted, AtLeastOne: true}
 	ask.Topic, ask.Partition = p.topic, p.partition
 	got := log.Read(ask, p.bytes)
 	if errors.Is(got.Err, kerr.OffsetOutOfRange) && p.next == logStart {

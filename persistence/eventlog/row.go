@@ -3,7 +3,7 @@ package eventlog
 import (
 	"time"
 
-	"github.com/gemello/gemello/persistence/broker/batch"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 // Row is a record that a term writes. It has its headers as the log keeps them: rows can be

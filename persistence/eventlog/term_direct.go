@@ -9,21 +9,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/persistence/syncwait"
 )
 
 // directTransactions are those of a term on a log in this process. The end of a transaction
 // is one step with its last batches, and takes one sync.
 type directTransactions struct {
-	log      *broker.Server
+	log      *logserver.Server
 	syncs    *syncwait.Scheduler
 	id       string
 	producer int64
 	epoch    int16
 }
 
-func newDirectTransactions(ctx context.Context, log *broker.Server, syncs *syncwait.Scheduler, id string, timeout time.Duration) (*directTransactions, error) {
+func newDirectTransactions(ctx context.Context, log *logserver.Server, syncs *syncwait.Scheduler, id string, timeout time.Duration) (*directTransactions, error) {
 	producer, epoch, err := log.NewOwner(ctx, id, timeout)
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (d *directTransactions) write(ctx context.Context, batches []*termBatch, la
 }
 
 func (d *directTransactions) attempt(ctx context.Context, batches []*termBatch, last bool) error {
-	entries := make([]broker.Append, len(batches))
+	entries := make([]logserver.Append, len(batches))
 	for i, b := range batches {
 		e := &entries[i]
 		e.Topic, e.Partition = b.partition.topic.info.Name, b.partition.number
@@ -59,15 +59,15 @@ func (d *directTransactions) attempt(ctx context.Context, batches []*termBatch, 
 		checked := b.batch.Checked()
 		e.Checked, e.TxnID, e.Implicit = &checked, d.id, true
 	}
-	written := make(chan []broker.Appended, 1)
+	written := make(chan []logserver.Appended, 1)
 	patience, shares := sharesSync(ctx, d.syncs)
 	// Batches before the last ones belong to a large commit, which should not wait.
-	o := broker.WriteOptions{Commit: last, Later: last && shares}
-	d.log.Write(entries, o, func(results []broker.Appended) { written <- results })
+	o := logserver.WriteOptions{Commit: last, Later: last && shares}
+	d.log.Write(entries, o, func(results []logserver.Appended) { written <- results })
 	if o.Later {
 		d.syncs.HoldCommit(patience)
 	}
-	var results []broker.Appended
+	var results []logserver.Appended
 	select {
 	case results = <-written:
 	case <-ctx.Done():

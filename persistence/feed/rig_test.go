@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // rig writes partition 0 of a hub's events topic as the partition's core does, and remembers the
@@ -16,7 +16,7 @@ import (
 type rig struct {
 	t      *testing.T
 	ctx    context.Context
-	server *broker.Server
+	server *logserver.Server
 	log    *eventlog.Log
 	topics eventlog.TopicNames
 	term   *eventlog.Term
@@ -36,7 +36,7 @@ func newRig(t *testing.T, readBytes int64) *rig {
 	t.Cleanup(cancel)
 	r := &rig{t: t, ctx: ctx, topics: eventlog.NamesOf("hub")}
 	var err error
-	r.server, err = broker.Start(ctx, broker.Options{Dir: t.TempDir()})
+	r.server, err = logserver.Start(ctx, logserver.Options{Dir: t.TempDir()})
 	r.must(err)
 	t.Cleanup(func() { r.must(r.server.Close()) })
 	r.log, err = eventlog.Open(ctx, eventlog.Options{Broker: r.server, ReadBytes: readBytes})

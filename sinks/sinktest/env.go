@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -23,7 +23,7 @@ const deadline = time.Minute
 
 // Env is an embedded log with the topic that a sink reads, and a dead-letter topic.
 type Env struct {
-	Broker   *broker.Server
+	Broker   *logserver.Server
 	Log      *eventlog.Log
 	Appender *eventlog.Appender
 	Hub      string // the hub's name
@@ -35,7 +35,7 @@ func NewEnv(t testing.TB) Env {
 	t.Helper()
 	var e Env
 	var err error
-	e.Broker, err = broker.Start(context.WithoutCancel(t.Context()), broker.Options{Dir: t.TempDir()})
+	e.Broker, err = logserver.Start(context.WithoutCancel(t.Context()), logserver.Options{Dir: t.TempDir()})
 	must(t, err)
 	t.Cleanup(func() { must(t, e.Broker.Close()) })
 	e.Log, err = eventlog.Open(t.Context(), eventlog.Options{Broker: e.Broker})

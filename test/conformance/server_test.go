@@ -5,7 +5,7 @@ import (
 	"errors"
 	"os"
 
-	"github.com/gemello/gemello/persistence/broker"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // startOwn starts the module's broker in this process.
@@ -14,7 +14,7 @@ func startOwn() (addr string, stop func() error, err error) {
 	if err != nil {
 		return "", nil, err
 	}
-	s, err := broker.Start(context.Background(), broker.Options{Dir: dir, SyncWrites: true})
+	s, err := logserver.Start(context.Background(), logserver.Options{Dir: dir, SyncWrites: true})
 	if err != nil {
 		return "", nil, errors.Join(err, os.RemoveAll(dir))
 	}

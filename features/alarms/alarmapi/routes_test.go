@@ -19,8 +19,8 @@ import (
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/features/alarms/tracker"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"
 )
@@ -48,7 +48,7 @@ func newRig(t *testing.T) *rig {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	check(t, err)
 	t.Cleanup(func() { check(t, server.Close()) })
 	g := &rig{now: time.Now().UTC().Truncate(time.Second), tracker: tracker.New(tracker.Options{MaxBytes: 1 << 20})}

@@ -17,8 +17,8 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -68,7 +68,7 @@ func newRig(t *testing.T, embedded bool) *rig { return newRigOf(t, embedded, par
 
 func newRigOf(t *testing.T, embedded bool, partitions int32) *rig {
 	r := &rig{T: t, partitions: partitions, changed: make(chan struct{}), refused: map[string]bool{}, gone: map[string]bool{}}
-	server, err := broker.Start(context.Background(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(context.Background(), logserver.Options{Dir: t.TempDir()})
 	r.must(err)
 	t.Cleanup(func() { r.must(server.Close()) })
 	o := eventlog.Options{Seeds: []string{server.Addr()}}

@@ -17,8 +17,8 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/fleet"
 	"github.com/gemello/gemello/hub/hubtest"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 const (
@@ -47,7 +47,7 @@ func newRig(t *testing.T, changes ...func(*actors.Options)) *rig {
 		t.Skip("slow: runs in make test-all")
 	}
 	r := &rig{t: t}
-	server, err := broker.Start(t.Context(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
 	r.check(err)
 	t.Cleanup(func() { r.check(server.Close()) })
 	r.log, err = eventlog.Open(t.Context(), eventlog.Options{Broker: server}) // only a node's own log has floors

@@ -15,10 +15,10 @@ import (
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/internal/nodetime"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 // The tests of package recorder check the reader against files that change.
@@ -49,7 +49,7 @@ func onBothLogs(t *testing.T, test func(*testing.T, *rig)) {
 			t.Parallel()
 			r := &rig{t: t}
 			clock := nodetime.New(nodetime.Options{Now: func() time.Time { return time.UnixMilli(minute(r.minutes.Load())) }})
-			server, err := broker.Start(context.WithoutCancel(t.Context()), broker.Options{Dir: t.TempDir(), Clock: clock})
+			server, err := logserver.Start(context.WithoutCancel(t.Context()), logserver.Options{Dir: t.TempDir(), Clock: clock})
 			must(t, err)
 			t.Cleanup(func() { must(t, server.Close()) })
 			o := eventlog.Options{Broker: server, Clock: clock}

@@ -19,10 +19,10 @@ import (
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/internal/nodetime"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 const (
@@ -73,7 +73,7 @@ func (r *rig) restored(partitions int32) *rig {
 
 func (r *rig) startLog(partitions int32) {
 	t, clock := r.t, nodetime.New(nodetime.Options{Now: r.now})
-	server, err := broker.Start(context.WithoutCancel(t.Context()), broker.Options{Dir: t.TempDir(), Clock: clock})
+	server, err := logserver.Start(context.WithoutCancel(t.Context()), logserver.Options{Dir: t.TempDir(), Clock: clock})
 	must(t, err)
 	t.Cleanup(func() { must(t, server.Close()) })
 	r.log, err = eventlog.Open(t.Context(), eventlog.Options{Broker: server, Clock: clock})

@@ -17,8 +17,8 @@ import (
 	"github.com/gemello/gemello/features/pubsub/state"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/users"
 )
 
@@ -53,7 +53,7 @@ func newRig(t *testing.T) *rig {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	server, err := broker.Start(context.Background(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(context.Background(), logserver.Options{Dir: t.TempDir()})
 	check(t, err)
 	t.Cleanup(func() { check(t, server.Close()) })
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})

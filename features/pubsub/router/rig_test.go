@@ -15,8 +15,8 @@ import (
 	"github.com/gemello/gemello/features/pubsub/state"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -41,7 +41,7 @@ type rig struct {
 func newRig(t *testing.T) *rig {
 	t.Parallel()
 	r := &rig{T: t, orphans: make(chan string, 10)}
-	server, err := broker.Start(context.Background(), broker.Options{Dir: t.TempDir()})
+	server, err := logserver.Start(context.Background(), logserver.Options{Dir: t.TempDir()})
 	r.must(err)
 	t.Cleanup(func() { r.must(server.Close()) })
 	r.log, err = eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}, Broker: server})

@@ -14,8 +14,8 @@ import (
 	"github.com/gemello/gemello/features/pubsub/router"
 	"github.com/gemello/gemello/features/pubsub/state"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
-	"github.com/gemello/gemello/persistence/broker"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logserver"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -39,7 +39,7 @@ func withEachLog(t *testing.T, test func(*rig)) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			r := &rig{T: t}
-			server, err := broker.Start(context.Background(), broker.Options{Dir: t.TempDir()})
+			server, err := logserver.Start(context.Background(), logserver.Options{Dir: t.TempDir()})
 			r.must(err)
 			t.Cleanup(func() { r.must(server.Close()) })
 			o := eventlog.Options{Seeds: []string{server.Addr()}}
