@@ -40,7 +40,7 @@ type gossip struct {
 	opts      *Options
 	views     *views
 	transport *transport
-	list      *memberlist.Memberlist
+	list      memberList
 	linksPort int
 	linked    func() []string // Peers.Linked
 
@@ -49,6 +49,14 @@ type gossip struct {
 	lost map[string]time.Time // gossip address → since when
 
 	updating sync.Mutex // memberlist can't take two updates at a time
+}
+
+// memberList hides a *memberlist.Memberlist from importers; see internal/lint/generics.go.
+type memberList interface {
+	Join(addresses []string) (int, error)
+	UpdateNode(timeout time.Duration) error
+	Leave(timeout time.Duration) error
+	Shutdown() error
 }
 
 func startGossip(o *Options, v *views, t *transport, linksPort int, linked func() []string) (*gossip, error) {

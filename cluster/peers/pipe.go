@@ -48,13 +48,19 @@ const (
 type pipe struct {
 	opts    *Options
 	system  *actor.ActorSystem
-	remote  *remote.Remote
+	remote  remoting
 	courier *actor.PID
 	port    int // of the links
 
 	mu      sync.Mutex
 	streams map[string]*outbound // by address, until the library has forgotten it
 	gone    chan struct{}        // holds one: an outbound was taken from streams
+}
+
+// remoting hides a *remote.Remote from importers; see internal/lint/generics.go.
+type remoting interface {
+	Start()
+	Shutdown(graceful bool)
 }
 
 // startPipe listens on the port of the links. receive gets the frames that come in
@@ -101,7 +107,7 @@ func startPipe(o *Options, host string, port int, g *gate, server, client *tls.C
 		remote.WithDialOptions(
 			grpc.WithTransportCredentials(credentials.NewTLS(client)),
 			grpc.WithContextDialer(p.dial),
-			grpc.WithStreamInterceptor(p.connect),
+			grpc.WithStreamInterceptor(interceptStreams(p)),
 			grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: connectTimeout}),
 		),
 	)
@@ -230,15 +236,17 @@ func (p *pipe) dial(ctx context.Context, address string) (net.Conn, error) {
 	return c, nil
 }
 
-// connect is the client's interceptor.
-func (p *pipe) connect(_ context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, streamer grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-	o := p.findOrEnd(cc.Target())
-	s, err := streamer(o.ctx, desc, cc, method, opts...)
-	if err != nil {
-		o.end(err)
-		s = nil
+// interceptStreams returns the client's interceptor.
+func interceptStreams(p *pipe) grpc.StreamClientInterceptor {
+	return func(_ context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, streamer grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+		o := p.findOrEnd(cc.Target())
+		s, err := streamer(o.ctx, desc, cc, method, opts...)
+		if err != nil {
+			o.end(err)
+			s = nil
+		}
+		return &outStream{ClientStream: s, outbound: o}, nil
 	}
-	return &outStream{ClientStream: s, outbound: o}, nil
 }
 
 // close ends everything. All outbounds must have been cut.

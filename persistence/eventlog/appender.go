@@ -78,7 +78,7 @@ func (l *Log) NewAppender(o AppenderOptions) (*Appender, error) {
 		}
 		out = newDirectProducers(l.opts.Broker, o, p)
 	} else {
-		client, err := l.newClientProducer(o)
+		client, err := newClientProducer(l, o)
 		if err != nil {
 			return nil, fmt.Errorf("cannot create the Kafka producer: %w", err)
 		}

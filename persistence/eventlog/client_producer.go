@@ -26,8 +26,8 @@ type heldRecord struct {
 	done   func(*Record, error)
 }
 
-func (l *Log) newClientProducer(o AppenderOptions) (*clientProducer, error) {
-	cl, err := l.client(
+func newClientProducer(l *Log, o AppenderOptions) (*clientProducer, error) {
+	cl, err := newClient(l,
 		kgo.RecordPartitioner(kgo.BasicConsistentPartitioner(func(string) func(*Record, int) int {
 			return func(r *Record, n int) int { return int(Partition(r.Key, int32(n))) }
 		})),

@@ -18,7 +18,7 @@ type Cursor struct {
 	topic     string
 	partition int32
 
-	remote       *fetcher // nil before the first fetch from another process
+	remote       any      // a *fetcher, hidden like hiddenClient; nil before the first fetch from another process
 	topicID      [16]byte // of a topic in this process when it was first read
 	stable, high int64    // as of the last fetch
 

@@ -66,20 +66,21 @@ func (c *Cursor) fetchDirect(from int64, maxBytes int) logserver.Fetched {
 
 func (c *Cursor) fetchRemote(ctx context.Context, from int64, maxBytes int) logserver.Fetched {
 	if c.remote == nil {
-		client, err := c.log.reads.sharedClient(c.log)
+		client, err := sharedClient(c.log)
 		if err != nil {
 			return logserver.Fetched{Err: err}
 		}
 		c.remote = &fetcher{cl: client, topic: c.topic, partition: c.partition, leader: -1, wireLevel: 1}
 	}
+	remote := c.remote.(*fetcher)
 	ctx, cancel := context.WithTimeout(ctx, cursorFetchTimeout)
 	defer cancel()
-	p, err := c.remote.request(ctx, from, int32(maxBytes), 0)
+	p, err := remote.request(ctx, from, int32(maxBytes), 0)
 	if err == nil {
 		err = kerr.ErrorForCode(p.ErrorCode)
 	}
 	if err != nil {
-		c.remote.leader = -1
+		remote.leader = -1
 		return logserver.Fetched{Err: closedError(err)}
 	}
 	got := logserver.Fetched{HighWatermark: p.HighWatermark, LastStable: p.LastStableOffset}
@@ -88,7 +89,7 @@ func (c *Cursor) fetchRemote(ctx context.Context, from int64, maxBytes int) logs
 	}
 	got.Batches, got.Err = wholeBatches(p.RecordBatches)
 	if got.Err != nil { // the answer may have messages in an old format
-		got.Batches, got.Err = convertOldMessages(p.RecordBatches, c.remote.cl.OptValue(kgo.WithDecompressor).(kgo.Decompressor))
+		got.Batches, got.Err = convertOldMessages(p.RecordBatches, remote.cl.OptValue(kgo.WithDecompressor).(kgo.Decompressor))
 	}
 	return got
 }

@@ -38,7 +38,7 @@ func (w *endWatch) enter(l *Log, tp topicPartition, from int64) (_ *watchedEnd, 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.reader == nil {
-		if w.reader, err = l.newReader(ReaderOptions{MaxBytes: endWatchBytes, MaxPartitionBytes: endWatchBytes}); err != nil {
+		if w.reader, err = newReader(l, ReaderOptions{MaxBytes: endWatchBytes, MaxPartitionBytes: endWatchBytes}); err != nil {
 			return nil, err
 		}
 		w.ends, w.done = map[topicPartition]*watchedEnd{}, make(chan struct{})

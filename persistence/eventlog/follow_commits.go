@@ -39,7 +39,7 @@ const (
 // committed, so offsets may go back. A partition whose position is not on the
 // log any more goes on at the log's start, and what is there comes again.
 func (l *Log) FollowCommits(ctx context.Context, topic string, from map[int32]int64, visit func(*Record), reached func(partition int32, next int64)) error {
-	r, err := l.newReader(ReaderOptions{ReadUncommitted: true, control: true, MaxWait: commitsMaxWait},
+	r, err := newReader(l, ReaderOptions{ReadUncommitted: true, control: true, MaxWait: commitsMaxWait},
 		kgo.RetryBackoffFn(func(attempt int) time.Duration {
 			return min(metadataMinAge<<min(attempt, 10), commitsMaxBackoff)
 		}))
@@ -90,7 +90,7 @@ func (l *Log) FollowCommits(ctx context.Context, topic string, from map[int32]in
 // readProducer visits what a producer wrote in [from, to) of a partition, whether it is
 // committed or not.
 func (l *Log) readProducer(ctx context.Context, topic string, p partitionProducer, from, to int64, visit func(*Record)) error {
-	f, err := l.newFetcher(topic, p.partition)
+	f, err := newFetcher(l, topic, p.partition)
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ func (l *Log) CommitWithMetadata(ctx context.Context, group, topic string, offse
 	for p, at := range offsets {
 		all.Add(kadm.Offset{Topic: topic, Partition: p, At: l.ownOffset(topic, at), LeaderEpoch: -1, Metadata: metadata})
 	}
-	if err := l.adm.CommitAllOffsets(ctx, group, all); err != nil {
+	if err := adminOf(l).CommitAllOffsets(ctx, group, all); err != nil {
 		return fmt.Errorf("cannot commit the offsets of consumer group %s: %w", group, err)
 	}
 	return nil
@@ -28,7 +28,7 @@ func (l *Log) CommitWithMetadata(ctx context.Context, group, topic string, offse
 
 // OffsetsWithMetadata is [Log.GroupOffsets] with the metadata of each offset.
 func (l *Log) OffsetsWithMetadata(ctx context.Context, group, topic string) (map[int32]GroupOffset, error) {
-	got, err := l.adm.FetchOffsetsForTopics(ctx, group, topic)
+	got, err := adminOf(l).FetchOffsetsForTopics(ctx, group, topic)
 	if err == nil {
 		err = got.Error()
 	}

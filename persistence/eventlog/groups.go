@@ -7,7 +7,7 @@ import (
 
 // GroupNames returns the sorted names of the consumer groups that this client may describe.
 func (l *Log) GroupNames(ctx context.Context) ([]string, error) {
-	listed, err := l.adm.ListGroups(ctx)
+	listed, err := adminOf(l).ListGroups(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the consumer groups: %w", err)
 	}
@@ -21,7 +21,7 @@ type Positions map[string]map[int32]int64
 // whose offsets cannot be read.
 func (l *Log) GroupPositions(ctx context.Context, groups ...string) map[string]Positions {
 	all := map[string]Positions{}
-	for group, fetched := range l.adm.FetchManyOffsets(ctx, groups...) {
+	for group, fetched := range adminOf(l).FetchManyOffsets(ctx, groups...) {
 		if fetched.Err != nil {
 			continue
 		}

@@ -51,7 +51,7 @@ func (l *Log) sharedLayout(ctx context.Context, topic string, maxAge time.Durati
 	if old != nil && old.asked.After(oldest) {
 		return old, nil
 	}
-	next, err := requestLayout(ctx, l.cl, topic)
+	next, err := requestLayout(ctx, clientOf(l), topic)
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func (l *Log) askOffset(ctx context.Context, leader int32, topic string, partiti
 	req, p := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopicPartition()
 	req.IsolationLevel, p.Partition, p.Timestamp = isolation, partition, timestamp
 	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
-	resp, err := req.RequestWith(ctx, l.cl.Broker(int(leader)))
+	resp, err := req.RequestWith(ctx, clientOf(l).Broker(int(leader)))
 	if err != nil {
 		return 0, err
 	}

@@ -39,8 +39,7 @@ const (
 type Log struct {
 	opts    Options
 	metrics *metrics
-	cl      *kgo.Client // administration and offsets only
-	adm     *kadm.Client
+	client  hiddenClient // for administration and offsets only
 
 	termBatches  sync.Pool
 	packers      packers
@@ -64,11 +63,11 @@ func Open(ctx context.Context, o Options) (*Log, error) {
 	if len(o.Seeds) == 0 {
 		return nil, errors.New("log: no Kafka brokers are configured; set log.kafka to a list of host:port addresses")
 	}
-	cl, err := kgo.NewClient(o.client()...)
+	cl, err := kgo.NewClient(clientOptions(o)...)
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a Kafka client for the log %s: %w", strings.Join(o.Seeds, ","), err)
 	}
-	l := &Log{opts: o, cl: cl, adm: kadm.NewClient(cl), reads: newReadBudget(o.ReadBytes, o.Clock.Now)}
+	l := &Log{opts: o, client: cl, reads: newReadBudget(o.ReadBytes, o.Clock.Now)}
 	l.layouts.turn = make(chan struct{}, 1)
 	l.syncs = syncwait.New(o.SyncWait, l.startSync)
 	if err := l.awaitBroker(ctx); err != nil {
@@ -95,7 +94,7 @@ func (l *Log) awaitBroker(ctx context.Context) error {
 			return fmt.Errorf("log %s: no broker is responding (%w); start the broker, or check log.kafka and log.tls", strings.Join(l.opts.Seeds, ","), last)
 		case <-pause.C:
 		}
-		err := l.cl.Ping(ctx)
+		err := clientOf(l).Ping(ctx)
 		if err == nil {
 			return nil
 		}
@@ -119,12 +118,21 @@ func (l *Log) awaitBroker(ctx context.Context) error {
 // Close ends the log's own connections.
 func (l *Log) Close() {
 	l.reads.close()
-	l.cl.Close()
+	clientOf(l).Close()
 }
 
-// client makes a client of its own for an appender, reader, term or read-back.
-func (l *Log) client(opts ...kgo.Opt) (*kgo.Client, error) {
-	return kgo.NewClient(append(l.opts.client(), opts...)...)
+// hiddenClient holds a *kgo.Client. A field of that type, or a method that takes or returns the
+// type, would make every package that uses a log compile franz-go's generic code again; see
+// internal/lint/generics.go.
+type hiddenClient any
+
+func clientOf(l *Log) *kgo.Client { return l.client.(*kgo.Client) }
+
+func adminOf(l *Log) *kadm.Client { return kadm.NewClient(clientOf(l)) }
+
+// newClient creates a separate client for an appender, reader, term or read-back.
+func newClient(l *Log, opts ...kgo.Opt) (*kgo.Client, error) {
+	return kgo.NewClient(append(clientOptions(l.opts), opts...)...)
 }
 
 // namedFetches limits Fetch to a version that names topics.
@@ -147,7 +155,7 @@ type TopicInfo struct {
 
 // Topic describes a topic; the error is ErrNoTopic if it does not exist.
 func (l *Log) Topic(ctx context.Context, name string) (TopicInfo, error) {
-	md, err := l.adm.Metadata(ctx, name)
+	md, err := adminOf(l).Metadata(ctx, name)
 	if err != nil {
 		return TopicInfo{}, fmt.Errorf("cannot describe topic %s: %w", name, err)
 	}
@@ -163,7 +171,7 @@ func (l *Log) Topics(ctx context.Context, names ...string) (Topics, error) {
 		return Topics{}, nil
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names))) // the client takes each once
-	md, err := l.adm.Metadata(ctx, names...)
+	md, err := adminOf(l).Metadata(ctx, names...)
 	if err != nil {
 		return Topics{}, fmt.Errorf("cannot describe %d topics: %w", len(names), err)
 	}
@@ -207,9 +215,9 @@ func (l *Log) Offsets(ctx context.Context, topic string) (map[int32]Range, error
 		list func(context.Context, ...string) (kadm.ListedOffsets, error)
 		set  func(*Range, int64)
 	}{
-		{l.adm.ListStartOffsets, func(r *Range, at int64) { r.Start = at }},
-		{l.adm.ListCommittedOffsets, func(r *Range, at int64) { r.Stable = at }},
-		{l.adm.ListEndOffsets, func(r *Range, at int64) { r.High = at }},
+		{adminOf(l).ListStartOffsets, func(r *Range, at int64) { r.Start = at }},
+		{adminOf(l).ListCommittedOffsets, func(r *Range, at int64) { r.Stable = at }},
+		{adminOf(l).ListEndOffsets, func(r *Range, at int64) { r.High = at }},
 	} {
 		listed, err := listOffsets(ctx, func() (kadm.ListedOffsets, error) { return bound.list(ctx, topic) })
 		if err != nil {
@@ -229,7 +237,7 @@ func (l *Log) Offsets(ctx context.Context, topic string) (map[int32]Range, error
 // the partition. On a topic whose records have the time of their append, all later
 // records are behind it.
 func (l *Log) OffsetsSince(ctx context.Context, topic string, t time.Time) (map[int32]int64, error) {
-	listed, err := listOffsets(ctx, func() (kadm.ListedOffsets, error) { return l.adm.ListOffsetsAfterMilli(ctx, t.UnixMilli(), topic) })
+	listed, err := listOffsets(ctx, func() (kadm.ListedOffsets, error) { return adminOf(l).ListOffsetsAfterMilli(ctx, t.UnixMilli(), topic) })
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the offsets of topic %s since %v: %w", topic, t, err)
 	}
@@ -244,7 +252,7 @@ func (l *Log) Stable(ctx context.Context, topic string) (map[int32]int64, error)
 	if stable, ok := l.directStable(topic); ok {
 		return stable, nil
 	}
-	listed, err := listOffsets(ctx, func() (kadm.ListedOffsets, error) { return l.adm.ListCommittedOffsets(ctx, topic) })
+	listed, err := listOffsets(ctx, func() (kadm.ListedOffsets, error) { return adminOf(l).ListCommittedOffsets(ctx, topic) })
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the offsets of topic %s: %w", topic, err)
 	}
@@ -278,7 +286,7 @@ func (l *Log) CommitGroupOffsets(ctx context.Context, group string, offsets map[
 			os.AddOffset(topic, p, l.ownOffset(topic, at), -1)
 		}
 	}
-	if err := l.adm.CommitAllOffsets(ctx, group, os); err != nil {
+	if err := adminOf(l).CommitAllOffsets(ctx, group, os); err != nil {
 		return fmt.Errorf("cannot commit the offsets of consumer group %s: %w", group, err)
 	}
 	return nil
@@ -287,7 +295,7 @@ func (l *Log) CommitGroupOffsets(ctx context.Context, group string, offsets map[
 // GroupOffsets returns the offsets of a topic that a consumer group has
 // committed; partitions without one are left out.
 func (l *Log) GroupOffsets(ctx context.Context, group, topic string) (map[int32]int64, error) {
-	got, err := l.adm.FetchOffsetsForTopics(ctx, group, topic)
+	got, err := adminOf(l).FetchOffsetsForTopics(ctx, group, topic)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the offsets of consumer group %s: %w", group, err)
 	}

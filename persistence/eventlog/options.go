@@ -85,8 +85,8 @@ func (o Options) resolved() (Options, error) {
 	return o, err
 }
 
-// client returns the options that every client of this log starts from.
-func (o Options) client() []kgo.Opt {
+// clientOptions returns the options that every client of this log starts from.
+func clientOptions(o Options) []kgo.Opt {
 	id := o.ClientID
 	if id == "" {
 		id = "gemello"

@@ -41,8 +41,8 @@ type readBudget struct {
 
 	mu      sync.Mutex // guards the following, and the windows of all cursors
 	used    int
-	windows list.List   // of the *Cursor that have records, the least recently used first
-	client  *kgo.Client // for fetches from another process; nil until the first
+	windows list.List    // of the *Cursor that have records, the least recently used first
+	client  hiddenClient // for fetches from another process; nil until the first
 	closed  bool
 }
 
@@ -116,21 +116,26 @@ func (b *readBudget) inUse() int {
 }
 
 // sharedClient returns the client by which all cursors fetch from another process.
-func (b *readBudget) sharedClient(l *Log) (_ *kgo.Client, err error) {
+func sharedClient(l *Log) (*kgo.Client, error) {
+	b := l.reads
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
 		return nil, ErrClosed
 	}
 	if b.client == nil {
-		b.client, err = l.client(namedFetches())
+		client, err := newClient(l, namedFetches())
+		if err != nil {
+			return nil, err
+		}
+		b.client = client
 	}
-	return b.client, err
+	return b.client.(*kgo.Client), nil
 }
 
 func (b *readBudget) close() {
 	b.mu.Lock()
-	client := b.client
+	client, _ := b.client.(*kgo.Client)
 	b.client, b.closed = nil, true
 	b.mu.Unlock()
 	if client != nil {

@@ -26,7 +26,7 @@ func (l *Log) ReadRange(ctx context.Context, topic string, partition int32, from
 	if from >= to {
 		return nil
 	}
-	f, err := l.newFetcher(topic, partition)
+	f, err := newFetcher(l, topic, partition)
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (l *Log) LastCommitted(ctx context.Context, topic string, partition int32, 
 // written all the time is found soon; for one that was never written a few rounds are enough.
 func (l *Log) lastBefore(ctx context.Context, topic string, partition int32, key []byte, choose func(Range) int64) (last *Record, end int64, err error) {
 	const rounds = 10
-	f, err := l.newFetcher(topic, partition)
+	f, err := newFetcher(l, topic, partition)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -72,7 +72,7 @@ func (l *Log) lastBefore(ctx context.Context, topic string, partition int32, key
 		if end = choose(r); round > 0 && end <= from {
 			break
 		}
-		if last, err = l.readBack(ctx, f, max(from, r.Start), end, key); err != nil || last != nil {
+		if last, err = readBack(ctx, l, f, max(from, r.Start), end, key); err != nil || last != nil {
 			return last, end, err
 		}
 		from = end
@@ -81,7 +81,7 @@ func (l *Log) lastBefore(ctx context.Context, topic string, partition int32, key
 }
 
 // readBack returns the newest record with the key between two offsets.
-func (l *Log) readBack(ctx context.Context, f *fetcher, start, end int64, key []byte) (last *Record, err error) {
+func readBack(ctx context.Context, l *Log, f *fetcher, start, end int64, key []byte) (last *Record, err error) {
 	stride := int64(lastByKeyStride)
 	for to := end; to > start && last == nil; {
 		from := max(start, to-stride)
@@ -129,8 +129,8 @@ type fetcher struct {
 	first      int64 // see continuedTopics
 }
 
-func (l *Log) newFetcher(topic string, partition int32) (*fetcher, error) {
-	cl, err := l.client(namedFetches())
+func newFetcher(l *Log, topic string, partition int32) (*fetcher, error) {
+	cl, err := newClient(l, namedFetches())
 	if err != nil {
 		return nil, fmt.Errorf("cannot read topic %s: %w", topic, err)
 	}

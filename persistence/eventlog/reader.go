@@ -99,9 +99,9 @@ type source interface {
 
 // NewReader makes a reader with nothing assigned. On a log in another process it has a client
 // of its own, unless it is Budgeted.
-func (l *Log) NewReader(o ReaderOptions) (*Reader, error) { return l.newReader(o) }
+func (l *Log) NewReader(o ReaderOptions) (*Reader, error) { return newReader(l, o) }
 
-func (l *Log) newReader(o ReaderOptions, more ...kgo.Opt) (*Reader, error) {
+func newReader(l *Log, o ReaderOptions, more ...kgo.Opt) (*Reader, error) {
 	o.MaxBytes = cmp.Or(o.MaxBytes, 16<<20)
 	o.MaxPartitionBytes = cmp.Or(o.MaxPartitionBytes, 2<<20)
 	o.MaxWait = cmp.Or(o.MaxWait, fetchMaxWait)
@@ -117,13 +117,13 @@ func (l *Log) newReader(o ReaderOptions, more ...kgo.Opt) (*Reader, error) {
 		r.source = newDirectSource(l, o)
 		return r, nil
 	}
-	client, err := l.newClientSource(o, more...)
+	client, err := newClientSource(l, o, more...)
 	if err != nil {
 		return nil, err
 	}
 	r.source = client
 	if o.Packed && o.Backlog {
-		if r.source, err = l.newBacklogSource(o, client); err != nil {
+		if r.source, err = newBacklogSource(l, o, client); err != nil {
 			return nil, err
 		}
 	}

@@ -70,8 +70,8 @@ type askedPartition struct {
 	failed   bool
 }
 
-func (l *Log) newBacklogSource(o ReaderOptions, consumer *clientSource) (*backlogSource, error) {
-	cl, err := l.client()
+func newBacklogSource(l *Log, o ReaderOptions, consumer *clientSource) (*backlogSource, error) {
+	cl, err := newClient(l)
 	if err != nil {
 		consumer.close()
 		return nil, fmt.Errorf("cannot create the Kafka consumer: %w", err)

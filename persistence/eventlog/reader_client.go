@@ -29,12 +29,12 @@ type origin struct {
 
 const noEpoch = -1
 
-func (l *Log) newClientSource(o ReaderOptions, more ...kgo.Opt) (*clientSource, error) {
+func newClientSource(l *Log, o ReaderOptions, more ...kgo.Opt) (*clientSource, error) {
 	level := kgo.ReadCommitted()
 	if o.ReadUncommitted {
 		level = kgo.ReadUncommitted()
 	}
-	cl, err := l.client(append(more,
+	cl, err := newClient(l, append(more,
 		kgo.FetchIsolationLevel(level),
 		// Without them the end of a transactional topic is never seen: its last
 		// record is a control record.

@@ -96,7 +96,7 @@ func (l *Log) transactions(ctx context.Context, id string, timeout time.Duration
 	if err != nil {
 		return nil, err
 	}
-	return l.newRemoteTransactions(ctx, id, timeout, implicit)
+	return newRemoteTransactions(ctx, l, id, timeout, implicit)
 }
 
 func (l *Log) newTerm(id string, log transactionLog, o TermOptions) *Term {

@@ -56,7 +56,7 @@ const (
 )
 
 // newRemoteTransactions begins them; implicit tells that the log knows transactions as in Kafka 4.
-func (l *Log) newRemoteTransactions(ctx context.Context, id string, timeout time.Duration, implicit bool) (*remoteTransactions, error) {
+func newRemoteTransactions(ctx context.Context, l *Log, id string, timeout time.Duration, implicit bool) (*remoteTransactions, error) {
 	r := &remoteTransactions{log: l, id: id, syncs: l.syncs, implicit: implicit, topics: make(map[string]*remoteTopic), added: make(map[*termPartition]bool)}
 	var limits []kgo.Opt
 	if !implicit {
@@ -66,7 +66,7 @@ func (l *Log) newRemoteTransactions(ctx context.Context, id string, timeout time
 		limits = append(limits, kgo.MaxVersions(v))
 	}
 	var err error
-	if r.cl, err = l.client(limits...); err != nil {
+	if r.cl, err = newClient(l, limits...); err != nil {
 		return nil, err
 	}
 	if err = r.begin(ctx, timeout); err != nil {
@@ -78,7 +78,7 @@ func (l *Log) newRemoteTransactions(ctx context.Context, id string, timeout time
 
 // addsPartitions reports whether the log knows transactions as in Kafka 4.
 func (l *Log) addsPartitions(ctx context.Context) (bool, error) {
-	resp, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, l.cl)
+	resp, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, clientOf(l))
 	if err != nil {
 		return false, err
 	}

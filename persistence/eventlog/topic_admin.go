@@ -21,7 +21,7 @@ func Refused(err error) bool {
 
 // ResetConfig deletes one setting of a topic, so that the topic has the log's default again.
 func (l *Log) ResetConfig(ctx context.Context, topic, name string) error {
-	answers, err := l.adm.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.DeleteConfig, Name: name}}, topic)
+	answers, err := adminOf(l).AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.DeleteConfig, Name: name}}, topic)
 	if err == nil && len(answers) > 0 {
 		err = answers[0].Err
 	}
@@ -36,14 +36,14 @@ func (l *Log) ResetConfig(ctx context.Context, topic, name string) error {
 
 // GrowTopic adds partitions to a topic until the topic has the given number.
 func (l *Log) GrowTopic(ctx context.Context, topic string, partitions int32) error {
-	answers, err := l.adm.UpdatePartitions(ctx, int(partitions), topic)
+	answers, err := adminOf(l).UpdatePartitions(ctx, int(partitions), topic)
 	if err == nil {
 		err = answers.Error()
 	}
 	if err != nil {
 		return fmt.Errorf("cannot add partitions to topic %s: %w", topic, err)
 	}
-	l.cl.PurgeTopicsFromClient(topic) // The client's metadata has the old number.
+	clientOf(l).PurgeTopicsFromClient(topic) // The client's metadata has the old number.
 	return nil
 }
 
@@ -51,7 +51,7 @@ func (l *Log) GrowTopic(ctx context.Context, topic string, partitions int32) err
 func (l *Log) DeleteRecords(ctx context.Context, topic string, partition int32, before int64) error {
 	var offsets kadm.Offsets
 	offsets.AddOffset(topic, partition, before, -1)
-	answers, err := l.adm.DeleteRecords(ctx, offsets)
+	answers, err := adminOf(l).DeleteRecords(ctx, offsets)
 	if err == nil {
 		err = answers.Error()
 	}
@@ -70,7 +70,7 @@ type GroupReader struct {
 
 // GroupsOf returns the consumer groups that have committed offsets of a topic, sorted by name.
 func (l *Log) GroupsOf(ctx context.Context, topic string) ([]GroupReader, error) {
-	listed, err := l.adm.ListGroups(ctx)
+	listed, err := adminOf(l).ListGroups(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the consumer groups: %w", err)
 	}

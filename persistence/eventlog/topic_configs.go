@@ -61,7 +61,7 @@ func (l *Log) DescribeConfigs(ctx context.Context, topics ...string) (map[string
 		r.ConfigNames = []string{ConfigPolicy, ConfigRetention, ConfigRetentionBytes, ConfigCompactionLag, configMaxCompactionLag, configSegmentAge}
 		req.Resources = append(req.Resources, r)
 	}
-	resp, err := req.RequestWith(ctx, l.cl)
+	resp, err := req.RequestWith(ctx, clientOf(l))
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the topic settings: %w", err)
 	}
@@ -85,7 +85,7 @@ func (l *Log) DescribeConfigs(ctx context.Context, topics ...string) (map[string
 
 // AlterConfig changes one setting of a topic. With the retention, it also changes segment.ms.
 func (l *Log) AlterConfig(ctx context.Context, topic, name, value string) error {
-	answers, err := l.adm.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: name, Value: &value}}, topic)
+	answers, err := adminOf(l).AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: name, Value: &value}}, topic)
 	for _, a := range answers {
 		if err == nil && a.Err != nil {
 			if err = a.Err; a.ErrMessage != "" {

@@ -26,7 +26,7 @@ type Extent struct {
 // Extents returns those of all topics in the order of their names. It takes the same few
 // requests for one topic and for thousands.
 func (l *Log) Extents(ctx context.Context) ([]Extent, error) {
-	all, err := l.adm.ListTopics(uncached(ctx))
+	all, err := adminOf(l).ListTopics(uncached(ctx))
 	if err != nil {
 		return nil, fmt.Errorf("cannot list topics: %w", err)
 	}
@@ -42,7 +42,7 @@ func (l *Log) Extents(ctx context.Context) ([]Extent, error) {
 	for _, bound := range []struct {
 		list func(context.Context, ...string) (kadm.ListedOffsets, error)
 		sign int64
-	}{{l.adm.ListStartOffsets, -1}, {l.adm.ListEndOffsets, 1}} {
+	}{{adminOf(l).ListStartOffsets, -1}, {adminOf(l).ListEndOffsets, 1}} {
 		listed, err := bound.list(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("cannot list the offsets of all topics: %w", err)
@@ -54,7 +54,7 @@ func (l *Log) Extents(ctx context.Context) ([]Extent, error) {
 		})
 	}
 	// Old logs know neither, and others may keep the sizes from this user.
-	if newest, err := l.adm.ListMaxTimestampOffsets(ctx); err == nil {
+	if newest, err := adminOf(l).ListMaxTimestampOffsets(ctx); err == nil {
 		newest.Each(func(o kadm.ListedOffset) {
 			if e := by[o.Topic]; e != nil && o.Err == nil && o.Timestamp > 0 {
 				if at := time.UnixMilli(o.Timestamp); at.After(e.Newest) {
@@ -63,7 +63,7 @@ func (l *Log) Extents(ctx context.Context) ([]Extent, error) {
 			}
 		})
 	}
-	if dirs, err := l.adm.DescribeAllLogDirs(ctx, nil); err == nil {
+	if dirs, err := adminOf(l).DescribeAllLogDirs(ctx, nil); err == nil {
 		addSizes(by, dirs)
 	}
 	out := make([]Extent, 0, len(by))

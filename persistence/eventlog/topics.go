@@ -53,7 +53,7 @@ func (l *Log) EnsureTopics(ctx context.Context, specs ...TopicSpec) error {
 	for i, s := range specs {
 		names[i] = s.Name
 	}
-	md, err := l.adm.Metadata(uncached(ctx), names...)
+	md, err := adminOf(l).Metadata(uncached(ctx), names...)
 	if err != nil {
 		return fmt.Errorf("cannot describe topics: %w", err)
 	}
@@ -137,7 +137,7 @@ func (l *Log) requestTopics(ctx context.Context, specs []TopicSpec, settings map
 		}
 		req.Topics = append(req.Topics, t)
 	}
-	return req.RequestWith(ctx, l.cl)
+	return req.RequestWith(ctx, clientOf(l))
 }
 
 // awaitTopics waits until the topics are shown with a leader for each
@@ -152,7 +152,7 @@ func (l *Log) awaitTopics(ctx context.Context, names []string) (kadm.Metadata, e
 			return kadm.Metadata{}, ctx.Err()
 		case <-pause.C:
 		}
-		md, err := l.adm.Metadata(ctx, names...)
+		md, err := adminOf(l).Metadata(ctx, names...)
 		if err != nil {
 			return kadm.Metadata{}, err
 		}
@@ -184,11 +184,11 @@ func (l *Log) DeleteTopics(ctx context.Context, names ...string) error {
 	if len(names) == 0 {
 		return nil
 	}
-	resp, err := l.adm.DeleteTopics(ctx, names...)
+	resp, err := adminOf(l).DeleteTopics(ctx, names...)
 	if err != nil {
 		return fmt.Errorf("cannot delete topics %s: %w", strings.Join(names, ", "), err)
 	}
-	l.cl.PurgeTopicsFromClient(slices.Clone(names)...) // what the client knows of them would count for a while
+	clientOf(l).PurgeTopicsFromClient(slices.Clone(names)...) // what the client knows of them would count for a while
 	var errs []error
 	for _, t := range resp.Sorted() {
 		if t.Err != nil && !errors.Is(t.Err, kerr.UnknownTopicOrPartition) {

@@ -10,7 +10,7 @@ import (
 // UserNames returns the sorted names of the log's own SCRAM users, which do not include the users
 // of the hub. An external Kafka cluster may refuse to list them.
 func (l *Log) UserNames(ctx context.Context) ([]string, error) {
-	users, err := l.adm.DescribeUserSCRAMs(ctx)
+	users, err := adminOf(l).DescribeUserSCRAMs(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the users of the log: %w", err)
 	}

@@ -31,14 +31,7 @@ type account struct {
 	principal access.Principal
 }
 
-// SetAccounts replaces the accounts, which belong to the named hub, and closes the connections of
-// accounts that were deleted or have a new secret. It also removes the members of their consumer
-// groups. It ignores an account with the name of one of Options.Users.
-//
-// An account never gets more rights on a topic than each of Options.Users who can write to the
-// hub's topics. Such a user can create accounts, and could otherwise use one to reach the topics
-// of others who share the log.
-func (s *Server) SetAccounts(hub string, all []access.Account) {
+func (s *server) SetAccounts(hub string, all []access.Account) {
 	next := &accounts{hub: hub, byName: make(map[string]account, len(all))}
 	for _, a := range all {
 		if a.Name == anonymousUser || s.guard.users.Has(a.Name) {
@@ -82,7 +75,7 @@ func (all *accounts) of(p access.Principal) *access.Account {
 }
 
 // findAccount returns the account that a client wants to log in to, or nil if there is none.
-func (s *Server) findAccount(ctx context.Context, name string) (*access.Account, error) {
+func (s *server) findAccount(ctx context.Context, name string) (*access.Account, error) {
 	if refresh := s.opts.RefreshAccounts; refresh != nil {
 		ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
 		defer cancel()
@@ -95,7 +88,7 @@ func (s *Server) findAccount(ctx context.Context, name string) (*access.Account,
 
 // admitUser admits a connection that has proved the secret of a user. It checks an account
 // while it holds the server's lock, so SetAccounts cannot miss a login that is in flight.
-func (s *Server) admitUser(c *conn, p access.Principal) error {
+func (s *server) admitUser(c *conn, p access.Principal) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p.Account != "" && s.guard.accounts.Load().of(p) == nil {
@@ -109,7 +102,7 @@ func (s *Server) admitUser(c *conn, p access.Principal) error {
 }
 
 // accountAllowed reports whether an account may perform an operation on a resource.
-func (s *Server) accountAllowed(p access.Principal, op kmsg.ACLOperation, resource kmsg.ACLResourceType, name string) bool {
+func (s *server) accountAllowed(p access.Principal, op kmsg.ACLOperation, resource kmsg.ACLResourceType, name string) bool {
 	all := s.guard.accounts.Load()
 	a := all.of(p)
 	if a == nil {
@@ -138,7 +131,7 @@ func (s *Server) accountAllowed(p access.Principal, op kmsg.ACLOperation, resour
 // namedFor returns the user that a consumer group or transactional ID is named for, which is the
 // one with the longest name if several fit. It returns nodeUser for the names of a hub, and "" if
 // the name is nobody's.
-func (s *Server) namedFor(name string) string {
+func (s *server) namedFor(name string) string {
 	all := s.guard.accounts.Load()
 	user := ""
 	for end := range min(len(name), maxTopicName) + 1 {
@@ -166,11 +159,7 @@ func (s *Server) namedFor(name string) string {
 // maxTopicName is the length of the longest topic name, and so of a hub's name.
 const maxTopicName = 249
 
-// Protect replaces the set of topics that only a hub's nodes may write, create, delete or
-// configure. The nodes are the clients of the server's own process, and those of Options.Users who
-// can write to the topics of the hub that SetAccounts has named. Only the nodes may see or read the
-// hidden topics.
-func (s *Server) Protect(topics []string, hidden ...string) {
+func (s *server) Protect(topics []string, hidden ...string) {
 	set := make(map[string]bool, len(topics))
 	for _, topic := range topics {
 		set[topic] = false

@@ -36,7 +36,7 @@ func viewer(t *testing.T, name string) access.Account {
 	return withSecret(t, access.Account{Name: name, May: access.Read, Reads: anyTopic}, "secret")
 }
 
-func signedIn(t *testing.T, s *Server, user, secret string) *wire {
+func signedIn(t *testing.T, s *server, user, secret string) *wire {
 	t.Helper()
 	w := dial(t, s)
 	if resp := login256(t, w, user, secret); resp.ErrorCode != 0 {
@@ -45,11 +45,11 @@ func signedIn(t *testing.T, s *Server, user, secret string) *wire {
 	return w
 }
 
-func commitDirectly(t *testing.T, s *Server, group, topic string) error {
+func commitDirectly(t *testing.T, s *server, group, topic string) error {
 	return s.log.CommitOffsets(t.Context(), group, []storage.Offset{{TopicPartition: storage.TopicPartition{Topic: topic}, Offset: 1}})
 }
 
-func commits(s *Server, w *wire, group string) bool {
+func commits(s *server, w *wire, group string) bool {
 	w.t.Helper()
 	return served(w, s.table[kmsg.OffsetCommit.Int16()], names{topic: "results", group: group})
 }

@@ -13,7 +13,7 @@ import (
 // Rules are shown and not changed: they follow the options at each start.
 const rulesAreOptions = "access rules come from the server's configuration; change the configuration and restart the server"
 
-func (s *Server) describeACLs(r *request) (kmsg.Response, error) {
+func (s *server) describeACLs(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeACLsRequest)
 	resp := r.response().(*kmsg.DescribeACLsResponse)
 	switch {
@@ -108,7 +108,7 @@ func (f aclFilter) fitsName(r access.Rule) bool {
 }
 
 // aclsRefused is the error that a change of rules gets.
-func (s *Server) aclsRefused(c *conn) (int16, *string) {
+func (s *server) aclsRefused(c *conn) (int16, *string) {
 	if !s.allowed(c, kmsg.ACLOperationAlter, kmsg.ACLResourceTypeCluster, clusterName) {
 		return kerr.ClusterAuthorizationFailed.Code, nil
 	}
@@ -116,7 +116,7 @@ func (s *Server) aclsRefused(c *conn) (int16, *string) {
 	return kerr.SecurityDisabled.Code, &text
 }
 
-func (s *Server) createACLs(r *request) (kmsg.Response, error) {
+func (s *server) createACLs(r *request) (kmsg.Response, error) {
 	resp := r.response().(*kmsg.CreateACLsResponse)
 	code, text := s.aclsRefused(r.conn)
 	for range r.body.(*kmsg.CreateACLsRequest).Creations {
@@ -127,7 +127,7 @@ func (s *Server) createACLs(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) deleteACLs(r *request) (kmsg.Response, error) {
+func (s *server) deleteACLs(r *request) (kmsg.Response, error) {
 	resp := r.response().(*kmsg.DeleteACLsResponse)
 	code, text := s.aclsRefused(r.conn)
 	for range r.body.(*kmsg.DeleteACLsRequest).Filters {
@@ -140,7 +140,7 @@ func (s *Server) deleteACLs(r *request) (kmsg.Response, error) {
 
 // describeUserScram tells how passwords are kept (KIP-554), never what they
 // are. The node's own user is not shown.
-func (s *Server) describeUserScram(r *request) (kmsg.Response, error) {
+func (s *server) describeUserScram(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeUserSCRAMCredentialsRequest)
 	resp := r.response().(*kmsg.DescribeUserSCRAMCredentialsResponse)
 	if !s.allowed(r.conn, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeCluster, clusterName) {
@@ -186,7 +186,7 @@ func (s *Server) describeUserScram(r *request) (kmsg.Response, error) {
 
 // describeClientQuotas tells that there are none. Kafka's tools ask for them
 // when they show users.
-func (s *Server) describeClientQuotas(r *request) (kmsg.Response, error) {
+func (s *server) describeClientQuotas(r *request) (kmsg.Response, error) {
 	resp := r.response().(*kmsg.DescribeClientQuotasResponse)
 	resp.Entries = []kmsg.DescribeClientQuotasResponseEntry{}
 	if !s.allowed(r.conn, kmsg.ACLOperationDescribeConfigs, kmsg.ACLResourceTypeCluster, clusterName) {

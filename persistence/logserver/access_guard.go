@@ -138,7 +138,7 @@ func (g *guard) wrong(c *conn, now time.Time) time.Duration {
 }
 
 // allowed reports whether the connection's user may do op to the resource.
-func (s *Server) allowed(c *conn, op kmsg.ACLOperation, resource kmsg.ACLResourceType, name string) bool {
+func (s *server) allowed(c *conn, op kmsg.ACLOperation, resource kmsg.ACLResourceType, name string) bool {
 	p := c.session.principal()
 	switch {
 	case resource == kmsg.ACLResourceTypeTopic && s.guard.protects(p, op, name):
@@ -160,7 +160,7 @@ func (s *Server) allowed(c *conn, op kmsg.ACLOperation, resource kmsg.ACLResourc
 // allowedSome reports whether there is a resource of the type that the
 // connection's user may do op to: without a name, an idempotent producer has to
 // have the right to write some topic (KIP-679).
-func (s *Server) allowedSome(c *conn, op kmsg.ACLOperation, resource kmsg.ACLResourceType) bool {
+func (s *server) allowedSome(c *conn, op kmsg.ACLOperation, resource kmsg.ACLResourceType) bool {
 	p := c.session.principal()
 	return p.Account == "" && s.guard.rules.AllowedSome(p, op, resource)
 }
@@ -192,7 +192,7 @@ func operations(resource kmsg.ACLResourceType) []kmsg.ACLOperation {
 
 // authorized returns the operations that the connection's user may do to the
 // resource, as bits by the number of the operation (KIP-430).
-func (s *Server) authorized(c *conn, resource kmsg.ACLResourceType, name string) int32 {
+func (s *server) authorized(c *conn, resource kmsg.ACLResourceType, name string) int32 {
 	var set int32
 	for _, op := range operations(resource) {
 		if s.allowed(c, op, resource, name) {

@@ -21,7 +21,7 @@ func as256(user, password string) sasl.Mechanism {
 	return scram.Auth{User: user, Pass: password}.AsSha256Mechanism()
 }
 
-func (s *Server) node() sasl.Mechanism { return as256(nodeUser, s.password) }
+func (s *server) node() sasl.Mechanism { return as256(nodeUser, s.password) }
 
 // tryProduce reports what a record to the topic comes to.
 func tryProduce(t *testing.T, cl *kgo.Client, topic string) error {

@@ -2,7 +2,7 @@ package logserver
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-func (s *Server) accessHandlers() []handler {
+func (s *server) accessHandlers() []handler {
 	return []handler{
 		// Version 0 of the handshake is followed by messages that are no
 		// requests: see serveBare.

@@ -190,7 +190,7 @@ func TestEveryRequestNeedsItsDeclaredRight(t *testing.T) {
 }
 
 // provide makes the resources exist, because earlier requests may have deleted them.
-func provide(t *testing.T, s *Server, n names) {
+func provide(t *testing.T, s *server, n names) {
 	t.Helper()
 	var err error
 	if _, ok := s.Topic(n.topic); !ok {

@@ -23,7 +23,7 @@ type login struct {
 
 // saslHandshake names the mechanism. On a connection that is authenticated it
 // begins again (KIP-368).
-func (s *Server) saslHandshake(r *request) (kmsg.Response, error) {
+func (s *server) saslHandshake(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.SASLHandshakeRequest)
 	resp := r.response().(*kmsg.SASLHandshakeResponse)
 	resp.SupportedMechanisms = access.Mechanisms()
@@ -47,7 +47,7 @@ func (s *Server) saslHandshake(r *request) (kmsg.Response, error) {
 
 // saslAuthenticate takes a message of the mechanism. The answer to a wrong one
 // waits, which makes guessing slow, and is the last on the connection.
-func (s *Server) saslAuthenticate(r *request) (kmsg.Response, error) {
+func (s *server) saslAuthenticate(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.SASLAuthenticateRequest)
 	resp := r.response().(*kmsg.SASLAuthenticateResponse)
 	resp.SASLAuthBytes = []byte{}
@@ -88,7 +88,7 @@ func (s *Server) saslAuthenticate(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) saslFailed(r *request, resp *kmsg.SASLAuthenticateResponse, e *access.Exchange, err error) (kmsg.Response, error) {
+func (s *server) saslFailed(r *request, resp *kmsg.SASLAuthenticateResponse, e *access.Exchange, err error) (kmsg.Response, error) {
 	c := r.conn
 	c.session.admit(access.Principal{}) // nothing more is served
 	c.session.login = login{}

@@ -28,7 +28,7 @@ func (a bareAnswer) append(dst []byte) []byte {
 // serveBare reads a message of the mechanism and answers it. There is no way to say
 // what is wrong with one: an error closes the connection, which clients take for a
 // refusal.
-func (s *Server) serveBare(c *conn, src *bufio.Reader) error {
+func (s *server) serveBare(c *conn, src *bufio.Reader) error {
 	var head [4]byte
 	if err := s.awaitFrame(c, src, head[:]); err != nil {
 		return err

@@ -3,7 +3,7 @@ package logserver
 import "github.com/twmb/franz-go/pkg/kmsg"
 
 // adminHandlers are what those need who look after topics.
-func (s *Server) adminHandlers() []handler {
+func (s *server) adminHandlers() []handler {
 	return []handler{
 		{key: kmsg.DescribeCluster, min: 0, max: 2, serve: s.describeCluster},
 		{key: kmsg.DescribeTopicPartitions, min: 0, max: 0, serve: s.describeTopicPartitions},

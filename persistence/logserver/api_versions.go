@@ -10,7 +10,7 @@ import (
 
 // apiVersions tells what the server speaks. A version that it does not know is
 // answered in version 0 with an error and the list (KIP-511).
-func (s *Server) apiVersions(r *request) (kmsg.Response, error) {
+func (s *server) apiVersions(r *request) (kmsg.Response, error) {
 	resp := kmsg.NewPtrApiVersionsResponse()
 	resp.SetVersion(r.header.version)
 	if r.unsupported {
@@ -55,7 +55,7 @@ type feature struct {
 }
 
 // features returns what the handlers that are there amount to.
-func (s *Server) features() []feature {
+func (s *server) features() []feature {
 	var all []feature
 	serves := func(key kmsg.Key, version int16) bool {
 		h := s.table[key.Int16()]

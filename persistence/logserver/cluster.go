@@ -9,7 +9,7 @@ import (
 )
 
 // describeCluster tells of the one broker there is.
-func (s *Server) describeCluster(r *request) (kmsg.Response, error) {
+func (s *server) describeCluster(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeClusterRequest)
 	resp := r.response().(*kmsg.DescribeClusterResponse)
 	resp.EndpointType = req.EndpointType
@@ -39,7 +39,7 @@ const (
 )
 
 // findCoordinator says that this broker coordinates everything.
-func (s *Server) findCoordinator(r *request) (kmsg.Response, error) {
+func (s *server) findCoordinator(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.FindCoordinatorRequest)
 	resp := r.response().(*kmsg.FindCoordinatorResponse)
 	keys := req.CoordinatorKeys
@@ -67,7 +67,7 @@ func (s *Server) findCoordinator(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) coordinates(c *conn, kind int8, key string) *kerr.Error {
+func (s *server) coordinates(c *conn, kind int8, key string) *kerr.Error {
 	switch kind {
 	case groupCoordinator:
 		if !s.allowed(c, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeGroup, key) {
@@ -88,7 +88,7 @@ func (s *Server) coordinates(c *conn, kind int8, key string) *kerr.Error {
 const maxDescribedPartitions = 2000
 
 // describeTopicPartitions is Metadata in pages (KIP-966).
-func (s *Server) describeTopicPartitions(r *request) (kmsg.Response, error) {
+func (s *server) describeTopicPartitions(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeTopicPartitionsRequest)
 	resp := r.response().(*kmsg.DescribeTopicPartitionsResponse)
 	var names []string

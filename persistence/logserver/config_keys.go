@@ -102,7 +102,7 @@ var describedKeys = []configKey{
 	{name: "unclean.leader.election.enable", kind: kmsg.ConfigTypeBoolean, doc: "Whether an out-of-sync replica can become the leader." + noEffect},
 }
 
-func (s *Server) topicConfig(name string) *topicConfig {
+func (s *server) topicConfig(name string) *topicConfig {
 	i, ok := slices.BinarySearchFunc(s.configs, name, func(k topicConfig, name string) int { return cmp.Compare(k.name, name) })
 	if !ok {
 		return nil
@@ -146,7 +146,7 @@ func (o Options) retentionMillis() string {
 }
 
 // checkTopicConfigs reports the first key or value that a topic can't have.
-func (s *Server) checkTopicConfigs(configs map[string]string) error {
+func (s *server) checkTopicConfigs(configs map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
 		k := s.topicConfig(name)
 		if k == nil {
@@ -168,7 +168,7 @@ type brokerConfig struct {
 	doc         string
 }
 
-func (s *Server) brokerConfigs() []brokerConfig {
+func (s *server) brokerConfigs() []brokerConfig {
 	o, own := s.opts, Options{}.ensureDefaults()
 	num := func(n int64) string { return strconv.FormatInt(n, 10) }
 	ms := func(d time.Duration) string { return num(d.Milliseconds()) }

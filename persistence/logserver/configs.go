@@ -22,7 +22,7 @@ const (
 	configSubtract
 )
 
-func (s *Server) describeConfigs(r *request) (kmsg.Response, error) {
+func (s *server) describeConfigs(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeConfigsRequest)
 	resp := r.response().(*kmsg.DescribeConfigsResponse)
 	for _, asked := range req.Resources {
@@ -48,7 +48,7 @@ func (s *Server) describeConfigs(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) describedConfigs(c *conn, kind kmsg.ConfigResourceType, name string) (configs []kmsg.DescribeConfigsResponseResourceConfig, err error) {
+func (s *server) describedConfigs(c *conn, kind kmsg.ConfigResourceType, name string) (configs []kmsg.DescribeConfigsResponseResourceConfig, err error) {
 	switch kind {
 	case kmsg.ConfigResourceTypeTopic:
 		if !s.allowed(c, kmsg.ACLOperationDescribeConfigs, kmsg.ACLResourceTypeTopic, name) {
@@ -106,7 +106,7 @@ func (s *Server) describedConfigs(c *conn, kind kmsg.ConfigResourceType, name st
 	return nil, refuse(kerr.InvalidRequest, "resources of type %d have no configuration", kind)
 }
 
-func (s *Server) alterConfigs(r *request) (kmsg.Response, error) {
+func (s *server) alterConfigs(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.AlterConfigsRequest)
 	resp := r.response().(*kmsg.AlterConfigsResponse)
 	for _, asked := range req.Resources {
@@ -131,7 +131,7 @@ func (s *Server) alterConfigs(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) incrementalAlterConfigs(r *request) (kmsg.Response, error) {
+func (s *server) incrementalAlterConfigs(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.IncrementalAlterConfigsRequest)
 	resp := r.response().(*kmsg.IncrementalAlterConfigsResponse)
 	seen := make(map[string]bool)
@@ -153,7 +153,7 @@ func (s *Server) incrementalAlterConfigs(r *request) (kmsg.Response, error) {
 }
 
 // incrementalChanges turns operations into values; nil is the default's.
-func (s *Server) incrementalChanges(t storage.Topic, ops []kmsg.IncrementalAlterConfigsRequestResourceConfig) (map[string]*string, error) {
+func (s *server) incrementalChanges(t storage.Topic, ops []kmsg.IncrementalAlterConfigsRequestResourceConfig) (map[string]*string, error) {
 	changes := make(map[string]*string)
 	for _, c := range ops {
 		if _, ok := changes[c.Name]; ok {
@@ -199,7 +199,7 @@ func words(list string) []string {
 
 // alter changes the configuration of a topic; replace gives what is not named
 // its default.
-func (s *Server) alter(r *request, kind kmsg.ConfigResourceType, name string, validateOnly, replace bool, changes func(storage.Topic) (map[string]*string, error)) error {
+func (s *server) alter(r *request, kind kmsg.ConfigResourceType, name string, validateOnly, replace bool, changes func(storage.Topic) (map[string]*string, error)) error {
 	switch kind {
 	case kmsg.ConfigResourceTypeTopic:
 	case kmsg.ConfigResourceTypeBroker, kmsg.ConfigResourceTypeBrokerLogger:
@@ -240,7 +240,7 @@ func (s *Server) alter(r *request, kind kmsg.ConfigResourceType, name string, va
 }
 
 // listConfigResources names what has a configuration (KIP-1142).
-func (s *Server) listConfigResources(r *request) (kmsg.Response, error) {
+func (s *server) listConfigResources(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.ListConfigResourcesRequest)
 	resp := r.response().(*kmsg.ListConfigResourcesResponse)
 	if !s.allowed(r.conn, kmsg.ACLOperationDescribeConfigs, kmsg.ACLResourceTypeCluster, clusterName) {

@@ -54,7 +54,7 @@ const maxInflight = 64
 // What a request holds of others' memory is given back when its response is written, or
 // when the connection has ended and the request is answered.
 type conn struct {
-	server  *Server
+	server  *server
 	nc      net.Conn
 	via     *endpoint // that the client came by
 	session session
@@ -82,7 +82,7 @@ type conn struct {
 	room     chan struct{} // to the reader: queue, produces or reserved has shrunk
 }
 
-func newConn(s *Server, nc net.Conn, via *endpoint) *conn {
+func newConn(s *server, nc net.Conn, via *endpoint) *conn {
 	ctx, cancel := context.WithCancel(s.ctx)
 	c := &conn{
 		server: s, nc: nc, via: via, ctx: ctx, cancel: cancel,

@@ -3,7 +3,7 @@ package logserver
 import "github.com/twmb/franz-go/pkg/kmsg"
 
 // dataHandlers are what producers and consumers need.
-func (s *Server) dataHandlers() []handler {
+func (s *server) dataHandlers() []handler {
 	return []handler{
 		{key: kmsg.ApiVersions, min: 0, max: 4, serve: s.apiVersions, open: true},
 		{key: kmsg.Metadata, min: 0, max: 13, serve: s.metadata},

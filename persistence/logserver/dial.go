@@ -5,10 +5,7 @@ import (
 	"net"
 )
 
-// Dial connects a client of the same process without a socket, whatever the
-// address; it suits kgo.Dialer. Such a connection counts towards
-// MaxConnections and is served like one of a loopback address, without TLS.
-func (s *Server) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
+func (s *server) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	select {
 	case s.slots <- struct{}{}:
 	case <-ctx.Done():

@@ -123,7 +123,7 @@ func (r *request) reply(resp kmsg.Response) { r.slot.finish(resp) }
 type table map[int16]*handler
 
 // handlers assembles the table from what the families of requests define.
-func (s *Server) handlers() table {
+func (s *server) handlers() table {
 	t, declared := make(table), rights()
 	for _, h := range slices.Concat(
 		s.dataHandlers(), s.adminHandlers(), s.txnHandlers(), s.groupHandlers(), s.accessHandlers(),

@@ -14,7 +14,7 @@ import (
 // code returns what a client is told of an error of the storage. Errors that
 // Kafka has no code for are told as KAFKA_STORAGE_ERROR and logged with what
 // was asked.
-func (s *Server) code(err error, asked kmsg.Key) int16 {
+func (s *server) code(err error, asked kmsg.Key) int16 {
 	var ke *kerr.Error
 	switch {
 	case err == nil:
@@ -42,7 +42,7 @@ func (r *refusal) Error() string { return r.kind.Message + ": " + r.text }
 func (r *refusal) Unwrap() error { return r.kind }
 
 // refused returns what a client is told of an error, with its text.
-func (s *Server) refused(err error, asked kmsg.Key) (int16, *string) {
+func (s *server) refused(err error, asked kmsg.Key) (int16, *string) {
 	code := s.code(err, asked)
 	var r *refusal
 	if errors.As(err, &r) {

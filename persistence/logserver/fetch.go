@@ -33,7 +33,7 @@ const (
 // A look that found too little gives its records back and reads them again later: most
 // clients wait most of the time, and would hold that memory meanwhile.
 type fetching struct {
-	server    *Server
+	server    *server
 	request   *request
 	plan      fetchPlan
 	committed bool
@@ -55,7 +55,7 @@ type fetched struct {
 
 // fetch reads what is there, and is parked if that is less than asked for. One
 // fetch of a connection is under way at a time, and so a session has one user.
-func (s *Server) fetch(r *request) (kmsg.Response, error) {
+func (s *server) fetch(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.FetchRequest)
 	if !r.conn.beginFetch() {
 		return nil, r.ctx.Err()

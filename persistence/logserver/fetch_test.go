@@ -26,7 +26,7 @@ func fetchRequest(topic string, offsets ...int64) *kmsg.FetchRequest {
 }
 
 // produce appends a batch by a connection of its own.
-func produce(t testing.TB, s *Server, topic string, partition int32, values ...string) {
+func produce(t testing.TB, s *server, topic string, partition int32, values ...string) {
 	t.Helper()
 	w := dial(t, s)
 	defer w.nc.Close()

@@ -48,7 +48,7 @@ const (
 
 // readFrame reads the next request whole. Only as much memory is taken as has
 // arrived.
-func (s *Server) readFrame(c *conn, src *bufio.Reader) (frame, error) {
+func (s *server) readFrame(c *conn, src *bufio.Reader) (frame, error) {
 	var head [4 + headerStart]byte
 	if err := s.awaitFrame(c, src, head[:4]); err != nil {
 		return frame{}, err
@@ -81,7 +81,7 @@ func (s *Server) readFrame(c *conn, src *bufio.Reader) (frame, error) {
 
 // awaitFrame reads the first bytes of a request. A client that waits for an
 // answer is not idle.
-func (s *Server) awaitFrame(c *conn, src *bufio.Reader, head []byte) error {
+func (s *server) awaitFrame(c *conn, src *bufio.Reader, head []byte) error {
 	c.idle.Begin()
 	defer c.idle.End()
 	for {
@@ -96,14 +96,14 @@ func (s *Server) awaitFrame(c *conn, src *bufio.Reader, head []byte) error {
 }
 
 // idleTimeout is shorter for those who have not said who they are.
-func (s *Server) idleTimeout(c *conn) time.Duration {
+func (s *server) idleTimeout(c *conn) time.Duration {
 	if !s.guard.admits(c) {
 		return min(s.opts.IdleTimeout, frameTimeout)
 	}
 	return s.opts.IdleTimeout
 }
 
-func (s *Server) frameLimit(c *conn, h *handler) int64 {
+func (s *server) frameLimit(c *conn, h *handler) int64 {
 	switch {
 	case !s.guard.admits(c):
 		return unauthenticatedFrame
@@ -114,13 +114,13 @@ func (s *Server) frameLimit(c *conn, h *handler) int64 {
 }
 
 // onlyReads reports whether the client is an account that cannot write to any topic.
-func (s *Server) onlyReads(c *conn) bool {
+func (s *server) onlyReads(c *conn) bool {
 	a := s.guard.accounts.Load().of(c.session.principal())
 	return a != nil && a.May < access.Write
 }
 
 // readLarge reads a request that the pool is asked for.
-func (s *Server) readLarge(c *conn, src *bufio.Reader, f frame, size int) (frame, error) {
+func (s *server) readLarge(c *conn, src *bufio.Reader, f frame, size int) (frame, error) {
 	held := s.pools.requests.Open(c.holder())
 	produce := f.handler.key == kmsg.Produce
 	weight := int64(decoded)
@@ -175,7 +175,7 @@ func (s *Server) readLarge(c *conn, src *bufio.Reader, f frame, size int) (frame
 
 // makeRoom takes n bytes of the pool. A connection that waits too long is
 // closed, and what it holds comes back.
-func (s *Server) makeRoom(c *conn, held *share.Lease, n int64) error {
+func (s *server) makeRoom(c *conn, held *share.Lease, n int64) error {
 	c.reading.End() // it is not the client that keeps others waiting
 	ctx, cancel := context.WithTimeout(c.ctx, roomTimeout)
 	defer cancel()

@@ -56,7 +56,7 @@ func FuzzCheckProduce(f *testing.F) {
 
 // seedRequests returns one request of each kind and version, as clients with
 // nothing to say send them.
-func seedRequests(s *Server, each func(key, version int16, body []byte)) {
+func seedRequests(s *server, each func(key, version int16, body []byte)) {
 	for key, h := range s.table {
 		for version := h.min; version <= h.max; version++ {
 			req := kmsg.RequestForKey(key)
@@ -76,7 +76,7 @@ func seedRequests(s *Server, each func(key, version int16, body []byte)) {
 // Whatever a request says, the connection is answered or closed, and no
 // handler panics.
 func FuzzRequest(f *testing.F) {
-	s, err := Start(f.Context(), Options{
+	s, err := startServer(f.Context(), Options{
 		Dir: "log", FS: vfs.NewMem(), MaxRequestBytes: 1 << 20,
 	})
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func (s *Server) consumerGroupHeartbeat(r *request) (kmsg.Response, error) {
+func (s *server) consumerGroupHeartbeat(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.ConsumerGroupHeartbeatRequest)
 	if !s.mayReadGroup(r, req.Group) {
 		resp := r.response().(*kmsg.ConsumerGroupHeartbeatResponse)
@@ -47,7 +47,7 @@ func (s *Server) consumerGroupHeartbeat(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) consumerGroupDescribe(r *request) (kmsg.Response, error) {
+func (s *server) consumerGroupDescribe(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.ConsumerGroupDescribeRequest)
 	resp := r.response().(*kmsg.ConsumerGroupDescribeResponse)
 	for _, name := range req.Groups {
@@ -77,7 +77,7 @@ func (s *Server) consumerGroupDescribe(r *request) (kmsg.Response, error) {
 
 // seesAssignments reports whether the client may know of all topics that are assigned to the
 // members. A subscription by regular expression would otherwise reveal the names of hidden topics.
-func (s *Server) seesAssignments(c *conn, members []kmsg.ConsumerGroupDescribeResponseGroupMember) bool {
+func (s *server) seesAssignments(c *conn, members []kmsg.ConsumerGroupDescribeResponseGroupMember) bool {
 	for i := range members {
 		for _, t := range slices.Concat(members[i].Assignment.TopicPartitions, members[i].TargetAssignment.TopicPartitions) {
 			if !s.allowed(c, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, t.Topic) {

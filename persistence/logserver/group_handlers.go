@@ -17,7 +17,7 @@ import (
 
 // groups drives the coordinator of groups with the wall clock.
 type groups struct {
-	server *Server
+	server *server
 
 	// reserving is held while generations are reserved.
 	reserving sync.Mutex
@@ -71,7 +71,7 @@ func (g *groups) reserve(ctx context.Context) error {
 	return nil
 }
 
-func newGroups(s *Server) *groups {
+func newGroups(s *server) *groups {
 	g := &groups{
 		server: s, waiting: make(map[group.Ticket]*slot), commits: make(map[string][]*commit),
 	}
@@ -199,7 +199,7 @@ func (g *groups) tick() {
 }
 
 // groupTopics tells consumer groups what topics the storage has.
-type groupTopics struct{ s *Server }
+type groupTopics struct{ s *server }
 
 func (t groupTopics) TopicByName(name string) ([16]byte, int32, bool) {
 	topic, ok := t.s.log.Topic(name)
@@ -220,7 +220,7 @@ func (t groupTopics) TopicNames() []string {
 }
 
 // groupHandlers are what members of groups and their administrators ask.
-func (s *Server) groupHandlers() []handler {
+func (s *server) groupHandlers() []handler {
 	return []handler{
 		{key: kmsg.JoinGroup, min: 0, max: 9, serve: s.joinGroup},
 		{key: kmsg.SyncGroup, min: 0, max: 5, serve: s.syncGroup},
@@ -237,7 +237,7 @@ func (s *Server) groupHandlers() []handler {
 	}
 }
 
-func (s *Server) joinGroup(r *request) (kmsg.Response, error) {
+func (s *server) joinGroup(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.JoinGroupRequest)
 	if !s.mayReadGroup(r, req.Group) {
 		resp := r.response().(*kmsg.JoinGroupResponse)
@@ -264,7 +264,7 @@ func (r *request) groupClient() group.Client {
 	return group.Client{ID: r.header.clientID, Host: "/" + host, Holder: r.conn.holder()}
 }
 
-func (s *Server) syncGroup(r *request) (kmsg.Response, error) {
+func (s *server) syncGroup(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.SyncGroupRequest)
 	if !s.mayReadGroup(r, req.Group) {
 		resp := r.response().(*kmsg.SyncGroupResponse)
@@ -276,7 +276,7 @@ func (s *Server) syncGroup(r *request) (kmsg.Response, error) {
 	})
 }
 
-func (s *Server) heartbeat(r *request) (kmsg.Response, error) {
+func (s *server) heartbeat(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.HeartbeatRequest)
 	if !s.mayReadGroup(r, req.Group) {
 		resp := r.response().(*kmsg.HeartbeatResponse)
@@ -291,7 +291,7 @@ func (s *Server) heartbeat(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) leaveGroup(r *request) (kmsg.Response, error) {
+func (s *server) leaveGroup(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.LeaveGroupRequest)
 	if !s.mayReadGroup(r, req.Group) {
 		resp := r.response().(*kmsg.LeaveGroupResponse)
@@ -303,7 +303,7 @@ func (s *Server) leaveGroup(r *request) (kmsg.Response, error) {
 	})
 }
 
-func (s *Server) describeGroups(r *request) (kmsg.Response, error) {
+func (s *server) describeGroups(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeGroupsRequest)
 	resp := r.response().(*kmsg.DescribeGroupsResponse)
 	for _, name := range req.Groups {
@@ -325,7 +325,7 @@ func (s *Server) describeGroups(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) listGroups(r *request) (kmsg.Response, error) {
+func (s *server) listGroups(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.ListGroupsRequest)
 	resp := r.response().(*kmsg.ListGroupsResponse)
 	stored := s.log.Groups()
@@ -341,7 +341,7 @@ func (s *Server) listGroups(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) deleteGroups(r *request) (kmsg.Response, error) {
+func (s *server) deleteGroups(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DeleteGroupsRequest)
 	resp := r.response().(*kmsg.DeleteGroupsResponse)
 	slices.Sort(req.Groups)
@@ -353,7 +353,7 @@ func (s *Server) deleteGroups(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) deleteGroup(r *request, name string) int16 {
+func (s *server) deleteGroup(r *request, name string) int16 {
 	if !s.allowed(r.conn, kmsg.ACLOperationDelete, kmsg.ACLResourceTypeGroup, name) {
 		return kerr.GroupAuthorizationFailed.Code
 	}

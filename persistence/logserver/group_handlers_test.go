@@ -19,7 +19,7 @@ import (
 )
 
 // fill produces the numbers from..to-1, each to the partition of its remainder.
-func fill(t testing.TB, s *Server, topic string, partitions, from, to int) {
+func fill(t testing.TB, s *server, topic string, partitions, from, to int) {
 	t.Helper()
 	cl := client(t, s)
 	var records []*kgo.Record
@@ -72,7 +72,7 @@ func (y *tally) until(t testing.TB, n int) {
 
 // consume polls until the client is closed, and commits what it saw before it
 // polls again.
-func consume(t testing.TB, s *Server, y *tally, who string, opts ...kgo.Opt) (stop func()) {
+func consume(t testing.TB, s *server, y *tally, who string, opts ...kgo.Opt) (stop func()) {
 	t.Helper()
 	cl := client(t, s, append([]kgo.Opt{
 		kgo.ConsumerGroup("g"), kgo.ConsumeTopics("in"), kgo.DisableAutoCommit(),
@@ -147,7 +147,7 @@ func TestGroupConsumes(t *testing.T) {
 }
 
 // groupMembers waits until the group is stable with n members.
-func groupMembers(t testing.TB, s *Server, n int) {
+func groupMembers(t testing.TB, s *server, n int) {
 	t.Helper()
 	ctx := bounded(t)
 	for {
@@ -206,7 +206,7 @@ func TestStaticMemberRestartsWithoutRebalance(t *testing.T) {
 	stopB()
 }
 
-func memberOf(t testing.TB, s *Server, instance string) string {
+func memberOf(t testing.TB, s *server, instance string) string {
 	t.Helper()
 	s.groups.mu.Lock()
 	defer s.groups.mu.Unlock()
@@ -235,7 +235,7 @@ func TestSessionEndsByTheClock(t *testing.T) {
 	}
 }
 
-func groupState(t testing.TB, s *Server, want string) {
+func groupState(t testing.TB, s *server, want string) {
 	t.Helper()
 	ctx := bounded(t)
 	for {
@@ -298,7 +298,7 @@ func TestGroupAdministration(t *testing.T) {
 
 func TestGroupsSurviveARestart(t *testing.T) {
 	o := Options{Dir: t.TempDir(), SyncWrites: true}
-	s, err := Start(bounded(t), o)
+	s, err := startServer(bounded(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}

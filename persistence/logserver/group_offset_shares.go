@@ -41,7 +41,7 @@ func offsetSize(o storage.Offset) int64 { return offsetBytes + int64(len(o.Metad
 
 // chargeOffsets makes room for offsets that a client is about to commit. It returns
 // InvalidCommitOffsetSize if the client is an account that has used its share. Admins are not limited.
-func (s *Server) chargeOffsets(c *conn, group string, offsets []storage.Offset) error {
+func (s *server) chargeOffsets(c *conn, group string, offsets []storage.Offset) error {
 	holder := c.holder()
 	if c.session.principal().Account == "" || holder.Kind == share.KindAdmin {
 		return nil
@@ -69,7 +69,7 @@ func (s *Server) chargeOffsets(c *conn, group string, offsets []storage.Offset) 
 
 // offsetsOf returns the entry of a group. A group with a new owner starts anew, because ownership
 // changes only when a group has no offsets. The lock of offsetShares must be held.
-func (s *Server) offsetsOf(group string, holder share.Holder) *groupOffsets {
+func (s *server) offsetsOf(group string, holder share.Holder) *groupOffsets {
 	groups := s.pools.offsetShares.groups
 	if g := groups[group]; g != nil {
 		if g.lease.Holder() == holder {
@@ -97,7 +97,7 @@ func (g *groupOffsets) grow(offsets []storage.Offset) error {
 
 // recountOffsets charges each account for the offsets that are stored now. The lock of offsetShares
 // must be held.
-func (s *Server) recountOffsets() {
+func (s *server) recountOffsets() {
 	shares := &s.pools.offsetShares
 	for _, g := range shares.groups {
 		g.lease.Release()

@@ -18,7 +18,7 @@ const maxOffsetMetadata = 4096
 
 // offsetTopic finds the topic of a request that names it or, in later
 // versions, its id, and whether the connection may read it.
-func (s *Server) offsetTopic(r *request, byID bool, name string, id [16]byte, op kmsg.ACLOperation) (storage.Topic, *kerr.Error) {
+func (s *server) offsetTopic(r *request, byID bool, name string, id [16]byte, op kmsg.ACLOperation) (storage.Topic, *kerr.Error) {
 	if byID {
 		t, ok := s.log.TopicByID(id)
 		if !ok {
@@ -48,7 +48,7 @@ func checkOffset(t storage.Topic, partition int32, metadata *string) int16 {
 	return 0
 }
 
-func (s *Server) offsetCommit(r *request) (kmsg.Response, error) {
+func (s *server) offsetCommit(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.OffsetCommitRequest)
 	resp := r.response().(*kmsg.OffsetCommitResponse)
 	mayGroup := s.mayReadGroup(r, req.Group)
@@ -101,7 +101,7 @@ func (s *Server) offsetCommit(r *request) (kmsg.Response, error) {
 
 // commitOffsets checks that the client may commit, charges the offsets to its share, and calls
 // store. refused reports whether the error comes from the group.
-func (s *Server) commitOffsets(r *request, who group.Commit, offsets []storage.Offset, store func(context.Context) error, asked kmsg.Key) (code int16, refused bool) {
+func (s *server) commitOffsets(r *request, who group.Commit, offsets []storage.Offset, store func(context.Context) error, asked kmsg.Key) (code int16, refused bool) {
 	end, err := s.groups.begin(r.ctx, who)
 	if err != nil {
 		return s.code(err, asked), true
@@ -118,7 +118,7 @@ func (s *Server) commitOffsets(r *request, who group.Commit, offsets []storage.O
 	return s.code(store(context.WithoutCancel(r.ctx)), asked), false
 }
 
-func (s *Server) offsetFetch(r *request) (kmsg.Response, error) {
+func (s *server) offsetFetch(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.OffsetFetchRequest)
 	resp := r.response().(*kmsg.OffsetFetchResponse)
 	if req.Version >= 8 {
@@ -159,7 +159,7 @@ func (s *Server) offsetFetch(r *request) (kmsg.Response, error) {
 }
 
 // fetchOffsets answers for one group; topics nil asks for all offsets.
-func (s *Server) fetchOffsets(r *request, asked kmsg.OffsetFetchRequestGroup, stable bool) kmsg.OffsetFetchResponseGroup {
+func (s *server) fetchOffsets(r *request, asked kmsg.OffsetFetchRequestGroup, stable bool) kmsg.OffsetFetchResponseGroup {
 	resp := kmsg.NewOffsetFetchResponseGroup()
 	resp.Group = asked.Group
 	if !s.allowed(r.conn, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeGroup, asked.Group) {
@@ -218,7 +218,7 @@ func (s *Server) fetchOffsets(r *request, asked kmsg.OffsetFetchRequestGroup, st
 
 // offsetTopics names the partitions that the group has offsets of, and that
 // the connection may know of.
-func (s *Server) offsetTopics(r *request, all []storage.CommittedOffset, stable, byID bool) []kmsg.OffsetFetchRequestGroupTopic {
+func (s *server) offsetTopics(r *request, all []storage.CommittedOffset, stable, byID bool) []kmsg.OffsetFetchRequestGroupTopic {
 	var topics []kmsg.OffsetFetchRequestGroupTopic
 	index := make(map[string]int)
 	for _, o := range all {
@@ -262,7 +262,7 @@ func noOffsets(t kmsg.OffsetFetchRequestGroupTopic, code int16) kmsg.OffsetFetch
 	return rt
 }
 
-func (s *Server) offsetDelete(r *request) (kmsg.Response, error) {
+func (s *server) offsetDelete(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.OffsetDeleteRequest)
 	resp := r.response().(*kmsg.OffsetDeleteResponse)
 	if !s.allowed(r.conn, kmsg.ACLOperationDelete, kmsg.ACLResourceTypeGroup, req.Group) {

@@ -79,15 +79,14 @@ func (o *groupOwners) holder(group string) share.Holder {
 }
 
 // groupInUse reports whether a group has members or offsets, or was claimed a moment ago.
-func (s *Server) groupInUse(group string) bool {
+func (s *server) groupInUse(group string) bool {
 	if owner, ok := s.owners.of(group); ok && time.Since(owner.claimed) < claimLasts {
 		return true
 	}
 	return s.groups.active(group) || len(s.log.CommittedOffsets(group)) > 0
 }
 
-// MayUseGroup reports whether an account owns a group or can claim it.
-func (s *Server) MayUseGroup(user, group string) bool {
+func (s *server) MayUseGroup(user, group string) bool {
 	named := s.namedFor(group)
 	owner, owned := s.owners.of(group)
 	switch {
@@ -103,7 +102,7 @@ func (s *Server) MayUseGroup(user, group string) bool {
 
 // mayReadGroup reports whether the client may join a group and commit its offsets. It makes an
 // account the owner of a group that the account uses for the first time.
-func (s *Server) mayReadGroup(r *request, name string) bool {
+func (s *server) mayReadGroup(r *request, name string) bool {
 	if !s.allowed(r.conn, kmsg.ACLOperationRead, kmsg.ACLResourceTypeGroup, name) {
 		return false
 	}
@@ -125,7 +124,7 @@ func (s *Server) mayReadGroup(r *request, name string) bool {
 
 // claimGroup makes an account the owner of a group, and forgets its groups that no longer exist
 // if it has too many.
-func (s *Server) claimGroup(ctx context.Context, user, group string) error {
+func (s *server) claimGroup(ctx context.Context, user, group string) error {
 	s.owners.changing.Lock()
 	defer s.owners.changing.Unlock()
 	if !s.MayUseGroup(user, group) {
@@ -155,7 +154,7 @@ func (s *Server) claimGroup(ctx context.Context, user, group string) error {
 }
 
 // storeOwners gives groups an owner, or none if owner is nil. The lock for changes must be held.
-func (s *Server) storeOwners(ctx context.Context, owner *groupOwner, groups ...string) error {
+func (s *server) storeOwners(ctx context.Context, owner *groupOwner, groups ...string) error {
 	var value []byte
 	if owner != nil {
 		value, _ = json.Marshal(owner) // a string cannot fail

@@ -17,7 +17,7 @@ const (
 )
 
 // listOffsets finds offsets by time.
-func (s *Server) listOffsets(r *request) (kmsg.Response, error) {
+func (s *server) listOffsets(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.ListOffsetsRequest)
 	resp := r.response().(*kmsg.ListOffsetsResponse)
 	times := make(map[storage.TopicPartition]int)
@@ -51,7 +51,7 @@ func (s *Server) listOffsets(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) listOffset(rp *kmsg.ListOffsetsResponseTopicPartition, tp storage.TopicPartition, timestamp int64, version int16, committed bool) {
+func (s *server) listOffset(rp *kmsg.ListOffsetsResponseTopicPartition, tp storage.TopicPartition, timestamp int64, version int16, committed bool) {
 	since := int16(1)
 	switch {
 	case timestamp == maxTimestamp:
@@ -86,7 +86,7 @@ func (s *Server) listOffset(rp *kmsg.ListOffsetsResponseTopicPartition, tp stora
 }
 
 // offsetForLeaderEpoch tells where an epoch ended; there is one.
-func (s *Server) offsetForLeaderEpoch(r *request) (kmsg.Response, error) {
+func (s *server) offsetForLeaderEpoch(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.OffsetForLeaderEpochRequest)
 	resp := r.response().(*kmsg.OffsetForLeaderEpochResponse)
 	for _, t := range req.Topics {

@@ -10,7 +10,7 @@ import (
 )
 
 // describeLogDirs tells how large partitions are.
-func (s *Server) describeLogDirs(r *request) (kmsg.Response, error) {
+func (s *server) describeLogDirs(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeLogDirsRequest)
 	resp := r.response().(*kmsg.DescribeLogDirsResponse)
 	if !s.allowed(r.conn, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeCluster, clusterName) {

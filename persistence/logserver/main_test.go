@@ -25,12 +25,12 @@ func bounded(t testing.TB) context.Context {
 }
 
 // start serves from memory unless the options say otherwise.
-func start(t testing.TB, o Options) *Server {
+func start(t testing.TB, o Options) *server {
 	t.Helper()
 	if o.Dir == "" {
 		o.Dir, o.FS = "log", vfs.NewMem()
 	}
-	s, err := Start(bounded(t), o)
+	s, err := startServer(bounded(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func start(t testing.TB, o Options) *Server {
 	return s
 }
 
-func client(t testing.TB, s *Server, opts ...kgo.Opt) *kgo.Client {
+func client(t testing.TB, s *server, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	cl, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(s.Addr()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
@@ -61,7 +61,7 @@ type wire struct {
 	id int32
 }
 
-func dial(t testing.TB, s *Server) *wire {
+func dial(t testing.TB, s *server) *wire {
 	t.Helper()
 	return dialAt(t, s.Addr())
 }
@@ -145,7 +145,7 @@ func (w *wire) ended() int64 {
 }
 
 // createTopic makes a topic on the server's own storage.
-func createTopic(t testing.TB, s *Server, name string, partitions int32, configs ...string) {
+func createTopic(t testing.TB, s *server, name string, partitions int32, configs ...string) {
 	t.Helper()
 	w := dial(t, s)
 	defer w.nc.Close()

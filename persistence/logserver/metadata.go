@@ -10,7 +10,7 @@ import (
 )
 
 // metadata tells which topics there are and that this broker leads them all.
-func (s *Server) metadata(r *request) (kmsg.Response, error) {
+func (s *server) metadata(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.MetadataRequest)
 	resp := r.response().(*kmsg.MetadataResponse)
 	broker := kmsg.NewMetadataResponseBroker()
@@ -57,7 +57,7 @@ func (s *Server) metadata(r *request) (kmsg.Response, error) {
 const clusterName = "kafka-cluster"
 
 // describedTopic finds a topic by name, and makes it if it may.
-func (s *Server) describedTopic(r *request, name string, create bool) (storage.Topic, error) {
+func (s *server) describedTopic(r *request, name string, create bool) (storage.Topic, error) {
 	if !s.allowed(r.conn, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, name) {
 		return storage.Topic{}, kerr.TopicAuthorizationFailed
 	}
@@ -76,7 +76,7 @@ func (s *Server) describedTopic(r *request, name string, create bool) (storage.T
 	return s.createImplicit(r.ctx, name)
 }
 
-func (s *Server) createImplicit(ctx context.Context, name string) (storage.Topic, error) {
+func (s *server) createImplicit(ctx context.Context, name string) (storage.Topic, error) {
 	t, err := s.log.CreateTopic(ctx, storage.Topic{Name: name, Partitions: s.opts.DefaultPartitions})
 	if err == nil {
 		return t, nil
@@ -88,7 +88,7 @@ func (s *Server) createImplicit(ctx context.Context, name string) (storage.Topic
 	return storage.Topic{}, err
 }
 
-func (s *Server) metadataByID(c *conn, id [16]byte, operations bool) kmsg.MetadataResponseTopic {
+func (s *server) metadataByID(c *conn, id [16]byte, operations bool) kmsg.MetadataResponseTopic {
 	t, ok := s.log.TopicByID(id)
 	if ok && s.allowed(c, kmsg.ACLOperationDescribe, kmsg.ACLResourceTypeTopic, t.Name) {
 		return s.topicMetadata(c, t, operations)
@@ -102,7 +102,7 @@ func (s *Server) metadataByID(c *conn, id [16]byte, operations bool) kmsg.Metada
 	return rt
 }
 
-func (s *Server) topicMetadata(c *conn, t storage.Topic, operations bool) kmsg.MetadataResponseTopic {
+func (s *server) topicMetadata(c *conn, t storage.Topic, operations bool) kmsg.MetadataResponseTopic {
 	rt := kmsg.NewMetadataResponseTopic()
 	rt.Topic, rt.TopicID = &t.Name, t.ID
 	if operations {

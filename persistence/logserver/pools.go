@@ -62,7 +62,7 @@ func newPools(o Options) *pools {
 
 // holderOf returns the holder for a connection that is signed in as p. The nodes of a hub count as
 // admins, so that the hub keeps working whatever its users do.
-func (s *Server) holderOf(c *conn, p access.Principal) share.Holder {
+func (s *server) holderOf(c *conn, p access.Principal) share.Holder {
 	all := s.guard.accounts.Load()
 	switch {
 	case p.Account != "":
@@ -83,7 +83,7 @@ func (s *Server) holderOf(c *conn, p access.Principal) share.Holder {
 func (c *conn) holder() share.Holder { return c.place.Load().Holder() }
 
 // seat charges a connection to the holder for p, instead of its previous holder. s.mu must be held.
-func (s *Server) seat(c *conn, p access.Principal) error {
+func (s *server) seat(c *conn, p access.Principal) error {
 	h, previous := s.holderOf(c, p), c.place.Load()
 	if previous != nil && previous.Holder() == h {
 		return nil
@@ -106,7 +106,7 @@ func (s *Server) seat(c *conn, p access.Principal) error {
 
 // displace makes room for a connection of h. It closes a connection that has not signed in or has
 // long been idle, of the holder with the most connections. s.mu must be held.
-func (s *Server) displace(h share.Holder) {
+func (s *server) displace(h share.Holder) {
 	var victim *conn
 	most, longest := s.pools.connections.Held(h), time.Duration(-1)
 	for c := range s.conns {
@@ -127,7 +127,7 @@ func (s *Server) displace(h share.Holder) {
 }
 
 // warnRefused logs a refusal of a pool, because most Kafka responses have no room for a message.
-func (s *Server) warnRefused(err error) {
+func (s *server) warnRefused(err error) {
 	refusal, ok := errors.AsType[*share.Refusal](err)
 	now, last := time.Now(), s.pools.warned.Load()
 	if ok && (last == nil || now.Sub(*last) >= warnEvery) && s.pools.warned.CompareAndSwap(last, &now) {

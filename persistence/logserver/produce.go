@@ -80,7 +80,7 @@ func checkProduce(body []byte, version int16) error {
 //
 // Partitions are independent of each other. Each has an entry in the answer from the
 // start, and those that are refused here never reach the storage.
-func (s *Server) produce(r *request) (kmsg.Response, error) {
+func (s *server) produce(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.ProduceRequest)
 	p := &producing{server: s, request: r, acks: req.Acks, resp: r.response().(*kmsg.ProduceResponse)}
 	var refused *kerr.Error // all of it
@@ -107,7 +107,7 @@ func (s *Server) produce(r *request) (kmsg.Response, error) {
 
 // producedTopic says which topic a part of a request is for, and whether it may
 // be written.
-func (s *Server) producedTopic(r *request, name string, id [16]byte) (string, *kerr.Error) {
+func (s *server) producedTopic(r *request, name string, id [16]byte) (string, *kerr.Error) {
 	var t storage.Topic
 	var known bool
 	if r.header.version >= 13 {
@@ -134,7 +134,7 @@ func (s *Server) producedTopic(r *request, name string, id [16]byte) (string, *k
 // goroutine that reads the connection until the storage has it, and from then on to the
 // one that calls done.
 type producing struct {
-	server  *Server
+	server  *server
 	request *request
 	acks    int16
 	txnID   string // "": no transaction

@@ -138,7 +138,7 @@ func withID(req *kmsg.ProduceRequest, id [16]byte) *kmsg.ProduceRequest {
 	return req
 }
 
-func topicID(t testing.TB, s *Server, name string) [16]byte {
+func topicID(t testing.TB, s *server, name string) [16]byte {
 	t.Helper()
 	topic, ok := s.log.Topic(name)
 	if !ok {

@@ -14,7 +14,7 @@ const stepBytes = 256 << 10
 
 // awaitRoom grows a lease of a pool by n bytes. While it waits, it closes connections that have
 // stalled in the middle of a request or response.
-func (s *Server) awaitRoom(ctx context.Context, pool *share.Pool, l *share.Lease, n int64) error {
+func (s *server) awaitRoom(ctx context.Context, pool *share.Pool, l *share.Lease, n int64) error {
 	if l.TryGrow(n) {
 		return nil
 	}
@@ -41,7 +41,7 @@ func (s *Server) awaitRoom(ctx context.Context, pool *share.Pool, l *share.Lease
 // stalled returns the connection whose step has stood still longest, if that is longer than
 // patience. It spares holders that have less of the pool than the waiting holder, so that a greedy
 // client cannot have the slow connections of other clients closed.
-func (s *Server) stalled(pool *share.Pool, waiting share.Holder, patience time.Duration) *conn {
+func (s *server) stalled(pool *share.Pool, waiting share.Holder, patience time.Duration) *conn {
 	var worst *conn
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -57,7 +57,7 @@ func (s *Server) stalled(pool *share.Pool, waiting share.Holder, patience time.D
 
 // evict ends the connection that has been idle longest, if that is long enough,
 // so that connections nobody uses don't keep others out.
-func (s *Server) evict() {
+func (s *server) evict() {
 	enough := s.opts.IdleTimeout / 20
 	var idlest *conn
 	s.mu.Lock()
@@ -88,7 +88,7 @@ func (c *conn) busy() bool {
 
 // awaitSlot waits for room for one more connection; false if the server was
 // closed.
-func (s *Server) awaitSlot() bool {
+func (s *server) awaitSlot() bool {
 	for {
 		select {
 		case s.slots <- struct{}{}:

@@ -20,8 +20,8 @@ import (
 	"github.com/gemello/gemello/persistence/logserver/storage"
 )
 
-// Server is a running log. Its methods are safe for concurrent use.
-type Server struct {
+// server implements [Server].
+type server struct {
 	opts      Options
 	lock      *dirLock
 	endpoints []endpoint // at least one
@@ -73,7 +73,15 @@ const (
 
 // Start opens the directory and serves. Every error is one line that says what
 // to do. ctx bounds the start alone.
-func Start(ctx context.Context, o Options) (server *Server, err error) {
+func Start(ctx context.Context, o Options) (*Server, error) {
+	s, err := startServer(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	return &Server{s}, nil
+}
+
+func startServer(ctx context.Context, o Options) (_ *server, err error) {
 	o = o.ensureDefaults()
 	defer func() {
 		if err == nil {
@@ -89,7 +97,7 @@ func Start(ctx context.Context, o Options) (server *Server, err error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	s := &Server{
+	s := &server{
 		opts:     o,
 		password: rand.Text(),
 		// Each listener holds one while it waits for a connection.
@@ -108,7 +116,7 @@ func Start(ctx context.Context, o Options) (server *Server, err error) {
 	return s, nil
 }
 
-func (s *Server) start(ctx context.Context) error {
+func (s *server) start(ctx context.Context) error {
 	if s.opts.FS == nil {
 		if err := os.MkdirAll(s.opts.Dir, 0o700); err != nil {
 			return fmt.Errorf("cannot use the log data directory: %w; fix its owner, or set data to another directory", err)
@@ -164,7 +172,7 @@ func (s *Server) start(ctx context.Context) error {
 	return nil
 }
 
-func (s *Server) storageOptions() storage.Options {
+func (s *server) storageOptions() storage.Options {
 	return storage.Options{
 		Dir:            s.opts.Dir,
 		FS:             s.opts.FS,
@@ -187,7 +195,7 @@ func (s *Server) storageOptions() storage.Options {
 
 // accept takes connections until the listener is closed. Those above the limit
 // wait in the system's queue until one has ended or was idle for long enough.
-func (s *Server) accept(e *endpoint) {
+func (s *server) accept(e *endpoint) {
 	if s.opts.RefreshAccounts != nil {
 		select {
 		case <-s.informed:
@@ -220,7 +228,7 @@ func (s *Server) accept(e *endpoint) {
 
 // serveConn serves a connection on a goroutine of its own; false if the server
 // is closed or the client has used its share. The connection's slot is given back at its end.
-func (s *Server) serveConn(nc net.Conn, e *endpoint) bool {
+func (s *server) serveConn(nc net.Conn, e *endpoint) bool {
 	c := newConn(s, nc, e)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -270,11 +278,9 @@ func (e *endpoint) reachedAs(serverName string, local net.Addr) *endpoint {
 
 func (e *endpoint) addr() string { return net.JoinHostPort(e.host, strconv.Itoa(int(e.port))) }
 
-// Addr is the host:port that clients connect to, Addrs that of each listener.
-func (s *Server) Addr() string { return s.endpoints[0].addr() }
+func (s *server) Addr() string { return s.endpoints[0].addr() }
 
-// Addrs returns the host:port that clients of each listener connect to.
-func (s *Server) Addrs() []string {
+func (s *server) Addrs() []string {
 	var all []string
 	for i := range s.endpoints {
 		all = append(all, s.endpoints[i].addr())
@@ -282,20 +288,16 @@ func (s *Server) Addrs() []string {
 	return all
 }
 
-// Credentials let a client of this process do everything.
-func (s *Server) Credentials() Credentials {
+func (s *server) Credentials() Credentials {
 	return Credentials{Mechanism: "SCRAM-SHA-256", User: nodeUser, Password: s.password}
 }
 
-// Close ends all connections and closes the storage. What was acknowledged is
-// kept whether or not Close is called. Further calls do nothing and return what
-// the first one did.
-func (s *Server) Close() error {
+func (s *server) Close() error {
 	s.closeOnce.Do(func() { s.closeErr = s.close() })
 	return s.closeErr
 }
 
-func (s *Server) close() error {
+func (s *server) close() error {
 	// First no new connections, then an end to those that are open, so that
 	// nothing asks the storage any more; then the storage; the lock last.
 	for _, e := range s.endpoints {

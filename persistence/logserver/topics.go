@@ -11,7 +11,7 @@ import (
 )
 
 // mayCreate reports whether the connection's user may create the topic.
-func (s *Server) mayCreate(c *conn, topic string) bool {
+func (s *server) mayCreate(c *conn, topic string) bool {
 	return s.allowed(c, kmsg.ACLOperationCreate, kmsg.ACLResourceTypeCluster, clusterName) ||
 		s.allowed(c, kmsg.ACLOperationCreate, kmsg.ACLResourceTypeTopic, topic)
 }
@@ -28,7 +28,7 @@ func within(ctx context.Context, millis int32) (context.Context, context.CancelF
 	return context.WithTimeout(ctx, d)
 }
 
-func (s *Server) createTopics(r *request) (kmsg.Response, error) {
+func (s *server) createTopics(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.CreateTopicsRequest)
 	resp := r.response().(*kmsg.CreateTopicsResponse)
 	ctx, cancel := within(r.ctx, req.TimeoutMillis)
@@ -65,7 +65,7 @@ func (s *Server) createTopics(r *request) (kmsg.Response, error) {
 
 // createdConfigs tells what configuration a new topic has, to those who may
 // know.
-func (s *Server) createdConfigs(rt *kmsg.CreateTopicsResponseTopic, c *conn, t storage.Topic) {
+func (s *server) createdConfigs(rt *kmsg.CreateTopicsResponseTopic, c *conn, t storage.Topic) {
 	rt.Configs = []kmsg.CreateTopicsResponseTopicConfig{}
 	if !s.allowed(c, kmsg.ACLOperationDescribeConfigs, kmsg.ACLResourceTypeTopic, t.Name) {
 		rt.ConfigErrorCode = kerr.TopicAuthorizationFailed.Code
@@ -80,7 +80,7 @@ func (s *Server) createdConfigs(rt *kmsg.CreateTopicsResponseTopic, c *conn, t s
 	}
 }
 
-func (s *Server) createTopic(ctx context.Context, c *conn, t *kmsg.CreateTopicsRequestTopic, validateOnly bool) (storage.Topic, error) {
+func (s *server) createTopic(ctx context.Context, c *conn, t *kmsg.CreateTopicsRequestTopic, validateOnly bool) (storage.Topic, error) {
 	if !s.mayCreate(c, t.Topic) {
 		return storage.Topic{}, kerr.TopicAuthorizationFailed
 	}
@@ -141,7 +141,7 @@ func checkReplicas(replicas []int32) error {
 	return nil
 }
 
-func (s *Server) deleteTopics(r *request) (kmsg.Response, error) {
+func (s *server) deleteTopics(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DeleteTopicsRequest)
 	resp := r.response().(*kmsg.DeleteTopicsResponse)
 	ctx, cancel := within(r.ctx, req.TimeoutMillis)
@@ -163,7 +163,7 @@ func (s *Server) deleteTopics(r *request) (kmsg.Response, error) {
 
 // deleteTopic deletes a topic named by name or id and fills in the other one,
 // but no name that the client may not know.
-func (s *Server) deleteTopic(ctx context.Context, c *conn, rt *kmsg.DeleteTopicsResponseTopic) error {
+func (s *server) deleteTopic(ctx context.Context, c *conn, rt *kmsg.DeleteTopicsResponseTopic) error {
 	var t storage.Topic
 	var ok bool
 	byName := rt.Topic != nil
@@ -194,7 +194,7 @@ func (s *Server) deleteTopic(ctx context.Context, c *conn, rt *kmsg.DeleteTopics
 	return s.log.DeleteTopic(ctx, t.Name)
 }
 
-func (s *Server) createPartitions(r *request) (kmsg.Response, error) {
+func (s *server) createPartitions(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.CreatePartitionsRequest)
 	resp := r.response().(*kmsg.CreatePartitionsResponse)
 	ctx, cancel := within(r.ctx, req.TimeoutMillis)
@@ -214,7 +214,7 @@ func (s *Server) createPartitions(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) addPartitions(ctx context.Context, c *conn, t *kmsg.CreatePartitionsRequestTopic, validateOnly bool) error {
+func (s *server) addPartitions(ctx context.Context, c *conn, t *kmsg.CreatePartitionsRequestTopic, validateOnly bool) error {
 	if !s.allowed(c, kmsg.ACLOperationAlter, kmsg.ACLResourceTypeTopic, t.Topic) {
 		return kerr.TopicAuthorizationFailed
 	}
@@ -240,7 +240,7 @@ func (s *Server) addPartitions(ctx context.Context, c *conn, t *kmsg.CreateParti
 	return s.log.AddTopicPartitions(ctx, t.Topic, t.Count)
 }
 
-func (s *Server) deleteRecords(r *request) (kmsg.Response, error) {
+func (s *server) deleteRecords(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DeleteRecordsRequest)
 	resp := r.response().(*kmsg.DeleteRecordsResponse)
 	ctx, cancel := within(r.ctx, req.TimeoutMillis)
@@ -267,7 +267,7 @@ func (s *Server) deleteRecords(r *request) (kmsg.Response, error) {
 }
 
 // deleteBefore deletes what lies before an offset; -1 is everything there is.
-func (s *Server) deleteBefore(ctx context.Context, tp storage.TopicPartition, before int64) (low int64, err error) {
+func (s *server) deleteBefore(ctx context.Context, tp storage.TopicPartition, before int64) (low int64, err error) {
 	_, _, high, err := s.log.Offsets(tp)
 	if err != nil {
 		return 0, err
@@ -282,7 +282,7 @@ func (s *Server) deleteBefore(ctx context.Context, tp storage.TopicPartition, be
 }
 
 // electLeaders finds that every partition has the leader that it should.
-func (s *Server) electLeaders(r *request) (kmsg.Response, error) {
+func (s *server) electLeaders(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.ElectLeadersRequest)
 	resp := r.response().(*kmsg.ElectLeadersResponse)
 	if !s.allowed(r.conn, kmsg.ACLOperationAlter, kmsg.ACLResourceTypeCluster, clusterName) {

@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/persistence/logserver/storage"
 )
 
-func (s *Server) describeProducers(r *request) (kmsg.Response, error) {
+func (s *server) describeProducers(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeProducersRequest)
 	resp := r.response().(*kmsg.DescribeProducersResponse)
 	for _, t := range req.Topics {
@@ -42,7 +42,7 @@ func (s *Server) describeProducers(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) describeTransactions(r *request) (kmsg.Response, error) {
+func (s *server) describeTransactions(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeTransactionsRequest)
 	resp := r.response().(*kmsg.DescribeTransactionsResponse)
 	for _, id := range req.TransactionalIDs {
@@ -64,7 +64,7 @@ func (s *Server) describeTransactions(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) describeTransaction(r *request, txn storage.Transaction, rs *kmsg.DescribeTransactionsResponseTransactionState) {
+func (s *server) describeTransaction(r *request, txn storage.Transaction, rs *kmsg.DescribeTransactionsResponseTransactionState) {
 	rs.State = txn.State
 	rs.ProducerID, rs.ProducerEpoch = txn.ProducerID, txn.Epoch
 	rs.TimeoutMillis = int32(txn.Timeout.Milliseconds())
@@ -94,7 +94,7 @@ var transactionStates = []string{
 	"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead", "PrepareEpochFence",
 }
 
-func (s *Server) listTransactions(r *request) (kmsg.Response, error) {
+func (s *server) listTransactions(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.ListTransactionsRequest)
 	resp := r.response().(*kmsg.ListTransactionsResponse)
 	var pattern *regexp.Regexp

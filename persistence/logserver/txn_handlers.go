@@ -14,7 +14,7 @@ import (
 
 // txnHandlers are what idempotent and transactional producers ask. Markers of
 // transactions are written by the storage; who sends them is refused.
-func (s *Server) txnHandlers() []handler {
+func (s *server) txnHandlers() []handler {
 	return []handler{
 		{key: kmsg.InitProducerID, min: 0, max: 5, serve: s.initProducerID},
 		{key: kmsg.AddPartitionsToTxn, min: 0, max: 5, serve: s.addPartitionsToTxn},
@@ -28,20 +28,20 @@ func (s *Server) txnHandlers() []handler {
 	}
 }
 
-func (s *Server) mayTxn(r *request, op kmsg.ACLOperation, id string) bool {
+func (s *server) mayTxn(r *request, op kmsg.ACLOperation, id string) bool {
 	return s.allowed(r.conn, op, kmsg.ACLResourceTypeTransactionalId, id)
 }
 
 // fenced returns the code of a transaction's error for a client: versions
 // before fencing has a code of its own are told of an invalid epoch.
-func (s *Server) fenced(r *request, err error, since int16) int16 {
+func (s *server) fenced(r *request, err error, since int16) int16 {
 	if errors.Is(err, kerr.ProducerFenced) && r.header.version < since {
 		return kerr.InvalidProducerEpoch.Code
 	}
 	return s.code(err, r.handler.key)
 }
 
-func (s *Server) initProducerID(r *request) (kmsg.Response, error) {
+func (s *server) initProducerID(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.InitProducerIDRequest)
 	resp := r.response().(*kmsg.InitProducerIDResponse)
 	resp.ProducerID, resp.ProducerEpoch = -1, -1
@@ -81,12 +81,12 @@ func (s *Server) initProducerID(r *request) (kmsg.Response, error) {
 }
 
 // mayProduce reports whether the connection's user may write to any topic.
-func (s *Server) mayProduce(r *request) bool {
+func (s *server) mayProduce(r *request) bool {
 	return s.allowed(r.conn, kmsg.ACLOperationIdempotentWrite, kmsg.ACLResourceTypeCluster, clusterName) ||
 		s.allowedSome(r.conn, kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTopic)
 }
 
-func (s *Server) addOffsetsToTxn(r *request) (kmsg.Response, error) {
+func (s *server) addOffsetsToTxn(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.AddOffsetsToTxnRequest)
 	resp := r.response().(*kmsg.AddOffsetsToTxnResponse)
 	switch {
@@ -103,7 +103,7 @@ func (s *Server) addOffsetsToTxn(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) txnOffsetCommit(r *request) (kmsg.Response, error) {
+func (s *server) txnOffsetCommit(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.TxnOffsetCommitRequest)
 	resp := r.response().(*kmsg.TxnOffsetCommitResponse)
 	var offsets []storage.Offset
@@ -156,7 +156,7 @@ func (s *Server) txnOffsetCommit(r *request) (kmsg.Response, error) {
 	return resp, nil
 }
 
-func (s *Server) endTxn(r *request) (kmsg.Response, error) {
+func (s *server) endTxn(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.EndTxnRequest)
 	resp := r.response().(*kmsg.EndTxnResponse)
 	resp.ProducerID, resp.ProducerEpoch = -1, -1
@@ -179,7 +179,7 @@ func (s *Server) endTxn(r *request) (kmsg.Response, error) {
 }
 
 // writeTxnMarkers refuses: only brokers write markers, and there is no other.
-func (s *Server) writeTxnMarkers(r *request) (kmsg.Response, error) {
+func (s *server) writeTxnMarkers(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.WriteTxnMarkersRequest)
 	resp := r.response().(*kmsg.WriteTxnMarkersResponse)
 	for _, m := range req.Markers {

@@ -83,7 +83,7 @@ func TestExactlyOnce(t *testing.T) {
 func TestExactlyOnceThroughRestarts(t *testing.T) {
 	const partitions, n = 4, 2000
 	o := Options{Dir: t.TempDir(), SyncWrites: true}
-	s, err := Start(bounded(t), o)
+	s, err := startServer(bounded(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func TestExactlyOnceThroughRestarts(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if s, err = Start(bounded(t), o); err != nil {
+		if s, err = startServer(bounded(t), o); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -127,7 +127,7 @@ func TestExactlyOnceThroughRestarts(t *testing.T) {
 
 // copyExactlyOnce copies from in to out until it is stopped. Now and then it
 // gives up what it has done.
-func copyExactlyOnce(t testing.TB, s *Server, id int, opts ...kgo.Opt) (stop func()) {
+func copyExactlyOnce(t testing.TB, s *server, id int, opts ...kgo.Opt) (stop func()) {
 	t.Helper()
 	sess, err := kgo.NewGroupTransactSession(append([]kgo.Opt{
 		kgo.SeedBrokers(s.Addr()), kgo.ConsumerGroup("g"), kgo.ConsumeTopics("in"),

@@ -11,7 +11,7 @@ import (
 
 // addPartitionsToTxn serves clients with one transaction (versions 0 to 3) and
 // those that speak as brokers do, with several (4 and 5).
-func (s *Server) addPartitionsToTxn(r *request) (kmsg.Response, error) {
+func (s *server) addPartitionsToTxn(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.AddPartitionsToTxnRequest)
 	resp := r.response().(*kmsg.AddPartitionsToTxnResponse)
 	if req.Version < 4 {
@@ -46,7 +46,7 @@ func (s *Server) addPartitionsToTxn(r *request) (kmsg.Response, error) {
 
 // addToTxn adds all partitions of a transaction or none, or reports
 // whether they were added before.
-func (s *Server) addToTxn(r *request, t kmsg.AddPartitionsToTxnRequestTransaction) kmsg.AddPartitionsToTxnResponseTransaction {
+func (s *server) addToTxn(r *request, t kmsg.AddPartitionsToTxnRequestTransaction) kmsg.AddPartitionsToTxnResponseTransaction {
 	resp := kmsg.NewAddPartitionsToTxnResponseTransaction()
 	resp.TransactionalID = t.TransactionalID
 	var tps []storage.TopicPartition
@@ -112,7 +112,7 @@ func (s *Server) addToTxn(r *request, t kmsg.AddPartitionsToTxnRequestTransactio
 
 // txnTopic finds a topic that the connection may write to; brokers, as which
 // versions from 4 on speak, may.
-func (s *Server) txnTopic(r *request, name string) (storage.Topic, *kerr.Error) {
+func (s *server) txnTopic(r *request, name string) (storage.Topic, *kerr.Error) {
 	if r.header.version < 4 && !s.allowed(r.conn, kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTopic, name) {
 		return storage.Topic{}, kerr.TopicAuthorizationFailed
 	}
@@ -124,7 +124,7 @@ func (s *Server) txnTopic(r *request, name string) (storage.Topic, *kerr.Error) 
 }
 
 // verified finds the transaction of a producer.
-func (s *Server) verified(t kmsg.AddPartitionsToTxnRequestTransaction) (storage.Transaction, *kerr.Error) {
+func (s *server) verified(t kmsg.AddPartitionsToTxnRequestTransaction) (storage.Transaction, *kerr.Error) {
 	txn, ok := s.log.Transaction(t.TransactionalID)
 	switch {
 	case !ok || txn.ProducerID != t.ProducerID:

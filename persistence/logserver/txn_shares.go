@@ -39,7 +39,7 @@ func txnSize(id string) int64 { return txnBytes + int64(len(id)) }
 // chargeTxn makes room for a transactional ID that a client is about to initialize. It returns
 // CoordinatorNotAvailable, after which clients retry, if the client is an account that has used its
 // share. Admins are not limited.
-func (s *Server) chargeTxn(r *request, id string) error {
+func (s *server) chargeTxn(r *request, id string) error {
 	holder := r.conn.holder()
 	if id == "" || r.conn.session.principal().Account == "" || holder.Kind == share.KindAdmin {
 		return nil
@@ -75,7 +75,7 @@ func (s *Server) chargeTxn(r *request, id string) error {
 }
 
 // expireTxnsOf expires up to an eighth of a holder's IDs. The lock of txnShares must be held.
-func (s *Server) expireTxnsOf(ctx context.Context, holder share.Holder) error {
+func (s *server) expireTxnsOf(ctx context.Context, holder share.Holder) error {
 	shares := &s.pools.txnShares
 	var ids []string
 	for id, lease := range shares.ids {
@@ -88,7 +88,7 @@ func (s *Server) expireTxnsOf(ctx context.Context, holder share.Holder) error {
 }
 
 // recountTxns charges each account for the IDs that are stored now. The lock of txnShares must be held.
-func (s *Server) recountTxns() {
+func (s *server) recountTxns() {
 	shares := &s.pools.txnShares
 	for _, lease := range shares.ids {
 		lease.Release()

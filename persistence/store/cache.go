@@ -5,8 +5,9 @@ import "github.com/cockroachdb/pebble/v2"
 // Cache is the block cache and the table of open files that all stores of a
 // process share: 16 to 64 stores of their own would multiply both.
 type Cache struct {
-	blocks *pebble.Cache
-	files  *pebble.FileCache
+	// The types are hidden for the same reason as in hiddenDB.
+	blocks any // *pebble.Cache
+	files  any // *pebble.FileCache
 }
 
 const (
@@ -26,10 +27,10 @@ func NewCache(bytes int64) *Cache {
 }
 
 // Bytes returns the memory that the cached blocks take.
-func (c *Cache) Bytes() int64 { return c.blocks.Size() }
+func (c *Cache) Bytes() int64 { return c.blocks.(*pebble.Cache).Size() }
 
 // Close releases the caller's reference. Open stores keep theirs.
 func (c *Cache) Close() {
-	c.files.Unref()
-	c.blocks.Unref()
+	c.files.(*pebble.FileCache).Unref()
+	c.blocks.(*pebble.Cache).Unref()
 }

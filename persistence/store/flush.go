@@ -70,7 +70,7 @@ func (s *Store) flush(b *Batch, a Applied) error {
 		}
 	}
 	if err == nil {
-		err = s.db.Ingest(context.Background(), paths)
+		err = pebbleDB(s.db).Ingest(context.Background(), paths)
 	}
 	if err != nil {
 		if s.fs.isDetached.Load() {
@@ -95,7 +95,7 @@ func (s *Store) writeTable(path string, t table, disk *overflow) error {
 	if err != nil {
 		return err
 	}
-	o := s.engine.MakeWriterOptions(0, engineFormat.MaxTableFormat())
+	o := s.tableOptions.(sstable.WriterOptions)
 	if t.run {
 		o.BlockSize = runBlockBytes
 	}

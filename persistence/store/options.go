@@ -101,7 +101,7 @@ func engineOptions(o Options, fs *guardedFS) *pebble.Options {
 		e.Levels[0].FilterPolicy = bloom.FilterPolicy(bitsPerKey) // the other levels inherit the policy
 	}
 	if o.Cache != nil {
-		e.Cache, e.FileCache = o.Cache.blocks, o.Cache.files
+		e.Cache, e.FileCache = o.Cache.blocks.(*pebble.Cache), o.Cache.files.(*pebble.FileCache)
 	}
 	return e
 }

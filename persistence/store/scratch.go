@@ -15,7 +15,7 @@ type Scratch struct {
 	dir     string
 	reserve int64
 	fs      *guardedFS
-	db      *pebble.DB
+	db      hiddenDB
 	limit   int // bytes in the memtable at which it is flushed
 
 	// Owned by the goroutine that writes.
@@ -54,7 +54,7 @@ func (s *Scratch) Set(key, value []byte) error {
 	if err := s.reserveMemory(len(key) + len(value)); err != nil {
 		return err
 	}
-	return s.wrap("write", s.db.Set(key, value, pebble.NoSync))
+	return s.wrap("write", pebbleDB(s.db).Set(key, value, pebble.NoSync))
 }
 
 // DeleteRange removes the keys in [lo, hi). An empty range is no change.
@@ -65,23 +65,23 @@ func (s *Scratch) DeleteRange(lo, hi []byte) error {
 	if err := s.reserveMemory(len(lo) + len(hi)); err != nil {
 		return err
 	}
-	return s.wrap("write", s.db.DeleteRange(lo, hi, pebble.NoSync))
+	return s.wrap("write", pebbleDB(s.db).DeleteRange(lo, hi, pebble.NoSync))
 }
 
 // Get and Scan are as Store's.
 func (s *Scratch) Get(key []byte) ([]byte, error) {
-	v, err := getFrom(s.db, key)
+	v, err := getFrom(pebbleDB(s.db), key)
 	return v, s.wrap("read", err)
 }
 
 // Scan visits the keys in [lo, hi) in order, as they were when it began.
 func (s *Scratch) Scan(lo, hi []byte, visit func(key, value []byte) error) error {
-	return scanIn(s.db, s.dir, lo, hi, visit)
+	return scanIn(pebbleDB(s.db), s.dir, lo, hi, visit)
 }
 
 // Bytes returns the size of the scratch space on disk and in memory.
 func (s *Scratch) Bytes() int64 {
-	m := s.db.Metrics()
+	m := pebbleDB(s.db).Metrics()
 	return int64(m.DiskSpaceUsage() + m.MemTable.Size)
 }
 
@@ -119,7 +119,7 @@ func (s *Scratch) reserveMemory(n int) error {
 		}
 	}
 	var err error
-	if s.flushed, err = s.db.AsyncFlush(); err != nil {
+	if s.flushed, err = pebbleDB(s.db).AsyncFlush(); err != nil {
 		return s.wrap("write", err)
 	}
 	s.memBytes = n + entryOverhead
@@ -136,7 +136,7 @@ func (s *Scratch) wrap(op string, err error) error {
 // close drops the space. Its files would be removed by the next Open; removing
 // them here gives the room back earlier.
 func (s *Scratch) close() error {
-	err := s.db.Close()
+	err := pebbleDB(s.db).Close()
 	if errors.Is(classify(err), ErrDiskFull) {
 		err = nil
 	}

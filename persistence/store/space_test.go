@@ -36,7 +36,7 @@ func TestRangeDeletedSpaceComesBack(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	const keep, keys = 4, 400
 	flushSlices(t, s, 0, 2*keep, keep, keys, 100)
-	waitFor(t, "compactions of the first windows", func() bool { return s.db.Metrics().Compact.NumInProgress == 0 })
+	waitFor(t, "compactions of the first windows", func() bool { return pebbleDB(s.db).Metrics().Compact.NumInProgress == 0 })
 	baseline := s.Bytes()
 	flushSlices(t, s, 2*keep, 60, keep, keys, 100)
 	waitFor(t, fmt.Sprintf("60 hops to take at most twice the %d bytes of the first %d", baseline, 2*keep),
@@ -55,7 +55,7 @@ func TestRangeDeletedSpaceComesBack(t *testing.T) {
 }
 
 func (s *Store) tableBytes() uint64 {
-	m := s.db.Metrics()
+	m := pebbleDB(s.db).Metrics()
 	return m.Table.Local.LiveSize + m.Table.Local.ObsoleteSize + m.Table.Local.ZombieSize
 }
 

@@ -32,14 +32,20 @@ var (
 	minUserKey = []byte{0, 1}
 )
 
+// hiddenDB holds a *pebble.DB. A field of that type would make every package that uses a store
+// compile Pebble's generic code again; see internal/lint/generics.go.
+type hiddenDB any
+
+func pebbleDB(db hiddenDB) *pebble.DB { return db.(*pebble.DB) }
+
 // Store is the state of one core. Reads may come from several goroutines, also
 // during Flush; Flush, Scratch and Close are the owner's alone.
 type Store struct {
 	// Set by Open.
-	opts   Options
-	fs     *guardedFS
-	db     *pebble.DB
-	engine *pebble.Options
+	opts         Options
+	fs           *guardedFS
+	db           hiddenDB
+	tableOptions any // sstable.WriterOptions
 
 	applied atomic.Pointer[Applied] // nil: nothing was flushed yet
 
@@ -60,18 +66,19 @@ func Open(o Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{opts: o, fs: newGuardedFS(o.FS)}
-	s.engine = engineOptions(o, s.fs)
+	engine := engineOptions(o, s.fs)
 	// A run often belongs between two keys of an older table: see divide.
-	s.engine.Experimental.IngestSplit = func() bool { return true }
-	s.engine.EnsureDefaults() // Open sets them on a copy, and flushes need them
+	engine.Experimental.IngestSplit = func() bool { return true }
+	engine.EnsureDefaults() // Open sets them on a copy, and flushes need them
+	s.tableOptions = engine.MakeWriterOptions(0, engineFormat.MaxTableFormat())
 	if err := s.removeUnusedWALs(); err != nil {
 		return nil, remedy(o.Dir, err)
 	}
-	s.db, err = pebble.Open(s.path(contentsDir), s.engine)
+	s.db, err = pebble.Open(s.path(contentsDir), engine)
 	if err = classifyOpen(err); errors.Is(err, ErrCorrupt) && s.isUninitialized() {
 		o.Logger.Warn("creating a state store again because its creation was interrupted", "dir", o.Dir, "err", err)
 		if err = s.fs.RemoveAll(s.path(contentsDir)); err == nil {
-			s.db, err = pebble.Open(s.path(contentsDir), s.engine)
+			s.db, err = pebble.Open(s.path(contentsDir), engine)
 			err = classifyOpen(err)
 		}
 	}
@@ -79,7 +86,7 @@ func Open(o Options) (*Store, error) {
 		return nil, remedy(o.Dir, err)
 	}
 	if err := s.prepare(); err != nil {
-		return nil, remedy(o.Dir, errors.Join(err, s.db.Close()))
+		return nil, remedy(o.Dir, errors.Join(err, pebbleDB(s.db).Close()))
 	}
 	return s, nil
 }
@@ -203,7 +210,7 @@ func (s *Store) prepare() error {
 }
 
 func (s *Store) isEmpty() (bool, error) {
-	it, err := s.db.NewIter(nil)
+	it, err := pebbleDB(s.db).NewIter(nil)
 	if err != nil {
 		return false, err
 	}
@@ -233,17 +240,17 @@ func (s *Store) Get(key []byte) ([]byte, error) {
 	return v, nil
 }
 
-func (s *Store) get(key []byte) ([]byte, error) { return getFrom(s.db, key) }
+func (s *Store) get(key []byte) ([]byte, error) { return getFrom(pebbleDB(s.db), key) }
 
 // Scan visits the keys in [lo, hi) in order, as they were when it began; a nil
 // hi means up to the last. Key and value are valid during the call of visit
 // only. An error of visit ends the scan and is returned as it is.
 func (s *Store) Scan(lo, hi []byte, visit func(key, value []byte) error) error {
-	return scanIn(s.db, s.opts.Dir, lo, hi, visit)
+	return scanIn(pebbleDB(s.db), s.opts.Dir, lo, hi, visit)
 }
 
 // Bytes returns the size of the store on disk without scratch space.
-func (s *Store) Bytes() int64 { return int64(s.db.Metrics().DiskSpaceUsage()) }
+func (s *Store) Bytes() int64 { return int64(pebbleDB(s.db).Metrics().DiskSpaceUsage()) }
 
 // NewBatch returns an empty batch that may be larger than memory. Reset it before the next call.
 func (s *Store) NewBatch() *Batch {
@@ -259,7 +266,7 @@ func (s *Store) Close() error {
 		err = s.scratch.close()
 		s.scratch = nil
 	}
-	err = errors.Join(err, s.db.Close())
+	err = errors.Join(err, pebbleDB(s.db).Close())
 	if s.fs.isDetached.Load() {
 		// Closing a store that was cut off can't tidy up; that is no news.
 		return nil

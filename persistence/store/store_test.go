@@ -183,7 +183,7 @@ func TestForeignDirectoryIsRefused(t *testing.T) {
 			if err := s.writeTable(path, table{head: head}, nil); err != nil {
 				t.Fatal(err)
 			}
-			if err := s.db.Ingest(t.Context(), []string{path}); err != nil {
+			if err := pebbleDB(s.db).Ingest(t.Context(), []string{path}); err != nil {
 				t.Fatal(err)
 			}
 			if err := s.Close(); err != nil {

@@ -39,9 +39,9 @@ func TestCompactionsCopyLittleOfAQueue(t *testing.T) {
 			t.Fatal(err)
 		}
 		flushed += b.Bytes()
-		waitFor(t, "compactions", func() bool { return s.db.Metrics().Compact.NumInProgress == 0 })
+		waitFor(t, "compactions", func() bool { return pebbleDB(s.db).Metrics().Compact.NumInProgress == 0 })
 	}
-	copied := int64(s.db.Metrics().Total().TableBytesCompacted)
+	copied := int64(pebbleDB(s.db).Metrics().Total().TableBytesCompacted)
 	if t.Logf("compactions have copied %d of %d bytes", copied, flushed); copied > 3*flushed {
 		t.Fail()
 	}

@@ -37,7 +37,7 @@ type DumpFilter struct {
 // names end in Base64.
 func (o Offline) Dump(ctx context.Context, w io.Writer, f DumpFilter) error {
 	out := bufio.NewWriter(w)
-	err := o.readSound(ctx, func(db pebble.Reader, _ *lostWAL) error {
+	err := readSound(ctx, o, func(db pebble.Reader, _ *lostWAL) error {
 		st, err := loadReader(db)
 		if err != nil {
 			return err

@@ -14,7 +14,7 @@ import (
 // nothing. An error means that it could not look; what is wrong is in the report.
 func (o Offline) Verify(ctx context.Context) (Report, error) {
 	var r Report
-	err := o.readSound(ctx, func(db pebble.Reader, lost *lostWAL) error {
+	err := readSound(ctx, o, func(db pebble.Reader, lost *lostWAL) error {
 		var err error
 		r, err = verify(ctx, db, lost)
 		return err

@@ -59,7 +59,7 @@ func (o Offline) openSound(readOnly, drop bool) (e *engine, lost *lostWAL, kept 
 
 // readSound calls f with the database, opened for reading only, and with what of its
 // write-ahead log can't be read; nil: all of it can.
-func (o Offline) readSound(ctx context.Context, f func(pebble.Reader, *lostWAL) error) (err error) {
+func readSound(ctx context.Context, o Offline, f func(pebble.Reader, *lostWAL) error) (err error) {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
