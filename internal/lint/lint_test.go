@@ -16,7 +16,7 @@ func TestTree(t *testing.T) {
 	for name, rule := range map[string]Rule{
 		"imports": Imports, "layers": Layers, "purity": Purity, "tests": Tests, "output": Output,
 		"state": State, "sizes": Sizes, "packages": Packages, "paths": Paths, "citations": Citations,
-		"links": Links, "mentions": Mentions,
+		"links": Links, "mentions": Mentions, "generics": Generics,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, f := range rule(tree) {

@@ -10,6 +10,7 @@ import (
 // stay silent about the nearest thing that is allowed.
 func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 	ours := func(pkg string) string { return `import _ "` + Module + `/` + pkg + `"` }
+	const pebble = "package a\nimport \"github.com/cockroachdb/pebble/v2\"\n"
 	for _, c := range []struct {
 		name  string
 		rule  Rule
@@ -42,6 +43,14 @@ func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 		{"feature imports another feature", Layers, map[string]string{"features/updates/a.go": "package a\n" + ours("features/delivery/sinkapi")}, "features/updates imports features/delivery/sinkapi"},
 		{"feature imports its own package", Layers, map[string]string{"features/updates/a.go": "package a\n" + ours("features/updates/updateapi")}, ""},
 		{"folder without a layer", Layers, map[string]string{"a/a.go": "package a"}, "has no layer"},
+
+		{"costly type in an unexported field", Generics, map[string]string{"a/a.go": pebble + "type A struct{ e []*engine }\ntype engine struct{ db *pebble.DB }"}, "a.A.e -> a.engine.db -> pebble.DB"},
+		{"costly type in an unexported method", Generics, map[string]string{"a/a.go": pebble + "type A[T any] int\nfunc (*A[T]) read(r pebble.Reader) {}"}, "a.A.read() -> pebble.Reader"},
+		{"costly type through another package", Generics, map[string]string{
+			"persistence/pace/a.go": pebble + "type A struct{ *pebble.DB }",
+			"b/a.go":                "package b\nimport \"" + Module + "/persistence/pace\"\nfunc Open() pace.A",
+		}, "b.Open() -> pace.A -> pebble.DB"},
+		{"costly type behind an interface", Generics, map[string]string{"a/a.go": pebble + "type A struct{ db any }\nfunc db(a A) *pebble.DB { return a.db.(*pebble.DB) }"}, ""},
 
 		{"clock in a pure package", Purity, map[string]string{"windows/a.go": "package windows\nimport \"time\"\nvar _ = time.Now()"}, "time.Now"},
 		{"clock under another name", Purity, map[string]string{"windows/a.go": "package windows\nimport clk \"time\"\nvar _ = clk.Now()"}, "time.Now"},
