@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // build is one way to compile and run tests.
@@ -60,7 +61,13 @@ func (b build) test(r *report, stderr io.Writer, flags, packages []string) error
 		return nil
 	}
 	fmt.Fprintf(r.out, "%s (%d packages)\n", b.name, len(packages))
-	cmd := exec.Command("go", slices.Concat([]string{"test", "-json", "-vet=off"}, flags, b.flags, packages)...)
+	dir, err := os.MkdirTemp("", "suite")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	graphFile, began := filepath.Join(dir, "actions.json"), time.Now()
+	cmd := exec.Command("go", slices.Concat([]string{"test", "-json", "-vet=off", "-debug-actiongraph=" + graphFile}, flags, b.flags, packages)...)
 	cmd.Env, cmd.Stderr = append(os.Environ(), b.env...), stderr
 	events, err := cmd.StdoutPipe()
 	if err != nil {
@@ -69,7 +76,10 @@ func (b build) test(r *report, stderr io.Writer, flags, packages []string) error
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	if err := errors.Join(r.read(events), cmd.Wait()); err != nil {
+	err = errors.Join(r.read(events), cmd.Wait())
+	graph, _ := os.ReadFile(graphFile) // describeTimes copes with a missing graph
+	fmt.Fprintln(r.out, describeTimes(graph, time.Since(began), cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()))
+	if err != nil {
 		return fmt.Errorf("%s: %w", b.name, err)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestPackagesWithGoroutinesAreDerivedFromTheSource(t *testing.T) {
@@ -120,5 +121,13 @@ func TestAFullRunLeavesOutOnlyTheTestsThatAreDone(t *testing.T) {
 	}
 	if left, flags := results(nil).remaining(packages, nil); !slices.Equal(left, packages) || flags != nil {
 		t.Errorf("without results, the packages %v run with the flags %v", left, flags)
+	}
+}
+
+func TestTimesAreSplitIntoCompilingLinkingAndRunning(t *testing.T) {
+	const graph = `[{"Mode":"build","CmdUser":3000000000,"CmdSys":1000000000},{"Mode":"link","CmdUser":2000000000},{"Mode":"link"},{"Mode":"test run"}]`
+	const want = "time: 6 s elapsed, 11 s of CPU: compiling 4 s, linking 2 s (1 binaries), running 5 s"
+	if got := describeTimes([]byte(graph), 6*time.Second, 11*time.Second); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
