@@ -16,14 +16,19 @@ LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
 # Go's own installer puts it here, and leaves PATH to the user.
 export PATH := $(PATH):/usr/local/go/bin
 
+# The linker strips the debug information from the binary and from the tests, so the compiler need not
+# write any. All targets and their scripts get the flag, so that they share compiled packages.
+export GOFLAGS := $(shell PATH='$(PATH)' $(GO) env GOFLAGS) -gcflags=all=-dwarf=false
+
 .DEFAULT_GOAL := help
 .PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-image test-modules test-swupdate test-release soak verify torture fuzz bench console-bench kafka lint lint-go lint-js lint-workflows format docs check cross package image clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
 
+# With the default GOGC, the compiler spends a fifth of its time on garbage collection.
 build: ## bin/gemello, static
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/gemello ./cmd/gemello
+	GOGC=400 CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/gemello ./cmd/gemello
 
 run: build ## build, then a demonstration node on loopback
 	bin/gemello serve --demo
