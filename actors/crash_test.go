@@ -17,7 +17,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -42,25 +42,12 @@ const (
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
 	appender, err := log.NewAppender(eventlog.AppenderOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		appender.Close()
-		log.Close()
-		if err := server.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	t.Cleanup(appender.Close)
 	if err := log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: rigTopic, Partitions: 2}); err != nil {
 		t.Fatal(err)
 	}

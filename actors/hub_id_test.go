@@ -8,20 +8,11 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestNodesThatStartAtOnceOnAnEmptyLogAreOneHub(t *testing.T) {
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer log.Close()
+	log, _ := logtest.Start(t, logtest.Options{})
 	if err := log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "hub.settings", Partitions: 1, Compacted: true}); err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // BenchmarkReportedPatchesUnderLiveQueries patches twins, durable and answered,
@@ -19,16 +18,7 @@ import (
 func BenchmarkReportedPatchesUnderLiveQueries(b *testing.B) {
 	for _, queries := range []int{0, 1, 10, 60} {
 		b.Run(fmt.Sprint(queries), func(b *testing.B) {
-			server, err := logserver.Start(b.Context(), logserver.Options{Dir: b.TempDir()})
-			if err != nil {
-				b.Fatal(err)
-			}
-			defer server.Close()
-			log, err := eventlog.Open(b.Context(), eventlog.Options{Seeds: []string{server.Addr()}})
-			if err != nil {
-				b.Fatal(err)
-			}
-			defer log.Close()
+			log, _ := logtest.Start(b, logtest.Options{Remote: true, Dir: b.TempDir()})
 			n, err := actors.Start(b.Context(), actors.Options{Log: log, Cluster: joinCluster, Hub: "hub", Data: b.TempDir(), Partitions: 2}, false)
 			if err != nil {
 				b.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -30,8 +31,8 @@ type harness struct {
 
 func newHarness(t *testing.T) *harness {
 	t.Helper()
-	log, addr := hubtest.StartLog(t)
-	return &harness{t: t, dir: t.TempDir(), addr: addr, log: log}
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
+	return &harness{t: t, dir: t.TempDir(), addr: server.Addr(), log: log}
 }
 
 func (h *harness) start() {

@@ -15,8 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/persistence/store"
 	"github.com/gemello/gemello/windows"
 )
@@ -145,16 +144,7 @@ func BenchmarkScanOfStoredTwins(b *testing.B) {
 
 // BenchmarkQuery asks a node with two partitions.
 func BenchmarkQuery(b *testing.B) {
-	server, err := logserver.Start(b.Context(), logserver.Options{Dir: b.TempDir()})
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer server.Close()
-	log, err := eventlog.Open(b.Context(), eventlog.Options{Seeds: []string{server.Addr()}})
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer log.Close()
+	log, _ := logtest.Start(b, logtest.Options{Remote: true, Dir: b.TempDir()})
 	n, err := actors.Start(b.Context(), actors.Options{Log: log, Cluster: joinCluster, Hub: "hub", Data: b.TempDir(), Partitions: 2}, false)
 	if err != nil {
 		b.Fatal(err)

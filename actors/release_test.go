@@ -12,7 +12,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // kept is a record that release a1f756f left in a topic or, in a result topic, a
@@ -38,26 +38,13 @@ func TestWindowsThatReleaseA1f756fLeftOpenGoOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir(), Retention: always})
-	if err != nil {
-		t.Fatal(err)
-	}
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	log, _ := logtest.Start(t, logtest.Options{Remote: true, Retention: always})
 	// The client counts the time for delivery from a record's timestamp on.
 	appender, err := log.NewAppender(eventlog.AppenderOptions{DeliveryTimeout: always})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		appender.Close()
-		log.Close()
-		if err := server.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	t.Cleanup(appender.Close)
 	put := func(r *eventlog.Record) {
 		t.Helper()
 		failed := make(chan error, 1)

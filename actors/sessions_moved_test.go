@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // resumeHook runs a waiting function just before an actor is told to resume a session.
@@ -40,8 +41,8 @@ func TestADesiredChangeWhileASessionResumesIsNotLost(t *testing.T) {
 		t.Run(fmt.Sprint("late=", late), func(t *testing.T) {
 			t.Parallel()
 			before, ref := make(chan func(), 1), device.Ref{Device: "d"}
-			log, addr := hubtest.StartLog(t)
-			s := &hubtest.Cluster{T: t, Addr: addr, Log: log, Nodes: map[string]*actors.Node{}}
+			log, server := logtest.Start(t, logtest.Options{Remote: true})
+			s := &hubtest.Cluster{T: t, Addr: server.Addr(), Log: log, Nodes: map[string]*actors.Node{}}
 			s.Wrap = func(c actors.Cluster) actors.Cluster { return resumeHook{c, before} }
 			n := s.Start("a", t.TempDir())
 			s.Put(n, ref.Device)

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // plug is a session that takes method calls on MQTT topics.
@@ -104,8 +105,8 @@ func TestTopicsAreRefusedWhileAnEarlierBuildRuns(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	log, addr := hubtest.StartLog(t)
-	s := &hubtest.Cluster{T: t, Addr: addr, Log: log, Nodes: map[string]*actors.Node{}}
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
+	s := &hubtest.Cluster{T: t, Addr: server.Addr(), Log: log, Nodes: map[string]*actors.Node{}}
 	s.Announce = func(m *peers.Member) { m.MQTT = m.Node != "old" }
 	s.StartTogether("old", "new")
 	n, c := s.Nodes["new"], device.NewCommand{DeviceID: "d", Topic: "c"}

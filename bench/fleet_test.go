@@ -9,21 +9,13 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // fleetLog holds messages of device 0 and the rows of one pipeline.
 func fleetLog(t *testing.T, seqs, rows []int64) *eventlog.Log {
 	t.Helper()
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { log.Close(); server.Close() })
+	log, _ := logtest.Start(t, logtest.Options{})
 	if err := log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "gemello.events", Partitions: 2}, eventlog.TopicSpec{Name: fleetTopic(0), Partitions: 2}); err != nil {
 		t.Fatal(err)
 	}

@@ -6,20 +6,11 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestTheJobEndsWithItsLastCheckpoint(t *testing.T) {
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer log.Close()
+	log, _ := logtest.Start(t, logtest.Options{})
 	if err := log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "h.checkpoints", Partitions: 1}); err != nil {
 		t.Fatal(err)
 	}

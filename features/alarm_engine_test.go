@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // engineNode is a node with all features, for tests of the alarm engine.
@@ -94,7 +95,7 @@ func TestAClusterRunsAlarmsOnOneNodeAndAnswersOnAll(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	_, address := hubtest.StartLog(t)
+	address := logtest.Serve(t, logtest.Options{}).Addr()
 	var nodes []engineNode
 	for _, name := range []string{"a", "b"} {
 		c := historyConfig(t, address)

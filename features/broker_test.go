@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestTheBrokerOutlastsARestartAFullDiskAndARestore(t *testing.T) {
@@ -46,9 +47,9 @@ func TestTheBrokerOutlastsARestartAFullDiskAndARestore(t *testing.T) {
 	}
 	n.Stop()
 
-	log, address := hubtest.StartLog(t)
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
 	restore(t, saved, log, 3)
-	c = brokerConfig(t, address)
+	c = brokerConfig(t, server.Addr())
 	c.Log.Partitions = 3
 	wiretest.PresetCertificates(t, c)
 	n = startBrokerNode(t, c)
@@ -98,9 +99,9 @@ func TestTheWillsOfAKilledNodeArePublishedUnlessTheirClientsReturn(t *testing.T)
 
 func TestAClusterPassesMessagesAlthoughItsFirstNodeHasNoBroker(t *testing.T) {
 	slowInParallel(t)
-	log, address := hubtest.StartLog(t)
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
 	start := func(name string, broker bool) brokerNode {
-		c := brokerConfig(t, address)
+		c := brokerConfig(t, server.Addr())
 		c.Node.Name, c.Cluster.Listen, c.MQTT.Broker = name, "127.0.0.1:0", broker
 		if broker {
 			c.Cluster.Weight = 0 // so the node without a broker owns all partitions
@@ -147,8 +148,8 @@ func TestAClusterPassesMessagesAlthoughItsFirstNodeHasNoBroker(t *testing.T) {
 
 func TestAChangedRetentionAppliesToTheBrokersLog(t *testing.T) {
 	slowInParallel(t)
-	log, address := hubtest.StartLog(t)
-	c := brokerConfig(t, address)
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
+	c := brokerConfig(t, server.Addr())
 	wiretest.PresetCertificates(t, c)
 	for _, step := range []struct {
 		set       bool

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 const dashboardFile = `
@@ -45,7 +46,7 @@ func TestAConfiguredDashboardWorksOnEveryNodeWithoutAHistory(t *testing.T) {
 	if err := os.WriteFile(file, []byte(dashboardFile), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, address := hubtest.StartLog(t)
+	address := logtest.Serve(t, logtest.Options{}).Addr()
 	start := func(name string, dashboards ...string) historyNode {
 		c := historyConfig(t, address)
 		c.Node.Name, c.Cluster.Listen, c.Dashboards = name, "127.0.0.1:0", dashboards

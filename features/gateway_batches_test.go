@@ -20,6 +20,7 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/internal/edgebatch"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // site is a gateway with six children, and a batch of theirs with one message of a foreign device.
@@ -128,7 +129,7 @@ func (l lossy) AppendForwarded(ctx context.Context, gateway string, messages []r
 }
 
 func TestARepeatAfterARestartAppendsWhatIsMissing(t *testing.T) {
-	log, _ := hubtest.StartLog(t)
+	log, _ := logtest.Start(t, logtest.Options{Remote: true})
 	dir := t.TempDir()
 	node := hubtest.StartActors(t, log, dir)
 	s := newSite(t, log, node)

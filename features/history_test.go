@@ -27,6 +27,7 @@ import (
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // historyNode is a node with all features.
@@ -138,8 +139,8 @@ func TestANewHubKeepsAHistoryUnlessItIsTurnedOff(t *testing.T) {
 }
 
 func TestAHubOfAnEarlierReleaseNeedsALocation(t *testing.T) {
-	log, address := hubtest.StartLog(t)
-	c := historyConfig(t, address)
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
+	c := historyConfig(t, server.Addr())
 	c.Hub, c.Log.Partitions = "hub", 4
 	hubtest.PutSetting(t, log, settings.Entry{Key: settings.Hub, Value: []byte(`{"id":"07"}`)})
 	n := startHistoryNode(t, c, hub.Options{Adopt: true})
@@ -226,7 +227,7 @@ func TestStatusNamesAFileThatAQueryCouldNotRead(t *testing.T) {
 }
 
 func TestTheHistoryDoesNotBringBackARemovedDataDirectory(t *testing.T) {
-	_, address := hubtest.StartLog(t)
+	address := logtest.Serve(t, logtest.Options{}).Addr()
 	c := historyConfig(t, address)
 	n := startHistoryNode(t, c, hub.Options{})
 	n.Device("d")
@@ -310,9 +311,9 @@ func TestARestoredHubContinuesItsHistoryWithOtherPartitions(t *testing.T) {
 	hubtest.Eventually(t, "the last result", func() bool { return len(n.Records("results")) == 4 })
 	n.Stop()
 
-	log, address := hubtest.StartLog(t)
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
 	restore(t, saved, log, 3)
-	c := historyConfig(t, address)
+	c := historyConfig(t, server.Addr())
 	c.Log.Partitions = 3
 	wiretest.PresetCertificates(t, c)
 	if err := os.CopyFS(filepath.Join(c.Data, "history"), os.DirFS(filepath.Join(old.Data, "history"))); err != nil {
@@ -353,7 +354,7 @@ func restore(t *testing.T, saved []byte, log *eventlog.Log, partitions int32) {
 }
 
 func TestAClusterRecordsOnOneNodeAndAnswersOnAll(t *testing.T) {
-	_, address := hubtest.StartLog(t)
+	address := logtest.Serve(t, logtest.Options{}).Addr()
 	shared := t.TempDir()
 	start := func(name, location string) historyNode {
 		c := historyConfig(t, address)

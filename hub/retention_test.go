@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/persistence/logserver/access"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // collectedLog collects what a node logs.
@@ -50,17 +51,12 @@ type retentionRig struct {
 
 func newRetentionRig(t *testing.T) *retentionRig {
 	t.Helper()
-	server, err := logserver.Start(t.Context(), logserver.Options{
-		Dir:   t.TempDir(),
+	server := logtest.Serve(t, logtest.Options{
 		Users: []logserver.User{{Name: "admin", Password: "secret"}, {Name: "writer", Password: "secret"}, {Name: "stranger", Password: "secret"}},
 		Grants: map[string][]access.Grant{
 			"writer": {{May: access.Write}}, "stranger": {{May: access.Read, Prefix: "other."}},
 		},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { server.Close() })
 	r := &retentionRig{t: t, addr: server.Addr()}
 	cfg := r.config(t.TempDir(), "admin", 7*oneDay)
 	r.log = r.open(cfg)
@@ -159,16 +155,7 @@ func TestAChangeOfRetentionReachesTheEmbeddedLog(t *testing.T) {
 		cfg.Log.Retention = config.Duration(retention)
 		startTestNode(t, Options{Config: cfg}).Stop()
 	}
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: filepath.Join(data, "log")})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer log.Close()
+	log, _ := logtest.Start(t, logtest.Options{Dir: filepath.Join(data, "log")})
 	if got, want := retentions(t, log), "2d 4d 1h 2d 2d 2d"; got != want {
 		t.Errorf("the topics have %s, want %s", got, want)
 	}

@@ -18,22 +18,13 @@ import (
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // sharedLog is a log for nodes that name it with log.kafka.
 func sharedLog(t *testing.T) (addr string) {
 	t.Helper()
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return server.Addr()
+	return logtest.Serve(t, logtest.Options{}).Addr()
 }
 
 // member is a node of a hub with several.

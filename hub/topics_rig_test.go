@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // topicsRig reads topics of a log without a node.
@@ -22,18 +22,10 @@ type topicsRig struct {
 
 func newTopicsRig(t *testing.T) *topicsRig {
 	t.Helper()
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { server.Close() })
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(log.Close)
+	log, _ := logtest.Start(t, logtest.Options{Remote: true})
 	r := &topicsRig{topicsAdapter: topicsAdapter{log: log, hub: "h", commits: time.Millisecond}, t: t}
 	r.topic("h.device-log", 1)
+	var err error
 	if r.appender, err = log.NewAppender(eventlog.AppenderOptions{}); err != nil {
 		t.Fatal(err)
 	}

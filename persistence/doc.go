@@ -12,6 +12,8 @@
 // Two subpackages serve stored data to clients. Package feed serves the events topic to Event
 // Hubs readers, and package files is the blob server for uploads and update images.
 //
+// Package logtest runs an embedded log for a test.
+//
 // # Terms
 //
 //   - The log consists of topics, which are divided into partitions of records. The device log

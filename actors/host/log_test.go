@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // testLog is a log with topics and what appends to it, for tests of a node's parts. A
@@ -22,16 +22,7 @@ func newTestLog(t *testing.T, clock *nodetime.Clock, topics ...eventlog.TopicSpe
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 	defer cancel()
-	server, err := logserver.Start(ctx, logserver.Options{Dir: t.TempDir(), Clock: clock})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { server.Close() })
-	log, err := eventlog.Open(ctx, eventlog.Options{Broker: server, Clock: clock})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(log.Close)
+	log, _ := logtest.Start(t, logtest.Options{Clock: clock})
 	if err := log.EnsureTopics(ctx, topics...); err != nil {
 		t.Fatal(err)
 	}

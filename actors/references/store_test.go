@@ -14,7 +14,7 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -43,12 +43,7 @@ func newRig(t *testing.T) *rig {
 		t.Skip("slow: runs in make test-all")
 	}
 	r := &rig{t: t, now: time.UnixMilli(1_700_000_000_000), declared: map[string]pipeline.Reference{"p/r": {}}, needed: map[string]uint64{}}
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	r.check(err)
-	t.Cleanup(func() { r.check(server.Close()) })
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})
-	r.check(err)
-	t.Cleanup(log.Close)
+	log, _ := logtest.Start(t, logtest.Options{Remote: true})
 	r.check(log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "settings", Partitions: 1, Compacted: true}))
 	s, err := settings.Open(t.Context(), log, "settings")
 	r.check(err)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestMain(m *testing.M) {
@@ -42,16 +42,7 @@ func newLog(t testing.TB) *hubLog {
 	kafka := os.Getenv("GEMELLO_KAFKA")
 	o := eventlog.Options{Seeds: []string{kafka}}
 	if kafka == "" {
-		server, err := logserver.Start(within(t), logserver.Options{Dir: t.TempDir()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			if err := server.Close(); err != nil {
-				t.Error(err)
-			}
-		})
-		o = eventlog.Options{Broker: server}
+		o = eventlog.Options{Broker: logtest.Serve(t, logtest.Options{})}
 	}
 	log, err := eventlog.Open(within(t), o)
 	if err != nil {

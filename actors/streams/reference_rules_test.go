@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/references"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
@@ -21,12 +21,7 @@ func TestNewerRulesNameAReferenceWhoseTypesWouldChange(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	check(err)
-	t.Cleanup(func() { check(server.Close()) })
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})
-	check(err)
-	t.Cleanup(log.Close)
+	log, _ := logtest.Start(t, logtest.Options{Remote: true})
 	check(log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "settings", Partitions: 1, Compacted: true}))
 	s, err := settings.Open(t.Context(), log, "settings")
 	check(err)

@@ -11,20 +11,13 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // openSettings returns the settings of a new log.
 func openSettings(t *testing.T) *settings.Settings {
 	t.Helper()
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	log, _ := logtest.Start(t, logtest.Options{Remote: true})
 	if err := log.EnsureTopics(t.Context(), eventlog.HubTopics("hub", 1, eventlog.HubTopicOptions{})...); err != nil {
 		t.Fatal(err)
 	}
@@ -45,10 +38,6 @@ func openSettings(t *testing.T) *settings.Settings {
 			t.Error(err)
 		}
 		reader.Close()
-		log.Close()
-		if err := server.Close(); err != nil {
-			t.Error(err)
-		}
 	})
 	return s
 }

@@ -5,10 +5,11 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestAGapCountsOnlyIfItHasMessages(t *testing.T) {
-	log := openLog(t)
+	log, _ := logtest.Start(t, logtest.Options{})
 	if err := log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "log", Partitions: 1}); err != nil {
 		t.Fatal(err)
 	}

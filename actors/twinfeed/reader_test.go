@@ -12,7 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // modelTable keeps twins as they are. The reader does not look into them.
@@ -141,24 +141,6 @@ func (s *story) want(offset int64, needsTwins bool) view {
 	return view{}
 }
 
-func openLog(t *testing.T) *eventlog.Log {
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}, Broker: server})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		log.Close()
-		if err := server.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return log
-}
-
 // write puts the story's records into a new topic, without the first ones, as after retention.
 func (s *story) write(t *testing.T, log *eventlog.Log, topic string, deleted int) history {
 	if err := log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: topic, Partitions: 1}); err != nil {
@@ -204,7 +186,8 @@ func (s *story) follow(t *testing.T, h history, from int64, commits int, needsTw
 }
 
 func TestReadersFindTheSameTwinsWhereverAndWheneverTheyStart(t *testing.T) {
-	log, seeds := openLog(t), uint64(5)
+	log, _ := logtest.Start(t, logtest.Options{})
+	seeds := uint64(5)
 	if !soak.On() {
 		seeds = 1
 	}
@@ -224,7 +207,8 @@ func TestWhatRetentionLeavesIsCompleteFromTheOffsetThatIsReported(t *testing.T) 
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	log, checked := openLog(t), 0
+	log, _ := logtest.Start(t, logtest.Options{})
+	checked := 0
 	for seed := range uint64(5) {
 		s := newStory(rand.New(rand.NewPCG(seed, 2)), 200)
 		last := &s.heads[len(s.heads)-1]

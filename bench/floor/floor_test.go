@@ -9,18 +9,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestReadScansEveryRecordOrSaysWhyNot(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	server, err := logserver.Start(ctx, logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	seeds := []string{server.Addr()}
+	seeds := []string{logtest.Serve(t, logtest.Options{}).Addr()}
 	cl, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.DefaultProduceTopic("in"))
 	if err != nil {
 		t.Fatal(err)

@@ -14,25 +14,13 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // startSharedLog runs a log that has nothing to do with a node, and a client of it.
 func startSharedLog(t *testing.T) (addr string, log *eventlog.Log) {
 	t.Helper()
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := server.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	if log, err = eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}}); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(log.Close)
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
 	return server.Addr(), log
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/cluster"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // watchedContext calls waits whenever someone begins to wait with it.
@@ -35,12 +35,7 @@ func TestOpenOutlastsASlowRecovery(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	check(err)
-	defer server.Close()
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})
-	check(err)
-	defer log.Close()
+	log, _ := logtest.Start(t, logtest.Options{})
 
 	recovering, began := context.WithCancel(t.Context())
 	defer began()

@@ -21,7 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/relay"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 const (
@@ -75,11 +75,7 @@ func (r *Rig) startHub(nodes int) {
 	r.t.Helper()
 	var key string
 	if nodes > 1 {
-		log, err := logserver.Start(r.t.Context(), logserver.Options{Dir: r.t.TempDir()})
-		if err != nil {
-			r.t.Fatal(err)
-		}
-		r.t.Cleanup(func() { _ = log.Close() })
+		log := logtest.Serve(r.t, logtest.Options{})
 		r.Kafka, key = log.Addr(), configtest.File(r.t, "hub.key", Key)
 	}
 	for i := range nodes {

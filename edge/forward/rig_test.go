@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,35 +14,8 @@ import (
 	"github.com/gemello/gemello/internal/edgebatch"
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
-
-var (
-	sharedLog      *eventlog.Log
-	sharedAppender *eventlog.Appender
-	hubs           atomic.Int64
-)
-
-func TestMain(m *testing.M) {
-	must := func(err error) {
-		if err != nil {
-			panic(err)
-		}
-	}
-	dir, err := os.MkdirTemp("", "forward")
-	must(err)
-	defer os.RemoveAll(dir)
-	server, err := logserver.Start(context.Background(), logserver.Options{Dir: dir})
-	must(err)
-	defer server.Close()
-	sharedLog, err = eventlog.Open(context.Background(), eventlog.Options{Broker: server})
-	must(err)
-	defer sharedLog.Close()
-	sharedAppender, err = sharedLog.NewAppender(eventlog.AppenderOptions{})
-	must(err)
-	defer sharedAppender.Close()
-	m.Run()
-}
 
 func check(t *testing.T, err error) {
 	t.Helper()
@@ -142,6 +113,7 @@ type rig struct {
 	*Forwarder
 	t        *testing.T
 	options  Options
+	appender *eventlog.Appender
 	machine  *machine
 	hub      *fakeHub
 	accepted int64
@@ -149,8 +121,13 @@ type rig struct {
 
 func newRig(t *testing.T, storeBytes int64) *rig {
 	r := &rig{t: t, machine: newMachine(today), hub: &fakeHub{t: t, attempts: map[edgebatch.ID]string{}}}
+	log, _ := logtest.Start(t, logtest.Options{})
+	var err error
+	r.appender, err = log.NewAppender(eventlog.AppenderOptions{})
+	check(t, err)
+	t.Cleanup(r.appender.Close)
 	r.options = Options{
-		Log: sharedLog, Hub: "gw" + strconv.FormatInt(hubs.Add(1), 10), Dir: t.TempDir(), StoreBytes: storeBytes,
+		Log: log, Hub: "gw1", Dir: t.TempDir(), StoreBytes: storeBytes,
 		Linger: 1, RetryAfter: 1, SweepAfter: time.Hour, TidyAfter: time.Hour,
 	}
 	r.restart()
@@ -187,7 +164,7 @@ func (r *rig) store(priority, n int, ttl time.Duration, bag string) {
 		r.accepted++
 	}
 	done := make(chan error, 1)
-	sharedAppender.AppendAll(r.t.Context(), records, func(err error) { done <- err })
+	r.appender.AppendAll(r.t.Context(), records, func(err error) { done <- err })
 	check(r.t, <-done)
 }
 
@@ -238,7 +215,7 @@ func (r *rig) sweepNow() {
 func (r *rig) onDisk() (n int64) {
 	r.t.Helper()
 	for i := range r.queues {
-		ranges, err := sharedLog.Offsets(r.t.Context(), r.queues[i].topic)
+		ranges, err := r.options.Log.Offsets(r.t.Context(), r.queues[i].topic)
 		check(r.t, err)
 		n += ranges[0].High - ranges[0].Start
 	}

@@ -41,7 +41,7 @@ func TestARunningServiceDeletesIdleInputs(t *testing.T) {
 	drained.expect(0).done(device.OutcomeComplete)
 	r.KeepOnly([]string{"waiting", "drained"}, nil)
 	r.await("the deletion", func() bool {
-		left, err := sharedLog.TopicNames(t.Context())
+		left, err := r.options.Log.TopicNames(t.Context())
 		r.check(err)
 		return !slices.Contains(left, r.topic("drained")) && !slices.Contains(left, r.topic("old1"))
 	})
@@ -50,7 +50,7 @@ func TestARunningServiceDeletesIdleInputs(t *testing.T) {
 	// A module that has stayed connected reads an input that comes back.
 	r.KeepAll()
 	var err error
-	r.term, err = sharedLog.NewTerm(t.Context(), r.options.Hub, eventlog.TermOptions{})
+	r.term, err = r.options.Log.NewTerm(t.Context(), r.options.Hub, eventlog.TermOptions{})
 	r.check(err)
 	defer r.term.Close()
 	r.route("drained", 1, 2)
@@ -82,11 +82,11 @@ func TestOnlyEmptyInputsThatNothingUsesAreDeleted(t *testing.T) {
 	r.stop()
 	topics := []string{r.topic("waiting"), r.topic("routed"), r.topic("piped"), r.options.Hub + ".other", r.topic("drained"), r.topic("new")}
 	for _, name := range topics {
-		r.check(sharedLog.EnsureTopics(t.Context(), eventlog.EdgeStoreTopic(name)))
+		r.check(r.options.Log.EnsureTopics(t.Context(), eventlog.EdgeStoreTopic(name)))
 	}
 	r.options.Pipelines = onePipeline{topic: r.topic("piped")}
 	r.check(New(r.options).DeleteUnused(t.Context(), []string{r.topic("routed")}))
-	left, err := sharedLog.TopicNames(t.Context())
+	left, err := r.options.Log.TopicNames(t.Context())
 	r.check(err)
 	if got := slices.DeleteFunc(slices.Clone(topics), func(name string) bool { return !slices.Contains(left, name) }); !slices.Equal(got, topics[:4]) {
 		t.Errorf("the topics %q are left, want %q", got, topics[:4])

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"reflect"
 	"strconv"
 	"strings"
@@ -21,32 +20,8 @@ import (
 	"github.com/gemello/gemello/edge/forward"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
-
-// sharedLog serves all tests. Each test has another hub name.
-var (
-	sharedLog *eventlog.Log
-	hubs      atomic.Int32
-)
-
-func TestMain(m *testing.M) {
-	must := func(err error) {
-		if err != nil {
-			panic(err)
-		}
-	}
-	dir, err := os.MkdirTemp("", "inputs")
-	must(err)
-	defer os.RemoveAll(dir)
-	server, err := logserver.Start(context.Background(), logserver.Options{Dir: dir})
-	must(err)
-	defer server.Close()
-	sharedLog, err = eventlog.Open(context.Background(), eventlog.Options{Broker: server})
-	must(err)
-	defer sharedLog.Close()
-	m.Run()
-}
 
 type rig struct {
 	*testing.T
@@ -60,7 +35,8 @@ type rig struct {
 func newRig(t *testing.T, o Options) *rig {
 	t.Parallel()
 	r := &rig{T: t}
-	o.Log, o.Hub, o.DeviceID = sharedLog, fmt.Sprint("h", hubs.Add(1)), "gw"
+	o.Log, _ = logtest.Start(t, logtest.Options{})
+	o.Hub, o.DeviceID = "h1", "gw"
 	if o.MaxBytes == 0 {
 		o.MaxBytes = 1 << 30
 	}
@@ -74,7 +50,7 @@ func newRig(t *testing.T, o Options) *rig {
 		return time.Millisecond
 	}
 	var err error
-	r.term, err = sharedLog.NewTerm(t.Context(), o.Hub, eventlog.TermOptions{})
+	r.term, err = o.Log.NewTerm(t.Context(), o.Hub, eventlog.TermOptions{})
 	r.check(err)
 	t.Cleanup(r.term.Close)
 	r.options = o
@@ -105,7 +81,7 @@ func (r *rig) topic(module string) string { return forward.InputTopic(r.options.
 // route stores the messages from to to-1 in the input "in" of a module. Their bodies are their numbers.
 func (r *rig) route(module string, from, to int, headers ...string) {
 	r.Helper()
-	r.check(sharedLog.EnsureTopics(r.Context(), eventlog.EdgeStoreTopic(r.topic(module))))
+	r.check(r.options.Log.EnsureTopics(r.Context(), eventlog.EdgeStoreTopic(r.topic(module))))
 	r.Refresh()
 	h := []eventlog.Header{{Key: "accepted", Value: []byte("1")}}
 	for i := 0; i < len(headers); i += 2 {
@@ -139,7 +115,7 @@ func (r *rig) input(module string) Input {
 }
 
 func (r *rig) logStart(module string) int64 {
-	ranges, err := sharedLog.Offsets(r.Context(), r.topic(module))
+	ranges, err := r.options.Log.Offsets(r.Context(), r.topic(module))
 	r.check(err)
 	return ranges[0].Start
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestPositionBytes(t *testing.T) {
@@ -43,12 +43,7 @@ func TestEachRowIsPublishedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	check(err)
-	defer server.Close()
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})
-	check(err)
-	defer log.Close()
+	log, _ := logtest.Start(t, logtest.Options{})
 	topic := outputTopic("h", "m", "out")
 	check(log.EnsureTopics(t.Context(), positionsTopic("h"), eventlog.EdgeStoreTopic(topic), eventlog.EdgeStoreTopic("messages")))
 

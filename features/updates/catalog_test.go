@@ -36,7 +36,7 @@ import (
 	"github.com/gemello/gemello/persistence/files/sas"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/persistence/files/store"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // bench is a catalog whose blobs are stored in dir.
@@ -106,12 +106,7 @@ func TestCatalog(t *testing.T) {
 }
 
 func openSettings(t *testing.T) *settings.Settings {
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	must(t, err)
-	t.Cleanup(func() { server.Close() })
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})
-	must(t, err)
-	t.Cleanup(log.Close)
+	log, _ := logtest.Start(t, logtest.Options{})
 	must(t, log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "hub.settings", Partitions: 1, Compacted: true}))
 	s, err := settings.Open(t.Context(), log, "hub.settings")
 	must(t, err)

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // Cluster has the nodes of one hub in this process, which find each other on loopback.
@@ -37,8 +38,8 @@ type Cluster struct {
 
 // NewCluster starts a log and the named nodes, which share the partitions evenly.
 func NewCluster(t *testing.T, names ...string) *Cluster {
-	log, addr := StartLog(t)
-	s := &Cluster{T: t, Addr: addr, Log: log, Nodes: map[string]*actors.Node{}}
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
+	s := &Cluster{T: t, Addr: server.Addr(), Log: log, Nodes: map[string]*actors.Node{}}
 	s.StartTogether(names...)
 	return s
 }

@@ -9,28 +9,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
 )
-
-// StartLog runs an embedded log until the test ends. It returns a client and the log's address.
-func StartLog(t *testing.T) (*eventlog.Log, string) {
-	t.Helper()
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		log.Close()
-		if err := server.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return log, server.Addr()
-}
 
 // PutSetting writes a setting of a hub with four partitions, as another process would.
 func PutSetting(t *testing.T, log *eventlog.Log, e settings.Entry) {

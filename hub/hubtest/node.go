@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // Audit says who makes a test's changes.
@@ -26,7 +27,7 @@ type Node struct {
 // StartNode runs a node until the test ends.
 func StartNode(t *testing.T) *Node {
 	t.Helper()
-	log, _ := StartLog(t)
+	log, _ := logtest.Start(t, logtest.Options{Remote: true})
 	node := StartActors(t, log, t.TempDir(), func(o *actors.Options) { o.IdleTick, o.Registerer = 0, prometheus.NewRegistry() })
 	t.Cleanup(func() { StopActors(t, node) })
 	sealer, err := credential.NewSealer(make([]byte, credential.HubKeyBytes), Zeros{})

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestOnlyOtherGroupsOnTheHubsTopicsAreMeasuredUpToALimit(t *testing.T) {
@@ -17,12 +17,7 @@ func TestOnlyOtherGroupsOnTheHubsTopicsAreMeasuredUpToALimit(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	must(err)
-	defer server.Close()
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}})
-	must(err)
-	defer log.Close()
+	log, _ := logtest.Start(t, logtest.Options{Remote: true})
 	term, err := log.NewTerm(t.Context(), "writer", eventlog.TermOptions{})
 	must(err)
 	defer term.Close()

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 const benchPartitions = 8
@@ -24,11 +24,7 @@ func durable(b *testing.B) *underTest {
 	if kafka != "" {
 		return newLog(b)
 	}
-	s, err := logserver.Start(within(b), logserver.Options{Dir: b.TempDir(), SyncWrites: true})
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() { s.Close() })
+	s := logtest.Serve(b, logtest.Options{Dir: b.TempDir(), SyncWrites: true})
 	u := &underTest{seed: s.Addr(), prefix: "b", server: s}
 	u.Log = u.open(b)
 	return u

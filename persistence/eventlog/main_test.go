@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // The log leaves databases behind whose disk has failed.
@@ -48,17 +49,8 @@ func newLog(t testing.TB) *underTest {
 	t.Helper()
 	u := &underTest{seed: kafka, prefix: "t" + strings.ToLower(rand.Text()[:8])}
 	if kafka == "" {
-		var err error
-		u.server, err = logserver.Start(within(t), logserver.Options{Dir: t.TempDir()})
-		if err != nil {
-			t.Fatal(err)
-		}
+		u.server = logtest.Serve(t, logtest.Options{})
 		u.seed = u.server.Addr()
-		t.Cleanup(func() {
-			if err := u.server.Close(); err != nil {
-				t.Error(err)
-			}
-		})
 	}
 	u.Log = u.open(t)
 	return u

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestReadRangeEndsBehindTrailingControlRecords(t *testing.T) {
@@ -140,11 +140,7 @@ func TestLastByKeyFindsWhatIsWrittenAgainAndAgain(t *testing.T) {
 	if kafka != "" {
 		t.Skip("needs a log that compacts all the time")
 	}
-	server, err := logserver.Start(within(t), logserver.Options{Dir: t.TempDir(), Housekeeping: time.Millisecond})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { server.Close() })
+	server := logtest.Serve(t, logtest.Options{Housekeeping: time.Millisecond})
 	u := &underTest{seed: server.Addr(), prefix: "t"}
 	u.Log = u.open(t)
 	topic := u.topic(t, "checkpoints", eventlog.TopicSpec{Compacted: true})

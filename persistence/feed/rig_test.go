@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // rig writes partition 0 of a hub's events topic as the partition's core does, and remembers the
@@ -35,14 +36,9 @@ func newRig(t *testing.T, readBytes int64) *rig {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	r := &rig{t: t, ctx: ctx, topics: eventlog.NamesOf("hub")}
-	var err error
-	r.server, err = logserver.Start(ctx, logserver.Options{Dir: t.TempDir()})
-	r.must(err)
-	t.Cleanup(func() { r.must(r.server.Close()) })
-	r.log, err = eventlog.Open(ctx, eventlog.Options{Broker: r.server, ReadBytes: readBytes})
-	r.must(err)
-	t.Cleanup(r.log.Close)
+	r.log, r.server = logtest.Start(t, logtest.Options{ReadBytes: readBytes})
 	r.must(r.log.EnsureTopics(ctx, eventlog.TopicSpec{Name: r.topics.Events, Partitions: 1}, eventlog.TopicSpec{Name: r.topics.Checkpoints, Partitions: 1}))
+	var err error
 	r.term, err = r.log.NewTerm(ctx, rigCore, eventlog.TermOptions{})
 	r.must(err)
 	t.Cleanup(r.term.Close)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -34,13 +35,8 @@ type Env struct {
 func NewEnv(t testing.TB) Env {
 	t.Helper()
 	var e Env
+	e.Log, e.Broker = logtest.Start(t, logtest.Options{})
 	var err error
-	e.Broker, err = logserver.Start(context.WithoutCancel(t.Context()), logserver.Options{Dir: t.TempDir()})
-	must(t, err)
-	t.Cleanup(func() { must(t, e.Broker.Close()) })
-	e.Log, err = eventlog.Open(t.Context(), eventlog.Options{Broker: e.Broker})
-	must(t, err)
-	t.Cleanup(e.Log.Close)
 	e.Appender, err = e.Log.NewAppender(eventlog.AppenderOptions{})
 	must(t, err)
 	t.Cleanup(e.Appender.Close)

@@ -20,7 +20,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"
 )
@@ -48,13 +48,8 @@ func newRig(t *testing.T) *rig {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	check(t, err)
-	t.Cleanup(func() { check(t, server.Close()) })
 	g := &rig{now: time.Now().UTC().Truncate(time.Second), tracker: tracker.New(tracker.Options{MaxBytes: 1 << 20})}
-	g.log, err = eventlog.Open(t.Context(), eventlog.Options{Broker: server})
-	check(t, err)
-	t.Cleanup(g.log.Close)
+	g.log, _ = logtest.Start(t, logtest.Options{})
 	for _, topic := range []string{"gemello.settings", "gemello.device-log", alarm.DefaultEventsTopic} {
 		check(t, g.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: topic, Partitions: 1}))
 	}

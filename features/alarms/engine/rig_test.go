@@ -18,7 +18,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -68,16 +68,8 @@ func newRig(t *testing.T, embedded bool) *rig { return newRigOf(t, embedded, par
 
 func newRigOf(t *testing.T, embedded bool, partitions int32) *rig {
 	r := &rig{T: t, partitions: partitions, changed: make(chan struct{}), refused: map[string]bool{}, gone: map[string]bool{}}
-	server, err := logserver.Start(context.Background(), logserver.Options{Dir: t.TempDir()})
-	r.must(err)
-	t.Cleanup(func() { r.must(server.Close()) })
-	o := eventlog.Options{Seeds: []string{server.Addr()}}
-	if embedded {
-		o.Broker = server
-	}
-	r.log, err = eventlog.Open(t.Context(), o)
-	r.must(err)
-	t.Cleanup(r.log.Close)
+	r.log, _ = logtest.Start(t, logtest.Options{Remote: !embedded})
+	var err error
 	r.appender, err = r.log.NewAppender(eventlog.AppenderOptions{})
 	r.must(err)
 	t.Cleanup(r.appender.Close)

@@ -18,7 +18,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/fleet"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 const (
@@ -47,12 +47,7 @@ func newRig(t *testing.T, changes ...func(*actors.Options)) *rig {
 		t.Skip("slow: runs in make test-all")
 	}
 	r := &rig{t: t}
-	server, err := logserver.Start(t.Context(), logserver.Options{Dir: t.TempDir()})
-	r.check(err)
-	t.Cleanup(func() { r.check(server.Close()) })
-	r.log, err = eventlog.Open(t.Context(), eventlog.Options{Broker: server}) // only a node's own log has floors
-	r.check(err)
-	t.Cleanup(r.log.Close)
+	r.log, _ = logtest.Start(t, logtest.Options{}) // only a node's own log has floors
 	r.node = hubtest.StartActors(t, r.log, t.TempDir(), changes...)
 	t.Cleanup(func() { hubtest.StopActors(t, r.node) })
 	return r

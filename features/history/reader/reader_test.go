@@ -18,7 +18,7 @@ import (
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // The tests of package recorder check the reader against files that change.
@@ -49,16 +49,8 @@ func onBothLogs(t *testing.T, test func(*testing.T, *rig)) {
 			t.Parallel()
 			r := &rig{t: t}
 			clock := nodetime.New(nodetime.Options{Now: func() time.Time { return time.UnixMilli(minute(r.minutes.Load())) }})
-			server, err := logserver.Start(context.WithoutCancel(t.Context()), logserver.Options{Dir: t.TempDir(), Clock: clock})
-			must(t, err)
-			t.Cleanup(func() { must(t, server.Close()) })
-			o := eventlog.Options{Broker: server, Clock: clock}
-			if name == "remote" {
-				o = eventlog.Options{Seeds: []string{server.Addr()}, Clock: clock}
-			}
-			r.log, err = eventlog.Open(t.Context(), o)
-			must(t, err)
-			t.Cleanup(r.log.Close)
+			r.log, _ = logtest.Start(t, logtest.Options{Remote: name == "remote", Clock: clock})
+			var err error
 			r.appender, err = r.log.NewAppender(eventlog.AppenderOptions{})
 			must(t, err)
 			t.Cleanup(r.appender.Close)

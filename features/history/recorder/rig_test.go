@@ -22,7 +22,7 @@ import (
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 const (
@@ -73,12 +73,8 @@ func (r *rig) restored(partitions int32) *rig {
 
 func (r *rig) startLog(partitions int32) {
 	t, clock := r.t, nodetime.New(nodetime.Options{Now: r.now})
-	server, err := logserver.Start(context.WithoutCancel(t.Context()), logserver.Options{Dir: t.TempDir(), Clock: clock})
-	must(t, err)
-	t.Cleanup(func() { must(t, server.Close()) })
-	r.log, err = eventlog.Open(t.Context(), eventlog.Options{Broker: server, Clock: clock})
-	must(t, err)
-	t.Cleanup(r.log.Close)
+	r.log, _ = logtest.Start(t, logtest.Options{Clock: clock})
+	var err error
 	r.appender, err = r.log.NewAppender(eventlog.AppenderOptions{})
 	must(t, err)
 	t.Cleanup(r.appender.Close)

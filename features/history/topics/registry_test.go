@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestTheStoredSetting(t *testing.T) {
@@ -25,7 +26,7 @@ func TestTheStoredSetting(t *testing.T) {
 }
 
 func TestAHistoryBelongsToOneTopic(t *testing.T) {
-	log, _ := hubtest.StartLog(t)
+	log, _ := logtest.Start(t, logtest.Options{Remote: true})
 	s, ctx := hubtest.StartActors(t, log, t.TempDir()).SharedSettings(), t.Context()
 	r := NewRegistry(s, log, "hub", "")
 	must := func(err error) {

@@ -18,7 +18,7 @@ import (
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/users"
 )
 
@@ -53,12 +53,7 @@ func newRig(t *testing.T) *rig {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	server, err := logserver.Start(context.Background(), logserver.Options{Dir: t.TempDir()})
-	check(t, err)
-	t.Cleanup(func() { check(t, server.Close()) })
-	log, err := eventlog.Open(t.Context(), eventlog.Options{Broker: server})
-	check(t, err)
-	t.Cleanup(log.Close)
+	log, _ := logtest.Start(t, logtest.Options{})
 	check(t, log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "mqtt-log", Partitions: 1}))
 	topic, err := log.Topic(t.Context(), "mqtt-log")
 	check(t, err)

@@ -16,7 +16,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -41,13 +41,9 @@ type rig struct {
 func newRig(t *testing.T) *rig {
 	t.Parallel()
 	r := &rig{T: t, orphans: make(chan string, 10)}
-	server, err := logserver.Start(context.Background(), logserver.Options{Dir: t.TempDir()})
-	r.must(err)
-	t.Cleanup(func() { r.must(server.Close()) })
-	r.log, err = eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{server.Addr()}, Broker: server})
-	r.must(err)
-	t.Cleanup(r.log.Close)
+	r.log, _ = logtest.Start(t, logtest.Options{})
 	r.must(r.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: logTopic, Partitions: 1}))
+	var err error
 	r.topic, err = r.log.Topic(t.Context(), logTopic)
 	r.must(err)
 	return r

@@ -15,7 +15,7 @@ import (
 	"github.com/gemello/gemello/features/pubsub/state"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/persistence/logserver"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -39,16 +39,7 @@ func withEachLog(t *testing.T, test func(*rig)) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			r := &rig{T: t}
-			server, err := logserver.Start(context.Background(), logserver.Options{Dir: t.TempDir()})
-			r.must(err)
-			t.Cleanup(func() { r.must(server.Close()) })
-			o := eventlog.Options{Seeds: []string{server.Addr()}}
-			if kind == "embedded" {
-				o.Broker = server
-			}
-			r.log, err = eventlog.Open(t.Context(), o)
-			r.must(err)
-			t.Cleanup(r.log.Close)
+			r.log, _ = logtest.Start(t, logtest.Options{Remote: kind == "remote"})
 			test(r)
 		})
 	}
