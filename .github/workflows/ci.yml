@@ -1,16 +1,20 @@
 # Runs .ci/run, which installs the remaining tools and runs all tests and linters.
+# To save time, that run keeps the quick tests of whole nodes out of the race detector. A nightly
+# run of make test-go puts them under the detector too.
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -43,4 +47,10 @@ jobs:
       # The checkout belongs to the runner's user, but the container runs as root.
       - name: Trust the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - if: github.event_name != 'schedule'
+        run: .ci/run
+      # Without the stage "test" before it, test-go leaves out no test.
+      - if: github.event_name == 'schedule'
+        run: .ci/run install test-go
+        env:
+          LIMIT: 60m
