@@ -2,11 +2,13 @@ package features
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
@@ -145,7 +147,7 @@ func TestALimitedUserCannotReadTheEventsOrAlarmTopics(t *testing.T) {
 	}
 	wantDenied := func(what string, err error) {
 		t.Helper()
-		if !strings.Contains(fmt.Sprint(err), "TOPIC_AUTHORIZATION_FAILED") {
+		if !errors.Is(err, kerr.TopicAuthorizationFailed) {
 			t.Errorf("%s: %v, want a refusal", what, err)
 		}
 	}
