@@ -7,6 +7,8 @@ import (
 	"net/netip"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 // exchange is MQTT clients that send and answer packets of any kind, where
@@ -137,10 +139,10 @@ func cutPacket(b []byte) (kind byte, body []byte, size int) {
 	return b[0], b[1+n : size], size
 }
 
-// appendPublish appends a QoS 0 PUBLISH.
+// appendPublish appends a QoS 0 PUBLISH. It runs during the measurement, so it must not allocate.
 func appendPublish(b []byte, topic string, payload []byte) []byte {
-	b = appendLength(append(b, 0x30), 2+len(topic)+len(payload))
-	return append(appendText(b, topic), payload...)
+	b = binary.AppendUvarint(append(b, rawmqtt.TypePublish<<4), uint64(2+len(topic)+len(payload)))
+	return append(rawmqtt.AppendText(b, topic), payload...)
 }
 
 // publication returns topic and payload of a QoS 0 PUBLISH.

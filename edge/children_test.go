@@ -176,7 +176,7 @@ func (s site) online() {
 
 	// A direct connection to the hub replaces the one through the gateway.
 	s.Connect(s.t, s.Hub, "online").Close()
-	hubtest.Eventually(s.t, "the end of the replaced connection", d.Ended)
+	d.Ended() // the replaced connection
 }
 
 func (s site) refused(id, reason string) {
@@ -205,7 +205,7 @@ func (s site) refusals() {
 	identity := s.Hub.Must("GET", "/devices/new", "")
 	d := s.Connect(s.t, s.Gateway, "new")
 	s.Hub.Must("PUT", "/devices/new", strings.Replace(identity, `"enabled"`, `"disabled"`, 1), "If-Match", "*")
-	hubtest.Eventually(s.t, "the end of a disabled child's connection", d.Ended)
+	d.Ended() // a disabled child's connection
 	s.refused("new", "is disabled")
 	s.Hub.Must("PUT", "/devices/new", identity, "If-Match", "*")
 	hubtest.Eventually(s.t, "a connection of the enabled child", func() bool {
@@ -220,7 +220,7 @@ func (s site) refusals() {
 	s.Hub.Must("PUT", "/devices/new", identity, "If-Match", "*")
 	hubtest.Eventually(s.t, "a read of the changed identity", func() bool { return s.metric(`identity_lookups_total{result="found"}`) > read })
 	s.Hub.Must("PUT", "/devices/new", strings.ReplaceAll(identity, edgetest.Key, "b3RoZXIga2V5IG9mIHRoZSBjaGlsZA=="), "If-Match", "*")
-	hubtest.Eventually(s.t, "the end of a connection with an old key", d.Ended)
+	d.Ended() // a connection with an old key
 	s.refused("new", "compare the device's key")
 }
 
@@ -285,7 +285,7 @@ func (s site) offline() {
 	for _, n := range []*edgetest.Node{s.Hub, s.Gateway} {
 		s.awaitReported(n, "large", `{"$version":3,`+bulk("direct")+`,"small":1}`)
 	}
-	hubtest.Eventually(s.t, "the end of a deleted child's connection", leaves.Ended)
+	leaves.Ended() // a deleted child's connection
 	s.awaitScope(1)
 
 	// An outcome that is lost with the link is repeated, and the child does not see the command again.

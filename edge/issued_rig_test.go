@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/edge/edgetest"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 const unavailable = 3 // in a CONNACK
@@ -95,7 +96,7 @@ func (s site) issue(id, validity string) *holder {
 const certificateAnswers = "$iothub/credentials/res/"
 
 // ask publishes a request for a certificate, and returns the first answer.
-func (s site) ask(d *edgetest.Device, id string) (*holder, edgetest.Message) {
+func (s site) ask(d *edgetest.Device, id string) (*holder, rawmqtt.Publish) {
 	s.t.Helper()
 	h, csr := s.newRequest(id)
 	d.Publish("$iothub/credentials/POST/issueCertificate/?$rid=1", s.marshal(map[string]any{"id": id, "csr": csr}))
@@ -121,11 +122,6 @@ func (s site) cannotRenew(d *edgetest.Device, id, text string) {
 	if _, m := s.ask(d, id); !strings.HasPrefix(m.Topic, certificateAnswers+"4") || !strings.Contains(m.Body, text) {
 		s.t.Fatalf("%s got %s %s, want a refusal with %q", id, m.Topic, m.Body, text)
 	}
-}
-
-func (s site) awaitEnd(what string, d *edgetest.Device) {
-	s.t.Helper()
-	hubtest.Eventually(s.t, "the end of the connection "+what, d.Ended)
 }
 
 func (s site) awaitRefusal(n *edgetest.Node, text string) {

@@ -27,7 +27,7 @@ func TestIssuedCertificatesInACluster(t *testing.T) {
 	s.renewal(a, b)
 	s.onlyTheDeviceRenews(a)
 	s.endings(a, b)
-	s.awaitEnd("whose certificate has expired", expiring)
+	expiring.Ended() // the connection whose certificate has expired
 	short.refused("an expired certificate", b)
 	s.awaitRefusal(b, "expired at")
 }
@@ -36,13 +36,13 @@ func (s site) renewal(a, b *edgetest.Node) {
 	s.CreateDevice("d1")
 	byKey := s.Connect(s.t, a, "d1")
 	first := s.issue("d1", "1h")
-	s.awaitEnd("that used the device's key", byKey)
+	byKey.Ended() // the connection that used the device's key
 	first.worksOnEveryProtocol(a)
 	d := first.connect(b)
 	if !first.connect(b).Resumed() {
 		s.t.Error("the device resumes no TLS session, so this test misses those")
 	}
-	s.awaitEnd("that was taken over", d)
+	d.Ended() // the connection that was taken over
 	d = first.connect(b)
 	d.Subscribe(certificateAnswers + "#")
 	lost, second := s.renew(d, "d1"), s.renew(d, "d1")
@@ -52,7 +52,7 @@ func (s site) renewal(a, b *edgetest.Node) {
 
 	s.equal("the first use", fmt.Sprint(second.post(a)), "204")
 	first.refused("the previous certificate", b)
-	s.awaitEnd("with the previous certificate", d)
+	d.Ended() // the connection with the previous certificate
 	s.awaitRefusal(b, "is not the current or pending certificate of d1")
 
 	third := s.renew(second.connect(a), "d1")
@@ -91,7 +91,7 @@ func (s site) onlyTheDeviceRenews(n *edgetest.Node) {
 	s.cannotRenew(byPolicy, "d2", "only the device's own credential")
 
 	s.Hub.Must("PUT", "/devices/d2/revocation", "")
-	s.awaitEnd("of a revoked device with a policy's token", byPolicy)
+	byPolicy.Ended() // the connection of a revoked device with a policy's token
 	s.awaitRefusal(n, "only the device's own credential")
 }
 
@@ -124,7 +124,7 @@ func (s site) endings(a, b *edgetest.Node) {
 		send, module := h.overAMQP(a), s.Connect(s.t, b, e.id+"/m")
 		e.end()
 		hubtest.Eventually(s.t, "the end of the AMQP session of "+e.id, func() bool { return send() != nil })
-		s.awaitEnd("of the module of "+e.id, module)
+		module.Ended()
 		h.refused(e.id, b)
 		pending.refused("the pending certificate of "+e.id, a)
 		if _, code := b.Dial(s.t, e.id+"/m", s.Token("devices/"+e.id+"/modules/m")); code != notAuthorized {
@@ -149,7 +149,7 @@ func TestIssuedCertificatesAtAGateway(t *testing.T) {
 
 	d := current.connect(s.Gateway)
 	s.Hub.Must("PUT", "/devices/child/revocation", "")
-	s.awaitEnd("of a child that is revoked while the gateway is online", d)
+	d.Ended() // the connection of a child that is revoked while the gateway is online
 	current.refused("a revoked child", s.Gateway)
 	s.awaitRefusal(s.Gateway, "an admin has revoked its certificates")
 
@@ -189,8 +189,8 @@ func (s site) endingsWhileOffline() {
 		e.end()
 	}
 	s.awaitLink(relay.Up, 1)
-	for i, d := range connections {
-		s.awaitEnd("of "+holders[i/2].id+" or its module", d)
+	for _, d := range connections {
+		d.Ended()
 	}
 	s.awaitLink(relay.Cut, 0)
 	for _, h := range holders {
@@ -211,7 +211,7 @@ func (s site) firstUseWhileOffline(previous *holder) *holder {
 
 	s.awaitLink(relay.Cut, 0)
 	s.equal("the first use without the hub", fmt.Sprint(next.post(s.Gateway)), "204")
-	s.awaitEnd("with the previous certificate", d)
+	d.Ended() // the connection with the previous certificate
 	s.Gateway.Stop()
 	s.Gateway.Start()
 	previous.refused("the previous certificate after a restart", s.Gateway)

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 const brokerLog, brokerState = "gemello.mqtt-log", "gemello.mqtt-state"
@@ -58,7 +59,7 @@ func (n brokerNode) plug(id string) (f *wiretest.Frames) {
 
 // publishAll sends messages of the form "topic=payload" with QoS 1.
 func publishAll(f *wiretest.Frames, retain bool, messages ...string) {
-	flags := byte(wiretest.QoS1)
+	flags := byte(rawmqtt.QoS1)
 	if retain {
 		flags |= 1
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 // lastWords is what a device of the group says after everything else has happened. A stream that has
@@ -94,7 +95,7 @@ func (r *markerRig) useMQTT(subscribers []subscriber) {
 		// Each attempt gets a connection of its own, because the broker may answer by closing the connection.
 		for _, topic := range []string{outsider + "/set", outsider + "/state", "cmnd/" + outsider + "/x", wiretest.EventsOf(outsider), insider + "/set"} {
 			s := r.subscribe(wiretest.Hello{ID: outsider}, role)
-			s.Send(wiretest.PublishPacket(wiretest.QoS0|1, topic, 0, "from-user"))
+			s.Send(wiretest.PublishPacket(rawmqtt.Retain, topic, 0, "from-user"))
 			s.Leave()
 		}
 		will := r.Answered(wiretest.Hello{ID: "will", User: "a-" + role, Password: r.secrets[role], Will: outsider + "/set", WillBody: "from-user"})

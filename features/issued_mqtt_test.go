@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/internal/pki/pkitest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 // Each kind of MQTT client signs in with the certificate that the previous kind has renewed. The tests
@@ -33,7 +34,7 @@ func TestEveryKindOfMQTTClientRenewsItsCertificate(t *testing.T) {
 	chain := [][]byte{first.Bytes}
 
 	var c *wiretest.Frames
-	ask := func() wiretest.Publication {
+	ask := func() rawmqtt.Publish {
 		c.Publish("$iothub/credentials/POST/issueCertificate/?$rid=1", fmt.Sprintf(`{"id":"d1","csr":%q}`, base64.StdEncoding.EncodeToString(csr)))
 		return c.Received()
 	}

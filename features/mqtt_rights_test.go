@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 // rightsRig is a broker with an operator who sends probes. Every client may read the topic "end", which
@@ -161,7 +162,7 @@ func TestMQTTRightsAreCheckedAtDelivery(t *testing.T) {
 	lamp := r.join(wiretest.Hello{ID: "lamp", Persist: true}, "a/#", "cmnd/lamp/#", "end")
 	lamp.Leave()
 	for _, topic := range []string{"a/x", "cmnd/lamp/x"} {
-		r.operator.Send(wiretest.PublishPacket(wiretest.QoS1|retain, topic, 7, "{}"))
+		r.operator.Send(wiretest.PublishPacket(rawmqtt.QoS1|retain, topic, 7, "{}"))
 		r.operator.Acked(7)
 	}
 	r.Must("DELETE", "/mqtt/rules/"+rule, "")

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 // A device that misbehaves is refused, cut and counted, and meanwhile others are
@@ -31,10 +32,10 @@ func TestADeviceThatMisbehavesHurtsNobodyElse(t *testing.T) {
 		label   string
 	}{
 		{"lies about its topic", func(c *wiretest.Frames, i int) error {
-			return c.Write(wiretest.PublishPacket(wiretest.QoS1, wiretest.EventsOf("victim"), uint16(i%65535+1), `{"spoofed":true}`))
+			return c.Write(wiretest.PublishPacket(rawmqtt.QoS1, wiretest.EventsOf("victim"), uint16(i%65535+1), `{"spoofed":true}`))
 		}, "gemello_mqtt_refused_total", "foreign_topic"},
 		{"answers methods that it was not asked", func(c *wiretest.Frames, i int) error {
-			return c.Write(wiretest.PublishPacket(wiretest.QoS0, fmt.Sprintf("%s200/?$rid=%d", methodAnswers, i), 0, `{}`))
+			return c.Write(wiretest.PublishPacket(rawmqtt.QoS0, fmt.Sprintf("%s200/?$rid=%d", methodAnswers, i), 0, `{}`))
 		}, "gemello_mqtt_refused_total", "method_response_flood"},
 		{"reconnects in a tight loop", func(c *wiretest.Frames, i int) error {
 			c.Conn.Close()
@@ -42,7 +43,7 @@ func TestADeviceThatMisbehavesHurtsNobodyElse(t *testing.T) {
 		}, "gemello_throttled_total", `class="connections"`},
 		// The last one, for the sake of those who read the events topic.
 		{"floods", func(c *wiretest.Frames, i int) error {
-			return c.Write(wiretest.PublishPacket(wiretest.QoS0, wiretest.EventsOf(c.ID), 0, `{"n":1}`))
+			return c.Write(wiretest.PublishPacket(rawmqtt.QoS0, wiretest.EventsOf(c.ID), 0, `{"n":1}`))
 		}, "gemello_mqtt_received_bytes_total", ""},
 	} {
 		t.Run(tt.kind, func(t *testing.T) {

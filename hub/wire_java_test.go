@@ -14,6 +14,7 @@ import (
 
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 const javaAgent = "com.microsoft.azure.sdk.iot.iot-device-client/2.5.0 (1.8.0_292; Linux; amd64)"
@@ -177,7 +178,7 @@ func TestJavaDevices(t *testing.T) {
 		var burst []byte
 		order := []uint16{3, 1, 4, 2}
 		for _, i := range order {
-			burst = append(burst, wiretest.PublishPacket(wiretest.QoS1, wiretest.EventsOf(id), i, fmt.Sprint(i))...)
+			burst = append(burst, wiretest.PublishPacket(rawmqtt.QoS1, wiretest.EventsOf(id), i, fmt.Sprint(i))...)
 		}
 		c.Send(burst)
 		for _, i := range order {
@@ -239,7 +240,7 @@ func TestOtherDevices(t *testing.T) {
 		for _, user := range [...]string{"/api-version=2016-11-14", "", "/"} {
 			h := wiretest.Hello{ID: id, User: wiretest.Host + "/" + id + user}
 			c := n.Connect(h)
-			c.Send(wiretest.PublishPacket(wiretest.QoS0, wiretest.EventsOf(id), 0, "{}"))
+			c.Send(wiretest.PublishPacket(rawmqtt.QoS0, wiretest.EventsOf(id), 0, "{}"))
 			c.Ping()
 		}
 		if got := eventsFrom(n, id); len(got) != 3 {

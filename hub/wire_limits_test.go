@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 // twinLimit is a rule of azure-iot-wire 6 on the document of one section.
@@ -181,7 +182,7 @@ func TestPartsOfATwinHaveTheirWriters(t *testing.T) {
 		unchanged("a patch without the right")
 	}
 	// A device has no topic for tags or desired properties.
-	c.Send(wiretest.PublishPacket(wiretest.QoS1, "$iothub/twin/PATCH/properties/desired/?$rid=1", 3, `{"d":2}`))
+	c.Send(wiretest.PublishPacket(rawmqtt.QoS1, "$iothub/twin/PATCH/properties/desired/?$rid=1", 3, `{"d":2}`))
 	c.Ended()
 	c = n.Connected("d1")
 	after := n.Twin("d1")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 // What devices publish to and subscribe.
@@ -63,7 +64,7 @@ func TestPythonDevices(t *testing.T) {
 	on("everything is published with QoS 1", func(n *wiretest.Client, id string, c *wiretest.Frames) {
 		c.Subscribe(1, twinAnswers, methodCalls)
 		for i, m := range []struct{ topic, body string }{{getTwinTopic + "1", " "}, {reportedPatch + "2", `{"a":1}`}, {wiretest.EventsOf(id), "{}"}} {
-			c.Send(wiretest.PublishPacket(wiretest.QoS1, m.topic, uint16(i+1), m.body))
+			c.Send(wiretest.PublishPacket(rawmqtt.QoS1, m.topic, uint16(i+1), m.body))
 			c.Acked(uint16(i + 1))
 		}
 		got := []string{c.Received().Topic, c.Received().Topic}
@@ -86,11 +87,11 @@ func TestPythonDevices(t *testing.T) {
 	})
 	on("a message refused by closing is sent again for ever", func(n *wiretest.Client, id string, c *wiretest.Frames) {
 		large := strings.Repeat("x", 262144+1)
-		c.Send(wiretest.PublishPacket(wiretest.QoS1, wiretest.EventsOf(id), 5, large))
+		c.Send(wiretest.PublishPacket(rawmqtt.QoS1, wiretest.EventsOf(id), 5, large))
 		c.Ended()
 		// It comes back, marked as a duplicate, and must not end the next connection, too.
 		c = n.Connect(pythonHello(n, id))
-		c.Send(wiretest.PublishPacket(wiretest.QoS1|wiretest.Dup, wiretest.EventsOf(id), 5, large))
+		c.Send(wiretest.PublishPacket(rawmqtt.QoS1|rawmqtt.Dup, wiretest.EventsOf(id), 5, large))
 		c.Acked(5)
 		c.Publish(wiretest.EventsOf(id), "{}")
 		if got := eventsFrom(n, id); len(got) != 1 {

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 // survivor is a hub that is killed under clients made by hand.
@@ -86,7 +87,7 @@ func (s *survivor) works(f *wiretest.Frames, mark string) {
 		s.T.Errorf("%s: %q on %s, want a desired change", f.ID, m.Body, m.Topic)
 	}
 	s.Command(f.ID, fmt.Sprintf(`{"body":%q}`, mark))
-	if m := f.Received(); m.Body != mark || m.QoS != 1 {
+	if m := f.Received(); m.Body != mark || m.QoS() != 1 {
 		s.T.Errorf("%s: %+v, want a command", f.ID, m)
 	}
 }
@@ -108,7 +109,7 @@ func TestARestartIsNoEventForADevice(t *testing.T) {
 		s.works(f, "before")
 		s.Command(id, `{"body":"unacknowledged"}`)
 		first := f.Expect(3)
-		packetOf := func(p wiretest.Frame) uint16 {
+		packetOf := func(p rawmqtt.Packet) uint16 {
 			return binary.BigEndian.Uint16(p.Body[2+int(binary.BigEndian.Uint16(p.Body)):])
 		}
 		if first.First != 0x32 {

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 func TestPythonServices(t *testing.T) {
@@ -83,7 +84,7 @@ func TestPythonServices(t *testing.T) {
 		c := n.Connect(wiretest.Hello{ID: "p5"})
 		c.Subscribe(0, methodCalls)
 		const body = `{"methodName":"once","payload":null}`
-		answerWith := func(m wiretest.Publication, status int) {
+		answerWith := func(m rawmqtt.Publish, status int) {
 			c.Publish(fmt.Sprintf("%s%d/?$rid=%s", methodAnswers, status, ridOf(m.Topic)), "null")
 		}
 		// The repeated request may come too late to find the first one open, and is

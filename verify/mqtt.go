@@ -2,16 +2,16 @@ package verify
 
 import (
 	"bufio"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/url"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 // mqttWire is one MQTT 3.1.1 connection of a device. It is written here rather
@@ -29,11 +29,6 @@ type mqttWire struct {
 }
 
 const (
-	packetConnack   = 2
-	packetPublish   = 3
-	packetPuback    = 4
-	packetSuback    = 9
-	maxPacket       = 1 << 20
 	keepAlive       = 60 // seconds; a round is shorter
 	twinAnswers     = "$iothub/twin/res/#"
 	desiredChanges  = "$iothub/twin/PATCH/properties/desired/"
@@ -53,38 +48,33 @@ func dialMQTT(conn net.Conn, s *session, e *endpoint, id, token string) error {
 
 func (m *mqttWire) begin(e *endpoint, id, token string) error {
 	m.conn.SetDeadline(time.Now().Add(dialTimeout))
-	var b []byte
-	b = AppendText(b, "MQTT")
-	b = append(b, 4, 0xC2, 0, keepAlive) // 3.1.1; user name, password, clean session
-	for _, v := range []string{id, e.host + "/" + id + "/?api-version=2021-04-12", token} {
-		b = AppendText(b, v)
-	}
-	if err := m.send(0x10, b); err != nil {
+	hello := rawmqtt.Connect{ClientID: id, User: e.host + "/" + id + "/?api-version=2021-04-12", Password: token, KeepAlive: keepAlive}
+	if err := m.send(hello.Encode()); err != nil {
 		return err
 	}
 	r := bufio.NewReader(m.conn)
-	kind, body, err := ReadPacket(r)
+	p, err := rawmqtt.Read(r)
 	if err != nil {
 		return err
 	}
-	if kind>>4 != packetConnack || len(body) < 2 || body[1] != 0 {
-		return fmt.Errorf("%w: expected a successful MQTT CONNACK, but received a packet with the body %x", errRefused, body)
+	if p.Type() != rawmqtt.TypeConnack || len(p.Body) < 2 || p.Body[1] != 0 {
+		return fmt.Errorf("%w: expected a successful MQTT CONNACK, but received a packet with the body %x", errRefused, p.Body)
 	}
-	filters := append(AppendText([]byte{0, 1}, twinAnswers), 0)
+	filters := append(rawmqtt.AppendText([]byte{0, 1}, twinAnswers), 0)
 	if m.of.hears.desired != nil {
-		filters = append(AppendText(filters, desiredChanges+"#"), 0)
+		filters = append(rawmqtt.AppendText(filters, desiredChanges+"#"), 0)
 	}
 	if m.of.hears.method != nil {
-		filters = append(AppendText(filters, methodRequests+"#"), 0)
+		filters = append(rawmqtt.AppendText(filters, methodRequests+"#"), 0)
 	}
 	if m.of.hears.command != nil {
-		filters = append(AppendText(filters, "devices/"+id+commandTopic+"#"), 1)
+		filters = append(rawmqtt.AppendText(filters, "devices/"+id+commandTopic+"#"), 1)
 	}
-	if err := m.send(0x82, filters); err != nil {
+	if err := m.send(rawmqtt.Frame(rawmqtt.TypeSubscribe<<4|rawmqtt.QoS1, filters)); err != nil {
 		return err
 	}
-	if kind, _, err = ReadPacket(r); err != nil || kind>>4 != packetSuback {
-		return fmt.Errorf("cannot subscribe: expected an MQTT SUBACK, but received packet type %d: %w", kind>>4, errors.Join(errRefused, err))
+	if p, err = rawmqtt.Read(r); err != nil || p.Type() != rawmqtt.TypeSuback {
+		return fmt.Errorf("cannot subscribe: expected an MQTT SUBACK, but received packet type %d: %w", p.Type(), errors.Join(errRefused, err))
 	}
 	m.next = 1
 	m.conn.SetDeadline(time.Time{})
@@ -97,27 +87,27 @@ func (m *mqttWire) read(r *bufio.Reader) {
 	defer close(m.of.done)
 	defer m.conn.Close()
 	for {
-		kind, body, err := ReadPacket(r)
+		p, err := rawmqtt.Read(r)
 		if err != nil {
 			return
 		}
-		switch kind >> 4 {
-		case packetPuback:
-			if len(body) < 2 {
+		switch p.Type() {
+		case rawmqtt.TypePuback:
+			id, _, err := p.Puback()
+			if err != nil {
 				return
 			}
-			m.take(binary.BigEndian.Uint16(body))
-		case packetPublish:
-			if len(body) < 2 || len(body) < 2+int(binary.BigEndian.Uint16(body)) {
+			m.take(id)
+		case rawmqtt.TypePublish:
+			message, err := p.Publish(rawmqtt.V311)
+			if err != nil {
 				return
 			}
-			end := 2 + binary.BigEndian.Uint16(body)
-			topic, rest := string(body[2:end]), body[end:]
-			if kind&6 == 0 {
-				m.heard(topic, rest)
-			} else if _, bag, ok := strings.Cut(topic, commandTopic); ok && len(rest) >= 2 && m.of.hears.command != nil {
+			if message.QoS() == 0 {
+				m.heard(message.Topic, []byte(message.Body))
+			} else if _, bag, ok := strings.Cut(message.Topic, commandTopic); ok && m.of.hears.command != nil {
 				properties, _ := url.ParseQuery(bag) // without an id it is no command of this run
-				m.of.hears.command(m.of, binary.BigEndian.Uint16(rest), properties.Get("$.mid"))
+				m.of.hears.command(m.of, message.ID, properties.Get("$.mid"))
 			}
 		}
 	}
@@ -173,60 +163,29 @@ func (m *mqttWire) publishWith(id, bag string, payload []byte, again bool, acked
 	number := m.next
 	m.pubacks[number] = acked
 	m.mu.Unlock()
-	flags := byte(0x32)
+	message := rawmqtt.Publish{Flags: rawmqtt.QoS1, ID: number, Topic: resourceOf(id) + "/messages/events/" + bag, Body: string(payload)}
 	if again {
-		flags |= 8
+		message.Flags |= rawmqtt.Dup
 	}
-	b := AppendText(nil, resourceOf(id)+"/messages/events/"+bag)
-	b = binary.BigEndian.AppendUint16(b, number)
-	return m.send(flags, append(b, payload...))
+	return m.send(message.Encode(rawmqtt.V311))
 }
 
 func (m *mqttWire) ask(topic, rid string, body []byte) error {
-	return m.send(0x30, append(AppendText(nil, topic+rid), body...))
+	return m.send(rawmqtt.Publish{Topic: topic + rid, Body: string(body)}.Encode(rawmqtt.V311))
 }
 
 func (m *mqttWire) answer(rid string, status int, payload []byte) error {
-	return m.send(0x30, append(AppendText(nil, fmt.Sprintf("%s%d/?$rid=%s", methodResponse, status, url.QueryEscape(rid))), payload...))
+	topic := fmt.Sprintf("%s%d/?$rid=%s", methodResponse, status, url.QueryEscape(rid))
+	return m.send(rawmqtt.Publish{Topic: topic, Body: string(payload)}.Encode(rawmqtt.V311))
 }
 
-func (m *mqttWire) settle(packet uint16) error {
-	return m.send(0x40, binary.BigEndian.AppendUint16(nil, packet))
-}
+func (m *mqttWire) settle(packet uint16) error { return m.send(rawmqtt.Puback(packet)) }
 
 func (m *mqttWire) close() { m.conn.Close() }
 
-func (m *mqttWire) send(first byte, body []byte) error {
+func (m *mqttWire) send(packet []byte) error {
 	m.write.Lock()
 	defer m.write.Unlock()
-	_, err := m.conn.Write(Packet(first, body))
+	_, err := m.conn.Write(packet)
 	return err
-}
-
-// Packet returns the MQTT packet with a first byte and a body.
-func Packet(first byte, body []byte) []byte {
-	return append(binary.AppendUvarint([]byte{first}, uint64(len(body))), body...)
-}
-
-// ReadPacket returns the first byte and the body of the next MQTT packet.
-func ReadPacket(r *bufio.Reader) (kind byte, body []byte, err error) {
-	if kind, err = r.ReadByte(); err != nil {
-		return 0, nil, err
-	}
-	length, err := binary.ReadUvarint(r) // the same coding
-	if err != nil {
-		return 0, nil, err
-	}
-	if length > maxPacket {
-		return 0, nil, fmt.Errorf("the received MQTT packet is too large (%d bytes)", length)
-	}
-	body = make([]byte, length)
-	_, err = io.ReadFull(r, body)
-	return kind, body, err
-}
-
-// AppendText appends a string as MQTT encodes it.
-func AppendText(b []byte, s string) []byte {
-	b = binary.BigEndian.AppendUint16(b, uint16(len(s)))
-	return append(b, s...)
 }

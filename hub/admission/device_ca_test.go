@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pki/pkitest"
+	"github.com/gemello/gemello/internal/rawmqtt/mqtttest"
 )
 
 func TestDevicesShowCertificatesOfTheHubsCAs(t *testing.T) {
@@ -51,13 +52,13 @@ func TestDevicesShowCertificatesOfTheHubsCAs(t *testing.T) {
 	if changed, err := cas.Refresh(); !changed || err != nil {
 		t.Errorf("refresh: %v, %v", changed, err)
 	}
-	direct.open()
+	direct.Ping()
 	pkitest.WriteFile(t, file, two.PEM())
 	if _, err := cas.Refresh(); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []*mqttClient{direct, module, deep} {
-		c.cut()
+	for _, c := range []*mqtttest.Client{direct, module, deep} {
+		c.ExpectEnd()
 	}
 	m.refused("d1", "", one.Sign(t, "d1", false).Shown())
 	m.admitted("d1", "", two.Sign(t, "d1", false).Shown())
@@ -89,8 +90,8 @@ func TestARevokedCertificateIsRefusedAndItsSessionEnds(t *testing.T) {
 	if changed, err := cas.Refresh(); !changed || err != nil {
 		t.Fatalf("refresh: %v, %v", changed, err)
 	}
-	had.cut()
-	goes.open()
+	had.ExpectEnd()
+	goes.Ping()
 	m.refused("d1", "", stolen.Shown())
 	m.admitted("d1", "", ca.Sign(t, "d1", false).Shown())
 	pkitest.WriteFile(t, list, "no fingerprint")
@@ -117,7 +118,7 @@ func TestDevicesShowCertificatesOfTheirOwn(t *testing.T) {
 	r.put(device.Change{IfMatch: "*", Wanted: device.Identity{DeviceID: "d1", Auth: device.Auth{
 		Type: device.AuthSelfSigned, PrimaryThumbprint: fmt.Sprintf("%x", sha256.Sum256(first.Cert.Raw)),
 	}}})
-	c.cut()
+	c.ExpectEnd()
 	m.refused("d1", "", second.Shown())
 	m.admitted("d1", "", first.Shown())
 }

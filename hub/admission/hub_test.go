@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/rawmqtt/mqtttest"
 )
 
 // TestARefusedTokenIsNamed: of a device with several tokens, or a clock that is wrong, the
@@ -115,9 +116,9 @@ func TestLiveConnectionsAreCut(t *testing.T) {
 			c := m.admitted(ref.String(), tt.token(ref), nil)
 			tt.act(ref)
 			if tt.ends {
-				c.cut()
+				c.ExpectEnd()
 			} else {
-				c.open()
+				c.Ping()
 			}
 			if tt.againRefused {
 				m.refused(ref.String(), tt.token(ref), nil)
@@ -147,7 +148,7 @@ func TestAReconnectStormHurtsNobodyElse(t *testing.T) {
 	var storm sync.WaitGroup
 	var mu sync.Mutex
 	codes := map[byte]int{}
-	var open []*mqttClient
+	var open []*mqtttest.Client
 	for range 4 {
 		storm.Go(func() {
 			for range allowed / 2 {
@@ -162,17 +163,17 @@ func TestAReconnectStormHurtsNobodyElse(t *testing.T) {
 		})
 	}
 	for range 20 {
-		calm.open()
+		calm.Ping()
 	}
 	late := m.admitted("late", r.token(device.Ref{Device: "late"}, "old"), nil)
-	late.open()
+	late.Ping()
 	if _, err := r.Twin(t.Context(), device.Ref{Device: "calm"}); err != nil {
 		t.Error(err)
 	}
 	storm.Wait()
-	calm.open()
+	calm.Ping()
 	for _, c := range open {
-		c.conn.Close()
+		c.Conn.Close()
 	}
 	if codes[0] == 0 || codes[0] > allowed || codes[3] == 0 || len(codes) != 2 {
 		t.Errorf("answers to the storm by code: %v; want up to %d accepted, the rest told to wait", codes, allowed)

@@ -1,12 +1,9 @@
 package admission
 
 import (
-	"bufio"
 	"context"
 	"crypto/tls"
-	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"strings"
@@ -18,6 +15,8 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/ingest/mqtt"
 	"github.com/gemello/gemello/internal/pki"
+	"github.com/gemello/gemello/internal/rawmqtt"
+	"github.com/gemello/gemello/internal/rawmqtt/mqtttest"
 )
 
 // make creates an identity; one with keys gets some.
@@ -85,16 +84,8 @@ func (r *rig) serveMQTT() *mqttGate {
 	return &mqttGate{r.t, socket.Addr().String()}
 }
 
-// mqttClient speaks just enough MQTT 3.1.1 to be connected.
-type mqttClient struct {
-	t    *testing.T
-	id   string
-	conn *tls.Conn
-	in   *bufio.Reader
-}
-
 // connect returns the code of the CONNACK.
-func (m *mqttGate) connect(clientID, token string, shown *tls.Certificate) (*mqttClient, byte, error) {
+func (m *mqttGate) connect(clientID, token string, shown *tls.Certificate) (*mqtttest.Client, byte, error) {
 	config := &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12} //nolint:gosec // the server is this test
 	if shown != nil {
 		config.Certificates = []tls.Certificate{*shown}
@@ -104,42 +95,22 @@ func (m *mqttGate) connect(clientID, token string, shown *tls.Certificate) (*mqt
 	if err != nil {
 		return nil, 0, err
 	}
-	c := &mqttClient{m.t, clientID, conn.(*tls.Conn), bufio.NewReader(conn)}
-	text := func(b []byte, s string) []byte { return append(binary.BigEndian.AppendUint16(b, uint16(len(s))), s...) }
-	flags := "\x82" // a user name, a clean session
-	if token != "" {
-		flags = "\xc2"
-	}
-	body := text([]byte("\x00\x04MQTT\x04"+flags+"\x00\x3c"), clientID)
-	body = text(body, "hub.example.org/"+clientID+"/?api-version=2021-04-12")
-	if token != "" {
-		body = text(body, token)
-	}
-	packet := append(binary.AppendUvarint([]byte{0x10}, uint64(len(body))), body...)
-	conn.SetDeadline(time.Now().Add(20 * time.Second))
-	if _, err := conn.Write(packet); err != nil {
-		conn.Close()
+	c := &mqtttest.Client{T: m.t, Conn: conn, Timeout: 20 * time.Second}
+	user := "hub.example.org/" + clientID + "/?api-version=2021-04-12"
+	if err := c.Connect(rawmqtt.Connect{ClientID: clientID, User: user, Password: token, KeepAlive: 60}); err != nil {
 		return nil, 0, err
 	}
-	answer := make([]byte, 4)
-	if _, err := io.ReadFull(c.in, answer); err != nil {
-		conn.Close()
-		return nil, 0, err
-	}
-	if answer[0] != 0x20 {
-		conn.Close()
-		return nil, 0, fmt.Errorf("answer %x", answer)
-	}
-	return c, answer[3], nil
+	c.Timeout = 10 * time.Second // only the admission may take longer
+	return c, c.Code, nil
 }
 
-func (m *mqttGate) admitted(clientID, token string, shown *tls.Certificate) *mqttClient {
+func (m *mqttGate) admitted(clientID, token string, shown *tls.Certificate) *mqtttest.Client {
 	m.t.Helper()
 	c, code, err := m.connect(clientID, token, shown)
 	if err != nil || code != 0 {
 		m.t.Fatalf("%s: code %d, %v", clientID, code, err)
 	}
-	m.t.Cleanup(func() { c.conn.Close() })
+	m.t.Cleanup(func() { c.Conn.Close() })
 	return c
 }
 
@@ -150,29 +121,6 @@ func (m *mqttGate) refused(clientID, token string, shown *tls.Certificate) {
 		m.t.Errorf("%s: code %d, %v; want 5", clientID, code, err)
 	}
 	if c != nil {
-		c.conn.Close()
-	}
-}
-
-// cut waits for the server to end the connection.
-func (c *mqttClient) cut() {
-	c.t.Helper()
-	_ = c.conn.SetReadDeadline(time.Now().Add(10 * time.Second))
-	var timeout net.Error
-	if b, err := c.in.ReadByte(); err == nil || errors.As(err, &timeout) && timeout.Timeout() {
-		c.t.Fatalf("%s: the connection lives on: %x, %v", c.id, b, err)
-	}
-}
-
-// open asks for a sign of life.
-func (c *mqttClient) open() {
-	c.t.Helper()
-	_ = c.conn.SetDeadline(time.Now().Add(10 * time.Second))
-	if _, err := c.conn.Write([]byte{0xc0, 0}); err != nil {
-		c.t.Fatalf("%s: %v", c.id, err)
-	}
-	answer := make([]byte, 2)
-	if _, err := io.ReadFull(c.in, answer); err != nil || answer[0] != 0xd0 {
-		c.t.Fatalf("%s: %x, %v", c.id, answer, err)
+		c.Conn.Close()
 	}
 }

@@ -41,9 +41,9 @@ func TestRevokingAnIssuerEndsTheSessionsOfProvisionedDevices(t *testing.T) {
 	if changed, err := cas.Refresh(); !changed || err != nil {
 		t.Fatalf("refresh: %v, %v", changed, err)
 	}
-	provisioned.cut()
-	replaced.open()
-	plain.open()
+	provisioned.ExpectEnd()
+	replaced.Ping()
+	plain.Ping()
 	m.refused("provisioned", "", alone)
 
 	if err := cas.checkProvisioned([]*x509.Certificate{replacement.Cert}, origin, replacement.Cert.NotAfter); !errors.Is(err, errProvisionedExpired) {

@@ -2,19 +2,18 @@ package wiretest
 
 import (
 	"bufio"
-	"bytes"
 	"crypto/tls"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/internal/rawmqtt"
+	"github.com/gemello/gemello/internal/rawmqtt/mqtttest"
 )
 
 // Hello is a CONNECT as a device's SDK sends it. What is left out is what Node
@@ -32,31 +31,10 @@ type Hello struct {
 	WillBody  string
 }
 
-// Frames is an MQTT 3.1.1 connection of frames made by hand.
+// Frames is an MQTT 3.1.1 connection over TLS.
 type Frames struct {
-	t     *testing.T
-	ID    string
-	Conn  net.Conn
-	in    *bufio.Reader
+	mqtttest.Client
 	State tls.ConnectionState
-	// Code and Present are what CONNACK said.
-	Code    byte
-	Present bool
-	Parked  []Frame // PUBLISH packets that came while another kind was awaited
-}
-
-// Frame is one MQTT packet.
-type Frame struct {
-	First byte
-	Body  []byte
-}
-
-// Publication is a PUBLISH that came.
-type Publication struct {
-	Topic string
-	QoS   byte
-	id    uint16
-	Body  string
 }
 
 // Dial opens the stream and answers with CONNACK's code in the frames.
@@ -73,15 +51,13 @@ func (n *Client) Dial(h Hello) (*Frames, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &Frames{t: n.T, ID: h.ID, Conn: nc, State: nc.ConnectionState()}
-	_ = nc.SetDeadline(time.Now().Add(hubtest.Patience))
-	f.in = bufio.NewReader(nc)
+	f := &Frames{mqtttest.Client{T: n.T, Conn: nc, Timeout: hubtest.Patience, Park: true}, nc.ConnectionState()}
 	if h.Socket != "" {
-		if f.Conn, err = upgrade(nc, f.in, h); err != nil {
+		_ = nc.SetDeadline(time.Now().Add(hubtest.Patience))
+		if f.Conn, err = upgrade(nc, bufio.NewReader(nc), h); err != nil {
 			nc.Close()
 			return nil, err
 		}
-		f.in = bufio.NewReader(f.Conn)
 	}
 	if h.User == "" {
 		h.User = Host + "/" + h.ID + "/?api-version=2021-04-12"
@@ -89,37 +65,17 @@ func (n *Client) Dial(h Hello) (*Frames, error) {
 	if h.Password == "" {
 		h.Password = n.DeviceToken(h.ID)
 	}
-	flags, tail := byte(0), text(nil, h.ID)
-	if !h.Persist {
-		flags |= 0x02
-	}
-	if h.Will != "" {
-		flags |= 0x04
-		tail = text(text(tail, h.Will), h.WillBody)
-	}
+	hello := rawmqtt.Connect{ClientID: h.ID, Persist: h.Persist, KeepAlive: h.KeepAlive, WillTopic: h.Will, WillBody: h.WillBody}
 	if h.User != None {
-		flags |= 0x80
-		tail = text(tail, h.User)
+		hello.User = h.User
 	}
 	if h.Password != None {
-		flags |= 0x40
-		tail = text(tail, h.Password)
+		hello.Password = h.Password
 	}
-	head := append(text(nil, "MQTT"), 4, flags, byte(h.KeepAlive>>8), byte(h.KeepAlive))
-	if err := f.Write(packet(0x10, head, tail)); err == nil {
-		var p Frame
-		if p, err = f.read(); err == nil && (p.First != 0x20 || len(p.Body) != 2) {
-			err = fmt.Errorf("answer to CONNECT: %x %x", p.First, p.Body)
-		}
-		if err == nil {
-			f.Present, f.Code = p.Body[0] == 1, p.Body[1]
-			return f, nil
-		}
-		nc.Close()
-		return nil, fmt.Errorf("no CONNACK: %w", err)
+	if err := f.Connect(hello); err != nil {
+		return nil, err
 	}
-	nc.Close()
-	return nil, err
+	return f, nil
 }
 
 // Connect is Dial that expects to be let in.
@@ -143,157 +99,9 @@ func (n *Client) Answered(h Hello) *Frames {
 	return f
 }
 
-func text(b []byte, s string) []byte {
-	return append(binary.BigEndian.AppendUint16(b, uint16(len(s))), s...)
-}
-
-func packet(first byte, parts ...[]byte) []byte {
-	body := bytes.Join(parts, nil)
-	return append(binary.AppendUvarint([]byte{first}, uint64(len(body))), body...)
-}
-
-// Write sends bytes, and returns the error of the connection.
-func (f *Frames) Write(b []byte) error {
-	f.Conn.SetWriteDeadline(time.Now().Add(hubtest.Patience))
-	_, err := f.Conn.Write(b)
-	return err
-}
-
-// Send sends bytes, and fails the test on an error.
-func (f *Frames) Send(b []byte) {
-	f.t.Helper()
-	if err := f.Write(b); err != nil {
-		f.t.Fatalf("%s: %v", f.ID, err)
-	}
-}
-
-func (f *Frames) read() (Frame, error) {
-	f.Conn.SetReadDeadline(time.Now().Add(hubtest.Patience))
-	first, err := f.in.ReadByte()
-	if err != nil {
-		return Frame{}, err
-	}
-	size, err := binary.ReadUvarint(f.in)
-	if err != nil {
-		return Frame{}, err
-	}
-	p := Frame{first, make([]byte, size)}
-	_, err = io.ReadFull(f.in, p.Body)
-	return p, err
-}
-
-// Frame is one MQTT packet.
-func (f *Frames) Expect(kind byte) Frame {
-	f.t.Helper()
-	if kind == 3 && len(f.Parked) > 0 {
-		p := f.Parked[0]
-		f.Parked = f.Parked[1:]
-		return p
-	}
-	for {
-		p, err := f.read()
-		if err != nil {
-			f.t.Fatalf("%s: no packet of type %d: %v", f.ID, kind, err)
-		}
-		if p.First>>4 == kind {
-			return p
-		}
-		if p.First>>4 != 3 {
-			f.t.Fatalf("%s: packet %x %.80q, want type %d", f.ID, p.First, p.Body, kind)
-		}
-		f.Parked = append(f.Parked, p)
-	}
-}
-
-// PublishPacket encodes a PUBLISH.
+// PublishPacket encodes a PUBLISH for MQTT 3.1.1.
 func PublishPacket(flags byte, topic string, id uint16, body string) []byte {
-	var ids []byte
-	if flags&6 != 0 {
-		ids = binary.BigEndian.AppendUint16(nil, id)
-	}
-	return packet(0x30|flags, text(nil, topic), ids, []byte(body))
-}
-
-// Flags of a PUBLISH.
-const (
-	QoS0 = 0x00
-	QoS1 = 0x02
-	Dup  = 0x08
-)
-
-// Publish sends a message with QoS 1 and waits for its PUBACK.
-func (f *Frames) Publish(topic, body string) {
-	f.t.Helper()
-	f.Send(PublishPacket(QoS1, topic, 7, body))
-	f.Acked(7)
-}
-
-// Acked expects the PUBACK of a packet ID.
-func (f *Frames) Acked(id uint16) {
-	f.t.Helper()
-	if p := f.Expect(4); binary.BigEndian.Uint16(p.Body) != id {
-		f.t.Fatalf("%s: PUBACK %x, want %d", f.ID, p.Body, id)
-	}
-}
-
-// Subscribe returns the codes of SUBACK.
-func (f *Frames) Subscribe(qos byte, filters ...string) []byte {
-	f.t.Helper()
-	b := []byte{0, 9}
-	for _, s := range filters {
-		b = append(text(b, s), qos)
-	}
-	f.Send(packet(0x82, b))
-	return f.Expect(9).Body[2:]
-}
-
-// Received returns the next PUBLISH and acknowledges it.
-func (f *Frames) Received() (m Publication) {
-	f.t.Helper()
-	p := f.Expect(3)
-	m.QoS = p.First >> 1 & 3
-	size := 2 + int(binary.BigEndian.Uint16(p.Body))
-	m.Topic = string(p.Body[2:size])
-	if m.QoS > 0 {
-		m.id = binary.BigEndian.Uint16(p.Body[size:])
-		size += 2
-		f.Send([]byte{0x40, 2, byte(m.id >> 8), byte(m.id)})
-	}
-	m.Body = string(p.Body[size:])
-	return m
-}
-
-// Ping makes sure that all before it has been handled.
-func (f *Frames) Ping() {
-	f.t.Helper()
-	f.Send([]byte{0xc0, 0})
-	f.Expect(13)
-}
-
-// Ended expects the node to end the stream.
-func (f *Frames) Ended() {
-	f.t.Helper()
-	for {
-		p, err := f.read()
-		var timeout net.Error
-		switch {
-		case err == nil && p.First>>4 == 3, err == nil && p.First>>4 == 4:
-			continue
-		case err == nil:
-			f.t.Fatalf("%s: packet %x, want the end", f.ID, p.First)
-		case errors.As(err, &timeout) && timeout.Timeout():
-			f.t.Fatalf("%s: the connection lives on", f.ID)
-		}
-		return
-	}
-}
-
-// Leave says goodbye and waits until the node has closed.
-func (f *Frames) Leave() {
-	f.t.Helper()
-	f.Send([]byte{0xe0, 0})
-	f.Ended()
-	f.Conn.Close()
+	return rawmqtt.Publish{Flags: flags, ID: id, Topic: topic, Body: body}.Encode(rawmqtt.V311)
 }
 
 // SocketTarget is where WebSockets are opened.

@@ -7,7 +7,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,7 +18,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/features/provisioning/est"
-	"github.com/gemello/gemello/verify"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 const (
@@ -30,17 +29,6 @@ const (
 
 	credentialAnswers = "$iothub/credentials/res/"
 	credentialRequest = "$iothub/credentials/POST/issueCertificate/?$rid=1"
-)
-
-// The first bytes of MQTT packets.
-const (
-	packetConnect    = 0x10
-	packetConnack    = 0x20
-	packetPublish    = 0x30
-	packetSubscribe  = 0x82
-	packetPing       = 0xC0
-	packetPong       = 0xD0
-	packetDisconnect = 0xE0
 )
 
 var (
@@ -140,58 +128,56 @@ func (c *conn) readEST() (*x509.Certificate, error) {
 
 // signIn begins an MQTT session.
 func (c *conn) signIn(host, id string) error {
-	b := append(verify.AppendText(nil, "MQTT"), 4, 0x82, 0, 120) // 3.1.1, a user name, a clean session, the keep-alive time
-	b = verify.AppendText(verify.AppendText(b, id), host+"/"+id+"/?api-version=2025-08-01-preview")
-	if _, err := c.Write(verify.Packet(packetConnect, b)); err != nil {
+	hello := rawmqtt.Connect{ClientID: id, User: host + "/" + id + "/?api-version=2025-08-01-preview", KeepAlive: 120}
+	if _, err := c.Write(hello.Encode()); err != nil {
 		return err
 	}
-	first, body, err := verify.ReadPacket(c.in)
+	code, _, err := rawmqtt.ReadConnack(c.in, rawmqtt.V311)
 	switch {
 	case err != nil:
 		return err
-	case first != packetConnack || len(body) != 2:
-		return fmt.Errorf("the node has sent the packet %x instead of a CONNACK", first)
-	case body[1] == 4 || body[1] == 5: // wrong credentials, not authorized
-		return fmt.Errorf("%w with the MQTT return code %d", errRefused, body[1])
-	case body[1] != 0:
-		return fmt.Errorf("MQTT return code %d", body[1])
+	case code == 4 || code == 5: // wrong credentials, not authorized
+		return fmt.Errorf("%w with the MQTT return code %d", errRefused, code)
+	case code != 0:
+		return fmt.Errorf("MQTT return code %d", code)
 	}
 	return nil
 }
 
 func (c *conn) signOut() {
-	_, _ = c.Write(verify.Packet(packetDisconnect, nil)) // the connection may have ended already
+	_, _ = c.Write(rawmqtt.Disconnect()) // the connection may have ended already
 	c.close()
 }
 
 // sendMQTT sends a certificate request in Azure's protocol.
 func (c *conn) sendMQTT(id string, csr []byte) error {
-	subscribe := verify.Packet(packetSubscribe, append(verify.AppendText([]byte{0, 1}, credentialAnswers+"#"), 0))
-	publish := fmt.Appendf(verify.AppendText(nil, credentialRequest), `{"id":%q,"csr":%q}`, id, base64.StdEncoding.EncodeToString(csr))
-	_, err := c.Write(append(subscribe, verify.Packet(packetPublish, publish)...))
+	subscribe := rawmqtt.Subscribe(rawmqtt.V311, 1, 0, credentialAnswers+"#")
+	request := rawmqtt.Publish{Topic: credentialRequest, Body: fmt.Sprintf(`{"id":%q,"csr":%q}`, id, base64.StdEncoding.EncodeToString(csr))}
+	_, err := c.Write(append(subscribe, request.Encode(rawmqtt.V311)...))
 	return err
 }
 
 func (c *conn) readMQTT() (*x509.Certificate, error) {
 	for {
-		first, body, err := verify.ReadPacket(c.in)
+		p, err := rawmqtt.Read(c.in)
 		if err != nil {
 			return nil, err
 		}
-		if first != packetPublish || len(body) < 2 {
+		m, err := p.Publish(rawmqtt.V311)
+		if err != nil || m.Flags != rawmqtt.QoS0 {
 			continue
 		}
-		end := min(len(body), 2+int(binary.BigEndian.Uint16(body)))
+		body := []byte(m.Body)
 		var status int
-		if _, err := fmt.Sscanf(strings.TrimPrefix(string(body[2:end]), credentialAnswers), "%d/", &status); err != nil || status == http.StatusAccepted {
+		if _, err := fmt.Sscanf(strings.TrimPrefix(m.Topic, credentialAnswers), "%d/", &status); err != nil || status == http.StatusAccepted {
 			continue
 		}
-		if err := statusError(status, body[end:]); err != nil {
+		if err := statusError(status, body); err != nil {
 			return nil, err
 		}
 		var answer struct{ Certificates [][]byte }
-		if err := json.Unmarshal(body[end:], &answer); err != nil || len(answer.Certificates) == 0 {
-			return nil, fmt.Errorf("the answer has no certificate: %.200q", body[end:])
+		if err := json.Unmarshal(body, &answer); err != nil || len(answer.Certificates) == 0 {
+			return nil, fmt.Errorf("the answer has no certificate: %.200q", body)
 		}
 		return x509.ParseCertificate(answer.Certificates[0])
 	}
@@ -200,9 +186,9 @@ func (c *conn) readMQTT() (*x509.Certificate, error) {
 // isOpen reports whether the node still answers on an MQTT connection.
 func (c *conn) isOpen() bool {
 	c.SetDeadline(time.Now().Add(requestTimeout))
-	if _, err := c.Write(verify.Packet(packetPing, nil)); err != nil {
+	if _, err := c.Write(rawmqtt.Pingreq()); err != nil {
 		return false
 	}
-	first, _, err := verify.ReadPacket(c.in)
-	return err == nil && first == packetPong
+	p, err := rawmqtt.Read(c.in)
+	return err == nil && p.Type() == rawmqtt.TypePingresp
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/rawmqtt"
 	"github.com/gemello/gemello/verify/simhub"
 )
 
@@ -64,7 +65,7 @@ func (r *run) checkRetained(ctx context.Context, n *simhub.Node) error {
 			if !open || e.failed {
 				return errors.New("the node has ended the connection or refused the subscription")
 			}
-			if e.kind == packetPublish {
+			if e.kind == rawmqtt.TypePublish {
 				c.acknowledge(e)
 			}
 			if e.retained {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 const (
@@ -69,8 +70,8 @@ func (p *publisher) publishOn(c *conn) {
 			if !open || e.failed {
 				return
 			}
-			if e.kind != packetPuback || p.acked == next || e.id != packetID(p.acked) {
-				p.ledger.note("the publisher of %s got packet %x with the ID %d instead of the PUBACK of message %d", p.stream.prefix, e.kind, e.id, p.acked)
+			if e.kind != rawmqtt.TypePuback || p.acked == next || e.id != packetID(p.acked) {
+				p.ledger.note("the publisher of %s got a packet of type %d with the ID %d instead of the PUBACK of message %d", p.stream.prefix, e.kind, e.id, p.acked)
 				return
 			}
 			p.acked++
@@ -104,7 +105,7 @@ func (s *subscriber) subscribe(ctx context.Context) error {
 	}
 	defer c.drop()
 	c.subscribe(s.filter)
-	if e := <-c.events; e.kind != packetSuback || e.failed {
+	if e := <-c.events; e.kind != rawmqtt.TypeSuback || e.failed {
 		return errors.New("the node has not granted the subscription of " + s.clientID)
 	}
 	return nil

@@ -3,15 +3,13 @@ package mqttsim
 import (
 	"bufio"
 	"context"
-	"encoding/binary"
-	"errors"
 	"fmt"
 	"net"
 	"sync"
 	"time"
 
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/verify"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 const (
@@ -23,23 +21,6 @@ const (
 	maxSilence = 1500 * time.Millisecond
 )
 
-// The first bytes of packets.
-const (
-	packetConnect   = 0x10
-	packetConnack   = 0x20
-	packetPublish   = 0x30
-	packetPuback    = 0x40
-	packetSubscribe = 0x82
-	packetSuback    = 0x90
-	packetPing      = 0xC0
-	packetEnd       = 0xE0
-
-	flagRetain = 1
-	flagQoS1   = 2
-)
-
-var errMalformed = errors.New("the node has sent a malformed packet")
-
 // login is the content of a CONNECT packet.
 type login struct {
 	clientID, user, password string
@@ -50,7 +31,7 @@ type login struct {
 
 // event is a received PUBLISH, PUBACK or SUBACK.
 type event struct {
-	kind           byte
+	kind           byte   // the packet type
 	id             uint16 // 0 in a PUBLISH with QoS 0
 	topic, payload string
 	retained       bool
@@ -61,7 +42,7 @@ type event struct {
 // before a connection broke, and the test must know that.
 type conn struct {
 	net.Conn
-	v5      bool
+	level   byte
 	resumed bool       // the CONNACK has reported a stored session
 	events  chan event // closed when the connection has ended
 
@@ -75,51 +56,43 @@ func dial(ctx context.Context, address string, l login) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{Conn: socket, v5: l.v5, events: make(chan event)}
+	hello := l.packet()
+	c := &conn{Conn: socket, level: hello.Level, events: make(chan event)}
 	ctx, c.cancel = context.WithCancel(ctx)
 	context.AfterFunc(ctx, func() { socket.Close() })
 	r := bufio.NewReader(socket)
-	c.send(packetConnect, l.packet())
+	c.send(hello.Encode())
 	socket.SetReadDeadline(time.Now().Add(connectTimeout))
-	first, body, err := verify.ReadPacket(r)
-	if err == nil && (first != packetConnack || len(body) < 2 || body[1] != 0) {
-		err = fmt.Errorf("the node has refused the connection with the packet %x %.2x", first, body)
+	code, resumed, err := rawmqtt.ReadConnack(r, c.level)
+	if err == nil && code != 0 {
+		err = fmt.Errorf("the node has refused the connection with the code %#x", code)
 	}
 	if err != nil {
 		c.drop()
 		return nil, err
 	}
-	c.resumed = body[0]&1 != 0
+	c.resumed = resumed
 	c.running.Go(func() { c.read(ctx, r) })
 	c.running.Go(func() {
 		for pause.For(ctx, pingEvery) {
-			c.send(packetPing, nil)
+			c.send(rawmqtt.Pingreq())
 		}
 	})
 	return c, nil
 }
 
-func (l *login) packet() []byte {
-	version, flags := byte(4), byte(0xC0) // a user name and a password
-	if !l.persistent {
-		flags |= 0x02
-	}
+func (l *login) packet() rawmqtt.Connect {
+	p := rawmqtt.Connect{ClientID: l.clientID, User: l.user, Password: l.password, Persist: l.persistent, KeepAlive: 60}
 	if l.willTopic != "" {
-		flags |= 0x0C // a will with QoS 1
+		p.WillTopic, p.WillBody, p.Flags = l.willTopic, willPayload, rawmqtt.WillQoS1
 	}
-	var properties, willProperties []byte
 	if l.v5 {
-		version, properties, willProperties = 5, []byte{0}, []byte{0}
+		p.Level = rawmqtt.V5
 		if l.persistent {
-			properties = []byte{8, 0x11, 0, 1, 0, 0, 0x21, 0, 50} // the session lasts 18 hours; 50 messages in flight
+			p.Properties = []byte{0x11, 0, 1, 0, 0, 0x21, 0, 50} // the session lasts 18 hours; 50 messages in flight
 		}
 	}
-	b := append(verify.AppendText(nil, "MQTT"), version, flags, 0, 60)
-	b = verify.AppendText(append(b, properties...), l.clientID)
-	if l.willTopic != "" {
-		b = verify.AppendText(verify.AppendText(append(b, willProperties...), l.willTopic), willPayload)
-	}
-	return verify.AppendText(verify.AppendText(b, l.user), l.password)
+	return p
 }
 
 // drop ends the connection without DISCONNECT.
@@ -130,34 +103,26 @@ func (c *conn) drop() {
 }
 
 // send writes a packet. A failure ends the connection, which the caller learns from events.
-func (c *conn) send(first byte, body []byte) {
+func (c *conn) send(packet []byte) {
 	c.SetWriteDeadline(time.Now().Add(connectTimeout))
-	if _, err := c.Write(verify.Packet(first, body)); err != nil {
+	if _, err := c.Write(packet); err != nil {
 		c.Close()
 	}
 }
 
-// appendID appends a packet ID and empty properties.
-func (c *conn) appendID(b []byte, id uint16) []byte {
-	if b = binary.BigEndian.AppendUint16(b, id); c.v5 {
-		b = append(b, 0)
-	}
-	return b
-}
-
 // publish sends a retained message with QoS 1.
 func (c *conn) publish(id uint16, topic, payload string) {
-	c.send(packetPublish|flagQoS1|flagRetain, append(c.appendID(verify.AppendText(nil, topic), id), payload...))
+	c.send(rawmqtt.Publish{Flags: rawmqtt.QoS1 | rawmqtt.Retain, ID: id, Topic: topic, Body: payload}.Encode(c.level))
 }
 
 // subscribe asks for a subscription with QoS 1.
 func (c *conn) subscribe(filter string) {
-	c.send(packetSubscribe, append(verify.AppendText(c.appendID(nil, 1), filter), 1))
+	c.send(rawmqtt.Subscribe(c.level, 1, 1, filter))
 }
 
 func (c *conn) acknowledge(e event) {
 	if e.id != 0 {
-		c.send(packetPuback, binary.BigEndian.AppendUint16(nil, e.id))
+		c.send(rawmqtt.Puback(e.id))
 	}
 }
 
@@ -165,14 +130,27 @@ func (c *conn) read(ctx context.Context, r *bufio.Reader) {
 	defer close(c.events)
 	for {
 		c.SetReadDeadline(time.Now().Add(maxSilence))
-		first, body, err := verify.ReadPacket(r)
-		if err != nil || first == packetEnd {
+		p, err := rawmqtt.Read(r)
+		if err != nil || p.Type() == rawmqtt.TypeDisconnect {
 			return
 		}
-		if kind := first & 0xF0; kind != packetPublish && kind != packetPuback && kind != packetSuback {
+		e := event{kind: p.Type()}
+		switch e.kind {
+		case rawmqtt.TypePublish:
+			var m rawmqtt.Publish
+			m, err = p.Publish(c.level)
+			e.id, e.topic, e.payload, e.retained = m.ID, m.Topic, m.Body, m.Flags&rawmqtt.Retain != 0
+		case rawmqtt.TypePuback:
+			var code byte
+			e.id, code, err = p.Puback()
+			e.failed = code >= 0x80
+		case rawmqtt.TypeSuback:
+			var codes []byte
+			e.id, codes, err = p.Suback(c.level)
+			e.failed = len(codes) != 1 || codes[0] != 1
+		default:
 			continue
 		}
-		e, err := parse(first, body, c.v5)
 		if err != nil {
 			return
 		}
@@ -182,40 +160,4 @@ func (c *conn) read(ctx context.Context, r *bufio.Reader) {
 			return
 		}
 	}
-}
-
-// parse reads a PUBLISH, a PUBACK or a SUBACK.
-func parse(first byte, body []byte, v5 bool) (event, error) {
-	e := event{kind: first & 0xF0, retained: first&flagRetain != 0}
-	if len(body) < 2 {
-		return e, errMalformed
-	}
-	number, rest := binary.BigEndian.Uint16(body), body[2:]
-	switch e.kind {
-	case packetPuback:
-		e.id, e.failed = number, len(rest) > 0 && rest[0] >= 0x80
-		return e, nil
-	case packetSuback:
-		e.id, e.failed = number, len(rest) == 0 || rest[len(rest)-1] != 1
-		return e, nil
-	}
-	if len(rest) < int(number) {
-		return e, errMalformed
-	}
-	e.topic, rest = string(rest[:number]), rest[number:]
-	if first&6 != 0 {
-		if len(rest) < 2 {
-			return e, errMalformed
-		}
-		e.id, rest = binary.BigEndian.Uint16(rest), rest[2:]
-	}
-	if v5 {
-		length, n := binary.Uvarint(rest)
-		if n <= 0 || length > uint64(len(rest)-n) {
-			return e, errMalformed
-		}
-		rest = rest[n+int(length):]
-	}
-	e.payload = string(rest)
-	return e, nil
 }
