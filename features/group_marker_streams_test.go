@@ -3,6 +3,7 @@ package features
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/internal/rawmqtt"
@@ -17,6 +18,8 @@ type openFeed struct {
 	role, request string
 	until         string // a text in the last event that the test reads
 	lines         *eventStream
+	opened        time.Time
+	stalls        *stallWatch
 }
 
 func (r *markerRig) openFeeds() (feeds []openFeed) {
@@ -36,9 +39,10 @@ func (r *markerRig) openFeeds() (feeds []openFeed) {
 			requests[live(fmt.Sprintf(`{"topic":%q,"last":100}`, topic))] = refused
 		}
 	}
+	stalls := watchForStalls(r.Node)
 	for request, until := range requests {
 		for _, role := range limitedRoles() {
-			feeds = append(feeds, openFeed{role, request, until, openEventStream(r.Node, r.secrets[role], request)})
+			feeds = append(feeds, openFeed{role, request, until, openEventStream(r.Node, r.secrets[role], request), time.Now(), stalls})
 		}
 	}
 	return feeds
@@ -53,8 +57,9 @@ func (r *markerRig) wantCleanFeeds(feeds []openFeed) {
 			last = f.lines.Text()
 			r.wantNoMarker(f.role, f.request, last)
 			// A node that has stalled for 5 seconds must end the stream. The next stream begins with the same records.
-			if strings.Contains(last, "the devices of your group are not known") && reopened < 10 {
+			if strings.Contains(last, "the devices of your group are not known") && f.stalls.stalledSince(f.opened) && reopened < 10 {
 				f.lines, last = openEventStream(r.Node, r.secrets[f.role], f.request), ""
+				f.opened = time.Now()
 				reopened++
 			}
 		}
