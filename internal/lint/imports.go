@@ -106,8 +106,8 @@ var directions = []direction{
 		why: "it is text and checks: what it configures reads it, not the other way round"},
 	{from: []string{"features/*/*"}, not: []string{"hub"},
 		why: "only the top package of a feature connects the feature to the node"},
-	{from: []string{"...", "!cmd/...", "!bench/...", "!verify/...", "!internal/...", "!edge/edgetest", "!hub/wiretest"},
-		not: []string{"bench/...", "cmd/...", "verify/...", "api/apitest", "features/certificates/catest", "features/sso/providertest", "hub/hubtest", "hub/wiretest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/pgserver", "internal/s3server", "internal/testbuild"},
+	{from: []string{"...", "!cmd/...", "!bench/...", "!verify/...", "!internal/...", "!edge/edgetest", "!hub/hubtest", "!hub/wiretest", "!sinks/sinktest"},
+		not: []string{"bench/...", "cmd/...", "verify/...", "api/apitest", "features/certificates/catest", "features/sso/providertest", "hub/hubtest", "hub/wiretest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/pgserver", "internal/s3server", "internal/testbuild", "internal/rawmqtt/...", "persistence/logtest", "sinks/sinktest"},
 		why: "nothing is built on workloads, commands and test machinery"},
 }
 
@@ -115,7 +115,7 @@ var directions = []direction{
 type library struct {
 	prefix string
 	by     []string // packages
-	tests  []string // packages whose tests may, too
+	tests  []string // packages whose tests may, too; "..." is every package
 	why    string
 }
 
@@ -126,10 +126,12 @@ var libraries = []library{
 		why: "Kafka's wire format stays in persistence"},
 	{prefix: "github.com/twmb/franz-go/pkg/kbin", by: []string{"persistence/logserver/...", "persistence/eventlog"}, tests: []string{"persistence/...", "test/conformance"},
 		why: "Kafka's wire format stays in persistence"},
-	{prefix: "github.com/twmb/franz-go/pkg/kerr", by: []string{"persistence/logserver/...", "persistence/eventlog"}, tests: []string{"persistence/...", "verify/torture", "test/conformance"},
+	{prefix: "github.com/twmb/franz-go/pkg/kerr", by: []string{"persistence/logserver/...", "persistence/eventlog"}, tests: []string{"..."},
 		why: "Kafka's error codes are given a meaning in persistence"},
 	{prefix: "github.com/twmb/franz-go", by: []string{"persistence/eventlog", "bench/..."}, tests: []string{"persistence/...", "bench/...", "cmd/...", "hub", "features", "sinks", "verify", "verify/torture", "test/conformance", "test/monitoring"},
 		why: "fencing and transactions are safe only behind one contract"},
+	{prefix: "github.com/cockroachdb/pebble/v2/vfs", by: []string{"persistence/..."}, tests: []string{"..."},
+		why: "outside persistence, only tests need another file system"},
 	{prefix: "github.com/cockroachdb/pebble", by: []string{"persistence/..."}, tests: []string{"persistence/..."},
 		why: "the engine can be replaced in one place"},
 	{prefix: "github.com/fxamacker/cbor", by: []string{"actors/wire"}, tests: []string{"windows/payload"},
@@ -146,8 +148,6 @@ var libraries = []library{
 		why: "its queues are unbounded and are bounded in one package"},
 	{prefix: "github.com/asynkron/protoactor-go", by: []string{"actors", "cluster", "cluster/peers"}, tests: []string{"actors", "cluster", "cluster/peers"},
 		why: "actors are how requests reach a partition and nothing else"},
-	{prefix: "github.com/mochi-mqtt/server", by: []string{"ingest/mqtt"}, tests: []string{"ingest/mqtt"},
-		why: "its options and clients are exported and mutable"},
 	{prefix: "github.com/eclipse/paho.golang", by: []string{"ingest/bridge", "bench/...", "test/sdk/paho"}, tests: []string{"ingest/...", "bench/...", "cmd/...", "verify"},
 		why: "the MQTT client belongs to the bridge and to simulated devices"},
 	{prefix: "github.com/eclipse/paho.mqtt.golang", by: []string{"ingest/bridge"}, tests: []string{"ingest/bridge"},
@@ -210,7 +210,7 @@ func Imports(t *Tree) []string {
 			if matchesAny(pure, f.Package) && !f.Test && !readsProtobuf(f.Package, target) {
 				out = append(out, fmt.Sprintf("%s: %s imports %s: it is pure and uses the standard library alone", t.at(i), f.Package, target))
 			}
-			if l := libraryOf(target); l != nil && !matchesAny(l.by, f.Package) && !(f.Test && matchesAny(l.tests, f.Package)) {
+			if l := libraryOf(target); l != nil && !l.allows(f.Package, f.Test) {
 				out = append(out, fmt.Sprintf("%s: %s imports %s: %s", t.at(i), f.Package, target, l.why))
 			}
 		}
@@ -227,6 +227,10 @@ func Imports(t *Tree) []string {
 		}
 	}
 	return out
+}
+
+func (l *library) allows(pkg string, inTest bool) bool {
+	return matchesAny(l.by, pkg) || inTest && (slices.Contains(l.tests, "...") || matchesAny(l.tests, pkg))
 }
 
 // libraryOf returns the entry with the longest prefix: the table has the

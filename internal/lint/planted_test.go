@@ -31,6 +31,9 @@ func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 		{"cmd imports bench", Imports, map[string]string{"cmd/gemello/a.go": "package main\n" + ours("bench/devices")}, ""},
 		{"library out of its package", Imports, map[string]string{"actors/a.go": "package actors\nimport _ \"github.com/cockroachdb/pebble/v2\""}, "actors imports github.com/cockroachdb/pebble/v2"},
 		{"library out of its package in a test", Imports, map[string]string{"actors/a_test.go": "package actors\nimport _ \"github.com/twmb/franz-go/pkg/kgo\""}, "actors imports github.com/twmb/franz-go/pkg/kgo"},
+		{"library that every test may use", Imports, map[string]string{"actors/a_test.go": "package actors\nimport _ \"github.com/cockroachdb/pebble/v2/vfs\""}, ""},
+		{"library for tests outside a test", Imports, map[string]string{"actors/a.go": "package actors\nimport _ \"github.com/twmb/franz-go/pkg/kerr\""}, "actors imports github.com/twmb/franz-go/pkg/kerr"},
+		{"server imports the tests' codec", Imports, map[string]string{"ingest/mqtt/a.go": "package mqtt\n" + ours("internal/rawmqtt")}, "ingest/mqtt imports internal/rawmqtt"},
 		{"library in its package", Imports, map[string]string{"persistence/store/a.go": "package store\nimport _ \"github.com/cockroachdb/pebble/v2\""}, ""},
 
 		{"folder imports a higher folder", Layers, map[string]string{"sinks/file/a.go": "package a\n" + ours("api/rest")}, "sinks/file imports api/rest"},
