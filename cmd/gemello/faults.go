@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -60,7 +61,10 @@ func (f fault) plant(o *hub.Options, added *features.Options) {
 		added.Alarms = f.breakAlarms
 	case faultMQTTAck, faultMQTTSession, faultMQTTRetain, faultMQTTWill:
 		added.MQTT = func(b bus.Broker) bus.Broker { return faultyBroker{b, f} }
-	case faultCertificateLockout, faultCertificateAccept, faultCertificateLinger:
+	case faultCertificateLockout:
+		shared := filepath.Join(filepath.Dir(o.Config.Data), "first-certificates") // in the test's directory
+		o.Devices = func(h ingest.Hub) ingest.Hub { return firstCertificateHub{h, shared} }
+	case faultCertificateAccept, faultCertificateLinger:
 		o.Devices = func(h ingest.Hub) ingest.Hub { return &carelessHub{Hub: h, fault: f} }
 	case faultRoute:
 		o.Peers = func(p actors.Peers) actors.Peers { return repeating{p} }

@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"errors"
-	"strings"
+	"net/url"
+	"os"
+	"path/filepath"
 	"sync"
 
 	"github.com/gemello/gemello/ingest"
@@ -11,10 +13,40 @@ import (
 
 // The faults that gemello verify --certificates must detect.
 const (
-	faultCertificateLockout fault = "certificate-lockout" // one device in a hundred cannot connect with its certificate
+	faultCertificateLockout fault = "certificate-lockout" // a device cannot connect with a renewed certificate
 	faultCertificateAccept  fault = "certificate-accept"  // a client with a refused certificate is admitted as another device
 	faultCertificateLinger  fault = "certificate-linger"  // the hub never ends a connection
 )
+
+// firstCertificateHub refuses every certificate of a device except the first that was accepted.
+//
+// The serial numbers are kept in files that all nodes share. If they were in memory, a node that
+// was killed during a renewal, or had not seen the device yet, would take the renewed certificate for
+// the first, and a run could end without any lockout to detect.
+type firstCertificateHub struct {
+	ingest.Hub
+	dir string // has one file for each device
+}
+
+func (h firstCertificateHub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Session) (ingest.Link, error) {
+	if len(c.PeerCertificates) == 0 {
+		return h.Hub.Connect(ctx, c, s)
+	}
+	file, serial := filepath.Join(h.dir, url.QueryEscape(c.DeviceID)+".serial"), c.PeerCertificates[0].SerialNumber.String()
+	first, _ := os.ReadFile(file) // empty until a certificate has been accepted
+	if len(first) > 0 && string(first) != serial {
+		return nil, ingest.ErrUnauthorized
+	}
+	l, err := h.Hub.Connect(ctx, c, s)
+	if err != nil || len(first) > 0 {
+		return l, err
+	}
+	if err := errors.Join(os.MkdirAll(h.dir, 0o700), os.WriteFile(file, []byte(serial), 0o600)); err != nil {
+		l.Close(ingest.ReasonBusy, nil)
+		return nil, err
+	}
+	return l, nil
+}
 
 // carelessHub admits devices with certificates in a way that breaks a guarantee.
 type carelessHub struct {
@@ -26,10 +58,6 @@ type carelessHub struct {
 func (h *carelessHub) Connect(ctx context.Context, c ingest.Credentials, s ingest.Session) (ingest.Link, error) {
 	if h.fault == faultCertificateLinger {
 		s = neverClosed{s}
-	}
-	// The lockout needs no memory, which a kill at the wrong moment would erase.
-	if h.fault == faultCertificateLockout && strings.HasSuffix(c.DeviceID, "01") {
-		return nil, ingest.ErrUnauthorized
 	}
 	l, err := h.Hub.Connect(ctx, c, s)
 	if err == nil {

@@ -17,7 +17,8 @@ func TestVerifyCertificates(t *testing.T) {
 		want string
 	}{
 		{"--nodes 1", exitDone, "PASSED: 30 devices in 2 rounds"},
-		{"--nodes 1 --break certificate-lockout", exitFailed, "is locked out"},
+		// All devices enroll in the first round, which bans three of them. The other 27 renew in the second.
+		{"--nodes 1 --break certificate-lockout", exitFailed, "(?s)is locked out: its new certificate does not work.* in 2 rounds .*: 27 locked out"},
 		{"--nodes 1 --break certificate-accept", exitFailed, "accepted a connection"},
 		{"--nodes 1 --break certificate-linger", exitFailed, "is still open"},
 	} {
