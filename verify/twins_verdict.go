@@ -22,8 +22,8 @@ type TwinsVerdict struct {
 	Notifications, Missed int
 	Kills                 int
 	Lost, Doubled, Wrong  int
-	Findings              Findings
-	Elapsed               time.Duration
+	Findings
+	Elapsed time.Duration
 }
 
 // Passed reports whether nothing was found.

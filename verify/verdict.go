@@ -13,16 +13,16 @@ import (
 // Verdict is what a run found. It passes when nothing was lost, doubled or
 // wrong and no owner went on after another took over.
 type Verdict struct {
-	Rounds                            int
-	Published, Acknowledged, Resent   int // messages
-	Records, Rows                     int // of the inputs, of the results
-	Patches                           int // applied
-	Kills, Takeovers                  int
-	Replayed                          int64
-	Lost, Doubled, Wrong, Unfenced    int
-	LostMessages, DoubledMessages     int // the parts of Lost and Doubled that are input
-	WrongRows                         int // the part of Wrong that is rows
-	Findings                          Findings
+	Rounds                          int
+	Published, Acknowledged, Resent int // messages
+	Records, Rows                   int // of the inputs, of the results
+	Patches                         int // applied
+	Kills, Takeovers                int
+	Replayed                        int64
+	Lost, Doubled, Wrong, Unfenced  int
+	LostMessages, DoubledMessages   int // the parts of Lost and Doubled that are input
+	WrongRows                       int // the part of Wrong that is rows
+	Findings
 	Elapsed, LongestRound, LongestEnd time.Duration
 }
 

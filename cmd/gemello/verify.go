@@ -1,17 +1,12 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/verify"
@@ -68,214 +63,49 @@ func newVerifyCmd(a *app) *cobra.Command {
 		Args:    cobra.NoArgs,
 		Example: "gemello verify --rounds 5\ngemello verify --provisioning\ngemello verify --history --nodes 3",
 	}
-	o := verify.Options{}
-	var disturb, dir string
-	var keep, twins, sinks, history, alarms, mqtt, provisioning, linkedHubs, edge, campaigns, certificates bool
-	var patches, moves int
-	var cluster clusterFlags
-	fs := cmd.Flags()
-	fs.IntVar(&o.Rounds, "rounds", 20, "number of rounds; each round injects one failure")
-	fs.StringVar(&o.Protocol, "protocol", verify.MQTT, "protocol that the devices use: mqtt or amqp; with --provisioning, also https")
-	fs.Uint64Var(&o.Seed, "seed", 1, "random seed for failures, timing and message values")
-	fs.StringSliceVar(&o.Kafka, "kafka", nil, "addresses of Kafka brokers to use as the log (default: start a \"gemello log\" process, which is never killed)")
-	fs.BoolVar(&o.OneProcess, "one-process", false, "run the node and the log in one process, so that they are killed together")
-	fs.StringVar(&o.Fault, "break", "", "name of a bug to inject on purpose, to check that the test detects the bug. The default test accepts ack, fence, commit or shuffle. "+
-		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle. "+
-		"The --sinks test accepts position, file or action. The --edge test accepts edge-repeat. "+
-		"The --history test accepts history-lose, history-repeat or latest. The --alarms test accepts alarm-state or alarm-repeat. "+
-		"The --mqtt test accepts mqtt-ack, mqtt-session, mqtt-retain or mqtt-will. "+
-		"The --certificates test accepts certificate-lockout, certificate-accept or certificate-linger")
-	fs.BoolVar(&campaigns, "campaign", false, "test that an update campaign makes each offer once and keeps to its stages while nodes are killed")
-	fs.BoolVar(&certificates, "certificates", false, "test that devices renew their certificates while nodes are killed and the CA is rotated")
-	fs.BoolVar(&edge, "edge", false, "test that an edge gateway delivers each message once while it, the link and the hub fail")
-	fs.BoolVar(&sinks, "sinks", false, "test that PostgreSQL, file and action sinks deliver each row exactly once")
-	fs.BoolVar(&history, "history", false, "test that the history has each message exactly once, and that the latest values are correct")
-	fs.BoolVar(&alarms, "alarms", false, "test that each alarm is raised and cleared exactly once while nodes fail")
-	fs.BoolVar(&mqtt, "mqtt", false, "test that MQTT subscribers get each acknowledged message in order while nodes fail")
-	fs.BoolVar(&provisioning, "provisioning", false, "test that devices register with the provisioning service while nodes are killed")
-	fs.BoolVar(&linkedHubs, "linked-hubs", false, "test that devices are spread over linked hubs, and move between them while a node is killed")
-	fs.IntVar(&moves, "moves", 200, "with --linked-hubs, the number of devices that move to another hub")
-	fs.BoolVar(&twins, "twins", false, "test concurrent twin updates instead of telemetry")
-	fs.IntVar(&patches, "patches", 1000, "with --twins, the total number of patches from devices and the service")
-	fs.BoolVar(&o.Compact, "compact", false, "run log compaction on the checkpoint topic once per second during the test")
-	fs.BoolVar(&o.HoldFlushes, "hold-flushes", false, "prevent the nodes from flushing their state to disk")
-	fs.IntVar(&o.Devices, "devices", 12, "number of simulated devices")
-	fs.IntVar(&o.Batch, "batch", 24, "number of messages that each device sends per round")
-	fs.DurationVar(&o.Spread, "spread", 600*time.Millisecond, "how long each device takes to send its messages in one round")
-	fs.StringVar(&disturb, "disturb", "", "shell command to run while devices are sending, for example to restart a Kafka broker")
-	fs.IntVar(&o.DisturbEvery, "disturb-every", 10, "interval, in rounds, between runs of the --disturb command")
-	fs.StringVar(&dir, "data", "", "directory for the test's data (default: a temporary directory)")
-	fs.BoolVar(&keep, "keep", false, "keep the test's data even if the test passes")
-	cluster.add(fs)
+	f := newVerifyFlags(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
-		o.Out = a.stdout
-		if history {
-			if err := checkHistoryFlags(cmd, o.Fault); err != nil {
-				return err
-			}
-			if !cmd.Flags().Changed("nodes") {
-				cluster.nodes = 1
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyHistory(ctx, o, cluster.nodes) })
-		}
-		if alarms {
-			if err := applyAlarmFlags(cmd, o.Fault, &cluster.nodes); err != nil {
-				return err
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyAlarms(ctx, o, cluster.nodes) })
-		}
-		if mqtt {
-			if err := applyMQTTFlags(cmd, o.Fault, &cluster.nodes); err != nil {
-				return err
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyMQTT(ctx, o, cluster.nodes) })
-		}
-		if certificates {
-			if err := applyCertificateFlags(cmd, &o, &cluster.nodes); err != nil {
-				return err
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyCertificates(ctx, o, cluster.nodes) })
-		}
-		if campaigns {
-			if err := applyCampaignFlags(cmd, &o, &cluster.nodes); err != nil {
-				return err
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyCampaign(ctx, o, cluster.nodes) })
-		}
-		if edge {
-			if err := applyEdgeFlags(cmd, o.Fault, &cluster.nodes); err != nil {
-				return err
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyEdge(ctx, o, cluster.nodes) })
-		}
-		if linkedHubs {
-			if err := applyLinkedHubFlags(cmd, &o, &moves); err != nil {
-				return err
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyLinkedHubs(ctx, o, moves) })
-		}
-		if cmd.Flags().Changed("moves") {
-			return config.Usagef("--moves requires --linked-hubs")
-		}
-		if provisioning {
-			if err := applyProvisioningFlags(cmd, &o, &cluster.nodes); err != nil {
-				return err
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifyProvisioning(ctx, o, cluster.nodes) })
-		}
-		if sinks {
-			if err := checkSinkFlags(cmd, o.Fault); err != nil {
-				return err
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return verifySinks(ctx, o, cmp.Or(cluster.nodes, 1)) })
-		}
-		if err := cluster.check(cmd); err != nil {
+		f.set, f.Out, f.stderr = cmd.LocalNonPersistentFlags(), a.stdout, a.stderr
+		test, err := f.selectTest()
+		if err != nil {
 			return err
 		}
-		faults, allowed := []fault{"", faultAck, faultFence, faultCommit, faultShuffle}, "ack, fence, commit or shuffle"
-		if twins {
-			faults, allowed = []fault{"", faultAck, faultNotice}, "ack or notice"
-		}
-		if cmd.Flags().Changed("nodes") {
-			faults, allowed = []fault{"", faultAck, faultNotice, faultFence, faultRoute, faultCut, faultStandby, faultShuffle}, "ack, notice, fence, route, cut, standby or shuffle"
-		}
-		if !slices.Contains(faults, fault(o.Fault)) {
-			return &config.Error{Key: "--break", Value: o.Fault, Allowed: allowed}
-		}
-		if twins {
-			for _, other := range []string{"disturb", "disturb-every", "compact", "hold-flushes", "batch", "spread"} {
-				if cmd.Flags().Changed(other) {
-					return config.Usagef("--%s cannot be used with --twins", other)
-				}
-			}
-			if !cmd.Flags().Changed("rounds") {
-				o.Rounds = 0 // the mode's own number
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) {
-				v, err := verify.RunTwins(ctx, verify.TwinsOptions{Options: o, Patches: patches})
-				if v == nil {
-					return verdict{}, err
-				}
-				return verdict{v.Passed(), v.Findings, v.String()}, err
-			})
-		}
-		if cmd.Flags().Changed("patches") {
-			return config.Usagef("--patches requires --twins")
-		}
-		if cmd.Flags().Changed("nodes") {
-			if !cmd.Flags().Changed("devices") {
-				o.Devices = max(o.Devices, cluster.partitions)
-			}
-			return a.verify(ctx, &o, dir, keep, func() (verdict, error) { return cluster.run(ctx, o) })
-		}
-		if disturb != "" {
-			o.Disturb = func() error {
-				c := exec.CommandContext(ctx, "sh", "-c", disturb)
-				c.Stdout, c.Stderr = a.stderr, a.stderr
-				return c.Run()
-			}
-		}
-		return a.verify(ctx, &o, dir, keep, func() (verdict, error) {
-			v, err := verify.Run(ctx, o)
-			if v == nil {
-				return verdict{}, err
-			}
-			return verdict{v.Passed(), v.Findings, v.String()}, err
-		})
+		return a.verify(ctx, test, f)
 	}
 	return cmd
 }
 
-// allowOnly rejects all flags except the one that selects a test, and those that the test uses.
-func allowOnly(cmd *cobra.Command, test string, flags ...string) (err error) {
-	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Changed && f.Name != test && !slices.Contains(flags, f.Name) {
-			err = config.Usagef("--%s cannot be used with --%s", f.Name, test)
-		}
-	})
-	return err
-}
-
-// verdict is the end of a run of either kind.
-type verdict struct {
-	passed   bool
-	findings []string
-	text     string
-}
-
-// verify runs in a directory that is removed unless something is to be looked
-// at; it sets Binary and Dir of o before.
-func (a *app) verify(ctx context.Context, o *verify.Options, dir string, keep bool, run func() (verdict, error)) (err error) {
-	if o.Binary, err = os.Executable(); err != nil {
+// verify runs a test in a new directory and prints the verdict. The directory is kept if the test
+// fails, or with --keep.
+func (a *app) verify(ctx context.Context, test faultTest, f *verifyFlags) (err error) {
+	if f.Binary, err = os.Executable(); err != nil {
 		return err
 	}
-	if dir != "" {
-		if err := os.MkdirAll(dir, 0o700); err != nil {
+	if f.data != "" {
+		if err := os.MkdirAll(f.data, 0o700); err != nil {
 			return config.Usagef("--data: %v", err)
 		}
 	}
-	if o.Dir, err = os.MkdirTemp(dir, "gemello-verify-"); err != nil {
+	if f.Dir, err = os.MkdirTemp(f.data, "gemello-verify-"); err != nil {
 		return config.Usagef("--data: %v", err)
 	}
-	v, err := run()
+	v, err := test.run(ctx, f)
 	switch {
 	case errors.Is(err, verify.ErrOptions):
-		os.RemoveAll(o.Dir)
+		os.RemoveAll(f.Dir)
 		return config.Usagef("verify: %v", err)
 	case err == nil:
-		for _, f := range v.findings {
-			fmt.Fprintf(a.stdout, "  %s\n", f)
-		}
-		fmt.Fprintln(a.stdout, v.text)
+		v.PrintFindings(a.stdout)
+		fmt.Fprintln(a.stdout, v)
 	}
-	if err == nil && !v.passed {
+	if err == nil && !v.Passed() {
 		err = errVerdict
 	}
-	if err == nil && !keep {
-		return os.RemoveAll(o.Dir)
+	if err == nil && !f.keep {
+		return os.RemoveAll(f.Dir)
 	}
-	fmt.Fprintf(a.stderr, "the test's data and logs are in %s\n", o.Dir)
+	fmt.Fprintf(a.stderr, "the test's data and logs are in %s\n", f.Dir)
 	return err
 }

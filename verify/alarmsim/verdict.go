@@ -16,8 +16,8 @@ type Verdict struct {
 	Acknowledgements   int // that the hub has confirmed
 
 	Lost, Repeated, Wrong, WrongInList int
-	Findings                           verify.Findings
-	Elapsed                            time.Duration
+	verify.Findings
+	Elapsed time.Duration
 }
 
 // Passed reports whether the run has found no fault.

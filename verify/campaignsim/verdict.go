@@ -16,11 +16,11 @@ const clockSlack = 50 * time.Millisecond
 type Verdict struct {
 	Nodes, Rounds, Devices, Stages int
 
-	Lost     int // missing offers and outcomes
-	Doubled  int // devices with more than one offer
-	Early    int // stages that began early
-	Wrong    int // wrong statuses and counts
-	Findings verify.Findings
+	Lost    int // missing offers and outcomes
+	Doubled int // devices with more than one offer
+	Early   int // stages that began early
+	Wrong   int // wrong statuses and counts
+	verify.Findings
 }
 
 // Passed reports whether each device had one offer and one outcome, and no stage began early.

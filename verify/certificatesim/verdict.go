@@ -21,8 +21,8 @@ type Verdict struct {
 	LockedOut int // devices
 	Accepted  int // connections and requests of banned devices
 	Wrong     int // certificates, and entries of the hub's lists
-	Findings  verify.Findings
-	Elapsed   time.Duration
+	verify.Findings
+	Elapsed time.Duration
 }
 
 // Passed reports whether the run has found no fault.

@@ -18,7 +18,7 @@ type Verdict struct {
 
 	Lost, Doubled, OutOfOrder int
 	Wrong                     int // messages that nobody sent or with a wrong time, and wrong windows
-	Findings                  verify.Findings
+	verify.Findings
 }
 
 // Passed reports whether each acknowledged message arrived once, in order and in its window.

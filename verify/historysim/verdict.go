@@ -22,8 +22,8 @@ type Verdict struct {
 
 	// A fault counts once for each read that shows the fault.
 	Lost, Doubled, Wrong, WrongLatest int
-	Findings                          verify.Findings
-	Elapsed                           time.Duration
+	verify.Findings
+	Elapsed time.Duration
 }
 
 func (v *Verdict) faults() int { return v.Lost + v.Doubled + v.Wrong + v.WrongLatest }

@@ -16,8 +16,8 @@ type Verdict struct {
 	Deliveries, Repeats int
 
 	Lost, OutOfOrder, Wrong, WrongRetained, LostWills int
-	Findings                                          verify.Findings
-	Elapsed                                           time.Duration
+	verify.Findings
+	Elapsed time.Duration
 }
 
 // Passed reports whether the run has found no fault.

@@ -20,7 +20,7 @@ type FleetVerdict struct {
 	Retries              int // after a lost connection or a server error
 
 	Unassigned, Lost, Doubled, Wrong int
-	Findings                         verify.Findings
+	verify.Findings
 }
 
 // Passed reports whether every device is assigned, exists once and has its key and initial twin.

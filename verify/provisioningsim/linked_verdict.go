@@ -25,7 +25,7 @@ type LinkedVerdict struct {
 
 	mu                                 sync.Mutex // guards the following while moves are checked
 	Unassigned, Uneven, Doubled, Wrong int
-	Findings                           verify.Findings
+	verify.Findings
 }
 
 // Passed reports whether the shares follow the weights, and every device was always on at most one hub

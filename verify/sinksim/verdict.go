@@ -19,8 +19,8 @@ type Verdict struct {
 	// counts the rows that PostgreSQL had to reject.
 	Rows, Rejected, Patches, Messages int
 	Lost, Doubled, Wrong              int
-	Findings                          []string // the first few, as sentences
-	Elapsed                           time.Duration
+	verify.Findings
+	Elapsed time.Duration
 }
 
 // Passed reports whether every row and action arrived exactly once.
