@@ -2,12 +2,10 @@ package verify
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	mathrand "math/rand/v2"
+	"math/rand/v2"
 	"net/http"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -15,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/hub/child"
-	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -56,8 +53,8 @@ func RunCluster(ctx context.Context, o ClusterOptions) (v *ClusterVerdict, err e
 		history: history{dir: o.Dir}, verdict: ClusterVerdict{Nodes: o.Nodes, Incidents: map[Incident]int{}, Silence: make([]time.Duration, o.Partitions)},
 	}
 	r.run = run{
-		o: &r.o.Options, hub: fmt.Sprintf("%s%d_%d", HubPrefix, o.Seed, os.Getpid()), base: began(start),
-		rng: mathrand.New(mathrand.NewPCG(o.Seed, 1)), ledger: newLedger(), queries: o.queries(),
+		o: &r.o.Options, hub: o.HubName(), base: began(start),
+		rng: rand.New(rand.NewPCG(o.Seed, 1)), ledger: newLedger(), queries: o.queries(),
 	}
 	defer func() {
 		last, e := r.history.write(r.processes, historyShown)
@@ -113,9 +110,7 @@ func (r *clusterRun) begin(ctx context.Context) error {
 		r.ownLog, r.seeds = p, []string{addr}
 		r.processes = append(r.processes, "log")
 	}
-	key := make([]byte, config.HubKeyBytes)
-	rand.Read(key)
-	if err := os.WriteFile(r.keyFile(), key, 0o600); err != nil {
+	if err := child.WriteHubKey(r.keyFile()); err != nil {
 		return err
 	}
 	for range r.o.Nodes {
@@ -176,7 +171,7 @@ func (r *clusterRun) setUp(ctx context.Context) error {
 			}
 			u := newUnit(id, key, partition, r.front.device, &r.methods, &r.commands)
 			u.sender = &sender{
-				line: u.line, ledger: r.ledger, rng: mathrand.New(mathrand.NewPCG(r.o.Seed, uint64(100+i))),
+				line: u.line, ledger: r.ledger, rng: rand.New(rand.NewPCG(r.o.Seed, uint64(100+i))),
 				patience: impatience, timed: r.acks.add, plain: true,
 			}
 			r.units[i] = u
@@ -189,7 +184,7 @@ func (r *clusterRun) setUp(ctx context.Context) error {
 	for _, u := range r.units {
 		r.fleet.senders = append(r.fleet.senders, u.sender)
 	}
-	r.feeder = &feeder{topic: inputTopic(r.hub), seq: map[string]int64{}, ledger: r.ledger, rng: mathrand.New(mathrand.NewPCG(r.o.Seed, 2))}
+	r.feeder = &feeder{topic: inputTopic(r.hub), seq: map[string]int64{}, ledger: r.ledger, rng: rand.New(rand.NewPCG(r.o.Seed, 2))}
 	for i := range hubPartitions {
 		r.feeder.keys = append(r.feeder.keys, placed("unit", i, inputPartitions))
 	}
@@ -201,7 +196,7 @@ func (r *clusterRun) setUp(ctx context.Context) error {
 // beginWork has clients use the hub until ctx ends.
 func (r *clusterRun) beginWork(ctx context.Context, all *sync.WaitGroup) {
 	for i := range workers {
-		rng := mathrand.New(mathrand.NewPCG(r.o.Seed, uint64(10_000+i)))
+		rng := rand.New(rand.NewPCG(r.o.Seed, uint64(10_000+i)))
 		all.Go(func() { r.work(ctx, rng) })
 	}
 	for _, u := range r.units[:r.o.Partitions] {

@@ -2,10 +2,9 @@
 // publishing, and then verifies the stored data. The command "gemello verify" runs these tests.
 //
 // This package tests messages, pipelines, twins and clusters. The packages below it test sinks
-// (sinksim), the history (historysim), alarms (alarmsim),
-// edge gateways (edgesim), update campaigns (campaignsim),
-// provisioning (provisioningsim) and the embedded log (torture). Package simhub starts a temporary hub
-// for such a test.
+// (sinksim), the history (historysim), alarms (alarmsim), the MQTT broker (mqttsim), edge gateways
+// (edgesim), update campaigns (campaignsim), provisioning (provisioningsim), the CA for devices
+// (certificatesim) and the embedded log (torture). Package simhub starts a temporary hub for such a test.
 //
 // Main concepts:
 //

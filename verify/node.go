@@ -2,19 +2,15 @@ package verify
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/child"
-	"github.com/gemello/gemello/hub/datadir"
 )
 
 // node is one gemello serve with a data directory of its own.
@@ -86,50 +82,27 @@ func (n *node) launch(flush int64) (err error) {
 	return err
 }
 
-// ready waits for run.json and reads it.
+// ready waits until the node is ready, and returns where devices connect.
 func (n *node) ready(ctx context.Context) (*endpoint, error) {
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
 	defer cancel()
-	info, err := n.process.AwaitNode(ctx, n.data)
+	access, err := n.process.Connect(ctx, n.data)
 	if err != nil {
 		return nil, fmt.Errorf("%w; see the node's log file %s", err, ProcessOptions(n.o, n.name).Log)
 	}
-	return n.endpoint(info)
-}
-
-func (n *node) endpoint(info *datadir.RunInfo) (*endpoint, error) {
-	e := &endpoint{node: n.name, protocol: n.o.Protocol}
-	listeners := []string{"mqtt", "mqtts"}
-	if e.protocol == AMQP {
-		listeners = []string{"amqps"}
-	}
-	listener := ""
-	for _, l := range listeners {
-		if at := info.Listen[l]; len(at) > 0 && e.addr == "" {
-			e.addr, listener = at[0], l
-		}
-	}
-	if len(info.Hostnames) == 0 || e.addr == "" {
-		return nil, fmt.Errorf("the file run.json of node %s lacks the host or the address of the %s listener", n.name, listeners[len(listeners)-1])
-	}
-	token, err := os.ReadFile(info.TokenFile)
-	if err != nil {
-		return nil, err
-	}
-	ca, err := os.ReadFile(info.CA)
-	if err != nil {
-		return nil, err
-	}
-	pool := x509.NewCertPool()
-	pool.AppendCertsFromPEM(ca)
 	if n.admin != nil {
 		n.admin.Close() // its connections lead to the previous process
 	}
-	if n.admin, err = client.New(client.Options{URL: info.Admin, Token: strings.TrimSpace(string(token)), Connections: 64}); err != nil {
-		return nil, err
+	n.admin = access.Admin
+	e := &endpoint{node: n.name, protocol: n.o.Protocol, host: access.TLS.ServerName, tls: access.TLS}
+	listener := "mqtts"
+	if e.protocol == AMQP {
+		listener = "amqps"
+	} else if access.Address("mqtt") != "" {
+		listener, e.tls = "mqtt", nil
 	}
-	if e.host = info.Hostnames[0]; listener != "mqtt" {
-		e.tls = &tls.Config{RootCAs: pool, ServerName: e.host, MinVersion: tls.VersionTLS12}
+	if e.addr = access.Address(listener); e.addr == "" {
+		return nil, fmt.Errorf("the file run.json of node %s lacks the address of the %s listener", n.name, listener)
 	}
 	return e, nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"time"
 )
 
@@ -41,6 +42,9 @@ type Options struct {
 	Disturb      func() error
 	DisturbEvery int
 }
+
+// HubName returns the name of the run's hub, which differs from that of other runs on the same log.
+func (o Options) HubName() string { return fmt.Sprintf("%s%d_%d", HubPrefix, o.Seed, os.Getpid()) }
 
 // ErrOptions is wrapped by errors of wrong options.
 var ErrOptions = errors.New("invalid options")

@@ -56,7 +56,7 @@ func Run(ctx context.Context, o Options) (*Verdict, error) {
 	}
 	started := time.Now()
 	r := &run{
-		o: &o, hub: fmt.Sprintf("%s%d_%d", HubPrefix, o.Seed, os.Getpid()), base: began(started),
+		o: &o, hub: o.HubName(), base: began(started),
 		rng: rand.New(rand.NewPCG(o.Seed, 1)), ledger: newLedger(), queries: queries,
 	}
 	stop, err := r.startLogs(ctx)

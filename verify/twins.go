@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -60,7 +59,7 @@ func RunTwins(ctx context.Context, o TwinsOptions) (*TwinsVerdict, error) {
 	o.Writers = min(o.Writers+o.Writers%2, 2*o.Devices)
 	started := time.Now()
 	r := &twinsRun{o: o}
-	r.run = run{o: &r.o.Options, hub: fmt.Sprintf("%s%d_%d", HubPrefix, o.Seed, os.Getpid()), rng: rand.New(rand.NewPCG(o.Seed, 1)), plain: true}
+	r.run = run{o: &r.o.Options, hub: o.HubName(), rng: rand.New(rand.NewPCG(o.Seed, 1)), plain: true}
 	stop, err := r.startLogs(ctx)
 	if err != nil {
 		return nil, err

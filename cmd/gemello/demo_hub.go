@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -120,9 +119,7 @@ func (d *demoHub) prepare(nodes int) error {
 	if known {
 		return nil
 	}
-	b := make([]byte, config.HubKeyBytes)
-	rand.Read(b)
-	return wholefile.Write(key, b, 0o600)
+	return child.WriteHubKey(key)
 }
 
 // childOptions are those of the log and of each node. With --end-with-stdin, they make the child

@@ -3,13 +3,23 @@ package child
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"io"
 	"os"
 	"strings"
 
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/wholefile"
 )
+
+// WriteHubKey writes a new key for the nodes of one hub, which get the file as --secrets.key_file.
+func WriteHubKey(file string) error {
+	key := make([]byte, config.HubKeyBytes)
+	rand.Read(key)
+	return wholefile.Write(file, key, 0o600)
+}
 
 // AwaitNode waits until a `gemello serve` process is ready, and returns the run.json that it
 // wrote to its data directory. A run.json that a killed node left behind is ignored.

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"os"
 	"sync"
 	"time"
 
@@ -44,7 +43,7 @@ func Run(ctx context.Context, o verify.Options, nodes int) (v *Verdict, err erro
 		return nil, fmt.Errorf("%w: cannot run %d nodes with --alarms; use 1 to %d", verify.ErrOptions, nodes, maxNodes)
 	}
 	start := time.Now()
-	r := &run{o: o, hub: &simhub.Hub{Options: o, Host: verify.Loopback(1), Name: fmt.Sprintf("%s%d_%d", verify.HubPrefix, o.Seed, os.Getpid())}}
+	r := &run{o: o, hub: simhub.New(o)}
 	defer r.hub.Close()
 	if err := r.setUp(ctx, nodes); err != nil {
 		return nil, fmt.Errorf("cannot set up the test hub: %w", err)
@@ -71,9 +70,6 @@ func (r *run) setUp(ctx context.Context, nodes int) error {
 	flags := []string{"--listeners.mqtt", net.JoinHostPort(r.hub.Host, "0"), "--log.partitions", "4", "--commit.interval", "100ms"}
 	if nodes > 1 {
 		flags = append(flags, "--cluster.failure_timeout", "2s")
-	}
-	if r.o.Fault != "" {
-		flags = append(flags, "--break", r.o.Fault)
 	}
 	if err := r.hub.Launch(ctx, nodes, flags...); err != nil {
 		return err

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -72,7 +71,7 @@ func Run(ctx context.Context, o verify.Options, nodes int) (*Verdict, error) {
 	for i := range stages {
 		r.ends = append(r.ends, o.Devices*(i+1)/stages)
 	}
-	r.hub = &simhub.Hub{Options: o, Name: fmt.Sprintf("%s%d_%d", verify.HubPrefix, o.Seed, os.Getpid()), Host: verify.Loopback(1)}
+	r.hub = simhub.New(o)
 	defer r.hub.Close()
 	if err := r.start(ctx, nodes); err != nil {
 		return nil, fmt.Errorf("cannot set up the test hub and its campaign: %w", err)

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -65,13 +64,9 @@ func Run(ctx context.Context, o verify.Options, nodes int) (*Verdict, error) {
 		return nil, fmt.Errorf("%w: cannot run %d rounds with %d devices; use %d to %d", verify.ErrOptions, o.Rounds, o.Devices, devicesPerRound*o.Rounds, maxDevices)
 	}
 	r := &run{o: o, verdict: Verdict{Devices: o.Devices, Nodes: nodes}}
-	r.hub = &simhub.Hub{Options: o, Name: fmt.Sprintf("%s%d_%d", verify.HubPrefix, o.Seed, os.Getpid()), Host: verify.Loopback(1)}
+	r.hub = simhub.New(o)
 	defer r.hub.Close()
-	var flags []string
-	if o.Fault != "" {
-		flags = []string{"--break", o.Fault}
-	}
-	if err := r.hub.Start(ctx, nodes, flags...); err != nil {
+	if err := r.hub.Start(ctx, nodes); err != nil {
 		return nil, err
 	}
 	if err := r.setUp(ctx); err != nil {

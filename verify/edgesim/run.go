@@ -58,7 +58,7 @@ func Run(ctx context.Context, o verify.Options, nodes int) (*Verdict, error) {
 		return nil, fmt.Errorf("%w: cannot run %d rounds; use 0 or more", verify.ErrOptions, o.Rounds)
 	}
 	r := &run{o: o, random: rand.New(rand.NewPCG(o.Seed, 0))}
-	r.hub = &simhub.Hub{Options: o, Name: fmt.Sprintf("%s%d_%d", verify.HubPrefix, o.Seed, os.Getpid()), Host: verify.Loopback(1)}
+	r.hub = simhub.New(o)
 	defer r.close()
 	if err := r.start(ctx, nodes); err != nil {
 		return nil, fmt.Errorf("cannot set up the test hub and its gateway: %w", err)
@@ -102,9 +102,6 @@ func (r *run) runRounds(ctx context.Context) error {
 
 func (r *run) start(ctx context.Context, nodes int) (err error) {
 	flags := []string{"--log.partitions", "4", "--commit.interval", "100ms"}
-	if r.o.Fault != "" {
-		flags = append(flags, "--break", r.o.Fault)
-	}
 	if err := r.hub.Start(ctx, nodes, flags...); err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -49,7 +48,7 @@ func Run(ctx context.Context, o verify.Options, nodes int) (v *Verdict, err erro
 	}
 	start := time.Now()
 	r := &run{o: o, nodes: nodes, ledger: &ledger{}}
-	r.hub = &simhub.Hub{Options: o, Host: verify.Loopback(1), Name: fmt.Sprintf("%s%d_%d", verify.HubPrefix, o.Seed, os.Getpid())}
+	r.hub = simhub.New(o)
 	r.files = newDayFiles(filepath.Join(r.location(), "devices"))
 	if r.trace, err = newTrace(r.stepsDir()); err != nil {
 		return nil, err
@@ -87,9 +86,6 @@ func (r *run) setUp(ctx context.Context) error {
 	}
 	if r.nodes > 1 {
 		flags = append(flags, "--cluster.failure_timeout", "2s")
-	}
-	if r.o.Fault != "" {
-		flags = append(flags, "--break", r.o.Fault)
 	}
 	if err := r.hub.Launch(ctx, r.nodes, flags...); err != nil {
 		return err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,7 +39,7 @@ func Run(ctx context.Context, o verify.Options, nodes int) (*Verdict, error) {
 		return nil, fmt.Errorf("%w: cannot run %d nodes with --mqtt; use 1 to %d", verify.ErrOptions, nodes, maxNodes)
 	}
 	start := time.Now()
-	r := &run{o: o, hub: &simhub.Hub{Options: o, Host: verify.Loopback(1), Name: fmt.Sprintf("%s%d_%d", verify.HubPrefix, o.Seed, os.Getpid())}}
+	r := &run{o: o, hub: simhub.New(o)}
 	defer r.hub.Close()
 	if err := r.setUp(ctx, nodes); err != nil {
 		return nil, fmt.Errorf("cannot set up the test hub: %w", err)

@@ -28,9 +28,6 @@ func (r *run) setUp(ctx context.Context, nodes int) error {
 	if nodes > 1 {
 		flags = append(flags, "--cluster.failure_timeout", "2s")
 	}
-	if r.o.Fault != "" {
-		flags = append(flags, "--break", r.o.Fault)
-	}
 	if err := r.hub.Launch(ctx, nodes, flags...); err != nil {
 		return err
 	}

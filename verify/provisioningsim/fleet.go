@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -77,7 +76,7 @@ func RunFleet(ctx context.Context, o verify.Options, nodes int) (*FleetVerdict, 
 		return nil, fmt.Errorf("%w: unknown protocol %q; use mqtt, amqp or https", verify.ErrOptions, o.Protocol)
 	}
 	r.outcomes = make([]outcome, o.Devices)
-	r.hub = &simhub.Hub{Options: o, Name: fmt.Sprintf("%s%d_%d", verify.HubPrefix, o.Seed, os.Getpid()), Host: verify.Loopback(1)}
+	r.hub = simhub.New(o)
 	defer r.hub.Close()
 	if err := r.hub.Start(ctx, nodes); err != nil {
 		return nil, err

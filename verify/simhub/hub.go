@@ -3,7 +3,6 @@ package simhub
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -15,18 +14,16 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/child"
-	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/freeport"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/verify"
 )
 
@@ -49,6 +46,11 @@ type Hub struct {
 	TLS     *tls.Config // trusts every node
 }
 
+// New returns the hub of a test, which is not started yet. Its nodes get the fault o.Fault.
+func New(o verify.Options) *Hub {
+	return &Hub{Options: o, Name: o.HubName(), Host: verify.Loopback(1)}
+}
+
 // Node is the process of a hub node or a gateway, which can be killed and started again.
 type Node struct {
 	Name, data string
@@ -56,8 +58,8 @@ type Node struct {
 	process    *child.Process // nil while the node is meant to be down
 	Admin      *client.Client
 
-	mu   sync.Mutex       // guards info, which devices read while the node is killed and started
-	info *datadir.RunInfo // nil unless the node is ready
+	// access is nil unless the node is ready. Devices read it while the node is killed and started.
+	access atomic.Pointer[child.Access]
 }
 
 // NewNode returns a node that is not started yet. Its arguments lack only --data.
@@ -77,9 +79,8 @@ func (h *Hub) Start(ctx context.Context, nodes int, flags ...string) error {
 // Launch is like Start, but returns when the nodes are ready. A cluster may need another half
 // minute to spread its partitions.
 func (h *Hub) Launch(ctx context.Context, nodes int, flags ...string) (err error) {
-	keyFile, key := filepath.Join(h.Options.Dir, h.Name+".key"), make([]byte, config.HubKeyBytes)
-	rand.Read(key)
-	if err := os.WriteFile(keyFile, key, 0o600); err != nil {
+	keyFile := filepath.Join(h.Options.Dir, h.Name+".key")
+	if err := child.WriteHubKey(keyFile); err != nil {
 		return err
 	}
 	ports, err := freeport.Pairs(h.Host, nodes)
@@ -104,6 +105,9 @@ func (h *Hub) Launch(ctx context.Context, nodes int, flags ...string) (err error
 			n.args = append(n.args, "--kafka", seeds, "--adopt")
 		default:
 			n.args = append(n.args, "--kafka", seeds, "--cluster.listen", ports[i])
+		}
+		if h.Options.Fault != "" {
+			n.args = append(n.args, "--break", h.Options.Fault)
 		}
 		n.args = append(n.args, flags...)
 		h.Nodes = append(h.Nodes, n)
@@ -153,18 +157,12 @@ func (n *Node) Start(ctx context.Context, o *verify.Options) (err error) {
 	if n.process, err = child.Start(verify.ProcessOptions(o, n.Name), o.Binary, n.args...); err != nil {
 		return err
 	}
-	info, err := n.process.AwaitNode(ctx, n.data)
+	access, err := n.process.Connect(ctx, n.data)
 	if err != nil {
 		return err
 	}
-	token, err := textfile.Secret(info.TokenFile)
-	if err != nil {
-		return err
-	}
-	if n.Admin, err = client.New(client.Options{URL: info.Admin, Token: strings.TrimSpace(token), Connections: ParallelCalls}); err != nil {
-		return err
-	}
-	n.setInfo(info)
+	n.Admin = access.Admin
+	n.access.Store(access)
 	return nil
 }
 
@@ -219,20 +217,15 @@ func (n *Node) markDown() {
 	if n.Admin != nil {
 		n.Admin.Close()
 	}
-	n.setInfo(nil)
-}
-
-func (n *Node) setInfo(info *datadir.RunInfo) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.info = info
+	n.access.Store(nil)
 }
 
 // Ready returns the node's addresses, or nil while the node is down or starting.
 func (n *Node) Ready() *datadir.RunInfo {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.info
+	if access := n.access.Load(); access != nil {
+		return access.Info
+	}
+	return nil
 }
 
 // Address returns a listener's address at a node that is ready. pick chooses among these nodes.

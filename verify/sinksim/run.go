@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strconv"
 	"time"
@@ -47,7 +46,7 @@ func Run(ctx context.Context, o verify.Options, nodes int) (*Verdict, error) {
 		return nil, fmt.Errorf("%w: cannot run %d nodes with --sinks; use 1 to %d", verify.ErrOptions, nodes, maxNodes)
 	}
 	start := time.Now()
-	r := &run{o: o, hub: &simhub.Hub{Options: o, Host: verify.Loopback(1), Name: fmt.Sprintf("%s%d_%d", verify.HubPrefix, o.Seed, os.Getpid())}}
+	r := &run{o: o, hub: simhub.New(o)}
 	var err error
 	if r.database, err = pgserver.New(ctx, pgserver.Options{}); errors.Is(err, pgserver.ErrNotInstalled) {
 		return nil, fmt.Errorf("%w: --sinks starts its own database, but %w", verify.ErrOptions, err)
@@ -57,9 +56,6 @@ func Run(ctx context.Context, o verify.Options, nodes int) (*Verdict, error) {
 	defer r.database.Close()
 	defer r.hub.Close()
 	flags := []string{"--archive.dir", r.archive(), "--log.partitions", strconv.Itoa(partitions), "--commit.interval", "100ms"}
-	if o.Fault != "" {
-		flags = append(flags, "--break", o.Fault)
-	}
 	if err := r.hub.Start(ctx, nodes, flags...); err != nil {
 		return nil, err
 	}
