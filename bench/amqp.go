@@ -31,11 +31,11 @@ func AMQP(ctx context.Context, o AMQPOptions, out io.Writer) error {
 const MaxLoadWindow = 50
 
 func (o *AMQPOptions) measure(ctx context.Context, out io.Writer) error {
-	n, end, err := o.start(ctx)
+	n, err := o.start(ctx)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer n.Close()
 	devices, err := n.createDevices(ctx, "bench", o.Connections)
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (o *AMQPOptions) measure(ctx context.Context, out io.Writer) error {
 	for range o.Rounds {
 		for i := range kinds {
 			k := &kinds[i]
-			if err := n.rest(ctx); err != nil {
+			if err := n.Rest(ctx); err != nil {
 				return err
 			}
 			r, err := runRound(ctx, n, k.wire, devices, &k.load)
@@ -103,11 +103,11 @@ func (o *AMQPOptions) measureIdle(ctx context.Context, out io.Writer) error {
 }
 
 func (o *AMQPOptions) idleOnce(ctx context.Context, name string, wire loadWire, out io.Writer) (kib float64, err error) {
-	n, end, err := o.start(ctx)
+	n, err := o.start(ctx)
 	if err != nil {
 		return 0, err
 	}
-	defer end()
+	defer n.Close()
 	devices, err := n.createDevices(ctx, "bench", o.Idle)
 	if err != nil {
 		return 0, err

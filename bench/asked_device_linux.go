@@ -23,7 +23,7 @@ type askedDevice struct {
 	err          error
 }
 
-func dialAsked(ctx context.Context, node *nodeProcess, c *mqttClient) (*askedDevice, error) {
+func dialAsked(ctx context.Context, node *Node, c *mqttClient) (*askedDevice, error) {
 	conn, err := node.dialIdle(ctx, c, []string{twinAnswers, methodRequests}, false)
 	if err != nil {
 		return nil, fmt.Errorf("cannot connect device %s: %w", c.id, err)

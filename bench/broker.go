@@ -24,7 +24,7 @@ type Broker struct {
 
 // Broker returns the node's MQTT listener with TLS if secure is true, and otherwise the plain one.
 func (n *Node) Broker(secure bool) *Broker {
-	return &Broker{n.process.process, n.process.mqttListeners, secure}
+	return &Broker{n.process, n.mqttListeners, secure}
 }
 
 // StartMosquitto starts Mosquitto on a free port of host, without persistence or authentication. With
@@ -104,5 +104,5 @@ type Usage struct {
 // Usage reads the broker's usage from the system, which does not wake the broker up.
 func (b *Broker) Usage() Usage {
 	p := b.process
-	return Usage{p.cpu(), p.written(), p.wakeUps(), p.resident()}
+	return Usage{p.CPU(), p.BytesWritten(), p.wakeUps(), p.resident()}
 }

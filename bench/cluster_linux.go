@@ -92,7 +92,7 @@ func (r *clusterRun) single(ctx context.Context) error {
 	}
 	var callers [clusterNodes]*restLoad
 	for i, n := range r.hub.nodes {
-		if callers[i], err = openREST(n.info.Admin, 1); err != nil {
+		if callers[i], err = openREST(n.Info.Admin, 1); err != nil {
 			return err
 		}
 		defer callers[i].close()

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gemello/gemello/hub/child"
 	"github.com/gemello/gemello/internal/freeport"
 )
 
@@ -75,16 +76,14 @@ type hubNodes struct {
 	run      *nodesRun
 	name     string // of the hub, and of the directory that has its nodes
 	standbys int
-	gossip   []string       // by node; none for one alone
-	nodes    []*nodeProcess // one that was killed stays until it is started again
+	gossip   []string // by node; none for one alone
+	nodes    []*Node  // one that was killed stays until it is started again
 }
 
 // startHub starts the nodes of a new hub, all at once.
 func (r *nodesRun) startHub(ctx context.Context, name string, nodes, standbys int) (h *hubNodes, err error) {
-	h = &hubNodes{run: r, name: r.name(name), standbys: standbys, nodes: make([]*nodeProcess, nodes)}
-	key := make([]byte, 32)
-	rand.Read(key)
-	if err := errors.Join(os.MkdirAll(h.dir(), 0o700), os.WriteFile(h.keyFile(), key, 0o600)); err != nil {
+	h = &hubNodes{run: r, name: r.name(name), standbys: standbys, nodes: make([]*Node, nodes)}
+	if err := errors.Join(os.MkdirAll(h.dir(), 0o700), child.WriteHubKey(h.keyFile())); err != nil {
 		return nil, err
 	}
 	if nodes > 1 {
@@ -120,7 +119,7 @@ func (h *hubNodes) start(ctx context.Context, i int) (err error) {
 	if h.run.Profile != "" {
 		args = append(args, "--cpuprofile", fmt.Sprintf("%s.%s-%d", h.run.Profile, h.name, i+1))
 	}
-	h.nodes[i], err = startNode(ctx, h.run.Binary, h.nodeDir(i), h.run.Host, append(args, h.run.ServeArgs...)...)
+	h.nodes[i], err = StartNodeIn(ctx, h.run.Binary, h.nodeDir(i), h.run.Host, append(args, h.run.ServeArgs...)...)
 	if err != nil {
 		return fmt.Errorf("node %d: %w", i+1, err)
 	}
@@ -148,10 +147,10 @@ func (h *hubNodes) stop() {
 // cpu is what the nodes and the run's own log have used, as long as no node was started anew.
 func (h *hubNodes) cpu() (all time.Duration) {
 	for _, n := range h.nodes {
-		all += n.cpu()
+		all += n.CPU()
 	}
 	if h.run.log != nil {
-		all += h.run.log.cpu()
+		all += h.run.log.CPU()
 	}
 	return all
 }
@@ -220,7 +219,7 @@ func (h *hubNodes) settled(ctx context.Context, ok func(*clusterPartition) bool)
 			}
 		}
 		var s clusterStatus
-		err := h.nodes[0].call(ctx, http.MethodGet, "/cluster", nil, &s)
+		err := h.nodes[0].Call(ctx, http.MethodGet, "/cluster", nil, &s)
 		// A node that the others don't know yet may be about to get partitions.
 		together := len(s.Members) == len(h.nodes)
 		for _, m := range s.Members {

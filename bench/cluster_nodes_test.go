@@ -31,7 +31,7 @@ func TestAPartitionIsSteadyWithItsCopies(t *testing.T) {
 }
 
 func TestOwnersAreFoundByTheirAddresses(t *testing.T) {
-	h := &hubNodes{gossip: []string{"127.0.0.1:7946", "127.0.0.1:7948"}, nodes: make([]*nodeProcess, 2)}
+	h := &hubNodes{gossip: []string{"127.0.0.1:7946", "127.0.0.1:7948"}, nodes: make([]*Node, 2)}
 	var s clusterStatus
 	err := json.Unmarshal([]byte(`{"members":[{"process":"b-1","address":"127.0.0.1:7948"},{"process":"a-7","address":"127.0.0.1:7946"}],
 		"partitions":[{"partition":0,"owner":"b-1"},{"partition":1,"owner":"a-7"},{"partition":2,"owner":"b-1"}]}`), &s)

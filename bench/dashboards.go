@@ -38,17 +38,17 @@ func Dashboards(ctx context.Context, o DashboardsOptions, out io.Writer) error {
 	if o.Copies < 2 || o.Rounds < 1 || o.Duration < time.Second {
 		return errors.New("the benchmark needs at least two copies, one round and a duration of one second")
 	}
-	node, _, end, err := freshNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
+	node, err := StartNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
 	if err != nil {
 		return err
 	}
-	defer end()
-	if err := node.admin.Call(ctx, http.MethodPut, "/alarm-rules/"+o.Rule.Name, nil, nil, o.Rule, nil); err != nil {
+	defer node.Close()
+	if err := node.Admin.Call(ctx, http.MethodPut, "/alarm-rules/"+o.Rule.Name, nil, nil, o.Rule, nil); err != nil {
 		return fmt.Errorf("cannot apply the alarm rule: %w", err)
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	var fleet errgroup.Group
-	fleet.Go(func() error { stop(o.Fleet(ctx, node.info)); return nil })
+	fleet.Go(func() error { stop(o.Fleet(ctx, node.Info)); return nil })
 	defer func() { stop(nil); _ = fleet.Wait() }()
 	pause.For(ctx, o.Fill)
 	for range o.Rounds {
@@ -76,7 +76,7 @@ func Dashboards(ctx context.Context, o DashboardsOptions, out io.Writer) error {
 const dashboardOpening = 3 * time.Second
 
 // measure returns the node's CPU milliseconds and the requests per second, while some copies are open.
-func (o *DashboardsOptions) measure(ctx context.Context, node *nodeProcess, copies int) (cpu, requests float64, err error) {
+func (o *DashboardsOptions) measure(ctx context.Context, node *Node, copies int) (cpu, requests float64, err error) {
 	ctx, closeAll := context.WithCancel(ctx)
 	defer closeAll()
 	pages, ctx := errgroup.WithContext(ctx)
@@ -89,11 +89,11 @@ func (o *DashboardsOptions) measure(ctx context.Context, node *nodeProcess, copi
 		pause.For(ctx, alarmPace/time.Duration(copies))
 	}
 	pause.For(ctx, dashboardOpening)
-	before, began := node.cpu(), time.Now()
+	before, began := node.CPU(), time.Now()
 	count.Store(0)
 	pause.For(ctx, o.Duration)
 	seconds := time.Since(began).Seconds()
-	cpu, requests = (node.cpu()-before).Seconds()*1000/seconds, float64(count.Load())/seconds
+	cpu, requests = (node.CPU()-before).Seconds()*1000/seconds, float64(count.Load())/seconds
 	closeAll()
 	if err := pages.Wait(); !errors.Is(err, context.Canceled) && err != nil {
 		return 0, 0, err
@@ -102,9 +102,9 @@ func (o *DashboardsOptions) measure(ctx context.Context, node *nodeProcess, copi
 }
 
 // viewStatus reads the stream that the console's frame follows, until ctx ends or the stream fails.
-func viewStatus(ctx context.Context, node *nodeProcess) error {
+func viewStatus(ctx context.Context, node *Node) error {
 	header := http.Header{"Accept": {"text/event-stream"}}
-	resp, err := node.admin.Request(ctx, http.MethodPost, "/live", nil, header, []byte(`{"follow":{"hub":{"status":true}}}`))
+	resp, err := node.Admin.Request(ctx, http.MethodPost, "/live", nil, header, []byte(`{"follow":{"hub":{"status":true}}}`))
 	if err != nil {
 		return fmt.Errorf("cannot open the status stream: %w", err)
 	}
@@ -120,18 +120,18 @@ const alarmPace = 3 * time.Second
 
 // viewAlarms makes the requests of the console's frame and of a panel of alarms, until ctx ends. Like
 // that panel, it asks for the list only while an alarm may be active.
-func viewAlarms(ctx context.Context, node *nodeProcess, requests *atomic.Int64) error {
+func viewAlarms(ctx context.Context, node *Node, requests *atomic.Int64) error {
 	for {
 		var summary struct {
 			Active  int
 			Problem string
 		}
-		if err := node.call(ctx, http.MethodGet, "/alarms/summary", nil, &summary); err != nil {
+		if err := node.Call(ctx, http.MethodGet, "/alarms/summary", nil, &summary); err != nil {
 			return err
 		}
 		requests.Add(1)
 		if summary.Active > 0 || summary.Problem != "" {
-			if err := node.call(ctx, http.MethodGet, "/alarms?limit=3", nil, nil); err != nil {
+			if err := node.Call(ctx, http.MethodGet, "/alarms?limit=3", nil, nil); err != nil {
 				return err
 			}
 			requests.Add(1)
@@ -143,7 +143,7 @@ func viewAlarms(ctx context.Context, node *nodeProcess, requests *atomic.Int64) 
 }
 
 // viewDashboard keeps a dashboard current until ctx ends or a panel fails.
-func viewDashboard(ctx context.Context, node *nodeProcess, name string, requests *atomic.Int64) error {
+func viewDashboard(ctx context.Context, node *Node, name string, requests *atomic.Int64) error {
 	known := []string{}
 	for {
 		var data struct {
@@ -155,7 +155,7 @@ func viewDashboard(ctx context.Context, node *nodeProcess, name string, requests
 		}
 		body, err := json.Marshal(map[string]any{"known": known})
 		if err == nil {
-			err = node.call(ctx, http.MethodPost, "/dashboards/"+name+"/data", body, &data)
+			err = node.Call(ctx, http.MethodPost, "/dashboards/"+name+"/data", body, &data)
 		}
 		if err != nil {
 			return err

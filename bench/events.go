@@ -21,11 +21,11 @@ type EventsOptions struct {
 
 // Events compares reading events over AMQP with reading them over Kafka's protocol.
 func Events(ctx context.Context, o EventsOptions, out io.Writer) error {
-	n, end, err := o.start(ctx)
+	n, err := o.start(ctx)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer n.Close()
 	devices, err := n.createDevices(ctx, "bench", o.Connections)
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func Events(ctx context.Context, o EventsOptions, out io.Writer) error {
 	if _, err := runRound(ctx, n, amqpWire{batch: 100}, devices, &o.LoadOptions); err != nil {
 		return fmt.Errorf("cannot fill the log with test messages: %w", err)
 	}
-	if err := n.rest(ctx); err != nil {
+	if err := n.Rest(ctx); err != nil {
 		return err
 	}
 	from, err := newEventSource(ctx, n)
@@ -83,7 +83,7 @@ func Events(ctx context.Context, o EventsOptions, out io.Writer) error {
 const watchTime = 10 * time.Second
 
 // watchEnd measures the processors that the node uses with no reader, one and many.
-func (o *EventsOptions) watchEnd(ctx context.Context, n *nodeProcess, from *eventSource, devices []mqttClient, out io.Writer) (cpu [3]float64, err error) {
+func (o *EventsOptions) watchEnd(ctx context.Context, n *Node, from *eventSource, devices []mqttClient, out io.Writer) (cpu [3]float64, err error) {
 	conns, err := connectAll(ctx, n, mqttWire{}, devices, false)
 	defer closeAll(conns)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 
 // eventSource reads the events of a node, by either of its doors.
 type eventSource struct {
-	node        *nodeProcess
+	node        *Node
 	log         *eventlog.Log
 	hub, topic  string
 	ends        []int64 // offsets behind the last events, by partition
@@ -25,13 +25,13 @@ type eventSource struct {
 	user, token string
 }
 
-func newEventSource(ctx context.Context, n *nodeProcess) (*eventSource, error) {
+func newEventSource(ctx context.Context, n *Node) (*eventSource, error) {
 	var status struct{ Hub string }
-	if err := n.admin.Call(ctx, "GET", "/status", nil, nil, nil, &status); err != nil {
+	if err := n.Admin.Call(ctx, "GET", "/status", nil, nil, nil, &status); err != nil {
 		return nil, err
 	}
 	var service struct{ ConnectionString string }
-	if err := n.admin.Call(ctx, "GET", "/connection-string", url.Values{"policy": {"service"}}, nil, nil, &service); err != nil {
+	if err := n.Admin.Call(ctx, "GET", "/connection-string", url.Values{"policy": {"service"}}, nil, nil, &service); err != nil {
 		return nil, err
 	}
 	policy, err := credential.ParseConnectionString(service.ConnectionString)
@@ -40,7 +40,7 @@ func newEventSource(ctx context.Context, n *nodeProcess) (*eventSource, error) {
 	}
 	s := &eventSource{node: n, hub: status.Hub, topic: eventlog.HubTopic(status.Hub, eventlog.TopicEvents)}
 	s.user, s.token = "service@sas.root."+n.hostname, credential.Sign(n.hostname, time.Now().Add(24*time.Hour), policy.Key, "service")
-	if s.log, err = eventlog.Open(ctx, eventlog.Options{Seeds: n.info.Kafka}); err != nil {
+	if s.log, err = eventlog.Open(ctx, eventlog.Options{Seeds: n.Info.Kafka}); err != nil {
 		return nil, err
 	}
 	ranges, err := s.log.Offsets(ctx, s.topic)

@@ -34,7 +34,7 @@ const (
 
 // reader signs in with a token of the policy service and attaches a link for each partition.
 func (s *eventSource) reader(ctx context.Context, offset string, partitions ...int) (*eventReader, error) {
-	nc, err := (&tls.Dialer{Config: s.node.tls}).DialContext(ctx, "tcp", s.node.info.Listen["amqps"][0])
+	nc, err := (&tls.Dialer{Config: s.node.tls}).DialContext(ctx, "tcp", s.node.Info.Listen["amqps"][0])
 	if err != nil {
 		return nil, err
 	}

@@ -69,7 +69,7 @@ type fleetRun struct {
 	dir     string
 	out     io.Writer
 	group   *memoryGroup // nil: the node has no limit
-	node    atomic.Pointer[nodeProcess]
+	node    atomic.Pointer[Node]
 	devices []*fleetDevice
 	connect chan struct{} // a token for each connection that is being made
 
@@ -124,7 +124,7 @@ func (r *fleetRun) prepare(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := node.call(ctx, http.MethodPut, "/pipelines/"+fleetTopic(i), body, nil); err != nil {
+		if err := node.Call(ctx, http.MethodPut, "/pipelines/"+fleetTopic(i), body, nil); err != nil {
 			return r.explain(fmt.Errorf("cannot apply pipeline %d: %w", i, err))
 		}
 	}
@@ -137,7 +137,7 @@ func fleetTopic(pipeline int) string { return fmt.Sprintf("fleet-%03d", pipeline
 func (r *fleetRun) running(ctx context.Context) error {
 	for {
 		var list struct{ Pipelines []struct{ State string } }
-		if err := r.node.Load().call(ctx, http.MethodGet, "/pipelines", nil, &list); err != nil {
+		if err := r.node.Load().Call(ctx, http.MethodGet, "/pipelines", nil, &list); err != nil {
 			return r.explain(err)
 		}
 		n := 0

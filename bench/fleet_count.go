@@ -22,10 +22,10 @@ func (r *fleetRun) verdict(ctx context.Context) error {
 	if err := r.running(ctx); err != nil {
 		return err
 	}
-	if err := node.rest(ctx); err != nil {
+	if err := node.Rest(ctx); err != nil {
 		return r.explain(err)
 	}
-	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: node.info.Kafka, ClientID: "gemello-bench"})
+	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: node.Info.Kafka, ClientID: "gemello-bench"})
 	if err != nil {
 		return err
 	}

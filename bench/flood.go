@@ -50,7 +50,7 @@ const floodOpen = 256
 
 // badDevice misbehaves until its context ends.
 type badDevice struct {
-	node   *nodeProcess
+	node   *Node
 	client *mqttClient
 	victim *mqttClient // whose topic is not its own
 	acts   atomic.Int64

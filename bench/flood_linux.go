@@ -15,11 +15,11 @@ func Flood(ctx context.Context, o FloodOptions, out io.Writer) error {
 	if err := knownKinds(o.Kinds); err != nil {
 		return err
 	}
-	node, _, end, err := freshNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
+	node, err := StartNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer node.Close()
 	clients, err := node.createDevices(ctx, "bench", o.Connections)
 	if err != nil {
 		return err

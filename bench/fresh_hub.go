@@ -34,17 +34,12 @@ func StartHub(ctx context.Context, o NodesOptions, name string, nodes int, embed
 		return nil, err
 	}
 	run.ServeArgs = append([]string{"--listeners.amqps", net.JoinHostPort(run.Host, "0")}, run.ServeArgs...)
-	h = &Hub{Kafka: run.Kafka}
+	h = &Hub{}
 	if h.nodes, err = run.startHub(ctx, name, nodes, 1); err != nil {
 		run.end()
 		return nil, err
 	}
-	if len(h.Kafka) == 0 {
-		h.Kafka = h.nodes.nodes[0].info.Kafka
-	}
-	for _, p := range h.nodes.nodes {
-		h.Nodes = append(h.Nodes, &Node{MQTT: p.mqtt, Kafka: h.Kafka, Stop: p.stop, process: p})
-	}
+	h.Nodes, h.Kafka = slices.Clone(h.nodes.nodes), h.nodes.nodes[0].Info.Kafka
 	if _, err := h.Owners(ctx); err != nil {
 		h.Stop()
 		return nil, err
@@ -97,15 +92,8 @@ type Endpoint struct {
 
 // Endpoint returns the node's endpoint.
 func (n *Node) Endpoint() Endpoint {
-	e := Endpoint{Admin: n.process.admin, TLS: n.process.tls}
-	if addresses := n.process.info.Listen["amqps"]; len(addresses) > 0 {
-		e.AMQP = addresses[0]
-	}
-	return e
+	return Endpoint{Admin: n.Admin, AMQP: n.Address("amqps"), TLS: n.TLS}
 }
-
-// Kill ends the node's process without a shutdown.
-func (n *Node) Kill() { n.process.Kill() }
 
 // OwnCPU returns the user and system time of this process, which generates the load.
 func OwnCPU() time.Duration { return processCPU() }

@@ -90,7 +90,7 @@ func (r *hoppingRun) once(ctx context.Context, name string, nodes int, out io.Wr
 		return 0, err
 	}
 	cpu, began := hub.cpu(), time.Now()
-	if err := hub.nodes[0].call(ctx, http.MethodPut, "/pipelines/hopping", body, nil); err != nil {
+	if err := hub.nodes[0].Call(ctx, http.MethodPut, "/pipelines/hopping", body, nil); err != nil {
 		return 0, err
 	}
 	if err := r.committed(ctx, hub.name); err != nil {

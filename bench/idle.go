@@ -41,11 +41,11 @@ func Idle(ctx context.Context, o IdleOptions, out io.Writer) error {
 // idleOnce starts a node of its own, so that no run leaves something behind for
 // the next.
 func idleOnce(ctx context.Context, o *IdleOptions, secure bool, out io.Writer) error {
-	node, _, end, err := freshNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
+	node, err := StartNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer node.Close()
 	clients, err := node.createDevices(ctx, "idle", o.Connections)
 	if err != nil {
 		return err

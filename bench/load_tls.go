@@ -43,10 +43,9 @@ type LoadOptions struct {
 }
 
 // start starts a node that also listens for AMQP.
-func (o *LoadOptions) start(ctx context.Context) (n *nodeProcess, end func(), err error) {
+func (o *LoadOptions) start(ctx context.Context) (*Node, error) {
 	args := append([]string{"--listeners.amqps", net.JoinHostPort(o.Host, "0")}, o.ServeArgs...)
-	n, _, end, err = freshNode(ctx, o.Binary, o.Dir, o.Host, args...)
-	return n, end, err
+	return StartNode(ctx, o.Binary, o.Dir, o.Host, args...)
 }
 
 // loadConn is a connection of the generator, with what is read and not yet acted on.
@@ -71,8 +70,8 @@ func (r *roundResult) quantile(q float64) time.Duration {
 }
 
 // connectAll signs all devices in. On an error it returns those that were.
-func connectAll(ctx context.Context, n *nodeProcess, wire loadWire, devices []mqttClient, listen bool) ([]*loadConn, error) {
-	addrs := n.info.Listen[wire.listener()]
+func connectAll(ctx context.Context, n *Node, wire loadWire, devices []mqttClient, listen bool) ([]*loadConn, error) {
+	addrs := n.Info.Listen[wire.listener()]
 	if len(addrs) == 0 {
 		return nil, fmt.Errorf("the node has no listener %s", wire.listener())
 	}
@@ -118,7 +117,7 @@ const (
 )
 
 // runRound keeps the window of each connection full and counts acknowledgements.
-func runRound(ctx context.Context, n *nodeProcess, wire loadWire, devices []mqttClient, o *LoadOptions) (*roundResult, error) {
+func runRound(ctx context.Context, n *Node, wire loadWire, devices []mqttClient, o *LoadOptions) (*roundResult, error) {
 	conns, err := connectAll(ctx, n, wire, devices, false)
 	defer closeAll(conns)
 	if err != nil {

@@ -173,7 +173,7 @@ func (l *logLoad) serverCPU() time.Duration {
 	if l.process == nil {
 		return 0
 	}
-	return l.process.cpu()
+	return l.process.CPU()
 }
 
 // fill makes a topic with at least so many records, or with what a slow log

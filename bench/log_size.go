@@ -123,7 +123,7 @@ func (s *sizedLog) point(ctx context.Context, size int64) (p sizePoint, err erro
 		return p, err
 	}
 	p.bytes = s.acked.Load() * int64(s.Payload)
-	p.rss, p.peak = mb(s.process.resident()), mb(s.process.peak())
+	p.rss, p.peak = mb(s.process.resident()), mb(s.process.PeakMemory())
 	if err := s.crash(ctx); err != nil {
 		return p, err
 	}
@@ -138,7 +138,7 @@ func (s *sizedLog) point(ctx context.Context, size int64) (p sizePoint, err erro
 	if err := s.read(ctx); err != nil {
 		return p, err
 	}
-	p.restarted, p.peak = mb(s.process.resident()), max(p.peak, mb(s.process.peak()))
+	p.restarted, p.peak = mb(s.process.resident()), max(p.peak, mb(s.process.PeakMemory()))
 	disk, err := dirBytes(s.data)
 	if err != nil {
 		return p, err
@@ -172,7 +172,7 @@ func (s *sizedLog) crash(ctx context.Context) error {
 		case <-time.After(time.Millisecond):
 		}
 	}
-	s.written += s.process.written()
+	s.written += s.process.BytesWritten()
 	s.process.Kill()
 	stop()
 	_ = <-ended // with the error of the kill
@@ -255,18 +255,6 @@ func (s *sizedLog) read(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// peak returns the largest resident size so far in bytes, 0 where the system
-// does not tell.
-func (p *process) peak() int64 {
-	return statusField(fmt.Sprintf("/proc/%d/status", p.PID()), "VmHWM:")
-}
-
-// written returns the bytes that the process has given to disks, 0 where the
-// system does not tell.
-func (p *process) written() int64 {
-	return procNumber(fmt.Sprintf("/proc/%d/io", p.PID()), "write_bytes:")
 }
 
 // dirBytes returns the size of the files in a directory that is in use.

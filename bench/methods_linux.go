@@ -13,11 +13,11 @@ import (
 // many are answered and what a round trip takes: from caller to device and back.
 func Methods(ctx context.Context, o MethodsOptions, out io.Writer) error {
 	o = o.ensureDefaults()
-	node, _, end, err := freshNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
+	node, err := StartNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer node.Close()
 	clients, err := node.createDevices(ctx, "bench", o.Connections)
 	if err != nil {
 		return err
@@ -78,8 +78,8 @@ func (a *answering) stop() error {
 	return err
 }
 
-func callMethods(ctx context.Context, node *nodeProcess, clients []mqttClient, o *MethodsOptions, out io.Writer) error {
-	load, err := openREST(node.info.Admin, o.Callers)
+func callMethods(ctx context.Context, node *Node, clients []mqttClient, o *MethodsOptions, out io.Writer) error {
+	load, err := openREST(node.Info.Admin, o.Callers)
 	if err != nil {
 		return err
 	}
@@ -91,12 +91,12 @@ func callMethods(ctx context.Context, node *nodeProcess, clients []mqttClient, o
 	}
 	var rates []float64
 	for range o.Rounds {
-		before, began := node.cpu(), time.Now()
+		before, began := node.CPU(), time.Now()
 		r, err := load.run(ctx, o.Warm, o.Measured, func(conn, n int) []byte { return requests[(conn+n*o.Callers)%len(requests)] })
 		if err != nil {
 			return err
 		}
-		cpu := (node.cpu() - before).Seconds() / time.Since(began).Seconds()
+		cpu := (node.CPU() - before).Seconds() / time.Since(began).Seconds()
 		rates = append(rates, r.rate())
 		report(out, fmt.Sprintf("MethodInvoke/rest/devices=%d/callers=%d", len(clients), o.Callers), r.acked,
 			1e9/r.rate(), "ns/op", r.rate(), "calls/s", cpu, "server-cpus",

@@ -57,8 +57,21 @@ func payload(size int) []byte {
 	return append(b, `"}`...)
 }
 
+// Login holds what a device needs to connect over MQTT.
+type Login struct{ DeviceID, User, Password string }
+
+// CreateDevices creates devices whose IDs start with prefix.
+func (n *Node) CreateDevices(ctx context.Context, prefix string, count int) ([]Login, error) {
+	clients, err := n.createDevices(ctx, prefix, count)
+	logins := make([]Login, len(clients))
+	for i, c := range clients {
+		logins[i] = Login{c.id, c.user, c.password}
+	}
+	return logins, err
+}
+
 // createDevices makes devices with keys and returns what their clients say.
-func (n *nodeProcess) createDevices(ctx context.Context, prefix string, count int) ([]mqttClient, error) {
+func (n *Node) createDevices(ctx context.Context, prefix string, count int) ([]mqttClient, error) {
 	clients := make([]mqttClient, count)
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(64)
@@ -71,7 +84,7 @@ func (n *nodeProcess) createDevices(ctx context.Context, prefix string, count in
 				}
 			}
 			body := fmt.Appendf(nil, `{"deviceId":%q,"status":"enabled","authentication":{"type":"sas","symmetricKey":{"primaryKey":"","secondaryKey":""}}}`, id)
-			if err := n.call(ctx, http.MethodPut, "/devices/"+id, body, &d); err != nil {
+			if err := n.Call(ctx, http.MethodPut, "/devices/"+id, body, &d); err != nil {
 				return fmt.Errorf("cannot create device %s: %w", id, err)
 			}
 			key, err := credential.ParseKey(d.Authentication.SymmetricKey.PrimaryKey)

@@ -16,14 +16,14 @@ func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 	if o.Floor {
 		return mqttFloor(ctx, &o, out)
 	}
-	own, dir, end, err := o.startTarget(ctx, "gemello", o.Binary, o.ServeArgs)
+	own, err := o.startTarget(ctx, "gemello", o.Binary, o.ServeArgs)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer own.node.Close()
 	targets := []target{own}
 	if o.Peer {
-		peer, addr, err := startMosquitto(ctx, dir, o.Host, "")
+		peer, addr, err := startMosquitto(ctx, own.node.dir, o.Host, "")
 		if err != nil {
 			return err
 		}
@@ -31,11 +31,11 @@ func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 		targets = append(targets, target{name: "mosquitto", addr: addr, process: peer, clients: own.clients})
 	}
 	if o.Baseline != "" {
-		baseline, _, end, err := o.startTarget(ctx, "baseline", o.Baseline, nil)
+		baseline, err := o.startTarget(ctx, "baseline", o.Baseline, nil)
 		if err != nil {
 			return err
 		}
-		defer end()
+		defer baseline.node.Close()
 		targets = append(targets, baseline)
 	}
 	for range o.Rounds {
@@ -53,7 +53,7 @@ func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 			return fmt.Errorf("%s: %w", targets[i].name, err)
 		}
 	}
-	if _, err := diskSync(dir, o.Payload, out); err != nil {
+	if _, err := diskSync(own.node.dir, o.Payload, out); err != nil {
 		return err
 	}
 	if o.Peer {
@@ -66,17 +66,17 @@ func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 	return nil
 }
 
-// startTarget starts a node and creates its devices. Unless it fails, the caller calls end.
-func (o *MQTTOptions) startTarget(ctx context.Context, name, binary string, args []string) (t target, dir string, end func(), err error) {
-	node, dir, end, err := freshNode(ctx, binary, o.Dir, o.Host, args...)
+// startTarget starts a node and creates its devices. Unless it fails, the caller closes the node.
+func (o *MQTTOptions) startTarget(ctx context.Context, name, binary string, args []string) (t target, err error) {
+	node, err := StartNode(ctx, binary, o.Dir, o.Host, args...)
 	if err != nil {
-		return t, "", nil, err
+		return t, err
 	}
 	t = target{name: name, addr: node.mqtt, process: node.process, node: node}
 	if t.clients, err = node.createDevices(ctx, "bench", o.Connections); err != nil {
-		end()
+		node.Close()
 	}
-	return t, dir, end, err
+	return t, err
 }
 
 // target is a server under load.
@@ -84,7 +84,7 @@ type target struct {
 	name    string
 	addr    string
 	process *process
-	node    *nodeProcess // nil unless the server is gemello
+	node    *Node // nil unless the server is gemello
 	clients []mqttClient
 	rates   []float64
 	costs   []float64 // CPU microseconds per message, until the server has finished all work for it
@@ -106,7 +106,7 @@ func (t *target) round(ctx context.Context, o *MQTTOptions, out io.Writer) error
 	// clock ticks are coarse.
 	cpu := (t.cpu() - before).Seconds() / time.Since(began).Seconds()
 	if t.node != nil {
-		if err := errors.Join(t.node.rest(ctx), t.node.mergeHistory(ctx)); err != nil {
+		if err := errors.Join(t.node.Rest(ctx), t.node.MergeHistory(ctx)); err != nil {
 			return err
 		}
 	}
@@ -123,7 +123,7 @@ func (t *target) cpu() time.Duration {
 	if t.process == nil {
 		return 0
 	}
-	return t.process.cpu()
+	return t.process.CPU()
 }
 
 // single measures one message at a time.

@@ -12,25 +12,23 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/child"
-	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/nodelist"
-	"github.com/gemello/gemello/internal/textfile"
 )
 
-// nodeProcess is a gemello serve of its own with a new data directory.
-type nodeProcess struct {
+// Node is a "gemello serve" process that a workload has started.
+type Node struct {
 	*process
+	*child.Access
 	mqttListeners
-	info     *datadir.RunInfo
-	hostname string
-	token    string
-	admin    *client.Client
-	timeout  time.Duration // of each call
+	dir       string // contains serve.log and the data directory, "data"
+	hostname  string
+	timeout   time.Duration // of each call
+	temporary bool          // Close removes dir
+	group     *memoryGroup  // Close removes it; may be nil
 }
 
 // mqttListeners say how clients reach a broker.
@@ -39,30 +37,48 @@ type mqttListeners struct {
 	tls         *tls.Config
 }
 
-// freshNode starts a node on a new directory under parent, the system's temporary
-// one if that is empty. end stops the node and removes the directory.
-func freshNode(ctx context.Context, binary, parent, host string, args ...string) (n *nodeProcess, dir string, end func(), err error) {
-	if dir, err = os.MkdirTemp(parent, "gemello-bench-"); err != nil {
-		return nil, "", nil, err
-	}
-	if n, err = startNode(ctx, binary, dir, host, args...); err != nil {
-		return nil, "", nil, errors.Join(err, os.RemoveAll(dir))
-	}
-	return n, dir, func() {
-		n.stop()
-		os.RemoveAll(dir)
-	}, nil
+// StartNode starts a node whose listeners take free ports of host. Its new directory is below parent,
+// or below the system's temporary directory if parent is empty. The caller must call Close.
+func StartNode(ctx context.Context, binary, parent, host string, args ...string) (*Node, error) {
+	return startTemporaryNode(ctx, []string{binary}, parent, host, args...)
 }
 
-// startNode starts binary with a node whose listeners take free ports of host.
-// What an earlier node has left in dir is its data.
-func startNode(ctx context.Context, binary, dir, host string, args ...string) (*nodeProcess, error) {
+// StartNodeIn is like StartNode, but the node uses the data in dir, and Close leaves the data there.
+func StartNodeIn(ctx context.Context, binary, dir, host string, args ...string) (*Node, error) {
 	return startNodeBy(ctx, []string{binary}, dir, host, args...)
+}
+
+// StartConfinedNode is like StartNode, but the node runs in a control group of Linux, so the kernel
+// kills the node if it needs more than limit bytes of memory.
+func StartConfinedNode(ctx context.Context, limit int64, binary, parent, host string, args ...string) (*Node, error) {
+	group, err := newMemoryGroup(limit)
+	if err != nil {
+		return nil, err
+	}
+	n, err := startTemporaryNode(ctx, group.command(binary), parent, host, args...)
+	if err != nil {
+		return nil, errors.Join(err, group.remove())
+	}
+	n.group = group
+	return n, nil
+}
+
+func startTemporaryNode(ctx context.Context, command []string, parent, host string, args ...string) (*Node, error) {
+	dir, err := os.MkdirTemp(parent, "gemello-bench-")
+	if err != nil {
+		return nil, err
+	}
+	n, err := startNodeBy(ctx, command, dir, host, args...)
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
+	}
+	n.temporary = true
+	return n, nil
 }
 
 // startNodeBy starts a node by a command line that ends in the binary. What it says goes to
 // serve.log in dir.
-func startNodeBy(ctx context.Context, command []string, dir, host string, args ...string) (*nodeProcess, error) {
+func startNodeBy(ctx context.Context, command []string, dir, host string, args ...string) (*Node, error) {
 	data := filepath.Join(dir, "data")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
@@ -76,50 +92,39 @@ func startNodeBy(ctx context.Context, command []string, dir, host string, args .
 	if err != nil {
 		return nil, err
 	}
-	n := &nodeProcess{process: &process{p}, hostname: host, timeout: time.Minute}
+	n := &Node{process: &process{p}, dir: dir, hostname: host, timeout: time.Minute}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	if n.info, err = p.AwaitNode(ctx, data); err == nil {
-		err = n.connect()
-	}
-	if err != nil {
-		n.process.stop()
+	if n.Access, err = p.Connect(ctx, data); err != nil {
+		n.stop()
 		return nil, err
+	}
+	n.Admin = n.Admin.WithoutTimeout()
+	n.mqttListeners = mqttListeners{n.Address("mqtt"), n.Address("mqtts"), n.TLS}
+	if n.mqtt == "" || n.mqtts == "" {
+		n.stop()
+		return nil, fmt.Errorf("the benchmark needs the listeners mqtt, mqtts and admin, but the node has %v", n.Info.Listen)
 	}
 	return n, nil
 }
 
-// connect reads the node's addresses, token and CA, and creates its admin client.
-func (n *nodeProcess) connect() error {
-	listen := n.info.Listen
-	if len(listen["mqtt"]) == 0 || len(listen["mqtts"]) == 0 || n.info.Admin == "" {
-		return fmt.Errorf("the benchmark needs the listeners mqtt, mqtts and admin, but the node has %v", listen)
+// Close stops the node, and removes its temporary directory and its control group.
+func (n *Node) Close() {
+	n.stop()
+	if n.group != nil {
+		_ = n.group.remove() // an empty group does no harm
 	}
-	n.mqtt, n.mqtts = listen["mqtt"][0], listen["mqtts"][0]
-	token, err := textfile.Secret(n.info.TokenFile)
-	if err != nil {
-		return err
+	if n.temporary {
+		os.RemoveAll(n.dir)
 	}
-	n.token = strings.TrimSpace(token)
-	roots, err := textfile.LoadPool(n.info.CA)
-	if err != nil {
-		return err
-	}
-	n.tls = &tls.Config{RootCAs: roots, ServerName: n.hostname, MinVersion: tls.VersionTLS12}
-	admin, err := client.New(client.Options{URL: n.info.Admin, Token: n.token, PID: n.PID(), Connections: 64})
-	if err != nil {
-		return err
-	}
-	n.admin = admin.WithoutTimeout()
-	return nil
 }
 
-// call sends a request to a path below /api/v1, and decodes the response into out unless out
+// Call sends a request to a path below /api/v1, and decodes the response into out unless out
 // is nil.
-func (n *nodeProcess) call(ctx context.Context, method, path string, body []byte, out any) error {
+func (n *Node) Call(ctx context.Context, method, path string, body []byte, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, n.timeout)
 	defer cancel()
-	resp, err := n.admin.Request(ctx, method, path, nil, nil, body)
+	resp, err := n.Admin.Request(ctx, method, path, nil, nil, body)
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", method, path, err)
 	}
@@ -131,14 +136,14 @@ func (n *nodeProcess) call(ctx context.Context, method, path string, body []byte
 	return json.Unmarshal(text, out)
 }
 
-// rest waits until the cores have done all that was asked of the node, so that
+// Rest waits until the cores have done all that was asked of the node, so that
 // what one workload has left is not measured with the next.
-func (n *nodeProcess) rest(ctx context.Context) error {
+func (n *Node) Rest(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
 	for quiet := 0; quiet < 4; { // lags are as of the last look at the log
 		var status struct{ Cores []struct{ Lag int64 } }
-		if err := n.call(ctx, http.MethodGet, "/status", nil, &status); err != nil {
+		if err := n.Call(ctx, http.MethodGet, "/status", nil, &status); err != nil {
 			return err
 		}
 		quiet++

@@ -19,7 +19,7 @@ type footprint struct {
 }
 
 // footprint waits for the node to settle and then reads its metrics.
-func (n *nodeProcess) footprint(ctx context.Context, settle time.Duration) (f footprint, err error) {
+func (n *Node) footprint(ctx context.Context, settle time.Duration) (f footprint, err error) {
 	select {
 	case <-ctx.Done():
 		return f, ctx.Err()
@@ -45,10 +45,10 @@ func (n *nodeProcess) footprint(ctx context.Context, settle time.Duration) (f fo
 }
 
 // scrape returns the node's metrics in Prometheus's text format.
-func (n *nodeProcess) scrape(ctx context.Context) ([]byte, error) {
+func (n *Node) scrape(ctx context.Context) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, n.timeout)
 	defer cancel()
-	return scrape(ctx, n.admin)
+	return scrape(ctx, n.Admin)
 }
 
 // Metrics returns the sum of the samples of each of a node's named metrics.
@@ -96,4 +96,37 @@ func sumSamples(text []byte, name string) (float64, error) {
 		}
 	}
 	return sum, nil
+}
+
+// Metric returns the sum of the samples of one of the node's metrics.
+func (n *Node) Metric(ctx context.Context, name string) (float64, error) {
+	text, err := n.scrape(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("cannot read the node's metrics: %w", err)
+	}
+	return sumSamples(text, name)
+}
+
+// CPUProfile records a CPU profile of the node for a duration, and writes the profile to w.
+func (n *Node) CPUProfile(ctx context.Context, d time.Duration, w io.Writer) error {
+	return n.Profile(ctx, fmt.Sprintf("profile?seconds=%.3f", d.Seconds()), w)
+}
+
+// Profile writes the node's response for a path below /debug/pprof, such as "heap?gc=1", to w.
+func (n *Node) Profile(ctx context.Context, path string, w io.Writer) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.Info.Admin+"/debug/pprof/"+path, nil)
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Authorization", "Bearer "+n.Token)
+	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return client.ReadError(resp)
+	}
+	_, err = io.Copy(w, resp.Body)
+	return err
 }

@@ -33,7 +33,7 @@ func (n *Node) StartPipeline(ctx context.Context, name, query string) error {
 // ReadRows visits the rows of a topic from its start, as a read_committed Kafka client receives
 // them, until visit reports that it is done, or fails.
 func ReadRows[Row any](ctx context.Context, node *Node, topic string, visit func(row Row, received time.Time) (done bool, err error)) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(node.Kafka...), kgo.ConsumeTopics(topic),
+	client, err := kgo.NewClient(kgo.SeedBrokers(node.Info.Kafka...), kgo.ConsumeTopics(topic),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMinAge(100*time.Millisecond))
 	if err != nil {
 		return err

@@ -27,9 +27,9 @@ func (p *process) stop() {
 	_ = p.Stop(stopTimeout) // the measurement is over
 }
 
-// cpu returns the user and system time that the process has used, 0 where the
+// CPU returns the user and system time that the process has used, 0 where the
 // system does not tell.
-func (p *process) cpu() time.Duration {
+func (p *process) CPU() time.Duration {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
 	if err != nil {
 		return 0
@@ -49,6 +49,18 @@ func (p *process) cpu() time.Duration {
 // tell.
 func (p *process) resident() int64 {
 	return statusField(fmt.Sprintf("/proc/%d/status", p.PID()), "VmRSS:")
+}
+
+// PeakMemory returns the largest resident size so far in bytes, 0 where the system
+// does not tell.
+func (p *process) PeakMemory() int64 {
+	return statusField(fmt.Sprintf("/proc/%d/status", p.PID()), "VmHWM:")
+}
+
+// BytesWritten returns the bytes that the process has given to disks, 0 where the
+// system does not tell.
+func (p *process) BytesWritten() int64 {
+	return procNumber(fmt.Sprintf("/proc/%d/io", p.PID()), "write_bytes:")
 }
 
 // wakeUps returns how often the threads of the process have gone to sleep, 0 where the system does

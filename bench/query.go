@@ -31,11 +31,11 @@ func Query(ctx context.Context, o QueryOptions, out io.Writer) error {
 	orDefault(&o.Devices, 100_000)
 	orDefault(&o.Scans, 10)
 	orDefault(&o.Queries, 2000)
-	node, _, end, err := freshNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
+	node, err := StartNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer node.Close()
 	q := &queryRun{QueryOptions: o, node: node, out: out}
 	ids := make([]string, o.Devices)
 	for i := range ids {
@@ -49,7 +49,7 @@ func Query(ctx context.Context, o QueryOptions, out io.Writer) error {
 
 type queryRun struct {
 	QueryOptions
-	node  *nodeProcess
+	node  *Node
 	out   io.Writer
 	lines int
 }
@@ -111,7 +111,7 @@ func (q *queryRun) ask(ctx context.Context, text string) (int, error) {
 		return 0, err
 	}
 	var rows []json.RawMessage
-	err = q.node.call(ctx, http.MethodPost, "/query", body, &rows)
+	err = q.node.Call(ctx, http.MethodPost, "/query", body, &rows)
 	return len(rows), err
 }
 
@@ -120,7 +120,7 @@ func (q *queryRun) scan(ctx context.Context, name, text string) error {
 	if _, err := q.ask(ctx, text); err != nil { // what is read for the first time
 		return err
 	}
-	cpu, began, rows := q.node.cpu(), time.Now(), 0
+	cpu, began, rows := q.node.CPU(), time.Now(), 0
 	for range q.Scans {
 		var err error
 		if rows, err = q.ask(ctx, text); err != nil {
@@ -130,8 +130,8 @@ func (q *queryRun) scan(ctx context.Context, name, text string) error {
 	took := time.Since(began)
 	all := float64(q.Devices) * float64(q.Scans)
 	report(q.out, fmt.Sprintf("QueryScan/%s/devices=%d", name, q.Devices), int64(q.Scans), took.Seconds()*1e9/float64(q.Scans), "ns/op",
-		all/took.Seconds(), "twins/s", (q.node.cpu()-cpu).Seconds()/all*1e6, "server-cpu-s/M", float64(rows), "rows")
-	fmt.Fprintf(q.out, "REPORT\tscan=%s\tdevices=%d\ttwins_per_s=%.0f\tcpu_s_per_m=%.2f\n", name, q.Devices, all/took.Seconds(), (q.node.cpu()-cpu).Seconds()/all*1e6)
+		all/took.Seconds(), "twins/s", (q.node.CPU()-cpu).Seconds()/all*1e6, "server-cpu-s/M", float64(rows), "rows")
+	fmt.Fprintf(q.out, "REPORT\tscan=%s\tdevices=%d\ttwins_per_s=%.0f\tcpu_s_per_m=%.2f\n", name, q.Devices, all/took.Seconds(), (q.node.CPU()-cpu).Seconds()/all*1e6)
 	return nil
 }
 
@@ -140,7 +140,7 @@ func (q *queryRun) index(ctx context.Context, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
 	began := time.Now()
-	if err := q.node.call(ctx, http.MethodPut, "/indexes/"+url.PathEscape(path), nil, nil); err != nil {
+	if err := q.node.Call(ctx, http.MethodPut, "/indexes/"+url.PathEscape(path), nil, nil); err != nil {
 		return err
 	}
 	for {
@@ -151,7 +151,7 @@ func (q *queryRun) index(ctx context.Context, path string) error {
 			}
 		}
 		// A core that is saving all that was imported may not answer in time.
-		if err := q.node.call(ctx, http.MethodGet, "/indexes", nil, &list); err != nil && client.StatusOf(err) != http.StatusServiceUnavailable {
+		if err := q.node.Call(ctx, http.MethodGet, "/indexes", nil, &list); err != nil && client.StatusOf(err) != http.StatusServiceUnavailable {
 			return err
 		}
 		for _, x := range list.Indexes {
@@ -177,7 +177,7 @@ type find struct {
 // find asks for few devices again and again.
 func (q *queryRun) find(ctx context.Context, f find) error {
 	var lat latencies
-	cpu := q.node.cpu()
+	cpu := q.node.CPU()
 	const warm = 100
 	for i := range q.Queries + warm {
 		where, want := f.holds(i * 7919)
@@ -195,7 +195,7 @@ func (q *queryRun) find(ctx context.Context, f find) error {
 	}
 	p50, p99 := lat.quantile(0.5), lat.quantile(0.99)
 	report(q.out, fmt.Sprintf("QueryFind/%s/devices=%d", f.name, q.Devices), lat.n, micros(p50), "p50-us", micros(p99), "p99-us",
-		(q.node.cpu()-cpu).Seconds()/float64(q.Queries+warm)*1e6, "server-cpu-us/op")
+		(q.node.CPU()-cpu).Seconds()/float64(q.Queries+warm)*1e6, "server-cpu-us/op")
 	fmt.Fprintf(q.out, "REPORT\tfind=%s\tdevices=%d\tp50_ms=%.2f\tp99_ms=%.2f\n", f.name, q.Devices, micros(p50)/1e3, micros(p99)/1e3)
 	return nil
 }

@@ -39,14 +39,14 @@ func Registry(ctx context.Context, o RegistryOptions, out io.Writer) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	node, err := startNode(ctx, o.Binary, dir, o.Host, o.ServeArgs...)
+	node, err := StartNodeIn(ctx, o.Binary, dir, o.Host, o.ServeArgs...)
 	if err != nil {
 		return err
 	}
 	defer func() { node.stop() }()
 	r := &registryRun{RegistryOptions: o, dir: dir}
 	r.name()
-	cpu, began := node.cpu(), time.Now()
+	cpu, began := node.CPU(), time.Now()
 	node.timeout = 10 * time.Minute
 	if err := node.importDevices(ctx, r.ids, r.line); err != nil {
 		return err
@@ -54,21 +54,21 @@ func Registry(ctx context.Context, o RegistryOptions, out io.Writer) error {
 	took := time.Since(began)
 	report(out, fmt.Sprintf("RegistryImport/devices=%d/twin=%d", o.Devices, o.Twin), int64(o.Devices),
 		took.Seconds()*1e9/float64(o.Devices), "ns/op", float64(o.Devices)/took.Seconds(), "devices/s",
-		(node.cpu()-cpu).Seconds()/float64(o.Devices)*1e6, "server-cpu-s/M", float64(node.resident())/(1<<20), "rss-MB")
+		(node.CPU()-cpu).Seconds()/float64(o.Devices)*1e6, "server-cpu-s/M", float64(node.resident())/(1<<20), "rss-MB")
 	before, err := node.footprint(ctx, o.Settle)
 	if err != nil {
 		return err
 	}
 	node.Kill()
 	began = time.Now()
-	if node, err = startNode(ctx, o.Binary, dir, o.Host, o.ServeArgs...); err != nil {
+	if node, err = StartNodeIn(ctx, o.Binary, dir, o.Host, o.ServeArgs...); err != nil {
 		return err
 	}
 	started := time.Since(began)
 	if err := r.readable(ctx, node); err != nil {
 		return err
 	}
-	readable, startCPU := time.Since(began), node.cpu()
+	readable, startCPU := time.Since(began), node.CPU()
 	if err := r.count(ctx, node); err != nil {
 		return err
 	}
@@ -117,13 +117,13 @@ func (r *registryRun) line(b []byte, id string) []byte {
 }
 
 // readable waits until a twin of every partition is answered.
-func (r *registryRun) readable(ctx context.Context, node *nodeProcess) error {
+func (r *registryRun) readable(ctx context.Context, node *Node) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
 	var last error
 	for p, id := range r.first {
 		for id != "" {
-			if last = node.call(ctx, http.MethodGet, "/twins/"+id, nil, nil); last == nil {
+			if last = node.Call(ctx, http.MethodGet, "/twins/"+id, nil, nil); last == nil {
 				break
 			}
 			select {
@@ -139,10 +139,10 @@ func (r *registryRun) readable(ctx context.Context, node *nodeProcess) error {
 }
 
 // count checks that all devices are there, and that the last one has its twin.
-func (r *registryRun) count(ctx context.Context, node *nodeProcess) error {
+func (r *registryRun) count(ctx context.Context, node *Node) error {
 	var rows []struct{ N int }
 	body := []byte(`{"query":"SELECT COUNT() AS n FROM devices"}`)
-	if err := node.call(ctx, http.MethodPost, "/query", body, &rows); err != nil {
+	if err := node.Call(ctx, http.MethodPost, "/query", body, &rows); err != nil {
 		return err
 	}
 	if len(rows) != 1 || rows[0].N != r.Devices {
@@ -153,7 +153,7 @@ func (r *registryRun) count(ctx context.Context, node *nodeProcess) error {
 			Reported struct{ Firmware string }
 		}
 	}
-	if err := node.call(ctx, http.MethodGet, "/twins/"+r.ids[len(r.ids)-1], nil, &twin); err != nil {
+	if err := node.Call(ctx, http.MethodGet, "/twins/"+r.ids[len(r.ids)-1], nil, &twin); err != nil {
 		return err
 	}
 	if twin.Properties.Reported.Firmware == "" {

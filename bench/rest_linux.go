@@ -138,8 +138,8 @@ func (c *restConn) ask(request []byte) error {
 }
 
 // restRequest is a request to the admin API.
-func (n *nodeProcess) restRequest(method, path string, body []byte) []byte {
-	b := fmt.Appendf(nil, "%s %s HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n", method, path, n.hostname, n.token)
+func (n *Node) restRequest(method, path string, body []byte) []byte {
+	b := fmt.Appendf(nil, "%s %s HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n", method, path, n.hostname, n.Token)
 	if body != nil {
 		b = fmt.Appendf(b, "Content-Type: application/json\r\nContent-Length: %d\r\n", len(body))
 	}

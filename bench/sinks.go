@@ -39,7 +39,7 @@ const (
 
 // backlog is a topic full of rows, and a node that has just started on it.
 type backlog struct {
-	node *nodeProcess
+	node *Node
 	dir  string // contains the node's data directory, "data"
 	rows int
 	csv  string // a file with the same rows
@@ -66,12 +66,12 @@ func Sinks(ctx context.Context, o SinksOptions, out io.Writer) error {
 }
 
 func measureSinks(ctx context.Context, o SinksOptions, rows int, database *pgserver.Server, out io.Writer) error {
-	n, dir, end, err := freshNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
+	n, err := StartNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
 	if err != nil {
 		return err
 	}
-	defer end()
-	b := &backlog{node: n, dir: dir, rows: rows, csv: filepath.Join(dir, "rows.csv")}
+	defer n.Close()
+	b := &backlog{node: n, dir: n.dir, rows: rows, csv: filepath.Join(n.dir, "rows.csv")}
 	if err := b.fill(ctx, o.Partitions); err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func measureSinks(ctx context.Context, o SinksOptions, rows int, database *pgser
 	} {
 		// A restart resets the peak memory and empties the caches.
 		b.node.stop()
-		if b.node, err = startNode(ctx, o.Binary, dir, o.Host, o.ServeArgs...); err != nil {
+		if b.node, err = StartNodeIn(ctx, o.Binary, n.dir, o.Host, o.ServeArgs...); err != nil {
 			return err
 		}
 		err = measure()
@@ -97,7 +97,7 @@ func measureSinks(ctx context.Context, o SinksOptions, rows int, database *pgser
 
 // fill writes rows such as a windowed query produces to the topic and to the CSV file.
 func (b *backlog) fill(ctx context.Context, partitions int32) error {
-	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: b.node.info.Kafka})
+	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: b.node.Info.Kafka})
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (b *backlog) deliver(ctx context.Context, d definition.Sink, complete func(
 	ctx, cancel := context.WithTimeout(ctx, time.Minute+time.Duration(b.rows)*100*time.Microsecond)
 	defer cancel()
 	start := time.Now()
-	if err := b.node.call(ctx, http.MethodPut, "/sinks/"+d.Name, body, nil); err != nil {
+	if err := b.node.Call(ctx, http.MethodPut, "/sinks/"+d.Name, body, nil); err != nil {
 		return 0, err
 	}
 	for pause.For(ctx, 20*time.Millisecond) {
@@ -161,7 +161,7 @@ func (b *backlog) deliver(ctx context.Context, d definition.Sink, complete func(
 		}
 		if done {
 			took := time.Since(start)
-			return took, b.node.call(ctx, http.MethodDelete, "/sinks/"+d.Name, nil, nil)
+			return took, b.node.Call(ctx, http.MethodDelete, "/sinks/"+d.Name, nil, nil)
 		}
 	}
 	return 0, fmt.Errorf("sink %s did not deliver %d rows: %w", d.Name, b.rows, ctx.Err())
@@ -173,7 +173,7 @@ func (b *backlog) report(out io.Writer, sink string, took time.Duration, peer st
 	peak := statusField(fmt.Sprintf("/proc/%d/status", b.node.PID()), "VmHWM:")
 	fmt.Fprintf(out, "BenchmarkSinks/%s/rows=%d\t1\t%.0f rows/s\n", peer, b.rows, rows/peerTook.Seconds())
 	fmt.Fprintf(out, "BenchmarkSinks/%s/rows=%d\t1\t%.0f rows/s\t%.2f x-%s\t%.0f node-cpu-ns/row\t%.0f node-peak-MiB\n",
-		sink, b.rows, rows/took.Seconds(), peerTook.Seconds()/took.Seconds(), peer, float64(b.node.cpu())/rows, float64(peak)/(1<<20))
+		sink, b.rows, rows/took.Seconds(), peerTook.Seconds()/took.Seconds(), peer, float64(b.node.CPU())/rows, float64(peak)/(1<<20))
 }
 
 // intoPostgres loads the rows with psql's \copy and with a sink, and checks that the tables are equal.

@@ -43,11 +43,11 @@ func Storm(ctx context.Context, o StormOptions, out io.Writer) error {
 	if o.Devices < slowDevices {
 		return fmt.Errorf("bench storm: --devices must be at least %d", slowDevices)
 	}
-	node, dir, end, err := freshNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
+	node, err := StartNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer node.Close()
 	clients, err := node.createDevices(ctx, "storm", o.Devices+1)
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func Storm(ctx context.Context, o StormOptions, out io.Writer) error {
 		return err
 	}
 	node.stop()
-	if node, err = startNode(ctx, o.Binary, dir, o.Host, o.ServeArgs...); err != nil {
+	if node, err = StartNodeIn(ctx, o.Binary, node.dir, o.Host, o.ServeArgs...); err != nil {
 		return err
 	}
 	defer node.stop()
@@ -80,7 +80,7 @@ type stormDevice struct {
 
 // storm is one round of [Storm].
 type storm struct {
-	node *nodeProcess
+	node *Node
 	// computing is held by the device that uses the CPU. If all devices were runnable at once, the
 	// probe would measure this process instead of the node.
 	computing                     sync.Mutex
@@ -90,7 +90,7 @@ type storm struct {
 func (s *storm) run(ctx context.Context, name string, fleet []stormDevice, prober *mqttClient, out io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, stormTimeout)
 	defer cancel() // closes the connections
-	if err := s.node.rest(ctx); err != nil {
+	if err := s.node.Rest(ctx); err != nil {
 		return err
 	}
 	connected, err := s.node.dialIdle(ctx, prober, nil, true)
@@ -105,7 +105,7 @@ func (s *storm) run(ctx context.Context, name string, fleet []stormDevice, probe
 		acks, err = probeAcks(ctx, connected, prober, &over)
 		return err
 	})
-	began, cpu := time.Now(), s.node.cpu()
+	began, cpu := time.Now(), s.node.CPU()
 	for i, d := range fleet {
 		group := &fast
 		if d.slow {
@@ -115,7 +115,7 @@ func (s *storm) run(ctx context.Context, name string, fleet []stormDevice, probe
 		time.Sleep(time.Until(began.Add(time.Duration(i) * arrivalGap)))
 	}
 	err = fast.Wait()
-	took, cpu := time.Since(began), s.node.cpu()-cpu
+	took, cpu := time.Since(began), s.node.CPU()-cpu
 	over.Store(true)
 	if err := errors.Join(err, others.Wait()); err != nil {
 		return err

@@ -151,7 +151,7 @@ func (r *takeoverRun) settled(ctx context.Context) ([]int, error) {
 func (r *takeoverRun) kill(ctx context.Context, number, victim int, lost []int32) error {
 	ctx, cancel := context.WithTimeout(ctx, takeoverWithin)
 	defer cancel()
-	var others []*nodeProcess
+	var others []*Node
 	for i, n := range r.hub.nodes {
 		if i != victim {
 			others = append(others, n)
@@ -182,7 +182,7 @@ func (r *takeoverRun) kill(ctx context.Context, number, victim int, lost []int32
 // firstPatch returns how long after a kill the first patch is answered of those that are sent to
 // the other nodes in turn: one that waits for its answer may have been sent too early to get
 // one.
-func firstPatch(ctx context.Context, others []*nodeProcess, id string, number int, began time.Time) (time.Duration, error) {
+func firstPatch(ctx context.Context, others []*Node, id string, number int, began time.Time) (time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var all errgroup.Group
 	defer func() {
@@ -196,7 +196,7 @@ func firstPatch(ctx context.Context, others []*nodeProcess, id string, number in
 	defer t.Stop()
 	for i := 0; ; i++ {
 		all.TryGo(func() error {
-			err := others[i%len(others)].call(ctx, http.MethodPatch, "/twins/"+id, body, nil)
+			err := others[i%len(others)].Call(ctx, http.MethodPatch, "/twins/"+id, body, nil)
 			if err != nil {
 				if ctx.Err() == nil { // a patch that was cut short must not hide the node's error
 					last.Store(&err)

@@ -44,7 +44,7 @@ func (r *takeoverRun) prepare(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := node.call(ctx, http.MethodPut, "/pipelines/"+name, body, nil); err != nil {
+		if err := node.Call(ctx, http.MethodPut, "/pipelines/"+name, body, nil); err != nil {
 			return fmt.Errorf("cannot apply pipeline %s: %w", name, err)
 		}
 	}

@@ -15,12 +15,12 @@ import (
 )
 
 // answeringFrom returns a node that answers patches from the n-th on.
-func answeringFrom(t *testing.T, n int64) *nodeProcess {
+func answeringFrom(t *testing.T, n int64) *Node {
 	return answeringIf(t, func(patch int64) bool { return patch >= n })
 }
 
 // answeringIf returns a node that answers the patches, counted from 1, for which ready returns true.
-func answeringIf(t *testing.T, ready func(patch int64) bool) *nodeProcess {
+func answeringIf(t *testing.T, ready func(patch int64) bool) *Node {
 	var asked atomic.Int64
 	return nodeServing(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPatch || r.URL.Path != "/api/v1/twins/d" {
@@ -33,7 +33,7 @@ func answeringIf(t *testing.T, ready func(patch int64) bool) *nodeProcess {
 }
 
 // nodeServing returns a node whose admin API is the handler.
-func nodeServing(t *testing.T, handler http.HandlerFunc) *nodeProcess {
+func nodeServing(t *testing.T, handler http.HandlerFunc) *Node {
 	s := httptest.NewServer(handler)
 	t.Cleanup(s.Close)
 	admin, err := client.New(client.Options{URL: s.URL})
@@ -46,7 +46,7 @@ func nodeServing(t *testing.T, handler http.HandlerFunc) *nodeProcess {
 	}
 	t.Cleanup(p.Kill)
 	t.Cleanup(admin.Close)
-	return &nodeProcess{process: &process{p}, admin: admin, timeout: time.Minute}
+	return &Node{process: &process{p}, Access: &child.Access{Admin: admin}, timeout: time.Minute}
 }
 
 func TestAnImportIsCheckedByItsReport(t *testing.T) {
@@ -61,7 +61,7 @@ func TestAnImportIsCheckedByItsReport(t *testing.T) {
 
 func TestTheFirstAnswerOfAnyNodeEndsATakeover(t *testing.T) {
 	began := time.Now()
-	after, err := firstPatch(t.Context(), []*nodeProcess{answeringFrom(t, 1<<40), answeringFrom(t, 2)}, "d", 1, began)
+	after, err := firstPatch(t.Context(), []*Node{answeringFrom(t, 1<<40), answeringFrom(t, 2)}, "d", 1, began)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func TestATakeoverThatDoesNotEndSaysWhy(t *testing.T) {
 		}
 		return false
 	})
-	if _, err := firstPatch(ctx, []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "moves to another process") {
+	if _, err := firstPatch(ctx, []*Node{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "moves to another process") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -87,7 +87,7 @@ func TestATakeoverThatDoesNotEndSaysWhy(t *testing.T) {
 func TestATakeoverEndsWithANodeThatShouldRun(t *testing.T) {
 	node := answeringFrom(t, 1<<40)
 	node.Kill()
-	if _, err := firstPatch(t.Context(), []*nodeProcess{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "'gemello serve' exited") {
+	if _, err := firstPatch(t.Context(), []*Node{node}, "d", 1, time.Now()); err == nil || !strings.Contains(err.Error(), "'gemello serve' exited") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -55,7 +55,7 @@ func TwinBulk(ctx context.Context, o TwinBulkOptions, out io.Writer) error {
 		return err
 	}
 	defer server.stop()
-	node, err := startNode(ctx, o.Binary, dir, o.Host, append([]string{"--kafka", server.addr}, o.ServeArgs...)...)
+	node, err := StartNodeIn(ctx, o.Binary, dir, o.Host, append([]string{"--kafka", server.addr}, o.ServeArgs...)...)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func TwinBulk(ctx context.Context, o TwinBulkOptions, out io.Writer) error {
 
 type twinBulk struct {
 	TwinBulkOptions
-	node   *nodeProcess
+	node   *Node
 	server *logProcess
 	log    *eventlog.Log
 	ids    []string
@@ -102,7 +102,7 @@ type twinBulk struct {
 // round appends all patches and waits until they are committed.
 func (b *twinBulk) round(ctx context.Context, out io.Writer) (rate, cost float64, err error) {
 	topic := eventlog.HubTopic(bulkHub, eventlog.TopicDeviceLog)
-	log, node, self, began := b.server.cpu(), b.node.cpu(), processCPU(), time.Now()
+	log, node, self, began := b.server.CPU(), b.node.CPU(), processCPU(), time.Now()
 	if err := b.append(ctx, topic); err != nil {
 		return 0, 0, err
 	}
@@ -115,7 +115,7 @@ func (b *twinBulk) round(ctx context.Context, out io.Writer) (rate, cost float64
 		return 0, 0, err
 	}
 	took := time.Since(began)
-	log, node, self = b.server.cpu()-log, b.node.cpu()-node, processCPU()-self
+	log, node, self = b.server.CPU()-log, b.node.CPU()-node, processCPU()-self
 	millions := float64(b.Patches) / 1e6
 	rate, cost = float64(b.Patches)/took.Seconds(), (log+node+self).Seconds()/millions
 	report(out, fmt.Sprintf("TwinBulk/devices=%d/bytes=%d", b.Devices, b.Patch), int64(b.Patches),
@@ -201,7 +201,7 @@ func (b *twinBulk) verify(ctx context.Context) error {
 				}
 			}
 		}
-		if err := b.node.call(ctx, http.MethodGet, "/twins/"+b.ids[i], nil, &twin); err != nil {
+		if err := b.node.Call(ctx, http.MethodGet, "/twins/"+b.ids[i], nil, &twin); err != nil {
 			return err
 		}
 		last, patches := 0, int64(0)
@@ -221,7 +221,7 @@ func (b *twinBulk) verify(ctx context.Context) error {
 
 // caughtUp waits until the devices cores have committed all below the ends of the
 // device log.
-func (n *nodeProcess) caughtUp(ctx context.Context, topic string, ends map[int32]eventlog.Range) error {
+func (n *Node) caughtUp(ctx context.Context, topic string, ends map[int32]eventlog.Range) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
 	t := time.NewTicker(50 * time.Millisecond)
@@ -234,7 +234,7 @@ func (n *nodeProcess) caughtUp(ctx context.Context, topic string, ends map[int32
 				Offset      int64
 			}
 		}
-		if err := n.call(ctx, http.MethodGet, "/status", nil, &status); err != nil {
+		if err := n.Call(ctx, http.MethodGet, "/status", nil, &status); err != nil {
 			return err
 		}
 		behind := len(ends)
@@ -262,7 +262,7 @@ func bareDevice(b []byte, id string) []byte {
 }
 
 // importDevices registers devices by import lines.
-func (n *nodeProcess) importDevices(ctx context.Context, ids []string, line func([]byte, string) []byte) error {
+func (n *Node) importDevices(ctx context.Context, ids []string, line func([]byte, string) []byte) error {
 	const chunk = 4000
 	var body []byte
 	for len(ids) > 0 {
@@ -277,7 +277,7 @@ func (n *nodeProcess) importDevices(ctx context.Context, ids []string, line func
 			Failed   int
 			Refused  json.RawMessage
 		}
-		if err := n.call(ctx, http.MethodPost, "/import", body, &r); err != nil {
+		if err := n.Call(ctx, http.MethodPost, "/import", body, &r); err != nil {
 			return err
 		}
 		if r.Imported != k {

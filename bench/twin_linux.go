@@ -18,11 +18,11 @@ const reportedNext = "$iothub/twin/PATCH/properties/reported/?$rid="
 // applied. Every answer must carry the version after the one before.
 func Twin(ctx context.Context, o TwinOptions, out io.Writer) error {
 	o = o.ensureDefaults()
-	node, dir, end, err := freshNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
+	node, err := StartNode(ctx, o.Binary, o.Dir, o.Host, o.ServeArgs...)
 	if err != nil {
 		return err
 	}
-	defer end()
+	defer node.Close()
 	clients, err := node.createDevices(ctx, "bench", o.Connections)
 	if err != nil {
 		return err
@@ -42,7 +42,7 @@ func Twin(ctx context.Context, o TwinOptions, out io.Writer) error {
 	if err := r.half(ctx); err != nil {
 		return err
 	}
-	if _, err := diskSync(dir, o.Patch, out); err != nil {
+	if _, err := diskSync(node.dir, o.Patch, out); err != nil {
 		return err
 	}
 	r.summary()
@@ -52,7 +52,7 @@ func Twin(ctx context.Context, o TwinOptions, out io.Writer) error {
 // twinRun is what one run measures.
 type twinRun struct {
 	o               *TwinOptions
-	node            *nodeProcess
+	node            *Node
 	clients         []mqttClient
 	out             io.Writer
 	load            *patchLoad
@@ -64,20 +64,20 @@ type twinRun struct {
 
 func (r *twinRun) round(ctx context.Context) error {
 	asMQTT := MQTTOptions{Payload: r.o.Payload, Warm: r.o.Warm, Measured: r.o.Measured}.ensureDefaults()
-	if err := r.node.rest(ctx); err != nil {
+	if err := r.node.Rest(ctx); err != nil {
 		return err
 	}
 	if err := r.telemetry.round(ctx, &asMQTT, r.out); err != nil {
 		return fmt.Errorf("telemetry: %w", err)
 	}
 	asMQTT.Window = r.o.Window
-	if err := r.node.rest(ctx); err != nil {
+	if err := r.node.Rest(ctx); err != nil {
 		return err
 	}
 	if err := r.same.round(ctx, &asMQTT, r.out); err != nil {
 		return fmt.Errorf("cannot measure telemetry throughput on the twin benchmark's connections: %w", err)
 	}
-	if err := r.node.rest(ctx); err != nil {
+	if err := r.node.Rest(ctx); err != nil {
 		return err
 	}
 	l, err := r.load.round(ctx, r.node, r.clients, 0, r.out)
@@ -85,7 +85,7 @@ func (r *twinRun) round(ctx context.Context) error {
 		return fmt.Errorf("cannot measure updates of reported properties: %w", err)
 	}
 	r.patches = append(r.patches, l.rate())
-	if err := r.node.rest(ctx); err != nil {
+	if err := r.node.Rest(ctx); err != nil {
 		return err
 	}
 	if l, err = readTwins(ctx, r.node, r.clients, r.o, 0, r.out); err != nil {
@@ -98,14 +98,14 @@ func (r *twinRun) round(ctx context.Context) error {
 // half measures times at half the rate: at the full one they are those of the
 // queues that the load itself fills.
 func (r *twinRun) half(ctx context.Context) error {
-	if err := r.node.rest(ctx); err != nil {
+	if err := r.node.Rest(ctx); err != nil {
 		return err
 	}
 	patches, err := r.load.round(ctx, r.node, r.clients, r.pace(r.patches), r.out)
 	if err != nil {
 		return fmt.Errorf("cannot measure twin updates at a fixed rate: %w", err)
 	}
-	if err := r.node.rest(ctx); err != nil {
+	if err := r.node.Rest(ctx); err != nil {
 		return err
 	}
 	reads, err := readTwins(ctx, r.node, r.clients, r.o, r.pace(r.reads), r.out)
@@ -152,14 +152,14 @@ func newPatchLoad(o *TwinOptions, devices int) *patchLoad {
 }
 
 // round measures once: as fast as answers come, or at a rate in patches a second.
-func (l *patchLoad) round(ctx context.Context, node *nodeProcess, clients []mqttClient, rate float64, out io.Writer) (*loadResult, error) {
+func (l *patchLoad) round(ctx context.Context, node *Node, clients []mqttClient, rate float64, out io.Writer) (*loadResult, error) {
 	var err error
 	if l.x, err = openExchange(node.mqtt, clients, twinAnswers); err != nil {
 		return nil, err
 	}
 	defer l.x.close()
 	l.pad = bytes.Repeat([]byte("x"), l.o.Patch)
-	before, began, number := node.cpu(), time.Now(), l.number
+	before, began, number := node.CPU(), time.Now(), l.number
 	name, run := "TwinReported", l.run
 	if rate > 0 {
 		name, run = "TwinReportedPaced", func() (*loadResult, error) { return l.runPaced(rate) }
@@ -168,11 +168,11 @@ func (l *patchLoad) round(ctx context.Context, node *nodeProcess, clients []mqtt
 	if err != nil {
 		return nil, err
 	}
-	cpu := (node.cpu() - before).Seconds() / time.Since(began).Seconds()
-	if err := node.rest(ctx); err != nil { // what is left to do belongs to the cost
+	cpu := (node.CPU() - before).Seconds() / time.Since(began).Seconds()
+	if err := node.Rest(ctx); err != nil { // what is left to do belongs to the cost
 		return nil, err
 	}
-	cost := (node.cpu() - before).Seconds() / float64(l.number-number) * 1e6
+	cost := (node.CPU() - before).Seconds() / float64(l.number-number) * 1e6
 	report(out, fmt.Sprintf("%s/conns=%d/window=%d/bytes=%d", name, len(clients), l.o.Window, l.o.Patch), r.acked,
 		1e9/r.rate(), "ns/op", r.rate(), "patches/s",
 		cpu, "server-cpus", r.cpu.Seconds()/r.elapsed.Seconds(), "generator-cpus", cost, "server-cpu-s/M",
@@ -265,8 +265,8 @@ func (l *patchLoad) answered(client int, kind byte, body []byte) (int, error) {
 	return slot, nil
 }
 
-func readTwins(ctx context.Context, node *nodeProcess, clients []mqttClient, o *TwinOptions, rate float64, out io.Writer) (*loadResult, error) {
-	load, err := openREST(node.info.Admin, o.Readers)
+func readTwins(ctx context.Context, node *Node, clients []mqttClient, o *TwinOptions, rate float64, out io.Writer) (*loadResult, error) {
+	load, err := openREST(node.Info.Admin, o.Readers)
 	if err != nil {
 		return nil, err
 	}
@@ -276,12 +276,12 @@ func readTwins(ctx context.Context, node *nodeProcess, clients []mqttClient, o *
 	for i := range clients {
 		requests[i] = node.restRequest("GET", "/api/v1/twins/"+clients[i].id, nil)
 	}
-	before, began := node.cpu(), time.Now()
+	before, began := node.CPU(), time.Now()
 	r, err := load.run(ctx, o.Warm, o.Measured, func(conn, n int) []byte { return requests[(conn+n*o.Readers)%len(requests)] })
 	if err != nil {
 		return nil, err
 	}
-	cpu := (node.cpu() - before).Seconds() / time.Since(began).Seconds()
+	cpu := (node.CPU() - before).Seconds() / time.Since(began).Seconds()
 	name := "TwinRead"
 	if rate > 0 {
 		name = "TwinReadPaced"

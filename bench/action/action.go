@@ -48,7 +48,7 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer node.Stop()
+	defer node.Close()
 	logins, err := setUp(ctx, node, o.Devices)
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 	r := &run{answered: make([]time.Time, int(messages)), done: make(chan struct{})}
 	clients := make([]*paho.Client, len(logins))
 	for i, login := range logins {
-		if clients[i], err = connect(ctx, node.MQTT, login, r.notified); err != nil {
+		if clients[i], err = connect(ctx, node.Address("mqtt"), login, r.notified); err != nil {
 			return fmt.Errorf("cannot connect device %s: %w", login.DeviceID, err)
 		}
 		defer func() { _ = clients[i].Disconnect(&paho.Disconnect{}) }() // the node may be gone already

@@ -102,7 +102,7 @@ func (o *Options) measureNode(ctx context.Context, binary string, args []string,
 	if err != nil {
 		return nil, err
 	}
-	defer node.Stop()
+	defer node.Close()
 	defer func() { err = errors.Join(node.Failure(), err) }()
 	logins, err := node.CreateDevices(ctx, "d", o.Devices)
 	if err != nil {

@@ -59,7 +59,7 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer n.Stop()
+	defer n.Close()
 	s := &site{from: from.Format(time.RFC3339), each: o.Readings / o.Devices, isAll: o.Sites == 1}
 	for i := 0; i < o.Devices; i += o.Sites {
 		s.devices = append(s.devices, past.DeviceID(i))
@@ -67,7 +67,7 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 	if err := o.register(ctx, n); err != nil {
 		return errors.Join(n.Failure(), err)
 	}
-	admin := user{Client: n.Endpoint().Admin}
+	admin := user{Client: n.Admin}
 	limited, err := createLimited(ctx, admin)
 	if err != nil {
 		return err

@@ -46,7 +46,7 @@ func (r *run) onNewHub(ctx context.Context, binary string, query int, out string
 		return 0, err
 	}
 	defer func() {
-		node.Stop()
+		node.Close()
 		err = errors.Join(err, r.deleteHub(ctx, hub))
 	}()
 	if err := node.Call(ctx, http.MethodPut, "/pipelines/nexmark", body, nil); err != nil {

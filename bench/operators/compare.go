@@ -41,7 +41,7 @@ func Compare(ctx context.Context, o CompareOptions, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer node.Stop()
+	defer node.Close()
 	r, err := connect(ctx, node)
 	if err != nil {
 		return err
@@ -111,7 +111,7 @@ func (c *comparison) prepare(ctx context.Context, devices int) error {
 		return err
 	}
 	c.from = time.Now().UTC()
-	if err := sendTelemetry(ctx, c.node.MQTT, logins, c.from.Truncate(time.Minute).Add(time.Minute), c.minutes); err != nil {
+	if err := sendTelemetry(ctx, c.node.Address("mqtt"), logins, c.from.Truncate(time.Minute).Add(time.Minute), c.minutes); err != nil {
 		return err
 	}
 	return c.node.Rest(ctx)

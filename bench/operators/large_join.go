@@ -79,7 +79,7 @@ func measureJoin(ctx context.Context, o LargeJoinOptions, out io.Writer) (_ time
 	if err != nil {
 		return 0, err
 	}
-	defer node.Stop()
+	defer node.Close()
 	r, err := connect(ctx, node)
 	if err != nil {
 		return 0, err
@@ -149,7 +149,7 @@ func (j *largeJoin) write(ctx context.Context) error {
 
 // produce writes records to the partitions of a topic in turn.
 func (j *largeJoin) produce(ctx context.Context, topic string, count int, value func(i int) []byte) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(j.node.Kafka...), kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+	client, err := kgo.NewClient(kgo.SeedBrokers(j.node.Info.Kafka...), kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.RecordDeliveryTimeout(5*time.Minute))
 	if err != nil {
 		return err

@@ -43,7 +43,7 @@ type run struct {
 }
 
 func connect(ctx context.Context, node *bench.Node) (*run, error) {
-	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: node.Kafka, ClientID: "gemello-bench"})
+	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: node.Info.Kafka, ClientID: "gemello-bench"})
 	return &run{node, log}, err
 }
 

@@ -40,7 +40,7 @@ type node struct {
 
 func (n node) request(ctx context.Context, method, path string, query url.Values, body []byte) ([]byte, cost, error) {
 	cpu, start := n.CPU(), time.Now()
-	response, err := n.Endpoint().Admin.Request(ctx, method, path, query, nil, body)
+	response, err := n.Admin.Request(ctx, method, path, query, nil, body)
 	if err != nil {
 		return nil, cost{}, err
 	}

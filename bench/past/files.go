@@ -39,7 +39,7 @@ func (r *run) writeFiles(ctx context.Context) (size int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	n.Stop()
+	n.Close()
 	hubID, err := os.ReadFile(filepath.Join(r.dir, "data", datadir.HubIDFile))
 	if err != nil {
 		return 0, err

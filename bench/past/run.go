@@ -113,7 +113,7 @@ func (r *run) compare(ctx context.Context) (own, peer timings, err error) {
 	if err != nil {
 		return own, peer, err
 	}
-	defer n.Stop()
+	defer n.Close()
 	var duck *duckDB
 	if r.Peer {
 		if duck, err = startDuckDB(ctx, r.Python, filepath.Join(r.location, finishedDays)); err != nil {
@@ -174,7 +174,7 @@ func (r *run) peakMemory(ctx context.Context, days int) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	defer n.Stop()
+	defer n.Close()
 	idle := float64(n.PeakMemory()) / (1 << 20)
 	if _, _, err := (node{n, r.fleet.start.AddDate(0, 0, r.Days-days)}).hottest(ctx); err != nil {
 		return 0, err

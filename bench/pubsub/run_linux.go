@@ -35,7 +35,7 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer node.Stop()
+	defer node.Close()
 	r := &run{Options: o, out: out, servers: []server{{"gemello", node.Broker(false), node.Rest}}}
 	fmt.Fprintf(out, "client: MQTT 3.1.1 over TCP, QoS 1, clean sessions, %d messages in flight per publisher, %d-byte payloads\n", o.Window, o.Payload)
 	if o.Peer {
