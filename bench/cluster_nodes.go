@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/hub/child"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/freeport"
 )
 
@@ -158,7 +159,7 @@ func (h *hubNodes) cpu() (all time.Duration) {
 // stores is the size of what the nodes keep of their cores.
 func (h *hubNodes) stores() (bytes int64, err error) {
 	for i := range h.nodes {
-		size, err := dirBytes(filepath.Join(h.nodeDir(i), "data", "cores"))
+		size, err := datadir.FolderBytes(filepath.Join(h.nodeDir(i), "data", "cores"))
 		if err != nil {
 			return 0, err
 		}

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
 	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -139,7 +139,7 @@ func (s *sizedLog) point(ctx context.Context, size int64) (p sizePoint, err erro
 		return p, err
 	}
 	p.restarted, p.peak = mb(s.process.resident()), max(p.peak, mb(s.process.PeakMemory()))
-	disk, err := dirBytes(s.data)
+	disk, err := datadir.FolderBytes(s.data)
 	if err != nil {
 		return p, err
 	}
@@ -255,24 +255,6 @@ func (s *sizedLog) read(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// dirBytes returns the size of the files in a directory that is in use.
-func dirBytes(dir string) (int64, error) {
-	total := int64(0)
-	err := filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
-		if err == nil && d.Type().IsRegular() {
-			var info fs.FileInfo
-			if info, err = d.Info(); err == nil {
-				total += info.Size()
-			}
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil // deleted meanwhile
-		}
-		return err
-	})
-	return total, err
 }
 
 func mb(bytes int64) float64 { return float64(bytes) / 1e6 }

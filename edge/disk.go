@@ -1,12 +1,10 @@
 package edge
 
 import (
-	"io/fs"
-	"path/filepath"
-
 	"github.com/gemello/gemello/edge/checks"
 	"github.com/gemello/gemello/features/gateways/edgeadmin"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/persistence/disk"
 )
 
@@ -37,15 +35,8 @@ func freeBytes(p *hub.Parts) (free int64) {
 	return free
 }
 
-// logBytes returns the size of the log's files. It skips errors, because the log deletes files at any time.
-func logBytes(p *hub.Parts) (bytes int64) {
-	_ = filepath.WalkDir(p.Data.Join("log"), func(_ string, e fs.DirEntry, err error) error {
-		if err == nil && e.Type().IsRegular() {
-			if info, err := e.Info(); err == nil {
-				bytes += info.Size()
-			}
-		}
-		return nil
-	})
+// logBytes returns the size of those files of the log that can be listed.
+func logBytes(p *hub.Parts) int64 {
+	bytes, _ := datadir.FolderBytes(p.Data.Join("log"))
 	return bytes
 }
