@@ -43,7 +43,7 @@ func Registry(ctx context.Context, o RegistryOptions, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer func() { node.stop() }()
+	defer node.Close()
 	r := &registryRun{RegistryOptions: o, dir: dir}
 	r.name()
 	cpu, began := node.CPU(), time.Now()
@@ -64,6 +64,7 @@ func Registry(ctx context.Context, o RegistryOptions, out io.Writer) error {
 	if node, err = StartNodeIn(ctx, o.Binary, dir, o.Host, o.ServeArgs...); err != nil {
 		return err
 	}
+	defer node.Close()
 	started := time.Since(began)
 	if err := r.readable(ctx, node); err != nil {
 		return err
