@@ -33,6 +33,7 @@ func (h *testHub) overAMQP(t *testing.T, verdict error) Options {
 }
 
 func TestADeviceOnAMQPSendsAnswersAndComesAgain(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	stop := start(t, h.overAMQP(t, nil))
 	var s ingest.Session
@@ -57,6 +58,7 @@ func TestADeviceOnAMQPSendsAnswersAndComesAgain(t *testing.T) {
 }
 
 func TestATokenThatIsRefusedOverAMQPEndsTheRun(t *testing.T) {
+	t.Parallel()
 	if _, err := Run(t.Context(), newTestHub(t).overAMQP(t, ingest.ErrUnauthorized)); !errors.Is(err, ErrUnauthorized) {
 		t.Errorf("%v", err)
 	}

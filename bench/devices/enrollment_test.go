@@ -38,6 +38,7 @@ func (h *testHub) enrolled(t *testing.T, scope string) Options {
 }
 
 func TestDevicesRegisterAndSendOnlyToTheirOwnHub(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -60,6 +61,7 @@ func TestDevicesRegisterAndSendOnlyToTheirOwnHub(t *testing.T) {
 }
 
 func TestEnrollmentsThatCannotBeSimulated(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	if _, err := Run(t.Context(), h.enrolled(t, "elsewhere")); err == nil || !strings.Contains(err.Error(), "other.invalid") {
 		t.Errorf("all devices on another hub: %v", err)

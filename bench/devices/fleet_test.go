@@ -255,6 +255,7 @@ func start(t *testing.T, o Options) (stop func() (Stats, error)) {
 }
 
 func TestFleetCreatesConnectsAndSends(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	stop := start(t, h.options(t, 50, 2000))
 	heard, looked := map[string]bool{}, 0
@@ -291,6 +292,7 @@ func TestFleetCreatesConnectsAndSends(t *testing.T) {
 }
 
 func TestFleetTakesDevicesThatExist(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	for range 2 {
 		stop := start(t, h.options(t, 3, 100))
@@ -303,6 +305,7 @@ func TestFleetTakesDevicesThatExist(t *testing.T) {
 }
 
 func TestPolicyWithoutRegistryRightsSignsItself(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	h.readOnly = true
 	stop := start(t, h.options(t, 2, 100))
@@ -313,6 +316,7 @@ func TestPolicyWithoutRegistryRightsSignsItself(t *testing.T) {
 }
 
 func TestOneDeviceWithItsOwnConnectionString(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	h.keys["mine"], _ = credential.NewKeys(rand.Reader)
 	o := h.options(t, 1, 100)
@@ -325,6 +329,7 @@ func TestOneDeviceWithItsOwnConnectionString(t *testing.T) {
 }
 
 func TestRefusedCredentialsEndTheRun(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	h.keys["mine"], _ = credential.NewKeys(rand.Reader)
 	other, _ := credential.NewKey(rand.Reader)
@@ -335,6 +340,7 @@ func TestRefusedCredentialsEndTheRun(t *testing.T) {
 	}
 }
 
+// This test is not parallel, because the hub of another test could take the closed port.
 func TestAHubThatIsNotThereIsNamed(t *testing.T) {
 	h := newTestHub(t)
 	o := h.options(t, 1, 1)
@@ -345,6 +351,7 @@ func TestAHubThatIsNotThereIsNamed(t *testing.T) {
 }
 
 func TestLostConnectionsComeBack(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	stop := start(t, h.options(t, 4, 200))
 	// A device sends its second message only after it has counted its connection.
@@ -376,6 +383,7 @@ func TestLostConnectionsComeBack(t *testing.T) {
 
 // Two servers stand for two nodes of one hub: devices use both, and the one that is left.
 func TestDevicesGoOnThroughAnotherNode(t *testing.T) {
+	t.Parallel()
 	one, other := newTestHub(t), newTestHub(t)
 	other.owner = one.owner
 	one.readOnly = true // so devices sign with the policy's key, which both know
@@ -428,6 +436,7 @@ func TestDevicesGoOnThroughAnotherNode(t *testing.T) {
 }
 
 func TestNoNodeIsAnErrorOfTheFirstConnection(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	o := h.options(t, 1, 1)
 	o.Through = func() []string { return nil }
@@ -472,6 +481,7 @@ func TestAHubThatDoesNotAcknowledgeGetsOneMessageADevice(t *testing.T) {
 
 // A simulated device answers a method with what it was sent.
 func TestSimulatedDevicesAnswerMethods(t *testing.T) {
+	t.Parallel()
 	h := newTestHub(t)
 	stop := start(t, h.options(t, 1, 100))
 	h.wait(func() bool { return len(h.messages) > 0 && h.ready["sim-0001"] })
