@@ -35,8 +35,8 @@ func (r *Router) Connect(ctx context.Context, h bus.Hello, out bus.Outlet) (bus.
 	r.mu.Unlock()
 	r.metrics.clients.Inc()
 
-	err = r.CatchUp(ctx)
-	r.View(func(st *state.State) { s.joined = st.Position() + 1 })
+	end, err := r.catchUp(ctx)
+	s.joined = end + 1 // the state's position may already be past the start of the client's next connection
 	if err == nil && (h.Who.Kind != bus.Device || h.SessionExpiry > 0 || s.will != nil || r.HasSession(h.Who)) {
 		err = s.store(ctx, h.CleanStart)
 	}
