@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
@@ -37,7 +38,7 @@ type connection struct {
 	remote     netip.AddrPort
 	credential string // the ID of a user's secret
 	revoked    func()
-	refusals   pace
+	refusals   throttle.Bucket
 }
 
 // MayPublish implements router.Grant.

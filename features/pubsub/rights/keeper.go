@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
@@ -61,8 +62,9 @@ type Keeper struct {
 	o         Options
 	rules     *settings.View[[]*rules.Stored]
 	sinks     *settings.View[mqttSinks]
-	regrouped chan struct{} // holds one token when a grant needs the members of another group
-	refusals  pace          // of all clients together
+	regrouped chan struct{}   // holds one token when a grant needs the members of another group
+	refusals  throttle.Bucket // of all clients together
+	started   time.Time       // the origin of the times in the buckets
 
 	refreshing sync.Mutex // held during refresh; guards the following
 	version    uint64     // of the settings that policy and directory reflect
@@ -83,7 +85,7 @@ type Keeper struct {
 func New(o Options) *Keeper {
 	return &Keeper{
 		o: o, rules: settings.NewView(o.Settings, settings.MQTTRule, decodeRules), sinks: settings.NewView(o.Settings, settings.Sink, decodeSinks), regrouped: make(chan struct{}, 1),
-		grants: map[bus.Principal]*grant{}, selected: map[string][]string{}, doubtful: map[*grant]struct{}{},
+		grants: map[bus.Principal]*grant{}, selected: map[string][]string{}, doubtful: map[*grant]struct{}{}, started: o.Now(),
 	}
 }
 

@@ -3,9 +3,9 @@ package rights
 import (
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
@@ -18,26 +18,15 @@ const (
 	nodeBurst, nodeInterval     = 1000, 5 * time.Millisecond
 )
 
-// pace is a token bucket in one word: the time at which the bucket is full again, in Unix nanoseconds.
-type pace struct{ full atomic.Int64 }
-
-// allow takes a token if there is one. It writes nothing otherwise.
-func (p *pace) allow(now time.Time, burst int64, interval time.Duration) bool {
-	at, step, old := now.UnixNano(), int64(interval), p.full.Load()
-	ahead := max(old-at, 0)
-	if ahead > 2*burst*step { // the clock was set back
-		ahead = 0
-	}
-	return ahead+step <= burst*step && p.full.CompareAndSwap(old, at+ahead+step)
-}
-
 // refuse lists that a client may not use a topic or a filter.
 func (g *grant) refuse(action rules.Action, topic string) {
 	c, k := g.connection, g.keeper
 	if c == nil {
 		return
 	}
-	if now := k.o.Now(); !c.refusals.allow(now, clientBurst, clientInterval) || !k.refusals.allow(now, nodeBurst, nodeInterval) {
+	at := k.o.Now().Sub(k.started)
+	if c.refusals.Take(throttle.Rate{N: clientBurst, Per: clientBurst * clientInterval}, at, 1) > 0 ||
+		k.refusals.Take(throttle.Rate{N: nodeBurst, Per: nodeBurst * nodeInterval}, at, 1) > 0 {
 		return
 	}
 	policy, client := g.snapshot()
