@@ -3,6 +3,7 @@ package hub
 import (
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
@@ -86,6 +87,20 @@ type Hooks struct {
 	Run func(ctx context.Context)
 	// Close releases what Open has created. The node also calls Close after a failed start.
 	Close func()
+}
+
+// exclusive returns the sorted names of the hooks that h sets and that only one feature may set.
+func (h *Hooks) exclusive() (names []string) {
+	for name, set := range map[string]bool{
+		"Broker": h.Broker != nil, "MQTT": h.MQTT != nil, "Issuer": h.Issuer != nil, "SignOn": h.SignOn != nil,
+		"Registrar": h.Registrar != nil, "Histories": h.Histories != nil, "Past": h.Past != nil,
+	} {
+		if set {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // Mount is a handler for some of the requests on a shared port.

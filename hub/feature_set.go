@@ -23,11 +23,20 @@ type featureSet []*Hooks
 // openFeatures opens all features, or none. The caller must close the set.
 func openFeatures(list []Feature, parts *Parts) (featureSet, error) {
 	var s featureSet
+	providers := map[string]string{} // the feature that has set each exclusive hook
 	for _, f := range list {
 		h, err := f.Open(parts)
 		if err != nil {
 			s.close()
 			return nil, fmt.Errorf("%s: %w", f.Name, err)
+		}
+		s = append(s, h)
+		for _, hook := range h.exclusive() {
+			if first, taken := providers[hook]; taken {
+				s.close()
+				return nil, fmt.Errorf("the features %s and %s both set the hook %s, which only one feature may set; remove one of them", first, f.Name, hook)
+			}
+			providers[hook] = f.Name
 		}
 		if h.Past != nil {
 			parts.Past = h.Past
@@ -38,7 +47,6 @@ func openFeatures(list []Feature, parts *Parts) (featureSet, error) {
 		if h.Issuer != nil {
 			parts.Issuer = h.Issuer
 		}
-		s = append(s, h)
 	}
 	return s, nil
 }

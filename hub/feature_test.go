@@ -7,10 +7,17 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/access"
+	"github.com/gemello/gemello/device/issuance"
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
 // loggedFeature notes the steps of its life.
@@ -63,4 +70,24 @@ func TestAFeatureThatFailsToOpenClosesTheEarlierFeatures(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 	wantSteps(t, steps, "open a", "close a")
+}
+
+func TestASecondProviderOfAnExclusiveHookIsRefused(t *testing.T) {
+	for hook, hooks := range map[string]Hooks{
+		"Broker":    {Broker: struct{ bus.Broker }{}},
+		"MQTT":      {MQTT: struct{ bus.Publisher }{}},
+		"Issuer":    {Issuer: struct{ issuance.Issuer }{}},
+		"SignOn":    {SignOn: &access.SignOn{}},
+		"Registrar": {Registrar: struct{ ingest.Registrar }{}},
+		"Histories": {Histories: struct{ topicadmin.Histories }{}},
+		"Past":      {Past: struct{ pastsql.Service }{}},
+	} {
+		closed := 0
+		hooks.Close = func() { closed++ }
+		open := func(*Parts) (*Hooks, error) { return &hooks, nil }
+		_, err := openFeatures([]Feature{{Name: "a", Open: open}, {Name: "b", Open: open}}, &Parts{})
+		if err == nil || !strings.Contains(err.Error(), "a and b both set the hook "+hook) || closed != 2 {
+			t.Errorf("%s: %d features were closed, and the error is %v", hook, closed, err)
+		}
+	}
 }
