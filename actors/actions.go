@@ -17,7 +17,7 @@ import (
 // actions.
 func (n *Node) ActionsReady() error {
 	if n.owners != nil {
-		if old := n.fleetView().without(hasSinks); len(old) > 0 {
+		if old := n.fleetView().below(levelSinks); len(old) > 0 {
 			return fmt.Errorf("sinks that perform device actions cannot be used while nodes run an earlier build of gemello; upgrade or stop these nodes: %s", strings.Join(old, ", "))
 		}
 	}

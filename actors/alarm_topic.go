@@ -9,7 +9,6 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/actors/twinfeed"
-	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -23,12 +22,10 @@ import (
 //     on pipelines, routes, the admin API and the embedded log refuse to create or write the topic.
 //  2. The node creates the topic. Any later call repeats this step, so a crash in between does no harm.
 
-func hasAlarms(m peers.Member) bool { return m.Alarms }
-
 // AlarmsReady returns an error that wraps device.ErrUnavailable while a node of the hub may run a build
 // without alarms and e-mail sinks.
 func (n *Node) AlarmsReady() error {
-	return n.checkGate("alarm rules, alarm sinks and e-mail sinks", settings.AlarmsReady, hasAlarms)
+	return n.CheckLevel(LevelAlarms, "alarm rules, alarm sinks and e-mail sinks")
 }
 
 // TwinKeeper returns the node's access to the twin history.

@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/actors/settings"
@@ -10,10 +11,49 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
-// gate keeps a feature off during a rolling upgrade, until all nodes announce that they have it.
+// The level of a build is a number that rises with each feature that older builds must not meet. A node
+// announces the highest level of its gates, and a gate opens when all nodes have reached its level.
+//
+// The levels up to levelIdentity also have a flag each, which is all that older builds read and write.
+// The levels above BaseLevel belong to features; see [Gate].
+const (
+	levelNumbers = iota + 1
+	levelSinks
+	levelGraphs
+	levelProvisions
+	levelEdge
+	levelUpdates
+	levelActivity
+	levelLatest
+	LevelAlarms
+	LevelMQTT
+	levelIdentity
+	levelLeases // see package lead; it has no gate, because a hub can go back to a lower level
+
+	BaseLevel = levelLeases
+)
+
+// levelOf returns the level of a member's build.
+func levelOf(m peers.Member) int {
+	flags := []bool{m.Numbers, m.Sinks, m.Graphs, m.Provisions, m.Edge, m.Updates, m.Activity, m.Latest, m.Alarms, m.MQTT, m.Identity}
+	if missing := slices.Index(flags, false); missing >= 0 {
+		return missing
+	}
+	return max(m.Level, levelIdentity)
+}
+
+// Gate keeps a feature off during a rolling upgrade; see [Node.CheckLevel].
+type Gate struct {
+	// Level must be above BaseLevel, and above the level of every gate of an earlier release.
+	Level int
+	// What names the feature in the log, such as "device notes".
+	What string
+}
+
+// gate describes a [Gate], or a gate of the node itself.
 type gate struct {
 	feature   string
-	has       func(peers.Member) bool
+	level     int
 	setting   string // the key that exists once the gate is open
 	pipelines bool   // the status of pipelines shows the gate's notices
 	closed    string // what the hub lacks while the gate is closed
@@ -21,104 +61,112 @@ type gate struct {
 	tooOld    string // what a node that joins later without the feature is too old for; empty: it does no harm
 }
 
-// gates returns the gates, the oldest first.
-func gates() []gate {
-	return []gate{{
-		feature: "consecutive sequence numbers for events", has: func(m peers.Member) bool { return m.Numbers },
+// gates returns the node's own gates, the oldest first, and then those that features add.
+func gates(added []Gate) []gate {
+	all := []gate{{
+		feature: "consecutive sequence numbers for events", level: levelNumbers,
 		setting: settings.EventNumbers, pipelines: true,
 		closed: "the sequence numbers of events have gaps",
 		opened: "new events now have consecutive sequence numbers",
 	}, {
-		feature: "action sinks", has: hasSinks,
+		feature: "action sinks", level: levelSinks,
 		setting: settings.SinksReady, pipelines: true,
 		closed: "action sinks cannot be used",
 		opened: "sinks can now apply actions to devices",
 		tooOld: "sinks and may repeat actions",
 	}, {
-		feature: "the new features of pipelines", has: func(m peers.Member) bool { return m.Graphs },
+		feature: "the new features of pipelines", level: levelGraphs,
 		setting: settings.GraphsReady, pipelines: true,
 		closed: "pipelines cannot use joins, functions, reference data, twins or backfills",
 		opened: "pipelines can now use joins, functions, reference data, twins and backfills",
 		tooOld: "this hub's pipelines",
 	}, {
-		feature: "provisioning", has: func(m peers.Member) bool { return m.Provisions },
+		feature: "provisioning", level: levelProvisions,
 		setting: settings.IDScope,
 		closed:  "provisioning cannot be used",
 		opened:  "devices can now register",
 		tooOld:  "provisioning and cannot read registered devices",
 	}, {
-		feature: "edge gateways", has: func(m peers.Member) bool { return m.Edge },
+		feature: "edge gateways", level: levelEdge,
 		setting: settings.EdgeReady,
 		closed:  "edge gateways cannot forward messages",
 		opened:  "edge gateways can now forward messages",
 		tooOld:  "edge gateways and may store their messages twice",
 	}, {
-		feature: "update campaigns", has: func(m peers.Member) bool { return m.Updates },
+		feature: "update campaigns", level: levelUpdates,
 		setting: settings.UpdatesReady,
 		closed:  "update campaigns and message jobs cannot be created",
 		opened:  "update campaigns and message jobs can now be created",
 		tooOld:  "update campaigns and loses the answers of devices",
 	}, {
-		feature: "activity records", has: func(m peers.Member) bool { return m.Activity },
+		feature: "activity records", level: levelActivity,
 		setting: settings.ActivityReady,
 		closed:  "telemetry rewrites each device's stored state once a minute",
 		opened:  "the last activity of devices is now saved once an hour",
 		tooOld:  "this hub's device state and cannot take over partitions",
 	}, {
-		feature: "latest values", has: func(m peers.Member) bool { return m.Latest },
+		feature: "latest values", level: levelLatest,
 		setting: settings.LatestReady,
 		closed:  "the hub keeps no latest values, and device queries cannot use ORDER BY",
 		opened:  "the hub can now keep the latest values of devices",
 		tooOld:  "this hub's device state and cannot take over partitions",
 	}, {
-		feature: "alarms", has: hasAlarms,
+		feature: "alarms", level: LevelAlarms,
 		setting: settings.AlarmsReady,
 		closed:  "alarm rules, alarm sinks and e-mail sinks cannot be created",
 		opened:  "alarm rules, alarm sinks and e-mail sinks can now be created",
 		tooOld:  "alarms and e-mail sinks, and may stop them",
 	}, {
-		feature: "standard MQTT", has: hasMQTT,
+		feature: "standard MQTT", level: LevelMQTT,
 		setting: settings.MQTTReady,
 		closed:  "the MQTT broker, MQTT sinks and commands with a topic cannot be used",
 		opened:  "the MQTT broker, MQTT sinks and commands with a topic can now be used",
 		tooOld:  "commands with a topic and MQTT sinks, and shows the MQTT broker's topics to users",
 	}, {
-		feature: "issued certificates and device groups", has: hasIdentity,
+		feature: "issued certificates and device groups", level: levelIdentity,
 		setting: settings.IdentityReady,
 		closed:  "the hub cannot issue certificates, and limited users cannot run jobs or campaigns",
 		opened:  "the hub can now issue certificates, and limited users can run jobs and campaigns",
 		tooOld:  "issued certificates and the jobs of limited users, and cannot read their records",
 	}}
+	for _, g := range added {
+		all = append(all, gate{
+			feature: g.What, level: g.Level, setting: settings.LevelReady(g.Level),
+			closed: g.What + " cannot be used", opened: g.What + " can now be used", tooOld: g.What,
+		})
+	}
+	return all
+}
+
+// level returns the level of this build.
+func (n *Node) level() int {
+	level := BaseLevel
+	for _, g := range n.options.Gates {
+		level = max(level, g.Level)
+	}
+	return level
 }
 
 // UpdatesReady reports whether all nodes of the hub understand the records of update campaigns.
 func (n *Node) UpdatesReady() bool { return n.settings.Has(settings.UpdatesReady) }
 
-func hasSinks(m peers.Member) bool { return m.Sinks }
-
-func hasMQTT(m peers.Member) bool { return m.MQTT }
-
 // MQTTReady returns an error that wraps device.ErrUnavailable while a node of the hub may run a build
 // without standard MQTT. what names the refused feature, such as "MQTT sinks".
-func (n *Node) MQTTReady(what string) error { return n.checkGate(what, settings.MQTTReady, hasMQTT) }
-
-func hasIdentity(m peers.Member) bool { return m.Identity }
+func (n *Node) MQTTReady(what string) error { return n.CheckLevel(LevelMQTT, what) }
 
 // IdentityReady is like [Node.MQTTReady] for issued certificates, device groups and single sign-on.
-func (n *Node) IdentityReady(what string) error {
-	return n.checkGate(what, settings.IdentityReady, hasIdentity)
-}
+func (n *Node) IdentityReady(what string) error { return n.CheckLevel(levelIdentity, what) }
 
-// checkGate returns an error that wraps device.ErrUnavailable if a gate is closed, or if a node without
-// the gate's feature has joined since.
-func (n *Node) checkGate(what, setting string, has func(peers.Member) bool) error {
+// CheckLevel returns an error that wraps device.ErrUnavailable if the gate of a level is closed, or if a
+// node of a lower level has joined since. what names the refused feature.
+func (n *Node) CheckLevel(level int, what string) error {
 	refusal := what + " cannot be used until all nodes are upgraded"
 	if n.owners != nil {
-		if old := n.fleetView().without(has); len(old) > 0 {
+		if old := n.fleetView().below(level); len(old) > 0 {
 			return fmt.Errorf("%s; upgrade or stop these nodes: %s%.0w", refusal, strings.Join(old, ", "), device.ErrUnavailable)
 		}
 	}
-	if !n.settings.Has(setting) {
+	if !slices.ContainsFunc(gates(n.options.Gates), func(g gate) bool { return g.level == level && n.settings.Has(g.setting) }) {
 		return fmt.Errorf("%s; the log names the nodes that the hub waits for%.0w", refusal, device.ErrUnavailable)
 	}
 	return nil

@@ -89,6 +89,9 @@ func (n *Node) nameHub(ctx context.Context) (string, error) {
 		// A new hub has no input that was processed by earlier rules, and no nodes of earlier builds.
 		entries := []settings.Entry{{Key: settings.Hub, Value: own}, settings.RulesEntry(uint32(partition.NewestRules))}
 		entries = append(entries, settings.AllGateEntries()...)
+		for _, g := range n.options.Gates {
+			entries = append(entries, settings.GateEntry(settings.LevelReady(g.Level)))
+		}
 		entries = append(entries, n.options.NewHubSettings...)
 		return append(entries, settings.NewIDScopeEntry(), routing.InitialEntry()), parseHub(own, &hub)
 	})

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 )
 
@@ -27,7 +26,7 @@ func (n *Node) CreateJob(ctx context.Context, j device.Job, a device.Audit) (dev
 		return n.JobRunner.CreateJob(ctx, j, a)
 	}
 	if n.owners != nil {
-		if old := n.fleetView().without(func(m peers.Member) bool { return m.Updates }); len(old) > 0 {
+		if old := n.fleetView().below(levelUpdates); len(old) > 0 {
 			return device.JobView{}, fmt.Errorf("a job that sends messages to devices cannot be created while nodes run an earlier build; upgrade or stop these nodes: %s%.0w", strings.Join(old, ", "), device.ErrArgument)
 		}
 	}

@@ -26,7 +26,7 @@ func (n *Node) join(o *host.GroupOptions) error {
 	n.backlogs.dropped = func() { n.CountRefused() }
 	n.peers, err = n.options.Peers(PeerNeeds{
 		Hub:   id,
-		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: formats, Reports: true, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Updates: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Broker: n.options.Broker},
+		Self:  peers.Member{Process: n.life, Node: n.options.Node, Weight: n.options.Weight, Zone: n.options.Zone, Formats: formats, Level: n.level(), Reports: true, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Updates: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Broker: n.options.Broker},
 		Known: func() []string { return n.settings.Advertised(n.now()) },
 		Handle: func(in *peers.Incoming) {
 			<-ready

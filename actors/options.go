@@ -109,6 +109,8 @@ type Options struct {
 	Registerer prometheus.Registerer // nil: metrics are kept but not exposed
 	// Pools lists the limits that the node's callers share. It may be nil.
 	Pools *share.Registry
+	// Gates are the upgrade gates that features add.
+	Gates []Gate
 	// Broker says that the node runs the MQTT broker.
 	Broker bool
 	// GenericMQTT allows commands and method calls on MQTT topics other than Azure's.

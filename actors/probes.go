@@ -9,4 +9,6 @@ func (n *Node) Links() int { return n.links.count() }
 
 // FollowUpgrade completes a rolling upgrade if the node sees no reason to wait. A running node also
 // makes this check periodically.
-func (n *Node) FollowUpgrade(ctx context.Context) error { return n.followUpgrade(ctx, new(upgrade)) }
+func (n *Node) FollowUpgrade(ctx context.Context) error {
+	return n.followUpgrade(ctx, &upgrade{added: n.options.Gates})
+}

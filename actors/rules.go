@@ -19,6 +19,11 @@ const absentFor = 2 * time.Minute
 // startRules refuses a hub whose rules only a newer build knows. A node that has the log for
 // itself completes the upgrade at once, before any core starts.
 func (n *Node) startRules(ctx context.Context) error {
+	for _, g := range n.options.Gates {
+		if g.Level <= BaseLevel {
+			return fmt.Errorf("internal error: the upgrade gate of %s has the level %d, which older builds have too; choose a level above %d", g.What, g.Level, n.level())
+		}
+	}
 	version, err := n.settings.Rules()
 	switch rules := partition.Rules(version); {
 	case err != nil:
@@ -34,7 +39,7 @@ func (n *Node) startRules(ctx context.Context) error {
 // completeUpgrade turns on what the hub may use only when all of its nodes run this build: the features
 // behind the gates, and the newest rules if the hub follows older ones.
 func (n *Node) completeUpgrade(ctx context.Context, rules partition.Rules) error {
-	for _, g := range gates() {
+	for _, g := range gates(n.options.Gates) {
 		if n.settings.Has(g.setting) {
 			continue
 		}
@@ -66,7 +71,7 @@ func (n *Node) raiseRules(ctx context.Context) error {
 
 // upgrade raises the hub's rules when all of its nodes know the newest version. Nodes announce
 // the version that they know as [peers.Member.Formats]; f558cfa9 announces 1. Each [gate] waits in
-// the same way for a flag of the members.
+// the same way for the level of the members.
 //
 // The members alone would not do: a node that has just started, or that is cut off, sees only
 // itself. So the rules also wait for what the log says of other nodes:
@@ -76,6 +81,7 @@ func (n *Node) raiseRules(ctx context.Context) error {
 //
 // Only the goroutine that reconciles the settings uses an upgrade.
 type upgrade struct {
+	added  []Gate               // by features
 	missed map[string]time.Time // since when advertised processes have been absent
 	logged string               // the newest line about nodes with an older build
 }
@@ -98,10 +104,10 @@ func (v *fleetView) older(rules partition.Rules) (nodes []string) {
 	return slices.Compact(nodes)
 }
 
-// without returns the names of the members that lack a feature, sorted.
-func (v *fleetView) without(has func(peers.Member) bool) (nodes []string) {
+// below returns the names of the members that have not reached a level, sorted.
+func (v *fleetView) below(level int) (nodes []string) {
 	for _, m := range v.members {
-		if !has(m) {
+		if levelOf(m) < level {
 			nodes = append(nodes, m.Node)
 		}
 	}
@@ -112,8 +118,8 @@ func (v *fleetView) without(has func(peers.Member) bool) (nodes []string) {
 // awaited returns the names of the nodes that may lack the newest rules or a feature, sorted.
 func (u *upgrade) awaited(v *fleetView, now time.Time) []string {
 	nodes := v.older(partition.NewestRules)
-	for _, g := range gates() {
-		nodes = append(nodes, v.without(g.has)...)
+	for _, g := range gates(u.added) {
+		nodes = append(nodes, v.below(g.level)...)
 	}
 	for _, process := range v.owners {
 		if !slices.ContainsFunc(v.members, func(m peers.Member) bool { return m.Process == process }) {
@@ -154,7 +160,7 @@ func (n *Node) followUpgrade(ctx context.Context, u *upgrade) error {
 	var notice string
 	lacking, concernsPipelines := n.lacking(rules)
 	if lacking == "" {
-		notice, concernsPipelines = v.tooOld(rules)
+		notice, concernsPipelines = v.tooOld(rules, u.added)
 	} else if nodes := u.awaited(v, n.now()); len(nodes) > 0 {
 		notice = lacking + " until all nodes are upgraded; waiting for: " + strings.Join(nodes, ", ")
 	} else if err := n.completeUpgrade(ctx, rules); err != nil {
@@ -178,7 +184,7 @@ func (n *Node) lacking(rules partition.Rules) (description string, pipelines boo
 	if rules < partition.NewestRules {
 		return "pipelines use the previous build's processing rules", true
 	}
-	for _, g := range gates() {
+	for _, g := range gates(n.options.Gates) {
 		if !n.settings.Has(g.setting) {
 			return g.closed, g.pipelines
 		}
@@ -188,13 +194,13 @@ func (n *Node) lacking(rules partition.Rules) (description string, pipelines boo
 
 // tooOld returns a notice about the members that lack what an upgraded hub uses, if there are any, and
 // reports whether the notice concerns pipelines.
-func (v *fleetView) tooOld(rules partition.Rules) (notice string, pipelines bool) {
+func (v *fleetView) tooOld(rules partition.Rules, added []Gate) (notice string, pipelines bool) {
 	const format = "some nodes run a build that is too old for %s; upgrade or stop these nodes: %s"
 	if nodes := v.older(rules); len(nodes) > 0 {
 		return fmt.Sprintf(format, "this hub's pipelines", strings.Join(nodes, ", ")), true
 	}
-	for _, g := range gates() {
-		if nodes := v.without(g.has); len(nodes) > 0 && g.tooOld != "" {
+	for _, g := range gates(added) {
+		if nodes := v.below(g.level); len(nodes) > 0 && g.tooOld != "" {
 			return fmt.Sprintf(format, g.tooOld, strings.Join(nodes, ", ")), g.pipelines
 		}
 	}

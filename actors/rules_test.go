@@ -46,3 +46,17 @@ func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
 		}
 	}
 }
+
+func TestAFeaturesGateWaitsForItsLevel(t *testing.T) {
+	m := peers.Member{Node: "a", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true}
+	if levelOf(m) != levelLeases-1 {
+		t.Errorf("a build with all flags and no number has the level %d", levelOf(m))
+	}
+	u := upgrade{added: []Gate{{Level: BaseLevel + 1, What: "notes"}}}
+	for level, want := range map[int]int{0: 1, BaseLevel: 1, BaseLevel + 1: 0, BaseLevel + 2: 0} {
+		m.Level = level
+		if got := u.awaited(&fleetView{members: []peers.Member{m}}, time.Time{}); len(got) != want {
+			t.Errorf("with a node of the level %d, the gate waits for %v", level, got)
+		}
+	}
+}

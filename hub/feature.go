@@ -33,6 +33,8 @@ import (
 // A node whose disk was full starts again from step 1, so Open must create all of a feature's state.
 type Feature struct {
 	Name string
+	// Gates keep parts of the feature off until all nodes of a cluster have them.
+	Gates []actors.Gate
 	// Open creates the feature's parts. If Open fails, it must release what it has created.
 	Open func(*Parts) (*Hooks, error)
 }

@@ -84,6 +84,9 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	if cfg.Cluster.Listen == "" && !env.IsGateway() {
 		cores.NewHubSettings = []settings.Entry{settings.DefaultHistoryEntry()}
 	}
+	for _, f := range env.Features {
+		cores.Gates = append(cores.Gates, f.Gates...)
+	}
 	if env.Extension.Cores != nil {
 		env.Extension.Cores(&cores)
 	}

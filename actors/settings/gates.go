@@ -1,10 +1,12 @@
 package settings
 
+import "strconv"
+
 // An upgrade gate keeps a feature off during a rolling upgrade. The gate's key is stored, with the
 // value {}, once all nodes of the hub support the feature. The key is never deleted, and it is not
 // part of a backup. Check a gate with [Settings.Has].
 //
-// A new gate needs a key here, a place in gateKeys, and a row in the table of actors/gates.go.
+// A new gate needs no key here; see [LevelReady].
 const (
 	// EventNumbers makes the hub give consecutive sequence numbers to its events.
 	EventNumbers = "event-numbers"
@@ -36,6 +38,11 @@ const (
 	IdentityReady = "identity-ready"
 )
 
+const levelReady = "level-ready/"
+
+// LevelReady returns the key of a gate that a feature declares by its level.
+func LevelReady(level int) string { return levelReady + strconv.Itoa(level) }
+
 func gateKeys() []string {
 	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady, MQTTReady, IdentityReady}
 }
@@ -43,7 +50,7 @@ func gateKeys() []string {
 // GateEntry returns the setting that opens a gate.
 func GateEntry(key string) Entry { return Entry{Key: key, Value: []byte("{}")} }
 
-// AllGateEntries returns the settings that open all gates, for a log on which no earlier build runs.
+// AllGateEntries returns the settings that open the gates above, for a log on which no earlier build runs.
 func AllGateEntries() (entries []Entry) {
 	for _, key := range gateKeys() {
 		entries = append(entries, GateEntry(key))

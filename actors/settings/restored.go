@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Settings of a hub that was restored into a log which begins at 0. They are of this log and
@@ -43,7 +44,7 @@ var ErrRestoring = errors.New("the log contains a partially restored backup")
 // OfTheLog reports whether a setting is true of one log alone, and so is neither backed up
 // nor restored.
 func OfTheLog(key string) bool {
-	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) ||
+	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) || strings.HasPrefix(key, levelReady) ||
 		key == Restoring || key == RestoredPartitions || key == FirstOffset || key == FirstEventOffset || key == Retention || key == BrokerTopics || slices.Contains(gateKeys(), key)
 }
 

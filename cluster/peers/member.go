@@ -35,6 +35,8 @@ type Member struct {
 	MQTT       bool // it knows commands with a topic, MQTT sinks, and the topics of the MQTT broker
 	Broker     bool // it has the setting mqtt.broker
 	Identity   bool // it knows issued certificates, jobs with a group of devices, and single sign-on
+	// Level says how new the build is, so a new feature needs no flag. It is 0 if the build has only flags.
+	Level int
 }
 
 // Longest names. The gossip takes 512 bytes of what a member says of itself.
@@ -44,7 +46,7 @@ const (
 	maxZone    = 100
 )
 
-// maxNumber bounds Weight and Formats, so that they are ints on every machine.
+// maxNumber bounds Weight, Formats and Level, so that they are ints on every machine.
 const maxNumber = 1 << 30
 
 func (m Member) check() error {
@@ -61,9 +63,9 @@ func (m Member) check() error {
 
 // Metadata that travels with a member, in version 1: the version, a byte of
 // flags, then as uvarints the port of the links, the weight and the formats, then
-// node and zone, each after its length, then a second byte of flags, which earlier
-// builds leave out. What follows is of a later version that this one can do
-// without, and is skipped.
+// node and zone, each after its length, then a second byte of flags and the level
+// as a uvarint. Earlier builds leave out the level, or both. What follows is of a
+// later version that this one can do without, and is skipped.
 const metaVersion = 1
 
 const (
@@ -148,7 +150,7 @@ func (m Member) meta(linksPort int) []byte {
 	if m.Identity {
 		more |= metaIdentity
 	}
-	return append(b, more)
+	return binary.AppendUvarint(append(b, more), uint64(m.Level))
 }
 
 // memberOf reads what the gossip knows of a process.
@@ -163,7 +165,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 	if r.err != nil {
 		return Member{}, fmt.Errorf("cannot decode a cluster member's metadata: %w", r.err)
 	}
-	more := r.byte() // zero if it is missing
+	more, level := r.byte(), r.uvarint(maxNumber) // zero if they are missing
 	m := Member{
 		Process:    n.Name,
 		Node:       node,
@@ -188,6 +190,7 @@ func memberOf(n *memberlist.Node) (Member, error) {
 		MQTT:       more&metaMQTT != 0,
 		Broker:     more&metaBroker != 0,
 		Identity:   more&metaIdentity != 0,
+		Level:      int(level),
 	}
 	return m, m.check()
 }

@@ -16,7 +16,7 @@ func TestMetadataFitsAndReadsBack(t *testing.T) {
 	long := Member{
 		Process: "p", Node: strings.Repeat("n", maxNode), Zone: strings.Repeat("z", maxZone),
 		Gossip: "127.0.0.1:7946", Links: "127.0.0.1:65535",
-		Weight: maxNumber, Formats: maxNumber, Leaving: true, Full: true, Reports: true, NoLog: true, Provisions: true, Edge: true, Updates: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Broker: true,
+		Weight: maxNumber, Formats: maxNumber, Level: maxNumber, Leaving: true, Full: true, Reports: true, NoLog: true, Provisions: true, Edge: true, Updates: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Broker: true,
 	}
 	for _, m := range []Member{long, {Process: "p", Gossip: "127.0.0.1:7946", Links: "127.0.0.1:65535"}} {
 		meta := m.meta(65535)
@@ -37,7 +37,10 @@ func TestMetadataWithoutTheSecondFlags(t *testing.T) {
 	if m, err := memberOf(nodeOf("p", []byte(earlier))); err != nil || !m.Provisions || m.Edge {
 		t.Errorf("read %+v, %v", m, err)
 	}
-	if got := (Member{Node: "n", Zone: "z", Weight: 2, Formats: 3, Provisions: true, Edge: true}).meta(1); string(got) != earlier+"\x01" {
+	if m, err := memberOf(nodeOf("p", []byte(earlier+"\x01"))); err != nil || !m.Edge || m.Level != 0 {
+		t.Errorf("without a level, read %+v, %v", m, err)
+	}
+	if got := (Member{Node: "n", Zone: "z", Weight: 2, Formats: 3, Provisions: true, Edge: true, Level: 12}).meta(1); string(got) != earlier+"\x01\x0c" {
 		t.Errorf("wrote %q", got)
 	}
 }
