@@ -28,7 +28,7 @@ type BackupFile struct {
 // Backup writes the hub's state while it runs: for each partition what the core
 // committed at one position, which is at or above the end of the device log when
 // Backup was called, so that all that was acknowledged by then is contained; and
-// the settings, the alarms and the state of the MQTT broker. files go along.
+// the settings and the topics that features own. files go along.
 // withKey is noted in the header; the whole is sealed
 // under the hub's key.
 func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, withKey bool, hubKey []byte) (backup.Summary, error) {
@@ -36,15 +36,14 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 	if err != nil {
 		return backup.Summary{}, err
 	}
-	alarms, err := n.alarmRecords(ctx)
+	owned, err := n.ownedEntries(ctx)
 	if err != nil {
 		return backup.Summary{}, err
 	}
-	mqtt, err := n.brokerRecords(ctx)
-	if err != nil {
-		return backup.Summary{}, err
+	header.WithKey = withKey
+	for _, e := range owned {
+		header.Announce(e.Kind)
 	}
-	header.WithKey, header.WithAlarms, header.WithMQTT = withKey, len(alarms) > 0, len(mqtt) > 0
 	values := n.settings.Snapshot()
 	var hub struct {
 		ID string `json:"id"`
@@ -79,13 +78,8 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 			return backup.Summary{}, err
 		}
 	}
-	for _, k := range slices.Sorted(maps.Keys(alarms)) {
-		if err := out.Add(&backup.Entry{Kind: backup.KindAlarm, Key: k, Value: alarms[k]}); err != nil {
-			return backup.Summary{}, err
-		}
-	}
-	for _, k := range slices.Sorted(maps.Keys(mqtt)) {
-		if err := out.Add(&backup.Entry{Kind: backup.KindMQTT, Key: k, Value: mqtt[k]}); err != nil {
+	for i := range owned {
+		if err := out.Add(&owned[i]); err != nil {
 			return backup.Summary{}, err
 		}
 	}

@@ -68,7 +68,6 @@ type Node struct {
 	flows       actionFlowsCache
 	reporter    atomic.Pointer[Reporter]
 	endUplinks  atomic.Pointer[EndUplinks]
-	broker      atomic.Pointer[BrokerHooks]
 
 	methodBase  uint64        // a random start for the ids of method calls
 	methodSeq   atomic.Uint64 // calls so far
@@ -121,7 +120,7 @@ func Start(ctx context.Context, o Options, adopt bool) (*Node, error) {
 		n.appender.Close()
 		return nil, err
 	}
-	n.log.CloseTopics(n.isBrokerTopic)
+	n.log.CloseTopics(func(topic string) bool { return n.settings.Claimed(o.Hub, topic) })
 	feedsCtx, feeds := context.WithCancel(context.Background())
 	n.stopFeeds = feeds
 	n.work, feedsCtx = errgroup.WithContext(feedsCtx)
@@ -296,14 +295,14 @@ func (n *Node) clocks() host.Reading {
 	return host.Reading{At: at, Stamp: stamp}
 }
 
+// TwinKeeper returns the node's access to the twin history.
+func (n *Node) TwinKeeper() *twinfeed.Keeper { return n.twins }
+
 // Statuses returns what every host is doing.
 func (n *Node) Statuses() []host.Status { return n.group.Statuses() }
 
 // Floor implements the retention floor of the embedded log, see [host.Group.Floor].
 func (n *Node) Floor(topic string, partition int32) (int64, bool) {
-	if offset, ok := n.brokerFloor(topic); ok {
-		return offset, true
-	}
 	if offset, ok := n.twins.Floor(topic, partition); ok {
 		return offset, true
 	}
@@ -312,9 +311,6 @@ func (n *Node) Floor(topic string, partition int32) (int64, bool) {
 
 // RaiseFloor lets the floor follow when retention waits for it, see [host.Group.RaiseFloor].
 func (n *Node) RaiseFloor(topic string, partition int32, offset int64) {
-	if h := n.broker.Load(); h != nil && topic == n.topics.MQTTLog {
-		h.Save()
-	}
 	n.group.RaiseFloor(topic, partition, offset)
 }
 

@@ -111,6 +111,8 @@ type Options struct {
 	Pools *share.Registry
 	// Gates are the upgrade gates that features add.
 	Gates []Gate
+	// OwnedTopics are the topics of features, which the node backs up.
+	OwnedTopics []OwnedTopic
 	// Broker says that the node runs the MQTT broker.
 	Broker bool
 	// GenericMQTT allows commands and method calls on MQTT topics other than Azure's.

@@ -84,6 +84,9 @@ func (r *restore) run(ctx context.Context, in *backup.Reader) error {
 	if err := r.o.Plan.read(ctx, in, func(e *backup.Entry) error { return r.entry(ctx, e) }); err != nil {
 		return err
 	}
+	if err := r.createClaimed(ctx); err != nil {
+		return err
+	}
 	if err := r.finishState(ctx); err != nil {
 		return err
 	}
@@ -123,11 +126,8 @@ func (r *restore) close() {
 // begin creates the topics.
 func (r *restore) begin(ctx context.Context) (err error) {
 	specs := eventlog.HubTopics(r.header.Hub, r.o.Plan.Partitions, r.o.Topics)
-	if r.o.Plan.HasAlarms() {
-		specs = append(specs, eventlog.AlarmStateTopic(r.header.Hub))
-	}
-	if r.header.WithMQTT { // the broker creates its log, with the retention that the nodes configure
-		specs = append(specs, eventlog.MQTTStateTopic(r.header.Hub))
+	for _, t := range r.o.Plan.filled {
+		specs = append(specs, t.TopicSpec)
 	}
 	if r.o.Begin == nil {
 		if err := r.beginBesideNodes(ctx, specs); err != nil {
@@ -181,11 +181,6 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 	case backup.KindState:
 		return r.state(ctx, e)
 	case backup.KindSetting:
-		if e.Key == settings.AlarmTopic {
-			if err := r.createAlarmEvents(ctx, e.Value); err != nil {
-				return err
-			}
-		}
 		e.Value = settings.Restored(e.Key, e.Value)
 		if r.o.Plan.repartition != nil {
 			e.Value = settings.Repartitioned(e.Key, e.Value)
@@ -196,10 +191,12 @@ func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
 		}
 	case backup.KindFile:
 		return r.o.File(e.Key, e.Value)
-	case backup.KindAlarm:
-		return r.alarm(ctx, e.Key, e.Value)
-	case backup.KindMQTT:
-		r.add(r.topics.MQTTState, 0, e.Key, e.Value)
+	default:
+		t, key, err := r.o.Plan.topicOf(e)
+		if err != nil {
+			return err
+		}
+		r.add(t.Name, 0, key, e.Value)
 		return r.commitFullBatch(ctx)
 	}
 	return nil
@@ -367,9 +364,7 @@ func (r *restore) writeSettings(ctx context.Context) error {
 	if !slices.ContainsFunc(r.settings, func(s eventlog.Record) bool { return string(s.Key) == settings.IDScope }) {
 		entries = append(entries, settings.NewIDScopeEntry())
 	}
-	if r.header.WithMQTT {
-		entries = append(entries, settings.BrokerTopicsEntry())
-	}
+	entries = append(entries, r.o.Plan.claims()...)
 	var rules []byte
 	if i := slices.IndexFunc(r.settings, func(s eventlog.Record) bool { return string(s.Key) == settings.Rules }); i >= 0 {
 		rules = r.settings[i].Value

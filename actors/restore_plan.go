@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,6 +26,8 @@ type RestorePlanOptions struct {
 	Partitions int32 // of the restored hub
 	Hold       bool  // see devices.RestoredWork
 	Now        time.Time
+	// OwnedTopics are the topics of all features.
+	OwnedTopics []OwnedTopic
 }
 
 // RestorePlan describes the restore of a backup whose records have all been checked. A plan serves
@@ -37,6 +40,8 @@ type RestorePlan struct {
 	Change     *devices.RepartitionReport // nil if the partition count stays
 
 	verified    *backup.Reader
+	owned       []OwnedTopic
+	filled      []*OwnedTopic        // those of owned whose records the backup has
 	repartition *devices.Repartition // nil if the partition count stays
 }
 
@@ -46,7 +51,7 @@ func PlanRestore(ctx context.Context, o RestorePlanOptions) (*RestorePlan, error
 	if o.Verified.Summary().Settings == 0 {
 		return nil, fmt.Errorf("%w: the backup contains no hub settings", backup.ErrCorrupt)
 	}
-	p := &RestorePlan{Partitions: o.Partitions, Work: devices.RestoredWork{Hold: o.Hold, Now: o.Now}, verified: o.Verified}
+	p := &RestorePlan{Partitions: o.Partitions, Work: devices.RestoredWork{Hold: o.Hold, Now: o.Now}, verified: o.Verified, owned: o.OwnedTopics}
 	passes := []func(*backup.Entry) error{p.check}
 	if from := o.Verified.Header.Partitions; from != o.Partitions {
 		p.repartition = devices.NewRepartition(from, o.Partitions, func(key string) int32 { return eventlog.Partition([]byte(key), o.Partitions) })
@@ -107,8 +112,15 @@ func (p *RestorePlan) check(e *backup.Entry) error {
 	if name, ok := strings.CutPrefix(e.Key, settings.Pipeline); ok && e.Kind == backup.KindSetting {
 		p.Pipelines = append(p.Pipelines, name)
 	}
-	if e.Kind != backup.KindState {
+	if e.Kind == backup.KindSetting || e.Kind == backup.KindFile {
 		return nil
+	}
+	if e.Kind != backup.KindState {
+		t, _, err := p.topicOf(e)
+		if err == nil && !slices.Contains(p.filled, t) {
+			p.filled = append(p.filled, t)
+		}
+		return err
 	}
 	p.Contents.Add(e.Key)
 	if _, _, _, err := devices.Restored(e.Key, e.Value, 0, &p.Work); err != nil {
@@ -157,5 +169,5 @@ func cannotMove(e *backup.Entry, err error) error {
 	return fmt.Errorf("cannot move the record %.200q to another partition: %w", e.Key, err)
 }
 
-// HasAlarms reports whether the backup has records of alarms.
-func (p *RestorePlan) HasAlarms() bool { return p.verified.Summary().Alarms > 0 }
+// Summary counts the entries of the backup.
+func (p *RestorePlan) Summary() backup.Summary { return p.verified.Summary() }

@@ -13,11 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
 )
@@ -41,8 +41,8 @@ func TestOnlyTheHubWritesAlarmEvents(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	var node *actors.Node
-	peek := Feature{Name: "peek", Open: func(p *Parts) (*Hooks, error) { node = p.Actors; return &Hooks{}, nil }}
+	var topics claims.Topics
+	peek := Feature{Name: "peek", Open: func(p *Parts) (*Hooks, error) { topics = p.Topics; return &Hooks{}, nil }}
 	n, ctx := startTestNode(t, Options{Config: wiretest.Config(t.TempDir()), Features: []Feature{peek}}), t.Context()
 	refused := func(err error, reason string) {
 		t.Helper()
@@ -53,12 +53,12 @@ func TestOnlyTheHubWritesAlarmEvents(t *testing.T) {
 
 	// Until the claim, the name is like any other.
 	n.Must("PUT", "/topics/alarm-events", `{}`)
-	_, err := node.EnsureAlarmTopic(ctx)
+	_, err := topics.EnsureAlarmTopic(ctx)
 	refused(err, `a topic with that name exists; choose another name with "gemello alarm topic NAME"`)
 	n.Must("PUT", "/pipelines/old", `{"query":"SELECT * INTO rows FROM devices"}`)
-	refused(node.SetAlarmTopic(ctx, "rows", device.Audit{}), "a pipeline writes to that topic")
+	refused(topics.SetAlarmTopic(ctx, "rows", device.Audit{}), "a pipeline writes to that topic")
 	routeTo := func(topic string) error {
-		return node.ChangeRouting(ctx, "change", "routing", device.Audit{}, func(r *devices.Routing) error {
+		return topics.Node.ChangeRouting(ctx, "change", "routing", device.Audit{}, func(r *devices.Routing) error {
 			r.Routes = []devices.Route{{Name: "r", Source: devices.SourceTelemetry, Endpoints: []string{"topic:" + topic}}}
 			return nil
 		})
@@ -66,16 +66,16 @@ func TestOnlyTheHubWritesAlarmEvents(t *testing.T) {
 	if err := routeTo("routed"); err != nil {
 		t.Fatal(err)
 	}
-	refused(node.SetAlarmTopic(ctx, "routed", device.Audit{}), "a route writes to that topic")
-	refused(node.SetAlarmTopic(ctx, "gemello.events", device.Audit{}), "reserved")
-	refused(node.SetAlarmTopic(ctx, "no spaces", device.Audit{}), "character")
-	if err := node.SetAlarmTopic(ctx, "pages", device.Audit{}); err != nil {
+	refused(topics.SetAlarmTopic(ctx, "routed", device.Audit{}), "a route writes to that topic")
+	refused(topics.SetAlarmTopic(ctx, "gemello.events", device.Audit{}), "reserved")
+	refused(topics.SetAlarmTopic(ctx, "no spaces", device.Audit{}), "character")
+	if err := topics.SetAlarmTopic(ctx, "pages", device.Audit{}); err != nil {
 		t.Fatal(err)
 	}
-	if topic, err := node.EnsureAlarmTopic(ctx); topic != "pages" || err != nil {
+	if topic, err := topics.EnsureAlarmTopic(ctx); topic != "pages" || err != nil {
 		t.Fatalf("the hub has claimed %q: %v", topic, err)
 	}
-	refused(node.SetAlarmTopic(ctx, "other", device.Audit{}), "cannot change that name")
+	refused(topics.SetAlarmTopic(ctx, "other", device.Audit{}), "cannot change that name")
 
 	if err := routeTo("pages"); !errors.Is(err, devices.ErrRouting) || !strings.Contains(err.Error(), "only the hub's alarm rules") {
 		t.Errorf("a route to the topic: %v", err)

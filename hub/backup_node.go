@@ -37,6 +37,11 @@ func (b backupAdapter) Backup(ctx context.Context, w io.Writer, withKey bool) er
 			files = append(files, actors.BackupFile{Name: path.Join(datadir.PkiDir, e.Name()), Value: v})
 		}
 	}
+	for _, h := range b.n.features {
+		if h.BeforeBackup != nil {
+			h.BeforeBackup(ctx)
+		}
+	}
 	_, err := b.n.node.Backup(ctx, w, files, withKey, b.n.Env.HubKey)
 	return err
 }

@@ -35,8 +35,21 @@ type Feature struct {
 	Name string
 	// Gates keep parts of the feature off until all nodes of a cluster have them.
 	Gates []actors.Gate
+	// Topics declares the topics that the feature owns in a hub. It may be nil. The feature claims a topic
+	// with [Parts.Topics] before it creates the topic.
+	Topics func(hub string) []actors.OwnedTopic
 	// Open creates the feature's parts. If Open fails, it must release what it has created.
 	Open func(*Parts) (*Hooks, error)
+}
+
+// OwnedTopics returns the topics that features own in a hub.
+func OwnedTopics(features []Feature, hub string) (topics []actors.OwnedTopic) {
+	for _, f := range features {
+		if f.Topics != nil {
+			topics = append(topics, f.Topics(hub)...)
+		}
+	}
+	return topics
 }
 
 // Hooks are what a feature adds to a node. Every field is optional.
@@ -81,6 +94,10 @@ type Hooks struct {
 	TagWriters func(context.Context) []protect.Writer
 	// HasImages reports whether the feature stores update images, which blob clients must not change.
 	HasImages func() bool
+	// Floors keep the embedded log from deleting what the feature needs of its own topics, by topic.
+	Floors map[string]Floor
+	// BeforeBackup returns when the feature's topics have all that the feature has acknowledged.
+	BeforeBackup func(context.Context)
 
 	// Configure applies the node's configuration to the hub; see [Parts.ApplySection]. While the disk
 	// is full, the node postpones the call until after Run has begun, and may repeat the call.

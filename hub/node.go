@@ -51,7 +51,8 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 			return err
 		}
 	}
-	var floor retentionFloor
+	owned := OwnedTopics(env.Features, cfg.Hub)
+	floor := retentionFloor{owned: owned}
 	options, closeLog, err := openLog(ctx, cfg, env, disk, guard.Shares, registry, &floor)
 	if err != nil {
 		return err
@@ -75,7 +76,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Hub: cfg.Hub, Node: env.Node, Data: env.Data.Join(), Partitions: int32(cfg.Log.Partitions),
 		CommitEvery: time.Duration(cfg.Commit.Interval),
 		Heartbeat:   heartbeat(cfg), Compress: cfg.Log.Compression == config.CompressionLZ4,
-		Topics:  TopicOptions(cfg),
+		Topics: TopicOptions(cfg), OwnedTopics: owned,
 		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: webhookSender{poster, sealer}},
 		GenericMQTT: cfg.MQTT.AcceptsGeneric() && !env.IsGateway(),
 		Sealer:      sealer, Logger: env.Logger, Registerer: registry,
@@ -115,7 +116,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	if err != nil {
 		return errors.Join(err, stop())
 	}
-	n := &nodeServers{cfg: cfg, Env: env, disk: disk, writes: writes, node: node, log: log, registry: registry, sealer: sealer, policies: policies, memory: guard, started: started}
+	n := &nodeServers{cfg: cfg, Env: env, disk: disk, floor: &floor, writes: writes, node: node, log: log, registry: registry, sealer: sealer, policies: policies, memory: guard, started: started}
 	if err := n.serve(ctx); err != nil {
 		stopped := stop()
 		if errors.Is(stopped, err) {

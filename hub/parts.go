@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/hub/admission"
+	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/hub/pastsql"
@@ -35,6 +36,8 @@ type Parts struct {
 	Sealer     *credential.Sealer
 	Registerer prometheus.Registerer
 	Memory     *memory.Guard
+	// Topics claims the topics of [Feature.Topics].
+	Topics claims.Topics
 	// DiskFree returns the free bytes on the disk of the data directory, and false if they are unknown.
 	DiskFree func() (int64, bool)
 	// Users returns the hub's users as this node knows them. It does not wait for the log.
@@ -66,7 +69,7 @@ func (n *nodeServers) parts(access *admission.Hub) *Parts {
 	return &Parts{
 		Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, DeviceCAs: n.cas, Files: n.files, Sealer: n.sealer,
 		Registerer: n.registry, Refused: n.refusals.note, Trouble: n.disk.Trouble, OtherNodes: n.sharingOptions().Peers, HTTPSHost: n.filesHost(""),
-		Memory: n.memory, DiskFree: n.disk.free, Users: n.accounts().Users,
+		Memory: n.memory, DiskFree: n.disk.free, Users: n.accounts().Users, Topics: claims.Topics{Node: n.node, Log: n.log, Hub: n.cfg.Hub},
 		Groups: n.groups, GroupTags: n.groupTags.OfGroups, ProtectedTags: n.groupTags.Protected,
 	}
 }

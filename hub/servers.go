@@ -24,6 +24,7 @@ type nodeServers struct {
 	cfg      *config.Config
 	Env      *Env
 	disk     *nodeDisk
+	floor    *retentionFloor
 	writes   *startWrites
 	node     *actors.Node
 	log      *eventlog.Log
@@ -70,6 +71,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		return err
 	}
 	defer n.features.close()
+	n.floor.features.Store(&n.features)
 	for _, h := range n.features {
 		n.groupTags.Add(h.ProtectedTags, h.TagWriters)
 	}

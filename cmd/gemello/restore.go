@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/features"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
@@ -143,6 +144,7 @@ func (c *restoreCommand) plan(ctx context.Context, file io.ReadSeeker, verified 
 	return actors.PlanRestore(ctx, actors.RestorePlanOptions{
 		Verified: verified, Open: func() (*backup.Reader, error) { return c.reread(file) },
 		Partitions: cmp.Or(int32(c.partitions), verified.Header.Partitions), Hold: c.hold, Now: time.Now(),
+		OwnedTopics: hub.OwnedTopics(features.All(features.Options{}), verified.Header.Hub),
 	})
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
-	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -81,20 +80,16 @@ func (t *restoreTarget) openKafka(ctx context.Context) error {
 	return nil
 }
 
-func hubTopicNames(h *backup.Header) (names []string) {
-	for _, t := range eventlog.HubTopics(h.Hub, h.Partitions, eventlog.HubTopicOptions{}) {
-		names = append(names, t.Name)
+func (t *restoreTarget) topicNames() (names []string) {
+	for _, spec := range eventlog.HubTopics(t.header.Hub, t.header.Partitions, eventlog.HubTopicOptions{}) {
+		names = append(names, spec.Name)
 	}
-	if own := eventlog.NamesOf(h.Hub); h.WithMQTT {
-		names = append(names, own.MQTTLog, own.MQTTState)
-	}
-	// Also if the backup has no alarms, because the restored hub must not inherit those of an earlier hub.
-	return append(names, eventlog.AlarmStateTopic(h.Hub).Name)
+	return append(names, t.plan.OwnedTopics()...)
 }
 
 func (t *restoreTarget) checkNoHub(ctx context.Context, log *eventlog.Log) error {
 	h, at := t.header, strings.Join(t.kafka.Log.Kafka, ",")
-	names := hubTopicNames(h)
+	names := t.topicNames()
 	if t.plan.Change != nil {
 		// A hub creates these topics on demand, and could not use them with the old number of partitions.
 		own := eventlog.NamesOf(h.Hub)
@@ -114,12 +109,13 @@ func (t *restoreTarget) checkNoHub(ctx context.Context, log *eventlog.Log) error
 }
 
 // removeTopics deletes what a restore that failed has made: nothing was there before.
-func removeTopics(ctx context.Context, log *eventlog.Log, h *backup.Header) error {
+func (t *restoreTarget) removeTopics(ctx context.Context) error {
+	log, h := t.log, t.header
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	// The settings go last, because they keep nodes from starting on whatever is left of the other topics.
 	settings := eventlog.NamesOf(h.Hub).Settings
-	err := log.DeleteTopics(ctx, slices.DeleteFunc(hubTopicNames(h), func(name string) bool { return name == settings })...)
+	err := log.DeleteTopics(ctx, slices.DeleteFunc(t.topicNames(), func(name string) bool { return name == settings })...)
 	if err == nil {
 		err = log.DeleteTopics(ctx, settings)
 	}

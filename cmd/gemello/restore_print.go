@@ -91,10 +91,10 @@ func notRestored(h *backup.Header, plan *actors.RestorePlan) []string {
 		"the files of the history; keep history.location, or copy the folder history from the old data directory",
 		"uploaded files, firmware images, Event Hubs checkpoints and the files of sinks; copy files.dir and archive.dir",
 	}
-	if h.WithMQTT {
+	if plan.Summary().MQTT > 0 {
 		list = append(list, "queued MQTT messages; retained messages and the subscriptions of persistent sessions do move")
 	}
-	if plan.HasAlarms() {
+	if plan.Summary().Alarms > 0 {
 		list = append(list, "past alarm events; the alarms themselves, with their acknowledgements and mutes, do move")
 	}
 	if !h.WithKey {

@@ -137,7 +137,7 @@ func (t *restoreTarget) fillOwnLog(ctx context.Context, in *backup.Reader) (err 
 // fillKafka fills a log that nodes share, or leaves it as it was.
 func (t *restoreTarget) fillKafka(ctx context.Context, in *backup.Reader) error {
 	if err := t.fill(ctx, in, actors.RestoreOptions{Log: t.log}); err != nil {
-		return errors.Join(err, removeTopics(ctx, t.log, t.header))
+		return errors.Join(err, t.removeTopics(ctx))
 	}
 	return nil
 }

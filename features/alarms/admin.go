@@ -51,11 +51,11 @@ func newRegistry(p *hub.Parts) *rules.Registry {
 			return name
 		},
 		Ready: func(ctx context.Context) error {
-			_, err := p.Actors.CheckAlarmTopic(ctx)
+			_, err := p.Topics.CheckAlarmTopic(ctx)
 			return err
 		},
 		Prepare: func(ctx context.Context, rule alarm.Rule) (func(), error) {
-			if _, err := p.Actors.EnsureAlarmTopic(ctx); err != nil {
+			if _, err := p.Topics.EnsureAlarmTopic(ctx); err != nil {
 				return nil, err
 			}
 			return p.Actors.StartTwinsFor(ctx, rule)
@@ -108,7 +108,7 @@ func addAdmin(p *hub.Parts, e *engine.Engine, registry *rules.Registry, hooks *h
 	shared := p.Actors.SharedSettings()
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
 		return append(alarmapi.Routes(alarmapi.Options{
-			Rules: registry, Engine: e, Log: p.Log, Topic: shared.AlarmTopic, SetTopic: p.Actors.SetAlarmTopic,
+			Rules: registry, Engine: e, Log: p.Log, Topic: shared.AlarmTopic, SetTopic: p.Topics.SetAlarmTopic,
 			Audit: shared.Audit, AdmitSearch: a.AdmitSearch, Now: logClock(p),
 			Groups: p.Groups, InGroup: func(g *group.Group) alarmapi.View { return e.In(g) },
 		}), tryout.Routes(tryout.Options{Past: p.Past, Devices: p.Actors.Registry, Endless: a.Endless})...)

@@ -4,10 +4,13 @@ import (
 	"context"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // ownerPartition is the partition whose owner runs the rules.
@@ -16,7 +19,7 @@ const ownerPartition = 0
 // Feature returns the feature that runs alarm rules. If adapt is not nil, it changes the options of the
 // engine, for a fault test.
 func Feature(adapt func(*engine.Options)) hub.Feature {
-	return hub.Feature{Name: "alarms", Open: func(p *hub.Parts) (*hub.Hooks, error) {
+	return hub.Feature{Name: "alarms", Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		registry := newRegistry(p)
 		o := engineOptions(p, registry)
 		if adapt != nil {
@@ -32,11 +35,26 @@ func Feature(adapt func(*engine.Options)) hub.Feature {
 	}}
 }
 
+// topics declares the topic of the alarms' state, which the claim of the topic of alarm events covers.
+func topics(hubName string) []actors.OwnedTopic {
+	return []actors.OwnedTopic{{
+		TopicSpec: eventlog.AlarmStateTopic(hubName), Owner: "the alarms", Level: actors.LevelAlarms, Backup: backup.KindAlarm,
+		// The records whose keys begin with a capital letter have offsets, which mean nothing in another log.
+		Omit: func(key string) bool { return key != "" && key[0] >= 'A' && key[0] <= 'Z' },
+		OwnClaim: func(values map[string][]byte) (bool, []eventlog.TopicSpec) {
+			if events, claimed := settings.ParseAlarmTopic(values[settings.AlarmTopic]); claimed {
+				return true, []eventlog.TopicSpec{eventlog.AlarmEventsTopic(events)}
+			}
+			return false, nil
+		},
+	}}
+}
+
 func engineOptions(p *hub.Parts, registry *rules.Registry) engine.Options {
 	total := p.Memory.Shares.Total
 	o := engine.Options{
 		Log: p.Log, Hub: p.Config.Hub, Partitions: p.Actors.Partitions(), Rules: registry, RulesChanged: p.Actors.SettingsMoved,
-		Registry: p.Actors.Registry, Twins: p.Actors.TwinKeeper(), EnsureTopics: p.Actors.EnsureAlarmTopic, Trouble: p.Trouble, Groups: p.Groups,
+		Registry: p.Actors.Registry, Twins: p.Actors.TwinKeeper(), EnsureTopics: p.Topics.EnsureAlarmTopic, Trouble: p.Trouble, Groups: p.Groups,
 		// A node with 512 MiB gets 64 MiB, in which one rule can have 100,000 alarms.
 		MaxBytes: min(total/8, 1<<30), BufferBytes: int(min(max(total/128, 1<<20), 16<<20)),
 		Logger: p.Logger, Registerer: p.Registerer,

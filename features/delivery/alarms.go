@@ -36,7 +36,7 @@ func (m *Manager) ensureAlarmTopic(ctx context.Context, c *change) error {
 	if !c.Alarms {
 		return nil
 	}
-	switch topic, err := m.o.Node.EnsureAlarmTopic(ctx); {
+	switch topic, err := m.o.Topics.EnsureAlarmTopic(ctx); {
 	case err != nil:
 		return fmt.Errorf("%w%.0w", err, errNotYet)
 	case topic != c.Topic:

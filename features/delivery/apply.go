@@ -198,7 +198,7 @@ func (m *Manager) prepare(c *change) (sinks.Sink, error) {
 // checkTopic rejects a topic that neither exists nor is about to be created.
 func (m *Manager) checkTopic(ctx context.Context, c *change) error {
 	if c.Alarms {
-		_, err := m.o.Node.CheckAlarmTopic(ctx)
+		_, err := m.o.Topics.CheckAlarmTopic(ctx)
 		return err
 	}
 	err := m.o.FindTopic(ctx, c.Topic)

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
+	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -25,6 +26,7 @@ type Options struct {
 	Hub      string
 	NodeName string
 	Node     *actors.Node
+	Topics   claims.Topics
 	Log      *eventlog.Log
 	Appender *eventlog.Appender // writes dead letters
 	Sealer   *credential.Sealer

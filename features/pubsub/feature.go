@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -31,7 +32,7 @@ const startWait = time.Second
 // Feature returns the feature that passes messages between MQTT clients. If wrap is not nil, it replaces
 // the broker that the MQTT server uses, for a fault test.
 func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
-	return hub.Feature{Name: "pubsub", Open: func(p *hub.Parts) (*hub.Hooks, error) {
+	return hub.Feature{Name: "pubsub", Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		keeper := rights.New(rights.Options{
 			Hub: p.Config.Hub, Groups: p.Groups, AlarmTopic: p.Actors.SharedSettings().AlarmTopic,
 			Settings: p.Actors.SharedSettings(), Users: p.Users, Devices: p.Actors, Refused: p.Refused, Now: p.Clock.Now, Logger: p.Logger,
@@ -63,7 +64,8 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 func supervisorOptions(p *hub.Parts, r router.Rights) supervisor.Options {
 	shares := &p.Memory.Shares
 	return supervisor.Options{
-		Hub: p.Config.Hub, LogTopic: logTopic(p.Config), Claim: p.Actors.ClaimBrokerTopics,
+		Hub: p.Config.Hub, LogTopic: logTopic(p.Config),
+		Claim:   func(ctx context.Context) error { return p.Topics.Claim(ctx, topics(p.Config.Hub)...) },
 		Process: p.Actors.Process(), Runs: p.Actors.ProcessRuns, Alone: p.OtherNodes == nil, Leads: p.Actors.LeadsBroker,
 		Limits: state.Limits{RetainedBytes: shares.MQTTRetained, SessionBytes: shares.MQTTSessions},
 		Router: router.Options{
@@ -75,16 +77,31 @@ func supervisorOptions(p *hub.Parts, r router.Rights) supervisor.Options {
 	}
 }
 
+// topics declares the broker's topics. Only the supervisor creates the log, with the retention of logTopic.
+func topics(hubName string) []actors.OwnedTopic {
+	const owner = "the MQTT broker"
+	return []actors.OwnedTopic{
+		{TopicSpec: eventlog.MQTTLogTopic(hubName, 0, 0), Owner: owner, Level: actors.LevelMQTT},
+		{TopicSpec: eventlog.MQTTStateTopic(hubName), Owner: owner, Level: actors.LevelMQTT, Backup: backup.KindMQTT},
+	}
+}
+
 func logTopic(c *config.Config) eventlog.TopicSpec {
 	return eventlog.MQTTLogTopic(c.Hub, time.Duration(c.MQTT.Retention), int64(c.MQTT.RetentionBytes))
 }
 
 func brokerHooks(p *hub.Parts, s *supervisor.Supervisor, keeper *rights.Keeper) *hub.Hooks {
-	p.Actors.SetBroker(actors.BrokerHooks{Floor: s.Floor, Save: s.SaveSoon, AwaitSaved: s.AwaitSaved})
 	return &hub.Hooks{
 		Broker: s, MQTT: s, Close: s.Close,
 		Health:    func() []api.Component { return []api.Component{health(s.Problem())} },
 		Configure: func(ctx context.Context) error { return configure(ctx, p, s) },
+		Floors:    map[string]hub.Floor{logTopic(p.Config).Name: {Oldest: s.Floor, Raise: s.SaveSoon}},
+		BeforeBackup: func(ctx context.Context) {
+			// A broken broker must not keep anybody from backing up the devices.
+			if err := s.AwaitSaved(ctx); err != nil && p.Actors.SharedSettings().Has(settings.BrokerTopics) {
+				p.Logger.Warn("the backup may lack the newest retained messages and subscriptions of the MQTT broker", "err", err)
+			}
+		},
 		Run: func(ctx context.Context) {
 			var wg sync.WaitGroup
 			wg.Go(func() { keeper.Run(ctx) })
@@ -97,7 +114,7 @@ func brokerHooks(p *hub.Parts, s *supervisor.Supervisor, keeper *rights.Keeper) 
 // configure stops a node whose broker cannot have its topics, and applies the retention keys.
 func configure(ctx context.Context, p *hub.Parts, s *supervisor.Supervisor) error {
 	if !p.Actors.SharedSettings().Has(settings.BrokerTopics) {
-		if err := p.Actors.CheckBrokerTopics(ctx); errors.Is(err, device.ErrArgument) {
+		if err := p.Topics.Check(ctx, topics(p.Config.Hub)...); errors.Is(err, device.ErrArgument) {
 			return config.Usagef("mqtt.broker: %v; until then, start the node without mqtt.broker", err)
 		}
 		return nil // the supervisor creates the topics, and reports any other error

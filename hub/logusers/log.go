@@ -128,7 +128,7 @@ func (l *Log) refresh(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	err = l.client.ReadRange(ctx, topic.Name, 0, max(start, l.position), end, func(r *eventlog.Record) error {
-		if key := string(r.Key); strings.HasPrefix(key, users.SettingPrefix) || strings.HasPrefix(key, settings.Sink) || key == settings.AlarmTopic || key == settings.BrokerTopics {
+		if key := string(r.Key); strings.HasPrefix(key, users.SettingPrefix) || strings.HasPrefix(key, settings.Sink) || key == settings.AlarmTopic || settings.IsTopicClaim(key) {
 			read[key] = slices.Clone(r.Value)
 		}
 		return nil
@@ -183,10 +183,6 @@ func (l *Log) publish() {
 
 // publishLocked gives the log its accounts and protected topics. The caller has the turn.
 func (l *Log) publishLocked() {
-	var hidden []string
-	if names := eventlog.NamesOf(l.hub); l.values[settings.BrokerTopics] != nil {
-		hidden = []string{names.MQTTLog, names.MQTTState}
-	}
-	l.Protect(settings.ProtectedTopics(l.values), hidden...)
+	l.Protect(settings.ProtectedTopics(l.values), settings.ClaimedTopics(l.hub, l.values)...)
 	l.SetAccounts(l.hub, accountsOf(l.hub, l.hubs, l.values, l.logger))
 }

@@ -28,6 +28,8 @@ const (
 	magicV3 = "gemello backup 3"
 	// magicV4 begins a backup that has the state of the MQTT broker.
 	magicV4 = "gemello backup 4"
+	// magicV5 begins a backup that has records of other topics of features.
+	magicV5 = "gemello backup 5"
 	// magicV1 begins a backup of the first version, whose end has no seal.
 	magicV1 = "gemello backup 1"
 	// maxFrame bounds a frame: a device with its queue has far less.
@@ -45,6 +47,7 @@ const (
 	KindFile    Kind = 4
 	KindAlarm   Kind = 6
 	KindMQTT    Kind = 7
+	KindTopic   Kind = 8 // the key is the name of a topic, a slash, and the key of a record
 	KindEnd     Kind = 5
 )
 
@@ -69,6 +72,15 @@ type Header struct {
 	// WithMQTT says that the backup may have entries of KindMQTT, which makes it version 4. That version
 	// may have alarms too, so a Reader also sets WithAlarms.
 	WithMQTT bool `json:"-"`
+	// WithTopics says the same of KindTopic and version 5, for which a Reader also sets WithMQTT.
+	WithTopics bool `json:"-"`
+}
+
+// Announce raises the version of the backup so that it may have entries of a kind.
+func (h *Header) Announce(k Kind) {
+	h.WithAlarms = h.WithAlarms || k == KindAlarm
+	h.WithMQTT = h.WithMQTT || k == KindMQTT
+	h.WithTopics = h.WithTopics || k == KindTopic
 }
 
 // Position is where the device log stood: all records below Begin are contained,
@@ -78,8 +90,8 @@ type Position struct {
 	End   int64 `json:"end"`
 }
 
-// Entry is a record of the state topic, a setting, a file of the data directory, or a record of the
-// state of alarms or of the MQTT broker.
+// Entry is a record of the state topic, a setting, a file of the data directory, or a record of a
+// topic that a feature owns.
 type Entry struct {
 	Kind      Kind
 	Partition int32  // of a record of the state topic
@@ -94,11 +106,14 @@ type Summary struct {
 	Files    int64 `json:"files"`
 	Alarms   int64 `json:"alarmRecords,omitempty"`
 	MQTT     int64 `json:"mqttRecords,omitempty"`
+	Topics   int64 `json:"topicRecords,omitempty"`
 }
 
 // counts returns the numbers that the end of a backup has.
 func (s *Summary) counts(h *Header) []*int64 {
 	switch {
+	case h.WithTopics:
+		return []*int64{&s.States, &s.Settings, &s.Files, &s.Alarms, &s.MQTT, &s.Topics}
 	case h.WithMQTT:
 		return []*int64{&s.States, &s.Settings, &s.Files, &s.Alarms, &s.MQTT}
 	case h.WithAlarms:
@@ -119,6 +134,8 @@ func (s *Summary) count(k Kind) {
 		s.Alarms++
 	case KindMQTT:
 		s.MQTT++
+	case KindTopic:
+		s.Topics++
 	}
 }
 
@@ -138,6 +155,8 @@ func NewWriter(w io.Writer, h *Header, hubKey []byte) (*Writer, error) {
 	b.out = bufio.NewWriterSize(io.MultiWriter(w, b.hash), 64<<10)
 	stamp := magic
 	switch {
+	case h.WithTopics:
+		stamp = magicV5
 	case h.WithMQTT:
 		stamp = magicV4
 	case h.WithAlarms:
@@ -218,7 +237,8 @@ func NewReader(r io.Reader) (*Reader, error) {
 	if _, err := io.ReadFull(b.in, stamp[:]); err != nil && !cutShort(err) {
 		return nil, err
 	}
-	b.Header.WithMQTT = string(stamp[:]) == magicV4
+	b.Header.WithTopics = string(stamp[:]) == magicV5
+	b.Header.WithMQTT = string(stamp[:]) == magicV4 || b.Header.WithTopics
 	b.Header.WithAlarms = string(stamp[:]) == magicV3 || b.Header.WithMQTT
 	b.sealed = string(stamp[:]) == magic || b.Header.WithAlarms
 	if !b.sealed && string(stamp[:]) != magicV1 {
@@ -260,8 +280,8 @@ func (r *Reader) Next() (*Entry, error) {
 			return nil, fmt.Errorf("%w: an entry has the invalid partition number %d", ErrCorrupt, e.Partition)
 		}
 	case KindSetting, KindFile:
-	case KindAlarm, KindMQTT:
-		if r.Header.WithMQTT || k == KindAlarm && r.Header.WithAlarms {
+	case KindAlarm, KindMQTT, KindTopic:
+		if r.Header.WithTopics || k == KindMQTT && r.Header.WithMQTT || k == KindAlarm && r.Header.WithAlarms {
 			break
 		}
 		fallthrough
