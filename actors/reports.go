@@ -22,6 +22,16 @@ type (
 // Reporter creates this node's report for a request of another node.
 type Reporter func(request []byte) ([]byte, error)
 
+// After returns a Reporter that calls r only for the requests that first does not recognize.
+func (r Reporter) After(first func(request []byte) (answer []byte, ok bool, err error)) Reporter {
+	return func(request []byte) ([]byte, error) {
+		if answer, ok, err := first(request); ok {
+			return answer, err
+		}
+		return r(request)
+	}
+}
+
 var errNoReporter = errors.New("the node is still starting; try again in a few seconds")
 
 // SetReporter sets the function that answers the CollectReports calls of other nodes.

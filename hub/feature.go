@@ -26,7 +26,8 @@ import (
 //
 //  1. After the actors have started, the node calls each Open in the order of the list.
 //  2. The node calls [Hooks.Configure], and builds its servers with the other hooks.
-//  3. The node serves its ports, and calls each [Hooks.Run] in a goroutine.
+//  3. The node serves its ports, and calls each [Hooks.Run] in a goroutine. It also runs the jobs of
+//     [Parts.Lead] that it leads.
 //  4. When the ports are closed and every Run has returned, the node calls [Hooks.Close] in reverse
 //     order. The actors and the log stop after that.
 //

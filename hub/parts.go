@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/group/protect"
@@ -38,6 +39,8 @@ type Parts struct {
 	Memory     *memory.Guard
 	// Topics claims the topics of [Feature.Topics].
 	Topics claims.Topics
+	// Lead has one node of the hub run a job. Only [Feature.Open] may call it, on each node that can run the job.
+	Lead func(lead.Job) *lead.Role
 	// DiskFree returns the free bytes on the disk of the data directory, and false if they are unknown.
 	DiskFree func() (int64, bool)
 	// Users returns the hub's users as this node knows them. It does not wait for the log.
@@ -70,7 +73,7 @@ func (n *nodeServers) parts(access *admission.Hub) *Parts {
 		Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, DeviceCAs: n.cas, Files: n.files, Sealer: n.sealer,
 		Registerer: n.registry, Refused: n.refusals.note, Trouble: n.disk.Trouble, OtherNodes: n.sharingOptions().Peers, HTTPSHost: n.filesHost(""),
 		Memory: n.memory, DiskFree: n.disk.free, Users: n.accounts().Users, Topics: claims.Topics{Node: n.node, Log: n.log, Hub: n.cfg.Hub},
-		Groups: n.groups, GroupTags: n.groupTags.OfGroups, ProtectedTags: n.groupTags.Protected,
+		Groups: n.groups, GroupTags: n.groupTags.OfGroups, ProtectedTags: n.groupTags.Protected, Lead: n.leading.Add,
 	}
 }
 

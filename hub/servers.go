@@ -7,6 +7,7 @@ import (
 	actor "github.com/oklog/run"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/bridges"
@@ -45,6 +46,7 @@ type nodeServers struct {
 	groupTags *groups.Tags
 
 	features featureSet
+	leading  *lead.Roles
 	role     *Role
 
 	coreProbe coreProbe
@@ -66,10 +68,12 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	defer n.files.Close()
 	n.openGroups()
 	defer n.groups.Close()
+	n.leading = n.node.NewRoles()
 	parts := n.parts(in.access)
 	if n.features, err = openFeatures(n.Env.Features, parts); err != nil {
 		return err
 	}
+	defer n.leading.KeepLeases(ctx)()
 	defer n.features.close()
 	n.floor.features.Store(&n.features)
 	for _, h := range n.features {
@@ -92,7 +96,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.node.SetReporter(n.features.reporter(admin.Report))
+	n.node.SetReporter(n.features.reporter(admin.Report).After(n.leading.Answer))
 	var g actor.Group
 	n.addBackground(&g, s, in, admin)
 	n.addDeviceListeners(&g, s, in)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
@@ -37,6 +38,9 @@ func (h healthAdapter) Components() []api.Component {
 	list = append(list, h.cores(report)...)
 	list = append(list, h.n.bridges.Components()...)
 	list = append(list, h.n.features.health()...)
+	if leaders := h.n.leading.Leaders(); len(leaders) > 0 {
+		list = append(list, api.Component{Name: "leaders", State: api.Available, Detail: strings.Join(leaders, ", ")})
+	}
 	for _, m := range h.n.Env.Listeners.Missing {
 		list = append(list, m.Component())
 	}

@@ -199,6 +199,11 @@ func (s *nodeSummary) printNodes(b *strings.Builder) {
 		fmt.Fprintf(b, ", %d %s", counts[state], strings.Replace(state, "no log", "without the log", 1))
 	}
 	b.WriteString("; run \"gemello cluster\" for details\n")
+	for _, c := range s.Health.Components {
+		if c.Name == "leaders" && c.Cause != "" {
+			fmt.Fprintf(b, "leaders: %s\n", config.OneLine(c.Cause))
+		}
+	}
 }
 
 func (s *nodeSummary) printPipelines(b *strings.Builder) {

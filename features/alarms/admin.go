@@ -121,9 +121,9 @@ func addAdmin(p *hub.Parts, e *engine.Engine, registry *rules.Registry, hooks *h
 		}
 		return readers
 	}
-	if hooks.Run == nil { // an edge gateway runs no rules
+	if p.IsGateway() { // an edge gateway runs no rules
 		return
 	}
 	configured := &configuredRules{Parts: p, registry: registry, postponed: make(chan struct{}, 1)}
-	hooks.Configure, hooks.Run = configured.configure, configured.retryBeside(hooks.Run)
+	hooks.Configure, hooks.Run = configured.configure, configured.run
 }

@@ -3,7 +3,6 @@ package alarms
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
@@ -62,16 +61,10 @@ func (c *configuredRules) apply(ctx context.Context) error {
 	})
 }
 
-// retryBeside returns a function that calls run, and meanwhile applies rules that were postponed.
-func (c *configuredRules) retryBeside(run func(context.Context)) func(context.Context) {
-	return func(ctx context.Context) {
-		var retrying sync.WaitGroup
-		defer retrying.Wait()
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		retrying.Go(func() { c.retry(ctx) })
-		run(ctx)
-	}
+// run applies the rules that were postponed, and returns when ctx ends.
+func (c *configuredRules) run(ctx context.Context) {
+	c.retry(ctx)
+	<-ctx.Done()
 }
 
 func (c *configuredRules) retry(ctx context.Context) {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/features/alarms/engine"
@@ -13,22 +14,23 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// ownerPartition is the partition whose owner runs the rules.
-const ownerPartition = 0
-
 // Feature returns the feature that runs alarm rules. If adapt is not nil, it changes the options of the
 // engine, for a fault test.
 func Feature(adapt func(*engine.Options)) hub.Feature {
 	return hub.Feature{Name: "alarms", Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		registry := newRegistry(p)
-		o := engineOptions(p, registry)
+		var role *lead.Role
+		o := engineOptions(p, registry, func() bool { return role != nil && role.Leads() })
 		if adapt != nil {
 			adapt(&o)
 		}
 		e := engine.New(o)
 		hooks := &hub.Hooks{}
 		if !p.IsGateway() {
-			hooks.Run, hooks.Reporter, hooks.Health = e.Run, reporter(e), func() []api.Component { return health(e) }
+			// The nodes of every release send their requests about alarms to the owner of partition 0.
+			role = p.Lead(lead.Job{Name: "alarms", Run: e.Run, OnPartitionZero: true})
+			hooks.Reporter = func(next actors.Reporter) actors.Reporter { return next.After(e.Answer) }
+			hooks.Health = func() []api.Component { return health(e) }
 		}
 		addAdmin(p, e, registry, hooks)
 		return hooks, nil
@@ -50,7 +52,7 @@ func topics(hubName string) []actors.OwnedTopic {
 	}}
 }
 
-func engineOptions(p *hub.Parts, registry *rules.Registry) engine.Options {
+func engineOptions(p *hub.Parts, registry *rules.Registry, leads func() bool) engine.Options {
 	total := p.Memory.Shares.Total
 	o := engine.Options{
 		Log: p.Log, Hub: p.Config.Hub, Partitions: p.Actors.Partitions(), Rules: registry, RulesChanged: p.Actors.SettingsMoved,
@@ -60,24 +62,12 @@ func engineOptions(p *hub.Parts, registry *rules.Registry) engine.Options {
 		Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if p.OtherNodes != nil || p.Log.Remote() { // another process may own the partition
-		o.Owns = func() bool { return p.Actors.Runs(ownerPartition) }
+		o.Owns = leads
 		o.AskOwner = func(ctx context.Context, request []byte) ([]byte, error) {
-			return p.Actors.AskOwnerForReport(ctx, ownerPartition, request)
+			return p.Actors.AskOwnerForReport(ctx, 0, request)
 		}
 	}
 	return o
-}
-
-// reporter returns the hook that answers the engines of other nodes.
-func reporter(e *engine.Engine) func(next actors.Reporter) actors.Reporter {
-	return func(next actors.Reporter) actors.Reporter {
-		return func(request []byte) ([]byte, error) {
-			if answer, ok, err := e.Answer(request); ok {
-				return answer, err
-			}
-			return next(request)
-		}
-	}
 }
 
 // health returns the engine's problem, which does not affect the node's readiness.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/history/manifest"
@@ -75,7 +76,8 @@ func openKeeper(p *hub.Parts, registry *topics.Registry, scratch string, adapt f
 		p: p, location: location, topics: registry, sharing: watchSharing(p, location), metrics: newMetrics(p.Registerer),
 		store: manifest.NewStore(location, hubID), reading: make(chan struct{}, 1), lastRecorded: p.Clock.Now(),
 	}
-	k.recording.Store(k.exclusive())
+	k.shared.Store(k.sharing == nil)
+	k.role = p.Lead(lead.Job{Name: "history", Run: k.lead})
 	o := recorder.Options{
 		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sources, MaxBytes: int64(p.Config.History.MaxBytes),
 		Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,

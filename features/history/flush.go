@@ -27,7 +27,7 @@ const (
 func (k *keeper) Flush(ctx context.Context, merge bool) error {
 	request := flushRequest{ID: rand.Text(), Merge: merge}
 	for seen := time.Now(); time.Since(seen) < takeoverWait; {
-		if k.recording.Load() {
+		if k.recording() {
 			return flushError(k.flushHere(ctx, merge))
 		}
 		for _, r := range k.collect(ctx, &request) {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/statusapi"
@@ -19,8 +20,8 @@ import (
 )
 
 const (
-	// roleInterval is how often a node that may have peers checks whether it has to record.
-	roleInterval = 500 * time.Millisecond
+	// sharingInterval is how often a node of a cluster checks whether all nodes use its location.
+	sharingInterval = 500 * time.Millisecond
 	// watchInterval is how often a node updates its health, and looks for deleted topics.
 	watchInterval = 5 * time.Second
 	watchTimeout  = time.Minute
@@ -32,8 +33,8 @@ const (
 
 // keeper runs the history on a node that has one.
 //
-// The owner of partition 0 records all sources, so one node enforces the size limit that the sources
-// share. Ownership is only a hint: the recorder fences its predecessor. No node records while the
+// The leader records all sources, so one node enforces the size limit that the sources
+// share. The recorder also fences its predecessor, which may have stalled. No node records while the
 // nodes have different locations, because each failover would then put a part of the history where
 // the other nodes cannot find it. Waiting loses nothing as long as the log has the records.
 type keeper struct {
@@ -48,8 +49,9 @@ type keeper struct {
 	flushes  flushes
 	reading  chan struct{} // holds a token while readSources runs
 
-	recording atomic.Bool
-	ran       bool // run has been called, so the node did not fail to start
+	role   *lead.Role
+	shared atomic.Bool // all nodes are known to use the same location
+	ran    bool        // run has been called, so the node did not fail to start
 
 	mu            sync.Mutex          // guards the following
 	topicProblems []statusapi.Problem // of the last call of tendTopics
@@ -60,7 +62,7 @@ type keeper struct {
 
 // sources implements [recorder.Options.Sources].
 func (k *keeper) sources() []recorder.Source {
-	mine := k.recording.Load()
+	mine := k.recording()
 	list := []recorder.Source{{Name: history.Devices, Keep: time.Duration(k.p.Config.History.Keep), Mine: mine}}
 	for _, t := range k.topics.List() {
 		if !t.Purge {
@@ -82,20 +84,27 @@ func (k *keeper) noteDamage(source string, e *history.FileError) {
 	k.damage.note(source, e.Name, k.p.Clock.Now())
 }
 
-// exclusive reports whether no other process can own the hub's partitions.
-func (k *keeper) exclusive() bool { return k.p.OtherNodes == nil && !k.p.Log.Remote() }
+// recording reports whether this node should write the files now.
+func (k *keeper) recording() bool { return k.shared.Load() && k.role.Leads() }
+
+// lead makes the recorder look at its sources when this node begins to lead, and when it stops leading.
+func (k *keeper) lead(ctx context.Context) {
+	k.recorder.Wake()
+	<-ctx.Done()
+	k.recorder.Wake()
+}
 
 // run does the background work until ctx ends.
 func (k *keeper) run(ctx context.Context) {
 	k.ran = true
 	var all sync.WaitGroup
 	all.Go(func() { k.recorder.Run(ctx) })
-	if !k.exclusive() {
-		all.Go(func() { k.followOwnership(ctx) })
+	if k.sharing != nil {
+		all.Go(func() { k.followSharing(ctx) })
 	}
 	for inspected := time.Now(); ctx.Err() == nil; {
 		changed := k.p.Actors.SettingsMoved()
-		if k.recording.Load() && time.Since(inspected) >= inspectInterval {
+		if k.recording() && time.Since(inspected) >= inspectInterval {
 			k.readSources(ctx)
 			inspected = time.Now()
 		}
@@ -111,13 +120,13 @@ func (k *keeper) run(ctx context.Context) {
 	all.Wait()
 }
 
-func (k *keeper) followOwnership(ctx context.Context) {
-	for ok := true; ok; ok = pause.Tick(ctx, roleInterval) {
-		shared := k.sharing == nil || k.sharing.Check(ctx).Cause == ""
+func (k *keeper) followSharing(ctx context.Context) {
+	for ok := true; ok; ok = pause.Tick(ctx, sharingInterval) {
+		shared := k.sharing.Check(ctx).Cause == ""
 		if ctx.Err() != nil { // the check may have been cut short
 			return
 		}
-		if now := shared && k.p.Actors.Runs(0); k.recording.Swap(now) != now {
+		if k.shared.Swap(shared) != shared {
 			k.recorder.Wake()
 		}
 	}
@@ -128,7 +137,7 @@ func (k *keeper) watch(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()
 	var own []statusapi.Problem
-	if k.recording.Load() {
+	if k.recording() {
 		own = k.tendTopics(ctx)
 	}
 	k.mu.Lock()
@@ -171,7 +180,7 @@ func (k *keeper) close() {
 	k.flushes.close()
 	defer k.location.Close()
 	defer k.recorder.Close()
-	if !k.ran || !k.recording.Load() {
+	if !k.ran || !k.recording() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)

@@ -94,7 +94,7 @@ func (k *keeper) readSource(ctx context.Context, s *statusapi.Source) error {
 
 // report returns what only this node knows. It does no I/O.
 func (k *keeper) report() report {
-	r := report{Node: k.p.Node, Recording: k.recording.Load()}
+	r := report{Node: k.p.Node, Recording: k.recording()}
 	if r.Recording {
 		k.mu.Lock()
 		r.Problems = slices.Clone(k.topicProblems)

@@ -7,9 +7,9 @@
 //   - rights decides who may use which topic, and rightsapi manages its rules.
 //   - pubsubapi shows clients and topics, and publishes for users of the admin API.
 //
-// Other parts of the feature are the protocol in ingest/mqtt, the contract in ingest/mqtt/bus, the claim
-// of the topic names and the backup in actors/broker_topics.go, the choice of the leader in
-// actors/broker_nodes.go, the keys in hub/config, and the command "gemello mqtt".
+// Other parts of the feature are the protocol in ingest/mqtt, the contract in ingest/mqtt/bus, the keys in
+// hub/config, and the command "gemello mqtt". actors/leaders.go has the rule by which older builds choose
+// the leader.
 //
 // Without mqtt.broker, the feature creates no topic and starts no goroutine.
 package pubsub

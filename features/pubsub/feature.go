@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
@@ -40,7 +40,9 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 		hooks := &hub.Hooks{}
 		var admin pubsubapi.Options
 		if p.Config.MQTT.Broker {
-			s := supervisor.Start(supervisorOptions(p, keeper))
+			var s *supervisor.Supervisor
+			role := p.Lead(lead.Job{Name: "mqtt broker", Run: func(ctx context.Context) { s.Sweep(ctx) }, StandsIn: p.Actors.StandsInForBroker})
+			s = supervisor.Start(supervisorOptions(p, keeper, role))
 			hooks = brokerHooks(p, s, keeper)
 			if wrap != nil {
 				hooks.Broker = wrap(s)
@@ -61,12 +63,14 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 	}}
 }
 
-func supervisorOptions(p *hub.Parts, r router.Rights) supervisor.Options {
+func supervisorOptions(p *hub.Parts, r router.Rights, role *lead.Role) supervisor.Options {
 	shares := &p.Memory.Shares
 	return supervisor.Options{
 		Hub: p.Config.Hub, LogTopic: logTopic(p.Config),
 		Claim:   func(ctx context.Context) error { return p.Topics.Claim(ctx, topics(p.Config.Hub)...) },
-		Process: p.Actors.Process(), Runs: p.Actors.ProcessRuns, Alone: p.OtherNodes == nil, Leads: p.Actors.LeadsBroker,
+		Process: p.Actors.Process(), Runs: p.Actors.ProcessRuns, Alone: p.OtherNodes == nil,
+		// A single node that still recovers cannot admit devices, so their wills must not become due.
+		Leads:  func() bool { return role.Leads() && (p.OtherNodes != nil || p.Actors.Runs(0)) },
 		Limits: state.Limits{RetainedBytes: shares.MQTTRetained, SessionBytes: shares.MQTTSessions},
 		Router: router.Options{
 			Log: p.Log, Rights: r, Refused: p.Refused, OrphanedWill: orphanedWills(p),
@@ -92,7 +96,7 @@ func logTopic(c *config.Config) eventlog.TopicSpec {
 
 func brokerHooks(p *hub.Parts, s *supervisor.Supervisor, keeper *rights.Keeper) *hub.Hooks {
 	return &hub.Hooks{
-		Broker: s, MQTT: s, Close: s.Close,
+		Broker: s, MQTT: s, Run: keeper.Run, Close: s.Close,
 		Health:    func() []api.Component { return []api.Component{health(s.Problem())} },
 		Configure: func(ctx context.Context) error { return configure(ctx, p, s) },
 		Floors:    map[string]hub.Floor{logTopic(p.Config).Name: {Oldest: s.Floor, Raise: s.SaveSoon}},
@@ -101,12 +105,6 @@ func brokerHooks(p *hub.Parts, s *supervisor.Supervisor, keeper *rights.Keeper) 
 			if err := s.AwaitSaved(ctx); err != nil && p.Actors.SharedSettings().Has(settings.BrokerTopics) {
 				p.Logger.Warn("the backup may lack the newest retained messages and subscriptions of the MQTT broker", "err", err)
 			}
-		},
-		Run: func(ctx context.Context) {
-			var wg sync.WaitGroup
-			wg.Go(func() { keeper.Run(ctx) })
-			s.Sweep(ctx)
-			wg.Wait()
 		},
 	}
 }

@@ -3,7 +3,6 @@ package engine
 import (
 	"cmp"
 	"context"
-	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"sync"
@@ -16,8 +15,6 @@ import (
 )
 
 const (
-	// roleInterval is how often a node that may have peers checks whether it should run the rules.
-	roleInterval = 250 * time.Millisecond
 	// The pause before a new term doubles with each failure in a row, between these bounds.
 	firstRetry, lastRetry = 100 * time.Millisecond, 10 * time.Second
 	// fencedPause is the least pause after another node has taken over. It gives this node the time to
@@ -71,42 +68,10 @@ func (e *Engine) locked(change func()) {
 	change()
 }
 
-// Run runs the rules whenever this node is their owner, until ctx ends.
+// Run runs one term after the other, until ctx ends or this node is not the owner. It is a [lead.Job.Run].
 func (e *Engine) Run(ctx context.Context) {
-	if e.o.Owns == nil {
-		e.own(ctx)
-		return
-	}
-	for ctx.Err() == nil {
-		e.awaitRole(ctx, true)
-		owning, stop := context.WithCancelCause(ctx)
-		var watcher sync.WaitGroup
-		watcher.Go(func() {
-			e.awaitRole(owning, false)
-			stop(errNotOwner)
-		})
-		e.own(owning)
-		watcher.Wait()
-	}
-}
-
-var errNotOwner = errors.New("another node runs the alarm rules")
-
-// awaitRole returns when this node has become the owner or has stopped being the owner, or when ctx ends.
-func (e *Engine) awaitRole(ctx context.Context, owner bool) {
-	for e.owns() != owner && ctx.Err() == nil {
-		interval := roleInterval
-		if !e.hasRules() {
-			interval = time.Second // an idle node wakes up that often anyway
-		}
-		pause.Tick(ctx, interval)
-	}
-}
-
-// own runs one term after the other, until ctx ends.
-func (e *Engine) own(ctx context.Context) {
 	defer e.locked(func() { e.dormant, e.failure = false, nil })
-	for failures := 0; ctx.Err() == nil; {
+	for failures := 0; ctx.Err() == nil && e.owns(); {
 		began := time.Now()
 		err := e.runTerm(ctx)
 		if ctx.Err() != nil {

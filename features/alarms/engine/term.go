@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/alarms/engine/input"
@@ -82,7 +83,7 @@ func (e *Engine) runTerm(ctx context.Context) error {
 		return err
 	}
 	err = t.run(ctx)
-	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), errNotOwner) && errors.Is(err, errStopped) {
+	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), lead.ErrReplaced) && errors.Is(err, errStopped) {
 		// The next start then has less to read again, and knows how long the outage was.
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 		defer cancel()
