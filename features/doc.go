@@ -5,7 +5,12 @@
 //   - [provisioning] registers new devices and assigns them to hubs.
 //   - [updates] stores firmware images and rolls them out in campaigns.
 //   - [gateways] is the hub's end of edge gateways.
+//   - [pubsub] is the MQTT broker.
 //   - [delivery] sends topics to databases, files, webhooks and devices.
+//   - [history] keeps past messages in files, and queries them.
+//   - [dashboards] stores dashboards and runs their panels.
+//   - [sso] signs people in through an identity provider.
+//   - [alarms] raises and clears alarms by rules.
 //
 // [hub.Feature] is the contract, and [All] returns the list. No feature imports another feature.
 // CONTRIBUTING.md explains how to add a feature.

@@ -5,13 +5,14 @@
 //
 //   - rules stores the alarm rules in the hub's settings.
 //   - engine runs the rules on one node of the hub, and writes the topic of alarm events.
+//   - conditions evaluates conditions, and tracker decides when alarms change.
 //   - fleet gives the engine the twins of devices.
 //   - alarmapi and tryout are the routes of the admin API.
 //
 // Parts in other folders:
 //
 //   - device/alarm declares rules, alarms and events.
-//   - features/alarms/conditions evaluates conditions, and features/alarms/tracker decides when alarms change.
+//   - hub/claims takes the name of the topic of alarm events, for rules and for sinks.
 //   - hub/config has the configuration key alarms, and cmd/gemello has the command "gemello alarm".
 //   - features/delivery runs the sinks that notify people of alarms.
 package alarms

@@ -4,7 +4,8 @@
 //
 // The other parts of the feature are:
 //
-//   - persistence/history, which writes and reads the files
+//   - recorder and reader, which write and read the files, and manifest, which lists them
+//   - persistence/history, which has the types that those packages share with queries
 //   - historyapi and statusapi, which have the routes of the admin API
 //   - topics, which stores which topics have a history
 //   - actors/pastquery, which runs SQL over the past
