@@ -81,7 +81,7 @@ func TestEveryCutAndEveryFlippedByteIsFound(t *testing.T) {
 	if _, _, err := readAll(append(bytes.Clone(whole), 0)); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("a byte too many: %v", err)
 	}
-	if _, _, err := readAll([]byte("gemello backup 5")); !errors.Is(err, ErrFormat) {
+	if _, _, err := readAll([]byte("gemello backup 6")); !errors.Is(err, ErrFormat) {
 		t.Errorf("another version: %v", err)
 	}
 }
