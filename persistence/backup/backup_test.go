@@ -177,7 +177,16 @@ func FuzzReader(f *testing.F) {
 }
 
 func TestTheMQTTBrokerMakesABackupOfTheFourthVersion(t *testing.T) {
-	want := []Entry{{Kind: KindMQTT, Key: "h", Value: []byte("\x01{}")}}
+	checkNewKind(t, "backup 4", Entry{Kind: KindMQTT, Key: "h", Value: []byte("\x01{}")}, func(h *Header) *bool { return &h.WithMQTT })
+}
+
+func TestAnotherTopicMakesABackupOfTheFifthVersion(t *testing.T) {
+	checkNewKind(t, "backup 5", Entry{Kind: KindTopic, Key: "h.t/k", Value: []byte("v")}, func(h *Header) *bool { return &h.WithTopics })
+}
+
+// checkNewKind compares a backup of one entry with an example, and checks that the version before refuses the entry.
+func checkNewKind(t *testing.T, example string, e Entry, announced func(*Header) *bool) {
+	want := []Entry{e}
 	write := func(h Header) []byte {
 		var out bytes.Buffer
 		w, err := NewWriter(&out, &h, sampleKey())
@@ -192,16 +201,16 @@ func TestTheMQTTBrokerMakesABackupOfTheFourthVersion(t *testing.T) {
 		}
 		return out.Bytes()
 	}
-	page := documented(t, "backup 4")
+	page := documented(t, example)
 	h, entries, err := readAll(page)
-	if err != nil || !h.WithMQTT || !reflect.DeepEqual(entries, want) {
+	if err != nil || !*announced(&h) || !reflect.DeepEqual(entries, want) {
 		t.Fatalf("%+v %+v %v", h, entries, err)
 	}
 	if written := write(h); !bytes.Equal(page, written) {
 		t.Errorf("the page has\n%x\nwritten is\n%x", page, written)
 	}
-	h.WithMQTT = false
+	*announced(&h) = false
 	if _, _, err := readAll(write(h)); !errors.Is(err, ErrCorrupt) {
-		t.Errorf("an MQTT record in the third version: %v", err)
+		t.Errorf("the entry in the version before: %v", err)
 	}
 }
