@@ -346,7 +346,9 @@ func restore(t *testing.T, saved []byte, log *eventlog.Log, partitions int32) {
 	if !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
-	plan, err := actors.PlanRestore(t.Context(), actors.RestorePlanOptions{Verified: verified, Open: open, Partitions: partitions, Now: time.Now()})
+	plan, err := actors.PlanRestore(t.Context(), actors.RestorePlanOptions{
+		Verified: verified, Open: open, Partitions: partitions, Now: time.Now(), OwnedTopics: hub.OwnedTopics(All(Options{}), verified.Header.Hub),
+	})
 	must(err)
 	in, err := open()
 	must(err)
