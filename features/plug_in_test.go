@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // The guest book is a feature with a gate, a topic and a leader. Each leader signs the book.
@@ -119,8 +120,8 @@ func TestANewFeaturesTopicIsHiddenAndSurvivesARestore(t *testing.T) {
 	if err := errors.Join(err, unreadable); err != nil {
 		t.Fatal(err)
 	}
-	log, address := hubtest.StartLog(t)
-	c := historyConfig(t, address)
+	log, server := logtest.Start(t, logtest.Options{Remote: true})
+	c := historyConfig(t, server.Addr())
 	if err := actors.Restore(t.Context(), in, actors.RestoreOptions{Log: log, Topics: hub.TopicOptions(c), Plan: plan, Now: o.Now}); err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +132,7 @@ func TestANewFeaturesTopicIsHiddenAndSurvivesARestore(t *testing.T) {
 
 func TestANewFeatureWaitsForTheUpgradeAndLeadsOnANodeOfItsOwn(t *testing.T) {
 	slowInParallel(t)
-	_, address := hubtest.StartLog(t)
+	address := logtest.Serve(t, logtest.Options{}).Addr()
 	location := t.TempDir()
 	start := func(name string, added ...hub.Feature) guestNode {
 		c := historyConfig(t, address)
