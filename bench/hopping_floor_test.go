@@ -1,4 +1,4 @@
-package floor
+package bench
 
 import (
 	"context"
@@ -9,10 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/gemello/gemello/bench/floor"
 	"github.com/gemello/gemello/persistence/logtest"
 )
 
-func TestReadScansEveryRecordOrSaysWhyNot(t *testing.T) {
+func TestTheFloorScansEveryRecordOrSaysWhyNot(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	seeds := []string{logtest.Serve(t, logtest.Options{}).Addr()}
@@ -29,16 +31,16 @@ func TestReadScansEveryRecordOrSaysWhyNot(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := Read(ctx, seeds, "in"); err == nil || !strings.Contains(err.Error(), "no records") {
+	if _, err := floor.Read(ctx, seeds, "in"); err == nil || !strings.Contains(err.Error(), "no records") {
 		t.Errorf("an empty topic gives %v", err)
 	}
 	produce(`{"deviceId":"a","ts":7,"temperature":20.5,"status":"ok"}`)
 	produce(`{"ts": 5, "deviceId": "b", "temperature": -1}`)
-	if got, err := Read(ctx, seeds, "in"); err != nil || got != (Totals{Records: 2, Newest: 7, Temperature: 19.5}) {
+	if got, err := floor.Read(ctx, seeds, "in"); err != nil || got != (floor.Totals{Records: 2, Newest: 7, Temperature: 19.5}) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	produce(`{"deviceId":"`)
-	if _, err := Read(ctx, seeds, "in"); err == nil || !strings.Contains(err.Error(), "must have the members") {
+	if _, err := floor.Read(ctx, seeds, "in"); err == nil || !strings.Contains(err.Error(), "must have the members") {
 		t.Errorf("a record that is cut short gives %v", err)
 	}
 }
