@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 // maxNumberText bounds the text of a number, which counts 8 whatever its length.
@@ -23,16 +25,7 @@ func (p *parser) peek() byte {
 	return 0
 }
 
-func (p *parser) space() {
-	for p.at < len(p.in) {
-		switch p.in[p.at] {
-		case ' ', '\t', '\n', '\r':
-			p.at++
-		default:
-			return
-		}
-	}
-}
+func (p *parser) space() { p.at = jsonscan.Space(p.in, p.at) }
 
 func (p *parser) end() error {
 	p.space()
@@ -171,7 +164,7 @@ func (p *parser) str() (str, error) {
 			return s, p.malformed("unescaped control character in a string")
 		case c == '\\':
 			s.escaped = true
-			r, n := Unescape(p.in[p.at:])
+			r, n := jsonscan.Unescape(p.in[p.at:])
 			if n == 0 {
 				return s, p.malformed("invalid escape sequence")
 			}
@@ -210,46 +203,21 @@ func (s *str) decoded() string {
 	if !s.escaped {
 		return s.raw
 	}
-	var b strings.Builder
-	for in := s.raw; in != ""; {
-		if in[0] != '\\' {
-			i := strings.IndexByte(in, '\\')
-			if i < 0 {
-				i = len(in)
-			}
-			b.WriteString(in[:i])
-			in = in[i:]
-			continue
-		}
-		r, n := Unescape(in)
-		b.WriteRune(r)
-		in = in[n:]
-	}
-	return b.String()
+	return string(jsonscan.AppendUnescaped(make([]byte, 0, s.length), s.raw))
 }
 
 // compact removes the blanks between the tokens of valid JSON.
 func compact(s string) string {
 	var b strings.Builder
 	b.Grow(len(s))
-	quoted := false
-	for i := 0; i < len(s); i++ {
-		c := s[i]
-		if quoted {
-			b.WriteByte(c)
-			if c == '\\' {
-				i++
-				b.WriteByte(s[i])
-			} else if c == '"' {
-				quoted = false
-			}
-			continue
-		}
-		switch c {
-		case ' ', '\t', '\n', '\r':
-		default:
-			quoted = c == '"'
-			b.WriteByte(c)
+	for i := jsonscan.Space(s, 0); i < len(s); i = jsonscan.Space(s, i) {
+		if s[i] == '"' {
+			end := jsonscan.StringEnd(s, i)
+			b.WriteString(s[i:end])
+			i = end
+		} else {
+			b.WriteByte(s[i])
+			i++
 		}
 	}
 	return b.String()

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 // merged applies messages that arrive one millisecond apart.
@@ -151,7 +153,7 @@ func FuzzMerge(f *testing.F) {
 			// The model cannot follow repeated names, of which encoding/json keeps only the last.
 			again, _ := json.Marshal(tree)
 			if err != nil || !json.Valid(message) || v.Truncated() || bytes.Count(again, []byte(":")) != bytes.Count(message, []byte(":")) ||
-				bytes.Count(message, []byte("[")) > maxNesting/4 || bytes.Contains(message, []byte(`\u003`)) {
+				bytes.Count(message, []byte("[")) > jsonscan.MaxDepth/4 || bytes.Contains(message, []byte(`\u003`)) {
 				return
 			}
 			mergeTrees(want, tree)

@@ -1,5 +1,7 @@
 package query
 
+import "github.com/gemello/gemello/internal/jsonscan"
+
 // arrayContains asks whether one of an array's elements equals a primitive, as = has
 // it. Elements that can't be compared are passed over.
 func arrayContains(a []Value, fold bool) Value {
@@ -7,7 +9,7 @@ func arrayContains(a []Value, fold bool) Value {
 		return Value{}
 	}
 	s := a[0].raw
-	for i := blank(s, 1); i < len(s) && s[i] != ']'; {
+	for i := jsonscan.Space(s, 1); i < len(s) && s[i] != ']'; {
 		end := skip(s, i)
 		if end < 0 {
 			return Value{}
@@ -16,8 +18,8 @@ func arrayContains(a []Value, fold bool) Value {
 		if order, ok := compare(&v, &a[1], fold); ok && order == 0 {
 			return OfBool(true)
 		}
-		if i = blank(s, end); i < len(s) && s[i] == ',' {
-			i = blank(s, i+1)
+		if i = jsonscan.Space(s, end); i < len(s) && s[i] == ',' {
+			i = jsonscan.Space(s, i+1)
 		}
 	}
 	return OfBool(false)

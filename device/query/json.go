@@ -3,7 +3,7 @@ package query
 import (
 	"strings"
 
-	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 // unquote decodes a JSON string with its quotes; without escapes it is a part
@@ -36,12 +36,12 @@ func unquote(text string) (string, bool) {
 	return b.String(), true
 }
 
-// unescape is device.Unescape with the quote that only this language escapes.
+// unescape is jsonscan.Unescape with the quote that only this language escapes.
 func unescape(s string) (r rune, n int) {
 	if strings.HasPrefix(s, `\'`) {
 		return '\'', 2
 	}
-	return device.Unescape(s)
+	return jsonscan.Unescape(s)
 }
 
 const hexDigits = "0123456789abcdef"
@@ -68,7 +68,7 @@ func appendQuoted(dst []byte, s string, quote byte) []byte {
 func walk(text string, steps []Step, fold bool) Value {
 	for i := range steps {
 		var ok bool
-		text = text[blank(text, 0):]
+		text = text[jsonscan.Space(text, 0):]
 		if steps[i].IsIndex {
 			text, ok = element(text, steps[i].Index)
 		} else {
@@ -78,19 +78,12 @@ func walk(text string, steps []Step, fold bool) Value {
 			return Value{}
 		}
 	}
-	text = text[blank(text, 0):]
+	text = text[jsonscan.Space(text, 0):]
 	end := skip(text, 0)
 	if end < 0 {
 		return Value{}
 	}
 	return OfJSON(text[:end])
-}
-
-func blank(s string, i int) int {
-	for i < len(s) && (s[i] == ' ' || s[i] == '\t' || s[i] == '\n' || s[i] == '\r') {
-		i++
-	}
-	return i
 }
 
 // skip returns the place after the value at i, -1 where there is none. It needs
@@ -100,7 +93,7 @@ func skip(s string, i int) int {
 	for i < len(s) {
 		switch c := s[i]; {
 		case c == '"':
-			if i = skipString(s, i); i < 0 {
+			if i = jsonscan.StringEnd(s, i); i < 0 {
 				return -1
 			}
 		case c == '{' || c == '[':
@@ -131,18 +124,6 @@ func skip(s string, i int) int {
 	return -1
 }
 
-func skipString(s string, i int) int {
-	for i++; i < len(s); i++ {
-		switch s[i] {
-		case '\\':
-			i++
-		case '"':
-			return i + 1
-		}
-	}
-	return -1
-}
-
 // member finds an object's member; of two with one name the later counts, as
 // encoding/json has it. An exact name goes before one that fits without case.
 func member(s, key string, fold bool) (found string, ok bool) {
@@ -150,17 +131,17 @@ func member(s, key string, fold bool) (found string, ok bool) {
 		return "", false
 	}
 	exact := false
-	for i := blank(s, 1); i < len(s) && s[i] == '"'; {
-		end := skipString(s, i)
+	for i := jsonscan.Space(s, 1); i < len(s) && s[i] == '"'; {
+		end := jsonscan.StringEnd(s, i)
 		if end < 0 {
 			return "", false
 		}
 		name, valid := unquote(s[i:end])
-		i = blank(s, end)
+		i = jsonscan.Space(s, end)
 		if !valid || i >= len(s) || s[i] != ':' {
 			return "", false
 		}
-		i = blank(s, i+1)
+		i = jsonscan.Space(s, i+1)
 		if end = skip(s, i); end < 0 {
 			return "", false
 		}
@@ -170,8 +151,8 @@ func member(s, key string, fold bool) (found string, ok bool) {
 		case fold && !exact && !ok && strings.EqualFold(name, key):
 			found, ok = s[i:end], true
 		}
-		if i = blank(s, end); i < len(s) && s[i] == ',' {
-			i = blank(s, i+1)
+		if i = jsonscan.Space(s, end); i < len(s) && s[i] == ',' {
+			i = jsonscan.Space(s, i+1)
 		}
 	}
 	return found, ok
@@ -181,7 +162,7 @@ func element(s string, index int) (string, bool) {
 	if s == "" || s[0] != '[' {
 		return "", false
 	}
-	i := blank(s, 1)
+	i := jsonscan.Space(s, 1)
 	for n := 0; i < len(s) && s[i] != ']'; n++ {
 		end := skip(s, i)
 		if end < 0 {
@@ -190,8 +171,8 @@ func element(s string, index int) (string, bool) {
 		if n == index {
 			return s[i:end], true
 		}
-		if i = blank(s, end); i < len(s) && s[i] == ',' {
-			i = blank(s, i+1)
+		if i = jsonscan.Space(s, end); i < len(s) && s[i] == ',' {
+			i = jsonscan.Space(s, i+1)
 		}
 	}
 	return "", false

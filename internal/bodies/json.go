@@ -1,5 +1,7 @@
 package bodies
 
+import "github.com/gemello/gemello/internal/jsonscan"
+
 // JSONValues counts the array elements and object members of a JSON text that are nested at most
 // depth deep. It allocates nothing and does not validate the text. A limit in bytes is not enough
 // for a decoder, because a value of a few bytes can take hundreds of bytes once it is decoded.
@@ -20,10 +22,8 @@ func JSONValues(text []byte, depth int) (n int) {
 		case ']', '}':
 			level--
 		case '"':
-			for i++; i < len(text) && text[i] != '"'; i++ {
-				if text[i] == '\\' {
-					i++
-				}
+			if i = jsonscan.StringEnd(text, i) - 1; i < 0 {
+				return n
 			}
 		}
 	}

@@ -20,13 +20,13 @@ type direction struct {
 // persistence keeps log and stores; actors own one partition each; the cluster
 // says where; api and console show it; cmd connects.
 var directions = []direction{
-	{from: []string{"device"}, not: []string{"..."}, but: []string{"internal/mqtttopic"},
+	{from: []string{"device"}, not: []string{"..."}, but: []string{"internal/jsonscan", "internal/mqtttopic"},
 		why: "it is at the bottom, so that everything may build on it"},
-	{from: []string{"internal/mqtttopic", "windows", "windows/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
+	{from: []string{"internal/jsonscan", "internal/mqtttopic", "windows", "windows/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
 		why: "it is at the bottom, so that everything may build on it"},
 	{from: []string{"console"}, not: []string{"..."}, but: []string{"internal/share", "internal/turns"},
 		why: "it serves pages, which reach the hub only through the admin API"},
-	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "windows/geo", "windows/graph", "windows/timezone", "internal/spelling"},
+	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "windows/geo", "windows/graph", "windows/timezone", "internal/jsonscan", "internal/spelling"},
 		why: "text to plan is a pure function"},
 	{from: []string{"windows/rowstore"}, not: []string{"..."}, but: []string{"windows", "windows/stage"},
 		why: "every stream operator builds on it"},
@@ -38,9 +38,9 @@ var directions = []direction{
 		why: "it runs one call, and knows neither pipelines nor where their records come from"},
 	{from: []string{"actors/partition/..."}, not: []string{"windows/udf"},
 		why: "the engine has a clock, so a core gets it as an option"},
-	{from: []string{"windows/pipeline"}, not: []string{"..."}, but: []string{"windows", "internal/duration"},
+	{from: []string{"windows/pipeline"}, not: []string{"..."}, but: []string{"windows", "internal/duration", "internal/jsonscan"},
 		why: "the configuration, the API and the core share it"},
-	{from: []string{"device/query", "device/latest"}, not: []string{"..."}, but: []string{"device", "device/latest"},
+	{from: []string{"device/query", "device/latest"}, not: []string{"..."}, but: []string{"device", "device/latest", "internal/jsonscan"},
 		why: "a condition is a pure function of what it is asked of"},
 	{from: []string{"device/enrollment"}, not: []string{"..."}, but: []string{"device"},
 		why: "the devices core, the settings and the protocols share it"},
@@ -179,7 +179,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/payload/protoschema", "windows/payload/sparkplug", "actors/partition/births", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay"}
+var pure = []string{"internal/jsonscan", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/timezone", "windows/fields", "windows/payload", "windows/payload/protoschema", "windows/payload/sparkplug", "actors/partition/births", "windows/pipeline", "windows/join", "windows/analytic", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay"}
 
 // readsProtobuf reports whether an import is the only kind of library that a pure package may use: the
 // payload decoders need Protobuf's wire format and the compiler of .proto files.

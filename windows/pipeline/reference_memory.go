@@ -1,6 +1,10 @@
 package pipeline
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/gemello/gemello/internal/jsonscan"
+)
 
 // valueMemory is about how many bytes a loaded value takes beside its text.
 const valueMemory = 64
@@ -9,7 +13,7 @@ const valueMemory = 64
 func (r Rows) Memory() int64 {
 	total := int64(len(r))
 	for row := range strings.Lines(string(r)) {
-		values, _ := measure([]byte(row))
+		values, _ := jsonscan.Measure([]byte(row))
 		total += int64(values) * valueMemory
 	}
 	return total

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 // Limits of one version of reference data. Every node keeps the data in memory, where a value
@@ -56,7 +58,7 @@ func (b *RowsBuilder) Add(row []byte) error {
 			return err
 		}
 	}
-	values, depth := measure(row)
+	values, depth := jsonscan.Measure(row)
 	switch {
 	case row[0] != '{':
 		return fmt.Errorf("the row %.40s is not a JSON object", row)
@@ -89,26 +91,4 @@ func (b *RowsBuilder) CheckColumns() error {
 		}
 	}
 	return nil
-}
-
-// measure returns the number of values inside a valid JSON text, and its deepest nesting.
-func measure(text []byte) (values, deepest int) {
-	depth, quoted := 0, false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			quoted = !quoted
-		case quoted:
-		case c == '{' || c == '[':
-			depth++
-			values, deepest = values+1, max(deepest, depth)
-		case c == '}' || c == ']':
-			depth--
-		case c == ',':
-			values++
-		}
-	}
-	return values, deepest
 }

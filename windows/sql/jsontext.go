@@ -3,10 +3,10 @@ package sql
 import (
 	"math/bits"
 	"strconv"
-	"unicode/utf16"
 	"unicode/utf8"
 	"unsafe"
 
+	"github.com/gemello/gemello/internal/jsonscan"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -37,17 +37,7 @@ func (t *jsonText) unexpected(at int, expected string) int {
 	return t.fail(at, "unexpected character in the JSON; expected "+expected)
 }
 
-func (t *jsonText) space(i int) int {
-	for i < len(t.data) {
-		switch t.data[i] {
-		case ' ', '\t', '\n', '\r':
-			i++
-		default:
-			return i
-		}
-	}
-	return i
-}
+func (t *jsonText) space(i int) int { return jsonscan.Space(t.data, i) }
 
 // stringEnd returns the place of the quote that ends the string whose content
 // begins at i, and whether it has escapes.
@@ -76,10 +66,11 @@ func (t *jsonText) stringEnd(i int) (end int, escaped bool) {
 		case c < ' ':
 			return t.fail(i, "a string contains an unescaped control character"), false
 		case c == '\\':
-			escaped = true
-			if i = t.escape(i); i < 0 {
-				return i, false
+			_, n := jsonscan.Unescape(data[i:])
+			if n == 0 {
+				return t.badEscape(i), false
 			}
+			i, escaped = i+n, true
 		default:
 			for wide = true; i < len(data) && data[i] >= utf8.RuneSelf; {
 				i++
@@ -88,39 +79,15 @@ func (t *jsonText) stringEnd(i int) (end int, escaped bool) {
 	}
 }
 
-// escape checks the escape at i and returns the place after it.
-func (t *jsonText) escape(i int) int {
-	if i+1 >= len(t.data) {
+// badEscape notes what is wrong with the escape at i.
+func (t *jsonText) badEscape(i int) int {
+	switch {
+	case i+1 >= len(t.data):
 		return t.fail(i, "the JSON ends inside a string")
-	}
-	switch t.data[i+1] {
-	case '"', '\\', '/', 'b', 'f', 'n', 'r', 't':
-		return i + 2
-	case 'u':
-		if i+6 > len(t.data) || hex4(t.data[i+2:i+6]) < 0 {
-			return t.fail(i, `\u in a string must be followed by four hexadecimal digits`)
-		}
-		return i + 6
+	case t.data[i+1] == 'u':
+		return t.fail(i, `\u in a string must be followed by four hexadecimal digits`)
 	}
 	return t.fail(i, "a string contains an invalid escape sequence")
-}
-
-func hex4(b []byte) rune {
-	r := rune(0)
-	for _, c := range b {
-		switch {
-		case '0' <= c && c <= '9':
-			c -= '0'
-		case 'a' <= c && c <= 'f':
-			c -= 'a' - 10
-		case 'A' <= c && c <= 'F':
-			c -= 'A' - 10
-		default:
-			return -1
-		}
-		r = r<<4 | rune(c)
-	}
-	return r
 }
 
 // content returns the string between two quotes; without escapes it aliases
@@ -133,51 +100,11 @@ func (t *jsonText) content(begin, end int, escaped bool) string {
 		return unsafe.String(&t.data[begin], end-begin)
 	}
 	from := len(t.arena)
-	t.arena = appendUnescaped(t.arena, t.data[begin:end])
+	t.arena = jsonscan.AppendUnescaped(t.arena, t.data[begin:end])
 	if len(t.arena) == from {
 		return ""
 	}
 	return unsafe.String(&t.arena[from], len(t.arena)-from)
-}
-
-// appendUnescaped resolves checked escapes. Half a surrogate pair becomes
-// U+FFFD.
-func appendUnescaped(dst, b []byte) []byte {
-	for i := 0; i < len(b); i++ {
-		if b[i] != '\\' {
-			dst = append(dst, b[i])
-			continue
-		}
-		i++
-		switch b[i] {
-		case 'b':
-			dst = append(dst, '\b')
-		case 'f':
-			dst = append(dst, '\f')
-		case 'n':
-			dst = append(dst, '\n')
-		case 'r':
-			dst = append(dst, '\r')
-		case 't':
-			dst = append(dst, '\t')
-		case 'u':
-			r := hex4(b[i+1 : i+5])
-			i += 4
-			if utf16.IsSurrogate(r) {
-				pair := rune(utf8.RuneError)
-				if i+6 < len(b) && b[i+1] == '\\' && b[i+2] == 'u' {
-					pair = utf16.DecodeRune(r, hex4(b[i+3:i+7]))
-				}
-				if r = pair; r != utf8.RuneError {
-					i += 6
-				}
-			}
-			dst = utf8.AppendRune(dst, r)
-		default:
-			dst = append(dst, b[i])
-		}
-	}
-	return dst
 }
 
 // word checks that the text has the literal at i.

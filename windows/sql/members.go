@@ -1,6 +1,10 @@
 package sql
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/gemello/gemello/internal/jsonscan"
+)
 
 // A MemberReader splits JSON objects, such as result rows, into their members without building
 // values. The zero MemberReader is ready to use.
@@ -71,7 +75,7 @@ func (r *MemberReader) text(i int) (text []byte, next int) {
 		return t.data[i+1 : end], end + 1
 	}
 	from := len(t.arena)
-	t.arena = appendUnescaped(t.arena, t.data[i+1:end])
+	t.arena = jsonscan.AppendUnescaped(t.arena, t.data[i+1:end])
 	return t.arena[from:], end + 1
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/dashboards/definition"
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 const (
@@ -26,7 +27,7 @@ func (h *handler) decodeDashboard(ctx context.Context, c *rest.Call, into any, c
 	if err := c.Decode(maxBody, &raw); err != nil {
 		return err
 	}
-	if countItems(raw) > maxItems {
+	if items, _ := jsonscan.Measure(raw); items > maxItems {
 		return fmt.Errorf("%w: the dashboard has more than %d keys and list items; split it into several dashboards", device.ErrArgument, maxItems)
 	}
 	select {
@@ -39,20 +40,4 @@ func (h *handler) decodeDashboard(ctx context.Context, c *rest.Call, into any, c
 		return err
 	}
 	return check()
-}
-
-// countItems counts the members and elements in valid JSON. An empty object or array counts as having one.
-func countItems(text []byte) (n int) {
-	inString := false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			inString = !inString
-		case !inString && (c == ',' || c == '[' || c == '{'):
-			n++
-		}
-	}
-	return n
 }

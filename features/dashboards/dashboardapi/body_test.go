@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/apitest"
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 func TestLongListsAreRefusedBeforeTheyAreDecoded(t *testing.T) {
@@ -22,7 +23,7 @@ func FuzzCountItemsIgnoresStrings(f *testing.F) {
 	f.Add(`a,"[{\`)
 	f.Fuzz(func(t *testing.T, text string) {
 		encoded, err := json.Marshal(map[string][]string{text: {text, text}})
-		if n := countItems(encoded); err != nil || n != 3 {
+		if n, _ := jsonscan.Measure(encoded); err != nil || n != 3 {
 			t.Errorf("%s has %d items, %v", encoded, n, err)
 		}
 	})
