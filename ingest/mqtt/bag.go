@@ -15,7 +15,10 @@ func buildBag(raw string, retain bool, p *properties, extra []ingest.Property) (
 	if size, err = ingest.CheckBag(raw); err != nil {
 		return "", 0, err
 	}
-	var add []ingest.Property
+	if !retain && p == nil && len(extra) == 0 {
+		return raw, size, nil
+	}
+	add := make([]ingest.Property, 0, 4) // this buffer and the next stay on the stack
 	if retain {
 		add = append(add, ingest.Property{Key: "mqtt-retain", Value: "true"})
 	}
@@ -30,7 +33,7 @@ func buildBag(raw string, retain bool, p *properties, extra []ingest.Property) (
 	if len(add) == 0 {
 		return raw, size, nil
 	}
-	b := ingest.AppendBag([]byte(raw), add...)
+	b := ingest.AppendBag(append(make([]byte, 0, 256), raw...), add...)
 	if len(b) > ingest.MaxBag {
 		return "", 0, ingest.ErrTooLarge
 	}
@@ -39,12 +42,13 @@ func buildBag(raw string, retain bool, p *properties, extra []ingest.Property) (
 
 // fromProperties maps MQTT 5 properties to the bag's. What the topic says wins.
 // Correlation data that is no text is written as base64.
-func fromProperties(raw string, p *properties) ([]ingest.Property, error) {
-	have, err := ingest.ParseBag(raw)
-	if err != nil {
-		return nil, err
+func fromProperties(raw string, p *properties) (add []ingest.Property, err error) {
+	var have []ingest.Property
+	if p.has(propContentType) || p.has(propCorrelation) {
+		if have, err = ingest.ParseBag(raw); err != nil {
+			return nil, err
+		}
 	}
-	var add []ingest.Property
 	system := func(key, value string) {
 		if !slices.ContainsFunc(have, func(h ingest.Property) bool { return h.Key == key }) {
 			add = append(add, ingest.Property{Key: key, Value: value})

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/barevalue"
+	"github.com/gemello/gemello/internal/jsonscan"
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
@@ -144,7 +145,7 @@ func genericBag(topic string, body []byte, retain bool, p *properties, extra []i
 		given.user = slices.DeleteFunc(slices.Clone(p.user), func(u ingest.Property) bool { return strings.EqualFold(u.Key, topicProperty) })
 	}
 	extra = append(jsonProperties(body, &given), extra...)
-	raw := ingest.AppendBag(nil, ingest.Property{Key: topicProperty, Value: topic})
+	raw := ingest.AppendBag(make([]byte, 0, 128), ingest.Property{Key: topicProperty, Value: topic})
 	return buildBag(string(raw), retain, &given, extra)
 }
 
@@ -158,7 +159,11 @@ func jsonProperties(body []byte, given *properties) []ingest.Property {
 		return nil
 	}
 	text := bytes.TrimLeft(device.JSONText(body), " \t\r\n")
-	if len(text) == 0 || text[0] != '{' && text[0] != '[' || !utf8.Valid(text) || !json.Valid(text) {
+	if len(text) == 0 || text[0] != '{' && text[0] != '[' || !utf8.Valid(text) {
+		return nil
+	}
+	// The scanner is several times faster than json.Valid, but gives up on deep nesting.
+	if jsonscan.Space(text, jsonscan.Value(text, 0, 0)) != len(text) && !json.Valid(text) {
 		return nil
 	}
 	both := []ingest.Property{{Key: "$.ct", Value: contentType}, {Key: "$.ce", Value: "utf-8"}}

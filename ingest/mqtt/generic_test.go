@@ -298,3 +298,12 @@ func FuzzGenericBag(f *testing.F) {
 		}
 	})
 }
+
+func BenchmarkGenericBag(b *testing.B) {
+	body := []byte(`{"ts":"2026-01-02T03:04:05.678Z","temperature":21.53,"humidity":48.2,"battery":97,"status":"running"}`)
+	for b.Loop() {
+		if _, _, err := genericBag("tele/plug-17/SENSOR", body, false, nil, nil); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
