@@ -80,11 +80,9 @@ func (t *Topic) Render(r *Row) (string, error) {
 }
 
 func checkTopic(topic string) error {
-	switch err := mqtttopic.CheckTopic(topic); {
+	switch err := mqtttopic.CheckGeneric(topic); {
 	case err != nil:
 		return err
-	case mqtttopic.IsAzure(topic):
-		return errors.New("the topic follows the conventions of Azure IoT Hub, so only the hub and its device can use it")
 	case topic[0] == '$':
 		return errors.New("topics that begin with $ are reserved")
 	case strings.ContainsFunc(topic, endsConnections):
