@@ -56,10 +56,7 @@ func (a *Admin) openView(ctx context.Context, c *rest.Call, topic string) (v top
 	if !v.redacts || !c.User.Limited() {
 		return v, nil
 	}
-	if a.o.Groups == nil || c.Group == nil {
-		return topicView{}, rest.ErrNotYet
-	}
-	if v.members, err = a.o.Groups.Watch(ctx, c.Group); err != nil {
+	if v.members, err = group.Watch(ctx, a.o.Groups, c.Group.String()); err != nil {
 		return topicView{}, err
 	}
 	return v, nil

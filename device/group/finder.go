@@ -2,6 +2,8 @@ package group
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"iter"
 )
 
@@ -12,6 +14,19 @@ type Finder interface {
 	Has(ctx context.Context, g *Group, deviceID string) (bool, error)
 	// Watch waits until the group's members are known. The caller must close the result.
 	Watch(ctx context.Context, g *Group) (Members, error)
+}
+
+// Watch parses a condition, and calls [Finder.Watch] for its group. The caller must close the result.
+// If f is nil, the error wraps errors.ErrUnsupported.
+func Watch(ctx context.Context, f Finder, condition string) (Members, error) {
+	if f == nil {
+		return nil, fmt.Errorf("this node cannot look up groups of devices%.0w", errors.ErrUnsupported)
+	}
+	g, err := Parse(condition)
+	if err != nil {
+		return nil, err
+	}
+	return f.Watch(ctx, g)
 }
 
 // Members is the set of a group's devices. The set follows the twins, and is at most 5 seconds behind

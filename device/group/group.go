@@ -98,13 +98,7 @@ func (g *Group) Tags() [][]string {
 // Contains reports whether a device is in the group. twin is the device's twin, not that of a module. It
 // is nil if the device does not exist.
 func (g *Group) Contains(deviceID string, twin *device.Twin) bool {
-	if g == nil {
-		return true
-	}
-	if twin == nil {
-		return false
-	}
-	return g.condition.Match(&query.Twin{Document: &device.Document{Entry: device.Entry{Identity: device.Identity{DeviceID: deviceID}}, Twin: *twin}})
+	return g == nil || twin != nil && g.condition.Match(query.TwinOf(deviceID, twin))
 }
 
 // Restrict returns a query that selects only those rows of q that are in the group. It joins the parsed

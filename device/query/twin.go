@@ -15,6 +15,11 @@ type Twin struct {
 	Latest   latest.Values // nil where latest values cannot be read
 }
 
+// TwinOf returns the row of a device of which only the ID and the twin are known.
+func TwinOf(deviceID string, twin *device.Twin) *Twin {
+	return &Twin{Document: &device.Document{Entry: device.Entry{Identity: device.Identity{DeviceID: deviceID}}, Twin: *twin}}
+}
+
 // Lookup resolves a path.
 func (t *Twin) Lookup(p *Path) Value {
 	rest := p.Steps[1:]

@@ -33,15 +33,6 @@ func ParseSelector(text string) (*query.Query, error) {
 	return q, nil
 }
 
-// Selects reports whether a condition from [ParseSelector] selects a device.
-func Selects(q *query.Query, deviceID string, twin *device.Twin) bool {
-	return q.Match(sourceOf(deviceID, twin))
-}
-
-func sourceOf(deviceID string, twin *device.Twin) query.Source {
-	return &query.Twin{Document: &device.Document{Entry: device.Entry{Identity: device.Identity{DeviceID: deviceID}}, Twin: *twin}}
-}
-
 // Selection says whether a device exists, and which of a table's selectors select it. The zero
 // Selection is that of a device that does not exist.
 type Selection string
@@ -73,7 +64,7 @@ func (t *Table) appendSelection(dst []byte, key string, twin *device.Twin) []byt
 	var source query.Source
 	for _, q := range t.o.Selectors {
 		if source == nil {
-			source = sourceOf(key, twin)
+			source = query.TwinOf(key, twin)
 		}
 		if dst = append(dst, '0'); q.Match(source) {
 			dst[len(dst)-1] = '1'

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -30,7 +31,7 @@ func TwinWarnings(rule alarm.Rule, sample iter.Seq[*device.Document]) []string {
 		missing = slices.DeleteFunc(missing, func(column twinColumn) bool { return column.isIn(twin) })
 		if doc.Identity.Ref().Module == "" {
 			checked++
-			selected = selected || twins.Selects(c.Devices, doc.Identity.DeviceID, &doc.Twin)
+			selected = selected || c.Devices.Match(query.TwinOf(doc.Identity.DeviceID, &doc.Twin))
 		}
 		if selected && len(missing) == 0 {
 			break

@@ -41,7 +41,7 @@ func (e *Engine) answerInGroup(ctx context.Context, q *request) (r response) {
 	if q.Group == "" {
 		return e.answerHere(ctx, q)
 	}
-	members, err := e.watch(ctx, q.Group)
+	members, err := group.Watch(ctx, e.o.Groups, q.Group)
 	if err == nil {
 		defer members.Close()
 		limited := *q
@@ -55,15 +55,4 @@ func (e *Engine) answerInGroup(ctx context.Context, q *request) (r response) {
 		r.fail(fmt.Errorf("%s%.0w", err.Error(), ErrUnavailable))
 	}
 	return r
-}
-
-func (e *Engine) watch(ctx context.Context, condition string) (group.Members, error) {
-	if e.o.Groups == nil {
-		return nil, ErrUnavailable
-	}
-	g, err := group.Parse(condition)
-	if err != nil {
-		return nil, err
-	}
-	return e.o.Groups.Watch(ctx, g)
 }

@@ -32,10 +32,7 @@ func (h *handler) viewerOf(ctx context.Context, c *rest.Call) (viewer, error) {
 	if !c.User.Limited() {
 		return viewer{User: c.User}, nil
 	}
-	if h.Sources.Groups == nil || c.Group == nil {
-		return viewer{}, rest.ErrNotYet
-	}
-	members, err := h.Sources.Groups.Watch(ctx, c.Group)
+	members, err := group.Watch(ctx, h.Sources.Groups, c.Group.String())
 	if err != nil {
 		return viewer{}, err
 	}

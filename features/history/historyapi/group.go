@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/internal/pause"
@@ -48,16 +47,9 @@ func (s *groupScope) open(ctx context.Context) (group.Members, error) {
 	if s.members != nil {
 		return s.members, nil
 	}
-	if s.finder == nil {
-		return nil, rest.ErrNotYet
-	}
-	g, err := group.Parse(s.condition)
-	if err != nil {
-		return nil, err
-	}
 	ctx, cancel := context.WithTimeout(ctx, membersTimeout)
 	defer cancel()
-	members, err := s.finder.Watch(ctx, g)
+	members, err := group.Watch(ctx, s.finder, s.condition)
 	if err == nil {
 		s.members = members
 	}

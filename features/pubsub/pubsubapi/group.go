@@ -35,11 +35,8 @@ func (o *Options) withMembers(ctx context.Context, q *clientQuery, read func() e
 	if q.Group == nil {
 		return read()
 	}
-	g, err := group.Parse(q.Group.Condition)
-	if err != nil {
-		return err
-	}
-	if q.Group.members, err = o.Groups.Watch(ctx, g); err != nil {
+	var err error
+	if q.Group.members, err = group.Watch(ctx, o.Groups, q.Group.Condition); err != nil {
 		return err
 	}
 	defer q.Group.members.Close()

@@ -76,14 +76,7 @@ func (k *Keeper) watchGroup(ctx context.Context, g *grant) error {
 	if l == nil || l.members != nil {
 		return nil
 	}
-	if k.o.Groups == nil {
-		return errors.New("this node cannot look up groups of devices")
-	}
-	parsed, err := group.Parse(l.condition)
-	if err != nil {
-		return err
-	}
-	members, err := k.o.Groups.Watch(ctx, parsed)
+	members, err := group.Watch(ctx, k.o.Groups, l.condition)
 	if err != nil {
 		return fmt.Errorf("cannot look up the user's group of devices: %w", err)
 	}
