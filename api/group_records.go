@@ -62,7 +62,7 @@ func refusalsOf(view *ingroup.View, list []RefusedSignIn, limit int) ([]RefusedS
 		if !ok || strings.HasPrefix(r.Device, "registrations/") {
 			continue
 		}
-		if strings.Contains(r.Reason, "gateway") {
+		if r.NamesOther {
 			r.Reason = gatewayReason
 		}
 		shown = append(shown, r)

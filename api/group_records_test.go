@@ -2,12 +2,14 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/api/ingroup"
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/group"
 )
 
@@ -66,8 +68,29 @@ func TestFilesAndRefusalsAreThoseOfTheGroup(t *testing.T) {
 	}
 
 	view := ingroup.NewView(g, func(id string) (bool, error) { return ownDevices{}.Has(id), nil })
-	list, err := refusalsOf(view, []RefusedSignIn{{Device: "a"}, {}, {Device: "own/m", Reason: "own is not a child of gateway a"}, {Device: "own"}}, 1)
+	list, err := refusalsOf(view, []RefusedSignIn{{Device: "a"}, {}, {Device: "own/m", Reason: "own is not a child of gateway a", NamesOther: true}, {Device: "own"}}, 1)
 	if err != nil || len(list) != 1 || list[0].Reason != gatewayReason {
 		t.Errorf("the refusals are %+v, %v", list, err)
+	}
+}
+
+func TestReasonsFromOtherNodesAreHiddenIfTheyNameAnotherDevice(t *testing.T) {
+	sent := []RefusedSignIn{{Reason: "gateway-1 is disabled"}, {Reason: "parent is disabled", NamesOther: true}}
+	for name, tt := range map[string]struct {
+		report any
+		want   [2]string
+	}{
+		"with marks":              {reportRefusals(sent), [2]string{sent[0].Reason, gatewayReason}},
+		"from an earlier release": {sent, [2]string{gatewayReason, sent[1].Reason}},
+	} {
+		var report []reportedRefusal
+		if err := json.Unmarshal(rest.Marshal(tt.report), &report); err != nil {
+			t.Fatal(err)
+		}
+		view := ingroup.NewView(new(group.Group), func(string) (bool, error) { return true, nil })
+		got, err := refusalsOf(view, appendReported(nil, report), 2)
+		if err != nil || len(got) != 2 || [2]string{got[0].Reason, got[1].Reason} != tt.want {
+			t.Errorf("%s: the refusals are %+v, %v", name, got, err)
+		}
 	}
 }

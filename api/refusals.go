@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
@@ -36,6 +37,35 @@ type RefusedSignIn struct {
 	Certificate bool `json:"certificate,omitempty"`
 	// Resolved is set if the hub has admitted the device since, or has issued the certificate that it refused.
 	Resolved bool `json:"resolved,omitempty"`
+	// NamesOther is set if Reason can name another device, such as the gateway of this device.
+	NamesOther bool `json:"-"`
+}
+
+// reportedRefusal is a refusal on its way to another node, which needs NamesOther although clients do not.
+type reportedRefusal struct {
+	RefusedSignIn
+	Mark *bool `json:"namesOther"` // nil if the sender is an earlier release
+}
+
+func reportRefusals(list []RefusedSignIn) []reportedRefusal {
+	report := make([]reportedRefusal, len(list))
+	for i := range list {
+		report[i] = reportedRefusal{list[i], &list[i].NamesOther}
+	}
+	return report
+}
+
+// appendReported appends the refusals of another node. Without a mark, the text of the reason decides.
+func appendReported(list []RefusedSignIn, report []reportedRefusal) []RefusedSignIn {
+	for _, r := range report {
+		if r.Mark != nil {
+			r.NamesOther = *r.Mark
+		} else {
+			r.NamesOther = strings.Contains(r.Reason, "gateway")
+		}
+		list = append(list, r.RefusedSignIn)
+	}
+	return list
 }
 
 // maxRefusals is how many refused sign-ins are remembered, and so returned.
@@ -58,7 +88,7 @@ func (a *Admin) listRefusals(ctx context.Context, c *rest.Call) error {
 	list, missing := a.o.Refusals.Refusals(q.Get("device"), limit), []string(nil)
 	if cluster {
 		request := reportRequest{Refusals: &refusalsRequest{q.Get("device"), limit}}
-		missing, err = mergeReports(ctx, a.o.Peers, request, func(other []RefusedSignIn) { list = append(list, other...) })
+		missing, err = mergeReports(ctx, a.o.Peers, request, func(other []reportedRefusal) { list = appendReported(list, other) })
 		if err != nil {
 			return err
 		}

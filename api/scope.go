@@ -52,7 +52,7 @@ func (a *Admin) Report(request []byte) ([]byte, error) {
 	case r.Latest != nil && a.o.Figures != nil:
 		return rest.Marshal(a.o.Figures.Latest().Of(r.Latest)), nil
 	case r.Refusals != nil && a.o.Refusals != nil:
-		return rest.Marshal(a.o.Refusals.Refusals(r.Refusals.Device, r.Refusals.Limit)), nil
+		return rest.Marshal(reportRefusals(a.o.Refusals.Refusals(r.Refusals.Device, r.Refusals.Limit))), nil
 	case r.Pools:
 		return rest.Marshal(a.ownPools()), nil
 	case r.FileStorage && a.o.Files != nil:

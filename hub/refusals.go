@@ -63,7 +63,7 @@ type refusalEntry struct {
 	time   time.Time
 	count  int64
 
-	disconnected, certificate bool
+	disconnected, certificate, namesOther bool
 }
 
 var _ api.Refusals = (*refusedSignIns)(nil)
@@ -107,6 +107,7 @@ func (f *refusedSignIns) note(r ingest.Refusal) {
 	e.remote, e.reason, e.time = r.Remote, reason, now
 	e.disconnected = errors.Is(r.Err, ingest.ErrDisconnected)
 	e.certificate = errors.As(r.Err, new(issuance.RefusedError))
+	e.namesOther = errors.Is(r.Err, ingest.ErrNamesOther)
 	e.count++
 }
 
@@ -144,7 +145,7 @@ func (f *refusedSignIns) Refusals(device string, limit int) []api.RefusedSignIn 
 		}
 		r := api.RefusedSignIn{
 			Time: e.time.UTC(), Device: e.client, Listener: e.listener, Reason: e.reason, Count: e.count,
-			Disconnected: e.disconnected, Denied: e.denied, Certificate: e.certificate,
+			Disconnected: e.disconnected, Denied: e.denied, Certificate: e.certificate, NamesOther: e.namesOther,
 		}
 		if e.remote.IsValid() {
 			r.Address = e.remote.String()

@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/ingest"
@@ -165,5 +167,20 @@ func TestDeniedTopicsDoNotDriveOutRefusedSignIns(t *testing.T) {
 	got := f.Refusals("", 2*maxRefusals)
 	if first, last := got[0], got[len(got)-1]; len(got) != maxRefusals || first.Denied != "publish" || last.Device != "wrong-key" || last.Denied != "" {
 		t.Errorf("%d entries, from %+v to %+v", len(got), first, last)
+	}
+}
+
+func TestARefusalThatNamesAGatewayIsMarked(t *testing.T) {
+	edge := admission.Edge{ID: "gw", Scope: "s"}
+	for err, want := range map[error]bool{
+		edge.Holds(&device.Identity{DeviceID: "a"}, ""):                                              true,
+		edge.Holds(&device.Identity{DeviceID: "a", IoTEdge: true, ParentScopes: []string{"s"}}, "m"): true,
+		errors.New("gateway-1 is disabled"):                                                          false,
+	} {
+		f := newRefusedSignIns(time.Now)
+		f.note(refusalOf("a", "192.0.2.1", err))
+		if got := f.Refusals("", 1)[0]; got.NamesOther != want {
+			t.Errorf("%q is marked: %t", got.Reason, got.NamesOther)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 )
@@ -17,6 +18,13 @@ type Refusal struct {
 
 // ErrDisconnected is wrapped by a Refusal that ended the connection of an admitted device.
 var ErrDisconnected = errors.New("disconnected")
+
+// ErrNamesOther must be wrapped by a Refusal whose text can name a device other than the client, such as
+// the client's gateway. Users who are limited to a group of devices do not see that text.
+var ErrNamesOther = errors.New("the reason names another device")
+
+// NamingOther returns an error that has the text of err, and wraps both err and [ErrNamesOther].
+func NamingOther(err error) error { return fmt.Errorf("%w%.0w", err, ErrNamesOther) }
 
 // AddrPort returns the address of a peer, zero if it has none that can be read.
 func AddrPort(a net.Addr) netip.AddrPort {

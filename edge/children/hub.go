@@ -230,11 +230,11 @@ func (h *Hub) explain(ctx context.Context, ref device.Ref, wasOnline bool, err e
 	case !wasOnline && noCopy != nil:
 		return fmt.Errorf("%w: the gateway has not reached its hub yet, so it does not know its child devices", device.ErrUnavailable)
 	case !wasOnline:
-		return fmt.Errorf("%w: %s was not a child of gateway %s when the gateway last reached its hub; a new child can sign in when the hub is reachable again", ingest.ErrUnauthorized, ref, h.o.DeviceID)
+		return ingest.NamingOther(fmt.Errorf("%w: %s was not a child of gateway %s when the gateway last reached its hub; a new child can sign in when the hub is reachable again", ingest.ErrUnauthorized, ref, h.o.DeviceID))
 	case ref.Module != "":
-		return fmt.Errorf("%w: %s is not a module of gateway %s or of one of its children; create the module on the hub, and retry in a minute", ingest.ErrUnauthorized, ref, h.o.DeviceID)
+		return ingest.NamingOther(fmt.Errorf("%w: %s is not a module of gateway %s or of one of its children; create the module on the hub, and retry in a minute", ingest.ErrUnauthorized, ref, h.o.DeviceID))
 	}
-	return fmt.Errorf("%w: %s is not a child of gateway %s; create it on the hub with gemello device create %[2]s --parent %[3]s, and retry in a minute", ingest.ErrUnauthorized, ref, h.o.DeviceID)
+	return ingest.NamingOther(fmt.Errorf("%w: %s is not a child of gateway %s; create it on the hub with gemello device create %[2]s --parent %[3]s, and retry in a minute", ingest.ErrUnauthorized, ref, h.o.DeviceID))
 }
 
 func refOf(c ingest.Credentials) device.Ref {

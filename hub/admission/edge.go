@@ -21,8 +21,8 @@ var ErrNotEdge = errors.New("is not an edge device")
 
 // Why a gateway's request is refused. They are parts of sentences.
 var (
-	errNotInScope = errors.New("is not a child of gateway")
-	errOtherEdge  = errors.New("is another edge device or one of its modules, so it cannot connect through gateway")
+	errNotInScope = ingest.NamingOther(errors.New("is not a child of gateway"))
+	errOtherEdge  = ingest.NamingOther(errors.New("is another edge device or one of its modules, so it cannot connect through gateway"))
 	errEdgeToken  = errors.New("a gateway must use a SAS token that is signed with the key of the edge device or of its module $edgeHub")
 )
 
@@ -174,7 +174,7 @@ func (g Requests) admitChild(ctx context.Context, c ingest.Credentials) (*reques
 	if errors.Is(err, ingest.ErrUnauthorized) {
 		return nil, nil
 	} else if err != nil {
-		return nil, err
+		return nil, ingest.NamingOther(err)
 	}
 	if _, err := e.Member(ctx, ref); err != nil {
 		return nil, err

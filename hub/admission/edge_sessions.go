@@ -73,7 +73,7 @@ func (l *link) checkEdge() error {
 func (l *link) Carry(ctx context.Context, c ingest.Credentials, s ingest.Session) (ingest.Link, error) {
 	e, err := l.Edge(ctx)
 	if err != nil {
-		return nil, err
+		return nil, ingest.NamingOther(err)
 	}
 	if err := (device.Ref{Device: c.DeviceID, Module: c.ModuleID}).Valid(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, err)

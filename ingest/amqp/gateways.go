@@ -83,7 +83,9 @@ func (n *connection) carry(ctx context.Context, gateways []identity, c ingest.Cr
 	for _, id := range gateways {
 		var own *deviceSession
 		var link ingest.Link
-		if own, err = n.gatewaySession(ctx, id); err == nil {
+		if own, err = n.gatewaySession(ctx, id); err != nil {
+			err = ingest.NamingOther(err)
+		} else {
 			err = ingest.ErrUnauthorized
 			if gateway, ok := own.link.(carrier); ok {
 				link, err = gateway.Carry(ctx, c, d)

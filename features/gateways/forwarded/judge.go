@@ -171,5 +171,5 @@ func (u *Uplink) listRefused(messages []message) {
 }
 
 func (u *Uplink) refused(client, cause string, err error) {
-	u.receiver.o.Refused(ingest.Refusal{Listener: u.listener, Client: client, Remote: u.remote, Cause: cause, Err: err})
+	u.receiver.o.Refused(ingest.Refusal{Listener: u.listener, Client: client, Remote: u.remote, Cause: cause, Err: ingest.NamingOther(err)})
 }
