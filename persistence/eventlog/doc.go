@@ -14,6 +14,21 @@
 //   - [Checkpoint] and [JournalEntry] hold the recovery data that a commit stores for a core
 //     (docs/internals/formats/checkpoint.md and journal.md).
 //
+// There are eight ways to read. Choose one of them before you add another. The budget is the memory
+// that all cursors share, so that slow or numerous clients cannot exhaust the node's memory.
+//
+//	Method         Reads                               Budget    Use it for
+//	NewReader      many partitions, without end        optional  the input of a core or a sink
+//	NewCursor      one partition, on demand            yes       a client that may stall
+//	NewTail        one partition, without end          yes       waiting without holding memory
+//	FollowCommits  a compacted topic, in commit order  no        passing open transactions
+//	ReadRange      a range, in large fetches           no        the node's own work, such as recovery
+//	ScanRange      a range, through a cursor           yes       a client's request
+//	VisitRange     a range, without copying records    no        scans whose number the caller limits
+//	ReadSnapshot   the newest value of each key        no        loading state while its writer runs
+//
+// To find a single record, use [Log.FirstMatch], [Log.LastMatch], [Log.LastByKey] or [Log.LastCommitted].
+//
 // Guarantees:
 //
 //   - [Partition] is the only partitioning function, and matches Kafka's default partitioner.
