@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The bytes of a partial are a format: brokers keep them while a node is upgraded.
+// The bytes of a partial are a format: the log keeps them while a node is upgraded.
 func TestPartialFormat(t *testing.T) {
 	opt := Options{Window: Window{Size: 10, Hop: 10}, Aggregates: []Aggregate{{Kind: Sum}, {Kind: Max}, {Kind: Count, Arg: 1}}}
 	const head = "01" + "02" // version, records

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// describeCluster tells of the one broker there is.
+// describeCluster lists this server as the only Kafka broker.
 func (s *server) describeCluster(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.DescribeClusterRequest)
 	resp := r.response().(*kmsg.DescribeClusterResponse)
@@ -38,7 +38,7 @@ const (
 	txnCoordinator   = 1
 )
 
-// findCoordinator says that this broker coordinates everything.
+// findCoordinator says that this server coordinates everything.
 func (s *server) findCoordinator(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.FindCoordinatorRequest)
 	resp := r.response().(*kmsg.FindCoordinatorResponse)

@@ -19,7 +19,7 @@ import (
 type configKey struct {
 	name string
 	kind kmsg.ConfigType
-	// broker is the name of the broker's configuration that stands in for a
+	// broker is the name of Kafka's broker configuration that stands in for a
 	// topic that has none, if the options say so.
 	broker string
 	doc    string
@@ -159,8 +159,8 @@ func (s *server) checkTopicConfigs(configs map[string]string) error {
 	return nil
 }
 
-// brokerConfig is one configuration of the broker, which are all given at its
-// start.
+// brokerConfig is a setting that Kafka's protocol calls a broker configuration. All are fixed when the
+// server starts.
 type brokerConfig struct {
 	name, value string
 	kind        kmsg.ConfigType

@@ -80,7 +80,7 @@ func (s *server) NewOwner(ctx context.Context, txnID string, timeout time.Durati
 	return s.log.InitProducer(ctx, txnID, timeout, -1, -1)
 }
 
-// enoughReplicas tells whether acks=all can be had of the one broker that there is.
+// enoughReplicas reports whether a single server can satisfy acks=all.
 func enoughReplicas(t storage.Topic) bool {
 	want := t.Configs["min.insync.replicas"]
 	return want == "" || want == "1"

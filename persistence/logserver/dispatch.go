@@ -129,10 +129,10 @@ func (s *server) handlers() table {
 		s.dataHandlers(), s.adminHandlers(), s.txnHandlers(), s.groupHandlers(), s.accessHandlers(),
 	) {
 		if t[h.key.Int16()] != nil {
-			panic(fmt.Sprintf("broker: two handlers are registered for %s requests", h.key.Name()))
+			panic(fmt.Sprintf("logserver: two handlers are registered for %s requests", h.key.Name()))
 		}
 		if h.right = declared[h.key]; h.right == (right{}) {
-			panic(fmt.Sprintf("broker: no right is declared for %s requests", h.key.Name()))
+			panic(fmt.Sprintf("logserver: no right is declared for %s requests", h.key.Name()))
 		}
 		h.served = s.metrics.requests.WithLabelValues(h.key.Name())
 		t[h.key.Int16()] = &h

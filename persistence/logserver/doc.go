@@ -1,9 +1,9 @@
-// Package logserver implements the embedded log: a single Kafka-compatible broker that runs inside
+// Package logserver implements the embedded log: a single Kafka-compatible server that runs inside
 // the process and stores its data in one directory.
 //
 // Main types and concepts:
 //
-//   - A [Server] is the broker. It needs exclusive use of its directory.
+//   - A [Server] appears to clients as one Kafka broker. It needs exclusive use of its directory.
 //   - A connection serves one client. Requests are processed and answered in arrival order.
 //   - A handler serves one Kafka API key, for a range of versions. Handlers contain little
 //     logic: package storage holds the durable state, package group coordinates consumer
@@ -21,6 +21,6 @@
 //     delay other connections.
 //   - Malformed input closes only the connection that sent it.
 //
-// The broker does not replicate data. It never starts on a directory that another process has
+// The server does not replicate data. It never starts on a directory that another process has
 // open, and never answers a request that it has not fully decoded.
 package logserver

@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/persistence/logserver/storage"
 )
 
-// metadata tells which topics there are and that this broker leads them all.
+// metadata tells which topics there are and that this server leads them all.
 func (s *server) metadata(r *request) (kmsg.Response, error) {
 	req := r.body.(*kmsg.MetadataRequest)
 	resp := r.response().(*kmsg.MetadataResponse)

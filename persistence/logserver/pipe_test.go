@@ -87,7 +87,7 @@ func TestPipeHeedsADeadlineThatComesLater(t *testing.T) {
 	}()
 	stacks, patience := make([]byte, 1<<20), time.Now().Add(10*time.Second)
 	for waits := false; !waits && time.Now().Before(patience); runtime.Gosched() {
-		waits = bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("broker.awaitUntil("))
+		waits = bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("logserver.awaitUntil("))
 	}
 	server.SetReadDeadline(time.Now().Add(time.Millisecond))
 	select {

@@ -57,7 +57,7 @@ type server struct {
 // with; an eventlog.SASL has the same fields.
 type Credentials struct{ Mechanism, User, Password string }
 
-// The only broker of the cluster, and the only epoch that it leads partitions
+// The only Kafka broker of the cluster, and the only epoch that it leads partitions
 // in.
 const (
 	nodeID      = 1

@@ -8,7 +8,7 @@ import (
 	"github.com/gemello/gemello/persistence/logserver"
 )
 
-// startOwn starts the module's broker in this process.
+// startOwn starts the embedded log in this process.
 func startOwn() (addr string, stop func() error, err error) {
 	dir, err := os.MkdirTemp("", "conformance")
 	if err != nil {

@@ -26,7 +26,7 @@ var (
 	seed    = flag.Uint64("seed", 1, "of times, sizes and values")
 	binary  = flag.String("binary", "", "gemello's executable; empty: it is built")
 	logArgs = flag.String("log-args", "", "more arguments of gemello log, for planted faults")
-	starts  = flag.String("start", "", "shell command that starts another broker in the background; with -addr and -pid-file")
+	starts  = flag.String("start", "", "shell command that starts a Kafka broker in the background; with -addr and -pid-file")
 	addrOf  = flag.String("addr", "", "address of that broker")
 	pidFile = flag.String("pid-file", "", "file with its process id")
 	minGap  = flag.Duration("min-gap", 50*time.Millisecond, "shortest time between a start and the next kill")
@@ -38,7 +38,7 @@ func TestLogKeepsItsPromisesThroughKills(t *testing.T) {
 		t.Skip("starts and kills processes for some seconds; run without -short")
 	}
 	dir := t.TempDir()
-	var b broker
+	var b server
 	if *starts != "" {
 		b = &script{*starts, *pidFile, *addrOf}
 	} else {
@@ -79,13 +79,13 @@ func TestTortureFindsALogThatForgets(t *testing.T) {
 	}
 }
 
-func newRun(t *testing.T, b broker, rounds int) *run {
+func newRun(t *testing.T, b server, rounds int) *run {
 	return &run{b: b, rounds: rounds, rng: rand.New(rand.NewPCG(*seed, 1)), say: t.Logf}
 }
 
 // run is one torture under way.
 type run struct {
-	b      broker
+	b      server
 	rounds int
 	// rewinds plants a fault: see rewind.
 	rewinds bool

@@ -104,8 +104,8 @@ type pipeline struct {
 	deleted bool           // it has given up a step
 	stride  windows.Tick   // number of the last stride that the stages have passed
 
-	burst burst // of the current step of the watermark
-	yield yield // of the current record, where it has several events or rows
+	burst burst // limits the output of the windows that one advance of the watermark closes
+	yield yield // limits the rows and dead letters that the current record produces
 
 	over []byte // scratch of apply
 }

@@ -127,7 +127,7 @@ func TestCheckRefusesDamage(t *testing.T) {
 				b := bytes.Clone(good)
 				b[i] ^= mask
 				_, err := Check(b)
-				// Base offset and leader epoch are the broker's to write.
+				// Base offset and leader epoch are the server's to write.
 				if free := i < atLength || i >= atLeaderEpoch && i < atMagic; (err == nil) != free {
 					t.Fatalf("%s, byte %d changed: %v", c, i, err)
 				}

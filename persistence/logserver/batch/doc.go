@@ -8,7 +8,7 @@
 // (CRC-32C from the attributes to the end) and the structure of each record, including
 // compressed records. It also limits the decompressed size.
 //
-// The setters change the fields that a broker assigns (base offset, leader epoch and append
+// The setters change the fields that the server assigns (base offset, leader epoch and append
 // time) in place, and keep the checksum valid.
 //
 // The package reads no clock, does no I/O, and leaves no goroutine running after a call

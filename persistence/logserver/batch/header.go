@@ -81,7 +81,7 @@ func (h Header) Next() int64 { return h.Last() + 1 }
 // Codec is the compression of the records.
 func (h Header) Codec() Codec { return Codec(h.Attributes & codecMask) }
 
-// AppendTime reports whether MaxTimestamp is the broker's time of all records.
+// AppendTime reports whether MaxTimestamp is the server's time of all records.
 func (h Header) AppendTime() bool { return h.Attributes&appendTimeBit != 0 }
 
 // Transactional reports whether the records belong to a transaction.

@@ -27,7 +27,7 @@ type Client struct {
 	Holder   share.Holder
 }
 
-// Coordinator is all groups of a broker. It is not safe for concurrent use.
+// Coordinator manages all groups of a server. It is not safe for concurrent use.
 type Coordinator struct {
 	opts   Options
 	groups map[string]*entry

@@ -3,7 +3,7 @@
 //
 // Main types and concepts:
 //
-//   - A [Coordinator] manages all groups of a broker.
+//   - A [Coordinator] manages all groups of a server.
 //   - In a classic group, the members agree on an assignment through JoinGroup and SyncGroup,
 //     and the group leader computes the assignment. The package supports KIP-62, static members
 //     (KIP-345), required member IDs (KIP-394) and skipped assignments (KIP-814).

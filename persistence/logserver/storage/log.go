@@ -240,7 +240,8 @@ func (l *Log) load(db *pebble.DB) (*state, error) {
 	return load(db, l.now())
 }
 
-// now is own time in ms.
+// now returns the time in milliseconds by which the log measures ages and timeouts. Setting the wall
+// clock does not change this time; see ownTime.
 func (l *Log) now() int64 { return l.time.read().now }
 
 // Close answers the requests that were taken, refuses others with ErrClosed,

@@ -31,8 +31,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// broker is the log that is killed.
-type broker interface {
+// server is the log that is killed.
+type server interface {
 	addr() string
 	// start begins a start; await says when it has been successful.
 	start() error
@@ -130,7 +130,7 @@ func (b *gemelloLog) kill() error {
 	return nil
 }
 
-// script runs a broker that a shell command starts in the background, which
+// script runs a Kafka broker that a shell command starts in the background, which
 // writes its process id to a file.
 type script struct{ command, pidFile, at string }
 
