@@ -3,7 +3,6 @@ package mqtt
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +12,8 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/rawmqtt"
+	"github.com/gemello/gemello/internal/rawmqtt/mqtttest"
 )
 
 // fakeRegistrar refuses the tokens "bad" and "busy", and answers with what it was asked. The
@@ -61,17 +62,12 @@ const (
 
 // response expects a PUBLISH with QoS 1.
 func (c *client) response() (topic, body string) {
-	c.f.Helper()
-	p := c.expect(typePublish)
-	n := int(binary.BigEndian.Uint16(p.body))
-	if p.first&15 != 2 || binary.BigEndian.Uint16(p.body[2+n:]) == 0 {
-		c.f.Fatalf("PUBLISH %x %q, want QoS 1 and a packet ID", p.first, p.body)
+	c.T.Helper()
+	m := c.Next()
+	if m.Flags != rawmqtt.QoS1 || m.ID == 0 || len(m.Properties) > 0 {
+		c.T.Fatalf("PUBLISH %+v, want QoS 1, a packet ID and no properties", m)
 	}
-	rest := p.body[4+n:]
-	if c.level == level5 {
-		rest = rest[1:]
-	}
-	return string(p.body[2 : 2+n]), string(rest)
+	return m.Topic, m.Body
 }
 
 func TestParseApplicantName(t *testing.T) {
@@ -116,28 +112,28 @@ func TestApplicantRegistersAndPolls(t *testing.T) {
 	f, _, _ := startRegistrar(t)
 	for _, level := range []byte{level311, level5} {
 		c, _ := f.connect(applicantHello(level))
-		if got := c.subscribeQoS(2, "$dps/registrations/res/#", "$iothub/twin/res/#", "#"); got[0] != 1 || got[1] < 0x80 || got[2] < 0x80 {
+		if got := c.Subscribe(2, "$dps/registrations/res/#", "$iothub/twin/res/#", "#"); got[0] != 1 || got[1] < 0x80 || got[2] < 0x80 {
 			t.Errorf("SUBACK %x", got)
 		}
 		c.publish(2, registerTopic, 7, "{}")
-		c.acked(7)
+		c.Acked(7)
 		if topic, body := c.response(); topic != "$dps/registrations/res/202/?$rid=1&retry-after=1" || body != `"0ne1 d token 2"` {
 			t.Errorf("register: %s %s", topic, body)
 		}
-		c.write([]byte{0x40, 2, 0, 1})
+		c.Send([]byte{0x40, 2, 0, 1})
 		c.publish(0, pollTopic+"5.a%3Ab", 0, " ")
 		if topic, body := c.response(); topic != "$dps/registrations/res/200/?$rid=2" || body != `"5.a:b"` {
 			t.Errorf("poll: %s %s", topic, body)
 		}
-		c.ping()
+		c.Ping()
 	}
 }
 
 func TestApplicantMaySendItsRequestWithConnect(t *testing.T) {
 	f, _, _ := startRegistrar(t)
 	c := f.dial()
-	c.write(applicantHello(level311).packet(), c.publishPacket(0, registerTopic, 0, nil, strings.Repeat(" ", 2000)))
-	c.expect(typeConnack)
+	c.Send(applicantHello(level311).packet(), c.publishPacket(0, registerTopic, 0, nil, strings.Repeat(" ", 2000)))
+	c.Expect(typeConnack)
 	if _, body := c.received(); body != `"0ne1 d token 2000"` {
 		t.Error(body)
 	}
@@ -151,14 +147,14 @@ func TestApplicantIsNoSession(t *testing.T) {
 	h.persist, h.will = true, "devices/d/messages/events/"
 	first, _ := f.connect(h)
 	second, connack := f.connect(h)
-	first.ping()
-	if sessions, applicants := f.metric("connections"), f.metric("registration_connections"); sessions != 1 || applicants != 2 || connack.body[0] != 0 {
-		t.Errorf("%v sessions, %v applicants, CONNACK %x", sessions, applicants, connack.body)
+	first.Ping()
+	if sessions, applicants := f.metric("connections"), f.metric("registration_connections"); sessions != 1 || applicants != 2 || connack.Body[0] != 0 {
+		t.Errorf("%v sessions, %v applicants, CONNACK %x", sessions, applicants, connack.Body)
 	}
-	first.nc.Close()
-	second.nc.Close()
+	first.Conn.Close()
+	second.Conn.Close()
 	f.eventually("the end of the applicants", func() bool { return f.metric("registration_connections") == 0 })
-	session.ping()
+	session.Ping()
 	if len(f.hub.links)+len(link.ended)+len(link.published)+len(link.wills) > 0 {
 		t.Error("the hub has heard of an applicant")
 	}
@@ -183,8 +179,8 @@ func TestApplicantIsRefused(t *testing.T) {
 	}{{level311, "bad", connNotAuthorized}, {level5, "bad", codeNotAuthorized}, {level311, "busy", connUnavailable}} {
 		h, client := applicantHello(c.level), f.dial()
 		h.password = c.token
-		client.write(h.packet())
-		if got := client.expect(typeConnack).body[1]; got != c.want {
+		client.Send(h.packet())
+		if got := client.Expect(typeConnack).Body[1]; got != c.want {
 			t.Errorf("%+v: CONNACK %#x", c, got)
 		}
 	}
@@ -208,8 +204,8 @@ func TestApplicantMayUseOnlyProvisioningTopics(t *testing.T) {
 func TestLargeRegistrationRequestIsAnswered(t *testing.T) {
 	f, _, _ := startRegistrar(t)
 	c, connack := f.connect(applicantHello(level5))
-	if !bytes.Contains(connack.body, appendU32([]byte{propMaximumPacket}, maxApplicantPacket)) {
-		t.Errorf("CONNACK %x does not allow the largest request", connack.body)
+	if !bytes.Contains(connack.Body, appendU32([]byte{propMaximumPacket}, maxApplicantPacket)) {
+		t.Errorf("CONNACK %x does not allow the largest request", connack.Body)
 	}
 	c.publish(0, registerTopic, 0, strings.Repeat(" ", ingest.MaxRegistrationBytes))
 	if _, body := c.received(); body != fmt.Sprintf(`"0ne1 d token %d"`, ingest.MaxRegistrationBytes) {
@@ -221,7 +217,7 @@ func TestLargeRegistrationRequestIsAnswered(t *testing.T) {
 			t.Errorf("%d bytes: %s %s", size, topic, body)
 		}
 	}
-	c.ping()
+	c.Ping()
 }
 
 func TestApplicantsAreBounded(t *testing.T) {
@@ -250,7 +246,7 @@ func TestApplicantsAreBounded(t *testing.T) {
 	if code := all[0].closed(); code != codeTakenOver {
 		t.Errorf("the oldest connection got DISCONNECT %#x", code)
 	}
-	all[1].ping()
+	all[1].Ping()
 	f.clock.advance(f.s.limits.RegistrationTime)
 	f.s.sweep(false)
 	if code := all[1].closed(); code != codeNotAuthorized {
@@ -307,7 +303,7 @@ func FuzzRegistrationTopics(f *testing.F) {
 // FuzzApplicantPackets checks that no packet reaches code that needs a link to the hub.
 func FuzzApplicantPackets(f *testing.F) {
 	for _, level := range []byte{level311, level5} {
-		c := client{level: level}
+		c := client{mqtttest.Client{Level: level}}
 		f.Add(level == level5, bytes.Join([][]byte{
 			c.publishPacket(2, registerTopic, 1, nil, "{}"), {0x40, 2, 0, 0}, c.publishPacket(0, pollTopic+"a", 0, nil, " "), {0xc0, 0},
 			frame(0x82, []byte{0, 1}, str("$dps/#"), []byte{1}), frame(0xa2, []byte{0, 1}, str("$dps/#")), {0xe0, 0},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/rawmqtt/mqtttest"
 )
 
 // ackHub acknowledges at once and keeps nothing.
@@ -121,7 +122,7 @@ func benchPublish(b *testing.B, hub ingest.Hub, conns, window int) {
 	per := max(1, b.N/conns)
 	for i, nc := range clients {
 		wg.Go(func() {
-			c := &client{level: level311}
+			c := &client{mqtttest.Client{Level: level311}}
 			one := c.publishPacket(2, fmt.Sprintf("devices/device-%d/messages/events/%%24.ct=application%%2Fjson&%%24.ce=utf-8", i), 7, nil, string(make([]byte, 200)))
 			batch := make([]byte, 0, window*len(one))
 			acks := make([]byte, 4*window)

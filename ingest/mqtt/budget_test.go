@@ -16,10 +16,10 @@ func TestAClientWithTooManyCertificatesIsCutOff(t *testing.T) {
 	nc, err := tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{large}})
 	if err == nil {
 		defer nc.Close()
-		c := &client{f: f, nc: nc, level: level311}
+		c := f.clientOn(nc, level311)
 		_, _ = nc.Write(hello{}.packet())
 		for err == nil {
-			_, err = c.read()
+			_, err = c.Read()
 		}
 	}
 	f.eventually("a refusal for the budget", func() bool { return f.metric("connects_total", "budget") == 1 })

@@ -45,16 +45,16 @@ func startIssuing(t *testing.T, o Options) (*fixture, *client, chan issueCall) {
 
 func TestACertificateIsAnswered202AndThen200(t *testing.T) {
 	f, c, calls := startIssuing(t, Options{})
-	if codes := c.subscribe("$iothub/credentials/res/#"); codes[0] > 1 {
+	if codes := c.Subscribe(0, "$iothub/credentials/res/#"); codes[0] > 1 {
 		t.Fatalf("SUBACK %x", codes)
 	}
 	c.publish(2, issueTopic+"r-1", 7, `{"id":"d","csr":"Y3Ny","replace":null}`)
-	c.acked(7)
+	c.Acked(7)
 	call := take(f, calls, "request")
 	if string(call.CSR) != "csr" || call.Way != issuance.MQTT || call.Listener != "mqtt" {
 		t.Errorf("the request is %+v", call.Request)
 	}
-	c.ping() // the connection is served in the meantime
+	c.Ping() // the connection is served in the meantime
 	c.publish(0, issueTopic+"r-2", 0, `{"id":"d","csr":"!","replace":"*"}`)
 	call.verdict <- nil
 	for _, want := range [][2]string{

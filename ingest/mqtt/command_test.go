@@ -29,7 +29,7 @@ func TestACommandSentWithQoS0IsCompleteAtOnce(t *testing.T) {
 	if l.session.Command(ingest.Command{Lock: "l0", Body: []byte("x")}) {
 		t.Error("sent without a subscription")
 	}
-	c.subscribeQoS(0, "devices/"+l.cred.DeviceID+"/messages/devicebound/#")
+	c.Subscribe(0, "devices/"+l.cred.DeviceID+"/messages/devicebound/#")
 	if !l.session.Command(ingest.Command{Lock: "l1", Bag: "a=b", Body: []byte("x")}) {
 		t.Fatal("not sent")
 	}
@@ -47,24 +47,24 @@ func TestUnacknowledgedCommandsComeAgain(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{persist: true})
 	l := f.link()
-	puback := func(id byte) { c.write([]byte{0x40, 2, 0, id}) }
-	c.subscribeQoS(1, "devices/d/messages/devicebound/#")
+	puback := func(id byte) { c.Send([]byte{0x40, 2, 0, id}) }
+	c.Subscribe(1, "devices/d/messages/devicebound/#")
 	l.session.Command(ingest.Command{Lock: "l7", Packet: 7, Body: []byte("x")})
-	if p := c.expect(typePublish); p.first != 0x32 {
-		t.Errorf("the first time with %x", p.first)
+	if p := c.Expect(typePublish); p.First != 0x32 {
+		t.Errorf("the first time with %x", p.First)
 	}
 	puback(8) // of which nobody knows
-	c.ping()
+	c.Ping()
 	leave(f, c, l)
 	c, _ = f.connect(hello{persist: true})
 	l = f.link()
 	l.session.Command(ingest.Command{Lock: "m7", Packet: 7, Again: true, Body: []byte("x")})
-	p := c.expect(typePublish)
-	if n := int(p.body[0])<<8 | int(p.body[1]); p.first != 0x3a || p.body[2+n+1] != 7 {
-		t.Errorf("the second time with %x %q", p.first, p.body)
+	p := c.Expect(typePublish)
+	if n := int(p.Body[0])<<8 | int(p.Body[1]); p.First != 0x3a || p.Body[2+n+1] != 7 {
+		t.Errorf("the second time with %x %q", p.First, p.Body)
 	}
 	puback(9)
-	c.ping()
+	c.Ping()
 	if !l.session.Command(ingest.Command{Lock: "m9", Packet: 9, Again: true, Body: []byte("y")}) {
 		t.Error("not taken")
 	}
@@ -74,7 +74,7 @@ func TestUnacknowledgedCommandsComeAgain(t *testing.T) {
 			t.Errorf("settled %q, want %q", got, want)
 		}
 	}
-	c.ping()
+	c.Ping()
 }
 
 // Java modules subscribe to their own address, C#'s to all below the module
@@ -90,11 +90,11 @@ func TestCommandsOfAModuleComeByItsSubscription(t *testing.T) {
 			f := start(t, Limits{})
 			c, _ := f.connect(hello{id: "d/m"})
 			l := f.link()
-			c.subscribe("devices/d/modules/m/inputs/#")
+			c.Subscribe(0, "devices/d/modules/m/inputs/#")
 			if l.session.Command(ingest.Command{Lock: "l0", Body: []byte("x")}) {
 				t.Error("sent without a subscription")
 			}
-			c.subscribeQoS(0, filter)
+			c.Subscribe(0, filter)
 			if !l.session.Command(ingest.Command{Lock: "l1", Bag: "a=b", Body: []byte("x")}) {
 				t.Fatal("not sent")
 			}
@@ -112,15 +112,15 @@ func TestACommandNamesItsDevice(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{persist: true})
 	l := f.link()
-	if code := c.subscribeQoS(1, "devices/+/messages/devicebound/#"); code[0] != 1 {
+	if code := c.Subscribe(1, "devices/+/messages/devicebound/#"); code[0] != 1 {
 		t.Fatalf("SUBACK %x", code)
 	}
 	leave(f, c, l)
 	c, _ = f.connect(hello{persist: true})
 	f.link().session.Command(ingest.Command{Lock: "l1", Packet: 1, Body: []byte("x")})
-	p := c.expect(typePublish)
-	if want := "devices/d/messages/devicebound/%24.to="; !strings.HasPrefix(string(p.body[2:]), want) {
-		t.Errorf("topic %.80q, want %s", p.body[2:], want)
+	p := c.Expect(typePublish)
+	if want := "devices/d/messages/devicebound/%24.to="; !strings.HasPrefix(string(p.Body[2:]), want) {
+		t.Errorf("topic %.80q, want %s", p.Body[2:], want)
 	}
 }
 
@@ -143,7 +143,7 @@ func TestAClientGetsNoMoreCommandsThanItTakes(t *testing.T) {
 		if l.cred.Commands != tt.want {
 			t.Errorf("the hub may send %d, want %d", l.cred.Commands, tt.want)
 		}
-		c.subscribeQoS(1, "devices/d/messages/devicebound/#")
+		c.Subscribe(1, "devices/d/messages/devicebound/#")
 		send := func(id int, lock string) bool {
 			return l.session.Command(ingest.Command{Lock: lock, Packet: uint16(id), Body: []byte("x")})
 		}
@@ -151,7 +151,7 @@ func TestAClientGetsNoMoreCommandsThanItTakes(t *testing.T) {
 			if !send(id, "first") {
 				t.Fatalf("command %d of %d was not sent", id, tt.want)
 			}
-			c.expect(typePublish)
+			c.Expect(typePublish)
 		}
 		if send(tt.want+1, "first") {
 			t.Errorf("%d commands were sent, %d are taken", tt.want+1, tt.want)
@@ -159,7 +159,7 @@ func TestAClientGetsNoMoreCommandsThanItTakes(t *testing.T) {
 		if tt.h.level == 5 && !send(1, "second") {
 			t.Error("the new lock was not taken")
 		}
-		c.write([]byte{0x40, 2, 0, 1})
+		c.Send([]byte{0x40, 2, 0, 1})
 		want := "complete first"
 		if tt.h.level == 5 {
 			want = "complete second"
@@ -167,7 +167,7 @@ func TestAClientGetsNoMoreCommandsThanItTakes(t *testing.T) {
 		if got := take(f, l.settled, "end"); got != want {
 			t.Errorf("settled %q, want %q", got, want)
 		}
-		c.ping() // nothing else was sent
+		c.Ping() // nothing else was sent
 		if !send(tt.want+1, "first") {
 			t.Error("an acknowledgement made no room")
 		}

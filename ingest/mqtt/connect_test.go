@@ -67,9 +67,9 @@ func TestConnectIsAnsweredByCode(t *testing.T) {
 			f.T = t
 			answer = tt.err
 			c := f.dial()
-			c.write(tt.h.packet())
-			if p := c.expect(typeConnack); !bytes.Equal(p.body, []byte{0, tt.code}) {
-				t.Fatalf("CONNACK %x, want code %d", p.body, tt.code)
+			c.Send(tt.h.packet())
+			if p := c.Expect(typeConnack); !bytes.Equal(p.Body, []byte{0, tt.code}) {
+				t.Fatalf("CONNACK %x, want code %d", p.Body, tt.code)
 			}
 			if tt.code != 0 {
 				c.closed()
@@ -102,9 +102,9 @@ func TestConnectOfLevel5IsAnsweredByReasonCode(t *testing.T) {
 			f.T = t
 			answer = tt.err
 			c := f.dial()
-			c.write(tt.h.packet())
-			if p := c.expect(typeConnack); !bytes.Equal(p.body, []byte{0, tt.code, 0}) {
-				t.Fatalf("CONNACK %x, want code %#x", p.body, tt.code)
+			c.Send(tt.h.packet())
+			if p := c.Expect(typeConnack); !bytes.Equal(p.Body, []byte{0, tt.code, 0}) {
+				t.Fatalf("CONNACK %x, want code %#x", p.Body, tt.code)
 			}
 			c.closed()
 		})
@@ -157,32 +157,32 @@ func TestMalformedConnectIsClosedWithoutAnswer(t *testing.T) {
 			f.T = t
 			before := f.metric("connects_total", "failed", tt.reason)
 			c := f.dial()
-			c.write(tt.b)
+			c.Send(tt.b)
 			c.closed()
 			f.eventually("count of "+tt.reason, func() bool { return f.metric("connects_total", "failed", tt.reason) == before+1 })
 		})
 	}
 	f.T = t
 	c, _ := f.connect(hello{})
-	c.ping()
+	c.Ping()
 }
 
 func TestConnackOfLevel5TellsLimits(t *testing.T) {
 	f := start(t, Limits{ReceiveMaximum: 10, SessionExpiry: time.Hour})
 	_, p := f.connect(hello{level: 5, keep: 0, props: []byte{propSessionExpiry, 0xff, 0xff, 0xff, 0xff}})
-	want := []byte{0, 0, byte(len(p.body) - 3),
+	want := []byte{0, 0, byte(len(p.Body) - 3),
 		propReceiveMaximum, 0, 10, propMaximumQoS, 1, propMaximumPacket, 0, 4, 0x30, 0,
 		propSubscriptionIDs, 0, propSharedSubscripts, 0,
 		propSessionExpiry, 0, 0, 0x0e, 0x10, propServerKeepAlive, 0x04, 0x9a}
-	if !bytes.Equal(p.body, want) {
-		t.Errorf("CONNACK\n %x, want\n %x", p.body, want)
+	if !bytes.Equal(p.Body, want) {
+		t.Errorf("CONNACK\n %x, want\n %x", p.Body, want)
 	}
 }
 
 func TestSlowHandshakeIsCut(t *testing.T) {
 	f := start(t, Limits{HandshakeTime: 20 * time.Millisecond})
 	c := f.dial()
-	c.write(hello{}.packet()[:5])
+	c.Send(hello{}.packet()[:5])
 	c.closed()
 	f.eventually("count", func() bool { return f.metric("connects_total", "failed", "timeout") == 1 })
 }
@@ -210,8 +210,8 @@ func TestHubHasTheHandshakesTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.s.ServeConn(earlyConn{nc, io.MultiReader(bytes.NewReader(hello{}.packet()), nc)}, "mqtt")
-	if p := c.expect(typeConnack); p.body[1] != connUnavailable {
-		t.Errorf("CONNACK %x", p.body)
+	if p := c.Expect(typeConnack); p.Body[1] != connUnavailable {
+		t.Errorf("CONNACK %x", p.Body)
 	}
 }
 
@@ -220,27 +220,27 @@ func TestPendingHandshakesAreBounded(t *testing.T) {
 	first := f.dial()
 	f.eventually("first handshake", func() bool { return f.metric("pending_handshakes") == 1 })
 	second := f.dial()
-	second.write(hello{}.packet())
+	second.Send(hello{}.packet())
 	// The second waits in the queue, and is served when the first is gone.
 	if got := f.metric("connects_total"); got != 0 {
 		t.Fatalf("%v connects", got)
 	}
-	first.nc.Close()
-	second.expect(typeConnack)
+	first.Conn.Close()
+	second.Expect(typeConnack)
 }
 
 func TestRefusalsOfAnAddressAreDelayedAfterTooMany(t *testing.T) {
 	f := start(t, Limits{Failures: 2, FailureDelay: time.Millisecond})
 	for range 4 {
 		c := f.dial()
-		c.write(hello{password: "bad"}.packet())
-		c.expect(typeConnack)
+		c.Send(hello{password: "bad"}.packet())
+		c.Expect(typeConnack)
 	}
 	if got := f.metric("refusals_delayed_total"); got != 2 {
 		t.Errorf("%v delayed, want 2", got)
 	}
 	c, _ := f.connect(hello{password: "good"})
-	c.ping()
+	c.Ping()
 }
 
 func TestWhoConnectsTooOftenWaitsForTheRefusal(t *testing.T) {
@@ -249,9 +249,9 @@ func TestWhoConnectsTooOftenWaitsForTheRefusal(t *testing.T) {
 		return fmt.Errorf("connect: %w", &ingest.Throttled{What: "connections", Wait: time.Millisecond})
 	}
 	c := f.dial()
-	c.write(hello{}.packet())
-	if p := c.expect(typeConnack); p.body[1] != connUnavailable {
-		t.Errorf("CONNACK %x", p.body)
+	c.Send(hello{}.packet())
+	if p := c.Expect(typeConnack); p.Body[1] != connUnavailable {
+		t.Errorf("CONNACK %x", p.Body)
 	}
 	if got := f.metric("refusals_delayed_total"); got != 1 {
 		t.Errorf("%v delayed, want 1", got)
@@ -266,9 +266,9 @@ func TestHubMayCloseBeforeConnectReturns(t *testing.T) {
 		return nil
 	}
 	c := f.dial()
-	c.write(hello{}.packet())
-	if p := c.expect(typeConnack); p.body[1] != connNotAuthorized {
-		t.Errorf("CONNACK %x", p.body)
+	c.Send(hello{}.packet())
+	if p := c.Expect(typeConnack); p.Body[1] != connNotAuthorized {
+		t.Errorf("CONNACK %x", p.Body)
 	}
 	c.closed()
 	if e := take(f, f.link().ended, "Link.Close"); e.reason != ingest.ReasonDisabled {

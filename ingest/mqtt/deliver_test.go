@@ -43,7 +43,7 @@ func TestASubscribersAnswersReachTheBroker(t *testing.T) {
 	for i := range uint16(3) {
 		s.held.Store(firstID+i, true)
 	}
-	c.write(ackOf(typePuback, firstID), ackOf(typePubrec, firstID+1), ackOf(typePubcomp, firstID+1), appendAck(nil, typePubrec, firstID+2, codeQuota),
+	c.Send(ackOf(typePuback, firstID), ackOf(typePubrec, firstID+1), ackOf(typePubcomp, firstID+1), appendAck(nil, typePubrec, firstID+2, codeQuota),
 		ackOf(typePuback, 1), ackOf(typePubrec, firstID+9))
 	for _, want := range []answer{{firstID, bus.Complete}, {firstID + 1, bus.Received}, {firstID + 1, bus.Complete}, {firstID + 2, bus.Complete}} {
 		if got := take(f.fixture, s.answers, "answer"); got != want {
@@ -58,9 +58,9 @@ func TestASubscriberThatStopsReadingHoldsBoundedMemory(t *testing.T) {
 	near, far := net.Pipe() // has no buffer
 	t.Cleanup(func() { near.Close() })
 	f.s.ServeConn(far, "mqttws")
-	c := &client{f: f.fixture, nc: near, level: level311}
-	c.write(hello{user: "anna", password: userSecret}.packet())
-	c.expect(typeConnack)
+	c := f.clientOn(near, level311)
+	c.Send(hello{user: "anna", password: userSecret}.packet())
+	c.Expect(typeConnack)
 	s := f.session()
 	for _, size := range []int{0, 1000, ingest.MaxMessage} {
 		d := bus.Delivery{Message: &bus.Message{Topic: "a", Payload: make([]byte, size)}}
@@ -74,16 +74,16 @@ func TestASubscriberThatStopsReadingHoldsBoundedMemory(t *testing.T) {
 			}
 		}
 		for range taken {
-			c.expect(typePublish)
+			c.Expect(typePublish)
 		}
-		c.ping()
+		c.Ping()
 	}
 }
 
 func TestCommandsAndDeliveriesSharePacketIDsAndWindow(t *testing.T) {
 	f := startBroker(t)
 	c, l, s := f.device(hello{level: level5, props: []byte{propReceiveMaximum, 0, 2}})
-	c.subscribeQoS(1, "devices/d/messages/devicebound/#")
+	c.Subscribe(1, "devices/d/messages/devicebound/#")
 	delivery := func(id uint16) bus.Delivery {
 		return bus.Delivery{Message: &bus.Message{Topic: "a"}, QoS: 1, PacketID: id}
 	}
@@ -91,8 +91,8 @@ func TestCommandsAndDeliveriesSharePacketIDsAndWindow(t *testing.T) {
 	if s.hello.Window != 1 || !command(firstID) || s.send(delivery(firstID)) != 0 {
 		t.Fatalf("the window is %d, or a delivery has taken the ID of a command", s.hello.Window)
 	}
-	c.expect(typePublish)
-	c.write(ackOf(typePuback, firstID))
+	c.Expect(typePublish)
+	c.Send(ackOf(typePuback, firstID))
 	take(f.fixture, l.settled, "completion of the command")
 	take(f.fixture, s.writable, "Writable")
 	if len(s.answers) > 0 || s.send(delivery(firstID)) != 1 || command(firstID) {
@@ -101,7 +101,7 @@ func TestCommandsAndDeliveriesSharePacketIDsAndWindow(t *testing.T) {
 	if !command(1) || command(2) || s.send(delivery(firstID+1)) != 0 {
 		t.Fatal("the client does not get exactly 2 messages")
 	}
-	c.write(ackOf(typePuback, firstID))
+	c.Send(ackOf(typePuback, firstID))
 	if take(f.fixture, s.answers, "answer"); s.send(delivery(firstID+1)) != 1 {
 		t.Error("the PUBACK has made no room")
 	}
@@ -111,7 +111,7 @@ func TestSubscriptionsGoToTheBroker(t *testing.T) {
 	f := startBroker(t)
 	c, s := f.user(hello{level: level5})
 	take(f.fixture, s.resumes, "Resume")
-	c.write(frame(0x82, []byte{0, 1}, block([]byte{propSubscriptionID, 5}), str("a/#"), []byte{2 | 4 | 8 | 2<<4}, str("$share/g/b"), []byte{1},
+	c.Send(frame(0x82, []byte{0, 1}, block([]byte{propSubscriptionID, 5}), str("a/#"), []byte{2 | 4 | 8 | 2<<4}, str("$share/g/b"), []byte{1},
 		str("$iothub/#"), []byte{0}, str("devices/+/messages/events/#"), []byte{0}, str(string(bytes.Repeat([]byte("+/"), 5000))), []byte{0}, str("one/too/many"), []byte{0}))
 	c.expectBytes(frame(0x90, []byte{0, 1, 0, 2, 1, codeNotAuthorized, codeNotAuthorized, codeTopicFilter, codeQuota}))
 	want := []bus.Subscription{{Filter: "a/#", ID: 5, QoS: 2, NoLocal: true, RetainAsPublished: true, RetainHandling: 2}, {Filter: "$share/g/b", ID: 5, QoS: 1}, {Filter: "one/too/many", ID: 5}}
@@ -121,9 +121,9 @@ func TestSubscriptionsGoToTheBroker(t *testing.T) {
 	take(f.fixture, s.resumes, "Resume")
 	f.refused("$iothub/#", "users cannot subscribe")
 
-	c.write(frame(0xa2, []byte{0, 2, 0}, str("a/#"), str("b"), str("$iothub/#")))
+	c.Send(frame(0xa2, []byte{0, 2, 0}, str("a/#"), str("b"), str("$iothub/#")))
 	c.expectBytes(frame(0xb0, []byte{0, 2, 0, codeSuccess, codeNoSubscription, codeNoSubscription}))
-	c.write(frame(0x82, []byte{0, 3, 0}, str("$share/g/b"), []byte{4}))
+	c.Send(frame(0x82, []byte{0, 3, 0}, str("$share/g/b"), []byte{4}))
 	if code := c.closed(); code != codeProtocol {
 		t.Errorf("a shared subscription with No Local: DISCONNECT %x", code)
 	}
@@ -132,7 +132,7 @@ func TestSubscriptionsGoToTheBroker(t *testing.T) {
 func TestADevicesWildcardBringsItsCommandsButNothingOfAzure(t *testing.T) {
 	f := startBroker(t)
 	c, l, s := f.device(hello{})
-	if codes := c.subscribeQoS(2, "#", "a#", "devices/other/messages/devicebound/#"); !bytes.Equal(codes, []byte{2, 0x80, 0x80}) {
+	if codes := c.Subscribe(2, "#", "a#", "devices/other/messages/devicebound/#"); !bytes.Equal(codes, []byte{2, 0x80, 0x80}) {
 		t.Errorf("SUBACK %x", codes)
 	}
 	if got := take(f.fixture, s.subscribed, "subscriptions"); len(got) != 1 {

@@ -248,9 +248,9 @@ func (f *brokerFixture) shared(s *fakeSession, n int) (all []bus.Message) {
 
 // expectBytes expects exactly this packet.
 func (c *client) expectBytes(want []byte) {
-	c.f.Helper()
-	if p := c.expect(want[0] >> 4); !bytes.Equal(frame(p.first, p.body), want) {
-		c.f.Fatalf("got the packet %q, want %q", frame(p.first, p.body), want)
+	c.T.Helper()
+	if p := c.Expect(want[0] >> 4); !bytes.Equal(frame(p.First, p.Body), want) {
+		c.T.Fatalf("got the packet %q, want %q", frame(p.First, p.Body), want)
 	}
 }
 

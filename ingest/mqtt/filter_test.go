@@ -122,7 +122,7 @@ func TestFirmwareGetsWhatItsFiltersTakeIn(t *testing.T) {
 		f := start(t, Limits{})
 		c, _ := f.connect(hello{})
 		l := f.link()
-		if codes := c.subscribe(tt.filters...); !bytes.Equal(codes, make([]byte, len(tt.filters))) {
+		if codes := c.Subscribe(0, tt.filters...); !bytes.Equal(codes, make([]byte, len(tt.filters))) {
 			t.Fatalf("%q: SUBACK %x", tt.filters, codes)
 		}
 		if !l.session.Method("r1", "reboot", nil) {
@@ -142,8 +142,8 @@ func TestFirmwareGetsWhatItsFiltersTakeIn(t *testing.T) {
 		for _, filter := range tt.filters {
 			req = append(req, str(filter)...)
 		}
-		c.write(frame(0xa2, req))
-		c.expect(typeUnsuback)
+		c.Send(frame(0xa2, req))
+		c.Expect(typeUnsuback)
 		if l.session.Method("r2", "reboot", nil) || l.session.Command(ingest.Command{Lock: "l2", Packet: 8}) || notified(c, l, 3) {
 			t.Errorf("%q: still subscribed", tt.filters)
 		}

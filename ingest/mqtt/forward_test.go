@@ -29,16 +29,16 @@ func TestADevicesPubackFollowsTelemetryAndBroker(t *testing.T) {
 		t.Fatalf("subscribers get %+v and %+v", first.all, fifth.all)
 	}
 	fifth.done(nil)
-	c.ping() // no PUBACK so far
+	c.Ping() // no PUBACK so far
 	first.done(nil)
 	for id := range uint16(4) {
-		if code := c.acked(id + 1); code != codeSuccess {
+		if code := c.Acked(id + 1); code != codeSuccess {
 			t.Errorf("PUBACK %d has the code %x", id+1, code)
 		}
 	}
-	c.ping()
+	c.Ping()
 	last.done(nil)
-	c.acked(5)
+	c.Acked(5)
 	f.refused(`"d/+" is stored as telemetry, but reaches no subscriber`)
 
 	c.publish(2, "d/6", 6, "x")
@@ -66,9 +66,9 @@ func TestBatchesKeepTheirOrderAndBytes(t *testing.T) {
 			for i := range 200 {
 				packets = append(packets, c.publishPacket(2, fmt.Sprint("d/", i/3), uint16(i+1), nil, payload(i)))
 			}
-			c.write(packets...)
+			c.Send(packets...)
 			for i, m := range f.shared(f.session(), 200) {
-				if c.acked(uint16(i + 1)); m.Topic != fmt.Sprint("d/", i/3) || string(m.Payload) != payload(i) {
+				if c.Acked(uint16(i + 1)); m.Topic != fmt.Sprint("d/", i/3) || string(m.Payload) != payload(i) {
 					t.Fatalf("message %d is %.20q on %s", i, m.Payload, m.Topic)
 				}
 			}
@@ -82,7 +82,7 @@ func TestPropertiesAreForwardedAndAliasesResolved(t *testing.T) {
 	alias := []byte{propTopicAlias, 0, maxAliases}
 	head := slices.Concat(property(propUser, "b", "1"), []byte{propPayloadFormat, 1}, property(propResponseTopic, "r"))
 	tail := slices.Concat(property(propCorrelation, "\xff"), property(propUser, "a", "2"), property(propContentType, "t"))
-	c.write(c.publishPacket(1, "a", 0, slices.Concat(head, alias, []byte{propMessageExpiry, 0, 0, 0, 0}, tail), "1"),
+	c.Send(c.publishPacket(1, "a", 0, slices.Concat(head, alias, []byte{propMessageExpiry, 0, 0, 0, 0}, tail), "1"),
 		c.publishPacket(0, "", 0, alias, "2"), c.publishPacket(0, "b", 0, alias, "3"), c.publishPacket(0, "", 0, alias, "4"))
 	want := []bus.Message{
 		{Topic: "a", Payload: []byte("1"), Properties: slices.Concat(head, tail), Expires: true, Retain: true},
@@ -102,7 +102,7 @@ func TestPropertiesAreForwardedAndAliasesResolved(t *testing.T) {
 		{"a", property(propResponseTopic, "r/#"), codeProtocol},
 	} {
 		c, _ = f.user(hello{level: level5})
-		c.write(c.publishPacket(0, tt.topic, 0, tt.props, "x"))
+		c.Send(c.publishPacket(0, tt.topic, 0, tt.props, "x"))
 		if code := c.closed(); code != tt.code {
 			t.Errorf("%q: DISCONNECT %x, want %x", tt.props, code, tt.code)
 		}
@@ -138,7 +138,7 @@ func TestAnOversizedMessageStillDefinesItsAlias(t *testing.T) {
 	f := startBroker(t)
 	c, s := f.user(hello{level: level5})
 	alias := []byte{propTopicAlias, 0, 1}
-	c.write(c.publishPacket(0, "a", 0, alias, strings.Repeat("x", 2*maxPacket)), c.publishPacket(0, "", 0, alias, "small"))
+	c.Send(c.publishPacket(0, "a", 0, alias, strings.Repeat("x", 2*maxPacket)), c.publishPacket(0, "", 0, alias, "small"))
 	if m := f.shared(s, 1)[0]; m.Topic != "a" || string(m.Payload) != "small" {
 		t.Errorf("subscribers get %.20q on %s", m.Payload, m.Topic)
 	}

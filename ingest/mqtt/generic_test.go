@@ -37,9 +37,9 @@ func (f *fixture) dialTLS(addr string) *tls.Conn {
 // signIn sends a CONNECT over TLS and returns the body of the CONNACK.
 func (f *fixture) signIn(addr string, h hello) (*client, []byte) {
 	f.Helper()
-	c := &client{f: f, nc: f.dialTLS(addr), level: max(h.level, level311)}
-	c.write(h.packet())
-	return c, c.expect(typeConnack).body
+	c := f.clientOn(f.dialTLS(addr), max(h.level, level311))
+	c.Send(h.packet())
+	return c, c.Expect(typeConnack).Body
 }
 
 func TestGenericSignInIgnoresTheClientID(t *testing.T) {
@@ -57,7 +57,7 @@ func TestGenericSignInIgnoresTheClientID(t *testing.T) {
 		if got := f.link().cred; got.DeviceID != "lamp" || got.ModuleID != "" || got.Key != testKey || got.Token != "" {
 			t.Errorf("%+v: credentials %+v", h, got)
 		}
-		c.ping()
+		c.Ping()
 	}
 }
 
@@ -89,14 +89,14 @@ func TestGenericSignInIsRejectedWithItsRemedy(t *testing.T) {
 			}
 			c := f.dial()
 			if tt.encrypted {
-				c.nc.Close()
-				c.nc = f.dialTLS(serveTLS(t, f))
+				c.Conn.Close()
+				c.Conn = f.dialTLS(serveTLS(t, f))
 			}
-			c.write(tt.h.packet())
-			if p := c.expect(typeConnack); p.body[1] != tt.code {
-				t.Errorf("CONNACK %x, want code %d", p.body, tt.code)
+			c.Send(tt.h.packet())
+			if p := c.Expect(typeConnack); p.Body[1] != tt.code {
+				t.Errorf("CONNACK %x, want code %d", p.Body, tt.code)
 			}
-			c.nc.Close()
+			c.Conn.Close()
 			if r := take(f, refusals, "refusal"); r.Client != tt.client || !strings.Contains(r.Err.Error(), tt.text) {
 				t.Errorf("refusal of %q: %v", r.Client, r.Err)
 			}
@@ -132,8 +132,8 @@ func TestGenericTopicBecomesAProperty(t *testing.T) {
 		{topic: "a", body: "{}", props: contentType("text/plain"), bag: "topic=a&%24.ct=text%2Fplain"},
 		{topic: events + "k=v", body: "{}", bag: "k=v"},
 	} {
-		c.write(c.publishPacket(2|tt.flags, tt.topic, 1, tt.props, tt.body))
-		if code := c.acked(1); code != 0 {
+		c.Send(c.publishPacket(2|tt.flags, tt.topic, 1, tt.props, tt.body))
+		if code := c.Acked(1); code != 0 {
 			t.Fatalf("%s: PUBACK %#x", tt.topic, code)
 		}
 		if m := take(f, l.published, "message"); m.Bag != tt.bag || string(m.Body) != tt.body {
@@ -179,7 +179,7 @@ func TestGenericWillIsTelemetry(t *testing.T) {
 	f := startGeneric(t)
 	c, _ := f.connect(hello{will: "tele/d/LWT", willBody: "Offline", flags: 0x20 | 1<<3})
 	l := f.link()
-	c.nc.Close()
+	c.Conn.Close()
 	will := take(f, l.ended, "end").will
 	if will == nil || string(will.Body) != "Offline" || will.Bag != "topic=tele%2Fd%2FLWT&mqtt-retain=true&iothub-MessageType=Will" {
 		t.Errorf("will %+v", will)
@@ -190,7 +190,7 @@ func TestGenericFiltersAreGrantedAndStaySilent(t *testing.T) {
 	f := startGeneric(t)
 	c, _ := f.connect(hello{})
 	l := f.link()
-	codes := c.subscribeQoS(2, "cmnd/d/#", "#", "devices/kitchen/set", "devices/e/messages/devicebound/#", "$iothub/other", "$share/g/a")
+	codes := c.Subscribe(2, "cmnd/d/#", "#", "devices/kitchen/set", "devices/e/messages/devicebound/#", "$iothub/other", "$share/g/a")
 	if want := []byte{1, 1, 1, 0x80, 0x80, 0x80}; !bytes.Equal(codes, want) {
 		t.Errorf("SUBACK %x, want %x", codes, want)
 	}
@@ -206,20 +206,20 @@ func TestQoS2IsStoredOnceAndConfirmedWhenDurable(t *testing.T) {
 	l := f.link()
 	expect := func(kind, id byte) {
 		t.Helper()
-		if p := c.expect(kind); !bytes.Equal(p.body, []byte{0, id}) {
-			t.Fatalf("packet %x %x, want ID %d", p.first, p.body, id)
+		if p := c.Expect(kind); !bytes.Equal(p.Body, []byte{0, id}) {
+			t.Fatalf("packet %x %x, want ID %d", p.First, p.Body, id)
 		}
 	}
 	c.publish(4, "a", 1, "first")
 	c.publish(8|4, "a", 1, "first")
-	c.ping() // no PUBREC so far
+	c.Ping() // no PUBREC so far
 	take(f, l.published, "message").done(nil)
 	expect(typePubrec, 1)
 	expect(typePubrec, 1)
 	if len(l.published) > 0 {
 		t.Fatal("the repeat was stored")
 	}
-	c.write([]byte{0x62, 2, 0, 1}, []byte{0x62, 2, 0, 9}) // 9 is from an earlier connection
+	c.Send([]byte{0x62, 2, 0, 1}, []byte{0x62, 2, 0, 9}) // 9 is from an earlier connection
 	expect(typePubcomp, 1)
 	expect(typePubcomp, 9)
 

@@ -1,9 +1,8 @@
 package mqtt
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"io"
 	"log/slog"
@@ -20,6 +19,8 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/rawmqtt"
+	"github.com/gemello/gemello/internal/rawmqtt/mqtttest"
 )
 
 func TestMain(m *testing.M) {
@@ -325,19 +326,11 @@ func take[T any](f *fixture, c <-chan T, what string) T {
 
 func (f *fixture) link() *fakeLink { f.Helper(); return take(f, f.hub.links, "link") }
 
-// packet is what a client received.
-type packet struct {
-	first byte
-	body  []byte
-}
+// client adds the shorthands of this package's tests to the common client.
+type client struct{ mqtttest.Client }
 
-func (p packet) kind() byte { return p.first >> 4 }
-
-// client sends hand-made packets.
-type client struct {
-	f     *fixture
-	nc    net.Conn
-	level byte
+func (f *fixture) clientOn(nc net.Conn, level byte) *client {
+	return &client{mqtttest.Client{T: f, Conn: nc, Level: level, Timeout: patience}}
 }
 
 func (f *fixture) dial() *client {
@@ -347,7 +340,7 @@ func (f *fixture) dial() *client {
 		f.Fatal(err)
 	}
 	f.Cleanup(func() { nc.Close() })
-	return &client{f: f, nc: nc, level: level311}
+	return f.clientOn(nc, level311)
 }
 
 // hello describes a CONNECT; the zero value of a field is left out or usual.
@@ -367,211 +360,65 @@ type hello struct {
 	willProp []byte
 }
 
-func str(s string) []byte {
-	return append(binary.BigEndian.AppendUint16(nil, uint16(len(s))), s...)
-}
-
-func frame(first byte, parts ...[]byte) []byte {
-	body := bytes.Join(parts, nil)
-	return append(appendVarint([]byte{first}, len(body)), body...)
-}
-
-func block(props ...[]byte) []byte {
-	p := bytes.Join(props, nil)
-	return append(appendVarint(nil, len(p)), p...)
-}
+// Short names for the tables of packets.
+var str, frame, block = rawmqtt.Text, rawmqtt.Frame, rawmqtt.Block
 
 func (h hello) packet() []byte {
-	if h.level == 0 {
-		h.level = level311
-	}
-	if h.name == "" {
-		h.name = "MQTT"
-	}
-	if h.id == "" {
-		h.id = "d"
-	}
-	if h.user == "" {
-		h.user = "hub.local/" + h.id + "/?api-version=2021-04-12&DeviceClientType=test%2F1"
-	}
-	flags := h.flags
-	var tail []byte
-	tail = append(tail, str(strings.TrimPrefix(h.id, "-"))...)
-	if h.will != "" {
-		flags |= 0x04
-		if h.level == level5 {
-			tail = append(tail, block(h.willProp)...)
-		}
-		tail = append(tail, str(h.will)...)
-		tail = append(tail, str(h.willBody)...)
+	id := cmp.Or(h.id, "d")
+	c := rawmqtt.Connect{
+		Protocol: h.name, Level: h.level, ClientID: strings.TrimPrefix(id, "-"), Password: h.password,
+		Persist: h.persist, KeepAlive: h.keep, Flags: h.flags, Properties: h.props,
+		WillTopic: h.will, WillBody: h.willBody, WillProperties: h.willProp,
 	}
 	if !h.noUser {
-		flags |= 0x80
-		tail = append(tail, str(h.user)...)
+		c.User = cmp.Or(h.user, "hub.local/"+id+"/?api-version=2021-04-12&DeviceClientType=test%2F1")
 	}
-	if h.password != "" {
-		flags |= 0x40
-		tail = append(tail, str(h.password)...)
-	}
-	if !h.persist {
-		flags |= 0x02
-	}
-	var props []byte
-	if h.level == level5 {
-		props = block(h.props)
-	}
-	return frame(0x10, str(h.name), []byte{h.level, flags, byte(h.keep >> 8), byte(h.keep)}, props, tail)
+	return c.Encode()
 }
 
 // connect makes the handshake and returns CONNACK's flags and properties.
-func (f *fixture) connect(h hello) (*client, packet) {
+func (f *fixture) connect(h hello) (*client, rawmqtt.Packet) {
 	f.Helper()
 	c := f.dial()
 	if h.level != 0 {
-		c.level = h.level
+		c.Level = h.level
 	}
-	c.write(h.packet())
-	p := c.expect(typeConnack)
-	if p.body[1] != 0 {
-		f.Fatalf("CONNACK %x", p.body)
+	c.Send(h.packet())
+	p := c.Expect(typeConnack)
+	if p.Body[1] != 0 {
+		f.Fatalf("CONNACK %x", p.Body)
 	}
 	return c, p
-}
-
-func (c *client) write(b ...[]byte) {
-	c.f.Helper()
-	c.nc.SetWriteDeadline(time.Now().Add(patience))
-	if _, err := c.nc.Write(bytes.Join(b, nil)); err != nil {
-		c.f.Fatalf("write: %v", err)
-	}
-}
-
-func (c *client) read() (packet, error) {
-	c.nc.SetReadDeadline(time.Now().Add(patience))
-	var first [2]byte
-	if _, err := io.ReadFull(c.nc, first[:1]); err != nil {
-		return packet{}, err
-	}
-	n, shift := 0, 0
-	for {
-		if _, err := io.ReadFull(c.nc, first[1:]); err != nil {
-			return packet{}, err
-		}
-		n |= int(first[1]&0x7f) << shift
-		shift += 7
-		if first[1] < 0x80 {
-			break
-		}
-	}
-	body := make([]byte, n)
-	_, err := io.ReadFull(c.nc, body)
-	return packet{first[0], body}, err
-}
-
-func (c *client) expect(kind byte) packet {
-	c.f.Helper()
-	p, err := c.read()
-	if err != nil {
-		c.f.Fatalf("no packet of type %d: %v", kind, err)
-	}
-	if p.kind() != kind {
-		c.f.Fatalf("packet %x %.80q, want type %d", p.first, p.body, kind)
-	}
-	return p
 }
 
 // closed expects the end of the stream; at level 5 after a DISCONNECT whose
 // code it returns.
 func (c *client) closed() (code byte) {
-	c.f.Helper()
-	for {
-		p, err := c.read()
-		if err == nil && p.kind() == typeDisconnect {
-			code = p.body[0]
-			continue
-		}
-		if err == nil {
-			c.f.Fatalf("packet %x %.80q, want the end", p.first, p.body)
-		}
-		var timeout net.Error
-		if errors.As(err, &timeout) && timeout.Timeout() {
-			c.f.Fatal("the connection is still open")
-		}
-		return code
-	}
-}
-
-// ping makes sure that all before it has been handled.
-func (c *client) ping() {
-	c.f.Helper()
-	c.write([]byte{0xc0, 0})
-	c.expect(typePingresp)
-}
-
-func (c *client) publish(flags byte, topic string, id uint16, body string) {
-	c.f.Helper()
-	c.write(c.publishPacket(flags, topic, id, nil, body))
-}
-
-func (c *client) publishPacket(flags byte, topic string, id uint16, props []byte, body string) []byte {
-	var ids, prop []byte
-	if flags&6 != 0 {
-		ids = binary.BigEndian.AppendUint16(nil, id)
-	}
-	if c.level == level5 {
-		prop = block(props)
-	}
-	return frame(0x30|flags, str(topic), ids, prop, []byte(body))
-}
-
-// acked expects the PUBACK of a message and returns its reason code.
-func (c *client) acked(id uint16) byte {
-	c.f.Helper()
-	p := c.expect(typePuback)
-	if got := binary.BigEndian.Uint16(p.body); got != id {
-		c.f.Fatalf("PUBACK %d, want %d", got, id)
-	}
-	if len(p.body) > 2 {
-		return p.body[2]
+	c.T.Helper()
+	if p := c.ExpectEnd(typeDisconnect); p.Type() == typeDisconnect {
+		return p.Body[0]
 	}
 	return 0
 }
 
-func (c *client) subscribe(filters ...string) []byte {
-	c.f.Helper()
-	return c.subscribeQoS(0, filters...)
+// publish sends a message, and does not wait for its PUBACK.
+func (c *client) publish(flags byte, topic string, id uint16, body string) {
+	c.T.Helper()
+	c.Send(c.publishPacket(flags, topic, id, nil, body))
 }
 
-func (c *client) subscribeQoS(qos byte, filters ...string) []byte {
-	c.f.Helper()
-	b := []byte{0, 9}
-	if c.level == level5 {
-		b = append(b, 0)
-	}
-	for _, s := range filters {
-		b = append(append(b, str(s)...), qos)
-	}
-	c.write(frame(0x82, b))
-	p := c.expect(typeSuback)
-	if c.level == level5 {
-		return p.body[3:]
-	}
-	return p.body[2:]
+func (c *client) publishPacket(flags byte, topic string, id uint16, props []byte, body string) []byte {
+	return rawmqtt.Publish{Flags: flags, ID: id, Topic: topic, Body: body, Properties: props}.Encode(c.Level)
 }
 
-// received expects a PUBLISH with QoS 0.
+// received expects a PUBLISH with QoS 0 and without properties.
 func (c *client) received() (topic, body string) {
-	c.f.Helper()
-	p := c.expect(typePublish)
-	if p.first&0x0f != 0 {
-		c.f.Fatalf("PUBLISH with flags %x", p.first&15)
+	c.T.Helper()
+	m := c.Next()
+	if m.Flags != 0 || len(m.Properties) > 0 {
+		c.T.Fatalf("PUBLISH with flags %x and properties %q", m.Flags, m.Properties)
 	}
-	n := int(binary.BigEndian.Uint16(p.body))
-	rest := p.body[2+n:]
-	if c.level == level5 {
-		rest = rest[1:]
-	}
-	return string(p.body[2 : 2+n]), string(rest)
+	return m.Topic, m.Body
 }
 
 // bytesConn is a stream of given bytes; what is written goes nowhere.

@@ -40,28 +40,28 @@ func TestAnInputIsCompleteWhenTheModuleAcknowledgesIt(t *testing.T) {
 	if f.send("early") {
 		t.Error("sent without a subscription")
 	}
-	f.client.subscribeQoS(1, "devices/d/modules/m/inputs/#")
+	f.client.Subscribe(1, "devices/d/modules/m/inputs/#")
 	// The largest message is larger than the connection's buffer.
 	if !take(f.fixture, f.ready, "ready") || !f.send(strings.Repeat("x", ingest.MaxMessage)) || f.send("beyond the receive maximum") {
 		t.Fatal("the session did not take exactly one message")
 	}
-	p := f.client.expect(typePublish)
+	p := f.client.Expect(typePublish)
 	const topic = "devices/d/modules/m/inputs/in/%24.cdid=d%201&k=a%2Fb"
-	if got := string(p.body[2 : 2+len(topic)]); got != topic || p.first != 0x32 || len(f.outcomes) != 0 {
-		t.Fatalf("got %x on %s, and %d outcomes", p.first, got, len(f.outcomes))
+	if got := string(p.Body[2 : 2+len(topic)]); got != topic || p.First != 0x32 || len(f.outcomes) != 0 {
+		t.Fatalf("got %x on %s, and %d outcomes", p.First, got, len(f.outcomes))
 	}
-	f.client.write([]byte{0x40, 2}, p.body[2+len(topic):][:2])
+	f.client.Send([]byte{0x40, 2}, p.Body[2+len(topic):][:2])
 	if take(f.fixture, f.outcomes, "outcome") != device.OutcomeComplete || !take(f.fixture, f.ready, "room") {
 		t.Error("PUBACK did not complete the message and make room")
 	}
-	f.client.write([]byte{typeDisconnect << 4, 0})
+	f.client.Send([]byte{typeDisconnect << 4, 0})
 	for take(f.fixture, f.ready, "the end") {
 	}
 }
 
 func TestInputsWithQoS0AndBeyondTheClientsPacketSize(t *testing.T) {
 	f := startInputs(t, hello{level: 5, props: []byte{propMaximumPacket, 0, 0, 1, 0}})
-	f.client.subscribeQoS(0, "devices/d/modules/m/#")
+	f.client.Subscribe(0, "devices/d/modules/m/#")
 	take(f.fixture, f.ready, "ready")
 	if !f.send(strings.Repeat("x", 256)) || take(f.fixture, f.outcomes, "outcome") != device.OutcomeReject {
 		t.Error("a message that the client cannot take was not rejected")

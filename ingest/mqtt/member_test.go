@@ -13,14 +13,14 @@ import (
 func TestAnAzureDeviceJoinsOnlyWhenItNeedsTheBroker(t *testing.T) {
 	for name, use := range map[string]func(*client){
 		"publish":   func(c *client) { c.publish(0, "d/a", 0, "x") },
-		"subscribe": func(c *client) { c.subscribe("d/#") },
+		"subscribe": func(c *client) { c.Subscribe(0, "d/#") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := startBroker(t)
 			c, _ := f.connect(hello{persist: true, will: events})
-			c.subscribe("$iothub/twin/res/#", "devices/d/messages/devicebound/#", "devices/d/#")
+			c.Subscribe(0, "$iothub/twin/res/#", "devices/d/messages/devicebound/#", "devices/d/#")
 			c.publish(2, events, 1, "x")
-			if c.acked(1); len(f.broker.sessions) > 0 {
+			if c.Acked(1); len(f.broker.sessions) > 0 {
 				t.Fatal("Azure's topics have made the device join")
 			}
 			use(c)
@@ -29,10 +29,10 @@ func TestAnAzureDeviceJoinsOnlyWhenItNeedsTheBroker(t *testing.T) {
 				t.Errorf("hello %+v", h)
 			}
 			take(f.fixture, s.resumes, "Resume")
-			c.nc.Close()
+			c.Conn.Close()
 			take(f.fixture, s.ended, "farewell")
 
-			if _, connack := f.connect(hello{persist: true}); connack.body[0] != 1 || f.session().hello.CleanStart {
+			if _, connack := f.connect(hello{persist: true}); connack.Body[0] != 1 || f.session().hello.CleanStart {
 				t.Error("the device has not resumed its session in the broker")
 			}
 		})
@@ -43,10 +43,10 @@ func TestAGenericDeviceHasASessionOnlyIfHubAndBrokerHaveOne(t *testing.T) {
 	f := startBroker(t)
 	present := func() bool {
 		c, connack := f.connect(hello{user: "d", password: testKey, persist: true})
-		c.nc.Close()
+		c.Conn.Close()
 		take(f.fixture, f.session().ended, "farewell")
 		take(f.fixture, f.link().ended, "end of the link")
-		return connack.body[0] == 1
+		return connack.Body[0] == 1
 	}
 	got := []bool{present(), present()}
 	clear(f.broker.stored)
@@ -60,30 +60,30 @@ func TestAGenericDeviceHasASessionOnlyIfHubAndBrokerHaveOne(t *testing.T) {
 func TestAnAzureDeviceWithGenericFiltersWaitsForTheBroker(t *testing.T) {
 	f := startBroker(t)
 	leave := func(c *client) {
-		c.nc.Close()
+		c.Conn.Close()
 		take(f.fixture, f.link().ended, "end of the link")
 	}
 	c, _ := f.connect(hello{persist: true})
-	c.subscribe("$iothub/twin/res/#", "devices/d/#")
+	c.Subscribe(0, "$iothub/twin/res/#", "devices/d/#")
 	leave(c)
 	f.broker.down.Store(true)
 	c, _ = f.connect(hello{persist: true}) // Azure's filters do not need the broker
 	f.broker.down.Store(false)
-	c.subscribe("d/#")
+	c.Subscribe(0, "d/#")
 	leave(c)
 	take(f.fixture, f.session().ended, "farewell")
 
 	f.broker.down.Store(true)
 	c = f.dial()
-	c.write(hello{persist: true}.packet())
+	c.Send(hello{persist: true}.packet())
 	c.expectBytes([]byte{typeConnack << 4, 2, 0, connUnavailable})
 	leave(c)
 
 	f.broker.down.Store(false)
 	for _, present := range []byte{1, 0} {
 		c, connack := f.connect(hello{persist: true})
-		if connack.body[0] != present {
-			t.Errorf("session present: %d, want %d", connack.body[0], present)
+		if connack.Body[0] != present {
+			t.Errorf("session present: %d, want %d", connack.Body[0], present)
 		}
 		leave(c)
 		take(f.fixture, f.session().ended, "farewell")
@@ -95,16 +95,16 @@ func TestTheBrokerGetsTheSubscriptionsThatWereMadeWithoutIt(t *testing.T) {
 	f := startBroker(t)
 	device := hello{user: "d", password: testKey, persist: true}
 	c, _ := f.connect(device)
-	c.subscribeQoS(1, "d/a", "d/b")
-	c.nc.Close()
+	c.Subscribe(1, "d/a", "d/b")
+	c.Conn.Close()
 	take(f.fixture, f.session().ended, "farewell")
 	take(f.fixture, f.link().ended, "end of the link")
 	f.broker.filters[bus.Principal{Kind: bus.Device, Name: "d"}] = []string{"d/a"}
 
 	_, connack := f.connect(device)
 	got := take(f.fixture, f.session().subscribed, "subscriptions")
-	if want := []bus.Subscription{{Filter: "d/b", QoS: 1, RetainHandling: 2}}; connack.body[0] != 1 || !slices.Equal(got, want) {
-		t.Errorf("session present: %d; the broker gets %+v", connack.body[0], got)
+	if want := []bus.Subscription{{Filter: "d/b", QoS: 1, RetainHandling: 2}}; connack.Body[0] != 1 || !slices.Equal(got, want) {
+		t.Errorf("session present: %d; the broker gets %+v", connack.Body[0], got)
 	}
 }
 
@@ -112,7 +112,7 @@ func TestADeviceRetriesWhileTheBrokerIsDown(t *testing.T) {
 	f := startBroker(t)
 	f.broker.down.Store(true)
 	c := f.dial()
-	c.write(hello{user: "d", password: testKey, will: "d/LWT"}.packet())
+	c.Send(hello{user: "d", password: testKey, will: "d/LWT"}.packet())
 	c.expectBytes([]byte{typeConnack << 4, 2, 0, connUnavailable})
 	f.refused("the broker is starting")
 	if end := take(f.fixture, f.link().ended, "end of the link"); end.will != nil {
@@ -139,7 +139,7 @@ func TestBareValuesAreWrappedOnlyForTelemetry(t *testing.T) {
 		{"a", "[1]", "[1]", "topic=a&%24.ct=text%2Fplain"},
 		{"a", quotes, quotes, "topic=a&%24.ct=text%2Fplain"}, // too large when wrapped
 	} {
-		c.write(c.publishPacket(0, tt.topic, 0, property(propContentType, "text/plain"), tt.payload))
+		c.Send(c.publishPacket(0, tt.topic, 0, property(propContentType, "text/plain"), tt.payload))
 		if m := take(f.fixture, l.published, "telemetry"); string(m.Body) != tt.body || m.Bag != tt.bag {
 			t.Errorf("%.20s is stored as %.20s with %s", tt.payload, m.Body, m.Bag)
 		}
@@ -147,7 +147,7 @@ func TestBareValuesAreWrappedOnlyForTelemetry(t *testing.T) {
 			t.Errorf("subscribers get %.20s for %.20s", m.Payload, tt.payload)
 		}
 	}
-	c.nc.Close()
+	c.Conn.Close()
 	stored, will := take(f.fixture, l.ended, "end of the link").will, s.hello.Will
 	if string(stored.Body) != `{"LWT":"Offline"}` || string(will.Message.Payload) != "Offline" || !bytes.Equal(will.Telemetry, stored.Body) || will.Bag != stored.Bag {
 		t.Errorf("the will is stored as %+v, and published as %+v", stored, will)
@@ -161,8 +161,8 @@ func TestUnreleasedMessagesAreRecognizedAfterAReconnect(t *testing.T) {
 		c.publish(4, "a", uint16(id+1), "x")
 		c.expectBytes([]byte{typePubrec << 4, 2, 0, id + 1})
 	}
-	c.write([]byte{0x62, 2, 0, 1})
-	c.expect(typePubcomp)
+	c.Send([]byte{0x62, 2, 0, 1})
+	c.Expect(typePubcomp)
 	f.shared(s, 2)
 	f.broker.hold.Store(true)
 	c.publish(4, "a", 3, "stored while the connection ends")
@@ -178,7 +178,7 @@ func TestUnreleasedMessagesAreRecognizedAfterAReconnect(t *testing.T) {
 
 	f.broker.hold.Store(false)
 	c, s = f.user(hello{persist: true})
-	c.write(c.publishPacket(8|4, "a", 2, nil, "repeat"), c.publishPacket(8|4, "a", 4, nil, "new"))
+	c.Send(c.publishPacket(8|4, "a", 2, nil, "repeat"), c.publishPacket(8|4, "a", 4, nil, "new"))
 	c.expectBytes([]byte{typePubrec << 4, 2, 0, 2})
 	c.expectBytes([]byte{typePubrec << 4, 2, 0, 4})
 	if got := f.shared(s, 1); len(got) != 1 || string(got[0].Payload) != "new" {
@@ -191,7 +191,7 @@ func TestUnreleasedMessagesCountTowardTheReceiveMaximum(t *testing.T) {
 	c, _ := f.user(hello{level: level5})
 	for i, topic := range []string{"forbidden/a", "forbidden/b", "forbidden/c", "a", "b"} { // a refusal ends the exchange
 		c.publish(4, topic, uint16(i+1), "x")
-		c.expect(typePubrec)
+		c.Expect(typePubrec)
 	}
 	c.publish(4, "c", 9, "x")
 	c.expectBytes([]byte{typeDisconnect << 4, 2, codeReceiveMaximum, 0})

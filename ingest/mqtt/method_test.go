@@ -26,7 +26,7 @@ func TestMethodTopicsAreSpelledForEveryClient(t *testing.T) {
 		f := start(t, Limits{})
 		c, _ := f.connect(hello{})
 		l := f.link()
-		c.subscribeQoS(0, methodFilter)
+		c.Subscribe(0, methodFilter)
 		if !l.session.Method("r1", tt.name, []byte(`{"a":1}`)) {
 			t.Fatalf("%s was not sent", tt.name)
 		}
@@ -40,7 +40,7 @@ func TestMethodPayloadsAreExact(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
 	l := f.link()
-	c.subscribeQoS(0, methodFilter)
+	c.Subscribe(0, methodFilter)
 	for _, tt := range []struct{ payload, want string }{
 		{"", "null"}, {"null", "null"}, {`""`, `""`}, {`"foo"`, `"foo"`}, {"{}", "{}"}, {"[1, 2]", "[1, 2]"},
 		{`"` + strings.Repeat("x", 128<<10-2) + `"`, `"` + strings.Repeat("x", 128<<10-2) + `"`},
@@ -61,13 +61,13 @@ func TestMethodReachesOnlySubscribers(t *testing.T) {
 	if l.session.Method("1", "m", nil) {
 		t.Error("sent to a client that has not subscribed")
 	}
-	c.subscribeQoS(0, methodFilter)
+	c.Subscribe(0, methodFilter)
 	if got := take(f, l.ready, "readiness"); got != (readiness{ingest.FeatureMethods, true}) {
 		t.Errorf("%+v", got)
 	}
-	c.subscribeQoS(1, methodFilter) // again: nothing new
-	c.write(frame(typeUnsubscribe<<4|2, []byte{0, 9}, str(methodFilter)))
-	c.expect(typeUnsuback)
+	c.Subscribe(1, methodFilter) // again: nothing new
+	c.Send(frame(typeUnsubscribe<<4|2, []byte{0, 9}, str(methodFilter)))
+	c.Expect(typeUnsuback)
 	if got := take(f, l.ready, "readiness"); got != (readiness{ingest.FeatureMethods, false}) {
 		t.Errorf("%+v", got)
 	}
@@ -83,9 +83,9 @@ func TestResumedSessionIsReadyWithoutSubscribing(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{persist: true})
 	l := f.link()
-	c.subscribeQoS(0, methodFilter)
-	c.subscribeQoS(0, "devices/d/messages/devicebound/#")
-	c.nc.Close()
+	c.Subscribe(0, methodFilter)
+	c.Subscribe(0, "devices/d/messages/devicebound/#")
+	c.Conn.Close()
 	take(f, l.ended, "end")
 	c, _ = f.connect(hello{persist: true})
 	l = f.link()
@@ -104,7 +104,7 @@ func TestMethodAnswersReachTheHub(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
 	l := f.link()
-	c.subscribeQoS(0, methodFilter)
+	c.Subscribe(0, methodFilter)
 	for i, tt := range []struct {
 		topic, body string
 		want        methodReply
@@ -124,7 +124,7 @@ func TestMethodAnswersReachTheHub(t *testing.T) {
 		qos := byte(i % 2)
 		c.publish(qos<<1, resTopic+fmt.Sprintf(tt.topic, rid), uint16(i)*uint16(qos), tt.body)
 		if qos == 1 {
-			c.acked(uint16(i))
+			c.Acked(uint16(i))
 		}
 		if got := take(f, l.replies, "answer"); got != tt.want {
 			t.Errorf("%s: %+v, want %+v", tt.topic, got, tt.want)
@@ -137,7 +137,7 @@ func TestFloodOfMethodAnswersStopsAtItsConnection(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
 	l := f.link()
-	c.subscribeQoS(0, methodFilter)
+	c.Subscribe(0, methodFilter)
 	l.session.Method("asked", "m", nil)
 	c.received()
 	const flood = maxUnmatchedAnswers - 1
@@ -147,7 +147,7 @@ func TestFloodOfMethodAnswersStopsAtItsConnection(t *testing.T) {
 	c.publish(0, resTopic+"200/?$rid=", 0, "{}")
 	c.publish(0, resTopic+"200/?$rid=asked", 0, "{}")
 	c.publish(0, resTopic+"200/?$rid=asked", 0, "{}")
-	c.ping()
+	c.Ping()
 	if got := take(f, l.replies, "answer"); got.rid != "asked" {
 		t.Errorf("%+v", got)
 	}
@@ -169,11 +169,11 @@ func TestMethodIsNotForcedOnClientThatDoesNotRead(t *testing.T) {
 	f := start(t, Limits{OutboundBytes: 16 << 10})
 	c, _ := f.connect(hello{})
 	l := f.link()
-	c.subscribeQoS(0, methodFilter)
+	c.Subscribe(0, methodFilter)
 	if l.session.Method("1", "m", make([]byte, 16<<10)) {
 		t.Error("sent more than may be queued")
 	}
-	c.ping() // the connection lives
+	c.Ping() // the connection lives
 }
 
 func TestOldMethodCallsAreForgotten(t *testing.T) {

@@ -11,8 +11,8 @@ func TestCommandsOnGenericTopics(t *testing.T) {
 	f := startWith(t, Options{Generic: true})
 	c, _ := f.connect(hello{persist: true})
 	l := f.link()
-	c.subscribeQoS(0, "cmnd/#")
-	c.subscribeQoS(1, "cmnd/d/+")
+	c.Subscribe(0, "cmnd/#")
+	c.Subscribe(1, "cmnd/d/+")
 	send := func(topic, settled string) {
 		t.Helper()
 		l.session.Command(ingest.Command{Lock: "l", Topic: topic, Bag: "a=b", Packet: 7, Body: []byte("ON")})
@@ -34,15 +34,15 @@ func TestCommandsOnGenericTopics(t *testing.T) {
 	c, _ = f.connect(hello{persist: true})
 	l = f.link()
 	send("cmnd/d/POWER", "")
-	if p := c.expect(typePublish); p.first != 0x32 || string(p.body) != "\x00\x0ccmnd/d/POWER\x00\x07ON" || len(l.settled) > 0 {
-		t.Errorf("received %x %q", p.first, p.body)
+	if p := c.Expect(typePublish); p.First != 0x32 || string(p.Body) != "\x00\x0ccmnd/d/POWER\x00\x07ON" || len(l.settled) > 0 {
+		t.Errorf("received %x %q", p.First, p.Body)
 	}
-	c.write([]byte{0x40, 2, 0, 7})
+	c.Send([]byte{0x40, 2, 0, 7})
 	if got := take(f, l.settled, "the outcome"); got != "complete l" {
 		t.Errorf("after PUBACK: %s", got)
 	}
-	c.write(frame(0xa2, []byte{0, 1}, str("cmnd/#")))
-	c.expect(typeUnsuback)
+	c.Send(frame(0xa2, []byte{0, 1}, str("cmnd/#")))
+	c.Expect(typeUnsuback)
 	send("cmnd/all", "abandon l")
 	if l.session.Command(ingest.Command{Lock: "l", Body: []byte("x")}) {
 		t.Error("a generic filter received a command without a topic")
@@ -53,15 +53,15 @@ func TestAnMQTT5DeviceGetsThePropertiesOfACommand(t *testing.T) {
 	f := startWith(t, Options{Generic: true})
 	c, _ := f.connect(hello{level: level5, props: []byte{propMaximumPacket, 0, 0, 0, 100}})
 	l := f.link()
-	c.subscribeQoS(0, "c")
+	c.Subscribe(0, "c")
 	l.session.Command(ingest.Command{Lock: "large", Topic: "c", Body: make([]byte, 100)})
 	if got := take(f, l.settled, "the outcome"); got != "reject large" {
 		t.Errorf("a command above the maximum packet size: %s", got)
 	}
 	l.session.Command(ingest.Command{Topic: "c", Bag: "%24.mid=m&%24.cid=c1&%24.ct=text%2Fplain&iothub-ack=full&k=v&bad=%00", Body: []byte("x")})
 	props := block([]byte{propCorrelation}, str("c1"), []byte{propContentType}, str("text/plain"), []byte{propUser}, str("k"), str("v"))
-	if p, want := c.expect(typePublish), slices.Concat(str("c"), props, []byte("x")); !slices.Equal(p.body, want) {
-		t.Errorf("received %q, want %q", p.body, want)
+	if p, want := c.Expect(typePublish), slices.Concat(str("c"), props, []byte("x")); !slices.Equal(p.Body, want) {
+		t.Errorf("received %q, want %q", p.Body, want)
 	}
 }
 
@@ -75,16 +75,16 @@ func TestTheNextMessageOnTheResponseTopicAnswersARequest(t *testing.T) {
 	if request() {
 		t.Error("sent without a subscription")
 	}
-	c.subscribeQoS(1, "c")
+	c.Subscribe(1, "c")
 	if !request() {
 		t.Fatal("not sent")
 	}
 	props := block([]byte{propResponseTopic}, str("r"), []byte{propCorrelation}, str("r1"))
-	if p, want := c.expect(typePublish), slices.Concat(str("c"), props, []byte("x")); p.first != 0x30 || !slices.Equal(p.body, want) {
-		t.Errorf("received %x %q, want %q", p.first, p.body, want)
+	if p, want := c.Expect(typePublish), slices.Concat(str("c"), props, []byte("x")); p.First != 0x30 || !slices.Equal(p.Body, want) {
+		t.Errorf("received %x %q, want %q", p.First, p.Body, want)
 	}
 	c.publish(0, "other", 0, "1")
-	c.write(c.publishPacket(0, "r", 0, append([]byte{propCorrelation}, str("r0")...), "2"))
+	c.Send(c.publishPacket(0, "r", 0, append([]byte{propCorrelation}, str("r0")...), "2"))
 	c.publish(0, "r", 0, "3")
 	c.publish(0, "r", 0, "4")
 	for _, want := range []string{"1", "2", "3", "4"} {

@@ -10,10 +10,10 @@ func TestSilentConnectionsKeepNoDeviceOut(t *testing.T) {
 	}
 	f.eventually("the handshakes", func() bool { return f.metric("pending_handshakes") == 3 })
 	c := f.dial()
-	c.write(hello{}.packet())
-	c.expect(typeConnack)
+	c.Send(hello{}.packet())
+	c.Expect(typeConnack)
 	f.eventually("the end of one that is silent", func() bool { return f.metric("connects_total", "replaced") == 1 })
 	for _, s := range silent {
-		s.nc.Close()
+		s.Conn.Close()
 	}
 }

@@ -24,9 +24,9 @@ func TestIdlePolledConnectionsHaveNoGoroutineOrBuffer(t *testing.T) {
 		} else {
 			c, _ = f.signIn(secure, hello{id: id})
 		}
-		c.subscribe(desiredFilter)
+		c.Subscribe(0, desiredFilter)
 		c.publish(2, "devices/"+id+"/messages/events/", 1, strings.Repeat("x", 3*pooledBufferSize))
-		c.acked(1)
+		c.Acked(1)
 	}
 	f.eventually("return of the buffers", func() bool {
 		held := false
@@ -64,14 +64,14 @@ func TestTLSRecordsMayComeInPiecesOrTogether(t *testing.T) {
 		}
 		defer nc.Close()
 		under := &choppedConn{Conn: nc, piece: 1 << 20}
-		c := &client{f: f, nc: tls.Client(under, &tls.Config{InsecureSkipVerify: true}), level: level311}
-		c.write(hello{}.packet())
-		c.expect(typeConnack)
+		c := f.clientOn(tls.Client(under, &tls.Config{InsecureSkipVerify: true}), level311)
+		c.Send(hello{}.packet())
+		c.Expect(typeConnack)
 		l := f.link()
 
 		under.piece = 3
 		c.publish(2, events, 1, "in pieces")
-		c.acked(1)
+		c.Acked(1)
 		take(f, l.published, "message")
 
 		// More than one read buffer, so that some records stay inside crypto/tls when the socket is empty.
@@ -82,7 +82,7 @@ func TestTLSRecordsMayComeInPiecesOrTogether(t *testing.T) {
 			c.publish(2, events, id, body(id))
 		}
 		under.piece = 1 << 20
-		c.write([]byte{0xe0, 0})
+		c.Send([]byte{0xe0, 0})
 		_ = nc.(*net.TCPConn).CloseWrite() // the server may have closed already
 		for id := uint16(1); id <= together; id++ {
 			if m := take(f, l.published, "message"); string(m.Body) != body(id) {
@@ -101,33 +101,33 @@ func TestConnectionsThatWaitHoldUpNoOther(t *testing.T) {
 	f.link()
 
 	deaf, _ := f.connect(hello{id: "deaf"})
-	deaf.subscribe(desiredFilter)
+	deaf.Subscribe(0, desiredFilter)
 	const patches = 200 // more than any socket buffer holds
 	session, patch := f.link().session, make([]byte, 64<<10)
 	for range patches {
 		session.DesiredChanged(1, patch)
 	}
-	other.ping()
+	other.Ping()
 
 	f.hub.hold.Store(true)
 	full, _ := f.connect(hello{})
 	l := f.link()
-	full.write(full.publishPacket(2, events, 1, nil, "x"), full.publishPacket(2, events, 2, nil, "y"))
+	full.Send(full.publishPacket(2, events, 1, nil, "x"), full.publishPacket(2, events, 2, nil, "y"))
 	first := take(f, l.published, "message")
-	other.ping()
+	other.Ping()
 
 	f.hub.slow.Lock()
 	subscriber, _ := f.connect(hello{id: "subscriber"})
-	subscriber.write(frame(0x82, []byte{0, 1}, str("$iothub/methods/POST/#"), []byte{0}))
+	subscriber.Send(frame(0x82, []byte{0, 1}, str("$iothub/methods/POST/#"), []byte{0}))
 	take(f, f.link().ready, "subscription")
-	other.ping()
+	other.Ping()
 	f.hub.slow.Unlock()
 
-	subscriber.expect(typeSuback)
+	subscriber.Expect(typeSuback)
 	first.done(nil)
 	take(f, l.published, "message").done(nil)
-	full.acked(1)
-	full.acked(2)
+	full.Acked(1)
+	full.Acked(2)
 	for range patches {
 		if _, body := deaf.received(); len(body) != len(patch) {
 			t.Fatalf("patch of %d bytes", len(body))

@@ -6,12 +6,13 @@ import (
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/rawmqtt/mqtttest"
 )
 
 // Each violation ends its connection, with its reason, and no other connection.
 func TestBreachesEndTheConnection(t *testing.T) {
 	pub := func(level, flags byte, topic string, id uint16, props []byte) []byte {
-		return (&client{level: level}).publishPacket(flags, topic, id, props, "x")
+		return (&client{mqtttest.Client{Level: level}}).publishPacket(flags, topic, id, props, "x")
 	}
 	tests := []struct {
 		rule   string
@@ -64,11 +65,11 @@ func TestBreachesEndTheConnection(t *testing.T) {
 	f.link()
 	for _, tt := range tests {
 		t.Run(tt.rule, func(t *testing.T) {
-			f.T, other.f.T = t, t
+			f.T = t
 			before := f.metric("refused_total", tt.label)
 			c, _ := f.connect(hello{level: tt.level})
 			l := f.link()
-			c.write(tt.b)
+			c.Send(tt.b)
 			if code := c.closed(); code != tt.code {
 				t.Errorf("DISCONNECT %#x, want %#x", code, tt.code)
 			}
@@ -81,7 +82,7 @@ func TestBreachesEndTheConnection(t *testing.T) {
 			if len(l.published) > 0 {
 				t.Error("the hub got a message")
 			}
-			other.ping()
+			other.Ping()
 		})
 	}
 }
@@ -89,8 +90,8 @@ func TestBreachesEndTheConnection(t *testing.T) {
 func TestUnknownPubackIsCountedOnly(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
-	c.write([]byte{0x40, 2, 0, 7})
-	c.ping()
+	c.Send([]byte{0x40, 2, 0, 7})
+	c.Ping()
 	if got := f.metric("refused_total", "unknown_puback"); got != 1 {
 		t.Errorf("counted %v", got)
 	}
@@ -106,12 +107,12 @@ func packetsMayComeInAnyPieces(t *testing.T) {
 	all = append(all, 0xc0, 0)
 	all = append(all, c.publishPacket(2, events, 2, nil, "")...)
 	for i := range all {
-		c.write(all[i : i+1])
+		c.Send(all[i : i+1])
 	}
-	c.expect(typeConnack)
-	c.acked(1)
-	c.expect(typePingresp)
-	c.acked(2)
+	c.Expect(typeConnack)
+	c.Acked(1)
+	c.Expect(typePingresp)
+	c.Acked(2)
 	l := f.link()
 	if m := take(f, l.published, "message"); string(m.Body) != "body" || m.Bag != "a=b" {
 		t.Errorf("message %q %q", m.Body, m.Bag)
@@ -126,8 +127,8 @@ func TestPacketsBehindConnectNeedNotWait(t *testing.T) { bothWays(t, packetsBehi
 func packetsBehindConnectNeedNotWait(t *testing.T) {
 	f := start(t, Limits{})
 	c := f.dial()
-	c.write(hello{}.packet(), c.publishPacket(2, events, 1, nil, "early"), []byte{0xe0, 0})
-	c.expect(typeConnack)
+	c.Send(hello{}.packet(), c.publishPacket(2, events, 1, nil, "early"), []byte{0xe0, 0})
+	c.Expect(typeConnack)
 	if m := take(f, f.link().published, "message"); string(m.Body) != "early" {
 		t.Errorf("body %q", m.Body)
 	}
@@ -136,7 +137,7 @@ func packetsBehindConnectNeedNotWait(t *testing.T) {
 // Whatever bytes come, the server answers or closes and does not panic.
 func FuzzPackets(f *testing.F) {
 	for _, level := range []byte{4, 5} {
-		c := &client{level: level}
+		c := &client{mqtttest.Client{Level: level}}
 		connect := hello{level: level, password: "t", will: events}.packet()
 		f.Add(connect)
 		f.Add(append(connect, c.publishPacket(2, events+"a=b", 1, nil, "x")...))

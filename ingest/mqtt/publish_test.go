@@ -21,9 +21,9 @@ func TestPubackFollowsTheHubsAnswer(t *testing.T) {
 	if string(m.Body) != "one" || m.Bag != "%24.ct=application%2Fjson" {
 		t.Errorf("message %q %q", m.Body, m.Bag)
 	}
-	c.ping() // the answer to this would stand behind a PUBACK
+	c.Ping() // the answer to this would stand behind a PUBACK
 	m.done(nil)
-	c.acked(1)
+	c.Acked(1)
 	if got := f.metric("messages_received_total", "1"); got != 1 {
 		t.Errorf("%v received", got)
 	}
@@ -42,15 +42,15 @@ func TestPubacksKeepTheOrderOfTheMessages(t *testing.T) {
 	for _, i := range []int{4, 2, 0} {
 		calls[i].done(nil)
 	}
-	c.acked(1)
-	c.ping()
+	c.Acked(1)
+	c.Ping()
 	calls[1].done(nil)
-	c.acked(2)
-	c.acked(3)
+	c.Acked(2)
+	c.Acked(3)
 	calls[3].done(nil)
 	calls[3].done(nil) // a second call changes nothing
-	c.acked(4)
-	c.acked(5)
+	c.Acked(4)
+	c.Acked(5)
 }
 
 func TestMessagesAreTheHubsOwn(t *testing.T) {
@@ -60,7 +60,7 @@ func TestMessagesAreTheHubsOwn(t *testing.T) {
 	for i := range 50 {
 		body := strings.Repeat(fmt.Sprint(i%10), 100)
 		c.publish(2, events+fmt.Sprintf("n=%d", i), 1, body)
-		c.acked(1)
+		c.Acked(1)
 	}
 	for i := range 50 {
 		m := take(f, l.published, "message")
@@ -101,7 +101,7 @@ func TestBagIsStoredAsSent(t *testing.T) {
 				c, l = mod, modLink
 			}
 			c.publish(tt.flags, tt.topic, 9, "b")
-			c.acked(9)
+			c.Acked(9)
 			if m := take(f, l.published, "message"); m.Bag != tt.want {
 				t.Errorf("bag %q, want %q", m.Bag, tt.want)
 			}
@@ -116,7 +116,7 @@ func TestQoS0IsTakenWithoutAnswer(t *testing.T) {
 	if m := take(f, f.link().published, "message"); string(m.Body) != "zero" {
 		t.Errorf("body %q", m.Body)
 	}
-	c.ping()
+	c.Ping()
 }
 
 func TestLargestMessageGoesThrough(t *testing.T) { bothWays(t, largestMessageGoesThrough) }
@@ -127,9 +127,9 @@ func largestMessageGoesThrough(t *testing.T) {
 	l := f.link()
 	body := strings.Repeat("x", ingest.MaxMessage-6)
 	for range 3 { // also behind and before small ones
-		c.write(c.publishPacket(2, events+"key=val", 1, nil, body), c.publishPacket(2, events, 2, nil, "small"))
-		c.acked(1)
-		c.acked(2)
+		c.Send(c.publishPacket(2, events+"key=val", 1, nil, body), c.publishPacket(2, events, 2, nil, "small"))
+		c.Acked(1)
+		c.Acked(2)
 		if m := take(f, l.published, "message"); string(m.Body) != body {
 			t.Fatalf("body of %d bytes", len(m.Body))
 		}
@@ -184,7 +184,7 @@ func TestRefusedForGood(t *testing.T) {
 				}
 			}
 			// A large body may meet a closed socket.
-			send := func(c *client, flags byte) { _, _ = c.nc.Write(c.publishPacket(flags, tt.topic, 3, nil, tt.body)) }
+			send := func(c *client, flags byte) { _, _ = c.Conn.Write(c.publishPacket(flags, tt.topic, 3, nil, tt.body)) }
 
 			c, _ := f.connect(hello{})
 			l := f.link()
@@ -199,12 +199,12 @@ func TestRefusedForGood(t *testing.T) {
 			l = f.link()
 			send(c, 2|8)
 			answer(l)
-			c.acked(3)
-			c.ping()
+			c.Acked(3)
+			c.Ping()
 			c.publish(2, events, 4, "next")
 			answer(l)
 			if tt.hubSays == nil {
-				c.acked(4)
+				c.Acked(4)
 			}
 
 			c, _ = f.connect(hello{level: 5, id: "d"})
@@ -217,7 +217,7 @@ func TestRefusedForGood(t *testing.T) {
 				}
 				return
 			}
-			if code := c.acked(3); code != tt.code {
+			if code := c.Acked(3); code != tt.code {
 				t.Errorf("level 5: PUBACK %#x, want %#x", code, tt.code)
 			}
 		})
@@ -237,7 +237,7 @@ func connectionIsNotReadWhileTooManyWait(t *testing.T) {
 	for id := uint16(1); id <= 10; id++ {
 		all = append(all, c.publishPacket(2, events, id, nil, fmt.Sprint(id))...)
 	}
-	c.write(all)
+	c.Send(all)
 	var calls []publishCall
 	for range 4 {
 		calls = append(calls, take(f, l.published, "message"))
@@ -250,7 +250,7 @@ func connectionIsNotReadWhileTooManyWait(t *testing.T) {
 	for id := uint16(1); id <= 10; id++ {
 		calls[0].done(nil)
 		calls = calls[1:]
-		c.acked(id)
+		c.Acked(id)
 		if id <= 6 {
 			calls = append(calls, take(f, l.published, "message"))
 		}
@@ -297,8 +297,8 @@ func TestLevel5PropertiesJoinTheBag(t *testing.T) {
 			for _, p := range tt.props {
 				props = append(props, p...)
 			}
-			c.write(c.publishPacket(2, tt.topic, 1, props, "x"))
-			if code := c.acked(1); code != tt.code {
+			c.Send(c.publishPacket(2, tt.topic, 1, props, "x"))
+			if code := c.Acked(1); code != tt.code {
 				t.Fatalf("PUBACK %#x, want %#x", code, tt.code)
 			}
 			if tt.code == 0 {
@@ -314,7 +314,7 @@ func TestAnswerToNoMethodIsDropped(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
 	c.publish(2, "$iothub/methods/res/200/?$rid=1", 5, "{}")
-	c.acked(5)
+	c.Acked(5)
 	if got := f.metric("refused_total", "unexpected_method_response"); got != 1 {
 		t.Errorf("counted %v", got)
 	}

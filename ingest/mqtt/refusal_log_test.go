@@ -103,8 +103,8 @@ func TestARefusalSaysWhatItWasAbout(t *testing.T) {
 		{hello{id: "unknown"}, []string{"unauthorized", "device unknown"}},
 	} {
 		c := f.dial()
-		c.write(tt.h.packet())
-		c.expect(typeConnack)
+		c.Send(tt.h.packet())
+		c.Expect(typeConnack)
 		c.closed()
 		if lines := f.log.lines(append(tt.parts, "mqtt connect rejected")...); len(lines) == 0 {
 			t.Errorf("no line with %q in\n%s", tt.parts, strings.Join(f.log.lines("refused"), ""))
@@ -121,7 +121,7 @@ func TestARefusalSaysWhatItWasAbout(t *testing.T) {
 	} {
 		c, _ := f.connect(hello{})
 		l := f.link()
-		c.write(tt.b)
+		c.Send(tt.b)
 		take(f, l.ended, "end")
 		if lines := f.log.lines(append(tt.parts, "mqtt connection ended", "client=d")...); len(lines) != 1 {
 			t.Errorf("%d lines with %q in\n%s", len(lines), tt.parts, strings.Join(f.log.lines("ended"), ""))
@@ -129,7 +129,7 @@ func TestARefusalSaysWhatItWasAbout(t *testing.T) {
 	}
 	c, _ := f.connect(hello{level: 5})
 	c.publish(2, events+"c=%zz", 1, "x")
-	c.acked(1)
+	c.Acked(1)
 	if lines := f.log.lines("mqtt message rejected", "bad_properties", "c=%zz"); len(lines) != 1 {
 		t.Errorf("%d lines tell of the message in\n%s", len(lines), strings.Join(f.log.lines("refused"), ""))
 	}
@@ -144,7 +144,7 @@ func TestAClientThatErrsAllTheTimeIsToldOfNowAndThen(t *testing.T) {
 	err := func(n int) {
 		for range n {
 			c.publish(2, events+"c=%zz", 1, "x")
-			c.acked(1)
+			c.Acked(1)
 		}
 	}
 	err(maxLoggedRefusals + 5)

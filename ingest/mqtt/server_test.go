@@ -39,9 +39,9 @@ func shutdownLetsPubacksOut(t *testing.T) {
 		f.s.each(func(c *conn) { draining = c.draining.Load() })
 		return draining
 	})
-	c.write(c.publishPacket(2, events, 2, nil, "late")) // not read any more
+	c.Send(c.publishPacket(2, events, 2, nil, "late")) // not read any more
 	m.done(nil)
-	c.acked(1)
+	c.Acked(1)
 	if code := c.closed(); code != codeShuttingDown {
 		t.Errorf("DISCONNECT %#x", code)
 	}
@@ -104,13 +104,13 @@ func TestServeConnNamesTheProtocol(t *testing.T) {
 	f := start(t, Limits{})
 	a, b := net.Pipe()
 	f.s.ServeConn(a, "mqttws")
-	c := &client{f: f, nc: b, level: level311}
-	c.write(hello{}.packet())
-	c.expect(typeConnack)
+	c := f.clientOn(b, level311)
+	c.Send(hello{}.packet())
+	c.Expect(typeConnack)
 	if got := f.link().cred.Protocol; got != "mqttws" {
 		t.Errorf("protocol %q", got)
 	}
-	c.ping()
+	c.Ping()
 	b.Close()
 }
 
@@ -153,9 +153,9 @@ func TestTLSShowsTheClientsCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer nc.Close()
-	c := &client{f: f, nc: nc, level: level311}
-	c.write(hello{}.packet())
-	c.expect(typeConnack)
+	c := f.clientOn(nc, level311)
+	c.Send(hello{}.packet())
+	c.Expect(typeConnack)
 	l := f.link()
 	if len(l.cred.PeerCertificates) != 1 || l.cred.PeerCertificates[0].Subject.CommonName != "d" || l.cred.Token != "" {
 		t.Errorf("credentials %+v", l.cred)
@@ -164,7 +164,7 @@ func TestTLSShowsTheClientsCertificate(t *testing.T) {
 	// buffer away does no harm to TLS.
 	for id := uint16(1); id <= 20; id++ {
 		c.publish(2, events, id, string(make([]byte, 8<<10)))
-		c.acked(id)
+		c.Acked(id)
 		waiting(f)
 		f.clock.advance(idleBuffer)
 		f.s.sweep(false)
@@ -179,7 +179,7 @@ func TestTLSHandshakeIsBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer nc.Close()
-	c := &client{f: f, nc: nc}
+	c := f.clientOn(nc, level311)
 	// A ClientHello of 16 MiB in records of 16 KiB.
 	record := append([]byte{22, 3, 1, 0x40, 0}, make([]byte, 16<<10)...)
 	copy(record[5:], []byte{1, 0xff, 0xff, 0xff})
@@ -189,7 +189,7 @@ func TestTLSHandshakeIsBounded(t *testing.T) {
 		}
 	}
 	for err == nil {
-		_, err = c.read()
+		_, err = c.Read()
 	}
 	f.eventually("count", func() bool { return f.metric("connects_total", "failed") == 1 })
 }

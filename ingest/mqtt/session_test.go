@@ -7,33 +7,34 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/rawmqtt"
 )
 
 const desiredFilter = "$iothub/twin/PATCH/properties/desired/#"
 
-func present(p packet) bool { return p.body[0] == 1 }
+func present(p rawmqtt.Packet) bool { return p.Body[0] == 1 }
 
 // leave ends a connection politely and waits until the server knows.
 func leave(f *fixture, c *client, l *fakeLink) {
 	f.Helper()
-	c.write([]byte{0xe0, 0})
+	c.Send([]byte{0xe0, 0})
 	if e := take(f, l.ended, "end"); e.reason != ingest.ReasonClient || e.will != nil {
 		f.Fatalf("ended %+v", e)
 	}
 }
 
 func notified(c *client, l *fakeLink, version int64) bool {
-	c.f.Helper()
+	c.T.Helper()
 	l.session.DesiredChanged(version, []byte("{}"))
-	c.write([]byte{0xc0, 0})
-	p, err := c.read()
+	c.Send([]byte{0xc0, 0})
+	p, err := c.Read()
 	if err != nil {
-		c.f.Fatal(err)
+		c.T.Fatal(err)
 	}
-	if p.kind() == typePingresp {
+	if p.Type() == typePingresp {
 		return false
 	}
-	c.expect(typePingresp)
+	c.Expect(typePingresp)
 	return true
 }
 
@@ -44,7 +45,7 @@ func TestSubscriptionsSurviveDisconnects(t *testing.T) {
 	if present(p) {
 		t.Error("a new session is present")
 	}
-	c.subscribe(desiredFilter)
+	c.Subscribe(0, desiredFilter)
 	for range 2 {
 		leave(f, c, l)
 		c, p = f.connect(hello{persist: true})
@@ -57,7 +58,7 @@ func TestSubscriptionsSurviveDisconnects(t *testing.T) {
 		}
 	}
 	// A lost connection is no different.
-	c.nc.Close()
+	c.Conn.Close()
 	if e := take(f, l.ended, "end"); e.reason != ingest.ReasonLost {
 		t.Errorf("ended %v", e.reason)
 	}
@@ -71,7 +72,7 @@ func TestCleanSessionForgets(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{persist: true})
 	l := f.link()
-	c.subscribe(desiredFilter)
+	c.Subscribe(0, desiredFilter)
 	leave(f, c, l)
 
 	c, p := f.connect(hello{})
@@ -79,7 +80,7 @@ func TestCleanSessionForgets(t *testing.T) {
 	if present(p) || notified(c, l, 2) {
 		t.Error("a clean session has a past")
 	}
-	c.subscribe(desiredFilter)
+	c.Subscribe(0, desiredFilter)
 	leave(f, c, l)
 	if len(l.stored) > 0 {
 		t.Errorf("the hub was to keep %q", <-l.stored)
@@ -97,7 +98,7 @@ func TestUnsubscribe(t *testing.T) {
 		f := start(t, Limits{})
 		c, _ := f.connect(hello{level: level})
 		l := f.link()
-		c.subscribe(desiredFilter)
+		c.Subscribe(0, desiredFilter)
 		if !notified(c, l, 1) {
 			t.Fatal("not subscribed")
 		}
@@ -105,13 +106,13 @@ func TestUnsubscribe(t *testing.T) {
 		if level == 5 {
 			req = append(req, 0)
 		}
-		c.write(frame(0xa2, req, str(desiredFilter), str("$iothub/methods/POST/#")))
+		c.Send(frame(0xa2, req, str(desiredFilter), str("$iothub/methods/POST/#")))
 		want := []byte{0, 3}
 		if level == 5 {
 			want = append(want, 0, codeSuccess, codeNoSubscription)
 		}
-		if p := c.expect(typeUnsuback); !bytes.Equal(p.body, want) {
-			t.Errorf("UNSUBACK %x, want %x", p.body, want)
+		if p := c.Expect(typeUnsuback); !bytes.Equal(p.Body, want) {
+			t.Errorf("UNSUBACK %x, want %x", p.Body, want)
 		}
 		if notified(c, l, 2) {
 			t.Error("still subscribed")
@@ -124,15 +125,15 @@ func TestSubackGrantsWhatIsOwned(t *testing.T) {
 		"devices/e/messages/devicebound/#", "#", "$share/g/a"}
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
-	if got, want := c.subscribeQoS(2, filters...), []byte{1, 1, 1, 1, 0x80, 0x80, 0x80}; !bytes.Equal(got, want) {
+	if got, want := c.Subscribe(2, filters...), []byte{1, 1, 1, 1, 0x80, 0x80, 0x80}; !bytes.Equal(got, want) {
 		t.Errorf("level 4: %x, want %x", got, want)
 	}
 	c, _ = f.connect(hello{level: 5})
-	if got, want := c.subscribeQoS(0, filters...), []byte{0, 0, 0, 0, codeNotAuthorized, codeTopicFilter, codeShared}; !bytes.Equal(got, want) {
+	if got, want := c.Subscribe(0, filters...), []byte{0, 0, 0, 0, codeNotAuthorized, codeTopicFilter, codeShared}; !bytes.Equal(got, want) {
 		t.Errorf("level 5: %x, want %x", got, want)
 	}
 	c, _ = f.connect(hello{id: "d/m"})
-	if got, want := c.subscribe("devices/d/modules/m/#", "devices/d/modules/m/inputs/#", "devices/d/modules/n/#"), []byte{0, 0, 0x80}; !bytes.Equal(got, want) {
+	if got, want := c.Subscribe(0, "devices/d/modules/m/#", "devices/d/modules/m/inputs/#", "devices/d/modules/n/#"), []byte{0, 0, 0x80}; !bytes.Equal(got, want) {
 		t.Errorf("module: %x, want %x", got, want)
 	}
 }
@@ -141,7 +142,7 @@ func TestNewestConnectionTakesOver(t *testing.T) {
 	f := start(t, Limits{})
 	first, _ := f.connect(hello{persist: true})
 	l1 := f.link()
-	first.subscribe(desiredFilter)
+	first.Subscribe(0, desiredFilter)
 	second, p := f.connect(hello{persist: true, level: 5, props: []byte{propSessionExpiry, 0, 0, 1, 0}})
 	l2 := f.link()
 	first.closed()
@@ -155,7 +156,7 @@ func TestNewestConnectionTakesOver(t *testing.T) {
 	if code := second.closed(); code != codeTakenOver {
 		t.Errorf("DISCONNECT %#x", code)
 	}
-	third.ping()
+	third.Ping()
 	f.eventually("two take-overs", func() bool { return f.metric("session_takeovers_total") == 2 })
 }
 
@@ -163,9 +164,9 @@ func TestStrangersTakeNothingOver(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
 	thief := f.dial()
-	thief.write(hello{password: "bad"}.packet())
-	thief.expect(typeConnack)
-	c.ping()
+	thief.Send(hello{password: "bad"}.packet())
+	thief.Expect(typeConnack)
+	c.Ping()
 }
 
 func TestFlappingIsCountedOnceAMinute(t *testing.T) {
@@ -205,7 +206,7 @@ func TestDisconnectMayChangeTheExpiry(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{level: 5, props: []byte{propSessionExpiry, 0, 0, 0, 60}})
 	l := f.link()
-	c.write(frame(0xe0, []byte{0}, block([]byte{propSessionExpiry, 0, 0, 0, 0})))
+	c.Send(frame(0xe0, []byte{0}, block([]byte{propSessionExpiry, 0, 0, 0, 0})))
 	take(f, l.ended, "end")
 	if _, p := f.connect(hello{level: 5, persist: true}); present(p) {
 		t.Error("the session is still there")
@@ -219,25 +220,25 @@ func TestSubackWaitsForTheHub(t *testing.T) {
 	f.hub.keep = func(_ string, done func(error)) { waiting <- done }
 	c, _ := f.connect(hello{persist: true})
 	l := f.link()
-	c.write(frame(0x82, []byte{0, 9}, str(desiredFilter), []byte{1}))
+	c.Send(frame(0x82, []byte{0, 9}, str(desiredFilter), []byte{1}))
 	done := take(f, waiting, "what to keep")
 	if notified := f.metric("desired_notifications_total", "sent"); notified != 0 {
 		t.Error("it has subscribed already")
 	}
 	l.session.DesiredChanged(1, []byte("{}")) // before it has
 	done(nil)
-	if p := c.expect(typeSuback); p.body[2] != 1 {
-		t.Errorf("SUBACK %x", p.body)
+	if p := c.Expect(typeSuback); p.Body[2] != 1 {
+		t.Errorf("SUBACK %x", p.Body)
 	}
 	if !notified(c, l, 2) {
 		t.Error("it has not subscribed")
 	}
 	// The same again, with nobody to wait for, and a clean session likewise.
-	c.subscribeQoS(1, desiredFilter)
+	c.Subscribe(1, desiredFilter)
 	clean, _ := f.connect(hello{id: "e"})
-	clean.subscribe(desiredFilter)
+	clean.Subscribe(0, desiredFilter)
 	// Less is a change, too.
-	c.write(frame(0xa2, []byte{0, 3}, str(desiredFilter)))
+	c.Send(frame(0xa2, []byte{0, 3}, str(desiredFilter)))
 	take(f, waiting, "what to keep")(device.ErrBusy)
 	c.closed()
 	if e := take(f, l.ended, "end"); e.reason != ingest.ReasonBusy {
@@ -254,7 +255,7 @@ func TestAConnectionThatEndsWaitsForNoHub(t *testing.T) {
 	f.hub.keep = func(_ string, done func(error)) { waiting <- done }
 	c, _ := f.connect(hello{persist: true})
 	l := f.link()
-	c.write(frame(0x82, []byte{0, 9}, str(desiredFilter), []byte{1}))
+	c.Send(frame(0x82, []byte{0, 9}, str(desiredFilter), []byte{1}))
 	done := take(f, waiting, "what to keep")
 	l.session.Close(ingest.ReasonTakenOver)
 	if e := take(f, l.ended, "end"); e.reason != ingest.ReasonTakenOver {
@@ -268,8 +269,8 @@ func TestSubscriptionsAreKeptAsTheyAre(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{id: "d/m", persist: true})
 	l := f.link()
-	c.subscribeQoS(1, "$iothub/methods/POST/#", own+"#")
-	c.subscribeQoS(0, "$iothub/twin/res/#", own+"inputs/#")
+	c.Subscribe(1, "$iothub/methods/POST/#", own+"#")
+	c.Subscribe(0, "$iothub/twin/res/#", own+"inputs/#")
 	take(f, l.stored, "subscriptions")
 	text := take(f, l.stored, "subscriptions")
 	want := "\x01\x02\x00\x07\x00\x0a\x1d" + own + "inputs/\x0d\x16" + own
@@ -282,8 +283,8 @@ func TestSubscriptionsAreKeptAsTheyAre(t *testing.T) {
 	if !present(p) || !l.session.Command(ingest.Command{Lock: "l1", Packet: 7, Body: []byte("x")}) {
 		t.Fatal("the subscriptions are gone")
 	}
-	if p := c.expect(typePublish); p.first != 0x32 || !bytes.HasPrefix(p.body[2:], []byte(own)) {
-		t.Errorf("PUBLISH %x %q", p.first, p.body)
+	if p := c.Expect(typePublish); p.First != 0x32 || !bytes.HasPrefix(p.Body[2:], []byte(own)) {
+		t.Errorf("PUBLISH %x %q", p.First, p.Body)
 	}
 	for _, bad := range []string{"\x02\x02\x00", "\x01", "\x01\x02", "\x01\x00\x00", "\x01\x10\x00", "\x01\x10\x01a", "\x01\x10\x03a//", "\x01\x12\x00", "\x01\x04\x00\x02\x00", "\x01\x02\x05abc", "\x01\x02\x80\x00"} {
 		if s, ok := decodeSubscriptions(bad); ok {
@@ -321,14 +322,14 @@ func TestWill(t *testing.T) {
 		end  func(*fixture, *client)
 		want bool
 	}{
-		{"lost", hello{will: own, willBody: "bye"}, func(_ *fixture, c *client) { c.nc.Close() }, true},
-		{"protocol error", hello{will: own, willBody: "bye"}, func(_ *fixture, c *client) { c.write([]byte{0, 0}) }, true},
+		{"lost", hello{will: own, willBody: "bye"}, func(_ *fixture, c *client) { c.Conn.Close() }, true},
+		{"protocol error", hello{will: own, willBody: "bye"}, func(_ *fixture, c *client) { c.Send([]byte{0, 0}) }, true},
 		{"taken over", hello{will: own, willBody: "bye"}, func(f *fixture, _ *client) { f.connect(hello{}) }, true},
-		{"goodbye", hello{will: own, willBody: "bye"}, func(_ *fixture, c *client) { c.write([]byte{0xe0, 0}) }, false},
-		{"goodbye with will", hello{level: 5, will: own, willBody: "bye"}, func(_ *fixture, c *client) { c.write([]byte{0xe0, 1, 4}) }, true},
-		{"with QoS 2", hello{will: own, willBody: "bye", flags: 2 << 3}, func(_ *fixture, c *client) { c.nc.Close() }, true},
-		{"with QoS 2 at level 5", hello{level: 5, will: own, willBody: "bye", flags: 2 << 3}, func(_ *fixture, c *client) { c.nc.Close() }, true},
-		{"no will", hello{}, func(_ *fixture, c *client) { c.nc.Close() }, false},
+		{"goodbye", hello{will: own, willBody: "bye"}, func(_ *fixture, c *client) { c.Send([]byte{0xe0, 0}) }, false},
+		{"goodbye with will", hello{level: 5, will: own, willBody: "bye"}, func(_ *fixture, c *client) { c.Send([]byte{0xe0, 1, 4}) }, true},
+		{"with QoS 2", hello{will: own, willBody: "bye", flags: 2 << 3}, func(_ *fixture, c *client) { c.Conn.Close() }, true},
+		{"with QoS 2 at level 5", hello{level: 5, will: own, willBody: "bye", flags: 2 << 3}, func(_ *fixture, c *client) { c.Conn.Close() }, true},
+		{"no will", hello{}, func(_ *fixture, c *client) { c.Conn.Close() }, false},
 	}
 	for _, tt := range tests {
 		t.Run(tt.rule, func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/rawmqtt/mqtttest"
 )
 
 // laterHub answers from a goroutine of its own, out of order, and remembers
@@ -162,11 +163,11 @@ func soakRound(t *testing.T, h *laterHub, addr string, who, round int, acks *ato
 	}
 	defer nc.Close()
 	id := fmt.Sprint(who / 2)
-	c := &client{nc: nc, level: []byte{4, 5}[round%2]}
-	if _, err := nc.Write(hello{id: id, level: c.level, persist: true}.packet()); err != nil {
+	c := &client{mqtttest.Client{Conn: nc, Level: []byte{4, 5}[round%2], Timeout: patience}}
+	if _, err := nc.Write(hello{id: id, level: c.Level, persist: true}.packet()); err != nil {
 		return true
 	}
-	if p, err := c.read(); err != nil || p.kind() != typeConnack {
+	if p, err := c.Read(); err != nil || p.Type() != typeConnack {
 		return true
 	}
 	body := func(n int) string { return fmt.Sprintf("%d/%d/%d", who, round, n) }
@@ -183,13 +184,13 @@ func soakRound(t *testing.T, h *laterHub, addr string, who, round int, acks *ato
 		return true
 	}
 	for want := 1; want <= n; {
-		p, err := c.read()
+		p, err := c.Read()
 		if err != nil {
 			return true
 		}
-		switch p.kind() {
+		switch p.Type() {
 		case typePuback:
-			if got := int(binary.BigEndian.Uint16(p.body)); got != want {
+			if got := int(binary.BigEndian.Uint16(p.Body)); got != want {
 				t.Errorf("PUBACK %d, want %d", got, want)
 				return false
 			}

@@ -33,19 +33,19 @@ func TestHubKnowsSubscriptionsBeforeTheClient(t *testing.T) {
 			t.Errorf("%s: the method was not sent", what)
 		}
 		f.hub.slow.Unlock()
-		c.expect(kind)
+		c.Expect(kind)
 		if topic, _ := c.received(); topic != "$iothub/methods/POST/m/?$rid=r1" {
 			t.Errorf("%s is followed by %s", what, topic)
 		}
 	}
 	f.hub.slow.Lock()
-	c.write(frame(typeSubscribe<<4|2, []byte{0, 9}, str(methodFilter), []byte{0}))
+	c.Send(frame(typeSubscribe<<4|2, []byte{0, 9}, str(methodFilter), []byte{0}))
 	answered("SUBACK", typeSuback)
 	leave(f, c, l)
 
 	f.hub.slow.Lock()
 	c = f.dial()
-	c.write(hello{persist: true}.packet())
+	c.Send(hello{persist: true}.packet())
 	l = f.link()
 	answered("CONNACK", typeConnack)
 }
@@ -68,7 +68,7 @@ func TestAMethodMayBeSubscribedToByItself(t *testing.T) {
 			t.Errorf("%s came by %s", name, got)
 		}
 	}
-	if codes := c.subscribe(reboot, update, reboot); !bytes.Equal(codes, []byte{0, 0, 0}) {
+	if codes := c.Subscribe(0, reboot, update, reboot); !bytes.Equal(codes, []byte{0, 0, 0}) {
 		t.Fatalf("SUBACK %x", codes)
 	}
 	if r := take(f, l.ready, "readiness"); r.feature != ingest.FeatureMethods || !r.on {
@@ -80,14 +80,14 @@ func TestAMethodMayBeSubscribedToByItself(t *testing.T) {
 	calls("reboot", "reboot")
 	calls("update now", "up%64ate now") // as the client spells it
 	calls("boot", "")
-	c.write(frame(0xa2, []byte{0, 3}, str(reboot), str("$iothub/methods/POST/other/#")))
-	c.expect(typeUnsuback)
+	c.Send(frame(0xa2, []byte{0, 3}, str(reboot), str("$iothub/methods/POST/other/#")))
+	c.Expect(typeUnsuback)
 	calls("reboot", "")
 	calls("update now", "up%64ate now")
-	c.subscribe("$iothub/methods/POST/#")
+	c.Subscribe(0, "$iothub/methods/POST/#")
 	calls("reboot", "reboot")
-	c.write(frame(0xa2, []byte{0, 3}, str(update), str("$iothub/methods/POST/#")))
-	c.expect(typeUnsuback)
+	c.Send(frame(0xa2, []byte{0, 3}, str(update), str("$iothub/methods/POST/#")))
+	c.Expect(typeUnsuback)
 	calls("update now", "")
 }
 
@@ -102,7 +102,7 @@ func TestEveryFilterOfALongSubscribeIsAnswered(t *testing.T) {
 	for _, level := range []byte{4, 5} {
 		f := start(t, Limits{})
 		c, _ := f.connect(hello{level: level, persist: true, props: []byte{propSessionExpiry, 0, 0, 1, 0}})
-		codes := c.subscribe(filters...)
+		codes := c.Subscribe(0, filters...)
 		if len(codes) != len(filters) || codes[0] != 0 || codes[len(codes)-1] != 0 {
 			t.Fatalf("level %d: %d codes for %d filters: %x…", level, len(codes), len(filters), codes[:2])
 		}
@@ -117,14 +117,14 @@ func TestEveryFilterOfALongSubscribeIsAnswered(t *testing.T) {
 		if lines := f.log.lines("mqtt subscription rejected"); len(lines) != 1 {
 			t.Errorf("%d lines in the log: %s", len(lines), lines)
 		}
-		c.ping()
+		c.Ping()
 	}
 }
 
 func TestARefusedFilterIsInTheLog(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
-	c.subscribe(desiredFilter, "devices/e/messages/devicebound/#", "b")
+	c.Subscribe(0, desiredFilter, "devices/e/messages/devicebound/#", "b")
 	if lines := f.log.lines("mqtt subscription rejected", "client=d", "foreign_filter", "devices/e/messages/devicebound/#", "filters=2"); len(lines) != 1 {
 		t.Errorf("the log has %s", f.log.lines("refused"))
 	}

@@ -11,9 +11,9 @@ func TestTheFirstDeviceOfALongIdleNodeStaysConnected(t *testing.T) {
 		f.clock.advance(time.Hour)
 		c, _ := f.connect(hello{keep: 60})
 		f.link()
-		c.ping()
+		c.Ping()
 		waiting(f)
 		f.s.sweep(false)
-		c.ping()
+		c.Ping()
 	})
 }

@@ -27,11 +27,11 @@ func silenceOfOneAndAHalfKeepAlivesCloses(t *testing.T) {
 			c, _ := f.connect(hello{level: 5, keep: tt.keep})
 			l := f.link()
 			f.s.sweep(false)
-			c.ping()
+			c.Ping()
 			waiting(f)
 			f.clock.advance(tt.want)
 			f.s.sweep(false)
-			c.ping()
+			c.Ping()
 			waiting(f)
 			f.clock.advance(tt.want + time.Second)
 			f.s.sweep(false)
@@ -61,7 +61,7 @@ func TestKeepAliveStandsStillWhileTheHubIsSlow(t *testing.T) {
 	f.hub.hold.Store(true)
 	c, _ := f.connect(hello{keep: 10})
 	l := f.link()
-	c.write(c.publishPacket(2, events, 1, nil, "x"), c.publishPacket(2, events, 2, nil, "y"))
+	c.Send(c.publishPacket(2, events, 1, nil, "x"), c.publishPacket(2, events, 2, nil, "y"))
 	first := take(f, l.published, "message")
 	f.eventually("CONNACK", func() (written bool) {
 		f.s.each(func(c *conn) { written = c.writeSince.Load() == 0 })
@@ -70,9 +70,9 @@ func TestKeepAliveStandsStillWhileTheHubIsSlow(t *testing.T) {
 	f.clock.advance(time.Hour)
 	f.s.sweep(false)
 	first.done(nil)
-	c.acked(1)
+	c.Acked(1)
 	take(f, l.published, "message").done(nil)
-	c.acked(2)
+	c.Acked(2)
 }
 
 func TestExpiredTokenCloses(t *testing.T) {
@@ -83,7 +83,7 @@ func TestExpiredTokenCloses(t *testing.T) {
 	waiting(f)
 	f.clock.advance(time.Minute - time.Second)
 	f.s.sweep(false)
-	c.ping()
+	c.Ping()
 	f.clock.advance(time.Second)
 	f.s.sweep(false)
 	if code := c.closed(); code != codeNotAuthorized {
@@ -94,9 +94,9 @@ func TestExpiredTokenCloses(t *testing.T) {
 	}
 	// Who comes with an expired one is not let in.
 	late := f.dial()
-	late.write(hello{}.packet())
-	if p := late.expect(typeConnack); p.body[1] != connNotAuthorized {
-		t.Errorf("CONNACK %x", p.body)
+	late.Send(hello{}.packet())
+	if p := late.Expect(typeConnack); p.Body[1] != connNotAuthorized {
+		t.Errorf("CONNACK %x", p.Body)
 	}
 }
 
@@ -106,7 +106,7 @@ func giveBufferBack(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
 	c.publish(2, events, 1, string(make([]byte, 4*idleBufferSize)))
-	c.acked(1)
+	c.Acked(1)
 	big := func() (big bool) {
 		f.s.each(func(c *conn) { big = c.pooledBuf.Load() })
 		return big
@@ -119,7 +119,7 @@ func giveBufferBack(t *testing.T) {
 	f.s.sweep(false)
 	f.eventually("return of the buffer", func() bool { return !big() })
 	c.publish(2, events, 2, "x")
-	c.acked(2)
+	c.Acked(2)
 }
 
 func TestWhoDoesNotReadIsClosed(t *testing.T) { bothWays(t, whoDoesNotReadIsClosed) }
@@ -138,7 +138,7 @@ func whoDoesNotReadIsClosed(t *testing.T) {
 			f := start(t, tt.l)
 			c, _ := f.connect(hello{})
 			l := f.link()
-			c.subscribe(desiredFilter)
+			c.Subscribe(0, desiredFilter)
 			patch := make([]byte, 64<<10)
 			for range 400 { // more than any socket buffer holds
 				l.session.DesiredChanged(1, patch)
@@ -191,7 +191,7 @@ func TestSweepsSkipAnIdleConnectionUntilItNeedsACheck(t *testing.T) {
 				return skipped
 			}
 			for range 2 {
-				c.ping()
+				c.Ping()
 				waiting(f)
 				if skipped() {
 					t.Fatal("sweeps skip an active connection")

@@ -33,9 +33,9 @@ func TestTwinIsAnsweredWithoutSubscription(t *testing.T) {
 func TestTwinGetWithQoS1IsAcknowledgedAtOnce(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{})
-	c.subscribeQoS(1, "$iothub/twin/res/#")
+	c.Subscribe(1, "$iothub/twin/res/#")
 	c.publish(2, getTopic+"1", 7, "")
-	c.acked(7)
+	c.Acked(7)
 	take(f, f.link().twins, "request")([]byte("{}"), nil)
 	c.received()
 }
@@ -49,12 +49,12 @@ func TestReportedPatchIsAnswered204WithItsVersion(t *testing.T) {
 	if string(p.patch) != `{"a":1}` || p.ifVersion != 3 {
 		t.Errorf("patch %s of version %d", p.patch, p.ifVersion)
 	}
-	c.ping() // no PUBACK so far
+	c.Ping() // no PUBACK so far
 	p.done(42, nil)
 	if topic, body := c.received(); topic != "$iothub/twin/res/204/?$rid=5&$version=42" || body != "" {
 		t.Errorf("%s: %q", topic, body)
 	}
-	c.acked(8)
+	c.Acked(8)
 }
 
 func TestOversizedReportedPatchGetsAStatus(t *testing.T) {
@@ -67,8 +67,8 @@ func TestOversizedReportedPatchGetsAStatus(t *testing.T) {
 			t.Errorf("%s: %s", topic, body)
 		}
 	}
-	c.acked(3)
-	c.ping()
+	c.Acked(3)
+	c.Ping()
 	if len(l.patches) > 0 {
 		t.Error("the patch reached the hub")
 	}
@@ -85,13 +85,13 @@ func TestReportedPatchMayDependOnAVersion(t *testing.T) {
 		p.done(2, nil)
 	}
 	c.received()
-	c.acked(1)
+	c.Acked(1)
 	for _, bad := range []string{"", "x", "0", "-1", "9223372036854775808"} {
 		c.publish(2, patchTopic+"2&$version="+bad, 2, "{}")
 		if topic, body := c.received(); topic != "$iothub/twin/res/400/?$rid=2" || !strings.Contains(body, "400004") {
 			t.Errorf("$version=%s: %s %s", bad, topic, body)
 		}
-		c.acked(2)
+		c.Acked(2)
 	}
 	if len(l.patches) > 0 {
 		t.Error("a patch of a bad version reached the hub")
@@ -157,7 +157,7 @@ func TestManyTwinRequestsAtOnceAreAllAnswered(t *testing.T) {
 		for i := range all {
 			packets = append(packets, c.publishPacket(2, fmt.Sprint(topic, i), uint16(i+1), nil, "{}")...)
 		}
-		c.write(packets)
+		c.Send(packets)
 		wait := func() int { return len(l.patches) + len(l.twins) }
 		f.eventually("as many requests as may wait", func() bool { return wait() == bound })
 		for range all {
@@ -171,17 +171,17 @@ func TestManyTwinRequestsAtOnceAreAllAnswered(t *testing.T) {
 			}
 		}
 		for answers, acks := 0, 0; answers < all || acks < all; {
-			p, err := c.read()
+			p, err := c.Read()
 			if err != nil {
 				t.Fatal(err)
 			}
-			if p.kind() == typePuback {
+			if p.Type() == typePuback {
 				acks++
 				continue
 			}
 			answers++
-			if status := string(p.body[2+len("$iothub/twin/res/"):][:3]); status != "200" && status != "204" {
-				t.Fatalf("%s: %s", what, p.body)
+			if status := string(p.Body[2+len("$iothub/twin/res/"):][:3]); status != "200" && status != "204" {
+				t.Fatalf("%s: %s", what, p.Body)
 			}
 		}
 	}
@@ -199,7 +199,7 @@ func TestLargeTwinsAskedForAtOnceAreAllAnswered(t *testing.T) {
 	for i := range all {
 		packets = append(packets, c.publishPacket(0, fmt.Sprint(getTopic, i), 0, nil, "")...)
 	}
-	c.write(packets)
+	c.Send(packets)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -243,7 +243,7 @@ func TestTwinThatDoesNotFitIsTriedAgain(t *testing.T) {
 	if topic, _ := c.received(); topic != "$iothub/twin/res/429/?$rid=1" {
 		t.Errorf("%s", topic)
 	}
-	c.ping()
+	c.Ping()
 }
 
 func TestDesiredPatchReachesSubscribersOnly(t *testing.T) {
@@ -253,7 +253,7 @@ func TestDesiredPatchReachesSubscribersOnly(t *testing.T) {
 	if notified(c, l, 1) {
 		t.Fatal("notified without a subscription")
 	}
-	c.subscribeQoS(1, desiredFilter)
+	c.Subscribe(1, desiredFilter)
 	l.session.DesiredChanged(7, []byte(`{"a":null,"$version":7}`))
 	if topic, body := c.received(); topic != "$iothub/twin/PATCH/properties/desired/?$version=7" || body != `{"a":null,"$version":7}` {
 		t.Errorf("%s: %s", topic, body)
@@ -266,7 +266,7 @@ func TestDesiredPatchReachesSubscribersOnly(t *testing.T) {
 func TestDesiredPatchDuringConnectFollowsConnack(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(hello{persist: true})
-	c.subscribe(desiredFilter)
+	c.Subscribe(0, desiredFilter)
 	leave(f, c, f.link())
 	f.hub.connect = changeDuringConnect
 	c, _ = f.connect(hello{persist: true})

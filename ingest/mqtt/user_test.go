@@ -25,21 +25,21 @@ func TestAUserSignsInWithoutTheHub(t *testing.T) {
 	want := bus.Hello{
 		Who: bus.Principal{Kind: bus.User, Name: "anna"}, Secret: userSecret, ClientID: "flow 1", CleanStart: true, SessionExpiry: 60, Window: 7,
 		Will:    &bus.Will{Delay: 5, Message: bus.Message{Topic: "flows/1", Payload: []byte("gone"), Properties: forwarded, Expiry: 9, Expires: true, QoS: 2, Retain: true}},
-		Version: "5", Listener: "mqtt", Remote: ingest.AddrPort(c.nc.LocalAddr()),
+		Version: "5", Listener: "mqtt", Remote: ingest.AddrPort(c.Conn.LocalAddr()),
 	}
 	if !reflect.DeepEqual(s.hello, want) {
 		t.Errorf("got %+v with the will %+v", s.hello, s.hello.Will)
 	}
 	take(f.fixture, s.resumes, "Resume")
-	c.write(frame(0xe0, []byte{0}, block([]byte{propSessionExpiry, 0, 0, 0, 9})))
+	c.Send(frame(0xe0, []byte{0}, block([]byte{propSessionExpiry, 0, 0, 0, 9})))
 	if got := take(f.fixture, s.ended, "farewell"); !reflect.DeepEqual(got, bus.Farewell{Reason: ingest.ReasonClient, SessionExpiry: 9}) {
 		t.Errorf("farewell %+v", got)
 	}
 
 	c, connack := f.connect(hello{user: "anna", password: userSecret, persist: true})
-	c.nc.Close()
-	if got := take(f.fixture, f.session().ended, "farewell"); connack.body[0] != 1 || !got.Will || got.SessionExpiry != device.NeverExpires {
-		t.Errorf("CONNACK %x, farewell %+v", connack.body, got)
+	c.Conn.Close()
+	if got := take(f.fixture, f.session().ended, "farewell"); connack.Body[0] != 1 || !got.Will || got.SessionExpiry != device.NeverExpires {
+		t.Errorf("CONNACK %x, farewell %+v", connack.Body, got)
 	}
 	if len(f.hub.links) > 0 {
 		t.Error("the hub has admitted a user as a device")
@@ -51,11 +51,11 @@ func TestAUserWithoutAClientIDGetsAUniqueOne(t *testing.T) {
 	_, first := f.user(hello{id: "-"})
 	_, connack := f.connect(hello{level: level5, id: "-", user: "anna", password: userSecret, persist: true})
 	id := f.session().hello.ClientID
-	if id == "" || id == first.hello.ClientID || !bytes.Contains(connack.body, property(propAssignedClientID, id)) {
-		t.Errorf("the IDs are %q and %q, and CONNACK is %q", first.hello.ClientID, id, connack.body)
+	if id == "" || id == first.hello.ClientID || !bytes.Contains(connack.Body, property(propAssignedClientID, id)) {
+		t.Errorf("the IDs are %q and %q, and CONNACK is %q", first.hello.ClientID, id, connack.Body)
 	}
-	if !bytes.Contains(connack.body, []byte{propTopicAliasMax, 0, maxAliases}) || bytes.Contains(connack.body, []byte{propSharedSubscripts, 0}) {
-		t.Errorf("CONNACK %x does not announce the broker's capabilities", connack.body)
+	if !bytes.Contains(connack.Body, []byte{propTopicAliasMax, 0, maxAliases}) || bytes.Contains(connack.Body, []byte{propSharedSubscripts, 0}) {
+		t.Errorf("CONNACK %x does not announce the broker's capabilities", connack.Body)
 	}
 }
 
@@ -89,8 +89,8 @@ func TestRefusedUsersAreToldWhy(t *testing.T) {
 				tt.hello.password = userSecret
 			}
 			c := f.dial()
-			c.write(tt.hello.packet())
-			if connack := c.expect(typeConnack).body; connack[1] != tt.code {
+			c.Send(tt.hello.packet())
+			if connack := c.Expect(typeConnack).Body; connack[1] != tt.code {
 				t.Errorf("CONNACK %x, want the code %x", connack, tt.code)
 			}
 			r := f.refused(tt.reason)
@@ -106,13 +106,13 @@ func TestAChangedIPFilterDisconnectsOnlyUsers(t *testing.T) {
 	f := startBroker(t, func(o *Options) { o.AcceptsUser = func(netip.Addr) bool { return !rejects.Load() } })
 	user, _ := f.user(hello{level: level5})
 	plug, _, _ := f.device(hello{})
-	user.ping()
+	user.Ping()
 	rejects.Store(true)
 	f.s.RecheckUsers()
 	if code := user.closed(); code != codeAdministrative {
 		t.Errorf("DISCONNECT %x", code)
 	}
-	plug.ping()
+	plug.Ping()
 }
 
 func TestAUserCannotPublishOutsideItsRights(t *testing.T) {
@@ -126,13 +126,13 @@ func TestAUserCannotPublishOutsideItsRights(t *testing.T) {
 			if level == level311 {
 				code = codeSuccess
 			}
-			c.write(c.publishPacket(0, topic, 0, nil, "x"), c.publishPacket(2, topic, 1, nil, "x"))
-			if got := c.acked(1); got != code {
+			c.Send(c.publishPacket(0, topic, 0, nil, "x"), c.publishPacket(2, topic, 1, nil, "x"))
+			if got := c.Acked(1); got != code {
 				t.Errorf("level %d, %.30s: PUBACK %x, want %x", level, topic, got, code)
 			}
 		}
 		c.publish(2, "allowed", 2, "x")
-		c.acked(2)
+		c.Acked(2)
 		if got := f.shared(s, 1); got[0].Topic != "allowed" {
 			t.Errorf("subscribers get %+v", got)
 		}
@@ -148,8 +148,8 @@ func TestADeviceSignsInWithItsCertificateAlone(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { nc.Close() })
-		c := &client{f: f.fixture, nc: nc, level: level311}
-		c.write(hello{id: "DVES_1A", noUser: true}.packet())
+		c := f.clientOn(nc, level311)
+		c.Send(hello{id: "DVES_1A", noUser: true}.packet())
 		c.expectBytes([]byte{typeConnack << 4, 2, 0, 0})
 		if cred := f.link().cred; cred.DeviceID != want || cred.Key != "" || len(cred.PeerCertificates) != 1 || f.session().hello.Who.Name != want {
 			t.Errorf("%s signs in with %+v", commonName, cred)

@@ -37,7 +37,7 @@ func TestAWillWaitsForItsDelay(t *testing.T) {
 			f := start(t, Limits{})
 			c, _ := f.connect(tt.h)
 			l := f.link()
-			c.nc.Close()
+			c.Conn.Close()
 			if e := take(f, l.ended, "end"); e.reason != ingest.ReasonLost || e.will != nil {
 				t.Fatalf("ended %+v", e)
 			}
@@ -64,7 +64,7 @@ func TestAClientThatIsBackInTimeIsNotMourned(t *testing.T) {
 			c, _ := f.connect(mourned(60))
 			l := f.link()
 			if known {
-				c.nc.Close()
+				c.Conn.Close()
 				take(f, l.ended, "end")
 			}
 			again := mourned(60)
@@ -94,7 +94,7 @@ func TestAWillWithoutDelayOrSessionComesAtOnce(t *testing.T) {
 		f := start(t, Limits{})
 		c, _ := f.connect(h)
 		l := f.link()
-		c.nc.Close()
+		c.Conn.Close()
 		if e := take(f, l.ended, "end"); e.will == nil {
 			t.Errorf("%s: the will waits", name)
 		}
@@ -106,7 +106,7 @@ func TestAStopSendsTheWillsThatWait(t *testing.T) {
 	f := start(t, Limits{})
 	c, _ := f.connect(mourned(60))
 	l := f.link()
-	c.nc.Close()
+	c.Conn.Close()
 	take(f, l.ended, "end")
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
