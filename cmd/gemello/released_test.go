@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -25,6 +26,7 @@ import (
 // TestDataOfReleasesOpensWhole starts a node on what each release left behind
 // when it was killed, and looks for all that was in it.
 func TestDataOfReleasesOpensWhole(t *testing.T) {
+	t.Parallel()
 	archives, err := filepath.Glob(filepath.Join("testdata", "released", "*.tar.gz"))
 	if err != nil || len(archives) == 0 {
 		t.Fatalf("no data of a release: %v", err)
@@ -39,7 +41,7 @@ func TestDataOfReleasesOpensWhole(t *testing.T) {
 			}
 			// Twice: what the first start has migrated is read by the second.
 			for _, first := range []bool{true, false} {
-				h := startKilledHubOf(t, os.Args[0], data)
+				h := startKilledHubOf(t, os.Args[0], data, releasedFlags(release)...)
 				checkReleased(t, h, release)
 				checkReleasedWindows(t, h)
 				checkReleasedLog(t, h, first)
@@ -47,6 +49,13 @@ func TestDataOfReleasesOpensWhole(t *testing.T) {
 					checkReleasedFiles(t, h)
 					if !first {
 						checkReleasedReadings(t, h, release)
+					}
+				}
+				if hasPlant(release) {
+					plant := openReleasedPlant(t, h, release)
+					plant.checkStored()
+					if !first {
+						plant.checkContinues()
 					}
 				}
 				if hasFeatures(release) && !first {
@@ -92,6 +101,7 @@ func TestWindowsOfAReleaseAreRebuiltFromItsLog(t *testing.T) {
 // TestBackupsOfReleasesRestoreWhole restores the backup that each release made of its hub, and
 // looks for all that a backup holds.
 func TestBackupsOfReleasesRestoreWhole(t *testing.T) {
+	t.Parallel()
 	backups, err := filepath.Glob(filepath.Join("testdata", "released", "*.backup"))
 	if err != nil || len(backups) == 0 {
 		t.Fatalf("no backup of a release: %v", err)
@@ -104,7 +114,17 @@ func TestBackupsOfReleasesRestoreWhole(t *testing.T) {
 			if code, _, stderr := (shell{}).run(t, "restore", file, "--data", data); code != exitDone {
 				t.Fatal(stderr)
 			}
-			checkReleased(t, startKilledHubOf(t, os.Args[0], data), release)
+			if hasPlant(release) {
+				copyReleasedHistory(t, release, data)
+			}
+			h := startKilledHubOf(t, os.Args[0], data, releasedFlags(release)...)
+			checkReleased(t, h, release)
+			if hasPlant(release) {
+				plant := openReleasedPlant(t, h, release)
+				plant.restored = true
+				plant.checkStored()
+				plant.checkContinues()
+			}
 		})
 	}
 }
@@ -122,6 +142,10 @@ func checkReleased(t *testing.T, h *killedHub, release string) {
 		checkReleasedFeatures(t, h, release)
 		delete(ids, releasedGateway)
 		delete(ids, releasedChild)
+	}
+	if hasPlant(release) {
+		delete(ids, releasedCertified)
+		delete(ids, releasedRevoked)
 	}
 	if want := "map[fleet-1:enabled fleet-2:enabled fleet-3:enabled fleet-4:enabled off:disabled own:enabled print:enabled waits:enabled]"; fmt.Sprint(ids) != want {
 		t.Errorf("devices %v, want %s", ids, want)
@@ -171,7 +195,11 @@ func checkReleased(t *testing.T, h *killedHub, release string) {
 	if got := fmt.Sprint(queue); got != "{[{id1} {id2} {id3}]}" && got != "{[]}" { // none once they have expired
 		t.Errorf("commands %v", queue)
 	}
-	for id, want := range map[string]string{"painted": "completed", "later": "scheduled"} {
+	jobs := map[string]string{"later": "scheduled"}
+	if keepsReleasedJob(h) {
+		jobs["painted"] = "completed"
+	}
+	for id, want := range jobs {
 		var job struct{ Status string }
 		if h.must("GET", "/jobs/"+id, nil, &job); job.Status != want {
 			t.Errorf("job %s is %s, want %s", id, job.Status, want)
@@ -206,6 +234,17 @@ func checkReleased(t *testing.T, h *killedHub, release string) {
 			t.Errorf("pipeline %s is missing: %s", name, list)
 		}
 	}
+}
+
+// keepsReleasedJob reports whether the hub must still have the finished job of a release. No flag
+// keeps a job for longer. The release created the configuration just before the job.
+func keepsReleasedJob(h *killedHub) bool {
+	h.t.Helper()
+	var configuration struct{ CreatedTimeUtc time.Time }
+	if h.must("GET", "/configurations/net", nil, &configuration); configuration.CreatedTimeUtc.IsZero() {
+		h.t.Fatal("the configuration has no creation time")
+	}
+	return time.Since(configuration.CreatedTimeUtc) < device.JobHistory-time.Hour
 }
 
 // checkReleasedWindows waits for the rows of the windows that were open.

@@ -42,7 +42,7 @@ func TestWriteReleasedData(t *testing.T) {
 	if exe == "" || commit == "" {
 		t.Skip(releaseEnv + " and " + releaseCommitEnv + " name no release to write with")
 	}
-	h := startKilledHubOf(t, exe, filepath.Join(t.TempDir(), "data"), "--routing.private_webhooks")
+	h := startKilledHubOf(t, exe, filepath.Join(t.TempDir(), "data"), append(releasedFlags(commit), "--routing.private_webhooks")...)
 	key, err := credential.ParseKey(movedKey)
 	if err != nil {
 		t.Fatal(err)
@@ -58,7 +58,7 @@ func TestWriteReleasedData(t *testing.T) {
 	cli("device", "create", "own", "--module", "m1", "--primary-key", movedKey, "--secondary-key", movedKey)
 	cli("policy", "create", "tool", "--permissions", "RegistryRead", "--primary-key", movedKey, "--secondary-key", movedKey)
 	cli("index", "create", "tags.site", "--wait")
-	cli("pipeline", "apply", "counted", "--query", "SELECT deviceId, COUNT(*) AS n, SUM(v) AS s, MIN(v) AS low, MAX(text) AS last INTO counted FROM devices GROUP BY deviceId, TumblingWindow(minute, 5)")
+	cli("pipeline", "apply", "counted", "--query", "SELECT deviceId, COUNT(*) AS n, SUM(v) AS s, MIN(v) AS low, MAX(text) AS last INTO counted FROM devices WHERE deviceId = 'own' GROUP BY deviceId, TumblingWindow(minute, 5)")
 	routes := filepath.Join(t.TempDir(), "routes.yaml")
 	if err := os.WriteFile(routes, []byte(`routes:
   - {name: alarms, endpoints: ["topic:alarms"], condition: "alarm = 'yes'"}
@@ -99,6 +99,7 @@ webhooks:
 	writeReleasedFeatures(t, h, commit)
 	gateway := writeReleasedGateway(t, h, key)
 	writeReleasedReadings(t, h)
+	plant := writeReleasedPlant(t, h, commit)
 	writeReleasedTopics(t, h)
 	cli("pipeline", "apply", "metered", "--key", "meter", "--query", "SELECT meter, COUNT(*) AS n INTO metered FROM meters GROUP BY meter, TumblingWindow(minute, 5)")
 	for deadline := time.Now().Add(testWithin); ; <-time.After(20 * time.Millisecond) {
@@ -125,6 +126,7 @@ webhooks:
 		}
 	}
 	cli("backup", filepath.Join("testdata", "released", commit+".backup"), "--with-key")
+	plant.writeAfterBackup()
 	h.kill()
 	writeReleasedBacklog(t, gateway, key, commit)
 	writeUnreadReadings(t, exe, h.data)

@@ -207,7 +207,11 @@ func TestBackupsOfReleasesTakeAnotherPartitionCount(t *testing.T) {
 			wantOneLine(t, code, exitFailed, stdout, stderr, "set log.partitions to "+partitions, "gemello restore FILE --partitions 8")
 			h := startKilled(t, os.Args[0], data, "serve", "--log.listen", "127.0.0.1:0") // without log.partitions
 			defer h.kill()
-			return (&testNode{data: data}).sortedOutput(t, "job|show|painted|--json", "job|rows|painted", "device|export", "enrollment|export", "configuration|list|--json")
+			commands := []string{"device|export", "enrollment|export", "configuration|list|--json"}
+			if keepsReleasedJob(h) {
+				commands = append(commands, "job|show|painted|--json", "job|rows|painted")
+			}
+			return (&testNode{data: data}).sortedOutput(t, commands...)
 		}
 		if same, changed := stateWith("2"), stateWith("5"); same != changed {
 			t.Errorf("%s with 2 partitions:\n%s\nwith 5 partitions:\n%s", release, same, changed)
