@@ -150,7 +150,7 @@ var libraries = []library{
 		why: "actors are how requests reach a partition and nothing else"},
 	{prefix: "github.com/eclipse/paho.golang", by: []string{"ingest/bridge", "bench/...", "test/sdk/paho"}, tests: []string{"ingest/...", "bench/...", "cmd/...", "verify"},
 		why: "the MQTT client belongs to the bridge and to simulated devices"},
-	{prefix: "github.com/eclipse/paho.mqtt.golang", by: []string{"ingest/bridge"}, tests: []string{"ingest/bridge"},
+	{prefix: "github.com/eclipse/paho.mqtt.golang", by: []string{"ingest/bridge"}, tests: []string{"ingest/bridge", "cmd/gemello"},
 		why: "only the bridge needs a second MQTT client, for brokers without MQTT 5"},
 	{prefix: "github.com/Azure/go-amqp", by: []string{"edge/...", "verify", "bench/devices", "bench/register"}, tests: []string{"ingest/amqp/...", "hub/admission", "cmd/gemello"},
 		why: "it is a client, and the hub is a server: only gateways, simulated devices and tests connect to a hub"},
