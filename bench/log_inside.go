@@ -28,7 +28,7 @@ func (t *logTarget) inside(ctx context.Context, o *LogOptions, out io.Writer) (e
 		return err
 	}
 	defer func() { err = errors.Join(err, server.Close()) }()
-	log, err := eventlog.Open(ctx, eventlog.Options{Broker: server})
+	log, err := eventlog.Open(ctx, eventlog.Options{Server: server})
 	if err != nil {
 		return err
 	}

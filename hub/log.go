@@ -60,7 +60,7 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 	if err != nil {
 		return o, nil, config.Usagef("%w", err)
 	}
-	o.Broker = server.Server
+	o.Server = server.Server
 	return o, server.Close, nil
 }
 

@@ -58,7 +58,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeLog()) }()
-	defer disk.watch(options.Broker, env.Logger)()
+	defer disk.watch(options.Server, env.Logger)()
 	defer func() { err = withFullDisk(err, disk.Trouble()) }()
 	log, err := eventlog.Open(ctx, options)
 	if err != nil {

@@ -2,7 +2,7 @@
 // subpackages provide together:
 //
 //   - eventlog is the hub's client for the Kafka-compatible log.
-//   - broker is the embedded log, which implements the Kafka protocol.
+//   - logserver is the embedded log, which implements the Kafka protocol.
 //   - store keeps the state of each partition in Pebble.
 //
 // Four more subpackages support them. Package backup defines the backup file format, package

@@ -50,7 +50,7 @@ func awaitRows(t *testing.T, m *memory, want ...int) {
 // client returns a Kafka client of the log, as another program would have.
 func client(t *testing.T, env sinktest.Env, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	c, err := kgo.NewClient(append(opts, kgo.SeedBrokers(env.Broker.Addr()), kgo.Dialer(env.Broker.Dial), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
+	c, err := kgo.NewClient(append(opts, kgo.SeedBrokers(env.Server.Addr()), kgo.Dialer(env.Server.Dial), kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 	must(t, err)
 	t.Cleanup(c.Close)
 	return c
@@ -65,7 +65,7 @@ func onBothLogs(t *testing.T, test func(*testing.T, sinktest.Env)) {
 			env := sinktest.NewEnv(t)
 			if remote {
 				var err error
-				env.Log, err = eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{env.Broker.Addr()}, DialContext: env.Broker.Dial})
+				env.Log, err = eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{env.Server.Addr()}, DialContext: env.Server.Dial})
 				must(t, err)
 				t.Cleanup(env.Log.Close)
 			}

@@ -42,7 +42,7 @@ func newLog(t testing.TB) *hubLog {
 	kafka := os.Getenv("GEMELLO_KAFKA")
 	o := eventlog.Options{Seeds: []string{kafka}}
 	if kafka == "" {
-		o = eventlog.Options{Broker: logtest.Serve(t, logtest.Options{})}
+		o = eventlog.Options{Server: logtest.Serve(t, logtest.Options{})}
 	}
 	log, err := eventlog.Open(within(t), o)
 	if err != nil {

@@ -126,7 +126,7 @@ func (t *restoreTarget) fillOwnLog(ctx context.Context, in *backup.Reader) (err 
 			err = e
 		}
 	}()
-	log, err := eventlog.Open(ctx, eventlog.Options{Broker: server, ClientID: "gemello-restore"})
+	log, err := eventlog.Open(ctx, eventlog.Options{Server: server, ClientID: "gemello-restore"})
 	if err != nil {
 		return err
 	}

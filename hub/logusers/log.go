@@ -53,7 +53,7 @@ func Start(ctx context.Context, o logserver.Options, hub string) (*Log, error) {
 	if l.Server, err = logserver.Start(ctx, o); err != nil {
 		return nil, err
 	}
-	if l.client, err = eventlog.Open(ctx, eventlog.Options{Broker: l.Server, ClientID: "gemello-log-users", Logger: o.Logger}); err != nil {
+	if l.client, err = eventlog.Open(ctx, eventlog.Options{Server: l.Server, ClientID: "gemello-log-users", Logger: o.Logger}); err != nil {
 		l.Server.Close()
 		return nil, err
 	}

@@ -24,7 +24,7 @@ func StampedByLog(r *Record) bool {
 }
 
 // Remote reports whether the log is in another process, which has a clock of its own.
-func (l *Log) Remote() bool { return l.opts.Broker == nil }
+func (l *Log) Remote() bool { return l.opts.Server == nil }
 
 // Stamped says that the log stamped a record a moment ago, within what a read takes.
 func (l *Log) Stamped(stamp, now time.Time) {

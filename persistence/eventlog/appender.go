@@ -71,12 +71,12 @@ func (l *Log) NewAppender(o AppenderOptions) (*Appender, error) {
 	o.MaxBatchBytes = cmp.Or(o.MaxBatchBytes, batchMaxBytes)
 	o.DeliveryTimeout = cmp.Or(o.DeliveryTimeout, 30*time.Second)
 	var out producer
-	if l.opts.Broker != nil {
+	if l.opts.Server != nil {
 		var p *packers
 		if o.Compress {
 			p = &l.packers
 		}
-		out = newDirectProducers(l.opts.Broker, o, p)
+		out = newDirectProducers(l.opts.Server, o, p)
 	} else {
 		client, err := newClientProducer(l, o)
 		if err != nil {

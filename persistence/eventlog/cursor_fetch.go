@@ -53,7 +53,7 @@ func (c *Cursor) fetch(ctx context.Context, maxBytes int) (Batch, error) {
 }
 
 func (c *Cursor) fetchDirect(from int64, maxBytes int) logserver.Fetched {
-	server := c.log.opts.Broker
+	server := c.log.opts.Server
 	topic, ok := server.Topic(c.topic)
 	if !ok || c.topicID != [16]byte{} && c.topicID != topic.ID {
 		return logserver.Fetched{Err: kerr.UnknownTopicOrPartition}

@@ -55,7 +55,7 @@ func TestStalledCursorsStayWithinTheBudgetAndStarveNobody(t *testing.T) {
 		registry := prometheus.NewRegistry()
 		o := eventlog.Options{Seeds: []string{u.seed}, ReadBytes: budget, Registerer: registry}
 		if !u.Remote() {
-			o.Broker = u.server
+			o.Server = u.server
 		}
 		l := u.connect(t, o)
 

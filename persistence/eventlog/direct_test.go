@@ -47,7 +47,7 @@ func newFailingDisk(t *testing.T) (*failingDisk, *underTest) {
 		}
 	})
 	u := &underTest{server: server, prefix: "t"}
-	u.Log = u.connect(t, eventlog.Options{Broker: server})
+	u.Log = u.connect(t, eventlog.Options{Server: server})
 	return d, u
 }
 

@@ -264,13 +264,13 @@ func (l *Log) Stable(ctx context.Context, topic string) (map[int32]int64, error)
 // directStable is Stable without a request, which would be a large part of the work of an idle node.
 // It reports false if the log is in another process, or lacks the topic.
 func (l *Log) directStable(topic string) (stable map[int32]int64, ok bool) {
-	if l.opts.Broker == nil {
+	if l.opts.Server == nil {
 		return nil, false
 	}
-	t, ok := l.opts.Broker.Topic(topic)
+	t, ok := l.opts.Server.Topic(topic)
 	stable = make(map[int32]int64, t.Partitions)
 	for p := range t.Partitions {
-		_, end, err := l.opts.Broker.Stable(topic, p)
+		_, end, err := l.opts.Server.Stable(topic, p)
 		stable[p], ok = end+l.first(topic), ok && err == nil
 	}
 	return stable, ok

@@ -63,7 +63,7 @@ func everyLog(t *testing.T, test func(*testing.T, *underTest)) {
 	if kafka == "" {
 		t.Run("direct", func(t *testing.T) {
 			u := newLog(t)
-			u.Log = u.connect(t, eventlog.Options{Broker: u.server})
+			u.Log = u.connect(t, eventlog.Options{Server: u.server})
 			test(t, u)
 		})
 	}

@@ -24,10 +24,10 @@ type Header = kgo.RecordHeader
 
 // Options say how to reach a log.
 type Options struct {
-	// Broker, when set, is a log in this process, which needs neither sockets nor
+	// Server, when set, is a log in this process, which needs neither sockets nor
 	// credentials: Seeds, TLS, SASL and DialContext are not used. Appenders, readers
 	// and terms skip Kafka's protocol as well.
-	Broker *logserver.Server
+	Server *logserver.Server
 	// Seeds are host:port addresses of at least one broker.
 	Seeds []string
 	// ClientID is what brokers log and quota; empty is "gemello".
@@ -72,9 +72,9 @@ func (o Options) resolved() (Options, error) {
 	if o.Clock == nil {
 		o.Clock = nodetime.New(nodetime.Options{Logger: o.Logger})
 	}
-	if o.Broker != nil {
-		c := o.Broker.Credentials()
-		o.Seeds, o.TLS, o.DialContext = []string{o.Broker.Addr()}, nil, o.Broker.Dial
+	if o.Server != nil {
+		c := o.Server.Credentials()
+		o.Seeds, o.TLS, o.DialContext = []string{o.Server.Addr()}, nil, o.Server.Dial
 		o.SASL = SASL{Mechanism: c.Mechanism, User: c.User, Password: c.Password}
 	} else {
 		o.dialer = newDialer(o)

@@ -113,7 +113,7 @@ func newReader(l *Log, o ReaderOptions, more ...kgo.Opt) (*Reader, error) {
 		r.source = &budgetedSource{log: l, maxBytes: int(o.MaxBytes)}
 		return r, nil
 	}
-	if l.opts.Broker != nil {
+	if l.opts.Server != nil {
 		r.source = newDirectSource(l, o)
 		return r, nil
 	}

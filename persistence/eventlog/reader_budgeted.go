@@ -155,7 +155,7 @@ func (s *budgetedSource) fill(ctx context.Context, p *budgetedPartition) (err er
 		}
 	}
 	if !s.log.Remote() {
-		watch := s.log.opts.Broker.Watch(p.topic, p.partition) // before the fetch, lest a record is missed
+		watch := s.log.opts.Server.Watch(p.topic, p.partition) // before the fetch, lest a record is missed
 		moved, err := c.fill(ctx, math.MaxInt64)
 		if err == nil && !moved {
 			p.moved = watch

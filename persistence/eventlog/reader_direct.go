@@ -130,7 +130,7 @@ func (d *directSource) look() (batches []Batch, busy bool) {
 
 // read returns what comes next of a partition, and how many bytes that takes.
 func (d *directSource) read(p *directPartition, room int) (b Batch, n int, err error) {
-	log := d.log.opts.Broker
+	log := d.log.opts.Server
 	// The watch begins before the read, so that no change in between is missed.
 	moved := log.Watch(p.topic, p.partition)
 	p.moved = nil

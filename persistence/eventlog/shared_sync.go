@@ -25,8 +25,8 @@ func sharesSync(ctx context.Context, s *syncwait.Scheduler) (patience time.Durat
 // startSync runs after the scheduler has released all writers. A log in this process has been
 // collecting their requests, and now writes them with one sync.
 func (l *Log) startSync() {
-	if l.opts.Broker != nil {
-		l.opts.Broker.Sync()
+	if l.opts.Server != nil {
+		l.opts.Server.Sync()
 	}
 }
 

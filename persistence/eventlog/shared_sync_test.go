@@ -22,7 +22,7 @@ func everyWaitingLog(t *testing.T, test func(t *testing.T, u *underTest, held fu
 			u, metrics := newLog(t), prometheus.NewRegistry()
 			o := eventlog.Options{Seeds: []string{u.seed}, SyncWait: 5 * time.Millisecond, Registerer: metrics}
 			if kind == "direct" {
-				o.Broker = u.server
+				o.Server = u.server
 			}
 			u.Log = u.connect(t, o)
 			test(t, u, func() float64 {

@@ -89,8 +89,8 @@ func (l *Log) NewTerm(ctx context.Context, transactionalID string, o TermOptions
 }
 
 func (l *Log) transactions(ctx context.Context, id string, timeout time.Duration) (transactionLog, error) {
-	if l.opts.Broker != nil {
-		return newDirectTransactions(ctx, l.opts.Broker, l.syncs, id, timeout)
+	if l.opts.Server != nil {
+		return newDirectTransactions(ctx, l.opts.Server, l.syncs, id, timeout)
 	}
 	implicit, err := l.addsPartitions(ctx)
 	if err != nil {

@@ -42,7 +42,7 @@ func segmentAge(retention int64) string {
 // fitSegments adapts the segment.ms of a topic on an external broker to a new retention in ms. A
 // refusal is only logged, because hosted brokers restrict that setting.
 func (l *Log) fitSegments(ctx context.Context, topic string, retention int64) {
-	if l.opts.Broker != nil {
+	if l.opts.Server != nil {
 		return
 	}
 	var err error
@@ -66,7 +66,7 @@ func (s TopicSpec) configs(o Options) map[string]*string {
 		set("segment.bytes", strconv.Itoa(compactedSegmentBytes))
 	} else {
 		set("cleanup.policy", "delete")
-		if s.Retention >= 0 && o.Broker == nil {
+		if s.Retention >= 0 && o.Server == nil {
 			set(configSegmentAge, segmentAge(s.Retention.Milliseconds()))
 		}
 	}

@@ -38,7 +38,7 @@ func Start(t testing.TB, o Options) (*eventlog.Log, *logserver.Server) {
 	server := Serve(t, o)
 	client := eventlog.Options{Seeds: []string{server.Addr()}, Clock: o.Clock, ReadBytes: o.ReadBytes}
 	if !o.Remote {
-		client.Broker = server
+		client.Server = server
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

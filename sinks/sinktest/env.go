@@ -24,7 +24,7 @@ const deadline = time.Minute
 
 // Env is an embedded log with the topic that a sink reads, and a dead-letter topic.
 type Env struct {
-	Broker   *logserver.Server
+	Server   *logserver.Server
 	Log      *eventlog.Log
 	Appender *eventlog.Appender
 	Hub      string // the hub's name
@@ -35,7 +35,7 @@ type Env struct {
 func NewEnv(t testing.TB) Env {
 	t.Helper()
 	var e Env
-	e.Log, e.Broker = logtest.Start(t, logtest.Options{})
+	e.Log, e.Server = logtest.Start(t, logtest.Options{})
 	var err error
 	e.Appender, err = e.Log.NewAppender(eventlog.AppenderOptions{})
 	must(t, err)
