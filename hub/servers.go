@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/hub/memory"
+	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/hub/transfer"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/files"
@@ -49,7 +50,7 @@ type nodeServers struct {
 	leading  *lead.Roles
 	role     *Role
 
-	coreProbe coreProbe
+	coreProbe monitor.CoreProbe
 }
 
 // serve answers on all listeners until ctx ends, the node has drained, or one of them fails.

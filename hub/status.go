@@ -55,7 +55,7 @@ func (h healthAdapter) cores(report *clusterReport) []api.Component {
 	var answering []bool
 	others := h.n.node.HasOthers()
 	if !report.noLog() { // without the log no core answers, and asking would only take time
-		answering = h.n.coreProbe.answers(h.n.node.Answering, others)
+		answering = h.n.coreProbe.Answers(h.n.node.Answering, others)
 	}
 	var list []api.Component
 	for _, s := range h.n.node.Statuses() {

@@ -5,6 +5,7 @@
 //   - An [Endpoint] is the handler of the metrics listener (listeners.metrics). It serves metrics
 //     and health checks without authentication, and nothing else. It answers from the moment the
 //     process has opened the port, also while the node waits for the log.
+//   - A [CoreProbe] finds out for the health checks which devices cores answer.
 //   - [Register] adds the metrics that describe the state of a node and its hub: version, health,
 //     disk, certificates, devices, standby copies and consumer lag. Counters of events are
 //     declared by the packages in which the events happen.

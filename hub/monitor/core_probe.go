@@ -1,4 +1,4 @@
-package hub
+package monitor
 
 import (
 	"context"
@@ -15,19 +15,19 @@ const (
 	probePatience = 100 * time.Millisecond
 )
 
-// coreProbe finds out which devices cores answer requests. The zero value is ready for use.
+// CoreProbe finds out which devices cores answer requests. The zero value is ready for use.
 //
 // With many partitions on a busy log, some core is nearly always waiting for a commit. If /readyz
 // waited for all cores, load balancers would time out and drop every node of a working cluster. In a
 // cluster, no core affects readiness, so a slow probe ends in the background, and the health check
 // uses the previous answers.
-type coreProbe struct {
+type CoreProbe struct {
 	running  singleflight.Group
 	previous atomic.Pointer[[]bool]
 }
 
-// answers returns the result of ask, by partition.
-func (p *coreProbe) answers(ask func(context.Context) []bool, inCluster bool) []bool {
+// Answers returns the result of ask, by partition.
+func (p *CoreProbe) Answers(ask func(context.Context) []bool, inCluster bool) []bool {
 	probe := func() []bool {
 		ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
 		defer cancel()
