@@ -39,6 +39,9 @@ func Citations(t *Tree) []string {
 	}
 	var out []string
 	check := func(where string, first int, text []byte) {
+		if !containsAny(text, "azure-iot-wire", "semantics", "Semantics", "design", "Design") {
+			return
+		}
 		// A citation may go on in the next line of a comment.
 		text = commentMark.ReplaceAll(text, nil)
 		for _, c := range cited.FindAllSubmatchIndex(text, -1) {

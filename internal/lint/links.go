@@ -64,10 +64,15 @@ func Mentions(t *Tree) []string {
 		if path.Base(p) == ".gitignore" {
 			continue // names files that exist only after an example has run
 		}
-		for _, m := range mention.FindAllSubmatchIndex(texts[p], -1) {
-			file, anchor, _ := strings.Cut(string(texts[p][m[2]:m[3]]), "#")
-			if problem := t.missing(file, anchor); problem != "" {
-				out = append(out, fmt.Sprintf("%s:%d: %s", p, lineAt(texts[p], m[2]), problem))
+		for n, line := range bytes.Split(texts[p], []byte("\n")) {
+			if !containsAny(line, "docs/", "examples/") {
+				continue
+			}
+			for _, m := range mention.FindAllSubmatch(line, -1) {
+				file, anchor, _ := strings.Cut(string(m[1]), "#")
+				if problem := t.missing(file, anchor); problem != "" {
+					out = append(out, fmt.Sprintf("%s:%d: %s", p, n+1, problem))
+				}
 			}
 		}
 	}
@@ -80,23 +85,27 @@ func (t *Tree) missing(file, anchor string) string {
 	switch {
 	case !t.names[file]:
 		return file + " does not exist"
-	case anchor != "" && !slices.Contains(anchors(t.Texts[file]), anchor):
+	case anchor != "" && !slices.Contains(t.anchorsOf(file), anchor):
 		return file + " has no heading with the anchor #" + anchor
 	}
 	return ""
 }
 
-// anchors returns the anchors of a page's headings, as GitHub derives them.
-func anchors(page []byte) []string {
-	var all []string
+// anchorsOf returns the anchors of a page's headings, as GitHub derives them.
+func (t *Tree) anchorsOf(page string) []string {
+	all, known := t.anchors[page]
+	if known {
+		return all
+	}
 	seen := map[string]int{}
-	for _, m := range heading.FindAllSubmatch(blank(fencedCode, page), -1) {
+	for _, m := range heading.FindAllSubmatch(blank(fencedCode, t.Texts[page]), -1) {
 		name := strings.ReplaceAll(notAnchor.ReplaceAllString(strings.ToLower(string(m[1])), ""), " ", "-")
 		if seen[name]++; seen[name] > 1 {
 			name += "-" + strconv.Itoa(seen[name]-1)
 		}
 		all = append(all, name)
 	}
+	t.anchors[page] = all
 	return all
 }
 
@@ -106,6 +115,12 @@ func blank(pattern *regexp.Regexp, text []byte) []byte {
 	return pattern.ReplaceAllFunc(text, func(m []byte) []byte {
 		return bytes.Repeat([]byte("\n"), bytes.Count(m, []byte("\n")))
 	})
+}
+
+// containsAny reports whether text contains one of the words. The rules call it before a regular
+// expression that begins with alternatives, which would take seconds to scan the whole tree.
+func containsAny(text []byte, words ...string) bool {
+	return slices.ContainsFunc(words, func(w string) bool { return bytes.Contains(text, []byte(w)) })
 }
 
 func lineAt(text []byte, offset int) int {

@@ -21,6 +21,8 @@ type Tree struct {
 	Files []*File
 	Texts map[string][]byte // other files, by path
 	names map[string]bool   // the paths of all files and directories
+
+	anchors map[string][]string // the cache of anchorsOf
 }
 
 // File is one Go source file.
@@ -42,7 +44,7 @@ var skipped = map[string]bool{".git": true, "node_modules": true, "venv": true, 
 
 // Load parses the tree below root. A file that does not parse is an error.
 func Load(root fs.FS) (*Tree, error) {
-	t := &Tree{fset: token.NewFileSet(), Texts: map[string][]byte{}, names: map[string]bool{}}
+	t := &Tree{fset: token.NewFileSet(), Texts: map[string][]byte{}, names: map[string]bool{}, anchors: map[string][]string{}}
 	err := fs.WalkDir(root, ".", func(p string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
