@@ -18,9 +18,10 @@ type build struct {
 	env, flags []string
 }
 
-// plainBuild has the flags of make build, so that the two share compiled packages.
+// plainBuild has the flags of make build, so that the two share compiled packages. With the default
+// GOGC, the compiler and the property tests spend up to a third of their time on garbage collection.
 func plainBuild(tags string) build {
-	return build{name: "go test", env: []string{"CGO_ENABLED=0"}, flags: []string{"-trimpath", "-tags", tags}}
+	return build{name: "go test", env: []string{"CGO_ENABLED=0", "GOGC=400"}, flags: []string{"-trimpath", "-tags", tags}}
 }
 
 // raceBuild has the race detector on. It checks unsafe pointers only in this module. It does not

@@ -8,6 +8,8 @@
 // that of go test, followed by the slowest tests and by the skipped tests that
 // test/allowed-skips.txt does not list. With -strict such a skip fails the run.
 //
+// A quick run of all packages links the tests of each top-level folder into one binary (see [bundles]).
+//
 // If PASSED_FILE names a file, a quick run records its results there, and a full run leaves out
 // the tests that need no second run (see [results.remaining]). If FAILURES_FILE names a file, the
 // last lines of each failed package are appended to it.

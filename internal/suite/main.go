@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -45,12 +47,32 @@ func main() {
 }
 
 func (s suite) runQuick() error {
-	p, err := selectPackages(s.stderr, s.patterns)
+	p, err := selectPackages(s.stderr, s.tags, s.patterns)
 	if err != nil {
 		return err
 	}
 	r := &report{out: s.stdout}
-	err = plainBuild(s.tags).test(r, s.stderr, []string{"-short", "-timeout", s.timeout}, slices.Concat(p.raced, p.plain))
+	packages := slices.Concat(p.raced, p.plain)
+	// Many tests wait for their nodes, so a small machine needs more jobs than cores to stay busy.
+	jobs := strconv.Itoa(runtime.GOMAXPROCS(0) + 2)
+	flags := []string{"-short", "-timeout", s.timeout, "-p", jobs, "-parallel", jobs}
+	if len(s.patterns) == 0 {
+		temp, err := os.MkdirTemp("", "bundles")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(temp)
+		b, err := planBundles(packages, p.byPath)
+		if err != nil {
+			return err
+		}
+		overlay, err := b.write(temp)
+		if err != nil {
+			return err
+		}
+		packages, flags, r.origins = b.packages, append(flags, overlay), b.origins
+	}
+	err = plainBuild(s.tags).test(r, s.stderr, flags, packages)
 	if s.passedFile != "" {
 		err = errors.Join(err, r.results().write(s.passedFile))
 	}
@@ -70,7 +92,7 @@ func (s suite) runFull() error {
 	if err != nil {
 		return fmt.Errorf("cannot read the results of make test: %w", err)
 	}
-	p, err := selectPackages(s.stderr, s.patterns)
+	p, err := selectPackages(s.stderr, s.tags, s.patterns)
 	if err != nil {
 		return err
 	}
@@ -86,17 +108,13 @@ func (s suite) runFull() error {
 		return err
 	}
 	racedLeft, racedFlags := earlier.remaining(p.raced, p.repeat)
-	// The packages without goroutines have small heaps and allocate a lot. With the default GOGC,
-	// their property tests spend a third of their time on garbage collection.
-	plain := plainBuild(s.tags)
-	plain.env = append(plain.env, "GOGC=400")
 	plainLeft, plainFlags := earlier.remaining(p.plain, map[string]bool{withVariants: true})
 
 	// The second command runs even if the first fails, so that one run shows all failures.
 	r := &report{out: s.stdout}
 	flags := []string{"-count=1", "-timeout", s.timeout}
 	err = errors.Join(
-		plain.test(r, s.stderr, append(plainFlags, flags...), plainLeft),
+		plainBuild(s.tags).test(r, s.stderr, append(plainFlags, flags...), plainLeft),
 		race.test(r, s.stderr, append(racedFlags, flags...), racedLeft))
 	return errors.Join(err, s.summarize(r, allowed.unlisted(r.skips)))
 }

@@ -15,14 +15,16 @@ import (
 
 // goPackage is the part of the output of go list that is used here.
 type goPackage struct {
-	ImportPath, Dir                    string
+	ImportPath, Name, Dir              string
 	GoFiles, TestGoFiles, XTestGoFiles []string
 	Imports, TestImports, XTestImports []string
+
+	EmbedPatterns, TestEmbedPatterns, XTestEmbedPatterns, SFiles []string
 }
 
 // listPackages returns the packages that match the patterns.
-func listPackages(stderr io.Writer, patterns ...string) ([]goPackage, error) {
-	list := exec.Command("go", append([]string{"list", "-tags", "invariants", "-json"}, patterns...)...)
+func listPackages(stderr io.Writer, tags string, patterns ...string) ([]goPackage, error) {
+	list := exec.Command("go", append([]string{"list", "-tags", tags, "-json"}, patterns...)...)
 	list.Stderr = stderr
 	out, err := list.Output()
 	if err != nil {
@@ -54,13 +56,14 @@ type selection struct {
 	// the package itself starts goroutines or takes locks. In nodePackages, the slow tests already
 	// show whole nodes to the detector.
 	repeat map[string]bool
+	byPath map[string]goPackage
 }
 
 // selectPackages divides the packages that match the patterns, or all packages. It leaves out
 // packages without tests.
-func selectPackages(stderr io.Writer, patterns []string) (selection, error) {
-	s := selection{repeat: map[string]bool{}}
-	packages, err := listPackages(stderr, "./...")
+func selectPackages(stderr io.Writer, tags string, patterns []string) (selection, error) {
+	s := selection{repeat: map[string]bool{}, byPath: map[string]goPackage{}}
+	packages, err := listPackages(stderr, tags, "./...")
 	if err != nil {
 		return s, err
 	}
@@ -69,7 +72,7 @@ func selectPackages(stderr io.Writer, patterns []string) (selection, error) {
 		return s, err
 	}
 	if len(patterns) > 0 {
-		if packages, err = listPackages(stderr, patterns...); err != nil {
+		if packages, err = listPackages(stderr, tags, patterns...); err != nil {
 			return s, err
 		}
 	}
@@ -78,6 +81,7 @@ func selectPackages(stderr io.Writer, patterns []string) (selection, error) {
 		if len(tests) == 0 {
 			continue
 		}
+		s.byPath[p.ImportPath] = p
 		if !concurrent[p.ImportPath] {
 			s.plain = append(s.plain, p.ImportPath)
 			continue

@@ -28,6 +28,7 @@ type skip struct {
 // line for each package, preceded by the output of the tests that failed.
 type report struct {
 	out            io.Writer
+	origins        origins // of the tests in bundles
 	passed, failed int
 	skips          []skip
 	ended          []event  // the last event of each top-level test
@@ -58,6 +59,7 @@ func (r *report) read(events io.Reader) error {
 }
 
 func (r *report) add(e event) {
+	e.Output = originalFiles(e.Output)
 	switch e.Action {
 	case "build-output":
 		fmt.Fprint(r.out, e.Output)
@@ -75,8 +77,15 @@ func (r *report) add(e event) {
 }
 
 func (r *report) endTest(e event) {
-	if !strings.Contains(e.Test, "/") {
-		r.ended = append(r.ended, e)
+	named := r.origins.translate(e)
+	if named.Test == "" { // a member of a bundle has ended, which is not a test
+		if e.Action == "pass" {
+			r.dropOutput(e)
+		}
+		return
+	}
+	if !strings.Contains(named.Test, "/") {
+		r.ended = append(r.ended, named)
 	}
 	switch e.Action {
 	case "fail":
@@ -85,7 +94,7 @@ func (r *report) endTest(e event) {
 	case "pass":
 		r.passed++
 	case "skip":
-		s := skip{pkg: e.Package, test: e.Test}
+		s := skip{pkg: named.Package, test: named.Test}
 		for _, line := range r.pending[e.Package] {
 			if text := strings.TrimSpace(line.Output); line.Test == e.Test && !strings.HasPrefix(text, "--- SKIP") {
 				s.reason = text
@@ -93,6 +102,11 @@ func (r *report) endTest(e event) {
 		}
 		r.skips = append(r.skips, s)
 	}
+	r.dropOutput(e)
+}
+
+// dropOutput forgets the output of a test that has not failed.
+func (r *report) dropOutput(e event) {
 	// Among parallel tests, the report of a data race can be attributed to a test that has passed.
 	if slices.ContainsFunc(r.pending[e.Package], func(line event) bool { return line.Test == e.Test && strings.Contains(line.Output, "DATA RACE") }) {
 		return
