@@ -144,6 +144,7 @@ func TestALoopThroughTwoQueriesIsTraced(t *testing.T) {
 }
 
 func TestTopicsThatDependOnTwinChangesAreKnown(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

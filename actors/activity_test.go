@@ -125,6 +125,7 @@ func (h *harness) loseStores() {
 }
 
 func TestActivitySurvivesRestartsAndLostStoresAndIsSavedWithinTheHour(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()
@@ -162,6 +163,7 @@ func TestActivitySurvivesRestartsAndLostStoresAndIsSavedWithinTheHour(t *testing
 }
 
 func TestRetentionMayOvertakeUnsavedActivity(t *testing.T) {
+	t.Parallel()
 	t.Run("with stores, the activity is saved early", func(t *testing.T) {
 		h := newHarness(t)
 		h.start()

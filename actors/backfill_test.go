@@ -67,6 +67,7 @@ func (h *harness) applyBackfill() {
 }
 
 func TestBackfilledRecordsKeepTheirWindowsInTwoStages(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	var readings, ahead atomic.Int64
 	start := func() {

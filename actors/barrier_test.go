@@ -63,6 +63,7 @@ func (h *harness) createTopic(name string, partitions int32) {
 const countByDevice = "SELECT deviceId, COUNT(*) AS n INTO counts FROM tele GROUP BY deviceId, TumblingWindow(day, 7)"
 
 func TestANewHubFollowsTheNewestRulesFromItsFirstRecord(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a")
 	h := &harness{t: t, log: s.Log, node: s.Nodes["a"]}
 	h.createTopic("tele", 1)
@@ -132,6 +133,7 @@ func TestTheBarrierWaitsForTheLastNodeOfAnEarlierBuild(t *testing.T) {
 }
 
 func TestANodeRefusesAHubWithNewerRules(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.putSetting(settings.Entry{Key: settings.Hub, Value: []byte(`{"id":"07"}`)})
 	h.putSetting(settings.RulesEntry(uint32(partition.NewestRules) + 1))

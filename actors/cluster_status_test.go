@@ -10,6 +10,7 @@ import (
 )
 
 func TestEachNodeShowsTheWholeCluster(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	s.Put(s.Nodes["a"], "d")
 	for name, n := range s.Nodes {
@@ -70,6 +71,7 @@ func awaitPartitions(t *testing.T, n *actors.Node, ok func(actors.PartitionStatu
 }
 
 func TestANodeAloneIsTheOnlyMember(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

@@ -158,6 +158,7 @@ func (m *mailman) counts(want map[string]float64) {
 }
 
 func TestCommandsReachASessionInTheOrderOfSending(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	m.post(calledDevice, "0")
 	p := m.connect(calledDevice, "s1")
@@ -179,6 +180,7 @@ func TestCommandsReachASessionInTheOrderOfSending(t *testing.T) {
 // The window keeps a slow client from locking what it can't read yet; one command
 // that it does not settle holds up none of the others.
 func TestASessionIsGivenAWindowOfCommands(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	p := m.connect(calledDevice, "s1")
 	m.post(calledDevice, "0")
@@ -230,6 +232,7 @@ func TestAFailedFetchOfCommandsIsRepeated(t *testing.T) {
 }
 
 func TestACommandWhoseLockTimesOutIsDeliveredAgain(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{Lock: 20 * time.Second})
 	p := m.connect(calledDevice, "s1")
 	m.post(calledDevice, "a")
@@ -255,6 +258,7 @@ func TestACommandWhoseLockTimesOutIsDeliveredAgain(t *testing.T) {
 }
 
 func TestWhatALostConnectionHadIsDeliveredToTheNext(t *testing.T) {
+	t.Parallel()
 	for name, lose := range map[string]func(*mailman){
 		"disconnected": func(m *mailman) { m.disconnect(calledDevice, "s1") },
 		"taken over":   func(*mailman) {},
@@ -286,6 +290,7 @@ func TestWhatALostConnectionHadIsDeliveredToTheNext(t *testing.T) {
 }
 
 func TestACommandIsGivenUpAfterItsDeliveries(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{MaxDeliveries: 3})
 	p := m.connect(calledDevice, "s1")
 	m.post(calledDevice, "a", fullAck)
@@ -308,6 +313,7 @@ func TestACommandIsGivenUpAfterItsDeliveries(t *testing.T) {
 }
 
 func TestARejectedCommandIsNeverDeliveredAgain(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	p := m.connect(calledDevice, "s1")
 	m.post(calledDevice, "a", fullAck)
@@ -321,6 +327,7 @@ func TestARejectedCommandIsNeverDeliveredAgain(t *testing.T) {
 }
 
 func TestACommandWaitsAsLongAsTheHubSays(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{TTL: 2 * time.Minute, FeedbackTTL: time.Minute})
 	m.post(calledDevice, "a", fullAck)
 	m.post(calledDevice, "own", fullAck, func(c *device.NewCommand) { c.Expires = m.second(200) })
@@ -341,6 +348,7 @@ func TestACommandWaitsAsLongAsTheHubSays(t *testing.T) {
 }
 
 func TestAPurgeTakesWhatIsBeingDelivered(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	p := m.connect(calledDevice, "s1")
 	m.post(calledDevice, "a", fullAck)
@@ -360,6 +368,7 @@ func TestAPurgeTakesWhatIsBeingDelivered(t *testing.T) {
 }
 
 func TestModulesHaveCommandsOfTheirOwn(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	p := m.connect(calledDevice, "s1")
 	q := m.connect(calledModule, "s2")
@@ -392,6 +401,7 @@ func TestModulesHaveCommandsOfTheirOwn(t *testing.T) {
 
 // The commands of a module outlive the store and the time while nobody looks.
 func TestCommandsOfAModuleComeBackAfterALostStore(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	m.post(calledModule, "a")
 	m.post(calledModule, "b", func(c *device.NewCommand) { c.Expires = m.second(100) })
@@ -404,6 +414,7 @@ func TestCommandsOfAModuleComeBackAfterALostStore(t *testing.T) {
 // TestAClientIsGivenNoMoreCommandsThanItTakes: those beyond would use up their deliveries
 // while they wait behind the first.
 func TestAClientIsGivenNoMoreCommandsThanItTakes(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	for _, body := range []string{"a", "b", "c"} {
 		m.post(calledDevice, body)

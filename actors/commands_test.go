@@ -37,6 +37,7 @@ func (h *harness) restartWithoutStores(clock func() (at, stamp time.Time), meanw
 }
 
 func TestTheFiftyFirstCommandIsRefused(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	for i := range device.MaxCommands {
 		m.post(calledDevice, fmt.Sprint(i))
@@ -62,6 +63,7 @@ func TestTheFiftyFirstCommandIsRefused(t *testing.T) {
 }
 
 func TestCommandsThatNobodyCanGet(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	for name, c := range map[string]struct {
 		command device.NewCommand
@@ -90,6 +92,7 @@ func TestCommandsThatNobodyCanGet(t *testing.T) {
 }
 
 func TestAPollLocksOneCommandForAsLongAsTheHubSays(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{Lock: 5 * time.Second, MaxDeliveries: 2})
 	poll := func() *device.Delivery {
 		t.Helper()
@@ -131,6 +134,7 @@ func TestAPollLocksOneCommandForAsLongAsTheHubSays(t *testing.T) {
 }
 
 func TestFeedbackOfAllPartitionsIsRead(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	want := map[string]bool{}
 	for i := range 8 {

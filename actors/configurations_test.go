@@ -49,6 +49,7 @@ func (h *jobNode) tags(id, tags string) {
 }
 
 func TestConfigurationFollowsItsTargets(t *testing.T) {
+	t.Parallel()
 	h := newJobNode(t, 3)
 	defer func() { h.stop() }()
 	h.tags("d000", `{"site":"a"}`)
@@ -95,6 +96,7 @@ func TestConfigurationFollowsItsTargets(t *testing.T) {
 // TestNewestConfigurationWinsATie also shows that a twin that refuses a
 // configuration stays targeted.
 func TestNewestConfigurationWinsATie(t *testing.T) {
+	t.Parallel()
 	h := newJobNode(t, 1)
 	defer h.stop()
 	h.configuration("a", "*", 5, `{"properties.desired.v":1}`)

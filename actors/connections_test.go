@@ -18,6 +18,7 @@ import (
 // A credential is verified by the process that has the connection, and the identity may be
 // changed before the device's actor takes the session.
 func TestACredentialIsVerifiedAgainWhenTheIdentityHasChanged(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()
@@ -46,6 +47,7 @@ func TestACredentialIsVerifiedAgainWhenTheIdentityHasChanged(t *testing.T) {
 }
 
 func TestAConnectionIsVerifiedAgainUntilItsIdentityCanBeRead(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()
@@ -110,6 +112,7 @@ func (c lossyCluster) Request(ctx context.Context, id string, m any) (any, error
 
 // A gateway that hears nothing gives the client up; the actor must not hold on to it.
 func TestAnActorLetsGoOfASessionWhoseGatewayHeardNothing(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	r := prometheus.NewRegistry()
 	h.startWith(func(o *actors.Options) {

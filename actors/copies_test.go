@@ -14,6 +14,7 @@ import (
 // What one node had begun, the other ends: twins keep their versions, and a window has the
 // readings of before and after.
 func TestACopyGoesOnWithWhatTheOwnerHadCommitted(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t)
 	s.Standbys = 1
 	a := s.Start("a", t.TempDir())

@@ -273,6 +273,7 @@ func TestCrashedNodesLoseAndDoubleNothing(t *testing.T) {
 }
 
 func TestStoreOfALongGoneOwnerCatchesUp(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	rng := rand.New(rand.NewPCG(3, 3))
 	old, other := t.TempDir(), t.TempDir()
@@ -293,6 +294,7 @@ func TestStoreOfALongGoneOwnerCatchesUp(t *testing.T) {
 }
 
 func TestSecondNodeFencesTheFirst(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	rng := rand.New(rand.NewPCG(4, 4))
 	first := r.run(t.TempDir(), actors.Options{Heartbeat: 50 * time.Millisecond, FlushRecords: 1})
@@ -339,6 +341,7 @@ func files(t *testing.T, dir string) map[string]string {
 // A node that loses sight of the log while time goes by, like one that was
 // frozen, has to read what came meanwhile before it may close a window.
 func TestSilenceOfTheLogIsNotIdleness(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	clock := newWall()
 	n := r.run(t.TempDir(), actors.Options{Clock: clock.clock, IdleTick: 5 * time.Millisecond})
@@ -392,6 +395,7 @@ func TestSilenceOfTheLogIsNotIdleness(t *testing.T) {
 }
 
 func TestPipelinesSurviveALogThatDoesNotAnswer(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	rng := rand.New(rand.NewPCG(5, 5))
 	n := r.run(t.TempDir(), actors.Options{})
@@ -428,6 +432,7 @@ func (r *rig) released(p int32) bool {
 }
 
 func TestDeletedPipelineStartsAnewWhenAppliedAgain(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	rng := rand.New(rand.NewPCG(6, 6))
 	dir := t.TempDir()
@@ -461,6 +466,7 @@ func TestDeletedPipelineStartsAnewWhenAppliedAgain(t *testing.T) {
 }
 
 func TestPipelineWhoseTopicRefusesRowsIsSuspendedAlone(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	rng := rand.New(rand.NewPCG(7, 7))
 	// A topic that takes no batch at all.

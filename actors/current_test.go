@@ -13,6 +13,7 @@ import (
 // A patch that is in the log was or may have been accepted before the node
 // ended: the first twin that the next life of the node shows must hold it.
 func TestFirstReadAfterAStartHoldsAllThatWasAccepted(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	ref := device.Ref{Device: "d"}

@@ -122,6 +122,7 @@ func TestATopicMadeAnewIsReadFromItsStart(t *testing.T) {
 // Another node may have had the core when the topic was made again, so that the store here is of the
 // topic before.
 func TestTheStoreOfATopicMadeAnewIsNotThatOfTheOld(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	base := time.Now().UTC().Truncate(10 * time.Second)
 	create := func() {

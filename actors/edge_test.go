@@ -10,6 +10,7 @@ import (
 // An edge device that is made through the node has its modules, and who makes one of
 // them before it has credentials gets it.
 func TestANewEdgeDeviceHasItsModules(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

@@ -112,6 +112,7 @@ func (h *harness) createDevice(id string) {
 }
 
 func TestSystemEventsAreNumberedOnlyByARouteOrTheSetting(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	n := r.run(t.TempDir(), actors.Options{})
 	defer n.end()
@@ -143,6 +144,7 @@ func TestSystemEventsAreNumberedOnlyByARouteOrTheSetting(t *testing.T) {
 }
 
 func TestSequenceNumbersContinueAfterTheLossOfTheStores(t *testing.T) {
+	t.Parallel()
 	r := newRouted(t)
 	dir := t.TempDir()
 	n := r.run(dir, actors.Options{ReleaseTimeout: time.Millisecond})
@@ -202,6 +204,7 @@ func TestLongRunsOfSystemEventsBecomeGapsThatSurviveARestart(t *testing.T) {
 }
 
 func TestSequenceNumbersRestartWithARecreatedTopic(t *testing.T) {
+	t.Parallel()
 	r := newRouted(t)
 	dir := t.TempDir()
 	n := r.run(dir, actors.Options{})

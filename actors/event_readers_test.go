@@ -24,6 +24,7 @@ func (f fakeReaders) MeetEventReaders(others []ingest.EventReader) []ingest.Even
 }
 
 func TestProcessesTellEachOtherWhoReadsEvents(t *testing.T) {
+	t.Parallel()
 	readers := func(r ingest.EventReader) fakeReaders {
 		return fakeReaders{[]ingest.EventReader{r}, make(chan ingest.EventReader, 1000)}
 	}

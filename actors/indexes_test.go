@@ -55,6 +55,7 @@ func (h *harness) createIndex(path string) {
 }
 
 func TestIndexesAreMadeUsedKeptAndDropped(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()
@@ -129,6 +130,7 @@ func TestTargetConditionsGetIndexes(t *testing.T) {
 // Pages that are asked for while twins, indexes and the node change hold every
 // device that matches from beginning to end once, in the order of a scan.
 func TestContinuationHoldsWhileIndexesComeAndGo(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()
@@ -176,6 +178,7 @@ func TestContinuationHoldsWhileIndexesComeAndGo(t *testing.T) {
 // Writers, an index that comes and goes, and readers that look for what they have
 // written: each is found, by whatever way.
 func TestEveryWriteIsFoundAtOnceThroughAnIndex(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()
@@ -218,6 +221,7 @@ func TestEveryWriteIsFoundAtOnceThroughAnIndex(t *testing.T) {
 }
 
 func TestPathsOfQueriesSeenOftenGetAnIndex(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()

@@ -27,6 +27,7 @@ func (h *jobNode) queued(deviceID, messageID string) (n int) {
 }
 
 func TestMessageJobQueuesOneMessageForEachDeviceWithRoom(t *testing.T) {
+	t.Parallel()
 	h := newJobNode(t, 6)
 	defer h.stop()
 	for range device.MaxCommands {

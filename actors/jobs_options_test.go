@@ -69,6 +69,7 @@ func TestRateLimitsHowManyDevicesAJobBegins(t *testing.T) {
 }
 
 func TestHaltThresholdEndsAJob(t *testing.T) {
+	t.Parallel()
 	const devices = 300 // enough for 15 s, because the job begins devices while it waits for results
 	h := newJobNode(t, devices)
 	defer h.stop()
@@ -98,6 +99,7 @@ func TestHaltThresholdEndsAJob(t *testing.T) {
 // TestCancelLeavesWhatIsNotBegun also shows that progress is seen while the job
 // runs.
 func TestCancelLeavesWhatIsNotBegun(t *testing.T) {
+	t.Parallel()
 	const devices = 150 // enough for 15 s
 	h := newJobNode(t, devices)
 	defer h.stop()
@@ -127,6 +129,7 @@ func TestCancelLeavesWhatIsNotBegun(t *testing.T) {
 }
 
 func TestCancelLetsCallsThatWereMadeHaveTheirOutcome(t *testing.T) {
+	t.Parallel()
 	h := newJobNode(t, 2)
 	defer h.stop()
 	answer := make(chan struct{})
@@ -144,6 +147,7 @@ func TestCancelLetsCallsThatWereMadeHaveTheirOutcome(t *testing.T) {
 }
 
 func TestJobsAreForgottenAfterTheirHistory(t *testing.T) {
+	t.Parallel()
 	h := newJobNode(t, 5)
 	h.job("old", fmt.Sprintf(twinJob, "*"))
 	h.ended("old")

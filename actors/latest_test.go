@@ -54,6 +54,7 @@ func (h *harness) awaitLatest(on bool) {
 }
 
 func TestLatestValuesSurviveLostStoresAndRetention(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()
@@ -78,6 +79,7 @@ func TestLatestValuesSurviveLostStoresAndRetention(t *testing.T) {
 }
 
 func TestTheSettingDiscardsLatestValues(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()
@@ -180,6 +182,7 @@ func TestLatestValuesInACluster(t *testing.T) {
 }
 
 func TestAJobPicksDevicesByTheirLatestValues(t *testing.T) {
+	t.Parallel()
 	h := newJobNode(t, 0)
 	defer h.stop()
 	h.activate()

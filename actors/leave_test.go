@@ -11,6 +11,7 @@ import (
 )
 
 func TestANodeThatLeavesHandsItsPartitionsOver(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t)
 	a := s.Start("a", t.TempDir())
 	s.Put(a, "d")

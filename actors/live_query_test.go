@@ -156,6 +156,7 @@ func refInRow(t *testing.T, row string) string {
 }
 
 func TestLiveQueryTellsWhatComesChangesAndGoes(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()
@@ -207,6 +208,7 @@ func TestLiveQueryTellsWhatComesChangesAndGoes(t *testing.T) {
 // Whatever comes and goes, whether the node stops or is fenced in the middle, the
 // reader's rows become those of the query, and no row goes back in time.
 func TestLiveQueryKeepsUpWithRandomChangesAndRestarts(t *testing.T) {
+	t.Parallel()
 	seeds := []uint64{0, 1, 2}
 	if !soak.On() {
 		seeds = []uint64{1}
@@ -358,6 +360,7 @@ func TestLiveQuerySurvivesThatPartitionsGoAndComeBack(t *testing.T) {
 }
 
 func TestLiveQueryResumesWithWhatHasChangedAlone(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()
@@ -409,6 +412,7 @@ func TestLiveQueryResumesWithWhatHasChangedAlone(t *testing.T) {
 
 // A reader that does not take its events is cut, and can resume where it was.
 func TestSlowReaderOfALiveQueryIsCut(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.startWith(func(o *actors.Options) { o.Live = queries.LiveOptions{QueueBytes: 4 << 10} })
 	defer func() { h.stop() }()
@@ -447,6 +451,7 @@ func TestSlowReaderOfALiveQueryIsCut(t *testing.T) {
 
 // The first answer is read at the reader's pace, however large it is.
 func TestFirstAnswerOfALiveQueryWaitsForItsReader(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.startWith(func(o *actors.Options) { o.Live = queries.LiveOptions{QueueBytes: 2 << 10} })
 	defer func() { h.stop() }()
@@ -463,6 +468,7 @@ func TestFirstAnswerOfALiveQueryWaitsForItsReader(t *testing.T) {
 }
 
 func TestLiveQueriesAreBounded(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.startWith(func(o *actors.Options) { o.Live = queries.LiveOptions{Queries: 2, Rows: 15} })
 	defer func() { h.stop() }()

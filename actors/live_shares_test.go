@@ -11,6 +11,7 @@ import (
 )
 
 func TestTheRowsOfLiveQueriesAreShared(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.startWith(func(o *actors.Options) { o.Live = queries.LiveOptions{Rows: 100} })
 	defer func() { h.stop() }()

@@ -152,6 +152,7 @@ func (l *live) pass(a int64) {
 // Semantics 15-J: each partition closes its windows by the idle clock when it falls
 // silent, no second earlier, and no partition waits for the other.
 func TestSilentPartitionsCloseTheirWindowsByTick(t *testing.T) {
+	t.Parallel()
 	l := newLive(t, pipelines.Definition{Late: 5 * windows.Second})
 	for _, s := range []struct {
 		p         int
@@ -209,6 +210,7 @@ func TestSilentPartitionsCloseTheirWindowsByTick(t *testing.T) {
 // Semantics 15-J with a merge: one count over both partitions waits for the silent one, whose idle
 // clock moves it on.
 func TestSilentPartitionsCloseTheWindowsThatTheyShare(t *testing.T) {
+	t.Parallel()
 	l := newLive(t, pipelines.Definition{Late: 5 * windows.Second})
 	err := l.node.ApplyPipelines(t.Context(), device.Audit{}, pipelines.Definition{
 		Name: "all", Late: 5 * windows.Second, Early: pipelines.DefaultEarly,
@@ -262,6 +264,7 @@ func TestSilentPartitionsCloseTheWindowsThatTheyShare(t *testing.T) {
 // Semantics 2.9: what the policies put aside arrives on the late topic with the reason
 // and the clocks that it was judged by.
 func TestLateRowsArriveWithTheirReason(t *testing.T) {
+	t.Parallel()
 	l := newLive(t, pipelines.Definition{Late: 5 * windows.Second, OnLate: "side_output", OnOutOfOrder: "side_output"})
 	l.send(1, 30, 30)
 	l.send(1, 1, 40)   // before 40 − 5
@@ -283,6 +286,7 @@ func TestLateRowsArriveWithTheirReason(t *testing.T) {
 
 // Semantics 17: why names what holds a watermark back and when it will move by itself.
 func TestWhyNamesWhatHoldsTheWatermark(t *testing.T) {
+	t.Parallel()
 	l := newLive(t, pipelines.Definition{Late: 5 * windows.Second, OutOfOrder: 2 * windows.Second})
 	l.send(0, 11, 12)
 	w, err := l.node.Why(t.Context(), "live", l.keys[0], l.second(20))
@@ -320,6 +324,7 @@ func TestWhyNamesWhatHoldsTheWatermark(t *testing.T) {
 
 // Design 3.6: a pipeline that takes its time delays no twin.
 func TestTwinsDoNotWaitForSlowPipelines(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	var err error
 	h.node, err = actors.Start(t.Context(), actors.Options{

@@ -141,6 +141,7 @@ func (c *caller) metric(name, value string) (sum float64) {
 }
 
 func TestMethodGoesToDeviceAndBack(t *testing.T) {
+	t.Parallel()
 	c := newCaller(t)
 	defer c.stop()
 	p := c.attach("s1", true)
@@ -164,6 +165,7 @@ func TestMethodGoesToDeviceAndBack(t *testing.T) {
 }
 
 func TestMethodOfDeviceThatIsNotThereFailsAtOnce(t *testing.T) {
+	t.Parallel()
 	c := newCaller(t)
 	defer c.stop()
 	never := time.Minute
@@ -193,6 +195,7 @@ func TestMethodOfDeviceThatIsNotThereFailsAtOnce(t *testing.T) {
 }
 
 func TestMethodWaitsForDeviceToComeAndSubscribe(t *testing.T) {
+	t.Parallel()
 	c := newCaller(t)
 	defer c.stop()
 	var done []<-chan outcome
@@ -215,6 +218,7 @@ func TestMethodWaitsForDeviceToComeAndSubscribe(t *testing.T) {
 }
 
 func TestMethodTimesOut(t *testing.T) {
+	t.Parallel()
 	c := newCaller(t)
 	defer c.stop()
 	if got := await(t, c.call(device.MethodCall{ConnectTimeout: time.Millisecond}), "end"); !errors.Is(got.err, device.ErrNotOnline) {
@@ -232,6 +236,7 @@ func TestMethodTimesOut(t *testing.T) {
 }
 
 func TestMethodFailsAtOnceWhenItsConnectionEnds(t *testing.T) {
+	t.Parallel()
 	c := newCaller(t)
 	defer c.stop()
 	for _, tt := range []struct {
@@ -271,6 +276,7 @@ func TestMethodFailsAtOnceWhenItsConnectionEnds(t *testing.T) {
 }
 
 func TestMethodsOfOneDeviceAreBounded(t *testing.T) {
+	t.Parallel()
 	c := newCaller(t)
 	defer c.stop()
 	p := c.attach("s1", true)
@@ -301,6 +307,7 @@ func TestMethodsOfOneDeviceAreBounded(t *testing.T) {
 }
 
 func TestAnswersThatCannotBePassedOnAreSaidSo(t *testing.T) {
+	t.Parallel()
 	c := newCaller(t)
 	defer c.stop()
 	p := c.attach("s1", true)
@@ -315,6 +322,7 @@ func TestAnswersThatCannotBePassedOnAreSaidSo(t *testing.T) {
 }
 
 func TestMethodsEndWithTheNode(t *testing.T) {
+	t.Parallel()
 	c := newCaller(t)
 	p := c.attach("s1", true)
 	sent := c.call(device.MethodCall{})

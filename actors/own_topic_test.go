@@ -16,6 +16,7 @@ import (
 // Rows in the device log would come back as messages, each of which makes another
 // one. A pipeline of the settings that would do so is listed with the cause.
 func TestNoPipelineWritesATopicOfTheHub(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	dir := t.TempDir()
 	n := r.run(dir, actors.Options{})
@@ -44,6 +45,7 @@ func TestNoPipelineWritesATopicOfTheHub(t *testing.T) {
 }
 
 func TestOnlyStoredPipelinesWriteToReservedNames(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	n := r.run(t.TempDir(), actors.Options{})
 	defer n.end()

@@ -54,6 +54,7 @@ func (h *harness) wantSetting(key, want string) {
 }
 
 func TestAPipelineKeepsItsRulesUntilItIsUpgraded(t *testing.T) {
+	t.Parallel()
 	h, d := upgradedHub(t, settings.Entry{Key: settings.Rules})
 	defer h.stop()
 	h.store(streams.How{}, d)

@@ -53,6 +53,7 @@ func wantStart(t *testing.T, a streams.Applied, kind string) {
 }
 
 func TestEveryPipelineOverDevicesStartsAtThePresent(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()
@@ -81,6 +82,7 @@ func TestEveryPipelineOverDevicesStartsAtThePresent(t *testing.T) {
 }
 
 func TestAPipelineOverDevicesMissesNothingIfTheNodeStopsBeforeItRuns(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	h.sendNumbers("hub.device-log", 1, 2)
@@ -94,6 +96,7 @@ func TestAPipelineOverDevicesMissesNothingIfTheNodeStopsBeforeItRuns(t *testing.
 }
 
 func TestAPipelineThatJoinsACoreWithABacklogSkipsTheBacklog(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	h.node.Runner.Close() // the cores start only after the restart, 20 records behind the second pipeline
@@ -109,6 +112,7 @@ func TestAPipelineThatJoinsACoreWithABacklogSkipsTheBacklog(t *testing.T) {
 }
 
 func TestApplySaysWhereAPipelineOverATopicStarts(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 2}); err != nil {
 		t.Fatal(err)
@@ -137,6 +141,7 @@ func (h *harness) unfinishUpgrade() {
 }
 
 func TestNewFeaturesOfPipelinesWaitForTheUpgrade(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

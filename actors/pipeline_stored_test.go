@@ -35,6 +35,7 @@ func (w *queryWarnings) Handle(_ context.Context, r slog.Record) error {
 }
 
 func TestTheLogWarnsOnceAboutAStoredPipelineAtStartup(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	h.apply("long", "SELECT deviceId, COUNT(*) AS n INTO o FROM devices GROUP BY deviceId, TumblingWindow(day, 8)")
@@ -53,6 +54,7 @@ func TestTheLogWarnsOnceAboutAStoredPipelineAtStartup(t *testing.T) {
 }
 
 func TestAStoredPipelineOverAClosedTopicDoesNotRun(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

@@ -16,6 +16,7 @@ import (
 // What is told of windows is what the result topics have, in one stage and in two, also after a
 // restart.
 func TestTimeOfPipelinesAgreesWithTheirRows(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 2}); err != nil {
 		t.Fatal(err)

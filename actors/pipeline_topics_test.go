@@ -9,6 +9,7 @@ import (
 )
 
 func TestPipelinesAreAppliedTogetherOrNotAtAll(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 2}, eventlog.TopicSpec{Name: "one", Partitions: 1}); err != nil {
 		t.Fatal(err)

@@ -52,6 +52,7 @@ func TestATrialOnANodeKeepsToItsMemory(t *testing.T) {
 }
 
 func TestCheckAndApplyDoNothingForAClientThatHasGone(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

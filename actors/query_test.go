@@ -96,6 +96,7 @@ func (h *harness) ask(text string, limit int, between func()) (rows []string) {
 }
 
 func TestQueryOverAllPartitions(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()
@@ -145,6 +146,7 @@ func TestQueryOverAllPartitions(t *testing.T) {
 }
 
 func TestModulesAreACollectionOfTheirOwn(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()
@@ -188,6 +190,7 @@ func TestModulesAreACollectionOfTheirOwn(t *testing.T) {
 // Every device that exists from beginning to end is answered exactly once,
 // whatever comes and goes meanwhile and whether the node restarts.
 func TestContinuationHoldsUnderChangesAndRestarts(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()
@@ -229,6 +232,7 @@ func TestContinuationHoldsUnderChangesAndRestarts(t *testing.T) {
 
 // A query asked right after a write holds the write (field: stale queries).
 func TestQueryRightAfterAWriteHoldsTheWrite(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer func() { h.stop() }()

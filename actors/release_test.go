@@ -32,6 +32,7 @@ type kept struct {
 // today. Its store is lost: they are built anew from the log, and the rows that
 // follow are those that the release itself wrote.
 func TestWindowsThatReleaseA1f756fLeftOpenGoOn(t *testing.T) {
+	t.Parallel()
 	const always = 100 * 365 * 24 * time.Hour
 	f, err := os.Open("testdata/a1f756f.jsonl")
 	if err != nil {

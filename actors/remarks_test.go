@@ -14,6 +14,7 @@ import (
 // that is said before the pipeline runs, if there are records, and with a count
 // while it does.
 func TestRecordsWithoutAKeyAreSpokenOf(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	n := r.run(t.TempDir(), actors.Options{})
 	defer n.end()
@@ -53,6 +54,7 @@ func TestRecordsWithoutAKeyAreSpokenOf(t *testing.T) {
 
 // A pipeline over a topic that is not there waits without an end if nobody is told.
 func TestAMissingSourceIsSpokenOf(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	n := r.run(t.TempDir(), actors.Options{})
 	defer n.end()

@@ -100,6 +100,7 @@ func (r *routed) once() {
 // At each write to the log that follows a message the connection to it is lost,
 // and comes back.
 func TestRoutesLoseAndDoubleNothingAtACut(t *testing.T) {
+	t.Parallel()
 	r := newRouted(t)
 	n := r.run(t.TempDir(), actors.Options{FlushRecords: 30})
 	r.routes(n)
@@ -142,6 +143,7 @@ func TestRoutesLoseAndDoubleNothingAtACrash(t *testing.T) {
 // What is sent before a change of the routes goes by the old ones or the new, to one
 // place; what is sent after it never by the old. A crash in between changes nothing.
 func TestAChangeOfRoutesSplitsTheLogOnce(t *testing.T) {
+	t.Parallel()
 	r := newRouted(t)
 	dir := t.TempDir()
 	o := actors.Options{ReleaseTimeout: time.Millisecond}

@@ -111,6 +111,7 @@ func TestAWebhookOutlivesItsTopic(t *testing.T) {
 // Messages reach each endpoint of their routes once over a restart; what a
 // webhook refuses is a dead letter and holds up nothing.
 func TestMessagesReachTheEndpointsOfTheirRoutes(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	hook := &receiver{got: map[string]int{}}
 	start := func() {

@@ -132,6 +132,7 @@ func TestASessionIsThereForWhoComesBack(t *testing.T) {
 
 // What is made again under an old name has no past.
 func TestASessionGoesWithItsIdentity(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	g := m.visit(calledDevice, device.NeverExpires, false)
 	g.subscribe("methods")
@@ -171,6 +172,7 @@ func TestOnlyTheCurrentSessionIsKept(t *testing.T) {
 // However often a client reconnects, and whatever happens to the node, a command
 // that it has not acknowledged is delivered once, with one packet id.
 func TestReconnectsAreNoDeliveries(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	g := m.visit(calledDevice, device.NeverExpires, false)
 	m.node.Ready(g.ref, g.session, ingest.FeatureCommands, true)
@@ -214,6 +216,7 @@ func TestReconnectsAreNoDeliveries(t *testing.T) {
 // A device that comes back costs the records of its connection, as ever: what it
 // had subscribed to is there already.
 func TestComingBackWritesNoSubscriptions(t *testing.T) {
+	t.Parallel()
 	m := newMailman(t, device.CommandRules{})
 	g := m.visit(calledDevice, device.NeverExpires, false)
 	g.subscribe("a")

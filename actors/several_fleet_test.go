@@ -10,6 +10,7 @@ import (
 
 // Configurations and indexes that are made at one node reach the devices of all.
 func TestConfigurationsAndIndexesReachDevicesOfAllNodes(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	a, b := harnessAt(s.T, s.Nodes["a"]), harnessAt(s.T, s.Nodes["b"])
 	for n := range 20 {

@@ -16,6 +16,7 @@ func harnessAt(t *testing.T, n *actors.Node) *harness { return &harness{t: t, no
 
 // A live query holds devices of all nodes, also while partitions move.
 func TestLiveQueriesFollowDevicesOfAllNodes(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	a, b := harnessAt(s.T, s.Nodes["a"]), harnessAt(s.T, s.Nodes["b"])
 	for n := range 40 {

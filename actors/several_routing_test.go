@@ -17,6 +17,7 @@ import (
 // A change of routes holds for the devices of all nodes once it is made, and any node tells
 // what has become of their messages.
 func TestRoutesHoldForDevicesOfAllNodes(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	a := harnessAt(s.T, s.Nodes["a"])
 	var err error
@@ -78,6 +79,7 @@ func TestRoutesHoldForDevicesOfAllNodes(t *testing.T) {
 }
 
 func TestAnyNodeReadsTheFeedbackOfAllDevices(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	a, b := s.Nodes["a"], s.Nodes["b"]
 	want := map[string]bool{}
@@ -107,6 +109,7 @@ func TestAnyNodeReadsTheFeedbackOfAllDevices(t *testing.T) {
 }
 
 func TestAnyNodeIsToldOfFeedbackAndFiles(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	a, b := s.Nodes["a"], s.Nodes["b"]
 	// told waits at a node for what is caused meanwhile, until it has got it.

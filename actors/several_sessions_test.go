@@ -10,6 +10,7 @@ import (
 )
 
 func TestADisabledDeviceIsDisconnectedThroughABusyLink(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	owner, other := s.Nodes["a"], s.Nodes["b"]
 	if !owner.Owns(owner.PartitionOf("d")) {

@@ -10,6 +10,7 @@ import (
 )
 
 func TestAnyNodeAnswersForAllDevices(t *testing.T) {
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	a, b := s.Nodes["a"], s.Nodes["b"]
 	for i := range 8 {

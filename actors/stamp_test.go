@@ -13,6 +13,7 @@ import (
 // TestRowsAreStampedByALogWhoseClockIsAnother: a log refuses rows from more than an hour
 // ahead of its clock, which nobody but a node with a wrong clock writes.
 func TestRowsAreStampedByALogWhoseClockIsAnother(t *testing.T) {
+	t.Parallel()
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 1}); err != nil {
 		t.Fatal(err)

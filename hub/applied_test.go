@@ -81,6 +81,7 @@ func TestANodeOfSeveralAppliesItsConfigurationWhenItHasChanged(t *testing.T) {
 }
 
 func TestDamageToWhatWasAppliedIsNamed(t *testing.T) {
+	t.Parallel()
 	cfg := wiretest.Config(t.TempDir())
 	startTestNode(t, Options{Config: cfg}).Stop()
 	for _, text := range []string{"{", "null"} {

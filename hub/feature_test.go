@@ -49,6 +49,7 @@ func wantSteps(t *testing.T, steps chan string, want ...string) {
 }
 
 func TestFeaturesStartInOrderAndCloseInReverse(t *testing.T) {
+	t.Parallel()
 	steps := make(chan string, 100)
 	empty := Feature{Name: "empty", Open: func(*Parts) (*Hooks, error) { return &Hooks{}, nil }}
 	n := startTestNode(t, Options{Config: wiretest.Config(t.TempDir()), Features: []Feature{empty, loggedFeature("a", steps), loggedFeature("b", steps)}})

@@ -8,6 +8,7 @@ import (
 )
 
 func TestTheIPFilterClosesTheConnectionsThatItRejects(t *testing.T) {
+	t.Parallel()
 	n := newWireNode(t)
 	n.Device("d1")
 	c := n.Connect(wiretest.Hello{ID: "d1"})

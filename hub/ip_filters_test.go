@@ -16,6 +16,7 @@ import (
 )
 
 func TestFilterOfTheSettingsRejectsDevices(t *testing.T) {
+	t.Parallel()
 	n := hubtest.StartNode(t)
 	n.MakeDevice(t, "d1")
 	logger := slog.New(slog.DiscardHandler)

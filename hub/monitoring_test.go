@@ -14,6 +14,7 @@ import (
 )
 
 func TestMetricsDescribeASingleNode(t *testing.T) {
+	t.Parallel()
 	deviceCA := (*pkitest.Signer)(nil).Sign(t, "Factory", true)
 	cfg := wiretest.Config(t.TempDir())
 	cfg.TLS = config.TLSConfig{DeviceCA: configtest.File(t, "device-ca.pem", deviceCA.PEM())}

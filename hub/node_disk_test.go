@@ -205,6 +205,7 @@ func TestHealthTellsOfADamagedLog(t *testing.T) {
 
 // A node that can't read its settings ends and says what to do.
 func TestANodeDoesNotWaitForDamagedSettings(t *testing.T) {
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
 	c := wiretest.Config(data)
 	c.Log.Compression = "none"

@@ -84,6 +84,7 @@ func TestAFloodLeavesTheRefusalsOfOthers(t *testing.T) {
 
 // Whichever way a device comes, the node says why it isn't let in, and what helps.
 func TestRefusedDevicesFindOutWhy(t *testing.T) {
+	t.Parallel()
 	n := newWireNode(t)
 	n.Device("d1")
 	n.Device("d2")

@@ -149,6 +149,7 @@ func TestAChangeOfRetentionReachesExistingTopics(t *testing.T) {
 }
 
 func TestAChangeOfRetentionReachesTheEmbeddedLog(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	for _, retention := range []time.Duration{7 * oneDay, 2 * oneDay} {
 		cfg := wiretest.Config(data)
@@ -162,6 +163,7 @@ func TestAChangeOfRetentionReachesTheEmbeddedLog(t *testing.T) {
 }
 
 func TestANodeRefusesTopicsThatWouldLoseState(t *testing.T) {
+	t.Parallel()
 	r := newRetentionRig(t)
 	r.set("checkpoints", eventlog.ConfigRetention, "-1") // which does not make up for compaction
 	for _, tc := range []struct{ topic, wrong, right string }{

@@ -65,6 +65,7 @@ func valueOf(r *kgo.Record, name string) string {
 // and properties of azure-iot-wire 9.4 as headers; enrichments are on the copies
 // for their endpoints alone, and no property of a device passes for an annotation.
 func TestAForeignKafkaClientReadsRoutedMessages(t *testing.T) {
+	t.Parallel()
 	n := newWireNode(t)
 	n.Device("d1")
 	n.Device("d1/m1")

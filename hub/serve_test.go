@@ -14,6 +14,7 @@ import (
 )
 
 func TestRunInfoLeadsToTheNode(t *testing.T) {
+	t.Parallel()
 	data, err := datadir.Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

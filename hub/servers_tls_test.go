@@ -59,6 +59,7 @@ func TestNodesWithOneHubKeyResumeSessionsAndStillCheckCertificates(t *testing.T)
 
 // The Node.js SDK retries after this CONNACK, but gives up if its first handshake is closed.
 func TestDevicesOverTheConnectionRateGetServerUnavailable(t *testing.T) {
+	t.Parallel()
 	n := newWireNode(t, func(c *config.Config) { c.Throttle.Connections = "1/h" })
 	n.Device("d")
 	n.Answered(wiretest.Hello{ID: "stranger"}) // takes nothing from the rate

@@ -94,6 +94,7 @@ func putSetting(t *testing.T, log, key, value string) {
 }
 
 func TestNodesThatStartAtOnceHaveOneCAAndOneToken(t *testing.T) {
+	t.Parallel()
 	log := sharedLog(t)
 	var g errgroup.Group
 	var nodes []*member
@@ -114,6 +115,7 @@ func TestNodesThatStartAtOnceHaveOneCAAndOneToken(t *testing.T) {
 }
 
 func TestANodeThatRanAloneGivesItsCredentialsToTheOthers(t *testing.T) {
+	t.Parallel()
 	log := sharedLog(t)
 	first := newMember(t, log, 'k')
 	if err := first.env.openCredentials(first.cfg); err != nil {
@@ -133,6 +135,7 @@ func TestANodeThatRanAloneGivesItsCredentialsToTheOthers(t *testing.T) {
 
 // TestADeletedTokenIsReplacedOnAllNodes: it is what helps when a token was stolen.
 func TestADeletedTokenIsReplacedOnAllNodes(t *testing.T) {
+	t.Parallel()
 	log := sharedLog(t)
 	first, second := newMember(t, log, 'k'), newMember(t, log, 'k')
 	for _, m := range []*member{first, second} {
@@ -159,6 +162,7 @@ func TestADeletedTokenIsReplacedOnAllNodes(t *testing.T) {
 }
 
 func TestANodeThatDoesNotBelongToTheHubIsRefused(t *testing.T) {
+	t.Parallel()
 	log := sharedLog(t)
 	if err := newMember(t, log, 'k').join(t); err != nil {
 		t.Fatal(err)
@@ -192,6 +196,7 @@ func TestANodeThatDoesNotBelongToTheHubIsRefused(t *testing.T) {
 }
 
 func TestANodeAloneLeavesAHubOfSeveralNodesAlone(t *testing.T) {
+	t.Parallel()
 	addr := sharedLog(t)
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{addr}})
 	if err != nil {

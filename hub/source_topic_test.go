@@ -93,6 +93,7 @@ func (s *sourceTopic) until(n *wiretest.Node, path, text string) {
 // Records that retention has deleted unread are not passed over in silence: the pipeline stops
 // until it is applied again.
 func TestPipelinesWhoseInputWasDeletedStopUntilTheyAreAppliedAgain(t *testing.T) {
+	t.Parallel()
 	s := newSourceTopic(t, 1)
 	const query = `{"query":"SELECT n INTO rows FROM tele"}`
 	n := s.start()

@@ -9,6 +9,7 @@ import (
 )
 
 func TestTheStateTopicOfAnEarlierReleaseIsCompactedWithinHours(t *testing.T) {
+	t.Parallel()
 	const topic, want = "gemello.state", "3600000 7200000 3600000"
 	r := newRetentionRig(t)
 	settings := func() string {

@@ -16,6 +16,7 @@ import (
 // Strangers come to both ports of requests, and have sent no token when they are
 // waited for.
 func TestRequestsOfStrangersAreBoundedOnEveryPort(t *testing.T) {
+	t.Parallel()
 	c := configtest.Node("127.0.0.1")
 	c.Listeners.HTTPS = "127.0.0.1:0"
 	bound, err := listen.NewBinder(false).Bind(c)

@@ -15,6 +15,7 @@ import (
 
 // Whatever the partitions hold, the newest are those that sorting all records gives.
 func TestNewestRecordsAgreeWithSorting(t *testing.T) {
+	t.Parallel()
 	r := newTopicsRig(t)
 	const partitions = 5
 	r.topic("t", partitions)
@@ -61,6 +62,7 @@ func first(list []string) string { return append(slices.Clone(list), "nothing")[
 
 // Large records are left out rather than held, and it is said how many.
 func TestNewestRecordsAreBoundedInBytes(t *testing.T) {
+	t.Parallel()
 	r := newTopicsRig(t)
 	r.topic("t", 1)
 	const size, records = 900 << 10, 12

@@ -14,6 +14,7 @@ import (
 
 // Who reads a topic to its end right after a device has sent finds all that was sent.
 func TestTailToTheEndHoldsWhatWasSentBefore(t *testing.T) {
+	t.Parallel()
 	n := newWireNode(t)
 	devices := []string{"d1", "d2"}
 	for _, id := range devices {
@@ -32,6 +33,7 @@ func TestTailToTheEndHoldsWhatWasSentBefore(t *testing.T) {
 }
 
 func TestTailToTheEndWaitsForALateCommit(t *testing.T) {
+	t.Parallel()
 	r := newTopicsRig(t)
 	r.topic("h.events", 1)
 	r.append(eventlog.Record{Topic: "h.device-log"}, eventlog.Record{Topic: "h.device-log"})
@@ -47,6 +49,7 @@ func TestTailToTheEndWaitsForALateCommit(t *testing.T) {
 }
 
 func TestAMissingTopicIsNotFoundAndTheOneMeantIsNamed(t *testing.T) {
+	t.Parallel()
 	// A tail to the end waits for what was sent before, which takes longer here than an
 	// answer waits for its first record.
 	n := newWireNode(t, func(c *config.Config) { c.Commit.Interval = config.Duration(time.Second) })

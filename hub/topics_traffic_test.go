@@ -11,6 +11,7 @@ import (
 )
 
 func TestTrafficEqualsACountOfTheRecords(t *testing.T) {
+	t.Parallel()
 	const minute, hour, day = time.Minute, time.Hour, 24 * time.Hour
 	type ages = []time.Duration
 	now := time.Now().Truncate(day).Add(-day + 4*minute)

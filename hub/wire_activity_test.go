@@ -14,6 +14,7 @@ import (
 
 // A device that has no session is seen by its messages.
 func TestLastActivityFollowsMessagesOverHTTPS(t *testing.T) {
+	t.Parallel()
 	n := newWireNode(t)
 	n.Device("d1")
 	if got := n.Twin("d1").Member(t, "lastActivityTime"); got != "0001-01-01T00:00:00Z" {
@@ -28,6 +29,7 @@ func TestLastActivityFollowsMessagesOverHTTPS(t *testing.T) {
 // The page on events is held against events of a running node: each header and
 // body that it names, and its example bodies.
 func TestEventsAreWhatTheirPageSays(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile("../docs/internals/formats/events.md")
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 )
 
 func TestGenericMQTTDevices(t *testing.T) {
+	t.Parallel()
 	n := newWireNode(t, func(c *config.Config) { c.MQTT.Generic = true })
 	other, err := credential.NewKeys(rand.Reader)
 	if err != nil {

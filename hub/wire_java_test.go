@@ -28,6 +28,7 @@ func javaHello(id string) wiretest.Hello {
 }
 
 func TestJavaDevices(t *testing.T) {
+	t.Parallel()
 	on := newWireNode(t).Lines("java", func(_ *wiretest.Client, id string) wiretest.Hello { return javaHello(id) })
 	on("a HostName with a dot: 127.0.0.1 is in the certificate", func(n *wiretest.Client, _ string, c *wiretest.Frames) {
 		leaf := c.State.PeerCertificates[0]
@@ -194,6 +195,7 @@ func TestJavaDevices(t *testing.T) {
 
 // What azure-iot-wire 13.4 says of clients that have no section of their own.
 func TestOtherDevices(t *testing.T) {
+	t.Parallel()
 	node := newWireNode(t)
 	devices := 0
 	on := func(line string, test func(n *wiretest.Client, id string)) {

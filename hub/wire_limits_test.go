@@ -69,6 +69,7 @@ func sized(n int) string {
 // A document or patch that breaks a rule is refused whole: the twin is byte for
 // byte what it was, and no version has grown.
 func TestATwinThatBreaksALimitIsRefusedWhole(t *testing.T) {
+	t.Parallel()
 	node := newWireNode(t)
 	for _, section := range []struct {
 		name   string

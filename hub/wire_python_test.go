@@ -36,6 +36,7 @@ func pythonHello(n *wiretest.Client, id string) wiretest.Hello {
 }
 
 func TestPythonDevices(t *testing.T) {
+	t.Parallel()
 	node := newWireNode(t)
 	on := node.Lines("py", pythonHello)
 	on("TLS 1.2 only, no ALPN", func(n *wiretest.Client, id string, c *wiretest.Frames) {

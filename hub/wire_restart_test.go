@@ -94,6 +94,7 @@ func (s *survivor) works(f *wiretest.Frames, mark string) {
 
 // Devices whose SDK keeps its session do not subscribe again when they are back.
 func TestARestartIsNoEventForADevice(t *testing.T) {
+	t.Parallel()
 	s := newSurvivor(t)
 	for _, id := range []string{"d", "d/m"} {
 		s.Device(id)
@@ -152,6 +153,7 @@ func TestARestartIsNoEventForADevice(t *testing.T) {
 // A client that was told that its session is a new one has no other after a crash,
 // nor has a device that was made again.
 func TestWhatHasEndedStaysEnded(t *testing.T) {
+	t.Parallel()
 	s := newSurvivor(t)
 	for _, tt := range []struct {
 		rule string

@@ -18,6 +18,7 @@ import (
 )
 
 func TestPythonServices(t *testing.T) {
+	t.Parallel()
 	node := newWireNode(t)
 	on := func(line string, test func(n *wiretest.Client)) {
 		t.Run(line, func(t *testing.T) { test(node.As(t)) })
@@ -128,6 +129,7 @@ func TestPythonServices(t *testing.T) {
 }
 
 func TestJavaServices(t *testing.T) {
+	t.Parallel()
 	node := newWireNode(t)
 	on := func(line string, test func(n *wiretest.Client)) {
 		t.Run(line, func(t *testing.T) { test(node.As(t)) })
@@ -273,6 +275,7 @@ func TestJavaServices(t *testing.T) {
 }
 
 func TestOtherServices(t *testing.T) {
+	t.Parallel()
 	node := newWireNode(t)
 	on := func(line string, test func(n *wiretest.Client)) {
 		t.Run(line, func(t *testing.T) { test(node.As(t)) })

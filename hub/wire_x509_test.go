@@ -18,6 +18,7 @@ import (
 // A certificate is a device's credential on every port: by its thumbprint, or by
 // the CA that signed it.
 func TestCertificatesOverMQTTWebSocketAndHTTPS(t *testing.T) {
+	t.Parallel()
 	var self *pkitest.Signer
 	ca, stranger := self.Sign(t, "devices", true), self.Sign(t, "strangers", true)
 	middle := ca.Sign(t, "middle", true)

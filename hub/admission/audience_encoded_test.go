@@ -11,6 +11,7 @@ import (
 )
 
 func TestAPolicyTokenOfOneDeviceIsNotValidForItsDecodedID(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	p, _ := r.policies.Policy("device")
 	token, err := credential.ParseToken(credential.Sign("hub.example.org/devices/a%2Bb", time.Now().Add(time.Hour), p.Keys.Primary, "device"))

@@ -15,6 +15,7 @@ import (
 // The tokens are as Azure's page on them once made them: encodeURIComponent of the audience
 // in lower case, itself in lower case.
 func TestAnAudienceInLowerCaseIsThatOfTheDevice(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.MakeDevice(t, "Pump:A")
 	own := hubtest.Keys(t)

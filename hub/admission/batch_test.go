@@ -31,6 +31,7 @@ func publishBatch(l ingest.Link, messages int) error {
 }
 
 func TestEachMessageOfABatchCountsAgainstTheRate(t *testing.T) {
+	t.Parallel()
 	l, _, slept := throttledLink(t, config.ThrottleConfig{Units: 1, DeviceMessages: "100/s"})
 	for range 2 {
 		if err := publishBatch(l, 1000); err != nil {
@@ -65,6 +66,7 @@ func TestBatchesOverHTTPSCountInFull(t *testing.T) {
 }
 
 func TestTryPublishTakesOnlyWhatTheRatesAllowAtOnce(t *testing.T) {
+	t.Parallel()
 	for _, c := range []config.ThrottleConfig{{Units: 1, DeviceMessages: "100/s"}, {Units: 1, D2C: "100/s"}} {
 		l, _, slept := throttledLink(t, c)
 		for _, step := range []struct {

@@ -15,6 +15,7 @@ import (
 )
 
 func TestDevicesShowCertificatesOfTheHubsCAs(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	var self *pkitest.Signer
 	one, two := self.Sign(t, "one", true), self.Sign(t, "two", true)
@@ -65,6 +66,7 @@ func TestDevicesShowCertificatesOfTheHubsCAs(t *testing.T) {
 }
 
 func TestARevokedCertificateIsRefusedAndItsSessionEnds(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	var self *pkitest.Signer
 	ca := self.Sign(t, "ca", true)
@@ -102,6 +104,7 @@ func TestARevokedCertificateIsRefusedAndItsSessionEnds(t *testing.T) {
 }
 
 func TestDevicesShowCertificatesOfTheirOwn(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	m := r.serveMQTT()
 	var self *pkitest.Signer

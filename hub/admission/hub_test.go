@@ -60,6 +60,7 @@ func TestARefusedTokenIsNamed(t *testing.T) {
 // Whoever loses the right to be connected loses the connection within a second,
 // whatever the session was admitted by.
 func TestLiveConnectionsAreCut(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	m := r.serveMQTT()
 	policy, ok := r.policies.Policy("device")

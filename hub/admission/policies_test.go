@@ -13,6 +13,7 @@ import (
 )
 
 func TestPolicyChangesCutTheSessionsOfItsKeys(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	for _, id := range []string{"d1", "d2", "d3"} {
 		r.MakeDevice(t, id)
@@ -52,6 +53,7 @@ func TestPolicyChangesCutTheSessionsOfItsKeys(t *testing.T) {
 }
 
 func TestPoliciesAreThoseOfTheSettings(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	ctx := t.Context()
 	p, created, err := r.policies.Put(ctx, api.PolicyChange{Name: "backend", Permissions: credential.ServiceConnect}, hubtest.Audit)

@@ -14,6 +14,7 @@ import (
 )
 
 func TestRevokingAnIssuerEndsTheSessionsOfProvisionedDevices(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	hubtest.Eventually(t, "the ID scope", func() bool { return r.SharedSettings().IDScope() != "" })
 	var self *pkitest.Signer

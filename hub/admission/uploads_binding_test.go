@@ -121,6 +121,7 @@ type lateBody func()
 func (b lateBody) Read(p []byte) (int, error) { b(); return copy(p, "x"), io.EOF }
 
 func TestABodyThatEndsAfterTheDeviceWasDisabledIsDropped(t *testing.T) {
+	t.Parallel()
 	r := newUploadRig(t)
 	for _, query := range []string{"", "&comp=block&blockid=AAAA"} {
 		r.blob("disabled meanwhile", 403, "PUT", r.begin("f"), query, lateBody(func() { r.update(device.Disabled, hubtest.Keys(t)) }))

@@ -40,6 +40,7 @@ func TestTimestampsOfAnAppenderNeverFall(t *testing.T) {
 }
 
 func TestAppendBlocksAboveItsLimitsAndFailsOnlyTheOneThatGaveUp(t *testing.T) {
+	t.Parallel()
 	everyLog(t, func(t *testing.T, u *underTest) {
 		topic := u.topic(t, "log", eventlog.TopicSpec{})
 		for name, o := range map[string]eventlog.AppenderOptions{

@@ -9,6 +9,7 @@ import (
 )
 
 func TestABacklogCountsRecordsAndNoCommitMarkers(t *testing.T) {
+	t.Parallel()
 	everyLog(t, func(t *testing.T, u *underTest) {
 		topic := u.topic(t, "queue", eventlog.TopicSpec{})
 		term, err := u.NewTerm(within(t), u.prefix+"writer", eventlog.TermOptions{})

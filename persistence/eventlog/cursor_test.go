@@ -40,6 +40,7 @@ func commitValues(t *testing.T, term *eventlog.Term, topic string, from, n int) 
 }
 
 func TestStalledCursorsStayWithinTheBudgetAndStarveNobody(t *testing.T) {
+	t.Parallel()
 	const budget, commits, each, stalled = 256 << 10, 4, 500, 100
 	everyLog(t, func(t *testing.T, u *underTest) {
 		topic := u.topic(t, "events", eventlog.TopicSpec{})

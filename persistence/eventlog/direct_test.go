@@ -52,6 +52,7 @@ func newFailingDisk(t *testing.T) (*failingDisk, *underTest) {
 }
 
 func TestRecordsThatADiskRefusedAreWrittenOnceWhenItIsBack(t *testing.T) {
+	t.Parallel()
 	disk, u := newFailingDisk(t)
 	topic := u.topic(t, "log", eventlog.TopicSpec{Partitions: 3})
 	a := u.appender(t, eventlog.AppenderOptions{MaxBatchBytes: 200})

@@ -85,6 +85,7 @@ func TestLastCommittedDoesNotWaitAndFollowCommitsGoesOnFromThere(t *testing.T) {
 }
 
 func TestATransactionTooLargeToHoldIsReadAgain(t *testing.T) {
+	t.Parallel()
 	u := newLog(t)
 	topic := u.topic(t, "checkpoints", eventlog.TopicSpec{Compacted: true})
 	got := u.commits(t, topic, 0)

@@ -14,6 +14,7 @@ import (
 )
 
 func TestOpenSaysInOneLineThatNobodyAnswers(t *testing.T) {
+	t.Parallel()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

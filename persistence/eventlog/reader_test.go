@@ -62,6 +62,7 @@ func TestReaderSeesTheEndOfATransactionalTopic(t *testing.T) {
 }
 
 func TestReaderHandsOutCommittedRecordsOnly(t *testing.T) {
+	t.Parallel()
 	everyLog(t, func(t *testing.T, u *underTest) {
 		out := u.topic(t, "out", eventlog.TopicSpec{})
 		u.openTransaction(t, "core", record(out, 0, "a", "aborted"))
@@ -138,6 +139,7 @@ func TestReaderAssignmentTakesEffectWhilePollWaits(t *testing.T) {
 }
 
 func TestReaderAssignedBackReadsAgainFromThere(t *testing.T) {
+	t.Parallel()
 	everyLog(t, func(t *testing.T, u *underTest) {
 		topic := u.topic(t, "log", eventlog.TopicSpec{})
 		var records []*eventlog.Record
@@ -163,6 +165,7 @@ func TestReaderAssignedBackReadsAgainFromThere(t *testing.T) {
 }
 
 func TestReaderPauseHoldsBackAndLosesNothing(t *testing.T) {
+	t.Parallel()
 	everyLog(t, func(t *testing.T, u *underTest) {
 		topic := u.topic(t, "log", eventlog.TopicSpec{})
 		a := u.appender(t, eventlog.AppenderOptions{})

@@ -42,6 +42,7 @@ func everyWaitingLog(t *testing.T, test func(t *testing.T, u *underTest, held fu
 // Records that are held for a shared sync are written without any further call, and a record that
 // cannot wait does not overtake them.
 func TestHeldRecordsAreWrittenInOrder(t *testing.T) {
+	t.Parallel()
 	everyWaitingLog(t, func(t *testing.T, u *underTest, held func() float64) {
 		topic := u.topic(t, "in", eventlog.TopicSpec{Partitions: 4})
 		a := u.appender(t, eventlog.AppenderOptions{CanWait: func(r *eventlog.Record) bool { return len(r.Value) > 0 }})

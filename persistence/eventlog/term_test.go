@@ -17,6 +17,7 @@ import (
 )
 
 func TestCommitIsVisibleWithTheOffsetsItReported(t *testing.T) {
+	t.Parallel()
 	everyLog(t, func(t *testing.T, u *underTest) {
 		out := u.topic(t, "out", eventlog.TopicSpec{Partitions: 2})
 		term := u.term(t, "core")
@@ -38,6 +39,7 @@ func TestCommitIsVisibleWithTheOffsetsItReported(t *testing.T) {
 // The client learns of a topic while the first records for it are on their way,
 // and must not take a transaction for empty that has some.
 func TestFirstCommitToATopicIsCommitted(t *testing.T) {
+	t.Parallel()
 	everyLog(t, func(t *testing.T, u *underTest) {
 		const terms, rounds = 8, 4
 		var all sync.WaitGroup
