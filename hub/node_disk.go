@@ -28,8 +28,8 @@ const (
 type nodeDisk struct {
 	dir   string
 	home  *disk.Home
-	quota *disk.Quota       // in trials the disk; nil: the machine's
-	log   *logserver.Server // nil: a Kafka
+	quota *disk.Quota      // in trials the disk; nil: the machine's
+	log   logserver.Server // nil: a Kafka
 
 	mu    sync.Mutex // guards the following
 	wrong bool
@@ -144,7 +144,7 @@ func (d *nodeDisk) tellChange(logger *slog.Logger) {
 
 // watch logs when the disk stops to take what is written and when it does again. The
 // returned function ends it.
-func (d *nodeDisk) watch(log *logserver.Server, logger *slog.Logger) (stop func()) {
+func (d *nodeDisk) watch(log logserver.Server, logger *slog.Logger) (stop func()) {
 	d.log = log
 	end, ended := make(chan struct{}), make(chan struct{})
 	go func() {

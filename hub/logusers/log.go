@@ -25,7 +25,7 @@ const (
 
 // Log is a running log with the users of a hub.
 type Log struct {
-	*logserver.Server
+	logserver.Server
 
 	wanted string // the name of the hub, or "" for the only one
 	logger *slog.Logger

@@ -18,7 +18,7 @@ import (
 // durable. Records that wait for a shared sync do not wake that goroutine: the scheduler's
 // goroutine sends them, unless a record that cannot wait takes them along earlier.
 type directProducer struct {
-	log       *logserver.Server
+	log       logserver.Server
 	linger    time.Duration
 	maxBatch  int
 	timeout   time.Duration
@@ -75,7 +75,7 @@ const (
 	headerOverhead = 8
 )
 
-func newDirectProducer(log *logserver.Server, o AppenderOptions, p *packers) *directProducer {
+func newDirectProducer(log logserver.Server, o AppenderOptions, p *packers) *directProducer {
 	ctx, cancel := context.WithCancel(context.Background())
 	d := &directProducer{
 		log: log, linger: o.Linger, maxBatch: int(o.MaxBatchBytes), timeout: o.DeliveryTimeout, packers: p,

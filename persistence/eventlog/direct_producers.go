@@ -16,12 +16,12 @@ const directSenders = 2
 
 // directProducers share the partitions of an appender.
 type directProducers struct {
-	log      *logserver.Server
+	log      logserver.Server
 	maxBatch int
 	senders  [directSenders]*directProducer
 }
 
-func newDirectProducers(log *logserver.Server, o AppenderOptions, p *packers) *directProducers {
+func newDirectProducers(log logserver.Server, o AppenderOptions, p *packers) *directProducers {
 	d := &directProducers{log: log, maxBatch: int(o.MaxBatchBytes)}
 	for i := range d.senders {
 		d.senders[i] = newDirectProducer(log, o, p)

@@ -34,7 +34,7 @@ type underTest struct {
 	*eventlog.Log
 	seed   string
 	prefix string // of all names, so that tests can share a log
-	server *logserver.Server
+	server logserver.Server
 }
 
 // within returns a context that ends a test that hangs.

@@ -27,7 +27,7 @@ type Options struct {
 	// Server, when set, is a log in this process, which needs neither sockets nor
 	// credentials: Seeds, TLS, SASL and DialContext are not used. Appenders, readers
 	// and terms skip Kafka's protocol as well.
-	Server *logserver.Server
+	Server logserver.Server
 	// Seeds are host:port addresses of at least one broker.
 	Seeds []string
 	// ClientID is what brokers log and quota; empty is "gemello".

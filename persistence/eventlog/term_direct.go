@@ -16,14 +16,14 @@ import (
 // directTransactions are those of a term on a log in this process. The end of a transaction
 // is one step with its last batches, and takes one sync.
 type directTransactions struct {
-	log      *logserver.Server
+	log      logserver.Server
 	syncs    *syncwait.Scheduler
 	id       string
 	producer int64
 	epoch    int16
 }
 
-func newDirectTransactions(ctx context.Context, log *logserver.Server, syncs *syncwait.Scheduler, id string, timeout time.Duration) (*directTransactions, error) {
+func newDirectTransactions(ctx context.Context, log logserver.Server, syncs *syncwait.Scheduler, id string, timeout time.Duration) (*directTransactions, error) {
 	producer, epoch, err := log.NewOwner(ctx, id, timeout)
 	if err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ import (
 type rig struct {
 	t      *testing.T
 	ctx    context.Context
-	server *logserver.Server
+	server logserver.Server
 	log    *eventlog.Log
 	topics eventlog.TopicNames
 	term   *eventlog.Term

@@ -12,9 +12,7 @@ import (
 //
 // Server is an interface, because the fields of its only implementation would make every package that
 // uses a log compile Pebble's generic code again; see internal/lint/generics.go.
-type Server struct{ service }
-
-type service interface {
+type Server interface {
 	// Addr returns the host:port that clients of the first listener connect to.
 	Addr() string
 	// Addrs returns the host:port that clients of each listener connect to.

@@ -73,12 +73,12 @@ const (
 
 // Start opens the directory and serves. Every error is one line that says what
 // to do. ctx bounds the start alone.
-func Start(ctx context.Context, o Options) (*Server, error) {
+func Start(ctx context.Context, o Options) (Server, error) {
 	s, err := startServer(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	return &Server{s}, nil
+	return s, nil
 }
 
 func startServer(ctx context.Context, o Options) (_ *server, err error) {

@@ -33,7 +33,7 @@ type Options struct {
 }
 
 // Start runs a log and connects a client. Both are closed when the test ends.
-func Start(t testing.TB, o Options) (*eventlog.Log, *logserver.Server) {
+func Start(t testing.TB, o Options) (*eventlog.Log, logserver.Server) {
 	t.Helper()
 	server := Serve(t, o)
 	client := eventlog.Options{Seeds: []string{server.Addr()}, Clock: o.Clock, ReadBytes: o.ReadBytes}
@@ -51,7 +51,7 @@ func Start(t testing.TB, o Options) (*eventlog.Log, *logserver.Server) {
 }
 
 // Serve runs a log until the test ends, for tests that bring their own clients.
-func Serve(t testing.TB, o Options) *logserver.Server {
+func Serve(t testing.TB, o Options) logserver.Server {
 	t.Helper()
 	options := logserver.Options{
 		Dir: o.Dir, Clock: o.Clock, SyncWrites: o.SyncWrites,

@@ -24,7 +24,7 @@ const deadline = time.Minute
 
 // Env is an embedded log with the topic that a sink reads, and a dead-letter topic.
 type Env struct {
-	Server   *logserver.Server
+	Server   logserver.Server
 	Log      *eventlog.Log
 	Appender *eventlog.Appender
 	Hub      string // the hub's name
