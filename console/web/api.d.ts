@@ -2808,7 +2808,7 @@ export interface components {
             from?: string;
             /** @description Instead of a topic, deliver the alarms of the rules that name this sink, unless they are muted. Only for `email` and `webhook`. */
             alarms?: boolean;
-            /** @description Address of the console in the links to alarms (default: from hostnames and listen.admin). */
+            /** @description Address of the console in the links to alarms (default: from hostnames and listeners.admin). */
             consoleUrl?: string;
             /** @description URL of the PostgreSQL database that receives the rows. Never returned in responses. */
             postgres?: string;

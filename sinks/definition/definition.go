@@ -14,7 +14,7 @@ type Sink struct {
 	// With Alarms, the hub sets Topic to its topic of alarm events. Operators choose the rules that
 	// notify a sink, so the kinds that control devices or fill storage do not have the option.
 	Alarms     bool   `json:"alarms,omitempty" yaml:"alarms" kinds:"email,webhook" usage:"instead of a topic, deliver the alarms of the rules that name this sink, unless they are muted"`
-	ConsoleURL string `json:"consoleUrl,omitempty" yaml:"console_url" kinds:"email,webhook" usage:"address of the console in the links to alarms (default: from hostnames and listen.admin)"`
+	ConsoleURL string `json:"consoleUrl,omitempty" yaml:"console_url" kinds:"email,webhook" usage:"address of the console in the links to alarms (default: from hostnames and listeners.admin)"`
 
 	Postgres string   `json:"postgres,omitempty" yaml:"postgres" kinds:"postgres" sealed:"true" usage:"URL of the PostgreSQL database that receives the rows"`
 	Table    string   `json:"table,omitempty" yaml:"table" kinds:"postgres" usage:"table that receives the rows, as NAME or SCHEMA.NAME (default: the topic's name)"`
