@@ -155,6 +155,7 @@ func TestUplink(t *testing.T) {
 		"works behind a proxy in 1970":        uplinkBehindAProxyIn1970,
 		"connects during a sign-in":           uplinkConnectsDuringASignIn,
 		"fails to check a refusal":            uplinkFailsToCheckARefusal,
+		"hides a failure from limited users":  uplinkFailureIsHiddenFromLimitedUsers,
 		"is disabled with its children":       uplinkIsDisabledWithChildren,
 	} {
 		t.Run(name, func(t *testing.T) {

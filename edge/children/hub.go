@@ -198,13 +198,14 @@ func (h *Hub) check(ctx, wait context.Context, c ingest.Credentials, recheck boo
 	if asked {
 		d, err = h.o.Requests.Admit(ctx, c)
 	}
+	// The error of a failed lookup quotes the hub, whose answer can name the gateway or another child.
 	if isNotFound(err) && failed != nil {
-		return nil, fmt.Errorf("this edge gateway cannot ask the hub for the identity of %s: %s%.0w", ref, failed.Error(), device.ErrUnavailable)
+		return nil, ingest.NamingOther(fmt.Errorf("this edge gateway cannot ask the hub for the identity of %s: %s%.0w", ref, failed.Error(), device.ErrUnavailable))
 	}
 	// The hub may have enabled the client or given it a new key, and SDKs give up when they are refused.
 	// Without the hub, the copy decides, and a hub that is silent for hubWait counts as absent.
 	if (why == refused || why == renewed) && errors.Is(err, ingest.ErrUnauthorized) && isTransient(failed) && h.online() {
-		return nil, fmt.Errorf("this edge gateway cannot ask the hub whether the credentials of %s have changed (%s), and its cached credentials reject the client (%s); try again later%.0w", ref, failed.Error(), err.Error(), device.ErrUnavailable)
+		return nil, ingest.NamingOther(fmt.Errorf("this edge gateway cannot ask the hub whether the credentials of %s have changed (%s), and its cached credentials reject the client (%s); try again later%.0w", ref, failed.Error(), err.Error(), device.ErrUnavailable))
 	}
 	return d, h.explain(ctx, ref, online || asked, err)
 }
