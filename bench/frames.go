@@ -1,6 +1,10 @@
 package bench
 
-import "github.com/gemello/gemello/internal/rawmqtt"
+import (
+	"encoding/binary"
+
+	"github.com/gemello/gemello/internal/rawmqtt"
+)
 
 // mqttClient is one client of a broker: what its CONNECT says and where it
 // publishes.
@@ -28,8 +32,11 @@ func appendSubscribe(b []byte, filter string) []byte {
 	return append(b, rawmqtt.Subscribe(rawmqtt.V311, 1, 0, filter)...)
 }
 
-// publishFrame returns a QoS 1 PUBLISH and where its packet id stands.
+// publishFrame returns a QoS 1 PUBLISH and the offset of its packet ID. Some load generators call it for
+// every message, so it avoids the copies that [rawmqtt.Publish.Encode] makes.
 func publishFrame(topic string, payload []byte) (frame []byte, idAt int) {
-	frame = rawmqtt.Publish{Flags: rawmqtt.QoS1, Topic: topic, Body: string(payload)}.Encode(rawmqtt.V311)
-	return frame, len(frame) - len(payload) - 2
+	size := 2 + len(topic) + 2 + len(payload)
+	frame = append(make([]byte, 0, 1+binary.MaxVarintLen32+size), rawmqtt.TypePublish<<4|rawmqtt.QoS1)
+	frame = rawmqtt.AppendText(binary.AppendUvarint(frame, uint64(size)), topic)
+	return append(append(frame, 0, 0), payload...), len(frame)
 }
