@@ -43,6 +43,9 @@ func readMember(p goPackage) (*member, error) {
 		if err != nil {
 			return nil, err
 		}
+		if inspectsItself(file) {
+			return nil, nil
+		}
 		for _, d := range file.Decls {
 			f, ok := d.(*ast.FuncDecl)
 			if !ok || f.Recv != nil {
@@ -64,6 +67,20 @@ func readMember(p goPackage) (*member, error) {
 		return nil, nil
 	}
 	return m, nil
+}
+
+// selfInspection has the ways in which a test runs its own binary, or reads the names of its functions.
+var selfInspection = []string{"os.Args", "os.Executable", "runtime.Stack", "runtime.Caller", "runtime.CallersFrames", "runtime.FuncForPC"}
+
+// inspectsItself reports whether tests may depend on the names that a bundle changes. Such a test could
+// pass without checking anything, as it would if -test.run matched no test.
+func inspectsItself(file *ast.File) bool {
+	for node := range ast.Preorder(file) {
+		if e, ok := node.(*ast.SelectorExpr); ok && slices.Contains(selfInspection, types.ExprString(e)) {
+			return true
+		}
+	}
+	return false
 }
 
 // hasKind applies the rule of go test: the prefix must not be followed by a lower-case letter.

@@ -23,6 +23,8 @@ func TestBundledTestsRunAndFailUnderTheirOwnNames(t *testing.T) {
 		"x/leak/a_test.go": head + `import "go.uber.org/goleak"
 			func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 			func TestLeak(t *testing.T) { go func() { select {} }() }`,
+		"x/self/a_test.go": head + `import "os"
+			func TestSelf(t *testing.T) { if t.Name() != "TestSelf" { t.Error(os.Args) } }`,
 		"x/own/a_test.go": head + `var ready bool
 			func TestMain(m *testing.M) { ready = true; m.Run() }
 			func TestReady(t *testing.T) { if !ready { t.Fail() } }`,
@@ -49,7 +51,7 @@ func TestBundledTestsRunAndFailUnderTheirOwnNames(t *testing.T) {
 	if err := (suite{stdout: &out, stderr: t.Output(), timeout: "5m", passedFile: "passed"}).runQuick(); err == nil {
 		t.Error("the run has passed")
 	}
-	for _, want := range []string{"(2 packages)", " b_test.go:3: planted", "FAIL: Test_x_leak", "unexpected goroutines", "4 passed, 3 failed, 1 skipped"} {
+	for _, want := range []string{"(3 packages)", " b_test.go:3: planted", "FAIL: Test_x_leak", "unexpected goroutines", "5 passed, 5 failed, 1 skipped"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the output lacks %q:\n%s", want, &out)
 		}
@@ -58,6 +60,7 @@ func TestBundledTestsRunAndFailUnderTheirOwnNames(t *testing.T) {
 		module + "/x/a":    {"TestSame": true, "TestPartly": false},
 		module + "/x/b":    {"TestSame": false, "FuzzSeed": false},
 		module + "/x/leak": {"TestLeak": true},
+		module + "/x/self": {"TestSelf": true},
 		module + "/x/own":  {"TestReady": true},
 	}
 	if got, err := readResults("passed"); err != nil || !reflect.DeepEqual(got, want) {

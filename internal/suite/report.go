@@ -81,6 +81,8 @@ func (r *report) endTest(e event) {
 	if named.Test == "" { // a member of a bundle has ended, which is not a test
 		if e.Action == "pass" {
 			r.dropOutput(e)
+		} else {
+			r.failed++ // perhaps only in its check for leaks
 		}
 		return
 	}

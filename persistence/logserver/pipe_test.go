@@ -86,7 +86,11 @@ func TestPipeHeedsADeadlineThatComesLater(t *testing.T) {
 		ended <- err
 	}()
 	stacks, patience := make([]byte, 1<<20), time.Now().Add(10*time.Second)
-	for waits := false; !waits && time.Now().Before(patience); runtime.Gosched() {
+	for waits := false; !waits; runtime.Gosched() {
+		if time.Now().After(patience) {
+			server.Close()
+			t.Fatal("the read does not begin to wait")
+		}
 		waits = bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("logserver.awaitUntil("))
 	}
 	server.SetReadDeadline(time.Now().Add(time.Millisecond))
