@@ -2,7 +2,6 @@ package hub
 
 import (
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
 	"net"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/topicadmin"
+	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/logserver/access"
 	"github.com/gemello/gemello/sinks/rows"
@@ -37,7 +37,7 @@ func kafkaPort(cfg *config.Config, env *Env) (topicapi.Port, error) {
 	if l := env.Listeners.Named(listen.KafkaTLS); l != nil {
 		certs, err := env.Identity.CACertificates()
 		return topicapi.Port{
-			Bootstrap: []string{kafkaTLSAddress(cfg, env.Listeners)}, TLS: true, CA: encodeCertificates(certs),
+			Bootstrap: []string{kafkaTLSAddress(cfg, env.Listeners)}, TLS: true, CA: string(pki.EncodeCertificates(certs...)),
 			Mechanism: access.ScramSHA512, Embedded: true, LocalOnly: l.Loopback && cfg.Log.AdvertiseTLS == "",
 		}, err
 	}
@@ -73,7 +73,7 @@ func remoteKafkaPort(log *config.LogConfig) (topicapi.Port, error) {
 	if err == nil {
 		var certs []*x509.Certificate
 		certs, err = textfile.Certificates(text) // The file may also contain a private key.
-		port.CA = encodeCertificates(certs)
+		port.CA = string(pki.EncodeCertificates(certs...))
 	}
 	if err != nil {
 		return port, fmt.Errorf("cannot read the file named by the setting log.tls.ca: %w", err)
@@ -84,12 +84,4 @@ func remoteKafkaPort(log *config.LogConfig) (topicapi.Port, error) {
 func isLoopbackAddress(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
 	return config.IsLoopbackName(host)
-}
-
-func encodeCertificates(certs []*x509.Certificate) string {
-	var text []byte
-	for _, cert := range certs {
-		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})...)
-	}
-	return string(text)
 }

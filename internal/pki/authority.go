@@ -207,7 +207,7 @@ func saveCertificates(file string, all []*authority) error {
 	for _, a := range all {
 		certs = append(certs, a.cert)
 	}
-	return wholefile.Write(file, encodeCertificates(certs...), 0o644)
+	return wholefile.Write(file, EncodeCertificates(certs...), 0o644)
 }
 
 // issue makes a server certificate for the names.

@@ -31,7 +31,7 @@ func (i *Issuer) CA() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return encodeCertificates(a.cert), nil
+	return EncodeCertificates(a.cert), nil
 }
 
 // Issue returns a new certificate for host names and IP addresses.
@@ -94,5 +94,5 @@ func (a *authority) export(names []string, now time.Time) (Issued, error) {
 		return Issued{}, err
 	}
 	keyPEM, err := encodeKey(key)
-	return Issued{Chain: encodeCertificates(leaf, a.cert), Key: keyPEM, NotAfter: leaf.NotAfter}, err
+	return Issued{Chain: EncodeCertificates(leaf, a.cert), Key: keyPEM, NotAfter: leaf.NotAfter}, err
 }

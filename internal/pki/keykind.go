@@ -85,7 +85,8 @@ func encodeKey(key crypto.Signer) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
 
-func encodeCertificates(certs ...*x509.Certificate) []byte {
+// EncodeCertificates returns certificates in PEM format.
+func EncodeCertificates(certs ...*x509.Certificate) []byte {
 	var b []byte
 	for _, c := range certs {
 		b = append(b, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)

@@ -58,7 +58,7 @@ func (id *Identity) renew(i int) error {
 	if err := wholefile.Write(id.file(ca.kind.serverKeyFile), keyPEM, 0o600); err != nil {
 		return err
 	}
-	if err := wholefile.Write(id.file(ca.kind.serverFile), encodeCertificates(leaf, ca.cert), 0o644); err != nil {
+	if err := wholefile.Write(id.file(ca.kind.serverFile), EncodeCertificates(leaf, ca.cert), 0o644); err != nil {
 		return err
 	}
 	id.current[i].Store(&tls.Certificate{Certificate: [][]byte{leaf.Raw, ca.cert.Raw}, PrivateKey: key, Leaf: leaf})

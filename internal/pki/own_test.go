@@ -41,7 +41,7 @@ func TestADirectoryWithOneCAGetsTheOtherBesideIt(t *testing.T) {
 	ca := mustOpen(t, o).cas[0].cert
 	// As it was left by a hub that knew of ECDSA alone.
 	file := filepath.Join(o.Dir, caFile)
-	if err := os.WriteFile(file, encodeCertificates(ca), 0o644); err != nil {
+	if err := os.WriteFile(file, EncodeCertificates(ca), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	for _, f := range []string{kinds[1].caKeyFile, kinds[1].serverFile, kinds[1].serverKeyFile} {
@@ -107,7 +107,7 @@ func TestALostKeyOfTheSecondCAIsNamed(t *testing.T) {
 	if _, err := Open(o); err == nil || !strings.Contains(err.Error(), kinds[1].caKeyFile) || !strings.Contains(err.Error(), "remove the certificate with an RSA key from ca.pem") {
 		t.Fatalf("error %v", err)
 	}
-	if err := os.WriteFile(filepath.Join(o.Dir, caFile), encodeCertificates(first), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(o.Dir, caFile), EncodeCertificates(first), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if id := mustOpen(t, o); !id.cas[0].cert.Equal(first) {
@@ -119,7 +119,7 @@ func TestALostKeyOfTheSecondCAIsNamed(t *testing.T) {
 func TestADirectoryThatCannotBeWrittenKeepsItsCA(t *testing.T) {
 	o := Options{Dir: t.TempDir(), Names: []string{"localhost"}}
 	first := mustOpen(t, o).cas[0].cert
-	if err := os.WriteFile(filepath.Join(o.Dir, caFile), encodeCertificates(first), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(o.Dir, caFile), EncodeCertificates(first), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	// No file replaces a directory, whoever runs the test.

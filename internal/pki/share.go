@@ -31,7 +31,7 @@ func Export(dir string) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		exported = append(append(exported, encodeCertificates(a.cert)...), key...)
+		exported = append(append(exported, EncodeCertificates(a.cert)...), key...)
 	}
 	return exported, nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"net/http"
@@ -17,6 +16,7 @@ import (
 	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/features/certificates/castore"
 	"github.com/gemello/gemello/features/certificates/issuer"
+	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/users"
 )
 
@@ -95,10 +95,4 @@ func decode(c *rest.Call, into any) error {
 }
 
 // PEM encodes certificates.
-func PEM(chain []*x509.Certificate) string {
-	var text []byte
-	for _, c := range chain {
-		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)
-	}
-	return string(text)
-}
+func PEM(chain []*x509.Certificate) string { return string(pki.EncodeCertificates(chain...)) }
