@@ -104,7 +104,7 @@ func TestConfigurationsSurviveACrashAtEachStep(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r.jobs.tags("resident", `{"site":"a"}`)
+	r.jobs.tag("resident", `{"site":"a"}`)
 	v, crashes := 0, 0
 	if err := r.change(t.Context(), v); err != nil {
 		t.Fatal(err)

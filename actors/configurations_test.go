@@ -41,29 +41,22 @@ func (h *jobNode) desired(id, want, configurations string) {
 	}
 }
 
-func (h *jobNode) tags(id, tags string) {
-	h.t.Helper()
-	if _, err := h.node.PatchTwin(h.t.Context(), device.TwinChange{DeviceID: id, Body: []byte(`{"tags":` + tags + `}`)}); err != nil {
-		h.t.Fatal(err)
-	}
-}
-
 func TestConfigurationFollowsItsTargets(t *testing.T) {
 	t.Parallel()
 	h := newJobNode(t, 3)
 	defer func() { h.stop() }()
-	h.tags("d000", `{"site":"a"}`)
+	h.tag("d000", `{"site":"a"}`)
 	low := h.configuration("low", "*", 1, `{"properties.desired.net":{"rate":1,"ssid":"x"},"properties.desired.mode":"day"}`)
 	h.desired("d002", `{"mode":"day","net":{"rate":1,"ssid":"x"}}`, `{"low":{"status":"Applied"}}`)
 	h.configuration("high", "tags.site='a'", 10, `{"properties.desired":{"net":{"rate":5}}}`)
 	h.desired("d000", `{"mode":"day","net":{"rate":5,"ssid":"x"}}`, `{"high":{"status":"Applied"},"low":{"status":"Applied"}}`)
 	// A change of the twin counts at once, without a timer.
-	h.tags("d001", `{"site":"a"}`)
+	h.tag("d001", `{"site":"a"}`)
 	doc, err := h.node.Twin(t.Context(), device.Ref{Device: "d001"})
 	if got := string(doc.Twin.Desired.AppendDocument(nil)); err != nil || got != `{"mode":"day","net":{"rate":5,"ssid":"x"}}` {
 		t.Errorf("right after the change: %s %v", got, err)
 	}
-	h.tags("d001", `{"site":"b"}`)
+	h.tag("d001", `{"site":"b"}`)
 	h.desired("d001", `{"mode":"day","net":{"rate":1,"ssid":"x"}}`, `{"low":{"status":"Applied"}}`)
 	// A restart keeps all of it and applies nothing again.
 	before, _ := h.node.Twin(t.Context(), device.Ref{Device: "d000"})

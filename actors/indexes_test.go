@@ -112,7 +112,7 @@ func TestIndexesAreMadeUsedKeptAndDropped(t *testing.T) {
 func TestTargetConditionsGetIndexes(t *testing.T) {
 	h := newJobNode(t, 3)
 	defer func() { h.stop() }()
-	h.tags("d001", `{"site":"a"}`)
+	h.tag("d001", `{"site":"a"}`)
 	h.configuration("c", "tags.site = 'a' AND status = 'enabled'", 1, `{"properties.desired.x":1}`)
 	h.eventually("the indexes", func() bool { return h.indexes() == "status [configurations] true;tags.site [configurations] true;" })
 	if rows, ways, _ := h.plan("SELECT * FROM devices WHERE tags.site = 'a'"); rows != 1 || ways != "index[tags.site]" {

@@ -88,7 +88,7 @@ func TestHaltThresholdEndsAJob(t *testing.T) {
 	// is judged only by all results, so their order does not matter.
 	const few = 8
 	for i := range few / 2 {
-		h.tags(fmt.Sprintf("d%03d", 2*i), `{"a":1}`)
+		h.tag(fmt.Sprintf("d%03d", 2*i), `{"a":1}`)
 	}
 	h.job("half", option(fmt.Sprintf(body, good.Twin.ETag(), fmt.Sprintf("deviceId < 'd%03d'", few)), `"haltAboveFailedPercent":60`))
 	if v := h.ended("half"); v.Status != device.JobCompleted || v.Counts != (device.JobCounts{Total: few, Failed: few / 2, Succeeded: few / 2}) {

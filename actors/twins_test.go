@@ -39,7 +39,7 @@ func (h *harness) tell(ref device.Ref, bag, format string, args ...any) {
 // moveAndTell changes a device's site, and sends a message that expects the new site.
 func (h *harness) moveAndTell(id, site string) {
 	h.t.Helper()
-	(&jobNode{h}).tags(id, fmt.Sprintf(`{"site":%q}`, site))
+	h.tag(id, fmt.Sprintf(`{"site":%q}`, site))
 	h.tell(device.Ref{Device: id}, "", `{"expected":%q}`, site)
 }
 
@@ -169,7 +169,7 @@ func TestDevicesGoOnWhenTheHistoryTopicRefusesRecords(t *testing.T) {
 	if err := h.log.AlterConfig(t.Context(), twinHistoryTopic, "max.message.bytes", "1024"); err != nil {
 		t.Fatal(err)
 	}
-	h.tags("d000", fmt.Sprintf(`{"large":%q}`, strings.Repeat("x", 4000)))
+	h.tag("d000", fmt.Sprintf(`{"large":%q}`, strings.Repeat("x", 4000)))
 	p := h.node.PartitionOf("d000")
 	h.eventually("the commit of the patch", func() bool {
 		ends, err := h.log.Offsets(t.Context(), "hub.device-log")
@@ -191,11 +191,11 @@ func TestARebuildSeesTheTwinsAndEnrichmentsOfThePast(t *testing.T) {
 	// Ahead of the clock, so that only the last message closes the window.
 	base := time.Now().UTC().Add(3 * time.Minute).Truncate(10 * time.Second)
 	send := func(site, enrichment string, second time.Duration) {
-		h.tags("d000", fmt.Sprintf(`{"site":%q}`, site))
+		h.tag("d000", fmt.Sprintf(`{"site":%q}`, site))
 		h.tell(device.Ref{Device: "d000"}, "where=own", `{"t":%q,"site":%q,"enrichment":%q}`, base.Add(second*time.Second).Format(time.RFC3339), site, enrichment)
 	}
 	enrich := func(list ...devices.Enrichment) {
-		h.tags("d000", `{}`) // routes apply from the core's position, which must be past the messages so far
+		h.tag("d000", `{}`) // routes apply from the core's position, which must be past the messages so far
 		if err := h.node.ChangeRouting(t.Context(), "change", "routes", device.Audit{}, func(r *devices.Routing) error { r.Enrichments = list; return nil }); err != nil {
 			t.Fatal(err)
 		}
@@ -226,7 +226,7 @@ func TestWindowsStayOpenWhileTheirMessagesWaitForTwins(t *testing.T) {
 	h := newJobNode(t, 1)
 	defer h.stop()
 	ref := device.Ref{Device: "d000"}
-	h.tags("d000", `{"site":"a"}`)
+	h.tag("d000", `{"site":"a"}`)
 	count := func(name, key string) {
 		_, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{}, pipelines.Definition{
 			Name: name, Late: 100 * windows.Millisecond, OnLate: "drop", Early: pipelines.DefaultEarly,

@@ -2,12 +2,11 @@ package features
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/persistence/logtest"
@@ -42,10 +41,7 @@ func TestAConfiguredDashboardWorksOnEveryNodeWithoutAHistory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	file := filepath.Join(t.TempDir(), "plant.yaml")
-	if err := os.WriteFile(file, []byte(dashboardFile), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := configtest.File(t, "plant.yaml", dashboardFile)
 	address := logtest.Serve(t, logtest.Options{}).Addr()
 	start := func(name string, dashboards ...string) historyNode {
 		c := historyConfig(t, address)

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/internal/freeport"
 )
@@ -111,16 +112,8 @@ func TestThreeNodesBridgeEachMessageOnceAndSurviveAKill(t *testing.T) {
 	}
 	const messages = 10_000
 	broker, dir := startMosquitto(t), t.TempDir()
-	key := filepath.Join(dir, "hub.key")
-	if err := os.WriteFile(key, []byte(strings.Repeat("k", 32)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	log := startProgram(t, filepath.Join(dir, "log"), "log", "--listen", "127.0.0.1:0")
-	var seed string
-	hubtest.Eventually(t, "the log listens", func() bool {
-		seed = log.output.find(`(?m)^listening on (\S+)\n`)
-		return seed != ""
-	})
+	key := configtest.File(t, "hub.key", strings.Repeat("k", 32))
+	_, seed := startLogProgram(t, dir)
 	bridges := fmt.Sprintf(`[
 		{name: tasmota, broker: "mqtt://%[1]s", template: "tele/{deviceId}/SENSOR"},
 		{name: zigbee, broker: "mqtt://%[1]s", template: "zigbee2mqtt/{deviceId...}", replace_invalid: _},

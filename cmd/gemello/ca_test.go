@@ -3,7 +3,6 @@ package main
 import (
 	"crypto/x509"
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,22 +10,13 @@ import (
 
 	"github.com/gemello/gemello/features/certificates/catest"
 	"github.com/gemello/gemello/features/certificates/certificateapi"
+	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
-// caFile writes a temporary file, and returns its path.
-func caFile(t *testing.T, content string) string {
-	t.Helper()
-	file := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return file
-}
-
 func TestCAFilesAreCheckedBeforeTheNodeIsAsked(t *testing.T) {
 	ca := catest.NewCompanyCA(t, "devices", nil, nil)
-	cert := caFile(t, ca.PEM())
+	cert := configtest.File(t, "file", ca.PEM())
 	for want, args := range map[string][]string{
 		"with --cert":            {"create", "--key", cert},
 		"to import a CA":         {"rotate", "--cert", ""},
@@ -40,7 +30,7 @@ func TestCAFilesAreCheckedBeforeTheNodeIsAsked(t *testing.T) {
 			t.Errorf("%q: exit code %d, %s", args, code, stderr)
 		}
 	}
-	binary, err := readCAFiles(caFile(t, string(ca.Raw)), caFile(t, string(catest.Must(x509.MarshalPKCS8PrivateKey(ca.Key)))), "")
+	binary, err := readCAFiles(configtest.File(t, "file", string(ca.Raw)), configtest.File(t, "file", string(catest.Must(x509.MarshalPKCS8PrivateKey(ca.Key)))), "")
 	if err != nil || binary.Certificate != ca.PEM() || binary.Key != ca.KeyPEM() {
 		t.Errorf("files in DER give %v", err)
 	}
@@ -60,7 +50,7 @@ func TestTheCAIssuesAndRevokesAfterARestore(t *testing.T) {
 	}
 	root := catest.NewCompanyCA(t, "root", nil, nil, current)
 	company := catest.NewCompanyCA(t, "devices", root, nil, current)
-	csr := caFile(t, string(catest.CSR(catest.Key(), "other")))
+	csr := configtest.File(t, "file", string(catest.CSR(catest.Key(), "other")))
 	issue := func(id, valid string) []*x509.Certificate {
 		t.Helper()
 		return catest.Must(textfile.Certificates([]byte(n.must(t, "ca", "issue", id, "--csr", csr, "--valid", valid))))
@@ -72,7 +62,7 @@ func TestTheCAIssuesAndRevokesAfterARestore(t *testing.T) {
 		}
 	}
 
-	want("CN=devices", "ca", "create", "--cert", caFile(t, company.PEM()), "--key", caFile(t, company.KeyPEM()), "--chain", caFile(t, root.PEM()))
+	want("CN=devices", "ca", "create", "--cert", configtest.File(t, "file", company.PEM()), "--key", configtest.File(t, "file", company.KeyPEM()), "--chain", configtest.File(t, "file", root.PEM()))
 	for _, id := range []string{"soon", "stolen"} {
 		n.must(t, "device", "create", id)
 		if chain := issue(id, "5d"); len(chain) != 3 || chain[0].Subject.CommonName != id || chain[0].CheckSignatureFrom(company.Certificate) != nil {

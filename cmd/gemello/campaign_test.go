@@ -2,14 +2,13 @@ package main
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/features/updates/campaignapi"
+	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
 )
 
@@ -105,10 +104,7 @@ func TestABadVersionHaltsItsCampaign(t *testing.T) {
 		t.Skip("slow: runs in make test-all")
 	}
 	n := startTestNode(t, t.TempDir())
-	image := filepath.Join(t.TempDir(), "fw.bin")
-	if err := os.WriteFile(image, []byte("version 2"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	image := configtest.File(t, "fw.bin", "version 2")
 	n.must(t, "update", "add", "fw", "2", image)
 
 	t.Run("devices fall silent", func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/internal/freeport"
@@ -39,6 +40,17 @@ func startProgram(t *testing.T, data string, args ...string) *program {
 	return p
 }
 
+// startLogProgram runs "gemello log" with its data below dir, and waits for its address.
+func startLogProgram(t *testing.T, dir string) (log *program, seed string) {
+	t.Helper()
+	log = startProgram(t, filepath.Join(dir, "log"), "log", "--listen", "127.0.0.1:0")
+	hubtest.Eventually(t, "the log listens", func() bool {
+		seed = log.output.find(`(?m)^listening on (\S+)\n`)
+		return seed != ""
+	})
+	return log, seed
+}
+
 func (p *program) kill() {
 	_ = p.cmd.Process.Kill() // it may have ended by itself
 	_ = p.cmd.Wait()         // which says that it was killed
@@ -59,16 +71,8 @@ func TestStatusShowsADeadNodeAndALostLog(t *testing.T) {
 		t.Skip("slow: runs in make test-all")
 	}
 	dir := t.TempDir()
-	key := filepath.Join(dir, "hub.key")
-	if err := os.WriteFile(key, []byte(strings.Repeat("k", 32)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	log := startProgram(t, filepath.Join(dir, "log"), "log", "--listen", "127.0.0.1:0")
-	var seed string
-	hubtest.Eventually(t, "the log listens", func() bool {
-		seed = log.output.find(`(?m)^listening on (\S+)\n`)
-		return seed != ""
-	})
+	key := configtest.File(t, "hub.key", strings.Repeat("k", 32))
+	log, seed := startLogProgram(t, dir)
 	start := func(name string, args ...string) *program {
 		t.Helper()
 		p := startProgram(t, filepath.Join(dir, name), append([]string{"serve", "--kafka", seed, "--secrets.key_file", key, "--log.partitions", "2",

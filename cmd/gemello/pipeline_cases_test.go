@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/gemello/gemello/hub/config/configtest"
 )
 
 // caseDir makes a directory with a case that expects rows.
@@ -47,10 +49,7 @@ func TestPipelineTestTellsByItsExitCode(t *testing.T) {
 }
 
 func TestPipelineTestTakesTheFormatAsFlags(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "case.yaml")
-	if err := os.WriteFile(file, []byte("query: SELECT v INTO o FROM s\ninputs: [\"x;y\\nok;2\"]\nexpect: [{v: 2}]\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := configtest.File(t, "case.yaml", "query: SELECT v INTO o FROM s\ninputs: [\"x;y\\nok;2\"]\nexpect: [{v: 2}]\n")
 	for flags, want := range map[string]int{
 		"--format csv --delimiter ; --columns s,v --header": exitDone,
 		"--format csv --delimiter ; --columns s,v":          exitFailed,

@@ -2,12 +2,11 @@ package main
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/hub/config/configtest"
 )
 
 func TestTopicsThatAPipelineCannotUseAreRefusedWithTheirPosition(t *testing.T) {
@@ -54,10 +53,7 @@ func TestTopicsThatAPipelineCannotUseAreRefusedWithTheirPosition(t *testing.T) {
 }
 
 func TestAConfiguredOutputThatCannotBeATopicIsRefusedWithItsPosition(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "gemello.yaml")
-	if err := os.WriteFile(file, []byte("pipelines:\n  - name: p\n    query: SELECT n INTO [hot rooms] FROM devices\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := configtest.File(t, "gemello.yaml", "pipelines:\n  - name: p\n    query: SELECT n INTO [hot rooms] FROM devices\n")
 	code, stdout, stderr := shell{}.run(t, "serve", "--config", file, "--print-config")
 	wantOneLine(t, code, exitUsage, stdout, stderr, "gemello.yaml:3", "line 1, column 15", `"hot rooms" is not a valid topic name`)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/certificates/catest"
+	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
 )
 
@@ -17,7 +18,7 @@ func (p *releasedPlant) writeAlarms() {
 		p.report(id, 31+i)
 	}
 	hubtest.Eventually(p.t, "three alarms", func() bool { return len(p.activeAlarms()) == 3 })
-	p.cli("alarm", "ack", "hot", "fleet-2", "--note", "on my way", "--token-file", releasedInput(p.t, "secret", p.Secret))
+	p.cli("alarm", "ack", "hot", "fleet-2", "--note", "on my way", "--token-file", configtest.File(p.t, "secret", p.Secret))
 	p.Alarms = p.activeAlarms()
 }
 

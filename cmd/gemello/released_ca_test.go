@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/features/certificates/catest"
+	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -33,7 +34,7 @@ func (p *releasedPlant) writeCertificates() {
 }
 
 func (p *releasedPlant) requestFile(key crypto.Signer, id string) string {
-	return releasedInput(p.t, "request", string(catest.CSR(key, id)))
+	return configtest.File(p.t, "request", string(catest.CSR(key, id)))
 }
 
 // issue gives a device a new key and certificate.

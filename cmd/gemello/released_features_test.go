@@ -14,22 +14,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/gemello/gemello/device/campaign"
+	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
 )
 
 // hasFeatures reports whether a release had users, sinks, enrollments, campaigns, gateways, joins
 // and session windows.
 func hasFeatures(release string) bool { return release != firstRelease && release != "f558cfa9" }
-
-// releasedInput writes a temporary file, and returns its path.
-func releasedInput(t *testing.T, name, content string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
 
 func releasedSecretFile(release string) string {
 	return filepath.Join("testdata", "released", release+".secret")
@@ -44,7 +35,7 @@ func releasedOperators(t *testing.T) []map[string]any {
 			FROM readings a TIMESTAMP BY t JOIN readings b TIMESTAMP BY t ON a.site = b.site AND DATEDIFF(hour, a, b) BETWEEN 0 AND 160
 			WHERE a.state = 'off' AND b.state = 'on'`},
 		{"name": "visits", "query": `SELECT site AS k, COUNT(*) AS n INTO visits FROM readings TIMESTAMP BY t GROUP BY site, SessionWindow(day, 180, 180)`},
-		{"name": "priced", "references": map[string]string{"prices": releasedInput(t, "prices.csv", "site,price\na,3\nb,50\n")},
+		{"name": "priced", "references": map[string]string{"prices": configtest.File(t, "prices.csv", "site,price\na,3\nb,50\n")},
 			"query": `SELECT r.site AS k, COUNT(*) AS n, SUM(p.price) AS cost INTO priced
 			FROM readings r TIMESTAMP BY t JOIN prices p ON r.site = p.site GROUP BY r.site, TumblingWindow(day, 366)`},
 	}
@@ -83,7 +74,7 @@ func writeReleasedFeatures(t *testing.T, h *killedHub, release string) {
 	h.cli("enrollment", "create", "sn-4711", "--device-id", "pump-1", "--primary-key", movedKey, "--secondary-key", movedKey)
 	h.cli("enrollment-group", "create", "sensors", "--tags", `{"site":"lab"}`, "--primary-key", movedKey, "--secondary-key", movedKey)
 
-	h.cli("update", "add", "board", "2.0", releasedInput(t, "board.bin", "an image"))
+	h.cli("update", "add", "board", "2.0", configtest.File(t, "board.bin", "an image"))
 	h.cli("campaign", "create", "board-2", "--update", "board:2.0", "--where", "deviceId = 'fleet-3'", "--offer-time", campaign.MaxDuration.String())
 	hubtest.Eventually(t, "the offer", func() bool { return strings.Contains(h.cli("campaign", "rows", "board-2"), "offered") })
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/certificates/catest"
+	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
 )
 
@@ -67,7 +68,7 @@ func writeReleasedPlant(t *testing.T, h *killedHub, release string) *releasedPla
 	t.Helper()
 	p := &releasedPlant{killedHub: h}
 	p.Secret = strings.TrimSpace(h.cli("user", "create", "maria", "--role", "operator", "--devices", "tags.colour = 'red'"))
-	h.cli("dashboard", "apply", releasedInput(t, "plant.yaml", releasedDashboard))
+	h.cli("dashboard", "apply", configtest.File(t, "plant.yaml", releasedDashboard))
 	p.writeCertificates()
 	p.writeSessions()
 	p.writeAlarms()

@@ -14,6 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/gemello/gemello/hub/config/configtest"
 )
 
 // The pipelines over the topic readings, in the data of releases since f558cfa9. Their windows
@@ -136,7 +138,7 @@ func writeReleasedReadings(t *testing.T, h *killedHub) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.cli("pipeline", "apply", "-f", releasedInput(t, "pipelines.yaml", string(file)))
+	h.cli("pipeline", "apply", "-f", configtest.File(t, "pipelines.yaml", string(file)))
 	awaitReadings(t, h, len(savedReadings))
 	// A change of the pipelines makes the cores save their state.
 	h.cli("pipeline", "apply", "copied", "--query", "SELECT 1 AS n INTO copied FROM readings")

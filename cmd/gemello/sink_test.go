@@ -343,12 +343,7 @@ func TestASinksWorkerMovesWhenItsNodeDies(t *testing.T) {
 	}
 	dir := t.TempDir()
 	key := configtest.File(t, "hub.key", strings.Repeat("k", 32))
-	log := startProgram(t, filepath.Join(dir, "log"), "log", "--listen", "127.0.0.1:0")
-	var seed string
-	hubtest.Eventually(t, "the log listens", func() bool {
-		seed = log.output.find(`(?m)^listening on (\S+)\n`)
-		return seed != ""
-	})
+	_, seed := startLogProgram(t, dir)
 	var nodes []*program
 	for _, name := range []string{"a", "b", "c"} {
 		address, err := freeport.Loopback()

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/internal/freeport"
 )
@@ -57,10 +58,7 @@ func TestUsersOfANode(t *testing.T) {
 		t.Skip("slow: runs in make test-all")
 	}
 	defer http.DefaultClient.CloseIdleConnections()
-	logUsers := filepath.Join(t.TempDir(), "users")
-	if err := os.WriteFile(logUsers, []byte("reader:password read:*\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	logUsers := configtest.File(t, "users", "reader:password read:*\n")
 	n := startTestNode(t, t.TempDir(), "--log.auth_file", logUsers)
 	viewer, viewerFile := n.createUser(t, "vic", "--role", "viewer")
 	operator, operatorFile := n.createUser(t, "oli", "--role", "operator")
@@ -144,10 +142,7 @@ func TestUsersAndSignInsOfACluster(t *testing.T) {
 	}
 	defer http.DefaultClient.CloseIdleConnections()
 	seed, _ := startSharedLog(t)
-	key := filepath.Join(t.TempDir(), "hub.key")
-	if err := os.WriteFile(key, []byte(strings.Repeat("k", 32)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	key := configtest.File(t, "hub.key", strings.Repeat("k", 32))
 	var nodes []*testNode
 	for range 3 {
 		address, err := freeport.Loopback()

@@ -124,20 +124,12 @@ func TestRowsActOnceWhateverTheWorkersAndTheCoreGoThrough(t *testing.T) {
 			case 1:
 				f.commit()
 				f.open(int64(flushed))
-				f.core.Suppress(true)
-				for _, record := range f.log[flushed:] {
-					f.feed(record)
-				}
-				f.core.Suppress(false)
+				f.replay(f.log[flushed:])
 			case 2:
 				f.commit()
 				f.store = partitiontest.Memory{}
 				f.open(int64(len(f.log)))
-				for key, value := range f.state {
-					if err := f.core.Restore(key, value); err != nil {
-						t.Fatal(err)
-					}
-				}
+				f.restore(f.state)
 				f.flush()
 				flushed = len(f.log)
 			}

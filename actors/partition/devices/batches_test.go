@@ -127,11 +127,7 @@ func TestBatchesSurviveReplaysAndRebuilds(t *testing.T) {
 			case 1:
 				f.commit()
 				f.open(int64(flushed))
-				f.core.Suppress(true)
-				for _, record := range f.log[flushed:] {
-					f.feed(record)
-				}
-				f.core.Suppress(false)
+				f.replay(f.log[flushed:])
 			case 2:
 				f.commit()
 				f.store = partitiontest.Memory{}

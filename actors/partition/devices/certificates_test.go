@@ -139,21 +139,13 @@ func TestCertificatesSurviveRestartsAndTheLossOfTheStore(t *testing.T) {
 		case 1:
 			f.commit()
 			f.open(int64(saved))
-			f.core.Suppress(true)
-			for _, record := range f.log[saved:] {
-				f.feed(record)
-			}
-			f.core.Suppress(false)
+			f.replay(f.log[saved:])
 		case 2:
 			f.commit()
 			f.store, saved = partitiontest.Memory{}, len(f.log)
 			f.open(int64(saved))
 			f.checkCertificates(partitiontest.Base.Time()) // what this caches must not outlive the restore
-			for key, value := range f.state {
-				if err := f.core.Restore(key, value); err != nil {
-					t.Fatal(err)
-				}
-			}
+			f.restore(f.state)
 			f.flush()
 		}
 		f.checkCertificates(partitiontest.Base.Time().Add(time.Duration(r.IntN(16)) * 10 * time.Minute))

@@ -45,6 +45,25 @@ func (f *fleet) open(position int64) {
 	f.core = core
 }
 
+// replay feeds records to the core with their effects suppressed, as a restart does.
+func (f *fleet) replay(records []partition.Record) {
+	f.core.Suppress(true)
+	for _, r := range records {
+		f.feed(r)
+	}
+	f.core.Suppress(false)
+}
+
+// restore gives the core the records of a state topic, in random order.
+func (f *fleet) restore(state map[string][]byte) {
+	f.t.Helper()
+	for key, value := range state {
+		if err := f.core.Restore(key, value); err != nil {
+			f.t.Fatal(err)
+		}
+	}
+}
+
 // apply appends a control record to the log and returns its reply. The record's
 // bytes are destroyed after: the core must not keep them.
 func (f *fleet) apply(kind, id, body string, headers ...string) partition.Reply {

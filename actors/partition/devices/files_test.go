@@ -61,11 +61,7 @@ func TestNoticesOfFilesSurviveARestartAndALostStore(t *testing.T) {
 	}
 	f.store = partitiontest.Memory{}
 	f.open(2)
-	for key, value := range f.state {
-		if err := f.core.Restore(key, value); err != nil {
-			t.Fatal(err)
-		}
-	}
+	f.restore(f.state)
 	if got := f.all(); got != want {
 		t.Errorf("from the state topic:\n%s, want\n%s", got, want)
 	}

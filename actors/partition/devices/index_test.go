@@ -182,11 +182,7 @@ func TestSearchesAnswerWhatAScanDoes(t *testing.T) {
 		case 3: // what was not saved is read from the log again
 			fl.commit()
 			fl.open(position)
-			fl.core.Suppress(true)
-			for _, rec := range fl.log[position:] {
-				fl.feed(rec)
-			}
-			fl.core.Suppress(false)
+			fl.replay(fl.log[position:])
 		case 4:
 			fl.build()
 			fl.flush()

@@ -245,11 +245,7 @@ func TestJobsAndConfigurationsSurviveCrashes(t *testing.T) {
 			if rnd.IntN(2) == 0 { // the store is lost
 				f.store, saved = partitiontest.Memory{}, committed
 				f.open(0)
-				for k, v := range f.state {
-					if err := f.core.Restore(k, v); err != nil {
-						t.Fatal(err)
-					}
-				}
+				f.restore(f.state)
 				f.core.Skip(int64(committed))
 				f.flush()
 			} else {

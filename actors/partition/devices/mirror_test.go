@@ -49,11 +49,7 @@ func TestTheCoreOfAGatewayKeepsWhatTheHubLacks(t *testing.T) {
 	// The state topic alone restores the marks, and the refusal of local changes.
 	state := f.state
 	f = newFleet(t)
-	for key, value := range state {
-		if err := f.core.Restore(key, value); err != nil {
-			t.Fatal(err)
-		}
-	}
+	f.restore(state)
 	f.wantUnsent(d1, module)
 	for _, kind := range []string{device.KindTwin, device.KindDelete, device.KindCommand} {
 		if err := f.apply(kind, "d1", `{"tags":{"a":1}}`).Err; err == nil || !strings.Contains(err.Error(), "edge gateway") {

@@ -142,11 +142,7 @@ func TestModulesSurviveStoreAndChangelog(t *testing.T) {
 	stored.store = f.store
 	stored.open(int64(len(f.log)))
 	rebuilt := newFleet(t)
-	for k, v := range f.state {
-		if err := rebuilt.core.Restore(k, v); err != nil {
-			t.Fatal(err)
-		}
-	}
+	rebuilt.restore(f.state)
 	for _, c := range []*fleet{stored, rebuilt} {
 		if got := c.all(); got != want {
 			t.Errorf("got %s, want %s", got, want)

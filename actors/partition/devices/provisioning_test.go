@@ -109,20 +109,12 @@ func TestRegistrationsFollowTheirEtagsThroughRestartsAndTheLossOfTheStore(t *tes
 			case 1: // a restart replays the records since the last save
 				f.commit()
 				f.open(int64(saved))
-				f.core.Suppress(true)
-				for _, record := range f.log[saved:] {
-					f.feed(record)
-				}
-				f.core.Suppress(false)
+				f.replay(f.log[saved:])
 			case 2:
 				f.commit()
 				f.store, saved = partitiontest.Memory{}, len(f.log)
 				f.open(int64(saved))
-				for key, value := range f.state {
-					if err := f.core.Restore(key, value); err != nil {
-						t.Fatal(err)
-					}
-				}
+				f.restore(f.state)
 				f.flush()
 			}
 			model.compare(t, f.core, 1+r.IntN(5))

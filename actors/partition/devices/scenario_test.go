@@ -165,20 +165,12 @@ func (x *telling) restart(from string) {
 	case "topic":
 		x.store = partitiontest.Memory{}
 		x.open(0)
-		for key, v := range x.state {
-			if err := x.core.Restore(key, v); err != nil {
-				x.t.Fatal(err)
-			}
-		}
+		x.restore(x.state)
 		x.core.Skip(end)
 	case "log":
 		x.store = partitiontest.Memory{}
 		x.open(0)
-		x.core.Suppress(true)
-		for _, r := range x.log {
-			x.feed(r)
-		}
-		x.core.Suppress(false)
+		x.replay(x.log)
 	}
 	if err := x.core.RestoreRoutes(&x.plan, x.plan.Hash()); err != nil {
 		x.t.Fatal(err)

@@ -182,19 +182,11 @@ func TestUnacknowledgedCommandsOutliveCrashes(t *testing.T) {
 				f.commit()
 				if r.IntN(2) == 0 {
 					f.open(int64(flushed))
-					f.core.Suppress(true)
-					for _, rec := range f.log[flushed:] {
-						f.feed(rec)
-					}
-					f.core.Suppress(false)
+					f.replay(f.log[flushed:])
 				} else {
 					f.store = partitiontest.Memory{}
 					f.open(0)
-					for key, v := range f.state {
-						if err := f.core.Restore(key, v); err != nil {
-							t.Fatal(err)
-						}
-					}
+					f.restore(f.state)
 					f.core.Skip(int64(len(f.log)))
 					f.flush()
 					flushed = len(f.log)
