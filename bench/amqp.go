@@ -71,7 +71,7 @@ func (o *AMQPOptions) measure(ctx context.Context, out io.Writer) error {
 	}
 	mqtt := kinds[0].rate
 	_, err = fmt.Fprintf(out, "REPORT\tmqtt_msgs_s=%.0f\tamqp_msgs_s=%.0f\tamqp_batch_msgs_s=%.0f\tratio=%.3f\tbatch_ratio=%.3f\n",
-		median(mqtt), median(kinds[1].rate), median(kinds[2].rate), median(ratios(kinds[1].rate, mqtt)), median(ratios(kinds[2].rate, mqtt)))
+		Median(mqtt), Median(kinds[1].rate), Median(kinds[2].rate), Median(ratios(kinds[1].rate, mqtt)), Median(ratios(kinds[2].rate, mqtt)))
 	return err
 }
 

@@ -41,7 +41,7 @@ func Cluster(ctx context.Context, o ClusterOptions, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "REPORT\tread_more_ms=%.2f\tmethod_more_ms=%.2f\tmethod_more_ms_both=%.2f\tpatch_ratio=%.2f\tpatch_rate_ratio=%.2f\n",
-		(r.read[1]-r.read[0])/1e3, (r.method[1]-r.method[0])/1e3, (r.method[2]-r.method[0])/1e3, r.patch[1]/r.patch[0], median(r.rate[0])/median(r.rate[1]))
+		(r.read[1]-r.read[0])/1e3, (r.method[1]-r.method[0])/1e3, (r.method[2]-r.method[0])/1e3, r.patch[1]/r.patch[0], Median(r.rate[0])/Median(r.rate[1]))
 	return nil
 }
 

@@ -4,5 +4,5 @@ package bench
 
 import "time"
 
-// processCPU is not known on this system.
-func processCPU() time.Duration { return 0 }
+// OwnCPU is not known on this system.
+func OwnCPU() time.Duration { return 0 }

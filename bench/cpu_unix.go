@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// processCPU returns the user and system time of the process so far.
-func processCPU() time.Duration {
+// OwnCPU returns the user and system time so far of this process, which generates the load.
+func OwnCPU() time.Duration {
 	var r syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &r) != nil {
 		return 0

@@ -73,7 +73,7 @@ func Events(ctx context.Context, o EventsOptions, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	kafka, amqp := median(kinds[0].rate), median(kinds[1].rate)
+	kafka, amqp := Median(kinds[0].rate), Median(kinds[1].rate)
 	_, err = fmt.Fprintf(out, "REPORT\tkafka_events_s=%.0f\tamqp_events_s=%.0f\tratio=%.3f\tcpu_without=%.3f\tcpu_one=%.3f\tcpu_many=%.3f\tmany_ratio=%.3f\n",
 		kafka, amqp, amqp/kafka, cpu[0], cpu[1], cpu[2], cpu[2]/cpu[1])
 	return err

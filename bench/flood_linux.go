@@ -62,7 +62,7 @@ func Flood(ctx context.Context, o FloodOptions, out io.Writer) error {
 			acts += b.acts.Load()
 		}
 		fmt.Fprintf(out, "REPORT\tkind=%s\tacts=%d\tp99_ms=%.2f\tp99_beside_ms=%.2f\tratio=%.3f\n",
-			kind, acts, median(quiet), median(beside), median(beside)/median(quiet))
+			kind, acts, Median(quiet), Median(beside), Median(beside)/Median(quiet))
 	}
 	return nil
 }

@@ -94,6 +94,3 @@ type Endpoint struct {
 func (n *Node) Endpoint() Endpoint {
 	return Endpoint{Admin: n.Admin, AMQP: n.Address("amqps"), TLS: n.TLS}
 }
-
-// OwnCPU returns the user and system time of this process, which generates the load.
-func OwnCPU() time.Duration { return processCPU() }

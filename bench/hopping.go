@@ -115,7 +115,7 @@ func Hopping(ctx context.Context, o HoppingOptions, out io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	wall, cpu := time.Since(start.at), processCPU()-start.cpu
+	wall, cpu := time.Since(start.at), OwnCPU()-start.cpu
 	million := float64(records) / 1e6
 	name := fmt.Sprintf("Hopping/size=%s/hop=%s", o.Size, o.Hop)
 	if o.Group != "" {
@@ -141,7 +141,7 @@ func hoppingFloor(ctx context.Context, o HoppingOptions, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	wall, cpu, records := time.Since(start.at), processCPU()-start.cpu, float64(totals.Records)
+	wall, cpu, records := time.Since(start.at), OwnCPU()-start.cpu, float64(totals.Records)
 	report(out, "HoppingFloor", totals.Records,
 		float64(wall.Nanoseconds())/records, "ns/op",
 		records/wall.Seconds(), "records/s",

@@ -61,7 +61,7 @@ func HoppingNodes(ctx context.Context, o HoppingNodesOptions, out io.Writer) err
 			rates[i] = append(rates[i], rate)
 		}
 	}
-	one, all := median(rates[0]), median(rates[1])
+	one, all := Median(rates[0]), Median(rates[1])
 	fmt.Fprintf(out, "REPORT\tnodes=%d\tstandbys=%d\trps=%.0f\trps_one=%.0f\tratio=%.2f\n", o.Nodes, o.Standbys, all, one, all/one)
 	return nil
 }

@@ -76,7 +76,7 @@ func Isolation(ctx context.Context, o IsolationOptions, out io.Writer) error {
 	}
 	free, slow := micros(all[0].quantile(0.99)), micros(all[1].quantile(0.99))
 	fmt.Fprintf(out, "REPORT\tp99_free_us=%.0f\tp99_slow_us=%.0f\tratio=%.3f\tratio_of_medians=%.3f\n",
-		free, slow, slow/free, median(p99[1])/median(p99[0]))
+		free, slow, slow/free, Median(p99[1])/Median(p99[0]))
 	return nil
 }
 

@@ -89,9 +89,9 @@ func Log(ctx context.Context, o LogOptions, out io.Writer) (err error) {
 		}
 		fmt.Fprintf(out, "REPORT\tlog=%s", t.name)
 		for _, m := range t.measures {
-			fmt.Fprintf(out, "\t%s=%.0f", m.name, median(m.values))
+			fmt.Fprintf(out, "\t%s=%.0f", m.name, Median(m.values))
 			if t != own {
-				fmt.Fprintf(out, "\tratio=%.3f", median(own.values(m.name))/median(m.values))
+				fmt.Fprintf(out, "\tratio=%.3f", Median(own.values(m.name))/Median(m.values))
 			}
 		}
 		for _, way := range []string{aloneClient, aloneBlocking, aloneInside, aloneFloor} {

@@ -80,5 +80,5 @@ func (t *logTarget) toSync(way string) (float64, bool) {
 	if len(record) == 0 {
 		return 0, false
 	}
-	return median(record) / max(micros(t.syncDelay), median(t.values(way+"_sync_p50_us"))), true
+	return Median(record) / max(micros(t.syncDelay), Median(t.values(way+"_sync_p50_us"))), true
 }

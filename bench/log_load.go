@@ -146,11 +146,11 @@ func (l *logLoad) produce(ctx context.Context, n int) error {
 	if err := wait(l.Warm); err != nil {
 		return err
 	}
-	records, client, server, from := acked.Load(), processCPU(), l.serverCPU(), time.Now()
+	records, client, server, from := acked.Load(), OwnCPU(), l.serverCPU(), time.Now()
 	if err := wait(l.Measured); err != nil {
 		return err
 	}
-	records, client, server = acked.Load()-records, processCPU()-client, l.serverCPU()-server
+	records, client, server = acked.Load()-records, OwnCPU()-client, l.serverCPU()-server
 	elapsed := time.Since(from)
 	stop()
 	if err := <-ended; err != nil {
@@ -217,7 +217,7 @@ func (l *logLoad) consume(ctx context.Context, topic string, n int) error {
 		}
 	}
 	var read atomic.Int64
-	client, server, from := processCPU(), l.serverCPU(), time.Now()
+	client, server, from := OwnCPU(), l.serverCPU(), time.Now()
 	g, ctx := errgroup.WithContext(ctx)
 	for i, r := range readers {
 		for p := range left[i] {
@@ -250,6 +250,6 @@ func (l *logLoad) consume(ctx context.Context, topic string, n int) error {
 		return fmt.Errorf("topic %s: read %d records, but the topic contains %d", topic, read.Load(), total)
 	}
 	l.report(fmt.Sprintf("LogConsume/log=%s/consumers=%d", l.target.name, n), fmt.Sprintf("consume_%d_records_s", n),
-		total, elapsed, processCPU()-client, l.serverCPU()-server)
+		total, elapsed, OwnCPU()-client, l.serverCPU()-server)
 	return nil
 }

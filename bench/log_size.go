@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -263,13 +264,10 @@ func gib(bytes int64) string {
 	return strconv.FormatFloat(float64(bytes)/(1<<30), 'g', 4, 64) + "GiB"
 }
 
+// sleep is [pause.For] for callers that return the context's error.
 func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
+	if !pause.For(ctx, d) {
 		return ctx.Err()
 	}
+	return nil
 }

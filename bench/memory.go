@@ -128,7 +128,7 @@ func (m *memoryRun) run(ctx context.Context, out io.Writer) error {
 			fmt.Fprintf(out, "# sweep %d: RSS %d MB, state %d KB, stores %d KB\n", sweep, peak>>20, state>>10, disk>>10)
 		}
 	}
-	wall, cpu := time.Since(start.at), processCPU()-start.cpu
+	wall, cpu := time.Since(start.at), OwnCPU()-start.cpu
 	liveLast = liveHeap()
 	slices.Sort(tenth)
 	last := tenth[len(tenth)/2]

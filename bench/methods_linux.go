@@ -102,6 +102,6 @@ func callMethods(ctx context.Context, node *Node, clients []mqttClient, o *Metho
 			1e9/r.rate(), "ns/op", r.rate(), "calls/s", cpu, "server-cpus",
 			micros(r.lat.quantile(0.5)), "p50-µs", micros(r.lat.quantile(0.99)), "p99-µs")
 	}
-	fmt.Fprintf(out, "REPORT\tcalls_s=%.0f\n", median(rates))
+	fmt.Fprintf(out, "REPORT\tcalls_s=%.0f\n", Median(rates))
 	return nil
 }

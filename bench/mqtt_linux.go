@@ -58,10 +58,10 @@ func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 	}
 	if o.Peer {
 		fmt.Fprintf(out, "REPORT\tgemello_msgs_s=%.0f\tmosquitto_msgs_s=%.0f\tratio=%.3f\n",
-			median(targets[0].rates), median(targets[1].rates), median(targets[0].rates)/median(targets[1].rates))
+			Median(targets[0].rates), Median(targets[1].rates), Median(targets[0].rates)/Median(targets[1].rates))
 	}
 	if o.Baseline != "" {
-		fmt.Fprintf(out, "REPORT\tcpu_vs_baseline=%.2f\n", median(targets[0].costs)/median(targets[len(targets)-1].costs))
+		fmt.Fprintf(out, "REPORT\tcpu_vs_baseline=%.2f\n", Median(targets[0].costs)/Median(targets[len(targets)-1].costs))
 	}
 	return nil
 }

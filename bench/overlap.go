@@ -71,7 +71,7 @@ func (o *OverlapOptions) measure(ctx context.Context, dir string, durable bool, 
 	}
 	var medians []float64
 	for i, size := range o.Sizes {
-		medians = append(medians, median(costs[i]))
+		medians = append(medians, Median(costs[i]))
 		fmt.Fprintf(out, "REPORT\tflushed=%t\tsize_s=%.0f\twindows=%d\tcpu_s_per_m=%.3f\n", durable, size.Seconds(), size/o.Hop, medians[i])
 	}
 	fmt.Fprintf(out, "REPORT\tflushed=%t\tmax_over_min=%.3f\n", durable, slices.Max(medians)/slices.Min(medians))
@@ -122,7 +122,7 @@ func (o *OverlapOptions) once(dir string, size time.Duration, durable bool, warm
 	if err := feed(o.Records); err != nil {
 		return c, err
 	}
-	wall, cpu := time.Since(start.at), processCPU()-start.cpu
+	wall, cpu := time.Since(start.at), OwnCPU()-start.cpu
 	r.take()
 	n := float64(o.Records)
 	c = overlapCost{cpu: cpu.Seconds() / n * 1e6, wall: float64(wall.Nanoseconds()) / n, rows: float64(r.rows-rows) / n}

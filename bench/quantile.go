@@ -60,9 +60,6 @@ func (l *Latencies) Add(d time.Duration) { l.l.add(d) }
 // Quantile returns a quantile to within 2 percent, or 0 if the histogram is empty.
 func (l *Latencies) Quantile(q float64) time.Duration { return l.l.quantile(q) }
 
-// Median returns the middle value, the upper of two, or 0 if there are no values.
-func Median(v []float64) float64 { return median(v) }
-
 // times are so few that each is kept.
 type times []time.Duration
 
@@ -86,8 +83,8 @@ func (t times) quantile(q float64) time.Duration {
 	return sorted[max(0, int(math.Ceil(q*float64(len(t))))-1)]
 }
 
-// median returns the middle value, the upper of two.
-func median(v []float64) float64 {
+// Median returns the middle value, the upper of two, or 0 if there are no values.
+func Median(v []float64) float64 {
 	if len(v) == 0 {
 		return 0
 	}

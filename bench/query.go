@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // QueryOptions describe a run of queries over many twins.
@@ -160,10 +161,8 @@ func (q *queryRun) index(ctx context.Context, path string) error {
 				return nil
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, 20*time.Millisecond) {
 			return fmt.Errorf("the index on %s did not become ready: %w", path, ctx.Err())
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }

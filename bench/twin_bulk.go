@@ -86,7 +86,7 @@ func TwinBulk(ctx context.Context, o TwinBulkOptions, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "REPORT\tbulk_patches_s=%.0f\tcpu_s_per_m=%.1f\tcpu_bound_patches_s=%.0f\n",
-		median(rates), median(costs), 2e6/median(costs))
+		Median(rates), Median(costs), 2e6/Median(costs))
 	return nil
 }
 
@@ -102,7 +102,7 @@ type twinBulk struct {
 // round appends all patches and waits until they are committed.
 func (b *twinBulk) round(ctx context.Context, out io.Writer) (rate, cost float64, err error) {
 	topic := eventlog.HubTopic(bulkHub, eventlog.TopicDeviceLog)
-	log, node, self, began := b.server.CPU(), b.node.CPU(), processCPU(), time.Now()
+	log, node, self, began := b.server.CPU(), b.node.CPU(), OwnCPU(), time.Now()
 	if err := b.append(ctx, topic); err != nil {
 		return 0, 0, err
 	}
@@ -115,7 +115,7 @@ func (b *twinBulk) round(ctx context.Context, out io.Writer) (rate, cost float64
 		return 0, 0, err
 	}
 	took := time.Since(began)
-	log, node, self = b.server.CPU()-log, b.node.CPU()-node, processCPU()-self
+	log, node, self = b.server.CPU()-log, b.node.CPU()-node, OwnCPU()-self
 	millions := float64(b.Patches) / 1e6
 	rate, cost = float64(b.Patches)/took.Seconds(), (log+node+self).Seconds()/millions
 	report(out, fmt.Sprintf("TwinBulk/devices=%d/bytes=%d", b.Devices, b.Patch), int64(b.Patches),

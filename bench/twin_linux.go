@@ -121,14 +121,14 @@ func (r *twinRun) pace(seen []float64) float64 {
 	if r.o.Rate > 0 {
 		return r.o.Rate
 	}
-	return median(seen) / 2
+	return Median(seen) / 2
 }
 
 func (r *twinRun) summary() {
-	patches := median(r.patches)
+	patches := Median(r.patches)
 	fmt.Fprintf(r.out, "REPORT\tpatches_s=%.0f\ttelemetry_s=%.0f\tratio=%.3f\tsame_connections_telemetry_s=%.0f\tsame_connections_ratio=%.3f\treads_s=%.0f\tpatch_p99_ms=%.1f\tread_p99_ms=%.1f\n",
-		patches, median(r.telemetry.rates), patches/median(r.telemetry.rates), median(r.same.rates), patches/median(r.same.rates),
-		median(r.reads), micros(r.patchTail.quantile(0.99))/1e3, micros(r.readTail.quantile(0.99))/1e3)
+		patches, Median(r.telemetry.rates), patches/Median(r.telemetry.rates), Median(r.same.rates), patches/Median(r.same.rates),
+		Median(r.reads), micros(r.patchTail.quantile(0.99))/1e3, micros(r.readTail.quantile(0.99))/1e3)
 }
 
 // patchLoad keeps Window patches of each device in flight.

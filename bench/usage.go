@@ -15,7 +15,7 @@ type usage struct {
 	cpu time.Duration
 }
 
-func usageNow() usage { return usage{at: time.Now(), cpu: processCPU()} }
+func usageNow() usage { return usage{at: time.Now(), cpu: OwnCPU()} }
 
 // peakRSS returns the process's largest resident size so far in bytes, 0 where
 // the system does not tell.

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -95,12 +96,7 @@ func (r *release) collectLicenses() ([]byte, error) {
 func joinLicenses(found map[string][]string) ([]byte, error) {
 	var b bytes.Buffer
 	b.WriteString("gemello contains the following, each under its own terms.\n")
-	var modules []string
-	for m := range found {
-		modules = append(modules, m)
-	}
-	slices.Sort(modules)
-	for _, m := range modules {
+	for _, m := range slices.Sorted(maps.Keys(found)) {
 		slices.Sort(found[m])
 		for _, path := range found[m] {
 			text, err := os.ReadFile(path)

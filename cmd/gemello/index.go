@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 func newIndexCmd(a *app) *cobra.Command {
@@ -109,10 +110,8 @@ func (c *adminClient) awaitIndex(ctx context.Context, path string) error {
 		if !there {
 			return fmt.Errorf("the index on %s was dropped while it was being built", path)
 		}
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, indexPoll) {
 			return ctx.Err()
-		case <-time.After(indexPoll):
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/features/pubsub/pubsubapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -150,10 +151,8 @@ func (v *mqttViewer) follow(ctx context.Context, c *adminClient, position int64)
 		if position = page.Position; page.More || v.done() {
 			continue
 		}
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, mqttPollInterval) {
 			return ctx.Err()
-		case <-time.After(mqttPollInterval):
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -87,10 +88,8 @@ func (l *liveFollower) run(ctx context.Context) error {
 		case !began && end == nil, time.Since(since) > livePatience:
 			return err // it never worked, or not for long
 		}
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, wait) {
 			return ctx.Err()
-		case <-time.After(wait):
 		}
 		wait = min(2*wait, liveLastTry)
 	}

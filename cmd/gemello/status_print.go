@@ -132,12 +132,7 @@ func (c *adminClient) health(ctx context.Context, out *nodeHealth) error {
 func (s *nodeSummary) print(w io.Writer, now time.Time) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: hub %s on %s, gemello %s, up %s\n", s.headline(), s.Hub, strings.Join(s.Hostnames, ", "), s.Version, now.Sub(s.Started).Round(time.Second))
-	names := make([]string, 0, len(s.Listeners))
-	for name := range s.Listeners {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(s.Listeners)) {
 		fmt.Fprintf(&b, "  %-9s %s\n", name, s.Listeners[name])
 	}
 	if len(s.Kafka) > 0 {
