@@ -112,5 +112,8 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		return err
 	}
 	n.resign(ctx)
+	if !n.node.HasOthers() {
+		n.leading.AwaitAll(ctx)
+	}
 	return nil
 }

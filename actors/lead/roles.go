@@ -91,6 +91,18 @@ func (s *Roles) KeepLeases(ctx context.Context) (stop func()) {
 	}
 }
 
+// AwaitAll waits a few seconds at most until this node, if it is the chair, leads all its jobs. A node calls
+// AwaitAll before it saves its state, if no other node stays. When all nodes stop together, a job may be on
+// its way from one node to another, and neither would save the job's state.
+func (s *Roles) AwaitAll(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*leaseTime)
+	defer cancel()
+	elsewhere := func(r *Role) bool { return !r.Leads() }
+	for ctx.Err() == nil && slices.ContainsFunc(s.roles, elsewhere) && s.o.View().Confirmed {
+		pause.Tick(ctx, checkInterval)
+	}
+}
+
 // renew asks the chair once. After an error, the leases run on until their end.
 func (s *Roles) renew(ctx context.Context) error {
 	v, asked := s.o.View(), s.o.Now()

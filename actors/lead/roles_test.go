@@ -178,6 +178,26 @@ func TestNoJobHasTwoLeadersWhateverTheNodesBelieve(t *testing.T) {
 	}
 }
 
+func TestTheChairLeadsAllJobsBeforeAWholeHubStops(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.settle([]int{0, 1, 2}, 0, 1, 2)
+		w.views[1].Unfit = true
+		w.ask(1) // the node gives up its job, and stops before any other node has the lease
+		chair, began := w.nodes[0], time.Now()
+		chair.o.Now = func() time.Time { return w.now.Add(time.Since(began)) }
+		stopped, stop := context.WithCancel(t.Context())
+		stop()
+		defer chair.KeepLeases(stopped)()
+		chair.AwaitAll(stopped)
+		for _, r := range chair.roles {
+			if !r.Leads() {
+				t.Errorf("no node saves the state of job %s", r.job.Name)
+			}
+		}
+	})
+}
+
 func TestAJobLearnsWhyItEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var runs atomic.Bool

@@ -25,7 +25,7 @@ const configureRetry = 5 * time.Second
 type configuredRules struct {
 	*hub.Parts
 	registry  *rules.Registry
-	postponed chan struct{} // has an element if configure has left the rules to retryBeside
+	postponed chan struct{} // has an element if configure has left the rules to run
 }
 
 func (c *configuredRules) configure(ctx context.Context) error {
