@@ -26,9 +26,10 @@ export GOFLAGS := $(shell PATH='$(PATH)' $(GO) env GOFLAGS) -gcflags=all=-dwarf=
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
 
-# With the default GOGC, the compiler spends a fifth of its time on garbage collection.
+# By default, the compiler spends a quarter of its time on garbage collection. Most packages compile
+# within this memory limit without a single collection.
 build: ## bin/gemello, static
-	GOGC=400 CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/gemello ./cmd/gemello
+	GOGC=off GOMEMLIMIT=768MiB CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/gemello ./cmd/gemello
 
 run: build ## build, then a demonstration node on loopback
 	bin/gemello serve --demo
