@@ -18,7 +18,6 @@ type member struct {
 	goPackage
 	files              []string // the files that go test would compile together with the tests
 	tests, fuzzTargets []string
-	checksLeaks        bool // its TestMain looks for leaked goroutines
 }
 
 // readMember lists the tests of a package. It returns nil if the package needs a separate binary,
@@ -52,8 +51,7 @@ func readMember(p goPackage) (*member, error) {
 				continue
 			}
 			switch name := f.Name.Name; {
-			case name == "TestMain" && onlyChecksLeaks(f):
-				m.checksLeaks = true
+			case name == "TestMain" && onlyChecksLeaks(f): // the bundle does that for every member
 			case name == "TestMain", name == "init", hasKind(name, "Example"):
 				return nil, nil
 			case hasKind(name, "Test"):

@@ -22,7 +22,8 @@ import (
 //     not end in _test.go. This copy can be imported. Other packages still import the original. The
 //     two never meet, because a test inside a package cannot import anything that imports the package.
 //  2. A generated test for each member changes to the member's folder, and runs the member's tests as
-//     subtests. Members run one after the other, so their working directories do not conflict.
+//     subtests. Members run one after the other, so their working directories do not conflict. A member
+//     fails if it leaves a goroutine running, which could disturb the next member.
 //  3. The report translates the names back.
 //
 // A package whose tests need a separate process keeps its binary; see [readMember]. Go still caches
@@ -42,14 +43,12 @@ const (
 
 // driverHelper is the part of a bundle's source that is the same for all bundles.
 const driverHelper = `
-func enter(t testing.TB, dir string, checkLeaks bool) {
+func enter(t testing.TB, dir string) {
 	if err := os.Chdir(dir); err != nil {
 		t.Fatal(err)
 	}
-	if checkLeaks {
-		earlier := goleak.IgnoreCurrent()
-		t.Cleanup(func() { goleak.VerifyNone(t, earlier) })
-	}
+	earlier := goleak.IgnoreCurrent()
+	t.Cleanup(func() { goleak.VerifyNone(t, earlier) })
 }
 `
 
@@ -87,7 +86,7 @@ func (b *bundles) add(dir string, members []*member) {
 			b.overlay[filepath.Join(m.Dir, copyDir, strings.TrimSuffix(file, ".go")+copySuffix)] = filepath.Join(m.Dir, file)
 		}
 		name := strings.NewReplacer(module, "", "/", "_", "-", "_").Replace(m.ImportPath)
-		enter := fmt.Sprintf("enter(t, %q, %t)", m.Dir, m.checksLeaks)
+		enter := fmt.Sprintf("enter(t, %q)", m.Dir)
 		fmt.Fprintf(&imports, "import %s %q\n", name, path.Join(m.ImportPath, copyDir))
 
 		b.origins["Test"+name] = origin{pkg: m.ImportPath}

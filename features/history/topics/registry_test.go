@@ -27,7 +27,9 @@ func TestTheStoredSetting(t *testing.T) {
 
 func TestAHistoryBelongsToOneTopic(t *testing.T) {
 	log, _ := logtest.Start(t, logtest.Options{Remote: true})
-	s, ctx := hubtest.StartActors(t, log, t.TempDir()).SharedSettings(), t.Context()
+	node := hubtest.StartActors(t, log, t.TempDir())
+	defer hubtest.StopActors(t, node)
+	s, ctx := node.SharedSettings(), t.Context()
 	r := NewRegistry(s, log, "hub", "")
 	must := func(err error) {
 		t.Helper()
