@@ -27,7 +27,7 @@ type OwnedTopic struct {
 	Backup backup.Kind
 	// Omit reports whether backups leave out a key, such as one whose value is an offset. It may be nil.
 	Omit func(key string) bool
-	// OwnClaim is nil unless the feature stores the claim in a backed-up setting of its own. It reports
+	// OwnClaim is nil unless the feature stores the claim in a separate, backed-up setting. It reports
 	// whether the settings have the claim, and which topics a restore then creates if they are missing.
 	OwnClaim func(settings map[string][]byte) (claimed bool, create []eventlog.TopicSpec)
 }

@@ -7,6 +7,6 @@
 //     on pipelines, routes, the admin API and the embedded log refuse to create or write the topic.
 //  2. The feature creates the topic. Any later call repeats this step, so a crash in between does no harm.
 //
-// [Topics.Claim] also hides a topic from users. The topic of alarm events has methods of its own, because
+// [Topics.Claim] also hides a topic from users. The topic of alarm events has separate methods, because
 // users name and read it. Both the alarms and the sinks need those methods.
 package claims
