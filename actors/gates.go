@@ -28,7 +28,7 @@ const (
 	LevelAlarms
 	LevelMQTT
 	levelIdentity
-	levelLeases // see package lead; it has no gate, because a hub can go back to a lower level
+	levelLeases // package lead reads the members' levels, and does not wait for this level's gate
 
 	BaseLevel = levelLeases
 )
@@ -128,6 +128,12 @@ func gates(added []Gate) []gate {
 		closed:  "the hub cannot issue certificates, and limited users cannot run jobs or campaigns",
 		opened:  "the hub can now issue certificates, and limited users can run jobs and campaigns",
 		tooOld:  "issued certificates and the jobs of limited users, and cannot read their records",
+	}, {
+		feature: "the newer protections of users and messages", level: levelLeases,
+		setting: settings.ProtectionsReady,
+		closed:  "users cannot have writable tags, and the MQTT broker and alarm sinks work as in the previous release",
+		opened:  "users can now have writable tags, and the MQTT broker and alarm sinks use their new records",
+		tooOld:  "the records of this hub's users, MQTT broker and alarms",
 	}}
 	for _, g := range added {
 		all = append(all, gate{

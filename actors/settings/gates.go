@@ -36,6 +36,9 @@ const (
 	// IdentityReady allows issued certificates, and the jobs and campaigns of users who are limited to some
 	// devices. An earlier build cannot read a device with such a certificate, and would run such a job on all devices.
 	IdentityReady = "identity-ready"
+	// ProtectionsReady allows the records of users, of the MQTT broker and of alarms that an earlier build
+	// would ignore or could not read.
+	ProtectionsReady = "protections-ready"
 )
 
 const levelReady = "level-ready/"
@@ -44,7 +47,7 @@ const levelReady = "level-ready/"
 func LevelReady(level int) string { return levelReady + strconv.Itoa(level) }
 
 func gateKeys() []string {
-	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady, MQTTReady, IdentityReady}
+	return []string{EventNumbers, SinksReady, GraphsReady, EdgeReady, UpdatesReady, ActivityReady, LatestReady, AlarmsReady, MQTTReady, IdentityReady, ProtectionsReady}
 }
 
 // GateEntry returns the setting that opens a gate.
