@@ -14,10 +14,15 @@ const (
 	// LimitedRecordFormat is the version for a user who is limited to devices. An earlier build refuses
 	// the version. It would ignore the member devices, and show that user all devices.
 	LimitedRecordFormat = 2
+	// TagsRecordFormat is the version for a user with writable tags, which an earlier build would ignore.
+	TagsRecordFormat = 3
 )
 
 // RecordFormat returns the version in which the user is stored.
 func (u User) RecordFormat() int {
+	if len(u.WritableTags) > 0 {
+		return TagsRecordFormat
+	}
 	if u.Limited() {
 		return LimitedRecordFormat
 	}
@@ -41,14 +46,14 @@ func ParseRecord(value []byte) (a Account, r Record, err error) {
 	if err := json.Unmarshal(value, &r); err != nil {
 		return a, r, fmt.Errorf("cannot decode a stored user: %w", err)
 	}
-	if r.Format != RecordFormat && r.Format != LimitedRecordFormat {
-		return a, r, fmt.Errorf("a stored user has format %d, and this version of gemello reads only formats %d and %d; upgrade this process", r.Format, RecordFormat, LimitedRecordFormat)
+	if r.Format < RecordFormat || r.Format > TagsRecordFormat {
+		return a, r, fmt.Errorf("a stored user has format %d, and this version of gemello reads only formats %d to %d; upgrade this process", r.Format, RecordFormat, TagsRecordFormat)
 	}
 	if err := json.Unmarshal(r.Account, &a); err != nil {
 		return Account{}, r, fmt.Errorf("cannot decode a stored user: %w", err)
 	}
 	if r.Format != a.RecordFormat() {
-		return Account{}, r, fmt.Errorf("the stored user %.70q has format %d, which does not match the user's devices", a.Name, r.Format)
+		return Account{}, r, fmt.Errorf("the stored user %.70q has format %d, which does not match the user's limits", a.Name, r.Format)
 	}
 	return a, r, nil
 }

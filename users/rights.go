@@ -51,6 +51,9 @@ type User struct {
 	// Devices, if not empty, limits a viewer or operator to the devices that match this condition.
 	// Package device/group parses it.
 	Devices string `json:"devices,omitempty"`
+	// WritableTags, if not empty, are the only tags that an operator with Devices can change, such as
+	// note or place.room. A tag includes the tags below it.
+	WritableTags []string `json:"writableTags,omitempty"`
 	// AlarmTopics are the topics of the hub's alarm events, which a user with Devices cannot read. They
 	// depend on the hub's settings, and are not stored with the user.
 	AlarmTopics []string `json:"-"`
@@ -59,9 +62,9 @@ type User struct {
 // Limited reports whether the user is limited to a group of devices.
 func (u User) Limited() bool { return u.Devices != "" }
 
-// SameRights reports whether two users have the same role, topics and devices.
+// SameRights reports whether two users have the same role, topics, devices and writable tags.
 func (u User) SameRights(other User) bool {
-	return u.Role == other.Role && u.Devices == other.Devices && slices.Equal(u.Topics, other.Topics)
+	return u.Role == other.Role && u.Devices == other.Devices && slices.Equal(u.Topics, other.Topics) && slices.Equal(u.WritableTags, other.WritableTags)
 }
 
 // TokenName is the name of the user who holds the admin token.

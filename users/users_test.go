@@ -32,6 +32,8 @@ func TestTheFormatOfAStoredUserMatchesTheDevices(t *testing.T) {
 		`{"format":2,"account":{"name":"a","role":"viewer","devices":"tags.a"}}`: true,
 		`{"format":1,"account":{"name":"a","role":"viewer","devices":"tags.a"}}`: false,
 		`{"format":2,"account":{"name":"a","role":"viewer"}}`:                    false,
+		`{"format":2,"account":{"devices":"tags.a","writableTags":["b"]}}`:       false,
+		`{"format":3,"account":{"devices":"tags.a","writableTags":["b"]}}`:       true,
 		`{"format":3,"account":{"name":"a","role":"viewer"}}`:                    false,
 	} {
 		if _, _, err := ParseRecord([]byte(record)); (err == nil) != valid {

@@ -12,6 +12,8 @@ import (
 const (
 	MaxUsers    = 1000
 	MaxPatterns = 32 // of one user
+
+	maxWritableTags = 64
 )
 
 var (
@@ -19,6 +21,7 @@ var (
 	// sink:NAME, and fits into HTTP Basic authentication.
 	validName    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$`)
 	validPattern = regexp.MustCompile(`^[A-Za-z0-9._*?-]{1,249}$`)
+	validTag     = regexp.MustCompile(`^[^\pC\pZ.,$*\[\]]+(\.[^\pC\pZ.,$*\[\]]+)*$`)
 )
 
 // reservedNames are the actors of the audit trail and the built-in users of the embedded log.
@@ -51,6 +54,15 @@ func (u User) ValidateRights(hub string) error {
 		return errors.New("only a viewer, or an operator who is limited to devices, can be limited to topics, because other users can copy any topic with a pipeline; use the viewer role, or omit the topics")
 	case len(u.Topics) > MaxPatterns:
 		return fmt.Errorf("the user has %d topic patterns; use at most %d", len(u.Topics), MaxPatterns)
+	case len(u.WritableTags) > 0 && (u.Role != Operator || !u.Limited()):
+		return errors.New("only an operator who is limited to devices can have writable tags; use the operator role with a condition for devices, or remove the writable tags")
+	case len(u.WritableTags) > maxWritableTags:
+		return fmt.Errorf("the user has %d writable tags; use at most %d, or put the tags below a common tag", len(u.WritableTags), maxWritableTags)
+	}
+	for _, tag := range u.WritableTags {
+		if !validTag.MatchString(tag) {
+			return fmt.Errorf("invalid writable tag %.70q; use a name such as note or place.room, without spaces or wildcards", tag)
+		}
 	}
 	for _, pattern := range u.Topics {
 		if !validPattern.MatchString(pattern) {

@@ -18,7 +18,7 @@ type Rule struct {
 	For         string   `json:"for,omitempty" yaml:"for" usage:"how long the raising condition must hold before the alarm is raised, such as 5m (default: 0)"`
 	Silent      string   `json:"silent,omitempty" yaml:"silent" usage:"raise the alarm when a device has sent nothing for this long, such as 10m"`
 	Severity    Severity `json:"severity,omitempty" yaml:"severity" usage:"severity of the alarms: critical, major, minor, warning or info (default: warning)"`
-	Devices     string   `json:"devices,omitempty" yaml:"devices" usage:"device query condition that selects the devices, such as \"tags.site = 'milan'\" (default: all devices)"`
+	Devices     string   `json:"devices,omitempty" yaml:"devices" limit:"nonempty" usage:"device query condition that selects the devices, such as \"tags.site = 'milan'\" (default: all devices)"`
 	Topic       string   `json:"topic,omitempty" yaml:"topic" usage:"topic whose rows the rule reads (default: the messages of devices)"`
 	Key         string   `json:"key,omitempty" yaml:"key" usage:"field or SQL expression for whose values the rule has one alarm each (default: deviceId)"`
 	TimestampBy string   `json:"timestampBy,omitempty" yaml:"timestamp_by" usage:"field or SQL expression that holds the event time of a message (default: the arrival time)"`

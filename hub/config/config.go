@@ -34,7 +34,7 @@ type Config struct {
 	History   HistoryConfig         `yaml:"history"`
 	Throttle  ThrottleConfig        `yaml:"throttle"`
 	Edge      EdgeConfig            `yaml:"edge"`
-	IPFilter  []string              `yaml:"ip_filter" usage:"IP filter rules for this node, such as 'accept 10.0.0.0/8' or 'reject 0.0.0.0/0 devices'; the first matching rule applies"`
+	IPFilter  []string              `yaml:"ip_filter" limit:"nonnull" usage:"IP filter rules for this node, such as 'accept 10.0.0.0/8' or 'reject 0.0.0.0/0 devices'; the first matching rule applies"`
 	Logging   LoggingConfig         `yaml:"logging"`
 	Pipelines []pipeline.Definition `yaml:"pipelines" usage:"pipelines to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
 	Sinks     []definition.Sink     `yaml:"sinks" usage:"sinks to apply at startup; as a flag or environment variable, give YAML text or @FILE"`
@@ -187,7 +187,7 @@ type RoutingConfig struct {
 type RouteConfig struct {
 	Name      string   `yaml:"name" usage:"name of the route: 1 to 64 letters, digits, hyphens, underscores or dots"`
 	Source    string   `yaml:"source" usage:"kind of messages that the route applies to"`
-	Condition string   `yaml:"condition" usage:"condition that a message must match; if empty, all messages match"`
+	Condition string   `yaml:"condition" limit:"nonnull" usage:"condition that a message must match; if empty, all messages match"`
 	Endpoints []string `yaml:"endpoints" usage:"where matching messages are sent; each endpoint is events, topic:NAME or webhook:NAME"`
 	Enabled   bool     `yaml:"enabled" usage:"whether the route is active"`
 }

@@ -155,8 +155,14 @@ func DecodeNode(file, prefix string, n *yaml.Node, v reflect.Value, origin map[s
 			return Usagef("%s: %s: secrets are not allowed in the configuration file; set the environment variable %s, or put the secret in a file and set %s",
 				at(key), path, Key{Path: path}.Env(), path+"_file")
 		}
+		if isEmptyLimit(tag, val) {
+			return Usagef("%s: %s is empty, so it would limit nothing; give it a value, or remove the key if you want no limit", at(key), path)
+		}
 		if isNull(val) {
 			continue
+		}
+		if tag.Get("split") == "never" && val.Kind == yaml.ScalarNode {
+			val = &yaml.Node{Kind: yaml.SequenceNode, Line: val.Line, Content: []*yaml.Node{val}}
 		}
 		if err := DecodeLeafOrStruct(file, path, val, field, origin); err != nil {
 			return err
@@ -250,6 +256,19 @@ func resolveAlias(n *yaml.Node) *yaml.Node {
 }
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!!null" }
+
+// isEmptyLimit reports whether a key that narrows something has no value, as after an unset template
+// variable. Such a key has the struct tag limit:"nonempty", or limit:"nonnull" if "" or [] is the
+// documented way to turn the limit off.
+func isEmptyLimit(tag reflect.StructTag, n *yaml.Node) bool {
+	switch tag.Get("limit") {
+	case "nonnull":
+		return isNull(n)
+	case "nonempty":
+		return isNull(n) || len(n.Content) == 0 && strings.TrimSpace(strings.ReplaceAll(n.Value, ",", "")) == ""
+	}
+	return false
+}
 
 // nodeText is a node on one line, for messages.
 func nodeText(n *yaml.Node) string {

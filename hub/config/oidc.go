@@ -37,10 +37,12 @@ type OIDCConfig struct {
 
 // OIDCRole gives rights to the people whose claim has one of some values.
 type OIDCRole struct {
-	Values  []string `yaml:"values" usage:"values of oidc.claim; the entry matches a person who has at least one of them, in the same spelling"`
+	Values  []string `yaml:"values" split:"never" usage:"values of oidc.claim; the entry matches a person who has at least one of them, in the same spelling"`
 	Role    string   `yaml:"role" usage:"role of the people who match: viewer, operator or admin"`
-	Topics  []string `yaml:"topics" usage:"patterns of the topics that these people can read, like --topics of gemello user create"`
-	Devices string   `yaml:"devices" usage:"condition that limits these people to a group of devices, like --devices of gemello user create"`
+	Topics  []string `yaml:"topics" limit:"nonempty" usage:"patterns of the topics that these people can read, like --topics of gemello user create"`
+	Devices string   `yaml:"devices" limit:"nonempty" usage:"condition that limits these people to a group of devices, like --devices of gemello user create"`
+
+	WritableTags []string `yaml:"writable_tags" limit:"nonempty" usage:"the only tags that these people can change, like --writable-tags of gemello user create"`
 }
 
 func defaultOIDC() OIDCConfig {
@@ -63,7 +65,7 @@ func (o *OIDCConfig) Conditions() []string {
 
 // Rights returns a user without a name who has the rights of the entry.
 func (r *OIDCRole) Rights() users.User {
-	return users.User{Role: users.Role(r.Role), Topics: r.Topics, Devices: r.Devices}
+	return users.User{Role: users.Role(r.Role), Topics: r.Topics, Devices: r.Devices, WritableTags: r.WritableTags}
 }
 
 // validateOIDC checks the keys without contacting the provider.

@@ -11,7 +11,7 @@ import (
 
 // UpdatesConfig holds the settings for update images and for the devices that download them.
 type UpdatesConfig struct {
-	Signers      string   `yaml:"signers" usage:"PEM file with the RSA or ECDSA public keys that may sign update images; the node reads the file again for each new image; if empty, the hub does not check signatures"`
+	Signers      string   `yaml:"signers" limit:"nonnull" usage:"PEM file with the RSA or ECDSA public keys that may sign update images; the node reads the file again for each new image; if empty, the hub does not check signatures"`
 	URL          string   `yaml:"url" usage:"base URL of the download links that new campaigns write to twins, or that an edge gateway shows to its children, such as https://updates.example.com; if empty, the first name in hostnames and the HTTPS port are used"`
 	Poll         Duration `yaml:"poll" usage:"how long hawkBit clients are told to wait between two polls, in whole seconds and less than 24h"`
 	MaxDownloads int      `yaml:"max_downloads" usage:"maximum number of image downloads that this node serves at the same time; further devices are told to try again later"`
