@@ -114,9 +114,15 @@ func TestAClusterPassesMessagesAlthoughItsFirstNodeHasNoBroker(t *testing.T) {
 	publishAll(publisher, true, "t/x=1")
 	b.wantMessages(subscriber, "t/x=1")
 	subscriber.Leave()
-	hubtest.Eventually(t, "a save by the first node with a broker", func() bool { return b.Metric("gemello_pubsub_saves_total") > 0 })
+	hasSaved := func(n brokerNode) bool { return n.Metric("gemello_pubsub_saves_total") > 0 }
+	hubtest.Eventually(t, "a save by a node with a broker", func() bool { return hasSaved(b) || hasSaved(c) })
+	if !hasSaved(b) { // Either node can get the lease, and the leader is the node to stop.
+		b, c = c, b
+	}
+	publisher.Leave()
 
 	b.Stop()
+	publisher = c.app(secret, "publisher")
 	publishAll(publisher, true, "t/y=2")
 	subscriber = c.app(secret, "subscriber")
 	c.wantMessages(subscriber, "t/y=2")
