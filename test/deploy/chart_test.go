@@ -89,6 +89,20 @@ func TestChartRestartsPodsOnlyWhenTheirSettingsChange(t *testing.T) {
 	}
 }
 
+func TestChartLimitsOnlyTheHistoryOfASingleNode(t *testing.T) {
+	for values, want := range map[string]string{
+		``:                                     "5GiB",
+		`config: {history: {max_bytes: 1GiB}}`: "1GiB",
+		`kafka: {brokers: ["kafka:9092"]}`:     "",
+	} {
+		var got struct{ History map[string]string }
+		check(t, yaml.Unmarshal([]byte(render(t, values).get(t, "ConfigMap", "").Data["gemello.yaml"]), &got))
+		if got.History["max_bytes"] != want || want == "" && got.History != nil {
+			t.Errorf("%s: the key history is %v, want the limit %q", values, got.History, want)
+		}
+	}
+}
+
 func TestChartInstallsTheAlertRules(t *testing.T) {
 	const file = "../../deploy/prometheus/alerts.yml"
 	rule := render(t, "", "--set-file", "prometheusRule.rules="+file).get(t, "PrometheusRule", "")

@@ -83,11 +83,9 @@ files:
     existingSecretKey: key
 
 # Any other keys of docs/reference/configuration.md, such as pipelines, routes and limits.
-config:
-  history:
-    # A single node keeps its history on the volume below, where the log needs up to 10GiB. A cluster
-    # needs history.location; see docs/operate/history.md.
-    max_bytes: 5GiB
+# Without kafka.brokers, history.max_bytes defaults to 5GiB, because the history shares the volume
+# below with a log of up to 10GiB. A cluster needs history.location; see docs/operate/history.md.
+config: {}
 
 # The volume for each node's data directory.
 persistence:

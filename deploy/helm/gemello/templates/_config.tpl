@@ -3,7 +3,9 @@
 {{- include "gemello.validate" . -}}
 {{- $own := include "gemello.ownConfig" . | fromYaml -}}
 {{- include "gemello.refuseOverlap" (list "config" $own .Values.config) -}}
-{{- mergeOverwrite (deepCopy .Values.config) $own | toYaml -}}
+{{- /* A cluster gets no defaults, because its old pods read the same file during an upgrade. */ -}}
+{{- $defaults := ternary (dict "history" (dict "max_bytes" "5GiB")) (dict) (empty .Values.kafka.brokers) -}}
+{{- mergeOverwrite $defaults (deepCopy .Values.config) $own | toYaml -}}
 {{- end -}}
 
 {{- define "gemello.ownConfig" -}}
