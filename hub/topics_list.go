@@ -2,8 +2,10 @@ package hub
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -11,7 +13,7 @@ import (
 func (t topicsAdapter) List(ctx context.Context) ([]api.Topic, error) {
 	all, err := t.log.Extents(ctx)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", device.ErrUnavailable, err)
 	}
 	source := eventlog.HubTopic(t.hub, eventlog.TopicDeviceLog)
 	list := make([]api.Topic, 0, len(all))

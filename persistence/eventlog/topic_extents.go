@@ -2,6 +2,7 @@ package eventlog
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,7 +45,7 @@ func (l *Log) Extents(ctx context.Context) ([]Extent, error) {
 		sign int64
 	}{{adminOf(l).ListStartOffsets, -1}, {adminOf(l).ListEndOffsets, 1}} {
 		listed, err := bound.list(ctx)
-		if err != nil {
+		if err != nil && !onlyDeleted(err) {
 			return nil, fmt.Errorf("cannot list the offsets of all topics: %w", err)
 		}
 		listed.Each(func(o kadm.ListedOffset) {
@@ -54,7 +55,7 @@ func (l *Log) Extents(ctx context.Context) ([]Extent, error) {
 		})
 	}
 	// Old logs know neither, and others may keep the sizes from this user.
-	if newest, err := adminOf(l).ListMaxTimestampOffsets(ctx); err == nil {
+	if newest, err := adminOf(l).ListMaxTimestampOffsets(ctx); err == nil || onlyDeleted(err) {
 		newest.Each(func(o kadm.ListedOffset) {
 			if e := by[o.Topic]; e != nil && o.Err == nil && o.Timestamp > 0 {
 				if at := time.UnixMilli(o.Timestamp); at.After(e.Newest) {
@@ -73,6 +74,12 @@ func (l *Log) Extents(ctx context.Context) ([]Extent, error) {
 	}
 	slices.SortFunc(out, func(a, b Extent) int { return strings.Compare(a.Topic, b.Topic) })
 	return out, ctx.Err()
+}
+
+// onlyDeleted reports whether a request for many topics has failed only for topics that were deleted meanwhile.
+func onlyDeleted(err error) bool {
+	failed, ok := errors.AsType[*kadm.ShardErrors](err)
+	return ok && !slices.ContainsFunc(failed.Errs, func(s kadm.ShardError) bool { return !errors.Is(readError(s.Err), ErrNoTopic) })
 }
 
 // addSizes counts the largest copy of each partition.

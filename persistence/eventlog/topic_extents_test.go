@@ -1,6 +1,7 @@
 package eventlog_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -33,5 +34,25 @@ func TestExtentsTellHowMuchTopicsHold(t *testing.T) {
 	}
 	if e := of(empty); e.Partitions != 2 || e.Records != 0 || !e.Newest.IsZero() {
 		t.Errorf("%+v, want nothing", e)
+	}
+}
+
+func TestExtentsWhileTopicsAreDeleted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	u, ctx := newLog(t), within(t)
+	kept := u.topic(t, "kept", eventlog.TopicSpec{Partitions: 1})
+	appendAll(t, u.appender(t, eventlog.AppenderOptions{}), &eventlog.Record{Topic: kept, Value: []byte("x")})
+	for i := range 100 {
+		doomed, deleted := u.topic(t, fmt.Sprint("doomed", i), eventlog.TopicSpec{Partitions: 1}), make(chan error, 1)
+		go func() { deleted <- u.DeleteTopics(ctx, doomed) }()
+		list, err := u.Extents(ctx)
+		if err := <-deleted; err != nil {
+			t.Fatal(err)
+		}
+		if err != nil || !slices.ContainsFunc(list, func(e eventlog.Extent) bool { return e.Topic == kept && e.Records == 1 }) {
+			t.Fatalf("the list is %+v, with the error %v", list, err)
+		}
 	}
 }
