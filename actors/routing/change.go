@@ -53,6 +53,9 @@ func (rt *Router) ChangeRouting(ctx context.Context, action, object string, a de
 			if err := rt.checkNewTopic(ctx, topic); err != nil {
 				return nil, fmt.Errorf("%w: a route cannot write to topic %s: %w; choose another name", devices.ErrRouting, topic, err)
 			}
+			if err := rt.Log.CheckWrite(ctx, topic); err != nil {
+				return nil, err
+			}
 		}
 		v, err := json.Marshal(&r)
 		if err != nil {

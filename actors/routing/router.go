@@ -190,6 +190,10 @@ func (rt *Router) ensureEndpoints(ctx context.Context, p *devices.RoutingPlan) (
 			rt.seen.Saw(spec.Name, p.Version)
 			return nil
 		}
+		if eventlog.Denied(err) {
+			setupErrors[endpoint] = err.Error()
+			return nil
+		}
 		if !errors.Is(err, eventlog.ErrNoTopic) {
 			return err // the log does not answer: all stays as it is
 		}

@@ -179,6 +179,9 @@ func (rn *Runner) findTopics(ctx context.Context, defs []pipelines.Definition, l
 		if p.err == nil && apply {
 			p.err = rn.refuseNewOutputs(ctx, &defs[i], p.plans[0])
 		}
+		if p.err == nil && apply {
+			p.err = rn.checkRights(ctx, p.queries)
+		}
 		if p.err != nil {
 			continue
 		}
@@ -215,6 +218,16 @@ func (rn *Runner) findTopics(ctx context.Context, defs []pipelines.Definition, l
 		}
 	}
 	return missing
+}
+
+// checkRights returns an error if the log would not let the queries read or write their topics.
+func (rn *Runner) checkRights(ctx context.Context, queries []queryTopics) error {
+	for _, q := range queries {
+		if err := cmp.Or(rn.log.CheckRead(ctx, q.source), rn.log.CheckWrite(ctx, q.into)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // findTopicsOf looks at the topics of one pipeline, and returns those of its results that are

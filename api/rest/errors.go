@@ -93,6 +93,7 @@ func rowOf(err error) Failure {
 	var full *Throttled
 	var refusal *Refusal
 	var overShare *share.Refusal
+	var deniedByLog interface{ MissingRight() string }
 	switch {
 	case errors.As(err, &refusal):
 		f := refusal.Failure
@@ -203,6 +204,8 @@ func rowOf(err error) Failure {
 		return Failure{Status: 413, Number: 413003, Name: "TooManyModulesOnDevice"}
 	case errors.Is(err, ErrConflict):
 		return Failure{Status: 409, Number: 409000, Name: "Conflict"}
+	case errors.As(err, &deniedByLog):
+		return Failure{Status: 403, Number: 403000, Name: "Forbidden"}
 	case errors.Is(err, device.ErrQueueFull):
 		return Failure{Status: 403, Number: 403004, Name: "DeviceMaximumQueueDepthExceeded"}
 	case errors.Is(err, device.ErrLockLost):

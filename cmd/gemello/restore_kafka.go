@@ -102,6 +102,8 @@ func (t *restoreTarget) checkNoHub(ctx context.Context, log *eventlog.Log) error
 	for _, name := range names {
 		if _, err := topics.Info(name); errors.Is(err, eventlog.ErrNoTopic) {
 			continue
+		} else if err != nil {
+			return err
 		}
 		return config.Usagef("restore: the topic %s already exists at %s; use another Kafka cluster or, if no hub uses them, delete %s", name, at, actors.TopicsToDelete(h.Hub))
 	}

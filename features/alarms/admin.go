@@ -38,6 +38,9 @@ func newRegistry(p *hub.Parts) *rules.Registry {
 	return rules.New(rules.Options{
 		Settings: shared, Hub: p.Config.Hub, Now: logClock(p), Sinks: shared.AlarmSinks, Closed: p.Log.Closed,
 		Ends: func(ctx context.Context, topic string) (map[int32]int64, error) {
+			if err := p.Log.CheckRead(ctx, topic); err != nil {
+				return nil, err
+			}
 			ends, err := p.Log.Stable(ctx, topic)
 			if err != nil { // Stable does not tell a missing topic from other failures
 				if _, missing := p.Log.Topic(ctx, topic); errors.Is(missing, eventlog.ErrNoTopic) {

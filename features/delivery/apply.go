@@ -69,6 +69,9 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 		return c.out, err
 	}
 	defer sink.Close()
+	if err := m.o.Log.CheckRead(ctx, c.Topic); err != nil {
+		return c.out, err
+	}
 	if err := m.checkTopic(ctx, c); err != nil {
 		return c.out, err
 	}

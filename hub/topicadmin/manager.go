@@ -93,6 +93,9 @@ func (m *Manager) Set(ctx context.Context, topic string, c topicapi.Change, by d
 	if err == nil {
 		err = m.checkChange(ctx, &d, c)
 	}
+	if err == nil && c.History > 0 {
+		err = m.Log.CheckRead(ctx, topic)
+	}
 	if err != nil {
 		return err
 	}
@@ -271,6 +274,8 @@ func explain(err error) error {
 	switch {
 	case err == nil:
 		return nil
+	case eventlog.Denied(err):
+		return fmt.Errorf("the event log refused the request: %w%.0w", err, rest.ErrConflict)
 	case eventlog.Refused(err):
 		return fmt.Errorf("the event log refused the request: %w; check the permissions of the node's Kafka user and the limits of the log%.0w", err, rest.ErrConflict)
 	}

@@ -37,7 +37,7 @@ func (e *SinkError) Error() string {
 	if e.Gone() {
 		return fmt.Sprintf("topic %s does not exist any more", e.Topic)
 	}
-	return fmt.Sprintf("topic %s: %v", e.Topic, e.Err)
+	return fmt.Sprintf("topic %s: %v", e.Topic, needs("Write", e.Err))
 }
 
 func (e *SinkError) Unwrap() error { return e.Err }

@@ -30,7 +30,7 @@ func listOffsets(ctx context.Context, list func() (kadm.ListedOffsets, error)) (
 		}
 		changing := errors.Is(err, kerr.NotLeaderForPartition) || errors.Is(err, kerr.OffsetNotAvailable)
 		if !changing || try == leaderTries || !pause.For(ctx, leaderPause) {
-			return listed, err
+			return listed, needs("Describe", err)
 		}
 	}
 }

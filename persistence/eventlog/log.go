@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -157,7 +158,7 @@ type TopicInfo struct {
 func (l *Log) Topic(ctx context.Context, name string) (TopicInfo, error) {
 	md, err := adminOf(l).Metadata(ctx, name)
 	if err != nil {
-		return TopicInfo{}, fmt.Errorf("cannot describe topic %s: %w", name, err)
+		return TopicInfo{}, fmt.Errorf("cannot describe topic %s: %w", name, needs("Describe", err))
 	}
 	return topicInfo(name, md)
 }
@@ -171,11 +172,31 @@ func (l *Log) Topics(ctx context.Context, names ...string) (Topics, error) {
 		return Topics{}, nil
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names))) // the client takes each once
-	md, err := adminOf(l).Metadata(ctx, names...)
+	md, err := l.describe(ctx, names)
 	if err != nil {
 		return Topics{}, fmt.Errorf("cannot describe %d topics: %w", len(names), err)
 	}
 	return Topics{md}, nil
+}
+
+// describe returns the metadata of topics. The client fails a whole request for one denied topic, so
+// describe then asks for each topic alone, and makes the denial the error of that topic.
+func (l *Log) describe(ctx context.Context, names []string) (kadm.Metadata, error) {
+	all, err := adminOf(l).Metadata(ctx, names...)
+	if !Denied(err) {
+		return all, err
+	}
+	all.Topics = kadm.TopicDetails{}
+	for _, name := range names {
+		one, err := adminOf(l).Metadata(ctx, name)
+		if Denied(err) {
+			all.Topics[name] = kadm.TopicDetail{Topic: name, Err: err}
+		} else if err != nil {
+			return all, err
+		}
+		maps.Copy(all.Topics, one.Topics)
+	}
+	return all, nil
 }
 
 // Info returns what Topic does.
@@ -187,7 +208,7 @@ func topicInfo(name string, md kadm.Metadata) (TopicInfo, error) {
 	case !ok, errors.Is(t.Err, kerr.UnknownTopicOrPartition):
 		return TopicInfo{}, fmt.Errorf("topic %s: %w", name, ErrNoTopic)
 	case t.Err != nil:
-		return TopicInfo{}, fmt.Errorf("cannot describe topic %s: %w", name, t.Err)
+		return TopicInfo{}, fmt.Errorf("cannot describe topic %s: %w", name, needs("Describe", t.Err))
 	}
 	return TopicInfo{
 		Name:        name,

@@ -241,5 +241,5 @@ func readError(err error) error {
 	if errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.UnknownTopicID) {
 		return fmt.Errorf("%w: %w", ErrNoTopic, err)
 	}
-	return err
+	return needs("Read", err)
 }

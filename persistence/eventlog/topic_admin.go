@@ -26,7 +26,7 @@ func (l *Log) ResetConfig(ctx context.Context, topic, name string) error {
 		err = answers[0].Err
 	}
 	if err != nil {
-		return fmt.Errorf("cannot reset %s on topic %s: %w", name, topic, err)
+		return fmt.Errorf("cannot reset %s on topic %s: %w", name, topic, needs("AlterConfigs", err))
 	}
 	if name == ConfigRetention {
 		l.fitSegments(ctx, topic, 0)
@@ -41,7 +41,7 @@ func (l *Log) GrowTopic(ctx context.Context, topic string, partitions int32) err
 		err = answers.Error()
 	}
 	if err != nil {
-		return fmt.Errorf("cannot add partitions to topic %s: %w", topic, err)
+		return fmt.Errorf("cannot add partitions to topic %s: %w", topic, needs("Alter", err))
 	}
 	clientOf(l).PurgeTopicsFromClient(topic) // The client's metadata has the old number.
 	return nil

@@ -69,7 +69,7 @@ func (l *Log) DescribeConfigs(ctx context.Context, topics ...string) (map[string
 	for _, r := range resp.Resources {
 		if refused := kerr.ErrorForCode(r.ErrorCode); refused != nil {
 			if err == nil && !errors.Is(refused, kerr.UnknownTopicOrPartition) {
-				err = fmt.Errorf("cannot read the settings of topic %s: %w", r.ResourceName, refused)
+				err = fmt.Errorf("cannot read the settings of topic %s: %w", r.ResourceName, needs("DescribeConfigs", refused))
 			}
 			continue
 		}
@@ -94,7 +94,7 @@ func (l *Log) AlterConfig(ctx context.Context, topic, name, value string) error 
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("cannot set %s on topic %s: %w", name, topic, err)
+		return fmt.Errorf("cannot set %s on topic %s: %w", name, topic, needs("AlterConfigs", err))
 	}
 	if retention, err := strconv.ParseInt(value, 10, 64); err == nil && name == ConfigRetention {
 		l.fitSegments(ctx, topic, retention)

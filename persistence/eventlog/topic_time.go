@@ -10,7 +10,7 @@ import (
 func (l *Log) StampsRecords(ctx context.Context, topic string) (bool, error) {
 	topics, err := adminOf(l).DescribeTopicConfigs(ctx, topic)
 	if err != nil {
-		return false, fmt.Errorf("cannot read the settings of topic %s: %w", topic, err)
+		return false, fmt.Errorf("cannot read the settings of topic %s: %w", topic, needs("DescribeConfigs", err))
 	}
 	for _, t := range topics {
 		for _, c := range t.Configs {

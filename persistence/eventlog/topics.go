@@ -53,7 +53,7 @@ func (l *Log) EnsureTopics(ctx context.Context, specs ...TopicSpec) error {
 	for i, s := range specs {
 		names[i] = s.Name
 	}
-	md, err := adminOf(l).Metadata(uncached(ctx), names...)
+	md, err := l.describe(uncached(ctx), names)
 	if err != nil {
 		return fmt.Errorf("cannot describe topics: %w", err)
 	}
@@ -63,6 +63,8 @@ func (l *Log) EnsureTopics(ctx context.Context, specs ...TopicSpec) error {
 		if _, err := topicInfo(s.Name, md); errors.Is(err, ErrNoTopic) {
 			missing = append(missing, s)
 			created = append(created, s.Name)
+		} else if Denied(err) {
+			return err
 		}
 	}
 	if len(missing) > 0 {
@@ -117,7 +119,7 @@ func (l *Log) createTopics(ctx context.Context, specs []TopicSpec) error {
 			if why != "" {
 				err = fmt.Errorf("%w: %s", err, why)
 			}
-			return fmt.Errorf("cannot create topic %s: %w", t.Topic, err)
+			return fmt.Errorf("cannot create topic %s: %w", t.Topic, needs("Create", err))
 		}
 		specs = slices.DeleteFunc(slices.Clone(specs), func(s TopicSpec) bool { return !refused[s.Name] })
 	}
@@ -192,7 +194,7 @@ func (l *Log) DeleteTopics(ctx context.Context, names ...string) error {
 	var errs []error
 	for _, t := range resp.Sorted() {
 		if t.Err != nil && !errors.Is(t.Err, kerr.UnknownTopicOrPartition) {
-			errs = append(errs, fmt.Errorf("cannot delete topic %s: %w", t.Topic, t.Err))
+			errs = append(errs, fmt.Errorf("cannot delete topic %s: %w", t.Topic, needs("Delete", t.Err)))
 		}
 	}
 	return errors.Join(errs...)
