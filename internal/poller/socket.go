@@ -106,10 +106,12 @@ func (s *Socket) Attach(p *Poller, h Handler, maxUnsent int) error {
 // Start calls the handler for the first time, for the data that the caller or TLS has already buffered.
 func (s *Socket) Start() { s.poller.runAlone(s) }
 
-// Wake has the handler of an attached socket called soon. It does not block.
+// Wake has the handler of an attached socket called soon, and lets its next read find data that no event
+// has reported yet. It does not block.
 func (s *Socket) Wake() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.readable = true
 	if s.attached.Load() && s.claimLocked() {
 		s.poller.runAlone(s)
 	}
