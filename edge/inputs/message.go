@@ -2,6 +2,7 @@ package inputs
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/edge/forward"
 	"github.com/gemello/gemello/ingest"
@@ -17,7 +18,8 @@ func inputOf(m *forward.Message, name string) (ingest.Input, error) {
 	// No sender may claim to be another. The sender's output is left out, because a module that passes
 	// the message on would otherwise send it with two output names.
 	properties = slices.DeleteFunc(properties, func(p ingest.Property) bool {
-		return p.Key == "$.cdid" || p.Key == "$.cmid" || p.Key == "$.on"
+		key := strings.ToLower(p.Key)
+		return key == "$.cdid" || key == "$.cmid" || strings.HasPrefix(key, "iothub-connection-") || p.Key == "$.on"
 	})
 	properties = append(properties, ingest.Property{Key: "$.cdid", Value: m.Device})
 	if m.Module != "" {

@@ -7,11 +7,9 @@ import (
 	"github.com/gemello/gemello/device/query"
 )
 
-// system is the System of a query.Message. Beside the names of Azure's routing
-// queries each system property has that of its header (docs/internals/formats/messages.md).
-func (r *router) system(name string) (string, bool) {
-	m := &r.message
-	code := byte(0)
+// codeOf returns the code of the system property with a name in lower case, or 0. Beside the names of
+// Azure's routing queries each system property has that of its header (docs/internals/formats/messages.md).
+func (r *router) codeOf(name string) (code byte) {
 	switch name {
 	case "contenttype":
 		code = partition.HeaderContentType
@@ -48,7 +46,12 @@ func (r *router) system(name string) (string, bool) {
 			}
 		}
 	}
-	value := ""
+	return code
+}
+
+// system is the System of a query.Message.
+func (r *router) system(name string) (string, bool) {
+	m, code, value := &r.message, r.codeOf(name), ""
 	switch code {
 	case 0:
 		return "", false
@@ -81,9 +84,32 @@ func (r *router) system(name string) (string, bool) {
 	return value, value != ""
 }
 
-// property is the Property of a query.Message.
+// setByHub reports whether a name in a condition spells a system property that only the hub sets: as $ and
+// any of the property's names, or as the name of its header.
+func (r *router) setByHub(name string) bool {
+	name, marked := strings.CutPrefix(name, "$")
+	named := byte(0)
+	if marked {
+		named = r.codeOf(strings.ToLower(name))
+	}
+	for _, code := range [...]byte{
+		partition.HeaderDeviceID, partition.HeaderModuleID, partition.HeaderAuthMethod, partition.HeaderGeneration,
+		partition.HeaderEnqueued, partition.HeaderSource, partition.HeaderModel, partition.HeaderPosition,
+	} {
+		if header := partition.HeaderNames[code]; code == named || len(name) == len(header) && strings.EqualFold(name, header) {
+			return true
+		}
+	}
+	return false
+}
+
+// property is the Property of a query.Message. A condition also asks here for a system property that the
+// message lacks, such as the module of a device's message, and the sender must not fill that gap.
 func (r *router) property(name string) (string, bool) {
 	value, ok := r.message.property(name)
+	if ok && r.setByHub(name) {
+		return "", false
+	}
 	if r.former && r.message.source > 0 && r.message.moduleID != "" {
 		for _, n := range formerNames {
 			if value == n.now {

@@ -259,6 +259,20 @@ func TestConditionsOnProperties(t *testing.T) {
 	}
 }
 
+func TestASenderCannotSupplyASystemPropertyThatTheHubSets(t *testing.T) {
+	for name, want := range map[string]int{
+		"$connectionModuleId": 0, "$CONNECTIONMODULEID": 0, "$iothub-connection-module-id": 0, "iothub-connection-module-id": 0,
+		"$connectionDeviceId": 0, "IoTHub-Connection-Device-Id": 0, "$connectionAuthMethod": 0, "$connectionDeviceGenerationId": 0,
+		"$dt-dataschema": 0, "$enqueuedTime": 0, "iothub-message-source": 0, "$gemello-log-position": 0,
+		"$messageId": 1, "$own": 1, "enqueuedTime": 1,
+	} {
+		f := routedFleet(t, Routing{NoFallback: true, Routes: []Route{{Name: "r", Source: SourceTelemetry, Condition: name + " = 'forged'", Endpoints: []string{"topic:r"}}}})
+		if got := len(f.tell("d1", name+"=forged", "x")); got != want {
+			t.Errorf("%s: %d copies, want %d", name, got, want)
+		}
+	}
+}
+
 // The names of Azure's pages on routing queries and messages, and those that
 // devices give with hyphens and dots.
 func TestConditionsOnNamesWithHyphens(t *testing.T) {
