@@ -119,6 +119,7 @@ func devicePoolCases() []poolCase {
 		{pool: "hawkbit-downloads", testedBy: "ingest/hawkbit.TestOneDeviceCannotTakeAllSlots"},
 		{pool: "block-lists", testedBy: "persistence/files/rest.TestOneClientCannotTakeAllTurnsForLargeBlockLists"},
 		{pool: "mqtt-refusals", testedBy: "ingest/mqtt.TestOneAddressCannotTakeAllDelayedRefusals"},
+		{pool: "mqtt-buffers", testedBy: "ingest/mqtt.TestOneUserCannotTakeAllBuffers"},
 		{pool: "mqtt-wills", testedBy: "ingest/mqtt.TestTheModulesOfOneDeviceCannotTakeAllRoomForWills"},
 		{pool: "amqp-handshakes", testedBy: "internal/connlimit.TestWhenANewcomerReplacesATricklingConnection"},
 		{pool: "amqp-connections", testedBy: "ingest/amqp/peer.TestOneDeviceCannotTakeAllConnections"},

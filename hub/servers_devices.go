@@ -76,9 +76,9 @@ func (n *nodeServers) openProtocols(in *intake) {
 	handshakes := min(n.cfg.Limits.Handshakes, max(n.cfg.Limits.Connections/4, 1))
 	in.mqtt = mqtt.New(mqtt.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData, Gate: n.Env.Listeners.Gate,
-		Limits: mqtt.Limits{Handshakes: handshakes}, Refused: n.refusals.note, HeldUntil: n.node.HeldUntil,
+		Limits: mqtt.Limits{Handshakes: handshakes, BufferBytes: int(n.memory.Shares.MQTTRouter)}, Refused: n.refusals.note, HeldUntil: n.node.HeldUntil,
 		Generic: n.cfg.MQTT.AcceptsGeneric(), PasswordsWithoutTLS: n.cfg.MQTT.PasswordsWithoutTLS, WrapValues: n.cfg.MQTT.WrapValues,
-		Broker: n.features.broker(), AcceptsUser: in.filters.Accepts(ipfilter.Service)})
+		Broker: n.features.broker(), MaxMessage: MQTTLimit(n.cfg, n.node), AcceptsUser: in.filters.Accepts(ipfilter.Service)})
 	o := amqp.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Verify: n.role.Verify, VerifyShared: in.access.VerifyShared,
 		Services: admission.Services{Hub: in.access, Accepts: in.filters.Accepts(ipfilter.Service)}, Events: newEventsAdapter(n.node, n.log, n.cfg.Hub, n.Env.Logger),
 		IsEdge: in.access.IsEdge, Queued: in.access.QueuedCommands, Hostname: n.cfg.Hostnames[0],

@@ -12,7 +12,6 @@ import (
 
 	"github.com/gemello/gemello/features/pubsub/pubsubapi"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/internal/printable"
@@ -77,9 +76,9 @@ func (a *app) readPayload(file string) ([]byte, error) {
 		defer opened.Close()
 		source = opened
 	}
-	content, err := io.ReadAll(io.LimitReader(source, ingest.MaxMessage+1))
-	if len(content) > ingest.MaxMessage {
-		return nil, fmt.Errorf("a message can have at most %d bytes", ingest.MaxMessage)
+	content, err := io.ReadAll(io.LimitReader(source, bus.MaxMessage+1))
+	if len(content) > bus.MaxMessage {
+		return nil, fmt.Errorf("a message can have at most %d bytes", bus.MaxMessage)
 	}
 	return content, err
 }

@@ -52,7 +52,8 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 	case definition.KindAction:
 		return action.New(d, action.Options{Hub: k.Actors, Metrics: k.actions, Logger: k.Logger, Now: k.Clock.Now})
 	case definition.KindMQTT:
-		return publish.New(d, publish.Options{Broker: k.MQTT, Now: k.Clock.Now, Columns: func() []string { return fixedColumnNames(k.Actors, d.Topic) }})
+		return publish.New(d, publish.Options{Broker: k.MQTT, MaxMessage: hub.MQTTLimit(k.Config, k.Actors), Now: k.Clock.Now,
+			Columns: func() []string { return fixedColumnNames(k.Actors, d.Topic) }})
 	}
 	return nil, fmt.Errorf("this release has no sinks of the kind %q; upgrade the node", d.Kind())
 }

@@ -39,6 +39,9 @@ func (l *link) TryPublish(all []ingest.Message, done func(error)) bool {
 	})
 }
 
+// Pace applies the rate limits to a message that only MQTT subscribers get.
+func (l *link) Pace() { l.Limiter.Messages(l.ctx, &l.usage, 1) }
+
 func contentsOf(all []ingest.Message) []registry.Content {
 	contents := make([]registry.Content, len(all))
 	for i, m := range all {

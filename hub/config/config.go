@@ -124,6 +124,7 @@ type MQTTConfig struct {
 	RetentionBytes Size     `yaml:"retention_bytes" usage:"maximum size of the messages that the MQTT broker keeps on disk; at this size, the oldest messages are deleted even if mqtt.retention has not passed"`
 	RetainedMemory Size     `yaml:"retained_memory" usage:"maximum memory for the retained messages of the MQTT broker, all of which every node holds; 0 is 1/32 of the node's memory, and at most 256MiB"`
 	SessionMemory  Size     `yaml:"session_memory" usage:"maximum memory for the stored sessions of the MQTT broker with their subscriptions, all of which every node holds; 0 is 1/32 of the node's memory, and at most 256MiB"`
+	MaxMessage     Size     `yaml:"max_message" usage:"maximum size of a message that the MQTT broker passes on, from 256KiB to 960KiB; a device's message above 256KiB reaches subscribers, but is not stored as telemetry"`
 }
 
 // AcceptsGeneric reports whether the node accepts devices that do not follow Azure's conventions.

@@ -35,7 +35,7 @@ func DefaultGateway() *Config {
 var hubOnlyKeys = []string{
 	"latest_values", "dashboards", "cluster.", "log.kafka", "log.tls.", "log.sasl.", "log.replication", "log.min_insync", "log.partitions",
 	"files.", "updates.signers", "updates.poll", "archive.", "history.", "commands.", "routing.", "routes", "enrichments", "webhooks", "bridges",
-	"oidc.", "alarms", "mqtt.broker", "mqtt.retention", "mqtt.retained_memory", "mqtt.session_memory",
+	"oidc.", "alarms", "mqtt.broker", "mqtt.max_message", "mqtt.retention", "mqtt.retained_memory", "mqtt.session_memory",
 }
 
 // IsHubOnly reports whether a key has no meaning on a gateway.

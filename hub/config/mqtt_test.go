@@ -12,6 +12,7 @@ func TestTheKeysOfTheMQTTBrokerAreChecked(t *testing.T) {
 		"mqtt.retention_bytes": func(m *MQTTConfig) { m.RetentionBytes = 0 },
 		"mqtt.retained_memory": func(m *MQTTConfig) { m.RetainedMemory = 1 },
 		"mqtt.session_memory":  func(m *MQTTConfig) { m.SessionMemory = 1 },
+		"mqtt.max_message":     func(m *MQTTConfig) { m.MaxMessage = 1 << 20 },
 	} {
 		c := Default()
 		change(&c.MQTT)

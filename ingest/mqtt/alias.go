@@ -29,10 +29,18 @@ func (r *receivedAliases) resolve(alias uint16, topic []byte) ([]byte, error) {
 	return topic, nil
 }
 
+func (r *receivedAliases) size() (bytes int) {
+	for _, topic := range *r {
+		bytes += cap(topic)
+	}
+	return bytes
+}
+
 // sentAliases are the aliases that the server has given topics. The first topics that a connection
 // delivers get them and keep them: replacing aliases would gain nothing for a client with many topics.
 type sentAliases struct {
 	limit   uint16
+	bytes   uint16 // of the topics
 	byTopic map[string]uint16
 }
 
@@ -42,7 +50,7 @@ func (s *sentAliases) find(topic string) (alias uint16, known bool) {
 	if s.limit == 0 {
 		return 0, false
 	}
-	if alias, known = s.byTopic[topic]; known || len(s.byTopic) == int(s.limit) {
+	if alias, known = s.byTopic[topic]; known || len(s.byTopic) == int(s.limit) || int(s.bytes)+len(topic) > freeAliases {
 		return alias, known
 	}
 	return uint16(len(s.byTopic) + 1), false
@@ -52,5 +60,6 @@ func (s *sentAliases) add(topic string, alias uint16) {
 	if s.byTopic == nil {
 		s.byTopic = map[string]uint16{}
 	}
+	s.bytes += uint16(len(topic))
 	s.byTopic[strings.Clone(topic)] = alias // the original may keep a whole batch of the log in memory
 }

@@ -62,7 +62,7 @@ func (s *Server) admitApplicant(ctx context.Context, c *conn, msg *connect, budg
 		a.cancel()
 		return refuseOther
 	}
-	if !c.admit(msg.connack(nil, false, false, &s.limits)) {
+	if !c.admit(msg.connack(nil, false, false, s)) {
 		s.remove(c)
 		a.cancel()
 		return refuseOther

@@ -25,6 +25,7 @@ type conn struct {
 	listener         string // name of the listener that accepted the connection
 	id               identity
 	level            byte // level311 also stands for MQTT 3.1
+	bridge           bool // the client is a broker that bridges with MQTT 3
 	mqtt31           bool
 	maxOut           int           // greatest packet the client takes
 	keepAliveTimeout time.Duration // longest pause the client may make
@@ -58,6 +59,8 @@ type conn struct {
 	draining   atomic.Bool  // stop reading, wait for the hub, close
 	writeSince atomic.Int64 // server clock when the present write began, else 0
 
+	lastRead atomic.Pointer[lastRead] // set once, under mu and before closing
+
 	// mu guards the following. Nothing that blocks is done under it. Callbacks
 	// of the hub take it.
 	mu           sync.Mutex
@@ -75,7 +78,6 @@ type conn struct {
 	subs         subscriptions     // changed by the reader alone
 	unreleased   unreleased
 	queue        inflight
-	qos1         int          // entries of queue with QoS 1 or 2
 	twins        int          // twin requests that wait for the hub
 	methods      *methodCalls // nil until the first call
 	out          []byte
@@ -103,7 +105,14 @@ var _ ingest.Session = (*conn)(nil)
 
 // Close implements ingest.Session.
 func (c *conn) Close(r ingest.Reason) {
-	c.close(&violation{r, disconnectCode(r), string(r)})
+	b := &violation{r, disconnectCode(r), string(r)}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if r == ingest.ReasonTakenOver {
+		c.closeAfterReadLocked(b)
+	} else {
+		c.closeLocked(b)
+	}
 }
 
 // closeGrace is how long the last packets may take to leave.
@@ -120,6 +129,9 @@ func (c *conn) close(b *violation) {
 func (c *conn) closeLocked(b *violation) {
 	if c.closing {
 		return
+	}
+	if last := c.lastRead.Load(); last != nil && b != errClientDisconnect && b.reason != ingest.ReasonDisabled {
+		b = last.cause
 	}
 	c.closing, c.reason, c.cause = true, b.reason, b
 	c.space.Broadcast()
@@ -183,9 +195,13 @@ func (c *conn) admit(connack []byte) bool {
 // finish cleans up after the connection. It is the last call of the reader.
 func (c *conn) finish(b *violation) {
 	c.close(b)
+	if last := c.lastRead.Load(); last != nil {
+		defer last.end()
+	}
 	s := c.s
 	s.remove(c)
 	c.release()
+	c.leaveBufferPool()
 	c.mu.Lock()
 	reason, cause, about := c.reason, c.cause, c.detail
 	c.subs, c.earlyPatches, c.methods, c.commands, c.acked = subscriptions{}, nil, nil, nil, nil

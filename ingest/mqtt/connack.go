@@ -16,7 +16,8 @@ func (c *connect) commandWindow() int {
 }
 
 // connack builds the answer to a CONNECT that was accepted.
-func (c *connect) connack(dst []byte, present, generic bool, l *Limits) []byte {
+func (c *connect) connack(dst []byte, present, generic bool, s *Server) []byte {
+	l := &s.limits
 	flags := byte(0)
 	if present && !c.mqtt31 { // the byte is reserved in MQTT 3.1
 		flags = 1
@@ -37,7 +38,7 @@ func (c *connect) connack(dst []byte, present, generic bool, l *Limits) []byte {
 	if c.applicant {
 		props = appendU32(props, maxApplicantPacket)
 	} else {
-		props = appendU32(props, maxPacket)
+		props = appendU32(props, uint32(s.packetLimit()))
 	}
 	if c.broker { // what CONNACK does not mention is available
 		props = appendU16(append(props, propTopicAliasMax), maxAliases)

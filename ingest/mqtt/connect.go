@@ -1,7 +1,6 @@
 package mqtt
 
 import (
-	"bytes"
 	"strings"
 
 	"github.com/gemello/gemello/ingest"
@@ -12,6 +11,7 @@ import (
 type connect struct {
 	level       byte // level311 also stands for MQTT 3.1, whose packets have the same form
 	mqtt31      bool
+	bridge      bool // the level has bridgeBit
 	clean       bool
 	keepAlive   uint16 // seconds, 0 is none
 	clientID    string
@@ -33,11 +33,14 @@ type connect struct {
 
 // decodeConnect reads the body of a CONNECT. The error is a *refusal when there
 // is something to answer (c.level is set) and a *violation when there is not.
-// MQTT 3.1 is accepted only if generic is set.
+// MQTT 3.1 and the levels of a bridge are accepted only if generic is set.
 func decodeConnect(b []byte, generic bool) (c connect, err error) {
 	d := decoder{b: b}
 	name := d.text()
 	c.level = d.u8()
+	if generic && (c.level == bridgeBit|level31 || c.level == bridgeBit|level311) {
+		c.level, c.bridge = c.level&^bridgeBit, true
+	}
 	switch {
 	case d.bad:
 		return c, errMalformed
@@ -195,7 +198,7 @@ func (c *connect) will(id identity, generic, wrap bool) (*ingest.Message, error)
 	other := len(c.willTopic) > 0 && t.kind != topicTelemetry && !mqtttopic.IsAzure(string(c.willTopic))
 	if t.kind != topicTelemetry && (!other || !generic) || len(c.willTopic) > maxTopic {
 		hint := ""
-		if bytes.HasPrefix(c.willTopic, []byte("$SYS/broker/connection/")) {
+		if isBridgeState(string(c.willTopic)) {
 			hint = `; set "notifications false" in the mosquitto bridge configuration`
 		} else if other && !generic {
 			hint = "; to accept the device's own topics, set mqtt.generic: true"

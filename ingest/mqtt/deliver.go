@@ -6,7 +6,7 @@ import (
 
 // This file holds the way of a message from the broker to a subscriber. The broker keeps what the
 // connection does not take, so a subscriber that stops reading holds at most half of
-// Limits.OutboundBytes, or one larger message.
+// Limits.OutboundBytes, or one larger message. The bufferPool counts that memory.
 
 var _ bus.Outlet = (*conn)(nil)
 
@@ -14,7 +14,7 @@ var _ bus.Outlet = (*conn)(nil)
 func (c *conn) Send(all []bus.Delivery) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closing || c.brokerSession() == nil {
+	if c.closing || c.lastRead.Load() != nil || c.brokerSession() == nil {
 		return 0
 	}
 	before, taken := len(c.out), 0
@@ -72,6 +72,16 @@ func (c *conn) makeRoomLocked(size int) bool {
 	waiting, needed := len(c.out)+c.inWrite, len(c.out)+size
 	if waiting > 0 && (needed > largeOutBuffer || waiting+size > c.s.limits.OutboundBytes/2) {
 		return false
+	}
+	if waiting+size > freeDeliveries {
+		held := c.inWrite + max(needed, largeOutBuffer)
+		if !c.charge(&c.member.writes, held) {
+			if waiting == 0 { // otherwise, the end of the write brings the next attempt
+				c.starveLocked(held)
+			}
+			return false
+		}
+		c.member.largest = max(c.member.largest, size)
 	}
 	if needed > cap(c.out) {
 		c.out = c.s.growOut(c.out, needed)

@@ -29,7 +29,9 @@
 //     server stops reading from the connection.
 //   - A connection has at most Limits.OutboundBytes of unsent data. At that limit, the server
 //     closes the connection. The broker's deliveries use only half of the limit, and then wait
-//     in the broker. One large delivery may exceed the limit.
+//     in the broker. One large delivery may exceed the limit. Large buffers count toward the share of
+//     their user or device (see buffer_pool.go).
+//   - A connection that is taken over first handles the packets that have arrived (see last_read.go).
 //   - On Linux, an idle TCP or TLS connection has neither a goroutine nor a buffer (see poll.go).
 //     Any other idle connection costs one goroutine and a 512-byte read buffer.
 //   - A connection that waits for the hub or for its client holds up no other connection.

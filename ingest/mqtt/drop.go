@@ -16,25 +16,56 @@ func deniedf(action, format string, args ...any) error {
 // drop discards a message and keeps the connection. An MQTT 5 client gets the reason code. If why is not
 // empty, the list of refusals shows it.
 func (c *conn) drop(b *violation, p publication, why string) error {
+	return c.acknowledge(p, c.noteDrop(b, p, why))
+}
+
+// noteDrop reports a discarded message, and returns the code of its acknowledgement.
+func (c *conn) noteDrop(b *violation, p publication, why string) byte {
 	c.s.metrics.refuse(b.label)
 	c.logRefusal("mqtt message dropped", b, string(p.topic))
 	if why != "" {
 		c.s.tellRefused(c, b.label, deniedf("publish", `the message on the topic "%s" was dropped: %s`, visible(p.topic), why))
 	}
 	if c.level != level5 {
-		return c.acknowledge(p, codeSuccess)
+		return codeSuccess
 	}
 	if b == errPacketSize { // its code is only for DISCONNECT
-		return c.acknowledge(p, codeQuota)
+		return codeQuota
 	}
-	return c.acknowledge(p, b.code)
+	return b.code
 }
 
 // dropOversized discards a message of about size bytes that has a generic topic. Some programs, such as
 // Zigbee2MQTT, send such a message after each connect, and would never get further if they were
 // disconnected for it.
 func (c *conn) dropOversized(b *violation, p publication, size int) error {
-	return c.drop(b, p, fmt.Sprintf("it has about %d KiB, but the limit is %d KiB; send less in one message", (size+1023)>>10, ingest.MaxMessage>>10))
+	limit := c.s.maxMessage.Bytes()
+	why := tooLarge(size, limit)
+	if c.s.broker != nil && size <= bus.MaxMessage {
+		why += ", or raise mqtt.max_message"
+	}
+	return c.dropAndClear(b, p, why)
+}
+
+func tooLarge(size, limit int) string {
+	return fmt.Sprintf("it has about %d KiB, but the limit is %d KiB; send less in one message", (size+1023)>>10, limit>>10)
+}
+
+// dropAndClear is drop for a message that is too large. If the message would have replaced a retained
+// message, dropAndClear clears that one, because new subscribers would take it for the current value.
+func (c *conn) dropAndClear(b *violation, p publication, why string) error {
+	topic := string(p.topic)
+	if !p.retain || c.s.broker == nil || !isText(p.topic) || bus.CheckTopic(topic) != nil {
+		return c.drop(b, p, why)
+	}
+	if err := c.ensureJoined(); err != nil {
+		return err
+	}
+	if !c.member.session.MayPublish(topic) {
+		return c.drop(b, p, why)
+	}
+	code := c.noteDrop(b, p, why+"; the topic's retained message was cleared")
+	return c.shareAlone(bus.Message{Topic: topic, QoS: p.qos, Retain: true}, p, code)
 }
 
 const (
@@ -50,7 +81,7 @@ const (
 // the status 413, because an SDK would otherwise reconnect and send it again. Other messages follow the
 // rule of refuse. ok is false while too little has come to decide.
 func (c *conn) skipOversized(h header, b []byte) (ok bool, err error) {
-	p := publication{qos: h.flags >> 1 & 3, dup: h.flags&8 != 0}
+	p := publication{qos: h.flags >> 1 & 3, dup: h.flags&8 != 0, retain: h.flags&1 != 0}
 	validQoS := p.qos < 2 || p.qos == 2 && c.s.generic
 	answerable := c.level != level5 && (h.length <= maxSkipped || p.dup) // if the topic is one of Azure's
 	if h.kind != typePublish || !validQoS || !answerable && !c.s.generic {

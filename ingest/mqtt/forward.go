@@ -3,6 +3,7 @@ package mqtt
 import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 // This file holds the way of a message from a publisher to the broker.
@@ -17,6 +18,9 @@ var errResponseTopic = &violation{ingest.ReasonProtocol, codeProtocol, "response
 
 // checkTopic returns a topic as a string, and the result of bus.CheckTopic.
 func (m *member) checkTopic(topic []byte) (string, error) {
+	if len(topic) > mqtttopic.MaxLength { // too long to keep
+		return string(topic), bus.CheckTopic(string(topic))
+	}
 	if string(topic) != m.topic {
 		m.topic = string(topic)
 		m.topicError = bus.CheckTopic(m.topic)
@@ -47,6 +51,9 @@ func (c *conn) forSubscribers(p publication) (m bus.Message, ok bool, err error)
 		return m, false, err
 	}
 	topic, invalid := c.member.checkTopic(p.topic)
+	if invalid != nil && isBridgeState(topic) {
+		return m, false, nil
+	}
 	if invalid != nil {
 		c.s.tellRefused(c, errInvalidTopic.label, deniedf("publish", `the message on the topic "%s" is stored as telemetry, but reaches no subscriber: %v`, visible(topic), invalid))
 		return m, false, nil

@@ -125,6 +125,8 @@ func TestAnOversizedGenericMessageKeepsItsConnection(t *testing.T) {
 				} else if qos > 0 {
 					c.expectBytes(appendAck(nil, kind, 7, codeSuccess))
 				}
+				c.Send(appendPubrel(nil, 7, codeSuccess))
+				c.Expect(typePubcomp)
 			}
 		}
 		c.publish(0, "a", 0, "small")

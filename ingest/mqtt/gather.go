@@ -118,3 +118,22 @@ func (c *conn) isClosing() bool {
 	defer c.mu.Unlock()
 	return c.closing
 }
+
+// pacer is an ingest.Link with a rate limit.
+type pacer interface {
+	// Pace counts a message that is not telemetry, and waits until the rate limit lets the message pass.
+	Pace()
+}
+
+// shareAlone passes m to the broker without any telemetry, and answers p with code when m is durable.
+func (c *conn) shareAlone(m bus.Message, p publication, code byte) error {
+	c.mayWait()
+	if link, ok := c.link.(pacer); ok {
+		link.Pace()
+	}
+	seq, err := c.push(entry{id: p.id, qos: p.qos, dup: p.dup, code: code})
+	if err == nil {
+		c.publishShared([]bus.Message{m}, c.completer(seq, 1, false))
+	}
+	return err
+}

@@ -78,18 +78,23 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 	msg, size, err := c.id.genericTelemetry(topic, p, c.s.wrapValues, nil)
 	switch {
 	case errors.Is(err, ingest.ErrTooLarge):
-		return c.drop(errTopicSize, p, fmt.Sprintf("its topic and properties have more than %d KiB; send fewer or shorter properties", ingest.MaxBag>>10))
+		return c.dropAndClear(errTopicSize, p, fmt.Sprintf("its topic and properties have more than %d KiB; send fewer or shorter properties", ingest.MaxBag>>10))
 	case err != nil:
 		return c.refuse(errBag, p)
-	case size+len(msg.Body) > ingest.MaxMessage:
-		return c.dropOversized(errMessageSize, p, size+len(msg.Body))
 	}
 	shared, ok, err := c.forSubscribers(p)
 	if err != nil {
 		return err
 	}
-	if size := len(shared.Payload) + len(shared.Properties); size > ingest.MaxMessage {
+	if size := len(shared.Payload) + len(shared.Properties); !c.s.maxMessage.Allows(size) {
 		return c.dropOversized(errMessageSize, p, size)
+	}
+	if size += len(msg.Body); size > ingest.MaxMessage {
+		if !ok {
+			return c.drop(errMessageSize, p, tooLarge(size, ingest.MaxMessage))
+		}
+		c.s.tellRefused(c, errMessageSize.label, deniedf("publish", `the message on the topic "%s" reaches its subscribers, but is not stored as telemetry: %s`, visible(topic), tooLarge(size, ingest.MaxMessage)))
+		return c.shareAlone(shared, p, codeSuccess)
 	}
 	g, err := c.store(msg, p)
 	if err == nil && ok {

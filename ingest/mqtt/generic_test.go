@@ -212,10 +212,12 @@ func TestQoS2IsStoredOnceAndConfirmedWhenDurable(t *testing.T) {
 	}
 	c.publish(4, "a", 1, "first")
 	c.publish(8|4, "a", 1, "first")
-	c.Ping() // no PUBREC so far
+	c.publish(4, "a", 1, "first") // without DUP
+	c.Ping()                      // no PUBREC so far
 	take(f, l.published, "message").done(nil)
-	expect(typePubrec, 1)
-	expect(typePubrec, 1)
+	for range 3 {
+		expect(typePubrec, 1)
+	}
 	if len(l.published) > 0 {
 		t.Fatal("the repeat was stored")
 	}
@@ -238,13 +240,14 @@ func TestQoS2IsStoredOnceAndConfirmedWhenDurable(t *testing.T) {
 
 func TestUnreleasedIDsAreBounded(t *testing.T) {
 	var u unreleased
-	for id := range uint16(2 * maxUnreleased) {
-		if u.repeats(id+1, true) {
-			t.Fatalf("the new message %d counts as a repeat", id+1)
+	for id := range uint16(1<<16 - 1) {
+		if u.repeats(id+1) || !u.repeats(id+1) {
+			t.Fatalf("the message %d or its repeat is not recognized", id+1)
 		}
 	}
-	if len(u) != maxUnreleased || !u.repeats(1, true) || u.repeats(1, false) {
-		t.Errorf("%d IDs are remembered, or the first one is handled wrongly", len(u))
+	u.remove(1)
+	if ids := u.sorted(); len(ids) != maxUnreleased || ids[0] != 2 || len(u.bits) != 1024 {
+		t.Errorf("%d IDs from %d on are stored, and the set has %d words", len(ids), ids[0], len(u.bits))
 	}
 }
 

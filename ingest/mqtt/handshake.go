@@ -98,7 +98,7 @@ func (s *Server) admit(ctx context.Context, c *conn, first io.Reader, budget *co
 		return err
 	}
 	msg, err := decodeConnect(packet, s.generic)
-	c.level, c.mqtt31 = msg.level, msg.mqtt31
+	c.level, c.mqtt31, c.bridge = msg.level, msg.mqtt31, msg.bridge
 	if scope, id, ok := parseApplicantName(msg.userName, msg.clientID); ok && err == nil && s.registrar != nil {
 		return s.admitApplicant(ctx, c, &msg, budget, ingest.Applicant{
 			Protocol: protocol, Listener: c.listener, Scope: scope, ID: id, Remote: ingest.AddrPort(c.nc.RemoteAddr()),
@@ -151,6 +151,7 @@ func (s *Server) admitDevice(ctx context.Context, c *conn, msg *connect, budget 
 		return &refusalCause{refusalOf(err), err}
 	}
 	c.link = link
+	s.awaitPrevious(c.clientID)
 	if text, ok := link.Resumed(); ok {
 		if c.subs, c.resumed = decodeSubscriptions(text); !c.resumed {
 			s.log.Warn("starting a new mqtt session because the stored subscriptions cannot be read; the device must subscribe again", "client", c.clientID)
@@ -192,7 +193,7 @@ func (s *Server) register(c *conn, msg *connect, present bool) error {
 		c.abandon(ingest.ReasonShutdown)
 		return refuseOther
 	}
-	if !c.admit(msg.connack(nil, present, s.generic, &s.limits)) {
+	if !c.admit(msg.connack(nil, present, s.generic, s)) {
 		s.remove(c)
 		c.abandon(c.reason)
 		switch c.reason {

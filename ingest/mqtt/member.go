@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -30,13 +29,17 @@ type member struct {
 
 	// Owned by the reader.
 	received   receivedAliases
-	inherited  int    // unreleased packet IDs that an earlier connection has left
-	topic      string // of the latest message, because most clients repeat their topics
-	topicError error  // of bus.CheckTopic(topic)
+	aliases    charged // for received
+	packet     charged // for a large read buffer
+	inherited  int     // unreleased packet IDs that an earlier connection has left
+	topic      string  // of the latest message, because most clients repeat their topics
+	topicError error   // of bus.CheckTopic(topic)
 
 	// Guarded by conn.mu.
 	sent    sentAliases
-	blocked bool // Send has left deliveries to the session
+	writes  charged // for what has not been written yet
+	largest int     // size of the largest delivery, by which the connection may exceed Limits.OutboundBytes
+	blocked bool    // Send has left deliveries to the session
 	// unacked holds the packet IDs of deliveries that count toward the client's Receive Maximum. It is
 	// nil unless the deliveries share that limit with cloud-to-device messages.
 	unacked map[uint16]struct{}
@@ -71,7 +74,8 @@ func (c *conn) principal() bus.Principal {
 // join connects to the broker, and reports whether an earlier session goes on. The caller fills in
 // the fields of h that only the CONNECT packet has.
 func (c *conn) join(ctx context.Context, h bus.Hello) (resumed bool, err error) {
-	if c.isClosing() { // joining would end the connection that has taken over from this one
+	// Storing a session would end the connection that has taken over from this one.
+	if c.isClosing() || c.lastRead.Load() != nil && (c.expiry > 0 || c.s.broker.HasSession(c.principal())) {
 		return false, ingest.ErrClosed
 	}
 	m := c.member
@@ -96,7 +100,7 @@ func (c *conn) join(ctx context.Context, h bus.Hello) (resumed bool, err error) 
 		m.unacked = map[uint16]struct{}{}
 	}
 	for _, id := range earlier {
-		c.unreleased.repeats(id, true)
+		c.unreleased.repeats(id)
 	}
 	return resumed, nil
 }
@@ -173,7 +177,7 @@ func (c *conn) leaveBroker(reason ingest.Reason, will bool) {
 func (c *conn) storedUnreleased() []uint16 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.unreleased) == 0 || c.expiry == 0 {
+	if c.unreleased.n == 0 || c.expiry == 0 {
 		return nil
 	}
 	late := false
@@ -189,16 +193,16 @@ func (c *conn) storedUnreleased() []uint16 {
 	}
 	for i := range uint64(c.queue.n) {
 		if e := c.queue.at(c.queue.base + i); e.qos == 2 && !e.done {
-			delete(c.unreleased, e.id)
+			c.unreleased.remove(e.id)
 		}
 	}
-	return slices.Sorted(maps.Keys(c.unreleased))
+	return c.unreleased.sorted()
 }
 
 // busWill returns the will that subscribers get, or nil if the client has no will. The error says why
 // the broker cannot publish the will.
 func (c *connect) busWill() (*bus.Will, error) {
-	if !c.hasWill {
+	if !c.hasWill || isBridgeState(string(c.willTopic)) {
 		return nil, nil
 	}
 	m := bus.Message{

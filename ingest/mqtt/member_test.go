@@ -189,11 +189,12 @@ func TestUnreleasedMessagesAreRecognizedAfterAReconnect(t *testing.T) {
 func TestUnreleasedMessagesCountTowardTheReceiveMaximum(t *testing.T) {
 	f := startBroker(t, func(o *Options) { o.Limits.ReceiveMaximum = 2 })
 	c, _ := f.user(hello{level: level5})
-	for i, topic := range []string{"forbidden/a", "forbidden/b", "forbidden/c", "a", "b"} { // a refusal ends the exchange
+	for i, topic := range []string{"forbidden/a", "forbidden/b", "forbidden/c", "a"} { // a refusal ends the exchange
 		c.publish(4, topic, uint16(i+1), "x")
 		c.Expect(typePubrec)
 	}
-	c.publish(4, "c", 9, "x")
+	c.Send(slices.Concat(c.publishPacket(4, "b", 8, nil, "x"), c.publishPacket(4, "c", 9, nil, "x")))
+	c.expectBytes(ackOf(typePubrec, 8))
 	c.expectBytes([]byte{typeDisconnect << 4, 2, codeReceiveMaximum, 0})
 }
 
@@ -205,6 +206,22 @@ func TestPropertiesMarkAPrintablePayloadAsBytes(t *testing.T) {
 		m, _, err := identity{device: "d"}.genericTelemetry("d/up", publication{body: []byte("A1"), props: props}, true, nil)
 		if err != nil || string(m.Body) != "A1" {
 			t.Errorf("the body is %s (%v), want it unchanged", m.Body, err)
+		}
+	}
+}
+
+func TestABurstOfQoS2MessagesIsCompleted(t *testing.T) {
+	f := startBroker(t, func(o *Options) { o.Limits.OutboundPackets = 8 })
+	c, _ := f.user(hello{level: level5})
+	const n = 300
+	var messages, releases []byte
+	for id := range uint16(n) {
+		messages, releases = append(messages, c.publishPacket(4, "a", id+1, nil, "x")...), appendPubrel(releases, id+1, codeSuccess)
+	}
+	for i, burst := range [][]byte{messages, releases} {
+		c.Send(burst)
+		for id := range uint16(n) {
+			c.expectBytes(ackOf([]byte{typePubrec, typePubcomp}[i], id+1))
 		}
 	}
 }

@@ -31,6 +31,8 @@ type Options struct {
 	// Broker, if not nil, lets users sign in, and passes generic messages to subscribers (the setting
 	// mqtt.broker). It implies Generic.
 	Broker bus.Broker
+	// MaxMessage is the size limit of a message for the broker. It must be nil without a broker.
+	MaxMessage bus.Limit
 	// AcceptsUser, if not nil, reports whether a user may connect from an address. Call
 	// Server.RecheckUsers when its answers change.
 	AcceptsUser func(netip.Addr) bool
@@ -61,10 +63,11 @@ type Limits struct {
 	// FailureDelay is the first delay; each further failure doubles it, up to
 	// 32 times. Default 1 s.
 	FailureDelay time.Duration
-	// ReceiveMaximum is what clients of MQTT 5 are told. Default 64.
+	// ReceiveMaximum is what clients of MQTT 5 are told. Only QoS 2 messages for a broker are held
+	// to the limit. Default 64, or 10,000 with a broker.
 	ReceiveMaximum int
 	// InFlight is how many messages of a connection may wait for the hub before
-	// it is no longer read. At least ReceiveMaximum. Default 256.
+	// it is no longer read. Default 256.
 	InFlight int
 	// TwinRequests is how many twin requests of a connection may wait for the
 	// hub before it is no longer read. Default 16.
@@ -73,6 +76,11 @@ type Limits struct {
 	// connection; beyond, it is closed. Defaults 256 KiB and 4096.
 	OutboundBytes   int
 	OutboundPackets int
+	// BufferBytes bounds the large buffers of all of the broker's clients. Default 32 MiB.
+	BufferBytes int
+	// LastReadTime is how long a connection that was taken over, or whose write has failed, may take to
+	// handle the packets that have arrived. Default 2 s, which is less than the broker waits.
+	LastReadTime time.Duration
 	// WriteTime is how long one write may take before the connection is closed.
 	// Default 30 s.
 	WriteTime time.Duration
@@ -92,10 +100,11 @@ func (l *Limits) ensureDefaults() {
 	def(&l.ReceiveMaximum, 64)
 	l.ReceiveMaximum = min(l.ReceiveMaximum, 1<<16-1)
 	def(&l.InFlight, 256)
-	l.InFlight = max(l.InFlight, l.ReceiveMaximum)
+	def(&l.BufferBytes, 32<<20)
 	def(&l.TwinRequests, 16)
 	def(&l.OutboundBytes, 256<<10)
 	def(&l.OutboundPackets, 4096)
+	def(&l.LastReadTime, 2*time.Second)
 	def(&l.WriteTime, 30*time.Second)
 	def(&l.RegistrationTime, time.Hour)
 	def(&l.SessionExpiry, 7*24*time.Hour)
@@ -116,3 +125,6 @@ const (
 	maxControl = 64 << 10 // all but PUBLISH, SUBSCRIBE and UNSUBSCRIBE
 	preAuth    = 64 << 10 // what a client may send before it is admitted
 )
+
+// packetLimit is maxPacket with room for the largest message that the broker takes.
+func (s *Server) packetLimit() int { return maxPacket - ingest.MaxMessage + s.maxMessage.Bytes() }

@@ -3,6 +3,7 @@ package mqtt
 import (
 	"errors"
 
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/poller"
 )
 
@@ -29,6 +30,9 @@ func (s *Server) startPoller() {
 func (c *conn) attach() {
 	// Besides one buffer of packets, TLS adds its framing and its own messages.
 	maxUnsent := 2*c.s.limits.OutboundBytes + maxControl
+	if c.s.broker != nil {
+		maxUnsent += bus.MaxMessage
+	}
 	c.polled = c.socket != nil && c.socket.Attach(c.s.poller, c, maxUnsent) == nil
 }
 
@@ -105,6 +109,13 @@ func (c *conn) readAvailable() (got, more bool, end *violation) {
 		return got, false, errStopped
 	case err != nil && !errors.Is(err, poller.ErrWouldBlock):
 		return got, false, errLost
+	}
+	if last := c.lastRead.Load(); last != nil && err != nil {
+		if !last.isQuiet(got) {
+			c.socket.Wake() // the poller may not have reported the latest data yet
+		} else if c.w == 0 { // otherwise, the rest of a packet is on its way
+			return got, false, last.cause
+		}
 	}
 	return got, err == nil, nil
 }

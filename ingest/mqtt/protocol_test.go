@@ -188,7 +188,7 @@ func serveBytes(t *testing.T, s *Server, b []byte) {
 	} else if !admitBytes(t, c, &msg) {
 		return
 	}
-	msg.connack(nil, false, s.generic, &s.limits)
+	msg.connack(nil, false, s.generic, s)
 	if b := c.serve(); b == nil {
 		t.Fatal("the end of the stream had no reason")
 	}

@@ -57,8 +57,12 @@ func (c *conn) decodePublishProperties(d *decoder, p *publication) error {
 		if c.member == nil {
 			return errTopicAlias
 		}
+		defines := len(p.topic) > 0
 		if p.topic, err = c.member.received.resolve(props.topicAlias, p.topic); err != nil {
 			return err
+		}
+		if defines && c.isUser() && !c.charge(&c.member.aliases, c.member.received.size()-freeAliases) {
+			return errAliasMemory
 		}
 	}
 	if props.seen != 1<<propTopicAlias {
@@ -171,12 +175,6 @@ func (c *conn) push(e entry) (uint64, error) {
 	if c.closing {
 		return 0, errLost
 	}
-	if e.id != 0 {
-		if c.level == level5 && c.qos1 >= c.s.limits.ReceiveMaximum {
-			return 0, errReceiveMax
-		}
-		c.qos1++
-	}
 	if e.start == 0 {
 		e.start = c.s.now()
 	}
@@ -197,7 +195,7 @@ func (c *conn) complete(first uint64, n int, err error) {
 		e.done = true
 		c.s.metrics.ack.Observe((now - e.start).Seconds())
 		if err != nil && e.qos == 2 {
-			delete(c.unreleased, e.id) // the message is not stored, so the next one with its ID is no repeat
+			c.unreleased.remove(e.id) // the message is not stored, so the next one with its ID is no repeat
 		}
 		if err != nil && !c.closing {
 			refused = c.failLocked(e, err)
@@ -243,9 +241,8 @@ func (c *conn) ackLocked() {
 		if e.id == 0 {
 			continue
 		}
-		c.qos1--
 		if e.qos == 2 && e.code >= codeUnspecified {
-			delete(c.unreleased, e.id) // no PUBREL follows a refusal
+			c.unreleased.remove(e.id) // no PUBREL follows a refusal
 		}
 		if !c.closing {
 			c.ensureOutLocked()
@@ -259,7 +256,7 @@ func (c *conn) ackLocked() {
 	}
 	c.space.Signal()
 	if sent {
-		c.limitOutLocked()
+		c.limitBytesLocked()
 	}
 }
 

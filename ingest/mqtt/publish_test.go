@@ -257,15 +257,18 @@ func connectionIsNotReadWhileTooManyWait(t *testing.T) {
 	}
 }
 
-func TestReceiveMaximumIsEnforcedAtLevel5(t *testing.T) {
-	f := start(t, Limits{ReceiveMaximum: 2, InFlight: 8})
+func TestABurstBeyondTheReceiveMaximumIsSlowedDown(t *testing.T) {
+	f := start(t, Limits{ReceiveMaximum: 2, InFlight: 4})
 	f.hub.hold.Store(true)
 	c, _ := f.connect(hello{level: 5})
-	for id := uint16(1); id <= 3; id++ {
-		c.publish(2, events, id, "x")
+	l := f.link()
+	for id := range uint16(12) {
+		c.publish(2, events, id+1, "x")
 	}
-	if code := c.closed(); code != codeReceiveMaximum {
-		t.Errorf("DISCONNECT %#x", code)
+	f.eventually("four open messages", func() bool { return len(l.published) == 4 })
+	for id := range uint16(12) {
+		take(f, l.published, "message").done(nil)
+		c.Acked(id + 1)
 	}
 }
 

@@ -39,16 +39,23 @@ func (c *conn) serve() *violation {
 		if c.draining.Load() {
 			break
 		}
+		last := c.lastRead.Load()
+		if last != nil {
+			c.nc.SetReadDeadline(time.Now().Add(quietTime))
+		}
 		c.lastSeen.Store(c.s.coarse.Load())
 		c.busy.Store(false)
 		n, err := c.nc.Read(c.buf[c.w:])
 		c.busy.Store(true)
 		c.wake()
-		if err != nil {
+		if last != nil && last.isQuiet(n > 0) && c.w == 0 {
+			return last.cause
+		}
+		if err != nil && n == 0 { // TLS can return its last data together with the end of the stream
 			if !errors.Is(err, os.ErrDeadlineExceeded) {
 				return errLost
 			}
-			// Somebody wants the reader's attention: Shutdown, or the sweep for
+			// Somebody wants the reader's attention: Shutdown, a takeover, or the sweep for
 			// a buffer that is not needed.
 			c.nc.SetReadDeadline(time.Time{})
 			c.shrink()
@@ -85,21 +92,19 @@ func (c *conn) consume() error {
 		case typePublish, typeSubscribe, typeUnsubscribe: // as long as there are filters
 			limit = maxPacket
 		}
-		if h.length > limit {
+		if h.length > limit && (h.kind != typePublish || h.length > c.s.packetLimit()) {
 			c.mayWait()
 			if ok, err = c.skipOversized(h, c.buf[c.r+h.size:c.w]); err != nil {
 				return err
 			} else if !ok {
-				c.ensureBuffer(min(h.size+h.length, maxSkippedHead))
-				return nil
+				return c.expect(min(h.size+h.length, maxSkippedHead))
 			}
 			c.skip = h.size + h.length
 			continue
 		}
 		end := c.r + h.size + h.length
 		if end > c.w {
-			c.ensureBuffer(h.size + h.length)
-			return nil
+			return c.expect(h.size + h.length)
 		}
 		packet := c.buf[c.r+h.size : end]
 		c.r = end
@@ -110,6 +115,9 @@ func (c *conn) consume() error {
 	if c.r == c.w {
 		c.submit() // gathered messages point into the buffer
 		c.r, c.w = 0, 0
+		if c.member != nil {
+			c.member.packet.lower(0)
+		}
 		if len(c.buf) > pooledBufferSize {
 			c.buf = c.s.takeReadBuffer()
 			c.pooledBuf.Store(true)
@@ -120,6 +128,15 @@ func (c *conn) consume() error {
 	}
 	c.ensureBuffer(idleBufferSize)
 	return nil
+}
+
+// expect prepares for the rest of a packet of size bytes.
+func (c *conn) expect(size int) error {
+	err := c.awaitPacketRoom(size)
+	if err == nil {
+		c.ensureBuffer(size)
+	}
+	return err
 }
 
 // ensureBuffer moves what is unread to the front and grows the buffer towards size: to

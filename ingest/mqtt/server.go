@@ -40,9 +40,12 @@ type Server struct {
 
 	broker         bus.Broker            // nil: clients cannot publish to each other
 	acceptsUser    func(netip.Addr) bool // nil accepts all addresses
+	maxMessage     bus.Limit
 	plainPasswords bool
 	wrapValues     bool
 
+	buffers    bufferPool
+	leaving    sync.Map // client ID of a device to the *lastRead of its previous connection
 	flapping   flapping
 	wills      wills
 	applicants ingest.Applicants[applicant]
@@ -76,6 +79,9 @@ type Server struct {
 // New returns a Server that accepts nothing until Serve or ServeConn is called.
 // Options.Hub must be set.
 func New(o Options) *Server {
+	if o.Broker != nil {
+		def(&o.Limits.ReceiveMaximum, maxUnreleased)
+	}
 	o.Limits.ensureDefaults()
 	if o.HandshakeData == nil {
 		o.HandshakeData = connlimit.NewHandshakePool(o.Pools)
@@ -88,6 +94,8 @@ func New(o Options) *Server {
 		limits:           o.Limits,
 		generic:          o.Generic || o.Broker != nil,
 		broker:           o.Broker,
+		maxMessage:       o.MaxMessage,
+		buffers:          bufferPool{pool: newBufferPool(o.Pools, o.Limits.BufferBytes)},
 		acceptsUser:      o.AcceptsUser,
 		plainPasswords:   o.PasswordsWithoutTLS,
 		wrapValues:       o.WrapValues,
@@ -240,10 +248,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // startDrain makes the reader stop reading and wait for the hub.
 func (c *conn) startDrain() {
 	c.draining.Store(true)
-	c.nc.SetReadDeadline(time.Unix(1, 0))
-	if c.socket != nil {
-		c.socket.Wake()
-	}
+	c.wakeReader()
 	if c.applicant != nil {
 		time.AfterFunc(applicantGrace, c.applicant.cancel)
 	}

@@ -250,7 +250,7 @@ func TestSubackWaitsForTheHub(t *testing.T) {
 }
 
 func TestAConnectionThatEndsWaitsForNoHub(t *testing.T) {
-	f := start(t, Limits{})
+	f := start(t, Limits{LastReadTime: 1})
 	waiting := make(chan func(error), 1)
 	f.hub.keep = func(_ string, done func(error)) { waiting <- done }
 	c, _ := f.connect(hello{persist: true})

@@ -75,7 +75,7 @@ func (c *conn) subscribeInBroker(all []filterRequest, subscriptionID uint32) (pa
 		case ok && s.NoLocal && strings.HasPrefix(r.filter, "$share/"):
 			return false, c.withDetail(errSharedNoLocal, []byte(r.filter))
 		case ok:
-			wanted, requests = append(wanted, s), append(requests, r)
+			wanted, requests = append(wanted, c.withBridgeOptions(s)), append(requests, r)
 		}
 	}
 	if len(wanted) == 0 {
@@ -123,7 +123,7 @@ func (c *conn) storedBrokerSubscriptions() (all []bus.Subscription) {
 		if stored.Acked {
 			s.QoS = 1
 		}
-		all = append(all, s)
+		all = append(all, c.withBridgeOptions(s))
 	}
 	return all
 }

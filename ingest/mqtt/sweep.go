@@ -74,6 +74,7 @@ func (c *conn) check(wall int64, now time.Duration) (due time.Duration) {
 	}
 	c.mu.Lock()
 	c.queue.shrink()
+	c.unreleased.shrink()
 	c.mu.Unlock()
 	if c.pooledBuf.Load() && !c.polled {
 		c.nc.SetReadDeadline(time.Unix(1, 0))

@@ -221,7 +221,7 @@ func TestLargeTwinsAskedForAtOnceAreAllAnswered(t *testing.T) {
 }
 
 func TestAConnectionThatEndsWaitsForNoTwin(t *testing.T) {
-	f := start(t, Limits{TwinRequests: 1})
+	f := start(t, Limits{LastReadTime: 1, TwinRequests: 1})
 	c, _ := f.connect(hello{})
 	l := f.link()
 	c.publish(0, patchTopic+"1", 0, "{}")

@@ -107,6 +107,8 @@ func (c *conn) sessionName() string {
 func (c *conn) publishAsUser(p publication) error {
 	topic, invalid := c.member.checkTopic(p.topic)
 	switch {
+	case invalid != nil && isBridgeState(topic):
+		return c.acknowledge(p, codeSuccess)
 	case invalid != nil && mqtttopic.IsAzure(topic):
 		return c.drop(errForbiddenTopic, p, invalid.Error())
 	case invalid != nil:
@@ -118,7 +120,7 @@ func (c *conn) publishAsUser(p publication) error {
 	if err != nil {
 		return err
 	}
-	if size := len(m.Payload) + len(m.Properties); size > ingest.MaxMessage {
+	if size := len(m.Payload) + len(m.Properties); !c.s.maxMessage.Allows(size) {
 		return c.dropOversized(errMessageSize, p, size)
 	}
 	g, err := c.reserve(p)

@@ -21,6 +21,12 @@ func (c *conn) reportViolation(cause *violation, about string) {
 
 // explainViolation returns the cause and the remedy, or "" if the client made no mistake.
 func (c *conn) explainViolation(cause *violation, about string) string {
+	switch cause {
+	case errReceiveMax:
+		return fmt.Sprintf("the client sent more than %d QoS 2 messages without completing them; send fewer at once, or use QoS 1", c.s.limits.ReceiveMaximum)
+	case errAliasMemory:
+		return "the user's share of the pool mqtt-buffers has no room for its topic aliases; use fewer aliases or fewer connections"
+	}
 	if c.isUser() && cause != errSlow && cause != errHubBusy {
 		return fmt.Sprintf("the client sent an invalid MQTT packet (%s); check the user's MQTT client", cause.label)
 	}

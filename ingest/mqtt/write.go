@@ -42,13 +42,23 @@ func (c *conn) ensureOutLocked() {
 
 // limitOutLocked follows each packet that was appended to out.
 func (c *conn) limitOutLocked() {
-	c.outItems++
-	l := &c.s.limits
-	most := l.OutboundBytes
-	if c.inputs != nil || c.brokerSession() != nil {
-		most += maxInput // also covers the largest delivery
+	if c.outItems++; c.outItems > c.s.limits.OutboundPackets {
+		c.closeLocked(errSlow)
+		return
 	}
-	if c.outItems > l.OutboundPackets || len(c.out)+c.inWrite > most {
+	c.limitBytesLocked()
+}
+
+// limitBytesLocked is limitOutLocked for acknowledgements. They do not count as packets, because one read
+// of a burst can cause thousands of them.
+func (c *conn) limitBytesLocked() {
+	waiting, most := len(c.out)+c.inWrite, c.s.limits.OutboundBytes
+	if c.inputs != nil {
+		most += maxInput
+	} else if m := c.member; m != nil && m.session != nil {
+		most += max(maxInput, m.largest)
+	}
+	if waiting > most || waiting > freeAnswers && c.isUser() && !c.charge(&c.member.writes, waiting-freeAnswers) {
 		c.closeLocked(errSlow)
 		return
 	}
@@ -86,11 +96,13 @@ func (c *conn) beginWrite() []byte {
 	c.mu.Lock()
 	if c.outHeld {
 		c.writing, c.inWrite = false, 0
+		c.refundWritesLocked()
 		c.mu.Unlock()
 		return nil
 	}
 	buf := c.out
 	c.out, c.outItems, c.inWrite = nil, 0, len(buf)
+	c.refundWritesLocked()
 	c.space.Signal()
 	c.unblockDeliveriesLocked()
 	if len(buf) > 0 {
@@ -112,28 +124,36 @@ func (c *conn) beginWrite() []byte {
 	return nil
 }
 
+// lingerTime lets a client answer thousands of PUBRECs before it reads the DISCONNECT behind them.
+const lingerTime = 10 * time.Second
+
 // closeLater closes the socket of a client that is probably still sending. A packet that arrives at a
 // closed socket resets the connection, and the client would then never read why it was disconnected.
 func (c *conn) closeLater() {
 	select {
-	case <-time.After(closeGrace):
+	case <-time.After(lingerTime):
 	case <-c.s.quit:
 	}
 	c.nc.Close()
 }
 
-// endWrite closes the connection if a write has failed. It reports whether the write succeeded.
+// endWrite ends the connection if a write has failed. It reports whether the write succeeded.
 func (c *conn) endWrite(err error) bool {
 	c.writeSince.Store(0)
 	if err == nil {
 		return true
 	}
 	c.mu.Lock()
-	c.closeLocked(errLost)
+	c.closeAfterReadLocked(errLost) // a client may publish, and close its socket without reading
+	closed := c.closing
 	c.out, c.outItems, c.inWrite = nil, 0, 0
-	c.writing, c.closed = false, true
+	c.writing, c.closed = false, closed
+	c.refundWritesLocked()
+	c.space.Signal()
 	c.mu.Unlock()
-	c.nc.Close()
+	if closed {
+		c.nc.Close()
+	}
 	return false
 }
 

@@ -79,6 +79,7 @@ func (c *conn) endPolledWrite(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.writing, c.inWrite = false, 0
+	c.refundWritesLocked()
 	c.space.Signal()
 	c.unblockInputsLocked()
 	c.unblockDeliveriesLocked()

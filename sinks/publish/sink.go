@@ -17,6 +17,8 @@ import (
 // Options are the dependencies of a Sink.
 type Options struct {
 	Broker bus.Publisher // nil: the node has no broker, so Check and Open fail
+	// MaxMessage is the size above which a row is a dead letter.
+	MaxMessage bus.Limit
 	// Columns returns the names of all columns that the topic's rows can have, or nil if they are not
 	// known. Columns may be nil.
 	Columns func() []string

@@ -85,7 +85,7 @@ func (w *writer) message(record *sinks.Record) (m bus.Message, err error) {
 			return m, err
 		}
 	}
-	if err := bus.Check(&m); err != nil {
+	if err := s.o.MaxMessage.Check(&m); err != nil {
 		return m, fmt.Errorf("cannot publish the row to %.100q: %w", m.Topic, err)
 	}
 	s.placeholders.Observe(row)

@@ -51,6 +51,7 @@ mqtt:
   retention_bytes: 1GiB
   retained_memory: 0
   session_memory: 0
+  max_message: 256KiB
 tls:
   cert: ""
   key: ""

@@ -17,12 +17,8 @@ import (
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
-const (
-	// maxPublication has room for the largest message, even if JSON escapes every character.
-	maxPublication = 6*ingest.MaxMessage + 16<<10
-	// maxCleared is the most retained messages that one request clears.
-	maxCleared = 5000
-)
+// maxCleared is the most retained messages that one request clears.
+const maxCleared = 5000
 
 // Publication is the body of POST mqtt/publish.
 type Publication struct {
@@ -39,7 +35,7 @@ type Cleared struct {
 }
 
 // message returns the message to publish, or why it cannot be published.
-func (p *Publication) message() (bus.Message, error) {
+func (p *Publication) message(limit bus.Limit) (bus.Message, error) {
 	m := bus.Message{Topic: p.Topic, Payload: p.BodyBase64, QoS: byte(p.QoS), Retain: p.Retain}
 	switch {
 	case p.QoS < 0 || p.QoS > 2:
@@ -49,7 +45,7 @@ func (p *Publication) message() (bus.Message, error) {
 	case p.Body != "":
 		m.Payload = []byte(p.Body)
 	}
-	switch err := bus.Check(&m); {
+	switch err := limit.Check(&m); {
 	case errors.Is(err, ingest.ErrTooLarge):
 		return m, fmt.Errorf("%w%.0w", err, device.ErrTooLarge)
 	case err != nil:
@@ -61,7 +57,7 @@ func (p *Publication) message() (bus.Message, error) {
 // publish needs no rule, because only operators and admins get here, and they may use all topics
 // unless they are limited to a group of devices.
 func (h *handlers) publish(ctx context.Context, c *rest.Call, r *router.Router) error {
-	body, err := c.Body(maxPublication)
+	body, err := c.Body(int64(6*h.MaxMessage.Bytes() + 16<<10)) // JSON may escape every character
 	if err != nil {
 		return err
 	}
@@ -75,7 +71,7 @@ func (h *handlers) publish(ctx context.Context, c *rest.Call, r *router.Router) 
 	if err := strict.Decode(&in); err != nil {
 		return invalidf("the request body has an %.200s; the payload belongs in body or bodyBase64", strings.TrimPrefix(err.Error(), "json: "))
 	}
-	m, err := in.message()
+	m, err := in.message(h.MaxMessage)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/pubsub/router"
 	"github.com/gemello/gemello/features/pubsub/state"
+	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/users"
 )
@@ -36,7 +37,7 @@ type Rights interface {
 // Options are the dependencies of the routes. The zero value is for a node without the broker.
 type Options struct {
 	// Router returns the node's current router, or nil while the router is not ready. The field is nil
-	// without the setting mqtt.broker. Otherwise, all fields but NotReady are required.
+	// without the setting mqtt.broker. Otherwise, all fields but NotReady and MaxMessage are required.
 	Router func() *router.Router
 	// NotReady returns why Router returns nil. Without a reason, the routes say that the broker is starting.
 	NotReady func() error
@@ -47,6 +48,8 @@ type Options struct {
 	// Audit returns when the records are durable in the audit trail.
 	Audit func(context.Context, ...device.SettingChange) error
 	Now   func() time.Time
+	// MaxMessage is the size limit of a published message.
+	MaxMessage bus.Limit
 }
 
 type handlers struct {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/pubsub/router"
-	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/users"
@@ -40,11 +39,11 @@ func (h *handlers) selectMessages(ctx context.Context, c *rest.Call) (*selection
 			return nil, invalidf("filter: %w", err)
 		}
 	}
-	payloadBytes, err := number(q, "payloadBytes", ingest.MaxMessage)
+	payloadBytes, err := number(q, "payloadBytes", bus.MaxMessage)
 	if err != nil {
 		return nil, err
 	}
-	s.payloadBytes = int(min(payloadBytes, ingest.MaxMessage))
+	s.payloadBytes = int(min(payloadBytes, bus.MaxMessage))
 	if s.limit, err = rest.PageSize(q.Get("limit"), defaultMessages, MaxMessages); err != nil {
 		return nil, err
 	}

@@ -49,10 +49,11 @@ type Broker interface {
 // for [Session.Writable]. They may be called before Connect has returned.
 type Outlet interface {
 	// Send queues the first deliveries for writing, and returns how many it took. If that is not all, it
-	// calls Session.Writable when it can take more. A connection with nothing to write takes at least one
-	// delivery of any size, unless a cloud-to-device message holds the packet ID. Send keeps nothing of all.
+	// calls Session.Writable when it can take more. Even a connection with nothing to write may take
+	// none, for example if its owner's other connections hold too much memory. Send keeps nothing of all.
 	Send(all []Delivery) int
-	// Close ends the connection. [Session.Close] follows.
+	// Close ends the connection. [Session.Close] follows. After ingest.ReasonTakenOver, the connection
+	// first publishes the messages that have already arrived.
 	Close(ingest.Reason)
 }
 

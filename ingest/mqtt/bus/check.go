@@ -16,11 +16,33 @@ func CheckTopic(topic string) error {
 	return nil
 }
 
+// MaxMessage is the highest [Limit]. Such a message fits into one record of the log with its topic and
+// its sender.
+const MaxMessage = 960 << 10
+
+// Limit returns how many bytes of payload and properties a new message may have (the setting
+// mqtt.max_message). The result is at least ingest.MaxMessage, which a nil Limit stands for.
+type Limit func() int
+
+// Bytes returns the limit.
+func (l Limit) Bytes() int {
+	if l == nil {
+		return ingest.MaxMessage
+	}
+	return l()
+}
+
+// Allows reports whether a message may have size bytes. It calls l only for a large message.
+func (l Limit) Allows(size int) bool { return size <= ingest.MaxMessage || size <= l.Bytes() }
+
+// Check is [Limit.Check] with the highest limit.
+func Check(m *Message) error { return Limit(func() int { return MaxMessage }).Check(m) }
+
 // Check returns why the broker refuses a message, or nil. The error wraps ingest.ErrInvalid or
 // ingest.ErrTooLarge.
-func Check(m *Message) error {
-	if size := len(m.Payload) + len(m.Properties); size > ingest.MaxMessage {
-		return fmt.Errorf("the message has %d bytes; at most %d are allowed%.0w", size, ingest.MaxMessage, ingest.ErrTooLarge)
+func (l Limit) Check(m *Message) error {
+	if size := len(m.Payload) + len(m.Properties); !l.Allows(size) {
+		return fmt.Errorf("the message has %d bytes; at most %d are allowed (mqtt.max_message)%.0w", size, l.Bytes(), ingest.ErrTooLarge)
 	}
 	if m.QoS > 2 {
 		return fmt.Errorf("the QoS is %d, but must be 0, 1 or 2%.0w", m.QoS, ingest.ErrInvalid)
