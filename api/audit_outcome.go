@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/device"
 )
 
@@ -30,6 +31,9 @@ type openOutcomes map[int32][]*requestOutcome
 func (open openOutcomes) add(r *TopicRecord) *requestOutcome {
 	if recordHeader(r, device.HeaderFailed) != "" {
 		return &requestOutcome{Outcome: "unknown"} // the log may have stored the change without confirming it
+	}
+	if string(r.Key) == "/"+access.AuditedFailures {
+		return &requestOutcome{Outcome: "refused", Refused: "the sign-in has failed"}
 	}
 	if recordHeader(r, device.HeaderRequest) == "" {
 		return &requestOutcome{Outcome: "accepted"}

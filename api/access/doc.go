@@ -13,5 +13,7 @@
 //     unavailable, a sign-in still works on the node that received it.
 //   - Secrets, sign-in codes and session keys are never stored or logged. Only hashes are stored.
 //   - A person's sessions, links and logins all end at a set time after the sign-in at the provider.
+//   - An admin can end all sessions, logins and links of one user.
+//   - The audit trail has every sign-in and every failed sign-in, as a line or as part of a count.
 //   - The number of sessions, sign-in codes and counted addresses is limited.
 package access

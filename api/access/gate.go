@@ -38,6 +38,10 @@ type Store interface {
 	// StoreSignIns stores what value returns. It calls value when SignIns is up
 	// to date, and calls it again if another node has stored a value in the meantime.
 	StoreSignIns(ctx context.Context, value func() []byte) error
+	// ChangeSignIns is like StoreSignIns, and also adds the change to the audit trail.
+	ChangeSignIns(ctx context.Context, change device.SettingChange, value func() []byte) error
+	// Audit adds lines to the audit trail, and returns when they are durable.
+	Audit(ctx context.Context, lines ...device.SettingChange) error
 
 	// CatchUp waits until this node knows the changes that other nodes have completed, or ctx ends.
 	CatchUp(ctx context.Context)
@@ -89,6 +93,9 @@ type Gate struct {
 	writes         limiter[string]       // sign-ins and links, by user
 	writesOfPeople limiter[string]       // the same for single sign-on
 	begun          *prometheus.CounterVec
+	failed, ended  prometheus.Counter
+
+	successes, failures *trail // of sign-ins
 
 	admitted chan struct{} // holds one token after a request was added to running
 
@@ -125,21 +132,33 @@ func New(o Options) (*Gate, error) {
 		begun: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "gemello_api_sessions_total", Help: "Sign-ins to the console, by the credential used: code, token or secret.",
 		}, []string{"credential"}),
+		failed: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "gemello_api_failed_sign_ins_total", Help: "Failed sign-ins, including admin requests with a wrong secret or token.",
+		}),
+		ended: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "gemello_api_ended_sessions_total", Help: "Console sessions and logins that admins have ended through this node.",
+		}),
+		successes: newTrail(auditedSignIns, "sign-in", linesPerUser, maxCounted),
+		failures:  newTrail(AuditedFailures, "sign-in", linesPerAddress, maxFailingAddresses),
 	}
-	if o.Registerer != nil {
-		if err := o.Registerer.Register(g.begun); err != nil {
+	open := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "gemello_api_open_sessions", Help: "Console sessions and logins of the whole hub.",
+	}, func() float64 { return float64(len(g.sessions())) })
+	if r := o.Registerer; r != nil {
+		if err := errors.Join(r.Register(g.begun), r.Register(g.failed), r.Register(g.ended), r.Register(open)); err != nil {
 			return nil, fmt.Errorf("cannot register the sign-in metrics: %w", err)
 		}
 	}
 	return g, nil
 }
 
-// Run revokes the requests whose credentials are no longer valid, and stores the sign-ins, until
-// ctx ends.
+// Run revokes the requests whose credentials are no longer valid, and stores and audits the sign-ins,
+// until ctx ends.
 func (g *Gate) Run(ctx context.Context) {
 	var wg sync.WaitGroup
-	// A slow log must not delay a revocation, so the two jobs have separate goroutines.
+	// A slow log must not delay a revocation, so the jobs have separate goroutines.
 	wg.Go(func() { g.keepReviewing(ctx) })
+	wg.Go(func() { g.keepAuditing(ctx) })
 	for pause.Tick(ctx, storeTimeout) {
 		_ = g.signIns.flush(ctx) // the next round tries again
 	}
@@ -175,6 +194,8 @@ func (g *Gate) Admit(ctx context.Context, c *rest.Call) (_ context.Context, leav
 			return nil, nil, g.refuse("login_over", errLoginOver)
 		} else if !bearer && showsSession(c.R) {
 			return nil, nil, g.refuse("session", errSessionOver)
+		} else if name, _, basic := c.R.BasicAuth(); bearer || basic {
+			g.Failed(c, g.knownName(name), "secret")
 		}
 		return nil, nil, g.Deny("token")
 	}

@@ -113,7 +113,7 @@ func (g *Gate) confirmLogin(ctx context.Context, c *rest.Call) error {
 		return g.refuse("login_code", fmt.Errorf("%w: this code is mistyped or has expired; check the code, or run gemello login again", device.ErrArgument))
 	}
 	g.catchUp(ctx)
-	if !g.signIns.addOnce(hashID("login", head), signIn{Code: true, User: id.Name, Credential: id.credential, Expires: g.Now().Add(handOverFor)}) {
+	if !g.signIns.addOnce(hashID("login", head), signIn{Code: true, User: id.Name, Credential: id.credential, Expires: g.Now().Add(handOverFor), parent: id.session}) {
 		return fmt.Errorf("%w: this code has already been confirmed; run gemello login again", rest.ErrConflict)
 	}
 	g.share(ctx)
@@ -139,9 +139,7 @@ func (g *Gate) finishLogin(ctx context.Context, c *rest.Call) error {
 		return c.Empty(http.StatusNoContent)
 	}
 	if u, ok := g.userOf(s.User, s.Credential); state == codeGood && ok {
-		entry := g.signInOf(identity{User: u, credential: s.Credential})
-		entry.Login = true
-		if expires, ok := g.begin(ctx, session, entry, code); ok {
+		if expires, ok := g.begin(ctx, c, session, identity{User: u, credential: s.Credential, kind: credentialLogin}, code); ok {
 			g.begun.WithLabelValues("code").Inc()
 			g.Log.Info("signed in with gemello login", "user", u.Name, "address", c.Audit.Address)
 			out := g.describe(u)
@@ -149,6 +147,7 @@ func (g *Gate) finishLogin(ctx context.Context, c *rest.Call) error {
 			return c.Reply(http.StatusCreated, rest.Marshal(out))
 		}
 	}
+	g.Failed(c, "", "login")
 	return g.refuse("login_over", unauthorized("this login has expired or has already been used; run gemello login again"))
 }
 

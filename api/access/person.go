@@ -133,7 +133,7 @@ func (g *Gate) personOf(name, credential string) (u users.User, ends time.Time, 
 // signInOf returns the entry for a new session or code of a user.
 func (g *Gate) signInOf(id identity) signIn {
 	_, ends, _ := g.personOf(id.Name, id.credential) // zero for a local user
-	return signIn{User: id.Name, Credential: id.credential, Expires: ends}
+	return signIn{User: id.Name, Credential: id.credential, Expires: ends, parent: id.session}
 }
 
 // offerSignOn tells a client whose request may be refused that it can use single sign-on.

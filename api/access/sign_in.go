@@ -72,6 +72,9 @@ func (g *Gate) createCode(ctx context.Context, c *rest.Call) error {
 	entry := g.signInOf(id)
 	entry.Code = true
 	expires := g.signIns.add(hashID("code", code), entry)
+	if expires.IsZero() {
+		return errLoginOver
+	}
 	g.share(ctx)
 	return c.Reply(http.StatusCreated, rest.Marshal(struct {
 		Code    string    `json:"code"`
@@ -104,16 +107,20 @@ func (g *Gate) signIn(ctx context.Context, c *rest.Call) error {
 	if wait > 0 {
 		// A valid link still works, or a stranger could lock out everybody behind the same proxy.
 		if _, state := g.signIns.redeem(code, session); state != codeGood {
+			g.Failed(c, "", "throttled")
 			return g.refuse("guesses", tooMany(fmt.Sprintf("%d sign-ins from this address have failed", maxGuesses), wait))
 		}
 	}
 	var id identity
+	name, shown := strings.TrimSpace(in.User), "secret"
 	if secret != "" {
-		id, err = g.checkSecret(ctx, strings.TrimSpace(in.User), secret)
+		id, err = g.checkSecret(ctx, name, secret)
 	} else {
+		name, shown = "", "code"
 		id, err = g.checkCode(ctx, code, session)
 	}
 	if err != nil {
+		g.Failed(c, g.knownName(name), shown)
 		return err
 	}
 	if wait == 0 {
@@ -125,7 +132,7 @@ func (g *Gate) signIn(ctx context.Context, c *rest.Call) error {
 			return err
 		}
 	}
-	expires, ok := g.begin(ctx, session, g.signInOf(id), code)
+	expires, ok := g.begin(ctx, c, session, id, code)
 	if !ok {
 		return g.refuseCode(codeUsed)
 	}
@@ -137,16 +144,32 @@ func (g *Gate) signIn(ctx context.Context, c *rest.Call) error {
 	return c.Reply(http.StatusCreated, rest.Marshal(out))
 }
 
-// begin stores a new session, and returns when it expires. If the session comes from a code, and another
-// node has redeemed that code at the same time, begin returns false.
-func (g *Gate) begin(ctx context.Context, session string, s signIn, code string) (time.Time, bool) {
+// begin stores and audits a new session, and returns when it expires. If the session comes from a code,
+// begin returns false if another node has just redeemed that code, or an admin has signed the user out.
+func (g *Gate) begin(ctx context.Context, c *rest.Call, session string, id identity, code string) (time.Time, bool) {
+	s := g.signInOf(id)
+	s.Login, s.parent, s.Began = id.kind == credentialLogin, code, g.Now().UTC().Truncate(time.Second)
+	if from := c.Remote(); from.IsValid() {
+		s.Address = from.Unmap().WithZone("").String()
+	}
 	expires := g.signIns.add(session, s)
+	if expires.IsZero() {
+		return expires, false
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout) // for both writes together
+	defer cancel()
 	g.share(ctx)
 	if code != "" {
 		if _, state := g.signIns.redeem(code, session); state == codeUsed {
 			g.signIns.remove(session)
 			return time.Time{}, false
 		}
+	}
+	by := c.Audit
+	by.Actor, by.Credential = id.Name, id.kind
+	g.successes.add(device.Audit{Actor: id.Name}, by, s.kind()+" role="+string(id.Role), g.signIns.elapsed())
+	if ctx.Err() == nil { // otherwise the log is unavailable, and Run writes the line
+		g.successes.flush(ctx, g.o.Store)
 	}
 	return expires, true
 }

@@ -50,10 +50,11 @@ type table struct {
 	started time.Time
 	writing chan struct{} // holds a token while this node writes to the Store
 
-	mu      sync.Mutex // guards the following
-	entries map[string]*entry
-	removed map[string]bool // the IDs that this node has removed and the Store may still have
-	loaded  []byte          // the stored value that was merged last
+	mu       sync.Mutex // guards the following
+	entries  map[string]*entry
+	removed  map[string]bool  // the IDs that this node has removed and the Store may still have
+	loaded   []byte           // the stored value that was merged last
+	signOuts map[string]int64 // of that value
 }
 
 // signIn is the stored form of a session or a code.
@@ -65,16 +66,22 @@ type signIn struct {
 	Expires    time.Time `json:"expires"`
 	Used       time.Time `json:"used"`              // when it was created or, for a session, last used
 	Session    string    `json:"session,omitempty"` // the session that a code was redeemed for
+	Began      time.Time `json:"began,omitzero"`    // of a session
+	Address    string    `json:"address,omitempty"` // the IP address from which a session began
+
+	parent string // the ID of the session or code that a new entry comes from, or ""
 }
 
 type storedTable struct {
-	Format  int               `json:"format"`
-	SignIns map[string]signIn `json:"signIns"`
+	Format   int               `json:"format"`
+	SignIns  map[string]signIn `json:"signIns"`
+	SignOuts map[string]int64  `json:"signOuts,omitempty"` // by owner; see table.signOut
 }
 
 type entry struct {
 	signIn
 	expires, used time.Duration
+	added         time.Duration // when this node created the entry
 	stored        *signIn       // as the Store has it; nil until the entry has been seen there
 	storedUse     time.Duration // the time of last use that the Store has
 }
@@ -153,29 +160,32 @@ func (t *table) lock() (at time.Duration) {
 		}
 		e.stored, e.Session = &s, cmp.Or(s.Session, e.Session)
 	}
+	t.mergeSignOutsLocked(stored.SignOuts, at)
 	return at
 }
 
 // add adds a session or a code, and returns when it expires. If s.Expires is set, it can shorten the
-// usual lifetime.
+// usual lifetime. If s.parent has ended, add changes nothing and returns the zero time.
 func (t *table) add(id string, s signIn) time.Time {
 	at := t.lock()
 	defer t.mu.Unlock()
 	return t.addLocked(id, s, at)
 }
 
-// addOnce is like add, but returns false and changes nothing if the ID is taken.
+// addOnce is like add, but returns false and changes nothing if the ID is taken or s.parent has ended.
 func (t *table) addOnce(id string, s signIn) bool {
 	at := t.lock()
 	defer t.mu.Unlock()
 	if t.entries[id] != nil {
 		return false
 	}
-	t.addLocked(id, s, at)
-	return true
+	return !t.addLocked(id, s, at).IsZero()
 }
 
 func (t *table) addLocked(id string, s signIn, at time.Duration) time.Time {
+	if t.isOrphanLocked(s) {
+		return time.Time{}
+	}
 	lifetime := sessionFor
 	if s.Code {
 		lifetime = codeFor
@@ -183,7 +193,7 @@ func (t *table) addLocked(id string, s signIn, at time.Duration) time.Time {
 	if !s.Expires.IsZero() {
 		lifetime = min(lifetime, s.Expires.Sub(t.now()))
 	}
-	e := &entry{signIn: s, expires: at + lifetime, used: at}
+	e := &entry{signIn: s, expires: at + lifetime, used: at, added: at}
 	e.Expires = t.wall(e.expires)
 	t.entries[id] = e
 	t.trimLocked(at)
@@ -215,6 +225,20 @@ func (t *table) session(id string) (signIn, bool) {
 	s := e.signIn
 	s.Expires = t.wall(e.expires)
 	return s, true
+}
+
+// live returns the sessions and codes that still work.
+func (t *table) live() (all []signIn) {
+	at := t.lock()
+	defer t.mu.Unlock()
+	for _, e := range t.entries {
+		if e.isLiveSession(at) || e.Code && e.Session == "" && at < e.expires {
+			s := e.signIn
+			s.Used, s.Expires = t.wall(e.used), t.wall(e.expires)
+			all = append(all, s)
+		}
+	}
+	return all
 }
 
 // use notes that a request is using a session. It returns false if the session has ended.
@@ -306,8 +330,14 @@ func (t *table) hasPending() bool {
 func (t *table) encode() (value []byte, removed []string) {
 	at := t.lock()
 	defer t.mu.Unlock()
+	value = rest.Marshal(t.storedLocked(at))
+	return value, slices.Collect(maps.Keys(t.removed))
+}
+
+// storedLocked trims the table, and returns its stored form.
+func (t *table) storedLocked(at time.Duration) storedTable {
 	t.trimLocked(at)
-	stored := storedTable{tableFormat, make(map[string]signIn, len(t.entries))}
+	stored := storedTable{tableFormat, make(map[string]signIn, len(t.entries)), t.recentSignOutsLocked()}
 	for id, e := range t.entries {
 		s := e.signIn
 		if s.Used = t.wall(e.used); e.stored != nil && e.used <= e.storedUse {
@@ -315,5 +345,5 @@ func (t *table) encode() (value []byte, removed []string) {
 		}
 		stored.SignIns[id] = s
 	}
-	return rest.Marshal(stored), slices.Collect(maps.Keys(t.removed))
+	return stored
 }

@@ -36,6 +36,8 @@ func (g *Gate) userRoutes() []rest.Route {
 		route("PATCH", "users/{user}", "update_user", g.updateUser),
 		route("DELETE", "users/{user}", "delete_user", g.deleteUser),
 		route("POST", "users/{user}/rotate", "rotate_user", g.rotateUser),
+		route("GET", "sessions", "list_sessions", g.listSessions),
+		route("DELETE", "users/{user}/sessions", "end_sessions", g.endSessions),
 	}
 }
 

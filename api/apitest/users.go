@@ -89,5 +89,13 @@ func (m *MemoryUsers) StoreSignIns(_ context.Context, value func() []byte) error
 	return nil
 }
 
+// ChangeSignIns implements access.Store.
+func (m *MemoryUsers) ChangeSignIns(ctx context.Context, _ device.SettingChange, value func() []byte) error {
+	return m.StoreSignIns(ctx, value)
+}
+
+// Audit implements access.Store.
+func (m *MemoryUsers) Audit(context.Context, ...device.SettingChange) error { return nil }
+
 // CatchUp implements access.Store.
 func (m *MemoryUsers) CatchUp(context.Context) {}

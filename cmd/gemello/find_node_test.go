@@ -29,7 +29,7 @@ var changingCommands = []string{
 	"mqtt clear", "mqtt disconnect", "mqtt publish",
 	"mqtt allow", "mqtt revoke",
 	"login", "logout",
-	"user create", "user delete", "user rotate", "user update",
+	"user create", "user delete", "user rotate", "user sign-out", "user update",
 }
 
 func TestEveryCommandThatTalksToANodeIsClassified(t *testing.T) {

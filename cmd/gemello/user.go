@@ -15,7 +15,8 @@ import (
 
 func newUserCmd(a *app) *cobra.Command {
 	return commandGroup("user", "Manage the users of the console, the admin API and Kafka",
-		newUserCreateCmd(a), newUserListCmd(a), newUserUpdateCmd(a), newUserRotateCmd(a), newUserDeleteCmd(a))
+		newUserCreateCmd(a), newUserListCmd(a), newUserUpdateCmd(a), newUserRotateCmd(a), newUserDeleteCmd(a),
+		newUserSessionsCmd(a), newUserSignOutCmd(a))
 }
 
 func userPath(name string) string { return "/users/" + url.PathEscape(name) }

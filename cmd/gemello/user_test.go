@@ -157,6 +157,7 @@ func TestUsersAndSignInsOfACluster(t *testing.T) {
 		_, status, _ := nodes[0].run(t, "", "status")
 		return strings.Contains(status, "nodes: 3")
 	})
+	testSignOutInACluster(t, nodes)
 
 	// A load balancer gives all nodes one address, and so one cookie name.
 	everywhere := func(p *page, want int) {

@@ -276,3 +276,16 @@ test('an admin creates a user, whose secret is shown once', async () => {
   await page.getByRole('button', { name: 'Delete: nina' }).waitFor({ state: 'detached' });
   equal(await works(second), null);
 });
+
+test('an admin signs a user out, and finds the sign-in in the audit log', async (t) => {
+  const secret = await createUser('sam', 'viewer');
+  t.after(() => call('DELETE', 'users/sam'));
+  await (await visitAs(secret, '')).close();
+  const page = await visit('#/users');
+  const end = page.getByRole('button', { name: 'End sessions: sam' });
+  await end.click();
+  await page.locator('dialog').getByRole('button', { name: 'End sessions', exact: true }).click();
+  await end.waitFor({ state: 'detached' });
+  const audit = await visit('#/audit?by=sign-ins&actor=sam');
+  await audit.getByRole('row', { name: 'sam signed in: console role=viewer' }).waitFor();
+});

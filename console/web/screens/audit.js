@@ -23,7 +23,7 @@ const deeds = {
   campaign: ['changed', 'change'], campaignpart: ['processed', 'process', 'devices of'], updateanswer: ['answered', 'answer', 'an update offer for'],
 };
 const spans = { '1h': 'Last hour', '24h': 'Last 24 hours', '168h': 'Last 7 days', start: 'All stored changes' };
-const groups = { '': 'By admins and services', devices: 'By devices', all: 'By anyone, including the hub' };
+const groups = { '': 'By admins and services', devices: 'By devices', 'sign-ins': 'Sign-ins', all: 'By anyone, including the hub' };
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export function open(page, place, signal) {
@@ -46,7 +46,7 @@ export function open(page, place, signal) {
           select('by', 'Changes by', groups), select('since', 'Time range', spans),
           h('label', {}, 'Device ', h('input', { value: filter.device, size: 16, autocomplete: 'off', spellcheck: 'false', input: (e) => set('device', e.currentTarget.value) })),
           h('label', {}, 'Actor ', h('input', { value: filter.actor, size: 16, placeholder: 'policy:service', autocomplete: 'off', spellcheck: 'false', input: (e) => set('actor', e.currentTarget.value) })),
-          h('small', { role: 'status' }, reading ? 'Loading …' : `${state.cut ? 'Newest ' : ''}${counted(all.length - refused, 'change')}${refused ? `, ${counted(refused, 'refused request')}` : ''}`)),
+          h('small', { role: 'status' }, reading ? 'Loading …' : `${state.cut ? 'Newest ' : ''}${counted(all.length - refused, filter.by === 'sign-ins' ? 'sign-in' : 'change')}${refused ? `, ${counted(refused, 'refused request')}` : ''}`)),
         error ? problem(error, read) : null,
         all.length ? table.node : !reading && !error && h('p', { class: 'empty' }, 'No changes match these filters. New changes appear here automatically.'),
         command('audit', ...(filter.device ? ['--device', filter.device] : []), ...(filter.actor ? ['--actor', filter.actor] : []), ...(filter.since === '24h' ? [] : ['--since', filter.since]))),
@@ -124,7 +124,12 @@ export function open(page, place, signal) {
 }
 
 /** @param {Line} l @param {string} by */
-const isBy = (l, by) => by === 'all' || (by === 'devices' ? l.actor.startsWith('device:') : l.actor !== '' && !l.actor.startsWith('device:'));
+function isBy(l, by) {
+  if (by === 'all') return true;
+  if (setting(l).action === 'sign-in') return by === 'sign-ins';
+  if (l.actor.startsWith('device:')) return by === 'devices';
+  return by === '' && l.actor !== '';
+}
 /** @param {Line} l */
 const isDevice = (l) => !['setting', 'config', 'job', 'jobpart', 'campaign', 'campaignpart', 'enrollment', 'registration'].includes(l.kind);
 
@@ -135,6 +140,8 @@ const actions = {
   create: ['created', 'create'], put: ['updated', 'update'], delete: ['deleted', 'delete'], pause: ['paused', 'pause'], resume: ['resumed', 'resume'],
   next: ['began', 'begin', 'the next stage of'], cancel: ['cancelled', 'cancel'], halt: ['halted', 'halt'], change: ['updated', 'update'],
   publish: ['published', 'publish', 'to'],
+  'sign-in': ['signed in:', 'sign in:'],
+  'sign-out': ['signed out', 'sign out'],
   rotate: ['rotated', 'rotate'],
   issue: ['got', 'get', 'a certificate for'],
   use: ['first used', 'use', 'the new certificate of'],

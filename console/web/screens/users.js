@@ -8,6 +8,7 @@ import { view } from '../base/state.js';
 import { formField } from './shared-field.js';
 import { repeat } from './shared-repeat.js';
 import { showSecret } from './shared-secret.js';
+import { sessionsSheet } from './users-sessions.js';
 
 /** @typedef {import('../api').User} User */
 
@@ -38,7 +39,10 @@ export function open(page, _place, signal) {
     error: /** @type {unknown} */ (null),
     busy: false,
   };
-  const redraw = view(page, signal, () => {
+  const signedIn = sessionsSheet(signal);
+  const redraw = view(page, signal, () => [usersSheet(), signedIn]);
+
+  function usersSheet() {
     const { value, error } = state.list;
     return h(
       'section',
@@ -94,7 +98,7 @@ export function open(page, _place, signal) {
             ),
       command('user', 'list'),
     );
-  });
+  }
 
   /** @param {User} u */
   function row(u) {
