@@ -31,6 +31,7 @@ type OIDCConfig struct {
 	CA               string     `yaml:"ca" usage:"PEM file with the CA certificates that verify the provider; if empty, the system's CAs are used"`
 	Scopes           []string   `yaml:"scopes" usage:"scopes to request from the provider; openid is always requested"`
 	Claim            string     `yaml:"claim" usage:"claim of the ID token whose values oidc.roles maps, such as groups; dots lead into a nested claim, such as realm_access.roles"`
+	TrustEmail       bool       `yaml:"trust_email" usage:"with oidc.claim set to email, accept an address for which the provider sends no email_verified; set this only if people cannot choose their own address"`
 	Roles            []OIDCRole `yaml:"roles" usage:"entries that map values of oidc.claim to a role; the first matching entry applies, and a person without one is refused; as a flag or environment variable, give YAML text or @FILE"`
 	Session          Duration   `yaml:"session" usage:"time after which a person must sign in at the provider again, at most 12h; a removal at the provider takes effect within this time"`
 }

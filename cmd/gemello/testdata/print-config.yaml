@@ -71,6 +71,7 @@ oidc:
   ca: ""
   scopes: [openid, profile, email]
   claim: roles
+  trust_email: false
   roles: []
   session: 8h
 cluster:

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/features/sso/provider"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // The paths of the two steps. The callback also answers at the path of oidc.redirect_url.
@@ -25,6 +26,9 @@ const (
 	callbackPath = "/sso/callback"
 )
 
+// maxRedeeming limits the sign-ins that wait for the provider at the same time.
+const maxRedeeming = 16
+
 // Options configure a Flow. All fields are required.
 type Options struct {
 	Config   *config.OIDCConfig
@@ -32,6 +36,7 @@ type Options struct {
 	Sealer   *credential.Sealer
 	// Refused adds an entry to the list that gemello refusals shows.
 	Refused    func(ingest.Refusal)
+	Pools      *share.Registry
 	Registerer prometheus.Registerer
 }
 
@@ -42,6 +47,7 @@ type Flow struct {
 	callback *url.URL // oidc.redirect_url
 	console  string   // the URL of the console at the callback's host, without a final slash
 	results  *prometheus.CounterVec
+	places   *share.Pool // for requests to the provider, by address
 }
 
 // New returns a Flow, and registers its metrics.
@@ -54,6 +60,7 @@ func New(o Options) (*Flow, error) {
 	if prefix, ok := strings.CutSuffix(callback.EscapedPath(), callbackPath); ok {
 		f.console += prefix // a proxy serves the console below this path
 	}
+	f.places = o.Pools.New(share.Options{Name: "sso-callbacks", What: "sign-ins that wait for the identity provider", Size: maxRedeeming})
 	f.results = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "gemello_sso_sign_ins_total",
 		Help: "Sign-ins with single sign-on, by result: ok, no_role, provider_unavailable, provider_refused, token, state, return or limit.",
@@ -145,14 +152,20 @@ func (f *Flow) finish(ctx context.Context, g *access.Gate, c *rest.Call) (string
 	case query.Has("error") || query.Get("code") == "":
 		return "", refusalOf(fmt.Errorf("the identity provider has refused the sign-in with the error %.60q and the description %.300q", query.Get("error"), query.Get("error_description")))
 	}
+	place, err := f.places.Wait(ctx, share.Address(c.R.RemoteAddr), 1)
+	if err != nil {
+		return "", &refusal{"limit", http.StatusTooManyRequests, err}
+	}
 	person, err := f.o.Provider.Redeem(ctx, query.Get("code"), st.Attempt)
+	place.Release()
 	if err != nil {
 		return "", refusalOf(err)
 	}
 	name := access.PersonName(f.o.Config.Issuer, person.Subject, person.Labels...)
+	c.Audit.Actor = name
 	entry, ok := f.roles.match(person.Values)
 	if !ok {
-		return "", &refusal{"no_role", http.StatusForbidden, f.noRole(name, person.Values)}
+		return "", &refusal{"no_role", http.StatusForbidden, f.noRole(name, person)}
 	}
 	code, err := g.Welcome(ctx, name, entry, st.Nonce)
 	if r, ok := errors.AsType[*rest.Refusal](err); ok && r.Status == http.StatusTooManyRequests {

@@ -64,6 +64,7 @@ func TestWrongTokensAreRefused(t *testing.T) {
 		{change: claims{"sub": ""}, reason: "no subject"},
 		{algorithm: "none", reason: `algorithm "none"`},
 		{algorithm: "HS256", reason: `algorithm "HS256"`},
+		{algorithm: "HS256", reason: "RSA or ECDSA signing key"},
 		{algorithm: "unknown key", reason: "signature"},
 	} {
 		w.idp.Behave(providertest.Behavior{Algorithm: tt.algorithm})

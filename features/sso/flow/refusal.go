@@ -6,6 +6,7 @@ import (
 	"html"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/api/access"
@@ -36,10 +37,12 @@ func refusalOf(err error) *refusal {
 }
 
 // noRole tells a person, and the admin whom the person asks, what the provider has sent.
-func (f *Flow) noRole(name string, values []string) error {
-	has := "has no value"
+func (f *Flow) noRole(name string, person provider.Person) error {
+	has, values := "has no value", person.Values
 	if len(values) > 0 {
 		has = fmt.Sprintf("has the values %.80q", values[:min(len(values), maxShownValues)])
+	} else if text := string(rest.Marshal(person.Claim)); !slices.Contains([]string{"null", "[]", "{}"}, text) {
+		has = fmt.Sprintf("is %#.200q and not a list of roles", text)
 	}
 	if more := len(values) - maxShownValues; more > 0 {
 		has += fmt.Sprintf(" and %d more", more)
@@ -74,6 +77,7 @@ const refusalPage = `<!doctype html>
 func (f *Flow) refuse(g *access.Gate, c *rest.Call, r *refusal) error {
 	f.results.WithLabelValues(r.result).Inc()
 	g.Metrics.Denied.WithLabelValues("sso").Inc()
+	g.Failed(c, c.Audit.Actor, "sso_"+r.result)
 	remote, _ := netip.ParseAddrPort(c.R.RemoteAddr) // an address that cannot be read is left out
 	cause := "sso_" + r.result
 	if r.result == "no_role" { // the list merges equal causes, and people often share an address
@@ -82,6 +86,9 @@ func (f *Flow) refuse(g *access.Gate, c *rest.Call, r *refusal) error {
 	f.o.Refused(ingest.Refusal{Listener: "admin", Remote: remote, Cause: cause, Err: fmt.Errorf("single sign-on: %w", r.error)})
 
 	reason := r.Error()
+	if quoting, ok := errors.AsType[*provider.QuotingError](r.error); ok {
+		reason = quoting.Public.Error() + ". An admin finds the details with gemello refusals"
+	}
 	switch r.result {
 	case "provider_unavailable": // anyone can get here, and the error may describe the hub's network
 		reason = "The identity provider is not available, so try again later. Local users and the admin token still work, and gemello refusals shows the cause"

@@ -31,6 +31,7 @@ type world struct {
 	idp     *providertest.Provider
 	store   apitest.MemoryUsers
 	refused []ingest.Refusal
+	flow    *Flow // of the newest node
 }
 
 func newWorld(t *testing.T) *world {
@@ -67,6 +68,7 @@ func (w *world) node(changes ...func(*config.OIDCConfig)) *apitest.AdminClient {
 	w.must(err)
 	idp := provider.New(provider.Options{
 		Issuer: cfg.Issuer, ClientID: cfg.ClientID, ClientSecret: cfg.ClientSecret, RedirectURL: cfg.RedirectURL, Claim: cfg.Claim, Now: w.now,
+		TrustEmail: cfg.TrustEmail,
 	})
 	w.t.Cleanup(idp.Close)
 	f, err := New(Options{
@@ -74,6 +76,7 @@ func (w *world) node(changes ...func(*config.OIDCConfig)) *apitest.AdminClient {
 		Refused: func(r ingest.Refusal) { w.refused = append(w.refused, r) },
 	})
 	w.must(err)
+	w.flow = f
 	o := api.AdminOptions{Token: apitest.Token, Hosts: []string{"localhost", "node2"}, HubName: "gemello", Users: &w.store, Now: w.now}
 	if cfg.Enabled() {
 		o.SignOn = f.SignOn()
@@ -166,7 +169,7 @@ func (c *client) wantRefused(n *apitest.AdminClient, target string, status int, 
 	stored := string(c.store.SignIns())
 	r := c.call(n, "GET", target, "")
 	if page := html.UnescapeString(r.Body.String()); r.Code != status || r.Header().Get("Location") != "" || !strings.Contains(page, "Sign-in failed") ||
-		strings.Contains(page, providertest.ClientSecret) || strings.Contains(r.Body.String(), "<script") {
+		strings.Contains(page, providertest.ClientSecret) || strings.Contains(page, "proxy01") || strings.Contains(r.Body.String(), "<script") {
 		c.t.Errorf("%s: %d %s, want %d", reason, r.Code, page, status)
 	}
 	if len(c.refused) != 1 || !strings.Contains(c.refused[0].Err.Error(), reason) {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-const someClaims = `{"one":"a b","list":["a",1,{"x":"y"},"b"],"flag":true,"empty":[],"realm_access":{"roles":["r"]},
+const someClaims = `{"one":"a b","list":["a",1,{"x":"y"},"b"],"flag":true,"id":9007199254740993,
+	"object":{"z":{"1":"x"},"on":true,"off":false,"null":null,"text":"no"},"objects":[{"z":{}},{"admin":true}],"empty":[],"realm_access":{"roles":["r"]},
 	"https://example.com/roles":["u"],"resource_access":{"hub.example.com":{"roles":["c"]}}}`
 
 func TestValuesOfAClaim(t *testing.T) {
@@ -15,8 +16,9 @@ func TestValuesOfAClaim(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]string{
-		"one": "a b", "list": "a,b", "flag": "true", "empty": "", "realm_access": "", "realm_access.roles": "r",
+		"one": "a b", "list": "a,1,b", "flag": "true", "empty": "", "realm_access": "", "realm_access.roles": "r",
 		"https://example.com/roles": "u", "resource_access.hub.example.com.roles": "c",
+		"id": "9007199254740993", "object": "on,z", "objects": "z",
 		"roles": "missing", "one.roles": "missing", "realm_accessXroles": "missing", "realm_access.": "missing",
 	} {
 		values, found := c.values(name)

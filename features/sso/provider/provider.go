@@ -25,8 +25,6 @@ const (
 	// freshFor is how long a sign-in relies on the last discovery, whether that succeeded or failed. It
 	// keeps strangers from making the hub flood the provider.
 	freshFor = 2 * time.Second
-	// maxRedeeming limits the sign-ins that wait for the provider at the same time.
-	maxRedeeming = 16
 	// maxQuoted limits what an error repeats of the provider's text.
 	maxQuoted = 300
 )
@@ -43,6 +41,9 @@ type Options struct {
 	Roots  *x509.CertPool   // nil: the system's CAs
 	Now    func() time.Time // nil: time.Now
 	Logger *slog.Logger     // nil: discard
+
+	// TrustEmail accepts an email address as the Claim if the provider does not send email_verified.
+	TrustEmail bool
 }
 
 // Provider is an identity provider. Its methods are safe for concurrent use.
@@ -50,7 +51,6 @@ type Provider struct {
 	o           Options
 	client      *http.Client
 	discovering chan struct{} // holds a token during a discovery
-	redeeming   chan struct{} // holds a token for each call of Redeem
 
 	mu      sync.Mutex // guards the following
 	found   *discovery // of the last successful discovery
@@ -82,7 +82,7 @@ func New(o Options) *Provider {
 		o.Scopes = append([]string{oidc.ScopeOpenID}, o.Scopes...)
 	}
 	return &Provider{
-		o: o, client: newClient(o.Roots), discovering: make(chan struct{}, 1), redeeming: make(chan struct{}, maxRedeeming),
+		o: o, client: newClient(o.Roots), discovering: make(chan struct{}, 1),
 		state: State{Since: o.Now()},
 	}
 }
@@ -173,10 +173,22 @@ func (p *Provider) fetch(ctx context.Context) (*discovery, error) {
 // without the client secret or the other secrets.
 func (p *Provider) quote(err error, secrets ...string) string {
 	text := err.Error()
-	text = redact.Text(text[:min(len(text), 16*maxQuoted)], append(secrets, p.o.ClientSecret)...)
+	// The Authorization header has the client secret in URL encoding, inside base64.
+	text = redact.Text(text[:min(len(text), 16*maxQuoted)], append(secrets, p.o.ClientSecret, url.QueryEscape(p.o.ClientSecret))...)
 	text = strings.Join(strings.Fields(strings.TrimPrefix(text, "oidc: ")), " ")
 	if len(text) > maxQuoted {
 		text = strings.ToValidUTF8(text[:maxQuoted], "") + "…"
 	}
 	return printable.Text(text)
 }
+
+// QuotingError is an error that repeats a response of the provider, or of a proxy before the provider.
+// Anyone can begin a sign-in, so a browser may see only Public.
+type QuotingError struct {
+	Public error
+	quoted string
+}
+
+func (e *QuotingError) Error() string { return e.Public.Error() + " (" + e.quoted + ")" }
+
+func (e *QuotingError) Unwrap() error { return e.Public }

@@ -3,9 +3,12 @@ package provider
 import (
 	"context"
 	"crypto/subtle"
+	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
@@ -27,6 +30,8 @@ type Person struct {
 	Labels []string
 	// Values are the values of Options.Claim.
 	Values []string
+	// Claim is Options.Claim as the provider has sent it, or nil.
+	Claim any
 }
 
 // AuthURL returns the page of the provider at which a person signs in. The provider returns state
@@ -41,48 +46,70 @@ func (p *Provider) AuthURL(ctx context.Context, state string, a Attempt) (string
 
 // Redeem exchanges a code for an ID token, verifies the token, and returns the person.
 func (p *Provider) Redeem(ctx context.Context, code string, a Attempt) (Person, error) {
-	select {
-	case p.redeeming <- struct{}{}:
-		defer func() { <-p.redeeming }()
-	case <-ctx.Done():
-		return Person{}, fmt.Errorf("%w: too many sign-ins are waiting for it", ErrUnavailable)
-	}
 	d, err := p.discover(ctx)
 	if err != nil {
 		return Person{}, err
 	}
 	ctx = oidc.ClientContext(ctx, p.client)
 	tokens, err := d.exchange(ctx, code, a.Verifier)
-	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.Response.StatusCode < http.StatusInternalServerError {
+	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && !isTemporary(refusal.Response.StatusCode) {
 		remedy := "check oidc.client_id, the client secret and oidc.redirect_url"
 		if refusal.ErrorCode == "invalid_grant" {
 			remedy = "a code works only once, so sign in again"
 		}
-		return Person{}, fmt.Errorf("the identity provider has refused the code: %s; %s", p.quote(err, code, a.Verifier), remedy)
+		return Person{}, &QuotingError{errors.New("the identity provider has refused the code; " + remedy), p.quote(err, code, a.Verifier)}
 	} else if err != nil {
 		return Person{}, fmt.Errorf("%w: %s", ErrUnavailable, p.quote(err, code, a.Verifier))
 	}
 	raw, _ := tokens.Extra("id_token").(string)
 	subject, fromToken, err := p.verify(ctx, d, raw, a.Nonce)
 	if err != nil {
-		return Person{}, fmt.Errorf("%w: %s", ErrToken, p.quote(err))
+		public := ErrToken
+		if isSignedWithSecret(raw) {
+			public = fmt.Errorf("%w, because it is signed with the client secret, as in HS256; at the provider, give the application an RSA or ECDSA signing key", ErrToken)
+		}
+		return Person{}, &QuotingError{public, p.quote(err)}
 	}
-	values, found := fromToken.values(p.o.Claim)
-	person := Person{Subject: subject, Labels: fromToken.labels(), Values: values}
-	unfit := fromToken.check(p.o.Claim)
-	if found && len(person.Labels) > 0 || d.UserInfoEndpoint() == "" {
-		return person, unfit
+	return p.personOf(ctx, d, tokens, subject, fromToken)
+}
+
+// isTemporary reports whether an HTTP status says nothing about the request itself.
+func isTemporary(status int) bool {
+	return status >= http.StatusInternalServerError || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
+}
+
+// isSignedWithSecret reports whether the header of a token names an HMAC algorithm.
+func isSignedWithSecret(token string) bool {
+	encoded, _, _ := strings.Cut(token, ".")
+	text, err := base64.RawURLEncoding.DecodeString(encoded)
+	var header struct{ Alg string }
+	return err == nil && json.Unmarshal(text, &header) == nil && strings.HasPrefix(header.Alg, "HS")
+}
+
+// personOf returns the person of a verified ID token. In the code flow, the standard lets a provider keep
+// claims out of the token, so personOf asks the UserInfo endpoint for the missing claims.
+func (p *Provider) personOf(ctx context.Context, d *discovery, tokens *oauth2.Token, subject string, fromToken claims) (Person, error) {
+	name := p.o.Claim
+	_, found := lookUp(fromToken, name)
+	complete := found && len(fromToken.labels()) > 0 && (name != "email" || fromToken["email_verified"] != nil)
+	var fromEndpoint claims
+	if !complete && d.UserInfoEndpoint() != "" {
+		var err error
+		if fromEndpoint, err = userInfo(ctx, d, tokens, subject); err != nil && !found {
+			public := fmt.Errorf("the ID token has no claim %q, and the provider's UserInfo endpoint has failed; try again, or add the claim to the ID token", name)
+			return Person{}, &QuotingError{public, p.quote(err, tokens.AccessToken)}
+		}
 	}
-	// In the code flow, the standard lets a provider keep claims out of the ID token.
-	fromEndpoint, err := userInfo(ctx, d, tokens, subject)
-	if err != nil && !found {
-		return Person{}, fmt.Errorf("the ID token has no claim %q, and the provider's UserInfo endpoint has failed: %s; add the claim to the ID token", p.o.Claim, p.quote(err, tokens.AccessToken))
+	source, other := fromToken, fromEndpoint
+	if _, there := lookUp(fromEndpoint, name); there && !found {
+		source, other = other, source
 	}
-	if values, there := fromEndpoint.values(p.o.Claim); there && !found {
-		person.Values, unfit = values, fromEndpoint.check(p.o.Claim)
+	person := Person{Subject: subject, Labels: append(fromToken.labels(), fromEndpoint.labels()...)}
+	person.Claim, _ = lookUp(source, name)
+	if person.Values, found = source.values(name); found && name == "email" {
+		return person, source.checkEmail(other, p.o.TrustEmail)
 	}
-	person.Labels = append(person.Labels, fromEndpoint.labels()...)
-	return person, unfit
+	return person, source.checkOverage(name)
 }
 
 // exchange sends the client secret in the header, and then in the body if the provider does not know

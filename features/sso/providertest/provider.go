@@ -36,6 +36,8 @@ type Behavior struct {
 	Discovery Claims
 	// SecretInBody makes the client use client_secret_post instead of client_secret_basic.
 	SecretInBody bool
+	// TokenStatus makes the token endpoint fail like a proxy that repeats the Authorization header.
+	TokenStatus int
 	// Down makes every request fail.
 	Down bool
 }
@@ -120,6 +122,8 @@ func (p *Provider) answer(r *http.Request) (int, Claims) {
 		return http.StatusOK, document
 	case r.URL.Path == "/keys":
 		return http.StatusOK, Claims{"keys": []Claims{{"kty": "OKP", "crv": "Ed25519", "x": encode(p.key[ed25519.SeedSize:])}}}
+	case r.URL.Path == "/token" && p.behavior.TokenStatus != 0:
+		return p.behavior.TokenStatus, Claims{"message": "proxy01 denies " + r.Header.Get("Authorization")}
 	case r.URL.Path == "/token":
 		code := r.PostFormValue("code")
 		g, challenge := p.grants[code], sha256.Sum256([]byte(r.PostFormValue("code_verifier")))
