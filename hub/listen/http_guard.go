@@ -42,6 +42,9 @@ func (c *httpConn) serve(h http.Handler, w http.ResponseWriter, r *http.Request)
 	}
 	if c.lenient != nil {
 		c.lenient.complete(r)
+		if c.secure.plain {
+			confinePlain(w, r)
+		}
 	}
 	h.ServeHTTP(w, r)
 }

@@ -38,6 +38,7 @@ type HTTPPort struct {
 	requests     *share.Pool
 	bodyPatience time.Duration
 	properties   bool // requests may carry message properties and blob metadata as headers
+	servesCRLs   bool // see plainRequest
 }
 
 // newHTTPPort returns the limits of the listener https, admin or metrics.
@@ -45,7 +46,7 @@ func (b *binder) newHTTPPort(name string, connections int) *HTTPPort {
 	b.openPools()
 	p := &HTTPPort{
 		connections: connlimit.New(connections, nil).Report(b.Pools, name+"-connections", "connections to the "+name+" listener"),
-		handshakes:  b.handshakes, headers: b.headers, bodyPatience: bodyPatience, properties: name == "https",
+		handshakes:  b.handshakes, headers: b.headers, bodyPatience: bodyPatience, properties: name == "https", servesCRLs: name == "https",
 	}
 	requests := share.Options{Name: name + "-requests", What: "requests in progress on the " + name + " listener", Size: int64(connections - connections/4)}
 	if name == "admin" {
@@ -122,6 +123,7 @@ func (l httpListener) Accept() (net.Conn, error) {
 		return c, nil
 	}
 	c.secure = newSecureConn(c.place, l.secure, l.port.handshakes, l.refused)
+	c.secure.mayBePlain = l.port.servesCRLs
 	c.Conn, c.lenient = c.secure, newLenientConn(c)
 	return c.lenient, nil
 }

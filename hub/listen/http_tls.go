@@ -27,11 +27,16 @@ type secureConn struct {
 	meter   connlimit.Meter
 	refused func(net.Addr, error) // is told if the handshake fails; may be nil
 	begun   bool
+
+	raw        peekConn // below TLS
+	mayBePlain bool     // the port accepts plainRequest
+	plain      bool     // the first read has found plainRequest
 }
 
 func newSecureConn(place *connlimit.Conn, config *tls.Config, pool *share.Pool, refused func(net.Addr, error)) *secureConn {
 	c := &secureConn{budget: connlimit.Budget{Conn: place}, meter: connlimit.Meter{Pool: pool, Holder: place.Holder()}, refused: refused}
-	c.Conn = tls.Server(&c.budget, config)
+	c.raw.Conn = &c.budget
+	c.Conn = tls.Server(&c.raw, config)
 	return c
 }
 
@@ -40,13 +45,25 @@ func (c *secureConn) Read(p []byte) (int, error) {
 		c.begun = true
 		c.budget.Allow(maxHandshake)
 		c.budget.Charge(&c.meter)
-		if err := ingest.Handshake(context.Background(), c.Conn); err != nil && c.refused != nil {
+		if c.mayBePlain && c.raw.beginsWith(plainRequest) {
+			c.plain = true
+		} else if err := ingest.Handshake(context.Background(), c.Conn); err != nil && c.refused != nil {
 			c.refused(c.RemoteAddr(), err) // the read below fails, too
 		}
 		c.budget.Charge(nil)
 	}
 	c.budget.Allow(maxRecordGap)
+	if c.plain {
+		return c.raw.Read(p)
+	}
 	return c.Conn.Read(p)
+}
+
+func (c *secureConn) Write(p []byte) (int, error) {
+	if c.plain {
+		return c.raw.Write(p)
+	}
+	return c.Conn.Write(p)
 }
 
 func (c *secureConn) Close() error {

@@ -1,13 +1,17 @@
 package authority
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"encoding/asn1"
 	"fmt"
 	"math/big"
+	"net"
+	"net/url"
 	"time"
 
 	"github.com/gemello/gemello/device/issuance"
@@ -19,7 +23,7 @@ type Profile struct {
 	Key      crypto.PublicKey
 	Serial   *big.Int
 	Validity time.Duration
-	// CRL is the address of the CA's revocation list. It may be empty.
+	// CRL is the https address of the CA's revocation list. It may be empty.
 	CRL string
 }
 
@@ -29,8 +33,12 @@ func (ca *CA) Issue(p Profile, now time.Time) (*x509.Certificate, error) {
 	if err := ca.CheckExpiry(now); err != nil {
 		return nil, err
 	}
+	keyID, err := subjectKeyID(p.Key)
+	if err != nil {
+		return nil, fmt.Errorf("cannot encode the public key of %q: %w", p.DeviceID, err)
+	}
 	template := &x509.Certificate{
-		SerialNumber: p.Serial, Subject: pkix.Name{CommonName: p.DeviceID},
+		SerialNumber: p.Serial, Subject: pkix.Name{CommonName: p.DeviceID}, SubjectKeyId: keyID,
 		NotBefore: now.Add(-Backdating), NotAfter: now.Add(p.Validity),
 		BasicConstraintsValid: true,
 		KeyUsage:              x509.KeyUsageDigitalSignature,
@@ -40,9 +48,35 @@ func (ca *CA) Issue(p Profile, now time.Time) (*x509.Certificate, error) {
 		template.NotAfter = end
 	}
 	if p.CRL != "" && ca.signsCRLs() {
-		template.CRLDistributionPoints = []string{p.CRL}
+		template.CRLDistributionPoints = distributionPoints(p.CRL)
 	}
 	return sign(template, ca.Certificate(), p.Key, ca.Key)
+}
+
+// subjectKeyID returns the identifier of a key by method 1 of RFC 7093.
+func subjectKeyID(key crypto.PublicKey) ([]byte, error) {
+	der, err := x509.MarshalPKIXPublicKey(key)
+	if err != nil {
+		return nil, err
+	}
+	var info struct {
+		Algorithm pkix.AlgorithmIdentifier
+		Key       asn1.BitString
+	}
+	_, err = asn1.Unmarshal(der, &info)
+	sum := sha256.Sum256(info.Key.Bytes)
+	return sum[:20], err
+}
+
+// distributionPoints returns the addresses of a CRL. The first address uses http on the same port, because
+// most verifiers accept nothing else. The https address serves behind a proxy that passes only TLS.
+func distributionPoints(secure string) []string {
+	u, err := url.Parse(secure)
+	if err != nil {
+		return []string{secure}
+	}
+	u.Scheme, u.Host = "http", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))
+	return []string{u.String(), secure}
 }
 
 // CheckExpiry returns an error that wraps issuance.ErrNoCA if the CA can no longer issue certificates.

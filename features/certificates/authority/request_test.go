@@ -104,6 +104,9 @@ func TestACertificateNamesOnlyItsDevice(t *testing.T) {
 	for _, id := range []string{"d1", strings.Repeat("x", 128), "-:.+%_#*?!(),=@;$'", "a,CN=b", "*.example.com"} {
 		c := catest.Must(ca.Issue(profile(id, key), catest.Start()))
 		checkLeaf(t, c, id)
+		if len(c.SubjectKeyId) != 20 || !slices.Equal(c.CRLDistributionPoints, []string{"http://hub.test:443/crl", "https://hub.test/crl"}) {
+			t.Errorf("the certificate has the key identifier %x and the CRLs %q", c.SubjectKeyId, c.CRLDistributionPoints)
+		}
 		if !c.NotBefore.Equal(catest.Start().Add(-authority.Backdating)) || !c.NotAfter.Equal(catest.Start().Add(time.Hour)) {
 			t.Errorf("the certificate is valid from %v to %v", c.NotBefore, c.NotAfter)
 		}
