@@ -37,6 +37,7 @@ type partition struct {
 	writer   Writer    // nil until it is opened
 	written  int64     // where the next batch begins
 	flushAt  time.Time // when the Flusher is due; zero if the writer holds no records
+	pollAt   time.Time // when the Poller is due
 	failures int       // since the partition last worked
 	verifyAt time.Time // when the Verifier is due
 	anchored bool      // the Verifier's destination has had a position
@@ -127,6 +128,7 @@ func (p *partition) wait(ctx context.Context) {
 	select {
 	case <-moved:
 	case <-due:
+	case <-p.pollDue():
 	case <-p.wake:
 	case <-ctx.Done():
 	}
@@ -157,6 +159,9 @@ func (p *partition) work(ctx context.Context) error {
 			return p.writerFailed(err)
 		}
 		b = next
+	}
+	if err := p.poll(ctx); err != nil {
+		return p.writerFailed(err)
 	}
 	if !p.flushAt.IsZero() && !p.w.o.Now().Before(p.flushAt) {
 		if err := p.flush(ctx); err != nil {
@@ -220,7 +225,7 @@ func (p *partition) open(ctx context.Context) error {
 func (p *partition) closeWriter() {
 	if p.writer != nil {
 		p.writer.Close()
-		p.writer, p.flushAt = nil, time.Time{}
+		p.writer, p.flushAt, p.pollAt = nil, time.Time{}, time.Time{}
 		p.retry.letters = nil // the next writer must find out what is still pending
 		p.setOpen(false)
 	}

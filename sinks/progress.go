@@ -132,7 +132,9 @@ func (p *partition) leaveOut(r *Record, count *int64, meter prometheus.Counter) 
 	if len(p.leftOut) < maxLeftOut {
 		p.leftOut[r.Offset] = struct{}{}
 	}
-	p.uncounted++
+	if r.Offset >= 0 { // the records of a Poller are in no batch
+		p.uncounted++
+	}
 	*count++
 	add(meter, 1)
 }

@@ -3,6 +3,7 @@ package sinks
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -88,7 +89,7 @@ func (p *partition) retryStep(ctx context.Context) error {
 	r := &p.retry
 	p.w.mu.Lock()
 	if id := p.w.status.Retry.ID; id != r.id {
-		*r = retry{id: id, end: p.written}
+		*r = retry{id: id, next: math.MinInt64, end: p.written}
 	}
 	p.w.mu.Unlock()
 	if len(r.letters) == 0 {
@@ -176,7 +177,10 @@ func (p *partition) readSources(ctx context.Context) (sources []*Record, err err
 			break
 		}
 		var source *Record
-		if letter.Offset >= ranges[p.number].Start {
+		if letter.Offset < 0 {
+			source = &Record{Topic: o.Topic, Partition: p.number, Offset: letter.Offset, Value: []byte(letter.payload)}
+			records, size = records+1, size+len(source.Value)
+		} else if letter.Offset >= ranges[p.number].Start {
 			cursor.MoveTo(letter.Offset)
 			r, err := cursor.Peek(ctx, letter.Offset+1)
 			if err != nil {

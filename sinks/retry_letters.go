@@ -25,6 +25,7 @@ type Letter struct {
 
 	process  string // that has counted the letter for this sink, or ""
 	checksum uint32 // of the quoted payload
+	payload  string // only if the record is not in the topic; see Poller
 }
 
 // quotes reports whether the letter is about r, and not about a record of an earlier topic.
@@ -82,6 +83,9 @@ func (p *partition) findLetters(ctx context.Context, from, to int64) (letters []
 			return nil
 		}
 		l := Letter{Offset: row.Offset, Own: !r.Timestamp.Before(o.Created), checksum: crc32.ChecksumIEEE(append(row.PayloadBase64, row.Payload...))}
+		if row.Offset < 0 {
+			l.payload = row.Payload
+		}
 		if s, found := stampOf(r); found {
 			l.Own, l.Tracked = s.stream == own.stream, s.destination == own.destination
 			if l.Own {

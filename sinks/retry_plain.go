@@ -29,7 +29,7 @@ func (r *plainRetrier) topic() eventlog.TopicSpec { return eventlog.SinkFilesTop
 
 // load reads the bitmap of an offset, and returns the number of the offset's bit.
 func (r *plainRetrier) load(ctx context.Context, offset int64) (bit int, err error) {
-	key := fmt.Sprintf("retried.%s.%d.%d", r.p.stamp().stream, r.p.number, offset/retriedBlock)
+	key := fmt.Sprintf("retried.%s.%d.%d", r.p.stamp().stream, r.p.number, uint64(offset)/retriedBlock)
 	if key != r.key {
 		stored, found, err := r.p.w.o.Log.LastByKey(ctx, r.topic().Name, 0, []byte(key))
 		switch {
@@ -44,7 +44,7 @@ func (r *plainRetrier) load(ctx context.Context, offset int64) (bit int, err err
 		}
 		r.key = key
 	}
-	return int(offset % retriedBlock), nil
+	return int(uint64(offset) % retriedBlock), nil
 }
 
 func (r *plainRetrier) Pending(ctx context.Context, letters []Letter) ([]Letter, error) {

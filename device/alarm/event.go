@@ -23,10 +23,11 @@ type Reason string
 
 // The reasons for clearing an alarm.
 const (
-	DeviceDeleted Reason = "device-deleted"
-	DeviceLeft    Reason = "device-not-selected" // the device does not match Rule.Devices any more
-	RuleDeleted   Reason = "rule-deleted"
-	RuleChanged   Reason = "rule-changed" // an edit gave the rule another topic or key
+	DeviceDeleted  Reason = "device-deleted"
+	DeviceLeft     Reason = "device-not-selected" // the device does not match Rule.Devices any more
+	DeviceDisabled Reason = "device-disabled"     // only for alarms about silence
+	RuleDeleted    Reason = "rule-deleted"
+	RuleChanged    Reason = "rule-changed" // an edit gave the rule another topic or key
 )
 
 // Event is one change of an alarm. Its JSON is a row of the topic of alarm events.
@@ -39,7 +40,7 @@ type Event struct {
 	Time     time.Time `json:"time"`
 	State    State     `json:"state"`
 	Severity Severity  `json:"severity"`
-	// Muted says that the alarm or its rule was muted, so that no sink notifies anybody of the event.
+	// Muted says that the alarm or its rule was muted, so that only the sinks of an [Audience] get the event.
 	Muted    bool `json:"muted"`
 	Flapping bool `json:"flapping"`
 	// Since is when the alarm was raised. With Rule and Key, it identifies the events of one incident.

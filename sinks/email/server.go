@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
+	"time"
 	"unicode"
 
 	"github.com/gemello/gemello/sinks/definition"
@@ -34,9 +36,12 @@ type server struct {
 	user, password string
 	private        bool   // see Options
 	hello          string // the name that the node gives itself
+
+	// unansweredSince is when the sink began to wait for the reply to a message, or nil.
+	unansweredSince atomic.Pointer[time.Time]
 }
 
-var errPrivate = errors.New("the mail server's address is private; to allow private addresses, set routing.private_webhooks: true in the node's configuration")
+var errPrivate = errors.New("the mail server's address is private; set routing.private_webhooks: true in the node's configuration, which allows private addresses for mail servers as well as for webhooks")
 
 // newServer checks the options that describe the server. Its errors do not repeat the URL, in which
 // somebody may have put a password.

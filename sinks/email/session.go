@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/textproto"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,12 @@ const (
 	quitTimeout = time.Second
 	maxReceived = 1 << 20 // bytes of all replies on one connection
 	maxQuoted   = 300     // characters of a reply in an error
+
+	// sessionTimeout bounds the steps before the message, which can be repeated without harm.
+	sessionTimeout = 30 * time.Second
+	// messageTimeout bounds the message and its reply. A client that gives up earlier delivers duplicates
+	// (RFC 5321, 4.5.3.2.6).
+	messageTimeout = 10 * time.Minute
 )
 
 // outcome is what a server has done with a message.
@@ -33,6 +40,7 @@ type outcome struct {
 	// refused has the reply for each recipient that the server has not accepted.
 	refused map[string]*textproto.Error
 	answer  string // the reply to the message
+	sent    bool   // the server may have the message, even after an error
 }
 
 // errContent marks a permanent refusal that came after the server had seen the message.
@@ -42,7 +50,11 @@ var errContent = errors.New("the content was refused")
 // before the content. An error means that no recipient is known to have the message.
 func (s *server) send(ctx context.Context, from string, to []string, message []byte) (out outcome, err error) {
 	defer func() {
-		if err != nil && ctx.Err() != nil {
+		switch {
+		case err == nil || ctx.Err() == nil && !errors.Is(err, os.ErrDeadlineExceeded):
+		case out.sent:
+			err = fmt.Errorf("the mail server %s got the message but did not answer in time, so the message may still arrive", s.address)
+		default:
 			err = fmt.Errorf("the mail server %s did not answer in time; check the port, and use smtps:// if the server expects TLS from the start, as on port 465", s.address)
 		}
 	}()
@@ -58,6 +70,7 @@ func (s *server) send(ctx context.Context, from string, to []string, message []b
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	_ = conn.SetDeadline(time.Now().Add(sessionTimeout)) // fails only if the connection is closed
 	c, err := s.greet(conn)
 	if err != nil {
 		return out, err
@@ -69,7 +82,7 @@ func (s *server) send(ctx context.Context, from string, to []string, message []b
 	if err := s.signIn(c); err != nil {
 		return out, err
 	}
-	return s.transact(c, from, to, message)
+	return s.transact(conn, c, from, to, message)
 }
 
 // limitedConn ends a connection on which the server sends without end.
@@ -146,7 +159,7 @@ func (s *server) signIn(c *smtp.Client) error {
 }
 
 // transact names the sender and the recipients, and sends the message to those that are accepted.
-func (s *server) transact(c *smtp.Client, from string, to []string, message []byte) (out outcome, err error) {
+func (s *server) transact(conn net.Conn, c *smtp.Client, from string, to []string, message []byte) (out outcome, err error) {
 	if err := c.Mail("<" + from + ">"); isPermanent(err) {
 		return out, s.failed("refused the sender "+from, err, "check --sender, and whether the server needs a user")
 	} else if err != nil {
@@ -170,6 +183,10 @@ func (s *server) transact(c *smtp.Client, from string, to []string, message []by
 	if err != nil {
 		return out, s.failed("did not accept the message", err, "")
 	}
+	out.sent = true
+	_ = conn.SetDeadline(time.Now().Add(messageTimeout))
+	s.unansweredSince.Store(new(time.Now()))
+	defer s.unansweredSince.Store(nil)
 	if _, err = data.Write(message); err == nil {
 		err = data.Close()
 	}

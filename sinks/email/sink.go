@@ -28,8 +28,9 @@ type Options struct {
 	Console  string // the address of the console, unless the definition has one; empty: no links
 	Private  bool   // the server may have a loopback or private address
 
-	Now    func() time.Time // nil: time.Now
-	Logger *slog.Logger     // nil: nothing is logged
+	Inquire notice.Inquirer  // see notice.Notifier
+	Now     func() time.Time // nil: time.Now
+	Logger  *slog.Logger     // nil: nothing is logged
 }
 
 type sink struct {
@@ -48,7 +49,7 @@ func New(d definition.Sink, o Options) (sinks.Sink, error) {
 		o.Now = time.Now
 	}
 	s := &sink{hub: o.Hub, problems: problems{logger: cmp.Or(o.Logger, slog.New(slog.DiscardHandler)), now: o.Now}}
-	s.notifier = &notice.Notifier{Send: s.send, Pace: notice.ForPeople(), Console: cmp.Or(d.ConsoleURL, o.Console), Now: o.Now}
+	s.notifier = &notice.Notifier{Send: s.send, Inquire: o.Inquire, Pace: notice.ForPeople(), Console: cmp.Or(d.ConsoleURL, o.Console), Now: o.Now}
 	var err error
 	if s.server, err = newServer(&d, &o); err != nil {
 		return nil, err
@@ -90,7 +91,13 @@ func (s *sink) Open(_ context.Context, p sinks.Partition) (sinks.Writer, error) 
 func (*sink) Close() {}
 
 // Warnings implements sinks.Warner.
-func (s *sink) Warnings() []string { return s.problems.warnings() }
+func (s *sink) Warnings() []string {
+	warnings := s.problems.warnings()
+	if since := s.server.unansweredSince.Load(); since != nil && time.Since(*since) > sessionTimeout {
+		warnings = append(warnings, "the mail server has not confirmed the message of "+since.UTC().Format(time.RFC3339)+" yet; later alarms wait for up to 10 minutes")
+	}
+	return warnings
+}
 
 // Test implements sinks.Tester.
 func (s *sink) Test(ctx context.Context, p sinks.Partition) (string, error) {

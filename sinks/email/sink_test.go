@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wneessen/go-mail/smtp"
+
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/email/emailtest"
@@ -198,5 +200,33 @@ func TestAnOutageShowsInTheStatusAndEndsWithOneMessage(t *testing.T) {
 	server.Reply(nil)
 	if status := worker.AwaitIdle(t); status.Delivered != 2 || status.Skipped != 2 || len(server.Messages()) != 1 {
 		t.Errorf("got %d messages, and the status %+v", len(server.Messages()), status)
+	}
+}
+
+// deadlineConn records its last deadline.
+type deadlineConn struct {
+	net.Conn
+	deadline time.Time
+}
+
+func (c *deadlineConn) SetDeadline(at time.Time) error {
+	c.deadline = at
+	return nil
+}
+
+func TestAServerHasTenMinutesToAnswerAMessage(t *testing.T) {
+	server, least := emailtest.Start(t, nil), time.Now().Add(10*time.Minute)
+	r := newRig(t, definition.Sink{SMTP: "smtp://" + server.Address})
+	raw, err := new(net.Dialer).DialContext(t.Context(), "tcp", server.Address)
+	must(t, err)
+	defer raw.Close()
+	conn := &deadlineConn{Conn: raw}
+	c, err := smtp.NewClient(conn, "localhost")
+	must(t, err)
+	_, err = r.server.transact(conn, c, r.sender.Address, r.addresses, []byte("text"))
+	must(t, err)
+	// A refused message is followed by a brief message in the same call.
+	if conn.deadline.Before(least) || r.Limits().Timeout < 2*(sessionTimeout+messageTimeout) {
+		t.Errorf("the reply is due at %v, and the worker gives up after %v", conn.deadline, r.Limits().Timeout)
 	}
 }

@@ -9,7 +9,8 @@
 //
 // Guarantees:
 //
-//   - Only events that are not muted, and whose rule names the sink, are sent.
+//   - An event is sent if it is not muted and its rule names the sink, or if it clears an alarm that the
+//     sink has reported. What the sink has missed of an active alarm is sent later, as an announcement.
 //   - The sink's position passes an event only after the destination has accepted its notice.
 //   - Memory and the size of a text do not depend on the number of events.
 //   - Texts contain no control characters from a device, a key, a value or a note.

@@ -51,7 +51,9 @@ type Notice struct {
 	Test bool
 
 	groups map[kind]*group
-	bytes  int // of the values of Events
+	bytes  int   // of the values of Events
+	next   int64 // the offset after the last event that is in the topic
+	late   int64 // how many of the events are announcements
 }
 
 // add counts an event, and keeps it if keepAll is true or the notice is going to list it.
@@ -75,6 +77,9 @@ func (n *Notice) add(e Event, keepAll bool) {
 	}
 	if g != nil {
 		g.count++
+	}
+	if n.next = max(n.next, r.Offset+1); r.Offset < 0 {
+		n.late++
 	}
 	n.Total, n.Last = n.Total+1, e
 }

@@ -8,16 +8,20 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/sinks"
 )
 
 // Notifier is the part of an alarm sink that does not depend on the destination.
 type Notifier struct {
-	// Send delivers one message. If its error wraps sinks.ErrRefused, the events are sent again in
+	// Send delivers one message, and has timeouts of its own.
+	//
+	// If its error wraps sinks.ErrRefused, the events are sent again in
 	// smaller notices, and a single event becomes a dead letter. A summary cannot be split, so it is
 	// sent again as after any other error.
-	Send func(ctx context.Context, p *sinks.Partition, n *Notice) (Receipt, error)
-	Pace Pace
+	Send    func(ctx context.Context, p *sinks.Partition, n *Notice) (Receipt, error)
+	Pace    Pace
+	Inquire Inquirer // nil: the sink sends no announcements
 	// Singly is the number of gathered events up to which each event gets its own notice.
 	Singly int
 	// KeepAll makes notices keep all of their events. A notice is then sent early when it is full.
@@ -40,9 +44,10 @@ type Remainder interface {
 	Abandon()
 }
 
-// Limits returns the limits of the sink. The topic of alarm events has one partition.
+// Limits returns the limits of the sink. The topic of alarm events has one partition. The timeout exceeds
+// those of Send, because a message that is cut off may have arrived, and would then arrive twice.
 func (*Notifier) Limits() sinks.Limits {
-	return sinks.Limits{Records: 1000, Bytes: 256 << 10, Concurrency: 1}
+	return sinks.Limits{Records: 1000, Bytes: 256 << 10, Concurrency: 1, Timeout: time.Hour}
 }
 
 // Open returns the writer of a partition.
@@ -50,7 +55,7 @@ func (o *Notifier) Open(p sinks.Partition) sinks.Writer {
 	if p.Retry {
 		return &retryWriter{o, p}
 	}
-	return &writer{o: o, p: p, pacer: pacer{Pace: o.Pace}}
+	return &writer{o: o, p: p, pacer: pacer{Pace: o.Pace}, announcements: announcements{taken: map[alarm.EventID]int64{}}}
 }
 
 // Test sends a sample alarm, and returns the destination's answer.
@@ -66,7 +71,10 @@ func selected(ctx context.Context, p *sinks.Partition, r *sinks.Record) (e Event
 	if json.Unmarshal(r.Value, &e.Event) != nil || e.Rule == "" {
 		return e, false, p.DeadLetter(ctx, r, fmt.Errorf("the row is not an alarm event; only the hub may write to topic %s", r.Topic))
 	}
-	if e.Muted || !slices.Contains(e.Notify, p.Sink) {
+	if r.Offset < 0 { // the dead letter of an announcement
+		return announcement(p, e.Event), true, nil
+	}
+	if (e.Muted || !slices.Contains(e.Notify, p.Sink)) && !slices.Contains(audienceOf(r).Also, p.Sink) {
 		p.Skip(r)
 		return e, false, nil
 	}

@@ -55,6 +55,9 @@ type gathering struct {
 	from  int64 // the offset at which the batch of the first event begins
 	began time.Time
 	kinds map[kind]arrivals
+
+	passed    int        // how many of the events were sent
+	announced []numbered // not sent yet
 }
 
 // arrivals are the times of the first and the last event of a kind.

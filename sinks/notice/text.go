@@ -232,6 +232,8 @@ func explain(r alarm.Reason) string {
 		return "the device was deleted"
 	case alarm.DeviceLeft:
 		return "the rule no longer selects the device"
+	case alarm.DeviceDisabled:
+		return "the device was disabled"
 	case alarm.RuleDeleted:
 		return "the rule was deleted"
 	case alarm.RuleChanged:
@@ -247,6 +249,10 @@ func valuesOf(e *Event) (lines []string) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if name == "lastMessage" && values["silent"] != nil && string(values[name]) == "null" {
+			lines = append(lines, "lastMessage = unknown (none since the hub last began to watch for it)")
+			continue
+		}
 		// Encoding the value again turns escapes such as \u003c into the characters.
 		decoder := json.NewDecoder(bytes.NewReader(values[name]))
 		decoder.UseNumber()

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/sinks"
 )
 
@@ -18,7 +19,12 @@ const (
 	owedInterval = time.Minute
 	owedFor      = 30 * time.Minute
 	maxOwed      = 32
+
+	// flushTime is how long one Flush begins further messages. The sink's position moves only after Flush.
+	flushTime = 30 * time.Second
 )
+
+var errSlow = errors.New("the destination answers too slowly for the number of alarms, so the remaining alarms are delayed")
 
 // writer gathers the events of a partition, and sends them when the pacer says so.
 //
@@ -29,6 +35,7 @@ type writer struct {
 	o     *Notifier
 	p     sinks.Partition
 	pacer pacer
+	announcements
 
 	pending *gathering // nil if no event waits
 	written int64      // the end of the last batch
@@ -43,10 +50,11 @@ type owed struct {
 	Remainder
 	from       int64
 	next, last time.Time // of the attempts
+	announced  []alarm.EventID
 }
 
 var (
-	_ sinks.Flusher      = (*writer)(nil)
+	_ sinks.Poller       = (*writer)(nil)
 	_ sinks.PlainRetries = (*writer)(nil)
 )
 
@@ -59,34 +67,45 @@ func (w *writer) Write(ctx context.Context, b sinks.Batch) error {
 	if w.failure != nil {
 		return w.failure
 	}
-	now := w.o.Now()
 	for _, r := range b.Records {
 		e, ok, err := selected(ctx, &w.p, r)
 		if err != nil {
 			return err
 		}
-		if !ok {
-			continue
-		}
-		if w.pending == nil {
-			w.pending = &gathering{Notice: Notice{Console: w.o.Console}, from: b.From, began: now, kinds: map[kind]arrivals{}}
-		}
-		g, k := w.pending, kind{e.Rule, e.State, e.Flapping}
-		g.add(e, w.o.KeepAll)
-		if a, known := g.kinds[k]; known {
-			g.kinds[k] = arrivals{a.first, now}
-		} else if g.groups[k] != nil {
-			g.kinds[k] = arrivals{now, now}
+		if ok {
+			w.introduce(&e, b.From)
+			w.gather(e, b.From)
 		}
 	}
 	w.written = b.Next
+	w.release()
 	return nil
+}
+
+// gather adds an event to the pending notice. from is where the event's batch begins.
+func (w *writer) gather(e Event, from int64) {
+	now := w.o.Now()
+	if w.pending == nil {
+		w.pending = &gathering{Notice: Notice{Console: w.o.Console}, from: from, began: now, kinds: map[kind]arrivals{}}
+	}
+	g, k := w.pending, kind{e.Rule, e.State, e.Flapping}
+	g.add(e, w.o.KeepAll)
+	if a, known := g.kinds[k]; known {
+		g.kinds[k] = arrivals{a.first, now}
+	} else if g.groups[k] != nil {
+		g.kinds[k] = arrivals{now, now}
+	}
 }
 
 func (w *writer) Flush(ctx context.Context, now time.Time) (delivered int64, again time.Time, err error) {
 	if w.failure != nil {
 		return -1, time.Time{}, w.failure
 	}
+	defer func(before int) {
+		if len(w.sent) > before {
+			w.confirm(ctx)
+		}
+	}(len(w.sent))
 	if g := w.pending; g != nil && (w.o.KeepAll && g.bytes >= maxKeptBytes || !now.Before(w.pacer.due(g))) {
 		from := g.from
 		if err := w.send(ctx, &g.Notice, now); err != nil && g.from == from {
@@ -127,17 +146,18 @@ func (w *writer) send(ctx context.Context, n *Notice, now time.Time) error {
 		receipt, err := w.o.Send(ctx, &w.p, n)
 		refused := errors.Is(err, sinks.ErrRefused)
 		switch {
+		case err == nil:
+			w.uncounted += n.late
 		case refused && !complete:
 			// The worker would take the error for that of its current batch.
 			return errors.New(err.Error())
 		case refused && n.Total == 1:
 			err, refused = w.p.DeadLetter(ctx, n.Events[0].Record, err), false
 		}
-		if receipt.Rest != nil {
-			w.owed = append(w.owed, owed{receipt.Rest, w.pending.from, now.Add(owedInterval), now.Add(owedFor)})
-		}
-		if err == nil {
-			w.pending.from = n.Last.Record.Offset + 1
+		if from := w.pending.from; err == nil && receipt.Rest != nil {
+			w.owed = append(w.owed, owed{receipt.Rest, from, now.Add(owedInterval), now.Add(owedFor), w.pending.pass(n)})
+		} else if err == nil {
+			w.sent = append(w.sent, w.pending.pass(n)...)
 		}
 		if !refused {
 			return err
@@ -147,6 +167,10 @@ func (w *writer) send(ctx context.Context, n *Notice, now time.Time) error {
 	if err := w.send(ctx, n.part(n.Events[:half]), now); err != nil {
 		return err
 	}
+	// After an announcement, the next writer may have to begin with the same announcement.
+	if w.o.Now().Sub(now) > flushTime && n.Events[half-1].Record.Offset >= 0 {
+		return errSlow
+	}
 	return w.send(ctx, n.part(n.Events[half:]), now)
 }
 
@@ -154,14 +178,16 @@ func (w *writer) send(ctx context.Context, n *Notice, now time.Time) error {
 func (w *writer) sendOwed(ctx context.Context, now time.Time) {
 	for i := 0; i < len(w.owed); {
 		o := &w.owed[i]
-		if !now.Before(o.next) && ctx.Err() == nil {
+		if !now.Before(o.next) && ctx.Err() == nil && w.o.Now().Sub(now) <= flushTime {
 			if o.next = now.Add(owedInterval); o.Send(ctx) {
+				w.sent = append(w.sent, o.announced...)
 				w.owed = slices.Delete(w.owed, i, i+1)
 				continue
 			}
 		}
 		if now.After(o.last) || len(w.owed) > maxOwed {
 			o.Abandon()
+			w.sent = append(w.sent, o.announced...)
 			w.owed = slices.Delete(w.owed, i, i+1)
 			continue
 		}

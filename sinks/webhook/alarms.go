@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"reflect"
 	"strings"
 
@@ -28,10 +29,10 @@ const (
 // A body without a template goes to a program, which gets every event. A template makes a message
 // for people, who get a summary of a burst.
 func (s *sink) newNotifier(d *definition.Sink, o *SinkOptions) *notice.Notifier {
-	n := &notice.Notifier{Send: s.postNotice, Singly: maxSingly, Console: cmp.Or(d.ConsoleURL, o.Console), Now: o.Now}
+	n := &notice.Notifier{Send: s.postNotice, Inquire: o.Inquire, Singly: maxSingly, Console: cmp.Or(d.ConsoleURL, o.Console), Now: o.Now}
 	switch {
 	case d.Separate:
-		n.KeepAll, n.Singly = true, n.Limits().Records
+		n.KeepAll, n.Singly = true, math.MaxInt
 	case s.template == nil:
 		n.KeepAll, n.Pace = true, notice.ForPrograms()
 	case s.template.Uses("$text"):

@@ -35,7 +35,8 @@ type SinkOptions struct {
 	// not known. Columns may be nil.
 	Columns func() []string
 
-	Console string // the address of the console, unless the definition has one; empty: alarms have no links
+	Console string          // the address of the console, unless the definition has one; empty: alarms have no links
+	Inquire notice.Inquirer // see notice.Notifier
 
 	Now func() time.Time // nil: time.Now
 }

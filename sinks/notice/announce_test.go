@@ -1,0 +1,44 @@
+package notice
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/sinks"
+)
+
+func TestAnAnnouncementIsConfirmedOnlyAfterItWasSent(t *testing.T) {
+	var confirmed []alarm.EventID
+	r := newRig(t, Notifier{Singly: 10, Inquire: func(_ context.Context, _ *sinks.Partition, q alarm.Inquiry) ([]alarm.Event, int64, error) {
+		confirmed = append(confirmed, q.Sent...)
+		return []alarm.Event{{Rule: "hot", Key: "a", State: alarm.Raised}, {Rule: "hot", Key: "b", State: alarm.Raised}}, 0, nil
+	}})
+	r.refuse = func(n *Notice) error { return map[string]error{"b": errors.New("down")}[n.Last.Key] }
+	r.writer.(sinks.Poller).Poll(t.Context(), 0)
+	if r.flush(); r.err == nil || len(confirmed) != 1 || confirmed[0].Key != "a" {
+		t.Errorf("confirmed %v, with the error %v", confirmed, r.err)
+	}
+}
+
+func TestASlowDestinationIsInterruptedOnlyBetweenMessages(t *testing.T) {
+	r := newRig(t, Notifier{Singly: 10})
+	r.refuse = func(*Notice) error {
+		r.now = r.now.Add(20 * time.Second)
+		return nil
+	}
+	if r.write(0, raises(0, 8)...); len(r.sent) != 2 || r.delivered != 2 {
+		t.Errorf("sent %d messages, and delivered %d rows", len(r.sent), r.delivered)
+	}
+}
+
+func TestAnUnknownLastMessageIsExplained(t *testing.T) {
+	r := newRig(t, Notifier{})
+	r.write(0, row("quiet", "d", "raised", `,"values":{"silent":"1m","lastMessage":null}`))
+	if text := r.sent[0].Text(1000); !strings.Contains(text, "lastMessage = unknown") {
+		t.Errorf("got the text %s", text)
+	}
+}
