@@ -49,6 +49,8 @@ type Options struct {
 	// Groups finds the devices of limited users, and InGroup returns the alarms of those devices.
 	Groups  group.Finder
 	InGroup func(*group.Group) View
+	// SinkProblems returns why some of the named sinks do not deliver. It may be nil.
+	SinkProblems func(ctx context.Context, names []string) map[string]string
 }
 
 type handlers struct{ Options }

@@ -87,7 +87,27 @@ func (h *handlers) describe(ctx context.Context, c *rest.Call, stored ...alarm.S
 			Skipped: s.Skipped, Problem: cmp.Or(status.Problem, missingSink(&r.Rule, sinks), s.Problem),
 		}
 	}
+	h.addSinkProblems(ctx, list)
 	return list
+}
+
+// addSinkProblems extends the problem of each rule by those of its sinks.
+func (h *handlers) addSinkProblems(ctx context.Context, list []RuleStatus) {
+	var names []string
+	for i := range list {
+		names = append(names, list[i].Notify...)
+	}
+	if len(names) == 0 || h.SinkProblems == nil {
+		return
+	}
+	problems := h.SinkProblems(ctx, names)
+	for i := range list {
+		for _, name := range list[i].Notify {
+			if problem := problems[name]; problem != "" {
+				list[i].Problem = strings.TrimPrefix(list[i].Problem+"; "+problem, "; ")
+			}
+		}
+	}
 }
 
 // missingSink describes the first sink of a rule that was deleted or is no alarm sink any more.

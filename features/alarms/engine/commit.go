@@ -62,6 +62,7 @@ func (t *term) commitDue(busy bool) bool {
 
 // commit writes the events, the changed records and the positions in one transaction.
 func (t *term) commit(ctx context.Context) error {
+	audiences := t.tracker.Audiences()
 	events, records := t.tracker.Take()
 	at := positions{Clock: t.alive, Sources: make(map[string]input.Position, len(t.feeds))}
 	for _, f := range t.feeds {
@@ -69,6 +70,9 @@ func (t *term) commit(ctx context.Context) error {
 	}
 	rows, err := t.rows(events, records, &at)
 	if err == nil {
+		for i, a := range audiences {
+			rows[i].Headers = audienceHeaders(a)
+		}
 		err = t.write(ctx, rows, events)
 	}
 	if err != nil {

@@ -106,7 +106,11 @@ func (t *term) takeChanges(ctx context.Context, c *call) {
 			t.syncs = append(t.syncs, c)
 		} else {
 			c.response = answerFrom(t.tracker, c.request, t.now())
-			t.unconfirmed = append(t.unconfirmed, c)
+			if c.Op == opAnnounce && len(c.Inquiry.Sent)+len(c.response.Events) == 0 {
+				c.reply <- c.response // nothing has changed, and the sinks ask every second
+			} else {
+				t.unconfirmed = append(t.unconfirmed, c)
+			}
 		}
 		if n == callsPerRound || t.tracker.Pending() >= commitSize {
 			return
@@ -203,6 +207,8 @@ func answerFrom(t *tracker.Tracker, q *request, now windows.Tick) (r response) {
 		if err = t.Mute(q.Rule, q.Key, until, now); err == nil && q.For > 0 {
 			r.Until = until.Time()
 		}
+	case opAnnounce:
+		r.Events = t.Announce(&q.Inquiry, now)
 	case opSync:
 	default:
 		err = fmt.Errorf("the node that runs the alarm rules does not know the request %q; check that all nodes run the same version", q.Op)

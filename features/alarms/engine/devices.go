@@ -17,6 +17,8 @@ const (
 	// maxVerdictWait is how long the messages of all devices wait for a partition that does not answer.
 	// After that, its requests count as accepted, as most requests are.
 	maxVerdictWait = 30 * windows.Second
+	// statusPause follows a failed question about disabled devices, so that the other rules get most of the time.
+	statusPause = 2 * windows.Second
 	// suspectsTimeout is how long each upkeep may look for devices that were deleted during a gap.
 	suspectsTimeout = 100 * time.Millisecond
 )
@@ -29,6 +31,8 @@ const (
 	creates
 	deletes
 	mayDelete // the deletion has a condition
+	enables
+	disables
 )
 
 // deviceRequests holds what the registry has said about requests that were not applied yet.
@@ -59,18 +63,27 @@ func effectOf(r *eventlog.Record) effect {
 		return deletes
 	case device.KindIdentity:
 		var c device.Change
-		if c.UnmarshalBinary(r.Value) == nil && c.IfMatch == "" {
+		switch {
+		case c.UnmarshalBinary(r.Value) != nil:
+		case c.IfMatch == "":
 			return creates
+		case c.Wanted.Status == device.Disabled:
+			return disables
+		default:
+			return enables
 		}
 	}
 	return noEffect
 }
 
-// applyRequest tells the tracker if a record has created or deleted a device. It returns false if that is
-// not known yet.
+// applyRequest tells the tracker if a record has created, deleted, enabled or disabled a device. It returns
+// false if that is not known yet.
 func (t *term) applyRequest(ctx context.Context, f *feed, r input.Record) (applied bool) {
 	does := effectOf(r.Record)
-	if does == creates || does == mayDelete {
+	if (does == enables || does == disables) && !t.tracker.StatusMatters(string(r.Key), does == disables) {
+		return true
+	}
+	if does != noEffect && does != deletes {
 		accepted, err := t.accepted(ctx, f, r, does)
 		if err != nil && t.waitsFor(r.Partition, err) {
 			f.retryAt = t.now() + retryDelay
@@ -85,6 +98,8 @@ func (t *term) applyRequest(ctx context.Context, f *feed, r input.Record) (appli
 		t.tracker.DeviceCreated(string(r.Key), r.Arrival)
 	case deletes, mayDelete:
 		t.tracker.DeviceDeleted(string(r.Key), r.Arrival)
+	case enables, disables:
+		t.tracker.DeviceStatus(string(r.Key), does == disables, r.Arrival)
 	case noEffect:
 	}
 	return true
@@ -111,11 +126,14 @@ func (t *term) accepted(ctx context.Context, f *feed, r input.Record, does effec
 	t.requests.verdicts[r.Partition] = verdicts
 	accepted := verdicts[r.Offset].Refused == ""
 	if !verdicts[r.Offset].Known { // the request is old, so the device's present state is the best evidence
-		_, err := t.o.Registry.Identity(ctx, device.Ref{Device: string(r.Key)})
+		entry, err := t.o.Registry.Identity(ctx, device.Ref{Device: string(r.Key)})
 		if err != nil && !errors.Is(err, device.ErrNotFound) {
 			return false, err
 		}
 		accepted = (err == nil) == (does == creates)
+		if does == enables || does == disables {
+			accepted = err == nil && (entry.Identity.Status == device.Disabled) == (does == disables)
+		}
 	}
 	delete(t.requests.failingSince, r.Partition)
 	return accepted, nil
@@ -146,5 +164,26 @@ func (t *term) findDeleted(ctx context.Context) {
 			return
 		}
 		t.requests.suspects = t.requests.suspects[1:]
+	}
+}
+
+// statusLookup returns the tracker's option Disabled.
+func (t *term) statusLookup(ctx context.Context) func(ids []string) map[string]bool {
+	if t.o.Disabled == nil {
+		return nil
+	}
+	var retryAt windows.Tick
+	return func(ids []string) map[string]bool {
+		if t.now() < retryAt {
+			return nil
+		}
+		ctx, cancel := context.WithTimeout(ctx, verdictTimeout)
+		defer cancel()
+		disabled, err := t.o.Disabled(ctx, ids)
+		if err != nil {
+			retryAt = t.now() + statusPause
+			t.o.Logger.Debug("the alarm rules wait to learn whether silent devices are disabled", "err", err)
+		}
+		return disabled
 	}
 }

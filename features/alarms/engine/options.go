@@ -38,6 +38,9 @@ type Options struct {
 	// RulesChanged returns a channel that is closed when the rules may have changed.
 	RulesChanged func() <-chan struct{}
 	Registry     Registry
+	// Disabled reports for each device whether it is disabled. With an error, it may report some devices. If
+	// Disabled is nil, only a change in the device log disables a device.
+	Disabled func(ctx context.Context, deviceIDs []string) (map[string]bool, error)
 	// Twins may be nil if no rule reads twins, selects devices, or watches devices for silence.
 	Twins *twinfeed.Keeper
 	// EnsureTopics creates the topic of events and the topic of state, and returns the name of the first.

@@ -29,18 +29,20 @@ const (
 	opAcknowledge    = "acknowledge"
 	opAcknowledgeAll = "acknowledge-all"
 	opMute           = "mute"
+	opAnnounce       = "announce"
 	opSync           = "sync"
 )
 
 // request is a call of a method of the engine. Its JSON is sent between nodes.
 type request struct {
-	Op     string         `json:"alarms"`
-	Filter tracker.Filter `json:"filter,omitzero"`
-	Rule   string         `json:"rule,omitempty"`
-	Key    string         `json:"key,omitempty"`
-	By     string         `json:"by,omitempty"`
-	Note   string         `json:"note,omitempty"`
-	For    time.Duration  `json:"for,omitempty"`
+	Op      string         `json:"alarms"`
+	Filter  tracker.Filter `json:"filter,omitzero"`
+	Rule    string         `json:"rule,omitempty"`
+	Key     string         `json:"key,omitempty"`
+	By      string         `json:"by,omitempty"`
+	Note    string         `json:"note,omitempty"`
+	For     time.Duration  `json:"for,omitempty"`
+	Inquiry alarm.Inquiry  `json:"inquiry,omitzero"`
 	// Group is the condition of a group of devices, to which a list, a status or acknowledge-all is limited.
 	Group   string          `json:"group,omitempty"`
 	members tracker.Members // of Group, on the node that answers
@@ -53,12 +55,13 @@ type response struct {
 	Error string `json:"error,omitempty"`
 	Code  string `json:"code,omitempty"`
 
-	Page   tracker.Page `json:"page,omitzero"`
-	Status Status       `json:"status,omitzero"`
-	Alarm  alarm.Alarm  `json:"alarm,omitzero"`
-	Count  int          `json:"count,omitempty"`
-	More   bool         `json:"more,omitempty"`
-	Until  time.Time    `json:"until,omitzero"`
+	Page   tracker.Page  `json:"page,omitzero"`
+	Status Status        `json:"status,omitzero"`
+	Alarm  alarm.Alarm   `json:"alarm,omitzero"`
+	Count  int           `json:"count,omitempty"`
+	More   bool          `json:"more,omitempty"`
+	Until  time.Time     `json:"until,omitzero"`
+	Events []alarm.Event `json:"events,omitempty"`
 }
 
 // errorCodes returns the errors that keep their identity between nodes.
@@ -105,7 +108,8 @@ func (e *Engine) ask(ctx context.Context, q *request, timeout time.Duration) (re
 		if !r.Retry {
 			return r, r.err()
 		}
-		if !pause.For(within, wait) {
+		// A second try in the same session would not return the announcements of a lost answer.
+		if q.Inquiry.Session != "" || !pause.For(within, wait) {
 			return response{}, cmp.Or(ctx.Err(), errNoAnswer)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/engine/input"
 	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -70,7 +71,7 @@ type term struct {
 func (e *Engine) runTerm(ctx context.Context) error {
 	t := &term{Engine: e, known: map[string]version{}, published: map[string]published{}, refusedAt: windows.MinTick}
 	t.requests = deviceRequests{verdicts: map[int32]map[int64]device.Verdict{}, failingSince: map[int32]windows.Tick{}}
-	t.tracker = tracker.New(tracker.Options{MaxBytes: e.o.MaxBytes, Selects: t.twins.selects})
+	t.tracker = tracker.New(tracker.Options{MaxBytes: e.o.MaxBytes, Selects: t.twins.selects, Disabled: t.statusLookup(ctx)})
 	defer t.close()
 	if needed, err := t.prepare(ctx); err != nil || !needed {
 		return err
@@ -145,6 +146,9 @@ func (t *term) resume(ctx context.Context, stored *positions) (err error) {
 	now := t.now()
 	if err := t.tracker.Resume(stored.Clock, now); err != nil {
 		return fmt.Errorf("cannot load the stored alarms: %w", err)
+	}
+	if err := t.tracker.RecallListeners(func(visit func(*alarm.Event)) error { return t.replayEvents(ctx, visit) }); err != nil {
+		return err
 	}
 	if restored {
 		// A backup does not take its alarms and its devices at the same moment, and the new log has no deletions.

@@ -72,13 +72,14 @@ type (
 		Clock      *clockRecord   `json:"clock,omitempty"`
 	}
 	alarmRecord struct {
-		Since    windows.Tick     `json:"since"`
-		Newest   windows.Tick     `json:"newest"`
-		Expires  *windows.Tick    `json:"expires,omitempty"` // nil while the alarm is active
-		Raises   []windows.Tick   `json:"raises"`
-		DeviceID string           `json:"deviceId,omitempty"`
-		Values   string           `json:"values"`
-		Ack      *acknowledgement `json:"ack,omitempty"`
+		Since     windows.Tick     `json:"since"`
+		Newest    windows.Tick     `json:"newest"`
+		Expires   *windows.Tick    `json:"expires,omitempty"` // nil while the alarm is active
+		Raises    []windows.Tick   `json:"raises"`
+		DeviceID  string           `json:"deviceId,omitempty"`
+		Values    string           `json:"values"`
+		Ack       *acknowledgement `json:"ack,omitempty"`
+		Listeners []listener       `json:"listeners,omitzero"`
 	}
 	messageRecord struct {
 		Time     windows.Tick `json:"time"`
@@ -98,7 +99,7 @@ type (
 func (e *entry) encode() []byte {
 	record := entryRecord{MutedUntil: optional(e.mutedUntil)}
 	if len(e.raises) > 0 {
-		record.Alarm = &alarmRecord{Since: e.since, Newest: e.newest, Raises: e.raises, DeviceID: e.deviceID, Values: string(e.values), Ack: e.ack}
+		record.Alarm = &alarmRecord{Since: e.since, Newest: e.newest, Raises: e.raises, DeviceID: e.deviceID, Values: string(e.values), Ack: e.ack, Listeners: e.listeners}
 		if !e.active {
 			record.Alarm.Expires = &e.expires
 		}
@@ -121,6 +122,9 @@ func (e *entry) restore(record *entryRecord) {
 	if a := record.Alarm; a != nil && len(a.Raises) > 0 {
 		e.active, e.since, e.newest, e.expires = a.Expires == nil, a.Since, a.Newest, orUnset(a.Expires)
 		e.raises, e.deviceID, e.values, e.ack = a.Raises, e.ownDeviceID(a.DeviceID), []byte(a.Values), a.Ack
+		if e.active && a.Listeners != nil {
+			e.setListeners(a.Listeners...)
+		}
 	}
 	if m := record.Timer; m != nil {
 		e.timer = &timer{start: m.Time, deviceID: e.ownDeviceID(m.DeviceID), values: []byte(m.Values)}

@@ -27,7 +27,7 @@ func fullState(t *testing.T) *harness {
 }
 
 func TestStoredBytes(t *testing.T) {
-	const want = `ahot/a 1 {"alarm":{"since":10000610000000,"newest":10000710000000,"raises":[10000670000000],"deviceId":"a","values":"{\"n\":1}","ack":{"at":10000710000000,"by":"ana","note":"on the way"}},"mutedUntil":10001000000000,"clock":{"newest":10000010000000,"newestArrival":10000010000000,"lastArrival":10000010000000,"applied":10000010000000}}
+	const want = `ahot/a 1 {"alarm":{"since":10000610000000,"newest":10000710000000,"raises":[10000670000000],"deviceId":"a","values":"{\"n\":1}","ack":{"at":10000710000000,"by":"ana","note":"on the way"},"listeners":[]},"mutedUntil":10001000000000,"clock":{"newest":10000010000000,"newestArrival":10000010000000,"lastArrival":10000010000000,"applied":10000010000000}}
 ahot/b 1 {"alarm":{"since":10000610000000,"newest":10000730000000,"expires":16048730000000,"raises":[10000670000000],"deviceId":"b","values":"{\"n\":1}"}}
 ahot/c 1 {"timer":{"time":10000740000000,"deviceId":"c","values":"{\"n\":74}"},"clock":{"newest":10000760000000,"newestArrival":10000760000000,"lastArrival":10000760000000,"applied":10000740000000,"held":[{"time":10000760000000,"verdict":2}]}}
 db 1 10003730000000

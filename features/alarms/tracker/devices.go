@@ -55,7 +55,10 @@ func (t *Tracker) reconsider(r *Rule, s *sender, at windows.Tick) {
 		return
 	}
 	due := r.overdueAt(s)
-	if due > r.source.watermark || !t.raiseSilent(r, s, max(due, at)) {
+	if due <= r.source.watermark && t.lacksStatus(r, s) {
+		t.askAbout([]string{s.key}, at)
+	}
+	if due > r.source.watermark || t.lacksStatus(r, s) || !t.raiseSilent(r, s, max(due, at)) {
 		r.nextScan = min(r.nextScan, due)
 	}
 }

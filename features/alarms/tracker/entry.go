@@ -30,6 +30,8 @@ type entry struct {
 	deviceID string
 	values   []byte
 	ack      *acknowledgement // nil until the alarm is acknowledged
+	// listeners is nil unless the alarm is active. It is not nil if the alarm is known to have no listener.
+	listeners []listener
 
 	mutedUntil windows.Tick
 	timer      *timer    // nil unless the raising condition holds and the alarm is not raised yet
@@ -77,17 +79,30 @@ func (t *Tracker) clear(e *entry, at, now windows.Tick, values []byte, why alarm
 
 // emit appends an event. The result is valid until the next event.
 func (t *Tracker) emit(e *entry, state alarm.State, at, now windows.Tick, values []byte) *alarm.Event {
-	r := e.rule
 	e.newest = max(e.newest, at)
+	event := e.event(state, e.newest, now, values)
+	event.Muted = now < e.muteEnd()
+	if a := e.address(&event, now); a.Also != nil || a.Unaware != nil {
+		if t.audiences == nil {
+			t.audiences = map[int]alarm.Audience{}
+		}
+		t.audiences[len(t.events)] = a
+	}
+	t.events = append(t.events, event)
+	return &t.events[len(t.events)-1]
+}
+
+// event returns an unmuted event of the entry's alarm. The times are as for raise.
+func (e *entry) event(state alarm.State, at, now windows.Tick, values []byte) alarm.Event {
+	r := e.rule
 	event := alarm.Event{
-		Rule: r.Name, Key: e.key, Time: e.newest.Time(), State: state, Severity: r.Severity, Muted: now < e.muteEnd(),
+		Rule: r.Name, Key: e.key, Time: at.Time(), State: state, Severity: r.Severity,
 		Flapping: e.flapping(now), Since: e.since.Time(), Values: values, Notify: r.Notify, Description: r.Description,
 	}
 	if e.deviceID != "" {
 		event.DeviceID = new(e.deviceID)
 	}
-	t.events = append(t.events, event)
-	return &t.events[len(t.events)-1]
+	return event
 }
 
 func (e *entry) muteEnd() windows.Tick { return max(e.mutedUntil, e.rule.mutedUntil) }

@@ -91,6 +91,7 @@ func (t *Tracker) Mute(rule, key string, until, now windows.Tick) error {
 	if err != nil {
 		return err
 	}
+	clear(r.lulls)
 	if until <= now {
 		until = windows.Unset
 	}

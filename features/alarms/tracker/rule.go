@@ -25,6 +25,8 @@ type Rule struct {
 	used       int64 // bytes of the entries
 	mutedUntil windows.Tick
 	ignored    Ignored
+	lists      [][]listener    // the newest lists of listeners
+	lulls      map[string]lull // by sink
 
 	// Of a rule about silence.
 	senders    *Senders
@@ -142,6 +144,7 @@ func (t *Tracker) define(r *Rule, s alarm.Stored) {
 	r.Stored, r.source, r.perDevice = s, t.source(s.Topic), s.PerDevice()
 	r.holdFor, r.silent, r.outOfOrder = windows.Ticks(spans.For), windows.Ticks(spans.Silent), windows.Ticks(spans.OutOfOrder)
 	r.created, r.applied = windows.TickOf(s.Created), windows.TickOf(s.Applied)
+	r.lulls = map[string]lull{}
 	t.joinSenders(r)
 	for _, e := range r.entries {
 		t.schedule(e) // the order does not matter, because timers have a total order

@@ -36,10 +36,11 @@ type Senders struct {
 }
 
 type sender struct {
-	key   string
-	from  windows.Tick // when the silence began
-	bound windows.Tick // as stored
-	heard bool         // from is the arrival time of a message
+	key    string
+	from   windows.Tick // when the silence began
+	bound  windows.Tick // as stored
+	heard  bool         // from is the arrival time of a message
+	status status
 }
 
 func sendersID(r *Rule) string {

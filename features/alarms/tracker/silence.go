@@ -112,6 +112,9 @@ func (t *Tracker) findSilent(table *Senders, watermark windows.Tick) (done bool)
 
 // scan is findSilent for one rule.
 func (t *Tracker) scan(r *Rule, watermark windows.Tick) (done bool) {
+	if !t.askStatus(r, watermark) {
+		return false
+	}
 	next := windows.Unlimited
 	for i := range r.senders.list {
 		s := &r.senders.list[i]
@@ -120,6 +123,10 @@ func (t *Tracker) scan(r *Rule, watermark windows.Tick) (done bool) {
 			next = min(next, at)
 		case t.pieceFull():
 			return false
+		case t.lacksStatus(r, s):
+			if next = watermark; watermark >= at+statusTimeout { // a false alarm is better than a missed alarm
+				t.raiseSilent(r, s, at)
+			}
 		case !t.raiseSilent(r, s, at):
 			next = min(next, watermark+retryDistance)
 		}
@@ -128,11 +135,11 @@ func (t *Tracker) scan(r *Rule, watermark windows.Tick) (done bool) {
 	return true
 }
 
-// raiseSilent raises the alarm of an overdue sender, unless the alarm is active or the rule does not select
-// the sender. It returns false if there is no memory for the alarm.
+// raiseSilent raises the alarm of an overdue sender, unless the alarm is active, the device is disabled, or
+// the rule does not select the sender. It returns false if there is no memory for the alarm.
 func (t *Tracker) raiseSilent(r *Rule, s *sender, at windows.Tick) bool {
 	e := r.entries[s.key]
-	if e != nil && e.active || r.perDevice && !t.selects(r, s.key) {
+	if e != nil && e.active || s.status == disabled || r.perDevice && !t.selects(r, s.key) {
 		return true
 	}
 	if e == nil {

@@ -16,6 +16,9 @@ type Options struct {
 	// Selects reports whether the Devices condition of a rule selects a device. The tracker asks only
 	// about rules that have such a condition. If Selects is nil, those rules select every device.
 	Selects func(r *Rule, deviceID string) bool
+	// Disabled reports for each device whether it is disabled, and leaves out the devices for which that is
+	// unknown at the moment. If Disabled is nil, only DeviceStatus can disable a device.
+	Disabled func(deviceIDs []string) map[string]bool
 }
 
 // Tracker holds the alarms of all rules. It must be used by one goroutine.
@@ -54,10 +57,11 @@ type Tracker struct {
 	used      int64     // bytes of entries and senders
 	evictable list.List // of *entry, the least recently changed first
 
-	events  []alarm.Event
-	changed []*entry          // since the last Take
-	records map[string][]byte // the other changes since the last Take; nil is a deletion
-	loaded  map[string][]byte // until Resume
+	events    []alarm.Event
+	audiences map[int]alarm.Audience // by the index in events
+	changed   []*entry               // since the last Take
+	records   map[string][]byte      // the other changes since the last Take; nil is a deletion
+	loaded    map[string][]byte      // until Resume
 }
 
 // New returns a tracker without rules.
@@ -96,6 +100,7 @@ func (t *Tracker) Take() (events []alarm.Event, records []Record) {
 		records = append(records, Record{[]byte(key), t.records[key]})
 	}
 	events, t.events, t.changed, t.records = t.events, nil, nil, map[string][]byte{}
+	t.audiences = nil
 	return events, records
 }
 
@@ -105,7 +110,7 @@ func (t *Tracker) TakeEvents() (events []alarm.Event) {
 		e.changed = false
 	}
 	clear(t.records)
-	events, t.events, t.changed = t.events, nil, nil
+	events, t.events, t.changed, t.audiences = t.events, nil, nil, nil
 	return events
 }
 

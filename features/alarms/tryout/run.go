@@ -144,7 +144,7 @@ func (t *dryRun) addDevices(ctx context.Context, partition int32, after device.R
 	var twin []byte
 	for i := range docs {
 		id := &docs[i].Identity
-		if last = id.Ref(); last.Module != "" {
+		if last = id.Ref(); last.Module != "" || id.Status == device.Disabled {
 			continue
 		}
 		since := t.response.From

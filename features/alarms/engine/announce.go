@@ -1,0 +1,52 @@
+package engine
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// maxRecalled is how many offsets of past events a term reads to learn what the sinks have heard.
+const maxRecalled = 500_000
+
+// Announce is an [alarm.Announcer].
+func (e *Engine) Announce(ctx context.Context, q alarm.Inquiry) ([]alarm.Event, error) {
+	if !e.hasRules() && len(q.Sent) == 0 {
+		return nil, nil
+	}
+	r, err := e.ask(ctx, &request{Op: opAnnounce, Inquiry: q}, requestTimeout)
+	return r.Events, err
+}
+
+// audienceHeaders returns the value of eventlog.Row.Headers for an event with an audience.
+func audienceHeaders(a alarm.Audience) []byte {
+	value, _ := json.Marshal(a) // the tracker has encoded the raise
+	b := binary.AppendVarint(nil, 1)
+	b = append(binary.AppendVarint(b, int64(len(alarm.AudienceHeader))), alarm.AudienceHeader...)
+	return append(binary.AppendVarint(b, int64(len(value))), value...)
+}
+
+// replayEvents visits the newest events of the topic.
+func (t *term) replayEvents(ctx context.Context, visit func(*alarm.Event)) error {
+	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
+	defer cancel()
+	ranges, err := t.o.Log.Offsets(ctx, t.events)
+	if err == nil {
+		end := ranges[0].High
+		err = t.o.Log.ScanRange(ctx, t.events, 0, max(ranges[0].Start, end-maxRecalled), end, func(r *eventlog.Record) error {
+			var e alarm.Event
+			if json.Unmarshal(r.Value, &e) == nil {
+				visit(&e)
+			}
+			return nil
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("cannot read the past alarm events: %w", err)
+	}
+	return nil
+}

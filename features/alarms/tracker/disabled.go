@@ -1,0 +1,93 @@
+package tracker
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/windows"
+)
+
+// status says whether the device of a sender may send. The twin history lacks that fact, and reading all
+// identities would delay each start. So the tracker asks only about the devices that become overdue.
+type status uint8
+
+const (
+	unasked status = iota
+	enabled
+	disabled
+)
+
+const (
+	// statusBatch is how many devices one call of Options.Disabled asks about.
+	statusBatch = 1024
+	// statusTimeout is how long an overdue alarm waits for the status of its device.
+	statusTimeout = 30 * windows.Second
+)
+
+// lacksStatus reports whether the tracker must ask about a sender before a rule raises its alarm.
+func (t *Tracker) lacksStatus(r *Rule, s *sender) bool {
+	return s.status == unasked && t.o.Disabled != nil && r.perDevice && t.selects(r, s.key)
+}
+
+// askStatus asks about the overdue senders of a rule. It returns false if it has stopped for a commit.
+func (t *Tracker) askStatus(r *Rule, watermark windows.Tick) (done bool) {
+	var ids []string
+	for i := range r.senders.list {
+		if s := &r.senders.list[i]; r.overdueAt(s) <= watermark && t.lacksStatus(r, s) {
+			ids = append(ids, s.key)
+		}
+	}
+	for batch := range slices.Chunk(ids, statusBatch) {
+		if t.pieceFull() {
+			return false
+		}
+		t.askAbout(batch, watermark)
+	}
+	return true
+}
+
+func (t *Tracker) askAbout(ids []string, at windows.Tick) {
+	answers := t.o.Disabled(ids)
+	for _, id := range ids {
+		if off, known := answers[id]; known {
+			t.DeviceStatus(id, off, at)
+		}
+	}
+}
+
+// StatusMatters reports whether DeviceStatus could affect an alarm.
+func (t *Tracker) StatusMatters(id string, off bool) bool {
+	return slices.ContainsFunc(t.sorted, func(r *Rule) bool {
+		s := r.watched(id)
+		return s != nil && off != (s.status == disabled)
+	})
+}
+
+// DeviceStatus says whether a device is disabled. A disabled device has no alarm about silence, and its
+// silence begins anew when the device is enabled.
+func (t *Tracker) DeviceStatus(id string, off bool, at windows.Tick) {
+	for _, r := range t.sorted {
+		switch s := r.watched(id); {
+		case s == nil:
+		case off:
+			s.status = disabled
+			if e := r.entries[id]; e != nil && e.active {
+				t.withdraw(e, at, alarm.DeviceDisabled)
+			}
+		default:
+			if s.status == disabled && at > s.from {
+				s.from, s.heard = at, false
+				t.moveBound(r.senders, s)
+			}
+			s.status, r.nextScan = enabled, min(r.nextScan, r.overdueAt(s))
+		}
+	}
+}
+
+// watched returns the sender of a device if the rule is about the silence of devices, and otherwise nil.
+func (r *Rule) watched(id string) *sender {
+	if r.senders == nil || !r.perDevice {
+		return nil
+	}
+	return r.senders.find(id)
+}
