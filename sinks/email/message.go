@@ -41,7 +41,7 @@ func (s *sink) compose(p *sinks.Partition, n *notice.Notice, brief bool) ([]byte
 	m.SetDateWithValue(s.notifier.Now())
 	m.SetGenHeader("Auto-Submitted", "auto-generated") // RFC 3834: no out-of-office replies
 	if e := &n.Last; n.Total > 1 {
-		m.SetMessageIDWithValue(s.messageID(p, p.TopicID, n.Events[0].Record.Offset, e.Record.Offset))
+		m.SetMessageIDWithValue(s.messageID(p, p.TopicID, n.Events[0].Record.Offset, e.Record.Offset, e.Record.Timestamp.UnixMilli()))
 	} else {
 		m.SetMessageIDWithValue(s.messageID(p, e.Rule, e.Key, e.Since.UnixNano(), e.State))
 		if e.State != alarm.Raised {
