@@ -61,7 +61,7 @@ func (n *Node) matchingTopics(ctx context.Context, ref device.Ref, filters *mqtt
 // would ignore the topic.
 func (n *Node) TopicsReady() error {
 	if !n.options.GenericMQTT {
-		return fmt.Errorf("%w: the hub sends nothing on MQTT topics other than Azure's; set mqtt.generic: true on all nodes", device.ErrArgument)
+		return fmt.Errorf("%w: cannot send to a device on a custom MQTT topic, because such topics are turned off; set mqtt.broker: true on all nodes, or mqtt.generic: true if you need no broker", device.ErrArgument)
 	}
 	return n.MQTTReady("messages and method calls with an MQTT topic")
 }

@@ -129,6 +129,8 @@ func (l *lexer) next() token {
 		expected := "square brackets around a name that contains this character"
 		if strings.ContainsRune("‘’“”´`", r) {
 			expected = "straight quotes around a string ('text'), or square brackets around a name ([name])"
+		} else if strings.ContainsRune("°℃℉‰€£²³", r) {
+			expected = "a number without its unit, or square brackets if the character is part of a name"
 		}
 		return invalid(errorAt(t.pos, expected, "unexpected character %q", r))
 	}

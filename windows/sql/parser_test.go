@@ -133,6 +133,7 @@ func TestParseErrorsNameThePlaceAndWhatMayStandThere(t *testing.T) {
 		{"SELECT [] FROM s", "line 1, column 8: the brackets are empty; expected a name between [ and ]"},
 		{"SELECT a FROM a-b", "line 1, column 16: unexpected '-'; expected square brackets around a name that contains this character, as in [a-…]"},
 		{"SELECT a INTO my-out FROM s", "line 1, column 17: unexpected '-'; expected square brackets around a name that contains this character, as in [my-…]"},
+		{"SELECT 30°C FROM s", "line 1, column 10: unexpected character '°'; expected a number without its unit, or square brackets if the character is part of a name"},
 		{"SELECT a # b FROM s", "line 1, column 10: unexpected character '#'; expected square brackets around a name that contains this character"},
 		{"SELECT a FROM s WHERE b = ‘x’", "line 1, column 27: unexpected character '‘'; expected straight quotes around a string ('text'), or square brackets around a name ([name])"},
 		{"SELECT 12ab FROM s", "line 1, column 8: 12ab is not a number, and a name cannot start with a digit; expected a number, or [12ab] if this is a name"},
