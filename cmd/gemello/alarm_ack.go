@@ -134,7 +134,8 @@ func newAlarmMuteCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "mute RULE [KEY] [DURATION]", Short: "Stop the notifications of a rule or of one alarm for a while", Args: cobra.RangeArgs(1, 3),
 		Long: "Mute a rule, or only its alarm with KEY, for example during maintenance. The alarm need not be active. " +
-			"Muted alarms are still raised, listed and cleared, but alarm sinks do not deliver their events.\n\n" +
+			"Muted alarms are still raised, listed and cleared, but alarm sinks deliver only the end of an alarm that they have reported. " +
+			"When the mute ends, the sinks report the alarms that they have missed and that are still active.\n\n" +
 			"Give the duration with --for, or as the last argument.",
 		Example: "gemello alarm mute too-hot --for 2h\n" +
 			"gemello alarm mute too-hot sensor-1 --for 30m",
@@ -185,7 +186,7 @@ func newAlarmUnmuteCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "unmute RULE [KEY]", Short: "End the mute of a rule or of one alarm", Args: cobra.RangeArgs(1, 2),
 		Long: "End the mute of a rule, or of its alarm with KEY. The two are independent: an alarm is muted while either lasts. " +
-			"Alarm sinks do not deliver the events that happened during the mute.",
+			"Alarm sinks then report the alarms that they have missed and that are still active.",
 		Example: "gemello alarm unmute too-hot\ngemello alarm unmute too-hot sensor-1",
 	}
 	f := addAdminFlags(a, cmd)
