@@ -133,6 +133,16 @@ func TestConfigurationsRefuseLatestValues(t *testing.T) {
 	if !errors.Is(err, device.ErrTargetCondition) || !strings.Contains(err.Error(), "latest values") {
 		t.Errorf("got %v", err)
 	}
+	// A configuration that an earlier release has stored can be edited, but cannot get another such condition.
+	stored := func([]byte) ([]byte, error) { return []byte(`{"id":"c","targetCondition":"latest.a > 1"}`), nil }
+	if err := h.node.SharedSettings().Note(t.Context(), "configuration/c", stored); err != nil {
+		t.Fatal(err)
+	}
+	for condition, want := range map[string]error{"latest.a > 1": nil, "latest.a > 2": device.ErrTargetCondition} {
+		if _, _, err := h.node.PutConfiguration(t.Context(), device.Configuration{ID: "c", Condition: condition, Priority: 3}, "*", device.Audit{}); !errors.Is(err, want) {
+			t.Errorf("%s: %v", condition, err)
+		}
+	}
 }
 
 func TestLatestValuesInACluster(t *testing.T) {

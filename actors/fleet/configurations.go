@@ -52,7 +52,12 @@ func CheckTarget(condition string) error {
 // ErrConfigurationNotFound, ErrPrecondition, ErrConfigurationQuota,
 // ErrTargetCondition or ErrMetricQuery.
 func (cf *Configurator) PutConfiguration(ctx context.Context, c device.Configuration, ifMatch string, a device.Audit) (v device.ConfigurationView, created bool, err error) {
-	if err := CheckTarget(c.Condition); err != nil {
+	all, err := cf.settings.Configurations()
+	if err != nil {
+		return v, false, err
+	}
+	// An edit can keep a condition that an earlier release has accepted.
+	if err := CheckTarget(c.Condition); err != nil && c.Condition != all[c.ID].Condition {
 		return v, false, err
 	}
 	for name, text := range c.Queries {
@@ -61,10 +66,6 @@ func (cf *Configurator) PutConfiguration(ctx context.Context, c device.Configura
 		}
 	}
 	if c.Content, err = cf.registry.SealPasswords(c.Content); err != nil {
-		return v, false, err
-	}
-	all, err := cf.settings.Configurations()
-	if err != nil {
 		return v, false, err
 	}
 	if _, ok := all[c.ID]; !ok && len(all) >= device.MaxConfigurations {
