@@ -23,7 +23,6 @@ import (
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/group"
-	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/users"
@@ -42,9 +41,8 @@ type AdminOptions struct {
 	Groups group.Finder
 	// GroupDevices lists and counts the devices of a group.
 	GroupDevices GroupDevices
-	// ProtectedTags returns the tags that a limited user must not change, beside those of the user's own
-	// group. It may be nil.
-	ProtectedTags func() protect.Tags
+	// Tags protects tags from limited users. If it is nil, those users can change no tag.
+	Tags TagGuard
 	// UserWarnings implements [access.Options.Warnings]. It may be nil.
 	UserWarnings func(context.Context, users.User) []string
 	// AlarmTopic returns the name of the topic of alarm events, which limited users cannot read. It may be nil.

@@ -85,6 +85,7 @@ func (a *Admin) CheckDevice(ctx context.Context, c *rest.Call, deviceID string) 
 func (a *Admin) handleInGroup(ctx context.Context, c *rest.Call, r *adminRoute, o adminOperation) error {
 	deviceID, ok := a.deviceInPath(c, r, o, c.Path[2:])
 	if !ok {
+		a.warnOfNewReaders(ctx, c, o)
 		return o.handle(ctx, c)
 	}
 	if err := a.CheckDevice(ctx, c, deviceID); err != nil {

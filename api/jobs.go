@@ -62,6 +62,11 @@ func createJob(ctx context.Context, c *rest.Call, jobs Jobs, id string) error {
 		return err
 	}
 	j, err := device.ParseJob(id, body)
+	if err == nil && c.Word(0, "api") { // Azure's SDKs send null for a condition that was not given
+		err = rest.DecodeJSON(body, &struct {
+			Condition string `json:"queryCondition" limit:"nonempty"`
+		}{})
+	}
 	if err != nil {
 		return err
 	}

@@ -23,22 +23,20 @@ func (a *Admin) jobsOf(c *rest.Call) Jobs {
 	case a.o.GroupJobs == nil:
 		return nil
 	}
-	return limitedJobs{a.o.Jobs, a.o.GroupJobs, c.Group.String(), func(patch []byte) error { return a.checkPatch(c, patch) }}
+	return limitedJobs{a.o.Jobs, a.o.GroupJobs, c.Group.String(), func(ctx context.Context, j *device.Job) error { return a.checkJob(ctx, c, j) }}
 }
 
 // limitedJobs is a limited user's view of the jobs.
 type limitedJobs struct {
-	all        Jobs
-	own        GroupJobs
-	condition  string
-	checkPatch func([]byte) error
+	all       Jobs
+	own       GroupJobs
+	condition string
+	check     func(context.Context, *device.Job) error
 }
 
 func (l limitedJobs) CreateJob(ctx context.Context, j device.Job, a device.Audit) (device.JobView, error) {
-	if j.Type == device.JobTwin {
-		if err := l.checkPatch(j.Twin); err != nil {
-			return device.JobView{}, err
-		}
+	if err := l.check(ctx, &j); err != nil {
+		return device.JobView{}, err
 	}
 	j.LimitTo(l.condition)
 	return l.all.CreateJob(ctx, j, a)

@@ -74,6 +74,8 @@ type Job struct {
 	Halt int `json:"haltAboveFailedPercent,omitempty"`
 	// Group is the condition of the creator's device group, or "". See [Job.LimitTo] and [Job.Where].
 	Group string `json:"group,omitempty"`
+	// WritableTags is the list of writable tags that a limited creator had.
+	WritableTags []string `json:"writableTags,omitempty"`
 
 	Status  JobStatus `json:"status"`
 	Created time.Time `json:"createdTime"`

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/issuance"
+	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/ingest"
@@ -88,8 +89,10 @@ type Hooks struct {
 	Past pastsql.Service
 	// KeySource implements [api.AdminOptions.KeySource] for a feature that gives keys to devices.
 	KeySource func(ctx context.Context, deviceID string) (string, error)
-	// ProtectedTags returns the tags by which the feature grants rights. A user who is limited to a group
-	// of devices cannot change them. It must not wait for the log.
+	// TagReaders list the feature's stored conditions, keys and queries that read tags. A user who is
+	// limited to a group of devices cannot change those tags.
+	TagReaders []groups.Source
+	// ProtectedTags returns the tags that the MQTT rules read.
 	ProtectedTags func() protect.Tags
 	// TagWriters lists the ways in which the feature lets devices influence their tags.
 	TagWriters func(context.Context) []protect.Writer

@@ -14,30 +14,48 @@ import (
 // openGroups prepares the lookups for users who are limited to a group of devices. The caller must close
 // n.groups.
 func (n *nodeServers) openGroups() {
-	n.groupTags = groups.NewTags(n.accounts().Users, n.cfg.OIDC.Conditions())
-	if len(n.cfg.Bridges) > 0 {
-		n.groupTags.Add(nil, func(context.Context) []protect.Writer {
-			return []protect.Writer{{What: "an MQTT bridge", Tags: protect.Tags{{bridge.NameTag}}, Advice: "base the group on another tag"}}
-		})
-	}
 	n.groups = groups.New(groups.Options{
 		Devices: n.node.Registry, Pools: n.Env.Pools, Logger: n.Env.Logger,
 		Follow: func(ctx context.Context, q *query.Query, place, rows *share.Lease) (groups.LiveQuery, error) {
 			return n.node.FollowWithin(ctx, q, place, rows)
 		},
 	})
+	o := groups.TagOptions{Users: n.accounts().Users, Finder: n.groups, CatchUp: n.node.SharedSettings().CatchUpShared}
+	for _, entry := range n.cfg.OIDC.Roles {
+		o.Fixed = append(o.Fixed, entry.Rights())
+	}
+	n.groupTags = groups.NewTags(o)
+	n.groupTags.Add(n.tagReaders(), nil)
+	if len(n.cfg.Bridges) > 0 {
+		name := protect.Tags{{bridge.NameTag}} // decides whose messages a device gets
+		reader := groups.FromFunc("bridges", protect.Reader{What: "an MQTT bridge", Rights: true}, func() protect.Tags { return name })
+		n.groupTags.Add([]groups.Source{reader}, func(context.Context) []protect.Writer {
+			return []protect.Writer{{What: "an MQTT bridge", Tags: name, Advice: "base the group on another tag"}}
+		})
+	}
 }
 
 // userWarnings implements [api.AdminOptions.UserWarnings].
 func (n *nodeServers) userWarnings(ctx context.Context, u users.User) []string {
-	return n.groupTags.Warnings(ctx, u.Devices)
+	return append(n.groupTags.Warnings(ctx, u.Devices), n.groupTags.WritableWarnings(ctx, u)...)
 }
 
-// warnOfSignOnGroups logs the warnings about the groups of oidc.roles, which no request creates. It
-// returns when ctx ends.
-func (n *nodeServers) warnOfSignOnGroups(ctx context.Context) {
+// warnOfTags logs the warnings about tags until ctx ends. The log is the only place for those about the
+// configuration file and the service API.
+func (n *nodeServers) warnOfTags(ctx context.Context) {
 	for _, warning := range n.groupTags.Warnings(ctx, n.cfg.OIDC.Conditions()...) {
 		n.Env.Logger.Warn("a device group in oidc.roles depends on a tag that devices can influence", "warning", warning)
 	}
-	<-ctx.Done()
+	for warnings := func() []string { return n.groupTags.Exposed(ctx) }; ctx.Err() == nil; {
+		changed := n.node.SharedSettings().NextChange()
+		next := n.groupTags.Watch(ctx, "")
+		for _, warning := range warnings() {
+			n.Env.Logger.Warn("a stored condition or query depends on a tag that a limited operator could have set", "warning", warning)
+		}
+		warnings = next
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
 }

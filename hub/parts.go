@@ -47,9 +47,8 @@ type Parts struct {
 	Users func() *users.Directory
 	// Groups finds the devices of users who are limited to a group.
 	Groups group.Finder
-	// GroupTags returns the tags that the groups depend on. ProtectedTags adds those of [Hooks.ProtectedTags],
-	// and so returns the tags that a limited user must not change. Neither waits for the log.
-	GroupTags, ProtectedTags func() protect.Tags
+	// GroupTags returns the tags that the groups depend on. It does not wait for the log.
+	GroupTags func() protect.Tags
 	// Refused adds an entry to the list that "gemello refusals" shows.
 	Refused func(ingest.Refusal)
 	// Trouble returns why the node cannot write to its disk, or nil if it can.
@@ -73,7 +72,7 @@ func (n *nodeServers) parts(access *admission.Hub) *Parts {
 		Env: n.Env, Config: n.cfg, Actors: n.node, Log: n.log, Access: access, DeviceCAs: n.cas, Files: n.files, Sealer: n.sealer,
 		Registerer: n.registry, Refused: n.refusals.note, Trouble: n.disk.Trouble, OtherNodes: n.sharingOptions().Peers, HTTPSHost: n.filesHost(""),
 		Memory: n.memory, DiskFree: n.disk.free, Users: n.accounts().Users, Topics: claims.Topics{Node: n.node, Log: n.log, Hub: n.cfg.Hub},
-		Groups: n.groups, GroupTags: n.groupTags.OfGroups, ProtectedTags: n.groupTags.Protected, Lead: n.leading.Add,
+		Groups: n.groups, GroupTags: n.groupTags.OfGroups, Lead: n.leading.Add,
 	}
 }
 

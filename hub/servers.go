@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/bridges"
 	"github.com/gemello/gemello/hub/config"
@@ -78,9 +79,12 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	defer n.features.close()
 	n.floor.features.Store(&n.features)
 	for _, h := range n.features {
-		n.groupTags.Add(h.ProtectedTags, h.TagWriters)
+		if h.ProtectedTags != nil {
+			h.TagReaders = append(h.TagReaders, groups.FromFunc("mqtt", protect.Reader{What: "an MQTT rule", Rights: true}, h.ProtectedTags))
+		}
+		n.groupTags.Add(h.TagReaders, h.TagWriters)
 	}
-	n.node.SetPatchCheck(func(patch []byte) error { return n.groupTags.Protected().CheckPatch(patch) })
+	n.node.SetPatchCheck(n.groupTags.StepCheck(n.Env.Clock.Now))
 	if n.role, err = n.openRole(ctx, parts); err != nil {
 		return err
 	}

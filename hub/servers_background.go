@@ -39,7 +39,7 @@ func (n *nodeServers) addBackground(g *actor.Group, s *service, in *intake, admi
 			defer ticker.Stop()
 			n.cas.Watch(ctx, ticker.C)
 		},
-		n.policies.Follow, admin.Run, n.watchCluster, n.figures.Run, n.files.Run, n.bridges.Run, n.warnOfSignOnGroups, n.leading.Run,
+		n.policies.Follow, admin.Run, n.watchCluster, n.figures.Run, n.files.Run, n.bridges.Run, n.warnOfTags, n.leading.Run,
 	}
 	for _, task := range append(tasks, n.features.tasks()...) {
 		g.Add(func() error { task(ctx); return nil }, stop)

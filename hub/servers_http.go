@@ -77,7 +77,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, GroupJobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Latest: n.node, Indexes: n.node, Moves: n.node, Histories: n.node, Verdicts: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: referencesAdapter{n.node}, TopicManager: n.topicManager(),
-		Groups: n.groups, GroupDevices: n.node, ProtectedTags: n.groupTags.Protected, UserWarnings: n.userWarnings,
+		Groups: n.groups, GroupDevices: n.node, Tags: n.groupTags, UserWarnings: n.userWarnings,
 		Routes: n.features.adminRoutes, KeySource: n.features.keySource, IsGateway: n.Env.IsGateway(),
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
 		Topics:     n.settledTopics(),

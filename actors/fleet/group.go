@@ -31,7 +31,7 @@ const (
 	keptOverhead = 1 << 10
 )
 
-// codeProtectedTag is the code of a device whose twin a job did not change, because a group depends on a tag.
+// codeProtectedTag is the code of a device whose twin a job did not change, because a tag is protected.
 const codeProtectedTag = "ProtectedTag"
 
 // groupCounts counts jobs or campaigns by the conditions of their groups. The key "" is for those without.
@@ -91,7 +91,7 @@ func (c groupCounts) mayRun(group string) bool {
 
 // SetPatchCheck sets the function that refuses a twin patch which a limited user must not make. The twin
 // jobs of groups wait until it is set.
-func (js *JobRunner) SetPatchCheck(check func(patch []byte) error) { js.checkPatch.Store(&check) }
+func (js *JobRunner) SetPatchCheck(check PatchCheck) { js.checkPatch.Store(&check) }
 
 // GroupJob is [JobRunner.Job] for a user who is limited to the devices of a condition. It finds only the
 // jobs that were created with that condition, and counts only the devices that still match it.

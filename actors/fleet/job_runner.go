@@ -56,8 +56,8 @@ type JobRunner struct {
 	runs  atomic.Uint64          // of jobs, so far
 	group sync.WaitGroup         // of the running jobs
 
-	checkPatch atomic.Pointer[func([]byte) error] // see SetPatchCheck
-	creating   turns.ByKey                        // see takeTurn
+	checkPatch atomic.Pointer[PatchCheck] // see SetPatchCheck
+	creating   turns.ByKey                // see takeTurn
 
 	mu      sync.Mutex         // guards running
 	running map[string]*jobRun // by job id

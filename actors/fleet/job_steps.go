@@ -185,12 +185,8 @@ func (r *jobRun) skip(ctx context.Context, row *devices.JobDevice) {
 func (r *jobRun) patchTwin(ctx context.Context, row *devices.JobDevice) {
 	job := r.snapshot()
 	body, ifMatch, err := job.TwinChange()
-	if err == nil && job.Group != "" {
-		// A group that was defined after the job was created may depend on a tag of the patch.
-		if refused := (*r.jobs.checkPatch.Load())(body); refused != nil {
-			r.fail(ctx, row, "", codeProtectedTag, refused.Error())
-			return
-		}
+	if err == nil && job.Group != "" && !r.mayPatch(ctx, &job, row, body) {
+		return
 	}
 	if err != nil {
 		r.fail(ctx, row, "", device.ErrorName(err), err.Error())

@@ -2,6 +2,7 @@ package access
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 
@@ -25,12 +26,15 @@ func (o *optional[T]) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, &o.value)
 }
 
+func (o *optional[T]) isNull() bool { return o.present && o.value == nil }
+
 // rightsInput is the part of a request that sets a user's rights. An absent member leaves the user's
 // value as it is, and null removes the value.
 type rightsInput struct {
-	Role    users.Role         `json:"role"`
-	Topics  optional[[]string] `json:"topics"`
-	Devices optional[string]   `json:"devices"`
+	Role         users.Role         `json:"role"`
+	Topics       optional[[]string] `json:"topics"`
+	Devices      optional[string]   `json:"devices"`
+	WritableTags optional[[]string] `json:"writableTags"`
 }
 
 // decodeUser reads the body of a request. It refuses unknown members, because ignoring a misspelled
@@ -66,14 +70,19 @@ func (in *rightsInput) applyTo(u users.User) (users.User, error) {
 		}
 		u.Devices = *condition
 	}
-	if in.Topics.present {
-		u.Topics = nil
+	err := cmp.Or(setList(&u.Topics, in.Topics, "topics"), setList(&u.WritableTags, in.WritableTags, "writable tags"))
+	return u, err
+}
+
+func setList(list *[]string, in optional[[]string], what string) error {
+	switch {
+	case !in.present:
+	case in.isNull():
+		*list = nil
+	case len(*in.value) == 0:
+		return fmt.Errorf("%w: the list of %s is empty; add an item, omit the field, or use null to remove the list of an existing user", device.ErrArgument, what)
+	default:
+		*list = *in.value
 	}
-	if topics := in.Topics.value; topics != nil {
-		if len(*topics) == 0 && u.Role == users.Viewer && !u.Limited() {
-			return u, fmt.Errorf("%w: the list of topics is empty; add a pattern, or use null for a viewer who can read everything", device.ErrArgument)
-		}
-		u.Topics = *topics
-	}
-	return u, nil
+	return nil
 }

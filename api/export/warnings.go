@@ -2,6 +2,7 @@ package export
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"unicode/utf16"
@@ -64,6 +65,17 @@ func (l *warnings) header() string {
 		if text := asciiJSON(rest.Marshal(l.first(n))); len(text) <= maxHeader || n == 0 {
 			return text
 		}
+	}
+}
+
+// SetWarnings puts messages with one code in the header of a response that is not an export.
+func SetWarnings(h http.Header, code string, messages []string) {
+	var l warnings
+	for _, message := range messages {
+		l.add(Warning{code, message})
+	}
+	if text := l.header(); text != "" {
+		h.Set(HeaderWarnings, text)
 	}
 }
 

@@ -48,6 +48,30 @@ func (v *View) Restrict(q *query.Query) (*query.Query, error) {
 	return &limited, nil
 }
 
+// CheckStored is [View.Restrict] for the conditions of jobs and campaigns, which are stored as they were
+// written. It refuses a condition in which Restrict would replace a scope. It ignores an invalid condition,
+// which the caller reports.
+func (v *View) CheckStored(conditions ...string) error {
+	if v == nil {
+		return nil
+	}
+	strict := NewView(v.group, func(gateway string) (bool, error) {
+		shown, err := v.Shows(gateway)
+		if err == nil && !shown {
+			err = fmt.Errorf("%w: the condition names the scope of a gateway that is not in your group of devices; select the devices by their tags or IDs", rest.ErrForbidden)
+		}
+		return shown, err
+	})
+	for _, text := range conditions {
+		if q, err := query.ParseCondition(text); err == nil {
+			if _, err := strict.Restrict(q); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 func isScope(p *query.Path) bool {
 	return p != nil && (p.Field() == query.FieldDeviceScope || p.Field() == query.FieldParentScopes)
 }

@@ -81,6 +81,8 @@ type Call struct {
 	User users.User
 	// Group has the only devices that User can see. It is nil unless User is limited.
 	Group *group.Group
+	// BeforeReply, if it is set, can add headers to the response of [Call.Reply].
+	BeforeReply func()
 
 	bodies *share.Lease // nil until the caller is known
 }
@@ -169,7 +171,9 @@ func DecodeJSON(b []byte, into any) error {
 	err := json.Unmarshal(b, into)
 	var kind *json.UnmarshalTypeError
 	switch {
-	case err == nil, errors.Is(err, ErrTooMany):
+	case err == nil:
+		return checkLimits(b, into)
+	case errors.Is(err, ErrTooMany):
 		return err
 	case errors.As(err, &kind):
 		return fmt.Errorf("%w: the field %q cannot be a JSON %s", device.ErrArgument, kind.Field, kind.Value)
@@ -215,6 +219,9 @@ func SetETag(h http.Header, etag string) { h["ETag"] = []string{`"` + etag + `"`
 func (c *Call) Reply(status int, body []byte) error {
 	if err := c.chargeResponse(len(body)); err != nil {
 		return err
+	}
+	if c.BeforeReply != nil {
+		c.BeforeReply()
 	}
 	h := c.W.Header()
 	h.Set("Content-Type", JSONType)

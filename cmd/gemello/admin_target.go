@@ -118,7 +118,7 @@ func (f *adminFlags) connectWith(t adminTarget, l logins.Login) (*adminClient, e
 
 // connect returns a client that sends a token. hint says what to do if the node refuses the token.
 func (f *adminFlags) connect(t adminTarget, token, hint string) (*adminClient, error) {
-	opts := client.Options{URL: t.url, Token: token, TokenHint: hint, OnRequest: f.positions.ask, OnResponse: f.positions.note}
+	opts := client.Options{URL: t.url, Token: token, TokenHint: hint, OnRequest: f.positions.ask, OnResponse: f.noteResponse}
 	if t.run != nil {
 		opts.PID = t.run.PID
 	}

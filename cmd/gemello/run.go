@@ -118,11 +118,12 @@ func (a *app) run(ctx context.Context, args []string) int {
 	// An error from before the command's own code is a mistake in the command
 	// line: an unknown command or flag, or a wrong number of arguments.
 	started := false
-	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		started = true
 		if !talks(cmd) {
 			a.progress.begin(cmd.CommandPath())
 		}
+		return checkLimitFlags(cmd)
 	}
 	defer a.progress.end()
 	cmd, err := root.ExecuteContextC(ctx)

@@ -35,7 +35,10 @@ func TestALimitedUserIsUpdatedAndRestored(t *testing.T) {
 	for want, args := range map[string][]string{
 		"nothing to change":          {"ops"},
 		"does not exist":             {"nobody", "--role", "viewer"},
-		"neither a tag nor":          {"ops", "--devices", ""},
+		"neither a tag nor":          {"ops", "--devices", "*"},
+		"--devices is empty":         {"ops", "--devices", ""},
+		"names of tags":              {"ops", "--writable-tags", ""},
+		"invalid writable tag":       {"ops", "--writable-tags", "a*"},
 		"only tags and deviceId":     {"ops", "--devices", "properties.reported.site = 'milan'"},
 		"an admin cannot be limited": {"ops", "--role", "admin"},
 		"only a viewer":              {"ops", "--clear-devices"},
@@ -49,4 +52,36 @@ func TestALimitedUserIsUpdatedAndRestored(t *testing.T) {
 	sees(404, 200)
 	n.must(t, "user", "update", "ops", "--clear-devices", "--clear-topics")
 	sees(200, 200)
+}
+
+func TestANewReaderWarnsOfTagsThatALimitedOperatorCouldSet(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	defer http.DefaultClient.CloseIdleConnections()
+	n := startTestNode(t, t.TempDir())
+	apply := func(tag string, warns bool) {
+		t.Helper()
+		for _, args := range [][]string{
+			{"alarm", "apply", tag, "--when", "t > 1", "--key", "$twin.tags." + tag},
+			{"route", "apply", tag, "--endpoint", "events", "--condition", "$twin.tags." + tag + " = 1"},
+		} {
+			if code, _, stderr := n.run(t, "", args...); code != exitDone || strings.Contains(stderr, "reads tags."+tag+", which a limited operator") != warns {
+				t.Errorf("%v: code %d, %s", args, code, stderr)
+			}
+		}
+	}
+	apply("early", false)
+	n.createUser(t, "ops", "--role", "operator", "--devices", "tags.site = 'a'")
+	apply("site", false)
+	apply("line", true)
+	apply("line", false)
+	n.must(t, "user", "update", "ops", "--writable-tags", "note")
+	apply("floor", false)
+	apply("note", true)
+	n.must(t, "user", "update", "ops", "--clear-writable-tags")
+	apply("room", true)
+	if code, _, stderr := n.run(t, "", "alarm", "apply", "r", "--when", "t > 1", "--devices", " "); code != exitUsage {
+		t.Errorf("an empty limit: code %d, %s", code, stderr)
+	}
 }

@@ -43,31 +43,17 @@ func parse(text string) (*Group, error) {
 		return nil, errors.New("it reads neither a tag nor the device ID; " + example)
 	}
 	g := &Group{text: text, condition: q}
+	for _, tag := range q.Tags() {
+		if !slices.ContainsFunc(g.tags, func(known []string) bool { return slices.Equal(known, tag) }) {
+			g.tags = append(g.tags, tag)
+		}
+	}
 	for _, use := range q.Uses() {
-		switch use.Field() {
-		case query.FieldDeviceID:
-		case query.FieldTags:
-			g.addTag(use.Steps[1:])
-		default:
+		if use.Field() != query.FieldDeviceID && use.Field() != query.FieldTags {
 			return nil, fmt.Errorf("it reads %.80s, but only tags and deviceId are allowed, because a device cannot change those; %s", use, example)
 		}
 	}
 	return g, nil
-}
-
-// addTag notes that the condition reads a tag. An array changes only as a whole, so a path ends before
-// its first index.
-func (g *Group) addTag(steps []query.Step) {
-	names := []string{}
-	for _, s := range steps {
-		if s.IsIndex {
-			break
-		}
-		names = append(names, s.Name)
-	}
-	if !slices.ContainsFunc(g.tags, func(known []string) bool { return slices.Equal(known, names) }) {
-		g.tags = append(g.tags, names)
-	}
 }
 
 // String returns the condition as it was written, or "" for all devices.

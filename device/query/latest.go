@@ -40,22 +40,9 @@ func (q *Query) ReadsLatest() bool {
 	return readsLatest(q.Where) || slices.ContainsFunc(q.Items, func(it Item) bool { return it.Path != nil && readsLatest(it.Path) })
 }
 
-func readsLatest(x Expr) bool {
-	switch x := x.(type) {
-	case *Path:
-		return x.field == FieldLatest
-	case *numbered:
-		return readsLatest(x.minus)
-	case *Unary:
-		return readsLatest(x.X)
-	case *Binary:
-		return readsLatest(x.X) || readsLatest(x.Y)
-	case *In:
-		return readsLatest(x.X)
-	case *Call:
-		return slices.ContainsFunc(x.Args, readsLatest)
-	}
-	return false
+func readsLatest(x Expr) (reads bool) {
+	eachPath(x, func(p *Path) { reads = reads || p.field == FieldLatest })
+	return reads
 }
 
 // ParseTarget is [ParseCondition] for the target condition of a new configuration or deployment. The

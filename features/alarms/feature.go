@@ -7,9 +7,11 @@ import (
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -25,7 +27,9 @@ func Feature(adapt func(*engine.Options)) hub.Feature {
 			adapt(&o)
 		}
 		e := engine.New(o)
-		hooks := &hub.Hooks{}
+		hooks := &hub.Hooks{TagReaders: []groups.Source{
+			groups.FromSettings(p.Actors.SharedSettings(), settings.AlarmRule, "alarm-rules", "the alarm rule", conditions.Tags),
+		}}
 		if !p.IsGateway() {
 			// The nodes of every release send their requests about alarms to the owner of partition 0.
 			role = p.Lead(lead.Job{Name: "alarms", Run: e.Run, OnPartitionZero: true})

@@ -4,13 +4,16 @@ import (
 	"context"
 	"errors"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/dashboards/catalog"
 	"github.com/gemello/gemello/features/dashboards/dashboardapi"
+	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/panels"
 	"github.com/gemello/gemello/features/dashboards/results"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/groups"
 )
 
 // Feature returns the feature. It must be opened after the feature that sets [hub.Hooks.Past].
@@ -27,17 +30,22 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 	if err != nil {
 		return nil, err
 	}
-	settings := p.Actors.SharedSettings()
-	dashboards := catalog.New(settings, p.Clock.Now)
+	shared := p.Actors.SharedSettings()
+	dashboards := catalog.New(shared, p.Clock.Now)
 	return &hub.Hooks{
 		AdminRoutes: func(*api.Admin) []rest.Route {
 			return dashboardapi.Routes(dashboardapi.Options{
 				Catalog: dashboards, Results: cache, Sources: panels.Sources{Past: p.Past, Fleet: p.Actors, Groups: p.Groups},
 				Hub: p.Config.Hub, Now: p.Clock.Now,
-				AlarmTopic: func() string { name, _ := settings.AlarmTopic(); return name },
+				AlarmTopic: func() string { name, _ := shared.AlarmTopic(); return name },
 			})
 		},
-		Configure: func(ctx context.Context) error { return configure(ctx, p, dashboards) },
-		Close:     cache.Close,
+		TagReaders: tagReaders(p),
+		Configure:  func(ctx context.Context) error { return configure(ctx, p, dashboards) },
+		Close:      cache.Close,
 	}, nil
+}
+
+func tagReaders(p *hub.Parts) []groups.Source {
+	return []groups.Source{groups.FromSettings(p.Actors.SharedSettings(), settings.Dashboard, "dashboards", "the dashboard", (*definition.Dashboard).Tags)}
 }

@@ -30,7 +30,7 @@ func Feature(gateway hawkbit.Gateway) hub.Feature {
 		campaigns := campaignsAdapter{p.Actors.Campaigns, images, BaseURL(p), p.Actors.IdentityReady}
 		return &hub.Hooks{
 			AdminRoutes: func(a *api.Admin) []rest.Route {
-				return slices.Concat(updateapi.Routes(images, a.Endless), campaignapi.Routes(campaigns, p.Actors, a.Now))
+				return slices.Concat(updateapi.Routes(images, a.Endless), campaignapi.Routes(campaigns, p.Actors, a.Now, a.View))
 			},
 			HTTPS:     &hub.Mount{Handles: hawkbit.Handles, Handler: newHawkbit(p, images, gateway)},
 			HasImages: func() bool { return Count(p.Actors.SharedSettings()) > 0 },

@@ -17,7 +17,7 @@ func decodeText(text string) (*Config, error) {
 }
 
 func TestAnEmptyLimitIsRefused(t *testing.T) {
-	files := []string{"ip_filter:", "updates: {signers: }", "routing: {routes: [{condition: }]}"}
+	files := []string{"ip_filter:", "updates: {signers: }", "routes: [{condition: }]"}
 	for _, value := range []string{"", "~", "''", "' '", "','", "[]"} {
 		for _, key := range []string{"devices", "topics", "writable_tags"} {
 			files = append(files, "oidc: {roles: [{"+key+": "+value+"}]}")

@@ -83,6 +83,30 @@ func (q *Query) ReadsTwin() bool {
 	return slices.ContainsFunc(q.fields, func(f field) bool { return isTwin(f.path) })
 }
 
+// Tags returns the tags that queries and their steps read, each as the names below tags. An empty path
+// stands for all tags. Besides $twin, the field tags of a topic with twins counts.
+func Tags(queries ...*Query) (tags [][]string) {
+	for _, leaf := range Leaves(queries) {
+		for _, f := range leaf.fields {
+			path := f.path
+			if isTwin(path) {
+				path = path[1:]
+			} else if len(path) == 0 || !CarriesTwins(leaf.Source) {
+				continue
+			}
+			if len(path) == 0 || equalNames(path[0], "tags") {
+				tags = append(tags, path[min(1, len(path)):])
+			}
+		}
+	}
+	return tags
+}
+
+// CarriesTwins reports whether a topic is named like those to which a hub writes twins and their changes.
+func CarriesTwins(topic string) bool {
+	return strings.HasSuffix(topic, ".twins") || strings.HasSuffix(topic, ".events")
+}
+
 // ReadsEnrichments reports whether the query itself reads the application properties of the
 // messages of devices, which include the hub's message enrichments.
 func (q *Query) ReadsEnrichments() bool { return q.FromDevices && q.readsProperties }

@@ -37,6 +37,14 @@ func SameEnrichments(a, b []Enrichment) bool {
 // ReadsTwin reports whether the value depends on the sender's twin.
 func (e *Enrichment) ReadsTwin() bool { return e.path != nil }
 
+// Tags returns the tag that the value reads, if any, as the names below tags.
+func (e *Enrichment) Tags() [][]string {
+	if e.path == nil || e.path[0] != "tags" {
+		return nil
+	}
+	return [][]string{e.path[1:]}
+}
+
 // Resolve returns the property's value for a sender with this twin, which may be nil. If the twin
 // has no value at the path, or an object, the result is the path itself, as in Azure.
 func (e *Enrichment) Resolve(twin *device.Twin) string {

@@ -33,6 +33,9 @@ export class Failure extends Error {
  * @type {Shared<{ words: string, until: number } | null>} */
 export const trouble = new Shared(/** @type {{ words: string, until: number } | null} */ (null));
 
+/** The node's warnings about the last change that reads a tag which limited operators could have set. */
+export const tagWarnings = new Shared(/** @type {string[]} */ ([]));
+
 /** The frame puts in how the user signs in; it is asked once for all calls that wait. `sso` says whether the last 401 offered single sign-on. */
 export const gate = { sso: false, signIn: /** @type {(why: Failure) => Promise<void>} */ (async (why) => { throw why; }) };
 /** @type {Promise<void> | null} */
@@ -127,6 +130,9 @@ export async function request(method, to, o = {}) {
     const at = Date.parse(r.headers.get('date') ?? '') + 500, ahead = at - Date.now(); // the header has whole seconds
     if (at > asked - 2000 && ahead < 2000) skew.set(0); // it was written between the question and now
     else if (Math.abs(ahead - skew.value) > 2000) skew.set(ahead);
+    /** @type {{ code: string, message: string }[]} */
+    const warnings = JSON.parse(r.headers.get('x-gemello-warnings') ?? '[]');
+    if (warnings[0]?.code === 'writable-tag') tagWarnings.set(warnings.map((w) => w.message));
     if (r.ok || r.status === o.also) return r;
     if (r.status === 401) gate.sso = r.headers.has('x-gemello-sso');
     const after = Number(r.headers.get('retry-after'));

@@ -1,7 +1,7 @@
 // The top bar of every screen: the search box, the clocks, the switch for shell commands and the
 // account menu. Notices about the connection to the node appear below the bar.
 
-import { now, signOut, skew, trouble } from '../base/api.js';
+import { now, signOut, skew, tagWarnings, trouble } from '../base/api.js';
 import { clock, duration, localZone, utc } from '../base/format.js';
 import { allKeys, keysAct, letKeysAct } from '../base/keys.js';
 import { connection } from '../base/live.js';
@@ -71,6 +71,13 @@ export function header(menu, signal) {
           { class: 'notice', key: 'silent' },
           `The node’s status is unavailable: ${silent.value}`,
         ),
+      tagWarnings.value.length > 0 &&
+        h(
+          'div',
+          { class: 'notice', key: 'tags' },
+          tagWarnings.value.map((w) => `Warning: ${w}.`).join(' '),
+          h('button', { type: 'button', click: () => tagWarnings.set([]) }, 'Dismiss'),
+        ),
       off !== 0 &&
         h(
           'div',
@@ -84,6 +91,7 @@ export function header(menu, signal) {
     redraw();
   }, signal);
   trouble.watch(redraw, signal);
+  tagWarnings.watch(redraw, signal);
   skew.watch(redraw, signal);
   silent.watch(redraw, signal);
   said.watch((text) => {

@@ -1,13 +1,10 @@
 package protect
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/gemello/gemello/device"
 )
@@ -48,86 +45,62 @@ func (t Tags) Overlapping(path []string) (found Tags) {
 	return found
 }
 
-// CheckChange refuses a change that would alter one of the tags in a twin. The twin stays as it is.
-func (t Tags) CheckChange(twin *device.Twin, c *device.TwinChange) error {
-	after := *twin
-	if _, err := after.Apply(c, time.Time{}); err != nil {
-		return err
-	}
-	old, changed := tagsOf(twin), tagsOf(&after)
-	for _, path := range t {
-		if !maps.Equal(valuesAt(old, path), valuesAt(changed, path)) {
-			return fmt.Errorf("a user who is limited to a group of devices cannot change %.200s, because access rights depend on that tag; leave the tag as it is, or ask an operator who has no such limit%.0w", Name(path), ErrRefused)
-		}
-	}
-	return nil
+// Reader is something stored whose condition, key or query reads tags.
+type Reader struct {
+	// What names the reader, such as "the alarm rule hot". Limited users must not see it.
+	What string
+	Tags Tags
+	// Rights says that the tags decide about access rights. No list of writable tags opens such a tag.
+	Rights bool
+	// Group, if not empty, is the condition of the limited user who has stored the reader.
+	Group string
 }
 
-// CheckPatch refuses a patch that would alter one of the tags in some twin. The patch has the form of
-// [device.TwinChange.Body].
-func (t Tags) CheckPatch(body []byte) error {
-	// A twin without tags shows what the patch sets. A twin that has the tag shows what it removes.
-	change, empty := &device.TwinChange{Body: body}, device.NewTwin()
-	if err := t.CheckChange(&empty, change); err != nil {
-		return err
-	}
-	for _, path := range t {
-		if err := (Tags{path}).CheckChange(twinWith(path, body), change); errors.Is(err, ErrRefused) {
-			return err
-		}
-	}
-	return nil
+// Change describes a limited operator's change of tags.
+type Change struct {
+	Tags Tags
+	// Twin is the zero value for a job that has not picked its devices yet.
+	Twin device.Ref
+	// Group and Writable are the operator's condition for devices, and list of writable tags.
+	Group    string
+	Writable []string
 }
 
-// twinWith returns a twin that has a value at path, and at everything that a patch names below path.
-func twinWith(path []string, patch []byte) *device.Twin {
-	var value any = map[string]any{"protected": true} // which a null above it removes
-	if len(path) > 0 {
-		value = "protected" // which even an empty object replaces
-	} else if named := topLevelTags(patch); len(named) > 0 {
-		value = named
-	}
-	for _, name := range slices.Backward(path) {
-		value = map[string]any{name: value}
-	}
-	twin := device.NewTwin()
-	if body, err := json.Marshal(map[string]any{"tags": value}); err == nil {
-		_, _ = twin.Apply(&device.TwinChange{Body: body}, time.Time{}) // if that fails, no twin can have the tag
-	}
-	return &twin
-}
-
-// topLevelTags gives a value to each tag that a patch names at its top level.
-func topLevelTags(patch []byte) map[string]any {
-	var sections map[string]json.RawMessage
-	var tags map[string]any
-	if json.Unmarshal(patch, &sections) != nil || json.Unmarshal(sections["tags"], &tags) != nil {
-		return nil
-	}
-	for name := range tags {
-		tags[name] = "protected"
+// Listed returns the tags in a user's list of writable tags. A name may begin with "tags.", as in a condition.
+func Listed(writable []string) (tags Tags) {
+	for _, name := range writable {
+		tags = append(tags, strings.Split(strings.TrimPrefix(name, "tags."), "."))
 	}
 	return tags
 }
 
-func tagsOf(twin *device.Twin) json.RawMessage { return twin.Tags.AppendDocument(nil) }
-
-// valuesAt returns the JSON text at every spelling of a path, by that spelling.
-func valuesAt(document json.RawMessage, path []string) map[string]string {
-	if len(path) == 0 {
-		return map[string]string{"": string(document)}
-	}
-	var members map[string]json.RawMessage
-	if json.Unmarshal(document, &members) != nil {
-		return nil // the document is not an object
-	}
-	values := map[string]string{}
-	for name, member := range members {
-		if strings.EqualFold(name, path[0]) {
-			for below, value := range valuesAt(member, path[1:]) {
-				values[name+"."+below] = value
-			}
+// CheckListed refuses the change if the operator has a list of writable tags that lacks a changed tag.
+func (c *Change) CheckListed() error {
+	listed := Listed(c.Writable)
+	for _, path := range c.Tags {
+		covers := func(tag []string) bool { return len(tag) <= len(path) && slices.Equal(tag, path[:len(tag)]) }
+		if len(listed) > 0 && !slices.ContainsFunc(listed, covers) {
+			return refusal(path, "the user's writable tags are only "+strings.Join(c.Writable, ", "))
 		}
 	}
-	return values
+	return nil
+}
+
+// CheckReader refuses a change that has passed CheckListed if the change affects a reader.
+func (c *Change) CheckReader(r Reader) error {
+	for _, path := range c.Tags {
+		switch {
+		case len(r.Tags.Overlapping(path)) == 0:
+		case r.Rights && c.Twin.Module == "": // no right depends on the tags of a module
+			return refusal(path, "access rights depend on that tag")
+		case !r.Rights && len(c.Writable) == 0 && r.Group != c.Group:
+			return refusal(path, "a stored condition or query reads that tag, and no admin has listed it in the user's writable tags")
+		}
+	}
+	return nil
+}
+
+// refusal names the changed tag and not the reader's tag, whose name may be another group's secret.
+func refusal(path []string, reason string) error {
+	return fmt.Errorf("a user who is limited to a group of devices cannot change %.200s, because %s; leave the tag as it is, or ask an operator who has no such limit%.0w", Name(path), reason, ErrRefused)
 }

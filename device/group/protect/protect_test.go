@@ -11,6 +11,26 @@ import (
 
 var protected = Tags{{"site"}, {"place", "city"}}
 
+// check returns a function that checks the result of Changed or Patched against a group with some tags.
+func check(read Tags) func(Tags, error) error {
+	return func(changed Tags, err error) error {
+		return errors.Join(err, (&Change{Tags: changed}).CheckReader(Reader{Tags: read, Rights: true}))
+	}
+}
+
+func TestAListOfWritableTagsAllowsNoOtherTag(t *testing.T) {
+	for tags, want := range map[string]bool{
+		`{}`: false, `{"note":null}`: false, `{"note":{"a":[1]}}`: false, `{"place":{"room":1}}`: false, `{"place":{"room":null}}`: false,
+		`null`: true, `{"Note":1}`: true, `{"notes":1}`: true, `{"place":null}`: true, `{"place":{"room":1,"city": null }}`: true,
+	} {
+		changed, err := Patched([]byte(`{"tags":` + tags + `}`))
+		c := Change{Tags: changed, Writable: []string{"note", "tags.place.room"}}
+		if refused := c.CheckListed(); err != nil || (refused != nil) != want {
+			t.Errorf("%s: %v, %v", tags, err, refused)
+		}
+	}
+}
+
 func TestAChangeMustLeaveProtectedTagsAlone(t *testing.T) {
 	twin := device.NewTwin()
 	if _, err := twin.Apply(&device.TwinChange{Body: []byte(`{"tags":{"site":"milan","place":{"city":"x","floor":1}}}`)}, time.Time{}); err != nil {
@@ -39,9 +59,9 @@ func TestAChangeMustLeaveProtectedTagsAlone(t *testing.T) {
 			err  error
 			want bool
 		}{
-			"patch":      {protected.CheckChange(&twin, &device.TwinChange{Body: body}), c.patch},
-			"replace":    {protected.CheckChange(&twin, &device.TwinChange{Body: body, Replace: true}), c.replace},
-			"any device": {protected.CheckPatch(body), c.anyDevice},
+			"patch":      {check(protected)(Changed(&twin, &device.TwinChange{Body: body})), c.patch},
+			"replace":    {check(protected)(Changed(&twin, &device.TwinChange{Body: body, Replace: true})), c.replace},
+			"any device": {check(protected)(Patched(body)), c.anyDevice},
 		} {
 			if errors.Is(r.err, ErrRefused) != r.want || !r.want && r.err != nil {
 				t.Errorf("%s, %s: %v, want refused = %t", c.tags, how, r.err, r.want)
@@ -54,7 +74,7 @@ func TestAnEmptyPathProtectsAllTags(t *testing.T) {
 	for body, want := range map[string]bool{
 		`{"tags":{"a":1}}`: true, `{"tags":{"a":null}}`: true, `{"tags":null}`: true, `{"properties":{"desired":{"a":1}}}`: false,
 	} {
-		if err := (Tags{{}}).CheckPatch([]byte(body)); errors.Is(err, ErrRefused) != want {
+		if err := check(Tags{{}})(Patched([]byte(body))); errors.Is(err, ErrRefused) != want {
 			t.Errorf("%s: %v", body, err)
 		}
 	}

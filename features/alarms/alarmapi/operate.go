@@ -31,7 +31,7 @@ type Acknowledged struct {
 // Mute is the body of POST alarms/mute. Without a Key, it applies to the whole rule.
 type Mute struct {
 	Rule string `json:"rule"`
-	Key  string `json:"key,omitempty"`
+	Key  string `json:"key,omitempty" limit:"nonempty"`
 	For  string `json:"for"`
 }
 

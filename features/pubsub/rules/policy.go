@@ -87,7 +87,7 @@ func (p *Policy) filtersOf(r *Stored) *filters {
 		if err != nil {
 			return nil
 		}
-		readsTags := slices.ContainsFunc(q.Uses(), func(u query.Use) bool { return u.Field() == query.FieldTags })
+		readsTags := len(q.Tags()) > 0
 		p.conditions = slices.Insert(p.conditions, i, &condition{r.Devices, q, readsTags, &filters{}})
 	}
 	return p.conditions[i].filters

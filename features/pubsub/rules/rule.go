@@ -40,8 +40,8 @@ func (a Action) String() string { return [...]string{"publish", "subscribe"}[a] 
 
 // Subject says whom a rule applies to. Exactly one field is set.
 type Subject struct {
-	Device  string `json:"device,omitempty"`  // ID, or ID/MODULE
-	Devices string `json:"devices,omitempty"` // a condition on tags and the ID, or * for all devices
+	Device  string `json:"device,omitempty"`                   // ID, or ID/MODULE
+	Devices string `json:"devices,omitempty" limit:"nonempty"` // a condition on tags and the ID, or * for all devices
 	User    string `json:"user,omitempty"`
 }
 

@@ -16,7 +16,7 @@ import (
 type Request struct {
 	Update      string  `json:"update,omitempty"` // NAME:VERSION
 	Where       string  `json:"where"`
-	Confirm     string  `json:"confirm,omitempty"`
+	Confirm     string  `json:"confirm,omitempty" limit:"nonempty"`
 	Stages      string  `json:"stages"`
 	HaltAbove   float64 `json:"haltAbovePercent"`
 	Wait        string  `json:"wait"`

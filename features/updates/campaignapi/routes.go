@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/api/ingroup"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
@@ -63,11 +64,12 @@ type handlers struct {
 	runner  Runner
 	queries Queries
 	now     func() time.Time
+	view    func(context.Context, *rest.Call) *ingroup.View
 }
 
 // Routes returns the routes for campaigns.
-func Routes(runner Runner, queries Queries, now func() time.Time) []rest.Route {
-	h := handlers{runner, queries, now}
+func Routes(runner Runner, queries Queries, now func() time.Time, view func(context.Context, *rest.Call) *ingroup.View) []rest.Route {
+	h := handlers{runner, queries, now, view}
 	return []rest.Route{
 		{Method: http.MethodGet, Path: "campaigns", Name: "list_campaigns", Right: users.ReadHub, Group: rest.Filtered, Handle: h.list},
 		{Method: http.MethodPost, Path: "campaign-plan", Name: "plan_campaign", Right: users.ReadHub, Group: rest.Filtered, Handle: h.plan},
@@ -131,6 +133,9 @@ func (h handlers) definition(ctx context.Context, c *rest.Call, dryRun bool) (ca
 
 func (h handlers) create(ctx context.Context, c *rest.Call, id string) (State, error) {
 	def, err := h.definition(ctx, c, false)
+	if err == nil {
+		err = h.view(ctx, c).CheckStored(def.Condition, def.Confirm)
+	}
 	if err != nil {
 		return State{}, err
 	}
@@ -147,7 +152,7 @@ func (h handlers) plan(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	if q, err = c.Group.Restrict(q); err != nil {
+	if q, err = h.view(ctx, c).Restrict(q); err != nil {
 		return err
 	}
 	q.Items = []query.Item{{Aggregate: query.Count, Alias: "devices", Name: "devices"}}

@@ -103,7 +103,7 @@ func TestCampaignRoutes(t *testing.T) {
 	f := &oneCampaign{}
 	admin, err := api.NewAdmin(api.AdminOptions{
 		Token: apitest.Token, Hosts: []string{"localhost"}, Now: func() time.Time { return apitest.Time },
-		Routes: func(a *api.Admin) []rest.Route { return campaignapi.Routes(f, f, a.Now) },
+		Routes: func(a *api.Admin) []rest.Route { return campaignapi.Routes(f, f, a.Now, a.View) },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,53 @@
+package definition
+
+import (
+	"github.com/gemello/gemello/device/group/protect"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// Tags compiles the queries of a dashboard, and returns the tags that they read.
+func (d *Dashboard) Tags() (all protect.Tags, err error) {
+	var queries []Query
+	for i := range d.Variables {
+		queries = append(queries, d.Variables[i].Query)
+	}
+	for i := range d.Panels {
+		queries = append(queries, d.Panels[i].Query)
+	}
+	for _, q := range queries {
+		tags, err := d.tagsOf(q, 1.0)
+		if err != nil {
+			tags, err = d.tagsOf(q, "a")
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, tags...)
+	}
+	return all, nil
+}
+
+// tagsOf gives each variable an example as planPanel does, because All would remove its comparisons.
+func (d *Dashboard) tagsOf(q Query, unknown any) (protect.Tags, error) {
+	lookup := func(name string) (any, error) {
+		if v := d.Variable(name); v != nil {
+			return v.example(unknown), nil
+		}
+		return 60.0, nil // @bucket
+	}
+	switch {
+	case q.SQL != "":
+		compiled, err := q.CompileSQL(lookup)
+		if err != nil {
+			return nil, err
+		}
+		return sql.Tags(compiled.Outputs...), nil
+	case q.Devices != "":
+		compiled, err := q.CompileDevices(lookup)
+		if err != nil {
+			return nil, err
+		}
+		return compiled.Tags(), nil
+	}
+	return nil, nil
+}
