@@ -134,7 +134,7 @@ func (w *trialWriter) end(end TrialEnd, err error) error {
 	case err != nil && w.c.Status == 0:
 		return err
 	case err != nil:
-		f := rest.Classify(err)
+		f := w.c.Classify(err)
 		w.append("error", struct {
 			Error rest.AdminFault `json:"error"`
 		}{f.Fault(f.Message(err), w.c.RequestID)})

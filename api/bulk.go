@@ -106,12 +106,12 @@ func (s *Service) bulkDevices(ctx context.Context, c *rest.Call) error {
 	for i := range records {
 		r := &records[i]
 		if err := failed[i]; err != nil {
-			f := rest.Classify(err)
+			f := c.Classify(err)
 			out.IsSuccessful = false
 			out.Errors = append(out.Errors, bulkError{r.ID, f.Name, f.Message(err), r.ModuleID, string(r.ImportMode)})
 		}
 		if err := withoutTwin[i]; err != nil {
-			out.Warnings = append(out.Warnings, bulkWarning{r.ID, "DeviceRegisteredWithoutTwin", rest.Classify(err).Message(err)})
+			out.Warnings = append(out.Warnings, bulkWarning{r.ID, "DeviceRegisteredWithoutTwin", c.Classify(err).Message(err)})
 		}
 	}
 	status := http.StatusOK

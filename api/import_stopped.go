@@ -14,7 +14,7 @@ func (a *Admin) stopped(c *rest.Call, report *ImportReport, err error) error {
 		return err // of the request itself
 	}
 	told := a.Explain(err)
-	f := rest.Classify(told)
+	f := rest.Classify(told).LoggedAs(c.RequestID)
 	a.Log.Error("import stopped before all devices were imported; fix the cause, then resume the import at next_line", "request", c.RequestID, "next_line", report.Next, "err", err)
 	f.WriteHeader(c.W.Header())
 	return c.Reply(f.Status, rest.Marshal(struct {

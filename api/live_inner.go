@@ -34,7 +34,7 @@ func (a *Admin) inner(ctx context.Context, c *rest.Call, w http.ResponseWriter, 
 	}
 	return &rest.Call{
 		W: w, R: r.WithContext(ctx), Path: append([]string{"api", "v1"}, path...), Literal: append([]string{"api", "v1"}, path...),
-		RequestID: c.RequestID, Operation: c.Operation, Audit: c.Audit, User: c.User, Group: c.Group,
+		RequestID: c.RequestID, Log: c.Log, Operation: c.Operation, Audit: c.Audit, User: c.User, Group: c.Group,
 	}
 }
 
@@ -64,6 +64,6 @@ func (a *Admin) get(ctx context.Context, c *rest.Call, query url.Values, path ..
 // errorJSON is an error as the admin API answers it.
 func (a *Admin) errorJSON(c *rest.Call, err error) []byte {
 	told := a.Explain(WithoutHints(c.User, err))
-	f := rest.Classify(told)
+	f := c.Classify(told)
 	return a.render(c)(f, f.Message(told))
 }

@@ -90,7 +90,7 @@ func (s *Service) renewKeys(ctx context.Context, c *rest.Call) error {
 	}{in.PolicyKey, []renewedKeys{}, []renewalError{}}
 	for i, d := range in.Devices {
 		if err := failed[i]; err != nil {
-			f := rest.Classify(err)
+			f := c.Classify(err)
 			out.Errors = append(out.Errors, renewalError{d, f.Name, f.Message(err)})
 			continue
 		}

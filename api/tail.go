@@ -272,7 +272,7 @@ func (w *lineWriter) close(err error) error {
 		if w.c.Status == 0 && len(w.buf) == 0 {
 			return err
 		}
-		f := rest.Classify(err)
+		f := w.c.Classify(err)
 		w.buf = append(append(w.buf, f.AdminShape(f.Message(err), w.c.RequestID)...), '\n')
 	}
 	w.startLocked()

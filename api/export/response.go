@@ -54,6 +54,7 @@ func (d Download) Send(ctx context.Context, c *rest.Call, write func(*Response) 
 		f := rest.Classify(err)
 		if f.Status != http.StatusBadRequest { // a query that is too large is the user's to fix
 			d.Logger.Warn("a download failed, so the client received only a part of the result; run the request again", "operation", c.Operation, "request", c.RequestID, "err", err)
+			f = f.LoggedAs(c.RequestID)
 		}
 		if w.framed && w.status(Status{Error: f.Message(err), ErrorCode: f.Name}) == nil {
 			return nil

@@ -73,6 +73,7 @@ type Call struct {
 	Path      []string // decoded segments
 	Literal   []string // the same, as they came
 	RequestID string
+	Log       *slog.Logger
 	Operation string // label of the metrics
 	Audit     device.Audit
 	Reflected device.Positions
@@ -89,7 +90,7 @@ type Call struct {
 
 // NewCall splits the path and settles the request id.
 func (s *Surface) NewCall(w http.ResponseWriter, r *http.Request) *Call {
-	c := &Call{W: w, R: r, Operation: "unknown"}
+	c := &Call{W: w, R: r, Log: s.Log, Operation: "unknown"}
 	for _, segment := range device.PathSegments(r.URL.EscapedPath()) {
 		decoded, err := url.PathUnescape(segment)
 		if err != nil {
@@ -261,6 +262,7 @@ func (s *Surface) Answer(c *Call, handle func(context.Context, *Call) error, ren
 		f := Classify(told)
 		if f.Status >= 500 && f.Status != http.StatusNotImplemented && !f.Device && c.R.Context().Err() == nil {
 			s.Log.Error("request failed on the server side; the API client gets an error and can try again", "operation", c.Operation, "request", c.RequestID, "status", f.Status, "err", err)
+			f = f.LoggedAs(c.RequestID)
 		}
 		if c.Status == 0 {
 			f.WriteHeader(c.W.Header())

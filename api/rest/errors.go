@@ -29,6 +29,7 @@ type Failure struct {
 	Device bool          // the device's fault, not the node's: no line in the log
 	Wait   time.Duration // after which to try again; zero: retryAfter
 	Place  Place         // in the text of a query
+	Logged bool          // the node's log has the error with the tracking ID
 }
 
 // Place is where a query or SQL is wrong, and what may stand there.
@@ -223,7 +224,7 @@ func rowOf(err error) Failure {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return Failure{Status: 503, Number: 503001, Name: "ServiceUnavailable", Hide: true, Text: "the request timed out in the hub"}
 	}
-	return Failure{Status: 500, Number: 500001, Name: "ServerError", Hide: true, Text: "internal error; search the node's log for the tracking ID to find the cause"}
+	return Failure{Status: 500, Number: 500001, Name: "ServerError", Hide: true, Text: internalError}
 }
 
 // maxErrorText bounds what an answer repeats of an error.
@@ -301,12 +302,13 @@ type AdminFault struct {
 	Code     string `json:"code"`
 	Message  string `json:"message"`
 	Tracking string `json:"trackingId"`
+	Logged   bool   `json:"logged,omitempty"`
 	Place
 }
 
 // Fault returns the error in the form of the admin API.
 func (f Failure) Fault(message, tracking string) AdminFault {
-	return AdminFault{f.Name, message, tracking, f.Place}
+	return AdminFault{f.Name, message, tracking, f.Logged, f.Place}
 }
 
 // AdminShape is the body of the admin API's errors.

@@ -14,12 +14,14 @@ const KEY = 'gemello.session';
 
 /** What went wrong, in the node's words. `status` is 0 if there was no answer. `line` and `column`, from 1, are of a query's text. */
 export class Failure extends Error {
-  /** @param {number} status @param {{ code?: string, message?: string, trackingId?: string, line?: number, column?: number, expected?: string }} [e] @param {number} [wait] in ms */
+  /** @param {number} status @param {{ code?: string, message?: string, trackingId?: string, logged?: boolean, line?: number, column?: number, expected?: string }} [e] @param {number} [wait] in ms */
   constructor(status, e = {}, wait) {
     super(e.message || `The node returned HTTP status ${status} without an error message.`);
     this.status = status;
     this.code = e.code ?? '';
     this.trackingId = e.trackingId ?? '';
+    /** The node's log has the cause under the tracking ID. */
+    this.logged = e.logged ?? false;
     this.line = e.line;
     this.column = e.column;
     this.expected = e.expected;

@@ -56,7 +56,7 @@ async function run() {
       await read(signal);
     } catch (e) {
       if (signal.aborted) return;
-      if (e instanceof Failure) for (const f of [...follows.values()]) tell(f, { error: { code: e.code, message: e.message, trackingId: e.trackingId } });
+      if (e instanceof Failure) for (const f of [...follows.values()]) tell(f, { error: { code: e.code, message: e.message, trackingId: e.trackingId, logged: e.logged } });
     }
     if (signal.aborted) return;
     broken = true;

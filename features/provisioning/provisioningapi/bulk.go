@@ -169,6 +169,7 @@ func (b *bulk) failure(c *rest.Call, o outcome) (bulkError, rest.Failure) {
 	f := rest.Classify(o.err)
 	if f.Status == http.StatusInternalServerError {
 		b.log.Error("a bulk request failed for an enrollment; the client gets an error for that enrollment and can send it again", "operation", c.Operation, "request", c.RequestID, "err", o.err)
+		f = f.LoggedAs(c.RequestID)
 	}
 	id := o.id[:min(len(o.id), 2*enrollment.MaxID)]
 	e := bulkError{RegistrationID: &id, ErrorCode: f.Number, ErrorStatus: f.Message(o.err)}

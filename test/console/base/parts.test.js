@@ -42,7 +42,7 @@ test('a problem says what, why and how to go on', async () => {
     const { Failure } = await load('base/api.js'), { empty, presence, problem } = await load('base/parts.js');
     const text = (/** @type {Element} */ e) => e.textContent;
     return [
-      text(problem(new Failure(501, { message: 'exports to files', trackingId: 'x1' }))), text(problem(new Failure(400, { message: 'No such word.', expected: 'FROM' }), () => {})),
+      text(problem(new Failure(501, { message: 'exports to files', trackingId: 'x1', logged: true }))), text(problem(new Failure(400, { message: 'No such word.', trackingId: 'x2', expected: 'FROM' }), () => {})),
       text(empty('No jobs yet.', 'job', 'create')), ...[{ connectionState: 'Connected' }, { connectionState: 'Disconnected' }, { status: 'disabled' }].map((d) => text(presence(d))),
     ];
   });
