@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/issuance"
 	"github.com/gemello/gemello/hub/groups"
@@ -71,6 +72,9 @@ type Hooks struct {
 	MQTT bus.Publisher
 	// Issuer becomes [Parts.Issuer] for the features that are opened later. Only one feature may set it.
 	Issuer issuance.Issuer
+	// Announcer and SinkProblems become the [Parts] of those names. Only one feature may set each.
+	Announcer    alarm.Announcer
+	SinkProblems func(ctx context.Context, names []string) map[string]string
 	// SignOn lets people sign in through an identity provider. Only one feature may set it.
 	SignOn *access.SignOn
 	// Registrar answers the devices that register. Only one feature may have a registrar.
@@ -117,6 +121,7 @@ func (h *Hooks) exclusive() (names []string) {
 	for name, set := range map[string]bool{
 		"Broker": h.Broker != nil, "MQTT": h.MQTT != nil, "Issuer": h.Issuer != nil, "SignOn": h.SignOn != nil,
 		"Registrar": h.Registrar != nil, "Histories": h.Histories != nil, "Past": h.Past != nil,
+		"Announcer": h.Announcer != nil, "SinkProblems": h.SinkProblems != nil,
 	} {
 		if set {
 			names = append(names, name)

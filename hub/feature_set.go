@@ -44,6 +44,12 @@ func openFeatures(list []Feature, parts *Parts) (featureSet, error) {
 		if h.MQTT != nil {
 			parts.MQTT = h.MQTT
 		}
+		if h.Announcer != nil {
+			parts.Announcer = h.Announcer
+		}
+		if h.SinkProblems != nil {
+			parts.SinkProblems = h.SinkProblems
+		}
 		if h.Issuer != nil {
 			parts.Issuer = h.Issuer
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/lead"
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/group/protect"
@@ -65,6 +66,10 @@ type Parts struct {
 	// Issuer issues the certificates of devices. It is nil on an edge gateway, and until the feature that
 	// sets [Hooks.Issuer] is open.
 	Issuer issuance.Issuer
+	// Announcer tells alarm sinks what they have missed, and SinkProblems returns why some of the named alarm
+	// sinks do not deliver. Each is nil until the feature that sets the hook of that name is open.
+	Announcer    alarm.Announcer
+	SinkProblems func(ctx context.Context, names []string) map[string]string
 }
 
 func (n *nodeServers) parts(access *admission.Hub) *Parts {

@@ -112,7 +112,7 @@ func addAdmin(p *hub.Parts, e *engine.Engine, registry *rules.Registry, hooks *h
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
 		return append(alarmapi.Routes(alarmapi.Options{
 			Rules: registry, Engine: e, Log: p.Log, Topic: shared.AlarmTopic, SetTopic: p.Topics.SetAlarmTopic,
-			Audit: shared.Audit, AdmitSearch: a.AdmitSearch, Now: logClock(p),
+			Audit: shared.Audit, AdmitSearch: a.AdmitSearch, Now: logClock(p), SinkProblems: p.SinkProblems,
 			Groups: p.Groups, InGroup: func(g *group.Group) alarmapi.View { return e.In(g) },
 		}), tryout.Routes(tryout.Options{Past: p.Past, Devices: p.Actors.Registry, Endless: a.Endless})...)
 	}

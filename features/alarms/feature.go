@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
@@ -27,7 +28,7 @@ func Feature(adapt func(*engine.Options)) hub.Feature {
 			adapt(&o)
 		}
 		e := engine.New(o)
-		hooks := &hub.Hooks{TagReaders: []groups.Source{
+		hooks := &hub.Hooks{Announcer: e.Announce, TagReaders: []groups.Source{
 			groups.FromSettings(p.Actors.SharedSettings(), settings.AlarmRule, "alarm-rules", "the alarm rule", conditions.Tags),
 		}}
 		if !p.IsGateway() {
@@ -63,7 +64,8 @@ func engineOptions(p *hub.Parts, registry *rules.Registry, leads func() bool) en
 		Registry: p.Actors.Registry, Twins: p.Actors.TwinKeeper(), EnsureTopics: p.Topics.EnsureAlarmTopic, Trouble: p.Trouble, Groups: p.Groups,
 		// A node with 512 MiB gets 64 MiB, in which one rule can have 100,000 alarms.
 		MaxBytes: min(total/8, 1<<30), BufferBytes: int(min(max(total/128, 1<<20), 16<<20)),
-		Logger: p.Logger, Registerer: p.Registerer,
+		Disabled: func(ctx context.Context, ids []string) (map[string]bool, error) { return findDisabled(ctx, p, ids) },
+		Logger:   p.Logger, Registerer: p.Registerer,
 	}
 	if p.OtherNodes != nil || p.Log.Remote() { // another process may own the partition
 		o.Owns = leads
@@ -72,6 +74,24 @@ func engineOptions(p *hub.Parts, registry *rules.Registry, leads func() bool) en
 		}
 	}
 	return o
+}
+
+// findDisabled implements [engine.Options.Disabled].
+func findDisabled(ctx context.Context, p *hub.Parts, ids []string) (map[string]bool, error) {
+	disabled := make(map[string]bool, len(ids))
+	var refs []device.Ref
+	for _, id := range ids {
+		if ref := (device.Ref{Device: id}); ref.Valid() == nil {
+			refs = append(refs, ref)
+		} else { // the column deviceId of a topic can hold any text
+			disabled[id] = false
+		}
+	}
+	senders, err := p.Actors.Registry.Senders(ctx, refs)
+	for ref, s := range senders {
+		disabled[ref.Device] = s.Disabled
+	}
+	return disabled, err
 }
 
 // health returns the engine's problem, which does not affect the node's readiness.

@@ -11,6 +11,8 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/features/delivery/sinkapi"
+	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 )
 
@@ -74,4 +76,36 @@ func checkStaysAlarmSink(values map[string][]byte, c *change, by device.Audit) e
 		return nil
 	}
 	return checkNotNotified(values, c.Name, "keep --alarms")
+}
+
+// inquire is the notice.Inquirer of all alarm sinks.
+func (k *sinkKinds) inquire(ctx context.Context, p *sinks.Partition, q alarm.Inquiry) (events []alarm.Event, end int64, err error) {
+	stored, err := definition.DecodeStored(k.Actors.Setting(settings.Sink + p.Sink))
+	if err != nil || stored.ID != p.SinkID || k.Announcer == nil { // a replaced sink must not speak for its successor
+		return nil, 0, err
+	}
+	if stored.Definition.From == definition.FromNow {
+		q.Start = stored.Created
+	}
+	if events, err = k.Announcer(ctx, q); err != nil || len(events)+len(q.Sent) == 0 {
+		return nil, 0, err
+	}
+	ranges, err := k.Log.Offsets(ctx, p.Topic)
+	return events, ranges[p.Number].High, err
+}
+
+// alarmSinkProblems implements hub.Hooks.SinkProblems.
+func (m *Manager) alarmSinkProblems(ctx context.Context, names []string) map[string]string {
+	problems := map[string]string{}
+	for _, s := range m.List(ctx, func(name, _ string) bool { return slices.Contains(names, name) }) {
+		switch {
+		case s.State == sinkapi.Paused:
+			problems[s.Name] = fmt.Sprintf("notifications are not delivered, because the sink %[1]s is paused; run gemello sink resume %[1]s", s.Name)
+		case s.Cause != "":
+			problems[s.Name] = fmt.Sprintf("notifications are not delivered, because the sink %s is in the state %s: %s", s.Name, s.State, s.Cause)
+		case s.Warning != "":
+			problems[s.Name] = fmt.Sprintf("the sink %s has a warning: %s", s.Name, s.Warning)
+		}
+	}
+	return problems
 }

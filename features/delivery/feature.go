@@ -66,6 +66,7 @@ func open(p *hub.Parts, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub
 		Health:       m.Components,
 		Reporter:     func(next actors.Reporter) actors.Reporter { return m.Reporter(folders.Reporter(next)) },
 		TagWriters:   m.tagWriters,
+		SinkProblems: m.alarmSinkProblems,
 		TopicReaders: m.readersOf,
 		Configure:    func(ctx context.Context) error { return applySinks(ctx, p, m) },
 		Run:          m.Run,

@@ -42,12 +42,12 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 	case definition.KindWebhook:
 		return webhook.NewSink(d, webhook.SinkOptions{
 			Private: k.Config.Routing.PrivateWebhooks, Now: k.Clock.Now, Log: k.Log, Appender: k.appender, Hub: k.Config.Hub, Console: k.AdminURL(),
-			Columns: func() []string { return fixedColumnNames(k.Actors, d.Topic) },
+			Columns: func() []string { return fixedColumnNames(k.Actors, d.Topic) }, Inquire: k.inquire,
 		})
 	case definition.KindEmail:
 		return email.New(d, email.Options{
 			Hub: k.Config.Hub, Hostname: k.Config.Hostnames[0], Console: k.AdminURL(), Private: k.Config.Routing.PrivateWebhooks,
-			Now: k.Clock.Now, Logger: k.Logger.With("sink", d.Name),
+			Now: k.Clock.Now, Logger: k.Logger.With("sink", d.Name), Inquire: k.inquire,
 		})
 	case definition.KindAction:
 		return action.New(d, action.Options{Hub: k.Actors, Metrics: k.actions, Logger: k.Logger, Now: k.Clock.Now})
