@@ -35,7 +35,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 	return &hub.Hooks{
 		AdminRoutes: func(*api.Admin) []rest.Route {
 			return dashboardapi.Routes(dashboardapi.Options{
-				Catalog: dashboards, Results: cache, Sources: panels.Sources{Past: p.Past, Fleet: p.Actors, Groups: p.Groups},
+				Catalog: dashboards, Results: cache, Sources: panels.Sources{Past: p.Past, Fleet: p.Actors, Latest: p.Actors.Registry.Latest, Groups: p.Groups},
 				Hub: p.Config.Hub, Now: p.Clock.Now,
 				AlarmTopic: func() string { name, _ := shared.AlarmTopic(); return name },
 			})

@@ -5,12 +5,15 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/ingroup"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/results"
@@ -42,6 +45,7 @@ type Sources struct {
 	Past   pastsql.Service
 	Fleet  Fleet
 	Groups group.Finder
+	Latest func(context.Context, device.Ref) (latest.Report, error)
 }
 
 // Group is the state of a limited user's group when a job is asked for.
@@ -86,12 +90,17 @@ func (j *Job) Key() string {
 	return string(key)
 }
 
-// shape returns the kind, or Table for all kinds whose result is a list of rows.
+// shape returns the kind, or Table for all kinds whose result is only a list of rows.
 func (j *Job) shape() definition.Kind {
-	if j.Kind == definition.TimeSeries || j.Kind == Choices {
+	if j.Kind == definition.TimeSeries || j.Kind == Choices || j.isDated() {
 		return j.Kind
 	}
 	return definition.Table
+}
+
+// isDated reports whether the result may say how old its latest values are.
+func (j *Job) isDated() bool {
+	return j.Kind == definition.Number && strings.Contains(strings.ToLower(j.Devices), "latest")
 }
 
 // Range returns the time range of the job at a moment.
@@ -231,7 +240,11 @@ func (j *Job) runDevices(ctx context.Context) (results.Outcome, error) {
 		}
 		next, left = page.Next, left-len(page.Rows)
 	}
-	outcome := c.finish(notes{}, next != nil)
+	var n notes
+	if j.isDated() {
+		n.Received, _ = j.receivedAt(ctx, limited) // the number is still right without its age
+	}
+	outcome := c.finish(n, next != nil)
 	outcome.Cost = j.Past.Now().Sub(began)
 	return outcome, nil
 }

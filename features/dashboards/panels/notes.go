@@ -3,6 +3,7 @@ package panels
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/persistence/history"
@@ -15,6 +16,7 @@ const maxWarnings = 10
 type notes struct {
 	Truncated bool             `json:"truncated,omitempty"`
 	Warnings  []export.Warning `json:"warnings,omitempty"`
+	Received  time.Time        `json:"received,omitzero"` // see Job.receivedAt
 }
 
 func (n *notes) warn(w history.Warning) {
