@@ -191,6 +191,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	}
 	o.ProvisioningReady = n.settings.ProvisioningReady
 	o.ActivityReady = func() bool { return n.settings.Has(settings.ActivityReady) }
+	o.BindsPasswords = func() bool { return n.settings.Has(settings.ProtectionsReady) }
 	o.StoresRefusals = n.storesRefusals
 	n.Registry = registry.New(o)
 	n.followLatest()

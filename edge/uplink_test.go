@@ -401,7 +401,7 @@ func uplinkOpensOnlyItsOwnPasswords(r uplinkRig) {
 	const twin = "/twins/owner/modules/$edgeAgent"
 	ctx := r.context()
 	withPassword := func(password string) string {
-		return fmt.Sprintf(`{"runtime":{"settings":{"registryCredentials":{"r":{"password":%q}}}}}`, password)
+		return fmt.Sprintf(`{"runtime":{"settings":{"registryCredentials":{"r":{"address":"r.example","password":%q}}}}}`, password)
 	}
 	r.edge("owner")
 	r.edge("curious")
@@ -420,6 +420,18 @@ func uplinkOpensOnlyItsOwnPasswords(r uplinkRig) {
 			if strings.Count(got, "hunter2") != want || !strings.Contains(got, sealed) {
 				r.t.Errorf("%s has read %s", gateway, got)
 			}
+		}
+	}
+
+	// A new password belongs to the address that the twin has, and is not opened for another address.
+	r.edge("moved")
+	c := r.run(r.options("moved"))
+	s := r.session(c, "moved/$edgeAgent")
+	for i, members := range []string{`"address":"r.example"`, `"password":"hunter2"`, `"address":"other.example"`} {
+		r.Hub.Must("PATCH", "/twins/moved/modules/$edgeAgent", `{"properties":{"desired":{"runtime":{"settings":{"registryCredentials":{"r":{`+members+`}}}}}}}`)
+		got, err := s.Twin(ctx)
+		if r.must(err); strings.Contains(string(got), "hunter2") != (i == 1) {
+			r.t.Errorf("after %s, the gateway has read %s", members, got)
 		}
 	}
 }

@@ -65,7 +65,11 @@ func (cf *Configurator) PutConfiguration(ctx context.Context, c device.Configura
 			return v, false, fmt.Errorf("%w: %s: %w", device.ErrMetricQuery, name, err)
 		}
 	}
-	if c.Content, err = cf.registry.SealPasswords(c.Content); err != nil {
+	var layers [][]byte // a layer may set only the password of an account
+	for _, other := range all {
+		layers = append(layers, other.Content)
+	}
+	if c.Content, err = cf.registry.SealPasswords(c.Content, layers...); err != nil {
 		return v, false, err
 	}
 	if _, ok := all[c.ID]; !ok && len(all) >= device.MaxConfigurations {

@@ -17,7 +17,7 @@ import (
 // ctx has no deadline, with device.ErrUnavailable after RequestTimeout at most; the record
 // may still be applied then. cancel forgets the request, so that done is not called later.
 func (reg *Registry) Submit(ctx context.Context, kind, deviceID string, body []byte, headers []partition.Header, done func(partition.Reply)) (cancel func()) {
-	body, err := reg.sealedBody(kind, body, headers)
+	body, err := reg.sealedBody(ctx, kind, deviceID, body, headers)
 	if err != nil {
 		done(partition.Reply{Err: err})
 		return func() {}

@@ -50,6 +50,8 @@ type Options struct {
 	ActivityReady func() bool
 	// Sealer seals the registry passwords of edge deployments; nil: they are stored as they are.
 	Sealer *credential.Sealer
+	// BindsPasswords reports whether all nodes can open a password that is bound to its registry; nil: they can.
+	BindsPasswords func() bool
 }
 
 // Router says where messages of devices go.

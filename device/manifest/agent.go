@@ -103,18 +103,18 @@ func (rs Registries) For(image string) (Registry, bool) {
 	host := "docker.io"
 	// This is Docker's rule. With any other rule, a registry could get the password of another one.
 	if first, _, ok := strings.Cut(image, "/"); ok && (strings.ContainsAny(first, ".:") || first == "localhost" || first != strings.ToLower(first)) {
-		host = registryHost(first)
+		host = RegistryHost(first)
 	}
 	for _, r := range rs {
-		if registryHost(r.Address) == host {
+		if RegistryHost(r.Address) == host {
 			return r, true
 		}
 	}
 	return Registry{}, false
 }
 
-// registryHost reduces an address such as "https://index.docker.io/v1/" to the host that image names use.
-func registryHost(address string) string {
+// RegistryHost reduces an address such as "https://index.docker.io/v1/" to the host that image names use.
+func RegistryHost(address string) string {
 	address = strings.ToLower(strings.TrimSpace(address))
 	if _, rest, ok := strings.Cut(address, "://"); ok {
 		address = rest

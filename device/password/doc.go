@@ -7,8 +7,10 @@
 // ciphertext before the first write, and the ciphertext serves as the mask everywhere. A value that
 // is already sealed passes through unchanged.
 //
-// [Open] restores the passwords when the twin is sent to the module $edgeAgent. A gateway seals them
-// again, with its own key, before it stores the twin.
+// Anyone who can deploy can copy a sealed password, or change the address beside it. So a password is
+// sealed together with the host of its registry. [OpenDesired] restores the password for the module
+// $edgeAgent only if the merged twin still names that host. A gateway seals the passwords again, with
+// its own key, before it stores the twin.
 //
 // The format is described in docs/internals/formats/sealed.md.
 package password

@@ -43,7 +43,7 @@ var withPasswords = map[string]string{
 func TestPasswordsAreSealedOnceAndOpenAgain(t *testing.T) {
 	s := sealerOf(t, 1)
 	for name, document := range withPasswords {
-		sealed, err := Seal(s, []byte(document))
+		sealed, err := SealCopy(s, []byte(document))
 		if err != nil || bytes.Contains(sealed, []byte("hunter2")) {
 			t.Errorf("%s: sealed to %s, %v", name, sealed, err)
 		}
@@ -74,9 +74,51 @@ func TestOtherValuesStay(t *testing.T) {
 }
 
 func TestSealedBytes(t *testing.T) {
-	got, err := Seal(sealerOf(t, 1), []byte(credentials(`"password":123456`)))
+	got, err := SealUnbound(sealerOf(t, 1), []byte(credentials(`"password":123456`)))
 	if want := credentials(`"password":"sealed:v1:AVw6pbIAAAAAAAAAAAAAAACOB6voQA3AZVaBRJOrxs4Y9u18X5h3"`); err != nil || string(got) != want {
 		t.Errorf("got %s, %v", got, err)
+	}
+	if opened := OpenDesired(sealerOf(t, 1), got); string(opened) != credentials(`"password":"123456"`) {
+		t.Errorf("an unbound password opens to %s", opened)
+	}
+	got, err = Seal(sealerOf(t, 1), []byte(credentials(`"address":"a","password":"p"`)))
+	if want := credentials(`"address":"a","password":"sealed:v1:AVw6pbIAAAAAAAAAAAAAAAB1ohnOvyC-dWm7o_brBx0MxTdJdjUSLdHGU83ImzU0V6w"`); err != nil || string(got) != want {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+func TestAPasswordOpensOnlyForItsRegistry(t *testing.T) {
+	s := sealerOf(t, 1)
+	alone, ours, theirs := []byte(credentials(`"password":"hunter2"`)), []byte(credentials(`"address":"r.example"`)), []byte(credentials(`"address":"x.example"`))
+	for _, others := range [][][]byte{nil, {ours, theirs, ours}} {
+		if _, err := Seal(s, alone, others...); !errors.Is(err, ErrNoAddress) {
+			t.Errorf("with the documents %s: %v", others, err)
+		}
+	}
+	sealed, err := Seal(s, alone, ours)
+	if err != nil {
+		t.Fatal(err)
+	}
+	with := func(members string) string {
+		return strings.Replace(string(sealed), `"password"`, members+`"password"`, 1)
+	}
+	for document, opens := range map[string]bool{
+		with(`"address":"r.example",`):             true,
+		with(`"Address":"https://R.example/v2/",`): true,
+		with(``):                            false,
+		with(`"address":"x.example",`):      false,
+		with(`"address":"r.example:5000",`): false,
+		with(`"Address":"r.example","address":"x.example",`): false,
+		with(`"Address":"r.example","address":true,`):        false,
+		`{"modules":` + with(`"address":"r.example",`) + `}`: false,
+	} {
+		if got := OpenDesired(s, []byte(document)); bytes.Contains(got, []byte("hunter2")) != opens {
+			t.Errorf("%s opens to %s", document, got)
+		}
+	}
+	moved := []byte(with(`"address":"x.example",`))
+	if _, err := Seal(s, moved); !errors.Is(err, device.ErrArgument) || !bytes.Equal(Open(s, moved), moved) {
+		t.Errorf("a password beside another address gives %v, and is exported as %s", err, Open(s, moved))
 	}
 }
 
@@ -85,7 +127,9 @@ func TestBadDocumentsAreRefused(t *testing.T) {
 	if _, err := Seal(s, []byte(credentials(`"password":"hunter2",`))); !errors.Is(err, device.ErrFormat) {
 		t.Errorf("invalid JSON: %v", err)
 	}
-	long := func(n int) []byte { return []byte(credentials(`"password":"` + strings.Repeat("x", n) + `"`)) }
+	long := func(n int) []byte {
+		return []byte(credentials(`"address":"a","password":"` + strings.Repeat("x", n) + `"`))
+	}
 	if _, err := Seal(s, long(MaxBytes+1)); !errors.Is(err, device.ErrTooLarge) {
 		t.Errorf("a long password: %v", err)
 	}
@@ -105,7 +149,7 @@ func FuzzSeal(f *testing.F) {
 	}
 	s := sealerOf(f, 1)
 	f.Fuzz(func(t *testing.T, document []byte) {
-		sealed, err := Seal(s, document)
+		sealed, err := Seal(s, document, []byte(credentials(`"address":"a"`)))
 		if err != nil {
 			return
 		}

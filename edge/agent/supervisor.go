@@ -234,7 +234,7 @@ func (s *supervisor) prepare(ctx context.Context, m manifest.Module, registries 
 	defer cancel()
 	err := s.o.Drivers[m.Type].Prepare(ctx, m, usable(registries))
 	if r, ok := registries.For(m.Image); err != nil && m.Type == manifest.Docker && ok && password.IsSealed(r.Password) {
-		return fmt.Errorf("cannot get the module's image; the password for the container registry %s was encrypted by another hub, so deploy the password again (%w)", r.Address, err)
+		return fmt.Errorf("cannot get the module's image; the password for the container registry %s was encrypted by another hub or for another registry, so deploy the password again (%w)", r.Address, err)
 	}
 	return err
 }

@@ -179,7 +179,7 @@ func (h *Hub) twinOf(ref device.Ref, text []byte, current *device.Document) (*de
 			twin.Desired = stored
 		}
 	}
-	if twin.Desired, err = password.Seal(h.o.Sealer, twin.Desired); err != nil {
+	if twin.Desired, err = password.SealCopy(h.o.Sealer, twin.Desired); err != nil {
 		return nil, fmt.Errorf("cannot encrypt the container registry passwords in the twin of %s: %w", ref, err)
 	}
 	return twin, nil

@@ -18,7 +18,7 @@ func (g *Hub) deviceView(doc *device.Document) []byte {
 	if doc.Identity.ModuleID != password.Module || json.Unmarshal(view, &sections) != nil {
 		return view
 	}
-	return fmt.Appendf(nil, `{"desired":%s,"reported":%s}`, password.Open(g.sealer, sections.Desired), sections.Reported)
+	return fmt.Appendf(nil, `{"desired":%s,"reported":%s}`, password.OpenDesired(g.sealer, sections.Desired), sections.Reported)
 }
 
 // openingPasswords returns a session that opens the passwords in the desired properties of $edgeAgent.

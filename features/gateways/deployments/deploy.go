@@ -21,7 +21,7 @@ type Node interface {
 	Twin(ctx context.Context, ref device.Ref) (device.Document, error)
 	Query(ctx context.Context, q *query.Query, from query.Cursor, limit int) (query.Page, error)
 	ApplyContent(ctx context.Context, deviceID string, content []byte, a device.Audit) error
-	SealPasswords(document []byte) ([]byte, error)
+	SealPasswordsFor(ctx context.Context, deviceID string, document []byte) ([]byte, error)
 	SharedSettings() *settings.Settings
 }
 
@@ -42,7 +42,7 @@ func New(node Node, now func() time.Time) *Service {
 // edge device. Nothing is written unless the whole manifest passes the check.
 func (s *Service) Deploy(ctx context.Context, id string, text []byte, a device.Audit) (edgeadmin.Deployed, error) {
 	// Sealing comes first, because the sealed passwords count for the size of the twin.
-	text, err := s.node.SealPasswords(text)
+	text, err := s.node.SealPasswordsFor(ctx, id, text)
 	if err != nil {
 		return edgeadmin.Deployed{}, err
 	}
@@ -67,7 +67,7 @@ func (s *Service) Deploy(ctx context.Context, id string, text []byte, a device.A
 
 // Check checks a manifest as Deploy does, and writes nothing. A file that the hub lacks is no error.
 func (s *Service) Check(ctx context.Context, id string, text []byte) (edgeadmin.Deployed, error) {
-	text, err := s.node.SealPasswords(text)
+	text, err := s.node.SealPasswordsFor(ctx, id, text)
 	if err != nil {
 		return edgeadmin.Deployed{}, err
 	}
