@@ -71,8 +71,11 @@ func (g *Gate) createUser(ctx context.Context, c *rest.Call) error {
 		Name string `json:"name"`
 		rightsInput
 	}
-	if err := decodeUser(c, &in, "name, role, topics and devices"); err != nil {
+	if err := decodeUser(c, &in, "name, role, topics, devices and writableTags"); err != nil {
 		return err
+	}
+	if in.Topics.isNull() || in.Devices.isNull() || in.WritableTags.isNull() {
+		return fmt.Errorf("%w: the topics, devices and writableTags of a new user cannot be null; give the field a value, or omit it if you want no limit", device.ErrArgument)
 	}
 	a := users.Account{Created: g.Now().UTC()} // exact, because it tells a user from an earlier namesake
 	var err error
@@ -94,7 +97,7 @@ func (g *Gate) createUser(ctx context.Context, c *rest.Call) error {
 
 func (g *Gate) updateUser(ctx context.Context, c *rest.Call) error {
 	var in rightsInput
-	if err := decodeUser(c, &in, "role, topics and devices"); err != nil {
+	if err := decodeUser(c, &in, "role, topics, devices and writableTags"); err != nil {
 		return err
 	}
 	ctx, cancel := g.irrevocable(ctx)

@@ -110,7 +110,7 @@ func topicsOf(u users.User) string {
 func devicesOf(u users.User) string {
 	switch {
 	case u.Limited():
-		return strings.Join(strings.Fields(u.Devices), " ")
+		return strings.Join(strings.Fields(u.Devices), " ") + unlessEmpty("; writable tags: %s", strings.Join(u.WritableTags, ","))
 	case u.May(users.ReadHub):
 		return "all"
 	}

@@ -12,7 +12,7 @@ import { sessionsSheet } from './users-sessions.js';
 
 /** @typedef {import('../api').User} User */
 
-/** @typedef {{ name: string, role: string, topics: string, devices: string, edits: boolean }} Draft */
+/** @typedef {{ name: string, role: string, topics: string, devices: string, tags: string, edits: boolean }} Draft */
 
 /** @type {Record<string, string>} */
 const roles = { viewer: 'Viewer', operator: 'Operator', admin: 'Admin' };
@@ -123,6 +123,7 @@ export function open(page, _place, signal) {
         roles[u.role] ?? u.role,
         u.devices && h('div', { class: 'narrow m' }, u.devices),
         u.topics && h('div', { class: 'narrow m' }, u.topics.join(', ')),
+        u.writableTags && h('div', {}, `Writable tags: ${u.writableTags.join(', ')}`),
       ),
       h('td', { class: u.devices ? 'wide m' : '' }, u.devices ?? (u.topics ? 'None' : 'All')),
       h(
@@ -146,10 +147,15 @@ export function open(page, _place, signal) {
     const devices = draft.role === 'admin' ? '' : draft.devices.trim();
     const hasTopics = draft.role === 'viewer' || devices !== '';
     const topics = hasTopics ? draft.topics.split(/[\s,]+/).filter(Boolean) : [];
+    const hasTags = draft.role === 'operator' && devices !== '';
+    const tags = hasTags ? draft.tags.split(/[\s,]+/).filter(Boolean) : [];
+    // Null removes a limit, and the node refuses null for a new user.
+    const none = draft.edits ? null : undefined;
     const rights = {
       role: draft.role,
-      devices: devices || null,
-      topics: topics.length ? topics : null,
+      devices: devices || none,
+      topics: topics.length ? topics : none,
+      writableTags: tags.length ? tags : none,
     };
     /** @param {Event} e */
     const submit = (e) => {
@@ -213,6 +219,17 @@ export function open(page, _place, signal) {
             },
             { placeholder: 'temperature, sales-*' },
           ),
+        hasTags &&
+          formField(
+            draft,
+            'tags',
+            {
+              label: 'Writable tags',
+              hint: 'Recommended. The operator can then change only these tags.',
+              changed: redraw,
+            },
+            { placeholder: 'note, place.room' },
+          ),
       ),
       h(
         'div',
@@ -238,12 +255,14 @@ export function open(page, _place, signal) {
 
   function toggle() {
     const isOpen = state.draft?.edits === false;
-    showForm(isOpen ? null : { name: '', role: 'viewer', topics: '', devices: '', edits: false });
+    const blank = { name: '', role: 'viewer', topics: '', devices: '', tags: '', edits: false };
+    showForm(isOpen ? null : blank);
   }
 
   /** @param {User} u */
-  function edit({ name, role, topics = [], devices = '' }) {
-    showForm({ name, role, topics: topics.join(', '), devices, edits: true });
+  function edit({ name, role, topics = [], devices = '', writableTags = [] }) {
+    const tags = writableTags.join(', ');
+    showForm({ name, role, topics: topics.join(', '), devices, tags, edits: true });
   }
 
   /** @param {string} title @param {{ name: string, secret: string }} u */
