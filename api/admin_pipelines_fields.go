@@ -6,8 +6,10 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
@@ -47,9 +49,9 @@ func (a *Admin) sourceFields(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	defer view.close()
-	var senders func(string) bool
+	var senders func(string, time.Time) bool
 	if view.members != nil {
-		senders = view.members.Has
+		senders = func(id string, arrival time.Time) bool { return group.Owns(view.members, id, arrival) }
 	}
 	fields, err := a.o.Pipelines.Fields(ctx, c.Path[3], format, senders)
 	if err != nil {

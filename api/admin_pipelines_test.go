@@ -104,7 +104,7 @@ func (f *fakePipelines) Check(_ context.Context, d pipeline.Definition) (Pipelin
 	return f.check, nil
 }
 
-func (f *fakePipelines) Fields(_ context.Context, source string, p pipeline.Payload, _ func(string) bool) (SourceFields, error) {
+func (f *fakePipelines) Fields(_ context.Context, source string, p pipeline.Payload, _ func(string, time.Time) bool) (SourceFields, error) {
 	f.def = pipeline.Definition{Format: p.Format, Delimiter: p.Delimiter, Header: p.Header, Columns: p.Columns}
 	lat := SourceField{Name: "gps.lat", Path: []string{"gps", "lat"}, Types: []string{"float"}, Records: 2}
 	id := SourceField{Name: "deviceId", Path: []string{"deviceId"}, Types: []string{"nvarchar(max)"}}

@@ -40,8 +40,15 @@ func (a *Admin) deviceEvents(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	since, err := a.pastBegins(ctx, c, id)
+	if err != nil {
+		return err
+	}
 	request.Accept = func(r *TopicRecord) bool {
-		return isDeviceEvent(r) && recordHeader(r, device.HeaderModule) == q.Get("module") || c.Group != nil && endsDevice(r)
+		if c.Group != nil && originOf(r).Before(since) {
+			return false
+		}
+		return isDeviceEvent(r) && recordHeader(r, device.HeaderModule) == q.Get("module")
 	}
 	places, err := a.openReader(ctx, &request, "")
 	if err != nil {
@@ -50,10 +57,6 @@ func (a *Admin) deviceEvents(ctx context.Context, c *rest.Call) error {
 	defer places.release()
 	events, outcomes := []deviceEvent{}, openOutcomes{}
 	err = a.o.Topics.Tail(ctx, request, func(r *TopicRecord) error {
-		if c.Group != nil && endsDevice(r) {
-			events = events[:0] // they are about an earlier device with this ID, which may have been in another group
-			return nil
-		}
 		if view := a.viewOf(c.User, request.Topic, r); view != nil {
 			events = append(events, deviceEvent{recordLine(view), outcomes.add(r)})
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/api/ingroup"
 	"github.com/gemello/gemello/api/rest"
@@ -95,10 +96,17 @@ func (v topicView) show(r *TopicRecord) *TopicRecord {
 		return r
 	case v.members == nil:
 		return redacted(r)
-	case !v.members.Has(string(r.Key)):
+	case !group.Owns(v.members, string(r.Key), originOf(r)):
 		return nil
 	}
 	return redactedInGroup(r)
+}
+
+// originOf returns the time that decides which of the devices with one ID a record belongs to. A deleted
+// device can still send for a moment, or for long to an offline gateway, so its generation counts if the
+// record names it.
+func originOf(r *TopicRecord) time.Time {
+	return cmp.Or(group.CreationOf(recordHeader(r, device.HeaderGeneration)), r.Timestamp)
 }
 
 // redactedInGroup returns a record of one of the group's devices as a limited user may see it, or nil.

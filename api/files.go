@@ -41,6 +41,8 @@ type File struct {
 	Modified time.Time `json:"modified"`
 	// LeaseState is leased, expired, breaking or broken, or "" if the file has no lease.
 	LeaseState string `json:"leaseState,omitempty"`
+	// Written is when the content was written. Modified has only whole seconds, and also follows the metadata.
+	Written time.Time `json:"-"`
 }
 
 // FileNotices tell services of files that came.

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/api/ingroup"
 	"github.com/gemello/gemello/api/rest"
@@ -36,16 +37,21 @@ func (a *Admin) twinSteps(c *rest.Call, id string, visit func(*device.TwinStep) 
 	})
 }
 
-// endsDevice reports whether a record of the device log asks to delete a device.
-func endsDevice(r *TopicRecord) bool {
-	return recordHeader(r, device.HeaderKind) == device.KindDelete && recordHeader(r, device.HeaderModule) == ""
+// pastBegins returns the time from which the user of a call can see a device's past, by the rule of
+// [group.Owns]. It is for requests about a few devices, which need not wait for all members.
+func (a *Admin) pastBegins(ctx context.Context, c *rest.Call, id string) (time.Time, error) {
+	if c.Group == nil {
+		return time.Time{}, nil
+	}
+	e, err := a.o.Hub.Identity(ctx, device.Ref{Device: id})
+	return e.Identity.Created(), err
 }
 
 // gatewayReason replaces a reason that can name a device's parent or a gateway's child.
 const gatewayReason = "the request was refused for a reason that concerns a gateway or its children; ask an admin for the details"
 
-// refusalsOf returns the first refusals that a view shows.
-func refusalsOf(view *ingroup.View, list []RefusedSignIn, limit int) ([]RefusedSignIn, error) {
+// refusalsOf returns the first refusals that a view shows. begins is [Admin.pastBegins].
+func refusalsOf(view *ingroup.View, begins func(id string) (time.Time, error), list []RefusedSignIn, limit int) ([]RefusedSignIn, error) {
 	if view == nil {
 		return list[:min(len(list), limit)], nil
 	}
@@ -54,13 +60,19 @@ func refusalsOf(view *ingroup.View, list []RefusedSignIn, limit int) ([]RefusedS
 		if len(shown) == limit {
 			break
 		}
+		id := device.ParseRef(r.Device).Device
 		// Whoever claims a registration ID is not yet a device, not even one that is called registrations.
-		ok, err := view.Shows(device.ParseRef(r.Device).Device)
+		ok, err := view.Shows(id)
 		if err != nil {
 			return nil, err
 		}
 		if !ok || strings.HasPrefix(r.Device, "registrations/") {
 			continue
+		}
+		if since, err := begins(id); isNotFound(err) || r.Time.Before(since) {
+			continue
+		} else if err != nil {
+			return nil, err
 		}
 		if r.NamesOther {
 			r.Reason = gatewayReason
@@ -103,7 +115,7 @@ func (a *Admin) filesOf(ctx context.Context, g *group.Group, prefix, from string
 			return nil, "", err
 		}
 		for _, f := range page {
-			if owner, _, ok := strings.Cut(f.Name, "/"); !ok || f.Name <= last || !members.Has(owner) {
+			if owner, _, ok := strings.Cut(f.Name, "/"); !ok || f.Name <= last || !group.Owns(members, owner, f.Written) {
 				continue
 			}
 			if len(list) == most {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gemello/gemello/api/ingroup"
 	"github.com/gemello/gemello/api/rest"
@@ -36,6 +37,10 @@ type ownDevices struct{ group.Members }
 func (ownDevices) Has(id string) bool { return strings.HasSuffix(id, "own") }
 func (ownDevices) Err() error         { return nil }
 func (ownDevices) Close()             {}
+
+func (o ownDevices) Created(id string) (time.Time, bool) { return time.Time{}, o.Has(id) }
+
+func wholePast(string) (time.Time, error) { return time.Time{}, nil }
 
 type ownFinder struct{ group.Finder }
 
@@ -68,7 +73,7 @@ func TestFilesAndRefusalsAreThoseOfTheGroup(t *testing.T) {
 	}
 
 	view := ingroup.NewView(g, func(id string) (bool, error) { return ownDevices{}.Has(id), nil })
-	list, err := refusalsOf(view, []RefusedSignIn{{Device: "a"}, {}, {Device: "own/m", Reason: "own is not a child of gateway a", NamesOther: true}, {Device: "own"}}, 1)
+	list, err := refusalsOf(view, wholePast, []RefusedSignIn{{Device: "a"}, {}, {Device: "own/m", Reason: "own is not a child of gateway a", NamesOther: true}, {Device: "own"}}, 1)
 	if err != nil || len(list) != 1 || list[0].Reason != gatewayReason {
 		t.Errorf("the refusals are %+v, %v", list, err)
 	}
@@ -88,7 +93,7 @@ func TestReasonsFromOtherNodesAreHiddenIfTheyNameAnotherDevice(t *testing.T) {
 			t.Fatal(err)
 		}
 		view := ingroup.NewView(new(group.Group), func(string) (bool, error) { return true, nil })
-		got, err := refusalsOf(view, appendReported(nil, report), 2)
+		got, err := refusalsOf(view, wholePast, appendReported(nil, report), 2)
 		if err != nil || len(got) != 2 || [2]string{got[0].Reason, got[1].Reason} != tt.want {
 			t.Errorf("%s: the refusals are %+v, %v", name, got, err)
 		}

@@ -30,7 +30,7 @@ type Pipelines interface {
 	Check(ctx context.Context, d pipeline.Definition) (PipelineCheck, error)
 	// Fields lists the fields of the recent records of a source: "devices" or a topic. If senders is
 	// not nil, the messages of the devices for which it returns false are left out.
-	Fields(ctx context.Context, source string, format pipeline.Payload, senders func(deviceID string) bool) (SourceFields, error)
+	Fields(ctx context.Context, source string, format pipeline.Payload, senders func(deviceID string, arrival time.Time) bool) (SourceFields, error)
 	// Explain says how the pipeline is computed and where it stands.
 	Explain(ctx context.Context, name string) (Explanation, error)
 	// Try runs a definition over the records of its sources since a time. It changes nothing.

@@ -112,7 +112,7 @@ func (a filesAdapter) ListFiles(ctx context.Context, prefix, from string, most i
 	list, next, err := a.files.List(ctx, prefix, from, most)
 	files := make([]api.File, len(list))
 	for i, f := range list {
-		files[i] = api.File{Name: f.Name, Size: f.Size, Modified: f.Modified, LeaseState: string(f.LeaseState)}
+		files[i] = api.File{Name: f.Name, Size: f.Size, Modified: f.Modified, Written: f.Written, LeaseState: string(f.LeaseState)}
 	}
 	return files, next, noObject(err)
 }

@@ -3,6 +3,7 @@ package hub
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/windows"
@@ -10,7 +11,7 @@ import (
 	"github.com/gemello/gemello/windows/sql"
 )
 
-func (p pipelinesAdapter) Fields(ctx context.Context, source string, format pipeline.Payload, senders func(string) bool) (api.SourceFields, error) {
+func (p pipelinesAdapter) Fields(ctx context.Context, source string, format pipeline.Payload, senders func(string, time.Time) bool) (api.SourceFields, error) {
 	sample, err := p.node.FieldsOf(ctx, source, format, senders)
 	if err != nil {
 		return api.SourceFields{}, err

@@ -38,9 +38,9 @@ func (rn *Runner) Fields(ctx context.Context, source string, format pipeline.Pay
 	return rn.FieldsOf(ctx, source, format, nil)
 }
 
-// FieldsOf is like [Runner.Fields], but leaves out the messages of the devices for which senders returns
+// FieldsOf is like [Runner.Fields], but leaves out the device messages for which senders returns
 // false. Several goroutines call senders, which may be nil.
-func (rn *Runner) FieldsOf(ctx context.Context, source string, format pipeline.Payload, senders func(deviceID string) bool) (*fields.Sample, error) {
+func (rn *Runner) FieldsOf(ctx context.Context, source string, format pipeline.Payload, senders func(deviceID string, arrival time.Time) bool) (*fields.Sample, error) {
 	topic := source
 	if strings.EqualFold(source, sql.DevicesSource) {
 		topic = rn.topics.DeviceLog
@@ -61,7 +61,7 @@ func (rn *Runner) FieldsOf(ctx context.Context, source string, format pipeline.P
 	return sample, err
 }
 
-func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipeline.Payload, senders func(string) bool) (*fields.Sample, error) {
+func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipeline.Payload, senders func(string, time.Time) bool) (*fields.Sample, error) {
 	offsets, err := rn.log.Offsets(ctx, topic)
 	if err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipelin
 			r, bytes := offsets[p], fieldBytes/len(partitions)
 			from := max(r.Start, r.Stable-int64(fieldRecords/len(partitions)))
 			err := rn.log.ScanRange(ctx, topic, p, from, r.Stable, func(rec *eventlog.Record) error {
-				if topic != rn.topics.DeviceLog || isTelemetry(rec) && (senders == nil || senders(string(rec.Key))) {
+				if topic != rn.topics.DeviceLog || isTelemetry(rec) && (senders == nil || senders(string(rec.Key), rec.Timestamp)) {
 					mu.Lock()
 					before := sample.Decompressed()
 					sample.AddRecord(rec.Value, envelopeOf(rec, topic == rn.topics.DeviceLog), calls)

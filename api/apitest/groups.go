@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/gemello/gemello/device/group"
 )
@@ -12,6 +13,9 @@ import (
 // ListedGroups implements group.Finder with lists of members that a test sets. It evaluates no condition.
 // The zero value has only empty groups.
 type ListedGroups struct {
+	// Created has the creation times of some devices. Set it before the groups are used.
+	Created map[string]time.Time
+
 	mu      sync.Mutex // guards the following
 	members map[string][]string
 	err     error
@@ -88,6 +92,10 @@ func (m listedMembers) list() []string {
 func (m listedMembers) Has(deviceID string) bool { return slices.Contains(m.list(), deviceID) }
 func (m listedMembers) All() iter.Seq[string]    { return slices.Values(m.list()) }
 func (m listedMembers) Len() int                 { return len(m.list()) }
+
+func (m listedMembers) Created(deviceID string) (time.Time, bool) {
+	return m.l.Created[deviceID], m.Has(deviceID)
+}
 
 func (m listedMembers) Changed() <-chan struct{} {
 	m.l.mu.Lock()

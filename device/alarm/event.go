@@ -8,6 +8,10 @@ import (
 // DefaultEventsTopic is the topic of alarm events, unless the hub was given another name for it.
 const DefaultEventsTopic = "alarm-events"
 
+// OriginHeader is the record header that has [Event.Origin] in decimal. It decides which limited users can
+// see the event, whatever the rule's name and the device's ID mean later.
+const OriginHeader = "alarm-origin"
+
 // State is a step in the life of an alarm.
 type State string
 
@@ -55,4 +59,7 @@ type Event struct {
 	// Notify and Description are those of the rule at the time of the change.
 	Notify      []string `json:"notify,omitempty"`
 	Description string   `json:"description,omitempty"`
+	// Origin is when the alarm was raised, in Unix milliseconds of the hub's time. It is 0 unless the alarm
+	// depends on one device alone. The record has it in [OriginHeader].
+	Origin int64 `json:"-"`
 }

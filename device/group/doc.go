@@ -8,5 +8,7 @@
 // A device is in a group only if the condition is true. A condition that is undefined, as for a
 // missing tag, leaves the device out. A module belongs to the group of its device.
 //
+// A device ID can be used again, so a member's past begins at the member's creation; see [Owns].
+//
 // The package does no I/O. Package hub/groups implements [Finder], which looks the members up.
 package group

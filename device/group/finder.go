@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"time"
 )
 
 // Finder looks up which devices are in a group. Its methods are safe for concurrent use, and must not be
@@ -33,15 +34,18 @@ func Watch(ctx context.Context, f Finder, condition string) (Members, error) {
 // them. While the set cannot keep up, it is empty and Err says why. Its methods are safe for concurrent
 // use, and do not wait for the log.
 type Members interface {
+	// Has is for a device's present state. For anything that was recorded earlier, use [Owns].
 	Has(deviceID string) bool
+	// Created returns when a member was created. ok is false if the device is not a member.
+	Created(deviceID string) (at time.Time, ok bool)
 	// All returns the IDs in no particular order.
 	All() iter.Seq[string]
 	Len() int
 	// Changed returns a channel that is closed at the next change of the set. Call it before reading
 	// the set, so that no change is missed.
 	Changed() <-chan struct{}
-	// Epoch changes whenever a device leaves the set, and when the set fails or recovers. No other set of
-	// the same Finder ever has the same epoch.
+	// Epoch changes whenever a device leaves the set or is created again, and when the set fails or recovers.
+	// No other set of the same Finder ever has the same epoch.
 	Epoch() uint64
 	Err() error
 	Close()

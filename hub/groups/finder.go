@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/query"
@@ -29,6 +30,7 @@ const (
 // Devices is what a Finder reads.
 type Devices interface {
 	Twin(ctx context.Context, ref device.Ref) (device.Document, error)
+	Senders(ctx context.Context, refs []device.Ref) (map[device.Ref]registry.Sender, error)
 	Partitions() int32
 	// AppliedUpTo returns the offset after the last record that a partition has applied.
 	AppliedUpTo(ctx context.Context, partition int32) (int64, error)
@@ -129,7 +131,8 @@ type members struct {
 func (m members) Close() { m.leave() }
 
 func (f *Finder) join(g *group.Group) (members, error) {
-	q, err := query.Parse("SELECT deviceId FROM devices")
+	// A live query can merge a deletion and a creation into one change, which only the etag reveals.
+	q, err := query.Parse("SELECT deviceEtag FROM devices")
 	if err != nil {
 		return members{}, err
 	}

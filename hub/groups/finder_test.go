@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/queries"
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/query"
@@ -25,6 +26,8 @@ type scripted struct {
 	down             bool
 	pending          []query.Event
 	started, open    int
+	generation       string // of every device
+	lookupHangs      bool
 }
 
 func (s *scripted) with(f func()) {
@@ -35,6 +38,20 @@ func (s *scripted) with(f func()) {
 
 func (s *scripted) Twin(context.Context, device.Ref) (device.Document, error) {
 	return device.Document{}, device.ErrUnavailable
+}
+
+func (s *scripted) Senders(ctx context.Context, refs []device.Ref) (map[device.Ref]registry.Sender, error) {
+	found, hangs := map[device.Ref]registry.Sender{}, false
+	s.with(func() {
+		for _, ref := range refs {
+			found[ref] = registry.Sender{DeviceExists: true, Generation: s.generation}
+		}
+		hangs = s.lookupHangs
+	})
+	if hangs {
+		<-ctx.Done()
+	}
+	return found, ctx.Err()
 }
 
 func (s *scripted) Partitions() int32 { return 1 }
@@ -197,6 +214,33 @@ func TestOneGroupCannotTakeTheRoomOfAllMembers(t *testing.T) {
 			if _, err := f.Watch(t.Context(), g); !errors.Is(err, tt.want) {
 				t.Errorf("the group of %s: %v, want %v", tt.tag, err, tt.want)
 			}
+		}
+	})
+}
+
+func TestADeviceThatIsCreatedAgainLosesItsPast(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *scripted, watch func(string) (group.Members, error)) {
+		s.with(func() { s.generation = "100-0-1" })
+		m, err := watch("tags.a")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer m.Close()
+		owns := func(at int64) bool { return group.Owns(m, "a", time.UnixMilli(at)) }
+		if owns(99) || !owns(100) {
+			t.Error("the device's past does not begin at its creation")
+		}
+		change := []query.Event{{Kind: query.Changed, Ref: device.Ref{Device: "a"}}}
+		epoch, changed := m.Epoch(), m.Changed()
+		s.with(func() { s.generation, s.pending = "200-0-9", change })
+		if <-changed; owns(199) || !owns(200) || m.Epoch() == epoch {
+			t.Error("the new device has the past or the epoch of the earlier device")
+		}
+
+		began, changed := time.Now(), m.Changed()
+		s.with(func() { s.lookupHangs, s.pending = true, change })
+		if <-changed; m.Err() == nil || time.Since(began) > 5*time.Second {
+			t.Errorf("after a lookup has hung for %v of simulated time, the set's error is %v", time.Since(began), m.Err())
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/queries"
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/query"
@@ -79,11 +80,45 @@ func (f *Finder) follow(ctx context.Context, s *set, g *group.Group, q *query.Qu
 		if err != nil {
 			return err
 		}
+		// A slow lookup must not keep an outdated set in use.
+		overdue := time.AfterFunc(max(checkEvery, maxBehind-time.Since(provenAt)), func() { s.apply(nil, nil, false) })
+		created, err := f.creations(ctx, events)
+		if overdue.Stop(); err != nil {
+			return err
+		}
 		if at := f.marks.newestWithin(reached); at.After(provenAt) {
 			provenAt = at
 		}
-		s.apply(events, len(reached) > 0 && time.Since(provenAt) <= maxBehind)
+		s.apply(events, created, len(reached) > 0 && time.Since(provenAt) <= maxBehind)
 	}
+}
+
+// creations returns when the added and changed devices were created, in Unix milliseconds. It leaves out
+// the devices that have been deleted since. The query language has no field for that time.
+func (f *Finder) creations(ctx context.Context, events []query.Event) (map[string]int64, error) {
+	var refs []device.Ref
+	for i := range events {
+		if e := &events[i]; e.Kind == query.Added || e.Kind == query.Changed {
+			refs = append(refs, e.Ref)
+		}
+	}
+	if len(refs) == 0 {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, registry.RequestTimeout)
+	defer cancel()
+	found, err := f.o.Devices.Senders(ctx, refs)
+	if err != nil {
+		// The cause is not wrapped, because a busy partition must not pass for a full pool.
+		return nil, fmt.Errorf("cannot look up when the group's devices were created: %s", err.Error())
+	}
+	created := make(map[string]int64, len(found))
+	for ref, d := range found {
+		if d.DeviceExists {
+			created[ref.Device] = group.CreationOf(d.Generation).UnixMilli()
+		}
+	}
+	return created, nil
 }
 
 // cutError says why the node has ended a live query.

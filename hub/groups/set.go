@@ -24,23 +24,28 @@ type set struct {
 	users    int       // guarded by Finder.mu
 	lastUsed time.Time // guarded by Finder.mu
 
-	mu      sync.RWMutex // guards the following
-	ids     map[string]struct{}
-	sorted  []string // of ids; nil until it is needed
-	err     error    // while it is not nil, the set appears to be empty
+	mu      sync.RWMutex     // guards the following
+	ids     map[string]int64 // when each member was created, in Unix milliseconds
+	sorted  []string         // of ids; nil until it is needed
+	err     error            // while it is not nil, the set appears to be empty
 	changed chan struct{}
 	epoch   uint64
 }
 
 func newSet(stop context.CancelFunc, epochs *atomic.Uint64) *set {
-	return &set{stop: stop, epochs: epochs, epoch: epochs.Add(1), ids: map[string]struct{}{}, err: errBehind, changed: make(chan struct{})}
+	return &set{stop: stop, epochs: epochs, epoch: epochs.Add(1), ids: map[string]int64{}, err: errBehind, changed: make(chan struct{})}
 }
 
 func (s *set) Has(deviceID string) bool {
+	_, ok := s.Created(deviceID)
+	return ok
+}
+
+func (s *set) Created(deviceID string) (time.Time, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	_, ok := s.ids[deviceID]
-	return ok && s.err == nil
+	at, ok := s.ids[deviceID]
+	return time.UnixMilli(at), ok && s.err == nil
 }
 
 // All returns the present members in the order of their IDs. Later changes do not affect the result.
@@ -99,20 +104,31 @@ func (s *set) await(ctx context.Context) error {
 }
 
 // apply changes the members by a live query's events, and says whether they can be trusted afterwards.
-func (s *set) apply(events []query.Event, upToDate bool) {
+// created is the result of Finder.creations.
+func (s *set) apply(events []query.Event, created map[string]int64, upToDate bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	moved := false
 	for i := range events {
 		switch e := &events[i]; e.Kind {
-		case query.Added:
-			s.ids[e.Ref.Device], moved = struct{}{}, true
-		case query.Removed:
-			delete(s.ids, e.Ref.Device)
-			s.epoch, moved = s.epochs.Add(1), true
+		case query.Added, query.Changed, query.Removed:
+			id := e.Ref.Device
+			before, was := s.ids[id]
+			at, exists := created[id]
+			is := exists && e.Kind != query.Removed
+			if is {
+				s.ids[id] = at
+			} else {
+				delete(s.ids, id)
+			}
+			left := was && (!is || at != before)
+			if left {
+				s.epoch = s.epochs.Add(1)
+			}
+			moved = moved || left || is != was
 		case query.Reset:
-			s.ids, s.epoch, moved = map[string]struct{}{}, s.epochs.Add(1), true
-		case query.Changed, query.Ready, query.Cut:
+			s.ids, s.epoch, moved = map[string]int64{}, s.epochs.Add(1), true
+		case query.Ready, query.Cut:
 		}
 	}
 	if moved {
@@ -130,7 +146,7 @@ func (s *set) apply(events []query.Event, upToDate bool) {
 func (s *set) empty(reason error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ids, s.sorted = map[string]struct{}{}, nil
+	s.ids, s.sorted = map[string]int64{}, nil
 	s.setErrLocked(reason)
 }
 

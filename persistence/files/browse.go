@@ -19,19 +19,22 @@ type Info struct {
 	Name     string // begins with the id of the device that sent it
 	Size     int64
 	Modified time.Time
+	Written  time.Time // of the content, as exactly as the store knows it
 	// LeaseState is "" if the file has no lease, and for the files of an external account.
 	LeaseState lease.State
 }
 
 func (f *Files) info(name string, p *store.Properties) Info {
-	i := Info{Name: name, Size: p.Size, Modified: p.Modified}
+	i := Info{Name: name, Size: p.Size, Modified: p.Modified, Written: p.Written}
 	if state := p.Lease.State(f.o.Now()); state != lease.Available {
 		i.LeaseState = state
 	}
 	return i
 }
 
-func remoteInfo(b account.Blob) Info { return Info{Name: b.Name, Size: b.Size, Modified: b.Modified} }
+func remoteInfo(b account.Blob) Info {
+	return Info{Name: b.Name, Size: b.Size, Modified: b.Modified, Written: b.Modified}
+}
 
 func (f *Files) ref(name string) store.Ref { return store.Ref{Container: f.o.Container, Blob: name} }
 

@@ -2,6 +2,7 @@ package devices
 
 import (
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
@@ -18,6 +19,12 @@ const reasonLeftGroup = "the device has left the device group of the user who st
 // empty condition allows everything. A module belongs to the group of its device, unless it is a system
 // module of a gateway.
 func (d *Core) inGroup(condition, entity string) (bool, error) {
+	return d.rowInGroup(condition, entity, time.Time{})
+}
+
+// rowInGroup is inGroup for a row that ended at a time, which is zero for an open row. A row that ended
+// before its device was created is about an earlier device with that ID (see [group.Owns]).
+func (d *Core) rowInGroup(condition, entity string, ended time.Time) (bool, error) {
 	if condition == "" {
 		return true, nil
 	}
@@ -26,7 +33,7 @@ func (d *Core) inGroup(condition, entity string) (bool, error) {
 		return false, nil
 	}
 	doc, err := d.Get(device.Ref{Device: ref.Device})
-	return doc != nil && d.groupContains(condition, doc), err
+	return doc != nil && d.groupContains(condition, doc) && (ended.IsZero() || !ended.Before(doc.Identity.Created())), err
 }
 
 // groupContains reports whether a device matches a group's condition. An invalid condition matches nothing.
@@ -93,7 +100,7 @@ func (d *Core) CampaignRowsInGroup(id, after string, limit int, visit func(*camp
 	var unreadable error
 	next, err = d.CampaignRows(id, after, limit, func(row *campaign.Row) bool {
 		var inside bool
-		if inside, unreadable = d.inGroup(def.Group, row.Device); !inside {
+		if inside, unreadable = d.rowInGroup(def.Group, row.Device, row.Ended); !inside {
 			outside++
 			return unreadable == nil
 		}

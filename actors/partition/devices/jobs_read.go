@@ -3,6 +3,7 @@ package devices
 import (
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
@@ -75,7 +76,11 @@ func (d *Core) JobRows(id, after string, limit int, visit func(*JobDevice) bool)
 			}
 			row.Online = doc == nil || doc.Presence.Connected
 		}
-		inside, err := d.inGroup(j.Group, row.Entity)
+		var ended time.Time
+		if row.Row.Status.Ended() {
+			ended = row.Row.Updated
+		}
+		inside, err := d.rowInGroup(j.Group, row.Entity, ended)
 		if err != nil {
 			return false, err
 		}

@@ -161,7 +161,7 @@ type row struct {
 // read returns the matching events in the offsets [begin, end).
 func (s *search) read(ctx context.Context, log *eventlog.Log, topic string, begin, end int64) (rows []row, err error) {
 	err = log.ScanRange(ctx, topic, 0, begin, end, func(r *eventlog.Record) error {
-		if e, ok := s.match(r.Value); ok && (s.group == nil || s.group.has(&e, r.Timestamp)) {
+		if e, ok := s.match(r.Value); ok && (s.group == nil || s.group.has(&e, r)) {
 			if s.group != nil {
 				e.Notify = nil // sinks concern the whole hub
 			}

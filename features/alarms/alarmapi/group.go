@@ -3,6 +3,7 @@ package alarmapi
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/tracker"
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // This file has what a user who is limited to a group of devices can see and do.
@@ -90,11 +92,10 @@ func withoutDetails(s engine.Status) engine.Status {
 	return s
 }
 
-// eventsInGroup selects the events of a group's alarms. An event does not say what its rule read, so the
-// events of deleted rules are left out.
+// eventsInGroup selects the events of a group's alarms. It leaves out the events of deleted rules.
 type eventsInGroup struct {
 	members group.Members
-	created map[string]time.Time // of the rules whose alarms belong to devices
+	rules   map[string]*alarm.Stored // the rules whose alarms belong to devices
 }
 
 func (h *handlers) eventsInGroup(ctx context.Context, g *group.Group) (*eventsInGroup, error) {
@@ -103,18 +104,38 @@ func (h *handlers) eventsInGroup(ctx context.Context, g *group.Group) (*eventsIn
 	if err != nil {
 		return nil, err
 	}
-	in := &eventsInGroup{members, map[string]time.Time{}}
+	in := &eventsInGroup{members, map[string]*alarm.Stored{}}
 	for _, r := range h.Rules.List() {
 		if belongsToDevices(&r.Rule) {
-			in.created[r.Name] = r.Created
+			in.rules[r.Name] = &r
 		}
 	}
 	return in, nil
 }
 
-// has reports whether the group can see an event that the log took at a time.
-func (in *eventsInGroup) has(e *alarm.Event, written time.Time) bool {
-	created, ok := in.created[e.Rule]
-	return ok && !written.Before(created.Truncate(time.Millisecond)) && e.Reason != alarm.RuleChanged && e.Reason != alarm.RuleDeleted &&
-		e.DeviceID != nil && *e.DeviceID == e.Key && in.members.Has(e.Key)
+// has reports whether the group can see the event of a record.
+func (in *eventsInGroup) has(e *alarm.Event, r *eventlog.Record) bool {
+	rule := in.rules[e.Rule]
+	if rule == nil || r.Timestamp.Before(rule.Created.Truncate(time.Millisecond)) || e.Reason == alarm.RuleChanged || e.Reason == alarm.RuleDeleted ||
+		e.Reason == alarm.DeviceDeleted || e.DeviceID == nil || *e.DeviceID != e.Key {
+		return false
+	}
+	raised, ok := originOf(e, r, rule)
+	return ok && group.Owns(in.members, e.Key, raised)
+}
+
+// originOf returns when an event's alarm was raised, and whether the alarm depended on its device alone.
+func originOf(e *alarm.Event, r *eventlog.Record, rule *alarm.Stored) (raised time.Time, ok bool) {
+	for _, h := range r.Headers {
+		if h.Key == alarm.OriginHeader {
+			at, err := strconv.ParseInt(string(h.Value), 10, 64)
+			return time.UnixMilli(at), err == nil && at != 0
+		}
+	}
+	// An earlier release wrote the event. Only the rule's current version is known to read devices, and
+	// Since is the hub's time only if the rule has no event time.
+	if raised = r.Timestamp; rule.TimestampBy == "" && e.Since.Before(raised) {
+		raised = e.Since
+	}
+	return raised, !raised.Before(rule.Applied.Truncate(time.Millisecond))
 }

@@ -67,7 +67,7 @@ func (h *handlers) acknowledge(ctx context.Context, c *rest.Call) error {
 			n, err = h.view(c).AcknowledgeAll(ctx, in.Rule, c.User.Name, in.Note)
 			out = Acknowledged{n}
 		} else {
-			out, err = h.Engine.Acknowledge(ctx, in.Rule, in.Key, c.User.Name, in.Note)
+			out, err = h.view(c).Acknowledge(ctx, in.Rule, in.Key, c.User.Name, in.Note)
 		}
 		return err
 	})

@@ -21,13 +21,13 @@ import (
 type View interface {
 	List(ctx context.Context, f tracker.Filter) (tracker.Page, error)
 	Status(ctx context.Context) (engine.Status, error)
+	Acknowledge(ctx context.Context, rule, key, by, note string) (alarm.Alarm, error)
 	AcknowledgeAll(ctx context.Context, rule, by, note string) (int, error)
 }
 
 // Engine has the state of the alarms. [engine.Engine] describes the methods.
 type Engine interface {
 	View
-	Acknowledge(ctx context.Context, rule, key, by, note string) (alarm.Alarm, error)
 	Mute(ctx context.Context, rule, key string, d time.Duration) (until time.Time, err error)
 	Sync(ctx context.Context) error
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"strconv"
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -22,12 +23,18 @@ func (e *Engine) Announce(ctx context.Context, q alarm.Inquiry) ([]alarm.Event, 
 	return r.Events, err
 }
 
-// audienceHeaders returns the value of eventlog.Row.Headers for an event with an audience.
-func audienceHeaders(a alarm.Audience) []byte {
-	value, _ := json.Marshal(a) // the tracker has encoded the raise
-	b := binary.AppendVarint(nil, 1)
-	b = append(binary.AppendVarint(b, int64(len(alarm.AudienceHeader))), alarm.AudienceHeader...)
-	return append(binary.AppendVarint(b, int64(len(value))), value...)
+// eventHeaders returns the value of eventlog.Row.Headers for an event. a is nil if the event has no audience.
+func eventHeaders(e *alarm.Event, a *alarm.Audience) []byte {
+	pairs := []string{alarm.OriginHeader, strconv.FormatInt(e.Origin, 10)}
+	if a != nil {
+		value, _ := json.Marshal(a) // the tracker has encoded the raise
+		pairs = append(pairs, alarm.AudienceHeader, string(value))
+	}
+	b := binary.AppendVarint(nil, int64(len(pairs)/2))
+	for _, text := range pairs {
+		b = append(binary.AppendVarint(b, int64(len(text))), text...)
+	}
+	return b
 }
 
 // replayEvents visits the newest events of the topic.

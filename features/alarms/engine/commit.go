@@ -71,7 +71,7 @@ func (t *term) commit(ctx context.Context) error {
 	rows, err := t.rows(events, records, &at)
 	if err == nil {
 		for i, a := range audiences {
-			rows[i].Headers = audienceHeaders(a)
+			rows[i].Headers = eventHeaders(&events[i], &a)
 		}
 		err = t.write(ctx, rows, events)
 	}
@@ -104,7 +104,7 @@ func (t *term) rows(events []alarm.Event, records []tracker.Record, at *position
 		if err != nil {
 			return nil, fmt.Errorf("cannot encode an event of alarm rule %s: %w", e.Rule, err)
 		}
-		rows = append(rows, eventlog.Row{Topic: t.events, Key: []byte(e.Rule + "/" + e.Key), Value: value})
+		rows = append(rows, eventlog.Row{Topic: t.events, Key: []byte(e.Rule + "/" + e.Key), Value: value, Headers: eventHeaders(e, nil)})
 	}
 	for _, r := range records {
 		if !t.o.Faults.DropState || r.Key[0] != alarmKeyPrefix {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/device/group"
 )
@@ -45,7 +46,7 @@ func (e *Engine) answerInGroup(ctx context.Context, q *request) (r response) {
 	if err == nil {
 		defer members.Close()
 		limited := *q
-		limited.members = members.Has
+		limited.members = func(id string, raised time.Time) bool { return group.Owns(members, id, raised) }
 		r = e.answerHere(ctx, &limited)
 		// A set that has fallen behind is empty, which must not pass for a group without alarms.
 		err = members.Err()

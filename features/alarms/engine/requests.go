@@ -68,7 +68,12 @@ func (v View) Status(ctx context.Context) (Status, error) {
 // Acknowledge acknowledges an active alarm, and returns the alarm when that is stored. An alarm that is
 // acknowledged already stays as it is.
 func (e *Engine) Acknowledge(ctx context.Context, rule, key, by, note string) (alarm.Alarm, error) {
-	r, err := e.ask(ctx, &request{Op: opAcknowledge, Rule: rule, Key: key, By: by, Note: note}, requestTimeout)
+	return e.In(nil).Acknowledge(ctx, rule, key, by, note)
+}
+
+// Acknowledge is [Engine.Acknowledge] for the view.
+func (v View) Acknowledge(ctx context.Context, rule, key, by, note string) (alarm.Alarm, error) {
+	r, err := v.engine.ask(ctx, &request{Op: opAcknowledge, Group: v.group, Rule: rule, Key: key, By: by, Note: note}, requestTimeout)
 	return r.Alarm, err
 }
 

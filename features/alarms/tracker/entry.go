@@ -98,6 +98,7 @@ func (e *entry) event(state alarm.State, at, now windows.Tick, values []byte) al
 	event := alarm.Event{
 		Rule: r.Name, Key: e.key, Time: at.Time(), State: state, Severity: r.Severity,
 		Flapping: e.flapping(now), Since: e.since.Time(), Values: values, Notify: r.Notify, Description: r.Description,
+		Origin: e.origin(),
 	}
 	if e.deviceID != "" {
 		event.DeviceID = new(e.deviceID)

@@ -180,6 +180,7 @@ func (t *Tracker) StatusOf(m Members, now windows.Tick) []RuleStatus {
 			s.MutedUntil = r.mutedUntil.Time()
 		}
 		for _, e := range r.entries {
+			s.Pending += countIf(m.hasTimer(e))
 			if !m.has(e) {
 				continue
 			}
@@ -188,7 +189,6 @@ func (t *Tracker) StatusOf(m Members, now windows.Tick) []RuleStatus {
 			s.Unacknowledged += countIf(e.active && e.ack == nil)
 			s.Muted += countIf(e.active && now < e.muteEnd())
 			s.Flapping += countIf(e.flapping(now))
-			s.Pending += countIf(e.timer != nil)
 		}
 		all = append(all, s)
 	}

@@ -25,15 +25,20 @@ func (t *Tracker) findRule(name string) (*Rule, error) {
 // Acknowledge records that a user has seen an active alarm, and returns the alarm. An alarm that is
 // acknowledged already stays as it is, so a request can safely be repeated.
 func (t *Tracker) Acknowledge(rule, key, by, note string, now windows.Tick) (alarm.Alarm, error) {
+	return t.AcknowledgeOf(nil, rule, key, by, note, now)
+}
+
+// AcknowledgeOf is like Acknowledge, but finds only the alarms of a group of devices.
+func (t *Tracker) AcknowledgeOf(m Members, rule, key, by, note string, now windows.Tick) (alarm.Alarm, error) {
 	r, err := t.findRule(rule)
 	if err != nil {
 		return alarm.Alarm{}, err
 	}
 	e := r.entries[key]
 	switch {
-	case e != nil && e.cleared():
+	case e != nil && e.cleared() && m.has(e):
 		return alarm.Alarm{}, fmt.Errorf("the alarm %s of %q was already cleared at %s%.0w", rule, key, e.newest, ErrNotActive)
-	case e == nil || !e.active:
+	case e == nil || !e.active || !m.has(e):
 		return alarm.Alarm{}, fmt.Errorf("the rule %s has no active alarm for %q; run gemello alarm list to list the active alarms%.0w", rule, key, ErrNotActive)
 	case e.ack == nil && !t.acknowledge(e, by, note, now):
 		return alarm.Alarm{}, noMemoryToAcknowledge(note)

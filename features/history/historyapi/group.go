@@ -56,26 +56,37 @@ func (s *groupScope) open(ctx context.Context) (group.Members, error) {
 	return members, err
 }
 
-// narrow returns those keys of a filter that are in the group. It never returns nil without an error,
-// because nil stands for all keys.
-func (s *groupScope) narrow(ctx context.Context, keys []string) ([]string, error) {
+// narrow limits the keys of a filter to the group, and returns the members that were created after the
+// filter's range begins. It never leaves the keys nil without an error, because nil stands for all keys.
+func (s *groupScope) narrow(ctx context.Context, f *history.Filter) (newcomers, error) {
 	members, err := s.open(ctx)
 	if err != nil {
-		return nil, err
+		return newcomers{}, err
 	}
-	if keys == nil {
-		keys = slices.AppendSeq(make([]string, 0, members.Len()), members.All())
-		slices.Sort(keys)
-	} else {
-		keys = slices.DeleteFunc(slices.Clone(keys), func(id string) bool { return !members.Has(id) })
+	wanted := slices.Values(f.Keys)
+	if f.Keys == nil {
+		wanted = members.All()
+	}
+	keys, young := []string{}, newcomers{created: map[string]int64{}}
+	for id := range wanted {
+		created, ok := members.Created(id)
+		if !ok {
+			continue
+		}
+		keys = append(keys, id)
+		if at := created.UnixMilli(); at > max(f.From, 0) {
+			young.created[id], young.newest = at, max(young.newest, at)
+			f.Columns |= history.Key | history.Time
+		}
 	}
 	if err := members.Err(); err != nil {
-		return nil, err
+		return newcomers{}, err
 	}
+	slices.Sort(keys)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.read = append(s.read, keys...)
-	return keys, nil
+	f.Keys, s.read = keys, append(s.read, keys...)
+	return young, nil
 }
 
 // check returns an error if a device that was read can no longer be shown.
@@ -130,17 +141,6 @@ func (s *groupScope) close() {
 	if s != nil && s.members != nil {
 		s.members.Close()
 	}
-}
-
-// uncountedPart hides the size of a part, which includes the messages of other devices. The progress of
-// a query then counts parts.
-type uncountedPart struct{ history.Part }
-
-// Info implements history.Part.
-func (p uncountedPart) Info() history.PartInfo {
-	info := p.Part.Info()
-	info.Rows = 1
-	return info
 }
 
 // endingWriter fails once its context has ended, so that a slow client gets no further rows.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/export"
@@ -86,4 +87,14 @@ func TestAQueryEndsWhenOneOfItsDevicesLeaves(t *testing.T) {
 	if err != nil || !bytes.Contains(frames, []byte("has left your group")) {
 		t.Errorf("a client with frames got %q and %v", frames, err)
 	}
+}
+
+func TestAQueryBeginsAtTheCreationOfEachDevice(t *testing.T) {
+	rows := []history.Row{message("a", 50, `{"t":100}`), message("b", 45, `{"t":1}`), message("a", 40, `{"t":100}`), message("a", 30, `{"t":2}`), message("b", 20, `{"t":4}`)}
+	b := newBench(t, memoryPart{rows: rows})
+	b.groups.Created = map[string]time.Time{"a": time.UnixMilli(rows[3].Time)}
+	b.groups.Set(milan, "a", "b")
+	secret := b.Create(users.User{Name: "mia", Role: users.Viewer, Devices: milan})
+	apitest.Expect(t, b.As(secret, "POST", "sql", request("SELECT SUM(t) AS t FROM devices", "")), 200, `{"t":7}`, `"rowsScanned":3`)
+	apitest.Expect(t, b.As(secret, "POST", "sql", request("SELECT COUNT(*) AS n FROM devices", "")), 200, `{"n":3}`)
 }

@@ -62,15 +62,16 @@ func (r permittedReader) Open(ctx context.Context, source string, f history.Filt
 		return nil, err
 	}
 	inGroup := r.group != nil && source == history.Devices
+	var young newcomers
 	if inGroup {
-		if f.Keys, err = r.group.narrow(ctx, f.Keys); err != nil {
+		if young, err = r.group.narrow(ctx, &f); err != nil {
 			return nil, err
 		}
 	}
 	s, err = r.service.readerFor(r.user).Open(ctx, source, f)
 	if err == nil && inGroup {
 		for i, p := range s.Parts {
-			s.Parts[i] = uncountedPart{p}
+			s.Parts[i] = groupPart{p, young}
 		}
 	}
 	// The topic is not looked up first, because after a restore it may have a history but no log.

@@ -26,6 +26,9 @@ type Properties struct {
 	// Lease is stored separately (lease.go), and only [Store.ChangeLease] sets it. The store does
 	// not enforce leases. A [Check] does that.
 	Lease lease.Lease `json:"-"`
+	// Written is the exact time of the content, which [Store.Since] compares. Only reading a blob's
+	// properties sets it.
+	Written time.Time `json:"-"`
 }
 
 // Headers are the properties that clients set and get back as headers. Empty: none.
@@ -148,6 +151,7 @@ func (s *Store) readRecord(ref Ref, path string, withBlocks bool) (*Properties, 
 	if r.Size != info.Size() || r.Stamp != info.ModTime().UnixNano() {
 		return seen(info), nil, nil
 	}
+	r.Written = info.ModTime().UTC()
 	return &r.Properties, blocks, nil
 }
 
@@ -155,7 +159,7 @@ func (s *Store) readRecord(ref Ref, path string, withBlocks bool) (*Properties, 
 func seen(info os.FileInfo) *Properties {
 	at := info.ModTime().UTC()
 	return &Properties{
-		ETag: fmt.Sprintf("0x%X%X", at.UnixNano(), info.Size()), Created: at, Modified: at, Size: info.Size(),
+		ETag: fmt.Sprintf("0x%X%X", at.UnixNano(), info.Size()), Created: at, Modified: at, Written: at, Size: info.Size(),
 		Headers: Headers{ContentType: "application/octet-stream"},
 	}
 }
