@@ -83,7 +83,7 @@ func (r *markerRig) addDevice(id, site, text string) {
 	r.Want(http.StatusUnauthorized, "POST", "/devices/"+id+"/messages/events"+wiretest.ServiceVersion, "{}", "Authorization", r.DeviceToken("other"))
 
 	var blob struct{ HostName, ContainerName, BlobName, SasToken string }
-	r.Want(http.StatusOK, "POST", "/devices/"+id+"/files"+wiretest.ServiceVersion, `{"blobName":"log.txt"}`, "Authorization", r.DeviceToken(id)).Into(r.T, &blob)
+	r.Want(http.StatusOK, "POST", "/devices/"+id+"/files"+wiretest.ServiceVersion, `{"blobName":"`+text+`.txt"}`, "Authorization", r.DeviceToken(id)).Into(r.T, &blob)
 	r.Want(http.StatusCreated, "PUT", "/"+blob.ContainerName+"/"+blob.BlobName+blob.SasToken, text, "Authorization", wiretest.None, "x-ms-blob-type", "BlockBlob")
 
 	r.plugs[id] = r.plug(id)

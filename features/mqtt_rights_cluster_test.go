@@ -64,7 +64,7 @@ func TestMQTTRulesAndTagsReachTheGrantsOfAnotherNode(t *testing.T) {
 		t.Helper()
 		for id, g := range grants {
 			hubtest.Eventually(t, what, func() bool {
-				return g.MayRead(bus.Principal{}, "lamp/"+id) == lamp && g.MayRead(bus.Principal{}, "plug/"+id) == plug
+				return g.MayRead(&bus.Message{Topic: "lamp/" + id}) == lamp && g.MayRead(&bus.Message{Topic: "plug/" + id}) == plug
 			})
 		}
 	}

@@ -76,7 +76,7 @@ func (w *writer) message(record *sinks.Record) (m bus.Message, err error) {
 		return m, fmt.Errorf("the row is older than the sink's maximum age of %s", duration.Format(s.maxAge))
 	}
 	row := template.NewRow(&w.scanner, record)
-	m = bus.Message{Payload: record.Value, QoS: s.qos, Retain: s.retain}
+	m = bus.Message{Payload: record.Value, QoS: s.qos, Retain: s.retain, ClientID: w.partition.Topic}
 	if m.Topic, err = s.topic.Render(row); err != nil {
 		return m, err
 	}

@@ -155,7 +155,7 @@ func (h *handlers) findClients(ctx context.Context, r *router.Router, q *clientQ
 			if s.Connected() {
 				listed = wanted != offline && !reported[s.Process]
 			}
-			if !listed || !q.matches(s.Key, filtersOf(s)) {
+			if !listed || q.Group.hides(s) || !q.matches(s.Key, filtersOf(s)) {
 				continue
 			}
 			if out.Total++; q.wants(first, s.Key) {

@@ -53,6 +53,12 @@ func (g *groupQuery) has(key state.Key) bool {
 	return key.Who() == bus.Principal{Kind: bus.User, Name: g.User}
 }
 
+// hides reports whether a stored session belongs to a device outside the group, such as an earlier device
+// with a member's ID. The query may be nil.
+func (g *groupQuery) hides(s *state.Session) bool {
+	return g != nil && s.Kind == bus.Device && !group.Owns(g.members, device.ParseRef(s.Name).Device, group.CreationOf(s.Generation))
+}
+
 // hideBacklogs clears the backlogs of a limited user's own sessions, which include the messages of all devices.
 func hideBacklogs(clients []Client) {
 	for i := range clients {
@@ -101,6 +107,6 @@ func (h *handlers) clearable(ctx context.Context, c *rest.Call) (may func(*bus.M
 	}
 	// Clearing publishes an empty message, which the topic's subscribers get.
 	return func(m *bus.Message) bool {
-		return (m.From == principalOf(c) || grant.MayRead(m.From, m.Topic)) && grant.MayPublish(m.Topic)
+		return (m.From == principalOf(c) || grant.MayRead(m)) && grant.MayPublish(m.Topic)
 	}, grant.Release, nil
 }

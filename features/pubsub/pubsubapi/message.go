@@ -49,6 +49,9 @@ func (s *selection) describe(m *bus.Message) Message {
 	}
 	if !s.anonymous {
 		out.From = Identity{m.From.Kind.String(), m.From.Name, m.ClientID}
+		if m.From.Kind == bus.Sink {
+			out.From.ClientID = "" // the field has the sink's source, which is no client ID
+		}
 	}
 	n := min(len(m.Payload), s.payloadBytes)
 	if !utf8.Valid(m.Payload) {

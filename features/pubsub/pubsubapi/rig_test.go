@@ -119,7 +119,7 @@ func (a allTopics) Admit(context.Context, *bus.Hello, func()) (router.Grant, err
 func (a allTopics) Lookup(context.Context, bus.Principal) (router.Grant, error)     { return a, nil }
 func (allTopics) MayPublish(string) bool                                            { return true }
 func (allTopics) Undecided() bool                                                   { return false }
-func (allTopics) MayRead(bus.Principal, string) bool                                { return true }
+func (allTopics) MayRead(*bus.Message) bool                                         { return true }
 func (allTopics) Subscribed(string)                                                 {}
 func (allTopics) Generation() string                                                { return "1" }
 func (allTopics) Release()                                                          {}
@@ -136,7 +136,7 @@ func (o *oneFilter) ForRequest(context.Context, users.User) (router.Grant, error
 	return o, nil
 }
 
-func (o *oneFilter) MayRead(_ bus.Principal, topic string) bool {
-	return mqtttopic.Match(o.readable, topic)
+func (o *oneFilter) MayRead(m *bus.Message) bool {
+	return mqtttopic.Match(o.readable, m.Topic)
 }
 func (o *oneFilter) Release() { o.held-- }

@@ -64,7 +64,7 @@ func (s *selection) release() {
 
 func (s *selection) takes(m *bus.Message) bool {
 	_, alive := m.Remaining(s.now)
-	return alive && (s.filter == "" || mqtttopic.Match(s.filter, m.Topic)) && (s.grant == nil || s.grant.MayRead(m.From, m.Topic))
+	return alive && (s.filter == "" || mqtttopic.Match(s.filter, m.Topic)) && (s.grant == nil || s.grant.MayRead(m))
 }
 
 func principalOf(c *rest.Call) bus.Principal {

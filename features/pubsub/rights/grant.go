@@ -51,9 +51,9 @@ func (g *grant) MayPublish(topic string) bool {
 }
 
 // MayRead implements router.Grant.
-func (g *grant) MayRead(from bus.Principal, topic string) bool {
+func (g *grant) MayRead(m *bus.Message) bool {
 	now := g.rights.Load()
-	return now.Allows(rules.Subscribe, topic) && (now.limit == nil || now.limit.mayRead(from))
+	return now.Allows(rules.Subscribe, m.Topic) && (now.limit == nil || now.limit.mayRead(m))
 }
 
 // Subscribed implements router.Grant.

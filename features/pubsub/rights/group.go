@@ -23,20 +23,23 @@ const watchTimeout = 2 * time.Second
 // limit is what the grant of a limited user knows besides its topics. It is immutable.
 type limit struct {
 	condition string
-	members   group.Members   // nil until they are known
-	sinks     map[string]bool // the MQTT sinks whose topics the user may read
+	members   group.Members         // nil until they are known
+	sinks     map[string]sinkSource // the MQTT sinks whose topics the user may read
 }
 
 func (l *limit) has(deviceID string) bool { return l.members != nil && l.members.Has(deviceID) }
 
 // mayRead reports whether the user may read what a client has published. The messages of other users are
 // hidden, because they may be about any device.
-func (l *limit) mayRead(from bus.Principal) bool {
-	switch from.Kind {
+func (l *limit) mayRead(m *bus.Message) bool {
+	switch m.From.Kind {
 	case bus.Device:
-		return l.has(device.ParseRef(from.Name).Device)
+		return l.members != nil && group.Owns(l.members, device.ParseRef(m.From.Name).Device, time.UnixMilli(m.Time))
 	case bus.Sink:
-		return l.sinks[from.Name]
+		// A sink with this name may have read another topic before. A message of an earlier release does
+		// not name its source, so its time decides.
+		source, ok := l.sinks[m.From.Name]
+		return ok && (m.ClientID == source.topic || m.ClientID == "" && m.Time >= source.since)
 	default:
 		return false
 	}
@@ -53,10 +56,12 @@ func (g *grant) Undecided() bool {
 func (k *Keeper) limitLocked(g *grant) *limit {
 	var l *limit
 	if u := g.client.User; u.Limited() && !g.client.Disabled {
-		l = &limit{condition: u.Devices, sinks: map[string]bool{}}
+		l = &limit{condition: u.Devices, sinks: map[string]sinkSource{}}
 		u.AlarmTopics = []string{k.alarmTopic}
-		for name, topic := range k.sinkTopics {
-			l.sinks[name] = u.MayRead(k.o.Hub, topic)
+		for name, source := range k.sinkTopics {
+			if u.MayRead(k.o.Hub, source.topic) {
+				l.sinks[name] = source
+			}
 		}
 	}
 	if g.members != nil && (l == nil || l.condition != g.watched) {

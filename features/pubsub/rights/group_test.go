@@ -28,7 +28,7 @@ func TestAGrantFollowsTheGroupOfItsUser(t *testing.T) {
 		t.Helper()
 		got := ""
 		for _, id := range []string{"a", "b"} {
-			if g.MayRead(bus.Principal{Kind: bus.Device, Name: id + "/module"}, "x") {
+			if g.MayRead(&bus.Message{From: bus.Principal{Kind: bus.Device, Name: id + "/module"}, Topic: "x"}) {
 				got += id
 			}
 		}
@@ -56,5 +56,20 @@ func TestAGrantFollowsTheGroupOfItsUser(t *testing.T) {
 	person.Release()
 	if g.Release(); groups.Open() != 0 {
 		t.Errorf("%d sets are still open", groups.Open())
+	}
+}
+
+func TestASinksMessageBelongsToTheTopicOfItsRow(t *testing.T) {
+	l := limit{sinks: map[string]sinkSource{"live": {topic: "milan", since: 20}}}
+	for _, c := range []struct {
+		sink, source string
+		time         int64
+		want         bool
+	}{
+		{"live", "milan", 10, true}, {"live", "rome", 30, false}, {"live", "", 19, false}, {"live", "", 20, true}, {"other", "", 30, false},
+	} {
+		if got := l.mayRead(&bus.Message{From: bus.Principal{Kind: bus.Sink, Name: c.sink}, ClientID: c.source, Time: c.time}); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
 	}
 }

@@ -74,7 +74,7 @@ type Keeper struct {
 	mu         sync.Mutex // guards the following, and the fields of each grant that say so
 	policy     *rules.Policy
 	directory  *users.Directory
-	sinkTopics map[string]string // see mqttSinks
+	sinkTopics map[string]sinkSource // see mqttSinks
 	alarmTopic string
 	grants     map[bus.Principal]*grant // the first of a list
 	selected   map[string][]string      // what the live query has reported, by device ID
@@ -92,17 +92,23 @@ func New(o Options) *Keeper {
 // mqttSinks describes the MQTT sinks by their names.
 type mqttSinks struct {
 	levels map[string]string // the first level of the MQTT topic
-	topics map[string]string // the topic whose rows the sink publishes
+	topics map[string]sinkSource
+}
+
+// sinkSource is the topic whose rows a sink publishes.
+type sinkSource struct {
+	topic string
+	since int64 // the sink has read no other topic since this time, in Unix milliseconds
 }
 
 // decodeSinks returns the MQTT sinks. A sink that cannot be decoded does not run.
 func decodeSinks(values map[string][]byte, _ mqttSinks) mqttSinks {
-	all := mqttSinks{map[string]string{}, map[string]string{}}
+	all := mqttSinks{map[string]string{}, map[string]sinkSource{}}
 	for key, value := range values {
 		if stored, err := definition.DecodeStored(value); err == nil {
 			if level, ok := stored.Definition.MQTTFirstLevel(); ok {
 				name := strings.TrimPrefix(key, settings.Sink)
-				all.levels[name], all.topics[name] = level, stored.Definition.Topic
+				all.levels[name], all.topics[name] = level, sinkSource{stored.Definition.Topic, stored.Created.UnixMilli()}
 			}
 		}
 	}

@@ -25,12 +25,12 @@ func TestAnOpenGrantFollowsTheRules(t *testing.T) {
 	r.CreateDevice("zigbee2mqtt")
 	g, squatter := r.connect(bus.Device, "z2m", "", nil), r.connect(bus.Device, "zigbee2mqtt", "", nil)
 	rule := r.allow(rules.Subject{Device: "z2m"}, "zigbee2mqtt/#")
-	if !g.MayPublish("zigbee2mqtt/x") || squatter.MayRead(bus.Principal{}, "zigbee2mqtt/x") {
+	if !g.MayPublish("zigbee2mqtt/x") || squatter.MayRead(&bus.Message{Topic: "zigbee2mqtt/x"}) {
 		t.Error("the rule has not reached the grants")
 	}
 	r.allow(rules.Subject{Device: "z2m"}, "zigbee2mqtt/#") // changes nothing
 	r.check(r.Revoke(t.Context(), rule.ID, device.Audit{}))
-	if g.MayRead(bus.Principal{}, "zigbee2mqtt/x") || r.twins != 0 {
+	if g.MayRead(&bus.Message{Topic: "zigbee2mqtt/x"}) || r.twins != 0 {
 		t.Errorf("the rule is still in force, or %d twins were read", r.twins)
 	}
 	object := "mqtt/rules/" + rule.ID + " device z2m publish=zigbee2mqtt/# subscribe=zigbee2mqtt/#"
@@ -79,7 +79,7 @@ func TestAUserSignsInWithTheCurrentSecret(t *testing.T) {
 	r.check(err)
 	secret := r.rotate("ops")
 	r.refresh()
-	if revoked != 2 || grants[0].MayRead(bus.Principal{}, "a") || grants[2].MayPublish("a") || !looked.MayPublish("a") {
+	if revoked != 2 || grants[0].MayRead(&bus.Message{Topic: "a"}) || grants[2].MayPublish("a") || !looked.MayPublish("a") {
 		t.Errorf("after a rotation, %d connections were revoked", revoked)
 	}
 	for _, wrong := range []string{old, other, "", secret + " "} {
@@ -91,7 +91,7 @@ func TestAUserSignsInWithTheCurrentSecret(t *testing.T) {
 	delete(r.accounts, "ops")
 	r.changes++
 	r.refresh()
-	if _, err := r.Lookup(t.Context(), who); !errors.Is(err, ingest.ErrUnauthorized) || revoked != 3 || looked.MayRead(bus.Principal{}, "a") || again.Generation() != looked.Generation() {
+	if _, err := r.Lookup(t.Context(), who); !errors.Is(err, ingest.ErrUnauthorized) || revoked != 3 || looked.MayRead(&bus.Message{Topic: "a"}) || again.Generation() != looked.Generation() {
 		t.Errorf("after the deletion, %d connections were revoked (%v)", revoked, err)
 	}
 	for _, g := range append(grants, again, looked.(*grant)) {
@@ -111,7 +111,7 @@ func TestTagsAreReadOnlyUntilTheLiveQueryConfirmsThem(t *testing.T) {
 	expect := func(when string, allowed bool, reads int) {
 		t.Helper()
 		r.twins = 0
-		if r.recheck(t.Context()); g.MayRead(bus.Principal{}, "lights/d") != allowed || r.twins != reads {
+		if r.recheck(t.Context()); g.MayRead(&bus.Message{Topic: "lights/d"}) != allowed || r.twins != reads {
 			t.Fatalf("%s: want %t after %d reads, got %d reads", when, allowed, reads, r.twins)
 		}
 	}

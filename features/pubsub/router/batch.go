@@ -52,7 +52,7 @@ const maxIDs = 256
 // false if the delivery has to wait for an acknowledgement or for the grant.
 func (s *session) offerLocked(b *batch, d bus.Delivery, retained bool) bool {
 	m := d.Message
-	if !s.grant.MayRead(m.From, m.Topic) {
+	if !s.grant.MayRead(m) {
 		if s.awaitsGrantLocked() {
 			return false
 		}

@@ -12,12 +12,14 @@ import (
 func (r *Router) withRecords(from state.Ref, joined int64, key []byte, all []bus.Message, use func([]eventlog.Record)) {
 	size := 0
 	for i := range all {
-		size += state.MaxOverhead + len(from.Name) + len(from.ClientID) + len(all[i].Topic) + len(all[i].Properties) + len(all[i].Payload)
+		size += state.MaxOverhead + len(from.Name) + len(from.ClientID) + len(all[i].ClientID) + len(all[i].Topic) + len(all[i].Properties) + len(all[i].Payload)
 	}
 	values, list := make([]byte, 0, size), r.recordLists.Get().(*[]eventlog.Record)
 	for i := range all {
 		m := state.Message{Message: all[i]}
-		m.From, m.ClientID = from.Who(), from.ClientID
+		if m.From = from.Who(); from.Kind != bus.Sink { // a sink has named its source
+			m.ClientID = from.ClientID
+		}
 		if m.Retain {
 			m.Conn, m.Joined = from.Conn, joined
 		}

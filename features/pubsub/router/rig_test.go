@@ -67,7 +67,7 @@ func (r *rig) Lookup(_ context.Context, who bus.Principal) (Grant, error) {
 	return r, nil
 }
 
-func (r *rig) MayPublish(topic string) bool { return r.MayRead(bus.Principal{}, topic) }
+func (r *rig) MayPublish(topic string) bool { return r.MayRead(&bus.Message{Topic: topic}) }
 func (r *rig) Undecided() bool              { return r.undecided.Load() }
 func (r *rig) Generation() string           { return "1" }
 func (r *rig) Release()                     {}
@@ -78,8 +78,8 @@ func (r *rig) Subscribed(string) {
 	}
 }
 
-func (r *rig) MayRead(_ bus.Principal, topic string) bool {
-	_, closed := r.closed.Load(topic)
+func (r *rig) MayRead(m *bus.Message) bool {
+	_, closed := r.closed.Load(m.Topic)
 	return !closed
 }
 

@@ -22,8 +22,9 @@ type Rights interface {
 type Grant interface {
 	// MayPublish lists a refusal if the answer is no. A disabled device may publish nothing.
 	MayPublish(topic string) bool
-	// MayRead reports whether the client may read what somebody has published to a topic.
-	MayRead(from bus.Principal, topic string) bool
+	// MayRead reports whether the client may read a message. The answer can depend on the message's
+	// topic, publisher and time.
+	MayRead(m *bus.Message) bool
 	// Undecided reports that the client's group of devices is unknown for now. The other methods then
 	// refuse what they might allow later.
 	Undecided() bool

@@ -49,7 +49,7 @@ type Message struct {
 
 	// The broker sets the following fields.
 	From     Principal
-	ClientID string // of a user's connection
+	ClientID string // of a user's connection; a sink sets this field itself, to the topic that it reads
 	Offset   int64  // position in the broker's log
 	Time     int64  // of the publication, in Unix milliseconds
 }
