@@ -105,6 +105,8 @@ type AdminOptions struct {
 	// Routes returns the routes of the node's features. NewAdmin calls it once, and the handlers may
 	// keep the Admin for [Admin.Permit] and [Admin.Endless]. It may be nil.
 	Routes func(*Admin) []rest.Route
+	// Revoked is [NonAdminHub.Revoked].
+	Revoked func(ctx context.Context, deviceID string) (bool, error)
 	// KeySource describes what could give a device its keys later, such as "the enrollment serial". It
 	// returns empty text if nothing could. It may be nil.
 	KeySource func(ctx context.Context, deviceID string) (string, error)

@@ -98,7 +98,9 @@ func (a *Admin) putDevice(ctx context.Context, c *rest.Call) error {
 	if in, err = in.keepIssued(ctx, a.o.Hub, ref, create); err != nil {
 		return err
 	}
+	hub := a.o.Hub
 	if !c.User.May(users.Administer) {
+		hub = NonAdminHub{hub, a.o.Revoked}
 		if match, create, err = a.keepCredentials(ctx, c, ref, in, match, create); err != nil {
 			return err
 		}
@@ -111,11 +113,11 @@ func (a *Admin) putDevice(ctx context.Context, c *rest.Call) error {
 	if match == "" {
 		status = http.StatusCreated
 	}
-	e, err := a.o.Hub.PutIdentity(ctx, change)
+	e, err := hub.PutIdentity(ctx, change)
 	if match == "" && !create && (errors.Is(err, device.ErrExists) || errors.Is(err, device.ErrModuleExists)) {
 		status = http.StatusOK
 		change.IfMatch = "*"
-		e, err = a.o.Hub.PutIdentity(ctx, change)
+		e, err = hub.PutIdentity(ctx, change)
 	}
 	if err != nil {
 		return err

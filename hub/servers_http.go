@@ -59,7 +59,8 @@ func (n *nodeServers) sharedPort(in *intake, health api.Health) (http.Handler, e
 // service is the interface that the SDKs of services know.
 func (n *nodeServers) service(limiter *admission.Limiter, filters *ipFilters) (*api.Service, error) {
 	return api.NewService(api.ServiceOptions{
-		Hub: n.node, Methods: n.node, Commands: n.node, Files: n.node, Jobs: n.node, BlobJobs: n.blobJobs, Configurations: n.node,
+		Hub:     api.NonAdminHub{Hub: n.node, Revoked: n.node.Revoked},
+		Methods: n.node, Commands: n.node, Files: n.node, Jobs: n.node, BlobJobs: n.blobJobs, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Routes: n.features.serviceRoutes,
 		Policies: n.policies, Sealer: n.sealer, Hostnames: n.cfg.Hostnames, Skew: admission.ClockSkew,
 		Throttle: limiter, Pools: n.Env.Pools, Accepts: filters.Accepts(ipfilter.Service),
@@ -78,7 +79,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Queries: n.node, Live: liveQueries{n.node}, Latest: n.node, Indexes: n.node, Moves: n.node, Histories: n.node, Verdicts: n.node,
 		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, References: referencesAdapter{n.node}, TopicManager: n.topicManager(),
 		Groups: n.groups, GroupDevices: n.node, Tags: n.groupTags, UserWarnings: n.userWarnings,
-		Routes: n.features.adminRoutes, KeySource: n.features.keySource, IsGateway: n.Env.IsGateway(),
+		Routes: n.features.adminRoutes, KeySource: n.features.keySource, Revoked: n.node.Revoked, IsGateway: n.Env.IsGateway(),
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
 		Topics:     n.settledTopics(),
 		Exports:    n.exportAdapter(),

@@ -65,6 +65,9 @@ type Attempt struct {
 	From     string `json:"from,omitempty"` // the hub that the device leaves; empty unless it moves
 	Why      string `json:"why,omitempty"`
 	Reset    bool   `json:"reset,omitempty"` // the twin is replaced by the initial twin
+	// Keyless says that the device has asked for a certificate, and must not be given the key that it has
+	// proved. A gateway receives the keys of its children, and could obtain a certificate with that key.
+	Keyless bool `json:"keyless,omitempty"`
 	// Twin is the initial twin, if the allocation webhook gave one in place of the enrollment's.
 	Twin *Twin `json:"twin,omitempty"`
 	// Source is the device on the hub that it leaves, and Target the device on the chosen hub.

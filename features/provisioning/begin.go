@@ -46,7 +46,8 @@ func (g *Registrar) begin(ctx context.Context, a *ingest.Applicant, p *attest.Pr
 // therefore writes nothing to the log.
 func sameOutcome(old, r *enrollment.Registration) bool {
 	if r.Attempt != nil {
-		return r.Operation == old.Operation && bytes.Equal(r.StorageRootKey, old.StorageRootKey)
+		return r.Operation == old.Operation && bytes.Equal(r.StorageRootKey, old.StorageRootKey) &&
+			old.Attempt != nil && r.Attempt.Keyless == old.Attempt.Keyless
 	}
 	return old.Status == enrollment.Failed && r.ErrorCode == old.ErrorCode && r.ErrorMessage == old.ErrorMessage
 }
@@ -60,6 +61,8 @@ func (g *Registrar) next(ctx context.Context, a *ingest.Applicant, p *attest.Pro
 	// An attempt that has begun to change devices must be finished. If its enrollment is disabled, the
 	// attempt rests, and the device is told that it has failed.
 	if r.Attempt != nil && (!p.Enrollment.Disabled || r.Attempt.Target != nil) {
+		r.Attempt = new(*r.Attempt) // the newest request decides which credential the device expects
+		r.Attempt.Keyless = isKeyless(p, request, r.Attempt.Hub)
 		return r, nil
 	}
 	r.Operation = assign.NewOperation(a.ID)
@@ -87,12 +90,11 @@ func (g *Registrar) open(ctx context.Context, a *ingest.Applicant, p *attest.Pro
 	if err != nil {
 		return r, err
 	}
-	if choice.Hub != enrollment.OwnHub {
-		if err := g.mayLeave(ctx, now.device, choice.Hub, request); err != nil {
-			return r, err
-		}
+	if err := g.mayAssign(ctx, now.device, choice.Hub, request); err != nil {
+		return r, err
 	}
 	r.Attempt = &enrollment.Attempt{Hub: choice.Hub, DeviceID: now.device, Why: choice.Why, Reset: e.Reprovision == enrollment.Reset, Twin: choice.Twin}
+	r.Attempt.Keyless = isKeyless(p, request, choice.Hub)
 	if now.hub != choice.Hub {
 		r.Attempt.From = now.hub
 	}
@@ -105,9 +107,18 @@ func (g *Registrar) open(ctx context.Context, a *ingest.Applicant, p *attest.Pro
 	return g.o.Assigner.Prepare(ctx, r, p)
 }
 
-// mayLeave checks that a device may be assigned to a linked hub, which knows nothing of this hub's CA.
-func (g *Registrar) mayLeave(ctx context.Context, deviceID, hub string, request *request) error {
-	if request.csr != nil {
+// isKeyless returns the value of [enrollment.Attempt.Keyless] for a request.
+func isKeyless(p *attest.Proof, request *request, hub string) bool {
+	return request.csr != nil && p.Certificate == nil && hub == enrollment.OwnHub
+}
+
+// mayAssign checks what the chosen hub cannot check. A linked hub knows nothing of this hub's CA, and the
+// own hub notices a revoked ID only in a change that creates the device or gives it credentials.
+func (g *Registrar) mayAssign(ctx context.Context, deviceID, hub string, request *request) error {
+	switch own := hub == enrollment.OwnHub; {
+	case own && request.csr == nil:
+		return nil
+	case !own && request.csr != nil:
 		return linkedHubFailure(hub)
 	}
 	blocked, err := g.o.Blocked(ctx, deviceID)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/group/protect"
@@ -33,13 +32,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		Attester: &attest.Attester{Catalog: enrolled, Sealer: p.Sealer, Revoked: p.DeviceCAs.Revoked, Now: now, Skew: admission.ClockSkew},
 		Assigner: &assign.Assigner{Catalog: enrolled, Links: links, OwnHub: p.Config.Hostnames[0]},
 		Choose:   allocator.Choose, Issuer: p.Issuer,
-		Blocked: func(ctx context.Context, deviceID string) (bool, error) {
-			// No device is blocked until all nodes know issued certificates, and an older node cannot answer.
-			if !shared.Has(settings.IdentityReady) {
-				return false, nil
-			}
-			return p.Actors.Registry.Blocked(ctx, deviceID)
-		},
+		Blocked: p.Actors.Revoked,
 		Accepts: p.Access.Accepts, Throttle: p.Access.Limiter.Registration, Refused: p.Refused,
 		Now: now, Registerer: p.Registerer,
 	})
@@ -48,7 +41,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		links.Close()
 		return nil, err
 	}
-	o := provisioningapi.Options{Catalog: enrolled, Sealer: p.Sealer, Hostnames: p.Config.Hostnames, GroupTags: p.GroupTags, Logger: p.Logger}
+	o := provisioningapi.Options{Catalog: enrolled, Identity: p.Actors.Registry.Identity, Sealer: p.Sealer, Hostnames: p.Config.Hostnames, GroupTags: p.GroupTags, Logger: p.Logger}
 	return &hub.Hooks{
 		AdminRoutes: func(a *api.Admin) []rest.Route {
 			return slices.Concat(provisioningapi.AdminRoutes(o, a.Permit), provisioningapi.LinkedHubRoutes(links))

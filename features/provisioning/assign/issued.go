@@ -35,6 +35,10 @@ func Revoked(deviceID string) *enrollment.Failure {
 // applicant's credentials. Many devices register at every start and ask for a certificate only once, and
 // a device that asks again needs its old certificate until the new one has arrived.
 func (a *attempt) keepsCertificate(d *hubs.Device) bool {
-	return len(d.Issued.Certificates()) > 0 && a.proof.Enrollment.IssuesCertificates() && d.Origin != nil &&
-		strings.EqualFold(d.Origin.RegistrationID, a.r.ID) && strings.EqualFold(d.Origin.GroupID, a.proof.Group())
+	return len(d.Issued.Certificates()) > 0 && a.proof.Enrollment.IssuesCertificates() && a.registered(d)
+}
+
+// registered reports whether the device's last registration was that of the applicant.
+func (a *attempt) registered(d *hubs.Device) bool {
+	return d.Origin != nil && strings.EqualFold(d.Origin.RegistrationID, a.r.ID) && strings.EqualFold(d.Origin.GroupID, a.proof.Group())
 }

@@ -32,6 +32,9 @@ func (a *attempt) placeTarget(ctx context.Context, target hubs.Hub, from *depart
 		return a.enable(ctx, target, d, from)
 	case d != nil:
 		return a.takeOver(ctx, target, d, from)
+	case a.r.Attempt.Keyless && (a.proof.Enrollment.Edge || from != nil && from.IoTEdge):
+		return hubs.Device{}, &enrollment.Failure{Code: enrollment.CodeNoCertificate,
+			Message: "the device is an edge gateway, which signs in with its key; register it without a certificate request"}
 	case a.r.Attempt.Hub == enrollment.OwnHub && from == nil && len(a.Links.List()) == 1:
 		created, _, err := target.Create(ctx, a.newDevice(), a.initialTwin(), a.audit)
 		return created, err
@@ -56,7 +59,7 @@ func (a *attempt) dropCreated(ctx context.Context) {
 }
 
 func (a *attempt) newDevice() hubs.Device {
-	d := hubs.Device{Identity: device.Identity{DeviceID: a.r.Attempt.DeviceID, IoTEdge: a.proof.Enrollment.Edge}}
+	d := hubs.Device{Identity: device.Identity{DeviceID: a.r.Attempt.DeviceID, IoTEdge: a.proof.Enrollment.Edge, Auth: device.Auth{Type: device.AuthNone}}}
 	a.giveCredentials(&d)
 	return d
 }
@@ -143,19 +146,27 @@ func (a *attempt) live(d *hubs.Device) bool {
 }
 
 func (a *attempt) giveCredentials(d *hubs.Device) {
-	if a.keepsCertificate(d) {
-		d.Origin = a.proof.Origin(a.r.ID, d.Origin)
-		return
+	switch c := a.proof.Certificate; {
+	case a.keepsCertificate(d):
+	case a.r.Attempt.Keyless:
+		// The new certificate will replace keys and thumbprints, but not the certificates of another holder.
+		if len(d.Issued.Certificates()) > 0 {
+			d.Auth = device.Auth{Type: device.AuthNone}
+		}
+	case c != nil:
+		d.Keys, d.Auth = a.proof.Keys, device.Auth{Type: device.AuthSelfSigned, PrimaryThumbprint: c.SHA256, SecondaryThumbprint: c.SHA256}
+	default:
+		d.Keys, d.Auth = a.proof.Keys, device.Auth{Type: device.AuthSAS}
 	}
-	d.Origin, d.Keys, d.Auth = a.proof.Origin(a.r.ID, d.Origin), a.proof.Keys, device.Auth{Type: device.AuthSAS}
-	if c := a.proof.Certificate; c != nil {
-		d.Auth = device.Auth{Type: device.AuthSelfSigned, PrimaryThumbprint: c.SHA256, SecondaryThumbprint: c.SHA256}
-	}
+	d.Origin = a.proof.Origin(a.r.ID, d.Origin)
 }
 
 func (a *attempt) hasCredentials(d *hubs.Device) bool {
 	if a.keepsCertificate(d) {
 		return true
+	}
+	if a.r.Attempt.Keyless {
+		return a.registered(d)
 	}
 	if c := a.proof.Certificate; c != nil {
 		return d.Auth.Type == device.AuthSelfSigned && strings.EqualFold(d.Auth.PrimaryThumbprint, c.SHA256)

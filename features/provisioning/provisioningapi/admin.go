@@ -161,7 +161,7 @@ func (k adminCollection) putOne(ctx context.Context, c *rest.Call, id string) (e
 	return c.Reply(status, rest.Marshal(struct {
 		*document.Enrollment
 		Warnings []string `json:"warnings,omitempty"`
-	}{&d, k.groupTags().Warnings(tagWritersOf(e)...)}))
+	}{&d, append(k.parentWarnings(ctx, &e), k.groupTags().Warnings(tagWritersOf(e)...)...)}))
 }
 
 func (k adminCollection) postBulk(ctx context.Context, c *rest.Call) error {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -82,6 +83,26 @@ func KeySource(ctx context.Context, catalog Catalog, deviceID string) (string, e
 		}
 		after = enrollment.Key(found[len(found)-1].ID)
 	}
+}
+
+// parentWarnings warns if an enrollment's key can reach a gateway, because the enrollment's device exists
+// and has a parent. An operator may have created that child before the enrollment.
+func (h handlers) parentWarnings(ctx context.Context, e *enrollment.Enrollment) (warnings []string) {
+	if h.identity == nil || e.Group || e.Attestation == enrollment.X509 {
+		return nil
+	}
+	id := cmp.Or(e.DeviceID, e.ID)
+	d, err := h.identity(ctx, device.Ref{Device: id})
+	if err != nil && !errors.Is(err, device.ErrNotFound) {
+		return []string{fmt.Sprintf("cannot check whether the device %s has a parent, which could receive its key; run gemello device show", id)}
+	}
+	for _, scope := range slices.Compact(slices.Clone(d.Identity.Scopes())) {
+		if gateway, ok := device.ScopeOwner(scope); ok && gateway != id {
+			warnings = append(warnings, fmt.Sprintf("the device %s already exists as a child of the gateway %s, which can receive the device's key if the device registers "+
+				"without a certificate request; if you did not expect that parent, delete the device", id, gateway))
+		}
+	}
+	return warnings
 }
 
 // sameAttestation compares the credentials of two enrollments, except for symmetric keys.

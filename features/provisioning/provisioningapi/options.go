@@ -1,10 +1,12 @@
 package provisioningapi
 
 import (
+	"context"
 	"log/slog"
 	"net/http"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment/document"
 	"github.com/gemello/gemello/device/group/protect"
@@ -15,6 +17,8 @@ type Options struct {
 	Catalog   Catalog
 	Sealer    *credential.Sealer
 	Hostnames []string // of the own hub; the first name is shown
+	// Identity reads a device of the own hub, for warnings. It may be nil.
+	Identity func(context.Context, device.Ref) (device.Entry, error)
 	// GroupTags returns the tags that the groups of limited users depend on. It may be nil.
 	GroupTags func() protect.Tags
 	Logger    *slog.Logger // records who was shown keys; nil: discard
@@ -23,6 +27,7 @@ type Options struct {
 // handlers has the operations that the two APIs share.
 type handlers struct {
 	catalog   Catalog
+	identity  func(context.Context, device.Ref) (device.Entry, error)
 	objects   document.Converter
 	log       *slog.Logger
 	groupTags func() protect.Tags
@@ -35,7 +40,7 @@ func newHandlers(o Options) handlers {
 	if o.GroupTags == nil {
 		o.GroupTags = func() protect.Tags { return nil }
 	}
-	return handlers{o.Catalog, document.Converter{Sealer: o.Sealer, Hostnames: o.Hostnames}, o.Logger, o.GroupTags}
+	return handlers{o.Catalog, o.Identity, document.Converter{Sealer: o.Sealer, Hostnames: o.Hostnames}, o.Logger, o.GroupTags}
 }
 
 // logKeys records that a response contains keys. The ID is empty for a list.
