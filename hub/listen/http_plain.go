@@ -18,6 +18,9 @@ type peekConn struct {
 	peeked []byte
 }
 
+// NetConn returns the wrapped connection, in which the gate of TLS handshakes finds the client.
+func (c *peekConn) NetConn() net.Conn { return c.Conn }
+
 // beginsWith reads up to the first byte that differs from prefix. After an error, the next read fails too.
 func (c *peekConn) beginsWith(prefix string) bool {
 	var b [1]byte

@@ -66,7 +66,11 @@ func NewGate(turns int) *Gate {
 func (g *Gate) Config(listener string, base *tls.Config) *tls.Config {
 	noCPU := g.turnedAway.WithLabelValues(listener, "cpu")
 	pass := func(hello *tls.ClientHelloInfo) error {
-		c := hello.Conn.(*Budget).Conn.(*Conn)
+		below := hello.Conn
+		if wrapper, ok := below.(interface{ NetConn() net.Conn }); ok {
+			below = wrapper.NetConn()
+		}
+		c := below.(*Budget).Conn.(*Conn)
 		switch {
 		case c.turn.Load() != nil:
 			return nil
