@@ -58,7 +58,7 @@ const MaxBulk = 100
 // Errors that the table maps to responses, besides those of package device.
 var (
 	ErrUnauthorized = errors.New("unauthorized")
-	ErrForbidden    = errors.New("permission denied") // admin API only: the user lacks a right
+	ErrForbidden    = errors.New("permission denied") // the caller lacks a right
 	ErrConflict     = errors.New("conflict")          // admin API only
 	ErrSQL          = errors.New("invalid query")     // admin API only: the text says where
 	ErrQueryLimit   = errors.New("query too large")   // admin API only: the text gives advice
