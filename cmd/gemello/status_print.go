@@ -237,7 +237,8 @@ func (s *nodeSummary) printProblems(b *strings.Builder) {
 		core := strings.HasPrefix(c.Name, "devices ") || strings.HasPrefix(c.Name, "pipelines ")
 		// A cluster without shared file storage is healthy until a client tries to upload.
 		uploads := c.Name == "uploads"
-		if c.State == api.Available && !uploads || core && noLog || c.Name == "history" && s.History != nil {
+		filled := c.Name == "mqtt broker" && c.Cause != "" // the cause names who fills the broker's log
+		if c.State == api.Available && !filled && !uploads || core && noLog || c.Name == "history" && s.History != nil {
 			continue
 		}
 		verb := "is"

@@ -48,7 +48,7 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 				hooks.Broker = wrap(s)
 			}
 			admin = pubsubapi.Options{
-				Router: s.Router, NotReady: s.NotReady, Rights: keeper, Groups: p.Groups,
+				Router: s.Router, NotReady: s.NotReady, Rights: keeper, Groups: p.Groups, MaxMessage: hub.MQTTLimit(p.Config, p.Actors),
 				Node: p.Node, Peers: p.Actors, Audit: p.Actors.SharedSettings().Audit, Now: p.Clock.Now,
 			}
 			hooks.Reporter = func(next actors.Reporter) actors.Reporter { return pubsubapi.Reporter(admin, next) }
@@ -64,7 +64,10 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 }
 
 func supervisorOptions(p *hub.Parts, r router.Rights, role *lead.Role) supervisor.Options {
-	shares := &p.Memory.Shares
+	shares, logBytes := &p.Memory.Shares, p.Config.MQTT.RetentionBytes
+	if total := p.Config.Log.RetentionBytes; total > 0 && !p.Log.Remote() {
+		logBytes = min(logBytes, total)
+	}
 	return supervisor.Options{
 		Hub: p.Config.Hub, LogTopic: logTopic(p.Config),
 		Claim:   func(ctx context.Context) error { return p.Topics.Claim(ctx, topics(p.Config.Hub)...) },
@@ -73,7 +76,8 @@ func supervisorOptions(p *hub.Parts, r router.Rights, role *lead.Role) superviso
 		Leads:  func() bool { return role.Leads() && (p.OtherNodes != nil || p.Actors.Runs(0)) },
 		Limits: state.Limits{RetainedBytes: shares.MQTTRetained, SessionBytes: shares.MQTTSessions},
 		Router: router.Options{
-			Log: p.Log, Rights: r, Refused: p.Refused, OrphanedWill: orphanedWills(p),
+			Log: p.Log, Rights: r, Refused: p.Refused, OrphanedWill: orphanedWills(p), LogBytes: int64(logBytes),
+			Upgraded: func() bool { return p.Actors.SharedSettings().Has(settings.ProtectionsReady) },
 			// The router's appends take half as much again as its cache.
 			CacheBytes: shares.MQTTRouter / 3, SubscriptionBytes: shares.MQTTRouter / 2,
 			Pools: p.Pools, Logger: p.Logger, Registerer: p.Registerer, Now: p.Clock.Now,
@@ -97,9 +101,9 @@ func logTopic(c *config.Config) eventlog.TopicSpec {
 func brokerHooks(p *hub.Parts, s *supervisor.Supervisor, keeper *rights.Keeper) *hub.Hooks {
 	return &hub.Hooks{
 		Broker: s, MQTT: s, Run: keeper.Run, Close: s.Close,
-		Health:    func() []api.Component { return []api.Component{health(s.Problem())} },
+		Health:    func() []api.Component { return []api.Component{health(s.Problem(), s.Loss(), s.Filler())} },
 		Configure: func(ctx context.Context) error { return configure(ctx, p, s) },
-		Floors:    map[string]hub.Floor{logTopic(p.Config).Name: {Oldest: s.Floor, Raise: s.SaveSoon}},
+		Floors:    map[string]hub.Floor{logTopic(p.Config).Name: {Oldest: s.Needed, Raise: s.HeldBack}},
 		BeforeBackup: func(ctx context.Context) {
 			// A broken broker must not keep anybody from backing up the devices.
 			if err := s.AwaitSaved(ctx); err != nil && p.Actors.SharedSettings().Has(settings.BrokerTopics) {
@@ -127,14 +131,23 @@ func configure(ctx context.Context, p *hub.Parts, s *supervisor.Supervisor) erro
 }
 
 // health describes the broker, which does not affect the node's readiness.
-func health(p *supervisor.Problem) api.Component {
+func health(p *supervisor.Problem, loss *supervisor.Loss, filler string) api.Component {
 	c := api.Component{Name: "mqtt broker", State: api.Available}
 	switch {
+	case p == nil && loss == nil:
+		c.Detail = filler
+		return c
 	case p == nil:
+		c.State, c.Since, c.Cause = api.Degraded, loss.At, "retention has deleted queued messages"
+		if c.Detail = c.Cause + ": " + loss.Text; filler != "" {
+			c.Detail += "; " + filler
+		}
+		c.Impact = "those messages are lost; this notice ends an hour after the last loss"
+		c.Next = `raise mqtt.retention and mqtt.retention_bytes, let the client connect more often, or delete unused sessions that "gemello mqtt clients" lists`
 		return c
 	case p.Running:
-		c.Cause, c.Impact = "the broker cannot save its sessions and retained messages", "messages still pass, but the next start takes longer"
-		c.Next = "check that the log has free disk space and accepts transactions"
+		c.Cause, c.Impact = "the broker cannot save its sessions and retained messages", "no message passes while the log is unreachable or full; otherwise, only the next start takes longer"
+		c.Next = "check that the log is running, has free disk space and accepts transactions"
 	default:
 		c.Cause, c.Impact = "the broker is not running yet", "standard MQTT clients cannot connect to this node, and MQTT sinks wait; devices that use only Azure's topics are not affected"
 		c.Next = "see the node's log for the reason"

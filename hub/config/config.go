@@ -121,7 +121,7 @@ type MQTTConfig struct {
 	WrapValues          bool `yaml:"wrap_values" usage:"store a bare value such as 21.5 or ON from a generic topic as a JSON object whose field is named after the topic; subscribers still get the original bytes"`
 
 	Retention      Duration `yaml:"retention" usage:"how long the MQTT broker keeps messages for subscribers that are offline or slow, at least 1h; retained messages stay until they are replaced"`
-	RetentionBytes Size     `yaml:"retention_bytes" usage:"maximum size of the messages that the MQTT broker keeps on disk; at this size, the oldest messages are deleted even if mqtt.retention has not passed"`
+	RetentionBytes Size     `yaml:"retention_bytes" usage:"maximum size of the messages that the MQTT broker keeps on disk; at this size, the oldest messages are deleted even if mqtt.retention has not passed, except that up to a quarter of the size keeps messages that sessions wait for"`
 	RetainedMemory Size     `yaml:"retained_memory" usage:"maximum memory for the retained messages of the MQTT broker, all of which every node holds; 0 is 1/32 of the node's memory, and at most 256MiB"`
 	SessionMemory  Size     `yaml:"session_memory" usage:"maximum memory for the stored sessions of the MQTT broker with their subscriptions, all of which every node holds; 0 is 1/32 of the node's memory, and at most 256MiB"`
 	MaxMessage     Size     `yaml:"max_message" usage:"maximum size of a message that the MQTT broker passes on, from 256KiB to 960KiB; a device's message above 256KiB reaches subscribers, but is not stored as telemetry"`

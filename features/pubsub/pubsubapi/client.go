@@ -77,7 +77,7 @@ func ofConnection(c *router.Client, node string) Client {
 func ofSession(s *state.Session) Client {
 	out := Client{
 		Identity: identityOf(s.Key), Connected: s.Connected(), Persistent: s.Persistent(), Since: time.UnixMilli(s.Changed).UTC(),
-		Backlog: s.Backlog.Len() + int64(len(s.Inflight)), Will: ofWill(s.Will),
+		Backlog: s.Queued(), Will: ofWill(s.Will),
 	}
 	if ends := s.Ends(); ends != math.MaxInt64 {
 		out.Expires = time.UnixMilli(ends).UTC()

@@ -33,7 +33,7 @@ func (s *session) describe(b *batch, m *bus.Message, subs []*state.Subscription)
 		if !sub.Takes(m, &s.ref.Key) {
 			continue
 		}
-		taken, d.QoS = true, max(d.QoS, min(sub.QoS, m.QoS))
+		taken, d.QoS = true, max(d.QoS, sub.QoSOf(m))
 		d.Retain = d.Retain || sub.RetainAsPublished && m.Retain
 		if sub.ID != 0 && len(b.ids)-first < maxIDs {
 			b.ids = append(b.ids, sub.ID)

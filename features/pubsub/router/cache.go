@@ -14,6 +14,9 @@ type chunk struct {
 	first, next int64
 	messages    []*bus.Message
 	bytes       int64
+	// start is 0 unless the chunk has only the messages that were copied. It is then where the log began,
+	// and round is Before of those copies.
+	start, round int64
 }
 
 // from returns the messages at and after an offset.

@@ -38,6 +38,9 @@ func (r *Router) Clients() []Client {
 			c.Subscriptions = append(c.Subscriptions, sub.Filter)
 		}
 		c.Backlog, c.Inflight = s.backlog.Len(), len(s.inflight.list)+len(s.resend)
+		for _, q := range s.inherited {
+			c.Backlog += q.Backlog.Len()
+		}
 		closed := s.closed
 		s.mu.Unlock()
 		if !closed {

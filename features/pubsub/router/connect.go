@@ -51,7 +51,7 @@ func (r *Router) newSession(h bus.Hello, grant Grant, out bus.Outlet) *session {
 	var random [8]byte
 	_, _ = rand.Read(random[:]) // never fails
 	s := &session{
-		router: r, hello: h, grant: grant, out: out, since: r.o.Now(), window: MaxWindow, paused: true,
+		router: r, hello: h, grant: grant, out: out, since: r.o.Now(), window: MaxWindow, paused: true, reports: h.SessionExpiry > 0,
 		ref: state.Ref{Key: state.KeyOf(h.Who, h.ClientID), Conn: binary.BigEndian.Uint64(random[:]) | 1},
 		key: []byte(h.Who.Name + h.ClientID),
 	}
@@ -82,8 +82,9 @@ func (s *session) store(ctx context.Context, clean bool) error {
 	var err error
 	var delayed *state.Will
 	var resumedBytes int64
+	var records []state.Record
 	r.View(func(st *state.State) {
-		err = st.CheckConnect(connect)
+		records, err = r.upgradeRecords(), st.CheckConnect(connect)
 		switch old := st.Session(s.ref.Key); {
 		case old == nil || old.Generation != connect.Generation:
 		case !clean:
@@ -105,7 +106,8 @@ func (s *session) store(ctx context.Context, clean bool) error {
 		return err
 	}
 	s.stored.Store(true)
-	return r.Append(ctx, append(r.willRecords(delayed, s.grant), connect)...)
+	records = append(records, r.willRecords(delayed, s.grant)...)
+	return r.Append(ctx, append(records, connect)...)
 }
 
 // handOver ends the current connection of a session, if there is one.

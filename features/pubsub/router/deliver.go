@@ -2,9 +2,9 @@ package router
 
 import (
 	"math"
-	"slices"
 	"time"
 
+	"github.com/gemello/gemello/features/pubsub/state"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/pause"
 )
@@ -19,7 +19,8 @@ const grantRetry = 100 * time.Millisecond
 //
 //  1. The PUBRELs that are due.
 //  2. What the previous connection left unacknowledged [MQTT-4.4.0-1].
-//  3. The backlog, and the retained messages of each new subscription at that subscription's place in the
+//  3. What the client has inherited from members of its share groups.
+//  4. The backlog, and the retained messages of each new subscription at that subscription's place in the
 //     backlog. So a client never gets an older value of a topic after the retained value.
 //
 // deliver never waits. Whatever stops it also arranges the next turn: an acknowledgement, an outlet that has
@@ -49,10 +50,17 @@ func (s *session) step(b *batch, c *chunk) (more bool) {
 		return false
 	case len(s.resend) > 0:
 		return s.resendLocked(b, c)
+	}
+	for i := range s.inherited {
+		if q := &s.inherited[i]; len(q.Backlog) > 0 {
+			return s.findLocked(c, q.Backlog[0].From) && s.sendLocked(b, c, &q.Backlog, q)
+		}
+	}
+	switch {
 	case len(s.scans) > 0 && (len(s.backlog) == 0 || s.backlog[0].From >= s.scans[0].at):
 		return s.sendRetainedLocked(b)
 	case len(s.backlog) > 0:
-		return s.findLocked(c, s.backlog[0].From) && s.sendBacklogLocked(b, c)
+		return s.findLocked(c, s.backlog[0].From) && s.sendLocked(b, c, &s.backlog, nil)
 	}
 	return false
 }
@@ -78,34 +86,37 @@ func (s *session) awaitsGrantLocked() bool {
 // findLocked makes c a chunk that has an offset. If the cache has none, findLocked starts to load the chunk
 // and reports false.
 func (s *session) findLocked(c *chunk, offset int64) (found bool) {
-	if c.has(offset) {
-		return true
+	if found = c.has(offset); !found {
+		*c, found = s.router.cache.get(offset)
 	}
-	if *c, found = s.router.cache.get(offset); !found && !s.loading {
+	// Copies may lack some of the session's messages, which loadAndDeliver must count first.
+	found = found && (c.start == 0 || s.checked.From <= offset && c.next <= s.checked.To)
+	if !found && !s.loading {
 		s.loading = s.router.spawn(func() { s.loadAndDeliver(offset) })
 	}
 	return found
 }
 
-// sendBacklogLocked sends the first messages of the backlog, as far as a chunk has them.
-func (s *session) sendBacklogLocked(b *batch, c *chunk) (more bool) {
+// sendLocked sends the first messages of a backlog, as far as a chunk has them. q is the inherited queue
+// with that backlog, or nil for the session's own backlog.
+func (s *session) sendLocked(b *batch, c *chunk, backlog *state.Spans, q *state.Queue) (more bool) {
 	end := int64(math.MaxInt64)
-	if len(s.scans) > 0 {
+	if q == nil && len(s.scans) > 0 {
 		end = s.scans[0].at
 	}
-	next := s.offerBacklogLocked(b, c, min(end, c.next))
+	next := s.offerBacklogLocked(b, c, *backlog, q, min(end, c.next))
 	refused := s.flushLocked(b)
 	if refused != nil {
 		next = refused.Offset
 	}
-	s.backlog = s.backlog.From(next)
+	*backlog = backlog.From(next)
 	s.moveOn()
 	return refused == nil
 }
 
 // offerBacklogLocked fills the batch with messages before end, and returns the offset at which it stopped.
-func (s *session) offerBacklogLocked(b *batch, c *chunk, end int64) int64 {
-	for _, span := range s.backlog {
+func (s *session) offerBacklogLocked(b *batch, c *chunk, backlog state.Spans, q *state.Queue, end int64) int64 {
+	for _, span := range backlog {
 		if span.From >= end {
 			break
 		}
@@ -115,6 +126,12 @@ func (s *session) offerBacklogLocked(b *batch, c *chunk, end int64) int64 {
 			}
 			if b.full() {
 				return m.Offset
+			}
+			if q != nil {
+				if !s.offerInheritedLocked(b, m, q) {
+					return m.Offset
+				}
+				continue
 			}
 			b.subs = s.index.match(m.Topic, b.subs)
 			d, taken := s.describe(b, m, b.subs)
@@ -163,15 +180,12 @@ func (s *session) resendLocked(b *batch, c *chunk) (more bool) {
 		b.subs = s.index.match(m.Topic, b.subs)
 		d, _ := s.describe(b, m, b.subs) // the delivery has begun, even if the client has unsubscribed since
 		d.QoS, d.Dup, d.Retain = entry.QoS, true, d.Retain || entry.Retained
-		offered := s.offerLocked(b, d, entry.Retained)
+		offered := s.offerFromLocked(b, d, entry.Retained, entry.Queue)
 		if s.flushLocked(b) != nil || !offered {
 			return false
 		}
 	}
-	// The lock may have been released, and retention may have shortened the list meanwhile.
-	if i := slices.Index(s.resend, entry); i == 0 {
-		s.resend = s.resend[1:]
-	}
+	s.resend = s.resend[1:]
 	s.moveOn()
 	return true
 }

@@ -33,8 +33,9 @@ func (s *session) leave(f bus.Farewell) {
 	d := &state.Disconnect{Ref: s.ref, Expiry: f.SessionExpiry}
 	r.mu.Lock()
 	// Until this node has applied the Connect record, the session does not have its stored backlog.
-	if stored := r.state.Session(s.ref.Key); stored != nil && stored.Conn == s.ref.Conn && d.Expiry > 0 {
+	if stored := r.state.Session(s.ref.Key); stored != nil && stored.Conn == s.ref.Conn && (d.Expiry > 0 || stored.Queued() > 0 || s.sharedSubs > 0) {
 		s.mu.Lock()
+		d.Scans, d.Inherited = s.storedScansLocked(), s.unsentInheritedLocked()
 		d.Next, d.Inflight, d.Unreleased = s.unsentLocked(), slices.Concat(s.inflight.list, s.resend), f.Unreleased
 		s.mu.Unlock()
 	}
@@ -95,7 +96,7 @@ const (
 	maxPositions = 400
 )
 
-// storeProgress writes how far the persistent sessions on this node have come. It writes nothing while
+// storeProgress writes how far the stored sessions on this node have come. It writes nothing while
 // they get no messages. A record that fails is made up for by the session's next record.
 func (r *Router) storeProgress() {
 	for pause.Tick(r.running, progressEvery) {
@@ -114,32 +115,42 @@ func (r *Router) positions() (all []state.Position) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	for _, s := range r.local {
-		next, ok := s.unacknowledged()
+		p, ok := s.unacknowledged()
 		if !ok {
 			continue
 		}
-		if stored := r.state.Session(s.ref.Key); stored != nil && (len(stored.Inflight) > 0 || len(stored.Backlog) > 0 && stored.Backlog[0].From < next) {
-			all = append(all, state.Position{Ref: s.ref, Next: next})
+		if stored := r.state.Session(s.ref.Key); stored != nil && (len(stored.Inflight)+len(stored.Scans)+len(stored.Inherited) > 0 || len(stored.Backlog) > 0 && stored.Backlog[0].From < p.Next) {
+			all = append(all, p)
 		}
 	}
 	return all
 }
 
-// unacknowledged returns the first offset that the client has not acknowledged, if that may have changed
+// unacknowledged returns the first offsets that the client has not acknowledged, if they may have changed
 // since the last call. Router.mu must be held.
-func (s *session) unacknowledged() (next int64, changed bool) {
+func (s *session) unacknowledged() (p state.Position, changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.advanced {
-		return 0, false
+		return p, false
 	}
-	s.advanced, next = false, s.unsentLocked()
+	s.advanced = false
+	p = state.Position{Ref: s.ref, Next: s.unsentLocked(), Scanning: len(s.scans) > 0, Inherited: s.unsentInheritedLocked()}
+	if s.paused { // a SUBSCRIBE may be about to start a scan, so only the next record can tell
+		p.Scanning = true
+		s.moveOn()
+	}
 	for _, list := range [...][]state.Inflight{s.inflight.list, s.resend} {
 		for _, f := range list {
-			if !f.Retained {
-				next = min(next, f.Offset)
+			switch next, inherited := p.Inherited[f.Queue]; {
+			case f.Retained:
+				p.Scanning = true
+			case inherited:
+				p.Inherited[f.Queue] = min(next, f.Offset)
+			default:
+				p.Next = min(p.Next, f.Offset)
 			}
 		}
 	}
-	return next, true
+	return p, true
 }

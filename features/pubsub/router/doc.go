@@ -14,8 +14,9 @@
 //   - A subscriber gets only messages that are durable, in the order of the log.
 //   - A subscription sees every message that is published after its SUBACK, and the retained messages as
 //     of then, whichever nodes the clients use.
-//   - A persistent session gets each message with QoS 1 or 2 unless the log's retention removes the message
-//     first. That loss is counted and logged.
+//   - A persistent session gets each message with QoS 1 or 2 whatever other traffic the log has, unless
+//     the message is too old or exceeds the share of the session's owner (carry.go). That loss is reported.
+//   - What a member of a share group leaves unacknowledged goes to another member (inherit.go).
 //   - A message with QoS 2 is repeated only if a node is killed or does not answer.
 //   - A subscriber that stops reading holds a few kilobytes of offsets and no message, and delays nobody.
 //   - A will never follows the acknowledgement of its client's next connection.

@@ -89,6 +89,7 @@ func (r *Router) applyAll(records []*eventlog.Record, next int64) {
 	r.mu.Lock()
 	first := r.state.Position()
 	for i, record := range records {
+		r.count(record, decoded[i])
 		effect := r.state.Apply(record.Offset, record.Timestamp.UnixMilli(), decoded[i])
 		if m, ok := decoded[i].(*state.Message); !ok {
 			r.react(decoded[i], &effect)
@@ -165,11 +166,21 @@ func (r *Router) react(record state.Record, effect *state.Effect) {
 				s.out.Close(endReason(record))
 			}
 		}
+	case *state.Copy:
+		if c := r.round.Load(); c != nil && c.id == record.Round {
+			c.written = append(c.written, r.state.Position()-1)
+		}
 	case *state.Subscribe:
 		if s := r.local[record.Conn]; s != nil {
 			for _, filter := range record.Remove {
 				s.removeSubscription(filter)
 			}
+		}
+	}
+	for _, ref := range effect.Heirs {
+		if s, stored := r.local[ref.Conn], r.state.Session(ref.Key); s != nil && stored != nil {
+			s.inherit(stored)
+			s.wake()
 		}
 	}
 	for _, changed := range effect.Subscribed {

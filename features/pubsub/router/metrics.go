@@ -11,7 +11,7 @@ type Metrics struct {
 	sessions, sessionBytes                 prometheus.Gauge
 	retained, retainedBytes                prometheus.Gauge
 	published, delivered, wills, loads     prometheus.Counter
-	lost                                   prometheus.Counter
+	lost, copied                           prometheus.Counter
 	forbidden, expired, tooLarge           prometheus.Counter
 	noSession, noSubscription, notRetained prometheus.Counter
 }
@@ -40,6 +40,7 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 		delivered:     counter("delivered_total", "Messages sent to this node's subscribers."),
 		wills:         counter("wills_total", "Wills that this node published."),
 		loads:         counter("log_reads_total", "Reads of the broker's log for subscribers that had fallen behind the cache."),
+		copied:        counter("copied_bytes_total", "Bytes of queued messages that this node copied to the end of the broker's log, to keep them from retention."),
 		lost:          counter("lost_total", "Queued messages that the log's retention removed before their subscriber got them. The count is an upper bound."),
 
 		forbidden: skipped.WithLabelValues("forbidden"), expired: skipped.WithLabelValues("expired"), tooLarge: skipped.WithLabelValues("too_large"),

@@ -33,7 +33,15 @@ type Options struct {
 	Refused func(ingest.Refusal)
 	// OrphanedWill, if not nil, stores the will of a killed node's device as telemetry.
 	OrphanedWill func(ctx context.Context, who bus.Principal, generation string, will *bus.Will)
+	// Upgraded reports whether all nodes know state.Upgrade. It must not block. If it is nil, they do.
+	Upgraded func() bool
+	// Lost, if not nil, learns that retention has deleted messages of a connected client. It must not block.
+	Lost func(session state.Key, atMost int64)
+	// Grown, if not nil, is called whenever the log has grown by a sixteenth of its size. It must not block.
+	Grown func()
 
+	// LogBytes is the size at which retention deletes records from the log. Default 1 GiB.
+	LogBytes int64
 	// CacheBytes bounds the cached messages, and half as much may wait to be written. Default 16 MiB.
 	CacheBytes int64
 	// SubscriptionBytes bounds the subscriptions of this node's clients. Default 64 MiB.
@@ -51,6 +59,7 @@ type Options struct {
 }
 
 func (o *Options) ensureDefaults() {
+	o.LogBytes = cmp.Or(o.LogBytes, 1<<30)
 	o.CacheBytes = cmp.Or(o.CacheBytes, 16<<20)
 	o.SubscriptionBytes = cmp.Or(o.SubscriptionBytes, 64<<20)
 	o.HandoverTime = cmp.Or(o.HandoverTime, 3*time.Second)

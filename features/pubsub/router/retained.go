@@ -32,6 +32,40 @@ func (s *session) startScan(sub *state.Subscription, at int64) {
 	s.scans = slices.Insert(s.scans, i, &scan{sub: sub, at: at})
 }
 
+// resumeScansLocked goes on with the scans of the previous connection.
+func (s *session) resumeScansLocked(stored []state.Scan) {
+	if len(stored) == 0 {
+		return
+	}
+	subs := map[uint64]*state.Subscription{}
+	for text, sub := range s.subs {
+		subs[state.FilterHash(text)] = sub
+	}
+	for _, sc := range stored {
+		if sub := subs[sc.Filter]; sub != nil {
+			s.scans = append(s.scans, &scan{sub: sub, at: sc.At, after: sc.After})
+		}
+	}
+}
+
+// storedScansLocked returns the scans that the next connection must go on with.
+func (s *session) storedScansLocked() (all []state.Scan) {
+	for _, sc := range s.scans {
+		if sc.sub.QoS > 0 {
+			all = append(all, state.Scan{Filter: state.FilterHash(sc.sub.Text), At: sc.at, After: sc.after})
+		}
+	}
+	return all
+}
+
+// mayHaveRetained reports false if no retained message matches a filter.
+func mayHaveRetained(st *state.State, filter string) bool {
+	for range st.RetainedNear(filter, "") {
+		return true
+	}
+	return false
+}
+
 // viewLocked is Router.View for a caller that holds mu, which it releases meanwhile.
 func (s *session) viewLocked(read func(*state.State)) {
 	s.mu.Unlock()
@@ -60,7 +94,9 @@ func (s *session) sendRetainedLocked(b *batch) (more bool) {
 	done := 0
 	for _, m := range page {
 		d := bus.Delivery{Message: m, IDs: ids, QoS: min(m.QoS, sc.sub.QoS), Retain: true}
-		if b.full() || m.Offset < sc.at && mqtttopic.Match(sc.sub.Pattern, m.Topic) && !s.offerLocked(b, d, true) {
+		// The backlog lacks what was published with QoS 0 while the client was offline.
+		owed := m.Offset < sc.at || m.QoS == 0 && m.Offset < s.began
+		if b.full() || owed && mqtttopic.Match(sc.sub.Pattern, m.Topic) && !s.offerLocked(b, d, true) {
 			break
 		}
 		done++
@@ -74,6 +110,7 @@ func (s *session) sendRetainedLocked(b *batch) (more bool) {
 	}
 	if done == len(page) && done < scanPage {
 		s.scans = s.scans[1:]
+		s.moveOn()
 	}
 	return refused == nil
 }

@@ -36,6 +36,8 @@ type Router struct {
 	loaders  chan struct{} // has a token for each read of the log on behalf of subscribers
 	warnings loglimit.Limiter
 	sweeper  sweeper
+	logBytes atomic.Int64
+	round    atomic.Pointer[round] // that this node is running
 
 	recordLists sync.Pool // of *[]eventlog.Record, which the appender copies
 	idSets      sync.Pool // of *idSet
@@ -54,6 +56,7 @@ type Router struct {
 	local   map[uint64]*session // by connection
 	filters mqtttopic.Tree[subscriber]
 	matched []*session // that have new messages in the current batch
+	growth  growth
 }
 
 type subscriber struct {
@@ -84,6 +87,7 @@ func New(o Options) (*Router, error) {
 		loaders: make(chan struct{}, maxLoaders),
 		moved:   make(chan struct{}), local: map[uint64]*session{},
 	}
+	r.SetLogBytes(o.LogBytes)
 	r.recordLists.New = func() any { return new([]eventlog.Record) }
 	r.idSets.New = func() any { return new(idSet) }
 	r.ready.wake.L = &r.ready.mu
@@ -178,6 +182,14 @@ func (r *Router) Append(ctx context.Context, records ...state.Record) error {
 		return err
 	}
 	return r.CatchUp(ctx)
+}
+
+// upgradeRecords returns a state.Upgrade record if that is due, and otherwise none. mu must be held.
+func (r *Router) upgradeRecords() []state.Record {
+	if r.state.Upgraded() || r.o.Upgraded != nil && !r.o.Upgraded() {
+		return nil
+	}
+	return []state.Record{&state.Upgrade{}}
 }
 
 // write returns when records are durable.

@@ -56,9 +56,12 @@ type session struct {
 	resendTopics map[int64]string // of the retained messages in resend, once they were looked up
 	scans        []*scan          // for retained messages, in rising order of their offsets
 	backlog      state.Spans
+	inherited    []state.Queue
+	checked      state.Span // the deleted offsets whose losses were counted last
 	inflight     inflight
 	releases     []uint16 // PUBRELs to send
 	advanced     bool     // since the last Progress record
+	reports      bool     // the stored session can have a backlog
 }
 
 var _ bus.Session = (*session)(nil)
@@ -87,9 +90,12 @@ func (s *session) adopt(stored *state.Session) {
 	for _, sub := range stored.Subscriptions {
 		s.putSubscription(sub)
 	}
+	s.inherit(stored)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.began, s.backlog, s.resend = s.router.state.Position(), slices.Clone(stored.Backlog), slices.Clone(stored.Inflight)
+	s.reports = true
+	s.resumeScansLocked(stored.Scans)
 }
 
 // takeMatches queues the messages that Router.match has found. Router.mu must be held.
@@ -108,7 +114,7 @@ func (s *session) takeMatches() {
 
 // moveOn notes that the session has something to report in the next Progress record. mu must be held.
 func (s *session) moveOn() {
-	if !s.advanced && s.hello.SessionExpiry > 0 {
+	if !s.advanced && s.reports {
 		s.advanced = true
 		s.router.progressed.Store(true)
 	}

@@ -17,6 +17,7 @@ type change struct {
 	logged   bool   // it takes effect through a record, because other nodes must know it
 	isNew    bool
 	retained bool // the client wants the retained messages
+	owed     bool // a later connection must send those messages if this connection does not
 }
 
 // Subscribe implements bus.Session.
@@ -38,6 +39,9 @@ func (s *session) Subscribe(all []bus.Subscription) (refused []error, err error)
 		s.grant.Subscribed(c.pattern)
 		if c.logged {
 			record.Add = append(record.Add, c.Filter)
+		}
+		if c.owed {
+			record.Scans = append(record.Scans, state.FilterHash(c.Text))
 		}
 	}
 	if len(record.Add) > 0 && !s.stored.Load() {
@@ -130,6 +134,7 @@ func (s *session) plan(all []bus.Subscription) (changes []change, refused []erro
 		// Most clients subscribe again after each reconnect, which need not cost a record.
 		c.logged = (group != "" || s.hello.SessionExpiry > 0) && (c.isNew || old.Filter != c.Filter || planned[c.Text])
 		c.retained = group == "" && (wanted.RetainHandling == 0 || wanted.RetainHandling == 1 && c.isNew)
+		c.owed = c.logged && c.retained && c.QoS > 0 && mayHaveRetained(r.state, pattern)
 		if c.isNew && !planned[c.Text] {
 			if refused[i] = s.reserve(&used, &c, group != ""); refused[i] != nil {
 				r.metrics.noSubscription.Inc()
@@ -203,6 +208,13 @@ func (s *session) Unsubscribe(filters []string) (existed []bool, err error) {
 			s.removeSubscription(filter)
 		}
 	}
+	if len(record.Remove) > 0 && s.sharedSubs > 0 {
+		// Another member of the group inherits what is unsent, so this member must not send it meanwhile.
+		s.mu.Lock()
+		s.paused, record.Next = true, s.unsentLocked()
+		s.mu.Unlock()
+		defer s.Resume()
+	}
 	r.mu.Unlock()
 	if len(record.Remove) == 0 {
 		return existed, nil
@@ -224,7 +236,7 @@ func (s *session) putSubscription(sub *state.Subscription) {
 	if s.subs == nil {
 		s.subs = map[string]*state.Subscription{}
 	}
-	s.subs[sub.Text] = sub
+	s.subs[sub.Text], s.reports = sub, s.reports || sub.Group != ""
 	s.router.filters.Add(sub.Pattern, subscriber{s, sub})
 	s.index.add(sub)
 	s.account(sub, 1)

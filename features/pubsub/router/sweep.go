@@ -61,11 +61,18 @@ func (r *Router) Sweep(ctx context.Context) error {
 	var records []state.Record
 	r.View(func(st *state.State) {
 		processes = st.Processes()
+		if st.Usage().Sessions > 0 {
+			records = r.upgradeRecords()
+		}
 		for s := range st.Sessions() {
 			switch {
 			case s.Connected() || len(wills)+len(records) >= maxSwept:
 			case s.Will != nil && w.willDue(s) <= now.UnixMilli():
-				wills = append(wills, offlineOf(s))
+				if m, err := s.Will.Message(); err == nil && st.Superseded(s, m.Topic) {
+					records = append(records, &state.Discard{Ref: s.Ref})
+				} else {
+					wills = append(wills, offlineOf(s))
+				}
 			case s.Will == nil && s.Ends() <= now.UnixMilli():
 				records = append(records, &state.End{Ref: s.Ref})
 			}

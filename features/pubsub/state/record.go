@@ -1,6 +1,7 @@
 package state
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -8,7 +9,8 @@ import (
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
-// Record is an entry of the broker's log: a *[Message], or a pointer to one of the types in this file.
+// Record is an entry of the broker's log: a *[Message], or a pointer to one of the types in this file
+// and in copies.go.
 type Record interface{ kind() byte }
 
 // Key names a session. A device has one session, whose ClientID is empty.
@@ -47,11 +49,13 @@ type Evict struct{ Ref }
 // Disconnect ends a connection, and stores exactly how far its deliveries have come.
 type Disconnect struct {
 	Ref
-	Expiry     uint32     `json:"expiry,omitempty"`
-	Will       Fate       `json:"will,omitempty"`
-	Next       int64      `json:"next"` // all earlier messages were sent
-	Inflight   []Inflight `json:"inflight,omitempty"`
-	Unreleased []uint16   `json:"unreleased,omitempty"`
+	Expiry     uint32          `json:"expiry,omitempty"`
+	Will       Fate            `json:"will,omitempty"`
+	Next       int64           `json:"next"` // all earlier messages were sent
+	Inflight   []Inflight      `json:"inflight,omitempty"`
+	Unreleased []uint16        `json:"unreleased,omitempty"`
+	Scans      []Scan          `json:"scans,omitempty"`
+	Inherited  map[int32]int64 `json:"inherited,omitempty"` // Next of each inherited queue, by its ID
 }
 
 // Subscribe changes the stored subscriptions of a session.
@@ -59,6 +63,8 @@ type Subscribe struct {
 	Ref
 	Add    []Filter `json:"add,omitempty"`
 	Remove []string `json:"remove,omitempty"`
+	Scans  []uint64 `json:"scans,omitempty"` // FilterHash of the added filters whose retained messages are owed
+	Next   int64    `json:"next,omitempty"`  // with Remove: all earlier messages were sent
 }
 
 // Progress limits how many messages connected clients get again if their node is killed.
@@ -69,7 +75,9 @@ type Progress struct {
 // Position says that a client has acknowledged all messages before an offset.
 type Position struct {
 	Ref
-	Next int64 `json:"next"`
+	Next      int64           `json:"next"`
+	Scanning  bool            `json:"scanning,omitempty"`  // some retained messages may not be acknowledged
+	Inherited map[int32]int64 `json:"inherited,omitempty"` // Next of each inherited queue, by its ID
 }
 
 // Gone ends all connections of a process that has died.
@@ -93,6 +101,10 @@ type Saved struct {
 	Position int64 `json:"position"`
 }
 
+// Upgrade says that all nodes know copies, inherited queues and superseded wills. It is a record, because
+// all nodes must begin to use those rules at the same offset.
+type Upgrade struct{}
+
 // The second byte of a record.
 const (
 	kindMessage    = 'm'
@@ -107,6 +119,10 @@ const (
 	kindExpire     = 'x'
 	kindSaved      = 'k'
 	kindLimits     = 'l'
+	kindUpgrade    = 'u'
+	kindCopy       = 'y'
+	kindCopies     = 'i'
+	kindUncopied   = 'n'
 )
 
 func (Message) kind() byte    { return kindMessage }
@@ -121,6 +137,10 @@ func (Discard) kind() byte    { return kindDiscard }
 func (Expire) kind() byte     { return kindExpire }
 func (Saved) kind() byte      { return kindSaved }
 func (Limits) kind() byte     { return kindLimits }
+func (Upgrade) kind() byte    { return kindUpgrade }
+func (Copy) kind() byte       { return kindCopy }
+func (Copies) kind() byte     { return kindCopies }
+func (Uncopied) kind() byte   { return kindUncopied }
 
 // version1 is the first byte of each value, in the log and in the compacted topic.
 const version1 = 1
@@ -129,8 +149,11 @@ var errVersion = errors.New("the record has an unknown format; upgrade this node
 
 // Encode returns the value of a record in the log. It also takes the types in this file by value.
 func Encode(r Record) []byte {
-	if m, ok := r.(*Message); ok {
-		return AppendMessage(nil, m)
+	switch r := r.(type) {
+	case *Message:
+		return AppendMessage(nil, r)
+	case *Copy:
+		return append(binary.BigEndian.AppendUint64([]byte{version1, kindCopy}, r.Round), r.Entries...)
 	}
 	return appendJSON([]byte{version1, r.kind()}, r)
 }
@@ -140,7 +163,7 @@ func appendJSON(b []byte, v any) []byte {
 	return append(b, text...)
 }
 
-// Decode reads what Encode wrote. A message shares memory with value.
+// Decode reads what Encode wrote. A message or a copy shares memory with value.
 func Decode(value []byte) (Record, error) {
 	if len(value) < 2 || value[0] != version1 {
 		return nil, errVersion
@@ -153,6 +176,11 @@ func Decode(value []byte) (Record, error) {
 			return nil, err
 		}
 		return m, nil
+	case kindCopy:
+		if len(value) < 10 {
+			return nil, errMessage
+		}
+		return &Copy{Round: binary.BigEndian.Uint64(value[2:]), Entries: value[10:]}, nil
 	case kindConnect:
 		r = &Connect{}
 	case kindEvict:
@@ -175,6 +203,12 @@ func Decode(value []byte) (Record, error) {
 		r = &Saved{}
 	case kindLimits:
 		r = &Limits{}
+	case kindUpgrade:
+		r = &Upgrade{}
+	case kindCopies:
+		r = &Copies{}
+	case kindUncopied:
+		r = &Uncopied{}
 	default:
 		return nil, errVersion
 	}

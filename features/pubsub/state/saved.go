@@ -27,6 +27,9 @@ type head struct {
 	Position int64   `json:"position"`
 	Limits   Limits  `json:"limits"`
 	Void     []int64 `json:"void,omitempty"`
+	Upgraded bool    `json:"upgraded,omitempty"`
+	Copies   Copies  `json:"copies,omitzero"`
+	Growth   int64   `json:"growth,omitempty"`
 }
 
 // sessionKey separates name and client ID by a NUL, which neither can contain.
@@ -57,6 +60,16 @@ func (s *State) saved(position int64) {
 // Unsaved returns the number of sessions and retained messages that Changes would return.
 func (s *State) Unsaved() int { return len(s.unsavedSessions) + len(s.unsavedTopics) }
 
+// UnsavedSessionBytes returns the size of the sessions that Changes would return.
+func (s *State) UnsavedSessionBytes() (bytes int64) {
+	for key := range s.unsavedSessions {
+		if session := s.sessions[key]; session != nil {
+			bytes += session.charged
+		}
+	}
+	return bytes
+}
+
 // Changes returns the records that bring the compacted topic to the state's position. The last record
 // holds that position. The caller must write them in one transaction, and then append a [Saved] record.
 //
@@ -74,13 +87,12 @@ func (s *State) Changes() []Change {
 	for topic := range s.unsavedTopics {
 		c := Change{Key: append([]byte{keyRetained}, topic...)}
 		if m, ok := s.retained.Get(&bus.Message{Topic: topic}); ok {
-			c.Value = binary.AppendVarint(binary.AppendVarint([]byte{version1}, m.Offset), m.Time)
-			c.Value = AppendMessage(c.Value, &Message{Message: *m, Joined: s.joined[topic]})
+			c.Value = appendPlaced([]byte{version1}, &Message{Message: *m, Joined: s.joined[topic]})
 		}
 		all = append(all, c)
 	}
 	slices.SortFunc(all, func(a, b Change) int { return bytes.Compare(a.Key, b.Key) })
-	return append(all, Change{[]byte{keyHead}, appendJSON([]byte{version1}, head{s.position, s.limits, s.void})})
+	return append(all, Change{[]byte{keyHead}, appendJSON([]byte{version1}, head{s.position, s.limits, s.void, s.upgraded, s.copies, s.growth})})
 }
 
 // Load takes the next record of the compacted topic. It keeps neither argument.
@@ -110,6 +122,7 @@ func (s *State) load(key, value []byte) error {
 		var h head
 		err := json.Unmarshal(value, &h)
 		s.position, s.limits, s.void = h.Position, h.Limits, h.Void
+		s.upgraded, s.copies, s.growth = h.Upgraded, h.Copies, h.Growth
 		return err
 	}
 	return errVersion
@@ -123,21 +136,33 @@ func (s *State) loadRetained(topic string, value []byte) error {
 	if value == nil {
 		return nil
 	}
+	m, err := decodePlaced(slices.Clone(value))
+	if err != nil || m.Topic != topic {
+		return errMessage
+	}
+	s.keep(&m.Message, m.Joined)
+	return nil
+}
+
+// appendPlaced appends a message with its offset and time.
+func appendPlaced(b []byte, m *Message) []byte {
+	return AppendMessage(binary.AppendVarint(binary.AppendVarint(b, m.Offset), m.Time), m)
+}
+
+func decodePlaced(value []byte) (*Message, error) {
 	var offsetAndTime [2]int64
 	for i := range offsetAndTime {
 		n := 0
 		if offsetAndTime[i], n = binary.Varint(value); n <= 0 {
-			return errMessage
+			return nil, errMessage
 		}
 		value = value[n:]
 	}
-	m, err := decodeMessage(slices.Clone(value))
-	if err != nil || m.Topic != topic {
-		return errMessage
+	m, err := decodeMessage(value)
+	if err == nil {
+		m.Offset, m.Time = offsetAndTime[0], offsetAndTime[1]
 	}
-	m.Offset, m.Time = offsetAndTime[0], offsetAndTime[1]
-	s.keep(&m.Message, m.Joined)
-	return nil
+	return m, err
 }
 
 // loadSession does not rebalance share groups, because the other members' records have their turns.
@@ -157,6 +182,15 @@ func (s *State) loadSession(key Key, value []byte) error {
 	session := &Session{}
 	if err := json.Unmarshal(value, session); err != nil {
 		return err
+	}
+	for _, q := range session.Inherited {
+		if q.Subscription == nil {
+			return errVersion
+		}
+		var err error
+		if q.Subscription.Group, q.Subscription.Pattern, err = mqtttopic.CutShare(q.Subscription.Text); err != nil {
+			return err
+		}
 	}
 	stored, process := session.Subscriptions, session.Process
 	session.Key, session.Subscriptions, session.Process = key, nil, ""
@@ -183,7 +217,7 @@ func (s *State) loadSession(key Key, value []byte) error {
 // of a restored hub. Retained messages and subscriptions stay, and queued messages are forgotten. The
 // next record to apply is at position.
 func (s *State) Rebase(position int64) {
-	s.position, s.void = position, nil
+	s.position, s.void, s.copies, s.growth = position, nil, Copies{}, 0
 	clear(s.joined)
 	// Negative offsets tell the messages apart, and are older than any subscription.
 	offset := int64(0)
@@ -195,10 +229,10 @@ func (s *State) Rebase(position int64) {
 		s.unsavedTopics[m.Topic] = position - 1
 	}
 	for _, session := range s.sessions {
-		session.Backlog, session.Inflight, session.Unreleased = nil, nil, nil
+		session.dropQueues()
 		for _, filter := range session.filters() {
 			moved := *session.Subscriptions[filter]
-			moved.Since = 0
+			moved.Since, moved.Earlier = 0, Earlier{}
 			if n := len(moved.Turns); n > 0 {
 				moved.Turns = []Turn{{Index: moved.Turns[n-1].Index, Of: moved.Turns[n-1].Of}}
 			}

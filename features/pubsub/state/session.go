@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -27,6 +28,11 @@ type Session struct {
 	// Inflight are the messages before the backlog that the client has not acknowledged.
 	Inflight   []Inflight `json:"inflight,omitempty"`
 	Unreleased []uint16   `json:"unreleased,omitempty"`
+	Scans      []Scan     `json:"scans,omitempty"` // in rising order of At
+	Inherited  []Queue    `json:"inherited,omitempty"`
+	LastQueue  int32      `json:"lastQueue,omitempty"` // the last Queue.ID
+	// Uncopied has the queued messages that [Copies] had no room for. It is never changed, only replaced.
+	Uncopied Spans `json:"uncopied,omitempty"`
 
 	filterBytes int64 // of Subscriptions
 	charged     int64 // bytes that State.sessionBytes has for this session
@@ -41,6 +47,7 @@ type Inflight struct {
 	QoS      byte  `json:"qos"`
 	Retained bool  `json:"retained,omitempty"` // it was sent because of a new subscription
 	Received bool  `json:"received,omitempty"` // the client has sent PUBREC
+	Queue    int32 `json:"queue,omitempty"`    // the ID of the inherited queue that had the message
 }
 
 // maxBacklogSpans bounds the stored queue of a session.
@@ -65,7 +72,14 @@ func (s *Session) Ends() int64 {
 
 // Size returns the memory that the session takes.
 func (s *Session) Size() int64 {
-	return int64(sessionOverhead+len(s.Name)+len(s.ClientID)+16*len(s.Inflight)+2*len(s.Unreleased)) + s.Will.size() + s.filterBytes
+	size := int64(sessionOverhead+len(s.Name)+len(s.ClientID)+16*len(s.Inflight)+2*len(s.Unreleased)) + s.Will.size() + s.filterBytes
+	for _, q := range s.Inherited {
+		size += q.Subscription.Size()
+	}
+	for _, sc := range s.Scans {
+		size += int64(len(sc.After))
+	}
+	return size
 }
 
 // SubscriptionBytes returns the part of Size that the subscriptions take.
@@ -99,6 +113,7 @@ func (s *State) connect(c *Connect, now int64) {
 	s.effect.Resumed = session != nil && !c.Clean && session.Generation == c.Generation && session.Persistent() && now < session.Ends()
 	if !s.effect.Resumed {
 		if session != nil {
+			s.bequeathAll(session)
 			s.remove(session)
 		}
 		session = &Session{Ref: c.Ref, Generation: c.Generation}
@@ -119,7 +134,9 @@ func (s *State) disconnect(d *Disconnect, now int64) {
 	// A connection that ends before its node has seen the Connect record knows no better than the state.
 	if d.Next > 0 {
 		session.Backlog, session.Inflight, session.Unreleased = session.Backlog.From(d.Next), d.Inflight, d.Unreleased
-		if !s.sessionBytes.allows(session.Who(), session.Size()-session.charged, s.Limits().SessionBytes) {
+		session.Scans = d.Scans
+		session.advanceInherited(d.Inherited)
+		if session.Persistent() && !s.sessionBytes.allows(session.Who(), session.Size()-session.charged, s.Limits().SessionBytes) {
 			session.requeue(d.Next)
 		}
 	}
@@ -131,7 +148,7 @@ func (s *State) disconnect(d *Disconnect, now int64) {
 func (s *Session) requeue(next int64) {
 	first := next
 	for _, f := range s.Inflight {
-		if !f.Retained {
+		if !f.Retained && f.Queue == 0 {
 			first = min(first, f.Offset)
 		}
 	}
@@ -141,6 +158,12 @@ func (s *Session) requeue(next int64) {
 			backlog = backlog.Add(span, maxBacklogSpans)
 		}
 		s.Backlog = backlog
+	}
+	for i, q := range s.Inherited {
+		s.Inherited[i].Backlog = q.Backlog.Union(spansOf(s.Inflight, func(f Inflight) bool { return f.Queue == q.ID }), maxBacklogSpans)
+	}
+	for i := range s.Scans {
+		s.Scans[i].After = ""
 	}
 	s.Inflight, s.Unreleased = nil, nil
 }
@@ -168,11 +191,16 @@ func (s *State) goOffline(session *Session, fate Fate, now int64) {
 		session.Will, session.Fate = nil, Discarded
 	}
 	if !session.Persistent() {
+		s.bequeathAll(session)
 		s.unsubscribe(session, session.filters())
-		session.Backlog, session.Inflight, session.Unreleased = nil, nil, nil
+		session.dropQueues()
 	}
 	s.rebalanceAll(session)
 	s.settle(session)
+}
+
+func (s *Session) dropQueues() {
+	s.Backlog, s.Inflight, s.Unreleased, s.Scans, s.Inherited, s.Uncopied = nil, nil, nil, nil, nil, nil
 }
 
 func (s *State) subscribe(r *Subscribe) {
@@ -180,7 +208,12 @@ func (s *State) subscribe(r *Subscribe) {
 	if session == nil {
 		return
 	}
+	unsent := slices.Clone(session.Backlog).From(r.Next)
+	for _, filter := range r.Remove {
+		s.bequeath(session, session.Subscriptions[filter], unsent)
+	}
 	s.unsubscribe(session, r.Remove)
+	s.startScans(session, r)
 	for _, f := range r.Add {
 		sub, err := Replace(session.Subscriptions[f.Text], f, s.position)
 		if err != nil {
@@ -231,7 +264,14 @@ func (s *State) unsubscribe(session *Session, filters []string) {
 func (s *State) progress(p Position) {
 	if session := s.connected(p.Ref); session != nil {
 		session.Backlog = session.Backlog.From(p.Next)
-		session.Inflight = slices.DeleteFunc(session.Inflight, func(f Inflight) bool { return f.Offset < p.Next })
+		session.Inflight = slices.DeleteFunc(session.Inflight, func(f Inflight) bool {
+			return f.Offset < cmp.Or(p.Inherited[f.Queue], p.Next) && (!f.Retained || !p.Scanning)
+		})
+		session.Scans = slices.DeleteFunc(session.Scans, func(sc Scan) bool { return sc.At <= p.Next && !p.Scanning })
+		if len(p.Inherited) > 0 {
+			session.advanceInherited(p.Inherited)
+			s.effect.Heirs = append(s.effect.Heirs, p.Ref)
+		}
 		s.settle(session)
 	}
 }

@@ -1,5 +1,11 @@
 package state
 
+import (
+	"cmp"
+	"slices"
+	"sort"
+)
+
 // Span is the offsets from From up to, but not including, To.
 type Span struct {
 	From int64 `json:"from"`
@@ -38,4 +44,37 @@ func (s Spans) Len() (n int64) {
 		n += span.To - span.From
 	}
 	return n
+}
+
+// Has reports whether a span contains an offset.
+func (s Spans) Has(offset int64) bool {
+	i := sort.Search(len(s), func(i int) bool { return s[i].To > offset })
+	return i < len(s) && s[i].From <= offset
+}
+
+// Union returns a new list of at most limit spans with the offsets of two lists, which need not be sorted.
+func (s Spans) Union(other Spans, limit int) (union Spans) {
+	all := slices.Concat(s, other)
+	slices.SortFunc(all, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
+	for _, span := range all {
+		if span.From < span.To {
+			union = union.Add(span, limit)
+		}
+	}
+	return union
+}
+
+// Intersect returns a new list with the offsets that are in both lists.
+func (s Spans) Intersect(other Spans) (both Spans) {
+	for len(s) > 0 && len(other) > 0 {
+		if from, to := max(s[0].From, other[0].From), min(s[0].To, other[0].To); from < to {
+			both = append(both, Span{from, to})
+		}
+		if s[0].To < other[0].To {
+			s = s[1:]
+		} else {
+			other = other[1:]
+		}
+	}
+	return both
 }

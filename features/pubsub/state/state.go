@@ -15,7 +15,7 @@ import (
 // State is the broker's sessions and retained messages as of a position in its log. Methods that do not
 // change the State may run at the same time.
 //
-// A message with QoS 1 or 2 is never copied for its subscribers. Apply only adds the message's offset to
+// A message with QoS 1 or 2 is not copied for each subscriber. Apply only adds the message's offset to
 // the backlog of each persistent session that has a matching subscription, whether or not the client is
 // connected. The client's node removes offsets again with Progress and Disconnect records. So whenever a
 // node dies, every other node knows what its clients may still need.
@@ -26,6 +26,9 @@ type State struct {
 	position int64
 	limits   Limits
 	void     []int64 // offsets of wills that came too late, in rising order
+	upgraded bool
+	copies   Copies
+	growth   int64
 
 	sessions  map[Key]*Session
 	queued    mqtttopic.Tree[subscriber] // the subscriptions with QoS 1 or 2
@@ -62,6 +65,8 @@ type Effect struct {
 	Ended []Ref
 	// Subscribed are the subscriptions that are new or have changed.
 	Subscribed []Subscribed
+	// Heirs are the connections whose inherited queues have changed.
+	Heirs []Ref
 }
 
 // Subscribed is a subscription of a connection.
@@ -104,6 +109,7 @@ func (s *State) Apply(offset, now int64, record Record) Effect {
 	case *End:
 		s.effect.Ended = []Ref{r.Ref}
 		if session := s.current(r.Ref); session != nil {
+			s.bequeathAll(session)
 			s.remove(session)
 		}
 	case *Discard:
@@ -116,6 +122,17 @@ func (s *State) Apply(offset, now int64, record Record) Effect {
 		s.saved(r.Position)
 	case *Limits:
 		s.limits = *r
+	case *Upgrade:
+		s.upgrade()
+	case *Copies:
+		if r.Previous == s.copies.Before {
+			s.copies, s.growth = *r, max(0, s.growth-r.Growth)
+		}
+	case *Uncopied:
+		if session := s.sessions[r.Key]; session != nil && r.Previous == s.copies.Before {
+			session.Uncopied = r.Spans
+			s.touch(session)
+		}
 	}
 	return s.effect
 }
@@ -132,7 +149,8 @@ func (s *State) publish(m *Message) {
 		return
 	}
 	for to := range s.queued.Match(m.Topic) {
-		if to.session.Persistent() && to.sub.Takes(&m.Message, &to.session.Key) {
+		// The backlog of a share group's member outlives even a clean session, because another member inherits it.
+		if (to.session.Persistent() || s.upgraded && to.sub.Group != "") && to.sub.Takes(&m.Message, &to.session.Key) {
 			to.session.Backlog = to.session.Backlog.Add(Span{m.Offset, m.Offset + 1}, maxBacklogSpans)
 			s.touch(to.session)
 		}

@@ -27,9 +27,9 @@ func TestExactBytes(t *testing.T) {
 		{&Subscribe{Ref: ref, Add: []Filter{{"$share/g/a/#", 3, 1, false, true}}, Remove: []string{"x"}},
 			"\x01s{" + who + `,"add":[{"filter":"$share/g/a/#","id":3,"qos":1,"retainAsPublished":true}],"remove":["x"]}`},
 		{message, "\x01m\x1d\x02\x00\x00\x00\x09\x00\x00\x00\x00\x00\x00\x00\x07\x01\x01\x03\x02uca/b\x01\x01ON"},
-		{&Progress{[]Position{{ref, 2}}}, "\x01p{\"sessions\":[{" + who + `,"next":2}]}`},
+		{&Progress{[]Position{{Ref: ref, Next: 2}}}, "\x01p{\"sessions\":[{" + who + `,"next":2}]}`},
 		{&Evict{ref}, "\x01v{" + who + "}"},
-		{&Disconnect{ref, 60, Delayed, 2, []Inflight{{1, 2, true, true}}, []uint16{5}},
+		{&Disconnect{ref, 60, Delayed, 2, []Inflight{{1, 2, true, true, 0}}, []uint16{5}, nil, nil},
 			"\x01d{" + who + `,"expiry":60,"will":"delayed","next":2,"inflight":[{"offset":1,"qos":2,"retained":true,"received":true}],"unreleased":[5]}`},
 		{&Discard{ref}, "\x01w{" + who + "}"},
 		{&Gone{"p"}, "\x01g{\"process\":\"p\"}"},
@@ -59,6 +59,58 @@ func TestExactBytes(t *testing.T) {
 	}
 }
 
+func TestExactBytesOfCopiesAndQueues(t *testing.T) {
+	ref, copied := Ref{Key{bus.Device, "d", ""}, 7}, &Copy{Round: 9}
+	const who = `"kind":1,"name":"d"`
+	copied.Add(&bus.Message{Topic: "t", Payload: []byte("ON"), QoS: 1, From: ref.Who(), Offset: 2, Time: 3})
+	for want, record := range map[string]Record{
+		"u{}": &Upgrade{},
+		"y\x00\x00\x00\x00\x00\x00\x00\x09\x0e\x04\x06\x01m\x01\x01\x01\x00\x01\x00dtON": copied,
+
+		`i{"previous":1,"before":5,"complete":4,"parts":[{"to":3,"at":6}],"oldest":3,"growth":8,"filler":"f"}`: &Copies{1, 5, 4, []Part{{3, 6}}, 3, 8, "f"},
+
+		`n{` + who + `,"previous":1,"spans":[{"from":4,"to":5}]}`:         &Uncopied{ref.Key, 1, Spans{{4, 5}}},
+		`s{` + who + `,"conn":7,"scans":[12638187200555641996],"next":2}`: &Subscribe{Ref: ref, Scans: []uint64{FilterHash("a")}, Next: 2},
+
+		`p{"sessions":[{` + who + `,"conn":7,"next":2,"scanning":true,"inherited":{"1":3}}]}`: &Progress{[]Position{{ref, 2, true, map[int32]int64{1: 3}}}},
+
+		`d{` + who + `,"conn":7,"next":2,"inflight":[{"offset":1,"qos":1,"queue":1}],"scans":[{"filter":1,"at":2,"after":"t"}],"inherited":{"1":3}}`: &Disconnect{
+			Ref: ref, Next: 2, Inflight: []Inflight{{Offset: 1, QoS: 1, Queue: 1}}, Scans: []Scan{{1, 2, "t"}}, Inherited: map[int32]int64{1: 3}},
+	} {
+		got := Encode(record)
+		if decoded, err := Decode(got); string(got) != "\x01"+want || err != nil || !reflect.DeepEqual(decoded, record) {
+			t.Errorf("got %q, which decodes to %+v, %v; want %q", got, decoded, err, want)
+		}
+	}
+}
+
+func TestADelayedWillYieldsToWhatItsOwnerRetainedSince(t *testing.T) {
+	old, back := Ref{Key{bus.User, "app", "1"}, 1}, Ref{Key{bus.User, "app", "2"}, 2}
+	online := func(ref Ref) Record {
+		return &Message{Message: bus.Message{From: ref.Who(), ClientID: ref.ClientID, Topic: "t", Payload: []byte("online"), Retain: true}, Joined: 1}
+	}
+	for name, c := range map[string]struct {
+		records []Record
+		want    string
+	}{
+		"back after a stop":        {[]Record{&Disconnect{Ref: old, Will: Displaced}, online(back)}, "online"},
+		"back before the failover": {[]Record{&Connect{Ref: back, Process: "b"}, online(back), &Gone{"a"}}, "online"},
+		"not back":                 {[]Record{online(old), &Gone{"a"}}, "offline"},
+		"retained before the kill": {[]Record{online(back), &Gone{"a"}}, "offline"},
+		"another user":             {[]Record{&Gone{"a"}, online(Ref{Key{bus.User, "other", "2"}, 2})}, "offline"},
+		"the client's own delay":   {[]Record{&Disconnect{Ref: old, Will: Delayed}, online(back)}, "offline"},
+	} {
+		s, will := New(), NewWill(old, &bus.Will{Message: bus.Message{Topic: "t", Payload: []byte("offline"), Retain: true}})
+		published, _ := will.Message()
+		for i, r := range slices.Concat([]Record{&Upgrade{}, &Connect{Ref: old, Process: "a", Will: will}}, c.records, []Record{published}) {
+			s.Apply(int64(i), int64(i), r)
+		}
+		if got := slices.Collect(s.Retained("t", ""))[0].Payload; string(got) != c.want || s.Session(old.Key) != nil {
+			t.Errorf("%s: %q is retained, and the old session is %+v", name, got, s.Session(old.Key))
+		}
+	}
+}
+
 // randomRecord returns a record that is likely to have an effect.
 func randomRecord(r *rand.Rand, s *State) Record {
 	ref := Ref{Key{bus.User, "u", fmt.Sprint(r.IntN(4))}, 1 + r.Uint64N(1000)}
@@ -67,18 +119,23 @@ func randomRecord(r *rand.Rand, s *State) Record {
 	}
 	filter := []string{"a/#", "+/1", "$share/g/a/+", "$share/h/#"}[r.IntN(4)]
 	m := bus.Message{Topic: fmt.Sprint("a/", r.IntN(5)), Payload: make([]byte, r.IntN(3)*100), QoS: byte(r.IntN(3)), Retain: r.IntN(2) == 0, Expires: r.IntN(5) == 0, From: ref.Who()}
-	switch r.IntN(16) {
+	switch r.IntN(17) {
+	case 16:
+		before := s.Copies().Before
+		copied := &Copy{}
+		copied.Add(&m)
+		return []Record{&Upgrade{}, copied, &Copies{Previous: before, Before: s.Position(), Parts: []Part{{1, 2}}}, &Uncopied{ref.Key, before, Spans{{1, 2}}}}[r.IntN(4)]
 	case 0, 1:
 		ref.Conn++
 		return &Connect{Ref: ref, Process: fmt.Sprint(r.IntN(2)), Clean: r.IntN(5) == 0, Expiry: uint32(r.IntN(3) * 50), Will: NewWill(ref, &bus.Will{Message: m})}
 	case 2:
 		return &Disconnect{Ref: ref, Expiry: uint32(r.IntN(3) * 50), Will: []Fate{Discarded, Delayed}[r.IntN(2)], Next: s.Position() - r.Int64N(5)}
 	case 3, 4, 5:
-		return &Subscribe{Ref: ref, Add: []Filter{{Text: filter, QoS: byte(r.IntN(3))}}}
+		return &Subscribe{Ref: ref, Add: []Filter{{Text: filter, QoS: byte(r.IntN(3))}}, Scans: []uint64{FilterHash(filter)}}
 	case 6:
 		return &Subscribe{Ref: ref, Remove: []string{filter}}
 	case 7:
-		return []Record{&Gone{"0"}, &End{ref}, &Discard{ref}, &Expire{500 * s.Position()}, &Limits{RetainedBytes: 1200}, &Progress{[]Position{{ref, s.Position() - 3}}}}[r.IntN(6)]
+		return []Record{&Gone{"0"}, &End{ref}, &Discard{ref}, &Expire{500 * s.Position()}, &Limits{RetainedBytes: 1200}, &Progress{[]Position{{Ref: ref, Next: s.Position() - 3}}}}[r.IntN(6)]
 	case 8:
 		will, _ := NewWill(ref, &bus.Will{Message: m}).Message()
 		return will
@@ -95,7 +152,7 @@ func dump(s *State) string {
 	for m := range s.AllRetained() {
 		fmt.Fprintf(&b, "%+v\n", *m)
 	}
-	fmt.Fprint(&b, s.Position(), s.Usage(), s.Limits(), s.void, s.processes, s.clients.total, len(s.groups))
+	fmt.Fprint(&b, s.Position(), s.Usage(), s.Limits(), s.void, s.upgraded, s.copies, s.growth, s.processes, s.clients.total, len(s.groups))
 	return b.String()
 }
 
@@ -207,5 +264,6 @@ func FuzzRecords(f *testing.F) {
 			}
 		}
 		_ = New().Load(first, second) // must not panic
+		_, _ = (&Copy{Entries: first}).Messages()
 	})
 }

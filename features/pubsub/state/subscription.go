@@ -45,9 +45,18 @@ type Subscription struct {
 	Since int64 `json:"since"`
 	// Turns say which messages of a shared subscription go to this member, in rising order of From.
 	Turns []Turn `json:"turns,omitempty"`
+	// Earlier keeps the messages that were queued before the client narrowed its options [MQTT-3.8.4-4].
+	Earlier Earlier `json:"earlier,omitzero"`
 
 	Group   string `json:"-"` // empty unless the subscription is shared
 	Pattern string `json:"-"` // Text without the prefix of a shared subscription
+}
+
+// Earlier holds the widest options that a subscription had before an offset.
+type Earlier struct {
+	Before int64 `json:"before"`
+	QoS    byte  `json:"qos,omitempty"`
+	Local  bool  `json:"local,omitempty"` // the client got its own messages
 }
 
 // Replace returns the subscription that f makes at an offset. old is nil, or the client's subscription
@@ -55,7 +64,10 @@ type Subscription struct {
 func Replace(old *Subscription, f Filter, offset int64) (*Subscription, error) {
 	s := &Subscription{Filter: f, Since: offset}
 	if old != nil {
-		s.Since, s.Turns = old.Since, old.Turns
+		s.Since, s.Turns, s.Earlier = old.Since, old.Turns, old.Earlier
+		if f.QoS < old.QoS || f.NoLocal && !old.NoLocal {
+			s.Earlier = Earlier{Before: offset, QoS: max(old.QoS, old.Earlier.QoS), Local: !old.NoLocal || old.Earlier.Local}
+		}
 	}
 	var err error
 	s.Group, s.Pattern, err = mqtttopic.CutShare(f.Text)
@@ -64,7 +76,7 @@ func Replace(old *Subscription, f Filter, offset int64) (*Subscription, error) {
 
 // Takes reports whether a message whose topic matches is for the subscriber with the given key.
 func (s *Subscription) Takes(m *bus.Message, subscriber *Key) bool {
-	if m.Offset < s.Since || s.NoLocal && KeyOf(m.From, m.ClientID) == *subscriber {
+	if m.Offset < s.Since || s.NoLocal && KeyOf(m.From, m.ClientID) == *subscriber && (m.Offset >= s.Earlier.Before || !s.Earlier.Local) {
 		return false
 	}
 	if s.Group == "" {
@@ -76,6 +88,14 @@ func (s *Subscription) Takes(m *bus.Message, subscriber *Key) bool {
 		}
 	}
 	return false
+}
+
+// QoSOf returns the QoS with which the subscriber gets a message from the log.
+func (s *Subscription) QoSOf(m *bus.Message) byte {
+	if m.Offset < s.Earlier.Before {
+		return min(m.QoS, max(s.QoS, s.Earlier.QoS))
+	}
+	return min(m.QoS, s.QoS)
 }
 
 // Turn says that from an offset on, a member of a share group gets the messages that fall to place

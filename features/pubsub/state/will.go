@@ -51,12 +51,37 @@ const maxVoid = 1024
 // written would not do: a late "offline" could then replace the retained "online" of the new connection.
 func (s *State) takeWill(m *Message) bool {
 	session := s.current(Ref{KeyOf(m.From, m.ClientID), m.Conn})
+	if session != nil && s.upgraded && s.Superseded(session, m.Topic) {
+		s.dropWill(session)
+	}
 	if session == nil || session.Will == nil {
 		s.void = append(s.void[max(0, len(s.void)-maxVoid+1):], m.Offset)
 		return false
 	}
 	s.dropWill(session)
 	return true
+}
+
+// noticeTime bounds the milliseconds between the end of a connection and the record that says so.
+const noticeTime = 60_000
+
+// Superseded reports whether the hub has delayed a session's will to a topic, and the session's owner has
+// retained a message on that topic since. A program that has a new client ID for each connection cannot
+// cancel its will by connecting again.
+func (s *State) Superseded(session *Session, topic string) bool {
+	if session.Fate != Displaced && session.Fate != Orphaned {
+		return false
+	}
+	m, found := s.retained.Get(&bus.Message{Topic: topic})
+	if !found || m.From != session.Who() || m.ClientID == session.ClientID {
+		return false
+	}
+	if m.ClientID != "" && s.joined[topic] == 0 {
+		return false // the message is the will of another connection
+	}
+	// The program may have reached another node before the cluster noticed that its node was gone.
+	back := s.sessions[KeyOf(m.From, m.ClientID)]
+	return m.Time >= session.Changed || back != nil && back.Connected() && m.Time >= max(back.Changed, session.Changed-noticeTime)
 }
 
 func (s *State) dropWill(session *Session) {

@@ -3,7 +3,8 @@
 // towards the MQTT server, so the node need not wait for the broker.
 //
 // One node of a hub is the leader. Only the leader writes the topic of the saved state, in transactions
-// that fence its predecessor. The leader also sweeps, and puts its limits into the log.
+// that fence its predecessor. The leader also sweeps, puts its limits into the log, and copies queued
+// messages before retention reaches them.
 //
 // Guarantees:
 //

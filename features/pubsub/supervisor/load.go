@@ -123,7 +123,10 @@ func (s *Supervisor) rebase(ctx context.Context) error {
 	}
 	var queued int64
 	for session := range l.state.Sessions() {
-		queued += session.Backlog.Len() + int64(len(session.Inflight))
+		queued += session.Queued()
+		if session.Queued() > 0 && l.mark.Log == l.logID() && l.state.Position() < next {
+			s.noteLoss(session.Key, session.Queued()) // retention has overtaken the saved state
+		}
 	}
 	l.state.Rebase(next)
 	if err := s.store.commit(ctx, term, l.state.Changes(), mark{Log: l.logID(), Epoch: rand.Text(), Position: next}); err != nil {

@@ -17,8 +17,8 @@ type Options struct {
 	LogTopic eventlog.TopicSpec
 	// Claim reserves the names of the broker's topics. The Supervisor repeats the call until it succeeds.
 	Claim func(context.Context) error
-	// Router has the options of each router. The Supervisor sets Topic, State, Process, Alive, Leader and
-	// Metrics, and itself uses Log, Logger, Registerer and Now.
+	// Router has the options of each router. The Supervisor sets Topic, State, Process, Alive, Leader,
+	// Lost, Grown and Metrics, and itself uses Log, Logger, Registerer and Now.
 	Router router.Options
 	// Limits are put into the log while this node leads.
 	Limits state.Limits
@@ -38,6 +38,7 @@ type Options struct {
 
 func (o *Options) ensureDefaults() {
 	o.Tick = cmp.Or(o.Tick, time.Second)
+	o.Router.LogBytes = cmp.Or(o.Router.LogBytes, o.LogTopic.RetentionBytes)
 	if o.Router.Logger == nil {
 		o.Router.Logger = slog.New(slog.DiscardHandler)
 	}

@@ -21,6 +21,9 @@ const (
 	// positionEvery is the longest time for which a position stays unsaved. It is far below the shortest
 	// retention, because only the embedded log waits for a save.
 	positionEvery = 5 * time.Minute
+	// A save may write freeSaveBytes of sessions, and saveFactor bytes more for each new byte in the log.
+	freeSaveBytes = 32 << 10
+	saveFactor    = 8
 	// lastSaveTime bounds the save of a node that stops.
 	lastSaveTime = 2 * time.Second
 	// backupWait is how long a backup waits for the leader to save.
@@ -35,6 +38,7 @@ type saver struct {
 	router  *router.Router
 	mark    mark // the newest that this node has read or written
 	savedAt time.Time
+	applied int64          // bytes that the router had applied at that time
 	term    *eventlog.Term // nil until this node has something to save
 }
 
@@ -47,6 +51,7 @@ func (k *saver) run(ctx context.Context) error {
 			return nil
 		case <-k.s.saveSoon:
 			urgent = true
+		case <-k.s.saveDue:
 		case <-pause.NextTick(saveTicks * k.s.o.Tick):
 		}
 		var err error
@@ -81,17 +86,28 @@ func (k *saver) check(ctx context.Context) error {
 
 func (k *saver) noteSaved(m mark) {
 	k.mark, k.savedAt = m, k.s.o.Router.Now()
+	k.applied, _ = k.router.Applied()
 	k.s.saved.Store(m.Position)
 }
 
 // due reports whether the state should be saved now.
 func (k *saver) due(urgent bool) bool {
 	var unsaved int
-	var records int64
-	k.router.View(func(st *state.State) { unsaved, records = st.Unsaved(), st.Position()-k.mark.Position })
-	// Even the largest messages then fill only a quarter of the log before their position is saved.
-	many := min(max(k.s.o.LogTopic.RetentionBytes/4/ingest.MaxMessage, 2), 1024)
-	return unsaved > 0 || records >= many || records > 0 && (urgent || k.s.o.Router.Now().Sub(k.savedAt) >= positionEvery)
+	var records, cost int64
+	k.router.View(func(st *state.State) {
+		unsaved, records, cost = st.Unsaved(), st.Position()-k.mark.Position, st.UnsavedSessionBytes()
+	})
+	applied, logBytes := k.router.Applied()
+	grown := applied - k.applied
+	if urgent || grown >= logBytes/4 || k.s.o.Router.Now().Sub(k.savedAt) >= positionEvery {
+		return unsaved > 0 || records > 0
+	}
+	// One small message can change thousands of sessions. Their save can wait, because a start replays the log.
+	if cost > freeSaveBytes+saveFactor*grown {
+		return false
+	}
+	many := min(max(logBytes/4/ingest.MaxMessage, 2), 1024)
+	return unsaved > 0 || records >= many
 }
 
 // save commits what has changed. If announce is true, it then tells all nodes that those changes are saved.
@@ -160,12 +176,7 @@ func (s *Supervisor) Floor() int64 { return s.saved.Load() }
 
 // SaveSoon makes the leader save without delay, and any other node look for the leader's last save. It
 // does not block.
-func (s *Supervisor) SaveSoon() {
-	select {
-	case s.saveSoon <- struct{}{}:
-	default:
-	}
-}
+func (s *Supervisor) SaveSoon() { signal(s.saveSoon) }
 
 // AwaitSaved returns when the saved state has all changes that any node had acknowledged before the call.
 func (s *Supervisor) AwaitSaved(ctx context.Context) error {

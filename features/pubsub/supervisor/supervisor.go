@@ -34,6 +34,11 @@ type Supervisor struct {
 
 	saved    atomic.Int64  // position of the saved state, as far as this node knows
 	saveSoon chan struct{} // has a token if somebody waits for a save
+	needed   atomic.Int64  // the oldest offset that a queue needs
+	heldBack chan struct{} // has a token if retention waits for a round of copying
+	grown    chan struct{} // has a token if a round of copying may be due
+	saveDue  chan struct{} // has a token if a save may be due
+	loss     atomic.Pointer[Loss]
 	current  atomic.Pointer[router.Router]
 
 	mu      sync.Mutex    // guards the following, and changes of current
@@ -49,6 +54,7 @@ func Start(o Options) *Supervisor {
 		store:     store{log: o.Router.Log, hub: o.Hub, topic: eventlog.MQTTStateTopic(o.Hub), logger: o.Router.Logger},
 		processes: processes{own: o.Process, runs: o.Runs, alone: o.Alone, now: o.Router.Now, missing: map[string]time.Time{}},
 		done:      make(chan struct{}), saveSoon: make(chan struct{}, 1), changed: make(chan struct{}),
+		heldBack: make(chan struct{}, 1), grown: make(chan struct{}, 1), saveDue: make(chan struct{}, 1),
 	}
 	s.setRouter(nil)
 	var ctx context.Context
@@ -86,6 +92,10 @@ func (s *Supervisor) run(ctx context.Context) {
 func (s *Supervisor) serve(ctx context.Context, l *loaded) error {
 	o := s.o.Router
 	o.Topic, o.State, o.Process, o.Alive = l.topic, l.state, s.processes.newRouter(), s.processes.alive
+	o.Lost, o.Grown = s.noteLoss, func() {
+		signal(s.grown)
+		signal(s.saveDue)
+	}
 	r, err := router.New(o)
 	if err != nil {
 		return err
@@ -105,6 +115,7 @@ func (s *Supervisor) serve(ctx context.Context, l *loaded) error {
 	}
 	s.setRouter(r)
 	defer s.setRouter(nil)
+	wg.Go(func() { (&carrier{s: s, router: r}).run(serving) })
 	k := &saver{s: s, router: r, mark: l.mark, savedAt: o.Now()}
 	defer k.endTerm()
 	fail(k.run(serving))
@@ -117,7 +128,8 @@ func (s *Supervisor) serve(ctx context.Context, l *loaded) error {
 }
 
 // catchUp replays the log, and ends the connections of this process's earlier routers. The leader would
-// not end those, because their process is alive.
+// not end those, because their process is alive. A hub's only node also ends the connections of all other
+// processes, so that the log has their end before anything that their clients do next.
 func (s *Supervisor) catchUp(ctx context.Context, r *router.Router, name string) error {
 	if err := r.CatchUp(ctx); err != nil {
 		return err
@@ -125,7 +137,7 @@ func (s *Supervisor) catchUp(ctx context.Context, r *router.Router, name string)
 	var gone []state.Record
 	r.View(func(st *state.State) {
 		for _, other := range st.Processes() {
-			if other != name && s.processes.isOwn(other) {
+			if other != name && (s.o.Alone || s.processes.isOwn(other)) {
 				gone = append(gone, &state.Gone{Process: other})
 			}
 		}
