@@ -55,7 +55,7 @@ test-sdk: build ## Azure's unmodified SDKs against bin/gemello (needs node and n
 test-console: build ## the console's pages in headless Chromium against a node (needs node, npm and chromium)
 	EMBEDDED=1 test/console/run.sh
 
-test-docs: build ## run the README, tutorial, guides and examples as printed (needs Python, node, npm, mosquitto, kcat, PostgreSQL, swupdate, cpio and jq); PAGES=docs/tutorial.md for some
+test-docs: build ## run the README, tutorial, guides and examples as printed, and every feature on Apache Kafka (needs Python, node, npm, Maven, a JDK, mosquitto, kcat, PostgreSQL, swupdate, cpio and jq); PAGES=docs/tutorial.md for some
 	test/docs/run.sh $(PAGES)
 
 test-clients: build ## kcat, Python and Java tools against bin/gemello log, az iot hub and Spark against a node, our blob tests against Azurite, those that are installed

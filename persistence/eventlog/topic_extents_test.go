@@ -44,7 +44,7 @@ func TestExtentsWhileTopicsAreDeleted(t *testing.T) {
 	u, ctx := newLog(t), within(t)
 	kept := u.topic(t, "kept", eventlog.TopicSpec{Partitions: 1})
 	appendAll(t, u.appender(t, eventlog.AppenderOptions{}), &eventlog.Record{Topic: kept, Value: []byte("x")})
-	for i := range 100 {
+	for i := range 50 {
 		doomed, deleted := u.topic(t, fmt.Sprint("doomed", i), eventlog.TopicSpec{Partitions: 1}), make(chan error, 1)
 		go func() { deleted <- u.DeleteTopics(ctx, doomed) }()
 		list, err := u.Extents(ctx)

@@ -3,7 +3,8 @@
 //
 // Each page runs in one bash, in a new directory that contains bin/gemello and examples/, with
 // bin on the PATH. On Linux, each page also gets its own network and runs as an ordinary user,
-// so the default ports are free and port 443 is not available.
+// so the default ports are free and port 443 is not available. A page that is only a test finds its
+// files below $REPOSITORY.
 //
 // # Writing a page
 //

@@ -20,6 +20,7 @@ import (
 // pages run unless the command line names others. The slowest pages come first, so that the
 // other pages run beside them.
 var pages = []string{
+	"test/kafka/features.md",
 	"docs/guides/alarms.md",
 	"docs/guides/use-the-results.md",
 	"docs/guides/provisioning.md",
@@ -50,7 +51,7 @@ var isolation = []string{
 }
 
 // ports are the ports that the pages use.
-var ports = []string{"1883", "1884", "5433", "5671", "7080", "8099", "8443", "8883", "9092"}
+var ports = []string{"1883", "1884", "5433", "5671", "7080", "7946", "7948", "8099", "8443", "8883", "9092", "19092", "19093", "19094"}
 
 func main() {
 	binary := flag.String("gemello", "bin/gemello", "the binary to test")

@@ -14,7 +14,7 @@ root=$PWD
 PATH=$PATH:/usr/sbin:/sbin:/usr/local/sbin # for mosquitto and ip
 for dir in /usr/lib/postgresql/*/bin; do PATH=$PATH:$dir; done # Debian keeps the server off the PATH
 missing=''
-for tool in bash cpio jq kcat mosquitto mosquitto_pub mosquitto_sub openssl postgres psql swupdate; do
+for tool in bash cpio javac jq kcat mosquitto mosquitto_pub mosquitto_sub mvn openssl postgres psql swupdate; do
 	command -v $tool >/dev/null || missing="$missing, $tool"
 done
 python3 -c 'import ensurepip, venv' 2>/dev/null || missing="$missing, Python 3 with venv"
@@ -22,6 +22,7 @@ have_node 18 || missing="$missing, npm with Node 18 or later"
 [ -z "$missing" ] || { left_out "Tests of the docs" "install ${missing#, }"; exit 0; }
 
 find_gemello
+export REPOSITORY="$root"
 PATH=$root/test/swupdate/bin:$PATH # gives swupdate a private /tmp
 # The pages install their packages with pip and npm. The caches that test/sdk/install.sh has
 # filled make that fast.

@@ -71,6 +71,7 @@ func (w workspace) run(ctx context.Context, wrapper []string, p page) error {
 	// A new user: no setting, running node or container engine of the real user is visible.
 	path := filepath.Join(dir, "bin") + string(filepath.ListSeparator) + os.Getenv("PATH")
 	env := []string{"PATH=" + path, "HOME=" + home, "TMPDIR=" + home, "GEMELLO_EDGE_ENGINE=" + filepath.Join(home, "no-engine.sock")}
+	env = append(env, "REPOSITORY="+os.Getenv("REPOSITORY"))
 	sh, err := startShell(ctx, wrapper, dir, home, env)
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.path, err)
