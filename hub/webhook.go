@@ -78,7 +78,7 @@ func webhookItem(m *routing.Message) webhook.Item {
 		value := string(h.Value)
 		switch h.Key {
 		case "gemello-log-position":
-			it.ID = value
+			it.ID = strings.TrimSuffix(value+":"+m.Fingerprint, ":")
 		case "iothub-message-source":
 			it.Source = value
 		case "iothub-enqueuedtime":

@@ -30,12 +30,12 @@ func (p *partition) isolate(ctx context.Context, b Batch) error {
 	case refused && len(b.Records) > 1:
 		half := len(b.Records) / 2
 		middle := b.Records[half].Offset
-		if err := p.isolate(ctx, Batch{From: b.From, Next: middle, Records: b.Records[:half:half]}); err != nil {
+		if err := p.isolate(ctx, Batch{From: b.From, Next: middle, Records: b.Records[:half:half], Trail: b.Trail}); err != nil {
 			return err
 		}
-		return p.isolate(ctx, Batch{From: middle, Next: b.Next, Records: b.Records[half:]})
+		return p.isolate(ctx, Batch{From: middle, Next: b.Next, Records: b.Records[half:], Trail: b.Trail})
 	}
-	passed := Batch{From: b.From, Next: b.Next}
+	passed := Batch{From: b.From, Next: b.Next, Trail: b.Trail}
 	for _, r := range b.Records {
 		passed.Rejected = append(passed.Rejected, r.Offset)
 		if err := p.deadLetter(ctx, r, err); err != nil {

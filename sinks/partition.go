@@ -28,8 +28,8 @@ type partition struct {
 	wake   chan struct{} // ends the wait for records
 
 	// Owned by the goroutine of Worker.Run.
-	committed int64              // the offset in the consumer group, or -1
-	cancel    context.CancelFunc // nil while the partition is stopped
+	committed eventlog.GroupOffset // what the consumer group has
+	cancel    context.CancelFunc   // nil while the partition is stopped
 	done      chan struct{}
 
 	// Owned by the partition's goroutine.
@@ -41,15 +41,10 @@ type partition struct {
 	failures int       // since the partition last worked
 	verifyAt time.Time // when the Verifier is due
 	anchored bool      // the Verifier's destination has had a position
+	checked  int64     // the tail's interruptions when the trail was last compared with the log
 	retry    retry
 
 	progress // guarded by w.mu
-}
-
-func newPartition(w *Worker, number int32, offset, committed int64) *partition {
-	p := &partition{w: w, topic: w.topic, number: number, committed: committed, wake: make(chan struct{}, 1)}
-	p.delivered, p.reached = offset, offset
-	return p
 }
 
 // start starts the partition's goroutine, unless it is running.
@@ -168,6 +163,10 @@ func (p *partition) work(ctx context.Context) error {
 			return p.writerFailed(err)
 		}
 	}
+	if errors.Is(readErr, errInterrupted) {
+		_, _, err := p.retrace(ctx)
+		return err
+	}
 	if errors.Is(readErr, eventlog.ErrOffsetOutOfRange) {
 		return p.skipDeleted(ctx)
 	}
@@ -182,37 +181,36 @@ func (p *partition) work(ctx context.Context) error {
 	return readErr
 }
 
-func (p *partition) read(ctx context.Context) (Batch, error) {
-	b, err := p.tail.Read(ctx, p.w.limits.Records, p.w.limits.Bytes)
-	return Batch{From: b.First, Next: b.Next, Records: b.Records}, err
-}
-
 func (p *partition) describe() Partition {
 	o := &p.w.o
 	return Partition{
 		HubID: o.HubID, Sink: o.Name, SinkID: o.ID, Topic: o.Topic, TopicID: p.topic.ID, Number: p.number,
-		DeadLetter: p.deadLetter, Skip: p.skip,
+		DeadLetter: p.deadLetter, Skip: p.skip, fingerprinted: p.fingerprinted,
 	}
 }
 
 // open opens the writer, and moves to the offset at which the writer continues.
 func (p *partition) open(ctx context.Context) error {
-	o := &p.w.o
-	ctx, cancel := context.WithTimeout(ctx, p.w.limits.Timeout)
+	trail, setBack, err := p.retrace(ctx)
+	if err != nil {
+		return err
+	}
+	described := p.describe()
+	described.Setbacks = trail.Setbacks
+	opening, cancel := context.WithTimeout(ctx, p.w.limits.Timeout)
 	defer cancel()
-	writer, err := o.Sink.Open(ctx, p.describe())
+	writer, err := p.w.o.Sink.Open(opening, described)
 	if err != nil {
 		return err
 	}
 	p.writer = writer
-	p.written = p.setOpen(true)
-	if r, ok := writer.(Resumer); ok {
-		if at, found := r.Resume(); found {
-			p.written = at
-			p.resumeAt(at)
-		}
+	if err := p.place(ctx, trail, setBack); err != nil {
+		p.closeWriter()
+		return err
 	}
 	if v, ok := writer.(Verifier); ok {
+		ctx, cancel := context.WithTimeout(ctx, p.w.limits.Timeout)
+		defer cancel()
 		if err := p.anchor(ctx, v); err != nil {
 			return p.writerFailed(err)
 		}
@@ -261,19 +259,15 @@ func (p *partition) skipDeleted(ctx context.Context) error {
 		return err
 	}
 	r := ranges[p.number]
-	_, resumes := p.writer.(Resumer)
 	switch {
 	case p.written < r.Start:
 		p.lose(p.written, r.Start)
 	case p.written <= r.High:
 		return fmt.Errorf("cannot read topic %s partition %d at offset %d: %w", o.Topic, p.number, p.written, eventlog.ErrOffsetOutOfRange)
-	case resumes:
+	default: // the log was set back, and open finds where to continue
 		p.closeWriter()
-		return writeError{fmt.Errorf("the destination has received topic %s partition %d up to offset %d, but the partition ends at offset %d; if the log was restored or replaced, create the sink again", o.Topic, p.number, p.written, r.High)}
-	default:
-		o.Logger.Warn("a sink's position is beyond the end of the partition, so the sink delivers the partition again", "partition", p.number, "offset", p.written, "end", r.High)
-		p.closeWriter()
-		p.resumeAt(r.Start)
+		p.tail.MoveTo(p.written)
+		return nil
 	}
 	p.written = r.Start
 	p.tail.MoveTo(p.written)

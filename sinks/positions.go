@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -51,16 +52,66 @@ func (s Start) offset(topic eventlog.TopicInfo, partition int32, oldest int64) i
 	return oldest
 }
 
-// metadataPrefix begins the metadata of a sink's offsets (docs/internals/formats/sink-positions.md).
-const metadataPrefix = "sink/1 "
+// These words begin the metadata of a sink's offsets (docs/internals/formats/sink-positions.md).
+const (
+	plainPrefix = "sink/1 "
+	trailPrefix = "sink/2 "
+)
 
-// metadata returns what the worker commits with each offset. The group's name does not tell
-// whether an offset was committed for an earlier sink or an earlier topic of the same name.
-func (w *Worker) metadata() string {
+// never is the first offset with a fingerprint until all nodes are upgraded.
+const never = math.MaxInt64
+
+func (w *Worker) upgraded() bool { return w.o.Upgraded != nil && w.o.Upgraded() }
+
+// owner names the topic and the sink in the metadata. The group's name does not tell whether an offset
+// was committed for an earlier sink or an earlier topic of the same name.
+func (w *Worker) owner() string { return fmt.Sprintf("%x %s", w.topic.ID, w.o.ID) }
+
+func (w *Worker) plainMetadata() string {
 	if w.o.ID == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s%x %s", metadataPrefix, w.topic.ID, w.o.ID)
+	return plainPrefix + w.owner()
+}
+
+// positionLocked returns what the worker commits for the partition.
+func (p *partition) positionLocked() eventlog.GroupOffset {
+	if p.fingerprintsFrom == never {
+		return eventlog.GroupOffset{Offset: p.delivered, Metadata: p.w.plainMetadata()}
+	}
+	return eventlog.GroupOffset{Offset: p.delivered, Metadata: fmt.Sprintf("%s%s %d %s", trailPrefix, p.w.owner(), p.fingerprintsFrom, p.trail)}
+}
+
+// adopt reads the metadata of a committed offset, and reports whether the partition continues there.
+func (p *partition) adopt(c eventlog.GroupOffset, end int64) bool {
+	if rest, ok := strings.CutPrefix(c.Metadata, trailPrefix+p.w.owner()+" "); ok {
+		var trail []byte
+		_, err := fmt.Sscan(rest, &p.fingerprintsFrom, &trail)
+		return err == nil && p.trail.UnmarshalText(trail) == nil || c.Offset <= end
+	}
+	if c.Metadata == p.w.plainMetadata() {
+		p.fingerprintsFrom = max(p.fingerprintsFrom, end)
+		return c.Offset <= end
+	}
+	// An offset without a prefix was set with a Kafka tool, and is respected.
+	return c.Offset <= end && !strings.HasPrefix(c.Metadata, plainPrefix) && !strings.HasPrefix(c.Metadata, trailPrefix)
+}
+
+// beginFingerprints gives fingerprints to the records that are written after the last node was upgraded.
+func (w *Worker) beginFingerprints(ctx context.Context, partitions []*partition) error {
+	for _, p := range partitions {
+		if p.fingerprinted(never-1) || !w.upgraded() {
+			continue
+		}
+		end, err := w.o.Log.PartitionEnd(ctx, w.o.Topic, p.number)
+		if err != nil {
+			return err
+		}
+		w.mu.Lock()
+		p.fingerprintsFrom = max(end, p.trail.Next)
+		w.mu.Unlock()
+	}
+	return nil
 }
 
 // load returns partitions at the offsets of the consumer group, or else where a new sink begins.
@@ -79,13 +130,15 @@ func (w *Worker) load(ctx context.Context, numbers []int32) ([]*partition, error
 		if !ok {
 			continue
 		}
-		c, ok := committed[n]
-		// An offset without the prefix was set with a Kafka tool, and is respected.
-		if ok && (c.Metadata == w.metadata() || !strings.HasPrefix(c.Metadata, metadataPrefix)) && c.Offset <= r.High {
-			partitions = append(partitions, newPartition(w, n, c.Offset, c.Offset))
-		} else {
-			partitions = append(partitions, newPartition(w, n, min(w.o.Start.offset(w.topic, n, r.Start), r.High), -1))
+		p := &partition{w: w, topic: w.topic, number: n, committed: eventlog.GroupOffset{Offset: -1}, wake: make(chan struct{}, 1)}
+		if !w.upgraded() {
+			p.fingerprintsFrom = never
 		}
+		p.delivered = min(w.o.Start.offset(w.topic, n, r.Start), r.High)
+		if c, ok := committed[n]; ok && p.adopt(c, r.High) {
+			p.delivered, p.committed = c.Offset, c
+		}
+		p.reached, partitions = p.delivered, append(partitions, p)
 	}
 	return partitions, nil
 }
@@ -96,13 +149,16 @@ const refreshInterval = time.Hour
 
 // commit writes the delivered offsets that have changed to the consumer group.
 func (w *Worker) commit(ctx context.Context, partitions []*partition) error {
+	if err := w.beginFingerprints(ctx, partitions); err != nil {
+		return err
+	}
 	now := w.o.Now()
 	refresh := now.Sub(w.lastRefresh) >= refreshInterval
-	offsets := map[int32]int64{}
+	offsets := map[int32]eventlog.GroupOffset{}
 	w.mu.Lock()
 	for _, p := range partitions {
-		if refresh || p.delivered != p.committed {
-			offsets[p.number] = p.delivered
+		if at := p.positionLocked(); refresh || at != p.committed {
+			offsets[p.number] = at
 		}
 	}
 	w.mu.Unlock()
@@ -112,7 +168,7 @@ func (w *Worker) commit(ctx context.Context, partitions []*partition) error {
 	if err := w.requireTopic(ctx, w.topic); err != nil {
 		return err
 	}
-	if err := w.o.Log.CommitWithMetadata(ctx, w.o.Group, w.o.Topic, offsets, w.metadata()); err != nil {
+	if err := w.o.Log.CommitWithMetadata(ctx, w.o.Group, w.o.Topic, offsets); err != nil {
 		return err
 	}
 	for _, p := range partitions {

@@ -22,6 +22,11 @@ type progress struct {
 	idle      bool  // everything is delivered, and the partition waits for new records
 	err       error // why the partition does not work
 
+	// trail identifies what the partition has read, which may be more than it has delivered. The
+	// partition's goroutine may read trail without the mutex.
+	trail            eventlog.Trail
+	fingerprintsFrom int64 // the first offset whose record has a fingerprint, or never
+
 	held []heldBatch // written but not delivered, in order
 	// leftOut has the offsets from delivered on that are dead letters or were skipped, so that a
 	// retry neither writes nor counts them again. If it is full, a retry may do both.

@@ -64,6 +64,8 @@ type Partition struct {
 	Topic   string
 	TopicID [16]byte // differs after the topic was deleted and created again
 	Number  int32
+	// Setbacks grows when the log has lost records of the partition, so that offsets come again.
+	Setbacks int64
 	// Retry is true for a plain Writer that is opened to deliver a dead letter again.
 	Retry bool
 
@@ -76,6 +78,8 @@ type Partition struct {
 	// Skip counts a record that the writer leaves out on purpose, so that the status does not
 	// report the record as delivered. The rules for calling DeadLetter apply to Skip too.
 	Skip func(r *Record)
+
+	fingerprinted func(offset int64) bool // see Fingerprint
 }
 
 // Record is a committed record of the topic. A writer must not change it.
@@ -89,6 +93,8 @@ type Batch struct {
 	From, Next int64
 	Records    []*Record
 	Rejected   []int64 // the offsets in the range that the worker has made dead letters
+	// Trail identifies the records up to Next or further; see [Rewinder].
+	Trail eventlog.Trail
 }
 
 // ErrRefused marks an error that is caused by a record of the batch, so that a retry would fail

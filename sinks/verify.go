@@ -50,7 +50,7 @@ func (p *partition) anchor(ctx context.Context, v Verifier) error {
 			p.resumeAt(p.written)
 		}
 	}
-	err := v.Write(ctx, Batch{From: p.written, Next: p.written})
+	err := v.Write(ctx, Batch{From: p.written, Next: p.written, Trail: p.trail})
 	p.anchored = err == nil
 	return err
 }

@@ -29,11 +29,17 @@ func (s *webhookSink) Limits() sinks.Limits {
 func (s *webhookSink) Check(context.Context) error { return nil }
 func (s *webhookSink) Close()                      {}
 
-// Open returns the sink itself, because a partition needs no state of its own.
-func (s *webhookSink) Open(context.Context, sinks.Partition) (sinks.Writer, error) { return s, nil }
+func (s *webhookSink) Open(_ context.Context, p sinks.Partition) (sinks.Writer, error) {
+	return &webhookWriter{s, p}, nil
+}
+
+type webhookWriter struct {
+	*webhookSink
+	source sinks.Partition
+}
 
 // Write posts a batch once.
-func (s *webhookSink) Write(ctx context.Context, b sinks.Batch) error {
+func (s *webhookWriter) Write(ctx context.Context, b sinks.Batch) error {
 	if len(b.Records) == 0 {
 		return nil
 	}
@@ -51,7 +57,7 @@ func (s *webhookSink) Write(ctx context.Context, b sinks.Batch) error {
 	return err
 }
 
-func (s *webhookSink) post(ctx context.Context, records []*sinks.Record) error {
+func (s *webhookWriter) post(ctx context.Context, records []*sinks.Record) error {
 	// The address may have been changed while the batch waited.
 	hooks := s.router.plan.Load().Routing.Webhooks
 	at := slices.IndexFunc(hooks, func(h devices.Webhook) bool { return h.Name == s.name })
@@ -60,7 +66,7 @@ func (s *webhookSink) post(ctx context.Context, records []*sinks.Record) error {
 	}
 	batch := make([]Message, len(records))
 	for i, r := range records {
-		batch[i] = Message{Key: r.Key, Value: r.Value, Time: r.Timestamp, Headers: make([]partition.Header, len(r.Headers))}
+		batch[i] = Message{Key: r.Key, Value: r.Value, Time: r.Timestamp, Fingerprint: s.source.Fingerprint(r), Headers: make([]partition.Header, len(r.Headers))}
 		for j, h := range r.Headers {
 			batch[i].Headers[j] = partition.Header(h)
 		}

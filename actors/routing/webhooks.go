@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/sinks"
 )
 
@@ -26,6 +27,8 @@ type Message struct {
 	Key, Value []byte
 	Headers    []partition.Header
 	Time       time.Time // when it was copied
+	// Fingerprint tells the message from a lost message that had the same place; see [sinks.Partition.Fingerprint].
+	Fingerprint string
 }
 
 // WebhookOptions configure the posting of messages to webhooks.
@@ -104,7 +107,8 @@ func (rt *Router) startWebhook(name string) *webhook {
 			Delivered:   rt.metrics.posted.WithLabelValues(name, "ok"),
 			DeadLetters: rt.metrics.posted.WithLabelValues(name, "dead_letter"),
 		},
-		MaxWait: rt.Webhooks.MaxWait, Now: rt.Now, Logger: rt.Logger,
+		Upgraded: func() bool { return rt.Settings.Has(settings.ProtectionsReady) },
+		MaxWait:  rt.Webhooks.MaxWait, Now: rt.Now, Logger: rt.Logger,
 	})
 	go func() {
 		defer close(w.done)

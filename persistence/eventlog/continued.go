@@ -28,6 +28,9 @@ func (l *Log) Continue(topic string, first int64) {
 	l.continued.Store(&all)
 }
 
+// ContinuedFrom returns the offset that [Log.Continue] has set for a topic, or 0.
+func (l *Log) ContinuedFrom(topic string) int64 { return l.first(topic) }
+
 // first returns the offset that the log's own 0 of a topic stands for.
 func (l *Log) first(topic string) int64 {
 	if c := l.continued.Load(); c != nil {

@@ -21,6 +21,8 @@ type Cursor struct {
 	remote       any      // a *fetcher, hidden like hiddenClient; nil before the first fetch from another process
 	topicID      [16]byte // of a topic in this process when it was first read
 	stable, high int64    // as of the last fetch
+	uncommitted  bool     // fetches pass open transactions
+	failures     int64    // of fetches from another process
 
 	// The following are guarded by the lock of the budget.
 	position int64     // the next offset to hand out; only the cursor's goroutine changes it

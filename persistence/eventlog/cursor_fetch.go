@@ -59,7 +59,7 @@ func (c *Cursor) fetchDirect(from int64, maxBytes int) logserver.Fetched {
 		return logserver.Fetched{Err: kerr.UnknownTopicOrPartition}
 	}
 	c.topicID = topic.ID
-	ask := logserver.Read{Offset: from, MaxBytes: maxBytes, Committed: true, AtLeastOne: true}
+	ask := logserver.Read{Offset: from, MaxBytes: maxBytes, Committed: !c.uncommitted, AtLeastOne: true}
 	ask.Topic, ask.Partition = c.topic, c.partition
 	return server.Read(ask, 0)
 }
@@ -73,6 +73,9 @@ func (c *Cursor) fetchRemote(ctx context.Context, from int64, maxBytes int) logs
 		c.remote = &fetcher{cl: client, topic: c.topic, partition: c.partition, leader: -1, wireLevel: 1}
 	}
 	remote := c.remote.(*fetcher)
+	if c.uncommitted {
+		remote.wireLevel = readUncommitted
+	}
 	ctx, cancel := context.WithTimeout(ctx, cursorFetchTimeout)
 	defer cancel()
 	p, err := remote.request(ctx, from, int32(maxBytes), 0)
@@ -81,6 +84,7 @@ func (c *Cursor) fetchRemote(ctx context.Context, from int64, maxBytes int) logs
 	}
 	if err != nil {
 		remote.leader = -1
+		c.failures++
 		return logserver.Fetched{Err: closedError(err)}
 	}
 	got := logserver.Fetched{HighWatermark: p.HighWatermark, LastStable: p.LastStableOffset}

@@ -11,6 +11,7 @@
 //   - [Cursor] reads a partition on behalf of a client. All cursors share one memory budget.
 //   - [Term] is the lifetime of one producer for a transactional ID. It commits batches of
 //     records.
+//   - [Trail] identifies the records before a position, so that a reader notices a log that was set back.
 //   - [Checkpoint] and [JournalEntry] hold the recovery data that a commit stores for a core
 //     (docs/internals/formats/checkpoint.md and journal.md).
 //

@@ -13,12 +13,11 @@ type GroupOffset struct {
 	Metadata string
 }
 
-// CommitWithMetadata writes the offsets of one topic to a consumer group, each with the same
-// metadata.
-func (l *Log) CommitWithMetadata(ctx context.Context, group, topic string, offsets map[int32]int64, metadata string) error {
+// CommitWithMetadata writes the offsets of one topic to a consumer group.
+func (l *Log) CommitWithMetadata(ctx context.Context, group, topic string, offsets map[int32]GroupOffset) error {
 	var all kadm.Offsets
 	for p, at := range offsets {
-		all.Add(kadm.Offset{Topic: topic, Partition: p, At: l.ownOffset(topic, at), LeaderEpoch: -1, Metadata: metadata})
+		all.Add(kadm.Offset{Topic: topic, Partition: p, At: l.ownOffset(topic, at.Offset), LeaderEpoch: -1, Metadata: at.Metadata})
 	}
 	if err := adminOf(l).CommitAllOffsets(ctx, group, all); err != nil {
 		return fmt.Errorf("cannot commit the offsets of consumer group %s: %w", group, err)

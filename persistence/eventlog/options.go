@@ -55,7 +55,11 @@ type Options struct {
 	// SyncWait is the longest time that a write waits for other writes under a steady load; 0
 	// means that no write waits. See package syncwait.
 	SyncWait time.Duration
+	// OnSetback is called, from any goroutine, when a reader finds that the log has lost records; nil
+	// ignores that.
+	OnSetback func(Setback)
 
+	setbacks *setbackState
 	// mechanism is that of SASL. All clients of a log share it, and so the tokens that it
 	// fetches; nil is none.
 	mechanism sasl.Mechanism
@@ -66,6 +70,7 @@ type Options struct {
 
 // resolved fills in the clock, and how a log in this process is reached.
 func (o Options) resolved() (Options, error) {
+	o.setbacks = new(setbackState)
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}

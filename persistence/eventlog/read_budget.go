@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"container/list"
 	"context"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -124,7 +125,13 @@ func sharedClient(l *Log) (*kgo.Client, error) {
 		return nil, ErrClosed
 	}
 	if b.client == nil {
-		client, err := newClient(l, namedFetches())
+		client, err := newClient(l, namedFetches(), kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := l.opts.DialContext(ctx, network, address)
+			if err == nil {
+				l.opts.setbacks.dials.Add(1)
+			}
+			return conn, err
+		}))
 		if err != nil {
 			return nil, err
 		}

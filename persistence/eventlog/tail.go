@@ -72,6 +72,12 @@ func (t *Tail) window() ([]*Record, int64) {
 // has not reached the end of the partition.
 func (t *Tail) Moved() <-chan struct{} { return t.part.moved }
 
+// Interruptions returns a number that grows with each new connection and each failed fetch. A log goes back
+// only when a broker restarts or a leader changes, so all reads between two equal numbers fit together.
+func (t *Tail) Interruptions() int64 {
+	return t.source.log.opts.setbacks.dials.Load() + t.part.cursor.failures
+}
+
 // MoveTo sets the offset at which the next Read begins.
 func (t *Tail) MoveTo(offset int64) {
 	t.part.cursor.MoveTo(offset)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/internal/nodetime"
@@ -56,6 +57,7 @@ type Term struct {
 	clock   *nodetime.Clock
 	batches *sync.Pool // of *termBatch, large ones for the commits under way
 	packers *packers
+	halted  *atomic.Bool // see Log.HaltCommits
 	closed  context.Context
 	close   context.CancelFunc
 
@@ -105,7 +107,7 @@ func (l *Log) newTerm(id string, log transactionLog, o TermOptions) *Term {
 	l.metrics.terms.Inc()
 	t := &Term{
 		id: id, options: o, log: log, metrics: l.metrics, clock: l.opts.Clock,
-		batches: &l.termBatches, packers: &l.packers, topics: make(map[string]*termTopic),
+		batches: &l.termBatches, packers: &l.packers, halted: &l.opts.setbacks.halted, topics: make(map[string]*termTopic),
 	}
 	t.closed, t.close = context.WithCancel(context.Background())
 	return t
@@ -160,7 +162,7 @@ func (t *Term) CommitParts(ctx context.Context, next func() []Row) error {
 }
 
 func (t *Term) commit(ctx context.Context, next func() []Row) (n int, err error) {
-	if t.closed.Err() != nil {
+	if t.closed.Err() != nil || t.halted.Load() {
 		return 0, fmt.Errorf("cannot commit a transaction of producer %s: %w", t.id, &termError{cmp.Or[error](t.err, ErrClosed)})
 	}
 	ctx, cancel := context.WithTimeout(ctx, t.options.Timeout)

@@ -120,8 +120,11 @@ func (s *Sink) Open(_ context.Context, p sinks.Partition) (sinks.Writer, error) 
 func (s *Sink) Close() { s.counters.close() }
 
 // sourceOf names a partition for the devices core. A sink or a topic that is deleted and created
-// again gets another name, because its offsets start again.
+// again gets another name, because its offsets start again. So does a partition that was set back.
 func sourceOf(p *sinks.Partition) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%x", p.Sink, p.SinkID, p.Topic, p.TopicID))
+	if p.Setbacks > 0 {
+		sum = sha256.Sum256(fmt.Append(sum[:], p.Setbacks))
+	}
 	return fmt.Sprintf("%s.%d", hex.EncodeToString(sum[:8]), p.Number)
 }

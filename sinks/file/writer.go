@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sinks/rows"
@@ -57,8 +58,8 @@ type writer struct {
 }
 
 var (
-	_ sinks.Resumer = (*writer)(nil)
-	_ sinks.Flusher = (*writer)(nil)
+	_ sinks.Rewinder = (*writer)(nil)
+	_ sinks.Flusher  = (*writer)(nil)
 )
 
 // openFile is a file that still collects rows.
@@ -110,6 +111,18 @@ func (w *writer) recover(ctx context.Context) error {
 
 // Resume implements sinks.Resumer.
 func (w *writer) Resume() (offset int64, found bool) { return max(w.delivered, 0), w.stored != nil }
+
+// Trail implements sinks.Rewinder.
+func (w *writer) Trail() eventlog.Trail { return eventlog.Trail{} }
+
+// Rewind implements sinks.Rewinder.
+func (w *writer) Rewind(ctx context.Context, offset int64, _ eventlog.Trail) error {
+	if w.stored == nil {
+		return nil
+	}
+	w.delivered = offset
+	return w.commit(ctx, entry{Next: offset, Columns: w.stored.Columns})
+}
 
 // repeats reports whether the open file is one that an earlier writer has committed.
 func (w *writer) repeats() bool { return w.stored != nil && w.stored.Pending != nil }
@@ -254,7 +267,10 @@ func (w *writer) closeFile(ctx context.Context, next int64) error {
 	} else if f.rows > 0 {
 		columns = f.survey.Columns()
 		w.sink.addColumns(columns)
-		name := fmt.Sprintf("date=%s/%s%012d-%012d.%s", f.first.UTC().Format(time.DateOnly), w.namePrefix(), f.from, next-1, w.sink.format)
+		name, err := w.freeName(ctx, f, next)
+		if err != nil {
+			return err
+		}
 		if err := w.commit(ctx, entry{Next: next, Columns: columns, Pending: &pendingFile{name, w.sink.format, f.from}}); err != nil {
 			return err
 		}
@@ -273,6 +289,18 @@ func (w *writer) closeFile(ctx context.Context, next int64) error {
 	}
 	w.delivered = next
 	return nil
+}
+
+// freeName returns the name of a new file. After the log was set back, an older file can have the same
+// offsets, and that file is the only copy of its rows.
+func (w *writer) freeName(ctx context.Context, f *openFile, next int64) (string, error) {
+	stem := fmt.Sprintf("date=%s/%s%012d-%012d", f.first.UTC().Format(time.DateOnly), w.namePrefix(), f.from, next-1)
+	name := fmt.Sprintf("%s.%s", stem, w.sink.format)
+	taken, err := w.sink.destination.Exists(ctx, name)
+	if taken {
+		name = fmt.Sprintf("%s-%d.%s", stem, w.sink.o.Now().UnixMilli(), w.sink.format)
+	}
+	return name, err
 }
 
 // put writes the pending file to the destination.

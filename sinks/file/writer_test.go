@@ -32,6 +32,7 @@ func TestWriter(t *testing.T) {
 		"a kill before the file repeats the file":   repeatsAPendingFile,
 		"a kill after the file repeats nothing":     keepsAWrittenFile,
 		"a frozen writer adds no row":               fencesAFrozenWriter,
+		"reused offsets replace no file":            keepsTheFileOfLostRows,
 		"streams share a folder":                    namesStreamsApart,
 		"a new type starts a file":                  startsAFileForANewType,
 		"a new query starts a file":                 startsAFileForANewQuery,
@@ -45,6 +46,16 @@ func TestWriter(t *testing.T) {
 		"the stored position has its documentation": storesDocumentedBytes,
 	} {
 		t.Run(name, func(t *testing.T) { run(newRig(t, env)) })
+	}
+}
+
+func keepsTheFileOfLostRows(r *rig) {
+	must(r, r.deliver(r.open(definition.Sink{}), r.numbered(0, 2)))
+	w := r.open(definition.Sink{})
+	must(r, w.Rewind(r.Context(), 0, w.Trail()))
+	must(r, r.deliver(w, r.batch(0, `{"n":7}`, `{"n":8}`)))
+	if got := numbersIn(r.T, filesIn(r.T, r.folder())); len(got) != 4 {
+		r.Errorf("the files have the rows %v", got)
 	}
 }
 

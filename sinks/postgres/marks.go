@@ -48,12 +48,20 @@ func (p position) mark(ctx context.Context, c *conn, m mark, offsets []int64) er
 	}
 	var values []string
 	for block, list := range blocks {
-		values = append(values, fmt.Sprintf("(%s, %s, %s, %s, '%x', %d, '%s')", literal(p.partition.HubID), p.markName(m, block),
-			literal(p.partition.SinkID), literal(p.target), p.partition.TopicID, p.partition.Number, list))
+		values = append(values, p.markRow(m, block, string(list)))
 	}
+	return c.run(ctx, p.upsertMarks(strings.Join(values, ", "), "stored.topic || excluded.topic"))
+}
+
+func (p position) markRow(m mark, block int64, text string) string {
+	return fmt.Sprintf("(%s, %s, %s, %s, '%x', %d, %s)", literal(p.partition.HubID), p.markName(m, block),
+		literal(p.partition.SinkID), literal(p.target), p.partition.TopicID, p.partition.Number, literal(text))
+}
+
+// upsertMarks returns the statement that inserts rows. An existing row gets the text of the expression merged.
+func (p position) upsertMarks(rows, merged string) string {
 	const key = "hub_id, sink, sink_id, table_name, topic_id, partition"
-	return c.run(ctx, fmt.Sprintf("INSERT INTO %s AS stored (%s, topic) VALUES %s ON CONFLICT (%[2]s) DO UPDATE SET topic = stored.topic || excluded.topic, updated_at = now()",
-		p.table, key, strings.Join(values, ", ")))
+	return fmt.Sprintf("INSERT INTO %s AS stored (%s, topic) VALUES %s ON CONFLICT (%[2]s) DO UPDATE SET topic = %[4]s, updated_at = now()", p.table, key, rows, merged)
 }
 
 // marks returns the rejected and the retried offsets, in the blocks of the given offsets.

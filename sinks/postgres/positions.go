@@ -66,6 +66,7 @@ type position struct {
 	table     positions
 	partition sinks.Partition
 	target    string
+	trail     string // advance stores it, unless it is empty
 }
 
 // ofName selects the rows of all sinks that had this name, topic and target table.
@@ -108,7 +109,7 @@ func (p position) read(ctx context.Context, c *conn) (int64, error) {
 // advance begins a transaction that moves the position from one offset to the next. It fails if
 // the stored offset is not the expected one.
 func (p position) advance(ctx context.Context, c *conn, from, next int64, rows int) error {
-	result, err := c.exec(ctx, begin+lock(p.lockKey())+fmt.Sprintf(
+	result, err := c.exec(ctx, begin+lock(p.lockKey())+p.storeTrail()+fmt.Sprintf(
 		"UPDATE %s SET next_offset = %d, row_count = row_count + %d, updated_at = now() WHERE %s AND coalesce(next_offset, %d) = %d",
 		p.table, next, rows, p.ofPartition(), noOffset, from))
 	if err == nil && result.CommandTag.RowsAffected() != 1 {

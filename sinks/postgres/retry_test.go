@@ -80,7 +80,7 @@ func TestARetriedRowReplacesOnlyOlderValues(t *testing.T) {
 	r.sql("ALTER TABLE t DROP CONSTRAINT small")
 	w.Retry(t, definition.RetryCounts{Delivered: 4, Skipped: 2, Rejected: 1})
 	r.expect("SELECT k, a, coalesce(b, 0) FROM t ORDER BY k", "1|11|0; 2|2|0; 3|3|13; 4|24|0; 5|5|0")
-	r.expect("SELECT sink, partition, topic FROM gemello_sink_positions WHERE next_offset IS NULL AND row_count = 0 ORDER BY sink",
+	r.expect("SELECT sink, partition, topic FROM gemello_sink_positions WHERE next_offset IS NULL AND row_count = 0 AND sink <> 'test/trail/0' ORDER BY sink",
 		"test/rejected/0|0|1 2 4 6 7 8 9 ; test/retried/0|0|1 2 4 6 7 9 ")
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 )
 
@@ -29,8 +30,9 @@ type writer struct {
 	sink     *Sink
 	table    tableName
 	position position
-	opened   int64 // the offset that Open found
-	offset   int64 // the offset that this writer read or stored last
+	opened   int64          // the offset that Open found
+	offset   int64          // the offset that this writer read or stored last
+	trail    eventlog.Trail // as Open found it
 
 	retryVersion string // see position.retryVersion; as this writer read or left it
 	maxSifted    int
@@ -44,7 +46,7 @@ func (s *Sink) Open(ctx context.Context, p sinks.Partition) (sinks.Writer, error
 		if err != nil {
 			return err
 		}
-		w.table, w.position = t.name, position{positionsOf(t), p, t.name.name}
+		w.table, w.position = t.name, position{table: positionsOf(t), partition: p, target: t.name.name}
 		if err := takeOver(ctx, c, w.position.lockKey()); err != nil {
 			return err
 		}
@@ -59,6 +61,9 @@ func (s *Sink) Open(ctx context.Context, p sinks.Partition) (sinks.Writer, error
 			}
 		}
 		if w.opened, err = w.position.read(ctx, c); err != nil {
+			return err
+		}
+		if w.trail, err = w.position.readTrail(ctx, c); err != nil {
 			return err
 		}
 		if err := c.run(ctx, "COMMIT"); err != nil {
@@ -96,6 +101,9 @@ func (w *writer) Close() {}
 
 // Write implements sinks.Writer.
 func (w *writer) Write(ctx context.Context, records sinks.Batch) error {
+	if len(records.Trail.Marks) > 0 {
+		w.position.trail = records.Trail.String()
+	}
 	err := w.sink.pool.use(ctx, func(c *conn) error {
 		if len(records.Records) == 0 {
 			if err := w.position.advance(ctx, c, w.offset, records.Next, 0); err != nil {

@@ -59,7 +59,7 @@ func (s *sink) postNotice(ctx context.Context, p *sinks.Partition, n *notice.Not
 	a := newAlert(new(rows.Scanner), p, record)
 	if a.notice = n; n.Total > 1 {
 		// The ID covers the range, because a repeated post can have more events.
-		sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%d", messageID(p, n.Events[0].Record.Offset), n.Last.Record.Offset))
+		sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%d%s", messageID(p, n.Events[0].Record), n.Last.Record.Offset, p.Fingerprint(n.Last.Record)))
 		a.id = fmt.Sprintf("msg_%x", sum[:16])
 	}
 	var body []byte
@@ -109,7 +109,7 @@ func listEnvelope(p *sinks.Partition, a *alert) ([]byte, error) {
 	items := make([]item, len(n.Events))
 	for i := range n.Events {
 		r := n.Events[i].Record
-		items[i] = item{messageID(p, r.Offset), r.Offset, n.LinkTo(&n.Events[i]), r.Value}
+		items[i] = item{messageID(p, r), r.Offset, n.LinkTo(&n.Events[i]), r.Value}
 	}
 	return marshal(struct {
 		Type      string `json:"type"`

@@ -26,15 +26,19 @@ type alert struct {
 }
 
 func newAlert(scanner *rows.Scanner, p *sinks.Partition, r *sinks.Record) *alert {
-	a := &alert{Row: template.NewRow(scanner, r), id: messageID(p, r.Offset), sink: p.Sink, retried: p.Retry}
+	a := &alert{Row: template.NewRow(scanner, r), id: messageID(p, r), sink: p.Sink, retried: p.Retry}
 	a.Special = a.special
 	return a
 }
 
-// messageID returns the webhook-id of a record. It depends only on the sink and on the record's
+// messageID returns the webhook-id of a record. It depends only on the sink, the record and the record's
 // place in the log, so every node computes the same ID for every attempt.
-func messageID(p *sinks.Partition, offset int64) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%x\n%d\n%d", p.HubID, p.SinkID, p.TopicID, p.Number, offset))
+func messageID(p *sinks.Partition, r *sinks.Record) string {
+	text := fmt.Appendf(nil, "%s\n%s\n%x\n%d\n%d", p.HubID, p.SinkID, p.TopicID, p.Number, r.Offset)
+	if fingerprint := p.Fingerprint(r); fingerprint != "" {
+		text = append(text, "\n"+fingerprint...)
+	}
+	sum := sha256.Sum256(text)
 	return fmt.Sprintf("msg_%x", sum[:16])
 }
 
