@@ -41,6 +41,9 @@ func (f *Forwarder) count(ctx context.Context) error {
 			if b.Next > q.End {
 				f.countRecords(i, b.Records)
 				q.End, f.unsaved = b.Next, true
+				if n := len(b.Records); n > 0 {
+					q.Last = eventlog.MarkOf(b.Records[n-1])
+				}
 			}
 			if q.Messages == 0 {
 				q.Next = q.End

@@ -30,6 +30,8 @@ type position struct {
 	End      int64  `json:"end"`      // later records have not been counted yet
 	Messages int64  `json:"messages"` // from Next to End
 	Bytes    int64  `json:"bytes"`    // their Size
+	// Last identifies the last record before End.
+	Last eventlog.Mark `json:"last,omitzero"`
 }
 
 // pending is the batch that the hub has not answered yet, with all that is needed to build the same
@@ -84,7 +86,13 @@ func (f *Forwarder) attach(ctx context.Context) error {
 			return err
 		}
 		r, id := ranges[0], hex.EncodeToString(info.ID[:])
-		if id != q.Topic || f.needed(i) < r.Start || q.End > r.High {
+		var setBack bool
+		if id == q.Topic && q.Last != (eventlog.Mark{}) {
+			if _, setBack, err = f.o.Log.Retrace(ctx, info, 0, eventlog.Trail{Marks: []eventlog.Mark{q.Last}, Next: q.End}); err != nil {
+				return err
+			}
+		}
+		if setBack || id != q.Topic || f.needed(i) < r.Start || q.End > r.High {
 			if q.End > 0 {
 				f.o.Logger.Warn("the record of forwarded messages does not match the log; all stored messages are sent, and the hub may get some twice", "topic", q.topic)
 			}

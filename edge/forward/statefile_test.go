@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 func TestBytesOfTheStateFiles(t *testing.T) {
@@ -15,7 +17,7 @@ func TestBytesOfTheStateFiles(t *testing.T) {
 		t.Errorf("a slot is %s", got)
 	}
 	s := state{Previous: 1, Delivered: 2, Dropped: map[string]int64{ReasonExpired: 3}, Batch: &pending{4, 5, 6, 7, 8, 9, map[int64]int64{60: 6}, 10, true}}
-	s.Queues[0] = position{"ab", 11, 12, 13, 14}
+	s.Queues[0] = position{Topic: "ab", Next: 11, End: 12, Messages: 13, Bytes: 14}
 	unset := int64(5)
 	for want, v := range map[string]any{
 		`{"queues":[{"topic":"ab","next":11,"end":12,"messages":13,"bytes":14}` + strings.Repeat(`,{"topic":"","next":0,"end":0,"messages":0,"bytes":0}`, 11) +
@@ -32,7 +34,7 @@ func TestTheLargestStatesFitIntoTheirFiles(t *testing.T) {
 	big := int64(math.MinInt64)
 	s := state{Batch: &pending{Expired: map[int64]int64{}}}
 	for i := range s.Queues {
-		s.Queues[i] = position{strings.Repeat("f", 32), big, big, big, big}
+		s.Queues[i] = position{strings.Repeat("f", 32), big, big, big, big, eventlog.Mark{Offset: 1 << 62, Time: 1 << 62, Sum: 1 << 31}}
 	}
 	for i := range int64(maxExpiredTTLs) {
 		s.Batch.Expired[math.MaxUint32-i] = big

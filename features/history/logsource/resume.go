@@ -4,9 +4,14 @@ import (
 	"context"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
+
+// parallelChecks is how many partitions Resume compares with the log at a time.
+const parallelChecks = 8
 
 // Begin returns the time before which the log may lack records of some partitions, and the time of
 // their oldest record. Nil means all partitions.
@@ -46,8 +51,8 @@ type Resumed struct {
 	Lost int64
 }
 
-// Resume finds the offsets that follow the files of a manifest. With suspect, it also checks whether
-// the log was set back to an earlier state of the same topic, as by a snapshot of the disk.
+// Resume finds the offsets that follow the files of a manifest, also if the log was set back. suspect
+// says that there are other signs of a setback, which matters for a position without a trail.
 func (v *View) Resume(ctx context.Context, m *manifest.Manifest, suspect bool) (Resumed, error) {
 	stored, known := m.PositionIn(v.TopicID())
 	if !known {
@@ -57,23 +62,14 @@ func (v *View) Resume(ctx context.Context, m *manifest.Manifest, suspect bool) (
 	next := make([]int64, len(v.Ranges)) // a partition that was added starts at 0
 	copy(next, stored.Next)
 	r.Position.Next = next
-	for p, have := range v.Ranges {
-		suspect = suspect || next[p] > have.High
+	r.Position.Trails = make([]eventlog.Trail, len(next))
+	copy(r.Position.Trails, stored.Trails)
+	before := slices.Clone(next)
+	if err := v.retrace(ctx, &r.Position, suspect); err != nil {
+		return r, err
 	}
-	if suspect {
-		// Offsets that were copied may now have other records. Those are newer than all copied records.
-		newer, err := v.Since(ctx, stored.Newest+1)
-		if err != nil {
-			return r, err
-		}
-		gap, setBack := manifest.Gap{From: stored.Through, To: v.Now, Cause: manifest.LogReplaced}, false
-		for p := range next {
-			setBack = setBack || newer[p] < next[p]
-			next[p] = min(next[p], newer[p])
-		}
-		if setBack {
-			r.Gaps = append(r.Gaps, gap)
-		}
+	if !slices.Equal(before, next) {
+		r.Gaps = append(r.Gaps, manifest.Gap{From: stored.Through, To: v.Now, Cause: manifest.LogSetBack})
 	}
 	gap := manifest.Gap{From: stored.Through, To: stored.Through + 1, Cause: manifest.LogRetention}
 	for p, have := range v.Ranges {
@@ -97,12 +93,46 @@ func (v *View) Resume(ctx context.Context, m *manifest.Manifest, suspect bool) (
 	return r, nil
 }
 
+// retrace moves a position back to the first records that were not copied, if the log was set back.
+func (v *View) retrace(ctx context.Context, at *manifest.Position, suspect bool) error {
+	var unmarked []int
+	var checks errgroup.Group
+	checks.SetLimit(parallelChecks)
+	for p, trail := range at.Trails {
+		if suspect = suspect || at.Next[p] > v.Ranges[p].High; len(trail.Marks) == 0 || trail.Next < at.Next[p] {
+			unmarked = append(unmarked, p)
+		}
+		checks.Go(func() error {
+			left, setBack, err := v.log.Retrace(ctx, v.Topic, int32(p), trail)
+			if setBack {
+				at.Trails[p], at.Next[p] = left, min(at.Next[p], left.Next)
+			}
+			return err
+		})
+	}
+	if err := checks.Wait(); err != nil || !suspect || len(unmarked) == 0 {
+		return err
+	}
+	// Without a trail, only the time tells new records from copied records.
+	newer, err := v.Since(ctx, at.Newest+1)
+	if err != nil {
+		return err
+	}
+	for _, p := range unmarked {
+		if newer[p] < at.Next[p] {
+			v.log.ReportSetback(eventlog.Setback{Topic: v.Topic.Name, Partition: int32(p), Was: at.Next[p], Next: newer[p]})
+			at.Trails[p], at.Next[p] = eventlog.Trail{}, newer[p]
+		}
+	}
+	return nil
+}
+
 func (v *View) resumeInNewTopic(ctx context.Context, m *manifest.Manifest) (Resumed, error) {
 	begin, oldest, err := v.Begin(ctx, nil)
 	if err != nil {
 		return Resumed{}, err
 	}
-	r := Resumed{Position: manifest.Position{TopicID: v.TopicID(), Through: oldest}, Begin: m.Begin}
+	r := Resumed{Position: manifest.Position{TopicID: v.TopicID(), Through: oldest, Trails: make([]eventlog.Trail, len(v.Ranges))}, Begin: m.Begin}
 	for _, have := range v.Ranges {
 		r.Position.Next = append(r.Position.Next, have.Start)
 	}

@@ -74,6 +74,28 @@ func (v *View) Scan(ctx context.Context, partition int32, from, to int64, column
 	})
 }
 
+// Copy is [View.Scan] for all columns. It extends a trail by the records that visit has accepted.
+func (v *View) Copy(ctx context.Context, partition int32, from, to int64, trail *eventlog.Trail, visit func(*history.Row) error) error {
+	var row history.Row
+	last, markAt := eventlog.Record{Offset: -1}, from
+	err := v.log.VisitRange(ctx, v.Topic, partition, from, to, func(r *eventlog.Record) error {
+		if v.fill(&row, r, history.AllColumns) {
+			if err := visit(&row); err != nil {
+				return err
+			}
+		}
+		if r.Offset >= markAt { // one copy covers minutes, so it needs several marks
+			*trail, markAt = trail.With(eventlog.MarkOf(r)), r.Offset+(to-r.Offset)/4
+		}
+		last.Offset, last.Timestamp, last.Key, last.Value = r.Offset, r.Timestamp, r.Key, r.Value
+		return nil
+	})
+	if *trail = trail.With(eventlog.MarkOf(&last)); err == nil && from <= trail.Next {
+		trail.Next = max(trail.Next, to)
+	}
+	return err
+}
+
 var errFound = errors.New("found a record")
 
 // First describes the first record of a range, if there is one.

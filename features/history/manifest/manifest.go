@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/features/history/rowfile"
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 const (
@@ -50,6 +51,7 @@ const (
 	NothingOlder Cause = "first"     // the source never had older records
 	LogRetention Cause = "retention" // the log deleted the records before they were copied
 	LogReplaced  Cause = "replaced"  // the hub was restored, or the topic was created again
+	LogSetBack   Cause = "setback"   // the log lost its newest records
 	Expired      Cause = "keep"      // the files were older than the time to keep
 	SizeLimit    Cause = "size"      // the files were deleted to stay within the size limit
 )
@@ -58,6 +60,8 @@ const (
 type Position struct {
 	TopicID string  `json:"topicId"`
 	Next    []int64 `json:"next"` // by partition, the first offset that has not been copied
+	// Trails identify the records before Next. Earlier releases store none.
+	Trails []eventlog.Trail `json:"trails,omitempty"`
 	// Through is the time before which all records have been copied.
 	Through int64 `json:"through"`
 	// Newest is at least the timestamp of every record before Next.

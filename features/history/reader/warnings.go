@@ -30,6 +30,8 @@ func (q *query) warnings(begin manifest.Begin) (all []history.Warning) {
 			return append(all, history.Warning{Code: history.Gap, Message: message})
 		case g.Cause == manifest.LogRetention:
 			message += "the log's retention deleted them before they were copied to the history"
+		case g.Cause == manifest.LogSetBack:
+			message += "the log was set back, and lost them before they were copied to the history"
 		case q.source == history.Devices:
 			message += "the hub was restored before they were copied to the history"
 		default:

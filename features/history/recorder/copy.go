@@ -160,7 +160,7 @@ func (s *session) read(ctx context.Context, view *logsource.View, position *mani
 	for i := range to {
 		p := (s.copier.firstPart + i) % len(to)
 		from, next := position.Next[p], &position.Next[p]
-		err := view.Scan(ctx, int32(p), from, to[p], history.AllColumns, nil, func(row *history.Row) error {
+		err := view.Copy(ctx, int32(p), from, to[p], &position.Trails[p], func(row *history.Row) error {
 			if rows.bytes >= s.o.BufferBytes {
 				return errBufferFull
 			}

@@ -108,6 +108,7 @@ func (s *Source) place(l *lane, r eventlog.Range) {
 		s.in.o.OnGap(s, Gap{Records: r.Start - l.next, Cause: "the log deleted records before they were read"})
 		l.next = r.Start
 	case l.next > r.High:
+		s.in.o.Log.ReportSetback(eventlog.Setback{Topic: s.topic, Partition: l.number, Was: l.next, Next: r.Stable})
 		s.in.o.OnGap(s, Gap{Cause: "the topic ends before the position up to which it was read"})
 		l.next = r.Stable
 	}
