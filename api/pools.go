@@ -72,7 +72,7 @@ func holderOf(u users.User) share.Holder {
 
 // take takes one place for the caller of ctx, or fails at once.
 func take(ctx context.Context, p *share.Pool) (*share.Lease, error) {
-	return p.Take(share.FromContext(ctx), 1)
+	return p.TakeFor(ctx, 1)
 }
 
 // waitFor takes one place for the caller of ctx, and waits for it until the timeout or ctx ends.
@@ -119,7 +119,7 @@ func (p *adminPools) takeFilter(ctx context.Context, condition string) (*share.L
 	if condition == "" {
 		return nil, nil
 	}
-	return p.filters.Take(share.FromContext(ctx), sql.ConditionMemory(condition))
+	return p.filters.TakeFor(ctx, sql.ConditionMemory(condition))
 }
 
 // topicReader has the places of one request that reads a topic.

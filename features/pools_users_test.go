@@ -172,6 +172,8 @@ func userPoolCases() []poolCase {
 		adminCase("topic-readers", "vera", 40, get(follow), get(read), record),
 		adminCase("topic-exports", "vera", 6, get("/topics/large/export?format=jsonl"), get("/topics/small/export?format=jsonl"), record),
 		adminCase("sql-queries", "vera", 4, post("/sql", `{"query":"SELECT text FROM large"}`), post("/sql", `{"query":"SELECT text FROM small"}`), record),
+		{pool: "sql-results", testedBy: "features/history/historyapi.TestAFinishedQueryFreesItsPlaceDuringTheDownload"},
+		{pool: "dashboard-checks", testedBy: "features/dashboards/dashboardapi.TestOneUsersCheckDoesNotDelayOthers"},
 		{pool: "quick-panels", testedBy: "features/dashboards/results.TestOneUserCannotFillALane"},
 		{pool: "slow-panels", testedBy: "features/dashboards/results.TestOneUserCannotFillALane"},
 		{pool: "history-reads", testedBy: "features/history/historyapi.TestReadsOfDevicesAreShared"},

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/jsonscan"
 	"github.com/gemello/gemello/internal/share"
 )
 
@@ -25,12 +26,29 @@ const (
 	bodyWait = 20 * time.Second
 )
 
+// maxNesting is far beyond the depth of any useful request. The decoder itself allows ten times as
+// much, at which a body of 20 KB takes megabytes of stack.
+const maxNesting = 1000
+
+// checkNesting returns an error if JSON is nested too deeply to be decoded.
+func checkNesting(b []byte) error {
+	if _, depth := jsonscan.Measure(b); depth > maxNesting {
+		return fmt.Errorf("%w: the JSON is nested more than %d levels deep; use a flatter structure", device.ErrFormat, maxNesting)
+	}
+	return nil
+}
+
 // ChargeTo makes the call's work count toward the shares of a holder, and its bodies toward a pool
-// with an overdraft. It returns ctx with the holder. [Call.ReleaseBodies] must follow.
+// with an overdraft. If the client stalls, the call can lose its places to other holders. ChargeTo
+// returns ctx with the holder. [Call.ReleaseBodies] must follow.
 func (c *Call) ChargeTo(ctx context.Context, h share.Holder, bodies *share.Pool) context.Context {
-	c.bodies = bodies.Open(h)
-	c.R = c.R.WithContext(share.NewContext(c.R.Context(), h))
-	return share.NewContext(ctx, h)
+	w := watchedWriter{c.W, new(share.Client)}
+	charged := func(ctx context.Context) context.Context { return share.WithClient(share.NewContext(ctx, h), w.client) }
+	c.W, c.R = w, c.R.WithContext(charged(c.R.Context()))
+	c.R.Body = watchedBody{c.R.Body, w}
+	ctx = charged(ctx)
+	c.bodies = bodies.OpenFor(ctx)
+	return ctx
 }
 
 // ReleaseBodies returns the memory that was charged for the call's bodies so far.
@@ -61,7 +79,14 @@ func (c *Call) RawBody(limit int64) ([]byte, error) {
 	if c.R.ContentLength > limit {
 		return nil, &http.MaxBytesError{Limit: limit}
 	}
-	b, err := io.ReadAll(&chargedReader{call: c, body: http.MaxBytesReader(c.W, c.R.Body, limit)})
+	w := c.W
+	if watched, ok := w.(watchedWriter); ok {
+		w = watched.Unwrap() // only the server's own writer closes the connection after a body that is too long
+	}
+	b, err := io.ReadAll(&chargedReader{call: c, body: http.MaxBytesReader(w, c.R.Body, limit)})
+	if errors.Is(err, share.ErrStalled) {
+		return nil, fmt.Errorf("%w%.0w", err, device.ErrBusy)
+	}
 	_, tooLong := errors.AsType[*http.MaxBytesError](err)
 	_, refused := errors.AsType[*share.Refusal](err)
 	if err != nil && !tooLong && !refused {

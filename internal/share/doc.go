@@ -8,6 +8,7 @@
 //   - A [Holder] is the caller that a lease is charged to: an admin, another user, a device or,
 //     for a request without credentials, an address.
 //   - [NewContext] passes the holder of a request to the code that serves it.
+//   - A [Client] that stalls loses its places when another holder needs them.
 //   - A [Registry] lists the pools of a node for the admin API and the metrics.
 //
 // Every pool of a node has a row in docs/reference/limits.md.

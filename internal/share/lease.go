@@ -5,14 +5,16 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"time"
 )
 
 // Lease is a number of places that a holder has taken from a [Pool]. It is safe for concurrent use.
 type Lease struct {
 	pool   *Pool
 	holder Holder
-	places int64 // those charged to the holder
-	over   int64 // further places, see [Options.Overdraft]
+	client *Client // nil if no pool can take the places back
+	places int64   // those charged to the holder
+	over   int64   // further places, see [Options.Overdraft]
 }
 
 // Holder returns the holder that the lease is charged to.
@@ -25,14 +27,20 @@ func (l *Lease) Places() int64 {
 	return l.places + l.over
 }
 
-// Grow takes n more places at once, or returns a [*Refusal] and leaves the lease as it was.
+// Grow takes n more places, or returns a [*Refusal] and leaves the lease as it was. Only the lease of
+// a [Client] may wait, for a moment, while a stalled client gives up its places.
 func (l *Lease) Grow(n int64) error {
 	l.pool.mu.Lock()
 	defer l.pool.mu.Unlock()
-	if !l.grow(n) {
+	if l.grow(n) {
+		return nil
+	}
+	if l.client == nil || !l.pool.reclaim(l.holder, n) {
 		return l.pool.refuse(l.holder, n, nil)
 	}
-	return nil
+	ctx, cancel := context.WithTimeout(context.Background(), reclaimEvery/2)
+	defer cancel()
+	return l.wait(ctx, n)
 }
 
 // TryGrow is like [Lease.Grow], but counts no refusal. It is for a caller that will try again.
@@ -56,12 +64,18 @@ func (l *Lease) GrowUpTo(n int) {
 // Await takes n more places, and waits for them like [Pool.Wait]. A lease that already has places
 // may only wait in a pool with [Options.Overdraft].
 func (l *Lease) Await(ctx context.Context, n int64) error {
-	p, h := l.pool, l.holder
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	l.pool.mu.Lock()
+	defer l.pool.mu.Unlock()
 	if l.grow(n) {
 		return nil
 	}
+	l.pool.reclaim(l.holder, n)
+	return l.wait(ctx, n)
+}
+
+// wait queues the lease for n more places. The pool's lock must be held, and is released meanwhile.
+func (l *Lease) wait(ctx context.Context, n int64) error {
+	p, h := l.pool, l.holder
 	if p.waiting[h] >= p.options.Waiting || !p.options.Overdraft && !p.withinShare(0, n, p.size(h)) {
 		return p.refuse(h, n, nil)
 	}
@@ -69,19 +83,25 @@ func (l *Lease) Await(ctx context.Context, n int64) error {
 	p.waiters = append(p.waiters, w)
 	p.waiting[h]++
 
-	p.mu.Unlock()
-	select {
-	case <-w.granted:
-	case <-ctx.Done():
-	}
-	p.mu.Lock()
+	for {
+		p.mu.Unlock()
+		select {
+		case <-w.granted:
+		case <-ctx.Done():
+		case <-time.After(reclaimEvery):
+		}
+		p.mu.Lock()
 
-	select {
-	case <-w.granted:
-		return nil
-	default:
-		p.dequeue(slices.Index(p.waiters, w))
-		return p.refuse(h, n, ctx.Err())
+		select {
+		case <-w.granted:
+			return nil
+		default:
+		}
+		if ctx.Err() != nil {
+			p.dequeue(slices.Index(p.waiters, w))
+			return p.refuse(h, n, ctx.Err())
+		}
+		p.reclaim(h, n)
 	}
 }
 
@@ -131,6 +151,9 @@ func (l *Lease) grow(n int64) bool {
 	default:
 		return false
 	}
+	if l.client != nil && n > 0 {
+		l.pool.withClient[l] = struct{}{}
+	}
 	return true
 }
 
@@ -143,7 +166,9 @@ func (l *Lease) shrink(n int64) {
 	if l.over -= repaid; repaid > 0 && l.over == 0 {
 		delete(l.pool.overdrawn, l.holder.Kind == KindAdmin)
 	}
-	l.places -= n - repaid
+	if l.places -= n - repaid; l.places+l.over == 0 {
+		delete(l.pool.withClient, l)
+	}
 	l.pool.charge(l.holder, repaid-n)
 	l.pool.wake()
 }

@@ -53,7 +53,8 @@ type Options struct {
 //
 // A fixed quota for each holder would be simpler. But a quota that is small enough for a hub with
 // many users wastes most of the pool on a hub with one user. Revoking leases would divide the pool
-// exactly, but would break requests that are in progress.
+// exactly, but would break requests that are in progress. So a pool only takes places back from a
+// [Client] that has stalled.
 //
 // Admins follow the same rule in a pool that is larger by [Options.Reserved]. Their leases count
 // toward the reserved places first.
@@ -69,6 +70,8 @@ type Pool struct {
 	refused uint64
 	// overdrawn has the leases that use an overdraft, by whether their holder is an admin.
 	overdrawn map[bool]*Lease
+	// withClient has the leases that have places and belong to a [Client].
+	withClient map[*Lease]struct{}
 }
 
 // waiter is a blocked call of [Lease.Await].
@@ -82,11 +85,25 @@ type waiter struct {
 func New(o Options) *Pool {
 	o.Largest = max(o.Largest, 1)
 	o.Waiting = cmp.Or(o.Waiting, 64)
-	return &Pool{options: o, held: map[Holder]int64{}, waiting: map[Holder]int{}, overdrawn: map[bool]*Lease{}}
+	return &Pool{options: o, held: map[Holder]int64{}, waiting: map[Holder]int{}, overdrawn: map[bool]*Lease{}, withClient: map[*Lease]struct{}{}}
 }
 
 // Open returns a lease without places, which can grow.
 func (p *Pool) Open(h Holder) *Lease { return &Lease{pool: p, holder: h} }
+
+// OpenFor is like [Pool.Open], for the holder and the [Client] of ctx.
+func (p *Pool) OpenFor(ctx context.Context) *Lease {
+	return &Lease{pool: p, holder: FromContext(ctx), client: clientOf(ctx)}
+}
+
+// TakeFor is like [Pool.Take], for the holder and the [Client] of ctx.
+func (p *Pool) TakeFor(ctx context.Context, n int64) (*Lease, error) {
+	l := p.OpenFor(ctx)
+	if err := l.Grow(n); err != nil {
+		return nil, err
+	}
+	return l, nil
+}
 
 // Take grants n places to the holder, or returns a [*Refusal] at once. A request for zero places
 // always succeeds, and gives a lease that can grow.
@@ -102,7 +119,7 @@ func (p *Pool) Take(h Holder, n int64) (*Lease, error) {
 // waiting holder that has the fewest places is served first. Wait returns a [*Refusal] if ctx ends,
 // if too many calls of the holder are already waiting, or if n exceeds what an empty pool grants.
 func (p *Pool) Wait(ctx context.Context, h Holder, n int64) (*Lease, error) {
-	l := p.Open(h)
+	l := &Lease{pool: p, holder: h, client: clientOf(ctx)}
 	if err := l.Await(ctx, n); err != nil {
 		return nil, err
 	}

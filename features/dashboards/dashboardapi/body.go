@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/internal/jsonscan"
+	"github.com/gemello/gemello/internal/share"
 )
 
 const (
@@ -21,7 +22,7 @@ const (
 // decodeDashboard decodes a body that contains a dashboard, and then calls check.
 //
 // Two bytes in a list of panels decode to hundreds, and compiling queries can take much memory too. So
-// the items are counted first, and only one request at a time decodes and checks its dashboard.
+// the items are counted first, and each user decodes and checks only one dashboard at a time.
 func (h *handler) decodeDashboard(ctx context.Context, c *rest.Call, into any, check func() error) error {
 	var raw json.RawMessage
 	if err := c.Decode(maxBody, &raw); err != nil {
@@ -30,12 +31,11 @@ func (h *handler) decodeDashboard(ctx context.Context, c *rest.Call, into any, c
 	if items, _ := jsonscan.Measure(raw); items > maxItems {
 		return fmt.Errorf("%w: the dashboard has more than %d keys and list items; split it into several dashboards", device.ErrArgument, maxItems)
 	}
-	select {
-	case h.checking <- struct{}{}:
-		defer func() { <-h.checking }()
-	case <-ctx.Done():
-		return fmt.Errorf("%w: too many dashboards are being checked at once; try again", device.ErrBusy)
+	place, err := h.checks.Wait(ctx, share.FromContext(ctx), 1)
+	if err != nil {
+		return err
 	}
+	defer place.Release()
 	if err := rest.DecodeJSON(raw, into); err != nil {
 		return err
 	}

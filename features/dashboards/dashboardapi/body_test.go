@@ -1,13 +1,17 @@
 package dashboardapi
 
 import (
+	"context"
 	"encoding/json"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/gemello/gemello/api/apitest"
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/internal/jsonscan"
+	"github.com/gemello/gemello/internal/share"
 )
 
 func TestLongListsAreRefusedBeforeTheyAreDecoded(t *testing.T) {
@@ -27,4 +31,24 @@ func FuzzCountItemsIgnoresStrings(f *testing.F) {
 			t.Errorf("%s has %d items, %v", encoded, n, err)
 		}
 	})
+}
+
+func TestOneUsersCheckDoesNotDelayOthers(t *testing.T) {
+	h := newHandler(Options{})
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // a request that would have to wait fails
+	check := func(who share.Holder, meanwhile func() error) error {
+		c := &rest.Call{W: httptest.NewRecorder(), R: httptest.NewRequestWithContext(ctx, "POST", "/", strings.NewReader("{}"))}
+		return h.decodeDashboard(share.NewContext(ctx, who), c, new(any), meanwhile)
+	}
+	nothing := func() error { return nil }
+	err := check(share.User("a"), func() error {
+		if check(share.User("a"), nothing) == nil {
+			t.Error("one user runs two checks at once")
+		}
+		return check(share.User("b"), func() error { return check(share.Admin("c"), nothing) })
+	})
+	if err != nil {
+		t.Error(err)
+	}
 }

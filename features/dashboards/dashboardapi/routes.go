@@ -12,15 +12,17 @@ import (
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/panels"
 	"github.com/gemello/gemello/features/dashboards/results"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/users"
 )
 
-// Options configure the routes. All fields but Wait are required.
+// Options configure the routes. All fields but Pools and Wait are required.
 type Options struct {
 	Catalog *catalog.Catalog
 	Results *results.Cache
 	Sources panels.Sources
 	Hub     string
+	Pools   *share.Registry
 	// AlarmTopic returns the name of the topic whose readers may see a list of alarms.
 	AlarmTopic func() string
 	// Now is the clock of Results.
@@ -31,8 +33,11 @@ type Options struct {
 
 type handler struct {
 	Options
-	// checking has a token while a request decodes and checks a dashboard.
-	checking chan struct{}
+	checks *share.Pool
+}
+
+func newHandler(o Options) *handler {
+	return &handler{o, o.Pools.New(share.Options{Name: "dashboard-checks", What: "dashboard checks", Size: 2, Reserved: 1, PerHolder: 1})}
 }
 
 // Routes returns the routes of dashboards.
@@ -40,7 +45,7 @@ func Routes(o Options) []rest.Route {
 	if o.Wait == 0 {
 		o.Wait = time.Second
 	}
-	h := &handler{o, make(chan struct{}, 1)}
+	h := newHandler(o)
 	// The handlers check the rights for each panel.
 	return []rest.Route{
 		{Method: "GET", Path: "dashboards", Name: "list_dashboards", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.list},

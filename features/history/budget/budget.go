@@ -53,6 +53,7 @@ type Budget struct {
 	o       Options
 	queries *share.Pool
 	reads   *share.Pool
+	results *share.Pool
 	memory  int64 // of one query
 	cpu     *gate
 
@@ -73,6 +74,7 @@ func New(o Options) (*Budget, error) {
 	b := &Budget{
 		o: o, memory: min(o.Memory/8*3/(places+reserved), maxMemory), cpu: newGate(),
 		queries: o.Pools.New(share.Options{Name: "sql-queries", What: "running SQL queries", Size: places, Reserved: reserved}),
+		results: o.Pools.New(share.Options{Name: "sql-results", What: "downloads of finished SQL queries", Size: 4 * places, Reserved: reserved, PerHolder: 2}),
 		reads:   o.Pools.New(share.Options{Name: "history-reads", What: "reads of a device's history", Size: 2 * places, Reserved: reserved}),
 	}
 	if o.Registerer != nil {
@@ -155,6 +157,15 @@ func (g *Grant) Pace(ctx context.Context) error {
 		return err
 	}
 	return g.budget.Pace(ctx)
+}
+
+// Finish gives the place of a finished query to the next query, while the client downloads the
+// result. If the caller has no room for another download, the query keeps its place.
+func (g *Grant) Finish(ctx context.Context) {
+	if download := g.budget.results.OpenFor(ctx); download.TryGrow(1) {
+		g.Release()
+		g.place, g.SortDisk, g.ResultDisk = download, 0, 0
+	}
 }
 
 // Release ends the grant. It must be called exactly once.

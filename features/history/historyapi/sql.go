@@ -143,5 +143,9 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	if stats.Truncated && run.format != formatJSON { // the other formats have no place for the summary
 		w.Warn(export.Warning{Code: "truncated", Message: fmt.Sprintf("the query has more rows than the limit of %d", run.limit)})
 	}
+	if run.format != encode.Parquet { // its encoder needs the query's memory for a row group
+		run.query = nil // a compiled query can be large
+		run.grant.Finish(ctx)
+	}
 	return export.Status{Rows: stats.Rows, Summary: rest.Marshal(summary)}, causeOf(ctx, out.finish(ctx, summary))
 }
