@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/edge/agent/driver"
+	"github.com/gemello/gemello/internal/regexcost"
 )
 
 const (
@@ -121,7 +122,7 @@ func compilePattern(member, text string) (*regexp.Regexp, error) {
 	if len(text) > maxPattern {
 		return nil, fail(http.StatusBadRequest, "%s has %d bytes; at most %d are allowed", member, len(text), maxPattern)
 	}
-	pattern, err := regexp.Compile(text)
+	pattern, err := regexcost.Compile(text)
 	if err != nil {
 		return nil, fail(http.StatusBadRequest, "%s is not a regular expression: %v", member, err)
 	}

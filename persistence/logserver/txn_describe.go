@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/gemello/gemello/internal/regexcost"
 	"github.com/gemello/gemello/persistence/logserver/storage"
 )
 
@@ -100,7 +101,7 @@ func (s *server) listTransactions(r *request) (kmsg.Response, error) {
 	var pattern *regexp.Regexp
 	if p := text(req.TransactionalIDPattern); p != "" {
 		var err error
-		if pattern, err = regexp.Compile("^(?:" + p + ")$"); err != nil {
+		if pattern, err = regexcost.Compile("^(?:" + p + ")$"); err != nil {
 			resp.ErrorCode = kerr.InvalidRegularExpression.Code
 			return resp, nil
 		}

@@ -131,12 +131,13 @@ type compilation struct {
 	o *Options
 	steps
 	spellings
-	faults     faults
-	warnings   []Warning    // of the script as a whole
-	checked    map[use]bool // expressions whose faults are known
-	work       int
-	tooComplex *Error
-	newFeature string // see Query.NewFeature
+	faults      faults
+	patternWork int          // see maxPatternWork
+	warnings    []Warning    // of the script as a whole
+	checked     map[use]bool // expressions whose faults are known
+	work        int
+	tooComplex  *Error
+	newFeature  string // see Query.NewFeature
 
 	creationTime bool     // see Query.ReadsCreationTime
 	newerRules   []string // see Query.NewerRules

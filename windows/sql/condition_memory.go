@@ -1,6 +1,10 @@
 package sql
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/gemello/gemello/internal/regexcost"
+)
 
 // Estimates of the memory that compiling takes at its peak, in bytes.
 const (
@@ -39,9 +43,10 @@ func ConditionMemory(text string) int64 {
 func patternMemory(before, last *token) int64 {
 	classes := int64(strings.Count(strings.ToLower(last.text), `\p`))
 	instructions := maxRegexSize // for a pattern that is computed, or read from a record
-	if before.is(",") && last.kind == tokString && classes <= maxParsedClasses {
+	parsing := regexcost.Parsing(fromECMAScript(last.text))
+	if before.is(",") && last.kind == tokString && classes <= maxParsedClasses && parsing <= maxRegexSize {
 		r, _ := parseRegex(last.text)
-		instructions = r.size
+		instructions = max(r.size, parsing) // so that the caller stops before it has parsed many slow patterns
 	}
 	return int64(instructions)*instructionMemory + classes*classMemory
 }

@@ -6,9 +6,11 @@ import (
 	"regexp/syntax"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/internal/regexcost"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -19,16 +21,17 @@ import (
 // sends. That rules out look-ahead and back-references, which are refused by name. A pattern that
 // is simply malformed matches nothing, as in Stream Analytics.
 type regex struct {
-	re   *regexp.Regexp // nil: the pattern is malformed
-	size int            // about the number of its instructions
+	re   func() *regexp.Regexp // nil: the pattern is malformed
+	size int                   // about the number of its instructions
 	// malformed says what is wrong with the pattern, and unsupported why it can't run here.
 	malformed, unsupported string
 }
 
 const (
-	maxRegexSize = 100_000
-	regexWork    = 16   // a byte of text, for each instruction
-	compileWork  = 1000 // an instruction that is compiled
+	maxRegexSize   = 100_000
+	maxPatternWork = 200_000 // of all patterns of a script; see [regexcost.Parsing]
+	regexWork      = 16      // a byte of text, for each instruction
+	compileWork    = 1000    // an instruction that is compiled
 )
 
 // parseRegex reads a pattern. compile must follow, once its size is known to be affordable.
@@ -37,15 +40,19 @@ func parseRegex(pattern string) (r regex, source string) {
 	tree, err := syntax.Parse(source, syntax.Perl)
 	if bad, ok := errors.AsType[*syntax.Error](err); ok {
 		r.classify(bad)
-	} else if r.size = regexSize(tree); r.size > maxRegexSize {
+	} else if r.size = regexcost.Size(tree, maxRegexSize); r.size > maxRegexSize {
 		r.size, r.unsupported = 0, "a pattern whose repetitions expand to more than "+decimal(maxRegexSize)+" characters"
 	}
 	return r, source
 }
 
+// compile leaves the work to the first match, because many scripts are compiled only to be checked.
 func (r *regex) compile(source string) {
 	if r.malformed == "" && r.unsupported == "" {
-		r.re, _ = regexp.Compile(source) // it has been parsed
+		r.re = sync.OnceValue(func() *regexp.Regexp {
+			re, _ := regexp.Compile(source) // it has been parsed
+			return re
+		})
 	}
 }
 
@@ -101,21 +108,6 @@ func unicodeEscape(s string) (rune, bool) {
 	return rune(n), err == nil
 }
 
-// regexSize counts the instructions of a pattern without compiling it.
-func regexSize(re *syntax.Regexp) int {
-	size := 1
-	if re.Op == syntax.OpLiteral {
-		size = len(re.Rune)
-	}
-	for _, sub := range re.Sub {
-		size += regexSize(sub)
-	}
-	if re.Op == syntax.OpRepeat {
-		size = 1 + (size-1)*max(re.Min, re.Max, 1)
-	}
-	return min(size, maxRegexSize+1)
-}
-
 // position returns the character, counted from 1, at which the first match begins, or 0.
 func (r *regex) position(e *Env, s string) windows.Value {
 	if r.re == nil {
@@ -124,7 +116,7 @@ func (r *regex) position(e *Env, s string) windows.Value {
 	if !e.spend(len(s) * r.size * regexWork) {
 		return windows.Value{}
 	}
-	at := r.re.FindStringIndex(s)
+	at := r.re().FindStringIndex(s)
 	if at == nil {
 		return windows.BigintOf(0)
 	}
@@ -212,6 +204,9 @@ func (c *compiler) regexmatch(x *call) (code, error) {
 // literalRegex compiles a pattern of the script. legacy is the same pattern without flags, for
 // Env.Legacy, if the old rules accepted it.
 func (c *compiler) literalRegex(lit *literal) (r, legacy *regex, err error) {
+	if c.patternWork += regexcost.Parsing(fromECMAScript(lit.value.Str())); c.patternWork > maxPatternWork {
+		return nil, nil, c.giveUp(errorAt(lit.Pos, "", "the patterns of REGEXMATCH have too many Unicode classes and ranges; use fewer of them, or repeat a class with {n}"))
+	}
 	parsed, source := parseRegex(lit.value.Str())
 	if parsed.unsupported != "" {
 		return nil, nil, errorAt(lit.Pos, "a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND", "REGEXMATCH does not support %s", parsed.unsupported)
@@ -223,8 +218,9 @@ func (c *compiler) literalRegex(lit *literal) (r, legacy *regex, err error) {
 		return &parsed, nil, err
 	}
 	parsed.compile(source)
-	if re, err := regexp.Compile(lit.value.Str()); err == nil {
-		legacy = &regex{re: re, size: parsed.size}
+	if _, err := syntax.Parse(lit.value.Str(), syntax.Perl); err == nil {
+		legacy = &regex{size: parsed.size}
+		legacy.compile(lit.value.Str())
 	}
 	return &parsed, legacy, nil
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/gemello/gemello/internal/regexcost"
 )
 
 // maxPattern and maxProgram bound a regular expression that topics are
@@ -128,6 +130,10 @@ func compile(pattern string) *regexp.Regexp {
 	if len(pattern) > maxPattern {
 		return nil
 	}
+	re, err := regexcost.Compile("^(?:" + pattern + ")$")
+	if err != nil {
+		return nil
+	}
 	tree, err := syntax.Parse(pattern, syntax.Perl)
 	if err != nil {
 		return nil
@@ -135,7 +141,6 @@ func compile(pattern string) *regexp.Regexp {
 	if prog, err := syntax.Compile(tree.Simplify()); err != nil || len(prog.Inst) > maxProgram {
 		return nil
 	}
-	re, _ := regexp.Compile("^(?:" + pattern + ")$")
 	return re
 }
 
