@@ -56,7 +56,7 @@ func (c *csvFile) Write(row []rows.Member) error {
 // appendText appends a cell. An empty text is quoted, which distinguishes it from null. Semicolons
 // and tabs are quoted because some spreadsheets split cells there.
 func appendText(out, s []byte) []byte {
-	formula := len(s) > 0 && strings.IndexByte("=+-@\t\r", s[0]) >= 0 && !isNumber(s)
+	formula := len(s) > 0 && strings.IndexByte("=+-@\t\r\n", s[0]) >= 0 && !isNumber(s)
 	if !formula && len(s) > 0 && !bytes.ContainsAny(s, ",;\t\"\r\n") {
 		return append(out, s...)
 	}

@@ -191,6 +191,7 @@ func TestRandomRowsSurviveParquet(t *testing.T) {
 func TestCSVIsSafeInASpreadsheet(t *testing.T) {
 	for value, want := range map[string]string{
 		`"Zürich"`: `Zürich`, `-5`: `-5`, `"-5"`: `-5`, `"+1.5e-3"`: `+1.5e-3`, `true`: `true`, `null`: ``, `""`: `""`,
+		`"\n=1"`: "\"'\n=1\"",
 		`"=1+1"`: `"'=1+1"`, `"-1+1"`: `"'-1+1"`, `"+"`: `"'+"`, `"-Inf"`: `"'-Inf"`, `"-1e"`: `"'-1e"`, `"@A1"`: `"'@A1"`,
 		`"\t=1"`: "\"'\t=1\"", `"\r=1"`: "\"'\r=1\"", `"a;=1"`: `"a;=1"`, `"a,\"b\"\n"`: "\"a,\"\"b\"\"\n\"", `{"a":1}`: `"{""a"":1}"`,
 	} {
