@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,6 +36,7 @@ func (s *nodeSummary) printHistory(b *strings.Builder) {
 	for i := range h.Sources {
 		printHistorySource(b, &h.Sources[i])
 	}
+	printLargestSource(b, h)
 	for _, p := range h.Problems {
 		text := p.Message
 		if p.Source != "" {
@@ -45,6 +47,19 @@ func (s *nodeSummary) printHistory(b *strings.Builder) {
 		}
 		fmt.Fprintf(b, "  %s\n    what to do: %s\n", config.OneLine(text), config.OneLine(p.Next))
 	}
+}
+
+// printLargestSource says who fills a history that is at least half full.
+func printLargestSource(b *strings.Builder, h *statusapi.Status) {
+	if len(h.Sources) == 0 || h.Bytes <= h.MaxBytes/2 {
+		return
+	}
+	s := slices.MaxFunc(h.Sources, func(a, b statusapi.Source) int { return cmp.Compare(a.Bytes, b.Bytes) })
+	fmt.Fprintf(b, "  the largest source is %s, with %d%% of the history", config.OneLine(s.Source), 100*s.Bytes/h.Bytes)
+	if s.TopDevice != "" {
+		fmt.Fprintf(b, "; device %s sent about %d%% of that", config.OneLine(s.TopDevice), s.TopPercent)
+	}
+	b.WriteByte('\n')
 }
 
 func printHistorySource(b *strings.Builder, s *statusapi.Source) {

@@ -19,10 +19,11 @@ func TestStatusPrintsTheHistory(t *testing.T) {
   devices: gap from 2030-01-02T00:00:00Z to 2030-01-03T00:00:00Z, where records may be missing
   new: kept for 1h, no files yet, lag 0
   new: the history began again at 2030-01-04T00:00:00Z, because its earlier files were not at history.location
+  the largest source is devices, with 100% of the history; device noisy sent about 80% of that
 `: {
 			Enabled: true, Location: "s3://b/p", Bytes: 9 << 20, MaxBytes: 10 << 20,
 			Sources: []statusapi.Source{
-				{Source: "devices", Keep: "30d", From: day(1), To: day(5), Files: 1, Bytes: 9 << 20, Rows: 1, Lag: 3, Shortened: true, Gaps: []statusapi.Gap{{From: day(2), To: day(3)}}},
+				{Source: "devices", Keep: "30d", From: day(1), To: day(5), Files: 1, Bytes: 9 << 20, Rows: 1, Lag: 3, TopDevice: "noisy", TopPercent: 80, Shortened: true, Gaps: []statusapi.Gap{{From: day(2), To: day(3)}}},
 				{Source: "new", Keep: "1h", Restarted: day(4)},
 			},
 		},

@@ -1,56 +1,109 @@
 package history
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/statusapi"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 const (
 	maxDamagedFiles = 20
-	// damageShown is how long a file counts as damaged after a query has failed to read it. The node
-	// does not learn that an operator has restored the file, or that the file has expired.
-	damageShown = time.Hour
+	// recheckPause is the pause after a file has failed a check, as a multiple of the time that the check
+	// took. A large file that stays damaged thus keeps the node busy for only a small part of the time.
+	recheckPause   = 20
+	recheckTimeout = 5 * time.Minute
+	// inspectInterval is how often the node that records compares the manifests with the location.
+	inspectInterval = time.Minute
 )
 
-// damage remembers the files that queries on this node could not read. The zero value is ready for use.
+// damage remembers the files that this node has found missing or damaged, until it can read them again.
+// The zero value is ready for use.
 type damage struct {
 	mu    sync.Mutex
 	files map[string]finding // by path or URL
 }
 
 type finding struct {
-	source string
-	at     time.Time
+	source   string
+	vanished bool      // the finding is about the source's whole folder
+	due      time.Time // of the next check
 }
 
-func (d *damage) note(source, file string, now time.Time) {
+func (d *damage) note(file string, f finding) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.files == nil {
 		d.files = map[string]finding{}
 	}
-	if _, known := d.files[file]; known || len(d.files) < maxDamagedFiles {
-		d.files[file] = finding{source, now}
+	if _, known := d.files[file]; !known && len(d.files) < maxDamagedFiles {
+		d.files[file] = f
 	}
 }
 
-// forget drops the files of a history that was deleted.
-func (d *damage) forget(source string) {
+func (d *damage) findings() map[string]finding {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	maps.DeleteFunc(d.files, func(_ string, f finding) bool { return f.source == source })
+	return maps.Clone(d.files)
 }
 
-func (d *damage) problems(now time.Time) (list []statusapi.Problem) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	maps.DeleteFunc(d.files, func(_ string, f finding) bool { return now.Sub(f.at) >= damageShown })
-	for _, file := range slices.Sorted(maps.Keys(d.files)) {
-		list = append(list, damagedFile(d.files[file].source, file))
+// recheck drops the findings for which resolved returns true. Only one goroutine may call it.
+func (d *damage) recheck(ctx context.Context, resolved func(ctx context.Context, file string, f finding) bool) {
+	for file, f := range d.findings() {
+		began := time.Now()
+		if began.Before(f.due) {
+			continue
+		}
+		ok := resolved(ctx, file, f)
+		f.due = began.Add(min(recheckPause*time.Since(began), 2*recheckTimeout))
+		d.mu.Lock()
+		if d.files[file] = f; ok {
+			delete(d.files, file)
+		}
+		d.mu.Unlock()
+	}
+}
+
+func (d *damage) problems() (list []statusapi.Problem) {
+	files := d.findings()
+	for _, file := range slices.Sorted(maps.Keys(files)) {
+		if f := files[file]; f.vanished {
+			list = append(list, vanished(f.source, file))
+		} else {
+			list = append(list, damagedFile(f.source, file))
+		}
 	}
 	return list
+}
+
+// resolved reports whether the files of a finding are back, or are not needed any more.
+func (k *keeper) resolved(ctx context.Context, file string, f finding) bool {
+	ctx, cancel := context.WithTimeout(ctx, recheckTimeout)
+	defer cancel()
+	switch {
+	case !slices.ContainsFunc(k.sources(), func(s recorder.Source) bool { return s.Name == f.source }):
+		return true
+	case f.vanished:
+		still, err := k.recorder.Vanished(ctx, f.source)
+		return err == nil && !still
+	}
+	return k.recorder.Recheck(ctx, f.source, file) == nil
+}
+
+// inspect looks for lost files and for files that are back, until ctx ends. It has its own goroutine,
+// because reading a file can take long.
+func (k *keeper) inspect(ctx context.Context) {
+	var listed time.Time
+	for pause.Tick(ctx, watchInterval) {
+		k.damage.recheck(ctx, k.resolved)
+		if k.recording() && time.Since(listed) >= inspectInterval {
+			k.readSources(ctx)
+			listed = time.Now()
+		}
+	}
 }

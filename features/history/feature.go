@@ -2,8 +2,10 @@ package history
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/api"
@@ -14,10 +16,14 @@ import (
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/features/history/topics"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/internal/share"
 )
 
 // scratchDir is the directory in the data directory for files that are useless after a restart.
 const scratchDir = "history-scratch"
+
+// bucketTimeout is how long a query that the log can answer waits for a bucket.
+const bucketTimeout = 2 * time.Second
 
 // Feature returns the feature that keeps and reads the history. If adapt is not nil, it changes the
 // options of the recorder, for a fault test.
@@ -43,6 +49,10 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 		}
 		state, reading.Store, reading.HasHistory, reading.OnDamage = k, k.store, k.hasHistory, k.noteDamage
 		hooks.Reporter, hooks.Health, hooks.Run, hooks.Close = reporter(p.Node, k), k.components, k.run, k.close
+		reading.Vanished = k.recorder.Vanished
+		if p.Config.History.InBucket() {
+			reading.QuickTimeout = bucketTimeout
+		}
 		location = k.location.Locate("")
 		warnOfUnusedFolder(p, k.location)
 	} else {
@@ -74,7 +84,8 @@ func openKeeper(p *hub.Parts, registry *topics.Registry, scratch string, adapt f
 	}
 	k := &keeper{
 		p: p, location: location, topics: registry, sharing: watchSharing(p, location), metrics: newMetrics(p.Registerer),
-		store: manifest.NewStore(location, hubID), reading: make(chan struct{}, 1), lastRecorded: p.Clock.Now(),
+		store: manifest.NewStore(location, hubID), lastRecorded: p.Clock.Now(),
+		reading: share.New(share.Options{Size: 2, Reserved: 1, PerHolder: 1, Waiting: math.MaxInt}),
 	}
 	k.shared.Store(k.sharing == nil)
 	k.role = p.Lead(lead.Job{Name: "history", Run: k.lead})

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/features/history/topics"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/persistence/history"
@@ -25,8 +26,6 @@ const (
 	// watchInterval is how often a node updates its health, and looks for deleted topics.
 	watchInterval = 5 * time.Second
 	watchTimeout  = time.Minute
-	// inspectInterval is how often the node that records looks for files that merges have found damaged.
-	inspectInterval = 10 * time.Minute
 	// stopTimeout bounds the last copy of a node that stops.
 	stopTimeout = 5 * time.Second
 )
@@ -47,7 +46,7 @@ type keeper struct {
 	metrics  *metrics
 	damage   damage
 	flushes  flushes
-	reading  chan struct{} // holds a token while readSources runs
+	reading  *share.Pool // limits the calls of readSources
 
 	role   *lead.Role
 	shared atomic.Bool // all nodes are known to use the same location
@@ -81,7 +80,7 @@ func (k *keeper) hasHistory(ctx context.Context, source string) (bool, error) {
 }
 
 func (k *keeper) noteDamage(source string, e *history.FileError) {
-	k.damage.note(source, e.Name, k.p.Clock.Now())
+	k.damage.note(e.Name, finding{source: source})
 }
 
 // recording reports whether this node should write the files now.
@@ -102,12 +101,9 @@ func (k *keeper) run(ctx context.Context) {
 	if k.sharing != nil {
 		all.Go(func() { k.followSharing(ctx) })
 	}
-	for inspected := time.Now(); ctx.Err() == nil; {
+	all.Go(func() { k.inspect(ctx) })
+	for ctx.Err() == nil {
 		changed := k.p.Actors.SettingsMoved()
-		if k.recording() && time.Since(inspected) >= inspectInterval {
-			k.readSources(ctx)
-			inspected = time.Now()
-		}
 		k.watch(ctx)
 		select {
 		case <-changed:
@@ -164,7 +160,6 @@ func (k *keeper) tendTopics(ctx context.Context) (problems []statusapi.Problem) 
 		}
 		err := k.recorder.Delete(ctx, t.Name)
 		if err == nil {
-			k.damage.forget(t.Name)
 			err = k.topics.Purged(ctx, t.Name)
 		}
 		if err != nil {

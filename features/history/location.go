@@ -64,7 +64,7 @@ func openLocation(p *hub.Parts, scratch string) (destination.Store, error) {
 			return nil
 		}
 	}
-	return destination.NewFolder(o), nil
+	return withReserve(destination.NewFolder(o)), nil
 }
 
 // diskLimits make the history stop while the disk still has room for the log.
@@ -77,11 +77,14 @@ func diskLimits(p *hub.Parts) destination.Disk {
 			}
 			return disk.Free(nil, dir)
 		},
-		// The history can delete old files only after it has written a manifest without them.
-		Exempt: func(name string) bool {
-			return strings.Contains(name, "_manifests/") || strings.HasPrefix(name, markersDir)
-		},
+		Exempt: isBookkeeping,
 	}
+}
+
+// isBookkeeping reports whether a file must be written even on a full disk. The history can delete old
+// files only after it has written a manifest without them.
+func isBookkeeping(name string) bool {
+	return strings.Contains(name, "_manifests/") || strings.HasPrefix(name, markersDir)
 }
 
 func isWithin(dir, parent string) bool {

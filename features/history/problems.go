@@ -21,7 +21,7 @@ func failure(source string, err error) statusapi.Problem {
 	}
 	return statusapi.Problem{
 		Code: statusapi.Failing, Source: source, Detail: err.Error(),
-		Message: "the history is waiting after an error", Next: "fix the cause, which only admins can see in the status; the history then catches up by itself",
+		Message: "the history is waiting after an error", Next: "fix the error that gemello status shows for the history; the history then catches up by itself",
 	}
 }
 
@@ -60,6 +60,13 @@ func damagedFile(source, file string) statusapi.Problem {
 	}
 }
 
+func vanished(source, folder string) statusapi.Problem {
+	return statusapi.Problem{
+		Code: statusapi.DamagedFile, Source: source, Detail: folder,
+		Message: "the files of the history have disappeared", Next: "mount or restore history.location; otherwise, the history begins again with the records in the log",
+	}
+}
+
 // metrics describe the history of the whole hub, so every node reports the same values.
 type metrics struct{ waiting, damaged prometheus.Gauge }
 
@@ -71,7 +78,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 	}
 	return &metrics{
 		waiting: gauge("gemello_history_waiting", "1 if a problem such as a full disk keeps the hub from copying records to its history, and otherwise 0."),
-		damaged: gauge("gemello_history_damaged_files", "Files of the history that a query or a merge has found to be damaged or missing."),
+		damaged: gauge("gemello_history_damaged_files", "Files of the history that the hub has found to be damaged or missing."),
 	}
 }
 

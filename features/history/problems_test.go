@@ -3,6 +3,7 @@ package history
 import (
 	"errors"
 	"io/fs"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -20,5 +21,11 @@ func TestAFullDiskIsRecognizedWhoeverReportsIt(t *testing.T) {
 		if got := failure("devices", err).Code; got != want {
 			t.Errorf("the code for %v is %s, want %s", err, got, want)
 		}
+	}
+}
+
+func TestAnAdminIsNotReferredToAdmins(t *testing.T) {
+	if next := failure("devices", errors.New("connection refused")).Next; strings.Contains(next, "admin") {
+		t.Error(next)
 	}
 }

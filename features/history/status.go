@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -41,13 +42,10 @@ func (k *keeper) Status(ctx context.Context) statusapi.Status {
 }
 
 // readSources reads the state of all sources from the location and the log, and notes the files that
-// merges have found damaged. One call runs at a time, because each makes a request for every source.
+// are missing or damaged. Few calls run at a time, because each makes requests for every source.
 func (k *keeper) readSources(ctx context.Context) (sources []statusapi.Source, problems []statusapi.Problem) {
-	select {
-	case k.reading <- struct{}{}:
-		defer func() { <-k.reading }()
-	case <-ctx.Done(): // every source then fails at once
-	}
+	place, _ := k.reading.Wait(ctx, share.FromContext(ctx), 1) // fails only if ctx ends, and then every source fails at once
+	defer place.Release()
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	sources = []statusapi.Source{{Source: history.Devices, Keep: k.p.Config.History.Keep.String(), Gaps: []statusapi.Gap{}}}
@@ -86,8 +84,15 @@ func (k *keeper) readSource(ctx context.Context, s *statusapi.Source) error {
 	for _, g := range got.Gaps {
 		s.Gaps = append(s.Gaps, statusapi.Gap{From: time.UnixMilli(g.From).UTC(), To: time.UnixMilli(g.To).UTC()})
 	}
-	for _, file := range got.Damaged {
-		k.damage.note(s.Source, file, k.p.Clock.Now())
+	s.TopDevice, s.TopPercent = got.Top.Device, got.Top.Percent
+	// If one of these checks fails, the numbers above are still right, and the next call checks again.
+	if got.Started {
+		missing, _ := k.recorder.Missing(ctx, s.Source)
+		for _, file := range slices.Concat(got.Damaged, missing) {
+			k.damage.note(file, finding{source: s.Source})
+		}
+	} else if s.Unknown, _ = k.recorder.Vanished(ctx, s.Source); s.Unknown {
+		k.damage.note(k.store.Locate(s.Source, ""), finding{source: s.Source, vanished: true})
 	}
 	return nil
 }
@@ -105,7 +110,7 @@ func (k *keeper) report() report {
 			}
 		}
 	}
-	r.Problems = append(r.Problems, k.damage.problems(k.p.Clock.Now())...)
+	r.Problems = append(r.Problems, k.damage.problems()...)
 	return r
 }
 

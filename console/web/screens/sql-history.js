@@ -26,6 +26,9 @@ export function historyLine({ enabled, reason, sources, problems }, source) {
       'span',
       { class: 'late' },
       kept.shortened && ' The size limit has removed older records.',
+      kept.shortened &&
+        kept.topDevice &&
+        ` Device ${kept.topDevice} sent about ${kept.topPercent}% of the data.`,
       trouble && ` ${sentence(trouble.message)}`,
     ),
   ];

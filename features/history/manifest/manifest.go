@@ -95,7 +95,8 @@ type File struct {
 	// Uptime is the source's uptime from which the age of the file counts.
 	Uptime int64 `json:"uptime"`
 	// Damaged means that a merge could not read the file.
-	Damaged bool `json:"damaged,omitempty"`
+	Damaged bool   `json:"damaged,omitempty"`
+	Top     Sender `json:"top,omitzero"`
 	rowfile.Summary
 }
 

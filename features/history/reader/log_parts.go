@@ -20,8 +20,8 @@ const (
 )
 
 // logParts returns the parts of the log that follow the files. If there are no files, it also returns
-// where the log begins.
-func (q *query) logParts(ctx context.Context) (parts []history.Part, begin manifest.Begin, err error) {
+// where the log begins. If ends is not nil, it has an offset for each partition at which the parts end.
+func (q *query) logParts(ctx context.Context, ends []int64) (parts []history.Part, begin manifest.Begin, err error) {
 	view, partitions := q.view, q.partitions()
 	from, err := view.Since(ctx, q.filter.From)
 	if err != nil {
@@ -49,6 +49,9 @@ func (q *query) logParts(ctx context.Context) (parts []history.Part, begin manif
 		}
 		if to != nil {
 			whole.to = to[p]
+		}
+		if ends != nil {
+			whole.to = min(whole.to, ends[p])
 		}
 		var pieces []history.Part
 		if view.Devices {

@@ -29,6 +29,11 @@ type Options struct {
 	// OnDamage is called when a query finds that a file of the history is missing or damaged. It may
 	// be nil, and may be called from several goroutines.
 	OnDamage func(source string, e *history.FileError)
+	// Vanished reports whether a source without a manifest has had files at the location. It may be nil.
+	Vanished func(ctx context.Context, source string) (bool, error)
+	// QuickTimeout is how long a query waits for the location if the log covers the query's range. With 0,
+	// such a query waits as long as any other.
+	QuickTimeout time.Duration
 	// CacheBytes limits the memory of cached footers; 0 is 16 MiB.
 	CacheBytes int64
 }
@@ -85,32 +90,42 @@ type query struct {
 
 	manifest   *manifest.Manifest // nil if no files are read
 	unreadable error              // why the manifest could not be loaded
+	timedOut   bool               // the location did not answer in time
+	vanished   bool               // the source has had files that are not at the location
 	view       *logsource.View    // nil if the log is not read
 	resumed    logsource.Resumed
 }
 
 func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
-	if err := q.locate(ctx); err != nil {
+	err := q.locate(ctx, cmp.Or(q.o.QuickTimeout, manifestTimeout))
+	if q.timedOut && q.o.QuickTimeout > 0 && (err != nil || !q.logCovers(ctx)) {
+		err = q.locate(ctx, manifestTimeout-q.o.QuickTimeout)
+	}
+	if err != nil {
 		return err
 	}
 	var files []manifest.File
 	if q.manifest != nil {
-		files = filesFor(q.manifest, q.filter)
+		files, q.vanished = filesFor(q.manifest, q.filter), q.manifest.Restarted > 0
+	} else if q.pin != nil && q.unreadable == nil && q.o.Vanished != nil {
+		q.vanished, _ = q.o.Vanished(ctx, q.source) // the answer only changes the text of a warning
 	}
 	if q.pin != nil {
 		q.pin.Narrow(files)
 	}
-	s.Parts = q.fileParts(ctx, files, q.filter)
-	begin := q.resumed.Begin
+	var begin manifest.Begin
+	if s.Parts, begin, err = q.copiedParts(ctx); err != nil {
+		return err
+	}
 	if q.view != nil {
-		parts, logBegin, err := q.logParts(ctx)
+		parts, logBegin, err := q.logParts(ctx, nil)
 		if err != nil {
 			return err
 		}
 		if s.Parts = append(s.Parts, parts...); q.manifest == nil {
 			begin = logBegin
 		}
-		for _, p := range parts {
+		for _, p := range s.Parts {
 			if begin.Cause == manifest.NothingOlder && !q.view.Devices { // a producer may have dated records back
 				begin.Time = min(begin.Time, p.Info().MinTime)
 			}
@@ -122,16 +137,27 @@ func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
 	case q.filter.From < begin.Time:
 		// The log answers a recent range alone. Any other range needs the files.
 		s.Parts = append(s.Parts, failedPart{history.PartInfo{MinTime: q.filter.From, MaxTime: min(begin.Time, q.filter.To) - 1}, q.unreadable})
+	case q.timedOut:
+		s.Warnings = []history.Warning{{Code: history.Gap, Message: "the history's location does not answer, so the query read only the log; records that only the history has are missing"}}
 	}
 	return ctx.Err()
 }
 
+// logCovers reports whether the log is known to reach back to the start of the range.
+func (q *query) logCovers(ctx context.Context) bool {
+	begin, _, err := q.view.Begin(ctx, q.partitions())
+	return err == nil && q.filter.From >= begin.Time
+}
+
 // locate loads the manifest, and then looks at the log. In the other order, the manifest could have
 // records beyond the ends that were seen.
-func (q *query) locate(ctx context.Context) error {
+func (q *query) locate(ctx context.Context, timeout time.Duration) error {
 	for try := 0; ; try++ {
 		if q.pin != nil {
-			q.manifest, q.unreadable = q.loadManifest(ctx)
+			limited, cancel := context.WithTimeout(ctx, timeout)
+			q.manifest, q.unreadable = q.loadManifest(limited)
+			q.timedOut = q.unreadable != nil && limited.Err() != nil
+			cancel()
 		}
 		q.view, q.resumed = nil, logsource.Resumed{}
 		if q.manifest != nil {
@@ -142,8 +168,8 @@ func (q *query) locate(ctx context.Context) error {
 		}
 		_, now := q.o.Log.Now()
 		view, err := logsource.Look(ctx, q.o.Log, q.o.Hub, q.source, now.UnixMilli())
-		if errors.Is(err, eventlog.ErrNoTopic) && q.manifest != nil {
-			return nil
+		if errors.Is(err, eventlog.ErrNoTopic) && (q.manifest != nil || q.unreadable != nil) {
+			return q.unreadable
 		}
 		if q.view = view; err != nil || q.manifest == nil {
 			return err

@@ -45,14 +45,16 @@ func (q *query) warnings(begin manifest.Begin) (all []history.Warning) {
 func (q *query) explainBegin(begin manifest.Begin) string {
 	at := text(begin.Time)
 	switch {
+	case q.vanished && begin.Cause != manifest.Expired && begin.Cause != manifest.SizeLimit:
+		return fmt.Sprintf("the range begins before the history does: records before %s may be missing, because the history's files have disappeared from history.location", at)
 	case begin.Cause == manifest.NothingOlder:
 		return "the range begins before the history does: there are no records before " + at
 	case q.pin == nil:
 		return fmt.Sprintf("the range begins before the log does: records before %s may be missing, because %s has no history that keeps them longer", at, q.source)
 	case begin.Cause == manifest.Expired:
-		return fmt.Sprintf("the range begins before the history does: records before %s have expired", at)
+		return fmt.Sprintf("the range begins before the history does: records before %s have expired, unless the log still has them", at)
 	case begin.Cause == manifest.SizeLimit:
-		return fmt.Sprintf("the range begins before the history does: records before %s were deleted to stay within history.max_bytes", at)
+		return fmt.Sprintf("the range begins before the history does: records before %s were deleted to stay within history.max_bytes, unless the log still has them", at)
 	default:
 		return fmt.Sprintf("the range begins before the history does: records before %s may be missing, because the log no longer had them when the history began", at)
 	}

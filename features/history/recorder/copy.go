@@ -199,6 +199,9 @@ func (s *session) store(ctx context.Context, rows *dayBuffers, caughtUp *int64, 
 	for i, day := range slices.Sorted(maps.Keys(rows.days)) {
 		f := &files[i]
 		f.Day = day
+		if s.source == history.Devices {
+			f.Top.Device, f.Top.Percent = rows.days[day].TopKey()
+		}
 		if err := s.writeFile(ctx, f, rows.days[day].Write); err != nil {
 			return err
 		}

@@ -40,16 +40,26 @@ func openLedger(ctx context.Context, o *Options, source string) (l *ledger, last
 	if err != nil {
 		return nil, last, err
 	}
-	l = &ledger{term: term, topic: spec.Name, key: []byte("history." + source)}
-	r, found, err := o.Log.LastByKey(ctx, l.topic, 0, l.key)
+	if last, err = lastEntry(ctx, o, source); err != nil {
+		term.Close()
+		return nil, last, err
+	}
+	return &ledger{term: term, topic: spec.Name, key: ledgerKey(source)}, last, nil
+}
+
+func ledgerKey(source string) []byte { return []byte("history." + source) }
+
+// lastEntry returns the last committed entry of a source, or zero. It fences no writer.
+func lastEntry(ctx context.Context, o *Options, source string) (last entry, err error) {
+	topic := eventlog.SinkFilesTopic(o.Hub).Name
+	r, found, err := o.Log.LastByKey(ctx, topic, 0, ledgerKey(source))
 	if err == nil && found && (json.Unmarshal(r.Value, &last) != nil || last.Version != entryVersion) {
-		err = fmt.Errorf("cannot decode offset %d of topic %s; if a newer version of gemello wrote it, upgrade this node", r.Offset, l.topic)
+		err = fmt.Errorf("cannot decode offset %d of topic %s; if a newer version of gemello wrote it, upgrade this node", r.Offset, topic)
 	}
 	if err != nil {
-		l.close()
-		return nil, last, fmt.Errorf("cannot read the number of the history's manifest: %w", err)
+		return last, fmt.Errorf("cannot read the number of the history's manifest: %w", err)
 	}
-	return l, last, nil
+	return last, nil
 }
 
 func (l *ledger) commit(ctx context.Context, e entry) error {

@@ -85,44 +85,58 @@ func runs(files []manifest.File, key func(*manifest.File) int64) (all [][]manife
 
 // planExpiry returns the files of m that must go, with the reason for each. others are the manifests
 // of the other sources, which share the size limit and delete their own files.
+//
+// At the limit, the largest source loses its oldest file, until the rest fits. Taking the oldest files
+// of all sources would let one busy source delete the long history of a small source.
 func (o *Options) planExpiry(m *manifest.Manifest, others []*manifest.Manifest, keep, now, uptime int64) map[string]manifest.Cause {
 	expired := map[string]manifest.Cause{}
-	var kept []*manifest.File
+	own := &holding{source: m.Source}
 	for i := range m.Files {
 		// Both ages must agree, or a clock that is set ahead would delete the whole history.
 		if f := &m.Files[i]; keep > 0 && now-o.dateOf(f) > keep && uptime-f.Uptime > keep {
 			expired[f.Name] = manifest.Expired
 		} else {
-			kept = append(kept, f)
+			own.add(f)
 		}
 	}
-	_, total := m.Size()
+	all, total := []*holding{own}, own.bytes
 	for _, other := range others {
-		_, bytes := other.Size()
-		total += bytes
-	}
-	if total <= o.MaxBytes && len(kept) <= maxFiles {
-		return expired
-	}
-	own := make(map[*manifest.File]bool, len(kept))
-	for _, f := range kept {
-		own[f] = true
-	}
-	for _, other := range others {
+		h := &holding{source: other.Source}
 		for i := range other.Files {
-			kept = append(kept, &other.Files[i])
+			h.add(&other.Files[i])
 		}
+		all, total = append(all, h), total+h.bytes
 	}
-	slices.SortFunc(kept, func(a, b *manifest.File) int { // newest first, and in the same order on all nodes
-		return cmp.Or(cmp.Compare(o.dateOf(b), o.dateOf(a)), cmp.Compare(b.Name, a.Name))
-	})
-	var bytes, count int64
-	for _, f := range kept {
-		if bytes += f.Bytes; own[f] {
-			if count++; bytes > o.MaxBytes || count > maxFiles {
-				expired[f.Name] = manifest.SizeLimit
-			}
+	for total > o.MaxBytes || len(own.files) > maxFiles {
+		h := own
+		if len(own.files) <= maxFiles { // ties are broken in the same way in the plans of all sources
+			h = slices.MaxFunc(all, func(a, b *holding) int { return cmp.Or(cmp.Compare(a.bytes, b.bytes), cmp.Compare(a.source, b.source)) })
+		}
+		f := h.takeOldest(o)
+		if total -= f.Bytes; h == own {
+			expired[f.Name] = manifest.SizeLimit
 		}
 	}
 	return expired
+}
+
+// holding has the files that a plan leaves to a source.
+type holding struct {
+	source string
+	files  []*manifest.File
+	bytes  int64
+	sorted bool
+}
+
+func (h *holding) add(f *manifest.File) { h.files, h.bytes = append(h.files, f), h.bytes+f.Bytes }
+
+func (h *holding) takeOldest(o *Options) *manifest.File {
+	if !h.sorted {
+		slices.SortFunc(h.files, func(a, b *manifest.File) int {
+			return cmp.Or(cmp.Compare(o.dateOf(a), o.dateOf(b)), cmp.Compare(a.Name, b.Name))
+		})
+	}
+	f := h.files[0]
+	h.files, h.bytes, h.sorted = h.files[1:], h.bytes-f.Bytes, true
+	return f
 }

@@ -21,6 +21,7 @@ type Status struct {
 	Gaps           []manifest.Gap
 	Files          int
 	Rows, Bytes    int64
+	Top            manifest.Sender
 	// Unmerged counts the files that are not yet in the folder of a finished day.
 	Unmerged int
 	// Lag counts the offsets in the log that are not copied yet, and Behind estimates how long the
@@ -69,6 +70,7 @@ func (r *Recorder) Status(ctx context.Context, source string) (Status, error) {
 	st.Started, st.Files, st.Gaps = true, len(m.Files), slices.Clone(m.Gaps)
 	st.Begin, st.BeginCause, st.Through = time.UnixMilli(m.Begin.Time), m.Begin.Cause, time.UnixMilli(m.Current().Through)
 	st.Rows, st.Bytes = m.Size()
+	st.Top = manifest.TopSender(m.Files)
 	if m.Restarted > 0 {
 		st.Restarted = time.UnixMilli(m.Restarted)
 	}

@@ -87,7 +87,7 @@ func (s *session) merge(ctx context.Context, plan merge) error {
 	if len(plan.inputs) == 1 {
 		return s.change(ctx, first.Name, func(f *manifest.File) { f.Level = plan.level })
 	}
-	merged := manifest.File{Day: first.Day, Level: plan.level, Uptime: first.Uptime}
+	merged := manifest.File{Day: first.Day, Level: plan.level, Uptime: first.Uptime, Top: manifest.TopSender(plan.inputs)}
 	var inputs []*rowfile.File
 	for _, f := range plan.inputs {
 		name := s.o.Store.Locate(s.source, f.Name)

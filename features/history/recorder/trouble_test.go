@@ -374,13 +374,13 @@ func TestOldFilesExpireButNotBecauseTheClockWasSet(t *testing.T) {
 	}
 }
 
-func TestTheSizeLimitTakesTheOldestFilesOfAllSources(t *testing.T) {
+func TestTheSizeLimitTakesTheOldestFilesOfTheLargestSource(t *testing.T) {
 	t.Parallel()
 	const limit = 256 << 10
 	r := newRig(t, 2)
 	r.addTopic("t", 1)
 	n := r.node(func(o *Options) { o.MaxBytes = limit })
-	r.produce("t", 0, "old", r.now())
+	oldest := r.produce("t", 0, "old", r.now())
 	for range 24 {
 		r.pass(20 * time.Minute) // the day never ends, so one merge could take everything
 		r.sendPadded(10, func() string {
@@ -394,9 +394,12 @@ func TestTheSizeLimitTakesTheOldestFilesOfAllSources(t *testing.T) {
 	must(t, n.Compact(t.Context()))
 	n.mustWork()
 	st := n.status(history.Devices)
-	if size := r.diskBytes(); size > limit || size < limit*3/4 || !st.Shortened || !n.status("t").Shortened {
+	if size := r.diskBytes(); size > limit || size < limit*3/4 || !st.Shortened || n.status("t").Shortened {
 		t.Fatalf("the files have %d bytes, and the status is %+v", size, st)
 	}
+	n.wantAll(history.BeginsLater) // the log has all records, of which the first came after 20 minutes
+	r.trim(deviceLog)
+	r.trim("t")
 	n.want(history.Devices, r.model()[240-st.Rows:], history.BeginsLater)
-	n.want("t", []string{newest}, history.BeginsLater)
+	n.want("t", []string{oldest, newest})
 }

@@ -54,6 +54,18 @@ func (b *Buffer) Add(r *history.Row) {
 	b.bytes += entryOverhead
 }
 
+// TopKey returns the key whose rows have the most bytes, and its percentage of all bytes. The buffer
+// must have rows.
+func (b *Buffer) TopKey() (key string, percent int64) {
+	sizes, total := make([]int64, len(b.keys)), int64(0)
+	for _, e := range b.entries {
+		size := 1 + int64(e.module+e.properties+e.body)
+		sizes[e.key], total = sizes[e.key]+size, total+size
+	}
+	most := slices.Max(sizes)
+	return b.keys[slices.Index(sizes, most)], 100 * most / total
+}
+
 func (b *Buffer) keyID(key []byte) int32 {
 	id, known := b.keyIDs[string(key)]
 	if !known {

@@ -26,7 +26,9 @@ func Routes(h History, endless func(*rest.Call) (context.Context, context.Cancel
 		if !c.User.May(users.Administer) {
 			s.Location = ""
 			for i := range s.Problems {
-				s.Problems[i].Detail = ""
+				if p := &s.Problems[i]; p.Detail != "" {
+					p.Detail, p.Next = "", "ask an admin to "+p.Next
+				}
 			}
 		}
 		return c.Reply(http.StatusOK, rest.Marshal(s))

@@ -28,6 +28,9 @@ type Source struct {
 	Files int       `json:"files"`
 	Bytes int64     `json:"bytes"`
 	Rows  int64     `json:"rows"`
+	// TopDevice is the device that sent the largest part of Bytes, and TopPercent estimates that part.
+	TopDevice  string `json:"topDevice,omitempty"`
+	TopPercent int64  `json:"topPercent,omitempty"`
 	// Lag is the number of offsets in the log that are not in the files yet.
 	Lag  int64 `json:"lag"`
 	Gaps []Gap `json:"gaps"`

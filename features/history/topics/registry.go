@@ -154,7 +154,8 @@ func (r *Registry) Purged(ctx context.Context, topic string) error {
 	})
 }
 
-// HasFiles reports whether the files under a topic's name belong to the topic that has the name now.
+// HasFiles reports whether the files under a topic's name belong to the topic that has the name now,
+// or to a topic that a restore did not bring back.
 func (r *Registry) HasFiles(ctx context.Context, topic string) (bool, error) {
 	if err := r.settings.CatchUpShared(ctx); err != nil {
 		return false, err
@@ -165,7 +166,7 @@ func (r *Registry) HasFiles(ctx context.Context, topic string) (bool, error) {
 	}
 	id, err := r.identify(ctx, topic)
 	if errors.Is(err, eventlog.ErrNoTopic) {
-		return false, nil
+		return id.LogID != e.LogID, nil // a restore keeps the history, but deleting the topic ends it
 	}
 	return err == nil && !id.replaces(e.identity), err
 }

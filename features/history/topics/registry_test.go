@@ -77,8 +77,10 @@ func TestAHistoryBelongsToOneTopic(t *testing.T) {
 	want("with a new history", true, kept)
 
 	must(log.DeleteTopics(ctx, "t"))
+	want("after the topic was deleted", false, kept)
 	must(s.Put(ctx, settings.Entry{Key: settings.TopicHistory + "t", Value: entry{KeepMs: 3600_000, identity: identity{"0a", "0b"}}.encode()}))
 	reconcile("t")
+	want("after a restore, without the topic", true, kept)
 	create()
 	want("after a restore", true, kept)
 	reconcile()
