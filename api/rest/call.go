@@ -169,6 +169,9 @@ func DecodeText(b []byte, line int, into any) error {
 
 // DecodeJSON unmarshals b, and reports mistakes as device.ErrFormat or device.ErrArgument.
 func DecodeJSON(b []byte, into any) error {
+	if err := checkNesting(b); err != nil {
+		return err
+	}
 	err := json.Unmarshal(b, into)
 	var kind *json.UnmarshalTypeError
 	switch {

@@ -36,7 +36,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		AdminRoutes: func(*api.Admin) []rest.Route {
 			return dashboardapi.Routes(dashboardapi.Options{
 				Catalog: dashboards, Results: cache, Sources: panels.Sources{Past: p.Past, Fleet: p.Actors, Latest: p.Actors.Registry.Latest, Groups: p.Groups},
-				Hub: p.Config.Hub, Now: p.Clock.Now,
+				Hub: p.Config.Hub, Now: p.Clock.Now, Pools: p.Pools,
 				AlarmTopic: func() string { name, _ := shared.AlarmTopic(); return name },
 			})
 		},
