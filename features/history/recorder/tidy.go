@@ -66,7 +66,10 @@ func (s *session) expire(ctx context.Context, keep time.Duration) error {
 			}
 			return gone
 		})
-		m.Gaps = slices.DeleteFunc(m.Gaps, func(g manifest.Gap) bool { return g.To <= m.Begin.Time })
+		m.Gaps = slices.DeleteFunc(m.Gaps, func(g manifest.Gap) bool {
+			// Queries read the log in place of deleted files, so a gap in the log itself still matters.
+			return g.To <= m.Begin.Time && (g.Cause != manifest.LogSetBack || now-g.To > keep.Milliseconds())
+		})
 	})
 }
 
