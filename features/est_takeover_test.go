@@ -1,6 +1,7 @@
 package features
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -32,8 +33,13 @@ func TestAnOperatorCannotTakeOverADeviceWithACertificate(t *testing.T) {
 	registrations := 0
 	for _, r := range n.Records("gemello.device-log") {
 		var c device.Change
-		var value []byte
-		if json.Unmarshal(r.Value, &value) == nil && c.UnmarshalBinary(value) == nil && c.Wanted.Origin != nil {
+		var text string
+		_ = json.Unmarshal(r.Value, &text) // other JSON is no change of an identity
+		value := []byte(text)
+		if r.Encoding == "base64" {
+			value, _ = base64.StdEncoding.DecodeString(text)
+		}
+		if c.UnmarshalBinary(value) == nil && c.Wanted.Origin != nil {
 			if registrations++; len(c.Wanted.Auth.Primary) > 0 {
 				t.Errorf("a registration has stored a key for %s", c.Wanted.DeviceID)
 			}

@@ -48,7 +48,7 @@ func (r *markerRig) useNamesOutside() {
 	r.Must("PUT", "/dashboards/replaced", `{"panels":[{"kind":"table","sql":"SELECT note AS `+marker+` FROM [all-sites]"}]}`)
 	r.addDevice(reused, "rome", marker)
 	hubtest.Eventually(r.T, "the pipeline's first row", func() bool {
-		r.Message(reused, `{"old":1,"note":"`+marker+`"}`)
+		r.Message(reused, fmt.Sprintf(`{"old":1,"note":%[1]q,"%[1]s_field":1}`, marker))
 		_, answer := r.ask("admin", "GET topics/all-sites/records?from=start")
 		return strings.Contains(answer, marker)
 	})
@@ -110,6 +110,9 @@ func TestANameThatIsUsedAgainDoesNotShowItsEarlierData(t *testing.T) {
 	})
 	r.awaitText("viewer", "GET files", insider)
 
+	if status, answer := r.ask("viewer", "GET devices/pump/history?from=2h&to=1h"); status != 200 {
+		t.Errorf("a range before the device's creation gives %d %s", status, answer)
+	}
 	r.readEverything()
 	probes := append(reusedProbes(), "POST dashboards/replaced/data {}", `POST alarms/acknowledge {"rule":"noted","key":"pump"}`)
 	for _, probe := range deviceProbes() {

@@ -25,12 +25,13 @@ type deviceRequest struct {
 	device.Ref // without a module: the messages of the device and of all its modules
 	pastsql.Range
 	skipDamaged bool
+	limited     bool // the user is limited to a group
 	reader      history.Reader
 }
 
 func (h *handler) parseDeviceRequest(c *rest.Call) (r deviceRequest, err error) {
 	q := c.R.URL.Query()
-	r.reader = h.readerFor(c.User)
+	r.reader, r.limited = h.readerFor(c.User), c.User.Limited()
 	r.Ref = device.Ref{Device: c.Path[3], Module: q.Get("module")}
 	if err := r.Valid(); err != nil {
 		return r, err

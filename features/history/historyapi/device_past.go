@@ -27,7 +27,11 @@ type devicePast struct {
 // messages. The caller must close it.
 func (h *handler) openDevice(ctx context.Context, r *deviceRequest, columns history.Columns) (*devicePast, error) {
 	columns |= history.Module | history.Time | history.Partition | history.Offset
-	s, err := r.reader.Open(ctx, history.Devices, history.Filter{From: r.From, To: r.To, Keys: []string{r.Device}, Columns: columns})
+	from, err := h.firstVisible(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	s, err := r.reader.Open(ctx, history.Devices, history.Filter{From: from, To: r.To, Keys: []string{r.Device}, Columns: columns})
 	if err != nil {
 		return nil, err
 	}

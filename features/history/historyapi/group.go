@@ -143,6 +143,18 @@ func (s *groupScope) close() {
 	}
 }
 
+// firstVisible returns where the requested range of one device begins for its user, by the rule of
+// [group.Owns]. Such a request need not wait for all members of the group.
+func (h *handler) firstVisible(ctx context.Context, r *deviceRequest) (int64, error) {
+	if !r.limited {
+		return r.From, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, membersTimeout)
+	defer cancel()
+	d, err := h.Devices.Twin(ctx, device.Ref{Device: r.Device})
+	return min(max(r.From, d.Identity.Created().UnixMilli()), r.To), err
+}
+
 // endingWriter fails once its context has ended, so that a slow client gets no further rows.
 type endingWriter struct {
 	ctx context.Context
