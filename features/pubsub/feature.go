@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/features/pubsub/pubsubapi"
 	"github.com/gemello/gemello/features/pubsub/rights"
 	"github.com/gemello/gemello/features/pubsub/rightsapi"
@@ -20,6 +21,7 @@ import (
 	"github.com/gemello/gemello/features/pubsub/supervisor"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -53,7 +55,7 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 			}
 			hooks.Reporter = func(next actors.Reporter) actors.Reporter { return pubsubapi.Reporter(admin, next) }
 		}
-		hooks.ProtectedTags = keeper.ProtectedTags
+		hooks.TagReaders = []groups.Source{groups.FromFunc("mqtt", protect.Reader{What: "an MQTT rule", Rights: true}, keeper.ProtectedTags)}
 		hooks.AdminRoutes = func(a *api.Admin) (routes []rest.Route) {
 			routes = append(routes, rightsapi.Routes(rightsapi.Options{Rights: keeper, Broker: p.Config.MQTT.Broker})...)
 			routes = append(routes, pubsubapi.Routes(admin, a.AdmitSearch)...)
