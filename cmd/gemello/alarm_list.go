@@ -93,6 +93,10 @@ func newAlarmListCmd(a *app) *cobra.Command {
 			default:
 				fmt.Fprintln(a.stderr, "there are no active alarms")
 			}
+			var session struct{ Devices string }
+			if c.Call(ctx, http.MethodGet, "/session", nil, nil, nil, &session) == nil && session.Devices != "" {
+				fmt.Fprintln(a.stderr, "note: you see only the alarms that belong to one of your devices")
+			}
 			return nil
 		})
 	}

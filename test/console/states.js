@@ -8,10 +8,10 @@ import { call, node } from './console.js';
 import { until } from './mock.js';
 
 /** Sends a message as a device does; without a key of its own, with that of the hub. Gives the status.
- * @param {string} id @param {unknown} body as JSON; a string as it is @param {string} [key] @returns {Promise<number>} */
-export async function send(id, body, key) {
-  const host = node.hostnames[0], [address, port] = node.listen.https[0].split(':'), resource = encodeURIComponent(`${host}/devices/${id}`), expiry = Math.floor(Date.now() / 1000) + 3600;
-  const secret = key ?? (await call('GET', `devices/${id}`)).authentication.symmetricKey.primaryKey;
+ * @param {string} id @param {unknown} body as JSON; a string as it is @param {string} [key] @param {any} [to] a node of own.js @returns {Promise<number>} */
+export async function send(id, body, key, to) {
+  const info = to?.info ?? node, host = info.hostnames[0], [address, port] = info.listen.https[0].split(':'), resource = encodeURIComponent(`${host}/devices/${id}`), expiry = Math.floor(Date.now() / 1000) + 3600;
+  const secret = key ?? (await call('GET', `devices/${id}`, undefined, to)).authentication.symmetricKey.primaryKey;
   const signed = encodeURIComponent(createHmac('sha256', Buffer.from(secret, 'base64')).update(`${resource}\n${expiry}`).digest('base64'));
   return new Promise((resolve, reject) => request({
     host: address, port, method: 'POST', path: `/devices/${id}/messages/events?api-version=2021-04-12`, rejectUnauthorized: false,

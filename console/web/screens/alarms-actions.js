@@ -129,7 +129,8 @@ export function alarmActions(signal, changed) {
   const mute = (target) =>
     ask({
       title: `Mute ${nameOf(target)}`,
-      words: 'A muted alarm is still raised, listed and cleared, but nobody is notified.',
+      words:
+        'A muted alarm is still raised, listed and cleared, but sinks report only the end of an alarm that they have already reported.',
       action: 'Mute',
       field: { label: 'Mute for', value: '2h', options: MUTE_TIMES },
       command: (duration) => ['mute', ...operands(target), '--for', duration],
@@ -141,7 +142,7 @@ export function alarmActions(signal, changed) {
   const unmute = (target) =>
     ask({
       title: `Unmute ${nameOf(target)}`,
-      words: 'Later changes are notified again. Changes that were muted are not sent afterwards.',
+      words: 'The sinks report the active alarms that they have missed, and all later changes.',
       action: 'Unmute',
       command: () => ['unmute', ...operands(target)],
       send: (_) => sendMute(target, '0s').then(() => `Unmuted ${nameOf(target)}`),

@@ -159,7 +159,11 @@ export function ruleForm(ctx, stored) {
           {},
           'There is no alarm sink yet, so nobody is notified. ',
           may('put_sink')
-            ? ['Create one under ', h('a', { href: href('sinks') }, 'Sinks'), '.']
+            ? [
+                'Create one under ',
+                h('a', { href: href('sinks'), target: '_blank', rel: 'opener' }, 'Sinks'),
+                ', which opens in a new tab. The sink then appears here.',
+              ]
             : 'An admin can create one.',
         ),
       fields.notesOf('notify'),

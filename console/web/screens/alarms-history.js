@@ -11,6 +11,7 @@ import { empty, problem, waiting } from '../base/parts.js';
 import { activeAlarms, alarmSummary } from '../frame/alarms.js';
 import { deviceFilter, followRules, polled, ruleSelect, select } from './alarms-parts.js';
 import { fitted, lanesOf, timeline } from './alarms-timeline.js';
+import { absence } from './shared-alarms.js';
 
 /** @typedef {import('./alarms-parts.js').Context} Context */
 /** @typedef {import('./alarms-parts.js').Alarm} Alarm */
@@ -82,7 +83,10 @@ export function history(ctx, scope, filter, readActive) {
         ? drawn.lanes(lanes, length ? { from: to - length, to } : fitted(first, to))
         : !truncated &&
           empty(
-            `${scope === 'hub' ? 'No alarm was' : 'This alarm was not'} active in ${length ? 'this time range' : 'the last 7 days'}.`,
+            absence(
+              `${scope === 'hub' ? 'No alarm was' : 'This alarm was not'} active in ${length ? 'this time range' : 'the last 7 days'}.`,
+              'There are no events to show.',
+            ),
           ),
     ];
   }

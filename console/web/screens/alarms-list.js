@@ -14,7 +14,7 @@ import { alarmSummary, watchActiveAlarms } from '../frame/alarms.js';
 import { alarmActions } from './alarms-actions.js';
 import { deviceFilter, followRules, polled, ruleSelect, table } from './alarms-parts.js';
 import { keyLink, lasted, stateOf } from './alarms-parts.js';
-import { SEVERITIES, alarmHref, severity, valuesText } from './shared-alarms.js';
+import { SEVERITIES, absence, alarmHref, severity, valuesText } from './shared-alarms.js';
 
 const PAGE = 50;
 /** How long typing must pause until the list is read, in ms. */
@@ -144,14 +144,21 @@ export function listSection(ctx) {
     if (FILTERS.some(param)) {
       const reset = () => filter(Object.fromEntries(FILTERS.map((name) => [name, null])));
       return [
-        'No alarm matches these filters. ',
+        absence('No alarm matches these filters.', 'No alarm matches.'),
+        ' ',
         h('button', { type: 'button', class: 'link', click: reset }, 'Show all alarms'),
       ];
     }
     if (rules.value?.rules.length !== 0)
-      return 'No alarm is active. The list updates automatically.';
+      return absence(
+        'No alarm is active. The list updates automatically.',
+        'Your devices have no active alarm.',
+      );
     return [
-      'This hub has no alarm rules yet. A rule raises an alarm when a condition holds, or when a device is silent. ',
+      absence(
+        'This hub has no alarm rules yet. A rule raises an alarm when a condition holds, or when a device is silent. ',
+        'Your devices have no active alarm.',
+      ),
       may('put_alarm_rule') &&
         h('a', { href: href('alarms', 'rules', { do: 'create' }) }, 'Create a rule'),
     ];

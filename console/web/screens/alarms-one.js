@@ -8,8 +8,8 @@ import { badge, problem, time, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { alarmActions } from './alarms-actions.js';
 import { history } from './alarms-history.js';
-import { definition, engineProblem, followRules, lasted, polled } from './alarms-parts.js';
-import { severity, valueTexts } from './shared-alarms.js';
+import { definition, engineProblem, followRules, lasted, polled, warning } from './alarms-parts.js';
+import { absence, severity, valueTexts } from './shared-alarms.js';
 
 /** @typedef {import('./alarms-parts.js').Alarm} Alarm */
 /** @typedef {import('./alarms-parts.js').Child} Child */
@@ -91,13 +91,17 @@ export function alarmPage(ctx) {
           ? [
               r.description && h('p', {}, r.description),
               definition(r),
+              r.problem && warning(r.problem),
               h(
                 'p',
                 {},
                 h('a', { href: href('alarms', '', { rule }) }, 'View all alarms of this rule'),
               ),
             ]
-          : `There is no rule named ${rule}. It may have been deleted.`,
+          : absence(
+              `There is no rule named ${rule}. It may have been deleted.`,
+              'This rule is hidden from you, or does not exist.',
+            ),
       ),
     );
 
@@ -135,7 +139,10 @@ export function alarmPage(ctx) {
                   h(
                     'p',
                     { class: 'empty' },
-                    'This alarm is not active. It was never raised, or it was cleared and the hub no longer lists it.',
+                    absence(
+                      'This alarm is not active. It was never raised, or it was cleared and the hub no longer lists it.',
+                      'This alarm is hidden from you, or is not active.',
+                    ),
                   ),
           ),
           ruleSheet(ofRule),

@@ -7,7 +7,7 @@ import { empty, problem, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { surelyNoAlarms } from '../frame/alarms.js';
-import { alarmList, followActive } from './shared-alarms.js';
+import { absence, alarmList, followActive } from './shared-alarms.js';
 
 /**
  * Returns a node that keeps itself up to date until the signal is aborted.
@@ -34,7 +34,9 @@ export function alarmPanel({ limit = 10, ...filter }, signal) {
     if (!value) return error ? problem(error, again) : waiting('Loading the alarms');
     return [
       error ? problem(error, again) : null,
-      value.total ? alarmList(value.alarms) : empty('No alarm is active.'),
+      value.total
+        ? alarmList(value.alarms)
+        : empty(absence('No alarm is active.', 'Your devices have no active alarm.')),
       value.total > value.alarms.length &&
         h(
           'p',

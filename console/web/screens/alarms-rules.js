@@ -10,7 +10,7 @@ import { count, counted } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h, keep } from '../base/nodes.js';
 import { command, confirm, empty, operand, problem, said, waiting } from '../base/parts.js';
-import { may } from '../base/rights.js';
+import { may, user } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { ALARM_PACE, alarmSummary, refreshAlarmSummary } from '../frame/alarms.js';
 import { withoutPaths } from '../frame/hub.js';
@@ -18,7 +18,7 @@ import { alarmActions } from './alarms-actions.js';
 import { ruleForm } from './alarms-form.js';
 import { definition, engineProblem, followRules, heading } from './alarms-parts.js';
 import { mutedUntil, rowButton, table } from './alarms-parts.js';
-import { severity } from './shared-alarms.js';
+import { absence, severity } from './shared-alarms.js';
 
 /** @typedef {import('./alarms-parts.js').Rule} Rule */
 /** @typedef {import('./alarms-parts.js').Context} Context */
@@ -65,7 +65,7 @@ function counts(r) {
     { class: 'lines' },
     r.active
       ? h('a', { href: href('alarms', '', { rule: r.name }) }, counted(r.active, 'active alarm'))
-      : h('span', { class: 'off' }, 'No active alarm'),
+      : h('span', { class: 'off' }, user.devices ? 'None for your devices' : 'No active alarm'),
     detail(r.unacknowledged, 'not acknowledged'),
     detail(r.pending, 'pending'),
     detail(r.flapping, 'flapping', 'late'),
@@ -160,7 +160,10 @@ function listSection(ctx) {
         ? table('ruled', titles, value.rules.map(row))
         : value &&
             empty(
-              'There are no rules yet. A rule raises an alarm when a condition holds, or when a device is silent.',
+              absence(
+                'There are no rules yet. A rule raises an alarm when a condition holds, or when a device is silent.',
+                'There are no rules to show.',
+              ),
             ),
       command('alarm', 'rules'),
     );

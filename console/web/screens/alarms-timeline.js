@@ -22,6 +22,7 @@ const SLOTS = 300;
 /** @type {Record<string, string>} */
 const reasons = {
   'device-deleted': 'The device was deleted.',
+  'device-disabled': 'The device was disabled.',
   'device-not-selected': 'The rule no longer selects the device.',
   'rule-deleted': 'The rule was deleted.',
   'rule-changed': 'The rule got another topic or key.',

@@ -30,8 +30,12 @@ function number(panel, result) {
   const value = values.find((v) => typeof v === 'number') ?? values[0] ?? null;
   if (value === null) return nothing(panel, result);
   if (typeof value === 'string')
-    return singleValue(panel, TIME.test(value) ? when(ms(value)) : value);
-  return singleValue(panel, typeof value === 'number' ? value : json(value, { longest: 100 }));
+    return singleValue(panel, TIME.test(value) ? when(ms(value)) : value, result.received);
+  return singleValue(
+    panel,
+    typeof value === 'number' ? value : json(value, { longest: 100 }),
+    result.received,
+  );
 }
 
 /** @type {Body} */

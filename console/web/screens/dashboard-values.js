@@ -1,6 +1,7 @@
 // How a dashboard writes its ranges and numbers, and what its thresholds say about them.
 
-import { count } from '../base/format.js';
+import { now } from '../base/api.js';
+import { count, duration, ms, when } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { formatFor } from './result-numbers.js';
 
@@ -69,8 +70,9 @@ function band(panel, value) {
   return `${count(low, 6)} to ${withUnit(panel, count(high, 6))}`;
 }
 
-/** Draws one value in large digits. @param {Panel} panel @param {number | string} value */
-export function singleValue(panel, value) {
+/** Draws one value in large digits. @param {Panel} panel @param {number | string} value
+ * @param {string} [received] when the oldest of the latest values behind the value arrived */
+export function singleValue(panel, value, received) {
   const isNumber = typeof value === 'number';
   const text = isNumber ? numberFormat(panel, [value])(value) : value;
   const level = isNumber ? levelOf(panel, value) : undefined;
@@ -91,6 +93,15 @@ export function singleValue(panel, value) {
           level &&
             h('b', {}, h('span', { 'aria-hidden': 'true' }, `${level.shape} `), `${level.word} `),
           h('span', {}, band(panel, value)),
+        ),
+      received &&
+        h(
+          'p',
+          {
+            class: 'age',
+            title: `The oldest value behind this number arrived at ${when(received)}`,
+          },
+          `${duration(Math.max(0, now() - ms(received)))} old`,
         ),
       panel.range && h('p', {}, `last ${panel.range}`),
     ),

@@ -63,8 +63,9 @@ mosquitto_pub -l --cafile ca.pem -h ${d.host} -p ${d.port} -q 1 \\
 `;
       }
       // Browsers sign only on pages from this machine or over TLS.
-      const password = d.key.includes('…') ? `'SharedAccessSignature sr=…&sig=…&se=…'` : globalThis.crypto?.subtle ? quote(await token(d, now)) : `"$(${commandLine(['token', '--device', d.id])})"`;
-      return `while sleep 1; do echo '{"temperature":21.5}'; done |
+      const password = d.key.includes('…') ? `'SharedAccessSignature sr=…&sig=…&se=…'` : globalThis.crypto?.subtle ? quote(await token(d, now)) : `"$(${commandLine(['token', '--device', d.id, '--for', '24h'])})"`;
+      return `# The password is a token that expires after 24 hours. gemello token prints a new token.
+while sleep 1; do echo '{"temperature":21.5}'; done |
 mosquitto_pub -l --cafile ca.pem -h ${d.host} -p ${d.port} -q 1 -i ${quote(d.id)} \\
   -u ${quote(`${d.host}/${d.id}/?api-version=2021-04-12`)} \\
   -P ${password} \\

@@ -70,11 +70,15 @@ export function lastWindow(place, signal) {
     if (into) followTopic('rows', { topic: into, last: 200, rate: KEPT }, take, both);
   }
 
-  /** The end of the newest closed window that has rows, NaN if there is none. A window is open until its last partition has closed it. */
+  /** The end of the newest closed window that has rows, NaN if there is none. A window is open until its last partition has
+   * closed it. Idle partitions do that minutes later, so rows that are far ahead of the slowest watermark count as well. */
   function lastClosed() {
-    const open = ms(state.time?.windows.find((w) => !w.closed)?.end), ends = [...state.rows.keys()].filter((end) => isFinite(end) && !(end >= open));
+    const open = ms(state.time?.windows.find((w) => !w.closed)?.end), ends = [...state.rows.keys()].filter((end) => isFinite(end) && (!(end >= open) || isAhead(end)));
     return ends.length ? Math.max(...ends) : NaN;
   }
+
+  /** Whether a partition has written a window long before the slowest partition will. @param {number} end */
+  const isAhead = (end) => end <= state.line.written && state.line.written - (state.line.newest?.mark ?? NaN) > 30_000;
 
   /** @param {any} e an event of the topic with the rows */
   function take(e) {
@@ -109,7 +113,8 @@ export function lastWindow(place, signal) {
 
   /** Why the next window is still open. @param {import('../api').PipelineTime} time */
   function next(time) {
-    const w = time.windows.find((w) => !w.closed), slow = state.line.newest?.last;
+    const shown = lastClosed(), open = time.windows.filter((w) => !w.closed);
+    const w = open.find((w) => !(ms(w.end) <= shown)) ?? open[0], slow = state.line.newest?.last;
     if (!w || !slow) return null;
     const left = ms(w.end) - slow.mark, behind = ms(time.now) - slow.mark;
     // The watermark of an idle partition trails the clock by the late tolerance, which is no fault.
@@ -122,12 +127,13 @@ export function lastWindow(place, signal) {
 
   /** @param {Pipeline} p */
   function rows({ into = [] }) {
-    const { time } = state, end = lastClosed(), rows = state.rows.get(end) ?? [], closed = time?.windows.find((w) => ms(w.end) === end), all = closed?.rows ?? rows.length;
+    const { time } = state, end = lastClosed(), rows = state.rows.get(end) ?? [], closed = time?.windows.find((w) => w.closed && ms(w.end) === end), all = closed?.rows ?? rows.length;
     const list = [...rows].sort((a, b) => byName(String(a.key), String(b.key))).slice(0, ROWS);
     const names = [...new Set(list.flatMap((r) => (typeof r.value === 'object' && r.value ? Object.keys(r.value) : [])))].slice(0, 5);
     const to = href('results', [into[0] ?? '', 'records']);
     return [
       h('h2', { class: 'rows-of' }, isFinite(end) ? `Results of the window ending at ${clock(end)}` : 'Latest results',
+        time?.windows.some((w) => !w.closed && ms(w.end) === end) && h('small', {}, 'Slower partitions can still add rows.'),
         closed && h('small', {}, `${counted(closed.rows, 'row')} from ${counted(closed.records, 'record')}, ${seconds(now() - end)} ago`), into[0] && h('a', { href: to }, `View topic ${into[0]}`)),
       list.length ? h('div', { class: 'scroll' }, h('table', { key: end },
         h('thead', {}, h('tr', {}, names.map((n) => h('th', { key: n, class: typeof list[0].value === 'object' && typeof (/** @type {any} */ (list[0].value))?.[n] === 'number' ? 'n' : '' }, n)))),

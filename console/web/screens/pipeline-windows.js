@@ -27,6 +27,9 @@ export function reach(step, small = false) {
   }
   const most = small ? 3 : MOST, open = Math.min(most, Math.max(1, Math.ceil(step.size / step.hop))), closed = small ? 5 - open : open > 5 ? 3 : 5;
   const deep = Math.min(step.size, most * step.hop);
+  // An idle partition keeps the watermark behind the clock by the late tolerance, and the newest windows lie in between.
+  const ahead = small && (step.late ?? 0) > 2 * deep ? Math.min(MOST, Math.ceil((step.late ?? 0) / step.hop) + open) : 0;
+  if (ahead) return { rows: ahead + 2, closed: 1, past: deep + 0.8 * step.hop, future: ahead * step.hop * 1.03 };
   return { rows: open + closed + 1, closed, past: deep + (closed - 0.2) * step.hop, future: deep * 1.03 };
 }
 

@@ -4,6 +4,7 @@ import { href } from '../base/address.js';
 import { get } from '../base/api.js';
 import { count, json, when } from '../base/format.js';
 import { h } from '../base/nodes.js';
+import { user } from '../base/rights.js';
 import { problem, time } from '../base/parts.js';
 import { ALARM_PACE, activeAlarms, watchActiveAlarms } from '../frame/alarms.js';
 import { repeat } from './shared-repeat.js';
@@ -23,6 +24,11 @@ export const severity = (name) => h('span', { class: `severity ${name}` }, capit
 
 /** The address of one alarm. @param {{ rule: string, key: string }} alarm */
 export const alarmHref = ({ rule, key }) => href('alarms', '', { rule, key });
+
+/** Returns the text for an empty place. A limited user must not take hidden alarms for absent alarms.
+ * @param {string} usual @param {string} limited */
+export const absence = (usual, limited) =>
+  user.devices ? `${limited} You see only the alarms that belong to one of your devices.` : usual;
 
 /** The values of an alarm or event, one text for each. @param {Record<string, any>} values */
 export function valueTexts(values, longest = 80) {

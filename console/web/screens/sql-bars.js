@@ -1,14 +1,19 @@
 // A bar chart as a list: each item has a label, a horizontal bar and its value as text.
 
-import { json } from '../base/format.js';
+import { json, ms, when } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { groupName } from './result-groups.js';
+import { TIME } from './sql-columns.js';
 
 /** @typedef {{ label: string, value: number, text: import('../base/nodes.js').Child, colour?: string }} Bar */
 
 /** Returns the label for a value of a result's column. @param {unknown} value */
-export const labelOf = (value) =>
-  groupName(typeof value === 'string' ? value : value === null ? '' : json(value));
+export function labelOf(value) {
+  if (typeof value !== 'string') return groupName(value === null ? '' : json(value));
+  if (!TIME.test(value) || isNaN(ms(value))) return groupName(value);
+  // Times that differ by less than a second must keep different labels.
+  return when(ms(value)) + (/\.\d*[1-9]/.exec(value)?.[0] ?? '');
+}
 
 /** @param {string} title @param {Bar[]} bars */
 export function barList(title, bars) {

@@ -73,6 +73,7 @@ test('a device of one’s own is ticked off, from made to counted in a window', 
   const program = await until(async () => { const text = await page.evaluate(() => navigator.clipboard.readText()); return text.includes('mosquitto_pub') && text; }, 'the copied command');
   const [, name, password, topic] = /-u '([^']+)'[^]*-P '([^']+)'[^]*-t '([^']+)'/.exec(program) ?? [];
   equal(name, user);
+  match(program, /expires after 24 hours/);
   equal(await send(name, password, topic), 0);
   await page.waitForFunction(() => [...document.querySelectorAll('.connect .steps li')].every((li) => li.className === 'done'), undefined, { timeout: 30_000 });
   match(await steps.nth(3).textContent() ?? '', /Message counted in a window/);
