@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/memory"
+	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/webhook"
 )
@@ -60,6 +61,8 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	defer func() { err = errors.Join(err, closeLog()) }()
 	defer disk.watch(options.Server, env.Logger)()
 	defer func() { err = withFullDisk(err, disk.Trouble()) }()
+	setbacks := setback.New(setback.Options{Hub: cfg.Hub, Data: env.Data.Path, Now: env.Clock.Stamp, Logger: env.Logger})
+	options.OnSetback = setbacks.Report
 	log, err := eventlog.Open(ctx, options)
 	if err != nil {
 		return config.Usagef("log: %w", err)
@@ -69,6 +72,9 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		return err
 	}
 	if err := checkAlone(ctx, log, cfg, env.Adopt); err != nil {
+		return err
+	}
+	if err := setbacks.Start(ctx, log); err != nil {
 		return err
 	}
 	cores := guard.Cores(actors.Options{
@@ -116,7 +122,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	if err != nil {
 		return errors.Join(err, stop())
 	}
-	n := &nodeServers{cfg: cfg, Env: env, disk: disk, floor: &floor, writes: writes, node: node, log: log, registry: registry, sealer: sealer, policies: policies, memory: guard, started: started}
+	n := &nodeServers{cfg: cfg, Env: env, disk: disk, floor: &floor, writes: writes, node: node, log: log, registry: registry, sealer: sealer, policies: policies, memory: guard, started: started, setbacks: setbacks}
 	if err := n.serve(ctx); err != nil {
 		stopped := stop()
 		if errors.Is(stopped, err) {

@@ -58,6 +58,8 @@ type Options struct {
 	FlushRecords int64
 	FreeFile     string
 	Net          *cutnet.Net
+
+	ports map[string]int // by listener, before Serve started the node again
 }
 
 // serveOnce is one attempt of [Serve] to run a node. It prepares, runs and cleans up in this
@@ -91,7 +93,7 @@ func serveOnce(ctx context.Context, o Options) (err error) {
 	}
 	datadir.WarnLooseFiles(logger, datadir.SecretFiles(cfg, data.Path))
 	binder := listen.NewBinder(o.FreePorts)
-	binder.Pools = env.Pools
+	binder.Pools, binder.Earlier = env.Pools, o.ports
 	env.Monitor = monitor.NewEndpoint(monitor.Identity{Version: o.Version, Hub: cfg.Hub, Node: env.Node})
 	metrics, stopMetrics, err := binder.ServeMetrics(cfg, env.Monitor)
 	if err != nil {

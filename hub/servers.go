@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/hub/monitor"
+	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/hub/transfer"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/files"
@@ -38,6 +39,7 @@ type nodeServers struct {
 	cas      *admission.DeviceCAs
 	started  time.Time
 	watch    *clusterWatch
+	setbacks *setback.Watch
 	refusals *refusedSignIns
 	figures  *figures.Recorder
 	files    *files.Files

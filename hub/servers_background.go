@@ -2,12 +2,15 @@ package hub
 
 import (
 	"context"
+	"errors"
 
 	actor "github.com/oklog/run"
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/bridges"
+	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // openBackground prepares the work that a node does without a client.
@@ -24,6 +27,7 @@ func (n *nodeServers) openBackground(ctx context.Context) (err error) {
 	}
 	n.watch = newClusterWatch(n.Env.Logger)
 	n.watch.register(n.registry)
+	n.registry.MustRegister(n.setbacks.Collector(n.node.SharedSettings()))
 	n.figures = n.newFigures()
 	return nil
 }
@@ -44,7 +48,15 @@ func (n *nodeServers) addBackground(g *actor.Group, s *service, in *intake, admi
 	for _, task := range append(tasks, n.features.tasks()...) {
 		g.Add(func() error { task(ctx); return nil }, stop)
 	}
-	g.Add(func() error { return n.node.Wait(ctx) }, stop)
+	g.Add(func() error {
+		err := n.node.Wait(ctx)
+		if n.log.Remote() && errors.Is(err, eventlog.ErrOffsetOutOfRange) { // the reader of the settings has noticed a setback first
+			n.log.HaltCommits()
+			return errors.Join(setback.ErrRestart, err)
+		}
+		return err
+	}, stop)
+	g.Add(func() error { return n.setbacks.Run(ctx, n.node.SharedSettings(), n.node.Runs) }, stop)
 	g.Add(func() error { return n.blobJobs.Run(ctx) }, stop)
 	g.Add(func() error { return n.writes.finish(ctx) }, stop)
 	if n.role.Run != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/monitor"
+	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/disk"
 )
@@ -25,20 +26,26 @@ import (
 //     covers every part of the node, so no part needs its own waiting loop.
 
 // Serve runs a node until ctx ends or the node has drained. If a full disk keeps the node from
-// starting, Serve waits for free space.
+// starting, Serve waits for free space. If the log is set back, Serve starts the node again.
 func Serve(ctx context.Context, o Options) error {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	started, ready := false, o.Ready // serveOnce waits for the goroutine that sets started
 	o.Ready = func(info *datadir.RunInfo) {
-		if started = true; ready != nil {
+		if ready != nil {
 			ready(info)
 		}
+		started, ready, o.ports = true, nil, info.Ports
 	}
 	// The pause grows, because a quota or a lack of inodes does not show in the free space.
 	for wait := diskLook; ; wait = min(2*wait, 10*diskLook) {
 		err := serveOnce(ctx, o)
+		if errors.Is(err, setback.ErrRestart) && ctx.Err() == nil {
+			o.Logger.Error(setback.ErrRestart.Error())
+			started = false
+			continue
+		}
 		if started || !blamesFullDisk(err) {
 			return err
 		}

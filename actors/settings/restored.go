@@ -38,6 +38,9 @@ func (s *Settings) RestoredWith(partitions int32) bool {
 // Retention says which retention the hub has given to the topics of this log.
 const Retention = "retention"
 
+// Setback says when this log was last found to have lost its newest records.
+const Setback = "setback"
+
 // ErrRestoring: the log holds a part of a backup.
 var ErrRestoring = errors.New("the log contains a partially restored backup")
 
@@ -45,7 +48,7 @@ var ErrRestoring = errors.New("the log contains a partially restored backup")
 // nor restored.
 func OfTheLog(key string) bool {
 	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) || strings.HasPrefix(key, levelReady) ||
-		key == Restoring || key == RestoredPartitions || key == FirstOffset || key == FirstEventOffset || key == Retention || IsTopicClaim(key) || slices.Contains(gateKeys(), key)
+		key == Restoring || key == RestoredPartitions || key == FirstOffset || key == FirstEventOffset || key == Retention || key == Setback || IsTopicClaim(key) || slices.Contains(gateKeys(), key)
 }
 
 // Offset returns the value of FirstOffset or FirstEventOffset, and 0 if it is not set.

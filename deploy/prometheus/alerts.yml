@@ -246,6 +246,13 @@ groups:
           summary: 'Sink {{ $labels.sink }} of {{ $labels.job }} is behind by {{ $value | humanizePercentage }} of the retention of its topic.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
+      - alert: GemelloLogSetBack
+        expr: time() - max by (job) (gemello_log_set_back_timestamp_seconds > 0) < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: 'The log of {{ $labels.job }} has lost acknowledged records.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
       - alert: GemelloSinkLostRecords
         expr: max by (job, sink) (gemello_sink_lost_records) > 0
         labels: {severity: critical}

@@ -414,6 +414,22 @@ tests:
               summary: 'Retention deleted up to 40 records before sink warehouse of gemello delivered them.'
               runbook_url: *runbook
 
+  - name: the log is set back
+    interval: 1m
+    input_series:
+      - series: 'gemello_log_set_back_timestamp_seconds{job="gemello", instance="a"}'
+        values: '0x4 300x5'
+    alert_rule_test:
+      - alertname: GemelloLogSetBack
+        eval_time: 3m
+      - alertname: GemelloLogSetBack
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gemello}
+            exp_annotations:
+              summary: 'The log of gemello has lost acknowledged records.'
+              runbook_url: *runbook
+
   - name: a table rejects all rows for a while
     interval: 1m
     input_series:

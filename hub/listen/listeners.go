@@ -1,6 +1,7 @@
 package listen
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -92,6 +93,8 @@ type binder struct {
 	goos   string
 	// freePorts: a port that is taken or refused is replaced by a free one.
 	freePorts bool
+	// Earlier has the ports that listeners prefer if they may take any port. It may be nil.
+	Earlier map[string]int
 
 	// Pools lists the limits of the listeners. It may be nil.
 	Pools                        *share.Registry
@@ -187,8 +190,8 @@ func (b *binder) bindOne(c *config.Config, e config.ListenerEntry) (*Listener, e
 	if host == "" {
 		hosts = hostsOf(c, e.Name)
 	}
-	sockets, err := b.bindHosts(hosts, port)
-	if err != nil && b.freePorts && port != 0 {
+	sockets, err := b.bindHosts(hosts, cmp.Or(port, b.Earlier[e.Name]))
+	if err != nil && (b.freePorts || port == 0) {
 		sockets, err = b.bindHosts(hosts, 0)
 	}
 	if err != nil {

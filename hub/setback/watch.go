@@ -1,0 +1,217 @@
+package setback
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/wholefile"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+const (
+	fileName    = "log-marks.json"
+	fileVersion = 1
+
+	lookEvery  = time.Second
+	lookWithin = 10 * time.Second
+	saveRounds = 5 // between two writes of the file
+)
+
+// ErrRestart means that the node must start again, because the log was set back.
+var ErrRestart = errors.New("the log was set back, so the node starts again and rebuilds its state from the log")
+
+// Options configure a Watch. All fields are required.
+type Options struct {
+	Hub    string
+	Data   string           // the node's data directory
+	Now    func() time.Time // by the clock that stamps records
+	Logger *slog.Logger
+}
+
+// Watch compares the log with what a node has seen of the log.
+type Watch struct {
+	o Options
+
+	// Owned by Start, and then by Run.
+	log     *eventlog.Log
+	state   state
+	unsaved bool
+
+	mu       sync.Mutex
+	pending  incident         // not in the settings yet
+	reported map[string]int64 // by topic and partition, the position that was last reported
+}
+
+// state is the content of the file.
+type state struct {
+	Version int `json:"version"`
+	// Since is when the node began to build its stores, in Unix milliseconds.
+	Since int64 `json:"since"`
+	// Outdated means that the stores must be removed.
+	Outdated bool              `json:"outdated,omitempty"`
+	Pending  incident          `json:"pending,omitzero"`
+	Topics   map[string]*topic `json:"topics"`
+}
+
+type topic struct {
+	ID     [16]byte                 `json:"id"`
+	First  int64                    `json:"first,omitempty"` // see eventlog.Log.Continue
+	Trails map[int32]eventlog.Trail `json:"trails"`
+}
+
+// New returns a Watch, whose Report can be used at once.
+func New(o Options) *Watch { return &Watch{o: o, reported: map[string]int64{}} }
+
+// Start removes the node's state stores if the log was set back since they were written. The node must
+// not have opened the stores yet.
+func (w *Watch) Start(ctx context.Context, log *eventlog.Log) error {
+	w.log = log
+	text, err := os.ReadFile(filepath.Join(w.o.Data, fileName))
+	if err != nil || json.Unmarshal(text, &w.state) != nil || w.state.Version != fileVersion || w.state.Topics == nil {
+		w.state = state{Version: fileVersion, Since: w.o.Now().UnixMilli(), Topics: map[string]*topic{}}
+	}
+	w.note(w.state.Pending)
+	for name, t := range w.state.Topics {
+		info, err := log.Topic(ctx, name)
+		if t == nil || t.Trails == nil || errors.Is(err, eventlog.ErrNoTopic) || err == nil && info.ID != t.ID {
+			delete(w.state.Topics, name)
+			continue
+		}
+		if err == nil && t.First > 0 {
+			log.Continue(name, t.First)
+		}
+		for p := range t.Trails {
+			if err == nil {
+				err = w.check(ctx, name, p)
+			}
+		}
+		if err != nil {
+			return fmt.Errorf("cannot check whether the log has lost records: %w", err)
+		}
+	}
+	if !w.state.Outdated {
+		return nil
+	}
+	if err := os.RemoveAll(filepath.Join(w.o.Data, "cores")); err != nil {
+		return fmt.Errorf("cannot delete the local state that is newer than the log: %w", err)
+	}
+	w.state.Outdated, w.state.Since = false, max(w.state.Since, w.o.Now().UnixMilli())
+	return w.save()
+}
+
+// check compares the trail of a partition with the log.
+func (w *Watch) check(ctx context.Context, name string, p int32) error {
+	t := w.state.Topics[name]
+	old := t.Trails[p]
+	trail, setBack, err := w.log.Retrace(ctx, eventlog.TopicInfo{Name: name, ID: t.ID}, p, old)
+	if setBack {
+		found := incident{Found: w.o.Now().UnixMilli(), Lost: old.Marks[len(old.Marks)-1].Time}
+		if n := len(trail.Marks); n > 0 {
+			found.Kept = trail.Marks[n-1].Time
+		}
+		t.Trails[p] = trail
+		w.note(found)
+		w.outdate(found)
+	}
+	return err
+}
+
+func (w *Watch) outdate(i incident) {
+	w.state.Outdated, w.state.Since = true, max(w.state.Since, i.Lost)
+}
+
+// Run follows the log until ctx ends, or returns ErrRestart. runs reports whether the node runs a partition.
+// Each node watches only its own partitions, and learns about the others from the settings.
+func (w *Watch) Run(ctx context.Context, s *settings.Settings, runs func(partition int32) bool) error {
+	for round := 0; ; round++ {
+		// The embedded log cannot go back while the node runs, so its marks serve only the next start.
+		due := round%saveRounds == 0 || ctx.Err() != nil
+		if w.log.Remote() {
+			w.look(ctx, s, runs)
+		} else if due {
+			w.look(context.WithoutCancel(ctx), s, runs)
+		}
+		if shared := decode(s.Get(settings.Setback)); w.log.Remote() && shared.Lost > w.state.Since {
+			w.outdate(shared)
+		}
+		if w.state.Outdated {
+			w.log.HaltCommits()
+			return cmp.Or(w.save(), ErrRestart)
+		}
+		if w.publish(ctx, s) || due && w.unsaved {
+			if err := w.save(); err != nil {
+				w.o.Logger.Debug("the node will try again to save its marks of the log", "err", err)
+			}
+		}
+		if due && ctx.Err() != nil {
+			return nil
+		}
+		pause.Tick(ctx, lookEvery)
+	}
+}
+
+// look checks the partitions whose ends have moved, and marks their new ends. Every change of a state store
+// comes with a checkpoint, so the topics that pipelines read need no marks.
+func (w *Watch) look(ctx context.Context, s *settings.Settings, runs func(int32) bool) {
+	ctx, cancel := context.WithTimeout(ctx, lookWithin)
+	defer cancel()
+	names := eventlog.NamesOf(w.o.Hub)
+	for _, name := range []string{names.Checkpoints, names.DeviceLog, names.Settings, names.MQTTLog} {
+		if ctx.Err() != nil || w.state.Outdated || name == names.MQTTLog && !s.Claimed(w.o.Hub, name) {
+			return
+		}
+		// The status reports a log that does not answer, and the next round tries again.
+		if err := w.lookAt(ctx, name, runs); errors.Is(err, eventlog.ErrNoTopic) {
+			delete(w.state.Topics, name)
+		}
+	}
+}
+
+func (w *Watch) lookAt(ctx context.Context, name string, runs func(int32) bool) error {
+	t := w.state.Topics[name]
+	if t == nil {
+		info, err := w.log.Topic(ctx, name)
+		if err != nil {
+			return err
+		}
+		t = &topic{ID: info.ID, First: w.log.ContinuedFrom(name), Trails: map[int32]eventlog.Trail{}}
+		w.state.Topics[name] = t
+	}
+	ends, err := w.log.Stable(ctx, name)
+	for p, end := range ends {
+		if next := t.Trails[p].Next; end == next || end > next && len(ends) > 1 && !runs(p) {
+			continue
+		}
+		// The check comes second, or a mark from after a setback could hide the lost marks.
+		mark, found, _ := w.log.MarkAt(ctx, eventlog.TopicInfo{Name: name, ID: t.ID}, p, end-1)
+		if err := w.check(ctx, name, p); err != nil || w.state.Outdated {
+			return err
+		}
+		if found {
+			t.Trails[p], w.unsaved = t.Trails[p].With(mark), true
+		}
+	}
+	return err
+}
+
+func (w *Watch) save() error {
+	w.state.Pending = w.unpublished()
+	text, err := json.Marshal(&w.state)
+	if err == nil {
+		err = wholefile.Write(filepath.Join(w.o.Data, fileName), text, 0o600)
+	}
+	if w.unsaved = err != nil; err != nil {
+		return fmt.Errorf("cannot save which records of the log the node has seen: %w", err)
+	}
+	return nil
+}
