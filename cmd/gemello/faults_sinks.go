@@ -9,18 +9,20 @@ import (
 	"github.com/gemello/gemello/sinks/definition"
 )
 
-// The faults of sinks, one for each kind that gemello verify --sinks tests.
+// The faults of sinks, for gemello verify --sinks and --set-back.
 const (
 	faultPosition fault = "position" // a PostgreSQL sink resumes a little before its stored position
 	faultFile     fault = "file"     // a file sink loses the first record that a new writer receives
 	faultAction   fault = "action"   // an action sink does not recognize the rows of an earlier writer
+
+	faultWebhookID fault = "webhook-id" // the ID of a post depends on the offset and not on the record
 )
 
 // breakSink returns a sink with the fault, if the fault applies to the sink's kind.
 func (f fault) breakSink(d definition.Sink, s sinks.Sink) sinks.Sink {
 	switch kind := d.Kind(); {
 	case f == faultPosition && kind == definition.KindPostgres, f == faultFile && kind == definition.KindFiles,
-		f == faultAction && kind == definition.KindAction:
+		f == faultAction && kind == definition.KindAction, f == faultWebhookID && kind == definition.KindWebhook && !d.Alarms:
 		return faultySink{s, f}
 	}
 	return s
@@ -34,6 +36,9 @@ type faultySink struct {
 func (s faultySink) Open(ctx context.Context, p sinks.Partition) (sinks.Writer, error) {
 	if s.fault == faultAction {
 		p.SinkID = rand.Text()
+	}
+	if s.fault == faultWebhookID { // the copy has no fingerprints
+		p = sinks.Partition{Sink: p.Sink, Topic: p.Topic, Number: p.Number, DeadLetter: p.DeadLetter, Skip: p.Skip}
 	}
 	w, err := s.Sink.Open(ctx, p)
 	if r, ok := w.(sinks.Resumer); ok && s.fault == faultPosition {

@@ -40,7 +40,7 @@ func newVerifyFlags(fs *pflag.FlagSet) *verifyFlags {
 	fs.BoolVar(&f.OneProcess, "one-process", false, "run the node and the log in one process, so that they are killed together")
 	fs.StringVar(&f.Fault, "break", "", "name of a bug to inject on purpose, to check that the test detects the bug. The default test accepts ack, fence, commit or shuffle. "+
 		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle. "+
-		"The --sinks test accepts position, file or action. The --edge test accepts edge-repeat. "+
+		"The --sinks test accepts position, file or action. The --set-back test accepts webhook-id or position. The --edge test accepts edge-repeat. "+
 		"The --history test accepts history-lose, history-repeat or latest. The --alarms test accepts alarm-state or alarm-repeat. "+
 		"The --mqtt test accepts mqtt-ack, mqtt-session, mqtt-retain or mqtt-will. "+
 		"The --certificates test accepts certificate-lockout, certificate-accept or certificate-linger")

@@ -89,6 +89,12 @@ func faultTests() []faultTest {
 		defaults: map[string]string{"nodes": "3", "devices": "10000", "rounds": "5", "protocol": ""}, // all protocols
 		run:      withNodes(provisioningsim.RunFleet),
 	}, {
+		flag:     "set-back",
+		usage:    "test that sinks, the history, alarms and the MQTT broker handle each message after the log has lost its newest records; needs PostgreSQL",
+		checks:   []flagCheck{allowFaults(faultWebhookID, faultPosition), allowFlags("nodes", "break")},
+		defaults: map[string]string{"nodes": "1", "rounds": "3"},
+		run:      withNodes(sinksim.RunSetBack),
+	}, {
 		flag:   "sinks",
 		usage:  "test that PostgreSQL, file and action sinks deliver each row exactly once",
 		checks: []flagCheck{noMoves, allowFaults(faultPosition, faultFile, faultAction), allowFlags("nodes", "kafka", "break")},

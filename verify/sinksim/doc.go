@@ -15,5 +15,9 @@
 // happened once. The test reads the twins through the admin API, and receives the messages as
 // the devices would.
 //
+// [RunSetBack] is `gemello verify --set-back`. One device's messages go to every kind of sink, the
+// history, an alarm rule and an MQTT session. Each round sets the log back to a copy, and every
+// acknowledged message that the log has must then reach each destination once.
+//
 // The package does not verify timing, and never uses an existing hub or database.
 package sinksim

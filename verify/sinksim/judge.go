@@ -195,23 +195,27 @@ func judgeFiles(v *Verdict, archive string, rows []row) error {
 		name string
 		read func(string) ([]row, error)
 	}{{"parquet", func(name string) ([]row, error) { return parquet.ReadFile[row](name) }}, {"jsonl", readJSONLines}} {
-		dir := filepath.Join(archive, format.name)
-		names, err := fs.Glob(os.DirFS(dir), "date=*/*."+format.name)
+		got, err := readFiles(v, archive, format.name, format.read)
 		if err != nil {
 			return err
-		}
-		var got []row
-		for _, name := range names {
-			part, err := format.read(filepath.Join(dir, name))
-			if err != nil {
-				v.Wrong++
-				v.Findings = append(v.Findings, fmt.Sprintf("cannot read the file %s: %v", name, err))
-			}
-			got = append(got, part...)
 		}
 		v.compare(format.name+" files", texts(rows), texts(got))
 	}
 	return nil
+}
+
+func readFiles(v *Verdict, archive, format string, read func(string) ([]row, error)) (rows []row, err error) {
+	dir := filepath.Join(archive, format)
+	names, err := fs.Glob(os.DirFS(dir), "date=*/*."+format)
+	for _, name := range names {
+		part, err := read(filepath.Join(dir, name))
+		if err != nil {
+			v.Wrong++
+			v.Findings = append(v.Findings, fmt.Sprintf("cannot read the file %s: %v", name, err))
+		}
+		rows = append(rows, part...)
+	}
+	return rows, err
 }
 
 func readJSONLines(name string) (rows []row, err error) {

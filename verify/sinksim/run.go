@@ -48,9 +48,7 @@ func Run(ctx context.Context, o verify.Options, nodes int) (*Verdict, error) {
 	start := time.Now()
 	r := &run{o: o, hub: simhub.New(o)}
 	var err error
-	if r.database, err = pgserver.New(ctx, pgserver.Options{}); errors.Is(err, pgserver.ErrNotInstalled) {
-		return nil, fmt.Errorf("%w: --sinks starts its own database, but %w", verify.ErrOptions, err)
-	} else if err != nil {
+	if r.database, err = startDatabase(ctx, "--sinks"); err != nil {
 		return nil, err
 	}
 	defer r.database.Close()
@@ -82,6 +80,14 @@ func Run(ctx context.Context, o verify.Options, nodes int) (*Verdict, error) {
 	err = r.judge(ctx, v)
 	v.Elapsed = time.Since(start)
 	return v, err
+}
+
+func startDatabase(ctx context.Context, flag string) (*pgserver.Server, error) {
+	database, err := pgserver.New(ctx, pgserver.Options{})
+	if errors.Is(err, pgserver.ErrNotInstalled) {
+		err = fmt.Errorf("%w: %s starts its own database, but %w", verify.ErrOptions, flag, err)
+	}
+	return database, err
 }
 
 func (r *run) archive() string { return filepath.Join(r.o.Dir, "archive") }
