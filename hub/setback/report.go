@@ -13,18 +13,14 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-const (
-	// shownFor is how long the status shows a setback.
-	shownFor = 24 * time.Hour
-	// sameWithin is how far apart the readers' findings of one setback may be.
-	sameWithin = 10 * time.Minute
-)
+// shownFor is how long the status shows a setback.
+const shownFor = 24 * time.Hour
 
 // incident is the value of the setting. Its times are in Unix milliseconds, or 0 if they are unknown.
 type incident struct {
 	Found int64 `json:"found"`
 	Kept  int64 `json:"kept,omitempty"` // of the newest record that is known to be left
-	Lost  int64 `json:"lost,omitempty"` // of the newest record that a Watch knows to be lost
+	Lost  int64 `json:"lost,omitempty"` // of the newest record that is known to be lost
 }
 
 func decode(value []byte) (i incident) {
@@ -36,10 +32,10 @@ func decode(value []byte) (i incident) {
 
 // with adds a finding.
 func (i incident) with(later incident) incident {
-	if later.Lost > i.Found || later.Lost == 0 && later.Found > i.Found+sameWithin.Milliseconds() {
-		i.Found, i.Kept = later.Found, 0 // another setback
+	if later.Lost > i.Found || later.Found > i.Found+shownFor.Milliseconds() { // another setback
+		i.Kept = 0
 	}
-	return incident{i.Found, max(i.Kept, later.Kept), max(i.Lost, later.Lost)}
+	return incident{max(i.Found, later.Found), max(i.Kept, later.Kept), max(i.Lost, later.Lost)}
 }
 
 // Report takes the finding of a reader; see [eventlog.Options]. It is safe for concurrent use.
@@ -52,7 +48,11 @@ func (w *Watch) Report(s eventlog.Setback) {
 	if !repeated {
 		w.o.Logger.Error("the log was set back and has lost records; reading continues with the first new record",
 			"topic", s.Topic, "partition", s.Partition, "was_at", s.Was, "continues_at", s.Next)
-		w.note(incident{Found: w.o.Now().UnixMilli()})
+		found := incident{Found: w.o.Now().UnixMilli()}
+		if s.Time <= found.Found { // a producer may have chosen the time
+			found.Lost = s.Time
+		}
+		w.note(found)
 	}
 }
 

@@ -141,8 +141,9 @@ func (w *Watch) Run(ctx context.Context, s *settings.Settings, runs func(partiti
 		} else if due {
 			w.look(context.WithoutCancel(ctx), s, runs)
 		}
-		if shared := decode(s.Get(settings.Setback)); w.log.Remote() && shared.Lost > w.state.Since {
-			w.outdate(shared)
+		// Another reader or node may have found a loss that lies after this node's marks.
+		if last := w.last(s); w.log.Remote() && last.Lost > w.state.Since {
+			w.outdate(last)
 		}
 		if w.state.Outdated {
 			w.log.HaltCommits()

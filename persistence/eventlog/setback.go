@@ -23,6 +23,8 @@ type Setback struct {
 	Partition int32
 	// Was is the reader's old position, and Next is where the reader continues.
 	Was, Next int64
+	// Time is the timestamp of the last record that the reader had seen, in Unix milliseconds, or 0.
+	Time int64
 }
 
 // setbackState is shared by the cursors and terms of a log.
@@ -85,7 +87,7 @@ func (l *Log) Retrace(ctx context.Context, topic TopicInfo, partition int32, t T
 			return t, false, err
 		}
 	}
-	l.ReportSetback(Setback{topic.Name, partition, t.Next, left.Next})
+	l.ReportSetback(Setback{topic.Name, partition, t.Next, left.Next, t.Marks[len(t.Marks)-1].Time})
 	return left, true, nil
 }
 
