@@ -96,8 +96,6 @@ type Hooks struct {
 	// TagReaders list the feature's stored conditions, keys and queries that read tags. A user who is
 	// limited to a group of devices cannot change those tags.
 	TagReaders []groups.Source
-	// ProtectedTags returns the tags that the MQTT rules read.
-	ProtectedTags func() protect.Tags
 	// TagWriters lists the ways in which the feature lets devices influence their tags.
 	TagWriters func(context.Context) []protect.Writer
 	// HasImages reports whether the feature stores update images, which blob clients must not change.

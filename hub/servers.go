@@ -9,7 +9,6 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/lead"
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/bridges"
 	"github.com/gemello/gemello/hub/config"
@@ -81,9 +80,6 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	defer n.features.close()
 	n.floor.features.Store(&n.features)
 	for _, h := range n.features {
-		if h.ProtectedTags != nil {
-			h.TagReaders = append(h.TagReaders, groups.FromFunc("mqtt", protect.Reader{What: "an MQTT rule", Rights: true}, h.ProtectedTags))
-		}
 		n.groupTags.Add(h.TagReaders, h.TagWriters)
 	}
 	n.node.SetPatchCheck(n.groupTags.StepCheck(n.Env.Clock.Now))
