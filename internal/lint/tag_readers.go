@@ -19,8 +19,8 @@ const (
 	// withoutStoredTags are the packages that store nothing of what they compile, or only the routes of edge
 	// gateways, which never receive tags.
 	withoutStoredTags = `actors/partition/trial actors/pastquery api/conditions api/ingroup cases cmd/gemello edge/routes
-		features/dashboards/dashboardapi features/gateways/deployments features/gateways/edgeadmin
-		features/gateways/edgeapi features/history/historyapi windows/fields`
+		features/dashboards/dashboardapi features/dashboards/panels features/gateways/deployments
+		features/gateways/edgeadmin features/gateways/edgeapi features/history/historyapi windows/fields`
 )
 
 // TagReaders finds the packages that compile conditions or queries, and have not declared whether they store
