@@ -179,8 +179,10 @@ export type TwinChange = components["schemas"]["TwinChange"];
 export type Index = components["schemas"]["Index"];
 export type UpdateList = components["schemas"]["UpdateList"];
 export type UpdateImage = components["schemas"]["UpdateImage"];
+export type UserSession = components["schemas"]["UserSession"];
 export type Role = components["schemas"]["Role"];
 export type TopicPatterns = components["schemas"]["TopicPatterns"];
+export type WritableTags = components["schemas"]["WritableTags"];
 export type DeviceGroup = components["schemas"]["DeviceGroup"];
 export type User = components["schemas"]["User"];
 
@@ -312,7 +314,7 @@ export interface components {
             mutedUntil?: string;
             /** @description The number of messages that the rule has skipped since the alarm engine started. */
             skipped: number;
-            /** @description Why the rule does not work, or why it has last skipped a message. */
+            /** @description Why the rule does not work, why one of its sinks does not deliver, or why the rule has last skipped a message. */
             problem?: string;
         };
         AppliedAlarmRule: {
@@ -402,7 +404,7 @@ export interface components {
              * @description Why the alarm was cleared without a message.
              * @enum {string}
              */
-            reason?: "device-deleted" | "device-not-selected" | "rule-deleted" | "rule-changed";
+            reason?: "device-deleted" | "device-disabled" | "device-not-selected" | "rule-deleted" | "rule-changed";
             /** @description The rule's alarm sinks at that time. */
             notify?: string[];
             /** @description The rule's description at that time. */
@@ -898,6 +900,11 @@ export interface components {
             columns?: string[];
             /** @description For a bar chart, a number and a table. Each row has its values by column name. */
             rows?: JSONObject[];
+            /**
+             * Format: date-time
+             * @description For a number from the latest values of up to 100 devices: when the oldest of those values arrived.
+             */
+            received?: string;
             /** @description For a time series: ascending Unix milliseconds. The time of a window is its end, so the last time can be after `to`. */
             times?: number[];
             /** @description For a time series: at most 20, ordered by name. Each numeric column gives one series for each combination of the text columns. */
@@ -1031,8 +1038,10 @@ export interface components {
             error: {
                 code: string;
                 message: string;
-                /** @description Search the node's log messages for this ID to find the cause. */
+                /** @description The ID of the request. */
                 trackingId: string;
+                /** @description True if the node's log has the cause under `trackingId`. */
+                logged?: boolean;
                 /** @description The line of the error in the query. `line` and `column` start at 1. */
                 line?: number;
                 column?: number;
@@ -1362,6 +1371,10 @@ export interface components {
             files: number;
             bytes: number;
             rows: number;
+            /** @description The device that sent the largest part of `bytes`. It is absent for a topic, and if no device stands out. */
+            topDevice?: string;
+            /** @description The estimated percentage of `bytes` that `topDevice` sent. */
+            topPercent?: number;
             /** @description Number of offsets in the log that are not in the files yet. */
             lag: number;
             /** @description Ranges of arrival times in which records may be missing. */
@@ -3213,8 +3226,10 @@ export interface components {
             error: {
                 code: string;
                 message: string;
-                /** @description Search the node's log messages for this ID to find the cause. */
+                /** @description The ID of the request. */
                 trackingId: string;
+                /** @description True if the node's log has the cause under `trackingId`. */
+                logged?: boolean;
             };
             imported: number;
             unchanged: number;
@@ -3314,10 +3329,29 @@ export interface components {
             /** @description Why this node cannot serve the file, for example because the file is missing. Only `getUpdate` checks the file. */
             problem?: string;
         };
+        UserSession: {
+            user: string;
+            role: components["schemas"]["Role"];
+            /** @enum {string} */
+            kind: "console" | "login";
+            /** @description The IP address of the sign-in. */
+            address?: string;
+            /** Format: date-time */
+            began?: string;
+            /**
+             * Format: date-time
+             * @description The time of the last request, to within about a minute.
+             */
+            used: string;
+            /** Format: date-time */
+            expires: string;
+        };
         /** @enum {string} */
         Role: "viewer" | "operator" | "admin";
         /** @description If present, the user sees only the topics that match these patterns. `*` matches any text, and `?` matches one character. */
         TopicPatterns: string[];
+        /** @description If present, an operator with `devices` can change only these tags, such as `note` or `place.room`, and the tags below them. */
+        WritableTags: string[];
         /** @description If present, the user sees only the devices that match this condition, such as `tags.site = 'milan'`. The condition can use tags and `deviceId`. */
         DeviceGroup: string;
         User: {
@@ -3325,7 +3359,8 @@ export interface components {
             role: components["schemas"]["Role"];
             topics?: components["schemas"]["TopicPatterns"];
             devices?: components["schemas"]["DeviceGroup"];
-            /** @description The ways in which devices could enter the user's group by themselves. Present only in the responses that create or update a user. */
+            writableTags?: components["schemas"]["WritableTags"];
+            /** @description The ways in which devices could enter the user's group by themselves, and what reads the writable tags. Present only in the responses that create or update a user. */
             warnings?: string[];
             /** Format: date-time */
             created: string;
