@@ -9,8 +9,10 @@ import (
 )
 
 func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
-	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true}
-	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true}
+	a := peers.Member{Process: "a-02", Node: "a", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true, Level: BaseLevel}
+	b := peers.Member{Process: "node-b-02", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true, Edge: true, Activity: true, Latest: true, Alarms: true, MQTT: true, Identity: true, Updates: true, Level: BaseLevel}
+	unprotected := b
+	unprotected.Level = 0
 	alarmless := b
 	alarmless.Alarms = false
 	edgeless := peers.Member{Process: "node-b-01", Node: "node-b", Formats: formats, Numbers: true, Sinks: true, Graphs: true, Provisions: true}
@@ -31,6 +33,7 @@ func TestRulesWaitForEveryNodeThatMayRunAnEarlierBuild(t *testing.T) {
 		"a member cannot provision": {fleetView{[]peers.Member{a, earlier}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"a member takes no batches": {fleetView{[]peers.Member{a, edgeless}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"a member has no alarms":    {fleetView{[]peers.Member{a, alarmless}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
+		"a member has only flags":   {fleetView{[]peers.Member{a, unprotected}, []string{"a-02"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"an owner is cut off":       {fleetView{[]peers.Member{a}, []string{"node-b-01"}, nil}, []string{"node-b"}, []string{"node-b"}},
 		"a node is down, or moved":  {fleetView{[]peers.Member{a}, []string{"a-02"}, []string{"node-b-01"}}, []string{"node-b"}, nil},
 	} {
