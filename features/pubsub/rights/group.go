@@ -36,10 +36,11 @@ func (l *limit) mayRead(m *bus.Message) bool {
 	case bus.Device:
 		return l.members != nil && group.Owns(l.members, device.ParseRef(m.From.Name).Device, time.UnixMilli(m.Time))
 	case bus.Sink:
-		// A sink with this name may have read another topic before. A message of an earlier release does
-		// not name its source, so its time decides.
+		// An earlier sink with this name may have read another topic, or a deleted topic with the same name.
+		// The time alone does not decide, because that sink can publish for a moment after it was replaced.
+		// A message of an earlier release does not name its source.
 		source, ok := l.sinks[m.From.Name]
-		return ok && (m.ClientID == source.topic || m.ClientID == "" && m.Time >= source.since)
+		return ok && m.Time >= source.since && (m.ClientID == source.topic || m.ClientID == "")
 	default:
 		return false
 	}

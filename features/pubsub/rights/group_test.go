@@ -66,7 +66,8 @@ func TestASinksMessageBelongsToTheTopicOfItsRow(t *testing.T) {
 		time         int64
 		want         bool
 	}{
-		{"live", "milan", 10, true}, {"live", "rome", 30, false}, {"live", "", 19, false}, {"live", "", 20, true}, {"other", "", 30, false},
+		{"live", "milan", 19, false}, {"live", "milan", 20, true}, {"live", "rome", 30, false},
+		{"live", "", 19, false}, {"live", "", 20, true}, {"other", "", 30, false},
 	} {
 		if got := l.mayRead(&bus.Message{From: bus.Principal{Kind: bus.Sink, Name: c.sink}, ClientID: c.source, Time: c.time}); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
