@@ -95,6 +95,23 @@ func TestWritableTagsOpenAllButTheTagsOfRights(t *testing.T) {
 	r.await("GET /jobs/most", `"succeededCount":2`)
 }
 
+func TestAQueryThatReadsWholeTwinsProtectsAllTags(t *testing.T) {
+	r := newSiteRig(t)
+	for i, c := range []struct {
+		query  string
+		status int
+	}{
+		{"SELECT * INTO o FROM [gemello.twins]", 403},
+		{"WITH s AS (SELECT d AS w FROM [gemello.twins] d) SELECT w.tags.x AS v INTO o FROM s", 403},
+		{"SELECT COUNT(*) AS n, MAX(EventEnqueuedUtcTime) AS newest INTO o FROM [gemello.twins] GROUP BY TumblingWindow(hour, 1)", 200},
+		{"SELECT * INTO o FROM [gemello.events]", 200},
+	} {
+		r.Must("PUT", "/pipelines/p", fmt.Sprintf(`{"query":%q}`, c.query))
+		r.want(c.status, fmt.Sprintf(`PATCH /twins/milan-1 {"tags":{"x":%d}}`, i))
+		r.Must("DELETE", "/pipelines/p", "")
+	}
+}
+
 func TestTheJobOfAnotherGroupProtectsTagsOnlyWhereItReaches(t *testing.T) {
 	r := newSiteRig(t)
 	other := r

@@ -26,6 +26,7 @@ func (n *nodeServers) tagReaders() []groups.Source {
 		groups.FromSettings(s, settings.Pipeline, "pipelines", "the pipeline", func(stored *json.RawMessage) (protect.Tags, error) {
 			return pipelineTags(s, *stored)
 		}),
+		groups.FromSettings(s, settings.PipelineCourse, "pipelines", "the pipeline", func(c *storedRuns) (protect.Tags, error) { return c.tags(s) }),
 		{Resource: "jobs", Remote: true, List: n.node.JobTagReaders},
 		{Resource: "campaigns", Remote: true, List: n.node.Campaigns.TagReaders},
 	}
@@ -56,6 +57,23 @@ func routingTags(r *devices.Routing) (tags protect.Tags, _ error) {
 		tags = append(tags, compiled.Tags()...)
 	}
 	return tags, nil
+}
+
+// storedRuns is the part of a [settings.Course] with the earlier definitions of an edited pipeline, which
+// read tags until they have written their last rows.
+type storedRuns struct {
+	Previous []struct{ Definition json.RawMessage }
+}
+
+func (c *storedRuns) tags(s *settings.Settings) (all protect.Tags, _ error) {
+	for _, run := range c.Previous {
+		tags, err := pipelineTags(s, run.Definition)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, tags...)
+	}
+	return all, nil
 }
 
 func pipelineTags(s *settings.Settings, stored []byte) (protect.Tags, error) {

@@ -84,14 +84,18 @@ func (q *Query) ReadsTwin() bool {
 }
 
 // Tags returns the tags that queries and their steps read, each as the names below tags. An empty path
-// stands for all tags. Besides $twin, the field tags of a topic with twins counts.
+// stands for all tags. Besides $twin, the field tags of a topic with twins counts, and so does a whole record
+// of the twins topic. A whole record of the events topic does not count, because most events are messages.
 func Tags(queries ...*Query) (tags [][]string) {
 	for _, leaf := range Leaves(queries) {
 		for _, f := range leaf.fields {
 			path := f.path
-			if isTwin(path) {
+			switch {
+			case isTwin(path):
 				path = path[1:]
-			} else if len(path) == 0 || !CarriesTwins(leaf.Source) {
+			case len(path) > 0 && CarriesTwins(leaf.Source):
+			case f.builtin == noBuiltin && strings.HasSuffix(leaf.Source, ".twins"):
+			default:
 				continue
 			}
 			if len(path) == 0 || equalNames(path[0], "tags") {
