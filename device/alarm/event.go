@@ -62,4 +62,6 @@ type Event struct {
 	// Origin is when the alarm was raised, in Unix milliseconds of the hub's time. It is 0 unless the alarm
 	// depends on one device alone. The record has it in [OriginHeader].
 	Origin int64 `json:"-"`
+	// Audience is nil for most events. The record has it in [AudienceHeader].
+	Audience *Audience `json:"-"`
 }

@@ -23,11 +23,11 @@ func (e *Engine) Announce(ctx context.Context, q alarm.Inquiry) ([]alarm.Event, 
 	return r.Events, err
 }
 
-// eventHeaders returns the value of eventlog.Row.Headers for an event. a is nil if the event has no audience.
-func eventHeaders(e *alarm.Event, a *alarm.Audience) []byte {
+// eventHeaders returns the value of eventlog.Row.Headers for an event.
+func eventHeaders(e *alarm.Event) []byte {
 	pairs := []string{alarm.OriginHeader, strconv.FormatInt(e.Origin, 10)}
-	if a != nil {
-		value, _ := json.Marshal(a) // the tracker has encoded the raise
+	if e.Audience != nil {
+		value, _ := json.Marshal(e.Audience) // the tracker has encoded the raise
 		pairs = append(pairs, alarm.AudienceHeader, string(value))
 	}
 	b := binary.AppendVarint(nil, int64(len(pairs)/2))

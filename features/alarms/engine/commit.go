@@ -62,7 +62,6 @@ func (t *term) commitDue(busy bool) bool {
 
 // commit writes the events, the changed records and the positions in one transaction.
 func (t *term) commit(ctx context.Context) error {
-	audiences := t.tracker.Audiences()
 	events, records := t.tracker.Take()
 	at := positions{Clock: t.alive, Sources: make(map[string]input.Position, len(t.feeds))}
 	for _, f := range t.feeds {
@@ -70,9 +69,6 @@ func (t *term) commit(ctx context.Context) error {
 	}
 	rows, err := t.rows(events, records, &at)
 	if err == nil {
-		for i, a := range audiences {
-			rows[i].Headers = eventHeaders(&events[i], &a)
-		}
 		err = t.write(ctx, rows, events)
 	}
 	if err != nil {
@@ -104,7 +100,7 @@ func (t *term) rows(events []alarm.Event, records []tracker.Record, at *position
 		if err != nil {
 			return nil, fmt.Errorf("cannot encode an event of alarm rule %s: %w", e.Rule, err)
 		}
-		rows = append(rows, eventlog.Row{Topic: t.events, Key: []byte(e.Rule + "/" + e.Key), Value: value, Headers: eventHeaders(e, nil)})
+		rows = append(rows, eventlog.Row{Topic: t.events, Key: []byte(e.Rule + "/" + e.Key), Value: value, Headers: eventHeaders(e)})
 	}
 	for _, r := range records {
 		if !t.o.Faults.DropState || r.Key[0] != alarmKeyPrefix {

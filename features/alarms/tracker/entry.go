@@ -83,10 +83,7 @@ func (t *Tracker) emit(e *entry, state alarm.State, at, now windows.Tick, values
 	event := e.event(state, e.newest, now, values)
 	event.Muted = now < e.muteEnd()
 	if a := e.address(&event, now); a.Also != nil || a.Unaware != nil {
-		if t.audiences == nil {
-			t.audiences = map[int]alarm.Audience{}
-		}
-		t.audiences[len(t.events)] = a
+		event.Audience = new(a)
 	}
 	t.events = append(t.events, event)
 	return &t.events[len(t.events)-1]

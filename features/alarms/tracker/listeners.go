@@ -107,10 +107,6 @@ func (e *entry) address(event *alarm.Event, now windows.Tick) (a alarm.Audience)
 	return a
 }
 
-// Audiences returns the audiences of the events that Take would return, by the index of the event. Most
-// events have none.
-func (t *Tracker) Audiences() map[int]alarm.Audience { return t.audiences }
-
 // announcements returns the raise of the entry's alarm, and its acknowledgement if there is one.
 func (e *entry) announcements() []alarm.Event {
 	events := []alarm.Event{e.event(alarm.Raised, e.since, e.raisedAt(), e.values)}

@@ -98,12 +98,11 @@ type pager struct {
 
 // publish commits, and appends the events to the rows.
 func (p *pager) publish() {
-	audiences := p.Audiences()
 	p.commit()
 	for i := range p.events {
 		p.rows = append(p.rows, &sinks.Record{
 			Offset: int64(len(p.rows)), Value: mustMarshal(p.events[i]),
-			Headers: []eventlog.Header{{Key: alarm.AudienceHeader, Value: mustMarshal(audiences[i])}},
+			Headers: []eventlog.Header{{Key: alarm.AudienceHeader, Value: mustMarshal(p.events[i].Audience)}},
 		})
 	}
 	p.events = nil

@@ -57,11 +57,10 @@ type Tracker struct {
 	used      int64     // bytes of entries and senders
 	evictable list.List // of *entry, the least recently changed first
 
-	events    []alarm.Event
-	audiences map[int]alarm.Audience // by the index in events
-	changed   []*entry               // since the last Take
-	records   map[string][]byte      // the other changes since the last Take; nil is a deletion
-	loaded    map[string][]byte      // until Resume
+	events  []alarm.Event
+	changed []*entry          // since the last Take
+	records map[string][]byte // the other changes since the last Take; nil is a deletion
+	loaded  map[string][]byte // until Resume
 }
 
 // New returns a tracker without rules.
@@ -100,7 +99,6 @@ func (t *Tracker) Take() (events []alarm.Event, records []Record) {
 		records = append(records, Record{[]byte(key), t.records[key]})
 	}
 	events, t.events, t.changed, t.records = t.events, nil, nil, map[string][]byte{}
-	t.audiences = nil
 	return events, records
 }
 
@@ -110,7 +108,7 @@ func (t *Tracker) TakeEvents() (events []alarm.Event) {
 		e.changed = false
 	}
 	clear(t.records)
-	events, t.events, t.changed, t.audiences = t.events, nil, nil, nil
+	events, t.events, t.changed = t.events, nil, nil
 	return events
 }
 
