@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
@@ -90,6 +91,7 @@ type Sender struct {
 	DeviceExists, Disabled, IoTEdge bool
 	Scope                           string // of an edge device
 	ParentScopes                    []string
+	StatusUpdated                   time.Time // zero if the status never changed, or if an earlier release answers
 }
 
 // sendersPerRequest keeps a request from holding up its core for long.
@@ -128,7 +130,10 @@ func (q getSenders) Serve(c *devices.Core) ([]Sender, error) {
 	for i, ref := range q.Refs {
 		d, err := c.Get(device.Ref{Device: ref.Device})
 		if d != nil {
-			senders[i] = Sender{DeviceExists: true, Disabled: d.Identity.Status != device.Enabled, IoTEdge: d.Identity.IoTEdge, Scope: d.Identity.DeviceScope, ParentScopes: d.Identity.Scopes()}
+			senders[i] = Sender{
+				DeviceExists: true, Disabled: d.Identity.Status != device.Enabled, StatusUpdated: d.Identity.StatusUpdated,
+				IoTEdge: d.Identity.IoTEdge, Scope: d.Identity.DeviceScope, ParentScopes: d.Identity.Scopes(),
+			}
 			d, err = c.Get(ref)
 		}
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/persistence/backup"
@@ -64,8 +65,10 @@ func engineOptions(p *hub.Parts, registry *rules.Registry, leads func() bool) en
 		Registry: p.Actors.Registry, Twins: p.Actors.TwinKeeper(), EnsureTopics: p.Topics.EnsureAlarmTopic, Trouble: p.Trouble, Groups: p.Groups,
 		// A node with 512 MiB gets 64 MiB, in which one rule can have 100,000 alarms.
 		MaxBytes: min(total/8, 1<<30), BufferBytes: int(min(max(total/128, 1<<20), 16<<20)),
-		Disabled: func(ctx context.Context, ids []string) (map[string]bool, error) { return findDisabled(ctx, p, ids) },
-		Logger:   p.Logger, Registerer: p.Registerer,
+		Disabled: func(ctx context.Context, ids []string) (map[string]tracker.Enablement, error) {
+			return findDisabled(ctx, p, ids)
+		},
+		Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if p.OtherNodes != nil || p.Log.Remote() { // another process may own the partition
 		o.Owns = leads
@@ -77,21 +80,21 @@ func engineOptions(p *hub.Parts, registry *rules.Registry, leads func() bool) en
 }
 
 // findDisabled implements [engine.Options.Disabled].
-func findDisabled(ctx context.Context, p *hub.Parts, ids []string) (map[string]bool, error) {
-	disabled := make(map[string]bool, len(ids))
+func findDisabled(ctx context.Context, p *hub.Parts, ids []string) (map[string]tracker.Enablement, error) {
+	answers := make(map[string]tracker.Enablement, len(ids))
 	var refs []device.Ref
 	for _, id := range ids {
 		if ref := (device.Ref{Device: id}); ref.Valid() == nil {
 			refs = append(refs, ref)
 		} else { // the column deviceId of a topic can hold any text
-			disabled[id] = false
+			answers[id] = tracker.Enablement{}
 		}
 	}
 	senders, err := p.Actors.Registry.Senders(ctx, refs)
 	for ref, s := range senders {
-		disabled[ref.Device] = s.Disabled
+		answers[ref.Device] = tracker.Enablement{Disabled: s.Disabled, Changed: s.StatusUpdated}
 	}
-	return disabled, err
+	return answers, err
 }
 
 // health returns the engine's problem, which does not affect the node's readiness.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/alarms/engine/input"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 )
@@ -168,22 +169,22 @@ func (t *term) findDeleted(ctx context.Context) {
 }
 
 // statusLookup returns the tracker's option Disabled.
-func (t *term) statusLookup(ctx context.Context) func(ids []string) map[string]bool {
+func (t *term) statusLookup(ctx context.Context) func(ids []string) map[string]tracker.Enablement {
 	if t.o.Disabled == nil {
 		return nil
 	}
 	var retryAt windows.Tick
-	return func(ids []string) map[string]bool {
+	return func(ids []string) map[string]tracker.Enablement {
 		if t.now() < retryAt {
 			return nil
 		}
 		ctx, cancel := context.WithTimeout(ctx, verdictTimeout)
 		defer cancel()
-		disabled, err := t.o.Disabled(ctx, ids)
+		answers, err := t.o.Disabled(ctx, ids)
 		if err != nil {
 			retryAt = t.now() + statusPause
 			t.o.Logger.Debug("the alarm rules wait to learn whether silent devices are disabled", "err", err)
 		}
-		return disabled
+		return answers
 	}
 }

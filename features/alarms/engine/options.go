@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -40,7 +41,7 @@ type Options struct {
 	Registry     Registry
 	// Disabled reports for each device whether it is disabled. With an error, it may report some devices. If
 	// Disabled is nil, only a change in the device log disables a device.
-	Disabled func(ctx context.Context, deviceIDs []string) (map[string]bool, error)
+	Disabled func(ctx context.Context, deviceIDs []string) (map[string]tracker.Enablement, error)
 	// Twins may be nil if no rule reads twins, selects devices, or watches devices for silence.
 	Twins *twinfeed.Keeper
 	// EnsureTopics creates the topic of events and the topic of state, and returns the name of the first.

@@ -54,12 +54,8 @@ func (t *Tracker) reconsider(r *Rule, s *sender, at windows.Tick) {
 	if s == nil {
 		return
 	}
-	due := r.overdueAt(s)
-	if due <= r.source.watermark && t.lacksStatus(r, s) {
-		t.askAbout([]string{s.key}, at)
-	}
-	if due > r.source.watermark || t.lacksStatus(r, s) || !t.raiseSilent(r, s, max(due, at)) {
-		r.nextScan = min(r.nextScan, due)
+	if !t.isOverdue(r, s, r.source.watermark) || t.lacksStatus(r, s) || !t.raiseSilent(r, s, max(r.overdueAt(s), at)) {
+		r.nextScan = min(r.nextScan, r.overdueAt(s))
 	}
 }
 

@@ -2,10 +2,17 @@ package tracker
 
 import (
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/windows"
 )
+
+// Enablement says whether a device is disabled, and when it was last enabled or disabled.
+type Enablement struct {
+	Disabled bool
+	Changed  time.Time // zero: never
+}
 
 // status says whether the device of a sender may send. The twin history lacks that fact, and reading all
 // identities would delay each start. So the tracker asks only about the devices that become overdue.
@@ -49,10 +56,21 @@ func (t *Tracker) askStatus(r *Rule, watermark windows.Tick) (done bool) {
 func (t *Tracker) askAbout(ids []string, at windows.Tick) {
 	answers := t.o.Disabled(ids)
 	for _, id := range ids {
-		if off, known := answers[id]; known {
-			t.DeviceStatus(id, off, at)
+		if a, known := answers[id]; a.Disabled {
+			t.DeviceStatus(id, true, at)
+		} else if known {
+			t.DeviceStatus(id, false, windows.TickOf(a.Changed))
 		}
 	}
+}
+
+// isOverdue reports whether a sender is overdue at a time. It first asks for a missing status, because a
+// device that was enabled a short time ago only seems overdue.
+func (t *Tracker) isOverdue(r *Rule, s *sender, at windows.Tick) bool {
+	if r.overdueAt(s) <= at && t.lacksStatus(r, s) {
+		t.askAbout([]string{s.key}, at)
+	}
+	return r.overdueAt(s) <= at
 }
 
 // StatusMatters reports whether DeviceStatus could affect an alarm.
@@ -63,8 +81,8 @@ func (t *Tracker) StatusMatters(id string, off bool) bool {
 	})
 }
 
-// DeviceStatus says whether a device is disabled. A disabled device has no alarm about silence, and its
-// silence begins anew when the device is enabled.
+// DeviceStatus says that a device was disabled or enabled at a time. A disabled device has no alarm about
+// silence, and its silence begins anew when the device is enabled.
 func (t *Tracker) DeviceStatus(id string, off bool, at windows.Tick) {
 	for _, r := range t.sorted {
 		switch s := r.watched(id); {
@@ -75,7 +93,7 @@ func (t *Tracker) DeviceStatus(id string, off bool, at windows.Tick) {
 				t.withdraw(e, at, alarm.DeviceDisabled)
 			}
 		default:
-			if s.status == disabled && at > s.from {
+			if at > s.from {
 				s.from, s.heard = at, false
 				t.moveBound(r.senders, s)
 			}

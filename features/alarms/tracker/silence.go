@@ -27,7 +27,7 @@ func (t *Tracker) Heard(r *Rule, key string, arrival windows.Tick) {
 	}
 	s := table.find(key)
 	for _, r := range table.rules {
-		if s != nil && r.overdueAt(s) <= arrival { // the watermark has not come that far yet
+		if s != nil && t.isOverdue(r, s, arrival) { // the watermark has not come that far yet
 			t.raiseSilent(r, s, r.overdueAt(s))
 		}
 		if r.active == 0 {
@@ -42,6 +42,9 @@ func (t *Tracker) Heard(r *Rule, key string, arrival windows.Tick) {
 		if s = t.addSender(table, key, arrival); s == nil {
 			return
 		}
+	}
+	if s.status == disabled { // the record that enabled the device may have been lost in a gap
+		s.status = unasked
 	}
 	if arrival >= s.from {
 		s.from, s.heard = arrival, true

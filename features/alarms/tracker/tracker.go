@@ -18,7 +18,7 @@ type Options struct {
 	Selects func(r *Rule, deviceID string) bool
 	// Disabled reports for each device whether it is disabled, and leaves out the devices for which that is
 	// unknown at the moment. If Disabled is nil, only DeviceStatus can disable a device.
-	Disabled func(deviceIDs []string) map[string]bool
+	Disabled func(deviceIDs []string) map[string]Enablement
 }
 
 // Tracker holds the alarms of all rules. It must be used by one goroutine.

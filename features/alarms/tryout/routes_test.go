@@ -157,6 +157,8 @@ func TestSilenceInThePast(t *testing.T) {
 	p.addDevice(t, "a", -100, `{"site":"milan"}`)
 	p.addDevice(t, "never", -100, `{"site":"milan"}`)
 	p.addDevice(t, "new", 30, `{"site":"turin"}`)
+	p.addDevice(t, "retired", -100, `{}`)
+	p.docs[3].Identity.Status = device.Disabled
 	p.add(history.Devices, "a", 5, "binary")
 	p.add(history.Devices, "a", 50, "binary")
 	p.add(history.Devices, "deleted", 6, "{}")
