@@ -63,10 +63,15 @@ const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', '
 export function when(t, now = Date.now()) {
   const at = ms(t);
   if (!isFinite(at)) return 'never';
+  const day = dayOf(at, now);
+  return day === dayOf(now, now) ? clock(at) : `${day} ${clock(at)}`;
+}
+
+/** The day, as 21 Nov, with its year unless that is the current year. @param {number} at @param {number} [now] */
+export function dayOf(at, now = Date.now()) {
   const day = new Date(at + zoneOffset(at)), today = new Date(now + zoneOffset(now));
-  if (day.toISOString().slice(0, 10) === today.toISOString().slice(0, 10)) return clock(at);
   const year = day.getUTCFullYear() === today.getUTCFullYear() ? '' : ` ${day.getUTCFullYear()}`;
-  return `${day.getUTCDate()} ${MONTHS[day.getUTCMonth()]}${year} ${clock(at)}`;
+  return `${day.getUTCDate()} ${MONTHS[day.getUTCMonth()]}${year}`;
 }
 
 /** By decimals: making a format takes longer than a hundred uses. @type {Intl.NumberFormat[]} */

@@ -40,7 +40,7 @@ export const askIn = (why, byLink = false) => new Promise((resolve) => keep(() =
   if (why.restarted) address({}); // the node may have another data directory now, as a demo does
   const had = localStorage.getItem('gemello.session') !== null;
   const title = byLink ? 'This sign-in link is not valid' : why.restarted ? 'The node has restarted' : had ? 'Your session has ended' : 'Sign in';
-  const reason = byLink ? why.message : why.restarted ? 'The node no longer accepts your session. Sign in again to continue; your unsaved input is kept.' : had ? 'A session ends when it expires, or when its user is deleted or gets a new secret. Sign in again to continue; your unsaved input is kept.' : '';
+  const reason = byLink ? why.message : why.restarted ? 'The node no longer accepts your session. Sign in again to continue; your unsaved input is kept.' : had ? 'A session ends when it expires, or when its user is signed out by an admin, is deleted or gets a new secret. Sign in again to continue; your unsaved input is kept.' : '';
   const field = h('input', { type: 'password', autocomplete: 'current-password', spellcheck: 'false', required: true });
   const act = h('button', { class: gate.sso ? '' : 'go', type: 'submit' }, 'Sign in'), wrong = h('div', { role: 'alert' });
   const box = h('dialog', { class: 'signin', 'aria-label': title, cancel: (e) => e.preventDefault(), close: () => { if (!over.signal.aborted) box.showModal(); } },

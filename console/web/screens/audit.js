@@ -142,6 +142,7 @@ const actions = {
   publish: ['published', 'publish', 'to'],
   'sign-in': ['signed in:', 'sign in:'],
   'sign-out': ['signed out', 'sign out'],
+  update: ['updated', 'update'],
   rotate: ['rotated', 'rotate'],
   issue: ['got', 'get', 'a certificate for'],
   use: ['first used', 'use', 'the new certificate of'],

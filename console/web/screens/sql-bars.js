@@ -1,6 +1,6 @@
 // A bar chart as a list: each item has a label, a horizontal bar and its value as text.
 
-import { json, ms, when } from '../base/format.js';
+import { clock, dayOf, json, ms, when } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { groupName } from './result-groups.js';
 import { TIME } from './sql-columns.js';
@@ -11,6 +11,7 @@ import { TIME } from './sql-columns.js';
 export function labelOf(value) {
   if (typeof value !== 'string') return groupName(value === null ? '' : json(value));
   if (!TIME.test(value) || isNaN(ms(value))) return groupName(value);
+  if (clock(value, 3) === '00:00:00.000') return dayOf(ms(value));
   // Times that differ by less than a second must keep different labels.
   return when(ms(value)) + (/\.\d*[1-9]/.exec(value)?.[0] ?? '');
 }

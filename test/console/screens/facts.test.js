@@ -1,6 +1,6 @@
 // Screens that must not say that all is well, or that nothing is there, when the facts differ.
 import { doesNotMatch, equal, match } from 'node:assert/strict';
-import { call, go, test, visit } from '../console.js';
+import { call, go, inPage, test, visit } from '../console.js';
 import { eventually } from '../mock.js';
 import { own } from '../own.js';
 import { send } from '../states.js';
@@ -51,6 +51,14 @@ test('a number has the age of its latest value, and a bar has a readable time', 
     age,
   );
   await eventually(async () => match(await page.textContent('.bars li span'), /^1\d Jun 2020 /));
+});
+
+test('the bar of today is labelled with its day', async () => {
+  const label = await inPage(async (load) => {
+    const { labelOf } = await load('screens/sql-bars.js');
+    return labelOf(`${new Date().toISOString().slice(0, 10)}T00:00:00.0000000Z`);
+  });
+  match(label, /^\d+ [A-Z][a-z]{2}/);
 });
 
 test('the link to the sinks keeps the form of a rule', async () => {
