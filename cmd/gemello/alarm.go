@@ -45,6 +45,7 @@ func newAlarmRulesCmd(a *app) *cobra.Command {
 			if f.json {
 				return f.printJSON(out.Rules)
 			}
+			f.noteHiddenAlarms(ctx, c)
 			return a.printAlarmRules(out.Rules)
 		})
 	}

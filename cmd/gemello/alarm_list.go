@@ -51,6 +51,14 @@ func (f *alarmFilter) checkRuleExists(ctx context.Context, c *adminClient) error
 	return err
 }
 
+// noteHiddenAlarms keeps a limited user from taking hidden alarms or rules for absent ones.
+func (f *adminFlags) noteHiddenAlarms(ctx context.Context, c *adminClient) {
+	var session struct{ Devices string }
+	if !f.json && c.Call(ctx, http.MethodGet, "/session", nil, nil, nil, &session) == nil && session.Devices != "" {
+		fmt.Fprintln(f.app.stderr, "note: you see only the alarms and rules that belong to your devices")
+	}
+}
+
 func newAlarmListCmd(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "List the active alarms", Args: cobra.NoArgs,
@@ -82,6 +90,7 @@ func newAlarmListCmd(a *app) *cobra.Command {
 			if err != nil || n > 0 {
 				return err
 			}
+			f.noteHiddenAlarms(ctx, c)
 			if err := filter.checkRuleExists(ctx, c); err != nil || f.json {
 				return err
 			}
@@ -92,10 +101,6 @@ func newAlarmListCmd(a *app) *cobra.Command {
 				fmt.Fprintln(a.stderr, "there are no active or recently cleared alarms")
 			default:
 				fmt.Fprintln(a.stderr, "there are no active alarms")
-			}
-			var session struct{ Devices string }
-			if c.Call(ctx, http.MethodGet, "/session", nil, nil, nil, &session) == nil && session.Devices != "" {
-				fmt.Fprintln(a.stderr, "note: you see only the alarms that belong to one of your devices")
 			}
 			return nil
 		})
@@ -156,6 +161,9 @@ func newAlarmEventsCmd(a *app) *cobra.Command {
 			}
 			if out.Truncated {
 				fmt.Fprintln(a.stderr, "note: older events are left out; raise --limit, or narrow the search with --rule, --device or --to")
+			}
+			if len(out.Events) == 0 {
+				f.noteHiddenAlarms(ctx, c)
 			}
 			slices.Reverse(out.Events)
 			return f.printEvents(out.Events)

@@ -20,5 +20,9 @@ func TestALimitedUserGetsTheStatusOfTheGroup(t *testing.T) {
 	}
 	secret := configtest.File(t, "secret", user.Secret)
 	n.prints(t, exitDone, "devices: 1 registered, 0 connected, 0 disabled\nyou are limited to a group of devices", "status", "--token-file", secret)
+	for _, line := range []string{"alarm list", "alarm events", "alarm rules"} {
+		n.expect(t, exitDone, "", line+" --token-file "+secret, "you see only the alarms")
+		n.expect(t, exitDone, "", line, "!you see only")
+	}
 	n.prints(t, exitFailed, "run gemello history DEVICE", "tail", "--token-file", secret)
 }
