@@ -26,8 +26,6 @@ func (o *optional[T]) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, &o.value)
 }
 
-func (o *optional[T]) isNull() bool { return o.present && o.value == nil }
-
 // rightsInput is the part of a request that sets a user's rights. An absent member leaves the user's
 // value as it is, and null removes the value.
 type rightsInput struct {
@@ -77,10 +75,10 @@ func (in *rightsInput) applyTo(u users.User) (users.User, error) {
 func setList(list *[]string, in optional[[]string], what string) error {
 	switch {
 	case !in.present:
-	case in.isNull():
+	case in.value == nil:
 		*list = nil
 	case len(*in.value) == 0:
-		return fmt.Errorf("%w: the list of %s is empty; add an item, omit the field, or use null to remove the list of an existing user", device.ErrArgument, what)
+		return fmt.Errorf("%w: the list of %s is empty; add an item, or use null for a user without such a list", device.ErrArgument, what)
 	default:
 		*list = *in.value
 	}

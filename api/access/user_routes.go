@@ -74,9 +74,6 @@ func (g *Gate) createUser(ctx context.Context, c *rest.Call) error {
 	if err := decodeUser(c, &in, "name, role, topics, devices and writableTags"); err != nil {
 		return err
 	}
-	if in.Topics.isNull() || in.Devices.isNull() || in.WritableTags.isNull() {
-		return fmt.Errorf("%w: the topics, devices and writableTags of a new user cannot be null; give the field a value, or omit it if you want no limit", device.ErrArgument)
-	}
 	a := users.Account{Created: g.Now().UTC()} // exact, because it tells a user from an earlier namesake
 	var err error
 	if a.User, err = in.applyTo(users.User{Name: in.Name}); err != nil {

@@ -149,7 +149,7 @@ export function open(page, _place, signal) {
     const topics = hasTopics ? draft.topics.split(/[\s,]+/).filter(Boolean) : [];
     const hasTags = draft.role === 'operator' && devices !== '';
     const tags = hasTags ? draft.tags.split(/[\s,]+/).filter(Boolean) : [];
-    // Null removes a limit, and the node refuses null for a new user.
+    // Null removes a limit, which a new user does not have yet.
     const none = draft.edits ? null : undefined;
     const rights = {
       role: draft.role,
