@@ -24,7 +24,8 @@ func (reg *Registry) SealPasswords(document []byte, others ...[]byte) ([]byte, e
 }
 
 // SealPasswordsFor is like SealPasswords for a change to the deployment of one device, whose current
-// deployment supplies missing addresses.
+// deployment supplies missing addresses. An account that has no address there either is unused, as in
+// many templates of manifests, so its password is sealed for no registry.
 func (reg *Registry) SealPasswordsFor(ctx context.Context, deviceID string, document []byte) ([]byte, error) {
 	sealed, err := reg.SealPasswords(document)
 	if !errors.Is(err, password.ErrNoAddress) {
@@ -34,7 +35,7 @@ func (reg *Registry) SealPasswordsFor(ctx context.Context, deviceID string, docu
 	if err != nil {
 		return nil, err
 	}
-	return reg.SealPasswords(document, agent.Twin.Desired.AppendDocument(nil))
+	return password.SealCopy(reg.options.Sealer, document, agent.Twin.Desired.AppendDocument(nil))
 }
 
 // sealedBody returns the body for a control record. The device log keeps even the records that a

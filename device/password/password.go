@@ -1,6 +1,7 @@
 package password
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
@@ -70,9 +71,10 @@ func hostsByAccount(documents [][]byte) map[string]string {
 
 // SealCopy is like Seal for a document that must be stored even if its addresses are wrong or missing,
 // such as a gateway's copy of a twin.
-func SealCopy(s *credential.Sealer, document []byte) ([]byte, error) {
-	return rewrite(document, func(_ place, host, password string) (string, error) {
-		return seal(s, password, bindingOf(host), boundContext)
+func SealCopy(s *credential.Sealer, document []byte, others ...[]byte) ([]byte, error) {
+	known := hostsByAccount(others)
+	return rewrite(document, func(p place, host, password string) (string, error) {
+		return seal(s, password, bindingOf(cmp.Or(host, known[p.account])), boundContext)
 	})
 }
 
