@@ -13,10 +13,18 @@ import (
 	"github.com/gemello/gemello/hub/config"
 )
 
-// checkLimitFlags refuses an empty value for a flag that narrows what a command affects. Such a value is
-// usually an unset shell variable, and would select everything.
+// checkLimitFlags refuses an empty value for a flag that narrows what a command changes. Such a value is
+// usually an unset shell variable, and would select everything. A command that only reads accepts an empty
+// filter, and an empty --condition is the documented way to route all messages.
 func checkLimitFlags(cmd *cobra.Command) error {
-	for _, name := range []string{"devices", "where", "condition", "confirm"} {
+	if cmd.Annotations[readOnlyAnnotation] != "" {
+		return nil
+	}
+	names := []string{"devices", "where", "confirm"}
+	if cmd.Name() == "delete" {
+		names = append(names, "module") // without a module, the whole device is deleted
+	}
+	for _, name := range names {
 		if !cmd.Flags().Changed(name) {
 			continue
 		}
@@ -26,7 +34,7 @@ func checkLimitFlags(cmd *cobra.Command) error {
 			text = key.texts[len(key.texts)-1]
 		}
 		if strings.TrimSpace(text) == "" {
-			return config.Usagef("%s: --%s is empty, so it would limit nothing; give a condition, or omit the flag", commandName(cmd), name)
+			return config.Usagef("%s: --%s is empty, so it would limit nothing; give it a value, or omit the flag", commandName(cmd), name)
 		}
 	}
 	return nil
