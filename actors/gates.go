@@ -129,11 +129,11 @@ func gates(added []Gate) []gate {
 		opened:  "the hub can now issue certificates, and limited users can run jobs and campaigns",
 		tooOld:  "issued certificates and the jobs of limited users, and cannot read their records",
 	}, {
-		feature: "the newer protections of users and messages", level: levelLeases,
+		feature: "writable tags and the protection of passwords and queues", level: levelLeases,
 		setting: settings.ProtectionsReady,
-		closed:  "users cannot have writable tags, and the MQTT broker and alarm sinks work as in the previous release",
-		opened:  "users can now have writable tags, and the MQTT broker and alarm sinks use their new records",
-		tooOld:  "the records of this hub's users, MQTT broker and alarms",
+		closed:  "writable tags and mqtt.max_message cannot be used, and registry passwords, MQTT queues and webhook IDs work as in the previous release",
+		opened:  "writable tags and mqtt.max_message can now be used, and new registry passwords work only for their registries",
+		tooOld:  "writable tags and this hub's registry passwords, and may lose queued MQTT messages",
 	}}
 	for _, g := range added {
 		all = append(all, gate{

@@ -36,8 +36,9 @@ const (
 	// IdentityReady allows issued certificates, and the jobs and campaigns of users who are limited to some
 	// devices. An earlier build cannot read a device with such a certificate, and would run such a job on all devices.
 	IdentityReady = "identity-ready"
-	// ProtectionsReady allows the records of users, of the MQTT broker and of alarms that an earlier build
-	// would ignore or could not read.
+	// ProtectionsReady allows writable tags, bound registry passwords, large MQTT messages, copied and
+	// inherited MQTT queues, and trails in the group offsets of sinks. An earlier build cannot read such users
+	// and passwords, would lose those queues, and would repeat a webhook's post with another ID.
 	ProtectionsReady = "protections-ready"
 )
 
