@@ -123,7 +123,8 @@ export function open(page, _place, signal) {
         roles[u.role] ?? u.role,
         u.devices && h('div', { class: 'narrow m' }, u.devices),
         u.topics && h('div', { class: 'narrow m' }, u.topics.join(', ')),
-        u.writableTags && h('div', {}, `Writable tags: ${u.writableTags.join(', ')}`),
+        u.writableTags &&
+          h('div', { class: 'wide' }, `Writable tags: ${u.writableTags.join(', ')}`),
       ),
       h('td', { class: u.devices ? 'wide m' : '' }, u.devices ?? (u.topics ? 'None' : 'All')),
       h(
@@ -142,8 +143,8 @@ export function open(page, _place, signal) {
     );
   }
 
-  /** @param {Draft} draft */
-  function form(draft) {
+  /** Returns the rights that a draft asks for, and which fields apply. @param {Draft} draft */
+  function limitsOf(draft) {
     const devices = draft.role === 'admin' ? '' : draft.devices.trim();
     const hasTopics = draft.role === 'viewer' || devices !== '';
     const topics = hasTopics ? draft.topics.split(/[\s,]+/).filter(Boolean) : [];
@@ -157,9 +158,17 @@ export function open(page, _place, signal) {
       topics: topics.length ? topics : none,
       writableTags: tags.length ? tags : none,
     };
+    return { devices, hasTopics, hasTags, rights };
+  }
+
+  /** @param {Draft} draft */
+  function form(draft) {
+    const { devices, hasTopics, hasTags } = limitsOf(draft);
     /** @param {Event} e */
     const submit = (e) => {
       e.preventDefault();
+      // The draft may have changed since the form was drawn.
+      const { rights } = limitsOf(draft);
       act(async () => {
         const name = draft.name.trim();
         const saved = draft.edits

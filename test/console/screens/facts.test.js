@@ -98,3 +98,17 @@ test('the overview shows the rows of windows that idle partitions keep open', as
     doesNotMatch(await page.textContent('.windows .next'), new RegExp(`ending at ${end}`));
   });
 });
+
+test('a user gets the limits that were entered just before saving', async (t) => {
+  const n = await own(t);
+  await n.call('POST', 'users', { name: 'lina', role: 'operator', devices: "tags.site = 'x'" });
+  const page = await visit('#/users', { width: 390 }, n);
+  await page.getByRole('button', { name: /^Edit.*lina/ }).click();
+  await page.getByLabel('Writable tags').evaluate((input) => {
+    input.value = 'note, place.room, place.floor';
+    input.dispatchEvent(new Event('input', { bubbles: true }));
+    input.form.requestSubmit();
+  });
+  const tags = page.getByText('Writable tags: note, place.room, place.floor');
+  equal(await tags.evaluate((e) => e.closest('table').offsetWidth <= innerWidth), true);
+});
