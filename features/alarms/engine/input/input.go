@@ -115,8 +115,9 @@ func (in *Input) Add(topic string, at Position) *Source {
 	if at.AtEnd {
 		s.rest = end
 	}
-	for _, offset := range at.Offsets {
+	for p, offset := range at.Offsets {
 		s.addLane(offset)
+		s.lanes[p].trail = at.Trails[int32(p)]
 	}
 	in.sources[topic] = s
 	return s

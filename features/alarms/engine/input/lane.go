@@ -18,6 +18,8 @@ type lane struct {
 	next int64 // all records before this offset were applied
 	end  int64 // the partition is known to have committed records or markers before this offset
 
+	trail eventlog.Trail // of the applied records
+
 	// All records of the partition that arrived before through were applied. When next reaches
 	// probe.end, that is true of probe.at.
 	through windows.Tick
@@ -95,6 +97,9 @@ func (l *lane) decode() {
 
 // pop marks the head as applied.
 func (l *lane) pop() {
+	if len(l.records) == 1 || len(l.trail.Marks) == 0 {
+		l.mark(l.records[0])
+	}
 	l.next, l.records, l.arrival = l.records[0].Offset+1, l.records[1:], windows.Unset
 }
 

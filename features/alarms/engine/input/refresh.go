@@ -57,7 +57,7 @@ func (s *Source) Refresh(ctx context.Context) error {
 	}
 	s.rest = Beginning
 	if slices.ContainsFunc(s.lanes, func(l *lane) bool { return l.assignment == 0 }) {
-		err = s.resume(ctx)
+		err = s.resume(ctx, info)
 	} else {
 		err = s.Probe(ctx, true)
 	}
@@ -75,7 +75,7 @@ func (s *Source) startOver() {
 }
 
 // resume assigns the partitions that are not being fetched.
-func (s *Source) resume(ctx context.Context) error {
+func (s *Source) resume(ctx context.Context, topic eventlog.TopicInfo) error {
 	at := s.in.o.Now()
 	ranges, err := s.in.o.Log.Offsets(ctx, s.topic)
 	if err != nil {
@@ -87,6 +87,9 @@ func (s *Source) resume(ctx context.Context) error {
 			return fmt.Errorf("cannot read topic %s: the log has no offsets for partition %d", s.topic, l.number)
 		}
 		if l.assignment == 0 {
+			if err := l.retrace(ctx, topic, r); err != nil {
+				return err
+			}
 			s.place(l, r)
 			l.end, l.probe.end, l.probe.at = 0, 0, l.through // they may be beyond the end
 			l.assignment = s.in.reader.Assign(s.topic, l.number, l.next)

@@ -22,6 +22,8 @@ type Position struct {
 	Offsets   []int64      `json:"offsets,omitempty"`
 	AtEnd     bool         `json:"atEnd,omitempty"`
 	Watermark windows.Tick `json:"watermark"`
+	// Trails identify the records before the offsets, by partition.
+	Trails map[int32]eventlog.Trail `json:"trails,omitempty"`
 }
 
 // Record is the next record of a source. It is valid until the next call of a method of the source.
@@ -73,7 +75,7 @@ func (s *Source) MayBeUnordered() bool { return s.unordered && len(s.lanes) > 1 
 
 // Position returns the position after the records that were applied.
 func (s *Source) Position() Position {
-	p := Position{TopicID: s.id, AtEnd: s.rest == end, Watermark: s.watermark}
+	p := Position{TopicID: s.id, AtEnd: s.rest == end, Watermark: s.watermark, Trails: s.trails()}
 	for _, l := range s.lanes {
 		p.Offsets = append(p.Offsets, l.next)
 	}
