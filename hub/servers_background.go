@@ -56,10 +56,21 @@ func (n *nodeServers) addBackground(g *actor.Group, s *service, in *intake, admi
 		}
 		return err
 	}, stop)
-	g.Add(func() error { return n.setbacks.Run(ctx, n.node.SharedSettings(), n.node.Runs) }, stop)
+	g.Add(func() error { return n.watchSetbacks(ctx) }, stop)
 	g.Add(func() error { return n.blobJobs.Run(ctx) }, stop)
 	g.Add(func() error { return n.writes.finish(ctx) }, stop)
 	if n.role.Run != nil {
 		g.Add(func() error { return n.role.Run(ctx) }, stop)
 	}
+}
+
+// watchSetbacks runs the node's [setback.Watch].
+func (n *nodeServers) watchSetbacks(ctx context.Context) error {
+	runs := func(p int32) bool { return n.node.Runs(p % n.node.Partitions()) } // a topic may have more partitions than the hub
+	return n.setbacks.Run(ctx, n.node.SharedSettings(), runs, func() (inputs []string) {
+		for _, f := range n.node.Flows() {
+			inputs = append(inputs, f.From)
+		}
+		return inputs
+	})
 }

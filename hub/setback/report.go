@@ -46,7 +46,7 @@ func (w *Watch) Report(s eventlog.Setback) {
 	w.reported[key] = s.Was
 	w.mu.Unlock()
 	if !repeated {
-		w.o.Logger.Error("the log was set back and has lost records; reading continues with the first new record",
+		w.o.Logger.Error("the log was set back and has lost records",
 			"topic", s.Topic, "partition", s.Partition, "was_at", s.Was, "continues_at", s.Next)
 		found := incident{Found: w.o.Now().UnixMilli()}
 		if s.Time <= found.Found { // a producer may have chosen the time
@@ -103,7 +103,7 @@ func (w *Watch) Components(s *settings.Settings) []api.Component {
 	}
 	return []api.Component{{
 		Name: "log continuity", State: api.Degraded, Since: found, Cause: cause,
-		Impact: "the log has lost acknowledged messages and changes, and sinks may repeat some rows",
+		Impact: "the log has lost acknowledged messages and changes, sinks may repeat rows, and pipelines may skip rows if only their input was set back",
 		Next:   `repeat the lost changes, as "The log was set back" in the manual explains; this notice ends after 24 hours`,
 	}}
 }

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,6 +27,8 @@ const (
 	lookEvery  = time.Second
 	lookWithin = 10 * time.Second
 	saveRounds = 5 // between two writes of the file
+	// maxChecks is how many growing partitions of a topic a round checks on Kafka. Each takes two fetches.
+	maxChecks = 8
 )
 
 // ErrRestart means that the node must start again, because the log was set back.
@@ -67,6 +71,8 @@ type topic struct {
 	ID     [16]byte                 `json:"id"`
 	First  int64                    `json:"first,omitempty"` // see eventlog.Log.Continue
 	Trails map[int32]eventlog.Trail `json:"trails"`
+
+	ends map[int32]int64 // of the partitions when they were last checked
 }
 
 // New returns a Watch, whose Report can be used at once.
@@ -81,9 +87,13 @@ func (w *Watch) Start(ctx context.Context, log *eventlog.Log) error {
 		w.state = state{Version: fileVersion, Since: w.o.Now().UnixMilli(), Topics: map[string]*topic{}}
 	}
 	w.note(w.state.Pending)
+	maps.DeleteFunc(w.state.Topics, func(_ string, t *topic) bool { return t == nil || t.Trails == nil })
 	for name, t := range w.state.Topics {
+		if !slices.Contains(w.ownTopics(), name) {
+			continue // an unreadable input must not keep the node from starting, so Run checks the inputs
+		}
 		info, err := log.Topic(ctx, name)
-		if t == nil || t.Trails == nil || errors.Is(err, eventlog.ErrNoTopic) || err == nil && info.ID != t.ID {
+		if errors.Is(err, eventlog.ErrNoTopic) || err == nil && info.ID != t.ID {
 			delete(w.state.Topics, name)
 			continue
 		}
@@ -114,16 +124,20 @@ func (w *Watch) check(ctx context.Context, name string, p int32) error {
 	t := w.state.Topics[name]
 	old := t.Trails[p]
 	trail, setBack, err := w.log.Retrace(ctx, eventlog.TopicInfo{Name: name, ID: t.ID}, p, old)
-	if setBack {
+	if !setBack {
+		return err
+	}
+	t.Trails[p] = trail
+	// For an input, the call of Report by Retrace is enough, and a producer may have chosen the timestamps.
+	if slices.Contains(w.ownTopics(), name) {
 		found := incident{Found: w.o.Now().UnixMilli(), Lost: old.Marks[len(old.Marks)-1].Time}
 		if n := len(trail.Marks); n > 0 {
 			found.Kept = trail.Marks[n-1].Time
 		}
-		t.Trails[p] = trail
 		w.note(found)
 		w.outdate(found)
 	}
-	return err
+	return nil
 }
 
 func (w *Watch) outdate(i incident) {
@@ -132,14 +146,15 @@ func (w *Watch) outdate(i incident) {
 
 // Run follows the log until ctx ends, or returns ErrRestart. runs reports whether the node runs a partition.
 // Each node watches only its own partitions, and learns about the others from the settings.
-func (w *Watch) Run(ctx context.Context, s *settings.Settings, runs func(partition int32) bool) error {
+// inputs lists the topics that pipelines read, which Kafka can set back without their checkpoints.
+func (w *Watch) Run(ctx context.Context, s *settings.Settings, runs func(partition int32) bool, inputs func() []string) error {
 	for round := 0; ; round++ {
 		// The embedded log cannot go back while the node runs, so its marks serve only the next start.
 		due := round%saveRounds == 0 || ctx.Err() != nil
 		if w.log.Remote() {
-			w.look(ctx, s, runs)
+			w.look(ctx, s, runs, inputs())
 		} else if due {
-			w.look(context.WithoutCancel(ctx), s, runs)
+			w.look(context.WithoutCancel(ctx), s, runs, nil)
 		}
 		// Another reader or node may have found a loss that lies after this node's marks.
 		if last := w.last(s); w.log.Remote() && last.Lost > w.state.Since {
@@ -161,15 +176,26 @@ func (w *Watch) Run(ctx context.Context, s *settings.Settings, runs func(partiti
 	}
 }
 
-// look checks the partitions whose ends have moved, and marks their new ends. Every change of a state store
-// comes with a checkpoint, so the topics that pipelines read need no marks.
-func (w *Watch) look(ctx context.Context, s *settings.Settings, runs func(int32) bool) {
+// ownTopics returns the topics that the node's stores and memory must fit.
+func (w *Watch) ownTopics() []string {
+	names := eventlog.NamesOf(w.o.Hub)
+	return []string{names.Checkpoints, names.DeviceLog, names.Settings, names.MQTTLog}
+}
+
+// look calls lookAt for the node's own topics and the inputs, and forgets all other topics.
+func (w *Watch) look(ctx context.Context, s *settings.Settings, runs func(int32) bool, inputs []string) {
 	ctx, cancel := context.WithTimeout(ctx, lookWithin)
 	defer cancel()
-	names := eventlog.NamesOf(w.o.Hub)
-	for _, name := range []string{names.Checkpoints, names.DeviceLog, names.Settings, names.MQTTLog} {
-		if ctx.Err() != nil || w.state.Outdated || name == names.MQTTLog && !s.Claimed(w.o.Hub, name) {
-			return
+	names, brokerLog := w.ownTopics(), eventlog.NamesOf(w.o.Hub).MQTTLog
+	for _, name := range inputs {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	maps.DeleteFunc(w.state.Topics, func(name string, _ *topic) bool { return !slices.Contains(names, name) })
+	for _, name := range names {
+		if ctx.Err() != nil || w.state.Outdated || name == brokerLog && !s.Claimed(w.o.Hub, name) {
+			continue
 		}
 		// The status reports a log that does not answer, and the next round tries again.
 		if err := w.lookAt(ctx, name, runs); errors.Is(err, eventlog.ErrNoTopic) {
@@ -178,6 +204,7 @@ func (w *Watch) look(ctx context.Context, s *settings.Settings, runs func(int32)
 	}
 }
 
+// lookAt checks the partitions whose ends have moved, and marks their new ends.
 func (w *Watch) lookAt(ctx context.Context, name string, runs func(int32) bool) error {
 	t := w.state.Topics[name]
 	if t == nil {
@@ -188,15 +215,24 @@ func (w *Watch) lookAt(ctx context.Context, name string, runs func(int32) bool) 
 		t = &topic{ID: info.ID, First: w.log.ContinuedFrom(name), Trails: map[int32]eventlog.Trail{}}
 		w.state.Topics[name] = t
 	}
+	if t.ends == nil {
+		t.ends = map[int32]int64{}
+	}
 	ends, err := w.log.Stable(ctx, name)
-	for p, end := range ends {
-		if next := t.Trails[p].Next; end == next || end > next && len(ends) > 1 && !runs(p) {
+	checked := 0
+	for p, end := range ends { // in random order, so that every partition gets its turn
+		canWait := len(ends) > 1 && !runs(p) || w.log.Remote() && checked >= maxChecks
+		if end >= t.Trails[p].Next && (end == t.ends[p] || canWait) {
 			continue
 		}
+		checked++
 		// The check comes second, or a mark from after a setback could hide the lost marks.
-		mark, found, _ := w.log.MarkAt(ctx, eventlog.TopicInfo{Name: name, ID: t.ID}, p, end-1)
+		mark, found, markErr := w.log.MarkAt(ctx, eventlog.TopicInfo{Name: name, ID: t.ID}, p, end-1)
 		if err := w.check(ctx, name, p); err != nil || w.state.Outdated {
 			return err
+		}
+		if markErr == nil || errors.Is(markErr, eventlog.ErrOffsetOutOfRange) { // retention may have emptied the partition
+			t.ends[p] = end
 		}
 		if found {
 			t.Trails[p], w.unsaved = t.Trails[p].With(mark), true

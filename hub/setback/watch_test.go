@@ -50,7 +50,7 @@ func TestEveryNodeDropsItsStoresOnceAndShowsTheSetback(t *testing.T) {
 		t.Fatalf("another node shows %+v", got)
 	}
 	for _, w := range []*Watch{running, unaware} {
-		if err := w.Run(ctx, s, all); !errors.Is(err, ErrRestart) {
+		if err := w.Run(ctx, s, all, func() []string { return nil }); !errors.Is(err, ErrRestart) {
 			t.Fatal(err)
 		}
 		start(w.o.Data, true)
@@ -58,5 +58,42 @@ func TestEveryNodeDropsItsStoresOnceAndShowsTheSetback(t *testing.T) {
 	}
 	if now = now.Add(shownFor); unaware.Components(s) != nil {
 		t.Error("the notice does not end")
+	}
+}
+
+func TestAnInputThatIsSetBackIsReportedButAReplacedInputIsNot(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	w := New(Options{Hub: "hub", Data: t.TempDir(), Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
+	ctx, log, now := t.Context(), logtest.StartLossy(t, w.Report), time.Now().UnixMilli()
+	must(log.EnsureTopics(ctx, append(eventlog.HubTopics("hub", 1, eventlog.HubTopicOptions{}), eventlog.TopicSpec{Name: "rows", Partitions: 1})...))
+	s, err := settings.Open(ctx, log.Log, eventlog.NamesOf("hub").Settings)
+	must(errors.Join(err, w.Start(ctx, log.Log)))
+	lookUpTo := func(end int64) {
+		t.Helper()
+		for range 1000 {
+			w.look(ctx, s, func(int32) bool { return true }, []string{"rows"})
+			if rows := w.state.Topics["rows"]; rows != nil && rows.Trails[0].Next == end {
+				return
+			}
+		}
+		t.Fatalf("the watch has not reached offset %d", end)
+	}
+	w.state.Topics["rows"] = &topic{ID: [16]byte{1}, Trails: map[int32]eventlog.Trail{0: eventlog.Trail{}.With(eventlog.Mark{Offset: 9})}}
+	setBack := log.Copy()
+	logtest.Commit(t, log.Log, "rows", now, "lost")
+	if lookUpTo(2); w.Components(s) != nil {
+		t.Fatal("a replaced topic counts as a setback")
+	}
+	setBack(func(log *eventlog.Log) { logtest.Commit(t, log, "rows", now, "a", "b", "c") })
+	if lookUpTo(4); w.Components(s) == nil {
+		t.Error("the setback is not shown")
 	}
 }
