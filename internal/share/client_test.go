@@ -60,3 +60,26 @@ func TestAPoolTakesPlacesOnlyFromAStalledClient(t *testing.T) {
 		}
 	}
 }
+
+func TestHoldersWithManyWaitersTakeTurnsWithOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const arrivals = "aaabbbc"
+		p, granted := New(Options{Size: 1}), make(chan *Lease)
+		for _, name := range arrivals {
+			go func() {
+				l, _ := p.Wait(t.Context(), User(string(name)), 1)
+				granted <- l
+			}()
+			synctest.Wait()
+		}
+		order := ""
+		for range arrivals {
+			l := <-granted
+			order += l.Holder().Name
+			l.Release()
+		}
+		if order != "abcaabb" {
+			t.Errorf("the holders were served in the order %s", order)
+		}
+	})
+}

@@ -170,5 +170,6 @@ func (l *Lease) shrink(n int64) {
 		delete(l.pool.withClient, l)
 	}
 	l.pool.charge(l.holder, repaid-n)
+	l.pool.sendBack(l.holder)
 	l.pool.wake()
 }

@@ -65,7 +65,7 @@ type Pool struct {
 	used    int64
 	admins  int64            // the part of used that admins hold
 	held    map[Holder]int64 // has no entry for a holder without places
-	waiters []*waiter        // oldest first
+	waiters []*waiter        // oldest first, but see sendBack
 	waiting map[Holder]int   // the number of waiters of each holder
 	refused uint64
 	// overdrawn has the leases that use an overdraft, by whether their holder is an admin.
@@ -172,6 +172,24 @@ func (p *Pool) charge(h Holder, n int64) {
 	if p.held[h] += n; p.held[h] == 0 {
 		delete(p.held, h)
 	}
+}
+
+// sendBack moves the waiters of a holder that has had its turn to the end of the queue. Otherwise a
+// holder with many waiters would get each place back that it releases. p.mu must be held.
+func (p *Pool) sendBack(h Holder) {
+	if n := p.waiting[h]; n <= 1 || n == len(p.waiters) { // a single waiter delays the others only once
+		return
+	}
+	own, others := make([]*waiter, 0, p.waiting[h]), 0
+	for _, w := range p.waiters {
+		if w.lease.holder == h {
+			own = append(own, w)
+		} else {
+			p.waiters[others] = w
+			others++
+		}
+	}
+	copy(p.waiters[others:], own)
 }
 
 // wake grants free places to waiters. p.mu must be held.
