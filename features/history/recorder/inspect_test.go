@@ -124,3 +124,25 @@ func TestOnlyAQueryThatNeedsTheFilesWaitsForThem(t *testing.T) {
 		r.trim(deviceLog)
 	}
 }
+
+func TestTheGapOfASetbackOutlastsAnEviction(t *testing.T) {
+	t.Parallel()
+	for _, keep := range []time.Duration{0, 24 * time.Hour} {
+		r := newRig(t, 1)
+		n := r.node()
+		r.pass(time.Hour)
+		r.send(5)
+		n.mustWork()
+		s, at := n.sessionOf(history.Devices), start.UnixMilli()
+		setback := manifest.Gap{From: at, To: at + 1000, Cause: manifest.LogSetBack}
+		must(t, s.commit(t.Context(), func(m *manifest.Manifest) {
+			m.Gaps = []manifest.Gap{setback, {From: at + 5000, To: at + 6000, Cause: manifest.LogRetention}}
+		}))
+		n.o.MaxBytes = 1
+		must(t, s.expire(t.Context(), keep))
+		if st := n.status(history.Devices); st.Files != 0 || !slices.Equal(st.Gaps, []manifest.Gap{setback}) {
+			t.Errorf("with keep %v, the status is %+v", keep, st)
+		}
+		n.wantAll(history.BeginsLater, history.Gap)
+	}
+}

@@ -68,7 +68,7 @@ func (s *session) expire(ctx context.Context, keep time.Duration) error {
 		})
 		m.Gaps = slices.DeleteFunc(m.Gaps, func(g manifest.Gap) bool {
 			// Queries read the log in place of deleted files, so a gap in the log itself still matters.
-			return g.To <= m.Begin.Time && (g.Cause != manifest.LogSetBack || now-g.To > keep.Milliseconds())
+			return g.To <= m.Begin.Time && (g.Cause != manifest.LogSetBack || keep > 0 && now-g.To > keep.Milliseconds())
 		})
 	})
 }
