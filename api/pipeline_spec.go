@@ -6,7 +6,9 @@ import (
 
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/payload/protoschema"
 	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/sql"
 )
 
 // PipelineSpec is a pipeline.Definition in requests and answers. Spans are text in Go's
@@ -142,6 +144,12 @@ func definitions(bodies []pipelineBody) ([]pipeline.Definition, error) {
 	}
 	if i, e := pipeline.ValidateAll(defs); e != nil {
 		return nil, refused(i, e)
+	}
+	for i := range defs {
+		d := &defs[i]
+		if err := cmp.Or(sql.CheckPatterns(d.Query), protoschema.CheckCost(string(d.Proto))); err != nil {
+			return nil, fmt.Errorf("pipeline %q: %w%.0w", d.Name, err, pipeline.ErrDefinition)
+		}
 	}
 	return defs, nil
 }

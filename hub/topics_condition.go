@@ -39,6 +39,9 @@ func (t topicsAdapter) Condition(topic, text string) (func(*api.TopicRecord) boo
 	if len(text) > maxCondition {
 		return nil, fmt.Errorf("%w: the filter condition has %d bytes, at most %d are allowed", api.ErrSQL, len(text), maxCondition)
 	}
+	if err := sql.CheckPatterns(text); err != nil {
+		return nil, fmt.Errorf("%w: %w", api.ErrSQL, err)
+	}
 	c := &topicCondition{deviceLog: topic == eventlog.HubTopic(t.hub, eventlog.TopicDeviceLog)}
 	source, options := "input", sql.Options{Inputs: map[string]string{"input": sql.DevicesSource}}
 	if c.deviceLog {

@@ -131,13 +131,13 @@ type compilation struct {
 	o *Options
 	steps
 	spellings
-	faults      faults
-	patternWork int          // see maxPatternWork
-	warnings    []Warning    // of the script as a whole
-	checked     map[use]bool // expressions whose faults are known
-	work        int
-	tooComplex  *Error
-	newFeature  string // see Query.NewFeature
+	faults     faults
+	patterns   map[string]scriptRegex
+	warnings   []Warning    // of the script as a whole
+	checked    map[use]bool // expressions whose faults are known
+	work       int
+	tooComplex *Error
+	newFeature string // see Query.NewFeature
 
 	creationTime bool     // see Query.ReadsCreationTime
 	newerRules   []string // see Query.NewerRules
@@ -161,6 +161,7 @@ func newCompilation(o *Options) *compilation {
 		steps:     steps{byName: map[string]*step{}, tables: map[int]string{}, stepColumns: map[expr]string{}},
 		spellings: spellings{map[expr]string{}, map[expr]string{}, map[expr]string{}, map[expr]*longText{}, map[*corrected]bool{}},
 		checked:   map[use]bool{},
+		patterns:  map[string]scriptRegex{},
 
 		tableColumns: map[expr]bool{},
 

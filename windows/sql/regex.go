@@ -29,7 +29,7 @@ type regex struct {
 
 const (
 	maxRegexSize   = 100_000
-	maxPatternWork = 200_000 // of all patterns of a script; see [regexcost.Parsing]
+	maxPatternWork = 100_000 // of all patterns of a request; see [regexcost.Parsing]
 	regexWork      = 16      // a byte of text, for each instruction
 	compileWork    = 1000    // an instruction that is compiled
 )
@@ -181,6 +181,10 @@ func (c *compiler) regexmatch(x *call) (code, error) {
 			return code{}, err
 		}
 		pattern = func(*Env) *regex { return r }
+	} else if args[1].on == onNothing {
+		if v := given(&Env{}); v.Kind() == windows.String && regexcost.Parsing(fromECMAScript(v.Str())) > 0 {
+			args[1].on = onRow // Folding would parse the pattern, whose cost CheckPatterns has not seen.
+		}
 	}
 	return fold(func(e *Env) windows.Value {
 		v, r := text(e), pattern(e)
@@ -204,10 +208,8 @@ func (c *compiler) regexmatch(x *call) (code, error) {
 // literalRegex compiles a pattern of the script. legacy is the same pattern without flags, for
 // Env.Legacy, if the old rules accepted it.
 func (c *compiler) literalRegex(lit *literal) (r, legacy *regex, err error) {
-	if c.patternWork += regexcost.Parsing(fromECMAScript(lit.value.Str())); c.patternWork > maxPatternWork {
-		return nil, nil, c.giveUp(errorAt(lit.Pos, "", "the patterns of REGEXMATCH have too many Unicode classes and ranges; use fewer of them, or repeat a class with {n}"))
-	}
-	parsed, source := parseRegex(lit.value.Str())
+	both := c.scriptRegex(lit.value.Str())
+	parsed := both.current
 	if parsed.unsupported != "" {
 		return nil, nil, errorAt(lit.Pos, "a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND", "REGEXMATCH does not support %s", parsed.unsupported)
 	}
@@ -215,14 +217,45 @@ func (c *compiler) literalRegex(lit *literal) (r, legacy *regex, err error) {
 		c.warn(lit.Pos, "the pattern of REGEXMATCH is malformed ("+parsed.malformed+"), so the call always returns 0")
 	}
 	if err := c.spend(lit.Pos, parsed.size/2); err != nil || c.checking {
-		return &parsed, nil, err
+		return &regex{size: parsed.size}, nil, err
 	}
+	return parsed, both.legacy, nil
+}
+
+// scriptRegex is a literal pattern under the current and the legacy rules.
+type scriptRegex struct{ current, legacy *regex }
+
+// scriptRegex parses each pattern once, however many queries read the step that has the pattern.
+func (u *compilation) scriptRegex(pattern string) scriptRegex {
+	both, known := u.patterns[pattern]
+	if known {
+		return both
+	}
+	parsed, source := parseRegex(pattern)
 	parsed.compile(source)
-	if _, err := syntax.Parse(lit.value.Str(), syntax.Perl); err == nil {
-		legacy = &regex{size: parsed.size}
-		legacy.compile(lit.value.Str())
+	both.current = &parsed
+	if _, err := syntax.Parse(pattern, syntax.Perl); err == nil {
+		both.legacy = &regex{size: parsed.size}
+		both.legacy.compile(pattern)
 	}
-	return &parsed, legacy, nil
+	u.patterns[pattern] = both
+	return both
+}
+
+// CheckPatterns returns an error if the patterns in the scripts of one request would be slow to parse.
+// Call it for the scripts that a caller submits. It is not part of [Compile], because a stored script
+// must still open.
+func CheckPatterns(scripts ...string) error {
+	work := 0
+	for _, text := range scripts {
+		if strings.Contains(strings.ToUpper(text), "REGEXMATCH") {
+			work += regexcost.Parsing(fromECMAScript(text)) // any string can become part of a pattern
+		}
+	}
+	if work > maxPatternWork {
+		return errors.New("the patterns of REGEXMATCH have too many Unicode classes and ranges; use fewer of them, or repeat a class with {n}")
+	}
+	return nil
 }
 
 // warnOfMatch warns if REGEXMATCH is compared with 1, as if it gave 1 for every match.

@@ -5,11 +5,17 @@ import (
 	"testing"
 )
 
-func TestPatternsThatAreSlowToParseAreRefused(t *testing.T) {
-	for _, class := range []string{`\pL`, `[B-\uFFFF]`} {
-		_, err := Compile("SELECT REGEXMATCH(s, '"+strings.Repeat(class, 2500)+"') AS m INTO o FROM i", Options{})
-		if err == nil || !strings.Contains(err.Error(), "too many Unicode classes") {
-			t.Errorf("%s: %v", class, err)
+func TestCheckPatternsAddsUpTheScriptsOfARequest(t *testing.T) {
+	for class, count := range map[string]int{`\pL`: 600, `[B-\uFFFF]`: 120} {
+		script := "SELECT RegexMatch(s, CONCAT('^', '" + strings.Repeat(class, count) + "')) AS m INTO o FROM i"
+		if one, two := CheckPatterns(script), CheckPatterns(script, script); one != nil || two == nil {
+			t.Errorf("%s: one script gives %v, and two give %v", class, one, two)
 		}
+	}
+}
+
+func TestAStoredScriptCompilesWhateverItsPatternsCost(t *testing.T) {
+	if _, err := Compile("SELECT REGEXMATCH(s, '"+strings.Repeat(`\pZ`, 2500)+"') AS m INTO o FROM i", Options{}); err != nil {
+		t.Error(err)
 	}
 }

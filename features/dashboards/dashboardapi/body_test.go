@@ -52,3 +52,11 @@ func TestOneUsersCheckDoesNotDelayOthers(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestThePanelsOfADashboardShareOneLimitForPatterns(t *testing.T) {
+	b := newBench(t, time.Minute)
+	panel := `{"kind":"table","sql":"SELECT REGEXMATCH(s, '` + strings.Repeat(`\\pZ`, 600) + `') AS m FROM devices"}`
+	dashboard := `{"panels":[` + panel + "," + panel + `]}`
+	apitest.Expect(t, b.Call("PUT", "/api/v1/dashboards/d", dashboard), 400, "Unicode classes")
+	apitest.Expect(t, b.Call("POST", "/api/v1/dashboard-preview", `{"dashboard":`+dashboard+`}`), 400, "Unicode classes")
+}

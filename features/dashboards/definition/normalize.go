@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/windows/sql"
 )
 
 var (
@@ -88,6 +89,21 @@ func (d *Dashboard) NormalizeLayout() error {
 	}
 	if encoded, err := json.Marshal(d); err != nil || len(encoded) > MaxBytes {
 		return invalid("", "the dashboard is larger than %d KiB; split it into several dashboards", MaxBytes>>10)
+	}
+	return d.checkPatterns()
+}
+
+// checkPatterns limits the patterns of all queries together, because one request compiles them all.
+func (d *Dashboard) checkPatterns() error {
+	var scripts []string
+	for i := range d.Variables {
+		scripts = append(scripts, d.Variables[i].SQL)
+	}
+	for i := range d.Panels {
+		scripts = append(scripts, d.Panels[i].SQL)
+	}
+	if err := sql.CheckPatterns(scripts...); err != nil {
+		return &Error{Err: err}
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/users"
 )
 
@@ -26,9 +27,10 @@ func TestAFinishedQueryFreesItsPlaceDuringTheDownload(t *testing.T) {
 	b := newBench(t, fleet())
 	secret := b.CreateUser("vic", users.Viewer)
 	var running []int64
+	var format string
 	var download func(more int)
 	download = func(more int) {
-		r := httptest.NewRequestWithContext(t.Context(), "POST", "http://localhost/api/v1/sql", strings.NewReader(request(hottest, "")))
+		r := httptest.NewRequestWithContext(t.Context(), "POST", "http://localhost/api/v1/sql", strings.NewReader(request(hottest, `,"format":"`+format+`"`)))
 		r.Header.Set("Authorization", "Bearer "+secret)
 		w := pausedWriter{httptest.NewRecorder(), sync.OnceFunc(func() {
 			for _, p := range b.pools.Usage(0) {
@@ -45,7 +47,16 @@ func TestAFinishedQueryFreesItsPlaceDuringTheDownload(t *testing.T) {
 		}
 	}
 	// The third download exceeds the user's share, so its query keeps the place.
-	if download(2); !slices.Equal(running, []int64{0, 0, 1}) {
-		t.Errorf("during the downloads, %v queries had places", running)
+	for _, format = range []string{"json", "parquet"} {
+		running = nil
+		if download(2); !slices.Equal(running, []int64{0, 0, 1}) {
+			t.Errorf("during the downloads of %s, %v queries had places", format, running)
+		}
 	}
+}
+
+func TestCostlyQueriesAreRefusedBeforeTheyAreCompiled(t *testing.T) {
+	b := newBench(t, fleet())
+	apitest.Expect(t, b.sql("SELECT REGEXMATCH(s, '"+strings.Repeat(`\pZ`, 1200)+"') AS m FROM devices", ""), 400, "Unicode classes")
+	apitest.Expect(t, b.sql(hottest, `,"payload":{"format":"protobuf","proto":"option (a)=`+strings.Repeat("{a", 200)+`"}`), 400, "nested")
 }

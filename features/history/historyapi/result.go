@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"io"
 
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
@@ -21,6 +22,7 @@ type result struct {
 	w       *export.Response
 	out     *bufio.Writer // writes to w
 	spool   *spool        // nil if the rows are sent at once
+	encoded bool          // the spool has the pieces of a file instead of rows
 	scanner rows.Scanner
 	survey  *encode.Survey
 	names   columnNames
@@ -78,8 +80,13 @@ func (r *result) writeLine(row []byte) error {
 func (r *result) finish(ctx context.Context, summary Summary) (err error) {
 	switch {
 	case r.spool == nil:
+	case r.encoded:
+		err = r.spool.each(func(piece []byte) error {
+			_, err := r.out.Write(piece)
+			return err
+		})
 	case r.hasColumns():
-		err = r.writeTable(ctx)
+		err = r.writeTable(ctx, r.out)
 	case r.run.format == formatJSON:
 		err = r.writeJSON(ctx, summary)
 	default:
@@ -104,8 +111,18 @@ func (r *result) each(ctx context.Context, visit func(row []byte) error) error {
 	})
 }
 
-func (r *result) writeTable(ctx context.Context) error {
-	encoder := r.run.format.NewEncoder(r.out, r.survey.Columns())
+// encodeAhead replaces the rows with the finished file, so that the download needs no encoder. The
+// file takes the disk space that the query had for sorting.
+func (r *result) encodeAhead(ctx context.Context) error {
+	file := &spool{dir: r.run.grant.Dir, limit: r.run.grant.SortDisk, disk: r.run.grant.Disk}
+	err := r.writeTable(ctx, file)
+	r.spool.close()
+	r.spool, r.encoded = file, true
+	return err
+}
+
+func (r *result) writeTable(ctx context.Context, w io.Writer) error {
+	encoder := r.run.format.NewEncoder(w, r.survey.Columns())
 	err := r.each(ctx, func(row []byte) error {
 		members, err := r.split(row)
 		if err != nil {

@@ -53,6 +53,17 @@ func (s *spool) add(row []byte) error {
 	return nil
 }
 
+// Write adds the bytes of a file, in pieces that each count as a row.
+func (s *spool) Write(p []byte) (n int, err error) {
+	for piece := range slices.Chunk(p, sendChunk) {
+		if err := s.add(piece); err != nil {
+			return n, err
+		}
+		n += len(piece)
+	}
+	return n, nil
+}
+
 // each visits the rows in the order in which they were added. A row is valid only during the call.
 func (s *spool) each(visit func(row []byte) error) error {
 	var all io.Reader = bytes.NewReader(s.buffer)

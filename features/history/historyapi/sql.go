@@ -1,6 +1,7 @@
 package historyapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/windows/payload/protoschema"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -87,6 +89,9 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (run *sqlRun, er
 	if run.Range, err = pastsql.ParseRange(string(body.From), string(body.To), h.Now()); err != nil {
 		return nil, err
 	}
+	if err := cmp.Or(sql.CheckPatterns(body.Query), protoschema.CheckCost(string(body.Payload.Proto))); err != nil {
+		return nil, fmt.Errorf("%w: %w", device.ErrArgument, err)
+	}
 	// The place comes first, because compiling can take much memory.
 	if run.place, err = h.admit(ctx, c.User); err != nil {
 		return nil, err
@@ -143,9 +148,12 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	if stats.Truncated && run.format != formatJSON { // the other formats have no place for the summary
 		w.Warn(export.Warning{Code: "truncated", Message: fmt.Sprintf("the query has more rows than the limit of %d", run.limit)})
 	}
-	if run.format != encode.Parquet { // its encoder needs the query's memory for a row group
-		run.query = nil // a compiled query can be large
-		run.grant.Finish(ctx)
+	if run.format == encode.Parquet { // its encoder needs the query's memory for a row group
+		if err := out.encodeAhead(ctx); err != nil {
+			return export.Status{}, causeOf(ctx, err)
+		}
 	}
+	run.query = nil // a compiled query can be large
+	run.grant.Finish(ctx)
 	return export.Status{Rows: stats.Rows, Summary: rest.Marshal(summary)}, causeOf(ctx, out.finish(ctx, summary))
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/bufbuild/protocompile/ast"
+	"github.com/bufbuild/protocompile/parser"
 	"github.com/bufbuild/protocompile/reporter"
 )
 
@@ -59,7 +60,7 @@ func Bundle(source string, read func(path string) (string, error)) (bundle strin
 
 // compact returns a file without comments and indentation, and its imports. Lines keep their numbers.
 func compact(source string) (text string, imports []string) {
-	tree, err := parse(mainPath, source, reporter.NewHandler(nil))
+	tree, err := parser.Parse(mainPath, strings.NewReader(source), reporter.NewHandler(nil))
 	if err != nil {
 		return source, nil
 	}

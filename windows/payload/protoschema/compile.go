@@ -62,7 +62,7 @@ type compiler struct {
 
 func (c *compiler) compile(path, source string) (linker.Result, error) {
 	h := reporter.NewHandler(nil)
-	tree, err := parse(path, source, h)
+	tree, err := parser.Parse(path, strings.NewReader(source), h)
 	if err == nil {
 		err = checkNames(tree)
 	}

@@ -1,10 +1,12 @@
 package protoschema
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/bufbuild/protocompile/ast"
-	"github.com/bufbuild/protocompile/parser"
 	"github.com/bufbuild/protocompile/reporter"
 )
 
@@ -14,10 +16,29 @@ const (
 	maxOptionFields = 4096
 )
 
-// parse parses a file, unless that would take too much memory. Brackets that do not match need no
-// check, because the parser stops at its first error.
-func parse(path, source string, h *reporter.Handler) (*ast.FileNode, error) {
+// maxSharedRanges limits the extension ranges with the same options, which are compiled for each range.
+const maxSharedRanges = 16
+
+// CheckCost returns an error if [Compile] would take too much memory or time. Call it for every text that
+// a caller submits. It is not part of Compile, because a stored pipeline must still open.
+func CheckCost(source string) error {
+	main, imported, _ := splitBundle(source) // Compile reports the error before it parses anything
+	err := checkFile(mainPath, main)
+	for _, path := range slices.Sorted(maps.Keys(imported)) {
+		if err == nil {
+			err = checkFile(path, imported[path])
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("cannot compile the .proto file: %w", withPosition(err))
+	}
+	return nil
+}
+
+// checkFile ignores whether brackets match, because the parser stops at its first error.
+func checkFile(path, source string) error {
 	var depth, fields int
+	commas := 0 // in the current statement
 	var previous byte
 	optionDepth := 0 // the depth within the outermost braces of an option's value, or 0 outside them
 	for i := 0; i < len(source); i++ {
@@ -38,16 +59,23 @@ func parse(path, source string, h *reporter.Handler) (*ast.FileNode, error) {
 			}
 		case ':':
 			fields++
+		case ',':
+			commas++
+		case ';':
+			commas = 0
 		}
 		previous = c
+		if c == '[' && optionDepth == 0 && commas >= maxSharedRanges {
+			return reporter.Errorf(spanAt(path, source, i), "more than %d extension ranges share these options; split the statement", maxSharedRanges)
+		}
 		if depth > maxNesting {
-			return nil, reporter.Errorf(spanAt(path, source, i), "brackets are nested more than %d levels deep; close them, or use a flatter structure", maxNesting)
+			return reporter.Errorf(spanAt(path, source, i), "brackets are nested more than %d levels deep; close them, or use a flatter structure", maxNesting)
 		}
 		if optionDepth > 0 && fields > maxOptionFields {
-			return nil, reporter.Errorf(spanAt(path, source, i), "the value of an option has more than %d parts; remove the option", maxOptionFields)
+			return reporter.Errorf(spanAt(path, source, i), "the value of an option has more than %d parts; remove the option", maxOptionFields)
 		}
 	}
-	return parser.Parse(path, strings.NewReader(source), h)
+	return nil
 }
 
 // ignoredLength returns the length of the space, comment or string with which a text begins, or 0.
