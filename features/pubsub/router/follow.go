@@ -166,6 +166,10 @@ func (r *Router) react(record state.Record, effect *state.Effect) {
 				s.out.Close(endReason(record))
 			}
 		}
+	case *state.Saved:
+		if record.AsksForSave() && r.o.SaveWanted != nil {
+			r.o.SaveWanted()
+		}
 	case *state.Copy:
 		if c := r.round.Load(); c != nil && c.id == record.Round {
 			c.written = append(c.written, r.state.Position()-1)

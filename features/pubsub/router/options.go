@@ -39,6 +39,8 @@ type Options struct {
 	Lost func(session state.Key, atMost int64)
 	// Grown, if not nil, is called whenever the log has grown by a sixteenth of its size. It must not block.
 	Grown func()
+	// SaveWanted, if not nil, is called when any node asks for a save. It must not block.
+	SaveWanted func()
 
 	// LogBytes is the size at which retention deletes records from the log. Default 1 GiB.
 	LogBytes int64

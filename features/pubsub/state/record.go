@@ -101,6 +101,10 @@ type Saved struct {
 	Position int64 `json:"position"`
 }
 
+// AsksForSave reports whether the record is a node's request that the leader save without delay. The request
+// has no kind of its own, because older nodes would not know that kind.
+func (s Saved) AsksForSave() bool { return s.Position == 0 }
+
 // Upgrade says that all nodes know copies, inherited queues and superseded wills. It is a record, because
 // all nodes must begin to use those rules at the same offset.
 type Upgrade struct{}

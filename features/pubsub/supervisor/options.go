@@ -18,7 +18,7 @@ type Options struct {
 	// Claim reserves the names of the broker's topics. The Supervisor repeats the call until it succeeds.
 	Claim func(context.Context) error
 	// Router has the options of each router. The Supervisor sets Topic, State, Process, Alive, Leader,
-	// Lost, Grown and Metrics, and itself uses Log, Logger, Registerer and Now.
+	// Lost, Grown, SaveWanted and Metrics, and itself uses Log, Logger, Registerer and Now.
 	Router router.Options
 	// Limits are put into the log while this node leads.
 	Limits state.Limits

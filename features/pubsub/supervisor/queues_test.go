@@ -84,3 +84,13 @@ func TestFewMessagesDoNotSaveManySessions(t *testing.T) {
 		}
 	})
 }
+
+func TestABackupOnAnyNodeEndsTheDelayOfASave(t *testing.T) {
+	withEachLog(t, func(r *rig) {
+		a := r.start("a", true)
+		a.leaveSessions("guest", "#", 200)
+		b := r.start("b", false).ready()
+		a.retain("x=1")
+		b.retain("x=2")
+	})
+}

@@ -197,7 +197,12 @@ func (s *Supervisor) AwaitSaved(ctx context.Context) error {
 		if unsaved == 0 || s.Floor() >= wanted {
 			return nil
 		}
-		s.SaveSoon()
+		// Without a request, the leader may put off a large save for minutes (see saver.due).
+		if s.o.Leads() {
+			s.SaveSoon()
+		} else if err := r.Append(ctx, &state.Saved{}); err != nil {
+			return fmt.Errorf("cannot ask the leading node to save the MQTT broker's state: %w", err)
+		}
 		if !pause.For(ctx, s.o.Tick/10) {
 			return fmt.Errorf("the leading node has not saved the MQTT broker's state: %w", ctx.Err())
 		}

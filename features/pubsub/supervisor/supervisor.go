@@ -92,7 +92,8 @@ func (s *Supervisor) run(ctx context.Context) {
 func (s *Supervisor) serve(ctx context.Context, l *loaded) error {
 	o := s.o.Router
 	o.Topic, o.State, o.Process, o.Alive = l.topic, l.state, s.processes.newRouter(), s.processes.alive
-	o.Lost, o.Grown = s.noteLoss, func() {
+	o.Lost, o.SaveWanted = s.noteLoss, s.SaveSoon
+	o.Grown = func() {
 		signal(s.grown)
 		signal(s.saveDue)
 	}
