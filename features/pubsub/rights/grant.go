@@ -63,6 +63,12 @@ func (g *grant) Subscribed(filter string) {
 	}
 }
 
+// Disabled implements router.Grant.
+func (g *grant) Disabled() bool {
+	_, client := g.snapshot()
+	return client.Disabled && client.Device != ""
+}
+
 // Generation implements router.Grant.
 func (g *grant) Generation() string { return g.client.Generation }
 

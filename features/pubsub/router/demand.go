@@ -16,8 +16,8 @@ import (
 const (
 	// lookupTime bounds the search for the owners' rights. An owner whose rights are unknown may read all.
 	lookupTime = 5 * time.Second
-	// maxDeniedBytes is how much is copied for an owner that may not read it. A device that is disabled
-	// for a while has no rights, but should find its commands afterwards.
+	// maxDeniedBytes is how much is copied for an owner that may not read it. A client should find its
+	// commands after a rule was missing for a while.
 	maxDeniedBytes = 64 << 10
 )
 
@@ -104,7 +104,11 @@ func (d *demand) lookUp(ctx context.Context, rights Rights) {
 		var wg sync.WaitGroup
 		for _, who := range part {
 			wg.Go(func() {
-				if grant, err := rights.Lookup(ctx, who); err == nil {
+				switch grant, err := rights.Lookup(ctx, who); {
+				case err != nil:
+				case grant.Disabled(): // its rights are unknown until the device is enabled again
+					grant.Release()
+				default:
 					d.owners[who].grant = grant
 				}
 			})

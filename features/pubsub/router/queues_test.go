@@ -93,6 +93,19 @@ func TestOnlyTheLargestQueuesLoseMessages(t *testing.T) {
 	n.wantLost(7)
 }
 
+func TestADisabledDeviceKeepsItsQueue(t *testing.T) {
+	r := newRig(t)
+	n := r.start("a")
+	n.connect(plug(0, forever), "x").leave(false)
+	large := "x=" + strings.Repeat(".", maxDeniedBytes)
+	n.publish(1, false, large)
+	r.disabled.Store(true)
+	n = n.carryAndRestart()
+	r.disabled.Store(false)
+	n.publish(1, false, "x=end")
+	n.connect(plug(0, forever)).expect(large, "x=end")
+}
+
 func TestOldMessagesAreNotCopiedAgain(t *testing.T) {
 	r := newRig(t)
 	n := r.start("a")

@@ -26,6 +26,7 @@ const logTopic = "hub.mqtt-log"
 // rig is a log on which tests start routers. It implements Rights.
 type rig struct {
 	undecided atomic.Bool
+	disabled  atomic.Bool
 	*testing.T
 	log     *eventlog.Log
 	topic   eventlog.TopicInfo
@@ -69,6 +70,7 @@ func (r *rig) Lookup(_ context.Context, who bus.Principal) (Grant, error) {
 
 func (r *rig) MayPublish(topic string) bool { return r.MayRead(&bus.Message{Topic: topic}) }
 func (r *rig) Undecided() bool              { return r.undecided.Load() }
+func (r *rig) Disabled() bool               { return r.disabled.Load() }
 func (r *rig) Generation() string           { return "1" }
 func (r *rig) Release()                     {}
 
@@ -80,7 +82,7 @@ func (r *rig) Subscribed(string) {
 
 func (r *rig) MayRead(m *bus.Message) bool {
 	_, closed := r.closed.Load(m.Topic)
-	return !closed
+	return !closed && !r.Disabled()
 }
 
 // node is a running Router.

@@ -28,6 +28,8 @@ type Grant interface {
 	// Undecided reports that the client's group of devices is unknown for now. The other methods then
 	// refuse what they might allow later.
 	Undecided() bool
+	// Disabled reports that the client is a disabled device, which has no rights until it is enabled again.
+	Disabled() bool
 	// Subscribed lists a refusal if a valid filter matches no topic that the client may read.
 	Subscribed(filter string)
 	// Generation differs between two users or devices that had the same name one after the other. It does
