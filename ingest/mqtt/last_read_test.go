@@ -35,6 +35,25 @@ func TestATakeoverKeepsThePacketsThatHaveArrived(t *testing.T) {
 	})
 }
 
+func TestATakeoverKeepsTheFirstGenericMessageOfAnAzureDevice(t *testing.T) {
+	bothWays(t, func(t *testing.T) {
+		f := startBroker(t, func(o *Options) { o.Limits.InFlight, o.Limits.LastReadTime = 1, patience })
+		f.hub.hold.Store(true)
+		c, _ := f.connect(hello{persist: true})
+		l := f.link()
+		telemetry := c.publishPacket(0, events, 0, nil, "x") // the reader waits at the second of these
+		c.Send(slices.Concat(telemetry, telemetry, c.publishPacket(0, "d/a", 0, nil, "x")))
+		first := take(f.fixture, l.published, "message")
+		l.session.Close(ingest.ReasonTakenOver)
+		f.hub.hold.Store(false)
+		first.done(nil)
+		s := f.session()
+		if take(f.fixture, s.published, "generic message"); !s.hello.Leaving {
+			t.Error("the old connection may take the session back")
+		}
+	})
+}
+
 func TestATakeoverEndsASilentConnectionWithoutItsTimeout(t *testing.T) {
 	bothWays(t, func(t *testing.T) {
 		f := startBroker(t, func(o *Options) { o.Limits.LastReadTime = 2 * patience })

@@ -74,8 +74,7 @@ func (c *conn) principal() bus.Principal {
 // join connects to the broker, and reports whether an earlier session goes on. The caller fills in
 // the fields of h that only the CONNECT packet has.
 func (c *conn) join(ctx context.Context, h bus.Hello) (resumed bool, err error) {
-	// Storing a session would end the connection that has taken over from this one.
-	if c.isClosing() || c.lastRead.Load() != nil && (c.expiry > 0 || c.s.broker.HasSession(c.principal())) {
+	if c.isClosing() { // joining would end the connection that has taken over from this one
 		return false, ingest.ErrClosed
 	}
 	m := c.member
@@ -84,6 +83,7 @@ func (c *conn) join(ctx context.Context, h bus.Hello) (resumed bool, err error) 
 	}
 	h.Who, h.ClientID, h.SessionExpiry, h.Window = c.principal(), m.clientID, c.expiry, m.receiveMaximum
 	h.Version, h.Listener, h.Remote = c.version(), c.listener, ingest.AddrPort(c.nc.RemoteAddr())
+	h.Leaving = c.lastRead.Load() != nil
 	sharesWindow := !c.isUser() && m.receiveMaximum > 0
 	if sharesWindow {
 		h.Window = max(m.receiveMaximum-1, 1) // leaves room for a cloud-to-device message

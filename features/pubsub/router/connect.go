@@ -37,7 +37,7 @@ func (r *Router) Connect(ctx context.Context, h bus.Hello, out bus.Outlet) (bus.
 
 	end, err := r.catchUp(ctx)
 	s.joined = end + 1 // the state's position may already be past the start of the client's next connection
-	if err == nil && (h.Who.Kind != bus.Device || h.SessionExpiry > 0 || s.will != nil || r.HasSession(h.Who)) {
+	if err == nil && !h.Leaving && (h.Who.Kind != bus.Device || h.SessionExpiry > 0 || s.will != nil || r.HasSession(h.Who)) {
 		err = s.store(ctx, h.CleanStart)
 	}
 	if err != nil {

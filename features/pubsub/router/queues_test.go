@@ -224,3 +224,14 @@ func TestTheLargestWriterIsNamed(t *testing.T) {
 		t.Errorf("the log is filled by %q", filler)
 	}
 }
+
+func TestALeavingConnectionOnlyPublishes(t *testing.T) {
+	n := newRig(t).start("a", func(o *Options) { o.HandoverTime = time.Millisecond })
+	next := n.connect(plug(0, forever), "x")
+	old := n.connect(bus.Hello{Who: next.hello.Who, SessionExpiry: forever, CleanStart: true, Leaving: true})
+	if _, err := old.Subscribe([]bus.Subscription{{Filter: "y"}}); err == nil || len(next.ended) > 0 {
+		t.Fatal("the old connection has taken the session back")
+	}
+	old.Publish([]bus.Message{{Topic: "x", Payload: []byte("last")}}, func(error) {})
+	next.expect("x=last")
+}

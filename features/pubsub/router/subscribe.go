@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/features/pubsub/state"
+	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
@@ -22,6 +23,9 @@ type change struct {
 
 // Subscribe implements bus.Session.
 func (s *session) Subscribe(all []bus.Subscription) (refused []error, err error) {
+	if s.hello.Leaving {
+		return nil, ingest.ErrClosed
+	}
 	r := s.router
 	ctx, cancel := context.WithTimeout(s.ctx, requestTime)
 	defer cancel()

@@ -28,6 +28,9 @@ type Hello struct {
 	// Window is the client's Receive Maximum, or 0 if the client names none.
 	Window int
 	Will   *Will // nil without a will
+	// Leaving is set if a device's connection joins only to publish its last messages. Such a connection
+	// cannot subscribe, and leaves the stored session to the connection that has taken over.
+	Leaving bool
 
 	// The following fields are shown in the lists of clients and refusals.
 	Version  string // "3.1", "3.1.1" or "5"
