@@ -141,7 +141,7 @@ func health(p *supervisor.Problem, loss *supervisor.Loss, filler string) api.Com
 		return c
 	case p == nil:
 		c.State, c.Since, c.Cause = api.Degraded, loss.At, "retention has deleted queued messages"
-		if c.Detail = c.Cause + ": " + loss.Text; filler != "" {
+		if c.Detail = c.Cause + " of " + loss.Session; filler != "" {
 			c.Detail += "; " + filler
 		}
 		c.Impact = "those messages are lost; this notice ends an hour after the last loss"

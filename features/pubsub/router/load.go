@@ -160,7 +160,7 @@ func (s *session) countLost(c *chunk, offset int64) {
 		r.warn("the log's retention removed mqtt messages before their subscriber got them; raise mqtt.retention and mqtt.retention_bytes, or let the client connect more often",
 			"client", s.ref.Who().String(), "client_id", s.ref.ClientID, "at_most", lost)
 		if r.o.Lost != nil {
-			r.o.Lost(s.ref.Key, lost)
+			r.o.Lost(s.ref.Key)
 		}
 	}
 	s.mu.Lock()

@@ -36,7 +36,7 @@ type Options struct {
 	// Upgraded reports whether all nodes know state.Upgrade. It must not block. If it is nil, they do.
 	Upgraded func() bool
 	// Lost, if not nil, learns that retention has deleted messages of a connected client. It must not block.
-	Lost func(session state.Key, atMost int64)
+	Lost func(session state.Key)
 	// Grown, if not nil, is called whenever the log has grown by a sixteenth of its size. It must not block.
 	Grown func()
 	// SaveWanted, if not nil, is called when any node asks for a save. It must not block.

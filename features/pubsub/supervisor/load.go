@@ -125,7 +125,7 @@ func (s *Supervisor) rebase(ctx context.Context) error {
 	for session := range l.state.Sessions() {
 		queued += session.Queued()
 		if session.Queued() > 0 && l.mark.Log == l.logID() && l.state.Position() < next {
-			s.noteLoss(session.Key, session.Queued()) // retention has overtaken the saved state
+			s.noteLoss(session.Key) // retention has overtaken the saved state
 		}
 	}
 	l.state.Rebase(next)

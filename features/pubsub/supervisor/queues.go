@@ -143,22 +143,23 @@ func (c *carrier) findLosses(ctx context.Context) {
 		}
 	})
 	if c.start = bounds.Start; most > 0 {
-		c.s.noteLoss(worst, most)
+		c.s.noteLoss(worst)
 	}
 }
 
-// Loss describes the latest loss of queued messages that this node has noticed.
+// Loss describes the latest loss of queued messages that this node has noticed. It has no count: a queue
+// knows only spans of offsets, which can contain a thousand other records for each of its messages.
 type Loss struct {
-	At   time.Time
-	Text string // names a session
+	At      time.Time
+	Session string
 }
 
-func (s *Supervisor) noteLoss(key state.Key, atMost int64) {
+func (s *Supervisor) noteLoss(key state.Key) {
 	who := key.Who().String()
 	if key.ClientID != "" {
 		who += fmt.Sprintf(" with the client ID %.100q", key.ClientID)
 	}
-	s.loss.Store(&Loss{At: s.o.Router.Now(), Text: fmt.Sprintf("%s has lost up to %d", who, atMost)})
+	s.loss.Store(&Loss{At: s.o.Router.Now(), Session: who})
 }
 
 // Loss returns the latest loss within the last hour, or nil.

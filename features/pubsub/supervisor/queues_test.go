@@ -54,7 +54,7 @@ func TestTheLeaderCopiesQueuesAndAllNodesReportLosses(t *testing.T) {
 			r.Errorf("the copies have %d messages: %v", len(got), err)
 		}
 		r.eventually("the loss", func() bool { return b.Loss() != nil })
-		if text := b.Loss().Text; text != `user greedy with the client ID "0" has lost up to 4` {
+		if text := b.Loss().Session; text != `user greedy with the client ID "0"` {
 			r.Error(text)
 		}
 		if r.ahead.Add(int64(lossTime)); b.Loss() != nil {
