@@ -90,7 +90,8 @@ func TestABackupOnAnyNodeEndsTheDelayOfASave(t *testing.T) {
 		a := r.start("a", true)
 		a.leaveSessions("guest", "#", 200)
 		b := r.start("b", false).ready()
-		a.retain("x=1")
-		b.retain("x=2")
+		for range 4 { // the save of the new sessions may include the first messages
+			b.retain("x=1")
+		}
 	})
 }
