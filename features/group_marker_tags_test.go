@@ -146,6 +146,12 @@ func TestNoRouteTakesAnEmptyLimitForNoLimit(t *testing.T) {
 			`POST /alarms/mute {"rule":"r","for":"1h","key":%s}`, `POST /mqtt/rules {"device":"rome-1","publish":["a"],"devices":%s}`,
 			`POST /campaign-plan {"where":"*","confirm":%s}`, `PUT /jobs/j {"type":"scheduleUpdateTwin","updateTwin":{"tags":{}},"queryCondition":%s}`,
 		} {
+			if value == "null" && strings.HasPrefix(request, "POST /users") {
+				// For a user, null is the released way to ask for no limit.
+				r.want(201, fmt.Sprintf(request, value))
+				r.want(204, "DELETE /users/u")
+				continue
+			}
 			r.want(400, fmt.Sprintf(request, value))
 		}
 	}
