@@ -47,7 +47,7 @@ type watchedBody struct {
 }
 
 func (b watchedBody) Read(p []byte) (int, error) {
-	return b.response.client.Transfer(func() (int, error) { return b.ReadCloser.Read(p) }, func() {
+	return b.response.client.Receive(func() (int, error) { return b.ReadCloser.Read(p) }, func() {
 		_ = http.NewResponseController(b.response).SetReadDeadline(time.Now()) // not every writer has deadlines
 	})
 }

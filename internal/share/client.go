@@ -14,18 +14,21 @@ const (
 	// byteTime is the waiting time that one transferred byte makes up for, so that a client cannot keep
 	// its places by sending a byte now and then.
 	byteTime = time.Second / (16 << 10)
+	// bodyLimit is how long a request may wait for its body in total before its client counts as stalled,
+	// at any speed. A large body that arrives steadily would otherwise outlast every waiting request.
+	bodyLimit = 10 * time.Second
 	// reclaimEvery is the time that an interrupted request gets to release its places.
 	reclaimEvery = time.Second
 )
 
 // ErrStalled is the error of a transfer that a pool has interrupted.
-var ErrStalled = errors.New("the node ended the request, because its client had stalled while other callers were waiting; send the request again without pauses")
+var ErrStalled = errors.New("the node ended the request, because its client was too slow while other callers were waiting; send the request again later, or over a faster connection")
 
 // Client is the other end of one request. It lets a pool take places back from a request that only
 // waits for its client. The zero value is ready for use.
 //
 //  1. The server puts the Client into the request's context, and does all reads and writes of the
-//     request through [Client.Transfer].
+//     request through [Client.Receive] and [Client.Transfer].
 //  2. A lease that is taken with this context belongs to the Client.
 //  3. If a pool has no room for a holder, it interrupts the transfer of a stalled client whose holder
 //     has more places. That request fails, and releases its leases as after any other error.
@@ -35,6 +38,8 @@ var ErrStalled = errors.New("the node ended the request, because its client had 
 type Client struct {
 	mu          sync.Mutex
 	behind      time.Duration // the time of earlier transfers that their bytes have not made up for
+	bodyTime    time.Duration // the time of earlier reads of the body
+	receiving   bool          // the current transfer reads the body
 	began       time.Time     // of the current transfer
 	interrupt   func()        // nil between transfers
 	interrupted bool
@@ -52,15 +57,27 @@ func clientOf(ctx context.Context) *Client {
 	return c
 }
 
-// Transfer calls a read or a write, and returns its results or [ErrStalled]. interrupt must make the
+// Transfer calls a write, and returns its results or [ErrStalled]. interrupt must make the
 // call return, and must not block. It is never called after Transfer has returned.
 func (c *Client) Transfer(call func() (int, error), interrupt func()) (int, error) {
+	return c.transfer(call, interrupt, false)
+}
+
+// Receive is like [Client.Transfer], for a read of the request's body.
+func (c *Client) Receive(call func() (int, error), interrupt func()) (int, error) {
+	return c.transfer(call, interrupt, true)
+}
+
+func (c *Client) transfer(call func() (int, error), interrupt func(), receiving bool) (int, error) {
 	c.mu.Lock()
-	c.began, c.interrupt, c.interrupted = time.Now(), interrupt, false
+	c.began, c.interrupt, c.interrupted, c.receiving = time.Now(), interrupt, false, receiving
 	c.mu.Unlock()
 	n, err := call()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if receiving {
+		c.bodyTime += time.Since(c.began)
+	}
 	// The upper bound lets a client recover soon after a long pause.
 	c.behind = max(min(c.behind+time.Since(c.began), stallLimit)-time.Duration(n)*byteTime, 0)
 	if c.interrupt = nil; c.interrupted {
@@ -73,7 +90,9 @@ func (c *Client) Transfer(call func() (int, error), interrupt func()) (int, erro
 func (c *Client) interruptIfStalled() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.interrupt == nil || c.behind+time.Since(c.began) < stallLimit {
+	waited := time.Since(c.began)
+	stalled := c.behind+waited >= stallLimit || c.receiving && c.bodyTime+waited >= bodyLimit
+	if c.interrupt == nil || !stalled {
 		return false
 	}
 	c.interrupted = true
