@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub/hubtest"
@@ -46,5 +48,34 @@ func TestAnMQTTSinkPublishesTheResultsOfAQuery(t *testing.T) {
 	}
 	if status, answer := n.Admin("POST", "/sinks/fans/retry", ""); status != http.StatusBadRequest || !strings.Contains(answer, "cannot be retried") {
 		t.Errorf("a retry gets %d: %s", status, answer)
+	}
+}
+
+func TestASinksRowsFromADeletedTopicAreHiddenFromLimitedUsers(t *testing.T) {
+	r := newSiteRig(t)
+	const retained = "/mqtt/topics?filter=report/%23&retained=true"
+	write := func(note string) {
+		t.Helper()
+		client, err := kgo.NewClient(kgo.SeedBrokers(r.Info.Kafka...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer client.Close()
+		if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "open", Value: []byte(`{"note":"` + note + `"}`)}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r.Must("PUT", "/topics/open", "{}")
+	r.Must("PUT", "/sinks/report", `{"topic":"open","mqtt":"report/{{note}}","retain":true,"allowWriters":true}`)
+	write("old")
+	r.await("GET "+retained, "report/old")
+
+	r.Must("DELETE", "/topics/open?force=true", "")
+	r.want(200, "GET "+retained, "!report/old")
+	r.Must("PUT", "/topics/open", "{}")
+	write("new")
+	r.await("GET "+retained, "report/new", "!report/old")
+	if all := r.Must("GET", retained, ""); !strings.Contains(all, "report/old") {
+		t.Errorf("an admin sees only %s", all)
 	}
 }

@@ -77,6 +77,9 @@ func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, b
 		spec.RetentionBytes = c.Bytes / int64(spec.Partitions)
 	}
 	return m.audited(ctx, "create", topic, by, func() error {
+		if err := m.hideEarlierRows(ctx, topic); err != nil { // a Kafka client may have deleted an earlier topic
+			return err
+		}
 		if err := m.Log.EnsureTopics(ctx, spec); err != nil {
 			return explain(err)
 		}
@@ -202,9 +205,12 @@ func (m *Manager) Delete(ctx context.Context, topic string, force bool, by devic
 	}
 	return m.audited(ctx, "delete", topic, by, func() error {
 		if missing == nil {
-			if err := m.Log.DeleteTopics(ctx, topic); err != nil || !hasHistory {
+			if err := m.Log.DeleteTopics(ctx, topic); err != nil {
 				return explain(err)
 			}
+		}
+		if err := m.hideEarlierRows(ctx, topic); err != nil || !hasHistory {
+			return err
 		}
 		return m.Histories.Delete(ctx, topic)
 	})

@@ -46,6 +46,10 @@ type Stored struct {
 	Created     time.Time `json:"created"`
 	Paused      bool      `json:"paused,omitempty"`
 
+	// TopicSince is when the hub last deleted or created the topic of an MQTT sink. The sink's earlier
+	// messages came from another topic with the same name.
+	TopicSince time.Time `json:"topicSince,omitzero"`
+
 	// StartOffsets are the offsets at which the sink begins, by partition. They apply only to the
 	// topic with the ID StartTopic, so they are ignored in a hub that was restored from a backup.
 	StartTopic   []byte          `json:"startTopic,omitempty"`

@@ -108,7 +108,7 @@ func decodeSinks(values map[string][]byte, _ mqttSinks) mqttSinks {
 		if stored, err := definition.DecodeStored(value); err == nil {
 			if level, ok := stored.Definition.MQTTFirstLevel(); ok {
 				name := strings.TrimPrefix(key, settings.Sink)
-				all.levels[name], all.topics[name] = level, sinkSource{stored.Definition.Topic, stored.Created.UnixMilli()}
+				all.levels[name], all.topics[name] = level, sinkSource{stored.Definition.Topic, max(stored.Created.UnixMilli(), stored.TopicSince.UnixMilli())}
 			}
 		}
 	}
