@@ -80,3 +80,12 @@ func TestWrongConditionsNameTheirPlace(t *testing.T) {
 		t.Errorf("deep brackets: %v", err)
 	}
 }
+
+func TestAConditionWithCostlyPatternsIsRefused(t *testing.T) {
+	for classes, want := range map[int]error{1: nil, 1001: api.ErrSQL} {
+		_, err := topicsAdapter{hub: "h"}.Condition("t", "REGEXMATCH(s, '"+strings.Repeat(`\pZ`, classes)+"') > 0")
+		if !errors.Is(err, want) {
+			t.Errorf("%d classes: got %v, want %v", classes, err, want)
+		}
+	}
+}

@@ -19,3 +19,16 @@ func TestAStoredScriptCompilesWhateverItsPatternsCost(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestACostlyComputedPatternIsNotParsedDuringCompilation(t *testing.T) {
+	for text, folded := range map[string]bool{`REGEXMATCH('a', REPLICATE('a', 2))`: true, `REGEXMATCH('a', REPLICATE('\pL', 2))`: false} {
+		x, fault := parseExpression(text)
+		if fault != nil {
+			t.Fatal(fault)
+		}
+		c := &compiler{compilation: newCompilation(&Options{}), q: &Query{}}
+		if got, err := c.expr(x); err != nil || got.constant() != folded {
+			t.Errorf("%s: folded is %v, with the error %v", text, got.constant(), err)
+		}
+	}
+}
