@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/monitor"
+	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/cutnet"
 	"github.com/gemello/gemello/internal/nodetime"
@@ -51,6 +52,8 @@ type Env struct {
 	// Ready is called by Run once every listener is served; it writes
 	// run.json, after which commands find the node.
 	Ready func() error
+
+	marks *setback.Memory // nil unless Serve runs the node
 }
 
 // IsGateway reports whether the node is an edge gateway.

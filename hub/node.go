@@ -61,7 +61,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	defer func() { err = errors.Join(err, closeLog()) }()
 	defer disk.watch(options.Server, env.Logger)()
 	defer func() { err = withFullDisk(err, disk.Trouble()) }()
-	setbacks := setback.New(setback.Options{Hub: cfg.Hub, Data: env.Data.Path, Now: env.Clock.Stamp, Logger: env.Logger})
+	setbacks := setback.New(setback.Options{Hub: cfg.Hub, Data: env.Data.Path, Now: env.Clock.Stamp, Logger: env.Logger, Memory: env.marks})
 	options.OnSetback = setbacks.Report
 	log, err := eventlog.Open(ctx, options)
 	if err != nil {

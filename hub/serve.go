@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/monitor"
+	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/cutnet"
 	"github.com/gemello/gemello/internal/nodetime"
@@ -60,6 +61,7 @@ type Options struct {
 	Net          *cutnet.Net
 
 	ports map[string]int // by listener, before Serve started the node again
+	marks *setback.Memory
 }
 
 // serveOnce is one attempt of [Serve] to run a node. It prepares, runs and cleans up in this
@@ -92,6 +94,7 @@ func serveOnce(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	datadir.WarnLooseFiles(logger, datadir.SecretFiles(cfg, data.Path))
+	env.marks = o.marks
 	binder := listen.NewBinder(o.FreePorts)
 	binder.Pools, binder.Earlier = env.Pools, o.ports
 	env.Monitor = monitor.NewEndpoint(monitor.Identity{Version: o.Version, Hub: cfg.Hub, Node: env.Node})

@@ -31,6 +31,7 @@ func Serve(ctx context.Context, o Options) error {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
+	o.marks = new(setback.Memory)
 	started, ready := false, o.Ready // serveOnce waits for the goroutine that sets started
 	o.Ready = func(info *datadir.RunInfo) {
 		if ready != nil {

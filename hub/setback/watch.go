@@ -34,13 +34,18 @@ const (
 // ErrRestart means that the node must start again, because the log was set back.
 var ErrRestart = errors.New("the log was set back, so the node starts again and rebuilds its state from the log")
 
-// Options configure a Watch. All fields are required.
+// Options configure a Watch. All fields but Memory are required.
 type Options struct {
 	Hub    string
 	Data   string           // the node's data directory
 	Now    func() time.Time // by the clock that stamps records
 	Logger *slog.Logger
+	Memory *Memory // the same for each start of the node in one process
 }
+
+// Memory passes what a Watch could not save, as on a full disk, to the node's next start. The file's older
+// marks may not show the setback. The zero value is ready for use.
+type Memory struct{ unsaved []byte }
 
 // Watch compares the log with what a node has seen of the log.
 type Watch struct {
@@ -76,13 +81,19 @@ type topic struct {
 }
 
 // New returns a Watch, whose Report can be used at once.
-func New(o Options) *Watch { return &Watch{o: o, reported: map[string]int64{}} }
+func New(o Options) *Watch {
+	o.Memory = cmp.Or(o.Memory, new(Memory))
+	return &Watch{o: o, reported: map[string]int64{}}
+}
 
 // Start removes the node's state stores if the log was set back since they were written. The node must
 // not have opened the stores yet.
 func (w *Watch) Start(ctx context.Context, log *eventlog.Log) error {
 	w.log = log
 	text, err := os.ReadFile(filepath.Join(w.o.Data, fileName))
+	if w.o.Memory.unsaved != nil {
+		text, err, w.unsaved = w.o.Memory.unsaved, nil, true
+	}
 	if err != nil || json.Unmarshal(text, &w.state) != nil || w.state.Version != fileVersion || w.state.Topics == nil {
 		w.state = state{Version: fileVersion, Since: w.o.Now().UnixMilli(), Topics: map[string]*topic{}}
 	}
@@ -116,7 +127,8 @@ func (w *Watch) Start(ctx context.Context, log *eventlog.Log) error {
 		return fmt.Errorf("cannot delete the local state that is newer than the log: %w", err)
 	}
 	w.state.Outdated, w.state.Since = false, max(w.state.Since, w.o.Now().UnixMilli())
-	return w.save()
+	w.save()
+	return nil
 }
 
 // check compares the trail of a partition with the log.
@@ -162,12 +174,11 @@ func (w *Watch) Run(ctx context.Context, s *settings.Settings, runs func(partiti
 		}
 		if w.state.Outdated {
 			w.log.HaltCommits()
-			return cmp.Or(w.save(), ErrRestart)
+			w.save()
+			return ErrRestart
 		}
 		if w.publish(ctx, s) || due && w.unsaved {
-			if err := w.save(); err != nil {
-				w.o.Logger.Debug("the node will try again to save its marks of the log", "err", err)
-			}
+			w.save()
 		}
 		if due && ctx.Err() != nil {
 			return nil
@@ -241,14 +252,16 @@ func (w *Watch) lookAt(ctx context.Context, name string, runs func(int32) bool) 
 	return err
 }
 
-func (w *Watch) save() error {
+// save writes the file. After a failure, the state waits in the [Memory], and Run tries again.
+func (w *Watch) save() {
 	w.state.Pending = w.unpublished()
 	text, err := json.Marshal(&w.state)
 	if err == nil {
 		err = wholefile.Write(filepath.Join(w.o.Data, fileName), text, 0o600)
 	}
+	w.o.Memory.unsaved = nil
 	if w.unsaved = err != nil; err != nil {
-		return fmt.Errorf("cannot save which records of the log the node has seen: %w", err)
+		w.o.Memory.unsaved = text
+		w.o.Logger.Debug("the node will try again to save its marks of the log", "err", err)
 	}
-	return nil
 }

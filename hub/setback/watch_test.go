@@ -39,9 +39,11 @@ func TestEveryNodeDropsItsStoresOnceAndShowsTheSetback(t *testing.T) {
 		return w
 	}
 	running, stopped, unaware := start(t.TempDir(), false), start(t.TempDir(), false), start(t.TempDir(), false)
+	full := start(t.TempDir(), false)
 	setBack := log.Copy()
 	logtest.Commit(t, log.Log, names.Checkpoints, now.UnixMilli(), "lost")
-	must(errors.Join(running.lookAt(ctx, names.Checkpoints, all), stopped.lookAt(ctx, names.Checkpoints, all), stopped.save()))
+	must(errors.Join(running.lookAt(ctx, names.Checkpoints, all), stopped.lookAt(ctx, names.Checkpoints, all)))
+	stopped.save()
 	setBack(func(log *eventlog.Log) { logtest.Commit(t, log, names.Checkpoints, now.UnixMilli(), "a", "b", "c") })
 	now = now.Add(2 * time.Hour)
 
@@ -55,6 +57,19 @@ func TestEveryNodeDropsItsStoresOnceAndShowsTheSetback(t *testing.T) {
 		}
 		start(w.o.Data, true)
 		start(w.o.Data, false)
+	}
+
+	// A node that cannot write its file starts again too, and drops its stores only once.
+	must(os.MkdirAll(filepath.Join(full.o.Data, fileName, "obstacle"), 0o700))
+	if err := full.Run(ctx, s, all, func() []string { return nil }); !errors.Is(err, ErrRestart) {
+		t.Fatal(err)
+	}
+	for _, drops := range []bool{true, false} {
+		stores := filepath.Join(full.o.Data, "cores")
+		must(errors.Join(os.MkdirAll(stores, 0o700), New(full.o).Start(ctx, log.Log)))
+		if _, err := os.Stat(stores); (err != nil) != drops {
+			t.Fatalf("the stores on a full disk: %v, want dropped: %v", err, drops)
+		}
 	}
 	if now = now.Add(shownFor); unaware.Components(s) != nil {
 		t.Error("the notice does not end")
