@@ -67,7 +67,7 @@ func (t *term) findInput(ctx context.Context, r *Restoring) error {
 			return nil
 		}
 		if !t.Hooks.Reapplied(c) {
-			return inputDeleted(t.Source, t.Partition, from, there)
+			return inputMissing(t.Source, t.Partition, from, c.Offset, there)
 		}
 	}
 	t.logger.Warn("unread input was deleted from the topic; processing restarts with the records that remain", "topic", t.Source, "partition", t.Partition, "was_at", c.Offset)
@@ -106,6 +106,17 @@ func (t *term) checkStore(r *Restoring) error {
 	}
 	r.Usable = false
 	return t.replaceStore(r)
+}
+
+// inputMissing explains why a partition lacks some of the offsets between from and next. Retention
+// never moves the end of a partition back.
+func inputMissing(topic string, partition int32, from, next int64, there eventlog.Range) error {
+	if next <= there.High {
+		return inputDeleted(topic, partition, from, there)
+	}
+	return fmt.Errorf("cannot continue processing at offset %d because the log was set back, and %s/%d ends at offset %d; "+
+		`apply all pipelines that read the topic with --restart --from and a time before the loss, as "The log was set back" in the manual explains: %w`,
+		next, topic, partition, there.High, eventlog.ErrOffsetOutOfRange)
 }
 
 func inputDeleted(topic string, partition int32, from int64, there eventlog.Range) error {

@@ -2,6 +2,7 @@ package host
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -14,5 +15,13 @@ func TestATermEndsAtABatchOfAnotherTopicWithTheSameName(t *testing.T) {
 	reading.queue.push(eventlog.Batch{TopicID: [16]byte{2}, First: 10, Next: 15})
 	if err := reading.drain(t.Context()); !errors.Is(err, eventlog.ErrNoTopic) {
 		t.Errorf("got %v, want ErrNoTopic", err)
+	}
+}
+
+func TestMissingInputIsBlamedOnRetentionOrOnASetback(t *testing.T) {
+	for remedy, there := range map[string]eventlog.Range{"retention": {Start: 6, High: 10}, "--restart --from": {High: 9}} {
+		if err := inputMissing("rows", 0, 5, 10, there); !errors.Is(err, eventlog.ErrOffsetOutOfRange) || !strings.Contains(err.Error(), remedy) {
+			t.Errorf("%+v: got %v, want the remedy %q", there, err, remedy)
+		}
 	}
 }
