@@ -3,11 +3,9 @@ package claims
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -87,18 +85,13 @@ func (c Topics) checkClaim(ctx context.Context, topic string) error {
 
 // checkUnused returns an error if a topic exists, or if a pipeline or route would create it.
 func (c Topics) checkUnused(ctx context.Context, topic string) error {
-	if slices.ContainsFunc(c.Node.Flows(), func(f streams.Flow) bool { return f.Into == topic }) {
+	use, err := c.useOf(ctx, topic)
+	switch {
+	case use.pipelineWrites:
 		return alarmTopicTaken(topic, "a pipeline writes to that topic")
-	}
-	routing, err := c.Node.Router.Routing()
-	if err != nil {
-		return err
-	}
-	if slices.Contains(routing.Topics(), topic) {
+	case use.routeWrites:
 		return alarmTopicTaken(topic, "a route writes to that topic")
-	}
-	partitions, err := c.partitionsOf(ctx, topic)
-	if partitions > 0 {
+	case use.exists:
 		return alarmTopicTaken(topic, "a topic with that name exists")
 	}
 	return err

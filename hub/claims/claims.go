@@ -10,7 +10,6 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -60,22 +59,18 @@ func (c Topics) unclaimed(topics []actors.OwnedTopic) []actors.OwnedTopic {
 }
 
 func (c Topics) checkFree(ctx context.Context, topics []actors.OwnedTopic, values map[string][]byte) error {
-	routing, err := c.Node.Router.Routing()
-	if err != nil {
-		return err
-	}
 	for _, t := range topics {
 		topic := t.Name
-		partitions, err := c.partitionsOf(ctx, topic)
+		use, err := c.useOf(ctx, topic)
 		var reason string
 		switch {
 		case err != nil:
 			return err
-		case partitions > 0:
+		case use.exists:
 			reason = "a topic with that name exists; copy its records to another topic if you need them, and delete it"
-		case slices.ContainsFunc(c.Node.Flows(), func(f streams.Flow) bool { return f.From == topic || f.Into == topic }):
+		case use.pipelineReads || use.pipelineWrites:
 			reason = "a pipeline uses that name; change the pipeline"
-		case slices.Contains(routing.Topics(), topic):
+		case use.routeWrites:
 			reason = "a route writes to that name; change the route"
 		case readsTopic(values, topic):
 			reason = "a sink or an alarm rule reads that name; delete the sink or rule"
@@ -85,6 +80,24 @@ func (c Topics) checkFree(ctx context.Context, topics []actors.OwnedTopic, value
 		return fmt.Errorf("%s needs the topic name %s, but %s%.0w", t.Owner, topic, reason, device.ErrArgument)
 	}
 	return nil
+}
+
+// topicUse says how the log, the pipelines and the routes use the name of a topic.
+type topicUse struct{ exists, pipelineReads, pipelineWrites, routeWrites bool }
+
+// useOf looks up the uses of a name. With an error, it returns the uses that it could find.
+func (c Topics) useOf(ctx context.Context, topic string) (use topicUse, err error) {
+	for _, f := range c.Node.Flows() {
+		use.pipelineReads = use.pipelineReads || f.From == topic
+		use.pipelineWrites = use.pipelineWrites || f.Into == topic
+	}
+	routing, err := c.Node.Router.Routing()
+	if err != nil {
+		return use, err
+	}
+	partitions, err := c.partitionsOf(ctx, topic)
+	use.exists, use.routeWrites = partitions > 0, slices.Contains(routing.Topics(), topic)
+	return use, err
 }
 
 // readsTopic reports whether a stored sink or alarm rule names a topic. Both can outlast their topic.
