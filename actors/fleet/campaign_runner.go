@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device/campaign"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/turns"
 )
 
@@ -70,9 +71,9 @@ func (cs *Campaigns) signal(id string) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	if r := cs.running[id]; r != nil {
-		nudge(r.changed)
+		pause.Wake(r.changed)
 	}
-	nudge(cs.wake)
+	pause.Wake(cs.wake)
 }
 
 // Run runs the campaigns of this process until ctx ends.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // jobRun is the work on one job.
@@ -49,7 +50,7 @@ func newJobRun(js *JobRunner, j *device.Job) *jobRun {
 }
 
 // interrupt has run read the job again, which has changed.
-func (r *jobRun) interrupt() { nudge(r.interrupted) }
+func (r *jobRun) interrupt() { pause.Wake(r.interrupted) }
 
 // appendAction appends a record of the job itself.
 func (r *jobRun) appendAction(ctx context.Context, action, reason string) error {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/turns"
 )
 
@@ -74,7 +75,7 @@ func NewJobRunner(o JobRunnerOptions) *JobRunner {
 }
 
 // signal has Run search for jobs now.
-func (js *JobRunner) signal() { nudge(js.wake) }
+func (js *JobRunner) signal() { pause.Wake(js.wake) }
 
 // Run runs the jobs of this process that are due until ctx ends. A job belongs to the process
 // that has the partition of its own record.

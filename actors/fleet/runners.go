@@ -36,14 +36,6 @@ func supervise(ctx context.Context, reg *registry.Registry, logger *slog.Logger,
 	}
 }
 
-// nudge puts a token into a channel with room for one, unless a token is already there.
-func nudge(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // partitionsWhere returns the partitions for which holds is true, or all partitions if holds is nil.
 func partitionsWhere(reg *registry.Registry, holds func(p int32) bool) (partitions []int32) {
 	for p := range reg.Partitions() {

@@ -213,7 +213,7 @@ func (f *Feed) known(topic string, stable map[int32]int64, asked Reading) {
 	for p, at := range stable {
 		if a := f.assigned[topicPartition{topic, p}]; a != nil {
 			a.queue.known(at, asked)
-			signal(a.queue.answered)
+			pause.Wake(a.queue.answered)
 		}
 	}
 }

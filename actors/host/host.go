@@ -122,7 +122,7 @@ func (h *Host) setStatus(state, cause string) {
 }
 
 // Tell makes the host look for changes of its core at its next step.
-func (h *Host) Tell() { signal(h.wake) }
+func (h *Host) Tell() { pause.Wake(h.wake) }
 
 // run serves the core until ctx ends, whenever this process has its partition.
 func (h *Host) run(ctx context.Context) {

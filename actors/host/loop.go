@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 )
@@ -99,7 +100,7 @@ type openBatch struct {
 // so that a commit need not wait for the end of a large fetch.
 func (t *term) drain(ctx context.Context) error {
 	if !t.tryTurn() {
-		signal(t.queue.ready)
+		pause.Wake(t.queue.ready)
 		return nil
 	}
 	b := &t.batch
@@ -121,7 +122,7 @@ func (t *term) drain(ctx context.Context) error {
 				return nil
 			}
 		case applied && (t.sliceOver() || t.Kind == KindPipelines && !t.inputTurn.held):
-			signal(t.queue.ready)
+			pause.Wake(t.queue.ready)
 			return nil
 		default:
 			applied, err = true, t.applyPiece(ctx, b.piece)

@@ -3,6 +3,7 @@ package host
 import (
 	"sync"
 
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -35,17 +36,17 @@ func newQueue(share int) *queue {
 }
 
 // push appends a batch and reports whether the partition must be paused now.
-func (q *queue) push(b eventlog.Batch) (pause bool) {
+func (q *queue) push(b eventlog.Batch) (mustPause bool) {
 	q.mu.Lock()
 	q.batches = append(q.batches, b)
 	q.bytes += b.Bytes()
 	q.stable = max(q.stable, b.Stable)
 	if q.bytes > q.high && !q.paused {
-		q.paused, pause = true, true
+		q.paused, mustPause = true, true
 	}
 	q.mu.Unlock()
-	signal(q.ready)
-	return pause
+	pause.Wake(q.ready)
+	return mustPause
 }
 
 // pop takes the oldest batch and reports whether the partition must be resumed.
@@ -63,7 +64,7 @@ func (q *queue) pop() (b eventlog.Batch, ok, resume bool) {
 		q.paused, resume = false, true
 	}
 	if len(q.batches) > 0 {
-		signal(q.ready)
+		pause.Wake(q.ready)
 	}
 	return b, true, resume
 }
@@ -73,15 +74,7 @@ func (q *queue) remind() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.batches) > 0 {
-		signal(q.ready)
-	}
-}
-
-// signal puts a token into a channel that holds one, unless the channel has its token already.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
+		pause.Wake(q.ready)
 	}
 }
 

@@ -3,6 +3,8 @@ package host
 import (
 	"context"
 	"strconv"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // checkRetention compares the rewind point of every core that this process runs with the
@@ -88,7 +90,7 @@ func (g *Group) Floor(topic string, partition int32) (offset int64, ok bool) {
 func (g *Group) RaiseFloor(topic string, partition int32, offset int64) {
 	for _, h := range g.readersOf(topic, partition) {
 		if h.flushed.Load() < offset {
-			signal(h.saveNow)
+			pause.Wake(h.saveNow)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func TestATopicKeepsUpBesideManySlowPartitions(t *testing.T) {
 				synctest.Wait()
 				quick := runWorking(t, shared, "quick", 0, func(*working) error { return nil })
 				quick.send(t, "", time.Millisecond, time.Second)
-				signal(quick.term.queue.answered)
+				pause.Wake(quick.term.queue.answered)
 				pause.For(t.Context(), 3*slowCall)
 				if records, ticks := quick.records.Load(), quick.ticks.Load(); records != 1000 || ticks != 1 {
 					t.Errorf("the quick core has had %d records and %d ticks, want 1000 and 1", records, ticks)

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 const (
@@ -61,7 +62,7 @@ func newLiveFeed(l *Live, p int32) *liveFeed {
 }
 
 // signal wakes the feed's goroutine.
-func (f *liveFeed) signal() { signal(f.wake) }
+func (f *liveFeed) signal() { pause.Wake(f.wake) }
 
 // join adds a query's part and starts the feed's goroutine if there is none.
 func (f *liveFeed) join(p *livePart) {

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 const (
@@ -51,7 +52,7 @@ func (r *follower) noteQueries(queries []*query.Query) {
 }
 
 // signal wakes the goroutine that answers the follower.
-func (r *follower) signal() { signal(r.wake) }
+func (r *follower) signal() { pause.Wake(r.wake) }
 
 // after returns what has changed since a position that the follower has reached.
 func (r *follower) after(position int64) liveBatch {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/share"
 )
 
@@ -55,7 +56,7 @@ func (l *Live) follow(ctx context.Context, q *query.Query, after []device.LogPos
 		s.positions[p] = -1
 	}
 	if q.ReadsLatest() {
-		s.merger = newEventMerger(func() { signal(s.ready) })
+		s.merger = newEventMerger(func() { pause.Wake(s.ready) })
 	}
 	s.place, s.rows = place, rows
 	if err := l.add(s); err != nil {
@@ -235,15 +236,7 @@ func (lq *LiveQuery) cutLocked(reason string) {
 	lq.wakeLocked()
 }
 
-func (lq *LiveQuery) wakeLocked() { signal(lq.ready) }
-
-// signal puts a token into a channel unless the channel has one.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func (lq *LiveQuery) wakeLocked() { pause.Wake(lq.ready) }
 
 // reserveRows reserves n rows of the caller's share, or releases them when n is negative. It
 // is false when the limit is reached.

@@ -111,7 +111,7 @@ func (a *alarmAudit) add(e alarm.Event, received time.Time) (done bool, err erro
 func (r *alarmRun) sendFault(device int) (sent time.Time) {
 	c, message, sent := r.fleet.connectionOf(device), reading("fault"), time.Now()
 	c.send(device, message, sent)
-	signal(c.wake)
+	pause.Wake(c.wake)
 	return sent
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/bench"
 	"github.com/gemello/gemello/ingest/amqp/codec"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // The links of a device. A link's handle is linksPerDevice times the device's place on its
@@ -116,13 +117,6 @@ func (c *connection) open() bool {
 	}
 }
 
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 func (c *connection) frameLocked(body codec.Body) {
 	b, at := codec.BeginFrame(c.out, codec.FrameAMQP, 0)
 	c.out = codec.EndFrame(body.Append(b), at)
@@ -158,7 +152,7 @@ func (c *connection) attach(ctx context.Context, kind int, wants func(device int
 	if pending == 0 {
 		return nil
 	}
-	signal(c.wake)
+	pause.Wake(c.wake)
 	select {
 	case <-c.settled:
 	case <-c.ended:
@@ -261,7 +255,7 @@ func (c *connection) receive(body codec.Body) error {
 		}
 	case *codec.Detach:
 		c.frameLocked(&codec.Detach{Handle: f.Handle, Closed: true})
-		signal(c.wake)
+		pause.Wake(c.wake)
 		if ofDevice(f.Handle) {
 			c.changeLocked(f.Handle, detached, reason(f.Error))
 		}
@@ -301,7 +295,7 @@ func (c *connection) answerLocked(call *codec.Transfer) error {
 	answer.Properties.CorrelationID = m.Properties.CorrelationID
 	if handle := call.Handle - methodLink + answerLink; c.links[handle].state == attached {
 		c.transferLocked(handle, answer.Append(nil), true)
-		signal(c.wake)
+		pause.Wake(c.wake)
 	}
 	return nil
 }
@@ -322,7 +316,7 @@ func (c *connection) changeLocked(handle uint32, to linkState, why string) {
 	}
 	if from == attaching {
 		if c.pending--; c.pending == 0 {
-			signal(c.settled)
+			pause.Wake(c.settled)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/ingest/amqp/codec"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 const (
@@ -112,7 +113,7 @@ func (f *fleet) send(ctx context.Context) {
 			}
 		}
 		for c := range written {
-			signal(c.wake)
+			pause.Wake(c.wake)
 		}
 		clear(written)
 	}

@@ -173,13 +173,13 @@ func (q *queue) count(b *eventlog.Batch) {
 	}
 	for sub := range s.subscriptions {
 		if sub.module == q.module {
-			signal(sub.wake)
+			pause.Wake(sub.wake)
 		}
 	}
 	level := s.levelLocked()
 	for _, other := range s.queues {
 		if other.waitingBytes > level {
-			signal(other.wake)
+			pause.Wake(other.wake)
 		}
 	}
 }

@@ -88,7 +88,7 @@ func New(o Options) *Service {
 
 // Refresh makes the service look for input topics that were created, and for inputs that a pipeline
 // has begun or ceased to read. It does not wait.
-func (s *Service) Refresh() { signal(s.refresh) }
+func (s *Service) Refresh() { pause.Wake(s.refresh) }
 
 // Run follows the input topics until ctx ends, and then records the positions of the modules.
 func (s *Service) Run(ctx context.Context) {
@@ -104,7 +104,7 @@ func (s *Service) Run(ctx context.Context) {
 			continue
 		}
 		for _, q := range s.queues {
-			signal(q.wake)
+			pause.Wake(q.wake)
 		}
 		select {
 		case <-s.refresh:
@@ -168,11 +168,4 @@ func (s *Service) levelLocked() int64 {
 		room, sizes = room-sizes[0], sizes[1:]
 	}
 	return room / int64(len(sizes))
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/edge/forward"
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -37,7 +38,7 @@ func (s *Service) watch(module string, session ingest.InputSession) {
 		defer s.mu.Unlock()
 		switch {
 		case on && sub != nil:
-			signal(sub.wake)
+			pause.Wake(sub.wake)
 		case on && !s.stopped:
 			ctx, cancel := context.WithCancel(context.Background())
 			started := &subscription{s: s, module: module, session: session, cancel: cancel, wake: make(chan struct{}, 1)}
@@ -220,7 +221,7 @@ func (sub *subscription) answered(l *lane, d *delivery, o device.Outcome) {
 	default:
 		d.retryAt = time.Now().Add(sub.s.abandonDelay)
 	}
-	signal(sub.wake)
+	pause.Wake(sub.wake)
 }
 
 // finishLocked gives a delivery its outcome, and settles the records that wait for no earlier one.
@@ -231,6 +232,6 @@ func (l *lane) finishLocked(d *delivery, o outcome) {
 		size := forward.Size(first.record)
 		l.q.settleLocked(first.record.Offset, size, first.outcome)
 		l.flight[0], l.flight, l.flightBytes = nil, l.flight[1:], l.flightBytes-size
-		signal(l.q.wake)
+		pause.Wake(l.q.wake)
 	}
 }

@@ -32,3 +32,12 @@ func Until(ctx context.Context, state func() (ok bool, changed <-chan struct{}))
 		}
 	}
 }
+
+// Wake puts a token into a channel with room for one token, unless the channel has a token already. It
+// never blocks.
+func Wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

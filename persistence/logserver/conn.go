@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/nodetime"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/share"
 )
 
@@ -237,7 +238,7 @@ func (c *conn) unreserve(n int) {
 	c.mu.Lock()
 	c.reserved -= n
 	c.mu.Unlock()
-	signal(c.room)
+	pause.Wake(c.room)
 }
 
 // beginFetch waits for the fetch that is under way; false if the connection

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/logserver/group"
 )
 
@@ -48,7 +49,7 @@ func (y *tally) add(who string, r *kgo.Record) {
 	y.seen[string(r.Value)]++
 	y.by[who]++
 	y.mu.Unlock()
-	signal(y.wake)
+	pause.Wake(y.wake)
 }
 
 // until waits for n different values.

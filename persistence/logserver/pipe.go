@@ -7,6 +7,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // pipeBytes bounds what one direction of a pipe holds; a writer waits beyond it.
@@ -91,7 +93,7 @@ func (f *flow) read(b []byte) (int, error) {
 		}
 		f.mu.Unlock()
 		if n > 0 {
-			signal(f.writable)
+			pause.Wake(f.writable)
 		}
 		if n > 0 || err != nil || len(b) == 0 {
 			return n, err
@@ -114,7 +116,7 @@ func (f *flow) write(b []byte) (n int, err error) {
 		}
 		f.mu.Unlock()
 		if took > 0 {
-			signal(f.readable)
+			pause.Wake(f.readable)
 		}
 		n, b = n+took, b[took:]
 		if err != nil || len(b) == 0 {
@@ -140,8 +142,8 @@ func (f *flow) end(gone *bool) {
 	f.mu.Lock()
 	*gone = true
 	f.mu.Unlock()
-	signal(f.readable)
-	signal(f.writable)
+	pause.Wake(f.readable)
+	pause.Wake(f.writable)
 }
 
 // expire sets the deadline of a side, which looks at it anew if it waits already.
@@ -149,7 +151,7 @@ func (f *flow) expire(by *time.Time, t time.Time, side chan struct{}) {
 	f.mu.Lock()
 	*by = t
 	f.mu.Unlock()
-	signal(side)
+	pause.Wake(side)
 }
 
 func passed(by time.Time) bool { return !by.IsZero() && !time.Now().Before(by) }

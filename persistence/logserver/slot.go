@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/gemello/gemello/internal/invariants"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // slot is the place of a request in the order of responses. Who serves the request
@@ -33,7 +34,7 @@ func (s *slot) finish(resp kmsg.Response) {
 	s.resp, s.finished = resp, true
 	if s.pipelined {
 		c.produces--
-		signal(c.room)
+		pause.Wake(c.room)
 	}
 	head := len(c.queue) > 0 && c.queue[0] == s
 	gone := c.closed
@@ -42,7 +43,7 @@ func (s *slot) finish(resp kmsg.Response) {
 		// Nobody writes any more.
 		s.drop()
 	} else if head {
-		signal(c.wake)
+		pause.Wake(c.wake)
 	}
 }
 
@@ -60,11 +61,4 @@ func (s *slot) drop() {
 		f()
 	}
 	s.release, s.resp = nil, nil
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -1,6 +1,10 @@
 package logserver
 
-import "time"
+import (
+	"time"
+
+	"github.com/gemello/gemello/internal/pause"
+)
 
 const (
 	// smallWrites is how many bytes of small responses are sent at once.
@@ -77,7 +81,7 @@ func (c *conn) ready() (ready []*slot) {
 		}
 		c.mu.Unlock()
 		if n > 0 {
-			signal(c.room)
+			pause.Wake(c.room)
 			return ready
 		}
 		select {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/features/history/logsource"
 	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Flush copies all records of this node's sources that are committed now.
@@ -37,7 +38,7 @@ func (s *session) copyToEnd(ctx context.Context) error {
 	ends, endsErr := s.o.Log.Stable(ctx, logsource.TopicOf(s.o.Hub, s.source))
 	for {
 		caughtUp, err := s.copyRound(ctx)
-		signal(s.wakeTidier)
+		pause.Wake(s.wakeTidier)
 		current, _ := s.manifests()
 		if waiting, _ := lag(current.Current().Next, ends); caughtUp || err != nil || endsErr == nil && waiting == 0 {
 			return err

@@ -83,7 +83,7 @@ func (r *Recorder) Run(ctx context.Context) {
 		copied, more := r.copyAll(ctx)
 		if at, _ := r.o.now(); copied || at.Sub(tidied) >= min(r.o.Interval, time.Minute) {
 			tidied = at
-			signal(r.wakeTidier)
+			pause.Wake(r.wakeTidier)
 		}
 		if more {
 			continue
@@ -97,15 +97,8 @@ func (r *Recorder) Run(ctx context.Context) {
 	}
 }
 
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // Wake makes the recorder look at its sources now, instead of within a few seconds.
-func (r *Recorder) Wake() { signal(r.wakeCopier) }
+func (r *Recorder) Wake() { pause.Wake(r.wakeCopier) }
 
 // Close ends the sessions of all sources. No other method may be running.
 func (r *Recorder) Close() { r.assign(nil) }

@@ -184,13 +184,5 @@ func (s *Supervisor) Needed() int64 { return min(s.Floor(), s.needed.Load()) }
 // HeldBack tells the Supervisor that retention waits for Needed to rise. It does not block.
 func (s *Supervisor) HeldBack() {
 	s.SaveSoon()
-	signal(s.heldBack)
-}
-
-// signal puts a token into a channel, unless the channel has one.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	pause.Wake(s.heldBack)
 }

@@ -176,7 +176,7 @@ func (s *Supervisor) Floor() int64 { return s.saved.Load() }
 
 // SaveSoon makes the leader save without delay, and any other node look for the leader's last save. It
 // does not block.
-func (s *Supervisor) SaveSoon() { signal(s.saveSoon) }
+func (s *Supervisor) SaveSoon() { pause.Wake(s.saveSoon) }
 
 // AwaitSaved returns when the saved state has all changes that any node had acknowledged before the call.
 func (s *Supervisor) AwaitSaved(ctx context.Context) error {

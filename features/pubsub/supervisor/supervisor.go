@@ -94,8 +94,8 @@ func (s *Supervisor) serve(ctx context.Context, l *loaded) error {
 	o.Topic, o.State, o.Process, o.Alive = l.topic, l.state, s.processes.newRouter(), s.processes.alive
 	o.Lost, o.SaveWanted = s.noteLoss, s.SaveSoon
 	o.Grown = func() {
-		signal(s.grown)
-		signal(s.saveDue)
+		pause.Wake(s.grown)
+		pause.Wake(s.saveDue)
 	}
 	r, err := router.New(o)
 	if err != nil {
