@@ -133,12 +133,7 @@ func (a *account) factsOf(q *query) []fact {
 }
 
 func headerOf(rec *eventlog.Record, name string) string {
-	for _, h := range rec.Headers {
-		if h.Key == name {
-			return string(h.Value)
-		}
-	}
-	return ""
+	return string(eventlog.HeaderValue(rec, name))
 }
 
 // readOutputs reads what the nodes committed, with the rows of these queries.

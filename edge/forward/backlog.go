@@ -71,7 +71,7 @@ func (f *Forwarder) countRecords(queue int, records []*eventlog.Record) {
 			continue
 		}
 		// These counts need no save, because the records stay until the next save.
-		if string(header(r, devices.HeaderDropped)) == ReasonRefused {
+		if string(eventlog.HeaderValue(r, devices.HeaderDropped)) == ReasonRefused {
 			f.state.Dropped[ReasonRefused]++
 		} else {
 			f.state.Dropped[ReasonNoRoute]++

@@ -48,25 +48,16 @@ func Decode(r *eventlog.Record) Message {
 
 // lifetime returns the Accepted and TTL of a record.
 func lifetime(r *eventlog.Record) (accepted time.Time, ttl time.Duration) {
-	ms, err := strconv.ParseInt(string(header(r, devices.HeaderAccepted)), 10, 64)
+	ms, err := strconv.ParseInt(string(eventlog.HeaderValue(r, devices.HeaderAccepted)), 10, 64)
 	if err != nil {
 		return r.Timestamp, 0
 	}
-	if text := header(r, devices.HeaderTTL); text != nil {
+	if text := eventlog.HeaderValue(r, devices.HeaderTTL); text != nil {
 		if seconds, err := strconv.ParseUint(string(text), 10, 32); err == nil {
 			ttl = time.Duration(seconds) * time.Second
 		}
 	}
 	return time.UnixMilli(ms), ttl
-}
-
-func header(r *eventlog.Record, name string) []byte {
-	for i := range r.Headers {
-		if r.Headers[i].Key == name {
-			return r.Headers[i].Value
-		}
-	}
-	return nil
 }
 
 // Size returns how many bytes a record counts towards the limit of a store: its size before

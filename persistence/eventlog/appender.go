@@ -122,7 +122,7 @@ func (a *Appender) Append(ctx context.Context, r *Record, done func(*Record, err
 	a.producer.produce(r, size, p, func(r *Record, err error) {
 		p.acknowledged()
 		if err = a.finish(r.Topic, weight, 1, size, err); err == nil {
-			r.Offset += a.log.first(r.Topic)
+			r.Offset += a.log.ContinuedFrom(r.Topic)
 		}
 		done(r, err)
 	})

@@ -28,11 +28,9 @@ func (l *Log) Continue(topic string, first int64) {
 	l.continued.Store(&all)
 }
 
-// ContinuedFrom returns the offset that [Log.Continue] has set for a topic, or 0.
-func (l *Log) ContinuedFrom(topic string) int64 { return l.first(topic) }
-
-// first returns the offset that the log's own 0 of a topic stands for.
-func (l *Log) first(topic string) int64 {
+// ContinuedFrom returns the offset that [Log.Continue] has set for a topic, or 0. The log's own offset 0
+// stands for that offset.
+func (l *Log) ContinuedFrom(topic string) int64 {
 	if c := l.continued.Load(); c != nil {
 		return (*c)[topic]
 	}
@@ -45,7 +43,7 @@ func (l *Log) ownOffset(topic string, offset int64) int64 {
 	if offset < 0 {
 		return offset
 	}
-	if own := offset - l.first(topic); own >= 0 {
+	if own := offset - l.ContinuedFrom(topic); own >= 0 {
 		return own
 	}
 	return math.MaxInt64

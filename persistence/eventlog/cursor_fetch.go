@@ -21,7 +21,7 @@ const cursorFetchTimeout = 10 * time.Second
 // fetch returns the whole record batches at the cursor's position, still packed: as many as fit
 // into maxBytes, and at least one if there is one.
 func (c *Cursor) fetch(ctx context.Context, maxBytes int) (Batch, error) {
-	first := c.log.first(c.topic)
+	first := c.log.ContinuedFrom(c.topic)
 	from := c.position - first
 	if from < 0 {
 		return Batch{}, kerr.OffsetOutOfRange

@@ -37,7 +37,7 @@ func (l *Log) OffsetsWithMetadata(ctx context.Context, group, topic string) (map
 	offsets := map[int32]GroupOffset{}
 	for _, o := range got.Offsets()[topic] {
 		if o.At >= 0 {
-			offsets[o.Partition] = GroupOffset{o.At + l.first(topic), o.Metadata}
+			offsets[o.Partition] = GroupOffset{o.At + l.ContinuedFrom(topic), o.Metadata}
 		}
 	}
 	return offsets, nil

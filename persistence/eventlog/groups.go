@@ -34,7 +34,7 @@ func (l *Log) GroupPositions(ctx context.Context, groups ...string) map[string]P
 				if positions[topic] == nil {
 					positions[topic] = map[int32]int64{}
 				}
-				positions[topic][p] = o.At + l.first(topic)
+				positions[topic][p] = o.At + l.ContinuedFrom(topic)
 			}
 		}
 		all[group] = positions

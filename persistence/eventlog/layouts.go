@@ -154,7 +154,7 @@ func (l *Log) askOffset(ctx context.Context, leader int32, topic string, partiti
 		return 0, errNoAnswer
 	}
 	answer := &resp.Topics[0].Partitions[0]
-	return answer.Offset + l.first(topic), kerr.ErrorForCode(answer.ErrorCode)
+	return answer.Offset + l.ContinuedFrom(topic), kerr.ErrorForCode(answer.ErrorCode)
 }
 
 // askLeader lists the bounds of a partition in the same order as [Log.Offsets], without retries.

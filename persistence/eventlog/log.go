@@ -246,7 +246,7 @@ func (l *Log) Offsets(ctx context.Context, topic string) (map[int32]Range, error
 		}
 		listed.Each(func(o kadm.ListedOffset) {
 			r := ranges[o.Partition]
-			bound.set(&r, o.Offset+l.first(topic))
+			bound.set(&r, o.Offset+l.ContinuedFrom(topic))
 			ranges[o.Partition] = r
 		})
 	}
@@ -263,7 +263,7 @@ func (l *Log) OffsetsSince(ctx context.Context, topic string, t time.Time) (map[
 		return nil, fmt.Errorf("cannot list the offsets of topic %s since %v: %w", topic, t, err)
 	}
 	since := map[int32]int64{}
-	listed.Each(func(o kadm.ListedOffset) { since[o.Partition] = o.Offset + l.first(topic) })
+	listed.Each(func(o kadm.ListedOffset) { since[o.Partition] = o.Offset + l.ContinuedFrom(topic) })
 	return since, nil
 }
 
@@ -278,7 +278,7 @@ func (l *Log) Stable(ctx context.Context, topic string) (map[int32]int64, error)
 		return nil, fmt.Errorf("cannot list the offsets of topic %s: %w", topic, err)
 	}
 	stable := map[int32]int64{}
-	listed.Each(func(o kadm.ListedOffset) { stable[o.Partition] = o.Offset + l.first(topic) })
+	listed.Each(func(o kadm.ListedOffset) { stable[o.Partition] = o.Offset + l.ContinuedFrom(topic) })
 	return stable, nil
 }
 
@@ -292,7 +292,7 @@ func (l *Log) directStable(topic string) (stable map[int32]int64, ok bool) {
 	stable = make(map[int32]int64, t.Partitions)
 	for p := range t.Partitions {
 		_, end, err := l.opts.Server.Stable(topic, p)
-		stable[p], ok = end+l.first(topic), ok && err == nil
+		stable[p], ok = end+l.ContinuedFrom(topic), ok && err == nil
 	}
 	return stable, ok
 }
@@ -323,7 +323,7 @@ func (l *Log) GroupOffsets(ctx context.Context, group, topic string) (map[int32]
 	offsets := map[int32]int64{}
 	for _, o := range got.Offsets()[topic] {
 		if o.At >= 0 {
-			offsets[o.Partition] = o.At + l.first(topic)
+			offsets[o.Partition] = o.At + l.ContinuedFrom(topic)
 		}
 	}
 	return offsets, got.Error()

@@ -22,6 +22,16 @@ type Record = kgo.Record
 // Header is a header of a record.
 type Header = kgo.RecordHeader
 
+// HeaderValue returns the value of a record's first header with a name, or nil.
+func HeaderValue(r *Record, name string) []byte {
+	for i := range r.Headers {
+		if r.Headers[i].Key == name {
+			return r.Headers[i].Value
+		}
+	}
+	return nil
+}
+
 // Options say how to reach a log.
 type Options struct {
 	// Server, when set, is a log in this process, which needs neither sockets nor

@@ -134,7 +134,7 @@ func newFetcher(l *Log, topic string, partition int32) (*fetcher, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read topic %s: %w", topic, err)
 	}
-	return &fetcher{cl: cl, topic: topic, partition: partition, leader: -1, decompress: kgo.DefaultDecompressor(), level: kgo.ReadCommitted(), wireLevel: 1, first: l.first(topic)}, nil
+	return &fetcher{cl: cl, topic: topic, partition: partition, leader: -1, decompress: kgo.DefaultDecompressor(), level: kgo.ReadCommitted(), wireLevel: 1, first: l.ContinuedFrom(topic)}, nil
 }
 
 func (f *fetcher) close() { f.cl.Close() }

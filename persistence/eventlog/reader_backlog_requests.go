@@ -101,7 +101,7 @@ func (s *backlogSource) read(p *askedPartition, got *kmsg.FetchResponseTopicPart
 	if err != nil {
 		return false
 	}
-	first := s.log.first(p.topic)
+	first := s.log.ContinuedFrom(p.topic)
 	packed := &packedRecords{raw: raw, from: p.next - first, first: first, control: s.options.control, decompressor: s.decompressor}
 	if !s.options.ReadUncommitted {
 		for _, a := range got.AbortedTransactions {

@@ -138,7 +138,7 @@ func (r *clientSource) batches(fetches kgo.Fetches) (batches []Batch, err error)
 			batches = r.failed(batches, tp, ErrNoTopic)
 			return
 		}
-		first := r.log.first(p.Topic)
+		first := r.log.ContinuedFrom(p.Topic)
 		if n := len(p.Records); n > 0 {
 			if first != 0 {
 				for _, rec := range p.Records {

@@ -139,7 +139,7 @@ func (d *directSource) read(p *directPartition, room int) (b Batch, n int, err e
 		return b, 0, kerr.UnknownTopicOrPartition
 	}
 	p.id, p.known = topic.ID, true
-	first := d.log.first(p.topic)
+	first := d.log.ContinuedFrom(p.topic)
 	from := d.log.ownOffset(p.topic, p.next)
 	ask := logserver.Read{Offset: from, MaxBytes: min(room, int(d.options.MaxPartitionBytes)), Committed: !d.options.ReadUncommitted, AtLeastOne: true}
 	ask.Topic, ask.Partition = p.topic, p.partition

@@ -152,7 +152,7 @@ func (l *Log) firstUnseen(ctx context.Context, topic string, partition int32, le
 	}
 	unseen := func(r *Record) bool {
 		at := r.Timestamp.UnixMilli()
-		if r.Attrs.TimestampType() == 1 { // the time of the append
+		if StampedByLog(r) {
 			return at > newest.Time
 		}
 		return !r.Attrs.IsTransactional() || at < earliest || at >= newest.Time

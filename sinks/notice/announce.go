@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 )
 
@@ -58,10 +59,8 @@ func announcement(p *sinks.Partition, e alarm.Event) Event {
 }
 
 func audienceOf(r *sinks.Record) (a alarm.Audience) {
-	for _, h := range r.Headers {
-		if h.Key == alarm.AudienceHeader && json.Unmarshal(h.Value, &a) != nil {
-			return alarm.Audience{}
-		}
+	if value := eventlog.HeaderValue(r, alarm.AudienceHeader); value == nil || json.Unmarshal(value, &a) != nil {
+		return alarm.Audience{}
 	}
 	return a
 }

@@ -126,11 +126,9 @@ func (in *eventsInGroup) has(e *alarm.Event, r *eventlog.Record) bool {
 
 // originOf returns when an event's alarm was raised, and whether the alarm depended on its device alone.
 func originOf(e *alarm.Event, r *eventlog.Record, rule *alarm.Stored) (raised time.Time, ok bool) {
-	for _, h := range r.Headers {
-		if h.Key == alarm.OriginHeader {
-			at, err := strconv.ParseInt(string(h.Value), 10, 64)
-			return time.UnixMilli(at), err == nil && at != 0
-		}
+	if origin := eventlog.HeaderValue(r, alarm.OriginHeader); origin != nil {
+		at, err := strconv.ParseInt(string(origin), 10, 64)
+		return time.UnixMilli(at), err == nil && at != 0
 	}
 	// An earlier release wrote the event. Only the rule's current version is known to read devices, and
 	// Since is the hub's time only if the rule has no event time.

@@ -43,22 +43,13 @@ type deviceRequests struct {
 	suspects     []string // devices that may have been deleted during a gap or a backup
 }
 
-func header(r *eventlog.Record, name string) []byte {
-	for _, h := range r.Headers {
-		if h.Key == name {
-			return h.Value
-		}
-	}
-	return nil
-}
-
 func effectOf(r *eventlog.Record) effect {
-	if len(header(r, device.HeaderModule)) > 0 {
+	if len(eventlog.HeaderValue(r, device.HeaderModule)) > 0 {
 		return noEffect
 	}
-	switch string(header(r, device.HeaderKind)) {
+	switch string(eventlog.HeaderValue(r, device.HeaderKind)) {
 	case device.KindDelete:
-		if condition := string(header(r, device.HeaderIfMatch)); condition != "" && condition != "*" {
+		if condition := string(eventlog.HeaderValue(r, device.HeaderIfMatch)); condition != "" && condition != "*" {
 			return mayDelete
 		}
 		return deletes
@@ -119,7 +110,7 @@ func (t *term) accepted(ctx context.Context, f *feed, r input.Record, does effec
 	defer cancel()
 	var asked []device.LoggedRequest
 	for _, next := range f.source.Ahead(r) {
-		if list := header(next, device.HeaderRefusalList); len(list) > 0 {
+		if list := eventlog.HeaderValue(next, device.HeaderRefusalList); len(list) > 0 {
 			asked = append(asked, device.LoggedRequest{Offset: next.Offset, RefusalList: string(list)})
 		}
 	}
