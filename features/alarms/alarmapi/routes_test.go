@@ -98,11 +98,11 @@ func (g *rig) Status(context.Context) (s engine.Status, err error) {
 }
 
 func (g *rig) Acknowledge(_ context.Context, rule, key, by, note string) (alarm.Alarm, error) {
-	return g.tracker.Acknowledge(rule, key, by, note, g.tick())
+	return g.tracker.Acknowledge(nil, rule, key, by, note, g.tick())
 }
 
 func (g *rig) AcknowledgeAll(_ context.Context, rule, by, note string) (int, error) {
-	n, _, err := g.tracker.AcknowledgeAll(rule, by, note, g.tick())
+	n, _, err := g.tracker.AcknowledgeAll(nil, rule, by, note, g.tick())
 	return n, err
 }
 

@@ -197,10 +197,10 @@ func answerFrom(t *tracker.Tracker, q *request, now windows.Tick) (r response) {
 			r.Status.Rules = append(r.Status.Rules, RuleStatus{RuleStatus: s})
 		}
 	case opAcknowledge:
-		r.Alarm, err = t.AcknowledgeOf(q.members, q.Rule, q.Key, q.By, q.Note, now)
+		r.Alarm, err = t.Acknowledge(q.members, q.Rule, q.Key, q.By, q.Note, now)
 	case opAcknowledgeAll:
 		var done bool
-		r.Count, done, err = t.AcknowledgeAllOf(q.members, q.Rule, q.By, q.Note, now)
+		r.Count, done, err = t.AcknowledgeAll(q.members, q.Rule, q.By, q.Note, now)
 		r.More = !done
 	case opMute:
 		until := now + windows.Ticks(q.For)

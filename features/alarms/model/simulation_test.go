@@ -130,7 +130,7 @@ func (s *simulation) take(step Step) {
 		if s.catchUp(); step.Kind == Mute {
 			_ = s.tracker.Mute(step.Rule.Name, step.Key, tick(step.Until), tick(s.now))
 		} else {
-			_, _ = s.tracker.Acknowledge(step.Rule.Name, step.Key, "ada", "", tick(s.now))
+			_, _ = s.tracker.Acknowledge(nil, step.Rule.Name, step.Key, "ada", "", tick(s.now))
 		}
 		s.commit()
 	}

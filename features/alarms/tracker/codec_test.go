@@ -11,7 +11,7 @@ func fullState(t *testing.T) *harness {
 	h.send(1, "a", "hot")
 	h.send(1, "b", "hot")
 	h.advance(70)
-	if _, err := h.Acknowledge("hot", "a", "ana", "on the way", at(71)); err != nil {
+	if _, err := h.Acknowledge(nil, "hot", "a", "ana", "on the way", at(71)); err != nil {
 		t.Fatal(err)
 	}
 	for _, key := range []string{"", "a"} {

@@ -158,7 +158,7 @@ func TestASinkHearsWholeIncidentsInAnyOrderOfSteps(t *testing.T) {
 			case n < 5:
 				p.send(p.now, "d", []string{"hot", "cool"}[n%2])
 			case n < 6:
-				_, _ = p.Acknowledge("hot", "d", "ana", "", at(p.now)) // the alarm may be inactive
+				_, _ = p.Acknowledge(nil, "hot", "d", "ana", "", at(p.now)) // the alarm may be inactive
 			case n < 8:
 				p.must(p.Mute("hot", []string{"", "d"}[n%2], at(p.now+random.IntN(20)-4), at(p.now)))
 			case n < 10:

@@ -29,7 +29,7 @@ func TestNoCallerTakesTheMemoryOfOtherRules(t *testing.T) {
 			for i := range 1000 {
 				h.send(1, fmt.Sprint(i), "hot")
 			}
-			if _, _, err := h.AcknowledgeAll("hot", "ada", strings.Repeat("x", 100), at(1)); !errors.Is(err, ErrNoMemory) {
+			if _, _, err := h.AcknowledgeAll(nil, "hot", "ada", strings.Repeat("x", 100), at(1)); !errors.Is(err, ErrNoMemory) {
 				h.t.Errorf("acknowledging with a note: %v", err)
 			}
 			var key string
@@ -38,7 +38,7 @@ func TestNoCallerTakesTheMemoryOfOtherRules(t *testing.T) {
 					break
 				}
 			}
-			if _, err := h.Acknowledge("hot", key, "ada", "", at(1)); err != nil {
+			if _, err := h.Acknowledge(nil, "hot", key, "ada", "", at(1)); err != nil {
 				h.t.Errorf("acknowledging without a note: %v", err)
 			}
 		},

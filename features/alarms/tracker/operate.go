@@ -24,12 +24,8 @@ func (t *Tracker) findRule(name string) (*Rule, error) {
 
 // Acknowledge records that a user has seen an active alarm, and returns the alarm. An alarm that is
 // acknowledged already stays as it is, so a request can safely be repeated.
-func (t *Tracker) Acknowledge(rule, key, by, note string, now windows.Tick) (alarm.Alarm, error) {
-	return t.AcknowledgeOf(nil, rule, key, by, note, now)
-}
-
-// AcknowledgeOf is like Acknowledge, but finds only the alarms of a group of devices.
-func (t *Tracker) AcknowledgeOf(m Members, rule, key, by, note string, now windows.Tick) (alarm.Alarm, error) {
+// Only the alarms of the members are found.
+func (t *Tracker) Acknowledge(m Members, rule, key, by, note string, now windows.Tick) (alarm.Alarm, error) {
 	r, err := t.findRule(rule)
 	if err != nil {
 		return alarm.Alarm{}, err
@@ -46,14 +42,9 @@ func (t *Tracker) AcknowledgeOf(m Members, rule, key, by, note string, now windo
 	return e.describe(now), nil
 }
 
-// AcknowledgeAll acknowledges the active alarms of a rule, and returns how many were not acknowledged
-// before. If done is false, the caller must commit and repeat the call.
-func (t *Tracker) AcknowledgeAll(rule, by, note string, now windows.Tick) (count int, done bool, err error) {
-	return t.AcknowledgeAllOf(nil, rule, by, note, now)
-}
-
-// AcknowledgeAllOf is like AcknowledgeAll, but acknowledges only the alarms of a group of devices.
-func (t *Tracker) AcknowledgeAllOf(m Members, rule, by, note string, now windows.Tick) (count int, done bool, err error) {
+// AcknowledgeAll acknowledges the members' active alarms of a rule, and returns how many were not
+// acknowledged before. If done is false, the caller must commit and repeat the call.
+func (t *Tracker) AcknowledgeAll(m Members, rule, by, note string, now windows.Tick) (count int, done bool, err error) {
 	r, err := t.findRule(rule)
 	if err != nil {
 		return 0, true, err

@@ -160,7 +160,7 @@ func TestAVersionOfARuleBringsItsMuteOnce(t *testing.T) {
 
 func TestAcknowledgeAndMute(t *testing.T) {
 	h := newHarness(t, Options{}, hot(""))
-	if _, err := h.Acknowledge("hot", "d", "ana", "", at(0)); !errors.Is(err, ErrNotActive) {
+	if _, err := h.Acknowledge(nil, "hot", "d", "ana", "", at(0)); !errors.Is(err, ErrNotActive) {
 		t.Errorf("without an alarm: %v", err)
 	}
 	if err := h.Mute("cold", "", at(9), at(0)); !errors.Is(err, ErrNoRule) {
@@ -173,7 +173,7 @@ func TestAcknowledgeAndMute(t *testing.T) {
 	h.send(1, "other", "hot")
 	for _, note := range []string{"on the way", "again"} {
 		h.restart(at(2), 2)
-		if a, err := h.Acknowledge("hot", "d", "ana", note, at(2)); err != nil || a.Note != "on the way" || !a.Muted {
+		if a, err := h.Acknowledge(nil, "hot", "d", "ana", note, at(2)); err != nil || a.Note != "on the way" || !a.Muted {
 			t.Fatalf("%+v, %v", a, err)
 		}
 	}
