@@ -64,7 +64,7 @@ func (a *Admin) getDevice(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	if err := a.view(ctx, c).HideParents(&e.Identity); err != nil {
+	if err := a.View(ctx, c).HideParents(&e.Identity); err != nil {
 		return err
 	}
 	return a.replyDevice(c, http.StatusOK, e)

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/api/export"
-	"github.com/gemello/gemello/api/ingroup"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group/protect"
@@ -64,7 +63,7 @@ func (a *Admin) forbidden(err error) error {
 
 // checkJob refuses a limited user's job that could reveal a hidden gateway, or change a protected tag.
 func (a *Admin) checkJob(ctx context.Context, c *rest.Call, j *device.Job) error {
-	if err := a.view(ctx, c).CheckStored(j.Condition); err != nil || j.Type != device.JobTwin {
+	if err := a.View(ctx, c).CheckStored(j.Condition); err != nil || j.Type != device.JobTwin {
 		return err
 	}
 	tags, err := protect.Patched(j.Twin)
@@ -74,9 +73,6 @@ func (a *Admin) checkJob(ctx context.Context, c *rest.Call, j *device.Job) error
 	j.WritableTags = c.User.WritableTags
 	return a.checkTags(ctx, c, device.Ref{}, tags)
 }
-
-// View returns what the user of a call can see, for the routes of features.
-func (a *Admin) View(ctx context.Context, c *rest.Call) *ingroup.View { return a.view(ctx, c) }
 
 // checkModule refuses a gateway's system modules to a limited user.
 func (a *Admin) checkModule(c *rest.Call, moduleID string) error {

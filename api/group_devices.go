@@ -16,8 +16,8 @@ type GroupDevices interface {
 	StatisticsWhere(ctx context.Context, condition query.Expr) (device.Statistics, error)
 }
 
-// view returns what the user of a call can see. It is nil, which shows everything, unless the user is limited.
-func (a *Admin) view(ctx context.Context, c *rest.Call) *ingroup.View {
+// View returns what the user of a call can see. It is nil, which shows everything, unless the user is limited.
+func (a *Admin) View(ctx context.Context, c *rest.Call) *ingroup.View {
 	return ingroup.NewView(c.Group, func(deviceID string) (bool, error) {
 		if a.o.Groups == nil {
 			return false, rest.ErrNotYet
@@ -35,7 +35,7 @@ func (a *Admin) identities(ctx context.Context, c *rest.Call, after string, limi
 		return nil, rest.ErrNotYet
 	}
 	entries, err := a.o.GroupDevices.IdentitiesWhere(ctx, c.Group.Condition().Where, after, limit)
-	view := a.view(ctx, c)
+	view := a.View(ctx, c)
 	for i := 0; err == nil && i < len(entries); i++ {
 		err = view.HideParents(&entries[i].Identity)
 	}
@@ -71,7 +71,7 @@ func (a *Admin) statusOfGroup(ctx context.Context, g *group.Group, whole *Status
 
 // replyTwin answers with a twin as the user can see it.
 func (a *Admin) replyTwin(ctx context.Context, c *rest.Call, d device.Document) error {
-	if err := a.view(ctx, c).HideOthers(&d); err != nil {
+	if err := a.View(ctx, c).HideOthers(&d); err != nil {
 		return err
 	}
 	return replyTwin(c, d)
@@ -82,7 +82,7 @@ func (a *Admin) queriesOf(c *rest.Call) Queries {
 	if c.Group == nil || a.o.Queries == nil {
 		return a.o.Queries
 	}
-	return groupQueries{a.o.Queries, func(ctx context.Context) *ingroup.View { return a.view(ctx, c) }}
+	return groupQueries{a.o.Queries, func(ctx context.Context) *ingroup.View { return a.View(ctx, c) }}
 }
 
 type groupQueries struct {

@@ -95,7 +95,7 @@ func (a *Admin) listRefusals(ctx context.Context, c *rest.Call) error {
 		slices.SortStableFunc(list, func(a, b RefusedSignIn) int { return b.Time.Compare(a.Time) })
 	}
 	begins := func(id string) (time.Time, error) { return a.pastBegins(ctx, c, id) }
-	if list, err = refusalsOf(a.view(ctx, c), begins, list, wanted); err != nil {
+	if list, err = refusalsOf(a.View(ctx, c), begins, list, wanted); err != nil {
 		return err
 	}
 	a.markResolved(ctx, list)
