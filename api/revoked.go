@@ -30,7 +30,7 @@ func (h NonAdminHub) checkCreation(ctx context.Context, ref device.Ref) error {
 	if revoked, err := h.Revoked(ctx, ref.Device); err != nil || !revoked {
 		return err
 	}
-	// The registry is not left to refuse an existing device, because a deletion could come in between.
+	// An existing device is refused here, because it could be deleted before the registry sees the request.
 	if _, err := h.Identity(ctx, ref); err == nil {
 		return fmt.Errorf("device %s already exists%.0w", ref.Device, device.ErrExists)
 	} else if !isNotFound(err) {

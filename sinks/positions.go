@@ -58,7 +58,7 @@ const (
 	trailPrefix = "sink/2 "
 )
 
-// never is the first offset with a fingerprint until all nodes are upgraded.
+// never is the value of fingerprintsFrom until all nodes are upgraded, so that no record has a fingerprint.
 const never = math.MaxInt64
 
 func (w *Worker) upgraded() bool { return w.o.Upgraded != nil && w.o.Upgraded() }

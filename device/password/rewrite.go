@@ -28,7 +28,7 @@ type place struct {
 	// far more memory than the document.
 	path, parent pathHash
 	depth        int  // the number of names
-	astray       bool // the path has left the way to the passwords that a gateway uses
+	astray       bool // the path differs from usedPath
 }
 
 type pathHash [sha256.Size]byte

@@ -8,7 +8,7 @@ import (
 
 // plainRequest begins the only request that the HTTPS port answers without TLS: the download of a
 // certificate revocation list. Such a list is signed, and verifiers do not fetch it over TLS, because that
-// would need another revocation check (RFC 5280, section 8). A port of its own would have to be opened in
+// would need another revocation check (RFC 5280, section 8). A separate port would have to be opened in
 // every firewall and load balancer.
 const plainRequest = "GET /crl/"
 

@@ -14,11 +14,9 @@ import (
 
 // Notifier is the part of an alarm sink that does not depend on the destination.
 type Notifier struct {
-	// Send delivers one message, and has timeouts of its own.
-	//
-	// If its error wraps sinks.ErrRefused, the events are sent again in
-	// smaller notices, and a single event becomes a dead letter. A summary cannot be split, so it is
-	// sent again as after any other error.
+	// Send delivers one message, and must set its own timeouts. If its error wraps sinks.ErrRefused,
+	// the events are sent again in smaller notices, and a single event becomes a dead letter. A summary
+	// cannot be split, so it is sent again as after any other error.
 	Send    func(ctx context.Context, p *sinks.Partition, n *Notice) (Receipt, error)
 	Pace    Pace
 	Inquire Inquirer // nil: the sink sends no announcements

@@ -43,7 +43,7 @@ type request struct {
 	Note    string         `json:"note,omitempty"`
 	For     time.Duration  `json:"for,omitempty"`
 	Inquiry alarm.Inquiry  `json:"inquiry,omitzero"`
-	// Group is the condition of a group of devices, to which a list, a status or acknowledge-all is limited.
+	// Group is the condition of a group of devices, to which a list, a status or an acknowledgement is limited.
 	Group   string          `json:"group,omitempty"`
 	members tracker.Members // of Group, on the node that answers
 }

@@ -30,7 +30,7 @@ type entry struct {
 	deviceID string
 	values   []byte
 	ack      *acknowledgement // nil until the alarm is acknowledged
-	// listeners is nil unless the alarm is active. It is not nil if the alarm is known to have no listener.
+	// listeners is nil unless the alarm is active. An empty list means that no sink has heard of the alarm.
 	listeners []listener
 
 	mutedUntil windows.Tick

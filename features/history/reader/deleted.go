@@ -13,7 +13,7 @@ import (
 //
 // The log can still have records whose files were deleted. The manifest does not know their offsets, and
 // a file that remains can overlap a deleted file in time. So the range is divided by time, and no record
-// is read twice: the log supplies the period from its oldest record to the begin of the history, and the
+// is read twice: the log supplies the period from its oldest record to the start of the history, and the
 // files supply the periods before and after.
 func (q *query) copiedParts(ctx context.Context) ([]history.Part, manifest.Begin, error) {
 	fromFiles := func(f history.Filter) []history.Part {

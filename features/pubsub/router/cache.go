@@ -15,7 +15,7 @@ type chunk struct {
 	messages    []*bus.Message
 	bytes       int64
 	// start is 0 unless the chunk has only the messages that were copied. It is then where the log began,
-	// and round is Before of those copies.
+	// and round is state.Copies.Before of the round that made the copies.
 	start, round int64
 }
 

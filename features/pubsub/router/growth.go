@@ -11,7 +11,7 @@ import (
 const (
 	// batchOverhead is what the log adds to a record that is alone in its batch.
 	batchOverhead = 72
-	// samplesPerLog is for how many evenly spaced bytes of a full log the writer is known.
+	// samplesPerLog is how often the writer is sampled while the log grows by its full size.
 	samplesPerLog = 256
 )
 

@@ -15,7 +15,7 @@ import (
 // maxLoaders is how many reads of the log may be in progress for subscribers that have fallen behind.
 const maxLoaders = 4
 
-// load is read for a subscriber. It uses the cache.
+// load is like Router.read, but uses the cache and limits the reads that run at a time.
 func (r *Router) load(ctx context.Context, offset int64) (chunk, error) {
 	select {
 	case r.loaders <- struct{}{}:

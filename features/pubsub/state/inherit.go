@@ -16,7 +16,7 @@ type Queue struct {
 	Backlog      Spans         `json:"backlog,omitempty"`
 }
 
-// maxInherited is the number of queues from which on a session merges those of the same share group.
+// maxInherited is the number of queues at which a session begins to merge the queues of the same share group.
 const maxInherited = 32
 
 // unacknowledged returns a queue's backlog with its messages in flight. The session's own queue has the ID

@@ -102,7 +102,7 @@ type Saved struct {
 }
 
 // AsksForSave reports whether the record is a node's request that the leader save without delay. The request
-// has no kind of its own, because older nodes would not know that kind.
+// is not a separate kind of record, because older nodes would not know that kind.
 func (s Saved) AsksForSave() bool { return s.Position == 0 }
 
 // Upgrade says that all nodes know copies, inherited queues and superseded wills. It is a record, because

@@ -66,7 +66,7 @@ func (c *carrier) readSize(ctx context.Context) {
 	}
 }
 
-// carry runs a round of copying if that is due, and moves the offset from which on the queues need the log.
+// carry runs a round of copying if that is due, and updates the oldest offset that the queues need.
 func (c *carrier) carry(ctx context.Context, heldBack bool) error {
 	s, now, maxAge := c.s, c.s.o.Router.Now(), c.s.o.LogTopic.Retention
 	_, logBytes := c.router.Applied()
