@@ -100,11 +100,8 @@ type Registries []Registry
 
 // For returns the account for the registry that holds an image, and whether there is one.
 func (rs Registries) For(image string) (Registry, bool) {
-	host := "docker.io"
-	// This is Docker's rule. With any other rule, a registry could get the password of another one.
-	if first, _, ok := strings.Cut(image, "/"); ok && (strings.ContainsAny(first, ".:") || first == "localhost" || first != strings.ToLower(first)) {
-		host = RegistryHost(first)
-	}
+	first, _, _ := strings.Cut(QualifyImage(image), "/")
+	host := RegistryHost(first)
 	for _, r := range rs {
 		if RegistryHost(r.Address) == host {
 			return r, true

@@ -24,6 +24,15 @@ func SplitImage(image string) (repository, tag string, err error) {
 	return parts[1], cmp.Or(parts[3], parts[2], "latest"), nil
 }
 
+// QualifyImage returns an image name that begins with its registry, which is Docker Hub by default.
+func QualifyImage(image string) string {
+	// This is Docker's rule. With any other rule, a registry could get the password of another one.
+	if first, _, ok := strings.Cut(image, "/"); ok && (strings.ContainsAny(first, ".:") || first == "localhost" || first != strings.ToLower(first)) {
+		return image
+	}
+	return "docker.io/" + image
+}
+
 // lowerImagePath returns an image name with its path in lower case. People name an image after its
 // module, as in acme/edge-Simulator, but registries have only lower-case paths, so such a name has one
 // possible meaning. The tag keeps its case, and so does the part before the first slash, in which

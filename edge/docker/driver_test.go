@@ -101,6 +101,25 @@ func TestPull(t *testing.T) {
 	}
 }
 
+func TestPullWithAPasswordNamesTheRegistry(t *testing.T) {
+	e := newMockEngine(t)
+	d := New(Options{Engine: e.socket})
+	accounts := manifest.Registries{{Address: "https://index.docker.io/v1/", Username: "u", Password: "p"}}
+	for image, want := range map[string]string{
+		"app:1":              "docker.io/app 1 {",
+		"me/app:1":           "docker.io/me/app 1 {",
+		"docker.io/me/app:1": "docker.io/me/app 1 {",
+	} {
+		e.with(func() { e.pulls = nil })
+		must(t, d.Prepare(t.Context(), manifest.Module{Image: image}, accounts))
+		e.with(func() {
+			if len(e.pulls) != 1 || !strings.HasPrefix(e.pulls[0], want) {
+				t.Errorf("%s: pulled %q, want the prefix %q", image, e.pulls, want)
+			}
+		})
+	}
+}
+
 func TestRestartKeepsAndChangeReplacesTheContainer(t *testing.T) {
 	e := newMockEngine(t)
 	d, spec := New(Options{Engine: e.socket, Gateway: "hub/gw1"}), newSpec("m", "{}")

@@ -83,6 +83,9 @@ func (d *Driver) pullImage(ctx context.Context, m manifest.Module, registries ma
 	if ok {
 		auth, _ := json.Marshal(map[string]string{"username": account.Username, "password": account.Password, "serveraddress": account.Address})
 		r.auth = base64.URLEncoding.EncodeToString(auth)
+		// Podman can resolve a short name to another registry, such as that of a local image, and sends
+		// the password there whatever serveraddress says.
+		r.query.Set("fromImage", manifest.QualifyImage(repository))
 	}
 	d.o.Logger.Info("pulling an image", "module", m.Name, "image", m.Image)
 	if err := d.pull(ctx, r, maxSilence); err != nil {
