@@ -57,7 +57,7 @@ func newUserUpdateCmd(a *app) *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		Example: "gemello user update ana --topics 'temperature*,humidity'\n" +
 			"gemello user update milan-ops --devices \"tags.site IN ['milan', 'turin']\"\n" +
-			"gemello user update milan-ops --role viewer --clear-devices",
+			"gemello user update milan-ops --clear-devices --clear-writable-tags",
 	}
 	f, rights := addAdminFlags(a, cmd), addRightsFlags(cmd)
 	clearTopics := cmd.Flags().Bool("clear-topics", false, "remove the user's topic patterns")
