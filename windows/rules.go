@@ -18,11 +18,14 @@ const (
 	// Rules3 decompresses payloads, and lets pipelines read CSV and CBOR. They are the rules of 8f530b4f.
 	Rules3 Rules = 3
 	// Rules4 makes MIN and MAX return one of their inputs, and matches two spellings of one time
-	// in a join. It is the first version that a pipeline's definition names.
+	// in a join. It is the first version that a pipeline's definition names, and that of b9b78e02.
 	Rules4 Rules = 4
+	// Rules5 keeps a fast clock from advancing a shared watermark, lets a pipeline follow the progress
+	// of the pipeline that it reads, and prefers numbers to text in MIN, MAX and sorting.
+	Rules5 Rules = 5
 
 	// NewestRules is the newest version that this build knows.
-	NewestRules = Rules4
+	NewestRules = Rules5
 )
 
 // OrNewest returns r, or NewestRules if r is zero.

@@ -13,6 +13,7 @@ const (
 	Rules2 = windows.Rules2
 	Rules3 = windows.Rules3
 	Rules4 = windows.Rules4
+	Rules5 = windows.Rules5
 
 	NewestRules = windows.NewestRules
 )
