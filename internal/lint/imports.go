@@ -26,7 +26,7 @@ var directions = []direction{
 		why: "it is at the bottom, so that everything may build on it"},
 	{from: []string{"console"}, not: []string{"..."}, but: []string{"internal/share", "internal/turns"},
 		why: "it serves pages, which reach the hub only through the admin API"},
-	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "windows/geo", "windows/graph", "windows/timezone", "internal/jsonscan", "internal/regexcost", "internal/spelling"},
+	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "windows/geo", "windows/graph", "windows/remark", "windows/timezone", "internal/jsonscan", "internal/regexcost", "internal/spelling"},
 		why: "text to plan is a pure function"},
 	{from: []string{"windows/rowstore"}, not: []string{"..."}, but: []string{"windows", "windows/stage"},
 		why: "every stream operator builds on it"},

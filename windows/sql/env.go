@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // MaxRowErrors bounds the errors that one row reports.
@@ -43,6 +44,8 @@ type Env struct {
 	Functions Functions
 	// Tables has the reference data. Without it, joins with reference data give no rows.
 	Tables *Tables
+	// Remarks receives the values that expressions do not use as they were sent. It may be nil.
+	Remarks remark.Reporter
 	// KeyFloats belongs to the key that Query.AppendKey gave last.
 	KeyFloats windows.KeyFloats
 

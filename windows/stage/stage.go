@@ -1,6 +1,9 @@
 package stage
 
-import "github.com/gemello/gemello/windows"
+import (
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
+)
 
 // A Stage is a stream operator on one partition. Like its core, it is deterministic and belongs
 // to one goroutine.
@@ -75,6 +78,8 @@ type Storage struct {
 	Unsaved *int64
 	// Work is how the stage lets its core pause in a long Advance.
 	Work Work
+	// Remarks receives the values that the stage leaves out. It may be nil.
+	Remarks remark.Reporter
 }
 
 // Work counts a unit of work that may emit nothing, such as a row, a timer or a comparison. Every loop
