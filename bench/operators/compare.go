@@ -83,8 +83,8 @@ func Compare(ctx context.Context, o CompareOptions, out io.Writer) error {
 type comparison struct {
 	*run
 	minutes int
-	// from is where replays start. A replay of twin columns cannot start before the twin history, so
-	// the event times begin after this time, and run ahead of the clock.
+	// from is where the event times and the replays start. All event times are in the past, because a
+	// time that is ahead of the clock closes no window.
 	from  time.Time
 	sites []map[string]string // the reference data, with a row for each device
 }
@@ -110,8 +110,8 @@ func (c *comparison) prepare(ctx context.Context, devices int) error {
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	c.from = time.Now().UTC()
-	if err := sendTelemetry(ctx, c.node.Address("mqtt"), logins, c.from.Truncate(time.Minute).Add(time.Minute), c.minutes); err != nil {
+	c.from = time.Now().UTC().Truncate(time.Minute).Add(-2*time.Hour - time.Duration(c.minutes)*time.Minute)
+	if err := sendTelemetry(ctx, c.node.Address("mqtt"), logins, c.from, c.minutes); err != nil {
 		return err
 	}
 	return c.node.Rest(ctx)
@@ -120,7 +120,7 @@ func (c *comparison) prepare(ctx context.Context, devices int) error {
 // measure returns the CPU time of the node from the moment a query is applied until its last row is
 // committed. name is that of both the pipeline and its result topic.
 func (c *comparison) measure(ctx context.Context, q query, name string) (time.Duration, error) {
-	spec := map[string]any{"query": fmt.Sprintf(q.text, name), "late": tolerance.String(), "early": tolerance.String(), "outOfOrder": (burst * time.Second).String()}
+	spec := map[string]any{"query": fmt.Sprintf(q.text, name), "late": tolerance.String(), "outOfOrder": (burst * time.Second).String()}
 	if q.sites {
 		spec["references"] = map[string]any{"sites": map[string]any{"rows": c.sites}}
 	}
@@ -134,12 +134,9 @@ func (c *comparison) measure(ctx context.Context, q query, name string) (time.Du
 	}
 	rows := map[string]int{}
 	err := c.awaitRows(ctx, name, len(c.sites)*c.minutes, func() error { return nil }, func(text []byte) error {
-		var row struct {
-			DeviceID string
-			N        int
-		}
+		var row result
 		err := json.Unmarshal(text, &row)
-		if rows[row.DeviceID]++; err != nil || row.N != q.n || rows[row.DeviceID] > c.minutes {
+		if rows[row.DeviceID]++; err != nil || row.N != q.n || rows[row.DeviceID] > c.minutes || q.valid != nil && !q.valid(row, rows[row.DeviceID] == 1) {
 			return fmt.Errorf("the query wrote the unexpected row %.200s", text)
 		}
 		return nil
