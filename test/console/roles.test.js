@@ -150,7 +150,7 @@ test('a viewer finds no control that changes anything', async (t) => {
   for (const place of places) {
     found.push(...(await changing(page, place)).map((name) => `${place}: ${name}`));
     equal(
-      await page.locator('main .problem:has(code)').count(),
+      await page.locator('main .problem[data-status]').count(),
       0,
       `${place} shows a failed request`,
     );

@@ -105,7 +105,7 @@ export function quote(word) {
 /** What went wrong, why, and what to do, with its tracking ID if the log has that ID. @param {unknown} error @param {() => void} [retry] */
 export const problem = (error, retry) => {
   const f = error instanceof Failure ? error : null, message = error instanceof Error ? error.message : String(error);
-  return h('div', { class: f?.status === 501 ? 'problem yet' : 'problem', role: 'alert' },
+  return h('div', { class: f?.status === 501 ? 'problem yet' : 'problem', role: 'alert', 'data-status': f?.status },
     h('p', {}, f?.status === 501 ? 'This hub does not support this feature: ' : '', message, f?.expected && ` Expected: ${f.expected}.`),
     f?.logged && !message.includes(`ID ${f.trackingId}`) && h('p', {}, h('small', {}, 'For details, search the node’s log for the tracking ID ', h('code', {}, f.trackingId))),
     retry && h('button', { type: 'button', click: retry }, 'Try again'));

@@ -76,7 +76,7 @@ test('a campaign with a bad version halts, and an operator steers it', async (t)
   await upload(Buffer.from(privateKey.export({ type: 'pkcs8', format: 'pem' })));
   await shows(page, '.problem', 'board.sig is not a signature');
   await upload(sign('sha256', Buffer.from('other content'), privateKey));
-  await shows(page, '.problem:has(code)', 'signature');
+  await shows(page, '.problem[data-status]', 'signature');
   await upload(sign('sha256', IMAGE, privateKey));
   await shows(page, 'tr:has-text("board:2.0")', /Checked by the hub/);
 
@@ -123,7 +123,7 @@ test('a campaign with a bad version halts, and an operator steers it', async (t)
   await viewer.close();
 
   await click(page, 'Resume');
-  await shows(page, '.problem:has(code)', 'failed');
+  await shows(page, '.problem[data-status]', 'failed');
   await page.getByLabel('New failure limit').fill('100');
   await click(page, 'Resume');
   await status(page, 'Running');
