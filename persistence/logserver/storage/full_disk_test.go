@@ -35,6 +35,16 @@ func values(t *testing.T, l *Log, tp TopicPartition) []string {
 	return out
 }
 
+// isAtRest reports whether the database is healthy, and has no work under way that could still fail.
+func isAtRest(l *Log) (atRest bool) {
+	_ = l.engine.view(func(db *pebble.DB) error {
+		m := db.Metrics()
+		atRest = m.Flush.NumInProgress+m.Compact.NumInProgress == 0 && !l.engine.readOnly && !l.engine.fs.isCut.Load()
+		return nil
+	})
+	return atRest && l.Trouble() == nil
+}
+
 // TestTheDiskMayBeFullAsOftenAsItLikes ends the room at another place each time: in
 // the write-ahead log, in a flush, in the table of contents, in an opening.
 func TestTheDiskMayBeFullAsOftenAsItLikes(t *testing.T) {
@@ -71,7 +81,8 @@ func TestTheDiskMayBeFullAsOftenAsItLikes(t *testing.T) {
 		_ = l.engine.view(func(db *pebble.DB) error { _, err := db.AsyncFlush(); return err })
 	}
 	q.SetFree(gib)
-	eventually(t, func() bool { return l.Trouble() == nil })
+	// The last flush may have failed although the log has not noticed yet, so Trouble alone proves nothing.
+	eventually(t, func() bool { return isAtRest(l) })
 	if got := values(t, l, tp); !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
