@@ -55,7 +55,7 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	n, from, err := past.StartWithReadings(ctx, o.history(), dir)
+	n, from, err := past.StartWithReadings(ctx, o.history(), dir, o.register)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 	for i := 0; i < o.Devices; i += o.Sites {
 		s.devices = append(s.devices, past.DeviceID(i))
 	}
-	if err := o.register(ctx, n); err != nil {
+	if err := n.Rest(ctx); err != nil {
 		return errors.Join(n.Failure(), err)
 	}
 	admin := user{Client: n.Admin}
@@ -92,7 +92,7 @@ func (o *Options) register(ctx context.Context, n *bench.Node) error {
 	if err := g.Wait(); err != nil {
 		return fmt.Errorf("cannot create the devices: %w", err)
 	}
-	return n.Rest(ctx)
+	return nil
 }
 
 func createLimited(ctx context.Context, admin user) (user, error) {

@@ -40,6 +40,11 @@ func (r *run) writeFiles(ctx context.Context) (size int64, err error) {
 		return 0, err
 	}
 	n.Close()
+	return r.importReadings(ctx)
+}
+
+// importReadings is writeFiles for a hub that exists and is stopped.
+func (r *run) importReadings(ctx context.Context) (size int64, err error) {
 	hubID, err := os.ReadFile(filepath.Join(r.dir, "data", datadir.HubIDFile))
 	if err != nil {
 		return 0, err

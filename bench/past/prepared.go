@@ -2,21 +2,36 @@ package past
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"time"
 
 	"github.com/gemello/gemello/bench"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // StartWithReadings starts a node in dir whose history has the generated readings, for another workload.
-// It does not register the devices. It returns the node, and a time before the first reading. The
-// options must be valid.
-func StartWithReadings(ctx context.Context, o Options, dir string) (*bench.Node, time.Time, error) {
+// It returns the node, and a time before the first reading. The options must be valid.
+//
+// All readings arrive in the second after register has created the devices, because a limited user sees
+// nothing that is older than its device.
+func StartWithReadings(ctx context.Context, o Options, dir string, register func(context.Context, *bench.Node) error) (*bench.Node, time.Time, error) {
 	r := &run{Options: o, dir: dir, location: filepath.Join(dir, "history"), fleet: newFleet(&o, time.Now())}
-	if _, err := r.writeFiles(ctx); err != nil {
+	n, err := r.startWith(ctx, "--history.location", "off")
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	err = errors.Join(register(ctx, n), n.Failure())
+	r.fleet.start, r.fleet.span = time.Now(), time.Second
+	n.Close()
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	pause.For(ctx, r.fleet.span)
+	if _, err := r.importReadings(ctx); err != nil {
 		return nil, time.Time{}, fmt.Errorf("cannot write the history files: %w", err)
 	}
-	n, err := r.startNode(ctx)
+	n, err = r.startNode(ctx)
 	return n, r.fleet.start, err
 }

@@ -25,9 +25,10 @@ const (
 // must be. Each measured value is random within a wide range, which compresses worse than the slowly
 // changing values of real sensors.
 type fleet struct {
-	devices, days int
-	each          int       // readings of each device
-	start         time.Time // midnight before the first reading
+	devices int
+	each    int           // readings of each device
+	start   time.Time     // before the first reading
+	span    time.Duration // from start until after the last reading
 
 	bodyBytes int64
 	hottest   []int // by device, in hundredths of a degree
@@ -35,7 +36,7 @@ type fleet struct {
 
 func newFleet(o *Options, now time.Time) *fleet {
 	return &fleet{
-		devices: o.Devices, days: o.Days, each: o.Readings / o.Devices, hottest: make([]int, o.Devices),
+		devices: o.Devices, span: time.Duration(o.Days) * 24 * time.Hour, each: o.Readings / o.Devices, hottest: make([]int, o.Devices),
 		start: now.UTC().Truncate(24*time.Hour).AddDate(0, 0, -o.Days),
 	}
 }
@@ -54,7 +55,7 @@ func (f *fleet) rows(ctx context.Context) iter.Seq[*history.Row] {
 		places[i] = eventlog.Partition(keys[i], partitions)
 	}
 	return func(yield func(*history.Row) bool) {
-		random, spacing := rand.New(rand.NewPCG(1, 1)), float64(f.days)*dayMillis/float64(f.readings())
+		random, spacing := rand.New(rand.NewPCG(1, 1)), float64(f.span.Milliseconds())/float64(f.readings())
 		var offsets [partitions]int64
 		var row history.Row
 		for n := 0; n < f.each && ctx.Err() == nil; n++ {
