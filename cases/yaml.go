@@ -16,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/spelling"
+	"github.com/gemello/gemello/internal/yamlerror"
 	"github.com/gemello/gemello/windows/pipeline"
 )
 
@@ -44,7 +45,7 @@ func parseYAML(file string, text []byte) ([]*Case, error) {
 			break
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s: invalid YAML: %s", file, strings.TrimPrefix(err.Error(), "yaml: "))
+			return nil, fmt.Errorf("%s: invalid YAML: %s%s", file, strings.TrimPrefix(err.Error(), "yaml: "), yamlerror.Hint(text))
 		}
 		if len(doc.Content) == 0 {
 			continue

@@ -3,7 +3,6 @@ package config
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"reflect"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/internal/yamlerror"
 )
 
 // Source is where a configuration comes from: a flag wins over the environment, that
@@ -141,7 +141,7 @@ func ParseYAML(file string, b []byte) (*yaml.Node, error) {
 	case errors.Is(err, io.EOF):
 		return nil, nil
 	case err != nil:
-		return nil, Usagef("%s: invalid YAML: %v%s", file, strings.TrimPrefix(err.Error(), "yaml: "), strayBlank(b))
+		return nil, Usagef("%s: invalid YAML: %v%s", file, strings.TrimPrefix(err.Error(), "yaml: "), yamlerror.Hint(b))
 	}
 	if err := dec.Decode(&second); !errors.Is(err, io.EOF) {
 		return nil, Usagef("%s: the file contains more than one YAML document; remove the --- separator or the extra documents", file)
@@ -150,23 +150,6 @@ func ParseYAML(file string, b []byte) (*yaml.Node, error) {
 		return nil, nil
 	}
 	return doc.Content[0], nil
-}
-
-// strayBlank names the first line of a text with a blank that YAML does not take for
-// one: its parser speaks of what follows from that, in another line or in none.
-func strayBlank(text []byte) string {
-	for i, line := range strings.Split(string(text), "\n") {
-		blanks := line[:len(line)-len(strings.TrimLeft(line, " \t"))]
-		switch {
-		case strings.Contains(blanks, "\t"):
-			return fmt.Sprintf("; line %d is indented with a tab: use spaces instead", i+1)
-		case strings.Contains(line, "\u00a0"):
-			return fmt.Sprintf("; line %d contains a non-breaking space: replace it with a normal space", i+1)
-		case strings.HasPrefix(line, "```"):
-			return fmt.Sprintf("; line %d is a Markdown code fence: remove it", i+1)
-		}
-	}
-	return ""
 }
 
 // readSecrets fills secret fields from the files that their neighbours name;

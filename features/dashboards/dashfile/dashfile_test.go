@@ -71,6 +71,8 @@ func TestErrorsNameTheLineAndThePanel(t *testing.T) {
 		{"unit: °C", "unit: %", `f.yaml:20: found character that cannot start any token; put a value`},
 		{"site = @site", "site = '@site'", `f.yaml:15: panel "Heat": sql: '@site' is a text and not the variable; write @site`},
 		{"site = @site", "site = '$site'", `f.yaml:15: panel "Heat": sql: '$site' is a text and not the variable; write @site`},
+		{"range: 24h", "range:\u00a024h", "line 3 contains a non-breaking space"},
+		{"range: 24h", "\u00a0range: 24h", "f.yaml:3: the line contains a non-breaking space"},
 		{"range: 24h", "rang: 24h", `f.yaml:3: unknown key "rang"; did you mean range?`},
 		{"range: 24h", "range: soon", `f.yaml:3: range: "soon" is not a range`},
 		{"name: plant", "name: a b", `f.yaml:1: name: "a b" cannot be the name`},
@@ -158,12 +160,12 @@ func FuzzTextsSurviveAnExport(f *testing.F) {
 	})
 }
 
-func TestACodeKeepsItsLeadingZeros(t *testing.T) {
-	d, err := Parse("f.yaml", []byte("variables: [{name: line, values: [010, 09]}]"))
+func TestACodeKeepsItsZeros(t *testing.T) {
+	d, err := Parse("f.yaml", []byte("variables: [{name: line, values: [010, 09, 1.10]}]"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := d.Variables[0].Values; got[0] != "010" || got[1] != "09" {
+	if got := d.Variables[0].Values; got[0] != "010" || got[1] != "09" || got[2] != "1.10" {
 		t.Errorf("got %#v", got)
 	}
 }

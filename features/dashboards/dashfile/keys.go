@@ -33,8 +33,8 @@ func keepDatesAsText(n *yaml.Node) {
 	}
 }
 
-// leadingZero matches a code such as 010, which YAML would read as the number 8.
-var leadingZero = regexp.MustCompile(`^0\d`)
+// code matches a code or version that would lose its spelling as a number, such as 010 or 1.10.
+var code = regexp.MustCompile(`^(0\d|\d+\.\d+0$)`)
 
 func check(n *yaml.Node, t reflect.Type) (line int, err error) {
 	if t.Kind() == reflect.Pointer {
@@ -42,7 +42,7 @@ func check(n *yaml.Node, t reflect.Type) (line int, err error) {
 	}
 	expected := ""
 	switch kind := t.Kind(); {
-	case kind == reflect.Interface && leadingZero.MatchString(n.Value):
+	case kind == reflect.Interface && code.MatchString(n.Value):
 		n.Tag = "!!str"
 	case n.Tag == "!!null" || kind == reflect.Interface || n.Kind == yaml.AliasNode: // checked at its anchor
 	case (kind == reflect.Struct || kind == reflect.Map) && n.Kind != yaml.MappingNode:
@@ -63,6 +63,9 @@ func check(n *yaml.Node, t reflect.Type) (line int, err error) {
 		expected = "true or false"
 	}
 	if expected != "" {
+		if strings.Contains(n.Value, "\u00a0") {
+			expected += "; replace the non-breaking space with a normal space"
+		}
 		return n.Line, fmt.Errorf("expected %s", expected)
 	}
 	return 0, nil
@@ -94,6 +97,9 @@ func checkMapping(mapping *yaml.Node, t reflect.Type) (line int, err error) {
 	}
 	for pair := range slices.Chunk(mapping.Content, 2) {
 		key, value := pair[0], pair[1]
+		if strings.Contains(key.Value, "\u00a0") {
+			return key.Line, errors.New("the line contains a non-breaking space; replace it with a normal space")
+		}
 		if types[key.Value] == nil {
 			delete(types, "<<")
 			keys := slices.Sorted(maps.Keys(types))

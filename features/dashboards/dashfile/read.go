@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/internal/yamlerror"
 )
 
 // maxFile leaves room for comments and indentation.
@@ -65,7 +66,7 @@ func parseDocument(content []byte) (*yaml.Node, error) {
 	case errors.Is(err, io.EOF):
 		return nil, errors.New("the file is empty; a dashboard needs a title and panels")
 	case err != nil:
-		return nil, err
+		return nil, fmt.Errorf("%w%s", err, yamlerror.Hint(text))
 	}
 	switch err := decoder.Decode(&further); {
 	case err != nil && !errors.Is(err, io.EOF):
@@ -85,7 +86,7 @@ func yamlError(path string, err error) error {
 		text = list.Errors[0]
 	}
 	if strings.HasSuffix(text, "cannot start any token") {
-		text += "; put a value that begins with % or @ in quotes, indent with spaces, and remove Markdown code fences"
+		text += "; put a value that begins with % or @ in quotes"
 	}
 	prefix := linePrefix.FindStringSubmatch(text)
 	if prefix[1] != "" {
