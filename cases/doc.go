@@ -9,8 +9,8 @@
 //   - An [Outcome] describes how the rows differ, or why the case cannot run.
 //   - A [Finding] identifies an error at a position in a query.
 //
-// Rows are compared by value. The order of fields, the notation of numbers and trailing zeros
-// in fractional seconds are ignored.
+// Rows are compared by value. The order of fields and the notation of numbers and times
+// are ignored.
 //
 // Files may use the encodings and line endings that common editors produce, and their size is
 // limited. If an input is unreadable or ambiguous, the case does not run, and the error names

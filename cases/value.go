@@ -5,12 +5,14 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
+	"time"
 
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/recordfile"
 )
 
 // canon writes values so that equal ones are equal texts: members in the order of their
-// names, numbers by value, times without zeros behind the second. The text must be valid
+// names, numbers by value, times in UTC. The text must be valid
 // JSON without blanks.
 //
 // Integers keep all of their digits: 9007199254740993 is not 9007199254740992. A number that
@@ -135,33 +137,23 @@ func appendPlain(dst, text []byte) []byte {
 	return append(dst, recordfile.Quote(s)...)
 }
 
-// plainTime takes the zeros away from a time such as "2026-01-02T03:04:05.1000000Z" that dst
-// has from a place on; other strings stay.
+// plainTime rewrites the JSON string at dst[from:] in UTC, if the string is a time with an offset or Z.
+// A time without an offset stays, because it may be a local time.
 func plainTime(dst []byte, from int) []byte {
-	const form = `"0000-00-00T00:00:00`
-	text := dst[from:]
-	if len(text) < len(form)+2 || text[len(text)-2] != 'Z' || text[5] != '-' {
+	quoted := dst[from:]
+	if len(quoted) < len(`"2006-01-02T15:04Z"`) || quoted[5] != '-' {
 		return dst
 	}
-	for i := 1; i < len(form); i++ {
-		if digit := text[i] >= '0' && text[i] <= '9'; digit != (form[i] == '0') || !digit && text[i] != form[i] {
+	text := string(quoted[1 : len(quoted)-1])
+	t, err := time.Parse(time.RFC3339Nano, text) // keeps the digits that a Tick would lose
+	if err != nil {
+		tick, ok := windows.ParseExtendedTime(text)
+		if !ok || !windows.HasOffset(text) {
 			return dst
 		}
+		t = tick.Time()
 	}
-	fraction := text[len(form) : len(text)-2]
-	if len(fraction) < 2 || fraction[0] != '.' {
-		return dst
-	}
-	for _, b := range fraction[1:] {
-		if b < '0' || b > '9' {
-			return dst
-		}
-	}
-	n := len(bytes.TrimRight(fraction, "0"))
-	if n == 1 {
-		n = 0 // not the point alone
-	}
-	return append(dst[:from+len(form)+n], 'Z', '"')
+	return append(t.UTC().AppendFormat(dst[:from+1], time.RFC3339Nano), '"')
 }
 
 func appendNumber(dst, text []byte) []byte {

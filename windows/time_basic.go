@@ -1,5 +1,7 @@
 package windows
 
+import "strings"
+
 // ParseTime reads an ISO 8601 date, or a date and a time, in the extended format of
 // [ParseExtendedTime] or in the basic format, which has no separators: 20260315T103000Z.
 func ParseTime(s string) (Tick, bool) {
@@ -17,6 +19,12 @@ func RecognizeTime(s string) (Tick, bool) {
 		return 0, false
 	}
 	return ParseTime(s)
+}
+
+// HasOffset reports whether a text that [ParseTime] accepts ends with Z or an offset from UTC.
+func HasOffset(s string) bool {
+	const date = len("2006-01-02")
+	return len(s) > date && strings.ContainsAny(s[date:], "Zz+-")
 }
 
 // parseBasicTime inserts the missing separators and parses the result, so that both formats have

@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"strings"
+
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/timezone"
@@ -10,7 +12,7 @@ import (
 //
 // With the arguments (x, zone), the call converts x from UTC to the local time of the zone. With
 // (x, from, to), written as two operators in a row, x is a local time of the first zone, as it is
-// in SQL Server and PostgreSQL.
+// in SQL Server and PostgreSQL, unless x is a text with its own offset.
 //
 // The result is an ordinary datetime with the local date and clock reading. A type that keeps an
 // offset, like SQL Server's datetimeoffset, would have to survive in group keys, aggregates and
@@ -67,6 +69,10 @@ func (c *compiler) atTimeZone(x *call) (code, error) {
 		}
 		operands, zones = append(operands, name), append(zones, zone)
 	}
+	text, err := c.zonedText(x)
+	if err != nil {
+		return code{}, err
+	}
 	return fold(func(e *Env) windows.Value {
 		v := operand.eval(e)
 		if v.IsNull() {
@@ -82,7 +88,9 @@ func (c *compiler) atTimeZone(x *call) (code, error) {
 			case !ok || !e.spend(zoneWork):
 				return windows.Value{}
 			case i < len(zones)-1:
-				t = zone.UTC(t)
+				if s := text.eval(e); s.Kind() != windows.String || !windows.HasOffset(s.Str()) {
+					t = zone.UTC(t)
+				}
 			default:
 				t = zone.Local(t)
 			}
@@ -92,6 +100,20 @@ func (c *compiler) atTimeZone(x *call) (code, error) {
 		}
 		return windows.DatetimeOf(t)
 	}, operands...), nil
+}
+
+// zonedText compiles the operand of a conversion between two zones without any cast to datetime, which
+// would hide the operand's offset. It returns NULL if the operand is a local time in any case.
+func (c *compiler) zonedText(x *call) (code, error) {
+	operand := x.args[0]
+	if cast, ok := operand.(*castExpr); ok && cast.typ == windows.Datetime {
+		operand = cast.x
+	}
+	if len(x.args) < 3 || strings.EqualFold(printExpr(x.args[1]), "'UTC'") || !mayBeText(operand) ||
+		!c.follows(windows.Rules5, "AT TIME ZONE respects the offset in a time such as 14:00:00+02:00") {
+		return constant(windows.Value{}), nil
+	}
+	return c.expr(operand)
 }
 
 // zoneCode returns the time zone for the current row. False means that the zone is NULL or unknown.
