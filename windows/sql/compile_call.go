@@ -91,6 +91,9 @@ func (c *compiler) call(x *call) (code, error) {
 	if err := checkArgs(x, f.name, f.min, f.max); err != nil {
 		return code{}, err
 	}
+	if err := c.requires(f.since, x.Pos, f.name); err != nil {
+		return code{}, err
+	}
 	if isGeoFunction(name) {
 		if c.usesNew(name); f.eval == nil {
 			return c.relation(x, name)

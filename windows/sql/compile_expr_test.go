@@ -84,6 +84,8 @@ func TestExpressions(t *testing.T) {
 		{"CAST(i AS bit)", "true"}, {"CAST('false' AS bit)", "false"}, {"CAST(t AS bigint)", "1"}, {"CAST(n AS bigint)", "null"}, {"CAST(r AS record)", `{"a":1,"B":{"c":"deep"},"list":[10,20,{"k":"v"}]}`},
 		// mathematics
 		{"ABS(j)", "3"}, {"ABS(-2.5)", "2.5"}, {"ABS(small)", "null"}, {"CEILING(f)", "3"}, {"FLOOR(-2.5)", "-3"}, {"FLOOR(i)", "7"},
+		{"LOG(0)", "null"}, {"LOG(-1)", "null"}, {"LOG(2, 1)", "null"}, {"LOG(2, 0)", "null"}, {"LOG('1')", "0"}, {"LOG(125, 5)", "3"}, {"LOG10(0.001)", "-3"},
+		{"ASIN(2)", "null"}, {"COT(0)", "null"}, {"SPLIT('', ',')", `[""]`}, {"SPLIT('°C', '')", `["°","C"]`}, {"SPLIT('a', NULL)", "null"},
 		{"EXP(0)", "1"}, {"EXP(1000)", "null"}, {"SQRT(9)", "3"}, {"SQRT(-1)", "null"}, {"SQUARE(j)", "9"}, {"POWER(2, 10)", "1024"}, {"POWER(10, 400)", "null"},
 		{"SIGN(j)", "-1"}, {"SIGN(-2.5)", "-1"}, {"ROUND(2.345, 2)", "2.35"}, {"ROUND(-2.5)", "-3"}, {"ROUND(1250, -2)", "1300"}, {"ROUND(1249, -2)", "1200"}, {"ROUND(big, -1)", "null"},
 		{"ROUND(12345.678, -2)", "12300"}, {"ROUND(1e300, 5)", "1e+300"}, {"ABS(s)", "!expected a number, but the value has the type nvarchar(max) null"}, {"ABS(n)", "null"},

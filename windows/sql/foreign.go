@@ -22,6 +22,7 @@ var foreignFunctions = map[string]string{
 	"RANK": "CollectTop(n) OVER (ORDER BY …)", "REGEXP_LIKE": "REGEXMATCH", "ROW_NUMBER": "CollectTop(n) OVER (ORDER BY …)", "SECOND": "DATEPART(second, …)",
 	"STDDEV": "STDEV", "STR": "CAST(value AS nvarchar(max))", "SUBSTR": "SUBSTRING", "SYSUTCDATETIME": "System.Timestamp()",
 	"TO_TIMESTAMP": "CAST(value AS datetime)", "TRUNC": "FLOOR or ROUND", "TRY_CONVERT": "TRY_CAST(value AS type)", "VARIANCE": "VAR",
+	"LN": "LOG", "LOG2": "LOG(x, 2)", "STRING_SPLIT": "SPLIT", "SPLIT_PART": "GetArrayElement(SPLIT(…), index), which counts from 0",
 }
 
 // unknownFunction returns the error of a call of an unknown function, with what to write instead.

@@ -13,7 +13,8 @@ type function struct {
 	name     string // in the spelling of the documents
 	min, max int    // number of arguments; max < 0: any
 	nulls    bool
-	numeric  bool // all arguments are numbers, so that numbers in quotes are cast
+	numeric  bool          // all arguments are numbers, so that numbers in quotes are cast
+	since    windows.Rules // the first version of the rules that has the function, or 0 for all
 	eval     func(e *Env, expr expr, args []windows.Value) windows.Value
 }
 

@@ -37,7 +37,45 @@ var mathFunctions = []function{
 		return windows.BigintOf(int64(sign))
 	}},
 	{name: "ROUND", min: 1, max: 2, numeric: true, eval: round},
+	{name: "LOG", min: 1, max: 2, numeric: true, since: windows.Rules5, eval: logarithm},
+	{name: "LOG10", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(log10)},
+	{name: "SIN", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(math.Sin)},
+	{name: "COS", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(math.Cos)},
+	{name: "TAN", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(math.Tan)},
+	{name: "COT", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(func(x float64) float64 { return 1 / math.Tan(x) })},
+	{name: "ASIN", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(math.Asin)},
+	{name: "ACOS", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(math.Acos)},
+	{name: "ATAN", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(math.Atan)},
+	{name: "DEGREES", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(func(x float64) float64 { return x / math.Pi * 180 })},
+	{name: "RADIANS", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(func(x float64) float64 { return x / 180 * math.Pi })},
+	{name: "ATAN2", min: 2, max: 2, numeric: true, since: windows.Rules5, eval: angle},
+	{name: "ATN2", min: 2, max: 2, numeric: true, since: windows.Rules5, eval: angle},
+	{name: "PI", min: 0, max: 0, numeric: true, since: windows.Rules5, eval: func(*Env, expr, []windows.Value) windows.Value { return windows.FloatOf(math.Pi) }},
 }
+
+// logarithm follows T-SQL: the base is the second argument, and is e by default.
+func logarithm(e *Env, expr expr, a []windows.Value) windows.Value {
+	if len(a) == 1 {
+		return e.float1(expr, &a[0], math.Log)
+	}
+	return e.float2(expr, a, logToBase)
+}
+
+// logToBase is exact for powers of the base, so that FLOOR(LOG10(1000)) is 3 and not 2.
+func logToBase(x, base float64) float64 {
+	if base == 0 {
+		return math.NaN()
+	}
+	y := math.Log(x) / math.Log(base)
+	if whole := math.Round(y); math.Pow(base, whole) == x {
+		return whole
+	}
+	return y
+}
+
+func log10(x float64) float64 { return logToBase(x, 10) }
+
+func angle(e *Env, expr expr, a []windows.Value) windows.Value { return e.float2(expr, a, math.Atan2) }
 
 // float1 applies f to a number; a result that is not finite is a counted NULL.
 func (e *Env) float1(expr expr, v *windows.Value, f func(float64) float64) windows.Value {
@@ -69,6 +107,11 @@ func power(e *Env, expr expr, a []windows.Value) windows.Value {
 			return windows.BigintOf(i)
 		}
 	}
+	return e.float2(expr, a, math.Pow)
+}
+
+// float2 is float1 for two numbers.
+func (e *Env) float2(expr expr, a []windows.Value, f func(x, y float64) float64) windows.Value {
 	x, ok := e.number(expr, &a[0])
 	if !ok {
 		return windows.Value{}
@@ -77,7 +120,7 @@ func power(e *Env, expr expr, a []windows.Value) windows.Value {
 	if !ok {
 		return windows.Value{}
 	}
-	return e.finite(math.Pow(x, y))
+	return e.finite(f(x, y))
 }
 
 // integerPower multiplies x with itself; false means that the result is no

@@ -88,6 +88,7 @@ var textFunctions = []function{
 		return e.repeat(expr, " ", n)
 	}},
 	{name: "CHARINDEX", min: 2, max: 3, eval: charindex},
+	{name: "SPLIT", min: 2, max: 2, since: windows.Rules5, eval: splitText},
 }
 
 func text1(f func(e *Env, s string) windows.Value) func(*Env, expr, []windows.Value) windows.Value {
@@ -239,4 +240,22 @@ func charindex(e *Env, expr expr, a []windows.Value) windows.Value {
 		return windows.BigintOf(0)
 	}
 	return windows.BigintOf(int64(utf8.RuneCountInString(s[:from+at])) + 1)
+}
+
+// splitText returns the parts between the separators, or the characters if the separator is empty.
+func splitText(e *Env, expr expr, a []windows.Value) windows.Value {
+	s, ok := e.text(expr, &a[0])
+	if !ok {
+		return windows.Value{}
+	}
+	separator, ok := e.text(expr, &a[1])
+	n := strings.Count(s, separator) + 1
+	if !ok || !e.spend(n*elementWork) {
+		return windows.Value{}
+	}
+	parts := make([]windows.Value, 0, n)
+	for part := range strings.SplitSeq(s, separator) {
+		parts = append(parts, windows.StringOf(part))
+	}
+	return windows.ArrayOf(parts)
 }

@@ -20,6 +20,15 @@ func (u *compilation) follows(version windows.Rules, change string) bool {
 	return false
 }
 
+// requires returns an error if the script is compiled by rules that are older than a construct. A new
+// query gets such rules only during a rolling upgrade, while some nodes could not compile the construct.
+func (u *compilation) requires(version windows.Rules, at Pos, construct string) error {
+	if u.o.Rules.OrNewest() >= version {
+		return nil
+	}
+	return errorAt(at, "", "%s needs version %d of the SQL rules, and cannot be used until all nodes are upgraded; finish the upgrade, then try again", construct, version)
+}
+
 // legacy reports whether the script is compiled by the first version of the rules.
 func (u *compilation) legacy() bool { return u.o.Rules == windows.Rules1 }
 
