@@ -136,7 +136,7 @@ func (q *Query) Run(ctx context.Context, options Options) (Stats, error) {
 // checkFunctions returns an error if a JavaScript function that the query calls cannot be loaded.
 func (r *run) checkFunctions() error {
 	if code := r.q.payload.Decoder; code != "" && r.o.Functions != nil {
-		if err := r.o.Functions.Check(sql.NewDecoder(string(code)), pipelines.MaxCallTime); err != nil {
+		if err := r.o.Functions.Check(sql.NewDecoder(string(code), r.q.payload.DecoderRules), pipelines.MaxCallTime); err != nil {
 			return fmt.Errorf("%w: cannot load the decoder: %w", device.ErrArgument, err)
 		}
 	}

@@ -5,11 +5,15 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
 )
 
-// newerRules lists what the newest rules would change in a pipeline's query and in its reference data.
+// newerRules lists what the newest rules would change in a pipeline's query, decoder and reference data.
 func (rn *Runner) newerRules(d *pipelines.Definition, t *pipelineTopics) []string {
 	changes := slices.Clone(t.newerRules())
+	if d.Rules.OrNewest() < windows.Rules5 && sql.UsesNode(string(d.Decoder)) {
+		changes = append(changes, sql.NodeChange)
+	}
 	if d.Rules.OrNewest() >= windows.Rules4 {
 		return changes
 	}

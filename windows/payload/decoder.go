@@ -54,7 +54,7 @@ func NewFormat(p pipeline.Payload) Format {
 		f.columns = newColumns(names)
 	}
 	if p.Decoder != "" {
-		f.decoder = sql.NewDecoder(string(p.Decoder))
+		f.decoder = sql.NewDecoder(string(p.Decoder), p.DecoderRules)
 	}
 	switch p.Format {
 	case pipeline.Influx:

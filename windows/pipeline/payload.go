@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/gemello/gemello/windows"
 )
 
 // Source is the text of a .proto file or of a JavaScript decoder. In YAML and flags, it is the name
@@ -27,11 +29,17 @@ type Payload struct {
 	Message   string
 	Precision string
 	Decoder   Source
+	// DecoderRules is the version of the rules under which the decoder runs, or 0 for the newest.
+	DecoderRules windows.Rules `json:"-"`
 }
 
 // Payload returns the payload settings, with their defaults spelled out.
 func (d *Definition) Payload() Payload {
-	return Payload{d.Format, d.Delimiter, d.Header, d.Columns, d.Proto, d.Message, d.Precision, d.Decoder}.EnsureDefaults()
+	p := Payload{d.Format, d.Delimiter, d.Header, d.Columns, d.Proto, d.Message, d.Precision, d.Decoder, 0}
+	if d.Decoder != "" {
+		p.DecoderRules = d.Rules
+	}
+	return p.EnsureDefaults()
 }
 
 // EnsureDefaults returns the settings with their defaults spelled out, and with a character

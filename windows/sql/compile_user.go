@@ -114,6 +114,9 @@ func (c *compiler) userFunction(x *call) (*UserFunction, error) {
 	f.Hash = c.functionHashes[f.Name]
 	f.RegExpStatics = strings.Contains(f.Hash, withRegExpStatics)
 	f.Base64, f.Codec = strings.Contains(f.Hash, withBase64), strings.Contains(f.Hash, withCodec)
+	if strings.Contains(f.Hash, withNode) {
+		f.provideNode()
+	}
 	if used := (usedFunction{*f, c.callSites[x.Pos].number, c.branches[x.Pos]}); !slices.Contains(c.q.functions, used) {
 		c.q.functions = append(c.q.functions, used)
 	}

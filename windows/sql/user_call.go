@@ -6,13 +6,15 @@ import "github.com/gemello/gemello/windows"
 type UserFunction struct {
 	Name string // as the options spell it, without udf. or uda.
 	Code string
-	Hash string // of Name, Code, RegExpStatics, Base64 and Codec
+	Hash string // of Name, Code, and the fields that change how the code runs
 	// Aggregate is set if the query calls the function as uda.NAME.
 	Aggregate bool
 	// RegExpStatics gives the code RegExp.$1 and the other properties of the last match.
 	RegExpStatics bool
 	// Base64 gives the code atob and btoa.
 	Base64 bool
+	// Buffer gives the code the class Buffer, and Module the objects module and exports.
+	Buffer, Module bool
 	// Codec prefers decodeUplink, the entry point of a LoRaWAN codec, to the first function in the code.
 	Codec bool
 	// Decoder is set for the decoder of a pipeline's payloads: see [NewDecoder].

@@ -10,11 +10,16 @@ import (
 //
 // Unlike a function of a query, a decoder gets whatever a device sends. So the engine also limits its
 // steps, and every limit that depends on the call alone is an ordinary error, not a [Runaway].
-func NewDecoder(code string) *UserFunction {
-	return &UserFunction{
+func NewDecoder(code string, rules windows.Rules) *UserFunction {
+	f := &UserFunction{
 		Name: "decoder", Code: code, Hash: hashOf(code) + "+decoder", Decoder: true, Rules: windows.Rules4,
 		RegExpStatics: strings.Contains(code, "RegExp"), Base64: base64Name.MatchString(code),
 	}
+	if rules.OrNewest() >= windows.Rules5 && UsesNode(code) {
+		f.Hash += withNode
+		f.provideNode()
+	}
+	return f
 }
 
 // DecoderCall returns the call of a decoder for the record of an envelope.

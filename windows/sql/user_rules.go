@@ -13,11 +13,31 @@ var plainRegExp = regexp.MustCompile(`RegExp\s*(\(|\.prototype)|instanceof\s+Reg
 
 var (
 	base64Name   = regexp.MustCompile(`\b(atob|btoa)\b`)
+	bufferName   = regexp.MustCompile(`\bBuffer\b`)
+	exportsName  = regexp.MustCompile(`\bexports\s*[.=\[]`)
+	moduleTest   = regexp.MustCompile(`\btypeof[\s(]+(module|exports)\b`)
 	mainFunction = regexp.MustCompile(`(?m)^function\s+main\s*\(`)
 )
 
 // These suffixes of a function's hash stand for the fields of UserFunction that depend on the rules.
-const withRegExpStatics, withBase64, withCodec = "+regexp", "+base64", "+codec"
+const withRegExpStatics, withBase64, withCodec, withNode = "+regexp", "+base64", "+codec", "+node"
+
+// NodeChange describes, for [Query.NewerRules], what windows.Rules5 changes for code that [UsesNode].
+const NodeChange = "JavaScript code can use Buffer, module and exports"
+
+// UsesNode reports whether JavaScript code expects globals of Node.js that the engine can provide.
+func UsesNode(code string) bool { return bufferName.MatchString(code) || needsModule(code) }
+
+// needsModule is false for code that tests for a module. A bundled library does so, and would
+// otherwise export itself instead of defining its global name.
+func needsModule(code string) bool {
+	return exportsName.MatchString(code) && !moduleTest.MatchString(code)
+}
+
+// provideNode gives a function the globals of Node.js that its code expects.
+func (f *UserFunction) provideNode() {
+	f.Buffer, f.Module = bufferName.MatchString(f.Code), needsModule(f.Code)
+}
 
 // featuresOf returns the suffixes for the code of a function.
 func (u *compilation) featuresOf(code string) (suffixes string) {
@@ -30,6 +50,9 @@ func (u *compilation) featuresOf(code string) (suffixes string) {
 	if strings.Contains(code, "decodeUplink") && !mainFunction.MatchString(code) &&
 		u.follows(windows.Rules4, "decodeUplink is called instead of the first function in its file") {
 		suffixes += withCodec
+	}
+	if UsesNode(code) && u.follows(windows.Rules5, NodeChange) {
+		suffixes += withNode
 	}
 	return suffixes
 }

@@ -12,7 +12,8 @@
   else if (typeof Decoder === 'function') decode = (i) => ({ data: Decoder(i.bytes, i.fPort) });
   // @ts-expect-error: the form of ChirpStack V3
   else if (typeof Decode === 'function') decode = (i) => ({ data: Decode(i.fPort, i.bytes, {}) });
-  else return undefined;
+  else decode = globalThis.module?.exports?.decodeUplink;
+  if (typeof decode !== 'function') return undefined;
 
   const MEMBERS = ['data', 'warnings', 'errors'];
 

@@ -24,6 +24,12 @@ var regExpStatics string
 //go:embed base64.js
 var base64Functions string
 
+//go:embed buffer.js
+var bufferClass string
+
+// moduleObjects defines module and exports as CommonJS does.
+const moduleObjects = "globalThis.module = { exports: (globalThis.exports = {}) }"
+
 // A machine is one interpreter in a memory region of its own. It runs one call at a time, of any
 // function.
 //
@@ -171,8 +177,14 @@ func (m *machine) load(c *sql.UserCall, l limits) *program {
 	if f.RegExpStatics {
 		m.runBuiltIn(regExpStatics)
 	}
-	if f.Base64 {
+	if f.Base64 || f.Buffer {
 		m.runBuiltIn(base64Functions)
+	}
+	if f.Buffer {
+		m.runBuiltIn(bufferClass)
+	}
+	if f.Module {
+		m.runBuiltIn(moduleObjects)
 	}
 	p := &program{script: m.compileFunction(f)}
 	p.snapshot = m.snapshot()

@@ -30,7 +30,7 @@ func checkDecoder(d *Definition, engine FunctionEngine) error {
 	if d.Decoder == "" {
 		return nil
 	}
-	if err := engine.Check(sql.NewDecoder(string(d.Decoder)), MaxCallTime); err != nil {
+	if err := engine.Check(sql.NewDecoder(string(d.Decoder), d.Rules), MaxCallTime); err != nil {
 		return fmt.Errorf("pipeline %q: cannot load the decoder: %w%.0w", d.Name, err, ErrDefinition)
 	}
 	return nil
