@@ -18,8 +18,8 @@ const Rules = "rules"
 
 type rulesSetting struct {
 	Version uint32 `json:"version"`
-	// Kept is the version that the hub had before it first passed windows.Rules3, or 0. Definitions
-	// from that time name no version, and keep this one.
+	// Kept is the version that the hub had before its first upgrade beyond windows.Rules3, or 0.
+	// Definitions that name no version keep this version.
 	//
 	// Why not write the version into each of those definitions: that counts as applying them again,
 	// which retries suspended pipelines and creates result topics that a user has deleted.
@@ -35,8 +35,11 @@ func RulesEntry(version uint32) Entry {
 }
 
 // Rules returns the version of the rules that the hub follows.
-func (s *Settings) Rules() (uint32, error) {
-	r, err := parseRules(s.Get(Rules))
+func (s *Settings) Rules() (uint32, error) { return RulesOf(s.Get(Rules)) }
+
+// RulesOf returns the version in a value of the setting [Rules], which may be nil.
+func RulesOf(value []byte) (uint32, error) {
+	r, err := parseRules(value)
 	return r.Version, err
 }
 

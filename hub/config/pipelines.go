@@ -32,10 +32,9 @@ func PipelineError(e *pipeline.Error) *Error {
 func (c *Config) validateQueries() error {
 	for i := range c.Pipelines {
 		queries, err := pipelines.Compile(&c.Pipelines[i], true)
-		if err != nil {
-			// The hub may have stored the pipeline under older rules. If not, the start refuses it.
-			stored := c.Pipelines[i]
-			stored.Rules = windows.Rules3
+		// The hub may have stored the pipeline under older rules. If not, the start refuses it.
+		stored := c.Pipelines[i]
+		for stored.Rules = windows.NewestRules - 1; err != nil && stored.Rules >= windows.Rules3; stored.Rules-- {
 			if older, olderErr := pipelines.Compile(&stored, true); olderErr == nil {
 				queries, err = older, nil
 			}

@@ -11,10 +11,10 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// The three pipelines have one plan, so they would share their input if their rules did not count.
+// The pipelines have one plan, so they would share their input if their rules did not count.
 // REGEXMATCH gives 1 under the first rules, and 3 under later rules.
 func TestEachPipelineFollowsItsOwnRulesAcrossABarrier(t *testing.T) {
-	sums := map[partition.Rules]int{partition.Rules1: 1 + 1, partition.Rules3: 1 + 3, partition.Rules4: 3 + 3}
+	sums := map[partition.Rules]int{partition.Rules1: 1 + 1, partition.Rules3: 1 + 3, partition.Rules4: 3 + 3, partition.Rules5: 3 + 3}
 	var defs []Definition
 	for rules := range sums {
 		defs = append(defs, Definition{Name: fmt.Sprint("p", rules), Rules: rules, Early: windows.Minute, Query: fmt.Sprintf(

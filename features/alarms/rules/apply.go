@@ -56,6 +56,10 @@ func (r *Registry) Apply(ctx context.Context, rule alarm.Rule, how How) (Applied
 	if err := r.checkTopic(&rule); err != nil {
 		return Applied{}, err
 	}
+	version, err := r.sqlRulesFor(&rule)
+	if err != nil {
+		return Applied{}, err
+	}
 	values, _ := r.o.Settings.WithPrefix(settings.AlarmRule)
 	out, _, err := r.plan(values, &rule)
 	switch {
@@ -63,7 +67,7 @@ func (r *Registry) Apply(ctx context.Context, rule alarm.Rule, how How) (Applied
 	case how.DryRun:
 		err = r.o.Ready(ctx)
 	default:
-		out, err = r.store(ctx, &rule, how)
+		out, err = r.store(ctx, &rule, version, how)
 	}
 	if err != nil {
 		return Applied{}, err
@@ -74,6 +78,19 @@ func (r *Registry) Apply(ctx context.Context, rule alarm.Rule, how How) (Applied
 		out.Warnings = append(out.Warnings, r.o.Advise(ctx, rule)...)
 	}
 	return out, nil
+}
+
+// sqlRulesFor returns the version of the SQL rules that new expressions get. During a rolling upgrade
+// that is the previous version, because a node of the previous release may evaluate the alarm rule.
+func (r *Registry) sqlRulesFor(rule *alarm.Rule) (windows.Rules, error) {
+	values, _ := r.o.Settings.WithPrefix(settings.Rules)
+	ofHub, err := settings.RulesOf(values[settings.Rules])
+	if err != nil {
+		return 0, err
+	}
+	version := max(windows.Rules(ofHub), windows.Rules4) // every release with alarms knows version 4
+	_, err = conditions.Compile(*rule, version)
+	return version, err
 }
 
 func refusef(flag, format string, args ...any) error {
@@ -168,7 +185,7 @@ func countRules(values map[string][]byte) (n int) {
 
 // store writes a rule. It plans again within the transaction, because another node may have changed
 // the rule or deleted a sink in the meantime.
-func (r *Registry) store(ctx context.Context, rule *alarm.Rule, how How) (out Applied, err error) {
+func (r *Registry) store(ctx context.Context, rule *alarm.Rule, version windows.Rules, how How) (out Applied, err error) {
 	done, err := r.o.Prepare(ctx, *rule)
 	if err != nil {
 		return out, err
@@ -183,7 +200,7 @@ func (r *Registry) store(ctx context.Context, rule *alarm.Rule, how How) (out Ap
 		if out = planned; err != nil || out.Result == Unchanged {
 			return nil, err
 		}
-		next := nextVersion(old, rule, start, r.o.Now())
+		next := nextVersion(old, rule, version, start, r.o.Now())
 		if how.Mute > 0 {
 			next.MutedUntil = next.Applied.Add(how.Mute)
 		}
@@ -194,9 +211,9 @@ func (r *Registry) store(ctx context.Context, rule *alarm.Rule, how How) (out Ap
 }
 
 // nextVersion returns the stored form of a rule that replaces old, which is nil for a new rule.
-func nextVersion(old *alarm.Stored, rule *alarm.Rule, start []int64, now time.Time) *alarm.Stored {
+func nextVersion(old *alarm.Stored, rule *alarm.Rule, version windows.Rules, start []int64, now time.Time) *alarm.Stored {
 	now = now.UTC().Truncate(time.Microsecond)
-	s := &alarm.Stored{Rule: *rule, Created: now, Applied: now, Start: start, SQLRules: uint32(windows.NewestRules)}
+	s := &alarm.Stored{Rule: *rule, Created: now, Applied: now, Start: start, SQLRules: uint32(version)}
 	if old == nil {
 		return s
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
 )
 
 // rig is a registry whose settings are in memory.
@@ -22,6 +23,7 @@ type rig struct {
 	t        *testing.T
 	values   map[string][]byte
 	version  uint64
+	sqlRules uint32
 	audited  []string
 	now      time.Time
 	ends     map[string]map[int32]int64
@@ -34,7 +36,7 @@ type rig struct {
 func newRig(t *testing.T) *rig {
 	g := &rig{
 		t: t, values: map[string][]byte{}, now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), sinks: []string{"ops", "pager"}, beforeChange: func() {},
-		ends: map[string]map[int32]int64{"h.device-log": {0: 7, 1: 0}, "sites": {0: 3}},
+		ends: map[string]map[int32]int64{"h.device-log": {0: 7, 1: 0}, "sites": {0: 3}}, sqlRules: uint32(windows.NewestRules),
 	}
 	g.Registry = New(Options{
 		Settings: memory{g}, Hub: "h", Now: func() time.Time { return g.now },
@@ -57,7 +59,10 @@ type memory struct{ *rig }
 func (m memory) Version() uint64               { return m.version }
 func (m memory) CatchUp(context.Context) error { return nil }
 
-func (m memory) WithPrefix(string) (map[string][]byte, uint64) {
+func (m memory) WithPrefix(prefix string) (map[string][]byte, uint64) {
+	if prefix == settings.Rules {
+		return map[string][]byte{prefix: settings.RulesEntry(m.sqlRules).Value}, m.version
+	}
 	return maps.Clone(m.values), m.version
 }
 
@@ -91,7 +96,7 @@ func TestTheBytesOfAStoredRule(t *testing.T) {
 	g := newRig(t)
 	g.apply(alarm.Rule{Name: "too-hot", When: "temperature > 30", For: "300s", Severity: alarm.Major, Notify: []string{"ops"}}, Created)
 	const want = `{"version":1,"name":"too-hot","when":"temperature \u003e 30","for":"5m","severity":"major","notify":["ops"],` +
-		`"created":"2026-01-02T03:04:05Z","applied":"2026-01-02T03:04:05Z","start":[7,0],"sqlRules":4}`
+		`"created":"2026-01-02T03:04:05Z","applied":"2026-01-02T03:04:05Z","start":[7,0],"sqlRules":5}`
 	if got := string(g.values["alarm-rule/too-hot"]); got != want {
 		t.Errorf("stored %s\nwant   %s", got, want)
 	}
@@ -144,11 +149,20 @@ func TestAMuteIsStoredWithItsVersionOnly(t *testing.T) {
 
 func TestOnlyANewExpressionGetsTheNewestSQLRules(t *testing.T) {
 	old := &alarm.Stored{Rule: alarm.Rule{When: "x > 1"}, SQLRules: 3}
-	if s := nextVersion(old, &alarm.Rule{When: "x > 1", Severity: alarm.Major}, nil, time.Now()); s.SQLRules != 3 {
+	if s := nextVersion(old, &alarm.Rule{When: "x > 1", Severity: alarm.Major}, windows.NewestRules, nil, time.Now()); s.SQLRules != 3 {
 		t.Errorf("another severity has the SQL rules %d", s.SQLRules)
 	}
-	if s := nextVersion(old, &alarm.Rule{When: "x > 2"}, nil, time.Now()); s.SQLRules <= 3 {
+	if s := nextVersion(old, &alarm.Rule{When: "x > 2"}, windows.NewestRules, nil, time.Now()); s.SQLRules <= 3 {
 		t.Errorf("another condition has the SQL rules %d", s.SQLRules)
+	}
+}
+
+func TestARuleGetsTheSQLRulesThatAllNodesKnow(t *testing.T) {
+	g := newRig(t)
+	for g.sqlRules = 4; g.sqlRules <= 5; g.sqlRules++ {
+		if _, s := g.apply(alarm.Rule{Name: fmt.Sprint("r", g.sqlRules), When: "x > 1"}, Created); s.SQLRules != g.sqlRules {
+			t.Errorf("a hub with version %d stored version %d", g.sqlRules, s.SQLRules)
+		}
 	}
 }
 
