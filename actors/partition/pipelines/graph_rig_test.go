@@ -117,8 +117,14 @@ func (s *scene) expect(t *testing.T, query string, want []string) {
 // senders interleaved at random, so that their watermarks advance while rows arrive.
 func (s *scene) run(t *testing.T, query string, f faults) (rows []string) {
 	t.Helper()
-	const shuffles = 3
 	d := Definition{Name: "p", Query: query, Late: 2 * sceneDisorder, OutOfOrder: sceneDisorder, Early: windows.Hour, Functions: s.functions}
+	return s.runSteps(t, d, s.steps, f)
+}
+
+// runSteps is run for any definition and input.
+func (s *scene) runSteps(t *testing.T, d Definition, input func(source string, of int) []step, f faults) (rows []string) {
+	t.Helper()
+	const shuffles = 3
 	apply := step{defs: []Definition{d}}
 	var pending [shuffles][][]partition.Record // by partition of the shuffle topic, and by sender
 	s.rigs = nil
@@ -146,7 +152,7 @@ func (s *scene) run(t *testing.T, query string, f faults) (rows []string) {
 	for _, source := range s.sources {
 		for p := range s.partitions {
 			o := Options{Source: source, Partition: int32(p), Partitions: int32(s.partitions), SinglePartition: s.partitions == 1, Shuffles: []string{"shuffle"}, ShufflePartitions: shuffles}
-			drive(newRig(t, o, f.budget), append([]step{apply}, s.steps(source, p)...))
+			drive(newRig(t, o, f.budget), append([]step{apply}, input(source, p)...))
 		}
 	}
 	var cores [shuffles]*rig
