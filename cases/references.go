@@ -76,10 +76,14 @@ func (r *Reference) read() (pipeline.Reference, error) {
 	return data, err
 }
 
-// Warnings returns the warnings about the case's reference data, which are those that an apply gives.
+// Warnings returns the warnings about the case's reference data, which are those that an apply gives,
+// and the remarks about its records.
 func (o *Outcome) Warnings() []string {
 	d := &o.Case.Definition
 	warnings := d.References.Warnings()
+	if o.Result != nil {
+		warnings = append(warnings, o.Result.Remarks...)
+	}
 	if o.Err != nil || d.References == "" {
 		return warnings
 	}

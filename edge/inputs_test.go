@@ -234,7 +234,7 @@ func TestPipelineModulesGiveTheRowsOfTheHub(t *testing.T) {
 		t.Errorf("the rows lack a function's result, reference data or a time: %s", text)
 	}
 
-	const warning = "messages from an edge gateway was adjusted"
+	const warning = "records arrived from an edge gateway"
 	hubtest.Eventually(t, "the warning about the backlog", func() bool { return strings.Contains(s.Hub.Must("GET", "/pipelines/defaults", ""), warning) })
 	if list := s.Hub.Must("GET", "/pipelines", ""); strings.Count(list, warning) != 1 {
 		t.Errorf("a pipeline with the guide's settings has the warning: %s", list)

@@ -18,7 +18,7 @@ import (
 func randomMessages(r *rand.Rand, n int) (rows []history.Row) {
 	at := int64(t0)
 	event := func() string {
-		when := timeText(windows.TickOfMillis(at + (r.Int64N(1200)-600)*1000))
+		when := windows.TickOfMillis(at + (r.Int64N(1200)-600)*1000).Time().Format("2006-01-02T15:04:05.999Z")
 		value := []any{r.IntN(40), float64(r.IntN(160)) / 4, "null"}[r.IntN(7)/3]
 		return fmt.Sprintf(`{"v":%v,"site":"s%d","at":%q,"list":[%d,%d]}`, value, r.IntN(3), when, r.IntN(3), r.IntN(3))
 	}

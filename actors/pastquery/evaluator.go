@@ -72,13 +72,6 @@ func (e *evaluator) render(q *sql.Query, env *sql.Env) bool {
 	return len(env.Errors) == 0
 }
 
-// takeErrors returns the text of the errors in env, and clears them.
-func takeErrors(env *sql.Env) string {
-	text := env.ErrorText()
-	env.Errors = env.Errors[:0]
-	return text
-}
-
 // timeBytes is the size of what appendTime writes.
 const timeBytes = 8
 

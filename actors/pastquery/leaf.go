@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowstore"
 	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
@@ -70,7 +71,7 @@ func (l *leaf) take() error {
 	if q.Timestamp != nil {
 		t, ok := q.EventTime(env)
 		if !ok {
-			l.failed()
+			l.w.reject(takeErrors(env, remark.NoTime))
 			return nil
 		}
 		env.Timestamp = min(max(t, windows.MinTick), windows.MaxTick)
@@ -90,7 +91,7 @@ func (l *leaf) failed() bool {
 	if len(l.env.Errors) == 0 {
 		return false
 	}
-	l.w.reject(takeErrors(l.env))
+	l.w.reject(takeErrors(l.env, remark.Failed))
 	return true
 }
 
@@ -158,7 +159,7 @@ func (l *leaf) aggregate() (err error) {
 		out = l.groups.Add(0, groupTime, w.key, l.values)
 	}
 	if out.Refused != 0 {
-		w.reject(q.RefusedText(out.Refused))
+		w.reject(q.RefusedValue(out.Refused, l.values))
 	}
 	l.unchecked += 64 + len(w.key)
 	for i := range l.values {

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/hopping"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -27,19 +28,20 @@ type node struct {
 }
 
 func (g *graph) newNode(q *sql.Query, next *node, side int) *node {
-	return &node{g: g, q: q, next: next, side: side, env: g.bind(q.NewEnv()), results: g.bind(q.NewEnv())}
+	return &node{g: g, q: q, next: next, side: side, env: g.newEnv(q), results: g.newEnv(q)}
 }
 
 // open makes the node's stage. The stage has no scratch space, so all of its state counts as memory.
 func (n *node) open() (err error) {
 	q, storage := n.q, stage.Storage{Budget: n.g.budget, Work: func() error { return n.g.step(0) }}
+	storage.Remarks = func(e remark.Event) { n.g.note(e, q.SenderOf(e.Group)) }
 	if q.Operator != nil || q.Window == nil {
 		n.stage, err = pipelines.NewStage(q, n.env, storage, n)
 		return err
 	}
 	n.stage, err = hopping.New(hopping.Options{
 		Windows: windows.Options{Window: *q.Window, Aggregates: q.Aggregates}, Storage: storage, Emit: n.Result, Depends: new(int64),
-		Refuse: func(_ *stage.Row, aggregates uint64) { n.reject(windows.Unset, q.RefusedText(aggregates)) },
+		Refuse: func(row *stage.Row, aggregates uint64) { n.Fail(row, q.RefusedText(aggregates)) },
 	})
 	return err
 }
@@ -136,7 +138,7 @@ func (n *node) Result(res *windows.Result) error {
 	}
 	if len(res.Errors) > 0 { // the row has NULL or a shortened list, which may also be why HAVING drops it
 		a := res.Errors[0]
-		if n.reject(env.Timestamp, fmt.Sprintf("%s: %v", q.AggregateText(a.Aggregate), a.Err)); !keep {
+		if g.reject(remark.Event{Kind: remark.Failed, Text: fmt.Sprintf("%s: %v", q.AggregateText(a.Aggregate), a.Err)}, env.Sender()); !keep {
 			return nil
 		}
 	}
@@ -153,7 +155,9 @@ func (n *node) Row(row *stage.Row) error {
 }
 
 // Fail counts a row that the node's stage cannot process.
-func (n *node) Fail(row *stage.Row, text string) { n.reject(row.Time, text) }
+func (n *node) Fail(row *stage.Row, text string) {
+	n.g.reject(remark.Event{Kind: remark.Failed, Text: text}, n.q.SenderOf(row.Key))
+}
 
 // project evaluates SELECT for the row or group that env shows.
 func (n *node) project(env *sql.Env) error {
@@ -179,16 +183,6 @@ func (n *node) failed(env *sql.Env) bool {
 	if len(env.Errors) == 0 {
 		return false
 	}
-	n.reject(env.Timestamp, takeErrors(env))
+	n.g.reject(takeErrors(env, remark.Failed), env.Sender())
 	return true
-}
-
-// reject counts a row that could not be processed. Its time may be unset.
-func (n *node) reject(t windows.Tick, reason string) {
-	n.g.rejects.add(reason, func() string {
-		if t == windows.Unset || n.q.Total {
-			return "A row"
-		}
-		return "The row with the time " + timeText(t)
-	})
 }

@@ -19,7 +19,7 @@ const (
 
 // The codes of warnings, besides those of package history.
 const (
-	// BadRecords means that some records or rows could not be processed.
+	// BadRecords means that some records, rows or values were not used as they were sent.
 	BadRecords = "badRecords"
 	// QueryWarning means that the query's text is valid but probably has a mistake.
 	QueryWarning = "query"

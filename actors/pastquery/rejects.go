@@ -1,57 +1,64 @@
 package pastquery
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-
-	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/windows/sql"
 )
 
-// rejects counts the events and rows that a pipeline would send to the dead-letter topic.
+// rejects has the records, rows and values that a query did not use as they were sent.
 type rejects struct {
-	count    int64
-	examples []example // the first ones with different reasons
-}
-
-type example struct{ where, reason string }
-
-const (
-	maxExamples = 3
-	maxReason   = 300 // bytes
-)
-
-// add counts an event or row. It calls where, which says which one that is, only for an example.
-func (r *rejects) add(reason string, where func() string) {
-	r.count++
-	if reason, _, _ = strings.Cut(reason, "\n"); len(reason) > maxReason {
-		reason = strings.ToValidUTF8(reason[:maxReason], "") + "…"
-	}
-	if r.wants(reason) {
-		r.examples = append(r.examples, example{where(), strings.Clone(reason)})
-	}
-}
-
-func (r *rejects) wants(reason string) bool {
-	return len(r.examples) < maxExamples && !slices.ContainsFunc(r.examples, func(e example) bool { return e.reason == reason })
+	remarks remark.Tally
+	count   int64 // the events and rows that a pipeline would send to the dead-letter topic
 }
 
 func (r *rejects) merge(other *rejects) {
 	r.count += other.count
-	for _, e := range other.examples {
-		if r.wants(e.reason) {
-			r.examples = append(r.examples, e)
-		}
+	r.remarks.Merge(other.remarks)
+}
+
+// takeErrors describes the errors in env, and clears them.
+func takeErrors(env *sql.Env, kind remark.Kind) remark.Event {
+	e := env.Failure(kind)
+	env.Errors = env.Errors[:0]
+	return e
+}
+
+// note counts a remark about the current record.
+func (w *worker) note(e remark.Event) {
+	e.Sender, e.Arrival = partition.Text(w.envelope.Key), w.envelope.Enqueued
+	w.rejects.remarks.Add(&e)
+}
+
+// reject counts the current event as one that could not be processed, once for all leaves.
+func (w *worker) reject(e remark.Event) {
+	if !w.rejected {
+		w.rejected = true
+		w.rejects.count++
+		w.note(e)
 	}
 }
 
-func (r *rejects) warning() history.Warning {
-	text := "1 record or row could not be processed, so the result lacks all or some of its values."
-	if r.count > 1 {
-		text = fmt.Sprintf("%d records or rows could not be processed, so the result lacks all or some of their values.", r.count)
-	}
-	for _, e := range r.examples {
-		text += fmt.Sprintf(" %s: %s.", e.where, e.reason)
-	}
-	return history.Warning{Code: BadRecords, Message: text}
+// unreadable rejects the current event because of its payload.
+func (w *worker) unreadable(reason string, payload []byte) {
+	w.reject(remark.Event{Kind: remark.Unreadable, Text: reason, Payload: payload})
+}
+
+// note counts a remark about a row or a group.
+func (g *graph) note(e remark.Event, sender string) {
+	e.Sender = sender
+	g.rejects.remarks.Add(&e)
+}
+
+// reject counts a row that could not be processed.
+func (g *graph) reject(e remark.Event, sender string) {
+	g.rejects.count++
+	g.note(e, sender)
+}
+
+// newEnv returns an environment for the rows or groups of a plan, which reports to the graph.
+func (g *graph) newEnv(q *sql.Query) *sql.Env {
+	env := g.bind(q.NewEnv())
+	env.Remarks = func(e remark.Event) { g.note(e, env.Sender()) }
+	return env
 }

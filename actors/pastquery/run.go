@@ -204,8 +204,8 @@ func (r *run) execute(parts []*part) (err error) {
 	if err != nil {
 		return err
 	}
-	if g.rejects.count > 0 {
-		r.warn(g.rejects.warning())
+	for _, line := range g.rejects.remarks.Lines("") {
+		r.warn(history.Warning{Code: BadRecords, Message: line})
 	}
 	if r.unnamed > 0 {
 		r.warn(unnamedWarning(r.unnamed))

@@ -45,11 +45,11 @@ func TestPayloadsAreReadAsPipelinesReadThem(t *testing.T) {
 		rows = append(rows, message("d", int64(i), body))
 	}
 	got := runQuery(t, "SELECT CAST(v AS bigint) AS v FROM devices", Options{Reader: readerOf(rows, 3)})
-	if got.text() != `{"v":1} {"v":2} {"v":3} {"v":4} {"v":5} {"v":6}` || got.stats != (Stats{Records: 8, Rows: 6, BadRecords: 5}) || len(got.warnings) != 1 {
+	if got.text() != `{"v":1} {"v":2} {"v":3} {"v":4} {"v":5} {"v":6}` || got.stats != (Stats{Records: 8, Rows: 6, BadRecords: 5}) || len(got.warnings) != 2 {
 		t.Fatalf("%+v", got)
 	}
-	for _, want := range []string{"5 records or rows", "A message of the device d that arrived at 2026-01-01T00:00:04Z: the record has no payload.", "use TRY_CAST"} {
-		if w := got.warnings[0]; w.Code != BadRecords || !strings.Contains(w.Message, want) {
+	for i, want := range []string{`4 records could not be read, most often from "d" (example from "d" at 2026-01-01T00:00:0`, "use TRY_CAST"} {
+		if w := got.warnings[i]; w.Code != BadRecords || !strings.Contains(w.Message, want) {
 			t.Errorf("%+v lacks %q", w, want)
 		}
 	}
@@ -57,7 +57,7 @@ func TestPayloadsAreReadAsPipelinesReadThem(t *testing.T) {
 
 func TestFailuresOfEveryStepAreCounted(t *testing.T) {
 	for query, want := range map[string]string{
-		"SELECT SUM(site) FROM devices":                                                                                "5 records",
+		"SELECT SUM(site) FROM devices":                                                                                "5 values that are not numbers",
 		"SELECT t FROM devices TIMESTAMP BY codes":                                                                     "5 records",
 		"SELECT t FROM devices ORDER BY CAST(site AS bigint)":                                                          "5 records",
 		"SELECT CAST(site AS bigint) FROM devices GROUP BY site":                                                       "2 records",

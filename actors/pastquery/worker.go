@@ -8,7 +8,6 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
@@ -75,6 +74,7 @@ func (w *worker) renew(s *sourceReader) {
 	s.scanner = sql.NewScanner(s.plans...)
 	for i, l := range s.leaves {
 		l.env, l.values, l.row.Values = w.bind(s.scanner.Env(i)), nil, nil
+		l.env.Remarks = w.note
 	}
 }
 
@@ -189,7 +189,7 @@ func (w *worker) decode(body []byte) error {
 		}
 	}
 	if len(body) == 0 && (q.payload.Format != pipeline.Protobuf || !w.source.devices) {
-		w.reject("the record has no payload")
+		w.unreadable("the record has no payload", nil)
 		return nil
 	}
 	e := &w.envelope
@@ -200,7 +200,7 @@ func (w *worker) decode(body []byte) error {
 	}()
 	batch, fault := w.decoder.Decode(&q.format)
 	if fault != nil {
-		w.reject(fault.Detail)
+		w.unreadable(fault.Detail, body)
 	}
 	for i := range batch.Events {
 		text := batch.Events[i].JSON
@@ -208,7 +208,7 @@ func (w *worker) decode(body []byte) error {
 			e.Event, e.Share = i+1, float64(len(text))/float64(max(batch.Size, 1))
 		}
 		if fault := batch.Events[i].Err; fault != nil {
-			w.reject(fault.Detail)
+			w.unreadable(fault.Detail, batch.Events[i].Raw)
 		} else if err := w.event(text); err != nil {
 			return err
 		}
@@ -233,7 +233,7 @@ func (w *worker) event(text []byte) error {
 		}
 	}
 	if err := w.source.scanner.Scan(text, &w.envelope); err != nil {
-		w.reject(err.Error())
+		w.unreadable(err.Error(), text)
 		return nil
 	}
 	return w.toLeaves()
@@ -248,25 +248,3 @@ func (w *worker) toLeaves() error {
 	}
 	return nil
 }
-
-// reject counts the current event as one that could not be processed, once for all leaves.
-func (w *worker) reject(reason string) {
-	if !w.rejected {
-		w.rejected = true
-		w.rejects.add(reason, w.describe)
-	}
-}
-
-// describe names the current record in a warning.
-func (w *worker) describe() string {
-	text := "A record of the topic " + w.part.source
-	if w.source.devices {
-		text = "A message of the device " + w.envelope.DeviceID
-	}
-	if w.part.columns&history.Time != 0 {
-		text += " that arrived at " + timeText(w.envelope.Enqueued)
-	}
-	return text
-}
-
-func timeText(t windows.Tick) string { return t.Time().Format("2006-01-02T15:04:05.999Z") }

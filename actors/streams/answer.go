@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/graph"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Message is a message for [Runner.Answer].
@@ -39,6 +40,7 @@ type (
 		Starts    map[string]int64            // first offsets by pipeline
 		Skipped   map[string]Skipped          // by pipeline
 		Behind    map[string]pipelines.Behind // the pipelines with positions of their own
+		Remarks   map[string]remark.Tally     // by pipeline
 		// Follows is the version of the settings that the core is known to run by, 0 if none is
 		// known. It is nil in the answer of a release that does not report it.
 		Follows *uint64

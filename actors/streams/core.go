@@ -159,6 +159,7 @@ type pipelinesHooks struct {
 	partition, partitions int32
 	looked                time.Time                   // when the metrics were updated
 	logged                map[string]pipelines.Behind // as of the last look: see logSuspensions
+	affected              affectedSeries              // as of the last look
 }
 
 // Metrics of more than fewPipelines are updated each lookEvery.
@@ -273,6 +274,7 @@ func (h *pipelinesHooks) Look(c host.Core, caughtUp bool) {
 	core.Meter(windows.TickOf(now))
 	h.runner.metrics.observe(h.source.topic, h.partition, f.Pipelines, core.busy)
 	h.runner.metrics.observeSkipped(h.source.topic, h.partition, core.skipped.byName)
+	h.affected = h.runner.metrics.observeRemarks(h.source.topic, h.partition, f.Remarks, h.affected)
 	core.busy = 0
 	h.logSuspensions(core)
 }

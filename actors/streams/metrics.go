@@ -24,6 +24,7 @@ type metrics struct {
 	suspended *prometheus.GaugeVec
 	skipped   *prometheus.GaugeVec
 	slows     *prometheus.GaugeVec
+	affected  *prometheus.GaugeVec
 	cpu       *prometheus.CounterVec
 	outdated  prometheus.Gauge
 
@@ -32,6 +33,8 @@ type metrics struct {
 	mu     sync.Mutex                // guards the following and what they hold; nothing blocks while it is held
 	of     map[series]*seriesMetrics // what was observed last
 	wanted map[input]bool            // nil before the first call of retain
+
+	confirmed map[string][]string // by pipeline: remark.Tally.Confirmed of all partitions of this node
 }
 
 // input is a source that a pipeline reads.
@@ -93,12 +96,14 @@ func newMetrics(r prometheus.Registerer, now func() time.Time) *metrics {
 		skipped:   prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_skipped_records", Help: "Records that a pipeline skipped because retention deleted them while it was suspended or catching up, counted since the pipeline was created. The count survives restarts."}, pipe),
 		slows:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_slows_others", Help: "1 if a pipeline takes so much processing time that it delays the other pipelines that read the same topic, otherwise 0."}, pipe),
 		cpu:       prometheus.NewCounterVec(prometheus.CounterOpts{Name: "pipe_cpu_seconds_total", Help: "Estimated processing time of a pipeline. Pipelines that share a partition split its processing time in proportion to their input records and result rows."}, pipe),
+		affected:  prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "pipe_affected_records", Help: "Records and values of the last 10 minutes that a pipeline did not use as they were sent, by kind."}, []string{"pipeline", "partition", "source", "kind"}),
 		outdated:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "pipe_older_rules", Help: "Pipelines of the hub that keep an older version of the SQL rules, and could give other rows under the newest version."}),
+		confirmed: map[string][]string{},
 		now:       now,
 		of:        map[series]*seriesMetrics{},
 	}
 	if r != nil {
-		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.slows, m.cpu, m.outdated)
+		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.slows, m.affected, m.cpu, m.outdated)
 	}
 	return m
 }
@@ -200,12 +205,13 @@ func (m *metrics) count(s series, now, old *partition.PipelineFigures) {
 // forget drops the series of a pipeline that is gone.
 func (m *metrics) forget(pipeline string) {
 	m.mu.Lock()
+	delete(m.confirmed, pipeline)
 	maps.DeleteFunc(m.of, func(s series, _ *seriesMetrics) bool { return s.pipeline == pipeline })
 	m.mu.Unlock()
 	labels := prometheus.Labels{"pipeline": pipeline}
 	for _, v := range []interface {
 		DeletePartialMatch(prometheus.Labels) int
-	}{m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.slows, m.cpu} {
+	}{m.records, m.rows, m.delay, m.windows, m.keys, m.state, m.suspended, m.skipped, m.slows, m.affected, m.cpu} {
 		v.DeletePartialMatch(labels)
 	}
 }
@@ -222,6 +228,9 @@ func (m *metrics) retain(wanted map[string][]pipelines.Definition) {
 	m.mu.Lock()
 	for in := range m.wanted {
 		gone[in.pipeline] = true
+		if !inputs[in] {
+			m.affected.DeletePartialMatch(prometheus.Labels{"pipeline": in.pipeline, "source": in.source})
+		}
 	}
 	for in := range inputs {
 		delete(gone, in.pipeline)
@@ -245,6 +254,7 @@ func (m *metrics) leave(p int32) {
 	number := strconv.Itoa(int(p))
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.affected.DeletePartialMatch(prometheus.Labels{"partition": number})
 	for s, x := range m.of {
 		if s.partition != number {
 			continue

@@ -1,7 +1,6 @@
 package streams
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -111,7 +111,7 @@ func strayText(records, topic, key string) string {
 }
 
 // Remarks returns what a user should know about a pipeline beside its state: the warnings
-// about its definition, what the pipeline has skipped, and its RecordRemarks.
+// about its definition, what the pipeline has skipped or changed, and its RecordRemarks.
 func (s *Status) Remarks() []string {
 	list := pipeline.Texts(s.Warnings)
 	if text := s.rulesText(); text != "" {
@@ -126,19 +126,25 @@ func (s *Status) Remarks() []string {
 	if text := s.skippedText(); text != "" {
 		list = append(list, text)
 	}
-	return append(list, s.RecordRemarks()...)
+	return append(append(list, s.affectedTexts()...), s.RecordRemarks()...)
+}
+
+// affectedTexts explains the records and values that the pipeline has recently not used as they were sent.
+func (s *Status) affectedTexts() []string {
+	urgent := []remark.Kind{remark.NoTime, remark.Backlog} // even a few of these point to a wrong setting
+	if s.Definition.Format != pipeline.JSON {
+		urgent = append(urgent, remark.Unreadable)
+	}
+	return s.Affected.Notable(urgent...).Lines(remark.Lately)
 }
 
 // RecordRemarks returns warnings about the records that the pipeline has read, each with a count
 // since the node started to read them.
 func (s *Status) RecordRemarks() (list []string) {
-	var strays, untimed, others, unread, forwarded, unnamed, births int64
-	reason, unreadable := "", ""
+	var strays, others, unnamed, births int64
 	for i := range s.Partitions {
 		f := &s.Partitions[i].Figures
-		strays, untimed, others = strays+f.KeyMismatch, untimed+f.TsInvalid, others+f.OtherDevice
-		reason, forwarded = cmp.Or(reason, f.TsReason), forwarded+f.GatewayAdjusted
-		unread, unreadable = unread+f.Malformed+f.TooLarge, cmp.Or(unreadable, f.Unreadable)
+		strays, others = strays+f.KeyMismatch, others+f.OtherDevice
 		unnamed, births = unnamed+f.UnknownAliases, births+f.BirthsDropped
 	}
 	if s.Upgrade != "" {
@@ -147,22 +153,12 @@ func (s *Status) RecordRemarks() (list []string) {
 	if strays > 0 {
 		list = append(list, strayText(plural(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key))
 	}
-	if format := s.Definition.Format; unread > 0 && format != pipeline.JSON { // the settings may be wrong
-		list = append(list, fmt.Sprintf("%s could not be read as %s and went to the dead-letter topic: %s", plural(unread, "record"), format, unreadable))
-	}
 	if unnamed > 0 {
 		list = append(list, fmt.Sprintf("in %s, the name is the number of the alias, because the pipeline has no birth message that defines the alias; "+
 			"restart the Sparkplug edge node or request a rebirth", plural(unnamed, "metric")))
 	}
 	if births > 0 {
 		list = append(list, fmt.Sprintf("the names of %s were dropped, because they exceeded a limit in docs/reference/sparkplug.md", plural(births, "Sparkplug birth message")))
-	}
-	if untimed > 0 {
-		list = append(list, fmt.Sprintf("%s had no valid event time and went to the dead-letter topic: %s", plural(untimed, "record"), reason))
-	}
-	if forwarded > 0 {
-		list = append(list, fmt.Sprintf("the event time of %s from an edge gateway was adjusted, so a backlog may be counted in the wrong windows; "+
-			"use TIMESTAMP BY with OVER, set on_late and on_out_of_order to accept, and add GRACE, as in docs/guides/edge-event-time.md", plural(forwarded, "message")))
 	}
 	if others > 0 {
 		list = append(list, fmt.Sprintf("in %s, the deviceId in the payload differs from the device that sent the message; the column deviceId is the sender, so write payload.deviceId to read the payload field",

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -27,6 +28,7 @@ type Status struct {
 	Upgrade    string             // names the nodes that run an earlier build; "": there are none
 	NewerRules []string           // what the newest SQL rules would change in its rows
 	Partitions []Partition
+	Affected   remark.Tally // what all partitions have recently not used as it was sent
 
 	CatchUp    CatchUp   // while the state is StateCatchingUp
 	Handover   *Handover // of the newest edit; nil: there is none
@@ -161,6 +163,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 				}
 			case f >= 0:
 				p.Figures = r.Pipelines[f]
+				s.Affected.Merge(r.Remarks[d.Name])
 				running++
 			}
 			for topic, cause := range r.Refused {

@@ -102,10 +102,11 @@ func (rn *Runner) try(ctx context.Context, d pipelines.Definition, since time.Ti
 	}
 	t := &Tried{Outputs: map[string][]trial.Row{}, More: map[string]int{}}
 	o.Watch = t.keep
-	if _, err := trial.RunContext(ctx, o); err != nil {
+	result, err := trial.RunContext(ctx, o)
+	if err != nil {
 		return nil, err
 	}
-	t.Warnings = append(rn.dryRunWarnings(ctx, d), warnings...)
+	t.Warnings = slices.Concat(rn.dryRunWarnings(ctx, d), warnings, SourceWarnings(result.Remarks))
 	return t, nil
 }
 

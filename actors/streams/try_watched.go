@@ -82,7 +82,10 @@ func (rn *Runner) TryWatched(ctx context.Context, d pipelines.Definition, since 
 		}
 		return nil
 	}
-	_, err = trial.RunContext(running, o)
+	result, err := trial.RunContext(running, o)
+	if result != nil {
+		end.Warnings = append(end.Warnings, SourceWarnings(result.Remarks)...)
+	}
 	return end.after(running, err)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/fields"
 	"github.com/gemello/gemello/windows/pipeline"
@@ -34,13 +35,23 @@ func (rn *Runner) logWarnings(defs []pipelines.Definition, list []prepared) {
 type Samples map[pipeline.Payload]map[string]*fields.Sample
 
 // UnknownFields returns warnings about the fields that a pipeline reads and that the recent records
-// of its sources lack. It gives none for a source that can't be read in time.
+// of its sources lack, and about recent records that the pipeline cannot read.
+// It gives none for a source that can't be read in time.
 func (rn *Runner) UnknownFields(ctx context.Context, d pipelines.Definition, samples Samples) []pipeline.Warning {
 	queries, err := rn.compile(&d, true)
 	if err != nil {
 		return nil
 	}
-	return rn.unknownFields(ctx, &d, queries, samples)
+	list := rn.unknownFields(ctx, &d, queries, samples)
+	if d.Decoder != "" { // a decoder also fails when the sample has used up its time
+		return list
+	}
+	for _, source := range trial.SourcesOf(queries) {
+		if sample := samples[d.Payload()][source.Name]; sample != nil {
+			list = append(list, SourceWarnings(sample.Unreadable().Lines("among the newest records of "+source.Name+", "))...)
+		}
+	}
+	return list
 }
 
 func (rn *Runner) unknownFields(ctx context.Context, d *pipelines.Definition, queries []*sql.Query, all Samples) []pipeline.Warning {

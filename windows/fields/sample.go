@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -35,12 +36,13 @@ type Field struct {
 // A Sample collects the fields of records. It reads payloads as a pipeline does, and each event of
 // a payload with several events counts as a record. A Sample is not safe for concurrent use.
 type Sample struct {
-	scanner   *sql.Scanner
-	format    payload.Format
-	decoder   payload.Decoder
-	root      node
-	fields    int
-	truncated bool
+	scanner    *sql.Scanner
+	format     payload.Format
+	decoder    payload.Decoder
+	root       node
+	fields     int
+	truncated  bool
+	unreadable remark.Tally
 }
 
 // node is a field, with the members that were seen in it.
@@ -67,14 +69,14 @@ func NewSample(p pipeline.Payload) *Sample {
 	return &Sample{scanner: sql.NewScanner(wholePayload()), format: payload.NewFormat(p)}
 }
 
-// Add reads a payload. It ignores a payload that a pipeline could not read.
+// Add reads a payload. It only counts a payload that a pipeline could not read.
 func (s *Sample) Add(value []byte) { s.AddRecord(value, &sql.Envelope{}, nil) }
 
 // AddRecord is Add for formats that need the record's properties, or an engine for their decoder.
 func (s *Sample) AddRecord(value []byte, e *sql.Envelope, functions sql.Functions) {
 	events := 0
 	s.decoder.Functions = functions
-	s.decoder.Scan(&s.format, value, s.scanner, e, func() bool {
+	skipped := s.decoder.Scan(&s.format, value, s.scanner, e, func() bool {
 		if events++; events > maxEvents {
 			s.root.partial, s.truncated = true, true
 			return false
@@ -82,6 +84,17 @@ func (s *Sample) AddRecord(value []byte, e *sql.Envelope, functions sql.Function
 		s.add(&s.root, &wholePayload().AppendValues(nil, s.scanner.Env(0))[0], 0)
 		return true
 	})
+	if s.unreadable.Input++; events == 0 && skipped != "" {
+		s.unreadable.Add(&remark.Event{Kind: remark.Unreadable, Text: skipped, Payload: value, Sender: string(e.Key)})
+	}
+}
+
+// Unreadable describes the payloads without a readable event, if they are at least a tenth of the sample.
+func (s *Sample) Unreadable() remark.Tally {
+	if t := s.unreadable; len(t.Counts) > 0 && t.Counts[0].N*10 >= t.Input {
+		return t
+	}
+	return remark.Tally{}
 }
 
 // Decompressed returns how many bytes Add has decompressed so far.

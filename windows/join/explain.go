@@ -88,8 +88,9 @@ func (q *inquiry) consider(row *stage.Row) bool {
 // matched reports whether a match of a left row has arrived, or the search for it had to stop.
 func (q *inquiry) matched(row *stage.Row) (found bool) {
 	from, to := q.span(row)
-	counts := q.env.Counts
-	defer func() { q.env.Counts = counts }()
+	counts, remarks := q.env.Counts, q.env.Remarks
+	q.env.Remarks = nil
+	defer func() { q.env.Counts, q.env.Remarks = counts, remarks }()
 	try := func(_ rowstore.Ref, other *stage.Row) bool {
 		if found = !q.visit(); !found && other.Time >= from && other.Time <= to {
 			q.join(row, other)

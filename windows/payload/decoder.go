@@ -187,19 +187,27 @@ func (d *Decoder) splitJSON(text []byte) (Batch, *Error) {
 }
 
 // Scan decodes a payload, scans each event with s, and calls yield while the scanner shows the
-// event, until yield returns false. It skips whatever can't be read, so it suits callers that look
-// at records and report no errors.
-func (d *Decoder) Scan(f *Format, value []byte, s *sql.Scanner, e *sql.Envelope, yield func() bool) {
+// event, until yield returns false. It skips whatever can't be read, and returns the last reason for
+// that, or "".
+func (d *Decoder) Scan(f *Format, value []byte, s *sql.Scanner, e *sql.Envelope, yield func() bool) (skipped string) {
 	if f.kind == pipeline.JSON && s.Scan(device.JSONText(value), e) == nil {
 		yield()
-		return
+		return ""
 	}
 	d.Reset(value)
 	d.Envelope = e
-	batch, _ := d.Decode(f) // a payload with an error has no events
+	batch, fault := d.Decode(f)
+	if fault != nil {
+		return fault.Detail
+	}
 	for i := range batch.Events {
-		if event := &batch.Events[i]; event.Err == nil && s.Scan(event.JSON, e) == nil && !yield() {
-			return
+		if event := &batch.Events[i]; event.Err != nil {
+			skipped = event.Err.Detail
+		} else if err := s.Scan(event.JSON, e); err != nil {
+			skipped = err.Error()
+		} else if !yield() {
+			break
 		}
 	}
+	return skipped
 }

@@ -7,7 +7,7 @@ const (
 	QueryWarning     = "query"              // found by the compiler
 	UnusedTimePolicy = "unused_time_policy" // a setting needs TIMESTAMP BY
 	UnknownField     = "unknown_field"      // no recent record has a field that the query reads
-	SourceWarning    = "source"             // a source is missing, or its records have the wrong keys
+	SourceWarning    = "source"             // a source is missing, or its records have the wrong keys, format, times or types
 )
 
 // Warning describes something in a pipeline that can run but is probably a mistake.

@@ -2,6 +2,9 @@
 // explains each kind of them in one line. Pipelines, alarm rules and queries over past records all
 // use this package, so they report the same things in the same words.
 //
-// Expressions and stages pass an [Event] to a [Reporter]. Nothing that is reported may influence a
-// row or stored state. The package never reads a clock.
+// Expressions and stages pass an [Event] to a [Reporter]. The Reporter adds the event to a [Tally], or to
+// a [Recent] if the query runs without an end. Tallies of partitions are merged, and then put into words.
+//
+// A line quotes payloads and names devices, so only users who may read all of the counted records may see
+// it. Nothing that is reported may influence a row or stored state. The package never reads a clock.
 package remark

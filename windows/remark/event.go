@@ -2,15 +2,30 @@ package remark
 
 import "github.com/gemello/gemello/windows"
 
-// Kind says what has happened to a record or a value. The admin API and the metrics show this name.
+// Kind says what has happened to a record or a value. The metrics show this name.
 type Kind string
+
+// The kinds that concern a whole record or row.
+const (
+	Late       Kind = "late"         // adjusted or left out by on_late
+	OutOfOrder Kind = "out_of_order" // adjusted or left out by on_out_of_order
+	Backlog    Kind = "backlog"      // late and adjusted, after an edge gateway has forwarded it
+	PastGrace  Kind = "past_grace"   // accepted, but its windows had closed
+	Early      Kind = "early"        // adjusted or left out by on_early
+	Ahead      Kind = "ahead"        // accepted with a time in the future
+	NoTime     Kind = "no_time"
+	NoKey      Kind = "no_key" // only in alarm rules
+	Unreadable Kind = "unreadable"
+	Failed     Kind = "failed" // an expression has failed, or a row has exceeded a limit
+)
 
 // The kinds that concern one value of a record.
 const (
-	NotANumber Kind = "not_a_number" // an aggregate has left out a value that is not a number
-	Mismatch   Kind = "mismatch"     // a comparison was NULL because of the types of its values
-	Remainder  Kind = "remainder"    // an integer division has dropped a remainder
-	Gap        Kind = "gap"          // INCREASE has left out a step over a gap longer than HOLD
+	NotANumber Kind = "not_a_number"     // an aggregate has left out a value that is not a number
+	Mismatch   Kind = "mismatch"         // a comparison was NULL because of the types of its values
+	AsText     Kind = "compared_as_text" // a number in a string was ordered as text
+	Remainder  Kind = "remainder"        // an integer division has dropped a remainder
+	Gap        Kind = "gap"              // INCREASE has left out a step over a gap longer than HOLD
 )
 
 // An Event is a record or a value that was not used as it was sent. Its fields may point into the
@@ -19,14 +34,24 @@ type Event struct {
 	Kind Kind
 	// Count is the number of affected values. Zero means one.
 	Count int64
-	// Text is the expression that met the value, such as "MAX(temperature)".
+	// Text is the expression that met the value, such as "MAX(temperature)", or says what went wrong.
 	Text string
 	// Value is the affected value, or NULL if it is not known.
 	Value windows.Value
-	// Span is the length of a gap.
+	// Span is the length of a gap, or how late or early a record is.
 	Span windows.Tick
 	// Group is the tuple of the GROUP BY key, from which the device is taken. Only stages set it.
 	Group []byte
+	// A Tentative event is shown only if any partition has an event with the same Text that Confirms it. For
+	// example, MAX leaves out text only if it also gets numbers. A confirmation counts nothing and never expires.
+	Tentative, Confirms bool
+	// Payload is set for an unreadable record.
+	Payload []byte
+
+	// Sender is the device or the record's key, and Arrival is the record's arrival time. The Reporter
+	// fills them in where it knows them.
+	Sender  string
+	Arrival windows.Tick
 }
 
 // A Reporter receives events. A nil Reporter ignores them.

@@ -197,6 +197,7 @@ func (c *Core) rescan() {
 	c.bindReferences()
 	for _, p := range c.pipes {
 		p.bindFunctions()
+		p.bindRemarks()
 	}
 	c.applyRules()
 	c.guard.limit = c.limit()

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Report fills in figures, those of the queries of one definition together.
@@ -46,7 +47,13 @@ func addFigures(a, b *partition.PipelineFigures) {
 
 // countRefused counts a record or event that can't be read, for each pipeline that it concerns.
 func (c *Core) countRefused(r *partition.Record, reason, detail string) {
-	add := func(f *partition.PipelineFigures) {
+	e := remark.Event{Kind: remark.Unreadable, Text: detail}
+	if reason == partition.ReasonMalformed && !c.o.Merges { // only admins may read the shuffle topic
+		e.Payload = r.Value
+	}
+	add := func(p *pipeline, f *partition.PipelineFigures, t *remark.Tally) {
+		p.noteInput(t)
+		p.noteIn(t, &e)
 		f.DeadLetters++
 		switch reason {
 		case partition.ReasonMalformed:
@@ -57,12 +64,12 @@ func (c *Core) countRefused(r *partition.Record, reason, detail string) {
 	}
 	for _, s := range c.sharing.shared {
 		if c.concerns(s.lead.format) {
-			add(&s.figures)
+			add(s.lead, &s.figures, &s.remarks)
 		}
 	}
 	for _, p := range c.sharing.alone {
 		if p.reads(r.Offset) && c.concerns(p.format) {
-			add(&p.figures)
+			add(p, &p.figures, &p.remarks.Tally)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // upstream is what a pipeline that merges knows of one partition of its source.
@@ -85,6 +86,7 @@ func (c *Core) merge(r *partition.Record) error {
 // the merged windows.
 func (p *pipeline) lateShuffled(s *shuffled, r *partition.Record, detail string) {
 	p.figures.PastGrace++
+	p.noteRow(remark.Event{Kind: remark.PastGrace, Text: detail, Value: windows.DatetimeOf(s.time)}, "")
 	c := p.core
 	if c.suppressed {
 		return

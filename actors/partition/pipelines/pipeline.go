@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -90,6 +91,7 @@ type pipeline struct {
 	rewound rewindMark // of the newest checkpoint
 
 	figures partition.PipelineFigures
+	remarks remark.Recent
 
 	into   uint32             // number of the result topic
 	intoOf *partition.Effects // where into holds
@@ -115,6 +117,7 @@ func (p *pipeline) apply(r *partition.Record) error {
 	if p.untracked() {
 		return p.tracked(func() error { return p.apply(r) })
 	}
+	p.noteInput(&p.remarks.Tally)
 	p.figures.In++
 	p.figures.Work++
 	if p.core.other && p.query.HidesDevice() {
@@ -143,6 +146,9 @@ func (p *pipeline) apply(r *partition.Record) error {
 	}
 	ts, v := p.timeline.Admit(over, event, arrival)
 	count(&p.figures, r, v)
+	if offTime(v, event, arrival) {
+		p.noteTime(&p.remarks.Tally, r, v, event, arrival, ts)
+	}
 	if len(p.core.watches) > 0 {
 		p.core.sample(p, r, event, arrival, v)
 	}
@@ -168,6 +174,7 @@ func (p *pipeline) apply(r *partition.Record) error {
 
 // untimed refuses a record without a time.
 func (p *pipeline) untimed(r *partition.Record) {
+	p.noteRecord(p.env.Failure(remark.NoTime))
 	p.figures.TsInvalid++
 	p.figures.TsReason = p.env.ErrorText()
 	p.refuse(r, partition.ReasonTsInvalid, p.figures.TsReason)
@@ -231,10 +238,12 @@ func (p *pipeline) put(r *partition.Record, over []byte, event, ts windows.Tick,
 		p.figures.PastGrace++
 		if !p.core.applied.lateAlready() {
 			p.core.tooLate(p, r)
+			p.noteRecord(remark.Event{Kind: remark.PastGrace, Text: rulingTexts[windows.Aside], Value: windows.DatetimeOf(event)})
 			p.aside(r, partition.ReasonPastGrace, event, ts)
 		}
 	}
 	if out.Refused != 0 {
+		p.noteRecord(p.query.RefusedValue(out.Refused, args))
 		p.figures.RowErrors++
 		p.refuse(r, partition.ReasonRowError, p.query.RefusedText(out.Refused))
 	}
@@ -250,6 +259,7 @@ func (p *pipeline) valid(r *partition.Record) bool {
 }
 
 func (p *pipeline) rowErrors(r *partition.Record) {
+	p.noteRecord(p.env.Failure(remark.Failed))
 	p.figures.RowErrors += int64(len(p.env.Errors))
 	p.refuse(r, partition.ReasonRowError, p.env.ErrorText())
 	p.env.Errors = p.env.Errors[:0]

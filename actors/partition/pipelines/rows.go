@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -138,6 +139,7 @@ func (p *pipeline) rowError(t windows.Tick, ofOperator bool, key []byte, text st
 	if p.core.suppressed || p.mutes(t) {
 		return
 	}
+	p.noteRow(remark.Event{Kind: remark.Failed, Text: text}, partition.Text(key))
 	where := "in the window that ends at"
 	if ofOperator {
 		where = "in the row with the time"
@@ -153,6 +155,9 @@ func (p *pipeline) rowError(t windows.Tick, ofOperator bool, key []byte, text st
 func (p *pipeline) refuse(r *partition.Record, reason, text string) {
 	if p.core.applied.holds(reason, text) || p.mutesLetter(r, reason) {
 		return
+	}
+	if reason != partition.ReasonRowError && reason != partition.ReasonTsInvalid { // those are noted with their values
+		p.noteRecord(remark.Event{Kind: remark.Failed, Text: text})
 	}
 	p.figures.DeadLetters++
 	p.core.deadLetter(&p.tally, &p.yield.of(r).letters, r, partition.Refusal{Reason: reason, Detail: text, Pipeline: p.def.Name})

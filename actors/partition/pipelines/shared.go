@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -48,6 +49,7 @@ type shared struct {
 	hides    bool  // the payload's deviceId
 	lookup   *sql.Lookup
 	figures  partition.PipelineFigures // of each of them since they share
+	remarks  remark.Tally              // of each of them since handOutRemarks
 
 	next []windows.Tick // by member: last instant of its earliest window with rows, or less
 	due  windows.Tick   // the least of them, or less
@@ -57,6 +59,7 @@ type shared struct {
 	event, ts windows.Tick
 	verdict   windows.Verdict
 	fate      fate
+	follower  int  // place of the pipeline that evaluates the record; -1: admit does
 	faulty    bool // TIMESTAMP BY has errors, which each pipeline reports in its own words
 }
 
@@ -78,6 +81,8 @@ func (s *shared) admit(r *partition.Record) {
 		s.figures.OtherDevice++
 	}
 	p := s.lead
+	p.noteInput(&s.remarks)
+	s.follower = -1
 	arrival, timed := p.arrival(r), true
 	s.event, s.faulty = arrival, false
 	if p.query.Timestamp != nil {
@@ -93,6 +98,9 @@ func (s *shared) admit(r *partition.Record) {
 	}
 	s.ts, s.verdict = s.timeline.Admit(nil, s.event, arrival)
 	count(&s.figures, r, s.verdict)
+	if offTime(s.verdict, s.event, arrival) {
+		p.noteTime(&s.remarks, r, s.verdict, s.event, arrival, s.ts)
+	}
 	if len(s.core.watches) > 0 {
 		s.core.sample(p, r, s.event, arrival, s.verdict)
 	}
@@ -166,6 +174,7 @@ func (s *shared) markDue() {
 // follow does for one of the pipelines what is left of a record.
 func (p *pipeline) follow(r *partition.Record, accepted bool) error {
 	s := p.shared
+	s.follower = p.place
 	p.figures.Work++
 	if s.fate != counted {
 		p.env.Reset(&p.core.envelope)

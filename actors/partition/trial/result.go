@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -17,6 +18,8 @@ type Result struct {
 	Outputs map[string][]Row
 	// Refused are what would go to the dead letters, Late what policies put aside.
 	Refused, Late []Refusal
+	// Remarks explain the records and values that were not used as they were sent, however few they are.
+	Remarks []string
 
 	definition pipelines.Definition
 	sources    []*source
@@ -51,6 +54,13 @@ type Refusal struct {
 
 // OfStage reports whether a row between two stages was put aside, rather than a record of a source.
 func (f *Refusal) OfStage() bool { return f.Source == shuffleTopic }
+
+// remarks explains what all cores have counted. Their clock stands still, so they forget nothing.
+func (r *run) remarks() []string {
+	var all remark.Tally
+	r.eachCore(func(c *pipelines.Core) { all.Merge(c.Remarks(Start)[r.o.Definition.Name]) })
+	return all.Lines("")
+}
 
 // add takes over the outputs of a core, whose buffers are used again.
 func (r *Result) add(e *partition.Effects) error {

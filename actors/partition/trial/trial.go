@@ -116,6 +116,7 @@ func RunContext(ctx context.Context, o Options) (*Result, error) {
 			if err == nil {
 				err = r.told(true)
 			}
+			r.result.Remarks = r.remarks()
 			return r.result, err
 		}
 		if err := r.apply(s); err != nil {

@@ -1,0 +1,126 @@
+package pipelines
+
+import (
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// Remarks returns what each definition has recently not used as it was sent. The counts are neither saved
+// nor journaled, and belong to one run, so an edit that removes their cause also ends the remark.
+func (c *Core) Remarks(now windows.Tick) map[string]remark.Tally {
+	byName := map[string]remark.Tally{}
+	for _, p := range c.current() {
+		if p.shared != nil {
+			p.shared.handOutRemarks()
+		}
+		if sum := p.remarks.Sum(now); sum.Input > 0 || len(sum.Counts)+len(sum.Confirmed) > 0 {
+			all := byName[p.def.Name]
+			all.Overlay(sum)
+			byName[p.def.Name] = all
+		}
+	}
+	return byName
+}
+
+// handOutRemarks moves what the shared timeline has counted to each of its pipelines.
+func (s *shared) handOutRemarks() {
+	if s.remarks.Input == 0 && s.remarks.Confirmed == nil {
+		return
+	}
+	for _, i := range s.members {
+		s.core.pipes[i].remarks.Merge(s.remarks)
+	}
+	s.remarks = remark.Tally{}
+}
+
+// repeats reports whether the current input has been counted before: by the core whose work is replayed,
+// or by the run before an edit.
+func (p *pipeline) repeats() bool {
+	c := p.core
+	return c.suppressed || p.duty != nil && !c.o.Merges && c.position <= p.duty.Takes
+}
+
+// noteInput counts a record in t, which is the tally of the pipeline or of its shared timeline.
+func (p *pipeline) noteInput(t *remark.Tally) {
+	if !p.repeats() {
+		t.Input++
+	}
+}
+
+// noteIn counts an event of the current record in t.
+func (p *pipeline) noteIn(t *remark.Tally, e *remark.Event) {
+	if e.Confirms || !p.repeats() {
+		e.Sender, e.Arrival = partition.Text(p.core.envelope.Key), p.core.envelope.Enqueued
+		t.Add(e)
+	}
+}
+
+// noteRecord counts an event of the current record.
+func (p *pipeline) noteRecord(e remark.Event) { p.noteIn(&p.remarks.Tally, &e) }
+
+// noteRow counts an event of a row or a group.
+func (p *pipeline) noteRow(e remark.Event, sender string) {
+	if e.Sender = sender; e.Confirms || !p.repeats() {
+		p.remarks.Add(&e)
+	}
+}
+
+// noteGroup counts an event of the node's stage.
+func (n *node) noteGroup(e remark.Event) { n.pipeline.noteRow(e, n.query.SenderOf(e.Group)) }
+
+// bindRemarks makes the pipeline's expressions report to the pipeline.
+func (p *pipeline) bindRemarks() {
+	p.eachEnv(func(env *sql.Env) { env.Remarks = func(e remark.Event) { p.noteRow(e, env.Sender()) } })
+	for i := range p.others {
+		p.others[i].env.Remarks = p.noteRecord
+	}
+	p.env.Remarks = func(e remark.Event) {
+		switch s := p.shared; { // pipelines that share a timeline may also share this environment
+		case s == nil:
+			p.noteRecord(e)
+		case s.follower < 0 || e.Confirms:
+			p.noteIn(&s.remarks, &e)
+		default:
+			p.core.pipes[s.members[s.follower]].noteRecord(e)
+		}
+	}
+}
+
+// offTime reports whether noteTime may have something to count. It is small enough to be inlined.
+func offTime(v windows.Verdict, event, arrival windows.Tick) bool {
+	return v.Ruling != windows.Accepted || event > arrival+windows.Second
+}
+
+var rulingTexts = [...]string{
+	windows.Accepted: "the record counts for a time in the future",
+	windows.Adjusted: "the event time was adjusted",
+	windows.Clamped:  "the event time was adjusted",
+	windows.Dropped:  "the record was dropped",
+	windows.Aside:    "the record went to the late topic",
+}
+
+// noteTime counts in t what the time policies have done to a record. ts is the time that they gave it.
+func (p *pipeline) noteTime(t *remark.Tally, r *partition.Record, v windows.Verdict, event, arrival, ts windows.Tick) {
+	e := remark.Event{Kind: remark.Ahead, Text: rulingTexts[v.Ruling], Value: windows.DatetimeOf(event), Span: event - arrival}
+	switch {
+	case v.Ruling == windows.Accepted:
+		if p.query.Rules < windows.Rules5 && len(p.query.Over) == 0 && e.Span > p.def.OutOfOrder {
+			e.Text = "the record advanced the watermark of all devices, which gemello pipeline upgrade prevents"
+		} else if e.Span <= windows.Minute {
+			return // the device only delays its own rows a little
+		}
+	case v.Reason == windows.Early:
+		e.Kind = remark.Early
+	case v.IsLate && p.def.OnLate != "accept":
+		e.Kind, e.Span = remark.Late, arrival-event
+	default:
+		e.Kind, e.Span = remark.OutOfOrder, ts-event
+	}
+	if v.IsLate && v.Ruling == windows.Adjusted && r.Header(device.HeaderGateway) != nil {
+		e.Kind = remark.Backlog
+	}
+	p.noteIn(t, &e)
+}

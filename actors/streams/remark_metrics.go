@@ -1,0 +1,40 @@
+package streams
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/gemello/gemello/windows/remark"
+)
+
+// affectedSeries has the label values of the series of metrics.affected that one core has set.
+type affectedSeries map[[4]string]bool
+
+// observeRemarks publishes the tallies of a core's pipelines. It returns the series that it has set, and
+// deletes the other series of the previous call.
+//
+// The metric is a gauge, because Prometheus misses the increase with which a counter first appears, and a
+// counter for each kind from the start would double the series of a pipeline.
+func (m *metrics) observeRemarks(source string, p int32, tallies map[string]remark.Tally, previous affectedSeries) affectedSeries {
+	set, number := affectedSeries{}, strconv.Itoa(int(p))
+	for name, t := range tallies {
+		if len(t.Counts)+len(t.Confirmed) == 0 || m.metricsOf(source, series{name, number}) == nil {
+			continue
+		}
+		m.mu.Lock()
+		t.Confirmed = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.Confirmed, m.confirmed[name]))))
+		m.confirmed[name] = t.Confirmed
+		m.mu.Unlock()
+		for _, c := range t.Settled().Counts {
+			labels := [...]string{name, number, source, string(c.Kind)}
+			m.affected.WithLabelValues(labels[:]...).Set(float64(c.N))
+			set[labels] = true
+		}
+	}
+	for labels := range previous {
+		if !set[labels] {
+			m.affected.DeleteLabelValues(labels[:]...)
+		}
+	}
+	return set
+}

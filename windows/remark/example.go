@@ -1,0 +1,70 @@
+package remark
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// Limits of the parts of an example, in bytes before escaping.
+const (
+	maxText  = 300
+	maxValue = 40
+)
+
+// example describes the event. Devices choose much of the text, so each part is cut and made printable.
+func (e *Event) example() string {
+	text := "example"
+	if e.Sender != "" {
+		text += " from " + strconv.Quote(cut(e.Sender, maxName))
+	}
+	if e.Arrival != 0 {
+		text += " at " + timeText(e.Arrival)
+	}
+	reason, _, _ := strings.Cut(e.Text, "\n")
+	text += ": " + strings.Map(func(r rune) rune {
+		if !strconv.IsPrint(r) {
+			return '\uFFFD'
+		}
+		return r
+	}, cut(reason, maxText))
+	switch v := &e.Value; v.Kind() {
+	case windows.Null:
+		return text + payloadText(e.Payload)
+	case windows.Datetime:
+		return text + "; the time was " + timeText(v.Datetime())
+	case windows.String:
+		return text + "; the value was " + strconv.Quote(cut(v.Str(), maxValue))
+	case windows.Bigint:
+		return fmt.Sprint(text, "; the value was ", v.Bigint())
+	case windows.Float:
+		return fmt.Sprint(text, "; the value was ", v.Float())
+	default:
+		return text + "; the value had the type " + v.Kind().String()
+	}
+}
+
+// payloadText describes how an unreadable payload begins.
+func payloadText(p []byte) string {
+	switch {
+	case len(p) == 0:
+		return ""
+	case len(p) > 5 && p[0] == 0 && (p[1] == 0 || p[5] == '{'): // a zero byte, and the schema's ID in four bytes
+		return "; the payload seems to begin with a Schema Registry header, so the producer needs a serializer that omits those 5 bytes"
+	case bytes.HasPrefix(p, []byte("Obj\x01")):
+		return "; the payload is an Avro file, which gemello cannot read"
+	}
+	return fmt.Sprintf("; the payload begins with %q", p[:min(len(p), maxValue)])
+}
+
+func cut(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	return strings.ToValidUTF8(s[:limit], "") + "…"
+}
+
+func timeText(t windows.Tick) string { return t.Time().Format("2006-01-02T15:04:05.999Z") }

@@ -1,0 +1,99 @@
+package remark
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// A noun is what a kind counts, in the singular and the plural.
+type noun struct{ one, several string }
+
+var record = noun{"record", "records"}
+
+// wordings say what has happened and what helps. SPAN stands for Count.Span. An alarm rule has other
+// settings than a query, so some kinds have separate advice for rules.
+var wordings = map[Kind]struct {
+	noun                     noun
+	what, advice, ruleAdvice string
+}{
+	Late: {noun: record, what: "arrived late, up to SPAN after the event time",
+		advice: "to keep such times, raise the setting late and use TIMESTAMP BY with OVER, or set on_late and on_out_of_order to accept and add GRACE"},
+	OutOfOrder: {noun: record, what: "arrived out of order, up to SPAN behind newer records",
+		advice: "raise the setting out_of_order, or use TIMESTAMP BY with OVER to give each device its own timeline", ruleAdvice: "raise --out-of-order"},
+	Backlog: {noun: record, what: "arrived from an edge gateway up to SPAN late, so a backlog may be counted in the wrong windows",
+		advice: "use TIMESTAMP BY with OVER, set on_late and on_out_of_order to accept, and add GRACE, as in docs/guides/edge-event-time.md"},
+	PastGrace: {noun: record, what: "arrived too late for any open window", advice: "add GRACE to the query, or make it longer"},
+	Early: {noun: record, what: "arrived early, up to SPAN before the event time",
+		advice: "correct the device's clock or time zone, or raise the setting early", ruleAdvice: "correct the device's clock or time zone"},
+	Ahead: {noun: record, what: "came from a clock that is up to SPAN ahead",
+		advice: "correct the device's clock or time zone"},
+	NoTime:     {noun: record, what: "had no valid event time", advice: "correct the payload or TIMESTAMP BY", ruleAdvice: "correct the payload or --timestamp-by"},
+	NoKey:      {noun: record, what: "had no valid key", advice: "correct the payload or --key"},
+	Unreadable: {noun: record, what: "could not be read", advice: "correct the payload or the setting format", ruleAdvice: "send JSON, or let the rule read the rows of a pipeline that decodes the payload"},
+	Failed: {noun: noun{"record or row", "records or rows"}, what: "could not be processed, so values are missing from the result",
+		advice: "correct the payload or the expression"},
+	NotANumber: {noun: noun{"value that is not a number was", "values that are not numbers were"}, what: "left out",
+		advice: "if that is intended, write TRY_CAST(… AS float) around the argument"},
+	Mismatch: {noun: noun{"value", "values"}, what: "had the wrong type and counted as NULL",
+		advice: "correct the payload, or convert the value with TRY_CAST, or with DATEADD if it is a Unix time"},
+	AsText: {noun: noun{"comparison", "comparisons"}, what: "ordered a number as text",
+		advice: "write TRY_CAST(… AS float), or CAST(… AS nvarchar(max)) if that order is intended"},
+	Remainder: {noun: noun{"integer division", "integer divisions"}, what: "dropped a remainder",
+		advice: "to keep the fraction, divide by a float such as 10.0, or write CAST(… AS float); to drop it on purpose, write FLOOR(…)"},
+	Gap: {noun: noun{"step was", "steps were"}, what: "left out because of a gap of up to SPAN between two readings", advice: "make HOLD longer than the gap"},
+}
+
+// Lines explains each kind in one line that begins with a prefix. The most frequent kind comes first.
+func (t Tally) Lines(prefix string) []string { return t.lines(prefix, false) }
+
+// RuleLines is Lines with the advice for an alarm rule.
+func (t Tally) RuleLines(prefix string) []string { return t.lines(prefix, true) }
+
+func (t Tally) lines(prefix string, rule bool) (lines []string) {
+	for _, c := range slices.SortedFunc(slices.Values(t.Settled().Counts), func(a, b Count) int { return cmp.Or(cmp.Compare(b.N, a.N), cmp.Compare(a.Kind, b.Kind)) }) {
+		w, known := wordings[c.Kind]
+		if !known {
+			w = wordings[Failed] // a newer node has counted the kind
+		}
+		subject := w.noun.several
+		if c.N == 1 {
+			subject = w.noun.one
+		}
+		if rule {
+			w.advice = cmp.Or(w.ruleAdvice, w.advice)
+		}
+		what := strings.Replace(w.what, "SPAN", spanText(c.Span), 1)
+		lines = append(lines, fmt.Sprintf("%s%d %s %s%s (%s); %s", prefix, c.N, subject, what, c.sendersText(), c.Example, w.advice))
+	}
+	return lines
+}
+
+// sendersText names up to three senders that have each caused at least a twentieth of the events.
+func (c *Count) sendersText() string {
+	var names []string
+	for _, s := range slices.SortedFunc(slices.Values(c.Senders), func(a, b Sender) int { return cmp.Or(cmp.Compare(b.N, a.N), cmp.Compare(a.Name, b.Name)) }) {
+		if len(names) < 3 && s.N*20 >= c.N {
+			names = append(names, strconv.Quote(s.Name))
+		}
+	}
+	if len(names) == 0 || c.N == 1 { // the example names its own sender
+		return ""
+	}
+	return ", most often from " + strings.Join(names, ", ")
+}
+
+func spanText(span windows.Tick) string {
+	switch {
+	case span >= 3*windows.Day: // a wrong clock can be off by more than a time.Duration holds
+		return fmt.Sprintf("%d days", (span-1)/windows.Day+1)
+	case span >= 10*windows.Second:
+		return span.Duration().Round(time.Second).String()
+	}
+	return max(span.Duration().Round(time.Millisecond), time.Millisecond).String()
+}

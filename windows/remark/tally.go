@@ -1,0 +1,183 @@
+package remark
+
+import (
+	"math/bits"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// A Tally counts events by kind. Its size depends neither on the number of events nor on the number
+// of devices. The zero value is empty. Nodes send tallies to each other, so the fields keep their names.
+type Tally struct {
+	Input     int64 // all records, whether they were affected or not
+	Counts    []Count
+	Confirmed []string // the texts of the confirming events
+}
+
+// Count describes the events of one kind.
+type Count struct {
+	Kind    Kind
+	Needs   string // the text that must be confirmed, if the events are tentative
+	N       int64
+	Span    windows.Tick // the longest of any event
+	Example string       // short and printable
+	Senders []Sender     // the most frequent ones, in no order
+}
+
+// Sender is a device or a record key, with a low estimate of its events.
+type Sender struct {
+	Name string
+	N    int64
+}
+
+const (
+	maxSenders = 16
+	maxName    = 128 // bytes, as in the ID of a device
+	// A whole fleet may be affected. To keep that cheap, only one in 1<<sampleBits events after the first
+	// exactEvents counts for its sender.
+	exactEvents = 1024
+	sampleBits  = 5
+)
+
+// Add counts an event, and keeps no reference to the event.
+func (t *Tally) Add(e *Event) {
+	needs := ""
+	if e.Confirms {
+		t.confirm(e.Text)
+		return
+	} else if e.Tentative {
+		needs = e.Text // a part of the query, not of the record
+	}
+	c, n := t.count(e.Kind, needs), max(e.Count, 1)
+	// The example is renewed whenever the count doubles, so a first odd record does not hide the usual cause.
+	if bits.Len64(uint64(c.N+n)) > bits.Len64(uint64(c.N)) {
+		c.Example = e.example()
+	}
+	c.N, c.Span = c.N+n, max(c.Span, e.Span)
+	switch name := e.Sender[:min(len(e.Sender), maxName)]; {
+	case name == "":
+	case c.N <= exactEvents || n > 1:
+		c.blame(name, n)
+	case uint64(c.N)*0x9e3779b97f4a7c15>>(64-sampleBits) == 0: // a fixed stride could miss devices that take turns
+		c.blame(name, 1<<sampleBits)
+	}
+}
+
+// count returns the count of a kind, which it adds if necessary.
+func (t *Tally) count(k Kind, needs string) *Count {
+	for i := range t.Counts {
+		if t.Counts[i].Kind == k && t.Counts[i].Needs == needs {
+			return &t.Counts[i]
+		}
+	}
+	t.Counts = append(t.Counts, Count{Kind: k, Needs: needs})
+	return &t.Counts[len(t.Counts)-1]
+}
+
+// blame counts events for a sender with the algorithm of Misra and Gries: if there is one sender too many,
+// all senders lose the count of the rarest. A sender with more than 1/maxSenders of the events always remains.
+func (c *Count) blame(name string, n int64) {
+	least := n
+	for i := range c.Senders {
+		s := &c.Senders[i]
+		if s.Name == name {
+			s.N += n
+			return
+		}
+		least = min(least, s.N)
+	}
+	if c.Senders = append(c.Senders, Sender{strings.Clone(name), n}); len(c.Senders) <= maxSenders {
+		return
+	}
+	for i := range c.Senders {
+		c.Senders[i].N -= least
+	}
+	c.Senders = slices.DeleteFunc(c.Senders, func(s Sender) bool { return s.N == 0 })
+}
+
+// Merge adds a tally of other records. The two tallies share no memory that can change.
+func (t *Tally) Merge(other Tally) {
+	t.Input += other.Input
+	t.confirm(other.Confirmed...)
+	for _, c := range other.Counts {
+		t.count(c.Kind, c.Needs).merge(c)
+	}
+}
+
+// Overlay adds the tally of another query over the same records, so that a record which is late or
+// unreadable for both queries counts once.
+func (t *Tally) Overlay(other Tally) {
+	t.Input = max(t.Input, other.Input)
+	t.confirm(other.Confirmed...)
+	for _, c := range other.Counts {
+		to := t.count(c.Kind, c.Needs)
+		if wordings[c.Kind].noun == record {
+			if to.N >= c.N {
+				continue
+			}
+			*to = Count{Kind: c.Kind}
+		}
+		to.merge(c)
+	}
+}
+
+func (c *Count) merge(other Count) {
+	if other.N > c.N {
+		c.Example = other.Example
+	}
+	c.N, c.Span = c.N+other.N, max(c.Span, other.Span)
+	for _, s := range other.Senders {
+		c.blame(s.Name, s.N)
+	}
+}
+
+func (t *Tally) confirm(texts ...string) {
+	for _, text := range texts {
+		if !slices.Contains(t.Confirmed, text) {
+			t.Confirmed = append(t.Confirmed, text)
+		}
+	}
+}
+
+// Settled returns a new tally with one count for each kind, without the tentative events that are not confirmed.
+func (t Tally) Settled() Tally {
+	settled := Tally{Input: t.Input}
+	for _, c := range t.Counts {
+		if c.Needs == "" || slices.Contains(t.Confirmed, c.Needs) {
+			settled.count(c.Kind, "").merge(c)
+		}
+	}
+	return settled
+}
+
+// A running pipeline gets a remark for at least many events that are more than one in trace of its records.
+// The alert GemelloPipelineInputAffected has the same numbers.
+const (
+	many  = 100
+	trace = 1000
+)
+
+// Notable returns the counts that deserve a remark: the kinds with many events, or all kinds if their events
+// are many only together. The urgent kinds need only be more than a trace.
+func (t Tally) Notable(urgent ...Kind) Tally {
+	t = t.Settled()
+	var total int64
+	var kinds []Kind
+	alone := false // one kind has many events
+	for _, c := range t.Counts {
+		total += c.N
+		if c.N*trace > t.Input && (c.N >= many || slices.Contains(urgent, c.Kind)) {
+			kinds, alone = append(kinds, c.Kind), alone || c.N >= many
+		}
+	}
+	if !alone && total >= many && total*trace > t.Input {
+		return t
+	}
+	if slices.Contains(kinds, OutOfOrder) || slices.Contains(kinds, PastGrace) {
+		kinds = append(kinds, Ahead) // one record from a fast clock can be the cause
+	}
+	t.Counts = slices.DeleteFunc(t.Counts, func(c Count) bool { return !slices.Contains(kinds, c.Kind) })
+	return t
+}

@@ -1,0 +1,41 @@
+package sql
+
+import (
+	"math/bits"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
+)
+
+// Failure describes the first of the errors in e, which must have an error.
+func (e *Env) Failure(kind remark.Kind) remark.Event {
+	return remark.Event{Kind: kind, Text: e.Errors[0].Error(), Value: e.Errors[0].Value}
+}
+
+// RefusedValue describes the first of some aggregates, given as a bit set, that could not take its argument.
+func (q *Query) RefusedValue(set uint64, args []windows.Value) remark.Event {
+	i := bits.TrailingZeros64(set)
+	return remark.Event{Kind: remark.NotANumber, Text: q.AggregateText(i), Value: args[q.Aggregates[i].Arg]}
+}
+
+// Sender returns the device or the key of the row or the window result that e shows, or "".
+func (e *Env) Sender() string {
+	if len(e.rowKey) > 0 {
+		return aliasString(e.rowKey)
+	}
+	return e.query.senderAmong(e.keys)
+}
+
+// SenderOf returns the device in the tuple of a group's key, or "".
+func (q *Query) SenderOf(group []byte) string {
+	keys, _ := windows.DecodeTuple(group, nil) // a malformed key names no device
+	return q.senderAmong(keys)
+}
+
+// senderAmong returns the partition key among the keys of a group, or else the first key.
+func (q *Query) senderAmong(keys []windows.Value) string {
+	if at := max(q.partitionKeyAt, 0); at < len(keys) {
+		return aliasString(appendKeyText(nil, keys[at:at+1]))
+	}
+	return ""
+}
