@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // An APPLY gives a query several rows for one record: one for each element of an array, or
@@ -145,6 +146,8 @@ func (q *Query) apply(env *Env, at int, f func() error) error {
 				return err
 			}
 		}
+	case !v.IsNull():
+		env.Remarks.Report(remark.Event{Kind: remark.Mismatch, Text: a.arg.text, Value: v})
 	}
 	if n > 0 || !a.outer {
 		return nil

@@ -1,6 +1,11 @@
 package sql
 
-import "github.com/gemello/gemello/windows"
+import (
+	"sync"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
+)
 
 // condition is a compiled condition.
 type condition struct {
@@ -37,10 +42,14 @@ func (c *compiler) condition(x expr) (condition, error) {
 		return c.predicate(x)
 	}
 	v, err := c.expr(x)
-	f := v.eval
+	f, text := v.eval, sync.OnceValue(func() string { return printExpr(x) })
 	return condition{func(e *Env) tri {
 		v := f(e)
-		return truth(&v)
+		t := truth(&v)
+		if t == unknown && !v.IsNull() && e.Remarks != nil {
+			e.Remarks(remark.Event{Kind: remark.Mismatch, Text: text(), Value: v})
+		}
+		return t
 	}, v.on}, err
 }
 
