@@ -213,6 +213,17 @@ groups:
           summary: 'Pipeline {{ $labels.pipeline }} of {{ $labels.job }} is suspended and writes no rows.'
           runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
 
+      - alert: GemelloPipelineInputAffected
+        expr: |
+          sum by (job, pipeline) (gemello_pipe_affected_records) >= 100
+          unless sum by (job, pipeline) (gemello_pipe_affected_records) * 1000
+            <= sum by (job, pipeline) (increase(gemello_pipe_records_total{result="in"}[10m]))
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Pipeline {{ $labels.pipeline }} of {{ $labels.job }} has changed or left out {{ $value }} records or values in 10 minutes.'
+          runbook_url: https://github.com/gemello/gemello/blob/main/docs/operate/troubleshooting.md#alerts
+
       # Each run of kafka-console-consumer leaves a group behind that nobody reads with again.
       - alert: GemelloConsumerBehind
         expr: max by (job, group, topic) (gemello_consumer_lag_seconds{group!~"console-consumer-.*"}) > 900

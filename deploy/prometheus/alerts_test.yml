@@ -360,6 +360,28 @@ tests:
               summary: 'Pipeline temperature of gemello is suspended and writes no rows.'
               runbook_url: *runbook
 
+  - name: one pipeline can read nothing, and another adjusts a trace of its input
+    interval: 1m
+    input_series:
+      - series: gemello_pipe_affected_records{job="gemello", instance="a:7081", pipeline="copy", partition="0", kind="unreadable"}
+        values: 60x10 stale
+      - series: gemello_pipe_affected_records{job="gemello", instance="b:7081", pipeline="copy", partition="1", kind="unreadable"}
+        values: 60x15
+      - series: gemello_pipe_affected_records{job="gemello", instance="a:7081", pipeline="busy", partition="0", kind="late"}
+        values: 200x15
+      - series: gemello_pipe_records_total{job="gemello", instance="a:7081", pipeline="busy", partition="0", result="in"}
+        values: 0+100000x15
+    alert_rule_test:
+      - alertname: GemelloPipelineInputAffected
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gemello, pipeline: copy}
+            exp_annotations:
+              summary: 'Pipeline copy of gemello has changed or left out 120 records or values in 10 minutes.'
+              runbook_url: *runbook
+      - alertname: GemelloPipelineInputAffected
+        eval_time: 13m
+
   - name: a consumer has stopped
     interval: 1m
     input_series:
