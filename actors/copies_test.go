@@ -23,9 +23,8 @@ func TestACopyGoesOnWithWhatTheOwnerHadCommitted(t *testing.T) {
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 4}); err != nil {
 		t.Fatal(err)
 	}
-	h.apply("sums", `SELECT deviceId, SUM(v) AS s INTO sums FROM tele TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 10)`)
-	// Ahead of the clock, so that only the last records close the window.
-	base := time.Now().UTC().Add(3 * time.Minute).Truncate(10 * time.Second)
+	h.applyPatient("sums", `SELECT deviceId, SUM(v) AS s INTO sums FROM tele TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 10)`)
+	base := recentPast()
 	send := func(second, v int) {
 		for i := range 8 {
 			h.produce("tele", map[string]any{"deviceId": fmt.Sprintf("d%d", i), "t": base.Add(time.Duration(second) * time.Second).Format(time.RFC3339Nano), "v": v})

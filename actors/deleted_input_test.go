@@ -124,7 +124,7 @@ func TestATopicMadeAnewIsReadFromItsStart(t *testing.T) {
 func TestTheStoreOfATopicMadeAnewIsNotThatOfTheOld(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t)
-	base := time.Now().UTC().Truncate(10 * time.Second)
+	base := recentPast()
 	create := func() {
 		t.Helper()
 		if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 1}); err != nil {

@@ -82,8 +82,22 @@ func (h *harness) rows(topic string, want int) []map[string]any {
 
 func (h *harness) apply(name, query string) {
 	h.t.Helper()
+	h.applyLate(name, query, windows.Second)
+}
+
+// recentPast returns a time from which a test can count event times that stay behind the clock.
+func recentPast() time.Time { return time.Now().UTC().Add(-5 * time.Minute).Truncate(time.Minute) }
+
+// applyPatient applies a query whose windows of the recent past are closed by records alone.
+func (h *harness) applyPatient(name, query string) {
+	h.t.Helper()
+	h.applyLate(name, query, windows.Hour)
+}
+
+func (h *harness) applyLate(name, query string, late windows.Tick) {
+	h.t.Helper()
 	err := h.node.ApplyPipelines(h.t.Context(), device.Audit{}, pipelines.Definition{
-		Name: name, Query: query, Late: windows.Second, Early: pipelines.DefaultEarly,
+		Name: name, Query: query, Late: late, Early: pipelines.DefaultEarly,
 	})
 	if err != nil {
 		h.t.Fatal(err)
@@ -99,10 +113,9 @@ func TestWindowsOverTopicSurviveRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.start()
-	h.apply("counts", `SELECT deviceId, COUNT(*) AS n, SUM(v) AS s, System.Timestamp() AS e
+	h.applyPatient("counts", `SELECT deviceId, COUNT(*) AS n, SUM(v) AS s, System.Timestamp() AS e
 		INTO counts FROM tele TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 10)`)
-	// Ahead of the clock, so that only the last records close the window.
-	base := time.Now().UTC().Add(3 * time.Minute).Truncate(10 * time.Second)
+	base := recentPast()
 	at := func(s int) string { return base.Add(time.Duration(s) * time.Second).Format(time.RFC3339Nano) }
 	var first, second, last []map[string]any
 	for i := range 10 {

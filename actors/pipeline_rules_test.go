@@ -6,10 +6,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 )
@@ -76,6 +78,40 @@ func TestAPipelineKeepsItsRulesUntilItIsUpgraded(t *testing.T) {
 	}
 	if !slices.Equal(got, []string{"10", "2"}) {
 		t.Errorf("rows %v, want 10 under the old rules and 2 under the new rules", got)
+	}
+}
+
+// The old query has moved the punctual record to the time of the fast clock, which is after the switch.
+func TestAnUpgradeLosesNoRecordThatAFastClockHasMoved(t *testing.T) {
+	skipSlow(t)
+	h := newHarness(t)
+	h.start()
+	defer h.stop()
+	h.createTopic("tele", 1)
+	d := pipeline.Default()
+	d.Name, d.Rules, d.Late, d.Early = "p", windows.Rules4, windows.Hour, windows.Day
+	d.Query = "SELECT COUNT(*) AS n INTO o FROM tele TIMESTAMP BY t GROUP BY Tumbling(second, 10)"
+	e, err := settings.PipelineEntry(d)
+	if err = errors.Join(err, h.node.Runner.Settings.Put(t.Context(), e)); err != nil {
+		t.Fatal(err)
+	}
+	h.wantRules("before the switch", windows.Rules4, true)
+	ahead := recentPast().Add(time.Hour + time.Second)
+	h.produce("tele", map[string]any{"deviceId": "fast", "t": ahead}, map[string]any{"deviceId": "good", "t": recentPast()})
+	h.caughtUp("p")
+	if _, err := h.node.UpgradePipeline(t.Context(), "p", false, device.Audit{}); err != nil {
+		t.Fatal(err)
+	}
+	h.status("p", "has switched", func(s *streams.Status) bool { return s.Handover != nil && s.State == "running" })
+	a, err := h.log.NewAppender(eventlog.AppenderOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.Close()
+	closing := eventlog.Record{Topic: "tele", Value: []byte("{}"), Timestamp: ahead.Add(2 * time.Hour)}
+	a.Append(t.Context(), &closing, func(*eventlog.Record, error) {})
+	if rows := h.rows("o", 1); rows[0]["n"] != 2.0 {
+		t.Errorf("the rows are %v, want a count of 2", rows)
 	}
 }
 

@@ -40,7 +40,7 @@ func newBillingRig(t *testing.T, query string, partitions int32) *billingRig {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	r := &billingRig{harness: newHarness(t), def: pipeline.Default(), base: time.Now().UTC().Truncate(time.Hour)}
+	r := &billingRig{harness: newHarness(t), def: pipeline.Default(), base: time.Now().UTC().Truncate(time.Hour).Add(-time.Hour)}
 	r.check(r.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "meters", Partitions: partitions}))
 	r.start()
 	t.Cleanup(r.stop)

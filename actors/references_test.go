@@ -35,7 +35,7 @@ func TestVersionsOfReferenceDataReachAllNodesAndSurviveLostStores(t *testing.T) 
 	d.Query = "SELECT deviceId, SUM(factor) AS total INTO sums FROM tele TIMESTAMP BY t JOIN Factors ON deviceId = id GROUP BY deviceId, TumblingWindow(minute, 1)"
 	d.References = pipeline.ReferencesOf(pipeline.Reference{Name: "factors", Loaded: true, Rows: table(1)})
 	h.eventually("the pipeline is applied", func() bool { return h.node.ApplyPipelines(t.Context(), device.Audit{}, d) == nil })
-	start := time.Now().UTC().Truncate(time.Minute)
+	start := recentPast()
 	send := func(after time.Duration) {
 		var rows []map[string]any
 		for i := range devices {

@@ -58,7 +58,7 @@ func TestAnyNodeTellsOfPipelinesInAllProcesses(t *testing.T) {
 	}
 	is("sums", "running", 0)
 	is("narrow", "running", 0)
-	start := time.Now().UTC().Truncate(10 * time.Second)
+	start := recentPast()
 	send := func(second int) {
 		rows := make([]map[string]any, 30)
 		for i := range rows {

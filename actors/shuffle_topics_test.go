@@ -21,15 +21,14 @@ func TestPipelinesOfDifferentSourcesShareNoCore(t *testing.T) {
 	defer h.stop()
 	sum := func(name, source, of, shuffle string) {
 		t.Helper()
-		h.apply(name, fmt.Sprintf("SELECT SUM(%s) AS n INTO %s FROM %s TIMESTAMP BY t GROUP BY TumblingWindow(second, 10)", of, name, source))
+		h.applyPatient(name, fmt.Sprintf("SELECT SUM(%s) AS n INTO %s FROM %s TIMESTAMP BY t GROUP BY TumblingWindow(second, 10)", of, name, source))
 		h.eventually(name+" runs on "+shuffle, func() bool {
 			s, _, err := h.node.Pipeline(t.Context(), name)
 			_, last, _ := strings.Cut(strings.Join(s.Sources, " "), ".")
 			return err == nil && s.State == "running" && last == shuffle
 		})
 	}
-	// Ahead of the clock, so that only records close the window.
-	base := time.Now().UTC().Add(4 * time.Minute).Truncate(10 * time.Second)
+	base := recentPast()
 	send := func(after time.Duration) {
 		t.Helper()
 		var rows []map[string]any

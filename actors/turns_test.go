@@ -109,9 +109,8 @@ func TestBurstsOfRowsCommitInTurn(t *testing.T) {
 	}
 	h.startWith(func(o *actors.Options) { o.Memory.Turns, o.CommitBytes = 1, 1 })
 	defer h.stop()
-	h.apply("counts", `SELECT deviceId, g, COUNT(*) AS n INTO counts FROM tele TIMESTAMP BY t GROUP BY deviceId, g, TumblingWindow(second, 10)`)
-	// Ahead of the clock, so that no record is late and only the last records close the window.
-	base := time.Now().UTC().Add(3 * time.Minute).Truncate(10 * time.Second)
+	h.applyPatient("counts", `SELECT deviceId, g, COUNT(*) AS n INTO counts FROM tele TIMESTAMP BY t GROUP BY deviceId, g, TumblingWindow(second, 10)`)
+	base := recentPast()
 	var rows []map[string]any
 	for i := range groups {
 		rows = append(rows, map[string]any{"deviceId": fmt.Sprint("d", min(1, i%10)), "g": i, "t": base.Format(time.RFC3339)})

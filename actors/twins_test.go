@@ -188,8 +188,7 @@ func TestARebuildSeesTheTwinsAndEnrichmentsOfThePast(t *testing.T) {
 	skipSlow(t)
 	h := newJobNode(t, 1)
 	defer h.stop()
-	// Ahead of the clock, so that only the last message closes the window.
-	base := time.Now().UTC().Add(3 * time.Minute).Truncate(10 * time.Second)
+	base := recentPast()
 	send := func(site, enrichment string, second time.Duration) {
 		h.tag("d000", fmt.Sprintf(`{"site":%q}`, site))
 		h.tell(device.Ref{Device: "d000"}, "where=own", `{"t":%q,"site":%q,"enrichment":%q}`, base.Add(second*time.Second).Format(time.RFC3339), site, enrichment)
@@ -201,11 +200,13 @@ func TestARebuildSeesTheTwinsAndEnrichmentsOfThePast(t *testing.T) {
 		}
 	}
 	const window = ` FROM devices TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 10), `
-	h.applyAndAwait("enriched", `SELECT enrichment AS expected, GetMetadataPropertyValue(devices, '[User].[where]') AS site INTO enriched`+window+`enrichment, GetMetadataPropertyValue(devices, '[User].[where]')`)
+	h.applyPatient("enriched", `SELECT enrichment AS expected, GetMetadataPropertyValue(devices, '[User].[where]') AS site INTO enriched`+window+`enrichment, GetMetadataPropertyValue(devices, '[User].[where]')`)
+	h.caughtUp("enriched")
 	send("a", "own", 1)
 	enrich(devices.Enrichment{Key: "Where", Value: "$twin.tags.site", Endpoints: []string{"events"}})
 	send("b", "b", 1)
-	h.applyAndAwait("sites", `SELECT site AS expected, $twin.tags.site AS site INTO sites`+window+`site, $twin.tags.site`)
+	h.applyPatient("sites", `SELECT site AS expected, $twin.tags.site AS site INTO sites`+window+`site, $twin.tags.site`)
+	h.caughtUp("sites")
 	send("c", "c", 1)
 	enrich(devices.Enrichment{Key: "where", Value: "$iothubname", Endpoints: []string{"events"}})
 	send("d", "hub", 1)

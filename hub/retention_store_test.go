@@ -22,7 +22,7 @@ func TestStoresThatAreOlderThanTheRetentionAreRebuilt(t *testing.T) {
 		}
 	}
 	s := newSourceTopic(t, 1)
-	base := time.Now().UTC().Truncate(10 * time.Second)
+	base := time.Now().UTC().Add(-5 * time.Minute).Truncate(10 * time.Second)
 	send := func(seconds ...int) {
 		for _, second := range seconds {
 			s.send(fmt.Sprintf(`{"t":%q}`, base.Add(time.Duration(second)*time.Second).Format(time.RFC3339)))

@@ -123,7 +123,7 @@ func TestNewPartitionsOfASourceAreRead(t *testing.T) {
 	s := newSourceTopic(t, 2)
 	n := s.start()
 	n.Must("PUT", "/pipelines/sums", `{"query":"SELECT COUNT(*) AS n INTO sums FROM tele TIMESTAMP BY t GROUP BY TumblingWindow(second, 10)","late":"1h"}`)
-	base := time.Now().UTC().Truncate(10 * time.Second)
+	base := time.Now().UTC().Add(-5 * time.Minute).Truncate(10 * time.Second)
 	send := func(second int) {
 		t.Helper()
 		list := make([]string, 40)

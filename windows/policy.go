@@ -45,6 +45,9 @@ type Policy struct {
 
 	OnLate, OnOutOfOrder, OnEarly Action
 
+	// Leads applies only to a timeline that all keys share.
+	Leads Leads
+
 	// ProducerTime says that timestamps may come from producers, whose clocks may
 	// be wrong: a Guard judges them.
 	ProducerTime bool

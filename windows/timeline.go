@@ -12,7 +12,8 @@ package windows
 //
 // Admit has the steps, which semantics 2.3 has as formulas and 15-E with numbers. The
 // early policy is the first: a record from a clock that is ahead would otherwise raise
-// the watermark and make all others late.
+// the watermark and make all others late. [Leads] prevents that for the records that
+// the early policy lets through.
 //
 // The watermark is either shared by the partition or, for TIMESTAMP BY … OVER, one a
 // key above the common floor (semantics 2.5).
@@ -104,7 +105,14 @@ func (t *Timeline) Admit(key []byte, e, a Tick) (Tick, Verdict) {
 		}
 	}
 	c.newest = max(c.newest, ts)
-	c.watermark = max(c.watermark, c.newest-t.policy.OutOfOrder)
+	switch p := &t.policy; {
+	case !p.Leads.Limited || t.mode != ByEvent:
+		c.watermark = max(c.watermark, c.newest-p.OutOfOrder)
+	case e <= a:
+		c.watermark = max(c.watermark, ts-p.OutOfOrder)
+	default:
+		c.watermark = max(c.watermark, p.limitedWatermark(e, a, ts))
+	}
 	if t.mode == ByEvent {
 		t.clock = c
 		return ts, v

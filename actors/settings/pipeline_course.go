@@ -89,6 +89,8 @@ type Run struct {
 	Begun  bool                  `json:"begun,omitempty"`  // the run has caught up on all partitions
 	// Heeds has the IDs of the queries of earlier runs, whose idle clocks also move this run's.
 	Heeds []string `json:"heeds,omitempty"`
+	// LimitsLeadsFrom is [windows.Leads.From], if an earlier run had rules before windows.Rules5.
+	LimitsLeadsFrom *windows.Tick `json:"limitsLeadsFrom,omitempty"`
 	// References says when the earlier runs switched their reference data, by the key of the reference.
 	References map[string][]ReferenceTime `json:"references,omitempty"`
 

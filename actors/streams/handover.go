@@ -288,6 +288,10 @@ func (rn *Runner) decide(ctx context.Context, course *settings.Course, d *pipeli
 	rn.noteDeletedVersions(course, cores, d.Name, after.plans[0], at)
 	run.References = referenceTimes(cores, d)
 	old.Until, old.IDs, run.After = &at, ids, &at
+	run.LimitsLeadsFrom = old.LimitsLeadsFrom
+	if old.Definition.Rules < windows.Rules5 && d.Rules >= windows.Rules5 && reached != windows.Unset {
+		run.LimitsLeadsFrom = new(max(at, reached) + 1)
+	}
 	if heeds := slices.Concat(old.Heeds, ids); slices.ContainsFunc(cores, func(c committedCore) bool { return !c.logTime && !rn.isShuffle(c.topic) }) {
 		run.Heeds = heeds[max(0, len(heeds)-maxHeeds):]
 	}

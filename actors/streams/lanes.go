@@ -112,6 +112,9 @@ func dutyOf(course *settings.Course, number uint64, topic string, p int32) pipel
 	if run.Until != nil {
 		duty.Until = *run.Until
 	}
+	if run.LimitsLeadsFrom != nil {
+		duty.LimitsLeadsFrom = *run.LimitsLeadsFrom
+	}
 	duty.Begun, duty.Heeds, duty.Inherits = run.Begun, run.Heeds, run.Inherits
 	duty.Edited, duty.Backfills = run.Edited, !run.Edited && run.Starts != nil && !run.Begun
 	duty.Single, duty.References = slices.Contains(run.Single, topic), pipelines.ReferenceHistory{}

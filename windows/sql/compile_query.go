@@ -3,6 +3,8 @@ package sql
 import (
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/windows"
 )
 
 // compile compiles one query that reads a source, and adds what hinders it to the faults.
@@ -80,6 +82,9 @@ func (c *compiler) query(s *selectStmt) {
 	}
 	if s.from.timestamp != nil {
 		q.Timestamp = c.compileExpr(s.from.timestamp)
+		if len(s.from.over) == 0 {
+			c.follows(windows.Rules5, "an event time that is ahead of its arrival does not advance the watermark")
+		}
 	}
 	for _, x := range s.from.over {
 		q.Over = append(q.Over, c.compileExpr(x))

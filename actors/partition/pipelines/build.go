@@ -144,11 +144,17 @@ func (p *pipeline) policy() windows.Policy {
 		Late: d.Late, OutOfOrder: d.OutOfOrder, Early: d.Early,
 		OnLate: actions[d.OnLate], OnOutOfOrder: actions[d.OnOutOfOrder], OnEarly: actions[d.OnEarly],
 		ProducerTime: p.core.o.ProducerTime && !p.stamped(),
+		Leads:        windows.Leads{Limited: p.limitsLeads(), From: p.core.dutyOf(d).LimitsLeadsFrom},
 	}
 	if policy.OnEarly == windows.Default {
 		policy.OnEarly = windows.SideOutput
 	}
 	return policy
+}
+
+// limitsLeads reports whether a record from a fast clock leaves the pipeline's watermark alone.
+func (p *pipeline) limitsLeads() bool {
+	return p.def.Rules.OrNewest() >= windows.Rules5 && p.timeMode() == windows.ByEvent
 }
 
 var actions = map[string]windows.Action{

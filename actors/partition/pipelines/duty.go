@@ -44,6 +44,8 @@ type Duty struct {
 	Arrival     windows.Tick
 	ArrivalFrom int64
 	Heeds       []string
+	// LimitsLeadsFrom is [windows.Leads.From]. It affects the state, so it never changes during a run.
+	LimitsLeadsFrom windows.Tick
 
 	// Edited says that the run recomputes the state of an earlier run, and References when that run
 	// switched its reference data on other cores. A run that Backfills starts with the newest data instead.
@@ -61,7 +63,7 @@ type Duty struct {
 func FullDuty() Duty {
 	return Duty{
 		After: windows.Unset, Until: math.MaxInt64, First: windows.Unset, Gives: math.MaxInt64,
-		History: windows.Unset, Start: -1, Arrival: windows.Unset,
+		History: windows.Unset, Start: -1, Arrival: windows.Unset, LimitsLeadsFrom: windows.Unset,
 	}
 }
 

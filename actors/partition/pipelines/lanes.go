@@ -218,7 +218,12 @@ func (p *pipeline) reached() windows.Tick {
 	if p.tally.committed > 0 {
 		w = max(w, p.tally.reached)
 	}
-	return max(w, p.timeline.Newest())
+	newest := p.timeline.Newest()
+	if p.limitsLeads() && p.direct != nil && p.horizon == nil {
+		// A record from a fast clock waits in its window, and must not delay an edit.
+		newest = min(newest, p.timeline.Watermark(nil)+p.def.OutOfOrder)
+	}
+	return max(w, newest)
 }
 
 func (l *lane) duty() Duty { return l.main.dutyOf(&l.def) }

@@ -23,7 +23,6 @@ type model struct {
 	into                  string
 
 	arrival windows.Tick
-	newest  map[string]windows.Tick // M by timeline
 	mark    map[string]windows.Tick // W by timeline
 	floor   windows.Tick
 	closed  map[string]windows.Tick // up to where windows were closed, of all and by device
@@ -43,7 +42,7 @@ func newModel() *model {
 	return &model{
 		into:    "o",
 		arrival: windows.Unset, floor: windows.Unset,
-		newest: map[string]windows.Tick{}, closed: map[string]windows.Tick{}, mark: map[string]windows.Tick{}, shown: map[string]int{}, dirty: map[string]windows.Tick{},
+		closed: map[string]windows.Tick{}, mark: map[string]windows.Tick{}, shown: map[string]int{}, dirty: map[string]windows.Tick{},
 	}
 }
 
@@ -153,10 +152,13 @@ func (m *model) apply(device string, event, a windows.Tick, v any) {
 				}
 			}
 		}
-		if old, ok := m.newest[tl]; !ok || ts > old {
-			m.newest[tl] = ts
+		switch {
+		case m.keyed:
+			w = max(w, ts-m.disorder)
+		case event <= a+windows.Second:
+			w = max(w, min(ts, a)-m.disorder)
 		}
-		m.mark[tl] = max(w, m.newest[tl]-m.disorder)
+		m.mark[tl] = w
 	}
 	if m.keyed {
 		m.close(device, m.watermark(tl))

@@ -48,7 +48,11 @@ func (p *pipeline) likeness(offset int64) (likeness, bool) {
 	if !p.reads(offset) || p.accepts || len(p.query.Over) > 0 || p.graph || p.calls != nil {
 		return likeness{}, false
 	}
-	return likeness{p.format, p.policy(), p.query.TimePlan(), p.stamped(), p.query.HidesDevice(), p.legacy(), p.timeline.Clocks()}, true
+	policy := p.policy()
+	if p.timeline.Watermark(nil) >= policy.Leads.From { // from here on, it makes no difference
+		policy.Leads.From = windows.Unset
+	}
+	return likeness{p.format, policy, p.query.TimePlan(), p.stamped(), p.query.HidesDevice(), p.legacy(), p.timeline.Clocks()}, true
 }
 
 // share has the pipelines share that can, from the record at an offset on.
@@ -63,7 +67,7 @@ func (c *Core) share(offset int64) error {
 			continue
 		}
 		if like[l] = append(like[l], i); len(like[l]) == 1 {
-			l.clocks = windows.Clocks{}
+			l.clocks, l.policy.Leads.From = windows.Clocks{}, windows.Unset
 			kinds[l]++
 		}
 	}

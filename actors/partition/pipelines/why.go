@@ -229,6 +229,9 @@ func (p *pipeline) hold(say func(string, ...any), w *Why, clocks windows.Clocks,
 	}
 	say("The watermark of %s is the later of two times: the newest event time (%s) minus out_of_order (%s), and the arrival time (%s) minus late (%s).",
 		holder, instant(clocks.Newest), span(p.def.OutOfOrder), instant(clocks.Arrival), span(p.def.Late))
+	if p.limitsLeads() && clocks.Newest > clocks.Watermark+p.def.OutOfOrder {
+		say("The newest event time was ahead of its arrival. Such a time counts only as the arrival time, and not at all if it is more than %s ahead.", span(windows.MaxLead))
+	}
 	wait := last + p.def.Late - clocks.Arrival
 	w.FiresAfter = span(max(0, wait))
 	say("A record with an event time after %s %s. If no record arrives, the %s %s %s after the pipeline has read all records of the partition.",

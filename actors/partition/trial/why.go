@@ -263,6 +263,7 @@ func timelineOf(q *sql.Query, d *pipelines.Definition) *windows.Timeline {
 	return windows.NewTimeline(windows.Policy{
 		Late: d.Late, OutOfOrder: d.OutOfOrder, Early: d.Early,
 		OnLate: actionOf(d.OnLate), OnOutOfOrder: actionOf(d.OnOutOfOrder), OnEarly: actionOf(d.OnEarly),
+		Leads: windows.Leads{Limited: d.Rules.OrNewest() >= windows.Rules5, From: windows.Unset},
 	}, mode)
 }
 
