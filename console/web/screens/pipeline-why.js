@@ -25,7 +25,7 @@ export function sum(held, timed) {
   if (!timed) return [['Latest arrival time', clock(arrival, 3)], last];
   if (Math.abs(newest - held.outOfOrder - mark) <= 1) return [['Newest event time', clock(newest, 3)], ...(held.outOfOrder ? [/** @type {[string, string]} */ (['Out-of-order tolerance', less(held.outOfOrder)])] : []), last];
   if (Math.abs(arrival - held.late - mark) <= 1) return [['Latest arrival time', clock(arrival, 3)], ['Late tolerance', less(held.late)], last];
-  return [['Newest event time', clock(newest, 3)], last];
+  return [[newest - held.outOfOrder > mark && newest > arrival ? 'Newest event time (ahead of its arrival)' : 'Newest event time', clock(newest, 3)], last];
 }
 
 /** @param {{ end: number, now: number, mark: number, written: number, window?: import('./pipeline-time.js').Window_, held: Held | null, timed: boolean, key: string, detail: Detail | null, waits: import('./pipeline-time.js').Clocks | null }} o */
