@@ -29,6 +29,8 @@ type download struct {
 	output   string // the value of --output
 	name     string // a suggestion for the file's name, without its extension
 	describe func(rows int64) string
+	// report, if not nil, is called with the summary of a complete download.
+	report func(summary []byte)
 }
 
 // fileFormat returns the format that --format names, or else the extension of --output, or else jsonl.
@@ -69,6 +71,9 @@ func (f *adminFlags) save(ctx context.Context, c *adminClient, d *download) erro
 	}
 	if err != nil {
 		return err
+	}
+	if d.report != nil {
+		d.report(status.Summary)
 	}
 	for _, w := range status.Warnings {
 		fmt.Fprintf(f.app.stderr, "gemello: warning: %s\n", printable.Text(w.Message))

@@ -104,6 +104,10 @@ func TestHistoryAndSQLOnOneNode(t *testing.T) {
 	if code != exitDone || stdout != `{"deviceId":"b","hottest":31.5}`+"\n" || !strings.Contains(stderr, "warning: the query has more rows") {
 		t.Errorf("a query from standard input: code %d\n%s%s", code, stdout, stderr)
 	}
+	_, _, stderr = n.run(t, "", "sql", "SELECT deviceId FROM devices WHERE EventEnqueuedUtcTime > '2020-01-02'")
+	if !strings.Contains(stderr, "range: records that arrived from 2020-01-02T00:00:00Z to ") {
+		t.Errorf("the range is missing: %s", stderr)
+	}
 	var answer struct{ Rows []struct{ Floor, N int } }
 	stdout = n.must(t, "sql", "SELECT $twin.tags.floor + 5 AS floor, COUNT(*) AS n FROM devices WHERE deviceId = 'a' GROUP BY $twin.tags.floor", "--json")
 	if err := json.Unmarshal([]byte(stdout), &answer); err != nil || fmt.Sprint(answer.Rows) != "[{5 2}]" {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,7 +27,8 @@ func newSQLCmd(a *app) *cobra.Command {
 			"The query is written in the SQL of pipelines. It can also have GROUP BY without a window, ORDER BY and TOP. " +
 			"$twin is the twin as it is now; put a query with $twin in single quotes, so that the shell leaves it alone.\n\n" +
 			"Give the query as an argument, in a file with --file, or on standard input with --file -. Press Ctrl-C to stop the query on the node.\n\n" +
-			"If the history does not cover the whole range, the command prints a warning to standard error.",
+			"Without --from, the range is one day, or longer if WHERE compares EventEnqueuedUtcTime with a constant. " +
+			"The command prints the range to standard error, with a warning if the history does not cover all of it.",
 		Args: cobra.MaximumNArgs(1),
 		Example: "gemello sql \"SELECT COUNT(*) AS messages FROM devices\" --from 1h\n" +
 			"gemello sql --file hottest.sql --from 7d --output hottest.parquet\n" +
@@ -50,6 +52,7 @@ func newSQLCmd(a *app) *cobra.Command {
 			return err
 		}
 		d := download{method: "POST", path: "/sql", format: format, output: p.output, name: "result", describe: func(n int64) string { return plural(n, "row") }}
+		d.report = a.printRange
 		if err := d.check(a); err != nil {
 			return err
 		}
@@ -70,6 +73,19 @@ func newSQLCmd(a *app) *cobra.Command {
 		return f.withClient(cmd, func(ctx context.Context, c *adminClient) error { return f.save(ctx, c, &d) })
 	}
 	return cmd
+}
+
+// printRange prints the range in a query's summary, because the rows do not show what they leave out.
+func (a *app) printRange(summary []byte) {
+	var r struct{ From, To time.Time }
+	if json.Unmarshal(summary, &r) != nil {
+		return
+	}
+	from := "the start"
+	if r.From.UnixMilli() > 0 {
+		from = r.From.Format(time.RFC3339Nano)
+	}
+	fmt.Fprintf(a.stderr, "range: records that arrived from %s to %s\n", from, r.To.Format(time.RFC3339Nano))
 }
 
 // sqlFormat returns the format of a query's result. With --output, --json applies to the line that

@@ -93,6 +93,7 @@ func (c *compiler) query(s *selectStmt) {
 		q.Where = c.compileCondition(s.where)
 		q.equality = c.equality(s.where)
 		c.want(s.where)
+		c.noteEarliest(s)
 	}
 	c.faults.add(c.group(s))
 	c.partitioned(s)

@@ -134,6 +134,7 @@ type Query struct {
 	sortKeys        []sortKey
 	needs           Needs // beyond those of fields and functions
 	wanted          wanted
+	earliest        *Earliest // nil without WHERE
 }
 
 // output is one item of the select list.

@@ -80,6 +80,8 @@ export function open(page, place, signal) {
   /** @returns {Request & { from: string, to: string }} */
   function request() {
     const { last, from, to } = chosen();
+    // Until the user chooses a range, the node widens its default to the conditions of the query.
+    if (last && !query.get('last')) return { query: text.value, from: '', to: '' };
     const range = last
       ? { from: last === 'all' ? 'start' : last, to: 'now' }
       : { from: iso(from), to: iso(to) };
@@ -89,6 +91,7 @@ export function open(page, place, signal) {
   const redraw = view(page, signal, () => {
     const { running, answer, error, reasons } = state;
     const { from, to } = request();
+    const flags = from ? ['--from', from, '--to', to] : [];
     const damaged = error instanceof Failure && error.code === 'HistoryFileDamaged';
     return [
       h(
@@ -136,7 +139,7 @@ export function open(page, place, signal) {
           ),
         state.history &&
           h('p', { class: 'note' }, historyLine(state.history, known.sources[0] ?? 'devices')),
-        command('sql', operand(text.value.trim() || 'QUERY'), '--from', from, '--to', to),
+        command('sql', operand(text.value.trim() || 'QUERY'), ...flags),
       ),
       answer &&
         h('div', { class: 'stack answer', 'aria-busy': running !== null }, result.parts(answer)),

@@ -40,6 +40,7 @@ type sqlRun struct {
 	format      encode.Format
 	limit       int64
 	skipDamaged bool
+	warnings    []export.Warning // about the range
 	*place
 }
 
@@ -113,6 +114,9 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (run *sqlRun, er
 		}
 		return nil, err
 	}
+	if body.From == "" {
+		run.widenRange()
+	}
 	admitted = true
 	return run, nil
 }
@@ -125,6 +129,9 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	defer cancel(nil)
 	out := newResult(ctx, run, w)
 	defer out.close()
+	for _, warning := range run.warnings {
+		w.Warn(warning)
+	}
 	r := pastsql.Request{
 		Range: run.Range, Limit: run.limit, SkipDamaged: run.skipDamaged,
 		Row:  out.add,

@@ -1,0 +1,248 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// Earliest says how far back the WHERE conditions of a finite query ask for records. A field is
+// windows.Unset if there is no such condition, and windows.MinTick if the conditions set no lower bound.
+type Earliest struct {
+	// Arrival follows from comparisons of the arrival time with constants. No earlier record can match.
+	Arrival windows.Tick
+	// Other follows from any other condition on a time. It is only a hint, because such a condition does
+	// not say when the matching records have arrived.
+	Other windows.Tick
+}
+
+func noTimeCondition() Earliest { return Earliest{windows.Unset, windows.Unset} }
+
+func (e Earliest) and(o Earliest) Earliest {
+	return Earliest{max(e.Arrival, o.Arrival), max(e.Other, o.Other)}
+}
+
+func (e Earliest) or(o Earliest) Earliest {
+	either := func(a, b windows.Tick) windows.Tick {
+		if a == b {
+			return a
+		}
+		return max(min(a, b), windows.MinTick) // a side without a time condition matches at any time
+	}
+	return Earliest{either(e.Arrival, o.Arrival), either(e.Other, o.Other)}
+}
+
+// EarliestOf returns the earliest times that any step of some finite queries asks for.
+func EarliestOf(queries []*Query) Earliest {
+	all := noTimeCondition()
+	lower := func(least *windows.Tick, t windows.Tick) {
+		if t != windows.Unset && (*least == windows.Unset || t < *least) {
+			*least = t
+		}
+	}
+	// A condition on the arrival time makes the hints on the same path to a source unnecessary.
+	var visit func(q *Query, e Earliest)
+	visit = func(q *Query, e Earliest) {
+		if q.earliest != nil {
+			lower(&e.Arrival, q.earliest.Arrival)
+			lower(&e.Other, q.earliest.Other)
+		}
+		for _, in := range q.Reads() {
+			for _, part := range in.Query.Parts() {
+				visit(part, e)
+			}
+		}
+		if lower(&all.Arrival, e.Arrival); q.IsLeaf() && e.Arrival == windows.Unset {
+			lower(&all.Other, e.Other)
+		}
+	}
+	for _, q := range queries {
+		visit(q, noTimeCondition())
+	}
+	return all
+}
+
+// timeConditions finds the [Earliest] of a WHERE that has been compiled. Steps share expressions, so
+// it remembers its results.
+type timeConditions struct {
+	c       *compiler
+	known   map[signedCondition]Earliest
+	uses    map[expr]timeUse
+	stamped []int // the fields that TIMESTAMP BY reads, as in code.column
+}
+
+type signedCondition struct {
+	x       expr
+	negated bool
+}
+
+// timeUse says whether an expression can differ between rows, and whether it involves a time.
+type timeUse struct{ varies, timed bool }
+
+// noteEarliest notes how far back the WHERE of a finite query asks for records.
+func (c *compiler) noteEarliest(s *selectStmt) {
+	if !c.o.Finite || c.checking || len(c.faults.list) > 0 {
+		return
+	}
+	t := timeConditions{c: c, known: map[signedCondition]Earliest{}, uses: map[expr]timeUse{}}
+	_, _ = rewrite(s.from.timestamp, func(r *columnRef) (expr, error) {
+		if v, err := c.expr(r); err == nil && v.column > 0 {
+			t.stamped = append(t.stamped, v.column)
+		}
+		return r, nil
+	})
+	c.q.earliest = new(t.of(s.where, false))
+}
+
+// of returns the Earliest of a condition, or of its negation.
+func (t *timeConditions) of(x expr, negated bool) Earliest {
+	e, ok := t.known[signedCondition{x, negated}]
+	if !ok {
+		e = t.derive(x, negated)
+		t.known[signedCondition{x, negated}] = e
+	}
+	return e
+}
+
+func (t *timeConditions) derive(x expr, negated bool) Earliest {
+	switch x := x.(type) {
+	case *corrected:
+		return t.of(x.now, negated)
+	case *isNull:
+		return noTimeCondition()
+	case *unaryExpr:
+		if x.op == "NOT" {
+			return t.of(x.x, !negated)
+		}
+	case *between:
+		return t.compared(x.x, x.lo, x.not == negated)
+	case *inList:
+		e := t.compared(x.x, x.list[0], x.not == negated)
+		for _, y := range x.list[1:] {
+			e = e.or(t.compared(x.x, y, x.not == negated))
+		}
+		return e
+	case *binaryExpr:
+		subject, bound, flipped := x.x, x.y, !t.use(x.x).varies
+		if flipped {
+			subject, bound = bound, subject
+		}
+		switch x.op {
+		case "AND", "OR":
+			if (x.op == "AND") != negated {
+				return t.of(x.x, negated).and(t.of(x.y, negated))
+			}
+			return t.of(x.x, negated).or(t.of(x.y, negated))
+		case "=":
+			return t.compared(subject, bound, !negated)
+		case ">", ">=":
+			return t.compared(subject, bound, flipped == negated)
+		case "<", "<=":
+			return t.compared(subject, bound, flipped != negated)
+		}
+	}
+	return t.unbounded(x)
+}
+
+// compared returns the Earliest of a comparison. lower says that the subject must be at least the bound.
+func (t *timeConditions) compared(subject, bound expr, lower bool) Earliest {
+	at, ok := t.constantTime(bound)
+	if !ok {
+		return t.unbounded(subject).and(t.unbounded(bound))
+	}
+	if !lower {
+		at = windows.MinTick
+	}
+	if t.isArrival(subject) {
+		return Earliest{at, windows.Unset}
+	}
+	if f, ok := subject.(*call); ok && len(f.args) > 0 { // the function may shift the time
+		at = windows.MinTick
+	}
+	return Earliest{windows.Unset, at}
+}
+
+// unbounded returns the Earliest of an expression from which no bound follows.
+func (t *timeConditions) unbounded(x expr) Earliest {
+	if t.use(x).timed {
+		return Earliest{windows.Unset, windows.MinTick}
+	}
+	return noTimeCondition()
+}
+
+func (t *timeConditions) constantTime(x expr) (windows.Tick, bool) {
+	if t.use(x).varies {
+		return 0, false
+	}
+	v, err := t.c.expr(x)
+	if err != nil || !v.constant() {
+		return 0, false
+	}
+	return timeIn(v.value())
+}
+
+// timeIn returns the time that a value is or spells.
+func timeIn(v windows.Value) (windows.Tick, bool) {
+	if v.Kind() == windows.Datetime {
+		return v.Datetime(), true
+	}
+	return windows.RecognizeTime(v.Str())
+}
+
+func (t *timeConditions) use(x expr) timeUse {
+	u, ok := t.uses[x]
+	if ok {
+		return u
+	}
+	switch x := x.(type) {
+	case *literal:
+		_, u.timed = timeIn(x.value)
+	case *columnRef:
+		v, err := t.c.expr(x)
+		u = timeUse{true, err == nil && (t.c.q.holdsArrival(&v) || slices.Contains(t.stamped, v.column))}
+	case *call:
+		u.varies = strings.Contains(x.name, ".") // a user function, or one of System
+		u.timed = slices.Contains([]string{"SYSTEM.TIMESTAMP", "DATEPART", "DATENAME", "YEAR", "MONTH", "DAY"}, strings.ToUpper(x.name))
+	}
+	_, _ = rewriteWhole(x, func(operand expr) (expr, bool) {
+		if operand != x {
+			inner := t.use(operand)
+			u = timeUse{u.varies || inner.varies, u.timed || inner.timed}
+		}
+		return operand, operand != x
+	}, keepColumn)
+	t.uses[x] = u
+	return u
+}
+
+func (t *timeConditions) isArrival(x expr) bool {
+	switch x := x.(type) {
+	case *castExpr:
+		return x.typ == windows.Datetime && t.isArrival(x.x)
+	case *call:
+		return equalNames(x.name, "System.Timestamp") && t.c.q.IsLeaf() && t.c.q.Timestamp == nil
+	case *columnRef:
+		v, err := t.c.expr(x)
+		return err == nil && t.c.q.holdsArrival(&v)
+	}
+	return false
+}
+
+// holdsArrival reports whether an expression is the arrival time of a record, which may have passed
+// through operators.
+func (q *Query) holdsArrival(v *code) bool {
+	if v.column > 0 {
+		b := q.fields[v.column-1].builtin
+		return b == builtinEnqueued || b == builtinProcessed || b == builtinHubEnqueued
+	}
+	if v.input == 0 || q.Input == nil || q.Input.Inputs == nil {
+		return false
+	}
+	name := q.Input.Columns[v.input-1] // an operator's columns have the names that its inputs gave them
+	return slices.ContainsFunc(q.Input.Inputs, func(in Input) bool {
+		return slices.ContainsFunc(in.Query.outputs, func(o output) bool {
+			return !o.star && o.name == name && in.Query.holdsArrival(&o.expr.code)
+		})
+	})
+}
