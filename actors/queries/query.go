@@ -47,6 +47,10 @@ func (qs *Queries) Query(ctx context.Context, q *query.Query, from query.Cursor,
 	if q.OrderBy != nil && !qs.indexes.Settings.Has(settings.LatestReady) {
 		return query.Page{}, errOrderNotReady
 	}
+	if q.OrderBy != nil && qs.indexes.Settings.Has(settings.ProtectionsReady) {
+		sorted := *q
+		sorted.NumbersFirst, q = true, &sorted
+	}
 	if q.Aggregates() {
 		return qs.queryGroups(ctx, q, from, limit)
 	}

@@ -34,6 +34,9 @@ type Query struct {
 	// Owner, if not nil, keeps only the rows of devices.modules whose device matches it. It is not part
 	// of the text either, and [Query.Match] ignores it.
 	Owner Expr
+	// NumbersFirst sorts numbers before strings in both directions, and a latest value such as "9.5" as
+	// a number. Sort keys of several nodes are compared, so it is set only when all nodes know it.
+	NumbersFirst bool
 }
 
 // Aggregate is how a column sums rows up.

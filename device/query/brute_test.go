@@ -400,10 +400,15 @@ func sumUp(it Item, group []model) any {
 		return slices.Min(numbers)
 	case it.Aggregate == Min && len(texts) > 0:
 		return texts[0]
-	case it.Aggregate == Max && len(texts) > 0:
-		return texts[len(texts)-1]
 	case it.Aggregate == Max && len(numbers) > 0:
 		return slices.Max(numbers)
+	case it.Aggregate == Max && len(texts) > 0:
+		for _, text := range slices.Backward(texts) {
+			if _, isDate := instant(text); isDate {
+				return text
+			}
+		}
+		return texts[len(texts)-1]
 	}
 	return nothing{}
 }

@@ -80,7 +80,7 @@ func (g *Groups) Add(s Source) error {
 			p.count++
 		default:
 			v := s.Lookup(it.Path)
-			g.kept += p.add(it.Aggregate, &v)
+			g.kept += p.add(it, &v)
 		}
 	}
 	return nil
@@ -127,11 +127,11 @@ func keyText(v *Value) string {
 }
 
 // add returns the size of what it keeps of a value.
-func (p *partial) add(a Aggregate, v *Value) (kept int) {
-	if a == Min || a == Max {
-		return p.better(a, v)
+func (p *partial) add(it *Item, v *Value) (kept int) {
+	if it.Aggregate == Min || it.Aggregate == Max {
+		return p.better(it, v)
 	}
-	if v.kind == Number {
+	if v = it.Path.reading(v); v.kind == Number {
 		p.count++
 		p.plus(v.num)
 	}
@@ -157,17 +157,14 @@ func abs(x float64) float64 {
 	return x
 }
 
-// better keeps the smaller or larger of numbers and strings; numbers come before
-// dates and dates before other strings. It returns the size of what it keeps.
-func (p *partial) better(a Aggregate, v *Value) (kept int) {
+// better keeps the smaller or larger of numbers and strings; numbers beat dates, and dates beat
+// other strings, in both directions. It returns the size of what it keeps.
+func (p *partial) better(it *Item, v *Value) (kept int) {
 	if v.kind != Number && v.kind != String {
 		return 0
 	}
-	if p.best.kind != Undefined {
-		order := rank(v, &p.best)
-		if a == Min && order >= 0 || a == Max && order <= 0 {
-			return 0
-		}
+	if p.best.kind != Undefined && !it.prefers(v, &p.best) {
+		return 0
 	}
 	p.best = v.own()
 	return len(p.best.raw)
@@ -181,30 +178,27 @@ func (v *Value) own() Value {
 	return Value{kind: v.kind, truth: v.truth, num: v.num, str: strings.Clone(v.str), raw: string(v.AppendJSON(nil))}
 }
 
-func rank(a, b *Value) int {
-	if a.kind != b.kind {
-		return int(a.kind) - int(b.kind)
-	}
-	if a.kind == Number {
-		order, _ := compare(a, b, false)
-		return order
-	}
-	x, isX := parseDateOf(a.str)
-	y, isY := parseDateOf(b.str)
-	switch {
-	case isX && isY && !x.Equal(y):
-		return x.Compare(y)
-	case isX != isY:
-		if isX {
-			return -1
+// prefers reports whether the item's MIN or MAX prefers v to old. The text decides between two
+// spellings of one value, so that the order of the rows does not.
+func (it *Item) prefers(v, old *Value) bool {
+	a, b := it.Path.reading(v), it.Path.reading(old)
+	order := 0
+	switch tier, oldTier := a.tier(), b.tier(); {
+	case tier != oldTier:
+		return tier < oldTier
+	case tier == indexNumber:
+		if order, _ = compare(a, b, false); order == 0 && v.kind != old.kind {
+			return v.kind == Number
 		}
-		return 1
-	case a.str < b.str:
-		return -1
-	case a.str > b.str:
-		return 1
+	case tier == indexDate:
+		x, _ := parseDateOf(a.str)
+		y, _ := parseDateOf(b.str)
+		order = x.Compare(y)
 	}
-	return 0
+	if order == 0 {
+		order = strings.Compare(v.str, old.str)
+	}
+	return order != 0 && (order > 0) == (it.Aggregate == Max)
 }
 
 // Merge adds the groups of other rows of the same query. The error is ErrGroups.
@@ -221,7 +215,7 @@ func (g *Groups) Merge(o *Groups) error {
 			p.plus(q.sum)
 			p.rest += q.rest
 			if q.best.kind != Undefined {
-				g.kept += p.better(g.query.Items[i].Aggregate, &q.best)
+				g.kept += p.better(&g.query.Items[i], &q.best)
 			}
 		}
 	}

@@ -62,3 +62,15 @@ func beginsLatest(text string) bool {
 	const name = "latest"
 	return len(text) > len(name) && strings.EqualFold(text[:len(name)], name) && (text[len(name)] == '.' || text[len(name)] == '[')
 }
+
+// reading returns the number in a string if the value is a latest value, and otherwise v. Strings in
+// twins stay strings, because they are usually names or versions. The path may be nil.
+func (p *Path) reading(v *Value) *Value {
+	if v.kind != String || p == nil || p.field != FieldLatest {
+		return v
+	}
+	if f, ok := generalNumber(strings.TrimSpace(v.str)); ok {
+		return &Value{kind: Number, num: f}
+	}
+	return v
+}

@@ -11,6 +11,9 @@ const (
 	maxOrderText  = 256 // bytes of a string that decide its place
 )
 
+// numbersFirstMark begins the binary form of a query with [Query.NumbersFirst].
+const numbersFirstMark = 1
+
 // OrderTerm is one expression of ORDER BY.
 type OrderTerm struct {
 	Expr       Expr // as it is written; nil for an aggregate function
@@ -123,9 +126,34 @@ func (q *Query) AppendSortKey(dst []byte, s Source) []byte {
 		} else {
 			v = term.Expr.eval(&scope{source: s})
 		}
-		dst = appendSortValue(dst, &v, term.Descending)
+		dst = q.appendTerm(dst, &v, term)
 	}
 	return dst
+}
+
+// appendTerm appends the part of a sort key for the value of one term.
+func (q *Query) appendTerm(dst []byte, v *Value, term OrderTerm) []byte {
+	if q.NumbersFirst {
+		path, _ := term.Expr.(*Path)
+		if term.Column >= 0 {
+			path = q.Items[term.Column].Path
+		}
+		if v = path.reading(v); v.kind == String && term.Descending {
+			dst = append(dst, 0xfe, v.tier()) // after the inverted tags of numbers and booleans
+		}
+	}
+	return appendSortValue(dst, v, term.Descending)
+}
+
+// tier orders numbers before dates, and dates before other strings.
+func (v *Value) tier() byte {
+	if v.kind == Number {
+		return indexNumber
+	}
+	if _, ok := parseDateOf(v.str); ok {
+		return indexDate
+	}
+	return indexString
 }
 
 // appendSortValue orders booleans before numbers, dates and other strings. All other values come
@@ -164,7 +192,7 @@ func (g *Groups) sorted() map[string]*group {
 		var b []byte
 		for _, term := range g.query.OrderBy {
 			v := g.column(one, term.Column)
-			b = appendSortValue(b, &v, term.Descending)
+			b = g.query.appendTerm(b, &v, term)
 		}
 		sorted[string(b)+key] = one
 	}

@@ -98,6 +98,34 @@ func TestSortKeysFollowOrderBy(t *testing.T) {
 	}
 }
 
+func TestLatestNumbersComeBeforeText(t *testing.T) {
+	fleet := []*Twin{sender("9", `{"v":"none"}`), sender("10", `{"v":"100"}`), sender("a", `{"v":20}`), sender("b", `{"v":"9"}`), sender("c", `{}`), sender("d", `{"v":""}`)}
+	for order, want := range map[string]string{"latest.v": "b a 10 d 9 c", "latest.v DESC": "10 a b 9 d c", "deviceId DESC": "d c b a 9 10"} {
+		q := sentQuery(t, "SELECT TOP 9 deviceId FROM devices ORDER BY "+order)
+		q.NumbersFirst = true
+		if b, err := q.MarshalBinary(); err != nil || q.UnmarshalBinary(b) != nil {
+			t.Fatalf("%s cannot be sent", q)
+		}
+		slices.SortFunc(fleet, func(a, b *Twin) int { return slices.Compare(q.AppendSortKey(nil, a), q.AppendSortKey(nil, b)) })
+		var ids []string
+		groups := sentQuery(t, "SELECT MIN(latest.v) AS lo, MAX(latest.v) AS hi, AVG(latest.v) AS mean FROM devices").NewGroups()
+		for _, d := range fleet {
+			ids = append(ids, d.Identity.DeviceID)
+			if err := groups.Add(d); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := strings.Join(ids, " "); got != want {
+			t.Errorf("%s: got %s, want %s", order, got, want)
+		}
+		groups.Rows("", false, 1, func(row []byte) {
+			if want := `{"lo":"9","hi":"100","mean":43}`; string(row) != want {
+				t.Errorf("got %s, want %s", row, want)
+			}
+		})
+	}
+}
+
 func TestOrderByErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"SELECT * FROM devices ORDER BY latest.t":                                     "requires TOP",

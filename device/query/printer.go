@@ -37,11 +37,19 @@ func (q *Query) String() string {
 
 // MarshalBinary returns the query as text, so that it can be sent to another process.
 func (q *Query) MarshalBinary() ([]byte, error) {
-	return append(q.appendOwner(nil), q.String()...), nil
+	var b []byte
+	if q.NumbersFirst {
+		b = append(b, numbersFirstMark)
+	}
+	return append(q.appendOwner(b), q.String()...), nil
 }
 
 // UnmarshalBinary reads what MarshalBinary returned. The error is an *Error.
 func (q *Query) UnmarshalBinary(b []byte) error {
+	numbersFirst := len(b) > 0 && b[0] == numbersFirstMark
+	if numbersFirst {
+		b = b[1:]
+	}
 	owner, text, err := cutOwner(b)
 	if err != nil {
 		return err
@@ -49,7 +57,7 @@ func (q *Query) UnmarshalBinary(b []byte) error {
 	parsed, err := parsePrinted(text)
 	if err == nil {
 		*q = *parsed
-		q.Owner = owner
+		q.Owner, q.NumbersFirst = owner, numbersFirst
 	}
 	return err
 }
