@@ -76,18 +76,23 @@ func (r *Reference) read() (pipeline.Reference, error) {
 	return data, err
 }
 
-// Warnings returns the warnings about the case's reference data, which are those that an apply gives,
-// and the remarks about its records.
+// Warnings returns the warnings about the case's query and reference data, which are those that an
+// apply gives, and the remarks about its records.
 func (o *Outcome) Warnings() []string {
 	d := &o.Case.Definition
 	warnings := d.References.Warnings()
 	if o.Result != nil {
 		warnings = append(warnings, o.Result.Remarks...)
 	}
-	if o.Err != nil || d.References == "" {
+	if o.Err != nil {
 		return warnings
 	}
 	queries, _ := pipelines.Compile(d, true) // the case has run, so its query and its tables are valid
+	for _, w := range pipelines.Warnings(d, queries) {
+		if w.Kind == pipeline.QueryWarning { // a folder of cases may share its time settings
+			warnings = append(warnings, w.String())
+		}
+	}
 	for _, w := range sql.ReferenceWarnings(queries, func(name string) *sql.Table {
 		r, _ := d.References.Find(name)
 		table, _ := sql.NewTable(string(r.Rows))

@@ -65,6 +65,8 @@ type Aggregate struct {
 	// Unquotes gives Min and Max their meaning before Rules4: a text that is a number comes out as
 	// that number, and of two spellings of one value the first is kept.
 	Unquotes bool
+	// NumbersFirst gives Max its meaning since Rules5: the value with the lower [Tier] wins.
+	NumbersFirst bool
 	// Share is which part of the numbers a percentile has at or below it, from 0 to 1; Desc
 	// counts from the greatest.
 	Share float64

@@ -13,8 +13,8 @@ type column struct {
 	// sets says that an aggregate takes the multiset as a set of values, in which 8 and 8.0 are
 	// one. Otherwise it only gives lists, whose values keep their types.
 	sets bool
-	// unquotes: see [Aggregate.Unquotes].
-	unquotes bool
+	// unquotes and numbersFirst: see [Aggregate].
+	unquotes, numbersFirst bool
 	// legacy and reorder: see [Operator.SetLegacy].
 	legacy  bool
 	reorder func(entry []Value) bool
@@ -108,10 +108,10 @@ func columnsOf(aggs []Aggregate) []column {
 			cols[c].parts |= partMoments
 		case Min:
 			cols[c].parts |= partMin
-			cols[c].text, cols[c].unquotes = a.Text, a.Unquotes
+			cols[c].text, cols[c].unquotes, cols[c].numbersFirst = a.Text, a.Unquotes, a.NumbersFirst
 		case Max:
 			cols[c].parts |= partMax
-			cols[c].text, cols[c].unquotes = a.Text, a.Unquotes
+			cols[c].text, cols[c].unquotes, cols[c].numbersFirst = a.Text, a.Unquotes, a.NumbersFirst
 		case CountDistinct, PercentileCont, PercentileDisc, Lowest, Collect, ApproxDistinct, ApproxPercentile:
 			cols[c].keep(a)
 		}

@@ -40,6 +40,13 @@ func extremeRank(k Kind) int {
 	return 4
 }
 
+// Tier returns the byte that precedes an inverted value in a descending sort key since Rules5. Types
+// then follow each other as they do in ascending order, so that a reading such as "unavailable" is
+// never the highest. NULL stays last. Tiers are stored, so they must not be renumbered.
+func Tier(k Kind) byte {
+	return [...]byte{Bit: 1, Bigint: 1, Float: 1, Datetime: 2, String: 3, Record: 4, Array: 5, Null: 6}[k]
+}
+
 // further reports whether v lies beyond old in the direction of sign. Among
 // numbers NaN lies beyond all others in both directions. Text that is a number
 // or a time has the place of that value, unless the column orders text as text.
@@ -53,6 +60,9 @@ func (c *column) further(v, old *Value, sign int) bool {
 		v, old = &a, &b
 	}
 	if rv, ro := extremeRank(v.kind), extremeRank(old.kind); rv != ro {
+		if c.numbersFirst && Tier(v.kind) != Tier(old.kind) {
+			return rv < ro
+		}
 		return (rv-ro)*sign > 0
 	}
 	order, ok := Compare(v, old)

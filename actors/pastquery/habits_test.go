@@ -35,7 +35,7 @@ func TestTheErrorsOfOtherDialectsSayWhatToWrite(t *testing.T) {
 		"SELECT deviceId, LAST(t) FROM devices GROUP BY deviceId": "LASTVALUE",
 		"SELECT t FROM devices WHERE at > now()":                  "--from 1h",
 		"SELECT arg_max(t, at) FROM devices":                      "LASTVALUE",
-		"SELECT time_bucket('5 minutes', at) FROM devices":        "TumblingWindow",
+		"SELECT time_bucket('5 minutes', at) FROM devices":        "TumblingWindow(minute, 5) WINDOW BOUNDS START",
 	} {
 		if _, err := Compile(query, CompileOptions{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v; want %q", query, err, want)

@@ -69,7 +69,7 @@ func (s *Stage) makeRanked(c *sql.AnalyticCall) bool {
 			return false
 		}
 		desc := c.Aggregate.Kind == windows.Max
-		key = appendSortKey(key, v, sql.AnalyticOrder{Desc: desc, Text: c.Aggregate.Text})
+		key = appendSortKey(key, v, sql.AnalyticOrder{Desc: desc, Text: c.Aggregate.Text, NumbersFirst: c.Aggregate.NumbersFirst})
 		switch {
 		case c.Aggregate.Text || v.Kind() != windows.String:
 		case c.Aggregate.Unquotes:
@@ -90,6 +90,9 @@ func (s *Stage) makeRanked(c *sql.AnalyticCall) bool {
 func appendSortKey(dst []byte, v windows.Value, o sql.AnalyticOrder) []byte {
 	if !o.Text {
 		v = windows.Ordering(&v)
+	}
+	if o.Desc && o.NumbersFirst {
+		dst = append(dst, windows.Tier(v.Kind()))
 	}
 	at := len(dst)
 	// The closing byte keeps a text from being the prefix of a longer one that goes on with a zero

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowstore"
 	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
@@ -30,6 +31,9 @@ type Stage struct {
 	out    stage.Output
 	work   stage.Work
 
+	remarks remark.Reporter
+	doubts  []sql.Doubt // by call
+
 	waiting   *rowstore.Reorder
 	histories *rowstore.Map[history]
 	chunks    *rowstore.Map[[]byte]
@@ -51,9 +55,10 @@ type Stage struct {
 
 // New returns a stage without state.
 func New(plan *sql.Analytic, storage stage.Storage, out stage.Output) *Stage {
-	s := &Stage{calls: plan.Calls, out: out, work: storage.Work, waiting: rowstore.NewReorder(storage.Part('r'))}
+	s := &Stage{calls: plan.Calls, out: out, work: storage.Work, remarks: storage.Remarks, waiting: rowstore.NewReorder(storage.Part('r'))}
 	for i := range s.calls {
 		s.queues += queuesOf(&s.calls[i])
+		s.doubts = append(s.doubts, sql.Doubt{Kind: remark.NotANumber, Text: s.calls[i].Text})
 	}
 	s.histories = rowstore.NewMap(storage.Part('h'), rowstore.Codec[history]{Append: appendHistory, Decode: s.decodeHistory, Size: sizeOfHistory})
 	s.chunks = rowstore.NewMap(storage.Part('c'), rowstore.Codec[[]byte]{
@@ -104,7 +109,11 @@ func (s *Stage) take(row *stage.Row) error {
 		e.Value = s.newHistory()
 	}
 	for i := range s.calls {
-		s.results = append(s.results, s.evaluate(&s.calls[i], &e.Value[i]))
+		c := &s.calls[i]
+		if c.Aggregate.NumbersFirst && !c.Aggregate.Text && s.counts(c) {
+			s.doubts[i].Extreme(s.remarks, &row.Values[c.Value], row.Key)
+		}
+		s.results = append(s.results, s.evaluate(c, &e.Value[i]))
 	}
 	if e.Value.empty() {
 		s.histories.Delete(e)

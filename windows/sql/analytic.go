@@ -72,6 +72,8 @@ type AnalyticOrder struct {
 	// Text orders all text by its bytes. Without it, text that is a number or a time is ordered as
 	// that value.
 	Text bool
+	// NumbersFirst keeps numbers before text in descending order too: see [windows.Tier].
+	NumbersFirst bool
 }
 
 // Reach returns how far back the rows lie on which a result can depend.

@@ -62,7 +62,7 @@ func (u *compilation) analyticCall(x *call, column func(expr) int) (AnalyticCall
 		a.Default = column(otherwise)
 	}
 	for _, by := range over.order {
-		a.Order = append(a.Order, AnalyticOrder{Column: guarded(by.x), Desc: by.desc, Text: castsToText(by.x)})
+		a.Order = append(a.Order, AnalyticOrder{Column: guarded(by.x), Desc: by.desc, Text: castsToText(by.x), NumbersFirst: u.ranksNumbersFirst(by)})
 	}
 	return a, nil
 }
@@ -141,7 +141,7 @@ func (u *compilation) analyticArguments(x *call, name string, a *AnalyticCall) (
 		a.Kind, a.Aggregate.Kind, a.SkipNulls = AnalyticTotal, kind, true
 		if count(1, 1) && (kind == windows.Min || kind == windows.Max) {
 			a.Kind, a.Aggregate.Text = AnalyticExtreme, castsToText(value)
-			a.Aggregate.Unquotes = u.unquotesExtreme(value)
+			a.Aggregate.Unquotes, a.Aggregate.NumbersFirst = u.unquotesExtreme(value), u.prefersNumbers(kind, value)
 		} else if kind == windows.Sum {
 			a.Aggregate.Overflow = u.o.Overflow
 		}

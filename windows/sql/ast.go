@@ -7,6 +7,7 @@ type script struct {
 	tables     []*createTable
 	statements []*statement
 	ordering   *ordering // of the result of a finite script
+	warnings   []Warning
 }
 
 type createTable struct {

@@ -76,6 +76,7 @@ func (u *compilation) script(text string) ([]*Query, error) {
 	if len(errs) > 0 {
 		return nil, (&faults{list: errs}).err()
 	}
+	u.warnings = s.warnings
 	for _, t := range s.tables {
 		u.faults.add(u.declare(t))
 	}
@@ -139,6 +140,7 @@ type compilation struct {
 	tooComplex *Error
 	newFeature string // see Query.NewFeature
 
+	numericTexts bool     // see comparer.numeric
 	creationTime bool     // see Query.ReadsCreationTime
 	newerRules   []string // see Query.NewerRules
 
@@ -263,6 +265,8 @@ func (u *compilation) finish(queries []*Query) {
 			in.limits.shares = (len(queries) + fullShares - 1) / fullShares
 			in.hash = sync.OnceValue(func() string { return hashOfPlans(in) })
 			in.shortened = q.shortened
+			in.unwatchNumeric()
+			u.warnOfTimelessRows(in)
 		}
 	}
 	for _, w := range u.warnings {

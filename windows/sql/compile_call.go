@@ -180,6 +180,8 @@ func (c *compiler) aggregate(x *call, kind windows.AggregateKind) (code, error) 
 		a.Arg = arg
 		if kind == windows.Min || kind == windows.Max {
 			a.Text, a.Unquotes = castsToText(x.args[0]), c.unquotesExtreme(x.args[0])
+			a.NumbersFirst = c.prefersNumbers(kind, x.args[0])
+			c.watchExtreme(x, a)
 		}
 	}
 	if a.Kind != windows.Sum {

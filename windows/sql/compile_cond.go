@@ -57,7 +57,9 @@ func (c *compiler) condition(x expr) (condition, error) {
 func (c *compiler) predicate(x expr) (condition, error) {
 	switch x := x.(type) {
 	case *unaryExpr:
+		c.negated = !c.negated
 		a, err := c.condition(x.x)
+		c.negated = !c.negated
 		f := a.eval
 		return condition{func(e *Env) tri { return f(e).not() }, a.on}, err
 	case *binaryExpr:
@@ -111,7 +113,9 @@ func (c *compiler) comparison(x *binaryExpr) (condition, error) {
 	}
 	a, b := list[0], list[1]
 	cmp, asText := comparisonOf(x.op), castsToText(x.x, x.y)
+	k := c.ranker(x, asText, a, b)
 	if x.op == "=" || x.op == "<>" {
+		k = c.matcher(x, asText, x.op == "<>", a, b)
 		c.warnOfMatch(x.x, x.y)
 		c.warnOfMatch(x.y, x.x)
 	}
@@ -124,7 +128,7 @@ func (c *compiler) comparison(x *binaryExpr) (condition, error) {
 			return condition{func(e *Env) tri {
 				v, result := &e.values[e.index[i]], equal
 				if v.Kind() != windows.Bigint {
-					return cmp.of(e.compare(v, &w, asText))
+					return cmp.of(k.compare(e, v, &w))
 				}
 				if v.Bigint() < n {
 					result = below
@@ -135,11 +139,11 @@ func (c *compiler) comparison(x *binaryExpr) (condition, error) {
 				return result
 			}, onRow}, nil
 		}
-		return condition{func(e *Env) tri { return cmp.of(e.compare(&e.values[e.index[i]], &w, asText)) }, onRow}, nil
+		return condition{func(e *Env) tri { return cmp.of(k.compare(e, &e.values[e.index[i]], &w)) }, onRow}, nil
 	}
 	return condition{func(e *Env) tri {
 		v, w := f(e), g(e)
-		return cmp.of(e.compare(&v, &w, asText))
+		return cmp.of(k.compare(e, &v, &w))
 	}, min(a.on, b.on)}, nil
 }
 
@@ -148,12 +152,17 @@ func (c *compiler) between(x *between) (condition, error) {
 	if err != nil {
 		return condition{}, err
 	}
-	f, lo, hi, asText := list[0].eval, list[1].eval, list[2].eval, castsToText(x.x)
+	f, lo, hi, k := list[0].eval, list[1].eval, list[2].eval, c.ranker(x, castsToText(x.x), list[0], list[1])
 	no, yes := triOf(x.not), triOf(!x.not)
 	return condition{func(e *Env) tri {
 		v, l, h := f(e), lo(e), hi(e)
-		below, ok1 := e.compare(&v, &l, asText)
-		above, ok2 := e.compare(&v, &h, asText)
+		below, ok1 := k.compare(e, &v, &l)
+		remarks := e.Remarks
+		if !ok1 && !l.IsNull() {
+			e.Remarks = nil // the value has been counted
+		}
+		above, ok2 := k.compare(e, &v, &h)
+		e.Remarks = remarks
 		switch {
 		case ok1 && below < 0, ok2 && above > 0:
 			return no
@@ -181,22 +190,29 @@ func (c *compiler) inList(x *inList) (condition, error) {
 		c.warnOfMatch(x.x, x.list[0])
 	}
 	f, asText := v.eval, castsToText(x.x)
+	k, excludes := c.matcher(x, asText, x.not, v, list...), x.not != c.negated
 	no, yes := triOf(x.not), triOf(!x.not)
 	return condition{func(e *Env) tri {
 		v := f(e)
-		undecided := false
+		var odd windows.Value
+		undecided := 0
 		for i := range list {
 			w := list[i].eval(e)
 			order, ok := e.compare(&v, &w, asText)
 			if ok && order == 0 {
 				return yes
 			}
-			undecided = undecided || !ok
+			if !ok {
+				odd, undecided = w, undecided+1
+			}
 		}
-		if undecided {
-			return unknown
+		if undecided == 0 {
+			return no
 		}
-		return no
+		if excludes || undecided == len(list) { // a list such as (1, 'on') expects several types
+			k.mismatch(e, &v, &odd)
+		}
+		return unknown
 	}, on}, nil
 }
 
@@ -284,10 +300,13 @@ func (c *compiler) caseExpr(x *caseExpr) (code, error) {
 	}
 	asText := castsToText(x.operand)
 	branches := make([]branch, len(x.whens))
+	var choices []code
 	for i, w := range x.whens {
 		b := &branches[i]
 		if operand != nil {
-			b.when, err = add(w.cond)
+			var v code
+			v, err = c.expr(w.cond)
+			b.when, on, choices = v.eval, min(on, v.on), append(choices, v)
 			c.warnOfMatch(x.operand, w.cond)
 		} else {
 			var cond condition
@@ -308,8 +327,10 @@ func (c *compiler) caseExpr(x *caseExpr) (code, error) {
 			return code{}, err
 		}
 	}
+	k := c.matcher(x, asText, c.negated, code{}, choices...) // a NOT around CASE does not change its choice
 	return fold(func(e *Env) windows.Value {
-		var v windows.Value
+		var v, w windows.Value
+		compared := operand == nil
 		if operand != nil {
 			v = operand(e)
 		}
@@ -321,10 +342,15 @@ func (c *compiler) caseExpr(x *caseExpr) (code, error) {
 				}
 				continue
 			}
-			w := b.when(e)
-			if order, ok := e.compare(&v, &w, asText); ok && order == 0 {
+			w = b.when(e)
+			order, ok := e.compare(&v, &w, asText)
+			if ok && order == 0 {
 				return b.then(e)
 			}
+			compared = compared || ok
+		}
+		if !compared {
+			k.mismatch(e, &v, &w)
 		}
 		return other(e)
 	}, code{on: on}), nil

@@ -68,6 +68,10 @@ type compiler struct {
 	meaning map[string]bool
 	// kinds caches the results of kindOf.
 	kinds map[expr]windows.Kind
+	// negated is set within an odd number of NOT operators.
+	negated bool
+	rounded expr // see noteRounding
+	doubts  int  // how many the query has so far
 	sharing
 }
 
@@ -140,6 +144,7 @@ func (c *compiler) node(x expr) (code, error) {
 		}
 		return cond.code(), nil
 	}
+	c.noteRounding(x)
 	switch x := x.(type) {
 	case *literal:
 		return constant(x.value), nil
@@ -263,6 +268,7 @@ func (c *compiler) unary(x *unaryExpr) (code, error) {
 }
 
 func (c *compiler) binary(x *binaryExpr) (code, error) {
+	rounded := c.rounded == x
 	a, err := c.expr(x.x)
 	if err != nil {
 		return code{}, err
@@ -270,6 +276,11 @@ func (c *compiler) binary(x *binaryExpr) (code, error) {
 	b, err := c.expr(x.y)
 	if err != nil {
 		return code{}, err
+	}
+	if x.op == "/" && !rounded {
+		if v, ok := c.division(x, a, b); ok {
+			return v, nil
+		}
 	}
 	f, g := a.eval, b.eval
 	op := x.op[0]

@@ -81,7 +81,7 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 	ofOperator := c.q.HasOperator() // its rows know their records; stored lists of other rows have no such part
 	orders := make([]listOrder, len(by))
 	for i := range by {
-		orders[i] = listOrder{desc: by[i].desc, asText: castsToText(by[i].x)}
+		orders[i] = listOrder{desc: by[i].desc, asText: castsToText(by[i].x), numbersFirst: c.ranksNumbersFirst(by[i])}
 	}
 	if len(by) > 0 {
 		c.q.reorder = append(c.q.reorder, make([]func([]windows.Value) bool, len(c.q.Args)-len(c.q.reorder))...)
@@ -115,13 +115,18 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 }
 
 // listOrder is one expression of a list's ORDER BY.
-type listOrder struct{ desc, asText bool }
+type listOrder struct{ desc, asText, numbersFirst bool }
 
 // key returns what an entry has for a value of the expression. Numbers in quotes and times are
 // ordered as what they are, and 8.0 is no different from 8.
 func (o listOrder) key(v windows.Value, legacy bool, s *scratch) windows.Value {
 	if !legacy && !o.asText {
 		v = windows.Ordering(&v)
+	}
+	if o.desc && o.numbersFirst {
+		key := windows.AppendTuple(append(room(s, &s.bytes, 1+usualKey), windows.Tier(v.Kind())), v)
+		flipped(key[1:])
+		return windows.StringOf(aliasString(key))
 	}
 	if o.desc {
 		return reversed(s, v)
@@ -154,9 +159,11 @@ func reorder(entry []windows.Value, orders []listOrder) (changed bool) {
 	return changed
 }
 
+// usualKey is a number of bytes that suffices for the tuple of any number or time.
+const usualKey = 20
+
 // reversed is a text that orders as the values do, the other way round.
 func reversed(s *scratch, values ...windows.Value) windows.Value {
-	const usualKey = 20 // bytes, which suffice for any number or time
 	return windows.StringOf(aliasString(flipped(windows.AppendTuple(room(s, &s.bytes, usualKey*len(values)), values...))))
 }
 

@@ -70,6 +70,7 @@ type Env struct {
 	regex    *recordRegex // the last pattern that came from a record
 	call     UserCall     // scratch
 	scratch  scratch
+	doubts   []doubtState
 }
 
 // Reset starts the record that Read has read.

@@ -19,6 +19,7 @@ const (
 
 // An Expression is a text that is exactly one expression over one record, such as the condition of
 // an alarm rule. It means what it means in a pipeline, but has no state and calls no user function.
+// Unlike a pipeline, it orders two texts that are both numbers by their values.
 // The positions in its errors, warnings and field references are those of its own text.
 type Expression struct {
 	// Query reads the expression's columns. Give it to a [Scanner] to get an environment.
@@ -51,6 +52,8 @@ func CompileExpression(text, source string, role Role, rules windows.Rules) (*Ex
 	if fault != nil {
 		return nil, fault
 	}
+	tokens, _ := tokenize(text) // the text has been parsed
+	q.Warnings = append(q.Warnings, powerWarnings(tokens)...)
 	return &Expression{q}, nil
 }
 
@@ -138,6 +141,7 @@ func isArithmetic(x expr) bool {
 // compileAlone compiles one SELECT without steps, and returns its first fault.
 func compileAlone(s selectStmt, rules windows.Rules) (*Query, *Error) {
 	u := newCompilation(&Options{PartitionKey: NoKey, Rules: rules})
+	u.numericTexts = rules.OrNewest() >= windows.Rules5
 	queries := u.output(&s, 0)
 	switch {
 	case u.tooComplex != nil:

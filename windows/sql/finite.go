@@ -102,7 +102,8 @@ func (q *Query) Sorted() bool { return len(q.sortKeys) > 0 }
 
 // The bytes around a value in a sort key.
 const (
-	sortNullFirst, sortValue, sortNullLast = 0, 1, 2
+	// These lie below and above the [windows.Tier] that precedes every other value.
+	sortNullFirst, sortNullLast = 0, 0xff
 	// sortEnd follows a value. It lies between the two bytes that can continue a string after a zero
 	// byte, 0xff and its inverse, so a string and its prefix are in order in both directions.
 	sortEnd = 0x80
@@ -124,7 +125,7 @@ func (q *Query) AppendSortKey(dst []byte, env *Env) []byte {
 				v = windows.Ordering(&v)
 			}
 			from := len(dst) + 1
-			if dst = windows.AppendTuple(append(dst, sortValue), v); k.desc {
+			if dst = windows.AppendTuple(append(dst, windows.Tier(v.Kind())), v); k.desc {
 				flipped(dst[from:])
 			}
 			dst = append(dst, sortEnd)

@@ -6,16 +6,19 @@ import (
 	"github.com/gemello/gemello/internal/spelling"
 )
 
+// bucketAdvice replaces the time buckets of other dialects, which include their start and not their end.
+const bucketAdvice = "System.WindowStart() with a window, as in GROUP BY TumblingWindow(minute, 5) WINDOW BOUNDS START"
+
 // foreignFunctions are functions of other dialects that people write from habit, with what
 // stands for them here.
 var foreignFunctions = map[string]string{
 	"ANOMALYDETECTION": "AnomalyDetection_SpikeAndDip or AnomalyDetection_ChangePoint", "FIRST_VALUE": "FIRST", "LAST_VALUE": "LAST",
 	"ARG_MAX": "LASTVALUE(x), or TopOne(x) OVER (ORDER BY … DESC)", "MAX_BY": "LASTVALUE(x), or TopOne(x) OVER (ORDER BY … DESC)",
-	"MEAN": "AVG", "TIME_BUCKET": "a window in GROUP BY, such as TumblingWindow(minute, 5)",
+	"MEAN": "AVG", "TIME_BUCKET": bucketAdvice, "DATE_BIN": bucketAdvice, "DATE_BUCKET": bucketAdvice,
 	"LEAD": "LAG, which gives the later row the values of the earlier one",
 
 	"CEIL": "CEILING", "CHOOSE": "CASE", "CONVERT": "CAST(value AS type)", "CURRENT_TIMESTAMP": "System.Timestamp()",
-	"DATE_DIFF": "DATEDIFF", "DATE_TRUNC": "a window, or DATEPART", "FORMAT": "DATENAME, DATEPART or CAST, and CONCAT", "GETDATE": "System.Timestamp()",
+	"DATE_DIFF": "DATEDIFF", "DATE_TRUNC": bucketAdvice, "FORMAT": "DATENAME, DATEPART or CAST, and CONCAT", "GETDATE": "System.Timestamp()",
 	"GETUTCDATE": "System.Timestamp()", "GREATEST": "CASE", "HOUR": "DATEPART(hour, …)", "IF": "IIF", "IFNULL": "COALESCE",
 	"JSON_QUERY": "the path of the field, such as a.b", "JSON_VALUE": "the path of the field, such as a.b", "LEAST": "CASE", "LENGTH": "LEN",
 	"MEDIAN": "PERCENTILE_CONT(0.5) OVER (ORDER BY …)", "MINUTE": "DATEPART(minute, …)", "MOD": "%", "NOW": "System.Timestamp()", "NVL": "COALESCE", "POW": "POWER",

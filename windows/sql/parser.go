@@ -38,6 +38,9 @@ type parser struct {
 	finite bool
 	// queryEnd is the token after the SELECT that was read last.
 	queryEnd int
+	// assignments are the places of the select items that have the form name = expression.
+	assignments map[Pos]bool
+	warnings    []Warning
 }
 
 // parse reads a text of the whole dialect (semantics 13); what of it can run
@@ -51,7 +54,7 @@ func parseAs(text string, finite bool, variables Variables) (*script, []*Error) 
 	if err != nil {
 		return nil, []*Error{err}
 	}
-	p := &parser{tokens: tokens, finite: finite}
+	p := &parser{tokens: tokens, finite: finite, assignments: map[Pos]bool{}, warnings: powerWarnings(tokens)}
 	s := &script{}
 	for p.peek().kind != tokEnd && len(p.errors) < maxErrors {
 		if p.symbol(";") {
@@ -73,6 +76,7 @@ func parseAs(text string, finite bool, variables Variables) (*script, []*Error) 
 		})
 		return nil, p.errors
 	}
+	s.warnings = p.warnings
 	return s, nil
 }
 

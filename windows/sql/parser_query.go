@@ -156,7 +156,7 @@ func (p *parser) selectItem() (selectItem, error) {
 	if isName(t) && p.ahead(1).is("=") {
 		p.at += 2
 		x, err := p.expr()
-		item.alias, item.expr = t.text, x
+		item.alias, item.expr, p.assignments[t.pos] = t.text, x, true
 		return item, err
 	}
 	x, err := p.expr()

@@ -158,17 +158,21 @@ func (p *parser) startsQuery() bool {
 // union reads queries joined by UNION or UNION ALL, which mean the same.
 func (p *parser) union() ([]*selectStmt, error) {
 	var list []*selectStmt
-	for {
+	var at Pos // of the last UNION
+	for all := true; ; all = p.word("ALL") {
 		part, err := p.unionPart()
 		if err != nil {
 			return nil, err
 		}
 		part[0].union = len(list) > 0
+		if !all {
+			p.warnOfUnion(at, list[len(list)-1], part[0])
+		}
 		list = append(list, part...)
-		if !p.word("UNION") {
+		p.warnOfAssignments(part[0], !p.finite || len(list) > 1 || p.is("UNION"))
+		if at = p.peek().pos; !p.word("UNION") {
 			return list, nil
 		}
-		p.word("ALL")
 	}
 }
 

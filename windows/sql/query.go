@@ -131,6 +131,7 @@ type Query struct {
 	limits          limits
 	windowNames     windowNames
 	functions       []usedFunction
+	watched         []watchedArg
 	sortKeys        []sortKey
 	needs           Needs // beyond those of fields and functions
 	wanted          wanted
@@ -241,6 +242,12 @@ func (q *Query) InputPlan() string {
 	}
 	var b strings.Builder
 	fmt.Fprintln(&b, q.limits.shares, q.limits.key)
+	if len(q.reorder) > 0 { // the entries of ordered lists depend on the rules
+		fmt.Fprintln(&b, q.Rules >= windows.Rules5)
+	}
+	for _, w := range q.watched {
+		fmt.Fprintf(&b, "watch %q\n", w.text())
+	}
 	for i := range q.fields {
 		fmt.Fprintf(&b, "field %q\n", q.fields[i].id())
 	}
@@ -298,6 +305,9 @@ func (q *Query) AppendArgs(dst []windows.Value, env *Env) []windows.Value {
 		dst = append(dst, a.eval(env))
 	}
 	env.scratch.inUse = false
+	for _, w := range q.watched {
+		env.doubt(w.doubtful).Extreme(env.Remarks, &dst[from+w.arg], nil)
+	}
 	if q.limits.finite {
 		q.limitArgs(dst[from:], env)
 	}

@@ -43,6 +43,24 @@ func (u *compilation) unquotesExtreme(arg expr) bool {
 	return !u.follows(windows.Rules4, `MIN and MAX return a string such as "1.10" unchanged instead of as a number`)
 }
 
+// prefersNumbers returns [windows.Aggregate.NumbersFirst] for MIN or MAX of an argument.
+func (u *compilation) prefersNumbers(kind windows.AggregateKind, arg expr) bool {
+	return u.numbersFirst(order{arg, kind == windows.Max}, "MAX returns text only if the group has no number")
+}
+
+// ranksNumbersFirst reports whether a sort order of TopOne or CollectTop uses [windows.Tier].
+func (u *compilation) ranksNumbersFirst(by order) bool {
+	return u.numbersFirst(by, "TopOne and CollectTop put text after the numbers with DESC too")
+}
+
+// numbersFirst reports whether the script follows Rules5, and notes the change if it affects an order.
+func (u *compilation) numbersFirst(by order, change string) bool {
+	if by.desc && mayBeText(by.x) && !castsToText(by.x) {
+		return u.follows(windows.Rules5, change)
+	}
+	return u.o.Rules.OrNewest() >= windows.Rules5
+}
+
 // mayBeText reports whether an expression can be a string, judging by its outermost operation.
 func mayBeText(x expr) bool {
 	switch x := x.(type) {

@@ -51,7 +51,10 @@ func TestOnlyAffectedQueriesNoteNewerRules(t *testing.T) {
 		{windows.Rules3, join + "a.deviceId = b.deviceId", ""},
 		{windows.Rules3, "SELECT r.v FROM s JOIN ref r ON s.k = r.k", "spellings"},
 		{windows.Rules3, "WITH a AS (SELECT *, LAG(v) OVER (LIMIT DURATION(hour, 1)) AS w FROM devices) SELECT $twin.tags.x FROM a", "$twin"},
-		{windows.Rules4, "SELECT MAX(v) AS a FROM s GROUP BY" + byMinute, ""},
+		{windows.Rules4, "SELECT MIN(v) AS a, MAX(v * 2) AS b, TopOne() OVER (ORDER BY v) AS c FROM s GROUP BY" + byMinute, ""},
+		{windows.Rules4, "SELECT MAX(v) AS a FROM s GROUP BY" + byMinute, "no number"},
+		{windows.Rules4, "SELECT TopOne() OVER (ORDER BY v DESC) AS a FROM s GROUP BY" + byMinute, "after the numbers"},
+		{windows.Rules5, "SELECT MAX(v) AS a FROM s GROUP BY" + byMinute, ""},
 	} {
 		q := compileUnder(t, c.rules, c.script)
 		if got := strings.Join(q.NewerRules, "; "); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {

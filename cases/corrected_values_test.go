@@ -1,0 +1,45 @@
+package cases
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/windows"
+)
+
+func TestTextBeatsNumbersOnlyUnderOlderRules(t *testing.T) {
+	queries := []string{
+		"WITH a AS (SELECT v, MAX(v) OVER (LIMIT DURATION(hour, 1)) AS m, TopOne(v) OVER (ORDER BY v DESC LIMIT DURATION(hour, 1)) AS t FROM s) SELECT m, t FROM a WHERE v = 21",
+	}
+	for _, window := range []string{"TumblingWindow(day, 1)", "HoppingWindow(second, 3, 1)", "SlidingWindow(hour, 1)", "SessionWindow(minute, 1, 60)"} {
+		queries = append(queries, "SELECT MAX(v) AS m, TopOne(v) OVER (ORDER BY v DESC) AS t FROM s TIMESTAMP BY ts GROUP BY "+window+" HAVING COUNT(*) = 3")
+	}
+	for _, query := range queries {
+		for rules, want := range map[windows.Rules]string{windows.Rules4: "unavailable", windows.Rules5: "95"} {
+			dir := put(t, map[string]string{"case.yaml": "query: " + query + `
+inputs: [{v: 95, ts: "2026-01-01T00:00:01Z"}, {v: unavailable, ts: "2026-01-01T00:00:02Z"}, {v: 21, ts: "2026-01-01T00:00:03Z"}]
+expect: [{m: ` + want + ", t: " + want + "}]\n"})
+			list, err := Load(filepath.Join(dir, "case.yaml"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			list[0].Definition.Rules = rules
+			if o := list[0].Run(Options{}); !o.Passed() {
+				t.Errorf("%s under the rules %d: %v %v", query, rules, o.Err, o.Differences)
+			}
+		}
+	}
+}
+
+func TestACaseWarnsAboutItsQueryAndItsValues(t *testing.T) {
+	dir := put(t, map[string]string{"case.yaml": "query: SELECT n ^ 2 AS a, c / 2 AS b FROM s\ninputs: [{c: 1}, {c: 1.5}]\nexpect: []\n"})
+	list, err := Load(filepath.Join(dir, "case.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := list[0].Run(Options{})
+	if got := strings.Join(o.Warnings(), "\n"); !strings.Contains(got, "XOR") || !strings.Contains(got, "remainder") {
+		t.Errorf("the warnings are %q", got)
+	}
+}

@@ -1,0 +1,113 @@
+package sql
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
+)
+
+// doubtful is an expression whose values deserve a remark only if other records have other types.
+// Text in MAX(status) is normal unless the field also has numbers, and the remainder of ms / 1000 is
+// dropped on purpose unless the field also has fractions. See [Doubt].
+type doubtful struct {
+	kind remark.Kind
+	text func() string
+	slot int // in Env.doubts
+}
+
+// doubtState is what an environment has seen of a doubt.
+type doubtState struct {
+	of *doubtful
+	Doubt
+}
+
+// lazyText returns the text of an expression on demand, because most expressions never get a remark.
+func lazyText(x expr) func() string { return sync.OnceValue(func() string { return printExpr(x) }) }
+
+func (c *compiler) doubt(kind remark.Kind, x expr) *doubtful {
+	c.doubts++
+	return &doubtful{kind, lazyText(x), c.doubts - 1}
+}
+
+// doubt returns the state of a doubt.
+func (e *Env) doubt(d *doubtful) *Doubt {
+	if d.slot >= len(e.doubts) {
+		e.doubts = append(e.doubts, make([]doubtState, d.slot+1-len(e.doubts))...)
+	}
+	s := &e.doubts[d.slot]
+	if s.of != d { // queries can share an environment
+		*s = doubtState{d, Doubt{Kind: d.kind, Text: d.text()}}
+	}
+	return &s.Doubt
+}
+
+// watchedArg is an argument of MIN or MAX that can be text.
+type watchedArg struct {
+	arg int
+	*doubtful
+}
+
+// watchExtreme makes the query report the text that a call of MIN or MAX leaves out.
+func (c *compiler) watchExtreme(x *call, a windows.Aggregate) {
+	if a.NumbersFirst && !a.Text && mayBeText(x.args[0]) && !slices.ContainsFunc(c.q.watched, func(w watchedArg) bool { return w.arg == a.Arg }) {
+		c.q.watched = append(c.q.watched, watchedArg{a.Arg, c.doubt(remark.NotANumber, x)})
+	}
+}
+
+// unwatchNumeric stops watching the arguments of aggregates such as AVG, which report text themselves.
+func (q *Query) unwatchNumeric() {
+	q.watched = slices.DeleteFunc(q.watched, func(w watchedArg) bool {
+		return slices.ContainsFunc(q.Aggregates, func(a windows.Aggregate) bool { return a.Arg == w.arg && a.Kind.Numeric() })
+	})
+}
+
+// noteRounding remembers the operand of FLOOR or of a cast to bigint, whose fraction is not wanted.
+func (c *compiler) noteRounding(x expr) {
+	if f, ok := x.(*call); ok && len(f.args) == 1 && equalNames(f.name, "FLOOR") {
+		c.rounded = f.args[0]
+	} else if cast, ok := x.(*castExpr); ok && cast.typ == windows.Bigint {
+		c.rounded = cast.x
+	}
+}
+
+// division compiles a / b so that it reports dropped remainders. It returns false for a division
+// that treats all records alike.
+func (c *compiler) division(x *binaryExpr, a, b code) (code, bool) {
+	var v, w windows.Value
+	if a.constant() {
+		v = a.value()
+	}
+	if b.constant() {
+		w = b.value()
+	}
+	if v.Kind() == windows.Bigint && w.Kind() == windows.Bigint && w.Bigint() != 0 && v.Bigint()%w.Bigint() != 0 {
+		quotient := windows.BigintOf(v.Bigint() / w.Bigint())
+		c.warn(x.Pos, clip(printExpr(x))+" is "+numberText(&quotient)+", because a division of integers drops the remainder; write "+numberText(&w)+".0 as the divisor to keep the fraction")
+	}
+	if v.Kind() == windows.Float || w.Kind() == windows.Float || a.constant() && b.constant() {
+		return code{}, false
+	}
+	f, g, d := a.eval, b.eval, c.doubt(remark.Remainder, x)
+	return fold(func(e *Env) windows.Value {
+		v, w := f(e), g(e)
+		z := e.arithmetic('/', &v, &w, x)
+		switch {
+		case z.Kind() == windows.Float:
+			e.doubt(d).Confirm(e.Remarks)
+		case z.Kind() == windows.Bigint && z.Bigint()*integerOf(&w) != integerOf(&v):
+			e.doubt(d).Suspect(e.Remarks, &v, nil)
+		}
+		return z
+	}, a, b), true
+}
+
+// integerOf returns a bigint that may be in quotes.
+func integerOf(v *windows.Value) int64 {
+	if v.Kind() != windows.String {
+		return v.Bigint()
+	}
+	n, _ := parseNumber(v.Str())
+	return n.Bigint()
+}

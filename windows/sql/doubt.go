@@ -1,0 +1,58 @@
+package sql
+
+import (
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
+)
+
+// A Doubt reports the values of one expression that are a problem only if the expression also meets
+// another type, such as text in MAX beside numbers.
+//
+// The two types often come from different devices, and so from different partitions. A Doubt sees
+// only one partition and cannot decide alone. It reports tentative events and a confirmation, which
+// meet where the counts of all partitions are merged.
+type Doubt struct {
+	Kind remark.Kind
+	Text string
+
+	confirmed bool
+	suspects  int64
+}
+
+// A correct query such as MAX(status) has a suspect in every record. To keep such a query fast, a
+// Doubt without a confirmation reports only its first suspects singly, and the rest in batches. The
+// size of a batch is a prime, so that devices that send in turn are all named.
+const singleSuspects, suspectBatch = 1000, 61
+
+// Confirm reports, once, that the expression has met the other type.
+func (d *Doubt) Confirm(to remark.Reporter) {
+	if !d.confirmed && to != nil {
+		d.confirmed = true
+		to(remark.Event{Kind: d.Kind, Text: d.Text, Confirms: true})
+	}
+}
+
+// Suspect reports a value that counts if the doubt is confirmed. For group, see [remark.Event.Group].
+func (d *Doubt) Suspect(to remark.Reporter, v *windows.Value, group []byte) {
+	count := int64(1)
+	if d.suspects++; !d.confirmed && d.suspects > singleSuspects {
+		if count = suspectBatch; (d.suspects-singleSuspects)%suspectBatch != 0 {
+			return
+		}
+	}
+	to.Report(remark.Event{Kind: d.Kind, Text: d.Text, Value: *v, Group: group, Count: count, Tentative: !d.confirmed})
+}
+
+// Extreme takes an argument of MIN or MAX. A number confirms the doubt, and other text is a suspect.
+func (d *Doubt) Extreme(to remark.Reporter, v *windows.Value, group []byte) {
+	switch v.Kind() {
+	case windows.Bigint, windows.Float:
+		d.Confirm(to)
+	case windows.String:
+		if _, ok := windows.ParseNumber(v.Str()); ok {
+			d.Confirm(to)
+		} else {
+			d.Suspect(to, v, group)
+		}
+	}
+}
