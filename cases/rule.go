@@ -60,6 +60,7 @@ func (o *Outcome) runRule(ctx context.Context, lenient bool) ([]Expectation, err
 	if result.Truncated {
 		return nil, fmt.Errorf("the rule gives more than %d events; use fewer test records", trial.DefaultMaxRows)
 	}
+	o.Result.Remarks = r.replay.Remarks()
 	expect := c.Expect[0]
 	expect.Output = alarm.DefaultEventsTopic
 	rows, err := eventRows(result.Events, &expect)

@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -59,6 +60,7 @@ type Sender struct {
 func NewEvaluator(t *tracker.Tracker, topic string) *Evaluator {
 	e := &Evaluator{tracker: t, topic: topic}
 	e.observation.Values = func() []byte { return e.values.write(e.observed.members) }
+	e.observation.Remarks = func(event remark.Event) { e.note(e.observed, event) }
 	e.bindProperties()
 	return e
 }
@@ -105,7 +107,7 @@ func (e *Evaluator) read(value []byte) {
 	defer e.decoder.Reset(nil)
 	batch, fault := e.decoder.Decode(&payload.Format{})
 	if fault != nil {
-		e.unreadable(fault.Detail)
+		e.unreadable(fault.Detail, value)
 	}
 	for i := range batch.Events {
 		text := batch.Events[i].JSON
@@ -113,7 +115,7 @@ func (e *Evaluator) read(value []byte) {
 			e.envelope.Event, e.envelope.Share = i+1, float64(len(text))/float64(max(batch.Size, 1))
 		}
 		if err := e.scanner.Read(text, &e.envelope); err != nil {
-			e.unreadable(err.Error())
+			e.unreadable(err.Error(), text)
 		} else {
 			e.applyEvent()
 		}
@@ -121,10 +123,10 @@ func (e *Evaluator) read(value []byte) {
 }
 
 // unreadable counts an event that is not a JSON object for the rules that needed its fields.
-func (e *Evaluator) unreadable(reason string) {
+func (e *Evaluator) unreadable(reason string, text []byte) {
 	for _, r := range e.watching {
 		if e.concerns(r) {
-			e.skip(r, "", reason)
+			e.skip(r, "", remark.Event{Kind: remark.Unreadable, Text: reason, Payload: text})
 		}
 	}
 	// A key such as $twin.tags.site needs no payload, but only a scan gives the columns their values.
@@ -161,7 +163,7 @@ func (e *Evaluator) hear(wanted func(key *derived) bool) {
 			continue
 		}
 		for _, r := range l {
-			e.skip(r, "key", key.problem)
+			e.skip(r, "key", remark.Event{Kind: remark.NoKey, Text: key.problem})
 		}
 	}
 }
@@ -172,13 +174,13 @@ func (e *Evaluator) observe(r *rule) {
 		e.deriveKey(r.key)
 	}
 	if r.key.problem != "" {
-		e.skip(r, "key", r.key.problem)
+		e.skip(r, "key", remark.Event{Kind: remark.NoKey, Text: r.key.problem})
 		return
 	}
 	at := e.envelope.Enqueued
 	if r.time != nil {
 		if e.deriveTime(r.time); r.time.problem != "" {
-			e.skip(r, "timestamp-by", r.time.problem)
+			e.skip(r, "timestamp-by", remark.Event{Kind: remark.NoTime, Text: r.time.problem, Value: r.time.env.Errors[0].Value})
 			return
 		}
 		at = r.time.time
@@ -203,19 +205,17 @@ func (e *Evaluator) observe(r *rule) {
 // test evaluates a condition for an event with a time. A condition that fails is NULL.
 func (e *Evaluator) test(r *rule, c *condition, at windows.Tick) tracker.Truth {
 	c.env.Reset(&e.envelope)
-	c.env.Timestamp = at
+	c.env.Timestamp, r.problems.mismatch = at, false
 	value, known := c.x.Truth(c.env)
 	switch {
 	case len(c.env.Errors) > 0:
-		e.skip(r, c.x.flag, c.env.Errors[0].Error())
+		e.skip(r, c.x.flag, c.env.Failure(remark.Failed))
 	case value:
 		return tracker.True
 	case known:
 		return tracker.False
-	default:
-		if reason := c.mismatch(); reason != "" {
-			e.skip(r, c.x.flag, reason)
-		}
+	case r.problems.mismatch:
+		e.skip(r, c.x.flag, remark.Event{Text: "the condition is NULL because a value has the wrong type"})
 	}
 	return tracker.Null
 }

@@ -137,7 +137,7 @@ func TestKeysOfATopic(t *testing.T) {
 		r.expect("", `{"t":31,"site":`+site+`}`, "")
 	}
 	const reason = "key: the value is longer than 256 bytes"
-	want := Problems{Skipped: 5, Reason: reason, Last: "a record of rows at 2026-01-01T00:00:08Z was skipped: " + reason}
+	want := Problems{Skipped: 5, Reason: reason}
 	if got := r.Problems("r0"); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
@@ -148,7 +148,7 @@ func TestSkippedMessagesAreCountedOnceAndExplained(t *testing.T) {
 		rule          alarm.Rule
 		payload, want string
 	}{
-		{alarm.Rule{When: "t > 30"}, `{"t":"hot"}`, `when: the condition is NULL although no field is missing; check the types of the values, such as t = "hot"`},
+		{alarm.Rule{When: "t > 30"}, `{"t":"hot"}`, `when: the condition is NULL because a value has the wrong type`},
 		{alarm.Rule{When: "CAST(t AS float) > 30 OR true"}, `{"t":"hot"}`, "when: CAST(t AS float): cannot cast"},
 		{alarm.Rule{When: "t > 30", Clear: "t < 1", TimestampBy: "EventEnqueuedUtcTime"}, `{"t":[]}`, "clear: the condition is NULL"},
 		{alarm.Rule{When: "t > 30", TimestampBy: "ts"}, `{"t":31,"ts":1767225600}`, "timestamp-by: ts: the value of TIMESTAMP BY is a number"},
@@ -158,8 +158,11 @@ func TestSkippedMessagesAreCountedOnceAndExplained(t *testing.T) {
 	} {
 		r := newRig(t, c.rule)
 		r.expect("a", c.payload, "")
-		if p := r.Problems("r0"); p.Skipped != 1 || !strings.HasPrefix(p.Last, `a message of "a" at 2026-01-01T00:00:01Z was skipped: `+c.want) {
+		if p := r.Problems("r0"); p.Skipped != 1 || !strings.HasPrefix(p.Reason, c.want) {
 			t.Errorf("%+v, want %s", p, c.want)
+		}
+		if got := r.Remarks("r0", windows.Day).RuleLines(""); len(got) != 1 || !strings.Contains(got[0], `(example from "a" at 2026-01-01T00:00:01Z: `) {
+			t.Errorf("%s: the remarks are %q", c.want, got)
 		}
 	}
 }
@@ -169,6 +172,9 @@ func TestEventTimeOrdersTheMessagesOfAKey(t *testing.T) {
 	r.expect("a", `{"t":20,"ts":"2025-01-01T00:00:10Z"}`, "")
 	r.expect("a", `{"t":31,"ts":"2025-01-01T00:00:09Z"}`, "") // late, which only the normal message shows
 	r.expect("a", `{"t":32,"ts":"2025-01-01T00:00:11Z"}`, `r0 raised a/a {"t":32}`)
+	if got := r.Remarks("r0", windows.Day).RuleLines(""); len(got) != 1 || !strings.HasPrefix(got[0], "1 record arrived out of order, up to 1s") || !strings.HasSuffix(got[0], "--out-of-order") {
+		t.Errorf("the remarks are %q", got)
+	}
 }
 
 func TestAnyPayloadEndsASilence(t *testing.T) {
@@ -190,7 +196,7 @@ func TestSyncTakesNewVersionsAndReportsRulesThatCannotRun(t *testing.T) {
 	r.send("a", "?")
 	r.set(alarm.Stored{Rule: alarm.Rule{Name: "broken", When: "t >"}})
 	r.set(alarm.Stored{Rule: alarm.Rule{Name: "newer", When: "t > 1"}, SQLRules: uint32(windows.NewestRules) + 1})
-	if !strings.Contains(r.Problems("broken").Last, "cannot run") || !strings.Contains(r.Problems("newer").Last, "newer version") ||
+	if !strings.Contains(r.Problems("broken").Fatal, "cannot run") || !strings.Contains(r.Problems("newer").Fatal, "newer version") ||
 		r.Problems("r0").Skipped != 1 {
 		t.Errorf("%+v, %+v, %+v", r.Problems("broken"), r.Problems("newer"), r.Problems("r0"))
 	}

@@ -83,6 +83,10 @@ func (e *Evaluator) Sync() {
 	for i, b := range p.bound {
 		b.env = e.scanner.Env(i)
 	}
+	for _, r := range e.watching {
+		e.bindRemarks(r, &r.when)
+		e.bindRemarks(r, &r.clear)
+	}
 }
 
 func compileRule(tracked *tracker.Rule) *rule {

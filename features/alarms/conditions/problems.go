@@ -1,11 +1,12 @@
 package conditions
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 )
 
@@ -13,38 +14,54 @@ import (
 type Problems struct {
 	// Skipped counts the events that were unreadable, had no key or no time, or made a condition fail.
 	Skipped int64
-	// Last names the newest such event and its fault, or says why the whole rule cannot run. It is empty if
-	// there was no problem.
-	Last string
-	// Reason is the part of Last that describes the event's fault. Unreadable says that the event was not a
-	// JSON object.
+	// Reason describes the fault of the newest such event. Unreadable says that the event was not a JSON object.
 	Reason     string
 	Unreadable bool
+	// Fatal says why the whole rule cannot run, or is empty.
+	Fatal string
 }
 
-// problems keeps the parts of Problems.Last. A fleet may send nothing but messages that a rule skips, so
-// the text is put together only when somebody asks for it.
+// problems has the parts of Problems, and the rule's remarks.
 type problems struct {
 	fatal   string
 	skipped int64
+	remarks remark.Recent
 
 	turn         uint64 // of the evaluator
 	flag, reason string
-	sender       []byte
-	arrival      windows.Tick
+	mismatch     bool // the current condition has met a value of the wrong type
 }
 
 // maxReason limits the text about a fault, which may quote a payload or an expression.
 const maxReason = 300
 
-// skip counts the current event for a rule. flag names the setting that failed, and may be empty.
-func (e *Evaluator) skip(r *rule, flag, reason string) {
+// note counts a remark about the current event for a rule.
+func (e *Evaluator) note(r *rule, event remark.Event) {
+	event.Sender, event.Arrival = partition.Text(e.record.Key), e.envelope.Enqueued
+	r.problems.remarks.Add(&event)
+}
+
+// bindRemarks makes a condition report to its rule.
+func (e *Evaluator) bindRemarks(r *rule, c *condition) {
+	if c.x == nil {
+		return
+	}
+	c.env.Remarks = func(event remark.Event) {
+		r.problems.mismatch = r.problems.mismatch || event.Kind == remark.Mismatch
+		e.note(r, event)
+	}
+}
+
+// skip counts the current event as skipped by a rule. flag names the setting that failed, and may be empty.
+// A cause without a kind has been noted already.
+func (e *Evaluator) skip(r *rule, flag string, cause remark.Event) {
 	p := &r.problems
 	if p.turn != e.turn || flag == "" { // both conditions may fail for one event
-		p.skipped++
+		if p.skipped++; cause.Kind != "" {
+			e.note(r, cause)
+		}
 	}
-	p.turn, p.flag, p.reason, p.arrival = e.turn, flag, reason, e.envelope.Enqueued
-	p.sender = append(p.sender[:0], cut(e.envelope.DeviceID, maxReason)...)
+	p.turn, p.flag, p.reason = e.turn, flag, cause.Text
 }
 
 // Problems returns the problems of a rule since the evaluator took its current version.
@@ -55,20 +72,24 @@ func (e *Evaluator) Problems(name string) Problems {
 	}
 	p := &r.problems
 	if p.skipped == 0 {
-		return Problems{Last: p.fatal}
+		return Problems{Fatal: p.fatal}
 	}
-	what, reason := "a record of "+e.topic, p.reason
-	if e.topic == "" {
-		what = fmt.Sprintf("a message of %q", p.sender)
-	}
+	reason := p.reason
 	if len(reason) > maxReason {
 		reason = cut(reason, maxReason) + "…"
 	}
 	if p.flag != "" {
 		reason = p.flag + ": " + reason
 	}
-	last := fmt.Sprintf("%s at %s was skipped: %s", what, p.arrival.Time().Format("2006-01-02T15:04:05.999Z"), reason)
-	return Problems{Skipped: p.skipped, Last: last, Reason: reason, Unreadable: p.flag == ""}
+	return Problems{Skipped: p.skipped, Reason: reason, Unreadable: p.flag == ""}
+}
+
+// Remarks returns what a rule has recently not used as it was sent. See [remark.Recent] for when to call it.
+func (e *Evaluator) Remarks(name string, now windows.Tick) remark.Tally {
+	if r := e.byName[name]; r != nil {
+		return r.problems.remarks.Sum(now)
+	}
+	return remark.Tally{}
 }
 
 // condition is the raising or the clearing condition of a rule.
@@ -85,25 +106,4 @@ func newCondition(x *expression) condition {
 	return condition{bound{x: x}, slices.DeleteFunc(x.Operands(), func(o sql.Operand) bool {
 		return strings.EqualFold(o.Text, "true") || strings.EqualFold(o.Text, "false")
 	})}
-}
-
-// mismatch returns why the condition was NULL although the event has all of its operands, or "". A
-// comparison such as 'hot' > 30 is NULL without an error, and the rule would never be raised.
-func (c *condition) mismatch() string {
-	var suspect *sql.Operand
-	for i := range c.operands {
-		switch o := &c.operands[i]; c.env.Operand(o).Kind() {
-		case windows.Null:
-			return ""
-		case windows.String, windows.Record, windows.Array:
-			if suspect == nil {
-				suspect = o
-			}
-		}
-	}
-	if suspect == nil {
-		return ""
-	}
-	return "the condition is NULL although no field is missing; check the types of the values, such as " +
-		suspect.Text + " = " + string(appendShort(nil, c.env.Operand(suspect), leastValueBytes))
 }

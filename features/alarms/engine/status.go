@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/features/alarms/tracker"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // explain adds to the tracker's counts what the term knows about each rule.
@@ -17,7 +19,8 @@ func (t *term) explain(counts []RuleStatus) Status {
 		r := t.tracker.Rule(s.Name)
 		f := t.feed(r.Topic)
 		s.Ignored, s.Skipped = r.Ignored(), t.skipped(r)
-		s.Problem = cmp.Or(f.problem(), t.twins.problem(r), noMemory(s.Ignored), f.recentGap(r, now), f.evaluator.Problems(r.Name).Last, badTimes(s.Ignored))
+		remarks := strings.Join(f.evaluator.Remarks(r.Name, now).RuleLines(remark.Lately), "; ") // one message can be the missing alarm
+		s.Problem = cmp.Or(f.problem(), t.twins.problem(r), noMemory(s.Ignored), f.recentGap(r, now), f.evaluator.Problems(r.Name).Fatal, remarks)
 	}
 	return status
 }
@@ -32,14 +35,4 @@ func noMemory(n tracker.Ignored) string {
 		return ""
 	}
 	return fmt.Sprintf("the memory for alarms was used up, so the rule could not raise an alarm or watch a key %d times", n.NoMemory)
-}
-
-func badTimes(n tracker.Ignored) string {
-	switch {
-	case n.Early > 0:
-		return fmt.Sprintf("ignored messages whose event time was far ahead of their arrival: %d; check the clocks of the devices", n.Early)
-	case n.Late > 0:
-		return fmt.Sprintf("ignored messages that arrived after a newer message of their key: %d; raise --out-of-order", n.Late)
-	}
-	return ""
 }

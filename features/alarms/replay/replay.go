@@ -105,6 +105,9 @@ func (r *Replay) Finish(until windows.Tick) Result {
 	return r.result
 }
 
+// Remarks explains all records and values that the rule did not use as they were sent.
+func (r *Replay) Remarks() []string { return r.evaluator.Remarks(r.o.Rule.Name, 0).RuleLines("") }
+
 // Problems returns what the conditions could not use so far.
 func (r *Replay) Problems() conditions.Problems { return r.evaluator.Problems(r.o.Rule.Name) }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 const (
@@ -42,9 +43,11 @@ func (t *Tracker) hold(e *entry, o *Observation) {
 	switch {
 	case o.Time > o.Arrival+maxEarly:
 		r.ignored.Early++
+		o.ignore(remark.Early, o.Time-o.Arrival)
 		return
 	case e.clock != nil && o.Time < e.clock.applied:
 		r.ignored.Late++
+		o.ignore(remark.OutOfOrder, e.clock.newest-o.Time)
 		return
 	}
 	m := message{time: o.Time, verdict: verdictOf(o)}
@@ -68,6 +71,11 @@ func (t *Tracker) hold(e *entry, o *Observation) {
 		t.release(e, c.lastArrival)
 	}
 	t.settle(e, c.lastArrival)
+}
+
+// ignore reports a message whose event time is off by a span.
+func (o *Observation) ignore(kind remark.Kind, span windows.Tick) {
+	o.Remarks.Report(remark.Event{Kind: kind, Span: span, Text: "the record was dropped", Value: windows.DatetimeOf(o.Time)})
 }
 
 // release applies the oldest message that an entry holds back. now is in the hub's time.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Truth is the value of an SQL condition.
@@ -28,6 +29,8 @@ type Observation struct {
 	When, Clear Truth
 	// Values returns the JSON object with the message's values. The tracker calls it only if needed.
 	Values func() []byte
+	// Remarks is told if the message is ignored because of its event time. It may be nil.
+	Remarks remark.Reporter
 }
 
 // Observe applies a message to a rule that has a raising condition. The messages of one key must be

@@ -148,7 +148,7 @@ func TestARuleRunsOverThePast(t *testing.T) {
 	}
 	p.expect(t, `{"when":"temperature > $twin.tags.limit","devices":"tags.site = 'milan'"}`, "10 raised a, 30 cleared a", "today's twins")
 	p.expect(t, `{"when":"temperature > 30","key":"$twin.tags.site"}`, "10 raised milan, 12 cleared milan, 20 raised turin, 58 raised milan", "today's twins")
-	p.expect(t, `{"when":"average > 25","topic":"sites","key":"site"}`, "7 raised milan", "a record of sites at 2030-01-02T12:08:00Z was skipped: key:")
+	p.expect(t, `{"when":"average > 25","topic":"sites","key":"site"}`, "7 raised milan", "1 record had no valid key")
 	p.expect(t, `{"when":"temprature > 30"}`, "", "did you mean temperature?")
 }
 

@@ -173,19 +173,10 @@ func (t *dryRun) finish() {
 	if t.replay.NeedsTwins() {
 		t.warn("the rule was tried with today's twins, because the history has no earlier twins")
 	}
-	if p := t.replay.Problems(); p.Skipped == 1 {
-		t.warn("%s", p.Last)
-	} else if p.Skipped > 1 {
-		t.warn("the rule skipped %d records; for example, %s", p.Skipped, p.Last)
+	for _, line := range t.replay.Remarks() {
+		t.warn("%s", line)
 	}
-	ignored := t.replay.Ignored()
-	if ignored.Late > 0 {
-		t.warn("the rule ignored %d of the records, because a newer record of the same key had been applied; to wait for such records, set out-of-order", ignored.Late)
-	}
-	if ignored.Early > 0 {
-		t.warn("the rule ignored %d of the records, because their event times were more than 5 minutes ahead of their arrival; check the clocks of the devices", ignored.Early)
-	}
-	if ignored.NoMemory > 0 {
+	if t.replay.Ignored().NoMemory > 0 {
 		t.warn("some alarms are missing, because the rule has more keys than fit into the memory of a query; try the rule on fewer devices")
 	}
 }
