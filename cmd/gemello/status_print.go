@@ -20,6 +20,7 @@ import (
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 func newStatusCmd(a *app) *cobra.Command {
@@ -224,6 +225,8 @@ func (s *nodeSummary) printPipelines(b *strings.Builder) {
 	for i := range s.Pipelines {
 		if p := &s.Pipelines[i]; p.Cause != "" {
 			fmt.Fprintf(b, "  %s is %s: %s\n", p.Name, p.State, config.OneLine(p.Cause))
+		} else if at := slices.IndexFunc(p.Remarks, func(r string) bool { return strings.HasPrefix(r, remark.Lately) }); at >= 0 {
+			fmt.Fprintf(b, "  %s: %s\n", p.Name, config.OneLine(p.Remarks[at]))
 		}
 	}
 	s.printOlderRules(b)
