@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -49,6 +50,39 @@ func TestRecordsWithoutAKeyAreSpokenOf(t *testing.T) {
 		got := s.RecordRemarks()
 		return err == nil && len(got) == 1 && strings.HasPrefix(got[0], "5 records of topic tele have no key") && strings.Contains(got[0], "deviceId") &&
 			strings.Contains(got[0], "GetMetadataPropertyValue")
+	})
+}
+
+func TestUnreadableRecordsOfAllPartitionsGiveOneRemark(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Parallel()
+	r := newRig(t)
+	n := r.run(t.TempDir(), actors.Options{})
+	defer n.end()
+	failed := make(chan error, 100)
+	for i := range cap(failed) {
+		r.appender.Append(t.Context(), &eventlog.Record{Topic: rigTopic, Key: fmt.Append(nil, i), Value: []byte("\x00\x00\x00\x00\x07{}")},
+			func(_ *eventlog.Record, err error) { failed <- err })
+	}
+	for range cap(failed) {
+		if err := <-failed; err != nil {
+			t.Fatal(err)
+		}
+	}
+	explains := func(texts any) bool {
+		text := fmt.Sprint(texts)
+		return strings.Contains(text, "100 records could not be read") && strings.Count(text, "Schema Registry") == 1
+	}
+	d := pipelines.Definition{Name: "sums", Query: rigQuery, Early: pipelines.DefaultEarly}
+	r.eventually("the warning before the pipeline runs", func() bool {
+		return explains(n.UnknownFields(t.Context(), d, streams.Samples{}))
+	})
+	r.pipeline(n, d.Name, d.Query)
+	r.eventually("the remark", func() bool {
+		s, _, err := n.Pipeline(t.Context(), d.Name)
+		return err == nil && explains(s.Remarks())
 	})
 }
 

@@ -1,0 +1,23 @@
+package streams
+
+import (
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/windows/remark"
+)
+
+func TestTheGaugeOfARemarkEndsWithTheRemark(t *testing.T) {
+	for name, end := range map[string]func(*metrics, affectedSeries){
+		"lasts":   func(*metrics, affectedSeries) {},
+		"expired": func(m *metrics, set affectedSeries) { m.observeRemarks("s", 0, nil, set) },
+		"moved":   func(m *metrics, _ affectedSeries) { m.leave(0) },
+		"deleted": func(m *metrics, _ affectedSeries) { m.forget("p") },
+	} {
+		m := newMetrics(nil, time.Now)
+		end(m, m.observeRemarks("s", 0, map[string]remark.Tally{"p": {Counts: []remark.Count{{Kind: remark.Late, N: 1}}}}, nil))
+		if exists := m.affected.DeleteLabelValues("p", "0", "s", "late"); exists != (name == "lasts") {
+			t.Errorf("%s: the series exists: %t", name, exists)
+		}
+	}
+}
