@@ -133,6 +133,7 @@ func (c *Core) newShared(members []int, hides bool) *shared {
 func (c *Core) part() error {
 	s := &c.sharing
 	for _, sh := range s.shared {
+		sh.handOutRemarks()
 		for _, i := range sh.members {
 			p := c.pipes[i]
 			if err := p.part(); err != nil {

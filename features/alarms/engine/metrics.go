@@ -78,11 +78,11 @@ func (t *term) publishActive() {
 // publishProgress updates the other metrics and the engine's health.
 func (t *term) publishProgress(now windows.Tick) {
 	for _, r := range t.tracker.Rules() {
-		t.feed(r.Topic).evaluator.Remarks(r.Name, now) // old remarks must expire even if no user asks
 		p, ok := t.published[r.Name]
 		if !ok {
 			continue
 		}
+		t.feed(r.Topic).evaluator.Remarks(r.Name, now) // old remarks must expire even if no user asks
 		skipped, refused := t.skipped(r), r.Ignored().NoMemory
 		if skipped > p.skipped { // an edit resets a part of the count
 			t.metrics.skipped.WithLabelValues(r.Name).Add(float64(skipped - p.skipped))
