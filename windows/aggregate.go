@@ -22,12 +22,22 @@ const (
 	ApproxDistinct   // the number of different values, within a few percent
 	ApproxPercentile // of the numbers, within 1 % of its value
 	Collect          // array of all values in order, MaxListed at most
+
+	// These need rows in the order of time, so only keyed.Held computes them.
+	TimeAvg
+	TimeWhen
+	Increase
+	LastValue
 )
 
 var aggregateNames = [...]string{"COUNT(*)", "COUNT", "SUM", "AVG", "MIN", "MAX", "STDEV", "STDEVP", "VAR", "VARP",
-	"COUNT(DISTINCT)", "PERCENTILE_CONT", "PERCENTILE_DISC", "LOWEST", "APPROX_COUNT_DISTINCT", "APPROX_PERCENTILE", "COLLECT"}
+	"COUNT(DISTINCT)", "PERCENTILE_CONT", "PERCENTILE_DISC", "LOWEST", "APPROX_COUNT_DISTINCT", "APPROX_PERCENTILE", "COLLECT",
+	"TIME_AVG", "TIME_WHEN", "INCREASE", "LASTVALUE"}
 
 func (k AggregateKind) String() string { return aggregateNames[k] }
+
+// Held reports whether the aggregate keeps its last argument valid for the duration of HOLD.
+func (k AggregateKind) Held() bool { return k >= TimeAvg }
 
 // Numeric reports whether the aggregate takes numbers only, also in quotes; another value is
 // a row error for it while the aggregates beside it go on (semantics 15-K,

@@ -29,13 +29,16 @@ type graph struct {
 	budget       *windows.Budget
 	unmeasured   int // bytes of input since the stages were measured
 
+	early  bool         // the current row is that of a record from before the range
+	oldest windows.Tick // the earliest time of a record in the range that goes to a window with HOLD
+
 	inOrder bool   // the rows of the result need no sorting
 	written uint64 // rows of the result
 	row     stage.Row
 }
 
 func newGraph(r *run) (*graph, error) {
-	g := &graph{leaves: make([]*node, len(r.q.leaves)), watermark: beginning, budget: windows.NewBudget(r.shares.state)}
+	g := &graph{leaves: make([]*node, len(r.q.leaves)), watermark: beginning, oldest: ending, budget: windows.NewBudget(r.shares.state)}
 	g.init(r, r.shares.buffer)
 	roots := slices.DeleteFunc(slices.Clone(r.q.Outputs), func(q *sql.Query) bool { return q.Part() > 0 })
 	g.inOrder = !r.q.sorted && len(roots) == 1
@@ -87,6 +90,7 @@ func (g *graph) add(q *sql.Query, next *node, side int) (total bool, err error) 
 func (g *graph) adopt(p *part) error {
 	input, output := p.input, p.output
 	p.input, p.output = nil, nil
+	g.oldest = min(g.oldest, p.oldest)
 	g.rejects.merge(&p.rejects)
 	if err := g.input.adopt(input...); err != nil {
 		return err
@@ -137,10 +141,14 @@ func (g *graph) take(key, value []byte) error {
 		}
 	}
 	if n.q.Window == nil {
-		if _, err := rowstore.DecodeRow(value, &g.row); err != nil {
+		mark, err := rowstore.DecodeRow(value, &g.row)
+		if err != nil {
 			return errScratch
 		}
-		return n.pass(&g.row)
+		g.early = len(mark) > 0
+		err = n.pass(&g.row)
+		g.early = false
+		return err
 	}
 	// The watermark may be past the first instant of the slice, but never past its last instant.
 	if t = max(t, g.watermark); n.q.Total {

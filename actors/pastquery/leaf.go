@@ -31,6 +31,10 @@ type leaf struct {
 	writes bool   // its rows are rows of the result
 	each   func() error
 
+	// The leaf takes the records that arrived at from or later. Those before start are early: see
+	// lookback.go. Both are Unset if the source is read only within the range.
+	from, start windows.Tick
+
 	unseen []sql.PayloadField // the fields that have had no value so far
 	began  bool               // it has taken an event
 
@@ -53,6 +57,10 @@ func newLeaf(w *worker, q *sql.Query, maxBytes int) *leaf {
 	plans := w.run.q
 	l := &leaf{w: w, q: q, index: uint16(slices.Index(plans.leaves, q)), writes: slices.Contains(plans.Outputs, q), maxBytes: int64(maxBytes)}
 	l.unseen = q.PayloadFields()
+	if l.from, l.start = windows.Unset, windows.Unset; plans.readsBefore(q.Source) > 0 {
+		l.start = tickOf(w.run.o.From)
+		l.from = l.start - plans.lookback[q]
+	}
 	l.each = func() error {
 		if err := w.pacer.step(0); err != nil {
 			return err
@@ -64,7 +72,10 @@ func newLeaf(w *worker, q *sql.Query, maxBytes int) *leaf {
 
 // take processes the event that the scanner shows.
 func (l *leaf) take() error {
-	q, env := l.q, l.env
+	q, env, arrival := l.q, l.env, l.w.envelope.Enqueued
+	if arrival < l.from {
+		return nil
+	}
 	if len(l.unseen) > 0 {
 		l.unseen, l.began = l.w.run.seen.note(l.unseen, env, !l.began), true
 	}
@@ -75,6 +86,9 @@ func (l *leaf) take() error {
 			return nil
 		}
 		env.Timestamp = min(max(t, windows.MinTick), windows.MaxTick)
+	}
+	if l.from < l.start && arrival >= l.start {
+		l.w.part.oldest = min(l.w.part.oldest, env.Timestamp)
 	}
 	if !q.Applies() {
 		return l.takeRow()
@@ -118,6 +132,9 @@ func (l *leaf) takeRow() error {
 	row.Time, row.Origin, row.Offset = env.Timestamp, e.Partition, e.Offset
 	row.ID = stage.MixID(stage.MixID(uint64(e.Offset), uint64(e.Partition)), uint64(w.rows))
 	w.key, w.text = l.appendPlace(w.key[:0]), rowstore.AppendRow(w.text[:0], row)
+	if e.Enqueued < l.start {
+		w.text = append(w.text, 1) // any byte after the row marks it as early
+	}
 	return w.input.add(w.key, w.text)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/hopping"
+	"github.com/gemello/gemello/windows/keyed"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
@@ -37,6 +38,9 @@ func (n *node) open() (err error) {
 	storage.Remarks = func(e remark.Event) { n.g.note(e, q.SenderOf(e.Group)) }
 	if q.Operator != nil || q.Window == nil {
 		n.stage, err = pipelines.NewStage(q, n.env, storage, n)
+		if held, ok := n.stage.(*keyed.Held); ok {
+			held.Limit(tickOf(n.g.run.o.From), tickOf(n.g.run.o.To))
+		}
 		return err
 	}
 	n.stage, err = hopping.New(hopping.Options{
@@ -109,7 +113,7 @@ func (n *node) takeOne(row *stage.Row, id uint64) error {
 	if q.Total {
 		in.Time = groupTime
 	}
-	return n.stage.Add(0, in)
+	return n.stage.Add(n.sideOf(in.Time), in)
 }
 
 // Result takes a group of the node's window.

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
@@ -42,7 +43,8 @@ type Query struct {
 	// IsPipeline says that the same text is valid as a pipeline, and has the same meaning there.
 	IsPipeline bool
 
-	leaves     []*sql.Query // the plans that read records; their index identifies them in sort keys
+	leaves     []*sql.Query                // the plans that read records; their index identifies them in sort keys
+	lookback   map[*sql.Query]windows.Tick // by leaf: see planLookback
 	references map[string]*sql.Table
 	payload    pipeline.Payload
 	format     payload.Format
@@ -70,12 +72,13 @@ func Compile(text string, o CompileOptions) (*Query, error) {
 	pipelines.DropTagHints(o.Payload.Format, outputs)
 	q := &Query{
 		Outputs: outputs, IsPipeline: asPipeline == nil, payload: o.Payload, format: format,
-		leaves: sql.Leaves(outputs), references: o.References, sorted: outputs[0].Sorted(),
+		leaves: sql.Leaves(outputs), references: o.References, sorted: outputs[0].Sorted(), lookback: map[*sql.Query]windows.Tick{},
 	}
 	for _, out := range outputs {
 		if err := out.CheckLimits(); err != nil {
 			return nil, err
 		}
+		q.planLookback(out, 0)
 		q.Columns, q.Star = appendNew(q.Columns, out.Columns...), q.Star || !out.HasFixedColumns()
 		for _, n := range out.Nodes() {
 			q.Windowed = q.Windowed || n.Window != nil && !n.Total
@@ -108,6 +111,9 @@ func (q *Query) filter(source string, from, to int64) history.Filter {
 	var needs sql.Needs
 	if q.payload.Format == pipeline.Bytes || q.payload.Format == pipeline.Sparkplug {
 		needs = sql.NeedsProperties | sql.NeedsArrival | sql.NeedsPosition // these formats look at the envelope
+	}
+	if before := q.readsBefore(source); before > 0 {
+		f.From, needs = min(from, (tickOf(from)-before).Millis()), needs|sql.NeedsArrival
 	}
 	for _, leaf := range q.leaves {
 		if leaf.Source != source {

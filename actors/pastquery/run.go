@@ -80,6 +80,7 @@ type part struct {
 	input, output []*sortedRun
 	rejects       rejects
 	unnamed       int
+	oldest        windows.Tick // see graph.oldest
 	err           error
 }
 
@@ -117,7 +118,7 @@ func (q *Query) Run(ctx context.Context, options Options) (Stats, error) {
 			continue
 		}
 		for _, p := range snapshot.Parts {
-			parts = append(parts, &part{Part: p, info: p.Info(), source: source, columns: f.Columns, done: make(chan struct{})})
+			parts = append(parts, &part{Part: p, info: p.Info(), source: source, columns: f.Columns, oldest: ending, done: make(chan struct{})})
 			r.total += p.Info().Rows
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/windows/stage"
 )
 
-// Options are what both kinds of window need.
+// Options are what all kinds of window need.
 type Options struct {
 	Aggregates []windows.Aggregate
 	// Refused returns the text of the dead letter for a row whose arguments some aggregates, given
@@ -26,13 +26,15 @@ const (
 	partWaiting = 'r'
 	partKeys    = 'k'
 	partRuns    = 'c'
+	partSilent  = 's'
+	partWindows = 'w'
 
 	formatVersion = 1
 )
 
 var errMalformed = errors.New("the stored state of one of the pipeline's open windows is damaged (check the node's disk)")
 
-// driver is what both kinds of window share. It hands rows and timers to them in the order of time.
+// driver is what all kinds of window share. It hands rows and timers to them in the order of time.
 // A row comes before a timer with the same time, because windows include their end.
 type driver[V any] struct {
 	opt     Options
@@ -40,6 +42,7 @@ type driver[V any] struct {
 	waiting *rowstore.Reorder
 	keys    *rowstore.Map[V]
 	result  windows.Result
+	side    int // on which the current row was added
 
 	take func(*stage.Row) error
 	fire func(*rowstore.Entry[V], windows.Tick) error
@@ -54,14 +57,14 @@ func newDriver[V any](o Options, agg *windows.Aggregator, codec rowstore.Codec[V
 }
 
 // Add implements stage.Stage.
-func (d *driver[V]) Add(_ int, row *stage.Row) error {
+func (d *driver[V]) Add(side int, row *stage.Row) error {
 	// Now rather than when the row is applied, so that the dead letter names the row's own record.
-	if refused := d.agg.Refuses(row.Values); refused != 0 {
+	if refused := d.agg.Refuses(row.Values); refused != 0 && side != Early {
 		d.opt.Output.Fail(row, d.opt.Refused(refused))
 	}
 	needed := *row
 	needed.RecordKey = nil
-	d.waiting.Add(0, &needed)
+	d.waiting.Add(side, &needed)
 	return d.waiting.Err()
 }
 
@@ -79,10 +82,11 @@ func (d *driver[V]) Advance(watermark windows.Tick) error {
 				}
 			}
 		}
-		_, row := d.waiting.Next(watermark)
+		side, row := d.waiting.Next(watermark)
 		if row == nil || d.keys.Err() != nil {
 			return d.err()
 		}
+		d.side = side
 		if err := d.take(row); err != nil {
 			return err
 		}

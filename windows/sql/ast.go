@@ -66,6 +66,7 @@ type selectStmt struct {
 	having expr
 	emit   *emitClause
 	grace  *span
+	hold   *holdClause
 	// bounds is the position of WINDOW BOUNDS START, nil without it.
 	bounds *Pos
 	// resolved says that the columns need no alias any more: see steps.resolve.
@@ -170,7 +171,7 @@ type windowDef struct {
 	id     string
 
 	listed   bool // it is one of several in Windows(…), which has been expanded
-	gathered bool // it is a sliding or session window that has been lowered
+	gathered bool // it is a window with an operator, and has been lowered
 }
 
 // span is a length of time as written.

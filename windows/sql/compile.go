@@ -141,6 +141,7 @@ type compilation struct {
 	newFeature string // see Query.NewFeature
 
 	numericTexts bool     // see comparer.numeric
+	hasHold      bool     // a query of the script has HOLD
 	creationTime bool     // see Query.ReadsCreationTime
 	newerRules   []string // see Query.NewerRules
 

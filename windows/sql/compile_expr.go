@@ -59,6 +59,8 @@ type compiler struct {
 	windowed bool
 	// united is set for a part of a union with windows: its groups are named by their place.
 	united bool
+	// holds is set for a query with HOLD.
+	holds bool
 	// inside is set within the argument of an aggregate.
 	inside bool
 	// aliases are the select items that HAVING may name.

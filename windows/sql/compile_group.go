@@ -16,7 +16,7 @@ const (
 // group compiles GROUP BY: the window and the keys.
 func (c *compiler) group(s *selectStmt) error {
 	var window *windowDef
-	c.windowed = false
+	c.windowed, c.holds = false, s.hold != nil
 	for _, g := range s.group {
 		if g.expr == nil {
 			if window != nil {
@@ -61,6 +61,9 @@ func (c *compiler) group(s *selectStmt) error {
 		c.q.Window = &windows.Window{Size: 1, Hop: 1, Origin: windows.Origin}
 	default:
 		err = c.window(s, window)
+	}
+	if err == nil && c.holds {
+		err = c.hold(s, window)
 	}
 	if err != nil {
 		return err

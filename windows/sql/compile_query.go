@@ -109,6 +109,9 @@ func (c *compiler) query(s *selectStmt) {
 		q.Having = c.compileCondition(s.having)
 		c.want(s.having)
 	}
+	if c.holds {
+		c.faults.add(c.checkHeld(s))
+	}
 }
 
 // holdsMessages reports whether the records of a source are the messages of devices.

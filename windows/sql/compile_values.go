@@ -21,6 +21,7 @@ var valueAggregates = map[string][2]int{
 	"PERCENTILE_CONT": {1, 1}, "PERCENTILE_DISC": {1, 1}, "APPROX_COUNT_DISTINCT": {1, 1}, "APPROX_PERCENTILE": {2, 2},
 	"COLLECT": {0, 1}, "COLLECTTOP": {1, 2}, "TOPONE": {0, 1},
 	"FIRST": {1, 1}, "LASTVALUE": {1, 1}, "STRING_AGG": {2, 2},
+	"TIME_AVG": {1, 1}, "TIME_WHEN": {1, 1}, "INCREASE": {1, 1},
 }
 
 // aggregates reports whether a function has all records of a group for its argument.
@@ -86,6 +87,9 @@ func (c *compiler) valueAggregate(x *call, name string) (code, error) {
 		return code{}, errorAt(x.Pos, name+"(…) OVER (ORDER BY …)", "%s requires a sort order", name)
 	case !ordered && x.over != nil:
 		return code{}, errorAt(x.over.pos, "", "%s does not take an OVER clause; remove it", name)
+	}
+	if kind, ok := heldAggregates[name]; ok && (c.holds || needsHold(kind)) {
+		return c.heldAggregate(x, kind)
 	}
 	switch name {
 	case "APPROX_COUNT_DISTINCT":

@@ -89,6 +89,8 @@ func (c *compiler) total(s *selectStmt) error {
 // needsWindow returns an error if the query has a clause that only a window can have.
 func (s *selectStmt) needsWindow() error {
 	switch {
+	case s.hold != nil:
+		return errorAt(s.hold.pos, "", "HOLD requires GROUP BY with TumblingWindow or HoppingWindow")
 	case s.grace != nil:
 		return errorAt(s.grace.pos, "", "GRACE requires GROUP BY with a window")
 	case s.bounds != nil:

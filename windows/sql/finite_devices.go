@@ -54,12 +54,12 @@ func (q *Query) inputOf(v *code) (input int, ok bool) {
 		return v.input - 1, v.input > 0
 	}
 	f := &q.fields[v.column-1]
-	return senderInput, q.FromDevices && len(f.path) == 0 && (f.builtin == builtinDevice || f.builtin == builtinHubDevice)
+	return senderInput, q.messages && len(f.path) == 0 && (f.builtin == builtinDevice || f.builtin == builtinHubDevice)
 }
 
-// want notes what a condition of a finite query requires of the query's inputs.
+// want notes what a condition requires of the query's inputs, for [Senders] and Query.mixesDevices.
 func (c *compiler) want(condition expr) {
-	if c.o.Finite && !c.checking && len(c.faults.list) == 0 {
+	if (c.o.Finite || c.hasHold) && !c.checking && len(c.faults.list) == 0 {
 		c.q.wanted = c.q.wanted.and(c.wantedBy(condition, map[expr]wanted{}))
 	}
 }

@@ -61,6 +61,9 @@ func (p *parser) query() (*selectStmt, error) {
 			return nil, p.unexpected("a comma before the window")
 		}
 	}
+	if err := p.hold(q); err != nil {
+		return nil, err
+	}
 	if p.word("HAVING") {
 		if q.having, err = p.expr(); err != nil {
 			return nil, err
@@ -101,9 +104,12 @@ func (p *parser) top(q *selectStmt) error {
 	return nil
 }
 
-// emission reads WINDOW BOUNDS START, EMIT and GRACE, each at most once.
+// emission reads HOLD, WINDOW BOUNDS START, EMIT and GRACE, each at most once.
 func (p *parser) emission(q *selectStmt) error {
 	for {
+		if err := p.hold(q); err != nil {
+			return err
+		}
 		t := p.peek()
 		switch {
 		case p.is("WINDOW") && q.bounds == nil:

@@ -83,6 +83,8 @@ func (p *parser) startsClause() bool {
 		return after == "BY"
 	case "EMIT", "GRACE", "MATCH_RECOGNIZE":
 		return true
+	case "HOLD":
+		return after == "DURATION"
 	case "LIMIT":
 		return p.isLimit()
 	case "WINDOW":

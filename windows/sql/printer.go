@@ -184,6 +184,9 @@ func (p *printer) query(q *selectStmt) {
 			p.put(" EMIT FINAL")
 		}
 	}
+	if q.hold != nil {
+		p.put(" HOLD ", q.hold.text("Duration"))
+	}
 	if q.grace != nil {
 		p.put(" GRACE ", q.grace.text("Duration"))
 	}

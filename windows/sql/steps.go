@@ -179,6 +179,9 @@ func (u *compilation) named(item *sourceItem) (*sourceItem, error) {
 
 // expand returns queries that read sources and together are what q is.
 func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
+	if q.hold != nil && q.hold.written == nil {
+		q.hold.written, u.hasHold = q, true
+	}
 	if u.joinsStreams(q) {
 		return u.lowerJoins(q)
 	}

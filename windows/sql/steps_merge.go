@@ -48,7 +48,10 @@ func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 	} else {
 		m.where = and(inner.where, m.where)
 	}
-	m.emit, m.grace, m.bounds = inner.emit, inner.grace, inner.bounds
+	if m.hold != nil {
+		return nil, m.needsWindow()
+	}
+	m.emit, m.grace, m.bounds, m.hold = inner.emit, inner.grace, inner.bounds, inner.hold
 	return m, nil
 }
 

@@ -83,10 +83,11 @@ func (s *selectStmt) withWindow(w windowDef) *selectStmt {
 	return &c
 }
 
-// lowerKeyedWindow brings the rows of each key of a sliding or session window to one partition.
+// lowerKeyedWindow brings the rows of each key to one partition, for a sliding or session window or
+// a window with HOLD.
 func (u *compilation) lowerKeyedWindow(q *selectStmt, _ *step) (*selectStmt, error) {
 	at := q.windowAt()
-	if at < 0 || len(q.joins) > 0 || !q.group[at].windows[0].isKeyed() || q.group[at].windows[0].gathered {
+	if at < 0 || len(q.joins) > 0 || !q.group[at].windows[0].isKeyed() && q.hold == nil || q.group[at].windows[0].gathered {
 		return nil, nil
 	}
 	q, err := u.resolve(q)
@@ -165,8 +166,11 @@ func (c *compiler) sessionKeys(w *windowDef) (by []int) {
 	return by
 }
 
-// explainOperator describes a sliding or session window in the lines of Explain.
+// explainOperator describes a window with an operator in the lines of Explain.
 func (q *Query) explainOperator() (window, emit string) {
+	if h, ok := q.Operator.(Hold); ok {
+		return describeWindow(q.Window) + ", readings are held for " + spanText(h.Valid), "one row per group with a record or a held reading when the window closes"
+	}
 	s, ok := q.Operator.(Session)
 	if !ok {
 		return "sliding " + spanText(q.Window.Size) + ", start exclusive, end inclusive", "one row per group whenever a record enters or leaves the window"

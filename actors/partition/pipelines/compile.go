@@ -30,7 +30,7 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	for _, q := range queries {
 		accepts := d.OnLate == "accept" || d.OnOutOfOrder == "accept"
 		if accepts && q.HasOperator() {
-			return nil, fmt.Errorf("pipeline %q: the settings on_late and on_out_of_order cannot be 'accept' for a query with a stream join, an analytic function, a sliding window or a session window, because their rows cannot be revised; choose another action, or raise the settings 'late' and 'out_of_order'%.0w", d.Name, ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: the settings on_late and on_out_of_order cannot be 'accept' for a query with HOLD, a stream join, an analytic function, a sliding window or a session window, because their rows cannot be revised; choose another action, or raise the settings 'late' and 'out_of_order'%.0w", d.Name, ErrDefinition)
 		}
 		if q.Window == nil {
 			continue

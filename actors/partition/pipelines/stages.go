@@ -31,6 +31,8 @@ func NewStage(q *sql.Query, env *sql.Env, storage stage.Storage, out stage.Outpu
 		return analytic.New(op, storage, out), nil
 	case *sql.Join:
 		return join.New(op, env, storage, out), nil
+	case sql.Hold:
+		return keyed.NewHeld(keyed.HeldOptions{Options: groups, Window: *q.Window, Valid: op.Valid, Text: q.PlainAggregateText})
 	case sql.Sliding:
 		return keyed.NewSliding(op.Size, groups), nil
 	case sql.Session:
