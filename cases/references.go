@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/internal/csvrows"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/recordfile"
@@ -76,8 +77,8 @@ func (r *Reference) read() (pipeline.Reference, error) {
 	return data, err
 }
 
-// Warnings returns the warnings about the case's query and reference data, which are those that an
-// apply gives, and the remarks about its records.
+// Warnings returns the warnings about the case's query, rule and reference data, which are those that
+// an apply gives, and the remarks about its records.
 func (o *Outcome) Warnings() []string {
 	d := &o.Case.Definition
 	warnings := d.References.Warnings()
@@ -86,6 +87,9 @@ func (o *Outcome) Warnings() []string {
 	}
 	if o.Err != nil {
 		return warnings
+	}
+	if o.Case.Rule != nil {
+		return append(warnings, conditions.Warnings(*o.Case.Rule, nil)...)
 	}
 	queries, _ := pipelines.Compile(d, true) // the case has run, so its query and its tables are valid
 	for _, w := range pipelines.Warnings(d, queries) {

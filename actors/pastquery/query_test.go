@@ -63,10 +63,10 @@ func TestRows(t *testing.T) {
 		{perMinute + "SELECT TOP 1 deviceId FROM m ORDER BY t", `{"deviceId":"b"}`},
 		{"WITH s AS (SELECT site, COUNT(*) AS n FROM devices GROUP BY site) SELECT MAX(n), COUNT(*) FROM s", `{"max":3,"count":2}`},
 		{"WITH s AS (SELECT COUNT(*) AS n FROM devices TIMESTAMP BY at) SELECT MAX(n) FROM s GROUP BY TumblingWindow(day, 1)", `{"max":5}`},
-		{"WITH u AS (SELECT t FROM devices UNION SELECT v AS t FROM topic) SELECT COUNT(t), MAX(t) FROM u", `{"count":5,"max":99}`},
-		{"WITH u AS (SELECT t FROM devices UNION SELECT v AS t FROM topic) SELECT COUNT(t) FROM u WHERE t < 0", `{"count":0}`},
-		{"SELECT t FROM devices WHERE t > 23 UNION SELECT v AS t FROM topic", `{"t":31} {"t":99} {"t":24}`},
-		{"SELECT t FROM devices UNION SELECT MAX(v) AS t FROM topic ORDER BY t DESC LIMIT 2", `{"t":99} {"t":31}`},
+		{"WITH u AS (SELECT t FROM devices UNION ALL SELECT v AS t FROM topic) SELECT COUNT(t), MAX(t) FROM u", `{"count":5,"max":99}`},
+		{"WITH u AS (SELECT t FROM devices UNION ALL SELECT v AS t FROM topic) SELECT COUNT(t) FROM u WHERE t < 0", `{"count":0}`},
+		{"SELECT t FROM devices WHERE t > 23 UNION ALL SELECT v AS t FROM topic", `{"t":31} {"t":99} {"t":24}`},
+		{"SELECT t FROM devices UNION ALL SELECT MAX(v) AS t FROM topic ORDER BY t DESC LIMIT 2", `{"t":99} {"t":31}`},
 		{"SELECT TOP 2 t - LAG(t) OVER (PARTITION BY deviceId LIMIT DURATION(hour, 1)) AS rise FROM devices ORDER BY rise", `{"rise":-7} {"rise":2.5}`},
 		{"SELECT COUNT(*), SUM(d.t + o.v) FROM devices d JOIN topic o ON d.site = o.site AND DATEDIFF(second, d, o) BETWEEN 0 AND 60", `{"count":2,"sum":119}`},
 		{"SELECT TOP 1 d.deviceId FROM devices d JOIN topic o ON d.site = o.site AND DATEDIFF(second, d, o) BETWEEN 0 AND 60 ORDER BY deviceId DESC", `{"deviceId":"c"}`},
@@ -123,7 +123,9 @@ func TestOrderOfMixedTypes(t *testing.T) {
 		if got := runQuery(t, "SELECT v FROM devices ORDER BY v "+direction, Options{Reader: readerOf(rows, 4)}); !slices.Equal(got.rows, want) {
 			t.Errorf("%s: %s, %v", direction, got.text(), got.err)
 		}
-		slices.Reverse(want)
+		for _, tier := range [][]string{want[:6], want[6:8], want[8:12], want[13:]} { // the types keep their order
+			slices.Reverse(tier)
+		}
 	}
 	ids := []history.Row{message("9", 1, `{}`), message("1e1", 2, `{}`), message("10", 3, `{}`)}
 	if got := runQuery(t, "SELECT deviceId AS d FROM devices GROUP BY deviceId ORDER BY d", Options{Reader: readerOf(ids, 4)}); got.text() != `{"d":"10"} {"d":"1e1"} {"d":"9"}` {

@@ -48,17 +48,19 @@ func TestGroupsAreReadAsTheyWereWritten(t *testing.T) {
 	for _, c := range []struct{ text, want, bytes string }{
 		{
 			"SELECT k, " + columns + " FROM devices GROUP BY k", `{"n":1,"min":"b","max":"b"}
-{"k":"x","n":3,"avg":1.25,"sum":2.5,"min":0.5,"max":"a"}
+{"k":"x","n":3,"avg":1.25,"sum":2.5,"min":0.5,"max":2}
 {"k":1.0,"n":1,"avg":-3,"sum":-3,"min":-3,"max":-3}
 {"k":{"a":[1]},"n":1}
 `, "",
 		},
-		{"SELECT " + columns + " FROM devices", `{"n":6,"avg":-0.16666666666666666,"sum":-0.5,"min":-3,"max":"b"}
+		{"SELECT " + columns + " FROM devices", `{"n":6,"avg":-0.16666666666666666,"sum":-0.5,"min":-3,"max":2}
 `, ""},
 		{"SELECT COUNT() AS n FROM devices WHERE k = 'none'", `{"n":0}
 `, "01010000"},
-		{"SELECT k, COUNT() AS n, MAX(v) AS m FROM devices WHERE k = 'x' GROUP BY k", `{"k":"x","n":3,"m":"a"}
-`, "01010322782200010304032261" + "22"},
+		{"SELECT k, COUNT() AS n, MAX(v) AS m FROM devices WHERE k = 'x' GROUP BY k", `{"k":"x","n":3,"m":2}
+`, "010103227822000103040132"},
+		{"SELECT k, COUNT() AS n, MAX(v) AS m FROM devices WHERE v = 'a' GROUP BY k", `{"k":"x","n":1,"m":"a"}
+`, "01010322782200010104032261" + "22"},
 		{"SELECT k, SUM(v) AS s FROM devices WHERE v = 0.5 GROUP BY k", `{"k":"x","s":0.5}
 `, "0101032278220003" + "01" + "000000000000e03f" + "0000000000000000"},
 	} {

@@ -17,6 +17,9 @@ const upgrade = "upgrade"
 func outcome(t *testing.T, script string, legacy bool, payloads ...string) string {
 	t.Helper()
 	q := compileOne(t, script)
+	if slices.Contains(payloads, upgrade) { // no later version passes from the old rules to the new
+		q = compileUnder(t, windows.Rules3, script)
+	}
 	s := NewScanner(q)
 	env, results := s.Env(0), q.NewEnv()
 	env.Legacy, results.Legacy = legacy, legacy

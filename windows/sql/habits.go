@@ -118,8 +118,8 @@ func (u *compilation) warnOfTimelessRows(q *Query) {
 		return
 	}
 	for _, in := range q.Nodes() {
-		if in.Total {
-			u.warnings = append(u.warnings, Warning{in.SourcePos, "the rows of a step with SELECT DISTINCT, or with aggregates and no window, all have the time at which the range ends, " +
+		if in.Total && len(in.Keys) > 0 {
+			u.warnings = append(u.warnings, Warning{in.SourcePos, "the rows of a step with SELECT DISTINCT, or with GROUP BY and no window, all have the time at which the range ends, " +
 				"so a later window or analytic function sees one instant; to keep the times, group the step by its columns and System.Timestamp()"})
 		}
 	}
