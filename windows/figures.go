@@ -20,7 +20,7 @@ func (o *Operator) OpenWindows() int {
 	from := o.watermark
 	for _, s := range o.slices {
 		if x := o.firstOpen(s, from); x <= s.last {
-			n += int((s.last-x)/o.edges.hop) + 1
+			n += int((s.last-x+o.edges.hop/2)/o.edges.hop) + 1 // rounded, because hops in a time zone vary
 			from = s.last + 1
 		}
 	}

@@ -73,7 +73,7 @@ func (o *Operator) fail(err error) error {
 // nextWindow is the last instant of the first window at or after from that has
 // a record, never without one. It looks at one slice, however far away that is.
 func (o *Operator) nextWindow(from Tick) Tick {
-	for _, s := range o.slices[o.search(from-o.edges.size):] { // those before end too early
+	for _, s := range o.slices[o.search(from-o.edges.longest):] { // those before end too early
 		if s.last >= from {
 			return o.firstOpen(s, from)
 		}

@@ -20,7 +20,7 @@ type lateRow struct {
 // before the record is added.
 func (o *Operator) markDirty(s *slice, watermark Tick, key []byte) {
 	n := o.keys.intern(key)
-	for last := s.first; last <= s.last && last < watermark; last += o.edges.hop {
+	for last := s.first; last <= s.last && last < watermark; last = o.edges.nextLast(last) {
 		if o.closedFor(last, watermark) {
 			continue
 		}

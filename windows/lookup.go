@@ -63,8 +63,8 @@ func (o *Operator) lookupRow(timeline []byte, pos int64, ts Tick, key []byte) (*
 	var out Outcome
 	s := o.cur
 	if s == nil || ts <= s.lo || ts > s.hi {
-		lo, hi := o.edges.slice(ts)
-		first, last := o.edges.windowsOf(lo, hi)
+		lo, hi := o.sliceBounds(ts)
+		first, last := o.windowsOf(lo, hi)
 		if first <= last && ts < watermark && o.closedFor(last, watermark) {
 			return nil, 0, Outcome{PastGrace: true}
 		}
@@ -173,8 +173,8 @@ func (o *Operator) fireLine(ln *line, from, w Tick, emit func(*Result) error) er
 // a timeline has rows.
 func (o *Operator) nextOfLine(ln *line, from Tick) Tick {
 	start := 0
-	if from > Unset+o.edges.size {
-		start = o.search(from - o.edges.size) // those before end too early
+	if from > Unset+o.edges.longest {
+		start = o.search(from - o.edges.longest) // those before end too early
 	}
 	for _, s := range o.slices[start:] {
 		if s.last < from {
@@ -209,7 +209,7 @@ func (o *Operator) takeOut(ln *line, before, w Tick) {
 	emptied := false
 	start := 0
 	if before != Unset { // rows of slices further back were taken out before
-		start = o.search(before - o.edges.after - o.opt.Grace - o.edges.size)
+		start = o.search(before - o.edges.after - o.opt.Grace - o.edges.longest)
 	}
 	for _, s := range o.slices[start:] {
 		if !o.closedFor(s.last, w) {

@@ -140,13 +140,40 @@ func (o *Operator) Add(pos int64, ts Tick, key []byte, args []Value) Outcome {
 
 // enter makes the open slice that holds ts the present one, if a window holds it.
 func (o *Operator) enter(ts Tick, pos int64) (*slice, Outcome) {
-	lo, hi := o.edges.slice(ts)
+	lo, hi := o.sliceBounds(ts)
 	s, out := o.sliceFor(lo, hi, pos)
 	if s != nil {
 		o.cur = s
 		o.next = min(o.next, o.due(s))
 	}
 	return s, out
+}
+
+// calendarSliceAt returns the open slice that holds ts, or nil. It returns nil for regular windows,
+// whose edges are faster to compute than to look up.
+func (o *Operator) calendarSliceAt(ts Tick) *slice {
+	if o.edges.calendar {
+		if i := o.search(ts); i < len(o.slices) && o.slices[i].lo < ts {
+			return o.slices[i]
+		}
+	}
+	return nil
+}
+
+// sliceBounds is edges.slice, without the cost of the calendar for a slice that is open.
+func (o *Operator) sliceBounds(ts Tick) (lo, hi Tick) {
+	if s := o.calendarSliceAt(ts); s != nil {
+		return s.lo, s.hi
+	}
+	return o.edges.slice(ts)
+}
+
+// windowsOf is edges.windowsOf, without the cost of the calendar for a slice that is open.
+func (o *Operator) windowsOf(lo, hi Tick) (first, final Tick) {
+	if s := o.calendarSliceAt(hi); s != nil {
+		return s.first, s.last
+	}
+	return o.edges.windowsOf(lo, hi)
 }
 
 // inGrace reports whether late records at ts are still taken, to be sent as partials
@@ -156,6 +183,9 @@ func (o *Operator) inGrace(ts Tick) bool {
 		return false
 	}
 	first, last := o.edges.windowsOf(o.edges.slice(ts))
+	if o.edges.sliced {
+		last = o.edges.finalLast(ts)
+	}
 	return first > last || !o.closedFor(last, o.watermark)
 }
 

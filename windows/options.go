@@ -73,7 +73,7 @@ func New(o Options) (*Operator, error) {
 	if o.Grace < 0 || o.Grace > MaxSpan || o.Grace > 0 && !o.AcceptLate {
 		return nil, fmt.Errorf("invalid grace period %v; a grace period can be at most %d days long, and works only if on_late or on_out_of_order has the value 'accept'%.0w", o.Grace.Duration(), MaxSpan/Day, ErrOptions)
 	}
-	if o.Partials && o.Window.Hop < o.Window.Size {
+	if o.Partials && o.Window.overlaps() {
 		return nil, fmt.Errorf("internal error: partial results were requested for overlapping windows, which would count events twice%.0w", ErrOptions)
 	}
 	if o.Partials && o.AcceptLate && o.PerKey {
@@ -84,7 +84,7 @@ func New(o Options) (*Operator, error) {
 		opt:       o,
 		edges:     o.Window.edges(),
 		sh:        newShape(o.Aggregates),
-		single:    o.Window.Hop >= o.Window.Size,
+		single:    !o.Window.overlaps(),
 		lookup:    o.PerKey || o.AcceptLate && !o.Partials,
 		revises:   o.AcceptLate && !o.Partials,
 		keys:      newKeyTable(),

@@ -60,7 +60,7 @@ func (st *stacks) prepare(o *Operator, last Tick, ws []*slice) bool {
 		}
 		st.build(o, flip, ws)
 	}
-	st.popBelow(o, last-o.edges.size)
+	st.popBelow(o, o.edges.before(last))
 	for _, s := range ws {
 		if s.lo < flip || s.hi <= st.backTo {
 			continue

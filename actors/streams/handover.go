@@ -403,12 +403,7 @@ func lastRowTime(queries []*sql.Query, reached windows.Tick) windows.Tick {
 		if w == nil || reached == windows.Unset {
 			return reached
 		}
-		next := w.FirstEnd(reached + 1)
-		if w.Zone != nil { // its days differ in length
-			last = max(last, w.Start(next))
-		} else {
-			last = max(last, next-w.Hop)
-		}
+		last = max(last, w.PreviousEnd(w.FirstEnd(reached+1)))
 	}
 	return last
 }

@@ -31,7 +31,7 @@ func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pip
 	var all, analytic []pipelines.Why
 	for i, root := range queries {
 		subject, q, ok := pipelines.SubjectOf(queries, i)
-		if !ok || root.Part() > 0 || len(all)+len(analytic) == maxExplained || len(all) > 0 && q.Operator == nil && !q.InWindowList() && q.Window.Zone == nil {
+		if !ok || root.Part() > 0 || len(all)+len(analytic) == maxExplained || len(all) > 0 && q.Operator == nil && !q.InWindowList() && q.Window.Regular() {
 			continue
 		}
 		w := rn.whyOf(ctx, &s, q, &explain{Pipeline: name, Key: key, WindowEnd: at, Subject: &subject})

@@ -136,33 +136,13 @@ func (c *compiler) isPartitionKey(x expr) bool {
 }
 
 func (c *compiler) window(s *selectStmt, w *windowDef) error {
-	size, err := spanTicks(w.size, 1)
+	def, err := c.windowEdges(w)
 	if err != nil {
 		return err
 	}
-	hop := size
-	if w.kind == hopping {
-		if hop, err = spanTicks(w.hop, 1); err != nil {
-			return err
-		}
-	}
-	c.warnIfLong(w, size)
-	def := &windows.Window{
-		Size: size, Hop: hop,
-		Origin:         c.origin(),
-		StartInclusive: c.o.StartInclusive || s.bounds != nil,
-	}
-	if def.Zone, err = c.windowZone(w, size); err != nil {
-		return err
-	}
-	if w.offset != nil {
-		offset, err := spanTicks(*w.offset, -maxSpan)
-		if err != nil {
-			return err
-		}
-		if def.Offset = offset % hop; def.Offset < 0 {
-			def.Offset += hop
-		}
+	def.StartInclusive = c.o.StartInclusive || s.bounds != nil
+	if w.kind != tumbling || !w.size.unit.ofCalendar() { // a month is long on purpose, and is only one slice
+		c.warnIfLong(w, def.Size)
 	}
 	if err := def.Validate(); err != nil {
 		return errorAt(w.pos, "", "%v", err)

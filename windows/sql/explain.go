@@ -162,10 +162,13 @@ func describeWindow(w *windows.Window) string {
 	}
 	kind := "hopping " + spanText(w.Size) + " every " + spanText(w.Hop)
 	if w.Hop == w.Size {
-		kind = "tumbling " + spanText(w.Size)
+		kind = "tumbling " + SizeText(w)
 	}
 	if w.Size == 1 {
 		return "snapshot: all records with the same timestamp"
+	}
+	if w.MonthOffset != 0 {
+		kind += " offset " + plural(w.MonthOffset, "month")
 	}
 	if w.Offset != 0 {
 		kind += " offset " + spanText(w.Offset)
@@ -177,6 +180,8 @@ func describeWindow(w *windows.Window) string {
 func describeSlices(w *windows.Window) string {
 	r := w.Size % w.Hop
 	switch {
+	case w.Months > 0:
+		return "records are aggregated in slices of " + SizeText(w) + ", 1 slice per window"
 	case w.Hop > w.Size:
 		return "one slice of " + spanText(w.Size) + " every " + spanText(w.Hop) + "; records in the gaps belong to no window"
 	case r == 0:

@@ -7,7 +7,8 @@ import (
 )
 
 // bucketAdvice replaces the time buckets of other dialects, which include their start and not their end.
-const bucketAdvice = "System.WindowStart() with a window, as in GROUP BY TumblingWindow(minute, 5) WINDOW BOUNDS START"
+const bucketAdvice = "System.WindowStart() with a window, as in GROUP BY TumblingWindow(minute, 5) WINDOW BOUNDS START " +
+	"(longer units are hour, day, week, month, quarter and year)"
 
 // foreignFunctions are functions of other dialects that people write from habit, with what
 // stands for them here.

@@ -141,7 +141,7 @@ func TestParseErrorsNameThePlaceAndWhatMayStandThere(t *testing.T) {
 		{"SELECT a FROM s /* x", "line 1, column 17: the comment is not closed; expected */"},
 		{"SELECT System.Now() FROM s", "line 1, column 8: System.Now does not exist; expected System.Timestamp(), System.WindowStart(), System.WindowEnd(), or [system] if you mean a column"},
 		{"SELECT a FROM s WHERE a IN (SELECT 1)", "line 1, column 29: subqueries are not supported in expressions; expected a list of values"},
-		{"SELECT a FROM s GROUP BY TumblingWindow(month, 1)", "line 1, column 41: unexpected 'month'; expected day, hour, minute, second, millisecond or microsecond"},
+		{"SELECT a FROM s GROUP BY SlidingWindow(month, 1)", "line 1, column 40: unexpected 'month'; expected day, hour, minute, second, millisecond or microsecond"},
 		{"SELECT a FROM s GROUP BY Tumbling(second, 1.5)", "line 1, column 43: unexpected number 1.5; expected an integer"},
 		{"SELECT a FROM s GROUP BY Windows(Window(\"x\", Tumbling(second, 1)))", "line 1, column 41: strings take single quotes, not double quotes; expected 'x'"},
 		{"SELECT a\xff FROM s", "line 1, column 9: the script is not valid UTF-8; save the file as UTF-8"},

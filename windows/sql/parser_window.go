@@ -154,8 +154,8 @@ func (p *parser) windowZone(w *windowDef) error {
 		return p.unexpected("the name of a time zone in single quotes, such as 'Europe/Rome'")
 	}
 	t := p.take()
-	if w.kind != tumbling {
-		return errorAt(t.pos, "TumblingWindow(day, …)", "%v cannot have a time zone", w.kind)
+	if w.kind != tumbling && w.kind != hopping {
+		return errorAt(t.pos, "TumblingWindow or HoppingWindow", "%v cannot have a time zone", w.kind)
 	}
 	w.zone = &literal{t.pos, windows.StringOf(t.text)}
 	return nil
@@ -165,19 +165,19 @@ func (p *parser) windowZone(w *windowDef) error {
 // unit.
 func (p *parser) windowSpans(w *windowDef) error {
 	var err error
-	if w.size, err = p.duration(); err != nil {
+	if w.size, err = p.durationOf(w.kind); err != nil {
 		return err
 	}
 	if w.kind == hopping {
 		if err := p.needSymbol(","); err != nil {
 			return err
 		}
-		if w.hop, err = p.part("HOP", w.size.unit, false); err != nil {
+		if w.hop, err = p.part(w.kind, "HOP", w.size.unit, false); err != nil {
 			return err
 		}
 	}
 	if w.kind != sliding && !p.zoneAhead() && p.symbol(",") {
-		off, err := p.part("OFFSET", w.size.unit, true)
+		off, err := p.part(w.kind, "OFFSET", w.size.unit, true)
 		w.offset = &off
 		return err
 	}
@@ -188,27 +188,27 @@ func (p *parser) windowSpans(w *windowDef) error {
 func (p *parser) sessionSpans(w *windowDef) error {
 	var err error
 	if p.is("TIMEOUT") {
-		if w.size, err = p.part("TIMEOUT", noUnit, false); err != nil {
+		if w.size, err = p.part(w.kind, "TIMEOUT", noUnit, false); err != nil {
 			return err
 		}
-	} else if w.size, err = p.unitAndCount(false); err != nil {
+	} else if w.size, err = p.unitAndCount(w.kind, false); err != nil {
 		return err
 	}
 	if err := p.needSymbol(","); err != nil {
 		return err
 	}
-	w.hop, err = p.part("MAXDURATION", w.size.unit, false)
+	w.hop, err = p.part(w.kind, "MAXDURATION", w.size.unit, false)
 	return err
 }
 
 // part reads NAME '(' unit ',' int ')', or a bare number of the shared unit.
-func (p *parser) part(name string, shared unit, signed bool) (span, error) {
+func (p *parser) part(kind windowKind, name string, shared unit, signed bool) (span, error) {
 	pos := p.peek().pos
 	if p.word(name) {
 		if err := p.needSymbol("("); err != nil {
 			return span{}, err
 		}
-		s, err := p.unitAndCount(signed)
+		s, err := p.unitAndCount(kind, signed)
 		if err != nil {
 			return s, err
 		}
@@ -219,28 +219,46 @@ func (p *parser) part(name string, shared unit, signed bool) (span, error) {
 	return span{pos, shared, n.n}, err
 }
 
-// duration reads unit ',' int or Duration(unit, int).
-func (p *parser) duration() (span, error) {
+// duration reads unit ',' int or Duration(unit, int), in a unit of at most a day.
+func (p *parser) duration() (span, error) { return p.durationOf(sliding) }
+
+// durationOf reads a duration in the units that a kind of window allows.
+func (p *parser) durationOf(kind windowKind) (span, error) {
 	pos := p.peek().pos
 	if p.word("DURATION") {
 		if err := p.needSymbol("("); err != nil {
 			return span{}, err
 		}
-		s, err := p.unitAndCount(false)
+		s, err := p.unitAndCount(kind, false)
 		if err != nil {
 			return s, err
 		}
 		s.pos = pos
 		return s, p.needSymbol(")")
 	}
-	return p.unitAndCount(false)
+	return p.unitAndCount(kind, false)
 }
 
-func (p *parser) unitAndCount(signed bool) (span, error) {
+// fixedUnits lists the units that every duration can have.
+const fixedUnits = "day, hour, minute, second, millisecond or microsecond"
+
+func (p *parser) unitAndCount(kind windowKind, signed bool) (span, error) {
 	t := p.peek()
 	u := unitOf(t.text)
-	if t.kind != tokName || !u.ofWindow() {
-		return span{}, p.unexpected("day, hour, minute, second, millisecond or microsecond")
+	allowed, expected := u.ofWindow(), fixedUnits
+	switch kind {
+	case tumbling:
+		// T-SQL's m and mm mean month, but in a window they are more likely meant as minutes.
+		allowed = allowed || u.ofCalendar() && (u != unitMonth || t.upper() == "MONTH")
+		expected = "year, quarter, month, week, " + expected
+	case hopping:
+		allowed, expected = allowed || u == unitWeek, "week, "+expected
+		if u.months() > 0 {
+			expected += " (months and years need a TumblingWindow)"
+		}
+	}
+	if t.kind != tokName || !allowed {
+		return span{}, p.unexpected(expected)
 	}
 	p.at++
 	if err := p.needSymbol(","); err != nil {

@@ -67,6 +67,9 @@ func (q *Query) describeState(line planLines) {
 		return
 	}
 	line(fmt.Sprintf("window size %d hop %d offset %d origin %d start-inclusive %t", w.Size, w.Hop, w.Offset, w.Origin, w.StartInclusive))
+	if w.Months > 0 {
+		line(fmt.Sprintf("months %d offset %d", w.Months, w.MonthOffset))
+	}
 	q.windowNames.describe(line)
 	if q.Operator != nil {
 		q.Operator.describe(line)

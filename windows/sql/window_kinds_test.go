@@ -22,8 +22,7 @@ func TestMistakesInWindowsAreExplained(t *testing.T) {
 		"Windows(" + strings.Repeat("Tumbling(second, 1), ", 64) + "Tumbling(day, 1))": "more than 64 windows",
 		"TumblingWindow(day, 1, 'Europe/Roma')":                                        "'Europe/Roma' is not a time zone; expected 'Europe/Rome'",
 		`TumblingWindow(day, 1, "Europe/Rome")`:                                        "in single quotes",
-		"TumblingWindow(hour, 1, 'Europe/Rome')":                                       "a window of 1 hour cannot have a time zone",
-		"HoppingWindow(day, 7, 1) AT TIME ZONE 'Europe/Rome'":                          "HoppingWindow cannot have a time zone",
+		"SlidingWindow(day, 7) AT TIME ZONE 'Europe/Rome'":                             "SlidingWindow cannot have a time zone",
 	} {
 		if _, err := Compile(countBy+window, Options{}); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s:\ngot  %v\nwant %s", window, err, want)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/timezone"
 )
 
 // windowIDText is how System.Window().Id is printed.
@@ -84,23 +83,6 @@ func (c *compiler) windowID(x *call) (code, error) {
 	c.usesNew(windowIDText)
 	id := c.q.windowNames.id
 	return code{eval: func(*Env) windows.Value { return id }, on: onWindow}, nil
-}
-
-// windowZone returns the time zone of a window of this size, or nil if it has none.
-func (c *compiler) windowZone(w *windowDef, size windows.Tick) (windows.Zone, error) {
-	if w.zone == nil {
-		return nil, nil
-	}
-	if size%windows.Day != 0 {
-		return nil, errorAt(w.zone.Pos, "whole days, as in TumblingWindow(day, 1, 'Europe/Rome')", "a window of %s cannot have a time zone", spanText(size))
-	}
-	zone, ok := timezone.Find(w.zone.value.Str())
-	if !ok {
-		return nil, unknownZone(w.zone, w.zone.value.Str())
-	}
-	c.usesNew("a window in a time zone")
-	c.q.windowNames.zone = w.zone.value.Str()
-	return zone, nil
 }
 
 // WindowID returns the id that Window('id', …) gives to the query's window, and whether it has one.

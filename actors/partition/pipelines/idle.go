@@ -210,8 +210,12 @@ func (p *pipeline) closingMerged(a windows.Tick) windows.Tick {
 		now, _ = w.Slice(now)
 		then, _ = w.Slice(then)
 		_, last = w.Slice(last)
-		last += w.Size - w.Slices().Size // of the last window that holds the slice
-		closes, rounding = closes || now < last && now < then, rounding+w.Hop
+		if w.Regular() {
+			last += w.Size - w.Slices().Size // of the last window that holds the slice
+		} else {
+			_, last = w.Slice(max(last, w.FinalEnd(last)-1))
+		}
+		closes, rounding = closes || now < last && now < then, rounding+w.Hop+w.Longest()-w.Size
 		// The next windows hear only of the slices that have passed, and get rows with the ends
 		// of these windows as their times.
 		now, then = now+1, then+1

@@ -148,10 +148,7 @@ func (p *pipeline) whyWindow(say func(string, ...any), w *Why, q *sql.Query, clo
 		end = window.FirstEnd(max(w.Mark, windows.MinTick))
 	case window.FirstEnd(end-after) != end:
 		next := window.FirstEnd(end - after)
-		previous := next - window.Hop
-		if window.Zone != nil { // local days differ in length
-			previous = window.Start(next)
-		}
+		previous := window.PreviousEnd(next)
 		say("No window%s ends at %s. The nearest windows end at %s and at %s. The later window is explained below.", idText(q), instant(end), instant(previous), instant(next))
 		end = next
 	}

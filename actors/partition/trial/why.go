@@ -104,7 +104,7 @@ func (r *Result) explain(q *sql.Query, key string, end windows.Tick) string {
 	switch {
 	case !changes:
 		first = fmt.Sprintf("no record enters or leaves %s at that time, so it has no row", window)
-	case (q.Window.Zone != nil || q.InWindowList()) && q.Operator == nil && !isEnd(q.Window, end):
+	case (!q.Window.Regular() || q.InWindowList()) && q.Operator == nil && !isEnd(q.Window, end):
 		return fmt.Sprintf("no window ends at %s; the next one ends at %s", end, q.Window.FirstEnd(end))
 	}
 	if len(other) == 0 {
