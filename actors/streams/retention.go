@@ -1,0 +1,65 @@
+package streams
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// retentionWarnings returns a warning for each source whose retention is shorter than the windows over it.
+func (rn *Runner) retentionWarnings(ctx context.Context, queries []*sql.Query) (list []string) {
+	spans := map[string]windows.Tick{}
+	for _, q := range queries {
+		rn.addWindowSpans(spans, q, 0)
+	}
+	if len(spans) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, fieldTimeout)
+	defer cancel()
+	topics := slices.Sorted(maps.Keys(spans))
+	configs, _ := rn.log.DescribeConfigs(ctx, topics...) // a warning is not worth failing the request
+	for _, topic := range topics {
+		kept, known := configs[topic].Number(eventlog.ConfigRetention)
+		if !known || kept < 0 || kept >= spans[topic].Millis() || !configs[topic].HasPolicy("delete") {
+			continue
+		}
+		enough := fmt.Sprintf("%dd", spans[topic]/windows.Day+2) // with room for late records and clock changes
+		remedy := fmt.Sprintf(`run "gemello topic set %s --retention %s"`, topic, enough)
+		if topic == rn.topics.DeviceLog {
+			remedy = "set log.retention to " + enough
+		}
+		list = append(list, fmt.Sprintf("a window, with any HOLD or GRACE, covers up to %s, but the retention of topic %s is only %s, "+
+			"so a backfill, an edit or a recovery may miss records; %s, or add up the rows of shorter windows from a topic that is kept for that long",
+			duration.Format(spans[topic].Duration()), topic, duration.Format(windows.TickOfMillis(kept).Duration()), remedy))
+	}
+	return list
+}
+
+// addWindowSpans notes, for each source of q, how much time the windows over the source cover. span is
+// the time that the readers of q cover. [sql.Query.Lookback] would not do, because its margin for
+// clock changes would make a local week longer than a retention of 7 days.
+func (rn *Runner) addWindowSpans(spans map[string]windows.Tick, q *sql.Query, span windows.Tick) {
+	if q.Window != nil {
+		hold, _ := q.Operator.(sql.Hold)
+		span += q.Window.Size + q.Grace + hold.Valid
+	}
+	if q.IsLeaf() && span > 0 {
+		topic := q.Source
+		if q.FromDevices {
+			topic = rn.topics.DeviceLog
+		}
+		spans[topic] = max(spans[topic], span)
+	}
+	for _, in := range q.Reads() {
+		for _, part := range in.Query.Parts() {
+			rn.addWindowSpans(spans, part, span)
+		}
+	}
+}
