@@ -28,6 +28,10 @@ type TimeStep struct {
 	Hop        string       `json:"hop,omitempty"`
 	Partitions int          `json:"partitions,omitempty"` // that close its windows
 	Windows    []TimeWindow `json:"windows"`
+	// Months is the length of a window of months or years, for which Size is only an upper bound.
+	Months int `json:"months,omitempty"`
+	// Ends has consecutive window ends around the watermark, if the windows can differ in length.
+	Ends []time.Time `json:"ends,omitempty"`
 }
 
 // TimePolicies are the tolerances of a pipeline. They count for records with times of their own.

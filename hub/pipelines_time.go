@@ -37,9 +37,13 @@ func apiTime(t *streams.Time) api.PipelineTime {
 	out.Windows = []api.TimeWindow{}
 	d := t.Definition.EnsureDefaults()
 	out.Policies = api.TimePolicies{Late: tolerance(d.Late), OutOfOrder: tolerance(d.OutOfOrder), Early: tolerance(d.Early)}
+	least := windows.MaxTick
 	for i := range t.Partitions {
 		one := &t.Partitions[i]
 		f := &one.Figures
+		if f.Watermark != windows.Unset {
+			least = min(least, f.Watermark)
+		}
 		source := ""
 		if len(t.Sources) > 1 {
 			source = one.Source
@@ -51,7 +55,7 @@ func apiTime(t *streams.Time) api.PipelineTime {
 		})
 	}
 	for i := range t.Steps {
-		out.Steps = append(out.Steps, apiStep(&t.Steps[i], t.Began))
+		out.Steps = append(out.Steps, apiStep(&t.Steps[i], t.Began, least))
 	}
 	if len(out.Steps) > 0 {
 		out.TimeStep = out.Steps[0]
@@ -69,9 +73,12 @@ func apiTime(t *streams.Time) api.PipelineTime {
 	return out
 }
 
-func apiStep(s *pipelines.StepWindows, began windows.Tick) api.TimeStep {
+func apiStep(s *pipelines.StepWindows, began, watermark windows.Tick) api.TimeStep {
 	w := s.Query.Window
 	out := api.TimeStep{Name: s.Name, Size: seconds(w.Size), Hop: seconds(w.Hop), Partitions: s.Partitions, Windows: make([]api.TimeWindow, len(s.Windows))}
+	if out.Months = w.Months; !w.Regular() && watermark < windows.MaxTick {
+		out.Ends = endsAround(w, watermark)
+	}
 	for i := range s.Windows {
 		w := &s.Windows[i]
 		one := api.TimeWindow{End: instant(w.End), Start: instant(w.Start), Closed: w.Closed, Records: w.Records}
@@ -85,6 +92,19 @@ func apiStep(s *pipelines.StepWindows, began windows.Tick) api.TimeStep {
 		out.Windows[i] = one
 	}
 	return out
+}
+
+// endsAround returns enough window ends on both sides of t for the console's picture.
+func endsAround(w *windows.Window, t windows.Tick) (ends []time.Time) {
+	const eachSide = 20
+	end := w.FirstEnd(t - eachSide*w.Hop)
+	for range 2 * eachSide {
+		if at := instant(end); !at.IsZero() {
+			ends = append(ends, at)
+		}
+		end = w.NextEnd(end)
+	}
+	return ends
 }
 
 // tolerance is empty where there is none.

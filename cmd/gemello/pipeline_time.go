@@ -127,7 +127,11 @@ func (a *app) printTime(t *api.PipelineTime) error {
 		if s.Size == "" {
 			continue // the query has no windows
 		}
-		if _, err := fmt.Fprintln(a.stdout, "\n"+printable.Text(strings.TrimSpace(s.Name+" windows of "+s.Size+" every "+cmp.Or(s.Hop, s.Size)))); err != nil {
+		title := "windows of " + s.Size + " every " + cmp.Or(s.Hop, s.Size)
+		if s.Months > 0 {
+			title = fmt.Sprintf("%d-month windows", s.Months)
+		}
+		if _, err := fmt.Fprintln(a.stdout, "\n"+printable.Text(strings.TrimSpace(s.Name+" "+title))); err != nil {
 			return err
 		}
 		w := newTable(a.stdout)

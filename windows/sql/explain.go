@@ -162,7 +162,7 @@ func describeWindow(w *windows.Window) string {
 	}
 	kind := "hopping " + spanText(w.Size) + " every " + spanText(w.Hop)
 	if w.Hop == w.Size {
-		kind = "tumbling " + SizeText(w)
+		kind = "tumbling " + sizeText(w)
 	}
 	if w.Size == 1 {
 		return "snapshot: all records with the same timestamp"
@@ -181,7 +181,7 @@ func describeSlices(w *windows.Window) string {
 	r := w.Size % w.Hop
 	switch {
 	case w.Months > 0:
-		return "records are aggregated in slices of " + SizeText(w) + ", 1 slice per window"
+		return "records are aggregated in slices of " + sizeText(w) + ", 1 slice per window"
 	case w.Hop > w.Size:
 		return "one slice of " + spanText(w.Size) + " every " + spanText(w.Hop) + "; records in the gaps belong to no window"
 	case r == 0:

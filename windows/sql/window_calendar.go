@@ -105,8 +105,8 @@ func (c *compiler) windowZone(w *windowDef, size windows.Tick) (windows.Zone, er
 	return zone, nil
 }
 
-// SizeText returns the size of a window in words, such as "5 minutes" or "3 months".
-func SizeText(w *windows.Window) string {
+// sizeText returns the size of a window in words, such as "5 minutes" or "3 months".
+func sizeText(w *windows.Window) string {
 	switch {
 	case w.Months == 0:
 		return spanText(w.Size)

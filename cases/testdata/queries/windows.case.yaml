@@ -74,6 +74,14 @@ cases:
       - {n: 1, hours: 24, ends: 2026-03-28T23:00:00Z}
       - {n: 2, hours: 23, ends: 2026-03-29T22:00:00Z}
       - {n: 2, hours: 25, ends: 2026-10-25T23:00:00Z}
+  - name: local days add up to months and quarters
+    inputs:
+      tele: [{t: 2026-02-28T23:00:00Z}, {t: 2026-02-28T23:00:01Z}, {t: 2026-03-31T22:00:00Z}]
+    query: |
+      WITH d AS (SELECT COUNT(*) AS n FROM tele TIMESTAMP BY t GROUP BY Tumbling(day, 1, 'Europe/Rome'))
+      SELECT SUM(n) AS n, System.WindowStart() AS starts FROM d
+      GROUP BY Windows(Tumbling(month, 1, 'Europe/Rome'), Tumbling(month, 3, 'Europe/Rome'))
+    expect: [{n: 1, starts: 2026-01-31T23:00:00Z}, {n: 2, starts: 2026-02-28T23:00:00Z}, {n: 3, starts: 2025-12-31T23:00:00Z}]
   - name: a day that starts with the morning shift
     inputs:
       tele: [{t: 2026-03-29T03:59:00Z}, {t: 2026-03-29T04:01:00Z}]

@@ -102,7 +102,7 @@ export function lastWindow(place, signal) {
     }
     const size = span(time?.size), hop = span(time?.hop), names = pipelines.map((q) => q.name);
     return [
-      h('h2', {}, 'Windows in event time', time && isFinite(size) && h('small', {}, hop < size ? `A window of ${seconds(size)} starts every ${seconds(hop)}.` : `Each window covers ${seconds(size)}.`),
+      h('h2', {}, 'Windows in event time', time && isFinite(size) && h('small', {}, hop < size ? `A window of ${seconds(size)} starts every ${seconds(hop)}.` : `Each window covers ${time.months ? counted(time.months, 'month') : seconds(size)}.`),
         h('span', { class: 'end' }, names.length > 1 && h('select', { 'aria-label': 'Pipeline', value: name, change: (e) => { amend({ pipeline: e.currentTarget.value }); look(e.currentTarget.value); redraw(); } }, names.map((n) => h('option', { key: n, value: n }, n))),
           ' ', h('a', { href: href('pipelines', name) }, names.length > 1 ? 'View pipeline' : `View pipeline ${name}`))),
       error ? problem(error) : p.state !== 'running' ? h('p', { class: 'body' }, h('span', { class: p.state === 'suspended' ? 'bad' : 'late' }, `Pipeline ${name} is ${p.state}. `), p.cause, ' ', h('a', { href: href('pipelines', name) }, 'View details')) : null,

@@ -9,6 +9,7 @@ import { draw, h, keep } from '../base/nodes.js';
 import { TOP, axis, clocks, clocksHeight, grid, marks } from './pipeline-axis.js';
 import { stage } from './pipeline-canvas.js';
 import { FLOW, dots, dotsHeight, flow } from './pipeline-dots.js';
+import { endAt, numberAt } from './pipeline-edges.js';
 import { ROW, apart, ends, instants, reach, strokes, windows } from './pipeline-windows.js';
 
 /** How much faster than the clock event time passes where a pipeline catches up. Hours lie between
@@ -118,7 +119,7 @@ export function picture(o) {
     }
     const r = reach(step, small), place = (e.offsetY - top()) / ROW;
     if (place < -1 || place > r.rows || !isFinite(step.last)) return;
-    choose(step.last + Math.floor((mark - step.last) / step.hop + place - r.closed) * step.hop);
+    choose(endAt(step, Math.floor(numberAt(step, mark) + place - r.closed)));
   }
 
   /** @param {KeyboardEvent} e */
@@ -137,7 +138,7 @@ export function picture(o) {
     if (instants(s)) {
       const all = [...s.windows.keys()];
       choose(all[Math.min(all.length - 1, Math.max(0, all.findIndex((end) => end >= from) + by))] ?? NaN);
-    } else choose(from + by * s.hop);
+    } else choose(isFinite(s.last) ? endAt(s, Math.round(numberAt(s, from)) + by) : from + by * s.hop);
   }
 
   /** @param {number} end */

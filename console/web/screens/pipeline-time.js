@@ -13,7 +13,7 @@ import { ms, span } from '../base/format.js';
 /**
  * @typedef {{ partition: number, source: string, merges: boolean, mark: number, newest: number, arrival: number, lag: number }} Clocks of a partition; NaN for none yet
  * @typedef {{ end: number, start: number, closed: boolean, partial?: boolean, records: number, keys: number | undefined, rows: number | undefined }} Window_
- * @typedef {{ name: string, size: number, hop: number, windows: Map<number, Window_>, first: number, last: number, late?: number }} Step times in ms; windows by their end
+ * @typedef {{ name: string, size: number, hop: number, windows: Map<number, Window_>, first: number, last: number, late?: number, months?: number, ends?: number[] }} Step times in ms; windows by their end
  * @typedef {{ event: number, arrival: number, key: string, partition: number, ruling: string, reason: string, id: string, seen: number }} Dot
  * @typedef {{ when: number, now: number, partitions: Clocks[], steps: Step[], policies: { late: number, outOfOrder: number, early: number }, mark: number, last: Clocks | null,
  *   waits: Clocks | null, written: number, in: number, out: number, adjusted: number, dropped: number }} Moment
@@ -43,9 +43,9 @@ export function moment(t, when) {
   const writers = partitions.some((p) => p.merges) ? partitions.filter((p) => p.merges) : partitions;
   const written = writers.reduce((most, p) => (p.mark > most ? p.mark : most), -Infinity);
   const sum = (/** @type {'in' | 'out' | 'adjusted' | 'dropped'} */ what) => t.partitions.reduce((n, p) => n + p[what], 0);
-  const steps = (t.steps?.length ? t.steps : t.size ? [{ name: '', size: t.size, hop: t.hop, windows: t.windows }] : []).map((s) => {
+  const steps = (t.steps?.length ? t.steps : t.size ? [{ name: '', size: t.size, hop: t.hop, months: t.months, ends: t.ends, windows: t.windows }] : []).map((s) => {
     const list = s.windows.map((w) => ({ end: ms(w.end), start: ms(w.start), closed: w.closed, partial: w.partial, records: w.records, keys: w.keys, rows: w.rows }));
-    return { name: s.name ?? '', size: span(s.size), hop: span(s.hop ?? s.size), windows: new Map(list.map((w) => [w.end, w])), late: span(t.policies.late ?? '0'), first: list[0]?.end ?? NaN, last: list.at(-1)?.end ?? NaN };
+    return { name: s.name ?? '', size: span(s.size), hop: span(s.hop ?? s.size), months: s.months, ends: s.ends?.map((end) => ms(end)), windows: new Map(list.map((w) => [w.end, w])), late: span(t.policies.late ?? '0'), first: list[0]?.end ?? NaN, last: list.at(-1)?.end ?? NaN };
   });
   return {
     when, now: ms(t.now), partitions, steps, last, waits, written, mark: last?.mark ?? NaN,

@@ -4,6 +4,7 @@
 import { count, duration } from '../base/format.js';
 import { still } from '../base/state.js';
 import { LETTER, write } from './pipeline-canvas.js';
+import { endAt, numberAt } from './pipeline-edges.js';
 
 /** @typedef {import('./pipeline-canvas.js').Stage} Stage */
 /** @typedef {import('./pipeline-axis.js').Axis} Axis */
@@ -37,8 +38,8 @@ export function reach(step, small = false) {
  * @param {Step} step @param {number} mark @param {number} from @param {number} to in windows from the watermark */
 export function ends(step, mark, from, to) {
   if (!isFinite(step.last) || !isFinite(mark)) return [];
-  const first = step.last + Math.ceil((mark - step.last) / step.hop + from) * step.hop;
-  return Array.from({ length: Math.max(0, Math.floor(to - from)) }, (_, i) => first + i * step.hop);
+  const first = Math.ceil(numberAt(step, mark) + from);
+  return Array.from({ length: Math.max(0, Math.floor(to - from)) }, (_, i) => endAt(step, first + i));
 }
 
 /** @typedef {{ turned: Map<number, number>, shown: number, small: boolean }} Memory turned: when a window was seen to close; shown: the one that is looked at */
@@ -47,11 +48,11 @@ export function ends(step, mark, from, to) {
 export function windows(s, a, shown, step, top, memory) {
   const { g, ink, sharp } = s, { mark, now } = shown, r = reach(step, memory.small), t = performance.now();
   for (const end of ends(step, mark, -r.closed - 1, r.rows - r.closed + 1)) {
-    const place = (end - mark) / step.hop + r.closed, seen = Math.min(1, place + 1, r.rows - place), w = step.windows.get(end);
+    const place = numberAt(step, end) - numberAt(step, mark) + r.closed, seen = Math.min(1, place + 1, r.rows - place), w = step.windows.get(end);
     const passed = end <= mark, closed = passed && (w ? w.closed : true);
     let turn = 0;
     if (seen <= 0 || (!w && end < step.first)) continue;
-    const y = sharp(top + place * ROW), start = a.x(end - step.size), from = sharp(Math.max(a.left, start)), to = sharp(Math.min(a.right, a.x(end)));
+    const y = sharp(top + place * ROW), start = a.x(w?.start ?? (step.size === step.hop ? endAt(step, numberAt(step, end) - 1) : end - step.size)), from = sharp(Math.max(a.left, start)), to = sharp(Math.min(a.right, a.x(end)));
     const fill = Math.max(0, Math.min(to, sharp(a.at)) - from);
     g.globalAlpha = seen;
     if (w) {

@@ -7,6 +7,7 @@ import { h } from '../base/nodes.js';
 import { seesHub } from '../base/rights.js';
 import { hub } from '../frame/hub.js';
 import { eventTime, timeField } from './telemetry-time.js';
+import { endAt, numberAt } from './pipeline-edges.js';
 
 /** @typedef {import('../api').Record} LogRecord
  *  @typedef {{ state: 'done' | 'open' | 'late' | 'bad', words: import('../base/nodes.js').Child, soon?: boolean }} Step soon: more is known in a moment */
@@ -84,8 +85,9 @@ async function counted(p, r, signal) {
   const time = await get(path`pipelines/${p.name}/time`, { signal }).catch(() => null);
   const size = span(time?.size), hop = span(time?.hop);
   if (!time || !(hop > 0) || (late && ['drop', 'side_output'].includes(p.onLate ?? ''))) return steps;
-  const counts = late && p.onLate !== 'accept' ? ms(r.timestamp) - span(p.late) : at, first = Math.ceil(counts / hop) * hop, windows = Math.max(1, Math.floor(size / hop));
-  const mark = ms(time.partitions.find((q) => q.partition === r.partition)?.watermark), next = Math.max(first, Math.floor(mark / hop) * hop + hop), open = next < first + windows * hop;
+  const edges = { hop, last: ms(time.windows.at(-1)?.end) || 0, ends: time.ends?.map((end) => ms(end)) };
+  const counts = late && p.onLate !== 'accept' ? ms(r.timestamp) - span(p.late) : at, first = Math.ceil(numberAt(edges, counts)), windows = Math.max(1, Math.floor(size / hop));
+  const mark = ms(time.partitions.find((q) => q.partition === r.partition)?.watermark), next = endAt(edges, Math.max(first, Math.floor(numberAt(edges, mark)) + 1)), open = next < endAt(edges, first + windows);
   const many = `The record belongs to ${count(windows)} ${windows === 1 ? 'window' : 'windows'}`;
   steps.push(open ? { state: 'open', words: [many, '. ', h('a', { href: href('pipelines', p.name, { at: iso(next) }) }, `Show the open window ending at ${clock(next)}`)] } : { state: 'done', words: `${many}, ${windows === 1 ? 'which is closed' : 'which are all closed'}` });
   return steps;

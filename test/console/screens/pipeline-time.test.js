@@ -58,3 +58,10 @@ test('a thousand partitions and windows are drawn in a part of a frame', async (
   });
   ok(took < 16, `${took} ms for a frame`);
 });
+
+test('months are drawn at the ends that the node lists', async () => {
+  deepEqual(await inPage(async (load) => {
+    const { ends } = await load('screens/pipeline-windows.js');
+    return [ends({ hop: 31, last: 90, ends: [31, 59, 90] }, 60, -2, 2), ends({ hop: 10, last: 90 }, 65, -1, 1)];
+  }), [[31, 59, 90, 121], [60, 70]]);
+});
