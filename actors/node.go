@@ -15,6 +15,7 @@ import (
 
 	"github.com/gemello/gemello/actors/fleet"
 	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/actors/registry"
@@ -200,6 +201,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 		Shuffles: eventlog.ShuffleTopics(n.options.Hub, n.options.Partitions, n.options.Topics),
 		Twins:    n.twins, CurrentTwin: n.Registry.Twin,
 		Enrichments:  func() []twinhistory.Enrichment { return n.Router.Plan().Routing.BuiltinEnrichments(n.options.Hub) },
+		Routing:      func() *devices.RoutingPlan { return n.Router.Plan() },
 		CorrectClock: n.CorrectClock, Delay: n.options.PipelineDelay, Pools: n.options.Pools, Registerer: n.options.Registerer,
 	})
 	if n.AlarmsNeedTwins() {
@@ -253,6 +255,7 @@ func (n *Node) start(ctx, feeds context.Context, adopt bool) error {
 	n.work.Go(func() error { return n.Indexer.Run(n.ctx) })
 	n.work.Go(func() error { return n.KeepReferences(n.ctx) })
 	n.work.Go(func() error { return n.Steer(n.ctx) })
+	n.work.Go(func() error { return n.FollowChains(feeds) })
 	return nil
 }
 

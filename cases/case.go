@@ -78,6 +78,8 @@ type Input struct {
 	// ArrivalBy is the expression of a record's arrival, as after TIMESTAMP BY; empty: it
 	// arrives at its event time.
 	ArrivalBy string
+	// Chained says that another pipeline has written the records: see [trial.Chain].
+	Chained bool
 	// Device sent the records; empty: the one that their field deviceId names.
 	Device string
 	// Properties are the application properties of all records.

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/udf"
 )
 
@@ -93,6 +94,7 @@ func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken 
 	c := o.Case
 	engine := udf.NewEngine()
 	defer engine.Close()
+	var chains []trial.Chain
 	inputs := map[string][]trial.Record{}
 	for i := range c.Inputs {
 		in := c.Inputs[i]
@@ -115,13 +117,16 @@ func (o *Outcome) trial(ctx context.Context, sources []trial.Source, keepBroken 
 			return nil, fmt.Errorf("cannot load the test input '%s': %w", in.Name, err)
 		}
 		inputs[sources[at].Name], o.origins[sources[at].Name] = records, origin{&in.Content, lines}
+		if in.Chained {
+			chains = append(chains, trial.Chain{Source: sources[at].Name, Until: windows.MaxTick})
+		}
 	}
 	twins, err := c.loadTwins()
 	if err != nil {
 		return nil, err
 	}
 	return trial.RunContext(ctx, trial.Options{
-		Definition: c.Definition, Inputs: inputs, Partitions: c.Partitions, InOrder: c.InOrder, Twin: twins.of, Functions: engine,
+		Definition: c.Definition, Inputs: inputs, Partitions: c.Partitions, InOrder: c.InOrder, Chains: chains, Twin: twins.of, Functions: engine,
 	})
 }
 

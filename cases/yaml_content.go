@@ -19,8 +19,10 @@ import (
 func (r *reader) inputs(n *yaml.Node) (all []Input, err error) {
 	add := func(name string, v *yaml.Node) (err error) {
 		in := Input{Name: name}
-		in.Content, err = r.content("inputs", v, []string{"from", "arrival_by", "device", "properties"}, func(key string, v *yaml.Node) (err error) {
+		in.Content, err = r.content("inputs", v, []string{"from", "arrival_by", "device", "properties", "chained"}, func(key string, v *yaml.Node) (err error) {
 			switch key {
+			case "chained":
+				in.Chained, err = r.boolean(key, v)
 			case "from":
 				in.From, err = r.text(key, v)
 			case "properties":

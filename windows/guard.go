@@ -21,9 +21,9 @@ const GuardEvery = Second
 
 // SetGuard sets the look that timestamps are judged by from here on.
 func (t *Timeline) SetGuard(g Guard) {
-	t.guard = g
+	t.guard, t.chained = g, g == ChainGuard()
 	switch {
-	case !t.policy.ProducerTime:
+	case !t.policy.ProducerTime, t.chained:
 		t.limit = Unlimited
 	case g == Guard{}:
 		t.limit = Unset

@@ -22,8 +22,9 @@ package windows
 // floor they behave the same, so the memory is bounded by the keys that ran
 // ahead of the floor since the last sweep.
 type Timeline struct {
-	policy Policy
-	mode   TimeMode
+	policy  Policy
+	mode    TimeMode
+	chained bool // see ChainGuard
 
 	arrival Tick // the greatest arrival so far
 	guard   Guard
@@ -72,6 +73,9 @@ func NewTimeline(p Policy, m TimeMode) *Timeline {
 // datetimes count as its bounds.
 func (t *Timeline) Admit(key []byte, e, a Tick) (Tick, Verdict) {
 	a = min(max(a, MinTick), MaxTick)
+	if t.chained {
+		return t.admitChained(key, e, a)
+	}
 	t.arrival = max(t.arrival, a)
 	if t.mode == ByArrival {
 		t.clock = clock{t.arrival, t.arrival}

@@ -269,7 +269,7 @@ func (t *term) apply(rec *eventlog.Record) error { return t.core.Apply(t.convert
 func (t *term) convert(rec *eventlog.Record) *partition.Record {
 	r := &t.record
 	r.Offset, r.Arrival, r.ByLog, r.Key, r.Value = rec.Offset, tickOf(rec), t.stampedByLog(rec), rec.Key, rec.Value
-	r.Headers = r.Headers[:0]
+	r.Headers, r.Plain = r.Headers[:0], !rec.Attrs.IsTransactional()
 	for _, h := range rec.Headers {
 		r.Headers = append(r.Headers, partition.Header{Key: h.Key, Value: h.Value})
 	}

@@ -104,6 +104,11 @@ const (
 	EntryIdleOf EntryKind = 11
 	// EntryReference names, in Payload, the version of reference data that holds from Position on.
 	EntryReference EntryKind = 12
+	// EntryChain says that the pipeline named in Payload follows the writer of its source. Time is the
+	// writer's watermark, or Unset.
+	EntryChain EntryKind = 13
+	// EntryUnchain returns the pipeline named in Payload to the clock, which is at Time.
+	EntryUnchain EntryKind = 14
 )
 
 // Reply answers one control record of the device log.

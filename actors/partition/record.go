@@ -12,6 +12,7 @@ type Record struct {
 	Offset  int64
 	Arrival windows.Tick // the record's Kafka timestamp
 	ByLog   bool         // the log set it, not the producer
+	Plain   bool         // it was written outside a transaction, so it is no row of a pipeline
 	Key     []byte
 	Value   []byte
 	Headers []Header

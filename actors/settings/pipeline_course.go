@@ -43,6 +43,9 @@ type Course struct {
 	Widths    map[string]Width `json:"widths,omitempty"`
 	KeysMoved *windows.Tick    `json:"keysMoved,omitempty"`
 	Gaps      []Gap            `json:"gaps,omitempty"`
+
+	// DeletedWriters has the deleted pipelines whose progress this pipeline had followed, by topic.
+	DeletedWriters map[string]string `json:"deletedWriters,omitempty"`
 }
 
 // Width is the number of partitions of a source for which a pipeline was last recomputed.

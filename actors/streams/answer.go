@@ -40,6 +40,7 @@ type (
 		Starts    map[string]int64            // first offsets by pipeline
 		Skipped   map[string]Skipped          // by pipeline
 		Behind    map[string]pipelines.Behind // the pipelines with positions of their own
+		Foreign   bool                        // see hasForeignWriter
 		Remarks   map[string]remark.Tally     // by pipeline
 		// Follows is the version of the settings that the core is known to run by, 0 if none is
 		// known. It is nil in the answer of a release that does not report it.

@@ -236,7 +236,8 @@ func (rn *Runner) DeletePipeline(ctx context.Context, name string, a device.Audi
 				entries = append(entries, settings.Entry{Key: key})
 			}
 		}
-		return entries, nil
+		notes, err := rn.noteDeletedWriter(name, values)
+		return append(entries, notes...), err
 	})
 	if err != nil {
 		return err

@@ -29,6 +29,7 @@ type pipelinesCore struct {
 	twins    *twinfeed.Feed // nil unless the source is the device log
 	switched switched
 	skipped  skipTally
+	chain    chainState
 	directed *sourcePlan // whose duties the core has
 	lanes    map[*pipelines.Feed]*lane
 
@@ -42,6 +43,10 @@ type pipelinesCore struct {
 // clock moves all pipelines. Groups that have records in other partitions must not wait for that
 // clock, so it follows the newest clock of the source.
 func (c *pipelinesCore) Tick(estimate, wall windows.Tick) error {
+	c.chain.wall, c.chain.caughtUp = wall, true
+	if err := c.TickChains(max(estimate, wall)); err != nil {
+		return err
+	}
 	if c.IdlesApart() {
 		return c.TickApart(estimate, wall, c.peers(wall))
 	}
@@ -67,6 +72,11 @@ func (c *pipelinesCore) Apply(r *partition.Record) error {
 	if len(c.skipped.suspended) > 0 {
 		c.countSkipped(r)
 	}
+	if c.chain.feed != nil {
+		if err := c.beforeRow(r); err != nil {
+			return err
+		}
+	}
 	return c.Core.Apply(r)
 }
 
@@ -83,7 +93,9 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 	cp.Pipelines = slices.Grow(cp.Pipelines, len(clocks))
 	for i := range clocks {
 		p := &clocks[i]
-		cp.Arrival = max(cp.Arrival, int64(p.Clocks.Arrival))
+		if p.Clocks.Guard != windows.ChainGuard() {
+			cp.Arrival = max(cp.Arrival, int64(p.Clocks.Arrival))
+		}
 		if i == 0 || int64(p.Clocks.Watermark) < cp.Watermark {
 			cp.Watermark = int64(p.Clocks.Watermark)
 		}
@@ -243,6 +255,9 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 		core.Meter(windows.TickOf(core.now())) // the rates of a new pipeline include its first records
 	}
 	updated, err := core.UseReferences(plans.references)
+	if err == nil && changed {
+		err = core.BeginChains()
+	}
 	core.publishReport()
 	return core.switchTwins() || changed || adopted || updated, err
 }
@@ -310,6 +325,9 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		Partitions: partitions, Shuffles: rn.topics.Shuffles[:], ShufflePartitions: rn.Group.Partitions, Merges: rn.isShuffle(s.topic),
 		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
 		Functions: engine, PieceBytes: pieceBytes, Deleted: s.lacks, Births: rn.birthStore(s.topic, p),
+		Guide: func(run pipelines.Run, first *sql.Query, into string) pipelines.Guidance {
+			return c.guide(run, first, into)
+		},
 		Pause: func(mayCommit bool) error { return c.pauseIn(r.Pause, mayCommit) },
 	}, 0)}
 	engine.core = c

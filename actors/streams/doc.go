@@ -9,6 +9,8 @@
 // course in the settings says which runs it has and which rows each run writes: see backfill.go and
 // handover.go here, and lanes.go in package pipelines.
 //
+// A pipeline that reads the windows of another pipeline follows that writer's progress: see chains.go.
+//
 // A pipeline that cannot run is listed with the reason, and does not affect other pipelines.
 // Running pipelines keep their open windows while the log is unreachable or a topic is missing.
 package streams

@@ -35,6 +35,7 @@ func TestNewerRulesNameAReferenceWhoseTypesWouldChange(t *testing.T) {
 	})
 
 	rn := &Runner{references: references.New(references.Options{Settings: s, Log: log, Now: time.Now})}
+	rn.chains.Store(&chains{})
 	d := pipelines.Definition{Name: "p", References: pipeline.ReferencesOf(pipeline.Reference{Name: "r", File: "r.csv"})}
 	for _, c := range []struct {
 		rules windows.Rules

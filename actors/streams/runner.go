@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/actors/references"
@@ -33,6 +34,8 @@ type Options struct {
 	Twins    *twinfeed.Keeper
 	// Enrichments returns those of the built-in endpoint in the node's routing.
 	Enrichments func() []twinhistory.Enrichment
+	// Routing returns the node's routing.
+	Routing func() *devices.RoutingPlan
 	// CurrentTwin reads the twin of a device or module, for dry runs.
 	CurrentTwin func(context.Context, device.Ref) (device.Document, error)
 	// StateBudget is how many bytes of window state are held in memory.
@@ -70,6 +73,10 @@ type Runner struct {
 	reconciled atomic.Uint64                 // version of the settings that the sources have been given
 	warned     map[pipelines.Definition]bool // whose warnings were logged; only Reconcile uses it
 
+	chains      atomic.Pointer[chains]
+	chainsFound chan struct{} // wakes FollowChains
+	published   sync.Map      // int64 by topic: see NotePublished
+
 	rules atomic.Uint32 // version of the rules that the settings name
 
 	mu            sync.Mutex         // guards the following; nothing blocks while it is held
@@ -81,14 +88,16 @@ type Runner struct {
 
 // New returns a runner whose cores end with ctx.
 func New(ctx context.Context, o Options) *Runner {
-	return &Runner{
+	rn := &Runner{
 		Options: o, log: o.Group.Log, topics: o.Group.Topics, budget: windows.NewBudget(o.StateBudget),
 		metrics: newMetrics(o.Registerer, o.Group.Now), ctx: ctx, alarmRules: settings.NewAlarmRules(o.Settings),
 		references: references.New(references.Options{Settings: o.Settings, Log: o.Group.Log, Now: o.Group.Now, Logger: o.Group.Logger, Registerer: o.Registerer}),
 		sampling:   o.Pools.New(share.Options{Name: "field-samples", What: "samples of a topic's fields", Size: maxSampling, Reserved: 1}),
 		sources:    map[string]*source{}, setupErrors: map[string]string{},
-		functions: udf.NewEngine(),
+		functions: udf.NewEngine(), chainsFound: make(chan struct{}, 1),
 	}
+	rn.chains.Store(&chains{})
+	return rn
 }
 
 // Close prevents that more cores start: nobody would wait for their end.
@@ -116,6 +125,7 @@ func (rn *Runner) Reconcile(ctx context.Context) error {
 	wanted := map[string][]pipelines.Definition{}
 	running := rn.running()
 	rn.compiled.retain(defs)
+	rn.findChains(runs)
 	there := map[string]bool{}   // topics of results
 	widths := map[string]int32{} // of sources
 	list := rn.prepare(ctx, defs, false)

@@ -137,7 +137,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		s.Sources = append(s.Sources, t.shuffle.Name)
 	}
 	course := rn.Settings.Course(d.Name)
-	s.Warnings = slices.Concat(s.Warnings, gapWarnings(&course, rn.Group.Now()))
+	s.Warnings = slices.Concat(s.Warnings, gapWarnings(&course, rn.Group.Now()), rn.chainWarnings(&d, t.plans[0]))
 	s.Handover, s.Backfilled = handoverOf(&course), !course.Backfilled.IsZero()
 	if s.Cause != "" {
 		s.State = "waiting"
@@ -165,6 +165,9 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 				p.Figures = r.Pipelines[f]
 				s.Affected.Merge(r.Remarks[d.Name])
 				running++
+			}
+			if r.Foreign {
+				s.Warnings = withWarning(s.Warnings, rn.foreignWarning(&d, t.plans[0], src.topic))
 			}
 			for topic, cause := range r.Refused {
 				if t.writes(topic) {

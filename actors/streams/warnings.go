@@ -78,5 +78,5 @@ func (rn *Runner) dryRunWarnings(ctx context.Context, d pipelines.Definition) []
 	if err != nil {
 		return nil
 	}
-	return slices.Concat(pipelines.Warnings(&d, queries), rn.unknownFields(ctx, &d, queries, Samples{}))
+	return slices.Concat(pipelines.Warnings(&d, queries), rn.chainWarnings(&d, queries), rn.unknownFields(ctx, &d, queries, Samples{}))
 }

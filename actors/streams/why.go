@@ -35,6 +35,7 @@ func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pip
 			continue
 		}
 		w := rn.whyOf(ctx, &s, q, &explain{Pipeline: name, Key: key, WindowEnd: at, Subject: &subject})
+		rn.explainChains(ctx, &w, &s, root)
 		if q.Waiting().Kind == sql.WaitsForOrder { // These come last, so that they do not displace a window.
 			analytic = append(analytic, w)
 			continue
@@ -54,7 +55,11 @@ func (rn *Runner) Why(ctx context.Context, name, key string, end time.Time) (pip
 		all = append(all, w)
 	}
 	if all = append(all, analytic...); len(all) == 0 {
-		return rn.whyOf(ctx, &s, queries[0], &explain{Pipeline: name, Key: key, WindowEnd: at}), nil
+		w := rn.whyOf(ctx, &s, queries[0], &explain{Pipeline: name, Key: key, WindowEnd: at})
+		if queries[0].KeepsState() {
+			rn.explainChains(ctx, &w, &s, queries[0])
+		}
+		return w, nil
 	}
 	for _, w := range all[1:] {
 		all[0].Text += "\n" + w.Text

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	core "github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/forward"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -23,14 +23,13 @@ func pipelineName(module string) string {
 	return "module." + module[:40] + "." + hashOf([]byte(module))[:16]
 }
 
-// outputPrefix begins the names of the output topics of all modules.
-func outputPrefix(hub string) string { return eventlog.HubTopic(hub, "edge-output.") }
-
-func outputTopic(hub, module, output string) string { return outputPrefix(hub) + module + "." + output }
+func outputTopic(hub, module, output string) string {
+	return streams.ModuleOutputPrefix(hub) + module + "." + output
+}
 
 // outputOf is the reverse of outputTopic. The name of a module has no dot.
 func outputOf(hub, topic string) (module, output string, ok bool) {
-	if rest, ok := strings.CutPrefix(topic, outputPrefix(hub)); ok {
+	if rest, ok := strings.CutPrefix(topic, streams.ModuleOutputPrefix(hub)); ok {
 		return strings.Cut(rest, ".")
 	}
 	return "", "", false

@@ -90,6 +90,7 @@ func (p *publisher) publish(ctx context.Context) error {
 	}
 	tail := log.NewTail(info, 0, position)
 	defer tail.Close()
+	defer p.d.o.Runner.NotePublished(p.topic, 0) // the topic may be deleted and created again
 	for undeleted := deleteAfter; ; {
 		b, err := tail.Read(ctx, batchRows, batchBytes)
 		if err != nil {
@@ -103,6 +104,8 @@ func (p *publisher) publish(ctx context.Context) error {
 				undeleted = 0 // after a failure, the next batch tries again
 			}
 		}
+		position = max(position, b.Next)
+		p.d.o.Runner.NotePublished(p.topic, position)
 		if moved := tail.Moved(); moved != nil {
 			select {
 			case <-moved:

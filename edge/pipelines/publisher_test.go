@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/gemello/gemello/actors/registry"
+	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
@@ -60,7 +61,7 @@ func TestEachRowIsPublishedOnce(t *testing.T) {
 	defer term.Close()
 	check(term.Commit(t.Context(), rows))
 
-	d := New(Options{Log: log, Hub: "h"})
+	d := New(Options{Runner: &streams.Runner{}, Log: log, Hub: "h"})
 	random := rand.New(rand.NewPCG(3, 4))
 	var got []string
 	var lastBag string

@@ -18,6 +18,8 @@ const (
 	JournalRules        JournalKind = 10 // Payload is the version of the rules from here on
 	JournalIdleOf       JournalKind = 11 // the idle clock of the pipelines that Payload names moved to Time
 	JournalReference    JournalKind = 12 // Payload names a version of reference data that holds from here on
+	JournalChain        JournalKind = 13 // the pipeline that Payload names follows a writer, which has reached Time
+	JournalUnchain      JournalKind = 14 // that pipeline follows the clock again, from Time on
 )
 
 // The greatest kinds of the versions of a journal record.
@@ -26,6 +28,7 @@ const (
 	journalKindMax2 = JournalGuard
 	journalKindMax3 = JournalIdleOf
 	journalKindMax4 = JournalReference
+	journalKindMax5 = JournalUnchain
 )
 
 // JournalEntry is one input of a core that is not in its input partition.
@@ -43,6 +46,7 @@ const (
 	journalVersion2 = 2
 	journalVersion3 = 3
 	journalVersion4 = 4
+	journalVersion5 = 5
 	// journalMinBytes is the encoding of an entry that repeats its predecessor:
 	// three varints, the kind, an empty payload.
 	journalMinBytes = 5
@@ -76,6 +80,8 @@ func journalVersion(entries []JournalEntry) byte {
 		greatest = max(greatest, entries[i].Kind)
 	}
 	switch {
+	case greatest > journalKindMax4:
+		return journalVersion5
 	case greatest > journalKindMax3:
 		return journalVersion4
 	case greatest > journalKindMax2:
@@ -97,10 +103,10 @@ func DecodeJournal(b []byte, visit func(JournalEntry) error) error {
 }
 
 func scanJournal(b []byte, visit func(JournalEntry) error) error {
-	w := newDecoder("journal record", journalVersion4, b)
+	w := newDecoder("journal record", journalVersion5, b)
 	kindMax := journalKindMax1
 	if w.err == nil {
-		kindMax = [...]JournalKind{journalVersion1: journalKindMax1, journalVersion2: journalKindMax2, journalVersion3: journalKindMax3, journalVersion4: journalKindMax4}[b[0]]
+		kindMax = [...]JournalKind{journalVersion1: journalKindMax1, journalVersion2: journalKindMax2, journalVersion3: journalKindMax3, journalVersion4: journalKindMax4, journalVersion5: journalKindMax5}[b[0]]
 	}
 	var e JournalEntry
 	for n := w.count(journalMinBytes); n > 0; n-- {

@@ -61,7 +61,7 @@ func TestJournalRefusesEveryDamageBeforeTheFirstEntry(t *testing.T) {
 	body := good[:len(good)-crcSize]
 	refused("bytes too many under a right checksum", seal(append(bytes.Clone(body), 0), 0))
 	refused("bytes too few under a right checksum", seal(bytes.Clone(body[:len(body)-1]), 0))
-	refused("unknown kind", AppendJournal(nil, []JournalEntry{{Seq: 1, Kind: JournalGap}, {Seq: 2, Kind: journalKindMax4 + 1}}))
+	refused("unknown kind", AppendJournal(nil, []JournalEntry{{Seq: 1, Kind: JournalGap}, {Seq: 2, Kind: journalKindMax5 + 1}}))
 	old := AppendJournal(nil, []JournalEntry{{Seq: 1, Kind: JournalGuard}})
 	old[0] = 1
 	refused("kind of a newer version", seal(old[:len(old)-crcSize], 0))

@@ -81,7 +81,7 @@ func (c *compiler) query(s *selectStmt) {
 		q.fits = append(q.fits, c.compileExpr(x))
 	}
 	if s.from.timestamp != nil {
-		q.Timestamp = c.compileExpr(s.from.timestamp)
+		q.Timestamp, q.TimeColumn = c.compileExpr(s.from.timestamp), c.timeColumn(s.from.timestamp)
 		if len(s.from.over) == 0 {
 			c.follows(windows.Rules5, "an event time that is ahead of its arrival does not advance the watermark")
 		}

@@ -16,7 +16,8 @@ type Expr struct {
 	folded string    // likewise, with the case of columns folded and both readings of a correction
 	long   *longText // plan in full
 	code
-	cond func(*Env) tri // of WHERE and HAVING
+	cond    func(*Env) tri // of WHERE and HAVING
+	rowTime bool           // it is System.Timestamp()
 }
 
 // Eval gives the value of the expression. What went wrong is in env.Errors
@@ -55,6 +56,8 @@ type Query struct {
 
 	// Timestamp is the TIMESTAMP BY expression, nil if arrival time counts.
 	Timestamp *Expr
+	// TimeColumn is the field that TIMESTAMP BY names, or "" if the time is computed.
+	TimeColumn string
 	// Over are the keys that have timelines of their own (semantics 2.5).
 	Over []*Expr
 	// Where is the condition on records, nil if all pass.

@@ -46,6 +46,8 @@ func (c *Core) newPipelines(d Definition, from int64) ([]*pipeline, error) {
 			}
 			if s.to != nil && !s.merges {
 				p.idling.later, p.idling.peers = s.laterWindows(), senders[p.selectAt]
+			} else {
+				p.idling.peers = []string{p.id}
 			}
 			if err := p.open(); err != nil {
 				return nil, err
@@ -80,6 +82,7 @@ func (c *Core) runs(s *segment) bool {
 func (c *Core) newPipeline(d Definition, root *sql.Query, s *segment, from int64) (*pipeline, error) {
 	p := &pipeline{core: c, def: d, segment: s, graph: root.HasOperator(), from: from, fresh: true, told: windows.Unset}
 	p.idling.sent = windows.Unset
+	p.chain = chaining{into: root.Into, position: from, told: windows.Unset}
 	p.accepts = d.OnLate == "accept" || d.OnOutOfOrder == "accept"
 	if s.to != nil {
 		p.sender, p.exchange.keys = s.nodes[len(s.nodes)-1], s.to.nodes[0].KeyColumns

@@ -57,6 +57,9 @@ type Options struct {
 	// version. It is needed only for pipelines that have references.
 	Reference func(key string, id uint64) (*sql.Table, error)
 
+	// Guide is needed only for chains of pipelines.
+	Guide Guide
+
 	// Births is needed only for pipelines that read Sparkplug.
 	Births BirthStore
 
@@ -170,7 +173,7 @@ func (c *Core) rescan() {
 	c.stamps, c.sharing = false, sharing{alone: c.pipes}
 	c.formats, c.learns = formatsOf(c.pipes), slices.ContainsFunc(c.pipes, (*pipeline).readsSparkplug)
 	for _, p := range c.pipes {
-		c.stamps, p.duty = c.stamps || p.stamped(), c.duties[RunOf(&p.def)]
+		c.stamps, p.duty = c.stamps || p.def.Arrival == "read", c.duties[RunOf(&p.def)]
 	}
 	for _, l := range c.lanes {
 		c.stamps = c.stamps || l.def.Arrival == "read"
@@ -453,6 +456,9 @@ func (c *Core) Replay(e partition.Entry) error {
 	case partition.EntryIdleOf:
 		c.beginStep(e.Position, new(e))
 		return c.finishStep(c.idleOf(e))
+	case partition.EntryChain, partition.EntryUnchain:
+		c.beginStep(e.Position, new(e))
+		return c.finishStep(c.replayChain(e))
 	case partition.EntryReference:
 		return c.replayReference(e)
 	case partition.EntryRules:

@@ -17,6 +17,7 @@
 //     lost.
 //   - A lane holds a pipeline that is behind the others, because it was started in the past, was
 //     suspended or was edited. A [Duty] says which rows each run of an edited pipeline writes.
+//   - In a chain, a pipeline follows the progress of the pipeline whose rows it reads: see [Guidance].
 //   - A [Barrier] is the position from which the core uses a newer version of the rules that
 //     turn records into rows.
 //

@@ -120,7 +120,7 @@ func (p *pipeline) shown() (mark, arrival windows.Tick) {
 	if p.stamped() {
 		quiet = p.core.quietRead
 	}
-	if p.suspended || quiet == windows.Unset || quiet <= arrival {
+	if p.suspended || p.chained() || quiet == windows.Unset || quiet <= arrival {
 		return mark, arrival
 	}
 	if p.sender != nil && !p.stamped() && p.core.IdlesApart() && p.unfed() {

@@ -113,10 +113,13 @@ func dirtyGrid(a windows.Tick) windows.Tick {
 	return a - ((a%dirtyEvery)+dirtyEvery)%dirtyEvery
 }
 
-// due reports whether the arrival clock at a would close a window, emit a
-// revision, or pass a slice that the merging cores must hear of.
-func (p *pipeline) due(a windows.Tick) bool {
-	return p.closes(a) || p.sender != nil && !p.suspended && a > p.timeline.Arrival() && p.passed(a-p.lateness()) > p.told
+// due reports whether the idle clock at a is a reason to advance.
+func (p *pipeline) due(a windows.Tick) bool { return !p.chained() && p.dueAt(a) }
+
+// dueAt reports whether the arrival clock at a would close a window, emit a
+// revision, or pass a slice that the merging cores must hear of, or a watermark that a chain awaits.
+func (p *pipeline) dueAt(a windows.Tick) bool {
+	return p.closes(a) || p.reachesAwaited(a) || p.sender != nil && !p.suspended && a > p.timeline.Arrival() && p.passed(a-p.lateness()) > p.told
 }
 
 // closes reports whether the arrival clock at a would close a window, make another stage emit or

@@ -82,7 +82,7 @@ func (c *Core) inForce(g windows.Guard, position int64) {
 	c.guard.now = g
 	for _, p := range c.pipes {
 		// Earlier looks were taken as often as other pipelines needed them.
-		if p.reads(position) && position >= p.born {
+		if p.reads(position) && position >= p.born && !p.chained() {
 			p.timeline.SetGuard(g)
 		}
 	}
@@ -100,7 +100,7 @@ func (c *Core) Arrival() windows.Tick {
 	look := func(p *pipeline) {
 		a := p.timeline.Arrival()
 		switch {
-		case p.suspended || p.stamped() || a == windows.Unset:
+		case p.suspended || p.stamped() || p.chained() || a == windows.Unset:
 		case p.def.Early < early:
 			arrival, early = a, p.def.Early
 		case p.def.Early == early:

@@ -41,7 +41,8 @@ import (
 //
 //   - Each step is journaled with the pipelines that take it. Nothing in idling is needed for a
 //     replay, so nothing in it is saved.
-//   - No pipeline's clock depends on the clocks or windows of another query.
+//   - No pipeline's clock depends on the clocks or windows of another query, except in a chain. There
+//     a watermark that a reader awaits counts like the end of a slice (see [Guidance]).
 //   - Following never raises a watermark above the greatest watermark of the other partitions.
 //
 // Why not have the merging core ignore silent partitions: the first records of such a partition
@@ -91,7 +92,7 @@ func (c *Core) noteArrival(r *partition.Record) {
 func (c *Core) resumeArrival() {
 	least := windows.Unlimited
 	for _, p := range c.pipes {
-		if !p.suspended && !p.stamped() {
+		if !p.suspended && !p.stamped() && !p.chained() {
 			least = min(least, p.timeline.Arrival())
 		}
 	}
@@ -109,11 +110,11 @@ func (c *Core) TickApart(idle, wall windows.Tick, peers Peers) error {
 		if c.rose {
 			p.idling.ahead = 0
 		}
-		if len(p.stages) == 0 && p.sender == nil || p.stamped() || !p.reads(c.position) {
+		if len(p.stages) == 0 && p.sender == nil && p.chain.awaited == nil || p.chained() || p.stamped() || !p.reads(c.position) {
 			continue
 		}
 		to := p.idleClock(idle, wall)
-		if !p.closes(to) {
+		if !p.closes(to) && !p.reachesAwaited(to) {
 			to = max(p.closingMerged(to), p.following(to, wall, peers))
 		}
 		if to == windows.Unset {
@@ -232,7 +233,7 @@ func (p *pipeline) closingMerged(a windows.Tick) windows.Tick {
 // following returns the arrival clock that a sender moves to so that it does not hold up other
 // partitions, or Unset if it stays. own is its idle clock.
 func (p *pipeline) following(own, wall windows.Tick, peers Peers) windows.Tick {
-	if p.sender == nil {
+	if p.sender == nil && !p.awaits(p.timeline.Watermark(nil), windows.MaxTick) {
 		return windows.Unset
 	}
 	s := &p.idling
@@ -254,7 +255,7 @@ func (p *pipeline) following(own, wall windows.Tick, peers Peers) windows.Tick {
 	case waits && own >= wall-settleTime: // its records are live, so no backfill is due here
 		to = min(own, target+late)
 	case waits:
-	case p.passed(target) <= p.passed(mark):
+	case !p.holdsUp(mark, target):
 		if p.holdsUpUnion(mark, target) {
 			to = min(max(own, lead.idle), wall)
 		}
@@ -263,7 +264,7 @@ func (p *pipeline) following(own, wall windows.Tick, peers Peers) windows.Tick {
 	default:
 		to = min(max(own, lead.idle), wall, target+late)
 	}
-	if to == windows.Unset || p.passed(to-late) <= p.passed(mark) {
+	if to == windows.Unset || !p.holdsUp(mark, to-late) {
 		return windows.Unset
 	}
 	return to

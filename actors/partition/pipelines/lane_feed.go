@@ -89,7 +89,7 @@ func (l *lane) reach(offset int64) error {
 		for _, p := range c.pipes {
 			at := l.clocks[slices.IndexFunc(l.clocks, func(at Clock) bool { return at.ID == p.id })].Clocks.Arrival
 			if at != windows.Unset && at > p.timeline.Arrival() {
-				if err := p.advance(at); err != nil {
+				if err := p.moveClock(at); err != nil {
 					return err
 				}
 			}

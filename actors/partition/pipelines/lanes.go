@@ -102,7 +102,11 @@ func (c *Core) newLane(d Definition, from int64) (*lane, error) {
 	}
 	l := &lane{main: c, def: d, position: min(from, c.position), reached: windows.Unset}
 	for _, p := range pipes {
-		l.clocks = append(l.clocks, Clock{ID: p.id, From: from, Clocks: unset, Rewind: l.position, RewindAt: unset, Lane: Lane{Used: true, Born: c.position}})
+		first := unset
+		if p.guidance().Chained {
+			first.Guard = windows.ChainGuard()
+		}
+		l.clocks = append(l.clocks, Clock{ID: p.id, From: from, Clocks: first, Rewind: l.position, RewindAt: first, Lane: Lane{Used: true, Born: c.position}})
 	}
 	return l, l.open()
 }
@@ -219,7 +223,7 @@ func (p *pipeline) reached() windows.Tick {
 		w = max(w, p.tally.reached)
 	}
 	newest := p.timeline.Newest()
-	if p.limitsLeads() && p.direct != nil && p.horizon == nil {
+	if p.limitsLeads() && !p.chained() && p.direct != nil && p.horizon == nil {
 		// A record from a fast clock waits in its window, and must not delay an edit.
 		newest = min(newest, p.timeline.Watermark(nil)+p.def.OutOfOrder)
 	}

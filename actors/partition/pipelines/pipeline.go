@@ -74,6 +74,7 @@ type pipeline struct {
 	upstreams []upstream   // by partition of the source, where it merges
 
 	idling idling // over timestamps of producers
+	chain  chaining
 
 	depends int64 // oldest record that the current rows come from: see hopping.Stage
 
@@ -143,6 +144,9 @@ func (p *pipeline) apply(r *partition.Record) error {
 		if err := p.revise(arrival); err != nil {
 			return err
 		}
+	}
+	if p.timeline.Chained() && !r.Plain { // the writer has applied its own early policy
+		arrival = max(arrival, event)
 	}
 	ts, v := p.timeline.Admit(over, event, arrival)
 	count(&p.figures, r, v)
@@ -271,10 +275,17 @@ func (p *pipeline) pass(r *partition.Record) error {
 	return p.advance(p.arrival(r))
 }
 
-// advance moves the arrival clock.
+// advance moves the arrival clock, unless the pipeline follows a writer.
 func (p *pipeline) advance(a windows.Tick) error {
+	if p.chained() {
+		return nil
+	}
+	return p.moveClock(a)
+}
+
+func (p *pipeline) moveClock(a windows.Tick) error {
 	if p.untracked() {
-		return p.tracked(func() error { return p.advance(a) })
+		return p.tracked(func() error { return p.moveClock(a) })
 	}
 	if err := p.revise(a); err != nil {
 		return err
@@ -289,7 +300,7 @@ func (p *pipeline) reads(offset int64) bool {
 }
 
 // stamped reports whether a record's arrival is when it was first read.
-func (p *pipeline) stamped() bool { return p.def.Arrival == "read" }
+func (p *pipeline) stamped() bool { return p.def.Arrival == "read" && !p.chained() }
 
 // arrival is the arrival of a record for this pipeline.
 func (p *pipeline) arrival(r *partition.Record) windows.Tick {

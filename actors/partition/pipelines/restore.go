@@ -208,7 +208,7 @@ func (c *Core) restore(defs []Definition, version uint64, checkpoint []Clock, fi
 			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 		}
 		p.resumeIdling(at.Clocks)
-		if g := p.timeline.Clocks().Guard; g != (windows.Guard{}) {
+		if g := p.timeline.Clocks().Guard; g != (windows.Guard{}) && !p.chained() {
 			c.guard.now = g
 		}
 		c.pipes = append(c.pipes, p)
@@ -232,6 +232,9 @@ func (c *Core) Check(checkpoint []Clock) error {
 	suppressed := c.suppressed
 	c.suppressed = true
 	err := c.passDue(c.position)
+	if err == nil {
+		err = c.reachChains(checkpoint)
+	}
 	if c.births.checked = true; suppressed { // the owner deletes these births from the topic
 		c.forgetBirths(checkpoint)
 	}

@@ -57,7 +57,6 @@ func (r *rewinder) point(oldest int64, open bool, position int64, now windows.Cl
 		}
 		if len(r.marks) > 0 && r.marks[n].offset < at.offset {
 			at = r.marks[n]
-			at.clocks.Newest = windows.Unset
 		}
 	}
 	r.marks = append(r.marks[:0], r.marks[n:]...)

@@ -180,10 +180,10 @@ func (p *pipeline) tell() {
 	}
 	w := p.timeline.Watermark(nil)
 	passed := p.passed(w)
-	if passed <= p.told {
+	if passed <= p.told && !p.awaits(p.chain.told, w) {
 		return
 	}
-	p.told = passed
+	p.told, p.chain.told = passed, w
 	e := p.core.effects
 	topic := e.Topic(p.shuffleTopic())
 	s := p.shuffled(shuffleWatermark, w)

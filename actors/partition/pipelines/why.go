@@ -141,6 +141,8 @@ func (p *pipeline) whyWindow(say func(string, ...any), w *Why, q *sql.Query, clo
 		after = 1
 	}
 	switch {
+	case end == 0 && w.Mark == windows.Unset && clocks.Newest != windows.Unset: // its writer has no watermark yet
+		end = window.FirstEnd(clocks.Newest)
 	case end == 0 && clocks.Arrival == windows.Unset:
 		say("Partition %d has not read any record yet, so no window is open.", w.Partition)
 		return
@@ -208,6 +210,10 @@ func (p *pipeline) hold(say func(string, ...any), w *Why, clocks windows.Clocks,
 		default:
 			say("The %s is waiting for %s, whose last reported watermark is %s. That watermark advances with new records, or with the clock while the partition is idle.", what, last, instant(least))
 		}
+		return
+	}
+	if p.chained() {
+		say("The watermark follows the progress of the pipeline that writes %s.", p.core.o.Source)
 		return
 	}
 	if clocks.Arrival == windows.Unset {

@@ -45,6 +45,8 @@ type Options struct {
 	// InOrder applies the records of each source in the order of their event times, so that
 	// no policy finds one late. Their arrivals must be unset.
 	InOrder bool
+	// Chains are the sources that other pipelines write.
+	Chains []Chain
 	// Until is how far the clock runs after the last record; what is open then gives no rows.
 	// 0: until all windows have closed.
 	Until windows.Tick
@@ -91,12 +93,13 @@ func RunContext(ctx context.Context, o Options) (*Result, error) {
 	if o.MaxRows == 0 {
 		o.MaxRows = DefaultMaxRows
 	}
-	sources, merging, queries, err := assemble(&o.Definition, o.Partitions, o.Functions)
+	clock := new(windows.Unset)
+	sources, merging, queries, err := assemble(&o.Definition, o.Partitions, o.Functions, guide(o.Chains, clock))
 	if err != nil {
 		return nil, err
 	}
 	r := &run{
-		ctx: ctx, o: &o, sources: sources, merging: merging, spare: &partition.Effects{}, last: windows.MinTick,
+		ctx: ctx, o: &o, sources: sources, merging: merging, spare: &partition.Effects{}, last: windows.MinTick, clock: clock,
 		result: &Result{Outputs: map[string][]Row{}, sources: sources, queries: queries, definition: o.Definition.EnsureDefaults()},
 	}
 	for _, q := range queries {
@@ -141,6 +144,7 @@ type run struct {
 	applied int                // records
 	spare   *partition.Effects // for the core that is asked next
 	last    windows.Tick       // the newest arrival
+	clock   *windows.Tick      // of the newest tick
 	record  partition.Record   // that is applied
 	twins   map[sender][]byte  // that the cores have
 }
@@ -254,8 +258,12 @@ func (r *run) finish() error {
 
 // tick moves the clock of all cores, and reports whether any of them still has state.
 func (r *run) tick(clock windows.Tick) (open bool, err error) {
+	*r.clock = clock
 	for _, s := range r.sources {
 		for _, core := range s.cores {
+			if err := core.TickChains(clock); err != nil {
+				return false, err
+			}
 			if err := core.Tick(clock, clock); err != nil {
 				return false, err
 			}

@@ -1,0 +1,134 @@
+package streams
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/partition/trial"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/windows/sql"
+)
+
+// chainWarnings returns the warnings about the sources of a definition that other pipelines write.
+func (rn *Runner) chainWarnings(d *pipelines.Definition, queries []*sql.Query) (list []pipeline.Warning) {
+	if d.Rules.OrNewest() < windows.Rules5 {
+		return nil
+	}
+	c := rn.chains.Load()
+	for _, l := range c.linksOf(d, queries) {
+		if w := &l.writer.def; l.obstacle != "" {
+			list = withWarning(list, clockDecides(w.Name, l.leaf.Source, l.obstacle))
+		} else if w.OnLate == "accept" || w.OnOutOfOrder == "accept" {
+			list = withWarning(list, fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
+				"and this pipeline counts each revision as another row; remove GRACE and accept from the writer, and raise its settings late and out_of_order instead", w.Name, l.leaf.Source))
+		}
+	}
+	for _, leaf := range sql.Leaves(queries) {
+		if leaf.TimeColumn == "" || leaf.FromDevices || len(c.writersOf(leaf)) > 0 {
+			continue
+		}
+		if writer := cmp.Or(c.former[leaf.Source], rn.Settings.Course(d.Name).DeletedWriters[leaf.Source]); writer != "" {
+			list = withWarning(list, clockDecides(writer, leaf.Source, "that writer was deleted or has another output; apply the writer again, or delete this pipeline"))
+		}
+	}
+	return list
+}
+
+// foreignWarning returns the warning about another producer on a topic that a pipeline would follow, or "".
+func (rn *Runner) foreignWarning(d *pipelines.Definition, queries []*sql.Query, topic string) string {
+	for _, l := range rn.chains.Load().followedBy(d, queries) {
+		if l.leaf.Source == topic && d.Rules.OrNewest() >= windows.Rules5 {
+			return clockDecides(l.writer.def.Name, topic, "the topic also has other writers, such as a Kafka client; give the client its own topic")
+		}
+	}
+	return ""
+}
+
+func clockDecides(writer, topic, cause string) string {
+	return fmt.Sprintf("rows of topic %s may be late or counted in the wrong window, because the clock decides instead of the progress of the pipeline %q: %s", topic, writer, cause)
+}
+
+// withWarning returns the warnings with a text, unless the text is empty or among them.
+func withWarning(list []pipeline.Warning, text string) []pipeline.Warning {
+	if w := (pipeline.Warning{Kind: pipeline.SourceWarning, Message: text}); text != "" && !slices.Contains(list, w) {
+		return append(list, w)
+	}
+	return list
+}
+
+// noteDeletedWriter returns the settings by which the readers of a pipeline remember its deletion.
+// values are the settings of a transaction.
+func (rn *Runner) noteDeletedWriter(writer string, values map[string][]byte) (entries []settings.Entry, err error) {
+	byReader := map[string]map[string]string{}
+	for _, o := range rn.chains.Load().readers {
+		for _, f := range o.feeds {
+			if name := o.def.Name; f.writers[0].Name == writer && name != writer && values[settings.Pipeline+name] != nil {
+				if byReader[name] == nil {
+					byReader[name] = map[string]string{}
+				}
+				byReader[name][f.topic] = writer
+			}
+		}
+	}
+	for name, topics := range byReader {
+		course, err := settings.ParseCourse(name, values[settings.PipelineCourse+name])
+		if err != nil {
+			return nil, err
+		}
+		if course.DeletedWriters == nil {
+			course.DeletedWriters = map[string]string{}
+		}
+		maps.Copy(course.DeletedWriters, topics)
+		e, err := course.Entry(name)
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, e)
+	}
+	return entries, nil
+}
+
+// explainChains adds to the explanation of an open window which writers a query waits for.
+func (rn *Runner) explainChains(ctx context.Context, w *pipelines.Why, s *Status, root *sql.Query) {
+	if w.Closed || s.Definition.Rules.OrNewest() < windows.Rules5 {
+		return
+	}
+	for _, l := range rn.chains.Load().followedBy(&s.Definition, root.Parts()) {
+		if slices.Contains(pipeline.Texts(s.Warnings), rn.foreignWarning(&s.Definition, root.Parts(), l.leaf.Source)) {
+			continue
+		}
+		name, writer := l.writer.def.Name, rn.pipelineStatus(ctx, l.writer.def, reports{})
+		if writer.Cause != "" {
+			writer.State += " (" + writer.Cause + ")"
+		}
+		text := fmt.Sprintf("The pipeline waits for the pipeline %q, which writes topic %s and is %s. Run \"gemello pipeline why %s\" to see what that writer waits for.\n",
+			name, l.leaf.Source, writer.State, name)
+		if !strings.Contains(w.Text, text) {
+			w.Text += text
+		}
+	}
+}
+
+// chainsOfTrial returns the inputs of a dry run that follow a writer. It must be called before their
+// records are read. No reader may be running, so the writer's idle clocks count instead of its checkpoints.
+func (rn *Runner) chainsOfTrial(ctx context.Context, d *pipelines.Definition, queries []*sql.Query) (list []trial.Chain) {
+	seen := reports{}
+	for _, l := range rn.chains.Load().followedBy(d, queries) {
+		writer, until := rn.pipelineStatus(ctx, l.writer.def, seen), windows.MaxTick
+		for i := range writer.Partitions {
+			p := &writer.Partitions[i]
+			if idle := writer.State == "running" && p.Lag == 0 && p.Figures.OpenWindows == 0; !idle || !p.Merges && p.Figures.In > 0 {
+				until = min(until, p.Figures.Watermark)
+			}
+		}
+		list = append(list, trial.Chain{Source: l.leaf.Source, Column: l.leaf.TimeColumn, Until: until})
+	}
+	return list
+}

@@ -1,0 +1,68 @@
+package sql
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// timeColumn returns the top-level payload field that an expression reads as a time, or "" if the
+// expression does anything else.
+func (c *compiler) timeColumn(x expr) string {
+	switch x := released(x).(type) {
+	case *castExpr:
+		if x.typ == windows.Datetime {
+			return c.timeColumn(x.x)
+		}
+	case *columnRef:
+		if f, err := c.resolve(x); err == nil && x.apply == 0 && len(f.path) == 1 {
+			return f.path[0]
+		}
+	}
+	return ""
+}
+
+// HasWindowEnd reports whether an output column holds the time of each row, and whether that time
+// comes from the end of a window. chained reports whether the event times of a leaf are such ends.
+func (q *Query) HasWindowEnd(column string, chained func(leaf *Query) bool) bool {
+	at := slices.IndexFunc(q.outputs, func(o output) bool { return o.name == column })
+	if at < 0 {
+		at = slices.IndexFunc(q.outputs, func(o output) bool { return equalNames(o.name, column) })
+	}
+	if at >= 0 {
+		return q.isWindowEnd(at, chained)
+	}
+	copies := slices.ContainsFunc(q.outputs, func(o output) bool { return o.star && o.expr == nil })
+	return copies && q.IsLeaf() && equalNames(q.TimeColumn, column) && chained(q)
+}
+
+func (q *Query) isWindowEnd(at int, chained func(leaf *Query) bool) bool {
+	if q.Inputs != nil {
+		_, joins := q.Operator.(*Join) // a pair has the time of its later row
+		return !joins && !slices.ContainsFunc(q.Inputs, func(in Input) bool { return !in.Query.isWindowEnd(at, chained) })
+	}
+	if at >= len(q.outputs) || q.outputs[at].star {
+		return false
+	}
+	switch x := q.outputs[at].expr; {
+	case x.rowTime:
+		return slices.ContainsFunc(q.Nodes(), func(n *Query) bool { return n.Window != nil || n.IsLeaf() && chained(n) })
+	case q.Window != nil:
+		return false
+	case q.Input != nil:
+		return x.input > 0 && q.Input.isWindowEnd(x.input-1, chained)
+	default:
+		return x.column > 0 && slices.EqualFunc(q.fields[x.column-1].path, []string{q.TimeColumn}, equalNames) && chained(q)
+	}
+}
+
+// isRowTime reports whether an expression is the time of its row.
+func isRowTime(x expr) bool {
+	switch x := released(x).(type) {
+	case *castExpr:
+		return x.typ == windows.Datetime && isRowTime(x.x)
+	case *call:
+		return x.name == "System.Timestamp" || x.name == "System.WindowEnd"
+	}
+	return false
+}
