@@ -35,14 +35,14 @@ func (rn *Runner) logWarnings(defs []pipelines.Definition, list []prepared) {
 type Samples map[pipeline.Payload]map[string]*fields.Sample
 
 // UnknownFields returns warnings about the fields that a pipeline reads and that the recent records
-// of its sources lack, and about recent records that the pipeline cannot read.
-// It gives none for a source that can't be read in time.
+// of its sources lack, about recent records that the pipeline cannot read, and about a retention that
+// is too short. It gives none for a source that can't be read in time.
 func (rn *Runner) UnknownFields(ctx context.Context, d pipelines.Definition, samples Samples) []pipeline.Warning {
 	queries, err := rn.compile(&d, true)
 	if err != nil {
 		return nil
 	}
-	list := rn.unknownFields(ctx, &d, queries, samples)
+	list := append(SourceWarnings(rn.retentionWarnings(ctx, queries)), rn.unknownFields(ctx, &d, queries, samples)...)
 	if d.Decoder != "" { // a decoder also fails when the sample has used up its time
 		return list
 	}
