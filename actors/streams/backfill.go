@@ -79,14 +79,6 @@ func (t *pipelineTopics) sourceTopics() (topics []string) {
 	return topics
 }
 
-// fixedWindow returns the window on whose edges all rows of a query lie, or nil.
-func fixedWindow(q *sql.Query) *windows.Window {
-	if q.Operator != nil {
-		return nil // a sliding or session window
-	}
-	return q.Window
-}
-
 // oldestNeeded returns the time after which records can affect the rows that are later than after.
 func oldestNeeded(queries []*sql.Query, after windows.Tick) windows.Tick {
 	if after <= windows.MinTick {
@@ -95,7 +87,7 @@ func oldestNeeded(queries []*sql.Query, after windows.Tick) windows.Tick {
 	oldest := after
 	for _, q := range queries {
 		first := after
-		if w := fixedWindow(q); w != nil {
+		if w := q.FixedWindow(); w != nil {
 			first = w.FirstEnd(after + 1)
 		}
 		oldest = min(oldest, first-q.Lookback())

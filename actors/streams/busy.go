@@ -37,6 +37,10 @@ const reportTimeout = time.Second
 func (c *pipelinesCore) publishReport() *report {
 	var f partition.Figures
 	c.Report(&f)
+	if c.Paused() { // the host does not look at the core until the step ends
+		c.load.behind = true
+		c.load.observe(c.now(), f.Pipelines, true)
+	}
 	c.load.mark(f.Pipelines)
 	r := &report{Pipelines: f.Pipelines, Starts: c.Starts(), Skipped: maps.Clone(c.skipped.byName), Behind: c.Behind(), Follows: new(uint64)}
 	r.Remarks = c.Remarks(windows.TickOf(c.now()))

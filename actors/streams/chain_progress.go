@@ -227,7 +227,7 @@ func rowWindow(q *sql.Query) *windows.Window {
 	for q.Window == nil && len(q.Reads()) == 1 && (q.Operator == nil || q.Operator.Delay() == 0) {
 		q = q.Reads()[0].Query
 	}
-	return fixedWindow(q)
+	return q.FixedWindow()
 }
 
 // newestInput returns the newest time that the pipeline of an output has read from the output's sources.

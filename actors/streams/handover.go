@@ -399,7 +399,7 @@ func longestLookback(queries []*sql.Query) (longest windows.Tick) {
 func lastRowTime(queries []*sql.Query, reached windows.Tick) windows.Tick {
 	last := windows.Unset
 	for _, q := range queries {
-		w := fixedWindow(q)
+		w := q.FixedWindow()
 		if w == nil || reached == windows.Unset {
 			return reached
 		}
@@ -413,7 +413,7 @@ func lastRowTime(queries []*sql.Query, reached windows.Tick) windows.Tick {
 // queries. It returns at if there is no such time within maxSwitchDelay of reached.
 func commonEdge(old, next []*sql.Query, at, reached windows.Tick) windows.Tick {
 	sameWindow := func(a, b *sql.Query) bool {
-		return reflect.DeepEqual(fixedWindow(a), fixedWindow(b))
+		return reflect.DeepEqual(a.FixedWindow(), b.FixedWindow())
 	}
 	if at == windows.Unset || slices.EqualFunc(old, next, sameWindow) {
 		return at
@@ -422,7 +422,7 @@ func commonEdge(old, next []*sql.Query, at, reached windows.Tick) windows.Tick {
 	for edge, round := at, 0; edge <= reached+maxSwitchDelay && round < maxRounds; round++ {
 		latest := edge
 		for _, q := range slices.Concat(old, next) {
-			if w := fixedWindow(q); w != nil {
+			if w := q.FixedWindow(); w != nil {
 				latest = max(latest, w.FirstEnd(edge))
 			}
 		}

@@ -88,14 +88,18 @@ func (m *loadMeter) mark(list []partition.PipelineFigures) {
 func (s *Status) slowsText() string {
 	var topics []string
 	percent, partitions := 0, int64(0)
+	advice := "make its functions or its query cheaper"
 	for i := range s.Partitions {
 		if p := &s.Partitions[i]; p.Figures.SlowsOthers > 0 {
 			topics, percent, partitions = append(topics, p.Source), max(percent, p.Figures.SlowsOthers), partitions+1
+			if p.Figures.HeldRows > p.Figures.In {
+				advice = "HOLD makes a row for every silent group in every window, so shorten HOLD, use a longer window or hop"
+			}
 		}
 	}
 	if partitions == 0 {
 		return ""
 	}
 	return fmt.Sprintf("this pipeline slows the other pipelines that read %s, because it takes up to %d%% of the processing time on %s; "+
-		"make its functions or its query cheaper, or let it read a separate topic", strings.Join(slices.Compact(topics), " and "), percent, plural(partitions, "partition"))
+		"%s, or let it read a separate topic", strings.Join(slices.Compact(topics), " and "), percent, plural(partitions, "partition"), advice)
 }

@@ -173,7 +173,7 @@ func (h *Held) add(row *stage.Row) error {
 	if h.side != Early {
 		g.records++
 		g.from, g.inRange = min(g.from, row.Time), true
-		if h.own > 0 {
+		if h.own > 0 || row.KeyFloats.Any() {
 			copy(h.row[:h.own], row.Values)
 			h.windows.AddFloats(nil, 0, row.Time, row.Key, row.KeyFloats, h.row)
 		}

@@ -54,6 +54,10 @@ type node struct {
 	refused bool // it has given a dead letter
 }
 
+// heldRowWork is the cost of a row that HOLD makes without a record, in units of RecordTime. It
+// counts even if HAVING or a later step keeps the row from the output.
+const heldRowWork = 4
+
 // Result takes a group of the node's window.
 func (n *node) Result(res *windows.Result) (err error) {
 	p := n.pipeline
@@ -64,6 +68,10 @@ func (n *node) Result(res *windows.Result) (err error) {
 	}
 	if err := p.work(); err != nil || p.deleted {
 		return err
+	}
+	if res.Records == 0 && n.query.Operator != nil {
+		p.figures.HeldRows++
+		p.figures.Work += heldRowWork
 	}
 	before := p.given()
 	switch {

@@ -116,6 +116,10 @@ func (c *Core) beginStep(position int64, tick *partition.Entry) {
 // midStep reports whether the caller runs within Options.Pause of this core.
 func (c *Core) midStep() bool { return c.pieces.core == c }
 
+// Paused reports whether the caller runs between two pieces of a long step, for which all
+// pipelines of the core wait.
+func (c *Core) Paused() bool { return c.midStep() }
+
 // finishStep ends the step that beginStep started. err is the outcome of the step.
 func (c *Core) finishStep(err error) error {
 	s := c.pieces

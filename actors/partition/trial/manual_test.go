@@ -75,6 +75,9 @@ func TestEveryFunctionHasAnExampleThatGivesTheResultShown(t *testing.T) {
 			if strings.HasPrefix(section, "Aggregates") {
 				query += " GROUP BY TumblingWindow(minute, 1)"
 			}
+			if strings.HasPrefix(section, "Aggregates over time") {
+				query = strings.Replace(query, " GROUP BY", " TIMESTAMP BY t GROUP BY", 1) + " HOLD Duration(second, 30)"
+			}
 			checkExample(t, query, "input", records, want)
 		}
 	}

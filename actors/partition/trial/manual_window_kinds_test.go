@@ -7,7 +7,11 @@ import (
 )
 
 func TestTheWindowExamplesGiveTheRowsShown(t *testing.T) {
-	page := referencePage(t, "sql-windows.md")
+	checkPage(t, referencePage(t, "sql-windows.md"))
+	checkPage(t, referencePage(t, "sql-time-series.md"))
+}
+
+func checkPage(t *testing.T, page string) {
 	examples := regexp.MustCompile("```sql\n([^`]*)```\n\n```json\n([^`]*)\n```").FindAllStringSubmatch(page, -1)
 	if n := strings.Count(page, "```sql"); n == 0 || n != len(examples) {
 		t.Errorf("%d of %d queries are followed by their rows", len(examples), n)

@@ -44,7 +44,7 @@ func (r *Result) Why(output string, row []byte) string {
 	return ""
 }
 
-// gathersRecords reports whether a sliding or session window gets one row for each record.
+// gathersRecords reports whether a window with an operator gets one row for each record.
 func gathersRecords(q *sql.Query) bool {
 	return q.Operator != nil && !slices.ContainsFunc(q.Input.Inputs, func(in sql.Input) bool {
 		return !in.Query.IsLeaf() || in.Query.Window != nil || in.Query.Applies()
@@ -65,13 +65,18 @@ func (r *Result) sourceOf(leaf *sql.Query) *source {
 
 func (r *Result) explain(q *sql.Query, key string, end windows.Tick) string {
 	var in, other, sources []string
-	changes := q.Operator == nil // a sliding window has a row only when it changes
+	hold, _ := q.Operator.(sql.Hold)
+	start, held, heldAt := q.Window.Start(end), "", windows.Unset
+	changes := q.FixedWindow() != nil // a sliding window has a row only when it changes
 	for _, leaf := range leavesOf(q) {
 		s := r.sourceOf(leaf)
 		var counted, others []string
 		s.follow(leaf, q, &r.definition, func(e *event) {
 			own, counts := inWindow(q.Window, e.own, end), inWindow(q.Window, e.time, end)
 			changes = changes || e.key == key && e.leftOut == "" && (e.time == end || e.time == end-q.Window.Size)
+			if e.key == key && e.leftOut == "" && !counts && e.time >= heldAt && e.time <= start && e.time+hold.Valid > start {
+				held, heldAt = fmt.Sprintf("; HOLD carries record %d (time %s) into the window", e.number, e.time), e.time
+			}
 			switch {
 			case e.key != key || !own && !counts:
 			case e.leftOut != "":
@@ -101,10 +106,11 @@ func (r *Result) explain(q *sql.Query, key string, end windows.Tick) string {
 	if len(in) > 0 {
 		first = fmt.Sprintf("%s contains %s", window, strings.Join(in, ", "))
 	}
+	first += held
 	switch {
 	case !changes:
 		first = fmt.Sprintf("no record enters or leaves %s at that time, so it has no row", window)
-	case (!q.Window.Regular() || q.InWindowList()) && q.Operator == nil && !isEnd(q.Window, end):
+	case (!q.Window.Regular() || q.InWindowList()) && q.FixedWindow() != nil && !isEnd(q.Window, end):
 		return fmt.Sprintf("no window ends at %s; the next one ends at %s", end, q.Window.FirstEnd(end))
 	}
 	if len(other) == 0 {

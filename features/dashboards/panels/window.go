@@ -43,8 +43,8 @@ type window struct {
 // windowOf returns nil unless the time column of a query is an edge of a tumbling window.
 func windowOf(q *pastquery.Query, timeColumn string) *window {
 	out := q.Outputs[0]
-	w, content := out.Window, out.ContentOf(timeColumn)
-	if len(q.Outputs) > 1 || w == nil || out.Total || out.Operator != nil || w.Size != w.Hop || w.StartInclusive ||
+	w, content := out.FixedWindow(), out.ContentOf(timeColumn)
+	if len(q.Outputs) > 1 || w == nil || out.Total || w.Size != w.Hop || w.StartInclusive ||
 		w.Size%windows.Millisecond != 0 || w.Offset%windows.Millisecond != 0 ||
 		content != sql.WindowStartContent && content != sql.WindowEndContent {
 		return nil

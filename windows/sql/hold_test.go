@@ -1,0 +1,84 @@
+package sql
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/windows"
+)
+
+const heldHourly = " TumblingWindow(hour, 1) HOLD Duration(hour, 2)"
+
+func TestHoldIsChecked(t *testing.T) {
+	const count, none = "SELECT COUNT(*) FROM s GROUP BY ", "<nil>"
+	for text, want := range map[string]string{
+		count + "Tumbling(second, 1) HOLD Duration(second, 10000) HAVING COUNT(*) = 0": none,
+		count + "Hopping(second, 60, 1) HOLD Duration(second, 10001)":                  "10001 hops",
+		count + "Tumbling(second, 1) HOLD Duration(second, 0)":                         "zero or negative",
+		count + "Sliding(second, 1) HOLD Duration(second, 1)":                          "cannot be used with SlidingWindow",
+		count + "System.Timestamp() HOLD Duration(second, 1)":                          "cannot be used with System.Timestamp",
+		count + heldHourly + " GRACE Duration(hour, 1)":                                "GRACE cannot be used with HOLD",
+		"SELECT a FROM s HOLD Duration(hour, 1)":                                       "HOLD requires GROUP BY",
+		"SELECT * FROM (" + count + "Tumbling(hour, 1)) x HOLD Duration(hour, 1)":      "HOLD requires GROUP BY",
+		"SELECT INCREASE(a) FROM s GROUP BY Tumbling(hour, 1)":                         "INCREASE needs HOLD",
+		"SELECT INCREASE(a) OVER (LIMIT DURATION(hour, 1)) FROM s":                     "INCREASE",
+		"SELECT INCREASE(nope(a)) FROM devices GROUP BY nope(b)," + heldHourly:         "unknown function",
+		"SELECT hold.increase time_avg, hold FROM devices hold":                        none,
+	} {
+		if _, err := Compile(text, Options{}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %s", text, err, want)
+		}
+	}
+	if _, err := Compile(count+heldHourly, Options{Rules: windows.Rules4}); !strings.Contains(fmt.Sprint(err), "until all nodes are upgraded") {
+		t.Errorf("with older rules: %v", err)
+	}
+}
+
+func TestGroupsThatMixDevicesAreRefusedWithAQueryThatCompiles(t *testing.T) {
+	const (
+		used = "SELECT INCREASE(e) FROM "
+		join = "SELECT INCREASE(d.e) FROM other o JOIN devices d ON o.id = d.deviceId AND DATEDIFF(second, o, d) BETWEEN 0 AND 5 "
+		lag  = "(SELECT *, LAG(e) OVER (PARTITION BY deviceId LIMIT DURATION(hour, 1)) AS before FROM devices) x "
+	)
+	for text, mixes := range map[string]bool{
+		used + "devices GROUP BY":                                                                            true,
+		used + "devices GROUP BY payload.deviceId,":                                                          true,
+		used + "devices WHERE deviceId IN ('a', 'b') GROUP BY":                                               true,
+		used + "devices WHERE deviceId = 'a' AND e > 0 GROUP BY":                                             false,
+		used + "devices GROUP BY site, DEVICEID,":                                                            false,
+		used + "devices GROUP BY IoTHub.ConnectionDeviceId,":                                                 false,
+		used + "devices GROUP BY CAST(deviceId AS nvarchar(max)),":                                           false,
+		used + "devices GROUP BY GetMetadataPropertyValue(devices, 'IoTHub.ConnectionDeviceId'),":            false,
+		used + "topic GROUP BY site,":                                                                        false,
+		used + "(SELECT deviceId AS id, e FROM devices) x GROUP BY id,":                                      false,
+		used + lag + "GROUP BY deviceId,":                                                                    false,
+		used + lag + "GROUP BY site,":                                                                        true,
+		used + "(SELECT site, SUM(e) AS e FROM devices GROUP BY site, Tumbling(minute, 1)) x GROUP BY site,": false,
+		used + "(SELECT site, deviceId, MAX(e) AS e FROM devices GROUP BY site, deviceId, Tumbling(minute, 1)) x GROUP BY site,": true,
+		join + "GROUP BY o.id,":       false,
+		join + "GROUP BY d.deviceId,": false,
+		"SELECT TIME_AVG(d.e) FROM devices d JOIN sites s ON d.deviceId = s.id GROUP BY s.site,":                                                 true,
+		"SELECT site, COUNT(*) FROM devices GROUP BY site,":                                                                                      false,
+		"SELECT $twin.tags.site, TIME_WHEN(p > 5) / 60, TIME_WHEN(p > 9) AS high INTO out FROM devices TIMESTAMP BY t GROUP BY $twin.tags.site,": true,
+	} {
+		o := Options{References: []string{"sites"}}
+		_, err := Compile(text+heldHourly, o)
+		_, advice, refused := strings.Cut(fmt.Sprint(err), "in a second step: ")
+		if refused {
+			_, err = Compile(advice, o)
+		}
+		if refused != mixes || err != nil {
+			t.Errorf("%s: refused %t, with the advice %q: %v", text, refused, advice, err)
+		}
+	}
+}
+
+func TestAnArrayOfReadingsWithOneTimeGetsAWarning(t *testing.T) {
+	for keys, want := range map[string]int{"deviceId,": 1, "deviceId, r.ArrayValue.channel,": 0} {
+		queries, err := Compile("SELECT TIME_AVG(r.ArrayValue.v) FROM devices CROSS APPLY GetArrayElements(list) AS r GROUP BY "+keys+heldHourly, Options{})
+		if err != nil || len(queries[0].Warnings) != want {
+			t.Errorf("GROUP BY %s: want %d warnings: %v", keys, want, err)
+		}
+	}
+}
