@@ -118,9 +118,10 @@ type PipelinePartition struct {
 	Keys        int64     `json:"keys"`
 	Late        int64     `json:"late"`
 	DeadLetters int64     `json:"deadLetters"`
-	KeyMismatch int64     `json:"keyMismatch"` // records with another key than their group's
-	StartOffset int64     `json:"startOffset"` // first offset that the pipeline reads
-	Skipped     int64     `json:"skipped"`     // records that were lost to it while it was suspended or behind
+	KeyMismatch int64     `json:"keyMismatch"`          // records with another key than their group's
+	Duplicates  int64     `json:"duplicates,omitempty"` // records that DEDUPLICATE BY has dropped
+	StartOffset int64     `json:"startOffset"`          // first offset that the pipeline reads
+	Skipped     int64     `json:"skipped"`              // records that were lost to it while it was suspended or behind
 }
 
 // Explanation is an answer for people, with the same facts for programs.

@@ -221,7 +221,7 @@ func apiPipeline(s *streams.Status) api.Pipeline {
 		one := api.PipelinePartition{
 			Source: pt.Source, Partition: pt.Partition, Offset: pt.Position, Lag: pt.Lag,
 			Watermark: instant(pt.Figures.Watermark), OpenWindows: int64(pt.Figures.OpenWindows), Keys: int64(pt.Figures.OpenKeys),
-			Late: pt.Figures.Late, DeadLetters: pt.Figures.DeadLetters, KeyMismatch: pt.Figures.KeyMismatch,
+			Late: pt.Figures.Late, DeadLetters: pt.Figures.DeadLetters, KeyMismatch: pt.Figures.KeyMismatch, Duplicates: pt.Figures.Duplicates,
 			StartOffset: pt.Start, Skipped: pt.Skipped.Total,
 		}
 		p.Skipped += one.Skipped

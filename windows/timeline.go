@@ -110,7 +110,7 @@ func (t *Timeline) Admit(key []byte, e, a Tick) (Tick, Verdict) {
 	}
 	c.newest = max(c.newest, ts)
 	switch p := &t.policy; {
-	case !p.Leads.Limited || t.mode != ByEvent:
+	case !p.Leads.Limited || t.mode != ByEvent && key != nil: // all records share the nil key
 		c.watermark = max(c.watermark, c.newest-p.OutOfOrder)
 	case e <= a:
 		c.watermark = max(c.watermark, ts-p.OutOfOrder)

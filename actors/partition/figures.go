@@ -52,6 +52,7 @@ type PipelineFigures struct {
 	Work        int64 // records that it has looked at itself: what the core's time is shared out by, with Out
 	Suspended   bool
 
+	Duplicates      int64 `json:",omitempty"` // records that DEDUPLICATE BY has dropped
 	GatewayAdjusted int64 `json:",omitempty"` // of Adjusted: messages that an edge gateway has forwarded
 	UnknownAliases  int64 `json:",omitempty"` // metrics of Sparkplug that kept the number of their alias
 	HeldRows        int64 `json:",omitempty"` // groups that HOLD has added to windows without their records

@@ -72,22 +72,27 @@ func Undelivered(webhook, detail, source string, partition int32, offset int64, 
 	return Refusal{
 		Reason: ReasonWebhook, Detail: webhook + ": " + detail, Source: source, Partition: partition, Offset: offset,
 		Key: key, Payload: payload, Arrival: windows.Unset,
-	}.row()
+	}.Row()
 }
 
 // DeadLetter emits a refusal to a topic under the source record's key.
 func DeadLetter(e *Effects, topic string, f Refusal) {
-	text := f.row()
+	WriteLetter(e, topic, f.Key, f.Row())
+}
+
+// WriteLetter is DeadLetter for the Row of a refusal.
+func WriteLetter(e *Effects, topic string, key, text []byte) {
 	n := e.Topic(topic)
 	b := e.Room()
 	from := len(b)
-	b = append(b, f.Key...)
+	b = append(b, key...)
 	mid := len(b)
 	b = append(b, text...)
 	e.Done(n, b, from, mid)
 }
 
-func (f Refusal) row() []byte {
+// Row returns the refusal as JSON.
+func (f Refusal) Row() []byte {
 	row := refusalRow{Refusal: &f, PayloadSize: len(f.Payload)}
 	if f.Arrival != windows.Unset {
 		row.ArrivalTime = f.Arrival.String()

@@ -45,6 +45,8 @@ type leaf struct {
 
 	values []windows.Value
 	row    stage.Row
+
+	copyKey, copyValue []byte // of the current event, if it may be a duplicate: see dedup.go
 }
 
 // groupTime is the time of all records in an operator that has only one window, as that of a total has.
@@ -82,12 +84,12 @@ func (l *leaf) take() error {
 	if q.Timestamp != nil {
 		t, ok := q.EventTime(env)
 		if !ok {
-			l.w.reject(takeErrors(env, remark.NoTime))
+			l.reject(takeErrors(env, remark.NoTime))
 			return nil
 		}
 		env.Timestamp = min(max(t, windows.MinTick), windows.MaxTick)
 	}
-	if l.from < l.start && arrival >= l.start {
+	if l.from < l.start && arrival >= l.start && len(l.copyKey) == 0 {
 		l.w.part.oldest = min(l.w.part.oldest, env.Timestamp)
 	}
 	if !q.Applies() {
@@ -105,7 +107,7 @@ func (l *leaf) failed() bool {
 	if len(l.env.Errors) == 0 {
 		return false
 	}
-	l.w.reject(takeErrors(l.env, remark.Failed))
+	l.reject(takeErrors(l.env, remark.Failed))
 	return true
 }
 
@@ -134,6 +136,10 @@ func (l *leaf) takeRow() error {
 	w.key, w.text = l.appendPlace(w.key[:0]), rowstore.AppendRow(w.text[:0], row)
 	if e.Enqueued < l.start {
 		w.text = append(w.text, 1) // any byte after the row marks it as early
+	}
+	if len(l.copyKey) > 0 {
+		l.copyValue = append(appendField(l.copyValue, w.key), w.text...)
+		return nil
 	}
 	return w.input.add(w.key, w.text)
 }

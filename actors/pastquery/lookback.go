@@ -33,7 +33,7 @@ func (q *Query) planLookback(plan *sql.Query, span windows.Tick) {
 func (q *Query) readsBefore(source string) (longest windows.Tick) {
 	for _, leaf := range q.leaves {
 		if leaf.Source == source {
-			longest = max(longest, q.lookback[leaf])
+			longest = max(longest, q.lookback[leaf]+leaf.Within())
 		}
 	}
 	return longest

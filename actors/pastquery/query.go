@@ -49,6 +49,7 @@ type Query struct {
 	payload    pipeline.Payload
 	format     payload.Format
 	timed      bool // a leaf has TIMESTAMP BY
+	dedups     bool // a leaf has DEDUPLICATE BY
 	sorted     bool // the query has ORDER BY
 }
 
@@ -90,6 +91,7 @@ func Compile(text string, o CompileOptions) (*Query, error) {
 	for _, leaf := range q.leaves {
 		q.Sources = appendNew(q.Sources, leaf.Source)
 		q.ReadsTwin, q.timed = q.ReadsTwin || leaf.ReadsTwin(), q.timed || leaf.Timestamp != nil
+		q.dedups = q.dedups || leaf.Dedup != nil
 	}
 	return q, nil
 }

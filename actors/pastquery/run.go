@@ -233,7 +233,7 @@ func (r *run) process(g *graph, parts []*part, queue chan<- *part) error {
 			break
 		}
 		watermark := beginning
-		if !r.q.timed {
+		if !r.q.timed && !r.q.dedups {
 			watermark = tickOf(min(parts[i+1].info.MinTime, r.o.To))
 		}
 		if err := g.drain(watermark); err != nil {
@@ -242,6 +242,11 @@ func (r *run) process(g *graph, parts []*part, queue chan<- *part) error {
 	}
 	for _, w := range r.seen.warnings(r.q.leaves) {
 		r.warn(w)
+	}
+	if r.q.dedups {
+		if err := g.dropDuplicates(); err != nil {
+			return err
+		}
 	}
 	return g.finish()
 }

@@ -240,9 +240,14 @@ func (w *worker) event(text []byte) error {
 }
 
 // toLeaves gives the event that was scanned last to the leaves.
-func (w *worker) toLeaves() error {
+func (w *worker) toLeaves() (err error) {
 	for _, l := range w.source.leaves {
-		if err := l.take(); err != nil {
+		if l.q.Dedup != nil {
+			err = l.takeCopy()
+		} else {
+			err = l.take()
+		}
+		if err != nil {
 			return err
 		}
 	}

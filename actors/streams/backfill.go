@@ -90,7 +90,7 @@ func oldestNeeded(queries []*sql.Query, after windows.Tick) windows.Tick {
 		if w := q.FixedWindow(); w != nil {
 			first = w.FirstEnd(after + 1)
 		}
-		oldest = min(oldest, first-q.Lookback())
+		oldest = min(oldest, first-q.Lookback()-q.Within())
 	}
 	return max(oldest, windows.MinTick)
 }

@@ -109,7 +109,7 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 			Rewind: p.Rewind, RewindM: int64(p.RewindAt.Newest), RewindW: int64(p.RewindAt.Watermark), RewindA: int64(p.RewindAt.Arrival),
 			Guard: eventlogGuard(p.Clocks.Guard), RewindGuard: eventlogGuard(p.RewindAt.Guard),
 			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: p.Reason, Lane: eventlogLane(p.Lane), Skips: p.Skips,
-			Written: eventlogWritten(p.Written), Cause: eventlogCause(p.Cause),
+			Written: eventlogWritten(p.Written), Cause: eventlogCause(p.Cause), KeysUntil: p.KeysUntil,
 		})
 	}
 	if c.IdlesApart() { // the partition's idle clock must not resume from a pipeline's
@@ -146,7 +146,7 @@ func pipelineClocks(cp *eventlog.Checkpoint) []pipelines.Clock {
 			Rewind:      p.Rewind,
 			RewindAt:    clocksOf(p.RewindA, p.RewindM, p.RewindW, p.RewindGuard),
 			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: reason, Lane: laneOf(p.Lane), Skips: p.Skips,
-			Written: writtenOf(p.Written), Cause: stepCauseOf(p.Cause),
+			Written: writtenOf(p.Written), Cause: stepCauseOf(p.Cause), KeysUntil: p.KeysUntil,
 		}
 	}
 	return list

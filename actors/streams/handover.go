@@ -390,7 +390,7 @@ func (h *heldRun) successor(old, next *pipelines.Definition, offset int64, now w
 
 func longestLookback(queries []*sql.Query) (longest windows.Tick) {
 	for _, q := range queries {
-		longest = max(longest, q.Lookback())
+		longest = max(longest, q.Lookback()+q.Within())
 	}
 	return longest
 }

@@ -77,6 +77,7 @@ func (rn *Runner) hasFinished(ctx context.Context, course *settings.Course, name
 		return false, false, err
 	}
 	last, operators := *old.Until+longestGrace(t.plans[0]), slices.ContainsFunc(t.plans[0], (*sql.Query).HasOperator)
+	dedups := slices.ContainsFunc(t.plans[0], func(q *sql.Query) bool { return q.Within() > 0 })
 	floor := windows.TickOf(rn.Group.Clocks().Stamp) - old.Definition.Late - clockSlack
 	everywhere, anywhere := true, false
 	var silent []committedCore
@@ -86,7 +87,7 @@ func (rn *Runner) hasFinished(ctx context.Context, course *settings.Course, name
 			mine, w := slices.Contains(old.IDs, at.ID), windows.Tick(at.Watermark)
 			switch anywhere = anywhere || mine && w >= *old.Until; {
 			case w > last:
-			case at.OpenWindows > 0 && (mine || floor <= last || !core.logTime), mine && operators && at.Rewind < core.Offset:
+			case at.OpenWindows > 0 && (mine || floor <= last || !core.logTime), mine && (operators || dedups && rn.isShuffle(core.topic)) && at.Rewind < core.Offset:
 				return false, false, nil
 			case mine:
 				waits = true

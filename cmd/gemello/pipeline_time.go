@@ -42,7 +42,7 @@ func newPipelineShowCmd(a *app) *cobra.Command {
 				{"state", p.State}, {"from", strings.Join(sourcesOf(&p), ", ")}, {"into", strings.Join(p.Into, ", ")}, {"lag", strconv.FormatInt(lag, 10)}, {"watermark", watermark},
 				{"format", formatOf(&p)}, {"references", strings.Join(p.References.Names(), ", ")}, {"functions", p.Functions.String()},
 				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
-				{"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
+				{"duplicates", duplicatesOf(&p)}, {"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
 			} {
 				if line[1] != "" {
 					w.printf("%s\t%s\n", line[0], line[1])
@@ -56,6 +56,18 @@ func newPipelineShowCmd(a *app) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// duplicatesOf says how many records DEDUPLICATE BY has dropped, or returns "" for none.
+func duplicatesOf(p *api.Pipeline) string {
+	var n int64
+	for _, part := range p.Partitions {
+		n += part.Duplicates
+	}
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d dropped", n)
 }
 
 // shuffleOf says how many partitions of the shuffle topic a pipeline runs on, or returns "" for none.

@@ -76,6 +76,9 @@ type PipelineClock struct {
 	MaxTs, Watermark, Arrival int64 // clocks M, W and A
 	Rewind                    int64 // oldest input offset that its open windows depend on
 	RewindM, RewindW, RewindA int64 // the clocks there
+	// KeysUntil is the offset before which a rebuild only notes the keys of DEDUPLICATE BY, or 0. It is
+	// stored only together with Checkpoint.Partitions.
+	KeysUntil int64
 	// Guard is the look at the node's clocks that timestamps are judged by, and
 	// RewindGuard the one at the rewind point.
 	Guard, RewindGuard Guard
@@ -101,6 +104,7 @@ const (
 	checkpointVersion6 = 6 // pipelines have reference data; there are no events
 	checkpointVersion7 = 7 // the core writes or reads the twin history
 	checkpointVersion8 = 8 // with the partitions of the source, and the times of reference data
+	checkpointVersion9 = 9 // pipelines have KeysUntil
 	checkpointReleased = 1 << 0
 	// pipelineMinBytes is the encoding of a zero PipelineClock: nine varints,
 	// two empty strings, the flags.
@@ -116,6 +120,11 @@ const (
 // version is the first one that holds all of the checkpoint.
 func (c *Checkpoint) version() byte {
 	if c.Partitions > 0 {
+		for i := range c.Pipelines {
+			if c.Pipelines[i].KeysUntil != 0 {
+				return checkpointVersion9
+			}
+		}
 		return checkpointVersion8
 	}
 	if c.TwinHistory != "" || c.EnrichedFrom > 0 {
@@ -223,13 +232,16 @@ func AppendCheckpoint(b []byte, c *Checkpoint) []byte {
 			}
 		}
 	}
+	for i := 0; version >= checkpointVersion9 && i < len(c.Pipelines); i++ {
+		b = binary.AppendVarint(b, c.Pipelines[i].KeysUntil)
+	}
 	return seal(b, start)
 }
 
 // DecodeCheckpoint decodes what AppendCheckpoint wrote; every error is an
 // ErrCorrupt.
 func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
-	w := newDecoder("checkpoint", checkpointVersion8, b)
+	w := newDecoder("checkpoint", checkpointVersion9, b)
 	c := new(Checkpoint)
 	c.Released = w.flags(checkpointReleased)&checkpointReleased != 0
 	c.Core = w.str()
@@ -307,6 +319,9 @@ func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 				r.Versions[i].Reached, r.Versions[i].Passed = w.varint(), w.varint()
 			}
 		}
+	}
+	for i := 0; w.err == nil && b[0] >= checkpointVersion9 && i < len(c.Pipelines); i++ {
+		c.Pipelines[i].KeysUntil = w.varint()
 	}
 	if err := w.end(); err != nil {
 		return nil, err

@@ -5,8 +5,9 @@
 //   - [Reorder] takes rows in any order and returns them in the order of time.
 //   - [Rows] keeps rows in the order of time and finds them by key.
 //   - [Map] keeps a value and a timer for each key.
+//   - [Seen] remembers the keys of a recent period.
 //
-// The three containers have these things in common:
+// The containers have these things in common:
 //
 //   - Each container needs a [stage.Storage] with a prefix of its own; see [stage.Storage.Part].
 //   - A container counts its memory against the budget. When the budget is exceeded, it moves data

@@ -107,6 +107,7 @@ type sourceItem struct {
 	timestamp expr
 	over      []expr
 	overPos   Pos
+	dedup     dedupClause
 	partition []expr
 	partPos   Pos
 	partCount *intLit

@@ -29,6 +29,8 @@ type Options struct {
 	// Regroup says that the records of one key may be in several partitions of a topic, so that even
 	// groups by the partition key need a shuffle.
 	Regroup bool
+	// Revises says that late records may revise rows, which no operator can do.
+	Revises bool
 	// Inputs and Outputs are the topics of names in the text; other names are those of
 	// topics. Through an input that is bound to the devices a script reads as it did in
 	// Azure: members of the payload go before the hub's columns.
@@ -219,7 +221,7 @@ func (u *compilation) output(s *selectStmt, before int) []*Query {
 	}
 	u.faults.add(err)
 	queries := u.compileParts(parts, false)
-	if u.o.SinglePartition && len(u.faults.list) == 0 && slices.ContainsFunc(queries, func(q *Query) bool { return q.HasOperator() && q.Shuffles() }) {
+	if u.o.SinglePartition && len(u.faults.list) == 0 && slices.ContainsFunc(queries, func(q *Query) bool { return (q.HasOperator() || q.Within() > 0) && q.Shuffles() }) {
 		// The cores of all sources and of the shuffle topic must cut the tree at the same places,
 		// and the others may well have several partitions.
 		u.o.SinglePartition = false

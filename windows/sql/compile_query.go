@@ -21,6 +21,9 @@ func (u *compilation) compile(s *selectStmt, checking bool) *Query {
 	c.noteLegacy(s)
 	u.faults.join(c.faults)
 	c.q.meaning = meaningOf(c.meaning)
+	if c.defersDedup() {
+		return u.lowerDedup(s, c.q)
+	}
 	return c.q
 }
 
@@ -88,6 +91,9 @@ func (c *compiler) query(s *selectStmt) {
 	}
 	for _, x := range s.from.over {
 		q.Over = append(q.Over, c.compileExpr(x))
+	}
+	if s.from.dedup.keys != nil && s.input == nil {
+		c.dedup(s.from.dedup)
 	}
 	if s.where != nil {
 		q.Where = c.compileCondition(s.where)

@@ -72,7 +72,11 @@ func (q *Query) sourceLines() string {
 	for i := range q.fields {
 		names[i] = q.fields[i].text()
 	}
-	return fmt.Sprintf("source       %s, partitioned by %s\nfields       %s\ntime         %s\n", source, q.partitionKey, strings.Join(names, ", "), q.timeText())
+	lines := fmt.Sprintf("source       %s, partitioned by %s\nfields       %s\ntime         %s\n", source, q.partitionKey, strings.Join(names, ", "), q.timeText())
+	if q.Dedup != nil {
+		lines += "deduplicate  " + q.Dedup.String() + "\n"
+	}
+	return lines
 }
 
 // timeText says where a leaf gets the times of its records.
@@ -80,6 +84,8 @@ func (q *Query) timeText() string {
 	switch {
 	case q.Timestamp == nil:
 		return "arrival time, because the query has no TIMESTAMP BY"
+	case q.Dedup != nil && q.Dedup.Deferred:
+		return fmt.Sprintf("event time from %s; the watermark is the arrival time minus late, because duplicates can be in several partitions", q.Timestamp)
 	case len(q.Over) == 0:
 		return fmt.Sprintf("event time from %s, one watermark per partition", q.Timestamp)
 	}
@@ -99,6 +105,8 @@ func (q *Query) stagesText() string {
 		return "1: all records of a group are in the same partition"
 	case q.Input != nil:
 		return "1: one row per row of the step before; see the graph"
+	case q.Dedup != nil:
+		return "1: one row per record that is no duplicate"
 	}
 	return "1: one row per record, without state"
 }

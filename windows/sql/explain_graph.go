@@ -85,6 +85,7 @@ func (b *graphBuilder) inputOf(q *Query) int {
 	}
 	d := detailsOf(q)
 	d.add("time", q.timeText())
+	d.add("deduplicate", q.Dedup.String())
 	var twin []string
 	for i := range q.fields {
 		if f := &q.fields[i]; isTwin(f.path) {
@@ -134,6 +135,8 @@ func (b *graphBuilder) operator(q *Query) int {
 	case *Analytic:
 		kind, title = graph.Analytic, op.Name()
 		d.analytic(q, op)
+	case Deduplicate:
+		kind, title = graph.Select, "drop duplicates"
 	default:
 		if len(inputs) == 1 {
 			return inputs[0]

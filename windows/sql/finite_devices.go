@@ -136,7 +136,8 @@ func (q *Query) eachWanted(columns wanted, visit func(leaf *Query, w wanted)) {
 	w := q.wanted
 	for at, values := range columns {
 		if q.Inputs != nil {
-			if _, gathers := q.Operator.(Gather); gathers || at < q.KeyColumns {
+			d, dedups := q.Operator.(Deduplicate) // its leaf uses only what is wanted of the sender
+			if _, gathers := q.Operator.(Gather); gathers || dedups && d.PartitionKey != nil || at < q.KeyColumns {
 				w = w.and(wanted{at: values}) // the operator computes each key on its own
 			}
 		} else if out := &q.outputs[at]; !out.star {

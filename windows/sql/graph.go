@@ -74,9 +74,9 @@ func (q *Query) HasOperator() bool {
 	return slices.ContainsFunc(q.Nodes(), func(n *Query) bool { return n.Operator != nil })
 }
 
-// KeepsState reports whether any node of the query's tree has a window or an operator.
+// KeepsState reports whether any node of the query's tree has a window, an operator or DEDUPLICATE BY.
 func (q *Query) KeepsState() bool {
-	return slices.ContainsFunc(q.Nodes(), func(n *Query) bool { return n.Operator != nil || n.Window != nil })
+	return slices.ContainsFunc(q.Nodes(), func(n *Query) bool { return n.Operator != nil || n.Window != nil || n.Dedup != nil })
 }
 
 // Reach returns how far back the node itself looks: see [Operator].

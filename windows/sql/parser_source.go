@@ -79,7 +79,7 @@ func (p *parser) join() (*join, error) {
 func (p *parser) startsClause() bool {
 	after := p.ahead(1).upper()
 	switch p.peek().upper() {
-	case "TIMESTAMP", "PARTITION", "ORDER":
+	case "TIMESTAMP", "DEDUPLICATE", "PARTITION", "ORDER":
 		return after == "BY"
 	case "EMIT", "GRACE", "MATCH_RECOGNIZE":
 		return true
@@ -131,6 +131,10 @@ func (p *parser) sourceItem() (*sourceItem, error) {
 				if item.over, err = p.exprs(); err != nil {
 					return nil, err
 				}
+			}
+		case item.dedup.keys == nil && p.words("DEDUPLICATE", "BY"):
+			if item.dedup, err = p.dedup(t.pos); err != nil {
+				return nil, err
 			}
 		case item.partition == nil && p.words("PARTITION", "BY"):
 			item.partPos = t.pos

@@ -71,7 +71,7 @@ func (q *Query) oneTimeline() bool {
 	first := q.First()
 	return !slices.ContainsFunc(q.Inputs, func(in Input) bool { return in.Query.Shuffles() }) &&
 		!slices.ContainsFunc(q.Leaves(), func(leaf *Query) bool {
-			return leaf.Source != first.Source || leaf.FromDevices != first.FromDevices || leaf.TimePlan() != first.TimePlan() ||
+			return leaf.Source != first.Source || leaf.FromDevices != first.FromDevices || leaf.TimePlan() != first.TimePlan() || !leaf.Dedup.equal(first.Dedup) ||
 				!slices.EqualFunc(leaf.Over, first.Over, func(a, b *Expr) bool { return a.plan == b.plan })
 		})
 }

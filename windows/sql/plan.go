@@ -53,6 +53,11 @@ func (q *Query) describeState(line planLines) {
 	for _, x := range q.Over {
 		line("over ", x)
 	}
+	if d := q.Dedup; d != nil {
+		for _, x := range d.Keys {
+			line("deduplicate by ", x, " within ", int64(d.Within))
+		}
+	}
 	for i, a := range q.applies {
 		a.describe(i, line)
 	}

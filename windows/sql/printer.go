@@ -221,6 +221,11 @@ func (p *printer) source(s *sourceItem) {
 		p.put(" OVER ")
 		p.list(s.over)
 	}
+	if s.dedup.keys != nil {
+		p.put(" DEDUPLICATE BY ")
+		p.list(s.dedup.keys)
+		p.put(" WITHIN ", s.dedup.within.text("Duration"))
+	}
 	if len(s.partition) > 0 {
 		p.put(" PARTITION BY ")
 		p.list(s.partition)

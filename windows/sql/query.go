@@ -60,6 +60,8 @@ type Query struct {
 	TimeColumn string
 	// Over are the keys that have timelines of their own (semantics 2.5).
 	Over []*Expr
+	// Dedup is nil without DEDUPLICATE BY.
+	Dedup *Dedup
 	// Where is the condition on records, nil if all pass.
 	Where *Expr
 

@@ -63,6 +63,9 @@ func (u *compilation) isTable(item *sourceItem) bool {
 // joinReferences turns the reference joins that a query begins with into APPLYs, and leaves the
 // other joins in place. It returns q itself if q does not use reference data.
 func (u *compilation) joinReferences(q *selectStmt) (*selectStmt, error) {
+	if q.from.dedup.keys != nil && u.isTable(q.from) {
+		return nil, q.from.dedup.onReference(q.from.name)
+	}
 	n := 0
 	for n < len(q.joins) && u.isReference(q.joins[n]) {
 		n++
@@ -120,6 +123,8 @@ func (u *compilation) referenceApply(q *selectStmt, j *join) (*applyClause, erro
 	switch {
 	case item.timestamp != nil:
 		return nil, errorAt(item.timestamp.position(), "", "the reference data %s has no time; remove its TIMESTAMP BY", clip(item.name))
+	case item.dedup.keys != nil:
+		return nil, item.dedup.onReference(item.name)
 	case timeBoundOf(j) != nil:
 		return nil, errorAt(timeBoundOf(j).Pos, "", "the reference data %s has no time, so a join with it takes no DATEDIFF of the two sides; remove that condition", clip(item.name))
 	case q.input == nil && q.from.isCalled(alias) || slices.ContainsFunc(q.applies, func(a *applyClause) bool { return equalNames(a.alias, alias) }):
@@ -234,7 +239,7 @@ func (a *assumption) stream(q *selectStmt) {
 func (a *assumption) roots(dst []*sourceItem, item *sourceItem, seen map[*selectStmt]bool) []*sourceItem {
 	queries := a.queriesOf(item)
 	switch {
-	case item.timestamp != nil:
+	case item.timestamp != nil, item.dedup.keys != nil:
 		return append(dst, nil)
 	case queries == nil || len(queries) == 1 && queries[0].from == item:
 		return append(dst, item)

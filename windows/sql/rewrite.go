@@ -146,6 +146,7 @@ func rewriteClauses(s *selectStmt, whole func(expr) (expr, bool), column, having
 	}
 	from := *s.from
 	from.timestamp, from.over, from.partition = sub(s.from.timestamp, column), list(s.from.over), list(s.from.partition)
+	from.dedup.keys = list(s.from.dedup.keys)
 	c.from = &from
 	c.applies = nil
 	for _, a := range s.applies {

@@ -33,6 +33,9 @@ func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 	if m.from.timestamp != nil {
 		from.timestamp, from.over, from.overPos = m.from.timestamp, m.from.over, m.from.overPos
 	}
+	if from.dedup, err = m.from.dedup.into(inner, st); err != nil {
+		return nil, err
+	}
 	m.from, m.joins, m.fits = &from, inner.joins, inner.fits
 	if inner.top != nil {
 		m.top = inner.top
@@ -58,6 +61,9 @@ func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 // over has a query read the rows of a step with windows, since it has windows of its own or
 // multiplies the rows. Its columns are those of the step.
 func over(outer, inner *selectStmt, st *step) (*selectStmt, error) {
+	if _, err := outer.from.dedup.into(inner, st); err != nil {
+		return nil, err
+	}
 	check := func(x *columnRef) (expr, error) {
 		if x.apply == 0 && x.own && len(x.path) > 0 {
 			if isTwin(x.path) && slices.ContainsFunc(inner.items, func(i selectItem) bool { return i.star }) {

@@ -164,9 +164,13 @@ func (c *Core) learnBirth(r *partition.Record) error {
 
 // rewindAt returns the offset from which a checkpoint before the record at an offset would rebuild.
 func (p *pipeline) rewindAt(offset int64) int64 {
-	marks := rewinder{p.rewind.back, slices.Clone(p.rewind.marks)}
+	marks := rewinder{back: p.rewind.back, marks: slices.Clone(p.rewind.marks)}
 	oldest, open := p.oldest()
-	return marks.point(oldest, open, offset, p.timeline.Clocks()).offset
+	offset = marks.point(oldest, open, offset, p.timeline.Clocks()).offset
+	if i := p.dedup.startFor(offset); i >= 0 {
+		return p.dedup.marks[i].Offset
+	}
+	return offset
 }
 
 // decodeSparkplug reads a record for the one pipeline of a format, with that pipeline's births.

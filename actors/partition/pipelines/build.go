@@ -89,8 +89,13 @@ func (c *Core) newPipeline(d Definition, root *sql.Query, s *segment, from int64
 	}
 	p.connect(root)
 	p.horizon = newHorizon(p.nodes)
+	if op, ok := p.query.Operator.(sql.Deduplicate); ok {
+		if p.horizon.reach += op.Within; p.query.First().Timestamp != nil { // a row leaves the sieve with a later time
+			p.horizon.reach += d.Late + min(d.Early, windows.MaxSpan)
+		}
+	}
 	policy, mode := p.policy(), p.timeMode()
-	if err := policy.Validate(mode == windows.ByEventPerKey); err != nil {
+	if err := policy.Validate(c.o.Merges || len(p.query.Over) > 0); err != nil {
 		return nil, fmt.Errorf("pipeline %q: %w", d.Name, err)
 	}
 	p.timeline = windows.NewTimeline(policy, mode)
@@ -133,7 +138,9 @@ func (p *pipeline) connect(root *sql.Query) {
 func (p *pipeline) timeMode() windows.TimeMode {
 	switch {
 	case p.core.o.Merges:
-	case len(p.query.Over) > 0:
+	case p.query.Timestamp != nil && p.followsFloor():
+		return windows.ByEvent
+	case len(p.query.Over) > 0, p.query.Timestamp != nil && p.defersDedup(): // see sieve
 		return windows.ByEventPerKey
 	case p.query.Timestamp != nil:
 		return windows.ByEvent
@@ -149,6 +156,9 @@ func (p *pipeline) policy() windows.Policy {
 		ProducerTime: p.core.o.ProducerTime && !p.stamped(),
 		Leads:        windows.Leads{Limited: p.limitsLeads(), From: p.core.dutyOf(d).LimitsLeadsFrom},
 	}
+	if p.followsFloor() {
+		policy.OutOfOrder = windows.MaxSpan
+	}
 	if policy.OnEarly == windows.Default {
 		policy.OnEarly = windows.SideOutput
 	}
@@ -157,7 +167,7 @@ func (p *pipeline) policy() windows.Policy {
 
 // limitsLeads reports whether a record from a fast clock leaves the pipeline's watermark alone.
 func (p *pipeline) limitsLeads() bool {
-	return p.def.Rules.OrNewest() >= windows.Rules5 && p.timeMode() == windows.ByEvent
+	return p.def.Rules.OrNewest() >= windows.Rules5 && p.timeMode() == windows.ByEvent || p.defersDedup()
 }
 
 var actions = map[string]windows.Action{

@@ -18,9 +18,11 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	if err := checkProto(d); err != nil {
 		return nil, err
 	}
+	accepts := d.OnLate == "accept" || d.OnOutOfOrder == "accept"
 	queries, err := sql.Compile(d.Query, sql.Options{
 		PartitionKey: d.Key, SinglePartition: singlePartition, Regroup: d.Regroup, Inputs: d.Inputs.Map(), Outputs: d.Outputs.Map(),
 		Functions: d.Functions.Map(), References: d.References.Names(), Assume: d.Assume, Messages: d.Messages, Rules: d.Rules,
+		Revises: accepts,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("pipeline %q: %w", d.Name, err)
@@ -28,9 +30,8 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	DropTagHints(d.Format, queries)
 	windowed := false
 	for _, q := range queries {
-		accepts := d.OnLate == "accept" || d.OnOutOfOrder == "accept"
 		if accepts && q.HasOperator() {
-			return nil, fmt.Errorf("pipeline %q: the settings on_late and on_out_of_order cannot be 'accept' for a query with HOLD, a stream join, an analytic function, a sliding window or a session window, because their rows cannot be revised; choose another action, or raise the settings 'late' and 'out_of_order'%.0w", d.Name, ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: the settings on_late and on_out_of_order cannot be 'accept' for a query with HOLD, DEDUPLICATE BY without the partition key, a stream join, an analytic function, a sliding window or a session window, because their rows cannot be revised; choose another action, or raise the settings 'late' and 'out_of_order'%.0w", d.Name, ErrDefinition)
 		}
 		if q.Window == nil {
 			continue

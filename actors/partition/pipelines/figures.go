@@ -35,7 +35,7 @@ func addFigures(a, b *partition.PipelineFigures) {
 		{&a.RowErrors, b.RowErrors}, {&a.DeadLetters, b.DeadLetters}, {&a.KeyMismatch, b.KeyMismatch},
 		{&a.NoWindow, b.NoWindow}, {&a.OtherDevice, b.OtherDevice}, {&a.IdleTicks, b.IdleTicks}, {&a.StateBytes, b.StateBytes}, {&a.Work, b.Work},
 		{&a.Malformed, b.Malformed}, {&a.TooLarge, b.TooLarge}, {&a.GatewayAdjusted, b.GatewayAdjusted},
-		{&a.UnknownAliases, b.UnknownAliases}, {&a.BirthsDropped, b.BirthsDropped}, {&a.HeldRows, b.HeldRows},
+		{&a.UnknownAliases, b.UnknownAliases}, {&a.BirthsDropped, b.BirthsDropped}, {&a.Duplicates, b.Duplicates}, {&a.HeldRows, b.HeldRows},
 	} {
 		*sum.to += sum.more
 	}

@@ -286,9 +286,9 @@ func (p *pipeline) holdsUpUnion(mark, target windows.Tick) bool {
 
 // empty reports whether the partition is left out of the least watermark: no record has got a time
 // here. Following then puts the arrival clock up to the late tolerance ahead of the wall clock,
-// which would delay the revisions of a pipeline that accepts late records.
+// which would delay the revisions of a pipeline that accepts late records, and mislead a sieve.
 func (p *pipeline) empty() bool {
-	return p.timeMode() == windows.ByEvent && p.timeline.Newest() == windows.Unset && !p.accepts
+	return p.timeMode() == windows.ByEvent && p.timeline.Newest() == windows.Unset && !p.accepts && !p.defersDedup()
 }
 
 // unfed reports whether the pipeline has had no record that its idle clock could go on from.

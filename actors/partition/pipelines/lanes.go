@@ -200,7 +200,7 @@ func (c *Core) halt(p *pipeline, position int64, cause string, before func(*pipe
 			l.reached = max(l.reached, o.reached())
 			l.clocks = append(l.clocks, Clock{
 				ID: o.id, From: o.from, Clocks: before(o), Rewind: o.rewound.offset, RewindAt: o.rewound.clocks, Lane: Lane{Used: true, Born: o.born},
-				Written: o.written(),
+				Written: o.written(), KeysUntil: o.keysUntil,
 			})
 		}
 	}

@@ -53,7 +53,7 @@ func (n *node) counts() rowCounts {
 	p, counts := n.pipeline, rowCounts{in: n.rowsIn, out: n.rowsOut}
 	if n.query.IsLeaf() && !p.core.o.Merges {
 		f := &p.figures
-		counts.read, counts.in = f.In, f.In-f.Dropped-f.TsInvalid
+		counts.read, counts.in = f.In, f.In-f.Dropped-f.TsInvalid-f.Duplicates
 		if s := p.shared; s != nil {
 			counts.read, counts.in = counts.read+s.figures.In, counts.in+s.figures.In-s.figures.Dropped
 		}
@@ -94,7 +94,12 @@ func (n *node) appendMeasurements(list []graph.Measurement, now windows.Tick) []
 		}
 	}
 	if n.query.IsLeaf() && !p.core.o.Merges {
-		list = append(list, measure(graph.Reads, counts.read, counts.in, first.read, first.in))
+		source := measure(graph.Reads, counts.read, counts.in, first.read, first.in)
+		if p.dedup != nil && n == p.nodes[0] {
+			size := p.dedup.Size()
+			source.Figures.State = &graph.State{Keys: size.Entries, MemoryBytes: size.Memory, SpilledBytes: size.Spilled}
+		}
+		list = append(list, source)
 	}
 	m := measure(graph.Computes, counts.in, counts.out, first.in, first.out)
 	if n.next == nil && p.segment.partials {

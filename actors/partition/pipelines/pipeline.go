@@ -48,6 +48,7 @@ type pipeline struct {
 	stages    []stage.Stage     // of the nodes, in their order
 	scheduled []stage.Scheduled // among the stages; saves a type assertion for each record
 	horizon   *horizon          // nil: the segment has no operator
+	dedup     *dedup            // nil: the leaves have no DEDUPLICATE BY
 	others    []reader          // of the leaves after the first
 	interrupt func() error      // see Core.Interrupt; usually nil
 
@@ -86,10 +87,11 @@ type pipeline struct {
 	before windows.Clocks // before the record at hand
 
 	// See lane.
-	duty    *Duty      // nil: it writes all rows
-	laned   bool       // it is or was in a lane
-	born    int64      // the core's position when it was created, if it began before that
-	rewound rewindMark // of the newest checkpoint
+	duty      *Duty      // nil: it writes all rows
+	laned     bool       // it is or was in a lane
+	born      int64      // the core's position when it was created, if it began before that
+	rewound   rewindMark // of the newest checkpoint
+	keysUntil int64      // likewise
 
 	figures partition.PipelineFigures
 	remarks remark.Recent
@@ -125,6 +127,11 @@ func (p *pipeline) apply(r *partition.Record) error {
 		p.figures.OtherDevice++
 	}
 	arrival := p.arrival(r)
+	if p.dedup != nil {
+		if done, err := p.deduplicate(r, arrival); done {
+			return err
+		}
+	}
 	event := arrival
 	if p.query.Timestamp != nil {
 		var ok bool
@@ -277,6 +284,9 @@ func (p *pipeline) pass(r *partition.Record) error {
 
 // advance moves the arrival clock, unless the pipeline follows a writer.
 func (p *pipeline) advance(a windows.Tick) error {
+	if p.dedup != nil {
+		p.dedup.Expire(a)
+	}
 	if p.chained() {
 		return nil
 	}
@@ -349,7 +359,11 @@ func (p *pipeline) openWindows() (n uint64) {
 // restart forgets what ticks did before the pipeline began: they have its first
 // position, too.
 func (p *pipeline) restart() error {
-	p.timeline.Reset(windows.Clocks{Arrival: windows.Unset, Newest: windows.Unset, Watermark: windows.Unset})
+	clocks := windows.Clocks{Arrival: windows.Unset, Newest: windows.Unset, Watermark: windows.Unset}
+	if p.rewind.keysUntil > p.from { // see rewindKeys
+		clocks.Newest, clocks.Watermark = p.rewound.clocks.Newest, p.rewound.clocks.Watermark
+	}
+	p.timeline.Reset(clocks)
 	p.rewind.marks, p.upstreams, p.told, p.idling.sent = nil, nil, windows.Unset, windows.Unset
 	if err := p.release(); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/stage"
 )
 
 // Switch makes the pipelines those of the definitions: one whose definition and
@@ -156,15 +157,21 @@ func (p *pipeline) release() error {
 		if n.stage == nil {
 			continue
 		}
-		n.stage.Release()
-		k := p.nodePrefix(i)
-		if scratch := p.core.o.Scratch; scratch != nil {
-			if err := scratch.DeleteRange(k, partition.PrefixEnd(k)); err != nil {
-				return err
-			}
+		if err := p.releaseStage(n.stage, p.nodePrefix(i)); err != nil {
+			return err
 		}
 	}
+	if p.dedup != nil {
+		return p.releaseStage(p.dedup, p.stagePrefix(dedupPlace))
+	}
 	return nil
+}
+
+func (p *pipeline) releaseStage(s stage.Stage, prefix []byte) error {
+	if s.Release(); p.core.o.Scratch == nil {
+		return nil
+	}
+	return p.core.o.Scratch.DeleteRange(prefix, partition.PrefixEnd(prefix))
 }
 
 // Close gives back the memory budget of a core that is thrown away.

@@ -15,6 +15,7 @@ type Clock struct {
 	Clocks      windows.Clocks
 	Rewind      int64
 	RewindAt    windows.Clocks
+	KeysUntil   int64 // before this offset, a rebuild only notes keys: see dedup
 	OpenWindows uint64
 	Suspended   bool
 	Reason      string
@@ -44,8 +45,8 @@ func (c *Core) AppendClocks(clocks []Clock) (_ []Clock, version uint64) {
 		default:
 			oldest, open := p.oldest()
 			m := p.rewind.point(oldest, open, c.position, now)
-			m = p.heard(m)
-			pc.Rewind, pc.RewindAt, p.rewound = m.offset, m.clocks, m
+			m, p.keysUntil = p.rewindKeys(p.heard(m))
+			pc.Rewind, pc.RewindAt, pc.KeysUntil, p.rewound = m.offset, m.clocks, p.keysUntil, m
 			pc.OpenWindows, p.settled = p.openWindows(), now
 		}
 		clocks = append(clocks, pc)
@@ -169,7 +170,7 @@ func (c *Core) Rebuild(defs []Definition, version uint64, checkpoint []Clock, po
 
 // rebuild takes a pipeline without state, and its core, back to a rewind point.
 func (p *pipeline) rebuild(at *Clock) error {
-	p.begin = at.Rewind
+	p.begin, p.rewind.keysUntil = at.Rewind, at.KeysUntil
 	p.timeline.Reset(at.RewindAt)
 	if !p.suspended {
 		p.core.position = min(p.core.position, p.begin)

@@ -11,6 +11,8 @@ import "github.com/gemello/gemello/windows"
 type rewinder struct {
 	back  windows.Tick // L + Y with a timeline a key, else 0
 	marks []rewindMark // by offset
+
+	keysUntil int64 // the Clock.KeysUntil that the pipeline was rebuilt with
 }
 
 type rewindMark struct {
@@ -24,7 +26,7 @@ const trailMarks = 512
 // trail notes the clocks before the record at offset if the trail is due.
 func (r *rewinder) trail(offset int64, c *windows.Clocks) {
 	n := len(r.marks)
-	if r.back > 0 && (n == 0 || c.Arrival >= r.marks[n-1].clocks.Arrival+max(windows.Second, r.back/trailMarks)) {
+	if r.back > 0 && offset >= r.keysUntil && (n == 0 || c.Arrival >= r.marks[n-1].clocks.Arrival+max(windows.Second, r.back/trailMarks)) {
 		r.marks = append(r.marks, rewindMark{offset, *c})
 	}
 }

@@ -45,7 +45,7 @@ type likeness struct {
 
 // likeness reports false for a pipeline that can't share.
 func (p *pipeline) likeness(offset int64) (likeness, bool) {
-	if !p.reads(offset) || p.accepts || p.chained() || len(p.query.Over) > 0 || p.graph || p.calls != nil {
+	if !p.reads(offset) || p.accepts || p.chained() || len(p.query.Over) > 0 || p.graph || p.dedup != nil || p.calls != nil {
 		return likeness{}, false
 	}
 	policy := p.policy()

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/windows/hopping"
 	"github.com/gemello/gemello/windows/join"
 	"github.com/gemello/gemello/windows/keyed"
+	"github.com/gemello/gemello/windows/rowstore"
 	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
@@ -17,6 +18,9 @@ func (n *node) newStage(storage stage.Storage) (stage.Stage, error) {
 	if n.query.Operator == nil && n.query.Window != nil { // a tumbling or hopping window
 		return hopping.New(n.hoppingOptions(storage))
 	}
+	if op, ok := n.query.Operator.(sql.Deduplicate); ok {
+		return &sieve{n, rowstore.NewReorder(storage.Part('r')), rowstore.NewSeen(storage.Part('k'), op.Within)}, nil
+	}
 	return NewStage(n.query, n.env, storage, n)
 }
 
@@ -25,7 +29,7 @@ func (n *node) newStage(storage stage.Storage) (stage.Stage, error) {
 func NewStage(q *sql.Query, env *sql.Env, storage stage.Storage, out stage.Output) (stage.Stage, error) {
 	groups := keyed.Options{Aggregates: q.Aggregates, Storage: storage, Output: out, Refused: q.RefusedText}
 	switch op := q.Operator.(type) {
-	case nil, sql.Gather:
+	case nil, sql.Gather, sql.Deduplicate: // a finite query drops its duplicates while it sorts
 		return nil, nil
 	case *sql.Analytic:
 		return analytic.New(op, storage, out), nil
@@ -92,6 +96,7 @@ func (p *pipeline) open() error {
 			p.scheduled = append(p.scheduled, s)
 		}
 	}
+	p.openDedup()
 	p.direct, _ = p.node.stage.(stage.Direct)
 	for i := range p.others {
 		p.others[i].direct, _ = p.others[i].node.stage.(stage.Direct)

@@ -17,7 +17,11 @@ import (
 // strays reports whether the record in env does. Keys that are numbers are
 // compared as text.
 func strays(q *sql.Query, env *sql.Env, key []byte) bool {
-	v := q.Keys[q.PartitionKeyIndex()].Eval(env)
+	return differs(q.Keys[q.PartitionKeyIndex()].Eval(env), key)
+}
+
+// differs reports whether a value is not the key of its record.
+func differs(v windows.Value, key []byte) bool {
 	switch v.Kind() {
 	case windows.String:
 		return len(key) == 0 || v.Str() != partition.Text(key)

@@ -44,7 +44,7 @@ func (p *pipeline) written() Written {
 // beforeStep turns a pipeline's entry into that of a checkpoint in the middle of a step. The entry
 // repeats earlier clocks, because to note those of all pipelines before each record would be slow.
 func (p *pipeline) beforeStep(at *Clock) {
-	at.Clocks, at.Rewind, at.RewindAt = p.settled, p.rewound.offset, p.rewound.clocks
+	at.Clocks, at.Rewind, at.RewindAt, at.KeysUntil = p.settled, p.rewound.offset, p.rewound.clocks, p.keysUntil
 	at.OpenWindows = uint64(min(len(p.stages), 1)) // so that an edit does not retire the run yet
 	// A skip counts only together with its suspension.
 	if p.halted() {
@@ -54,7 +54,7 @@ func (p *pipeline) beforeStep(at *Clock) {
 
 // resumeAt takes from a checkpoint what the pipeline needs to repeat a step, and for beforeStep.
 func (p *pipeline) resumeAt(at *Clock) {
-	p.settled, p.rewound = at.Clocks, rewindMark{at.Rewind, at.RewindAt}
+	p.settled, p.rewound, p.keysUntil = at.Clocks, rewindMark{at.Rewind, at.RewindAt}, at.KeysUntil
 	if w := at.Written; w != (Written{}) {
 		p.tally = tally{committed: w.Outputs, reached: w.Reached}
 		p.core.letters, p.core.divided = tally{committed: w.Letters}, true

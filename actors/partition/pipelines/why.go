@@ -124,8 +124,14 @@ func (p *pipeline) why(n *node, key string, end windows.Tick, lag int64) Why {
 	case p.graph:
 		say("The query has no window and no left join. Its rows come when the watermark passes the time of their records. The watermark of partition %d is now %s.", w.Partition, instant(mark))
 	default:
-		w.Text = "The query has no window, so each record produces its row immediately.\n"
-		return w
+		say("The query has no window, so each record produces its row immediately.")
+		lag = 0 // no row waits for the watermark
+	}
+	if slices.ContainsFunc(n.query.Leaves(), func(q *sql.Query) bool { return q.Dedup != nil && q.Dedup.Deferred && q.Timestamp != nil }) {
+		say("DEDUPLICATE BY compares the records of all partitions, so the watermark is the arrival time minus late (%s).", w.Late)
+	}
+	if p.figures.Duplicates > 0 {
+		say("DEDUPLICATE BY has dropped %d of the records in partition %d.", p.figures.Duplicates, w.Partition)
 	}
 	if lag > 0 {
 		say("The pipeline has %d unread records in this partition. Until they are read, only records advance the watermark.", lag)

@@ -11,7 +11,9 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/windows/rowstore"
 	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/windows/stage"
 )
 
 // maxNamed bounds the records that an explanation names one by one.
@@ -28,6 +30,9 @@ func (r *Result) Why(output string, row []byte) string {
 	for _, q := range r.queries {
 		if q.Into != output || q.Window == nil || !pipelines.HasWindowID(q, members) {
 			continue
+		}
+		if d := q.First().Dedup; d != nil && d.Deferred {
+			return "DEDUPLICATE BY compares several partitions; to see the records of this window, run the test with one partition"
 		}
 		if q.Input != nil && !gathersRecords(q) {
 			return "this window aggregates the rows of an earlier step; to see those rows, select them INTO a separate output"
@@ -184,8 +189,9 @@ type event struct {
 // event that has a time. The query q is the window itself, or it carries rows to the window.
 func (s *source) follow(q, window *sql.Query, d *pipelines.Definition, visit func(*event)) {
 	timelines := make([]*windows.Timeline, len(s.cores))
+	keys := make([]*rowstore.Seen, len(s.cores))
 	for p := range timelines {
-		timelines[p] = timelineOf(q, d)
+		timelines[p], keys[p] = timelineOf(q, d), rowstore.NewSeen(stage.Storage{}, q.Within())
 	}
 	if window.Operator == nil {
 		window = q // a part of a union has its own keys
@@ -201,6 +207,11 @@ func (s *source) follow(q, window *sql.Query, d *pipelines.Definition, visit fun
 	look := func(i int) {
 		rec := &s.records[i]
 		line := timelines[rec.Partition]
+		repeats := false
+		if q.Dedup != nil {
+			tuple = q.Dedup.Key(tuple, env)
+			repeats = len(tuple) > 0 && keys[rec.Partition].Repeats(tuple, rec.Arrival)
+		}
 		e, timed := rec.Arrival, true
 		if q.Timestamp != nil {
 			e, timed = q.EventTime(env)
@@ -209,7 +220,10 @@ func (s *source) follow(q, window *sql.Query, d *pipelines.Definition, visit fun
 			return
 		}
 		over = q.AppendOver(over[:0], env)
-		ts, verdict := line.Admit(over, e, rec.Arrival)
+		ts, verdict := e, windows.Verdict{}
+		if !repeats {
+			ts, verdict = line.Admit(over, e, rec.Arrival)
+		}
 		env.Timestamp = ts
 		if window == q {
 			tuple = q.AppendKey(tuple[:0], env)
@@ -225,6 +239,8 @@ func (s *source) follow(q, window *sql.Query, d *pipelines.Definition, visit fun
 		text = window.AppendRowKey(text[:0], group)
 		seen := event{number: s.index(i) + 1, own: e, time: ts, reason: verdict.Reason, tuple: tuple, key: string(text)}
 		switch {
+		case repeats:
+			seen.leftOut = fmt.Sprintf("record %d was dropped as a duplicate", seen.number)
 		case !verdict.Processed():
 			seen.leftOut = fmt.Sprintf("record %d (event time %s) was dropped or sent to the late topic as %s", seen.number, e, verdict.Reason)
 		case !q.Accept(env):
