@@ -83,7 +83,7 @@ func TestRowsAreThoseOfAPipeline(t *testing.T) {
 			records = append(records, trial.Record{Arrival: windows.TickOfMillis(row.Time), Key: row.Key, Payload: row.Body})
 		}
 		for _, format := range pipelineQueries {
-			for _, timestamp := range []string{"", "TIMESTAMP BY at"} {
+			for _, timestamp := range []string{"", "TIMESTAMP BY at", "TIMESTAMP BY at DEDUPLICATE BY site, v WITHIN Duration(second, 40)"}[:2+seed%2] {
 				d := pipeline.Default()
 				d.Name, d.Query, d.Late, d.Early, d.OutOfOrder = "p", fmt.Sprintf(format, timestamp), windows.Hour, windows.Hour, windows.Hour
 				result, err := trial.Run(trial.Options{Definition: d, Inputs: map[string][]trial.Record{history.Devices: records}})
