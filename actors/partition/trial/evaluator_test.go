@@ -108,20 +108,22 @@ func order(a, b any) (int, bool) {
 	return cmp.Compare(float(a), float(b)), true
 }
 
-// rank compares two values as MIN, MAX and ORDER BY do: NULL, numbers, times, other text.
-func rank(a, b any) int {
-	class := func(v any) int {
-		if _, ok := number(v); ok {
-			return 1
-		}
-		if _, ok := instant(v); ok {
-			return 2
-		}
-		if v == nil {
-			return 0
-		}
-		return 3
+// class orders the types: NULL, numbers, times, other text.
+func class(v any) int {
+	if _, ok := number(v); ok {
+		return 1
 	}
+	if _, ok := instant(v); ok {
+		return 2
+	}
+	if v == nil {
+		return 0
+	}
+	return 3
+}
+
+// rank compares two values in ascending order.
+func rank(a, b any) int {
 	if x, y := class(a), class(b); x != y || x == 0 {
 		return x - y
 	} else if x == 1 {
@@ -281,7 +283,12 @@ func (g generator) aggregates() []aggregate {
 		sign, direction = -1, "DESC"
 	}
 	first := func(rows [][]any, at, sign int) []any {
-		return slices.MinFunc(rows, func(a, b []any) int { return sign * rank(a[at], b[at]) })
+		return slices.MinFunc(rows, func(a, b []any) int {
+			if x, y := class(a[at]), class(b[at]); x != y && x != 0 && y != 0 {
+				return x - y // in both directions
+			}
+			return sign * rank(a[at], b[at])
+		})
 	}
 	extreme := func(sign int) func(rows [][]any) any {
 		return func(rows [][]any) any {
