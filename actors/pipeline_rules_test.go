@@ -89,27 +89,34 @@ func TestAnUpgradeLosesNoRecordThatAFastClockHasMoved(t *testing.T) {
 	defer h.stop()
 	h.createTopic("tele", 1)
 	d := pipeline.Default()
-	d.Name, d.Rules, d.Late, d.Early = "p", windows.Rules4, windows.Hour, windows.Day
+	d.Name, d.Rules, d.Late = "p", windows.Rules4, windows.Hour
 	d.Query = "SELECT COUNT(*) AS n INTO o FROM tele TIMESTAMP BY t GROUP BY Tumbling(second, 10)"
 	e, err := settings.PipelineEntry(d)
 	if err = errors.Join(err, h.node.Runner.Settings.Put(t.Context(), e)); err != nil {
 		t.Fatal(err)
 	}
 	h.wantRules("before the switch", windows.Rules4, true)
-	ahead := recentPast().Add(time.Hour + time.Second)
-	h.produce("tele", map[string]any{"deviceId": "fast", "t": ahead}, map[string]any{"deviceId": "good", "t": recentPast()})
-	h.caughtUp("p")
-	if _, err := h.node.UpgradePipeline(t.Context(), "p", false, device.Audit{}); err != nil {
-		t.Fatal(err)
-	}
-	h.status("p", "has switched", func(s *streams.Status) bool { return s.Handover != nil && s.State == "running" })
 	a, err := h.log.NewAppender(eventlog.AppenderOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer a.Close()
-	closing := eventlog.Record{Topic: "tele", Value: []byte("{}"), Timestamp: ahead.Add(2 * time.Hour)}
-	a.Append(t.Context(), &closing, func(*eventlog.Record, error) {})
+	send := func(arrival time.Time, lead time.Duration) {
+		done, value := make(chan error, 1), fmt.Appendf(nil, `{"t":%q}`, arrival.Add(lead).Format(time.RFC3339))
+		a.Append(t.Context(), &eventlog.Record{Topic: "tele", Value: value, Timestamp: arrival}, func(_ *eventlog.Record, err error) { done <- err })
+		if err := <-done; err != nil {
+			t.Fatal(err)
+		}
+	}
+	base := recentPast().Add(time.Second - time.Hour)
+	send(base, 4*time.Minute)
+	send(base, 0)
+	h.caughtUp("p")
+	if _, err := h.node.UpgradePipeline(t.Context(), "p", false, device.Audit{}); err != nil {
+		t.Fatal(err)
+	}
+	h.status("p", "has switched", func(s *streams.Status) bool { return s.Handover != nil && s.State == "running" })
+	send(base.Add(time.Hour), 0)
 	if rows := h.rows("o", 1); rows[0]["n"] != 2.0 {
 		t.Errorf("the rows are %v, want a count of 2", rows)
 	}

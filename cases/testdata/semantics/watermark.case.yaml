@@ -1,5 +1,6 @@
 # Semantics 15-E, Azure's own illustration: which time counts for a record. Times are minutes
-# past noon: e of the event, a of the arrival.
+# past noon: e of the event, a of the arrival. Unlike in Azure, the records that are ahead do not
+# advance the watermark (semantics 2.6).
 late: 5m
 out_of_order: 2m
 early: 5m
@@ -30,10 +31,10 @@ cases:
         - {id: 2, counts: 8}
         - {id: 4, counts: 8}
         - {id: 5, counts: 19}
-        - {id: 6, counts: 17}
+        - {id: 6, counts: 12}
         - {id: 7, counts: 17}
         - {id: 8, counts: 20}
-        - {id: 9, counts: 18}
+        - {id: 9, counts: 16}
         - {id: 10, counts: 23}
         - {id: 11, counts: 22}
         - {id: 12, counts: 22}
@@ -54,7 +55,7 @@ cases:
         - {id: 10, counts: 23}
         - {id: 11, counts: 22}
         - {id: 12, counts: 22}
-  - name: a device that is ahead moves all others
+  - name: a device that is ahead moves no others
     early: 1h
     query: |
       SELECT id, DATEDIFF(minute, '2000-01-01T12:00:00Z', System.Timestamp()) AS counts INTO o
@@ -64,12 +65,12 @@ cases:
         - {id: 1, counts: 7}
         - {id: 2, counts: 8}
         - {id: 3, counts: 17}
-        - {id: 4, counts: 15}
+        - {id: 4, counts: 8}
         - {id: 5, counts: 19}
-        - {id: 6, counts: 17}
+        - {id: 6, counts: 12}
         - {id: 7, counts: 17}
         - {id: 8, counts: 20}
-        - {id: 9, counts: 18}
+        - {id: 9, counts: 16}
         - {id: 10, counts: 23}
         - {id: 11, counts: 22}
         - {id: 12, counts: 22}
