@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/actors/partition/trial"
@@ -83,7 +84,10 @@ func TestRowsAreThoseOfAPipeline(t *testing.T) {
 			records = append(records, trial.Record{Arrival: windows.TickOfMillis(row.Time), Key: row.Key, Payload: row.Body})
 		}
 		for _, format := range pipelineQueries {
-			for _, timestamp := range []string{"", "TIMESTAMP BY at", "TIMESTAMP BY at DEDUPLICATE BY site, v WITHIN Duration(second, 40)"}[:2+seed%2] {
+			for _, timestamp := range []string{"", "TIMESTAMP BY at", "TIMESTAMP BY at DEDUPLICATE BY site, v WITHIN Duration(second, 40)"} {
+				if seed == 0 && strings.Contains(timestamp, "DEDUPLICATE") {
+					continue // one seed is enough for make test
+				}
 				d := pipeline.Default()
 				d.Name, d.Query, d.Late, d.Early, d.OutOfOrder = "p", fmt.Sprintf(format, timestamp), windows.Hour, windows.Hour, windows.Hour
 				result, err := trial.Run(trial.Options{Definition: d, Inputs: map[string][]trial.Record{history.Devices: records}})

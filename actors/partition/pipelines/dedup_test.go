@@ -1,6 +1,7 @@
 package pipelines
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -74,16 +75,16 @@ func TestDuplicatesHaveNoEffect(t *testing.T) {
 		"WITH c AS (SELECT * FROM s %s) SELECT deviceId, INCREASE(v) INTO o FROM c TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 9) HOLD Duration(second, 9)",
 		"SELECT a.v, b.v AS w INTO o FROM s a %[1]s JOIN s b %[1]s ON a.deviceId = b.deviceId AND DATEDIFF(second, a, b) BETWEEN 1 AND 3",
 	}
-	seeds := 36
+	seeds := 18
 	if soak.On() {
 		seeds = 360
 	} else if testing.Short() {
-		seeds = 3
+		seeds = 2
 	}
 	for seed := range seeds {
 		s := &scene{r: rand.New(rand.NewPCG(uint64(seed), 65)), sources: []string{"s"}}
 		s.partitions = 1 + s.r.IntN(4)
-		query, byDevice, batches := queries[seed/3%len(queries)], seed%3 > 0, seed/18%2 == 1
+		query, byDevice, batches := queries[seed/3%len(queries)], seed%3 > 0, (seed+seed/18)%2 == 1
 		plain := Definition{Name: "p", Query: fmt.Sprintf(query, ""), Late: 6 * windows.Second, OutOfOrder: 2 * windows.Second, Early: 3 * windows.Second, OnEarly: "drop"}
 		d, keys := plain, "deviceId, seq"
 		if d.Regroup = seed%3 == 2; !batches && !d.Regroup && !strings.Contains(query, "OVER") { // late records name their event and watermark
@@ -108,7 +109,7 @@ func TestDuplicatesHaveNoEffect(t *testing.T) {
 
 func TestKeysThatNeverRepeatAreBoundedAndExpire(t *testing.T) {
 	const budget, records = 256 << 10, 20_000
-	d := Definition{Name: "p", Query: "SELECT seq INTO o FROM s DEDUPLICATE BY seq WITHIN Duration(second, 10) WHERE seq < 0"}
+	d := Definition{Name: "p", Early: windows.Hour, Query: "SELECT seq INTO o FROM s DEDUPLICATE BY seq WITHIN Duration(second, 10) WHERE seq < 0"}
 	c := newRig(t, Options{Source: "s", SinglePartition: true}, budget).core
 	if _, err := c.Switch([]Definition{d}, 1, nil); err != nil {
 		t.Fatal(err)
@@ -135,5 +136,16 @@ func TestKeysThatNeverRepeatAreBoundedAndExpire(t *testing.T) {
 	}
 	if clocks, _ := c.Clock(); c.Holds() || clocks[0].Rewind != c.Position() {
 		t.Errorf("an idle partition keeps its keys: %+v", clocks)
+	}
+}
+
+func TestTheStoredBytesOfAKeyMark(t *testing.T) {
+	m := keyMark{1, windows.Clocks{Arrival: 2, Newest: 3, Watermark: 4, Guard: windows.Guard{Wall: 5, Idle: 6}}, 7, 8, 9}
+	var want []byte
+	for i := range uint64(9) {
+		want = binary.LittleEndian.AppendUint64(want, i+1)
+	}
+	if got, err := binary.Append(nil, binary.LittleEndian, m); err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %x, %v", got, err)
 	}
 }

@@ -40,7 +40,7 @@ const EXPRESSIONS = {
 
 /** The editor's suggestions that make no sense in an expression over one message. */
 const NOT_SCALAR =
-  /^(SELECT|FROM|INTO|WHERE|GROUP BY|HAVING|WITH|UNION|.*JOIN|CROSS APPLY|\w+ BY)$|^(LIMIT|System)/;
+  /^(SELECT|FROM|INTO|WHERE|GROUP BY|HAVING|WITH|UNION|.*JOIN|CROSS APPLY|\w+ BY)$|^(LIMIT|HOLD|WITHIN|System)/;
 const NOT_SCALAR_DETAIL = /window|aggregate|analytic|number of|record|each change|silence/;
 
 /** The name of a setting as a flag, such as out-of-order. @param {string} name */

@@ -14,6 +14,7 @@ const twinSections = ['$twin.tags.', '$twin.properties.desired.', '$twin.propert
 const words = [
   ...['SELECT', 'FROM', 'INTO', 'WHERE', 'GROUP BY', 'HAVING', 'WITH', 'UNION', 'AND', 'OR', 'NOT', 'IN', 'LIKE', 'IS NULL', 'IS NOT NULL', 'BETWEEN', 'CASE', 'CROSS APPLY', 'JOIN', 'LEFT JOIN', 'PARTITION BY'].map((text) => ({ text })),
   { text: 'TIMESTAMP BY', detail: 'use event time' },
+  { text: 'DEDUPLICATE BY', detail: 'drop messages that were sent twice' }, { text: 'WITHIN Duration(minute, 10)', detail: 'how far DEDUPLICATE BY looks back' },
   { text: 'TumblingWindow(second, 10)', detail: 'consecutive 10 s windows' }, { text: "TumblingWindow(month, 1, 'UTC')", detail: 'calendar months in a time zone' }, { text: 'HoppingWindow(second, 60, 5)', detail: 'a 60 s window every 5 s' }, { text: 'System.Timestamp()', detail: 'window end time' },
   { text: 'SlidingWindow(second, 60)', detail: 'the last 60 s, at each change' }, { text: 'SessionWindow(minute, 5, 60)', detail: 'ends after 5 min of silence' }, { text: 'Windows(', detail: 'several windows' },
   { text: 'LIMIT DURATION(minute, 5)', detail: 'how far OVER looks back' }, ...['LAG', 'LAST', 'ISFIRST', 'AnomalyDetection_SpikeAndDip', 'AnomalyDetection_ChangePoint'].map((f) => ({ text: `${f}(`, detail: 'analytic function' })),

@@ -5,7 +5,7 @@ import { h } from '../base/nodes.js';
 import { describeFormat } from './pipeline-format.js';
 
 const TOKEN = /(--[^\n]*|\/\*[^]*?\*\/)|('(?:[^']|'')*'?|"[^"]*"?|\[[^\]\n]*\]?)|((?:Tumbling|Hopping|Sliding|Session)Window\s*\([^()]*(?:\([^()]*\)[^()]*)*\)|System\.Timestamp\s*(?:\(\s*\))?)|([A-Za-z_$][\w$]*)/gi;
-const KEYWORDS = new Set('select from where and or not in is null like between as into group by having timestamp over partition with case when then else end union cross outer apply grace hold create table join inner left on limit duration'.split(' '));
+const KEYWORDS = new Set('select from where and or not in is null like between as into group by having timestamp over partition with case when then else end union cross outer apply grace hold deduplicate within create table join inner left on limit duration'.split(' '));
 
 /** The text without comments and names in quotes. @param {string} text */
 const bare = (text) => text.replace(TOKEN, (all, comment, quoted) => (comment || quoted ? ' ' : all));
