@@ -35,7 +35,7 @@ func (rn *Runner) retentionWarnings(ctx context.Context, queries []*sql.Query) (
 		if topic == rn.topics.DeviceLog {
 			remedy = "set log.retention to " + enough
 		}
-		list = append(list, fmt.Sprintf("a window, with any HOLD or GRACE, covers up to %s, but the retention of topic %s is only %s, "+
+		list = append(list, fmt.Sprintf("a window, with any HOLD, GRACE or WITHIN, covers up to %s, but the retention of topic %s is only %s, "+
 			"so a backfill, an edit or a recovery may miss records; %s, or add up the rows of shorter windows from a topic that is kept for that long",
 			duration.Format(spans[topic].Duration()), topic, duration.Format(windows.TickOfMillis(kept).Duration()), remedy))
 	}
@@ -49,6 +49,9 @@ func (rn *Runner) addWindowSpans(spans map[string]windows.Tick, q *sql.Query, sp
 	if q.Window != nil {
 		hold, _ := q.Operator.(sql.Hold)
 		span += q.Window.Size + q.Grace + hold.Valid
+	}
+	if q.Dedup != nil {
+		span += q.Dedup.Within
 	}
 	if q.IsLeaf() && span > 0 {
 		topic := q.Source

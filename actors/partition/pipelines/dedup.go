@@ -74,7 +74,7 @@ func (p *pipeline) deduplicate(r *partition.Record, arrival windows.Tick) (done 
 	}
 	switch {
 	case !valid || r.Offset < p.rewind.keysUntil:
-	case plan.Deferred:
+	case plan.Deferred && (!repeats || !p.chained()):
 		return true, p.forward(r, arrival, repeats)
 	case !repeats:
 		return false, nil

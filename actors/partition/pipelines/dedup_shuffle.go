@@ -84,7 +84,9 @@ func (p *pipeline) forward(r *partition.Record, arrival windows.Tick, repeats bo
 	env.Errors = env.Errors[:0]
 	place := p.timeline.Watermark(nil)
 	if p.chained() { // the watermark is that of the writer, and says nothing about arrivals
-		place = max(place, report.Time)
+		if place = max(place, report.Time); !kept {
+			p.dedup.key = nil // the row has no proper time, and could get ahead of the first copy
+		}
 	}
 	if kept {
 		c.args[sql.DedupTimeColumn], p.idling.sent = windows.DatetimeOf(report.Time), max(p.idling.sent, report.Time)

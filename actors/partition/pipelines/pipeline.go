@@ -22,6 +22,8 @@ import (
 //     window writes a row instead, or feeds it to an operator (see reader).
 //  4. fire advances the stages to the watermark, which closes windows (see node).
 //
+// DEDUPLICATE BY comes before all of these steps: see dedup.
+//
 // A record that gets no further than 1 or 2 still ends with 4: its arrival has moved
 // the clock.
 //
