@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,15 @@ func TestOnlyAPipelineThatSlowsOthersIsMarked(t *testing.T) {
 		}
 		if m.observe(start.Add(loadPeriod+slowFor), c.list, false); len(m.slow) > 0 {
 			t.Errorf("%s: still marked when idle", name)
+		}
+	}
+}
+
+func TestHoldIsNamedIfHeldRowsOutnumberTheRecords(t *testing.T) {
+	for held, named := range map[int64]bool{5: false, 5000: true} {
+		s := Status{Partitions: []Partition{{Figures: partition.PipelineFigures{In: 50, HeldRows: held, SlowsOthers: 99}}}}
+		if text := s.slowsText(); strings.Contains(text, "shorten HOLD") != named {
+			t.Errorf("with %d held rows: %s", held, text)
 		}
 	}
 }

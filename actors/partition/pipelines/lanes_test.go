@@ -83,6 +83,7 @@ func TestOperatorsInLanesGiveTheSameRows(t *testing.T) {
 		"SELECT id, LAG(id) OVER (PARTITION BY site LIMIT DURATION(second, 20)) AS previous" + from,
 		"SELECT site, COUNT(*) AS n, System.Timestamp() AS at" + from + " GROUP BY site, SessionWindow(second, 3, 20)",
 		"SELECT site, SUM(v) AS n, System.Timestamp() AS at" + from + " GROUP BY site, SlidingWindow(second, 10)",
+		"SELECT site, TIME_AVG(v) AS mean, INCREASE(v) AS n, System.Timestamp() AS at" + from + " GROUP BY site, Hopping(second, 10, 5) HOLD Duration(second, 12)",
 		`WITH j AS (SELECT a.site, b.id FROM s a TIMESTAMP BY t LEFT JOIN s b TIMESTAMP BY t ON a.site = b.site AND DATEDIFF(second, a, b) BETWEEN 1 AND 5)
 			SELECT site, SUM(id) AS n, System.Timestamp() AS at INTO o FROM j GROUP BY site, Tumbling(second, 10)`,
 	} {

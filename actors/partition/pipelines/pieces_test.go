@@ -25,6 +25,7 @@ var crowdQueries = map[string]string{
 	"left join":          "SELECT a.v INTO o FROM s a LEFT JOIN s b ON a.v = b.w AND DATEDIFF(second, a, b) BETWEEN 0 AND 5",
 	"sessions":           crowdCount + "SessionWindow(second, 5, 60)",
 	"groups of session":  crowdCount + "site, SessionWindow(second, 5, 60) OVER (PARTITION BY site)",
+	"held rows":          crowdCount + "TumblingWindow(second, 5) HOLD Duration(second, 5) HAVING COUNT(*) = 0",
 	"sliding":            crowdCount + "SlidingWindow(second, 5)",
 	"tumbling":           crowdCount + "TumblingWindow(second, 5)",
 	"hopping":            "SELECT v % 60 AS k, System.Timestamp() AS t INTO o FROM s GROUP BY v % 60, HoppingWindow(second, 10, 5)",
