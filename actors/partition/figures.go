@@ -55,7 +55,7 @@ type PipelineFigures struct {
 	Duplicates      int64 `json:",omitempty"` // records that DEDUPLICATE BY has dropped
 	GatewayAdjusted int64 `json:",omitempty"` // of Adjusted: messages that an edge gateway has forwarded
 	UnknownAliases  int64 `json:",omitempty"` // metrics of Sparkplug that kept the number of their alias
-	HeldRows        int64 `json:",omitempty"` // groups that HOLD has added to windows without their records
+	Holds           bool  `json:",omitempty"` // a query has HOLD
 	BirthsDropped   int64 `json:",omitempty"` // births of Sparkplug that were beyond a limit of memory
 
 	// SlowsOthers is the pipeline's share of the core's work in percent if that slows down the core's

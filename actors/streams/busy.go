@@ -37,9 +37,8 @@ const reportTimeout = time.Second
 func (c *pipelinesCore) publishReport() *report {
 	var f partition.Figures
 	c.Report(&f)
-	if c.Paused() { // the host does not look at the core until the step ends
-		c.load.behind = true
-		c.load.observe(c.now(), f.Pipelines, true)
+	if name, paused := c.PausedIn(); paused && len(f.Pipelines) > 1 {
+		c.load.observeStep(c.now(), name)
 	}
 	c.load.mark(f.Pipelines)
 	r := &report{Pipelines: f.Pipelines, Starts: c.Starts(), Skipped: maps.Clone(c.skipped.byName), Behind: c.Behind(), Follows: new(uint64)}

@@ -77,6 +77,14 @@ func (m *loadMeter) observe(now time.Time, list []partition.PipelineFigures, beh
 	*m = next
 }
 
+// observeStep marks a pipeline whose current step has kept the period from ending. Counted work would
+// miss a step that is slow because its state is on disk.
+func (m *loadMeter) observeStep(now time.Time, name string) {
+	if now.Sub(m.since) >= 2*loadPeriod {
+		m.slow = map[string]slowness{name: {100, now}}
+	}
+}
+
 // mark sets SlowsOthers in the figures of the core's pipelines.
 func (m *loadMeter) mark(list []partition.PipelineFigures) {
 	for i := range list {
@@ -92,7 +100,7 @@ func (s *Status) slowsText() string {
 	for i := range s.Partitions {
 		if p := &s.Partitions[i]; p.Figures.SlowsOthers > 0 {
 			topics, percent, partitions = append(topics, p.Source), max(percent, p.Figures.SlowsOthers), partitions+1
-			if p.Figures.HeldRows > p.Figures.In {
+			if p.Figures.Holds {
 				advice = "HOLD makes a row for every silent group in every window, so shorten HOLD, use a longer window or hop"
 			}
 		}

@@ -37,11 +37,15 @@ func TestOnlyAPipelineThatSlowsOthersIsMarked(t *testing.T) {
 	}
 }
 
-func TestHoldIsNamedIfHeldRowsOutnumberTheRecords(t *testing.T) {
-	for held, named := range map[int64]bool{5: false, 5000: true} {
-		s := Status{Partitions: []Partition{{Figures: partition.PipelineFigures{In: 50, HeldRows: held, SlowsOthers: 99}}}}
+func TestALongStepOfHoldIsNamedWhileItLasts(t *testing.T) {
+	start := time.Unix(1, 0)
+	for lasted, named := range map[time.Duration]bool{loadPeriod: false, 2 * loadPeriod: true} {
+		m, list := loadMeter{since: start}, []partition.PipelineFigures{{Name: "a", Holds: true}}
+		m.observeStep(start.Add(lasted), "a")
+		m.mark(list)
+		s := Status{Partitions: []Partition{{Figures: list[0]}}}
 		if text := s.slowsText(); strings.Contains(text, "shorten HOLD") != named {
-			t.Errorf("with %d held rows: %s", held, text)
+			t.Errorf("after %v: %s", lasted, text)
 		}
 	}
 }

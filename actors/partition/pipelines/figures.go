@@ -35,14 +35,14 @@ func addFigures(a, b *partition.PipelineFigures) {
 		{&a.RowErrors, b.RowErrors}, {&a.DeadLetters, b.DeadLetters}, {&a.KeyMismatch, b.KeyMismatch},
 		{&a.NoWindow, b.NoWindow}, {&a.OtherDevice, b.OtherDevice}, {&a.IdleTicks, b.IdleTicks}, {&a.StateBytes, b.StateBytes}, {&a.Work, b.Work},
 		{&a.Malformed, b.Malformed}, {&a.TooLarge, b.TooLarge}, {&a.GatewayAdjusted, b.GatewayAdjusted},
-		{&a.UnknownAliases, b.UnknownAliases}, {&a.BirthsDropped, b.BirthsDropped}, {&a.Duplicates, b.Duplicates}, {&a.HeldRows, b.HeldRows},
+		{&a.UnknownAliases, b.UnknownAliases}, {&a.BirthsDropped, b.BirthsDropped}, {&a.Duplicates, b.Duplicates},
 	} {
 		*sum.to += sum.more
 	}
 	a.TsReason, a.Unreadable = cmp.Or(a.TsReason, b.TsReason), cmp.Or(a.Unreadable, b.Unreadable)
 	a.Watermark, a.Arrival = min(a.Watermark, b.Watermark), min(a.Arrival, b.Arrival)
 	a.OpenWindows, a.OpenKeys = a.OpenWindows+b.OpenWindows, a.OpenKeys+b.OpenKeys
-	a.Suspended = a.Suspended || b.Suspended
+	a.Suspended, a.Holds = a.Suspended || b.Suspended, a.Holds || b.Holds
 }
 
 // countRefused counts a record or event that can't be read, for each pipeline that it concerns.

@@ -70,7 +70,6 @@ func (n *node) Result(res *windows.Result) (err error) {
 		return err
 	}
 	if res.Records == 0 && n.query.Operator != nil {
-		p.figures.HeldRows++
 		p.figures.Work += heldRowWork
 	}
 	before := p.given()

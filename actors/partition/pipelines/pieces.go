@@ -46,6 +46,7 @@ type pieces struct {
 	tick     *partition.Entry // nil: the step is a record
 	bytes    int              // of the step's outputs, including the discarded ones
 	cost     int64            // since the last pause, in bytes of output
+	pausedIn string           // the name of the pipeline that paused last
 }
 
 const (
@@ -116,9 +117,9 @@ func (c *Core) beginStep(position int64, tick *partition.Entry) {
 // midStep reports whether the caller runs within Options.Pause of this core.
 func (c *Core) midStep() bool { return c.pieces.core == c }
 
-// Paused reports whether the caller runs between two pieces of a long step, for which all
-// pipelines of the core wait.
-func (c *Core) Paused() bool { return c.midStep() }
+// PausedIn returns the name of the pipeline for whose long step the core's other pipelines wait. It
+// reports false unless the caller runs between two pieces of such a step.
+func (c *Core) PausedIn() (name string, paused bool) { return c.pieces.pausedIn, c.midStep() }
 
 // finishStep ends the step that beginStep started. err is the outcome of the step.
 func (c *Core) finishStep(err error) error {
@@ -167,7 +168,7 @@ var errDeleted = errors.New("the pipeline was deleted while it was writing rows"
 
 func (p *pipeline) pause() error {
 	c, main := p.core, p.core.main()
-	if c.pieces.cost = 0; c.o.Pause == nil {
+	if c.pieces.cost, c.pieces.pausedIn = 0, p.def.Name; c.o.Pause == nil {
 		return nil
 	}
 	live := c.midStep() && !main.suppressed

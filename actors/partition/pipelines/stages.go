@@ -88,6 +88,9 @@ func (p *pipeline) open() error {
 		if err != nil {
 			return fmt.Errorf("pipeline %q: %w", p.def.Name, err)
 		}
+		if _, holds := s.(*keyed.Held); holds {
+			p.figures.Holds = true
+		}
 		n.closed.forget(windows.Unset)
 		if n.stage = s; s != nil {
 			p.stages = append(p.stages, s)
