@@ -41,6 +41,7 @@ var pages = []string{
 	"docs/guides/updates.md",
 	"docs/operate/device-groups.md",
 	"docs/guides/certificates.md",
+	"docs/guides/meters.md",
 	"test/docs/mixed-fleet.md",
 }
 
