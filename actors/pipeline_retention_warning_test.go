@@ -15,7 +15,7 @@ func TestAWindowLongerThanTheRetentionGetsAWarning(t *testing.T) {
 	h := newHarness(t)
 	h.start()
 	defer h.stop()
-	h.applyAndAwait("daily", "SELECT n INTO daily FROM devices")
+	h.createTopic("daily", 1)
 	const week, days400 = "604800000", "34560000000"
 	for _, c := range []struct{ retention, window, want string }{
 		{week, "Tumbling(month, 1)", "gemello topic set daily --retention 33d"},
@@ -27,7 +27,7 @@ func TestAWindowLongerThanTheRetentionGetsAWarning(t *testing.T) {
 		if err := h.log.AlterConfig(t.Context(), "daily", eventlog.ConfigRetention, c.retention); err != nil {
 			t.Fatal(err)
 		}
-		d := pipelines.Definition{Name: "p", Query: "SELECT COUNT(*) AS n INTO o FROM daily GROUP BY " + c.window}
+		d := pipelines.Definition{Name: "p", Early: pipelines.DefaultEarly, Query: "SELECT COUNT(*) AS n INTO o FROM daily GROUP BY " + c.window}
 		h.eventually("the warnings for "+c.window, func() bool { // a slow log gives no warning
 			got := strings.Join(pipeline.Texts(h.node.UnknownFields(t.Context(), d.EnsureDefaults(), streams.Samples{})), "\n")
 			return strings.Contains(got, c.want) && (got == "") == (c.want == "")
