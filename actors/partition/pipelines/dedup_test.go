@@ -149,3 +149,13 @@ func TestTheStoredBytesOfAKeyMark(t *testing.T) {
 		t.Errorf("got %x, %v", got, err)
 	}
 }
+
+func TestTimeSettingsThatASieveIgnoresGetAWarning(t *testing.T) {
+	for keys, want := range map[string]int{"seq": 1, "deviceId, seq": 0} {
+		d := Definition{Name: "p", Early: windows.Hour, OnOutOfOrder: "drop", Query: "SELECT v INTO o FROM devices TIMESTAMP BY t DEDUPLICATE BY " + keys + " WITHIN Duration(hour, 1)"}
+		queries, err := Compile(&d, true)
+		if got := Warnings(&d, queries); err != nil || len(got) != want {
+			t.Errorf("%s: %v, %v", keys, got, err)
+		}
+	}
+}

@@ -23,6 +23,7 @@ func Warnings(d *Definition, queries []*sql.Query) (list []spec.Warning) {
 			}
 		}
 	}
+	list = append(list, dedupWarnings(d.EnsureDefaults(), queries)...)
 	if names := unusedTimePolicies(d.EnsureDefaults(), queries); len(names) > 0 {
 		subject := "the setting " + names[0] + " has"
 		if last := len(names) - 1; last > 0 {
@@ -34,6 +35,20 @@ func Warnings(d *Definition, queries []*sql.Query) (list []spec.Warning) {
 				"to use event time, add TIMESTAMP BY and the field that holds the time after the source in FROM", subject)})
 	}
 	return list
+}
+
+// dedupWarnings returns a warning if a sieve would change the effect of a time setting that the user gave.
+func dedupWarnings(d Definition, queries []*sql.Query) []spec.Warning {
+	defaults := spec.Default()
+	set := d.Late > defaults.Late || d.OutOfOrder != defaults.OutOfOrder || d.OnOutOfOrder != defaults.OnOutOfOrder
+	for _, q := range sql.Leaves(queries) {
+		if set && q.Timestamp != nil && q.Dedup != nil && q.Dedup.PartitionKey == nil {
+			return []spec.Warning{{Kind: spec.QueryWarning, Line: q.SourcePos.Line, Column: q.SourcePos.Column, Message: fmt.Sprintf(
+				"DEDUPLICATE BY lacks the partition key, so if the source has several partitions, windows wait for late (%s), "+
+					"and out_of_order and on_out_of_order have no effect; add the key, such as deviceId, if all copies share it", span(d.Late))}}
+		}
+	}
+	return nil
 }
 
 // DropTagHints removes the warnings that tags.NAME does not read the twin, if the format's events have
