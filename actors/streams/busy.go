@@ -37,9 +37,8 @@ const reportTimeout = time.Second
 func (c *pipelinesCore) publishReport() *report {
 	var f partition.Figures
 	c.Report(&f)
-	if name, paused := c.PausedIn(); paused && len(f.Pipelines) > 1 {
-		c.load.observeStep(c.now(), name)
-	}
+	name, paused := c.PausedIn()
+	c.load.observeStep(c.now(), name, paused && len(f.Pipelines) > 1)
 	c.load.mark(f.Pipelines)
 	r := &report{Pipelines: f.Pipelines, Starts: c.Starts(), Skipped: maps.Clone(c.skipped.byName), Behind: c.Behind(), Follows: new(uint64)}
 	r.Remarks = c.Remarks(windows.TickOf(c.now()))

@@ -26,6 +26,13 @@ type loadMeter struct {
 	behind bool      // the core had a backlog then
 	counts map[string]loadCounts
 	slow   map[string]slowness
+	step   longStep
+}
+
+// longStep says since when the core has been paused in the step of a pipeline.
+type longStep struct {
+	name  string
+	since time.Time
 }
 
 type loadCounts struct{ events, work int64 }
@@ -51,7 +58,7 @@ func (m *loadMeter) observe(now time.Time, list []partition.PipelineFigures, beh
 	if period >= 0 && period < loadPeriod {
 		return
 	}
-	next := loadMeter{since: now, behind: behind, counts: map[string]loadCounts{}, slow: map[string]slowness{}}
+	next := loadMeter{since: now, behind: behind, step: m.step, counts: map[string]loadCounts{}, slow: map[string]slowness{}}
 	grown := map[string]loadCounts{}
 	total, lightest := int64(0), int64(0)
 	for i := range list {
@@ -77,10 +84,15 @@ func (m *loadMeter) observe(now time.Time, list []partition.PipelineFigures, beh
 	*m = next
 }
 
-// observeStep marks a pipeline whose current step has kept the period from ending. Counted work would
-// miss a step that is slow because its state is on disk.
-func (m *loadMeter) observeStep(now time.Time, name string) {
-	if now.Sub(m.since) >= 2*loadPeriod {
+// observeStep marks a pipeline that has been in the middle of a step at every report for a period.
+// Counted work would miss a step that is slow because its state is on disk.
+func (m *loadMeter) observeStep(now time.Time, name string, othersWait bool) {
+	switch {
+	case !othersWait:
+		m.step = longStep{}
+	case m.step.name != name:
+		m.step = longStep{name, now}
+	case now.Sub(m.step.since) >= loadPeriod:
 		m.slow = map[string]slowness{name: {100, now}}
 	}
 }

@@ -39,9 +39,11 @@ func TestOnlyAPipelineThatSlowsOthersIsMarked(t *testing.T) {
 
 func TestALongStepOfHoldIsNamedWhileItLasts(t *testing.T) {
 	start := time.Unix(1, 0)
-	for lasted, named := range map[time.Duration]bool{loadPeriod: false, 2 * loadPeriod: true} {
+	for lasted, named := range map[time.Duration]bool{loadPeriod / 2: false, loadPeriod: true} {
 		m, list := loadMeter{since: start}, []partition.PipelineFigures{{Name: "a", Holds: true}}
-		m.observeStep(start.Add(lasted), "a")
+		m.observeStep(start, "a", true)
+		m.observe(start.Add(lasted), list, true)
+		m.observeStep(start.Add(lasted), "a", true)
 		m.mark(list)
 		s := Status{Partitions: []Partition{{Figures: list[0]}}}
 		if text := s.slowsText(); strings.Contains(text, "shorten HOLD") != named {
