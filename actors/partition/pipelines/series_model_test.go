@@ -120,7 +120,7 @@ func (w window) spans(from, to int64, includesStart bool) (all []span) {
 		return all
 	}
 	end := from - (from-time.Time{}.UnixMilli())%w.hop // the year 1 begins on a Monday
-	if includesStart { // the starts are multiples of the hop, instead of the ends
+	if includesStart {                                 // the starts are multiples of the hop, instead of the ends
 		end += w.size
 	}
 	for instant(end) >= from {

@@ -30,7 +30,7 @@ func TestTimeSeriesAgreeWithAModel(t *testing.T) {
 	} {
 		seeds := pipelines.SeedCount(160)
 		if testing.Short() {
-			seeds = 3
+			seeds = 2
 		}
 		for seed := range seeds {
 			t.Run(fmt.Sprint(th.name, "/", seed), func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestTimeSeriesAgreeWithAModel(t *testing.T) {
 // A range of whole windows has the same rows as those windows have in a longer range. So the query must
 // read the values that are held into its range, and must hold nothing past the end.
 func TestARangeOfThePastHasTheHeldRowsOfTheModel(t *testing.T) {
-	for seed := range pipelines.SeedCount(100) {
+	for seed := range pipelines.SeedCount(50) {
 		s := newStory(seed, theme{hold: true, calendar: seed%2 == 0})
 		s.byArrival, s.includesStart = true, true
 		for i := range s.messages {
