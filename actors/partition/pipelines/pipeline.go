@@ -97,6 +97,7 @@ type pipeline struct {
 
 	figures partition.PipelineFigures
 	remarks remark.Recent
+	leeway  *leeway // nil before the first slight adjustment
 
 	into   uint32             // number of the result topic
 	intoOf *partition.Effects // where into holds

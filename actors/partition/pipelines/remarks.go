@@ -104,6 +104,14 @@ var rulingTexts = [...]string{
 
 // noteTime counts in t what the time policies have done to a record. ts is the time that they gave it.
 func (p *pipeline) noteTime(t *remark.Tally, r *partition.Record, v windows.Verdict, event, arrival, ts windows.Tick) {
+	if slight(v, event, ts) {
+		if p.leeway == nil {
+			p.leeway = newLeeway(p.segment)
+		}
+		if p.leeway.allows(event, ts) {
+			return
+		}
+	}
 	e := remark.Event{Kind: remark.Ahead, Text: rulingTexts[v.Ruling], Value: windows.DatetimeOf(event), Span: event - arrival}
 	switch {
 	case v.Ruling == windows.Accepted:

@@ -98,7 +98,7 @@ func (s *shared) admit(r *partition.Record) {
 	}
 	s.ts, s.verdict = s.timeline.Admit(nil, s.event, arrival)
 	count(&s.figures, r, s.verdict)
-	if offTime(s.verdict, s.event, arrival) {
+	if offTime(s.verdict, s.event, arrival) && !slight(s.verdict, s.event, s.ts) {
 		p.noteTime(&s.remarks, r, s.verdict, s.event, arrival, s.ts)
 	}
 	if len(s.core.watches) > 0 {
@@ -189,6 +189,9 @@ func (p *pipeline) follow(r *partition.Record, accepted bool) error {
 	case aside:
 		p.aside(r, reasons[s.verdict.Reason], s.event, s.ts)
 	case taken:
+		if slight(s.verdict, s.event, s.ts) { // whether that matters depends on the pipeline's windows
+			p.noteTime(&p.remarks.Tally, r, s.verdict, s.event, p.arrival(r), s.ts)
+		}
 		p.env.Timestamp = s.ts
 		switch {
 		case accepted && p.direct == nil:
