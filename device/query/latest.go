@@ -64,12 +64,13 @@ func beginsLatest(text string) bool {
 }
 
 // reading returns the number in a string if the value is a latest value, and otherwise v. Strings in
-// twins stay strings, because they are usually names or versions. The path may be nil.
+// twins stay strings, because they are usually names or versions. So does a number that would lose
+// digits, such as the ID of a SIM card. The path may be nil.
 func (p *Path) reading(v *Value) *Value {
 	if v.kind != String || p == nil || p.field != FieldLatest {
 		return v
 	}
-	if f, ok := generalNumber(strings.TrimSpace(v.str)); ok {
+	if f, ok := generalNumber(strings.TrimSpace(v.str)); ok && abs(f) < 1<<53 {
 		return &Value{kind: Number, num: f}
 	}
 	return v

@@ -126,6 +126,15 @@ func TestLatestNumbersComeBeforeText(t *testing.T) {
 	}
 }
 
+func TestLongIDsInStringsKeepTheirOrder(t *testing.T) {
+	q := sentQuery(t, "SELECT TOP 9 deviceId FROM devices ORDER BY latest.sim")
+	q.NumbersFirst = true
+	low, high := sender("b", `{"sim":"8939100000000000001"}`), sender("a", `{"sim":"8939100000000000002"}`)
+	if slices.Compare(q.AppendSortKey(nil, low), q.AppendSortKey(nil, high)) >= 0 {
+		t.Error("the last digit does not decide the order")
+	}
+}
+
 func TestOrderByErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"SELECT * FROM devices ORDER BY latest.t":                                     "requires TOP",
