@@ -6,7 +6,7 @@
 
 import { get, now, path } from '../base/api.js';
 import { iso, json, ms } from '../base/format.js';
-import { label, leaves } from './devices-fields.js';
+import { chartNumber, label, leaves } from './devices-fields.js';
 import { repeat } from './shared-repeat.js';
 import { eventTime, guessField } from './telemetry-time.js';
 
@@ -70,7 +70,8 @@ export class LiveReadings extends Readings {
       const at = eventTime(one, this.timeField);
       this.#newestEvent = Math.max(this.#newestEvent, at);
       for (const leaf of leaves(event)) {
-        if (Number.isFinite(leaf.value)) this.#put(label(leaf.path), [at, leaf.value]);
+        const n = chartNumber(leaf.value);
+        if (Number.isFinite(n)) this.#put(label(leaf.path), [at, n]);
       }
     }
   }

@@ -16,6 +16,16 @@ const DEEPEST = 32;
 /** @param {any} value @returns {value is Record<string, any>} */
 const isObject = (value) => typeof value === 'object' && value !== null && !Array.isArray(value);
 
+/**
+ * The number that a chart shows for a value, or NaN. A string with a leading zero or a long run of
+ * digits is probably an ID. The node's charts have the same rule.
+ * @param {unknown} value
+ */
+export function chartNumber(value) {
+  const inQuotes = typeof value === 'string' && /^-?(0|[1-9]\d{0,9})(\.\d+)?$/.test(value);
+  return inQuotes || typeof value === 'number' ? Number(value) : NaN;
+}
+
 /** The value at a path, undefined if there is none. @param {any} from @param {Path} path */
 export function read(from, path) {
   let value = from;

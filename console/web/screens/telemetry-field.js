@@ -1,6 +1,7 @@
 // Any numeric field of the records as lines, one for each of up to five devices.
 
 import { chart } from '../base/chart.js';
+import { chartNumber } from './devices-fields.js';
 import { byName } from './telemetry-time.js';
 
 /** Devices that are drawn, and points of each. */
@@ -14,7 +15,8 @@ export function numbers(value, f, at = '', depth = 0) {
   let left = 60;
   for (const name in value) {
     const v = /** @type {any} */ (value)[name], field = at ? `${at}.${name}` : name;
-    if (typeof v === 'number') f(field, v);
+    const n = chartNumber(v);
+    if (!Number.isNaN(n)) f(field, n);
     else if (typeof v === 'object') numbers(v, f, field, depth + 1);
     if (--left === 0) break;
   }

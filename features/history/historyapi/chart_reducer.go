@@ -1,6 +1,7 @@
 package historyapi
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +17,10 @@ const minChartPoints = 4
 
 // endOfName follows each name of a path. Valid UTF-8 never contains this byte.
 const endOfName = "\xff"
+
+// quotedReading matches a JSON string with a decimal number. A leading zero or a long run of digits points
+// to an ID, which is not worth a chart. The console's live charts have the same rule.
+var quotedReading = regexp.MustCompile(`^"-?(?:0|[1-9]\d{0,9})(?:\.\d+)?"$`)
 
 // chartReducer thins out the numeric fields of messages. It divides the range into intervals, and
 // keeps the lowest and the highest reading of each field in each interval. Averaging or sampling would
@@ -98,6 +103,9 @@ func (c *chartReducer) add(time int64, body []byte) {
 func (c *chartReducer) findNumbers(object []byte, depth int) error {
 	parent := len(c.path)
 	return c.readers[depth].Read(object, func(name, value, _ []byte) {
+		if value[0] == '"' && quotedReading.Match(value) {
+			value = value[1 : len(value)-1]
+		}
 		isNumber := value[0] == '-' || value[0] >= '0' && value[0] <= '9'
 		if !isNumber && value[0] != '{' {
 			return

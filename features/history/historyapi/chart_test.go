@@ -114,7 +114,8 @@ func TestTheFieldsOfAChart(t *testing.T) {
 		truncated  bool
 	}{
 		{body: `{"t":1.5,"gps":{"lat":45,"fix":{"n":-3}},"a.b":2,"\u00e9":4}`, want: "t 1.5, gps/lat 45, gps/fix/n -3, a.b 2, é 4"},
-		{body: `{"s":"1","on":true,"list":[1],"none":null,"huge":1e999,"":7}`, want: " 7"},
+		{body: `{"a":"-21.50","b":"0","id":"007","imei":"356938035643809","version":"1.2.3","e":""}`, want: "a -21.5, b 0"},
+		{body: `{"s":"one","on":true,"list":[1],"none":null,"huge":1e999,"":7}`, want: " 7"},
 		{body: `[{"t":2},{"t":9},5,{"t":1,"u":3}]`, want: "t 1 9, u 3"},
 		{body: "{\"t\":2}\n{\"t\":3}\n", want: "t 2 3"},
 		{body: gzipped(t, `{"t":2}`), want: "t 2"},
