@@ -38,7 +38,7 @@ func TestTextComesAfterNumbers(t *testing.T) {
 
 func TestOnlyMisleadingValuesGetAWarning(t *testing.T) {
 	for items, want := range map[string]string{
-		"MIN(t), MAX(t)":                                 "2 values that are not numbers",
+		"MIN(t), MAX(t)":                                 "2 values that are not numbers were left out of MIN or MAX, except in groups without a number",
 		"AVG(t), MAX(t)":                                 "2 values that are not numbers",
 		"MAX(t) OVER (LIMIT DURATION(hour, 1))":          "2 values that are not numbers",
 		"MAX(s), MIN(q), MAX(TRY_CAST(t AS float)) AS f": "",

@@ -58,7 +58,7 @@ func New(plan *sql.Analytic, storage stage.Storage, out stage.Output) *Stage {
 	s := &Stage{calls: plan.Calls, out: out, work: storage.Work, remarks: storage.Remarks, waiting: rowstore.NewReorder(storage.Part('r'))}
 	for i := range s.calls {
 		s.queues += queuesOf(&s.calls[i])
-		s.doubts = append(s.doubts, sql.Doubt{Kind: remark.NotANumber, Text: s.calls[i].Text})
+		s.doubts = append(s.doubts, sql.Doubt{Kind: remark.MixedText, Text: s.calls[i].Text})
 	}
 	s.histories = rowstore.NewMap(storage.Part('h'), rowstore.Codec[history]{Append: appendHistory, Decode: s.decodeHistory, Size: sizeOfHistory})
 	s.chunks = rowstore.NewMap(storage.Part('c'), rowstore.Codec[[]byte]{

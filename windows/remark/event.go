@@ -22,6 +22,7 @@ const (
 // The kinds that concern one value of a record.
 const (
 	NotANumber Kind = "not_a_number"     // an aggregate has left out a value that is not a number
+	MixedText  Kind = "mixed_text"       // MIN or MAX has met text, and also numbers in any of its groups
 	Mismatch   Kind = "mismatch"         // a comparison was NULL because of the types of its values
 	AsText     Kind = "compared_as_text" // a number in a string was ordered as text
 	Remainder  Kind = "remainder"        // an integer division has dropped a remainder

@@ -14,7 +14,10 @@ import (
 // A noun is what a kind counts, in the singular and the plural.
 type noun struct{ one, several string }
 
-var record = noun{"record", "records"}
+var (
+	record    = noun{"record", "records"}
+	nonNumber = noun{"value that is not a number was", "values that are not numbers were"}
+)
 
 // wordings say what has happened and what helps. SPAN stands for Count.Span. An alarm rule has other
 // settings than a query, so some kinds have separate advice for rules.
@@ -38,8 +41,10 @@ var wordings = map[Kind]struct {
 	Unreadable: {noun: record, what: "could not be read", advice: "correct the payload or the setting format", ruleAdvice: "send JSON, or let the rule read the rows of a pipeline that decodes the payload"},
 	Failed: {noun: noun{"record or row", "records or rows"}, what: "could not be processed, so values are missing from the result",
 		advice: "correct the payload or the expression"},
-	NotANumber: {noun: noun{"value that is not a number was", "values that are not numbers were"}, what: "left out",
+	NotANumber: {noun: nonNumber, what: "left out",
 		advice: "if that is intended, write TRY_CAST(… AS float) around the argument"},
+	MixedText: {noun: nonNumber, what: "left out of MIN or MAX, except in groups without a number",
+		advice: "write TRY_CAST(… AS float) around the argument to use only numbers, or CAST(… AS nvarchar(max)) to compare text"},
 	Mismatch: {noun: noun{"value", "values"}, what: "had the wrong type and counted as NULL",
 		advice: "correct the payload, or convert the value with TRY_CAST, or with DATEADD if it is a Unix time"},
 	AsText: {noun: noun{"comparison", "comparisons"}, what: "ordered a number as text",

@@ -50,25 +50,48 @@ func (k *comparer) compare(e *Env, a, b *windows.Value) (int, bool) {
 	if !ok {
 		k.mismatch(e, a, b)
 	} else if k.ranks && a.Kind() == windows.String && b.Kind() == windows.String {
-		order = k.rankTexts(e, a, b, order)
+		return k.rankTexts(e, a, b, order)
 	}
 	return order, ok
 }
 
 // rankTexts returns the order of two texts that may be numbers, given their order as texts.
-func (k *comparer) rankTexts(e *Env, a, b *windows.Value, order int) int {
-	if max(len(a.Str()), len(b.Str())) > shortText || mayBeTime(a.Str()) || mayBeTime(b.Str()) {
-		return order
+//
+// With numeric, a reading such as "unavailable" is neither above nor below "30", just as with the number
+// 30. Text that begins with a digit keeps its order, because a version such as "1.2.3" is below "2.0".
+func (k *comparer) rankTexts(e *Env, a, b *windows.Value, order int) (int, bool) {
+	if mayBeTime(a.Str()) || mayBeTime(b.Str()) {
+		return order, true
 	}
-	x, isX := parseNumber(a.Str())
-	y, isY := parseNumber(b.Str())
-	switch byValue, _ := windows.Compare(&x, &y); {
-	case isX && isY && k.numeric:
-		return byValue
-	case isX && isY && byValue != order, isX != isY && k.numeric:
-		k.report(e, remark.AsText, a, b, !isY)
+	x, isX := shortNumber(a.Str())
+	y, isY := shortNumber(b.Str())
+	text, textAt := a.Str(), 0 // the operand that is not a number
+	if isX {
+		text, textAt = b.Str(), 1
 	}
-	return order
+	switch {
+	case isX && isY:
+		if byValue, _ := windows.Compare(&x, &y); k.numeric {
+			return byValue, true
+		} else if byValue != order {
+			k.report(e, remark.AsText, a, b, false)
+		}
+	case !isX && !isY, k.constant[textAt]: // the order of texts is intended
+	case k.numeric && (text == "" || text[0] < '0' || text[0] > '9'):
+		k.report(e, remark.Mismatch, a, b, isX)
+		return 0, false
+	case k.numeric, k.constant[1-textAt]:
+		k.report(e, remark.AsText, a, b, isX)
+	}
+	return order, true
+}
+
+// shortNumber is parseNumber for texts that are too short to count as work.
+func shortNumber(s string) (windows.Value, bool) {
+	if len(s) > shortText {
+		return windows.Value{}, false
+	}
+	return parseNumber(s)
 }
 
 // mismatch reports two values that could not be compared, unless one of them is NULL.

@@ -153,6 +153,7 @@ func (c *compiler) between(x *between) (condition, error) {
 		return condition{}, err
 	}
 	f, lo, hi, k := list[0].eval, list[1].eval, list[2].eval, c.ranker(x, castsToText(x.x), list[0], list[1])
+	upper := c.ranker(x, k.asText, list[0], list[2])
 	no, yes := triOf(x.not), triOf(!x.not)
 	return condition{func(e *Env) tri {
 		v, l, h := f(e), lo(e), hi(e)
@@ -161,7 +162,7 @@ func (c *compiler) between(x *between) (condition, error) {
 		if !ok1 && !l.IsNull() {
 			e.Remarks = nil // the value has been counted
 		}
-		above, ok2 := k.compare(e, &v, &h)
+		above, ok2 := upper.compare(e, &v, &h)
 		e.Remarks = remarks
 		switch {
 		case ok1 && below < 0, ok2 && above > 0:

@@ -16,13 +16,7 @@ type Doubt struct {
 	Text string
 
 	confirmed bool
-	suspects  int64
 }
-
-// A correct query such as MAX(status) has a suspect in every record. To keep such a query fast, a
-// Doubt without a confirmation reports only its first suspects singly, and the rest in batches. The
-// size of a batch is a prime, so that devices that send in turn are all named.
-const singleSuspects, suspectBatch = 1000, 61
 
 // Confirm reports, once, that the expression has met the other type.
 func (d *Doubt) Confirm(to remark.Reporter) {
@@ -34,13 +28,7 @@ func (d *Doubt) Confirm(to remark.Reporter) {
 
 // Suspect reports a value that counts if the doubt is confirmed. For group, see [remark.Event.Group].
 func (d *Doubt) Suspect(to remark.Reporter, v *windows.Value, group []byte) {
-	count := int64(1)
-	if d.suspects++; !d.confirmed && d.suspects > singleSuspects {
-		if count = suspectBatch; (d.suspects-singleSuspects)%suspectBatch != 0 {
-			return
-		}
-	}
-	to.Report(remark.Event{Kind: d.Kind, Text: d.Text, Value: *v, Group: group, Count: count, Tentative: !d.confirmed})
+	to.Report(remark.Event{Kind: d.Kind, Text: d.Text, Value: *v, Group: group, Tentative: !d.confirmed})
 }
 
 // Extreme takes an argument of MIN or MAX. A number confirms the doubt, and other text is a suspect.

@@ -59,7 +59,10 @@ func TestAnExpressionOrdersNumbersInStringsByValue(t *testing.T) {
 		{windows.Rules5, "low < mid AND high > mid AND low <= mid AND high >= mid AND mid BETWEEN low AND high", true, false},
 		{windows.Rules5, "mid = '30.0'", false, false},
 		{windows.Rules5, "CAST(low AS nvarchar(max)) > mid AND word > 'a'", true, false},
-		{windows.Rules5, "word > mid", true, true},
+		{windows.Rules5, "version < '2.0'", true, true},
+		{windows.Rules5, "mid < 'A'", true, false},
+		{windows.Rules4, "word > mid", true, false},
+		{windows.Rules4, "word > '30'", true, true},
 		{windows.Rules4, "low > mid", true, true},
 	} {
 		x, err := CompileExpression(c.text, "s", AsCondition, c.rules)
@@ -68,7 +71,7 @@ func TestAnExpressionOrdersNumbersInStringsByValue(t *testing.T) {
 		}
 		s, remarked := NewScanner(x.Query), false
 		s.Env(0).Remarks = func(remark.Event) { remarked = true }
-		if err := s.Scan([]byte(`{"low":"9.5","mid":"30","high":"100.5","word":"none"}`), &Envelope{}); err != nil {
+		if err := s.Scan([]byte(`{"low":"9.5","mid":"30","high":"100.5","word":"none","version":"1.2.3"}`), &Envelope{}); err != nil {
 			t.Fatal(err)
 		}
 		if got, known := x.Truth(s.Env(0)); !known || got != c.want || remarked != c.wantRemark {
@@ -77,14 +80,36 @@ func TestAnExpressionOrdersNumbersInStringsByValue(t *testing.T) {
 	}
 }
 
-func TestAnUnconfirmedDoubtReportsInBatches(t *testing.T) {
-	const values = singleSuspects + 10*suspectBatch
-	var d Doubt
-	var events, count int64
-	for range values {
-		d.Suspect(func(e remark.Event) { events, count = events+1, count+e.Count }, &windows.Value{}, nil)
+func TestAnExpressionDoesNotOrderAWordAndANumber(t *testing.T) {
+	payload := `{"mid":"30","word":"unavailable","empty":"","long":"` + strings.Repeat("error ", 20) + `"}`
+	for _, text := range []string{"word > mid", "mid <= word", "word > '30'", "empty < mid", "long > mid", "word NOT BETWEEN '1' AND mid"} {
+		x, err := CompileExpression(text, "s", AsCondition, windows.Rules5)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var events []remark.Event
+		s := NewScanner(x.Query)
+		s.Env(0).Remarks = func(e remark.Event) { events = append(events, e) }
+		if err := s.Scan([]byte(payload), &Envelope{}); err != nil {
+			t.Fatal(err)
+		}
+		if _, known := x.Truth(s.Env(0)); known || len(events) != 1 || events[0].Kind != remark.Mismatch || events[0].Value.Str() == "30" {
+			t.Errorf("%s: known %t, remarks %v", text, known, events)
+		}
 	}
-	if events != singleSuspects+10 || count != values {
-		t.Errorf("%d events count %d of %d values", events, count, values)
+}
+
+func TestADoubtThatAnotherPartitionConfirmsHasAnExactCount(t *testing.T) {
+	const values = 1234
+	var here, there Doubt
+	var tally remark.Tally
+	add := func(e remark.Event) { tally.Add(&e) }
+	here.Text, there.Text = "MAX(t)", "MAX(t)"
+	for range values {
+		here.Suspect(add, &windows.Value{}, nil)
+	}
+	there.Confirm(add)
+	if got := tally.Settled().Counts; len(got) != 1 || got[0].N != values {
+		t.Errorf("%d values are counted as %v", values, got)
 	}
 }
