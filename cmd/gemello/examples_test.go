@@ -10,7 +10,9 @@ import (
 
 func TestExampleQueriesPassTheirTests(t *testing.T) {
 	code, stdout, stderr := shell{}.run(t, "pipeline", "test", "../../examples/queries/tests")
-	if code != 0 || !strings.Contains(stdout, "3 of 3") || stderr != "" {
+	// Two of the cases send a late record on purpose.
+	onlyLate := strings.Count(stderr, "\n") == 2 && strings.Count(stderr, "warning: 1 record arrived late") == 2
+	if code != 0 || !strings.Contains(stdout, "3 of 3") || !onlyLate {
 		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
 	}
 }
