@@ -33,8 +33,9 @@ const (
 // record, and need to be valid only while the event is reported.
 type Event struct {
 	Kind Kind
-	// Count is the number of affected values. Zero means one.
+	// Count is the number of affected values. Zero means one. Rough says that Count is an estimate.
 	Count int64
+	Rough bool
 	// Text is the expression that met the value, such as "MAX(temperature)", or says what went wrong.
 	Text string
 	// Value is the affected value, or NULL if it is not known.

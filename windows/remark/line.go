@@ -73,8 +73,12 @@ func (t Tally) lines(prefix string, rule bool) (lines []string) {
 		if rule {
 			w.advice = cmp.Or(w.ruleAdvice, w.advice)
 		}
+		number := strconv.FormatInt(c.N, 10)
+		if c.Rough {
+			number = "about " + number
+		}
 		what := strings.Replace(w.what, "SPAN", spanText(c.Span), 1)
-		lines = append(lines, fmt.Sprintf("%s%d %s %s%s (%s); %s", prefix, c.N, subject, what, c.sendersText(), c.Example, w.advice))
+		lines = append(lines, fmt.Sprintf("%s%s %s %s%s (%s); %s", prefix, number, subject, what, c.sendersText(), c.Example, w.advice))
 	}
 	return lines
 }

@@ -21,6 +21,7 @@ type Count struct {
 	Kind    Kind
 	Needs   string // the text that must be confirmed, if the events are tentative
 	N       int64
+	Rough   bool         // N is an estimate
 	Span    windows.Tick // the longest of any event
 	Example string       // short and printable
 	Senders []Sender     // the most frequent ones, in no order
@@ -55,7 +56,7 @@ func (t *Tally) Add(e *Event) {
 	if bits.Len64(uint64(c.N+n)) > bits.Len64(uint64(c.N)) {
 		c.Example = e.example()
 	}
-	c.N, c.Span = c.N+n, max(c.Span, e.Span)
+	c.N, c.Span, c.Rough = c.N+n, max(c.Span, e.Span), c.Rough || e.Rough
 	switch name := e.Sender[:min(len(e.Sender), maxName)]; {
 	case name == "":
 	case c.N <= exactEvents || n > 1:
@@ -127,7 +128,7 @@ func (c *Count) merge(other Count) {
 	if other.N > c.N {
 		c.Example = other.Example
 	}
-	c.N, c.Span = c.N+other.N, max(c.Span, other.Span)
+	c.N, c.Span, c.Rough = c.N+other.N, max(c.Span, other.Span), c.Rough || other.Rough
 	for _, s := range other.Senders {
 		c.blame(s.Name, s.N)
 	}

@@ -12,14 +12,16 @@ import (
 // Text in MAX(status) is normal unless the field also has numbers, and the remainder of ms / 1000 is
 // dropped on purpose unless the field also has fractions. See [Doubt].
 type doubtful struct {
-	kind remark.Kind
-	text func() string
-	slot int // in Env.doubts
+	kind   remark.Kind
+	text   func() string
+	slot   int  // in Env.doubts
+	finite bool // the query has an end, and its counts are exact
 }
 
 // doubtState is what an environment has seen of a doubt.
 type doubtState struct {
-	of *doubtful
+	of     *doubtful
+	minute windows.Tick // of the event time
 	Doubt
 }
 
@@ -28,7 +30,7 @@ func lazyText(x expr) func() string { return sync.OnceValue(func() string { retu
 
 func (c *compiler) doubt(kind remark.Kind, x expr) *doubtful {
 	c.doubts++
-	return &doubtful{kind, lazyText(x), c.doubts - 1}
+	return &doubtful{kind, lazyText(x), c.doubts - 1, c.o.Finite}
 }
 
 // doubt returns the state of a doubt.
@@ -38,7 +40,10 @@ func (e *Env) doubt(d *doubtful) *Doubt {
 	}
 	s := &e.doubts[d.slot]
 	if s.of != d { // queries can share an environment
-		*s = doubtState{d, Doubt{Kind: d.kind, Text: d.text()}}
+		*s = doubtState{of: d, Doubt: Doubt{Kind: d.kind, Text: d.text(), batches: !d.finite}}
+	}
+	if minute := e.Timestamp / windows.Minute; minute != s.minute {
+		s.minute, s.suspects = minute, 0
 	}
 	return &s.Doubt
 }

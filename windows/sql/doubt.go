@@ -16,7 +16,15 @@ type Doubt struct {
 	Text string
 
 	confirmed bool
+	batches   bool  // see suspectBatch
+	suspects  int64 // in the current minute
 }
+
+// A correct expression such as ms / 1000 has a suspect in almost every record, and reporting each one
+// slows a pipeline by a third. So while a Doubt has no confirmation, a pipeline reports only the first
+// suspects of each minute singly, and the rest in batches. The remark then says that its count is rough.
+// The size of a batch is a prime, so that devices that send in turn are all named.
+const singleSuspects, suspectBatch = 5000, 61
 
 // Confirm reports, once, that the expression has met the other type.
 func (d *Doubt) Confirm(to remark.Reporter) {
@@ -28,7 +36,15 @@ func (d *Doubt) Confirm(to remark.Reporter) {
 
 // Suspect reports a value that counts if the doubt is confirmed. For group, see [remark.Event.Group].
 func (d *Doubt) Suspect(to remark.Reporter, v *windows.Value, group []byte) {
-	to.Report(remark.Event{Kind: d.Kind, Text: d.Text, Value: *v, Group: group, Tentative: !d.confirmed})
+	d.suspects++
+	count, rough := int64(1), d.batches && !d.confirmed && d.suspects > singleSuspects
+	if rough {
+		if (d.suspects-singleSuspects)%suspectBatch != 1 {
+			return
+		}
+		count = suspectBatch
+	}
+	to.Report(remark.Event{Kind: d.Kind, Text: d.Text, Value: *v, Group: group, Count: count, Rough: rough, Tentative: !d.confirmed})
 }
 
 // Extreme takes an argument of MIN or MAX. A number confirms the doubt, and other text is a suspect.

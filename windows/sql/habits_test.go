@@ -99,17 +99,27 @@ func TestAnExpressionDoesNotOrderAWordAndANumber(t *testing.T) {
 	}
 }
 
-func TestADoubtThatAnotherPartitionConfirmsHasAnExactCount(t *testing.T) {
-	const values = 1234
-	var here, there Doubt
-	var tally remark.Tally
-	add := func(e remark.Event) { tally.Add(&e) }
-	here.Text, there.Text = "MAX(t)", "MAX(t)"
-	for range values {
-		here.Suspect(add, &windows.Value{}, nil)
-	}
-	there.Confirm(add)
-	if got := tally.Settled().Counts; len(got) != 1 || got[0].N != values {
-		t.Errorf("%d values are counted as %v", values, got)
+func TestTheCountOfADoubtIsExactOrSaysThatItIsRough(t *testing.T) {
+	for _, c := range []struct {
+		finite bool
+		step   windows.Tick
+		want   string
+	}{
+		{true, 0, "5100 integer divisions"},
+		{false, windows.Second, "5100 integer divisions"},
+		{false, 0, "about 5122 integer divisions"},
+	} {
+		d := &doubtful{kind: remark.Remainder, text: func() string { return "c / 2" }, finite: c.finite}
+		var env, otherPartition Env
+		var tally remark.Tally
+		add := func(e remark.Event) { tally.Add(&e) }
+		for range 5100 {
+			env.Timestamp += c.step
+			env.doubt(d).Suspect(add, &windows.Value{}, nil)
+		}
+		otherPartition.doubt(d).Confirm(add)
+		if got := tally.Lines(""); len(got) != 1 || !strings.HasPrefix(got[0], c.want) {
+			t.Errorf("%+v: got %q", c, got)
+		}
 	}
 }
