@@ -85,6 +85,7 @@ func TestExpressions(t *testing.T) {
 		// mathematics
 		{"ABS(j)", "3"}, {"ABS(-2.5)", "2.5"}, {"ABS(small)", "null"}, {"CEILING(f)", "3"}, {"FLOOR(-2.5)", "-3"}, {"FLOOR(i)", "7"},
 		{"LOG(0)", "null"}, {"LOG(-1)", "null"}, {"LOG(2, 1)", "null"}, {"LOG(2, 0)", "null"}, {"LOG('1')", "0"}, {"LOG(125, 5)", "3"}, {"LOG10(0.001)", "-3"},
+		{"LOG10(2)", "0.3010299956639812"}, {"LOG10(1e15)", "15"}, {"LOG10(0)", "null"}, {"LOG10(-1)", "null"},
 		{"ASIN(2)", "null"}, {"COT(0)", "null"}, {"SPLIT('', ',')", `[""]`}, {"SPLIT('°C', '')", `["°","C"]`}, {"SPLIT('a', NULL)", "null"},
 		{"EXP(0)", "1"}, {"EXP(1000)", "null"}, {"SQRT(9)", "3"}, {"SQRT(-1)", "null"}, {"SQUARE(j)", "9"}, {"POWER(2, 10)", "1024"}, {"POWER(10, 400)", "null"},
 		{"SIGN(j)", "-1"}, {"SIGN(-2.5)", "-1"}, {"ROUND(2.345, 2)", "2.35"}, {"ROUND(-2.5)", "-3"}, {"ROUND(1250, -2)", "1300"}, {"ROUND(1249, -2)", "1200"}, {"ROUND(big, -1)", "null"},

@@ -61,7 +61,7 @@ func logarithm(e *Env, expr expr, a []windows.Value) windows.Value {
 	return e.float2(expr, a, logToBase)
 }
 
-// logToBase is exact for powers of the base, so that FLOOR(LOG10(1000)) is 3 and not 2.
+// logToBase is exact for powers of the base, so that FLOOR(LOG(1000, 10)) is 3 and not 2.
 func logToBase(x, base float64) float64 {
 	if base == 0 {
 		return math.NaN()
@@ -73,7 +73,21 @@ func logToBase(x, base float64) float64 {
 	return y
 }
 
-func log10(x float64) float64 { return logToBase(x, 10) }
+// log10 takes the binary exponent apart, as C libraries do. That is exact for powers of ten, whereas
+// math.Log10 and a quotient of logarithms are often wrong in the last digit.
+func log10(x float64) float64 {
+	const (
+		high = 0x1.34413509f6p-2 // the first bits of log10(2), whose product with an exponent is exact
+		low  = math.Ln2/math.Ln10 - high
+	)
+	fraction, exponent := math.Frexp(x)
+	if exponent > 0 { // terms with opposite signs would cancel each other's digits
+		fraction, exponent = 2*fraction, exponent-1
+	}
+	n := float64(exponent)
+	// The conversions keep processors from fusing the operations, which would round differently.
+	return float64(n*low) + float64(math.Log10E*math.Log(fraction)) + n*high
+}
 
 func angle(e *Env, expr expr, a []windows.Value) windows.Value { return e.float2(expr, a, math.Atan2) }
 
