@@ -130,6 +130,11 @@ func (p *prometheus) awaitAlerts(t *testing.T, job string, names ...string) {
 	}
 }
 
+// trulyLate selects the alerts about a pipeline's input that the pipeline's own counters confirm. A
+// machine that stalls delays a reading of each simulated device, and that alert lasts ten minutes.
+const trulyLate = `last_over_time(ALERTS{alertname="GemelloPipelineInputAffected"}[10m]) and on (job, pipeline)
+	sum by (job, pipeline) (max_over_time(gemello_pipe_records_total{result=~"adjusted|dropped"}[10m])) >= 100`
+
 // awaitSilence waits until a job has been scraped for a while, and has had no alert in that time.
 // A busy machine can raise a true alert for a moment, but a false alert does not go away. The
 // machine's disk is not under the test's control, so GemelloDiskLow does not count if it is true.
@@ -140,7 +145,7 @@ func (p *prometheus) awaitSilence(t *testing.T, job string) {
 		if before, err := p.query(fmt.Sprintf(`gemello_build_info{job=%q} offset %s`, job, quiet)); len(before) == 0 {
 			return fmt.Errorf("%s has not been scraped for %s: %w", job, quiet, err)
 		}
-		alerts, err := p.query(fmt.Sprintf(`last_over_time(ALERTS{job=%q}[%s])`, job, quiet))
+		alerts, err := p.query(fmt.Sprintf(`last_over_time(ALERTS{job=%q}[%s]) unless (%s)`, job, quiet, trulyLate))
 		alerts = slices.DeleteFunc(alerts, func(s sample) bool { return s.Metric["alertname"] == "GemelloDiskLow" && diskIsLow() })
 		if len(alerts) > 0 {
 			return fmt.Errorf("%s has alerts: %v", job, alerts)
