@@ -53,6 +53,8 @@ type PipelineFigures struct {
 	Suspended   bool
 
 	Duplicates      int64 `json:",omitempty"` // records that DEDUPLICATE BY has dropped
+	Compared        int64 `json:",omitempty"` // records that have all values of DEDUPLICATE BY
+	Uncompared      int64 `json:",omitempty"` // records with a NULL among those values
 	GatewayAdjusted int64 `json:",omitempty"` // of Adjusted: messages that an edge gateway has forwarded
 	UnknownAliases  int64 `json:",omitempty"` // metrics of Sparkplug that kept the number of their alias
 	Holds           bool  `json:",omitempty"` // a query has HOLD

@@ -61,7 +61,7 @@ func (rn *Runner) Remarks(ctx context.Context, d pipelines.Definition) []string 
 	if check.Strays() == 0 {
 		return nil
 	}
-	return []string{strayText(fmt.Sprintf("%d of the newest %d records", check.Strays(), seen), topic, d.Key)}
+	return []string{strayText(fmt.Sprintf("%d of the newest %d records", check.Strays(), seen), topic, d.Key, check.Dedups())}
 }
 
 // SourceWarnings returns the result of Runner.Remarks as warnings.
@@ -100,14 +100,17 @@ func (rn *Runner) missingSource(ctx context.Context, d *pipelines.Definition) st
 }
 
 // strayText is the warning about records whose key is not that of their group.
-func strayText(records, topic, key string) string {
-	routed := ""
+func strayText(records, topic, key string, dedups bool) string {
+	effect, routed := "one group can produce several rows per window", ""
+	if dedups {
+		effect = "DEDUPLICATE BY misses copies in other partitions, and " + effect
+	}
 	if strings.EqualFold(key, "deviceId") { // a route puts the sender in the key, but not in the payload
 		routed = "if a route writes the records and their payload has no deviceId, that column is NULL for all devices, " +
 			"so use GetMetadataPropertyValue(SOURCE, 'IoTHub.ConnectionDeviceId') instead; otherwise "
 	}
-	return fmt.Sprintf("%s of topic %s have no key, or a key that differs from their %s field, so one group can produce several rows per window; "+
-		"%sset key to none for this pipeline, or produce the records with %s as their key", records, topic, key, routed, key)
+	return fmt.Sprintf("%s of topic %s have no key, or a key that differs from their %s field, so %s; "+
+		"%sset key to none for this pipeline, or produce the records with %s as their key", records, topic, key, effect, routed, key)
 }
 
 // Remarks returns what a user should know about a pipeline beside its state: the warnings
@@ -138,20 +141,28 @@ func (s *Status) affectedTexts() []string {
 	return s.Affected.Notable(urgent...).Lines(remark.Lately)
 }
 
+// minUncompared is how many records it takes to conclude that none has the values of DEDUPLICATE BY.
+const minUncompared = 100
+
 // RecordRemarks returns warnings about the records that the pipeline has read, each with a count
 // since the node started to read them.
 func (s *Status) RecordRemarks() (list []string) {
-	var strays, others, unnamed, births int64
+	var strays, others, unnamed, births, compared, uncompared int64
 	for i := range s.Partitions {
 		f := &s.Partitions[i].Figures
 		strays, others = strays+f.KeyMismatch, others+f.OtherDevice
 		unnamed, births = unnamed+f.UnknownAliases, births+f.BirthsDropped
+		compared, uncompared = compared+f.Compared, uncompared+f.Uncompared
 	}
 	if s.Upgrade != "" {
 		list = append(list, s.Upgrade)
 	}
 	if strays > 0 {
-		list = append(list, strayText(plural(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key))
+		list = append(list, strayText(plural(strays, "record"), strings.Join(s.Sources, ", "), s.Definition.EnsureDefaults().Key, compared > 0))
+	}
+	if compared == 0 && uncompared >= minUncompared {
+		list = append(list, fmt.Sprintf("DEDUPLICATE BY has no effect, because all %d records have a NULL among its values; "+
+			"use values that the records have, such as a counter or the reading's time", uncompared))
 	}
 	if unnamed > 0 {
 		list = append(list, fmt.Sprintf("in %s, the name is the number of the alias, because the pipeline has no birth message that defines the alias; "+

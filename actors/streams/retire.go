@@ -87,7 +87,7 @@ func (rn *Runner) hasFinished(ctx context.Context, course *settings.Course, name
 			mine, w := slices.Contains(old.IDs, at.ID), windows.Tick(at.Watermark)
 			switch anywhere = anywhere || mine && w >= *old.Until; {
 			case w > last:
-			case at.OpenWindows > 0 && (mine || floor <= last || !core.logTime), mine && (operators || dedups && rn.isShuffle(core.topic)) && at.Rewind < core.Offset:
+			case at.OpenWindows > 0 && (mine || floor <= last || !core.logTime), mine && (operators || dedups && rn.isShuffle(core.topic)) && max(at.Rewind, at.KeysUntil) < core.Offset:
 				return false, false, nil
 			case mine:
 				waits = true

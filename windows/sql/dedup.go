@@ -74,12 +74,29 @@ func (c *compiler) dedup(d dedupClause) {
 			return r, nil
 		})
 		c.faults.add(err)
+		if c.q.Timestamp != nil && callsTimestamp(x) {
+			c.faults.add(errorAt(d.pos, "", "DEDUPLICATE BY comes before the time policies, and cannot depend on System.Timestamp(); use %s instead", clip(c.q.Timestamp.text)))
+		}
 		key := c.compileExpr(x)
 		if plan.Keys = append(plan.Keys, key); c.isPartitionKey(x) {
 			plan.PartitionKey = key
 		}
 	}
 	c.q.Dedup = plan
+}
+
+// callsTimestamp reports whether an expression contains System.Timestamp().
+func callsTimestamp(x expr) (found bool) {
+	seen := map[expr]bool{} // steps share expressions
+	_, _ = rewriteWhole(x, func(x expr) (expr, bool) {
+		if f, ok := x.(*call); ok && f.name == "System.Timestamp" {
+			found = true
+		}
+		skip := seen[x]
+		seen[x] = true
+		return x, skip
+	}, func(r *columnRef) (expr, error) { return r, nil })
+	return found
 }
 
 // maxDedupKey is the size beyond which a key is replaced by its hash.

@@ -34,6 +34,8 @@ func TestDeduplicateIsPlacedOrRefused(t *testing.T) {
 		{"SELECT v FROM devices" + local, Options{Rules: windows.Rules4}, "until all nodes are upgraded"},
 		{"SELECT v FROM devices DEDUPLICATE BY seq", Options{}, "WITHIN and a duration"},
 		{"SELECT v FROM devices DEDUPLICATE BY seq WITHIN Duration(second, 0)", Options{}, "zero or negative"},
+		{"SELECT v FROM devices TIMESTAMP BY t DEDUPLICATE BY System.Timestamp()" + within, Options{}, "use t instead"},
+		{"SELECT v FROM (SELECT v, System.Timestamp() AS w FROM devices TIMESTAMP BY t) s DEDUPLICATE BY w" + within, Options{}, "use t instead"},
 		{"SELECT v FROM devices DEDUPLICATE BY COUNT(*)" + within, Options{}, "COUNT"},
 		{"SELECT v FROM devices DEDUPLICATE BY LAG(v) OVER (LIMIT DURATION(hour, 1))" + within, Options{}, "LAG"},
 		{"SELECT v FROM devices DEDUPLICATE BY e.ArrayValue" + within + "CROSS APPLY GetArrayElements(l) e", Options{}, "comes before APPLY"},

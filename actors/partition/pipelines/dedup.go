@@ -29,9 +29,10 @@ import (
 type dedup struct {
 	*rowstore.Seen
 	within   windows.Tick
-	marks    []keyMark // by offset
-	marksKey []byte    // in the store
-	key      []byte    // of the current record
+	linger   windows.Tick // producerLinger or 0
+	marks    []keyMark    // by offset
+	marksKey []byte       // in the store
+	key      []byte       // of the current record
 }
 
 // keyMark is a place from which a replay gives each key its original time. Its fields are exported
@@ -46,6 +47,10 @@ type keyMark struct {
 // dedupPlace is the place of a dedup among the stages in the store.
 const dedupPlace = horizonPlace - 1
 
+// producerLinger is how long keys outlast the idle clock if producers set the timestamps. That clock only
+// guesses the next timestamp, and a producer that sends a record again keeps the old one.
+const producerLinger = windows.Hour
+
 // openDedup gives the pipeline a dedup without keys, if the pipeline needs one.
 func (p *pipeline) openDedup() {
 	c, d := p.core, p.query.Dedup
@@ -54,6 +59,9 @@ func (p *pipeline) openDedup() {
 	}
 	s := stage.Storage{Prefix: p.stagePrefix(dedupPlace), Budget: c.o.Budget, Scratch: c.o.Scratch, Store: c.o.State, Unsaved: &c.main().unsavedBytes}
 	p.dedup = &dedup{Seen: rowstore.NewSeen(s.Part('k'), d.Within), within: d.Within, marksKey: s.Part('m').Prefix}
+	if c.o.ProducerTime && p.def.Arrival != "read" {
+		p.dedup.linger = producerLinger
+	}
 	p.stages = append(p.stages, p.dedup)
 }
 
@@ -62,6 +70,11 @@ func (p *pipeline) deduplicate(r *partition.Record, arrival windows.Tick) (done 
 	c, d, plan := p.core, p.dedup, p.query.Dedup
 	d.key = plan.Key(d.key, p.env)
 	valid, repeats := p.valid(r), false
+	if len(d.key) > 0 {
+		p.figures.Compared++
+	} else {
+		p.figures.Uncompared++
+	}
 	d.Expire(arrival)
 	if valid && len(d.key) > 0 && !p.followsFloor() {
 		if arrival >= d.Newest() && d.needsMark(arrival) {

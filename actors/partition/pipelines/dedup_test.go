@@ -159,3 +159,72 @@ func TestTimeSettingsThatASieveIgnoresGetAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestASieveKeepsTheOrderOfTheEventsInARecord(t *testing.T) {
+	var events []string
+	for v := range 20 {
+		events = append(events, fmt.Sprintf(`{"deviceId":"d","v":%d}`, v))
+	}
+	input := func(_ string, p int) (steps []step) {
+		if p == 0 {
+			steps = append(steps, step{record: &partition.Record{Arrival: partitiontest.Base, Key: []byte("d"), Value: []byte("[" + strings.Join(events, ",") + "]")}})
+		}
+		return append(steps, step{tick: partitiontest.Base + windows.Day})
+	}
+	s := &scene{r: rand.New(rand.NewPCG(1, 2)), sources: []string{"s"}, partitions: 2}
+	for _, query := range []string{
+		"SELECT v, LAG(v) OVER (PARTITION BY deviceId LIMIT DURATION(minute, 1)) INTO o FROM s %s",
+		"SELECT INCREASE(v), LASTVALUE(v) INTO o FROM s %s GROUP BY deviceId, TumblingWindow(minute, 1) HOLD Duration(second, 1)",
+	} {
+		run := func(clause string) []string {
+			return s.runSteps(t, Definition{Name: "p", Early: windows.Hour, Query: fmt.Sprintf(query, clause)}, input, sceneFaults[0])
+		}
+		if want, got := run(""), run("DEDUPLICATE BY v WITHIN Duration(minute, 1)"); len(want) == 0 || !slices.Equal(got, want) {
+			t.Errorf("%s:\ngot  %v\nwant %v", query, got, want)
+		}
+	}
+}
+
+func TestAProducersCopyIsDroppedAfterAPause(t *testing.T) {
+	r := newRig(t, Options{Source: "s", SinglePartition: true, ProducerTime: true}, 0)
+	r.plans([]Definition{{Name: "p", Early: windows.Hour, Query: "SELECT COUNT(*) INTO o FROM s DEDUPLICATE BY seq WITHIN Duration(second, 10) GROUP BY TumblingWindow(second, 1)"}}, nil)
+	for i, c := range []struct {
+		stamp      windows.Tick
+		duplicates int64
+	}{{0, 0}, {0, 1}, {10 * windows.Second, 2}, {21 * windows.Second, 2}} {
+		r.check(r.core.Apply(&partition.Record{Offset: int64(i), Arrival: partitiontest.Base + c.stamp, Value: []byte(`{"seq":1}`)}))
+		if f := &r.core.pipes[0].figures; f.Duplicates != c.duplicates || f.Compared != f.In {
+			t.Errorf("record %d: %d duplicates among %d, want %d", i, f.Duplicates, f.Compared, c.duplicates)
+		}
+		now := partitiontest.Base + windows.Tick(i+1)*windows.Minute
+		r.check(r.core.Tick(now, now))
+	}
+	r.check(r.core.Tick(partitiontest.Base+windows.Day, partitiontest.Base+windows.Day))
+	if r.core.Holds() {
+		t.Error("an idle partition keeps its keys")
+	}
+}
+
+func TestCopiesThatCanBeInOtherPartitionsAreSeenBeforehand(t *testing.T) {
+	check, err := NewStrayCheck(&Definition{Name: "p", Early: windows.Hour, Query: "SELECT v INTO o FROM s DEDUPLICATE BY deviceId, seq WITHIN Duration(hour, 1)"})
+	if check == nil {
+		t.Fatalf("no check: %v", err)
+	}
+	for _, text := range []string{`{"deviceId":"a","seq":1}`, `{"deviceId":"b","seq":1}`, `{"deviceId":"b"}`} {
+		check.Look(&partition.Record{Key: []byte("a"), Value: []byte(text)})
+	}
+	if check.Strays() != 1 {
+		t.Errorf("%d records stray, want 1", check.Strays())
+	}
+}
+
+// An edit retires the old run when its operators depend on no record, however long its keys last.
+func TestKeysDoNotHoldTheRewindPointOfOperators(t *testing.T) {
+	r := newRig(t, Options{Source: "s", SinglePartition: true}, 0)
+	r.plans([]Definition{{Name: "p", Early: windows.Hour, Query: "SELECT COUNT(*) INTO o FROM s DEDUPLICATE BY seq WITHIN Duration(day, 1) GROUP BY SessionWindow(second, 1, 3600)"}}, nil)
+	r.check(r.core.Apply(&partition.Record{Arrival: partitiontest.Base, Value: []byte(`{"seq":1}`)}))
+	r.check(r.core.Tick(partitiontest.Base+windows.Minute, partitiontest.Base+windows.Minute))
+	if clocks, _ := r.core.Clock(); clocks[0].Rewind != 0 || clocks[0].KeysUntil != 1 {
+		t.Errorf("got %+v, want a rebuild that only notes the key", clocks[0])
+	}
+}

@@ -36,6 +36,7 @@ func addFigures(a, b *partition.PipelineFigures) {
 		{&a.NoWindow, b.NoWindow}, {&a.OtherDevice, b.OtherDevice}, {&a.IdleTicks, b.IdleTicks}, {&a.StateBytes, b.StateBytes}, {&a.Work, b.Work},
 		{&a.Malformed, b.Malformed}, {&a.TooLarge, b.TooLarge}, {&a.GatewayAdjusted, b.GatewayAdjusted},
 		{&a.UnknownAliases, b.UnknownAliases}, {&a.BirthsDropped, b.BirthsDropped}, {&a.Duplicates, b.Duplicates},
+		{&a.Compared, b.Compared}, {&a.Uncompared, b.Uncompared},
 	} {
 		*sum.to += sum.more
 	}

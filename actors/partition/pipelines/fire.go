@@ -128,7 +128,7 @@ func (p *pipeline) closes(a windows.Tick) bool {
 	if p.suspended || len(p.stages) == 0 || a <= p.timeline.Arrival() {
 		return false
 	}
-	if p.crosses(a) && p.direct.Dirty() || p.dedup != nil && !p.chained() && p.dedup.Lapsed(a) {
+	if p.crosses(a) && p.direct.Dirty() || p.dedup != nil && !p.chained() && p.dedup.Lapsed(a-p.dedup.linger) {
 		return true
 	}
 	return p.stagesDue(a - p.lateness())

@@ -287,8 +287,8 @@ func (p *pipeline) pass(r *partition.Record) error {
 
 // advance moves the arrival clock, unless the pipeline follows a writer.
 func (p *pipeline) advance(a windows.Tick) error {
-	if p.dedup != nil {
-		p.dedup.Expire(a)
+	if p.dedup != nil && a != windows.Unset {
+		p.dedup.Expire(a - p.dedup.linger)
 	}
 	if p.chained() {
 		return nil
@@ -347,9 +347,9 @@ func (p *pipeline) oldest() (offset int64, open bool) {
 	return offset, open
 }
 
-// holds reports whether any stage has state.
+// holds reports whether any node has state. The keys of a dedup have a rewind point of their own.
 func (p *pipeline) holds() bool {
-	return slices.ContainsFunc(p.stages, func(s stage.Stage) bool { return s.Size().Entries > 0 })
+	return slices.ContainsFunc(p.nodes, func(n *node) bool { return n.stage != nil && n.stage.Size().Entries > 0 })
 }
 
 func (p *pipeline) openWindows() (n uint64) {

@@ -35,6 +35,7 @@ func differs(v windows.Value, key []byte) bool {
 // StrayCheck looks through records of a topic before a pipeline reads it.
 type StrayCheck struct {
 	query   *sql.Query
+	key     *sql.Expr // that must equal the key of a record
 	scanner *sql.Scanner
 	format  payload.Format
 	decoder payload.Decoder
@@ -42,13 +43,21 @@ type StrayCheck struct {
 }
 
 // NewStrayCheck makes the check of a definition; it is nil where no group can
-// be split: without windows, and where the queries read the hub's devices. Of several queries
-// on topics it looks at the first.
+// be split: without windows and DEDUPLICATE BY, and where the queries read the hub's devices. Of several
+// queries on topics it looks at the first.
 func NewStrayCheck(d *Definition) (*StrayCheck, error) {
 	queries, err := Compile(d, false)
+	check := func(q *sql.Query, key *sql.Expr) *StrayCheck {
+		return &StrayCheck{query: q, key: key, scanner: sql.NewScanner(q), format: payload.NewFormat(d.Payload())}
+	}
+	for _, q := range sql.Leaves(queries) {
+		if !q.FromDevices && q.Dedup != nil && q.Dedup.PartitionKey != nil {
+			return check(q, q.Dedup.PartitionKey), nil
+		}
+	}
 	for _, q := range queries {
 		if !q.FromDevices && q.PartitionKeyIndex() >= 0 {
-			return &StrayCheck{query: q, scanner: sql.NewScanner(q), format: payload.NewFormat(d.Payload())}, nil
+			return check(q, q.Keys[q.PartitionKeyIndex()]), nil
 		}
 	}
 	return nil, err
@@ -58,12 +67,23 @@ func NewStrayCheck(d *Definition) (*StrayCheck, error) {
 func (c *StrayCheck) Look(r *partition.Record) {
 	env := c.scanner.Env(0)
 	c.decoder.Scan(&c.format, r.Value, c.scanner, &sql.Envelope{Enqueued: r.Arrival, Key: r.Key}, func() bool {
-		if c.query.Accept(env) && strays(c.query, env, r.Key) {
+		if c.counts(env) && differs(c.key.Eval(env), r.Key) {
 			c.strays++
 		}
 		return false
 	})
 }
+
+// counts reports whether the partition of the record in env can affect the rows.
+func (c *StrayCheck) counts(env *sql.Env) bool {
+	if c.Dedups() && len(c.query.Dedup.Key(nil, env)) > 0 {
+		return true
+	}
+	return c.query.PartitionKeyIndex() >= 0 && c.query.Accept(env)
+}
+
+// Dedups reports whether the query has DEDUPLICATE BY.
+func (c *StrayCheck) Dedups() bool { return c.query.Dedup != nil }
 
 // Source is the topic that the query reads.
 func (c *StrayCheck) Source() string { return c.query.Source }
