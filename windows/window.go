@@ -171,6 +171,13 @@ func (w *Window) FirstEnd(t Tick) Tick {
 	return e.firstLast(t) + e.after
 }
 
+// EndFrom returns the first end of a window that is t or later. It differs from FirstEnd if t is
+// the end of a window that excludes its end.
+func (w *Window) EndFrom(t Tick) Tick {
+	e := w.edges()
+	return e.firstLast(t-e.after) + e.after
+}
+
 // FinalEnd is the greatest end of a window that can hold t.
 func (w *Window) FinalEnd(t Tick) Tick {
 	e := w.edges()

@@ -88,7 +88,7 @@ func oldestNeeded(queries []*sql.Query, after windows.Tick) windows.Tick {
 	for _, q := range queries {
 		first := after
 		if w := q.FixedWindow(); w != nil {
-			first = w.FirstEnd(after + 1)
+			first = w.EndFrom(after + 1)
 		}
 		oldest = min(oldest, first-q.Lookback()-q.Within())
 	}

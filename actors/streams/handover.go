@@ -229,6 +229,19 @@ func heldRuns(cores []committedCore, name string, since uint64) (held map[string
 	return held, ids
 }
 
+// includeRowsAtWatermark corrects the written times if all queries have WINDOW BOUNDS START. Such a
+// window closes as soon as the watermark reaches its end, whereas other rows wait until it has passed.
+func includeRowsAtWatermark(held map[string][]heldRun, queries []*sql.Query) {
+	if slices.ContainsFunc(queries, func(q *sql.Query) bool { return q.FixedWindow() == nil || !q.Window.StartInclusive }) {
+		return
+	}
+	for _, list := range held {
+		for i := range list {
+			list[i].written++
+		}
+	}
+}
+
 // decide makes step 2, and reports whether that was possible.
 func (rn *Runner) decide(ctx context.Context, course *settings.Course, d *pipelines.Definition) (bool, error) {
 	old, run := &course.Previous[len(course.Previous)-1], &course.Current
@@ -248,6 +261,7 @@ func (rn *Runner) decide(ctx context.Context, course *settings.Course, d *pipeli
 	if err != nil {
 		return false, err
 	}
+	includeRowsAtWatermark(held, slices.Concat(before.plans[0], after.plans[0]))
 	reached, written := windows.Unset, windows.MaxTick
 	for _, list := range held {
 		for _, h := range list {
@@ -423,7 +437,7 @@ func commonEdge(old, next []*sql.Query, at, reached windows.Tick) windows.Tick {
 		latest := edge
 		for _, q := range slices.Concat(old, next) {
 			if w := q.FixedWindow(); w != nil {
-				latest = max(latest, w.FirstEnd(edge))
+				latest = max(latest, w.EndFrom(edge))
 			}
 		}
 		if latest == edge {

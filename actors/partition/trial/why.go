@@ -115,20 +115,13 @@ func (r *Result) explain(q *sql.Query, key string, end windows.Tick) string {
 	switch {
 	case !changes:
 		first = fmt.Sprintf("no record enters or leaves %s at that time, so it has no row", window)
-	case (!q.Window.Regular() || q.InWindowList()) && q.FixedWindow() != nil && !isEnd(q.Window, end):
+	case (!q.Window.Regular() || q.InWindowList()) && q.FixedWindow() != nil && q.Window.EndFrom(end) != end:
 		return fmt.Sprintf("no window ends at %s; the next one ends at %s", end, q.Window.FirstEnd(end))
 	}
 	if len(other) == 0 {
 		return first
 	}
 	return first + "; " + named(other, "; ")
-}
-
-func isEnd(w *windows.Window, t windows.Tick) bool {
-	if w.StartInclusive {
-		return w.FirstEnd(t-1) == t
-	}
-	return w.FirstEnd(t) == t
 }
 
 // keyOf reads from a row the key of its group, as the row's record has it.
