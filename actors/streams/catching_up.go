@@ -201,16 +201,19 @@ func (rn *Runner) explainCourse(ctx context.Context, w *pipelines.Why, s *Status
 		return
 	}
 	course := rn.Settings.Course(w.Pipeline)
+	hold, holds := q.Operator.(sql.Hold)
 	switch began := rn.Began(ctx, &s.Definition); {
 	case course.From != nil && w.End < *course.From:
 		w.Text += fmt.Sprintf("The window has no row, because the pipeline was started with the rows from %s on.\n", *course.From)
 	case q.Window == nil:
-	case q.Operator != nil && w.End-q.Lookback() < began: // where a session began is not known any more
+	case q.FixedWindow() == nil && w.End-q.Lookback() < began: // where a session began is not known any more
 		w.Text += fmt.Sprintf("The window is partial if it began before the pipeline did: it lacks the records from before %s.\n", began)
-	case q.Operator == nil && q.Window.Start(w.End)-(q.Lookback()-q.Reach()) < began:
+	case q.FixedWindow() != nil && q.Window.Start(w.End)-(q.Lookback()-q.Reach()) < began:
 		w.Partial = true
 		w.Text += fmt.Sprintf("The window is partial: it began before the pipeline did, so it lacks the records from before %s. "+
 			"To include them, apply the pipeline with --restart and --from.\n", began)
+	case holds && q.Window.Start(w.End)-hold.Valid < began:
+		w.Text += fmt.Sprintf("HOLD cannot carry readings from before %s into the window, because the pipeline began then.\n", began)
 	}
 	if h := s.Handover; h != nil && w.End <= h.At {
 		w.Text += fmt.Sprintf("The previous query writes this window, because the pipeline was changed with the switch time %s.\n", h.At)

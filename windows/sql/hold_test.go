@@ -82,3 +82,12 @@ func TestAnArrayOfReadingsWithOneTimeGetsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestRemarksOfAGroupNameItsDeviceWhereverThatIsInTheKey(t *testing.T) {
+	group := windows.AppendTuple(nil, windows.StringOf("north"), windows.StringOf("m1"))
+	for _, window := range []string{heldHourly, "Tumbling(hour, 1)", "Sliding(hour, 1)"} {
+		if got := compileOne(t, "SELECT SUM(v) FROM devices GROUP BY site, deviceId, "+window).SenderOf(group); got != "m1" {
+			t.Errorf("%s: got %q", window, got)
+		}
+	}
+}

@@ -43,7 +43,7 @@ var places = map[string]string{
 	"JOIN": "JOIN before WHERE", "INNER": "JOIN before WHERE", "LEFT": "JOIN before WHERE",
 	"CROSS": "CROSS APPLY before WHERE", "OUTER": "OUTER APPLY before WHERE",
 	"TIMESTAMP": "TIMESTAMP BY directly after the source in FROM", "PARTITION": "PARTITION BY directly after the source in FROM",
-	"WHERE": "WHERE before GROUP BY and HAVING", "GROUP": "GROUP BY before HAVING", "HAVING": "only one HAVING per SELECT",
+	"WHERE": "WHERE before GROUP BY and HAVING", "GROUP": "GROUP BY before HAVING and HOLD", "HAVING": "only one HAVING per SELECT",
 	"UNION": "UNION between two queries",
 }
 

@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"slices"
+
 	"math/bits"
 
 	"github.com/gemello/gemello/windows"
@@ -34,7 +36,14 @@ func (q *Query) SenderOf(group []byte) string {
 
 // senderAmong returns the partition key among the keys of a group, or else the first key.
 func (q *Query) senderAmong(keys []windows.Value) string {
-	if at := max(q.partitionKeyAt, 0); at < len(keys) {
+	at := max(q.partitionKeyAt, 0)
+	if q.Operator != nil && q.Input != nil && len(q.Input.Inputs) > 0 { // the keys are the first columns of the operator's carrier
+		carrier := q.Input.Inputs[0].Query
+		if i := slices.IndexFunc(carrier.outputs, func(o output) bool { return o.name == carrier.keyOutput }); 0 <= i && i < len(keys) {
+			at = i
+		}
+	}
+	if at < len(keys) {
 		return aliasString(appendKeyText(nil, keys[at:at+1]))
 	}
 	return ""

@@ -140,7 +140,7 @@ func (p *pipeline) why(n *node, key string, end windows.Tick, lag int64) Why {
 	return w
 }
 
-// whyWindow explains a window of a stage.Scheduled.
+// whyWindow explains a tumbling or hopping window.
 func (p *pipeline) whyWindow(say func(string, ...any), w *Why, q *sql.Query, clocks windows.Clocks, perKey bool, key string, end windows.Tick) {
 	window, after := q.Window, windows.Tick(0)
 	if window.StartInclusive {
@@ -154,8 +154,8 @@ func (p *pipeline) whyWindow(say func(string, ...any), w *Why, q *sql.Query, clo
 		return
 	case end == 0:
 		end = window.FirstEnd(max(w.Mark, windows.MinTick))
-	case window.FirstEnd(end-after) != end:
-		next := window.FirstEnd(end - after)
+	case window.EndFrom(end) != end:
+		next := window.EndFrom(end)
 		previous := window.PreviousEnd(next)
 		say("No window%s ends at %s. The nearest windows end at %s and at %s. The later window is explained below.", idText(q), instant(end), instant(previous), instant(next))
 		end = next
@@ -232,6 +232,13 @@ func (p *pipeline) hold(say func(string, ...any), w *Why, clocks windows.Clocks,
 		say("The query has no TIMESTAMP BY, so the watermark is the arrival time, now %s. It also advances while no records arrive, so the %s %s in %s.", instant(clocks.Arrival), what, closes, span(max(0, wait)))
 		return
 	}
+	wait := last + p.def.Late - clocks.Arrival
+	w.FiresAfter = span(max(0, wait))
+	if len(p.query.Over) > 0 && p.timeMode() == windows.ByEventPerKey && !perKey {
+		say("With TIMESTAMP BY … OVER, this %s waits for all keys, so the watermark is the arrival time (%s) minus late (%s). The %s %s in %s, even if newer records arrive.",
+			what, instant(clocks.Arrival), w.Late, what, closes, w.FiresAfter)
+		return
+	}
 	holder := "this partition"
 	if perKey {
 		holder = fmt.Sprintf("the key %q", key)
@@ -241,8 +248,6 @@ func (p *pipeline) hold(say func(string, ...any), w *Why, clocks windows.Clocks,
 	if p.limitsLeads() && clocks.Newest > clocks.Watermark+p.def.OutOfOrder {
 		say("The newest event time was ahead of its arrival. Such a time counts only as the arrival time, and not at all if it is more than %s ahead.", span(windows.MaxLead))
 	}
-	wait := last + p.def.Late - clocks.Arrival
-	w.FiresAfter = span(max(0, wait))
 	say("A record with an event time after %s %s. If no record arrives, the %s %s %s after the pipeline has read all records of the partition.",
 		instant(last+p.def.OutOfOrder), closesIt, what, closes, span(max(0, wait)))
 }

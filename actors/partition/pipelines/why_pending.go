@@ -10,10 +10,17 @@ import (
 )
 
 // whyPending explains a stage whose rows come at times that depend on the key: a session window, a
-// sliding window, a left join or analytic functions. end is the time of the row that the user expects,
-// or zero.
+// sliding window, a window with HOLD, a left join or analytic functions. end is the time of the row
+// that the user expects, or zero.
 func (p *pipeline) whyPending(say func(string, ...any), w *Why, n *node, explainer stage.Explainer, clocks windows.Clocks, key string, end windows.Tick) {
 	q := n.query
+	if end != 0 && q.FixedWindow() != nil {
+		p.whyWindow(say, w, q, clocks, false, key, end)
+		if w.Suspended == "" {
+			findPending(say, w, q, explainer, key)
+		}
+		return
+	}
 	say("The %s%s of pipeline %q on partition %d of %s:", q.Operator.Name(), idText(q), p.def.Name, w.Partition, p.core.o.Source)
 	if w.Suspended != "" {
 		say("The pipeline is suspended: %s", w.Suspended)
@@ -25,27 +32,36 @@ func (p *pipeline) whyPending(say func(string, ...any), w *Why, n *node, explain
 	if w.Closed {
 		say("The watermark %s has passed %s, so any row for that time has been produced.", instant(w.Mark), instant(end))
 	}
+	due := findPending(say, w, q, explainer, key)
+	if !w.Pending {
+		return
+	}
+	if !w.Closed {
+		w.End, w.EndTime = due, instant(due)
+	}
+	say("The row is due when the watermark passes %s. The watermark is now %s.", instant(due), instant(w.Mark))
+	p.hold(say, w, clocks, due, false, key)
+}
+
+// findPending says what a stage holds for a key. If a row is pending, it sets w.Pending and returns
+// the time of that row.
+func findPending(say func(string, ...any), w *Why, q *sql.Query, explainer stage.Explainer, key string) windows.Tick {
 	tuples := tuplesOf(q, key)
 	if len(tuples) == 0 {
 		say(`The query has %d keys, so give the key as a JSON array of %[1]d values, such as ["a", 1].`, keyCount(q))
-		return
+		return 0
 	}
 	for _, tuple := range tuples {
 		pending, ok, err := explainer.Explain(tuple)
 		if err != nil {
 			say("The node cannot tell whether a result is still pending: %v", err)
-			return
+			return 0
 		}
-		if !ok {
-			continue
+		if ok {
+			w.Pending = true
+			say("%s", pending.Text)
+			return pending.Time
 		}
-		if w.Pending = true; !w.Closed {
-			w.End, w.EndTime = pending.Time, instant(pending.Time)
-		}
-		say("%s", pending.Text)
-		say("The row is due when the watermark passes %s. The watermark is now %s.", instant(pending.Time), instant(w.Mark))
-		p.hold(say, w, clocks, pending.Time, false, key)
-		return
 	}
 	nothing := q.Waiting().NothingPending
 	if key != "" && keyCount(q) > 0 {
@@ -53,6 +69,7 @@ func (p *pipeline) whyPending(say func(string, ...any), w *Why, n *node, explain
 	} else {
 		say("%s. The watermark is now %s.", nothing, instant(w.Mark))
 	}
+	return 0
 }
 
 // keyCount returns how many values the keys of an operator's stage have.

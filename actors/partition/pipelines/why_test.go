@@ -59,3 +59,17 @@ func TestWhyNamesTheNearestWindowsIfNoneEndsAtTheTime(t *testing.T) {
 		}
 	}
 }
+
+func TestWhyExplainsTheRequestedWindowWithHold(t *testing.T) {
+	const query = "SELECT INCREASE(v) INTO o FROM s TIMESTAMP BY t OVER deviceId GROUP BY deviceId, Tumbling(second, 10) HOLD Duration(minute, 1)"
+	g := newRig(t, Options{Source: "s", SinglePartition: true}, 0)
+	g.plans([]Definition{clockDefinition("p", query, partition.Rules5)}, nil)
+	g.sendClocks(1, 4, "good")
+	nodes := g.core.pipes[0].nodes
+	w, _ := g.core.WhyOf("p", Subject{Place: nodes[len(nodes)-1].place}, "good", partitiontest.Base+27*windows.Second, 0)
+	for _, want := range []string{"No window ends at", "even if newer records arrive", "HOLD keeps that record valid"} {
+		if !strings.Contains(w.Text, want) || w.End != partitiontest.Base+30*windows.Second {
+			t.Errorf("%s\nshould say %q", w.Text, want)
+		}
+	}
+}
