@@ -107,8 +107,8 @@ func runChain(t *testing.T, seed uint64) {
 		r.createTopic(name, 1+rng.Int32N(8))
 		from, timed := []string{"in", "a", "b"}[i], []string{" TIMESTAMP BY t", "", ""}[i]
 		chain = append(chain, summing(name, from, keys[i], minutes(sizes[i])))
-		if chain[i].Key = "none"; i == 0 {
-			chain[i].Key, chain[i].Late, chain[i].OutOfOrder = "deviceId", windows.Hour, 3*windows.Minute
+		if i == 0 {
+			chain[i].Late, chain[i].OutOfOrder = windows.Hour, 3*windows.Minute
 		}
 		steps = append(steps, fmt.Sprintf("%s AS (SELECT %[2]s, SUM(v) AS v, System.Timestamp() AS t FROM [%[3]s]%[4]s GROUP BY %[2]s, %[5]s)", name, keys[i], from, timed, minutes(sizes[i])))
 	}
@@ -271,9 +271,9 @@ func TestEveryKindOfQueryWorksInAChain(t *testing.T) {
 func TestTheClockDecidesWhereNoWriterCanBeFollowed(t *testing.T) {
 	h := newChain(t)
 	defer h.stop()
-	h.createLastingTopic("ping", 1)
 	h.store(streams.How{}, summing("pong", "ping", "site", minutes(1)), summing("ping", "pong", "site", minutes(1)), summing("long", "short", "site", minutes(10)))
 	h.awaitChainRemark("ping", "in a circle")
+	h.awaitRunning("ping", "pong") // neither topic existed
 	for _, minute := range []int{0, 1} {
 		record := readingAt(0, minute, 1)
 		record.Topic = "ping"
@@ -295,6 +295,61 @@ func TestTheClockDecidesWhereNoWriterCanBeFollowed(t *testing.T) {
 	h.awaitChainRemark("long", "also has other writers, such as the pipeline")
 	h.awaitChainRemark("revised", "GRACE or accept")
 	h.awaitChainRemark("other", "the column site is not the end of the writer's window")
+	applied, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{}, second)
+	if err != nil || !strings.Contains(strings.Join(applied[0].Remarks(), "\n"), `for the reader "long": rows of topic short`) {
+		t.Errorf("applying a second writer gives %+v, %v; want a warning about its reader", applied, err)
+	}
+}
+
+func TestAReaderMergesADeviceThatItsWriterSpreadsOverPartitions(t *testing.T) {
+	h := newChain(t)
+	defer h.stop()
+	h.createLastingTopic("spread", 3)
+	for minute := range 12 {
+		h.sendReadings(readingAt(0, minute, 1))
+	}
+	writer := patient(summing("spread", "tele", "deviceId, site", "DATEPART(minute, t), "+minutes(1)))
+	h.store(streams.How{FromStart: true}, summing("merged", "spread", "deviceId, site", minutes(10)), writer)
+	h.wantTotals("merged", "s0 10 10")
+}
+
+// commitRow writes a reading to a topic as a pipeline would: in a transaction, and with the current timestamp.
+func (h *harness) commitRow(topic string, row eventlog.Record) {
+	h.t.Helper()
+	term, err := h.log.NewTerm(h.t.Context(), "rows", eventlog.TermOptions{})
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	defer term.Close()
+	row.Topic, row.Timestamp = topic, time.Now()
+	if err := term.Commit(h.t.Context(), []eventlog.Record{row}); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+func TestRowsWaitUntilTheNodeKnowsTheirWriter(t *testing.T) {
+	h := newChain(t)
+	defer h.stop()
+	for _, topic := range []string{"new", "foreign"} {
+		h.createLastingTopic(topic, 1)
+		h.store(streams.How{}, summing("of-"+topic, topic, "site", minutes(10)))
+	}
+	h.commitRow("foreign", readingAt(0, 0, 1))
+	h.caughtUp("of-foreign") // although no writer ever appears
+	h.awaitRunning("of-new")
+	func() {
+		defer h.node.HoldReconcile()()
+		h.store(streams.How{FromStart: true}, patient(summing("new", "tele", "site", minutes(1))))
+		h.commitRow("new", readingAt(0, 0, 1)) // as if the writer ran on another node
+		h.status("of-new", "has noticed the row", func(s *streams.Status) bool {
+			return slices.ContainsFunc(s.Partitions, func(p streams.Partition) bool { return p.Position+p.Lag > 0 })
+		})
+	}()
+	h.sendReadings(readingAt(0, 1, 2), readingAt(0, 11, 4))
+	h.wantTotals("of-new", "s0 10 3")
+
+	h.commitRow("new", readingAt(0, 0, 1))
+	h.awaitChainRemark("of-new", "behind the progress of the pipeline that writes the source")
 }
 
 // The writer has no shuffle, so only its reader gives its empty partitions a reason to advance.

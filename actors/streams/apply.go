@@ -43,6 +43,7 @@ func (rn *Runner) StorePipelines(ctx context.Context, a device.Audit, how How, d
 	if err := firstRefusal(list); err != nil {
 		return err
 	}
+	rn.correctKeys(defs)
 	if err := firstRefusal(rn.prepare(ctx, defs, true)); err != nil {
 		return err
 	}
@@ -85,6 +86,7 @@ func (rn *Runner) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...
 	if defs, err = rn.withRules(defs, how); err != nil {
 		return nil, err
 	}
+	rn.correctKeys(defs)
 	var version uint64
 	for i := range defs {
 		defs[i] = withoutRows(defs[i])
@@ -94,9 +96,13 @@ func (rn *Runner) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...
 	rn.awaitCatchUp(ctx, defs)
 	var list []Applied
 	seen := reports{}
+	others := slices.DeleteFunc(slices.Clone(stored), func(o pipelines.Definition) bool {
+		return slices.ContainsFunc(defs, func(d pipelines.Definition) bool { return d.Name == o.Name })
+	})
 	for _, d := range defs {
 		if rn.Settings.Get(settings.Pipeline+d.Name) != nil {
 			s := rn.pipelineStatus(ctx, d, seen)
+			s.Warnings = slices.Concat(s.Warnings, rn.readerWarnings(&d, others))
 			list = append(list, Applied{s, rn.starts(ctx, &s, before[d.Name], unconfirmed)})
 		}
 	}

@@ -1,6 +1,9 @@
 package streams
 
 import (
+	"context"
+	"fmt"
+
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/windows"
@@ -17,12 +20,47 @@ type chainState struct {
 	wall     windows.Tick
 	begun    bool // BeginChains has been called since the last Stamp
 	caughtUp bool // the core has been idle, so its records are new
+
+	// See awaitWriter.
+	unsure  bool   // the source may have a writer that this node does not know yet
+	needed  uint64 // the version of the settings that the core waits for; 0: none
+	checked uint64 // the newest version of the settings with which the core has waited
 }
 
 // Stamp implements host.Core.
 func (c *pipelinesCore) Stamp(estimate, wall windows.Tick) {
-	c.chain.feed, c.chain.wall, c.chain.begun = c.runner.chains.Load().feeds[c.source.topic], wall, false
+	c.chain.wall = wall
+	c.lookAtChains()
 	c.Core.Stamp(estimate, wall)
+}
+
+// lookAtChains takes the node's newest chains, and returns them.
+func (c *pipelinesCore) lookAtChains() *chains {
+	s, all := &c.chain, c.runner.chains.Load()
+	if s.needed != 0 && all.version >= s.needed {
+		s.needed, s.checked = 0, all.version
+	}
+	s.feed, s.begun = all.feeds[c.source.topic], false
+	s.unsure = all.vacant[c.source.topic] && s.checked < all.version
+	return all
+}
+
+// awaitWriter is Await for a record that may be the first row of a new pipeline on another node. The
+// clock would adjust that row, so the core waits until this node knows all pipelines. The core waits
+// only once for each version of the settings, because a Kafka client can also write in transactions.
+func (c *pipelinesCore) awaitWriter(ctx context.Context) (<-chan struct{}, error) {
+	if c.chain.needed == 0 {
+		ctx, cancel := context.WithTimeout(ctx, chainTimeout)
+		defer cancel()
+		if err := c.runner.Settings.CatchUp(ctx); err != nil {
+			return nil, fmt.Errorf("cannot find out whether a pipeline writes topic %s: %w", c.source.topic, err)
+		}
+		c.chain.needed = c.runner.Settings.Version()
+	}
+	if all := c.lookAtChains(); c.chain.unsure {
+		return all.replaced, nil
+	}
+	return nil, nil
 }
 
 // beforeRow is called before each live record of a topic that is followed. Pipelines write only in

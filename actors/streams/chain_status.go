@@ -23,12 +23,7 @@ func (rn *Runner) chainWarnings(d *pipelines.Definition, queries []*sql.Query) (
 	}
 	c := rn.chains.Load()
 	for _, l := range c.linksOf(d, queries) {
-		if w := &l.writer.def; l.obstacle != "" {
-			list = withWarning(list, clockDecides(w.Name, l.leaf.Source, l.obstacle))
-		} else if w.OnLate == "accept" || w.OnOutOfOrder == "accept" {
-			list = withWarning(list, fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
-				"and this pipeline counts each revision as another row; remove GRACE and accept from the writer, and raise its settings late and out_of_order instead", w.Name, l.leaf.Source))
-		}
+		list = withWarning(list, rn.linkWarning(l))
 	}
 	for _, leaf := range sql.Leaves(queries) {
 		if leaf.TimeColumn == "" || leaf.FromDevices || len(c.writersOf(leaf)) > 0 {
@@ -36,6 +31,47 @@ func (rn *Runner) chainWarnings(d *pipelines.Definition, queries []*sql.Query) (
 		}
 		if writer := cmp.Or(c.former[leaf.Source], rn.Settings.Course(d.Name).DeletedWriters[leaf.Source]); writer != "" {
 			list = withWarning(list, clockDecides(writer, leaf.Source, "that writer was deleted or has another output; apply the writer again, or delete this pipeline"))
+		}
+	}
+	return list
+}
+
+// linkWarning returns what the reader of a link must know about its writer, or "".
+func (rn *Runner) linkWarning(l link) string {
+	w := &l.writer.def
+	switch {
+	case l.obstacle != "":
+		return clockDecides(w.Name, l.leaf.Source, l.obstacle)
+	case w.OnLate == "accept" || w.OnOutOfOrder == "accept":
+		return fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
+			"and a reader counts each revision as another row; remove GRACE and accept from the writer, and raise its settings late and out_of_order instead", w.Name, l.leaf.Source)
+	case w.Rules.OrNewest() < windows.Rules5 && w.Arrival != "read" && slices.ContainsFunc(l.writer.query.Leaves(), rn.hasProducerTime):
+		return fmt.Sprintf("the pipeline %q, which writes topic %s, follows older SQL rules, so its readers wait for as long as a partition of its source is silent; "+
+			"run \"gemello pipeline upgrade %[1]s\"", w.Name, l.leaf.Source)
+	}
+	return ""
+}
+
+// hasProducerTime reports whether producers set the timestamps in the source of a leaf.
+func (rn *Runner) hasProducerTime(leaf *sql.Query) bool {
+	s := rn.inputOf(leaf)
+	return s != nil && !leaf.FromDevices && !s.logTime
+}
+
+// readerWarnings returns the warnings that other pipelines have about the output topics of a writer.
+// Whoever applies the writer would not see them otherwise.
+func (rn *Runner) readerWarnings(writer *pipelines.Definition, others []pipelines.Definition) (list []pipeline.Warning) {
+	written, _ := rn.topicsOf(writer) // a definition that does not compile has no topics
+	for i := range others {
+		d := &others[i]
+		t, _ := rn.topicsOf(d)
+		if d.Rules.OrNewest() < windows.Rules5 || !slices.ContainsFunc(t.queries, func(q queryTopics) bool { return written.writes(q.source) }) {
+			continue
+		}
+		for _, l := range rn.chains.Load().linksOf(d, t.plans[0]) {
+			if text := rn.linkWarning(l); text != "" && written.writes(l.leaf.Source) {
+				list = withWarning(list, fmt.Sprintf("for the reader %q: %s", d.Name, text))
+			}
 		}
 	}
 	return list

@@ -25,8 +25,10 @@ type chains struct {
 	chained map[chainedInput]bool
 	feeds   map[string]*chainFeed // by the topics that are followed
 	former  map[string]string     // the last writer that was followed, by topic
+	vacant  map[string]bool       // the topics without a writer whose readers could follow one
 
-	awaited atomic.Pointer[map[outputName][]windows.Tick]
+	replaced chan struct{} // closed when newer chains have been published
+	awaited  atomic.Pointer[map[outputName][]windows.Tick]
 }
 
 // output is one query of one run of a pipeline.
@@ -50,9 +52,11 @@ type chainedInput struct {
 // findChains publishes the chains among the runs. It must come before any core learns of those runs.
 func (rn *Runner) findChains(runs settings.Runs) {
 	before := rn.chains.Load()
+	defer close(before.replaced)
 	c := &chains{
 		version: runs.Version, runs: map[pipelines.Run]bool{}, writers: map[string][]*output{}, routed: map[string]bool{},
 		chained: map[chainedInput]bool{}, feeds: map[string]*chainFeed{}, former: map[string]string{},
+		vacant: map[string]bool{}, replaced: make(chan struct{}),
 	}
 	all := rn.outputsOf(runs)
 	for _, o := range all {
@@ -66,6 +70,9 @@ func (rn *Runner) findChains(runs settings.Runs) {
 			topic := leaf.Source
 			if writer := before.former[topic]; writer != "" {
 				c.former[topic] = writer
+			}
+			if leaf.TimeColumn != "" && !leaf.FromDevices && c.writers[topic] == nil && !c.routed[topic] && o.def.Rules.OrNewest() >= windows.Rules5 {
+				c.vacant[topic] = true
 			}
 			if !links.follows(o, leaf) {
 				continue

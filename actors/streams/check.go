@@ -61,6 +61,9 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 	if c.Err != nil {
 		return c, nil
 	}
+	corrected := []pipelines.Definition{d}
+	rn.correctKeys(corrected)
+	d = corrected[0]
 	c.Warnings = slices.Concat(list[0].warnings, rn.chainWarnings(&d, list[0].plans[0]), rn.UnknownFields(ctx, d, Samples{}), SourceWarnings(rn.Remarks(ctx, d)))
 	if err := ctx.Err(); err != nil {
 		return Checked{}, err

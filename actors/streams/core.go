@@ -60,7 +60,7 @@ func (c *pipelinesCore) Tick(estimate, wall windows.Tick) error {
 
 // Apply implements host.Core.
 func (c *pipelinesCore) Apply(r *partition.Record) error {
-	if c.AwaitsTwins(r.Offset) {
+	if c.AwaitsTwins(r.Offset) || c.chain.unsure && !r.Plain {
 		return partition.ErrWait
 	}
 	if c.began.IsZero() {

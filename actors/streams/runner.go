@@ -96,7 +96,7 @@ func New(ctx context.Context, o Options) *Runner {
 		sources:    map[string]*source{}, setupErrors: map[string]string{},
 		functions: udf.NewEngine(), chainsFound: make(chan struct{}, 1),
 	}
-	rn.chains.Store(&chains{})
+	rn.chains.Store(&chains{replaced: make(chan struct{})})
 	return rn
 }
 

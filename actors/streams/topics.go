@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/sql"
 )
@@ -139,6 +140,7 @@ type prepared struct {
 	sources []string // topics whose cores run it
 	widths  []int32  // how many partitions each of these has, 0: as many as when it was made
 	results []string // topics that are there for its rows and partials
+	lacks   string   // the missing source, if err is errNoSource
 	err     error
 }
 
@@ -155,10 +157,34 @@ func (rn *Runner) prepare(ctx context.Context, defs []pipelines.Definition, appl
 		rn.createResults(ctx, list, rn.findTopics(ctx, defs, list, open, apply))
 		left := slices.DeleteFunc(slices.Clone(open), func(i int) bool { return !errors.Is(list[i].err, errNoSource) })
 		if len(left) == 0 || len(left) == len(open) {
+			rn.createResults(ctx, list, rn.circleTopics(defs, list, left, apply))
 			return list
 		}
 		open = left
 	}
+}
+
+// circleTopics returns the topics for which pipelines wait in a circle. A pipeline gets its result topic
+// only when its sources exist, so nothing else would create these topics.
+func (rn *Runner) circleTopics(defs []pipelines.Definition, list []prepared, waiting []int, apply bool) (missing []eventlog.TopicSpec) {
+	needs := map[string]string{} // for a result topic, the source that its writer lacks
+	for _, i := range waiting {
+		written := rn.Settings.Written(settings.Pipeline + defs[i].Name)
+		for _, q := range list[i].queries {
+			if defs[i].Rules.OrNewest() >= windows.Rules5 && (apply || !rn.seen.Deleted(q.into, written)) {
+				needs[q.into] = list[i].lacks
+			}
+		}
+	}
+	for topic, next := range needs {
+		for steps := 0; next != "" && next != topic && steps < len(needs); steps++ {
+			next = needs[next]
+		}
+		if next == topic {
+			missing = append(missing, eventlog.TopicSpec{Name: topic, Partitions: 1})
+		}
+	}
+	return missing
 }
 
 // findTopics asks the log for the topics of the open pipelines. It returns the result
@@ -242,6 +268,7 @@ func (rn *Runner) findTopicsOf(p *prepared, topics eventlog.Topics) (missing []e
 	for _, q := range p.queries {
 		info, err := topics.Info(q.source)
 		if errors.Is(err, eventlog.ErrNoTopic) {
+			p.lacks = q.source
 			err = fmt.Errorf("the source topic %q does not exist; the pipeline starts automatically when the topic is created%.0w", q.source, errNoSource)
 		} else if err == nil && info.Partitions != 1 {
 			err = p.several

@@ -200,6 +200,9 @@ func (c *pipelinesCore) Close() {
 
 // Await implements host.Waiter.
 func (c *pipelinesCore) Await(ctx context.Context, offset int64) (<-chan struct{}, error) {
+	if c.chain.unsure {
+		return c.awaitWriter(ctx)
+	}
 	return c.twins.Await(ctx, c.Core, offset)
 }
 

@@ -10,6 +10,7 @@ const (
 	Late       Kind = "late"         // adjusted or left out by on_late
 	OutOfOrder Kind = "out_of_order" // adjusted or left out by on_out_of_order
 	Backlog    Kind = "backlog"      // late and adjusted, after an edge gateway has forwarded it
+	Stray      Kind = "stray"        // behind the progress of the writer that a chained pipeline follows
 	PastGrace  Kind = "past_grace"   // accepted, but its windows had closed
 	Early      Kind = "early"        // adjusted or left out by on_early
 	Ahead      Kind = "ahead"        // accepted with a time in the future

@@ -31,6 +31,8 @@ var wordings = map[Kind]struct {
 		advice: "raise the setting out_of_order, or use TIMESTAMP BY with OVER to give each device its own timeline", ruleAdvice: "raise --out-of-order"},
 	Backlog: {noun: record, what: "arrived from an edge gateway up to SPAN late, so a backlog may be counted in the wrong windows",
 		advice: "use TIMESTAMP BY with OVER, set on_late and on_out_of_order to accept, and add GRACE, as in docs/guides/edge-event-time.md"},
+	Stray: {noun: record, what: "arrived up to SPAN behind the progress of the pipeline that writes the source",
+		advice: "if that writer has repeated its rows after --restart --from, give it a new topic; if the topic has other writers, give each its own topic"},
 	PastGrace: {noun: record, what: "arrived too late for any open window", advice: "add GRACE to the query, or make it longer"},
 	Early: {noun: record, what: "arrived early, up to SPAN before the event time",
 		advice: "correct the device's clock or time zone, or raise the setting early", ruleAdvice: "correct the device's clock or time zone"},

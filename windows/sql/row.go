@@ -172,6 +172,20 @@ func (q *Query) AppendRowKey(dst []byte, env *Env) []byte {
 	return append(dst, env.envelope.Key...)
 }
 
+// HasCompoundKey reports whether AppendRowKey makes the key of several values. If the rows keep the keys
+// of their source instead, it returns the leaf that reads that source.
+func (q *Query) HasCompoundKey() (compound bool, keptFrom *Query) {
+	switch {
+	case q.Window != nil:
+		return len(q.Keys) > 1, nil
+	case len(q.rowKeys) > 0:
+		return len(q.rowKeys) > 1, nil
+	case q.Input != nil:
+		return q.Input.HasCompoundKey()
+	}
+	return false, q
+}
+
 func appendKeyText(dst []byte, keys []windows.Value) []byte {
 	if len(keys) == 1 {
 		if keys[0].IsNull() {

@@ -68,6 +68,9 @@ func (p *pipeline) guidance() (g Guidance) {
 		g = guide(RunOf(&p.def), p.query, p.chain.into)
 	}
 	g.Chained = g.Chained && p.timeMode() != windows.ByArrival && p.def.Rules.OrNewest() >= windows.Rules5
+	if p.def.Rules.OrNewest() < windows.Rules5 && p.core.IdlesApart() && !p.stamped() {
+		g.Awaited = nil // an advance could make old records late, and a stored pipeline must keep its rows
+	}
 	return g
 }
 

@@ -122,6 +122,8 @@ func (p *pipeline) noteTime(t *remark.Tally, r *partition.Record, v windows.Verd
 		}
 	case v.Reason == windows.Early:
 		e.Kind = remark.Early
+	case p.chained():
+		e.Kind, e.Span = remark.Stray, ts-event
 	case v.IsLate && p.def.OnLate != "accept":
 		e.Kind, e.Span = remark.Late, arrival-event
 	default:
