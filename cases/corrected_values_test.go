@@ -43,3 +43,21 @@ func TestACaseWarnsAboutItsQueryAndItsValues(t *testing.T) {
 		t.Errorf("the warnings are %q", got)
 	}
 }
+
+func TestArrayElementsAreSortedByValueOnlyUnderOlderRules(t *testing.T) {
+	for rules, want := range map[windows.Rules]string{windows.Rules4: "{f: 1, l: 1}", windows.Rules5: "{f: 3, l: 2}"} {
+		dir := put(t, map[string]string{"case.yaml": `query: >
+  SELECT FIRST(e.ArrayValue) AS f, LASTVALUE(e.ArrayValue) AS l
+  FROM s CROSS APPLY GetArrayElements(a) AS e GROUP BY TumblingWindow(day, 1)
+inputs: [{a: [3, 1, 2]}]
+expect: [` + want + "]\n"})
+		list, err := Load(filepath.Join(dir, "case.yaml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		list[0].Definition.Rules = rules
+		if o := list[0].Run(Options{}); !o.Passed() {
+			t.Errorf("under the rules %d: %v %v", rules, o.Err, o.Differences)
+		}
+	}
+}

@@ -131,7 +131,7 @@ func (l *leaf) takeRow() error {
 	if row.Values = q.AppendValues(row.Values[:0], env); l.failed() {
 		return nil
 	}
-	row.Time, row.Origin, row.Offset = env.Timestamp, e.Partition, e.Offset
+	row.Time, row.Origin, row.Offset = env.Timestamp, e.Partition, sql.EventOffset(e.Offset, e.Event)
 	row.ID = stage.MixID(stage.MixID(uint64(e.Offset), uint64(e.Partition)), uint64(w.rows))
 	w.key, w.text = l.appendPlace(w.key[:0]), rowstore.AppendRow(w.text[:0], row)
 	if e.Enqueued < l.start {

@@ -65,3 +65,17 @@ func TestOnlyMisleadingValuesGetAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestTheElementsOfOneRecordKeepTheirOrder(t *testing.T) {
+	const items = "SELECT FIRST(v) AS f, LASTVALUE(v) AS l, Collect(v) AS c FROM "
+	for query, body := range map[string]string{
+		items + "devices": `[{"v":3},{"v":1},{"v":2}]`,
+		items + "(SELECT v, LAG(v) OVER (LIMIT DURATION(hour, 1)) AS p FROM devices) s WHERE p IS NULL OR p > 0": `[{"v":3},{"v":1},{"v":2}]`,
+		items + "(SELECT e.ArrayValue AS v FROM devices CROSS APPLY GetArrayElements(a) AS e) s":                 `{"a":[3,1,2]}`,
+	} {
+		got := runQuery(t, query, Options{Reader: readerOf([]history.Row{message("a", 1, body)}, 1)})
+		if want := `{"f":3,"l":2,"c":[3,1,2]}`; got.err != nil || got.text() != want {
+			t.Errorf("%s: got %s, %v; want %s", query, got.text(), got.err, want)
+		}
+	}
+}

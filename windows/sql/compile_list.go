@@ -79,6 +79,8 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 	c.q.needs |= NeedsArrival | NeedsPosition
 	newest, nulls := name == "LASTVALUE", len(by) > 0
 	ofOperator := c.q.HasOperator() // its rows know their records; stored lists of other rows have no such part
+	inOrder := c.follows(windows.Rules5, "FIRST, LASTVALUE, TopOne and lists keep the order of a record's events that have the same time")
+	applies := c.q.applies
 	orders := make([]listOrder, len(by))
 	for i := range by {
 		orders[i] = listOrder{desc: by[i].desc, asText: castsToText(by[i].x), numbersFirst: c.ranksNumbersFirst(by[i])}
@@ -92,7 +94,7 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 		if v.IsNull() && !nulls || !e.copies(&v) {
 			return windows.Value{}
 		}
-		entry := room(&e.scratch, &e.scratch.values, len(keys)+4)
+		entry := room(&e.scratch, &e.scratch.values, len(keys)+5+len(applies))
 		for i := range keys {
 			k := keys[i].eval(e)
 			if !e.copies(&k) {
@@ -106,12 +108,29 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 		} else if ofOperator {
 			entry = append(entry, windows.BigintOf(int64(e.RowOrigin)), windows.BigintOf(e.RowOffset))
 		}
+		if inOrder {
+			entry = e.appendPlaceInRecord(entry, applies)
+		}
 		if newest {
 			entry = append(entry[:0], reversed(&e.scratch, entry...))
 		}
 		return windows.ArrayOf(append(entry, v))
 	})))
 	return len(c.q.Args) - 1, nil
+}
+
+// appendPlaceInRecord appends the number of the current event and the indexes of its array elements.
+// These order the entries that share a record and a time, which would otherwise be sorted by value.
+func (e *Env) appendPlaceInRecord(entry []windows.Value, applies []apply) []windows.Value {
+	if e.envelope != nil && e.envelope.Event > 0 {
+		entry = append(entry, windows.BigintOf(int64(e.envelope.Event)))
+	}
+	for i := range applies {
+		if applies[i].array {
+			entry = append(entry, e.elementKey(i))
+		}
+	}
+	return entry
 }
 
 // listOrder is one expression of a list's ORDER BY.

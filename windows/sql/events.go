@@ -8,6 +8,10 @@ import (
 // MaxEvents bounds the events of one payload.
 const MaxEvents = 10_000
 
+// EventOffset combines the offset of a record and the number of one of its events into a number that
+// orders all events of the partition.
+func EventOffset(offset int64, event int) int64 { return offset*(MaxEvents+1) + int64(event) }
+
 // Events divides a payload that Scan can't read as one object into the texts of
 // several events: the elements of an array, or lines of which the first or the last
 // is an object of its own. Each is for Scan to read, which may refuse one and take

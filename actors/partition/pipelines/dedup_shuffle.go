@@ -105,8 +105,7 @@ func (p *pipeline) forward(r *partition.Record, arrival windows.Tick, repeats bo
 		}
 		c.args[sql.DedupReportColumn] = windows.StringOf(partition.Text(text))
 	}
-	// The events of one record go to different sieves, so only the offset can restore their order.
-	return p.feed(&partition.Record{Offset: r.Offset*sql.MaxEvents + int64(r.Event)}, 0, place, c.groupKey, c.args)
+	return p.feed(r, 0, place, c.groupKey, c.args)
 }
 
 // encodeReport completes the report about a record, and returns it as JSON.
