@@ -1862,7 +1862,7 @@ export interface components {
         };
         /** @description Why a result may be incomplete, or may not be what the user meant. */
         ResultWarning: {
-            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied) or `skippedFile`. */
+            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range) or `skippedFile`. */
             code: string;
             message: string;
         };
@@ -1890,7 +1890,7 @@ export interface components {
         };
         SqlRequest: {
             query: string;
-            /** @description Read the records that arrived at or after this time: `start`, a time ago such as `7d`, a UTC date or time, or Unix milliseconds. The default is one day before `to`. */
+            /** @description Read the records that arrived at or after this time: `start`, a time ago such as `7d`, a UTC date or time, or Unix milliseconds. The default is one day before `to`, or earlier if `WHERE` compares the arrival time with a constant. */
             from?: string | number;
             /** @description Read the records that arrived before this time, in the same forms as `from`. The default is `now`. */
             to?: string | number;
@@ -2161,6 +2161,8 @@ export interface components {
                 keys: number;
                 late: number;
                 deadLetters: number;
+                /** @description The records that `DEDUPLICATE BY` has dropped. */
+                duplicates?: number;
                 keyMismatch: number;
                 /** @description The first offset that the pipeline reads. */
                 startOffset?: number;
@@ -2236,6 +2238,10 @@ export interface components {
             size?: string;
             /** @description The time from the start of one window to the start of the next. For tumbling windows it equals `size`. */
             hop?: string;
+            /** @description The length of a window of months or years. `size` is then an upper bound. */
+            months?: number;
+            /** @description Consecutive window ends around the watermark, for months and for windows in a time zone. */
+            ends?: string[];
             /** @description The windows of the first query that has windows. */
             windows: components["schemas"]["TimeWindow"][];
             /** @description The time tolerances that are not zero. */
@@ -2275,6 +2281,8 @@ export interface components {
                 name?: string;
                 size?: string;
                 hop?: string;
+                months?: number;
+                ends?: string[];
                 /** @description The partitions whose watermarks close the windows of this query. */
                 partitions?: number;
                 windows: components["schemas"]["TimeWindow"][];
