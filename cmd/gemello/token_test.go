@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/eclipse/paho.golang/packets"
 	"github.com/eclipse/paho.golang/paho"
 
 	"github.com/gemello/gemello/hub/hubtest"
@@ -72,7 +73,7 @@ func TestTokenAdmitsAnyMQTTClient(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	client := paho.NewClient(paho.ClientConfig{Conn: conn})
+	client := paho.NewClient(paho.ClientConfig{Conn: packets.NewThreadSafeConn(conn)})
 	ack, err := client.Connect(ctx, &paho.Connect{
 		ClientID: m.ClientID, CleanStart: true, KeepAlive: 30,
 		Username: m.UserName, UsernameFlag: true, Password: []byte(told.Token), PasswordFlag: true,

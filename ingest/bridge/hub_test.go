@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/eclipse/paho.golang/packets"
 	"github.com/eclipse/paho.golang/paho"
 
 	"github.com/gemello/gemello/ingest"
@@ -187,7 +188,7 @@ func (b *broker) resume(clientID string, filters ...string) (present bool) {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	c := paho.NewClient(paho.ClientConfig{Conn: conn, EnableManualAcknowledgment: true})
+	c := paho.NewClient(paho.ClientConfig{Conn: packets.NewThreadSafeConn(conn), EnableManualAcknowledgment: true})
 	answer, err := c.Connect(ctx, &paho.Connect{ClientID: clientID, KeepAlive: 30, Properties: &paho.ConnectProperties{SessionExpiryInterval: new(uint32(3600))}})
 	if err != nil {
 		b.t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/eclipse/paho.golang/packets"
 	"github.com/eclipse/paho.golang/paho"
 
 	"github.com/gemello/gemello/ingest"
@@ -253,7 +254,7 @@ func TestUnreleasedIDsAreBounded(t *testing.T) {
 
 func TestPahoSignsInWithAKeyAndUsesQoS2(t *testing.T) {
 	f := startGeneric(t)
-	c := paho.NewClient(paho.ClientConfig{Conn: f.dialTLS(serveTLS(t, f))})
+	c := paho.NewClient(paho.ClientConfig{Conn: packets.NewThreadSafeConn(f.dialTLS(serveTLS(t, f)))})
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	ack, err := c.Connect(ctx, &paho.Connect{KeepAlive: 30, CleanStart: true, UsernameFlag: true, Username: "lamp", PasswordFlag: true, Password: []byte(testKey)})

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/eclipse/paho.golang/packets"
 	"github.com/eclipse/paho.golang/paho"
 
 	"github.com/gemello/gemello/ingest"
@@ -21,7 +22,7 @@ func dialPaho(f *fixture, id string, got func(*paho.Publish)) *paho.Client {
 		f.Fatal(err)
 	}
 	f.Cleanup(func() { nc.Close() })
-	c := paho.NewClient(paho.ClientConfig{Conn: nc, OnPublishReceived: []func(paho.PublishReceived) (bool, error){
+	c := paho.NewClient(paho.ClientConfig{Conn: packets.NewThreadSafeConn(nc), OnPublishReceived: []func(paho.PublishReceived) (bool, error){
 		func(p paho.PublishReceived) (bool, error) { got(p.Packet); return true, nil },
 	}})
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -113,7 +114,7 @@ func TestPahoIsToldWhatWasRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer nc.Close()
-	bad := paho.NewClient(paho.ClientConfig{Conn: nc})
+	bad := paho.NewClient(paho.ClientConfig{Conn: packets.NewThreadSafeConn(nc)})
 	ack, err := bad.Connect(ctx, &paho.Connect{ClientID: "d", UsernameFlag: true, Username: "hub/d", PasswordFlag: true, Password: []byte("bad")})
 	if err == nil || ack == nil || ack.ReasonCode != codeNotAuthorized {
 		t.Errorf("%+v, %v", ack, err)

@@ -144,10 +144,12 @@ func TestWritesAreOneMessageEach(t *testing.T) {
 func TestUpgrade(t *testing.T) {
 	var places atomic.Int32
 	places.Store(1)
+	closed := make(chan struct{}, 1)
 	h := &Handler{
 		Protocols: map[string]func(net.Conn){"mqtt": func(c net.Conn) {
 			_, _ = io.CopyN(c, c, 5)
 			c.Close()
+			closed <- struct{}{}
 		}},
 		Reserve: func() (func(), bool) { return func() { places.Add(1) }, places.Add(-1) >= 0 },
 	}
@@ -176,6 +178,10 @@ func TestUpgrade(t *testing.T) {
 	nc.Close()
 	if echo += string(rest); !strings.Contains(strings.ReplaceAll(strings.ReplaceAll(echo, "\x82\x05", ""), "\x88\x02\x03\xe8", ""), "hello") {
 		t.Errorf("%q", echo)
+	}
+	// The client sees the end of the connection before the server has released its place.
+	if <-closed; places.Load() != 1 {
+		t.Errorf("%d places are free after the connection has closed, want 1", places.Load())
 	}
 	for _, tc := range []struct {
 		name   string
