@@ -67,6 +67,10 @@ func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
 		defer s.wg.Done()
 		if err := c.openUntil(deadline, protocol, encrypted); err != nil {
 			patience.Stop()
+			// The timer may have fired already. It must not start a writer that Shutdown does not wait for.
+			c.mu.Lock()
+			c.closing, c.closed = true, true
+			c.mu.Unlock()
 			s.remove(c)
 			s.tellRefused(c, protocol, err)
 			c.nc.Close()
