@@ -239,6 +239,11 @@ func TestRetentionKeepsTheTwinsOfTheEnginesPosition(t *testing.T) {
 	rule := r.apply(alarm.Rule{Name: "silent", Silent: "1m"})
 	r.open(rule)
 	r.view.Keep(0, rule.Start[0]) // the engine stands still in the first partition only
+	// The cores must pass the engine's position before the clock jumps. A second snapshot at that
+	// position would serve the engine too, so retention could delete the first snapshot.
+	for _, id := range ids {
+		r.move(id, "", "milan")
+	}
 	awaitFloor := func(p int32) {
 		hubtest.Eventually(t, fmt.Sprint("a floor in partition ", p), func() bool {
 			ahead.Add(int64(time.Hour))
