@@ -22,7 +22,7 @@ type direction struct {
 var directions = []direction{
 	{from: []string{"device"}, not: []string{"..."}, but: []string{"internal/jsonscan", "internal/mqtttopic"},
 		why: "it is at the bottom, so that everything may build on it"},
-	{from: []string{"internal/jsonscan", "internal/mqtttopic", "windows", "windows/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
+	{from: []string{"internal/jsonscan", "internal/mqtttopic", "internal/rowtable", "windows", "windows/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
 		why: "it is at the bottom, so that everything may build on it"},
 	{from: []string{"console"}, not: []string{"..."}, but: []string{"internal/share", "internal/turns"},
 		why: "it serves pages, which reach the hub only through the admin API"},
@@ -183,7 +183,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"internal/jsonscan", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/civil", "windows/relation", "windows/timezone", "windows/fields", "windows/payload", "windows/payload/protoschema", "windows/payload/sparkplug", "actors/partition/births", "windows/pipeline", "windows/actor", "windows/join", "windows/analytic", "windows/pattern", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay"}
+var pure = []string{"internal/jsonscan", "internal/rowtable", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/civil", "windows/relation", "windows/timezone", "windows/fields", "windows/payload", "windows/payload/protoschema", "windows/payload/sparkplug", "actors/partition/births", "windows/pipeline", "windows/actor", "windows/join", "windows/analytic", "windows/pattern", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay"}
 
 // readsFormat reports whether an import is the only kind of library that a pure package may use: the
 // payload decoders need Protobuf's wire format and the compiler of .proto files, and the parser of Avro's
