@@ -28,7 +28,7 @@ func (d *Core) findSender(key string) (sender, error) {
 
 // findInSlot is findSender that also returns the sender's entry in its slot, or nil if there is none.
 func (d *Core) findInSlot(slot *activitySlot, key string) (*sender, sender, error) {
-	known := slot.senders[key]
+	known := slot.senders.Get(key)
 	if known != nil && known.exists {
 		return known, *known, nil
 	}
@@ -45,7 +45,7 @@ func (d *Core) findInSlot(slot *activitySlot, key string) (*sender, sender, erro
 	}
 	if known != nil {
 		known.refresh(doc)
-	} else if len(slot.senders) < maxSlotSenders {
+	} else if slot.senders.Len() < maxSlotSenders {
 		known = slot.add(key, senderOf(doc))
 	}
 	return known, senderOf(doc), nil
@@ -124,7 +124,7 @@ func (d *Core) writeActivityRecord(key string, value []byte) {
 // saveEarly writes a sender's activity record before the moment of its slot.
 func (d *Core) saveEarly(key string) error {
 	slot := d.activity.slotOf(key)
-	if s := slot.senders[key]; s != nil && s.unsaved && (s.held || !d.activity.period.On()) {
+	if s := slot.senders.Get(key); s != nil && s.unsaved && (s.held || !d.activity.period.On()) {
 		d.writeActivity(key, s.last, slot.valuesOf(s))
 		return nil
 	}
@@ -197,7 +197,7 @@ func (d *Core) saveSlot(slot *activitySlot, write bool) error {
 			return err
 		}
 		d.foldLatest(key, doc)
-		if s := slot.senders[key]; write && doc != nil {
+		if s := slot.senders.Get(key); write && doc != nil {
 			d.writeActivity(key, s.last, doc.latest)
 			if !s.published {
 				d.publishActivity(key, doc)
@@ -206,16 +206,13 @@ func (d *Core) saveSlot(slot *activitySlot, write bool) error {
 		d.cache.put(key, doc)
 		d.activity.put(key, doc)
 	}
-	for key, s := range slot.senders {
+	for key, s := range slot.senders.All() {
 		if !s.connected {
 			d.activity.release(slot, s)
-			delete(slot.senders, key)
+			slot.senders.Delete(key)
 		}
 	}
 	slot.compact()
-	if len(slot.senders) == 0 {
-		slot.senders = nil // an empty map keeps its memory
-	}
 	return nil
 }
 

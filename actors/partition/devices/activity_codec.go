@@ -91,7 +91,7 @@ func (t *activityTable) save(b windows.Batch) {
 		value = appendActivity(value[:0], slot.offset, slot.since)
 		for _, key := range keys {
 			value = append(binary.AppendUvarint(value, uint64(len(key))), key...)
-			value = binary.AppendVarint(value, int64(slot.senders[key].last-slot.since))
+			value = binary.AppendVarint(value, int64(slot.senders.Get(key).last-slot.since))
 		}
 		b.Set(slotKey(slotKind, i), value)
 	}

@@ -157,7 +157,7 @@ func (d *Core) RestoreActivity(a *ActivityReplay) {
 		}
 		if s.unsaved {
 			d.activity.move(key, s.since, s.from)
-		} else if !s.connected || len(d.activity.slotOf(key).senders) >= maxSlotSenders {
+		} else if !s.connected || d.activity.slotOf(key).senders.Len() >= maxSlotSenders {
 			continue
 		}
 		d.activity.slotOf(key).add(key, s.sender)

@@ -346,8 +346,8 @@ func TestAFullSlotIsSavedAtOnce(t *testing.T) {
 		}
 	}
 	f.must(f.core.SaveActivity(f.now, 0))
-	if len(slot.senders) > 0 {
-		t.Errorf("the slot keeps %d senders", len(slot.senders))
+	if slot.senders.Len() > 0 {
+		t.Errorf("the slot keeps %d senders", slot.senders.Len())
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
+	"github.com/gemello/gemello/internal/rowtable"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -28,8 +29,8 @@ const (
 
 // activityTable holds what telemetry needs to know about its senders, so that a message neither reads
 // nor writes a document. The table has the devices and modules that are connected or have sent
-// telemetry within the last period, in about 90 bytes each. It also holds their latest values; see
-// latest_table.go.
+// telemetry within the last period, in about 90 bytes each and without pointers. It also holds their
+// latest values; see latest_table.go.
 //
 // # Steps
 //
@@ -62,7 +63,7 @@ type activityTable struct {
 
 // activitySlot holds the senders that are saved together.
 type activitySlot struct {
-	senders map[string]*sender // by device.Ref.Key
+	senders rowtable.Table[sender] // by device.Ref.Key
 	unsaved int
 	offset  int64        // no unsaved message is older; valid while unsaved > 0
 	since   windows.Tick // no unsaved time is earlier; valid while unsaved > 0
@@ -104,19 +105,13 @@ func hashOf(text string) uint64 {
 
 func (t *activityTable) slotOf(key string) *activitySlot { return &t.slots[hashOf(key)%activitySlots] }
 
-// add stores a new sender under a copy of the key.
-func (slot *activitySlot) add(key string, s sender) *sender {
-	if slot.senders == nil {
-		slot.senders = map[string]*sender{}
-	}
-	slot.senders[strings.Clone(key)] = &s
-	return &s
-}
+// add stores a sender under a copy of the key. Pointers to the slot's other senders become invalid.
+func (slot *activitySlot) add(key string, s sender) *sender { return slot.senders.Put(key, s, "") }
 
 // unsavedKeys returns the keys of the unsaved senders, sorted.
 func (slot *activitySlot) unsavedKeys() []string {
 	keys := make([]string, 0, slot.unsaved)
-	for key, s := range slot.senders {
+	for key, s := range slot.senders.All() {
 		if s.unsaved {
 			keys = append(keys, key)
 		}
@@ -128,7 +123,7 @@ func (slot *activitySlot) unsavedKeys() []string {
 // move sets a sender's last activity to the arrival of the message at an offset.
 func (t *activityTable) move(key string, arrival windows.Tick, offset int64) *sender {
 	slot := t.slotOf(key)
-	s := slot.senders[key]
+	s := slot.senders.Get(key)
 	if s == nil {
 		s = slot.add(key, sender{})
 	}
@@ -156,17 +151,17 @@ func (t *activityTable) markUnsaved(slot *activitySlot, s *sender, arrival windo
 func (t *activityTable) put(key string, doc *Device) {
 	delete(t.unregistered, key)
 	slot := t.slotOf(key)
-	s := slot.senders[key]
+	s := slot.senders.Get(key)
 	if s != nil && s.unsaved {
 		slot.unsaved--
 		t.unsaved--
 		slot.changed = true
 	}
 	switch {
-	case doc == nil || !doc.Presence.Connected || len(slot.senders) >= maxSlotSenders:
+	case doc == nil || !doc.Presence.Connected || slot.senders.Len() >= maxSlotSenders:
 		if s != nil {
 			t.release(slot, s)
-			delete(slot.senders, key)
+			slot.senders.Delete(key)
 		}
 		return
 	case s == nil:
@@ -192,7 +187,7 @@ func (t *activityTable) update(key string, last *time.Time) {
 	if t.unsaved == 0 {
 		return
 	}
-	if s := t.slotOf(key).senders[key]; s != nil && s.unsaved {
+	if s := t.slotOf(key).senders.Get(key); s != nil && s.unsaved {
 		*last = s.last.Time()
 	}
 }

@@ -41,7 +41,7 @@ func (d *Core) forgetLatest(key string) error {
 	}
 	// put takes the values from the table or from the cached document, so both must lose them first.
 	slot := d.activity.slotOf(key)
-	if s := slot.senders[key]; s != nil {
+	if s := slot.senders.Get(key); s != nil {
 		d.activity.release(slot, s)
 	}
 	n := *doc

@@ -81,6 +81,7 @@ func (d *Core) noteLatest(r *partition.Record, from *origin, key string, known *
 		if owner, err := d.findSender(from.Device); err != nil || owner.disabled {
 			return err
 		}
+		known = slot.senders.Get(key) // the device may have been added to the same slot
 	}
 	var old latest.Values
 	if known != nil && known.held {
@@ -138,7 +139,7 @@ func (d *Core) spillLatest() error {
 	}
 	for i := range d.activity.slots {
 		slot := &d.activity.slots[i]
-		for key, s := range slot.senders {
+		for key, s := range slot.senders.All() {
 			if s.room <= smallValues {
 				continue
 			}

@@ -19,8 +19,8 @@ import (
 //     judge all later messages by the final identity.
 //   - Values of an earlier period count as absent. They are removed when their document is next stored.
 //
-// Why the values of a slot share one array: an array for each sender would add a million objects, and a
-// pointer in each sender, to the marking work of every garbage collection.
+// The values of a slot share one array, so that a sender needs no pointer. They are not the text of the
+// sender's row, because every message changes them, and a text cannot be changed in place.
 const (
 	// smallValues is the size up to which a sender's values always stay in the table.
 	smallValues = 384
@@ -48,7 +48,7 @@ func (t *activityTable) latest(key string, stored latest.Values) latest.Values {
 		return nil
 	}
 	slot := t.slotOf(key)
-	if s := slot.senders[key]; s != nil && s.held {
+	if s := slot.senders.Get(key); s != nil && s.held {
 		return slot.valuesOf(s)
 	}
 	return stored.In(t.period)
@@ -87,7 +87,7 @@ func (slot *activitySlot) compact() {
 // repack moves the slot's values to a new array without gaps and with spare bytes at its end.
 func (slot *activitySlot) repack(spare int) {
 	packed := make([]byte, 0, len(slot.values)-slot.unused+spare)
-	for _, s := range slot.senders {
+	for _, s := range slot.senders.All() {
 		if s.room > 0 {
 			at := len(packed)
 			packed = append(packed, slot.values[s.at:s.at+uint32(s.room)]...)
@@ -102,7 +102,7 @@ func (t *activityTable) beginPeriod(p latest.Period) {
 	t.period = p
 	for i := range t.slots {
 		slot := &t.slots[i]
-		for _, s := range slot.senders {
+		for _, s := range slot.senders.All() {
 			t.release(slot, s)
 		}
 		slot.values, slot.unused = nil, 0
@@ -115,7 +115,7 @@ func (t *activityTable) beginPeriod(p latest.Period) {
 func (slot *activitySlot) saveValues(b windows.Batch, number int, keys []string, buffer []byte) []byte {
 	buffer = append(buffer[:0], activityFormat)
 	for i := 0; i < len(keys) && len(slot.values) > 0; i++ {
-		if s := slot.senders[keys[i]]; s.size > 0 {
+		if s := slot.senders.Get(keys[i]); s.size > 0 {
 			buffer = append(binary.AppendUvarint(buffer, uint64(len(keys[i]))), keys[i]...)
 			buffer = append(binary.AppendUvarint(buffer, uint64(s.size)), slot.valuesOf(s)...)
 		}
@@ -139,7 +139,7 @@ func (t *activityTable) loadValues(b []byte) bool {
 		key, rest, hasKey := cutBytes(b)
 		values, rest, hasValues := cutBytes(rest)
 		slot := t.slotOf(partition.Text(key))
-		s := slot.senders[string(key)]
+		s := slot.senders.Get(partition.Text(key))
 		if !hasKey || !hasValues || s == nil || !latest.Values(values).Valid() {
 			return false
 		}
