@@ -171,9 +171,7 @@ func (n *Node) holdings(ctx context.Context, next []int32) *holdings {
 			Rewind: h.Rewind, Saved: h.Saved, Age: h.Age, Warm: h.Warm,
 		})
 	}
-	n.connections.mu.Lock()
-	out.Connections = len(n.connections.of)
-	n.connections.mu.Unlock()
+	out.Connections = n.connections.count()
 	if o := n.owners; o != nil {
 		o.mu.Lock()
 		defer o.mu.Unlock()

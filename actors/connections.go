@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
-	"sync"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
@@ -31,13 +29,25 @@ type Session interface {
 	Command(ingest.Command) bool
 }
 
+// Client is a connection that has shown a credential.
+type Client interface {
+	Session
+	// Check verifies the credential against the identity, whose keys are sealed. It runs again
+	// whenever the identity changes.
+	Check(*device.Identity) error
+}
+
+// Recorder is a Client whose connection is recorded in the log.
+type Recorder interface {
+	// Record appends that the connection has begun. It runs again when the log says something
+	// else. offset is that of the record.
+	Record(done func(offset int64, err error))
+}
+
 // Attachment asks to make a connection the device's session.
 type Attachment struct {
-	ID      string // of the session, unique over all nodes and restarts
-	Session Session
-	// Check verifies the connection's credential against the identity, whose
-	// keys are sealed. It runs again whenever the identity changes.
-	Check func(*device.Identity) error
+	ID     string // of the session, unique over all nodes and restarts
+	Client Client
 
 	// Expiry is how many seconds the session outlives the connection: 0 ends it
 	// with it, device.NeverExpires keeps it. Clean ends an earlier one.
@@ -48,109 +58,39 @@ type Attachment struct {
 	Commands int
 	// Begin, when not nil, is told what the connection begins with before Attach returns.
 	Begin func(Beginning)
-	// Record, when not nil, appends that the connection has begun. It runs again when the
-	// log says something else. offset is that of the record.
-	Record func(done func(offset int64, err error))
-}
-
-// connections are the clients that are connected to this process. Their device actors know
-// them by their ids alone, and may be in another process.
-type connections struct {
-	node *Node
-
-	mu      sync.Mutex // guards the following; only Options.DeviceLimit and the clock are called under it
-	of      map[string]*connection
-	telling map[int32]context.CancelFunc // ends what is being told about sessions, by partition
-	// byPartition lists the connections that count toward the device limit, so that the move of one
-	// partition does not visit the connections of all others. admitted is their number.
-	byPartition map[int32][]*connection
-	admitted    int
-}
-
-type connection struct {
-	session Session
-	check   func(*device.Identity) error
-	record  func(done func(offset int64, err error))
-
-	// The following are guarded by connections, except for known.Ref and known.Session, which never change.
-	known    sessionAt // what its actor knows, or must be told again
-	index    int32     // in byPartition, if admitted
-	admitted bool
-}
-
-func (c *connections) listLocked(k *connection) {
-	p := c.node.PartitionOf(k.known.Ref.Device)
-	k.admitted, k.index = true, int32(len(c.byPartition[p]))
-	c.byPartition[p] = append(c.byPartition[p], k)
-	c.admitted++
-}
-
-func (c *connections) unlistLocked(k *connection) {
-	p := c.node.PartitionOf(k.known.Ref.Device)
-	list := c.byPartition[p]
-	last := len(list) - 1
-	list[last].index = k.index
-	list[k.index] = list[last]
-	list[last] = nil
-	c.byPartition[p], k.admitted = list[:last], false
-	c.admitted--
-}
-
-func (c *connections) get(id string) *connection {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.of[id]
-}
-
-func (c *connections) remove(id string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if k := c.of[id]; k != nil && k.admitted {
-		c.unlistLocked(k)
-	}
-	delete(c.of, id)
-}
-
-// change lets f change what is known of a connection that is there.
-func (c *connections) change(id string, f func(*sessionAt)) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if k := c.of[id]; k != nil {
-		f(&k.known)
-	}
 }
 
 // deliver gives a connection what its actor tells it. It is false when that can't reach the
 // client.
-func (c *connections) deliver(id string, m any) bool {
-	k := c.get(id)
-	if k == nil {
+func (c *connections) deliver(ref device.Ref, id string, m any) bool {
+	client := c.get(ref, id)
+	if client == nil {
 		return false
 	}
 	switch m := m.(type) {
 	case *closeSession:
-		c.change(id, func(s *sessionAt) { s.closed = true })
-		k.session.Close(m.Reason)
+		c.change(ref, id, func(s *sessionAt) { s.closed = true })
+		client.Close(m.Reason)
 	case *desiredChanged:
 		// An owner that goes on after another tells some changes again.
 		old := int64(0)
-		c.change(id, func(s *sessionAt) { old, s.Desired = s.Desired, max(s.Desired, m.Version) })
+		c.change(ref, id, func(s *sessionAt) { old, s.Desired = s.Desired, max(s.Desired, m.Version) })
 		if m.Version > old {
-			k.session.DesiredChanged(m.Version, m.Patch)
+			client.DesiredChanged(m.Version, m.Patch)
 		}
 	case *methodRequest:
-		return k.session.Method(m.RID, m.Name, m.Payload)
+		return client.Method(m.RID, m.Name, m.Payload)
 	case *ingest.TopicRequest:
-		session, ok := k.session.(ingest.TopicSession)
+		session, ok := client.(ingest.TopicSession)
 		return ok && session.Request(*m)
 	case *ingest.Command:
-		return k.session.Command(*m)
+		return client.Command(*m)
 	case *identityChanged:
-		go c.verify(id, k)
+		go c.verify(ref, id, client)
 	case *recordAgain:
-		c.node.record(id, k)
+		c.node.record(ref, id, client)
 	case *resumeAgain:
-		c.announceOne(id)
+		c.announceOne(ref, id)
 	}
 	return true
 }
@@ -166,24 +106,16 @@ func (n *Node) Attach(ctx context.Context, ref device.Ref, a Attachment) error {
 	if _, aside := n.SteppedAside(); aside {
 		return errSteppedAside
 	}
-	c := &n.connections
-	c.mu.Lock()
-	k := &connection{session: a.Session, check: a.Check, record: a.Record}
-	k.known = sessionAt{Ref: ref, Session: a.ID, Expiry: a.Expiry, Commands: a.Commands}
-	c.of[a.ID] = k
-	c.mu.Unlock()
-	b, err := n.attach(ctx, k, &a)
+	n.connections.add(ref, &a)
+	b, err := n.attach(ctx, ref, &a)
 	if err != nil {
-		c.remove(a.ID)
+		n.connections.remove(ref, a.ID)
 		return err
 	}
 	if a.Begin != nil {
 		a.Begin(b)
 	}
-	if a.Record == nil {
-		return nil
-	}
-	recorded := n.record(a.ID, k)
+	recorded := n.record(ref, a.ID, a.Client)
 	if n.owners == nil && !b.Ends {
 		return nil
 	}
@@ -198,22 +130,20 @@ func (n *Node) Attach(ctx context.Context, ref device.Ref, a Attachment) error {
 	return err
 }
 
-func (n *Node) attach(ctx context.Context, k *connection, a *Attachment) (Beginning, error) {
-	ref := k.known.Ref
+func (n *Node) attach(ctx context.Context, ref device.Ref, a *Attachment) (Beginning, error) {
 	for range maxAttachTries {
 		info, err := n.lookup(ctx, ref)
 		if err != nil {
 			return Beginning{}, err
 		}
-		if err := a.Check(&info.Identity); err != nil {
+		if err := a.Client.Check(&info.Identity); err != nil {
 			return Beginning{}, err
 		}
-		if err := n.connections.admit(k, info.Session); err != nil {
+		if err := n.connections.admit(ref, a.ID, info.Session); err != nil {
 			return Beginning{}, err
 		}
-		etag := strings.Clone(info.Identity.ETag) // the original keeps the whole stored identity in memory
 		r, err := ask[*attachReply](ctx, n, ref, &attach{
-			Session: a.ID, ETag: etag, Status: info.Identity.Status,
+			Session: a.ID, ETag: info.Identity.ETag, Status: info.Identity.Status,
 			Expiry: a.Expiry, Clean: a.Clean, Commands: a.Commands,
 		})
 		if errors.Is(err, device.ErrDeviceLimit) {
@@ -224,9 +154,9 @@ func (n *Node) attach(ctx context.Context, k *connection, a *Attachment) (Beginn
 			return Beginning{}, fmt.Errorf("cannot register the connection of device %s: %w", ref, err)
 		}
 		if !r.Outdated {
-			n.connections.change(a.ID, func(s *sessionAt) {
+			n.connections.change(ref, a.ID, func(s *sessionAt) {
 				s.attached = true
-				s.ETag, s.Status, s.Desired = etag, info.Identity.Status, max(s.Desired, info.Desired)
+				s.ETag, s.Status, s.Desired = info.Identity.ETag, info.Identity.Status, max(s.Desired, info.Desired)
 			})
 			return r.Beginning, n.codec.Unpack(r.Err)
 		}
@@ -242,7 +172,7 @@ func (n *Node) Detach(ref device.Ref, session string) {
 // DetachWith is Detach for a client that has said how many seconds its session
 // lives on, in place of what the attachment said; nil leaves that.
 func (n *Node) DetachWith(ref device.Ref, session string, expiry *uint32) {
-	n.connections.remove(session)
+	n.connections.remove(ref, session)
 	n.send(ref.String(), &detach{session, n.now(), expiry})
 }
 

@@ -52,38 +52,39 @@ func (n *Node) repeatPresence(write func(done func(error))) {
 
 // record has the record appended that a connection has begun, whose place in the log says
 // which of two connections of a device is newer. The channel receives the first attempt's outcome.
-func (n *Node) record(id string, k *connection) <-chan error {
+func (n *Node) record(ref device.Ref, id string, client Client) <-chan error {
 	first := make(chan error, 1)
-	n.recordOnce(id, k, func(err error) {
+	n.recordOnce(ref, id, client, func(err error) {
 		first <- err
 		if err == nil {
 			return
 		}
 		n.repeatPresence(func(done func(error)) {
-			if n.connections.get(id) != k {
+			if n.connections.get(ref, id) == nil {
 				done(nil) // the client has left
 				return
 			}
-			n.recordOnce(id, k, done)
+			n.recordOnce(ref, id, client, done)
 		})
 	})
 	return first
 }
 
-func (n *Node) recordOnce(id string, k *connection, done func(error)) {
+func (n *Node) recordOnce(ref device.Ref, id string, client Client, done func(error)) {
 	over := false
-	n.connections.change(id, func(s *sessionAt) { over = s.closed })
+	n.connections.change(ref, id, func(s *sessionAt) { over = s.closed })
+	recorder, records := client.(Recorder)
 	switch {
 	case over:
 		// The log would have it behind the one that has taken its place.
 		done(fmt.Errorf("a newer connection of %s has replaced this connection; a device can have only one connection at a time%.0w", id, device.ErrBusy))
-	case k.record == nil:
+	case !records:
 		done(nil)
 	default:
-		k.record(func(offset int64, err error) {
+		recorder.Record(func(offset int64, err error) {
 			if err == nil && n.owners != nil {
-				n.connections.change(id, func(s *sessionAt) { s.Offset = offset })
-				n.send(k.known.Ref.String(), &recorded{id, offset})
+				n.connections.change(ref, id, func(s *sessionAt) { s.Offset = offset })
+				n.send(ref.String(), &recorded{id, offset})
 			}
 			done(err)
 		})

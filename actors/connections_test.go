@@ -33,14 +33,14 @@ func TestACredentialIsVerifiedAgainWhenTheIdentityHasChanged(t *testing.T) {
 	put(device.Enabled, "")
 	refused := errors.New("it is disabled")
 	var seen []device.Status
-	err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: "s", Session: newPhone(), Check: func(id *device.Identity) error {
+	err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: "s", Client: checked{newPhone(), func(id *device.Identity) error {
 		seen = append(seen, id.Status)
 		if id.Status != device.Enabled {
 			return refused
 		}
 		put(device.Disabled, "*") // after this look at it
 		return nil
-	}})
+	}}})
 	if !errors.Is(err, refused) || len(seen) != 2 {
 		t.Errorf("%v after looks at %v, want the second to refuse it", err, seen)
 	}
@@ -58,7 +58,7 @@ func TestAConnectionIsVerifiedAgainUntilItsIdentityCanBeRead(t *testing.T) {
 	}
 	var refusals atomic.Int32
 	p := newPhone()
-	if err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: "s", Session: p, Check: func(id *device.Identity) error {
+	if err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: "s", Client: checked{p, func(id *device.Identity) error {
 		switch {
 		case id.Status == device.Enabled:
 			return nil
@@ -66,7 +66,7 @@ func TestAConnectionIsVerifiedAgainUntilItsIdentityCanBeRead(t *testing.T) {
 			return device.ErrUnavailable // as if another identity that the check needs could not be read
 		}
 		return errors.New("the device is disabled")
-	}}); err != nil {
+	}}}); err != nil {
 		t.Fatal(err)
 	}
 	wanted.Status = device.Disabled
@@ -83,14 +83,13 @@ func TestAConnectThatTheLogRefusesIsRecordedLater(t *testing.T) {
 	m := newMailman(t, device.CommandRules{})
 	var failed atomic.Bool
 	if err := m.node.Attach(t.Context(), calledDevice, actors.Attachment{
-		ID: "s1", Session: newPhone(), Check: func(*device.Identity) error { return nil },
-		Record: func(done func(int64, error)) {
+		ID: "s1", Client: recorded{checked{newPhone(), anyCredential}, func(done func(int64, error)) {
 			if !failed.Swap(true) {
 				done(0, device.ErrUnavailable)
 				return
 			}
 			m.node.NotePresence(t.Context(), registry.Connection{Ref: calledDevice, Session: "s1", Connected: true}, done)
-		},
+		}},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +129,7 @@ func TestAnActorLetsGoOfASessionWhoseGatewayHeardNothing(t *testing.T) {
 	if _, err := h.node.PutIdentity(t.Context(), device.Change{Wanted: device.Identity{DeviceID: "d", Auth: device.Auth{Type: device.AuthNone}}}); err != nil {
 		t.Fatal(err)
 	}
-	err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: "s", Session: newPhone(), Check: func(*device.Identity) error { return nil }})
+	err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: "s", Client: checked{newPhone(), anyCredential}})
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatal(err)
 	}
@@ -147,3 +146,18 @@ func TestAnActorLetsGoOfASessionWhoseGatewayHeardNothing(t *testing.T) {
 		return false
 	})
 }
+
+// checked is a client whose credential a function verifies.
+type checked struct {
+	actors.Session
+	check func(*device.Identity) error
+}
+
+func (c checked) Check(id *device.Identity) error { return c.check(id) }
+
+type recorded struct {
+	checked
+	record func(done func(int64, error))
+}
+
+func (r recorded) Record(done func(int64, error)) { r.record(done) }

@@ -17,25 +17,25 @@ const (
 
 // verify closes a connection whose credential has become invalid. It runs after the identity has
 // changed.
-func (c *connections) verify(id string, k *connection) {
+func (c *connections) verify(ref device.Ref, id string, client Client) {
 	reason := reasonToClose(c.node.ctx, func(ctx context.Context) error {
-		if c.get(id) != k {
+		if c.get(ref, id) == nil {
 			return nil // the client has left
 		}
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
-		info, err := c.node.lookup(ctx, k.known.Ref)
+		info, err := c.node.lookup(ctx, ref)
 		switch {
 		case err == nil:
-			return k.check(&info.Identity)
+			return client.Check(&info.Identity)
 		case errors.Is(err, device.ErrNotFound), errors.Is(err, device.ErrModuleNotFound):
 			return err
 		}
 		return device.ErrUnavailable
 	})
 	if reason != "" {
-		k.session.Close(reason)
-		c.node.Detach(k.known.Ref, id)
+		client.Close(reason)
+		c.node.Detach(ref, id)
 	}
 }
 

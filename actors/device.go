@@ -41,9 +41,6 @@ func (n *Node) deviceProps(id string) *actor.Props {
 // Idle says that the actor may be passivated.
 func (d *deviceActor) Idle() bool { return d.current == nil && len(d.methods.calls) == 0 }
 
-// Parkable says that the actor needs no notice of its end, because it has no calls to fail.
-func (d *deviceActor) Parkable() bool { return len(d.methods.calls) == 0 }
-
 // Receive handles one message; protoactor calls it from one goroutine at a time.
 func (d *deviceActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {

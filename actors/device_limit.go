@@ -56,16 +56,19 @@ func (n *Node) DeviceLoad() DeviceLoad {
 // admit counts a connection toward the device limit, or refuses it. previous is the device's newest
 // session. A device may replace that session even on a full node, because a broken connection would
 // otherwise lock its own device out until the connection times out.
-func (c *connections) admit(k *connection, previous string) error {
+func (c *connections) admit(ref device.Ref, id, previous string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if k.admitted || c.of[k.known.Session] != k {
+	table := c.tableLocked(ref)
+	k := table.Get(id)
+	if k == nil || k.admitted {
 		return nil
 	}
-	if limit := c.node.options.DeviceLimit(c.admitted); c.admitted >= limit && c.of[previous] == nil {
+	if limit := c.node.options.DeviceLimit(c.admitted); c.admitted >= limit && table.Get(previous) == nil {
 		return c.node.refuseDevice(fmt.Sprintf("node %s has reached its limit of %d connected devices", c.node.options.Node, limit))
 	}
-	c.listLocked(k)
+	k.admitted = true
+	c.admitted++
 	return nil
 }
 

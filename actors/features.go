@@ -49,7 +49,7 @@ func (d *deviceActor) endSession() {
 func (n *Node) Ready(ref device.Ref, session string, f ingest.Feature, on bool) {
 	change := 0
 	var filters *mqtttopic.Set
-	n.connections.change(session, func(s *sessionAt) {
+	n.connections.change(ref, session, func(s *sessionAt) {
 		if f < featureCount {
 			s.Features[f] = on
 		}

@@ -192,7 +192,7 @@ func TestDeviceThatCannotBeCalledHasNoIntent(t *testing.T) {
 	h := newJobNode(t, 4)
 	defer h.stop()
 	deaf := device.Ref{Device: "d000"}
-	if err := h.node.Attach(t.Context(), deaf, actors.Attachment{ID: "s-deaf", Session: newPhone(), Check: func(*device.Identity) error { return nil }}); err != nil {
+	if err := h.node.Attach(t.Context(), deaf, actors.Attachment{ID: "s-deaf", Client: checked{newPhone(), anyCredential}}); err != nil {
 		t.Fatal(err)
 	}
 	h.node.Presence(t.Context(), registry.Connection{Ref: deaf, Session: "s-deaf", Connected: true})

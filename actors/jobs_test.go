@@ -119,7 +119,7 @@ func (h *jobNode) rows(where string) []string {
 func (h *jobNode) answering(id string, answer func(asked) (int, string)) {
 	h.t.Helper()
 	p, ref, session := newPhone(), device.Ref{Device: id}, h.node.NewSession(time.Minute)
-	if err := h.node.Attach(h.t.Context(), ref, actors.Attachment{ID: session, Session: p, Check: func(*device.Identity) error { return nil }}); err != nil {
+	if err := h.node.Attach(h.t.Context(), ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 		h.t.Fatal(err)
 	}
 	h.node.Presence(h.t.Context(), registry.Connection{Ref: ref, Session: session, Connected: true})

@@ -73,24 +73,24 @@ func TestAnIdleDeviceTakesLittleMemory(t *testing.T) {
 	bytesBefore, objectsBefore := liveHeap()
 	for i := range devices {
 		ref := device.Ref{Device: fmt.Sprintf("device-%07d", i)}
-		if err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: h.node.NewSession(0), Session: p, Check: anyCredential}); err != nil {
+		if err := h.node.Attach(t.Context(), ref, actors.Attachment{ID: h.node.NewSession(0), Client: checked{p, anyCredential}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	bytes, objects := liveHeap()
 	bytes, objects = (bytes-bytesBefore)/devices, (objects-objectsBefore)/devices
 	t.Logf("a device takes %d bytes in %d objects", bytes, objects)
-	if bytes > 1024 {
-		t.Error("want at most 1 KiB")
+	if bytes > 768 || objects > 3 { // includes the test's client, and the actors that are still running
+		t.Error("want at most 768 bytes in 3 objects")
 	}
 }
 
 // signIn connects a device that has subscribed to methods, and returns its session.
 func signIn(t *testing.T, n *actors.Node, ref device.Ref, p *phone) (string, error) {
 	id := n.NewSession(0)
-	err := n.Attach(t.Context(), ref, actors.Attachment{ID: id, Session: p, Check: anyCredential, Record: func(done func(int64, error)) {
+	err := n.Attach(t.Context(), ref, actors.Attachment{ID: id, Client: recorded{checked{p, anyCredential}, func(done func(int64, error)) {
 		n.NotePresence(t.Context(), registry.Connection{Ref: ref, Session: id, Connected: true}, done)
-	}})
+	}}})
 	if err == nil {
 		n.Ready(ref, id, ingest.FeatureMethods, true)
 	}

@@ -80,7 +80,7 @@ func (c *caller) create(id string) {
 func (c *caller) attach(session string, subscribed bool) *phone {
 	c.t.Helper()
 	p := newPhone()
-	if err := c.node.Attach(c.t.Context(), device.Ref{Device: called}, actors.Attachment{ID: session, Session: p, Check: func(*device.Identity) error { return nil }}); err != nil {
+	if err := c.node.Attach(c.t.Context(), device.Ref{Device: called}, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 		c.t.Fatal(err)
 	}
 	if subscribed {
@@ -255,12 +255,12 @@ func TestMethodFailsAtOnceWhenItsConnectionEnds(t *testing.T) {
 		}},
 	} {
 		p := newPhone()
-		if err := c.node.Attach(t.Context(), device.Ref{Device: called}, actors.Attachment{ID: tt.name, Session: p, Check: func(id *device.Identity) error {
+		if err := c.node.Attach(t.Context(), device.Ref{Device: called}, actors.Attachment{ID: tt.name, Client: checked{p, func(id *device.Identity) error {
 			if id.Status != device.Enabled {
 				return device.ErrNotOnline
 			}
 			return nil
-		}}); err != nil {
+		}}}); err != nil {
 			t.Fatal(err)
 		}
 		c.node.Ready(device.Ref{Device: called}, tt.name, ingest.FeatureMethods, true)

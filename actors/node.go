@@ -26,6 +26,7 @@ import (
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/rowtable"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -94,7 +95,7 @@ func Start(ctx context.Context, o Options, adopt bool) (*Node, error) {
 		options: o, log: o.Log, topics: eventlog.NamesOf(o.Hub), logger: o.Logger,
 		metrics: newMethodMetrics(o.Registerer), methodBytes: newMethodPool(o.Pools),
 	}
-	n.connections = connections{node: n, of: map[string]*connection{}, telling: map[int32]context.CancelFunc{}, byPartition: map[int32][]*connection{}}
+	n.connections = connections{node: n, telling: map[int32]context.CancelFunc{}, byPartition: map[int32]*rowtable.Table[connection]{}}
 	n.registerDeviceLimit()
 	n.reconciled.moved = make(chan struct{})
 	var err error

@@ -86,22 +86,6 @@ func (o *owners) followCut() {
 	n.connections.closeAll()
 }
 
-// closeAll closes the sessions of all devices, which then connect to another node.
-func (c *connections) closeAll() {
-	var open []Session
-	c.mu.Lock()
-	for _, k := range c.of {
-		if k.known.attached && !k.known.closed {
-			k.known.closed = true
-			open = append(open, k.session)
-		}
-	}
-	c.mu.Unlock()
-	for _, s := range open {
-		s.Close(ClosedAside)
-	}
-}
-
 func (o *owners) registerMetrics() {
 	r := o.node.options.Registerer
 	if r == nil {

@@ -72,7 +72,7 @@ func TestTheLighterSideOfACutGivesUpPartitionsAndDevices(t *testing.T) {
 	}
 	ref := device.Ref{Device: "d1"}
 	attach := func(n *actors.Node, session string, p *phone) error {
-		return n.Attach(ctx, ref, actors.Attachment{ID: session, Session: p, Check: func(*device.Identity) error { return nil }})
+		return n.Attach(ctx, ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}})
 	}
 	light, connected := start("light", 1), newPhone()
 	(&hubtest.Cluster{T: t}).Put(light, ref.Device)

@@ -3,7 +3,6 @@ package actors
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/actors/host"
@@ -45,8 +44,7 @@ func (d *deviceActor) beginSession(known deviceInfo) Beginning {
 	if b.Resumed {
 		b.Subscriptions = old.subscriptions
 	}
-	generation := strings.Clone(known.Identity.GenerationID) // the original keeps the whole stored identity in memory
-	d.session = sessionState{generation: generation, expiry: d.current.Expiry, subscriptions: b.Subscriptions}
+	d.session = sessionState{generation: known.Identity.GenerationID, expiry: d.current.Expiry, subscriptions: b.Subscriptions}
 	return b
 }
 

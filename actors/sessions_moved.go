@@ -76,12 +76,10 @@ func (c *connections) announce(p int32) {
 
 // tellAll sends one batch at a time, so the owner's core serves other requests in between.
 func (c *connections) tellAll(ctx context.Context, p int32) error {
-	c.mu.Lock()
-	all := slices.Clone(c.byPartition[p])
-	c.mu.Unlock()
+	all := c.sessionIDs(p)
 	for {
 		batch := all[:min(len(all), sessionsAtOnce)]
-		_, err := c.node.owners.Ask(ctx, p, &sessionsAt{c.node.life, c.describe(batch), len(batch) == len(all)})
+		_, err := c.node.owners.Ask(ctx, p, &sessionsAt{c.node.life, c.describe(p, batch), len(batch) == len(all)})
 		if (isBusy(err) || errors.Is(err, device.ErrBusy)) && pause.For(ctx, resendDelay) {
 			continue // starting over would make a busy owner busier, and might never reach the end
 		}
@@ -89,19 +87,6 @@ func (c *connections) tellAll(ctx context.Context, p int32) error {
 			return err
 		}
 	}
-}
-
-// describe returns the present state of those connections that are still open.
-func (c *connections) describe(batch []*connection) []sessionAt {
-	sessions := make([]sessionAt, 0, len(batch))
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, k := range batch {
-		if k.admitted && k.known.attached {
-			sessions = append(sessions, k.known)
-		}
-	}
-	return sessions
 }
 
 // getConnected reads what a new owner compares sessions with.
@@ -311,21 +296,17 @@ func (d *deviceActor) unknown(session string) {
 }
 
 // announceOne tells the owner of a partition about a session that it doesn't know.
-func (c *connections) announceOne(id string) {
-	k := c.get(id)
-	if k == nil || c.node.owners == nil {
-		return
-	}
-	var s sessionAt
-	c.change(id, func(known *sessionAt) { s = *known })
-	if !s.attached {
+func (c *connections) announceOne(ref device.Ref, id string) {
+	p := c.node.PartitionOf(ref.Device)
+	sessions := c.describe(p, []string{id})
+	if len(sessions) == 0 || c.node.owners == nil {
 		return
 	}
 	go func() {
 		ctx, cancel := context.WithTimeout(c.node.ctx, moveWithin)
 		defer cancel()
-		if _, err := c.node.owners.Ask(ctx, c.node.PartitionOf(k.known.Ref.Device), &sessionsAt{Process: c.node.life, Sessions: []sessionAt{s}}); err != nil {
-			c.node.logger.Debug("cannot report a device connection to a partition's owner", "device", k.known.Ref.String(), "err", err)
+		if _, err := c.node.owners.Ask(ctx, p, &sessionsAt{Process: c.node.life, Sessions: sessions}); err != nil {
+			c.node.logger.Debug("cannot report a device connection to a partition's owner", "device", ref.String(), "err", err)
 		}
 	}()
 }
@@ -345,7 +326,7 @@ func (n *Node) has(ref device.Ref) bool {
 func (n *Node) tellSession(ref device.Ref, session string, m any) bool {
 	process := registry.ProcessOf(session)
 	if n.owners == nil || process == n.life {
-		return n.connections.deliver(session, n.sent(m))
+		return n.connections.deliver(ref, session, n.sent(m))
 	}
 	b, err := n.codec.Encode(m)
 	if err != nil {
@@ -359,11 +340,12 @@ func (n *Node) tellSession(ref device.Ref, session string, m any) bool {
 // forward gives a connection what an actor of another process tells it, and tells the actor
 // when that was for nothing.
 func (c *connections) forward(t *toSession) {
+	ref := device.ParseRef(t.Entity)
 	m, err := c.node.codec.Decode(t.Message)
-	if err != nil || c.deliver(t.Session, m) {
+	if err != nil || c.deliver(ref, t.Session, m) {
 		return
 	}
-	if c.get(t.Session) == nil {
+	if c.get(ref, t.Session) == nil {
 		c.node.send(t.Entity, &detach{Session: t.Session, At: c.node.now()})
 		return
 	}

@@ -48,7 +48,7 @@ func TestADesiredChangeWhileASessionResumesIsNotLost(t *testing.T) {
 			s.Put(n, ref.Device)
 			hubtest.Eventually(t, "the end of the takeover", func() bool { return !n.IsGathering(n.PartitionOf(ref.Device)) })
 			w, session := twinWatcher{newPhone(), make(chan string, 8)}, n.NewSession(0)
-			if err := n.Attach(t.Context(), ref, actors.Attachment{ID: session, Session: w, Check: func(*device.Identity) error { return nil }}); err != nil {
+			if err := n.Attach(t.Context(), ref, actors.Attachment{ID: session, Client: checked{w, anyCredential}}); err != nil {
 				t.Fatal(err)
 			}
 			before <- func() {

@@ -27,9 +27,8 @@ func (m *mailman) visit(ref device.Ref, expiry uint32, clean bool) *guest {
 	m.t.Helper()
 	g := &guest{phone: newPhone(), m: m, ref: ref, session: m.node.NewSession(time.Hour)}
 	if err := m.node.Attach(m.t.Context(), ref, actors.Attachment{
-		ID: g.session, Session: g.phone, Expiry: expiry, Clean: clean,
+		ID: g.session, Client: checked{g.phone, anyCredential}, Expiry: expiry, Clean: clean,
 		Begin: func(b actors.Beginning) { g.begun = b },
-		Check: func(*device.Identity) error { return nil },
 	}); err != nil {
 		m.t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ import (
 // not block.
 func (n *Node) SetFilters(ref device.Ref, session string, filters mqtttopic.Set) {
 	var m *featureChange
-	n.connections.change(session, func(s *sessionAt) {
+	n.connections.change(ref, session, func(s *sessionAt) {
 		if s.Filters == nil && filters == "" || s.Filters != nil && *s.Filters == filters {
 			return
 		}

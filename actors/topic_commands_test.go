@@ -38,7 +38,7 @@ func TestTopicsReachADeviceOnAnotherNode(t *testing.T) {
 	s.Put(gateway, ref.Device)
 	hubtest.Eventually(t, "the end of the upgrade", func() bool { return gateway.TopicsReady() == nil })
 	p, session := plug{newPhone(), make(chan ingest.TopicRequest, 8)}, gateway.NewSession(0)
-	if err := gateway.Attach(t.Context(), ref, actors.Attachment{ID: session, Session: p, Check: func(*device.Identity) error { return nil }}); err != nil {
+	if err := gateway.Attach(t.Context(), ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 		t.Fatal(err)
 	}
 	gateway.Presence(t.Context(), registry.Connection{Ref: ref, Session: session, Connected: true})

@@ -128,9 +128,9 @@ func (c *Cluster) forget(r *reply) {
 	}
 }
 
-// activate starts a parked actor, or a new actor if parked is nil, and gives
+// activate starts an actor, with the state of a parked actor unless parked is nil, and gives
 // it the messages held meanwhile.
-func (c *Cluster) activate(a *activation, parked actor.Actor) {
+func (c *Cluster) activate(a *activation, parked *string) {
 	pid, err := c.spawn(a, parked)
 	if err != nil {
 		c.metrics.failed.Inc()
@@ -161,20 +161,17 @@ func (c *Cluster) activate(a *activation, parked actor.Actor) {
 }
 
 // spawn turns a panic of the caller's props or producer into an error.
-func (c *Cluster) spawn(a *activation, parked actor.Actor) (pid *actor.PID, err error) {
+func (c *Cluster) spawn(a *activation, parked *string) (pid *actor.PID, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("cannot create the actor that handles the device, because its constructor panicked: %v", r)
 		}
 	}()
 	props := c.opts.DeviceProps(a.id).Clone(
-		actor.WithReceiverMiddleware(c.lifecycle(a)),
+		actor.WithReceiverMiddleware(c.lifecycle(a, parked)),
 		actor.WithGuardian(c.guardian),
 		actor.WithDispatcher(c.dispatcher),
 	)
-	if parked != nil {
-		props.Configure(actor.WithProducer(func() actor.Actor { return parked }))
-	}
 	return c.system.Root.SpawnNamed(props, "device/"+a.id)
 }
 

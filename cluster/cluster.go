@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/gemello/gemello/internal/rowtable"
 )
 
 // Cluster holds the device actors of this process. Its methods may be called from any
@@ -65,7 +67,7 @@ func Start(o Options) (c *Cluster, err error) {
 		swept:      make(chan struct{}),
 		ended:      make(chan struct{}),
 		active:     map[string]*activation{},
-		parked:     parking{byPartition: map[int32]map[string]parkedActor{}},
+		parked:     parking{byPartition: map[int32]*rowtable.Table[parkedActor]{}},
 		lru:        list.New(),
 		drained:    make(chan struct{}),
 	}

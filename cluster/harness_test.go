@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"runtime"
 	"strings"
@@ -38,7 +39,23 @@ type testDevice struct {
 
 func (d *testDevice) Idle() bool { return !d.busy }
 
-func (d *testDevice) Parkable() bool { return strings.HasPrefix(d.id, "parks") }
+type parkedDevice struct {
+	Seen []int
+	Busy bool
+}
+
+func (d *testDevice) Park() (string, bool) {
+	state, err := json.Marshal(parkedDevice{d.seen, d.busy})
+	return string(state), err == nil && strings.HasPrefix(d.id, "parks")
+}
+
+func (d *testDevice) Wake(state string) {
+	var parked parkedDevice
+	if err := json.Unmarshal([]byte(state), &parked); err != nil {
+		panic(err)
+	}
+	d.seen, d.busy = parked.Seen, parked.Busy
+}
 
 func (d *testDevice) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {

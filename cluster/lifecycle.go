@@ -23,9 +23,9 @@ type idleProbe struct {
 	onlyPark bool // the actor has not been idle for long enough to be passivated
 }
 
-// lifecycle stands between mailbox and actor: it sees the actor's end, answers
-// for one that panics, and keeps idle probes away from it.
-func (c *Cluster) lifecycle(a *activation) actor.ReceiverMiddleware {
+// lifecycle stands between mailbox and actor: it wakes an actor that was parked, sees the actor's
+// end, answers for one that panics, and keeps idle probes away from it.
+func (c *Cluster) lifecycle(a *activation, parked *string) actor.ReceiverMiddleware {
 	return func(next actor.ReceiverFunc) actor.ReceiverFunc {
 		return func(ctx actor.ReceiverContext, env *actor.MessageEnvelope) {
 			switch env.Message.(type) {
@@ -44,6 +44,9 @@ func (c *Cluster) lifecycle(a *activation) actor.ReceiverMiddleware {
 						panic(r) // supervision stops the actor
 					}
 				}()
+				if _, started := env.Message.(*actor.Started); started && parked != nil {
+					ctx.Actor().(Parker).Wake(*parked)
+				}
 				if p, ok := env.Message.(idleProbe); ok {
 					c.passivate(a, ctx, p)
 					return
@@ -84,13 +87,15 @@ func (c *Cluster) passivate(a *activation, ctx actor.ReceiverContext, p idleProb
 	parked := a.state == removed
 	c.mu.Unlock()
 	if parked {
-		return // by an earlier probe, so the actor may be running on another goroutine
+		return // by an earlier probe, so another actor may have the state now
 	}
 	value := ctx.Actor()
 	idler, ok := value.(interface{ Idle() bool })
 	idle := !ok || idler.Idle()
-	parker, ok := value.(interface{ Parkable() bool })
-	parkable := ok && parker.Parkable()
+	state, parkable := "", false
+	if parker, ok := value.(Parker); ok {
+		state, parkable = parker.Park()
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
@@ -100,7 +105,7 @@ func (c *Cluster) passivate(a *activation, ctx actor.ReceiverContext, p idleProb
 		c.metrics.passivated.Inc()
 		c.retireLocked(a)
 	case parkable:
-		c.parkLocked(a, value, idle)
+		c.parkLocked(a, state, idle)
 	}
 }
 

@@ -29,9 +29,8 @@ type Options struct {
 	// own goroutine, and stays when it answers false. It should, as long as it
 	// holds a live session. Requests that wait for its answer keep it as well.
 	//
-	// An actor whose method Parkable() bool answers true may be parked between two
-	// messages. It then gets a new mailbox and another *actor.Started with its next
-	// message. An actor that ends while it is parked gets no *actor.Stopping.
+	// An actor that is a [Parker] may be parked between two messages, and gets no
+	// *actor.Stopping then. The next message goes to a new actor with the same state.
 	DeviceProps func(deviceID string) *actor.Props
 
 	// IdleTimeout is how long after its last message an actor is passivated;

@@ -2,10 +2,19 @@ package cluster
 
 import (
 	"container/list"
+	"strings"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
+	"github.com/gemello/gemello/internal/rowtable"
 )
+
+// Parker is an actor that can be reduced to a row of a table between two messages.
+type Parker interface {
+	// Park returns the actor's encoded state, or false if the actor must keep running.
+	Park() (state string, ok bool)
+	// Wake gives a new actor the state that Park has returned.
+	Wake(state string)
+}
 
 // parking holds the actors that have state, but no messages to handle.
 //
@@ -14,24 +23,24 @@ import (
 // get no message for hours. So only the actors that were used last keep running:
 //
 //  1. When more than Options.MaxRunning actors run, each activation sends a probe to the oldest.
-//  2. An actor that gets the probe with nothing behind it in the mailbox is parked. The actor's
-//     value moves here, and the rest is dropped. The move happens under the lock that posts
+//  2. An actor that gets the probe with nothing behind it in the mailbox is parked. Its encoded
+//     state becomes a row here, and the actor is dropped. That happens under the lock that posts
 //     messages, so no message can be left in the old mailbox.
-//  3. The device's next message starts a new process around the same value.
+//  3. The device's next message starts a new actor, which gets the state before any message.
 //
 // A parked actor cannot change, so the sweep never asks it again whether it is idle. Only the
-// actors that were idle when they were parked are listed for passivation.
+// actors that were idle when they were parked are listed for passivation. The row of a connected
+// device has no pointer for the garbage collector to follow.
 //
 // All fields are guarded by Cluster.mu.
 type parking struct {
-	byPartition map[int32]map[string]parkedActor
-	idle        list.List // of idleActor, the newest in front
+	byPartition map[int32]*rowtable.Table[parkedActor] // the text of a row is the actor's state
+	idle        list.List                              // of idleActor, the newest in front
 	count       int
 }
 
 type parkedActor struct {
-	actor actor.Actor
-	idle  *list.Element // nil if the actor must stay
+	idle *list.Element // nil if the actor must stay
 }
 
 type idleActor struct {
@@ -40,34 +49,36 @@ type idleActor struct {
 	since     time.Time
 }
 
-func (p *parking) put(a *activation, value actor.Actor, idle bool) {
-	parked := parkedActor{actor: value}
+func (p *parking) of(partition int32) *rowtable.Table[parkedActor] {
+	if p.byPartition[partition] == nil {
+		p.byPartition[partition] = new(rowtable.Table[parkedActor])
+	}
+	return p.byPartition[partition]
+}
+
+func (p *parking) put(a *activation, state string, idle bool) {
+	var parked parkedActor
 	if idle {
 		parked.idle = p.idle.PushFront(idleActor{a.id, a.partition, a.used})
 	}
-	if p.byPartition[a.partition] == nil {
-		p.byPartition[a.partition] = map[string]parkedActor{}
-	}
-	p.byPartition[a.partition][a.id] = parked
+	p.of(a.partition).Put(a.id, parked, state)
 	p.count++
 }
 
-func (p *parking) has(partition int32, id string) bool {
-	return p.byPartition[partition][id].actor != nil
-}
+func (p *parking) has(partition int32, id string) bool { return p.of(partition).Get(id) != nil }
 
-// take removes a device's actor and returns it, or returns nil if the actor is not parked.
-func (p *parking) take(partition int32, id string) actor.Actor {
-	parked, ok := p.byPartition[partition][id]
-	if !ok {
+// take removes a device's actor and returns its state, or returns nil if the actor is not parked.
+func (p *parking) take(partition int32, id string) *string {
+	parked, state := p.of(partition).Lookup(id)
+	if parked == nil {
 		return nil
 	}
 	if parked.idle != nil {
 		p.idle.Remove(parked.idle)
 	}
-	delete(p.byPartition[partition], id)
+	p.of(partition).Delete(id)
 	p.count--
-	return parked.actor
+	return new(strings.Clone(state))
 }
 
 // passivateParkedLocked removes the oldest parked actor that has been idle since the given time. It
@@ -89,15 +100,15 @@ func (c *Cluster) passivateParkedLocked(since time.Time) bool {
 
 // dropParkedLocked removes all parked actors of a partition.
 func (c *Cluster) dropParkedLocked(partition int32) {
-	all := c.parked.byPartition[partition]
-	for _, parked := range all {
+	all := c.parked.of(partition)
+	for _, parked := range all.All() {
 		if parked.idle != nil {
 			c.parked.idle.Remove(parked.idle)
 		}
 	}
 	delete(c.parked.byPartition, partition)
-	c.parked.count -= len(all)
-	c.metrics.actors.Sub(float64(len(all)))
+	c.parked.count -= all.Len()
+	c.metrics.actors.Sub(float64(all.Len()))
 }
 
 // parkOldestLocked asks actors to park while too many are running. It asks two actors for each that
@@ -115,8 +126,8 @@ func (c *Cluster) parkOldestLocked() {
 }
 
 // parkLocked runs on the goroutine of an actor whose mailbox has no messages other than probes.
-func (c *Cluster) parkLocked(a *activation, value actor.Actor, idle bool) {
+func (c *Cluster) parkLocked(a *activation, state string, idle bool) {
 	c.system.ProcessRegistry.Remove(a.pid)
 	c.unlistLocked(a)
-	c.parked.put(a, value, idle)
+	c.parked.put(a, state, idle)
 }

@@ -15,10 +15,22 @@ const defaultKeepAliveTimeout = 450 * time.Second
 // after which the client counts as gone. The record of the connection has the name, so
 // both are known even after that process has crashed.
 func (reg *Registry) NewSession(timeout time.Duration) string {
-	b := append([]byte(reg.group.Life), '/')
-	b = strconv.AppendUint(b, reg.sessionSeq.Add(1), 10)
-	b = append(b, '/')
-	return string(strconv.AppendInt(b, int64((timeout+time.Second-1)/time.Second), 10))
+	return reg.SessionName(reg.NewSessionNumber(timeout))
+}
+
+// SessionNumber is the name of a session of this process, in a form that needs no string.
+type SessionNumber struct{ sequence, seconds uint64 }
+
+// NewSessionNumber is like NewSession, for a caller that keeps the name for long.
+func (reg *Registry) NewSessionNumber(timeout time.Duration) SessionNumber {
+	return SessionNumber{reg.sessionSeq.Add(1), uint64((timeout + time.Second - 1) / time.Second)}
+}
+
+// SessionName returns the name that a number stands for.
+func (reg *Registry) SessionName(s SessionNumber) string {
+	b := append(append(make([]byte, 0, 96), reg.group.Life...), '/')
+	b = append(strconv.AppendUint(b, s.sequence, 10), '/')
+	return string(strconv.AppendUint(b, s.seconds, 10))
 }
 
 // ProcessOf returns the process that has a session's connection, "" if its name doesn't tell.

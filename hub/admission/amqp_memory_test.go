@@ -32,7 +32,7 @@ func sessionHeap() (bytes, objects int64) {
 			var f runtime.Frame
 			f, more = frames.Next()
 			name, ours := strings.CutPrefix(f.Function, "github.com/gemello/gemello/")
-			if !ours || strings.HasPrefix(name, "device/credential") {
+			if !ours || strings.HasPrefix(name, "device/credential") || strings.HasPrefix(name, "internal/rowtable") {
 				continue
 			}
 			if !strings.HasSuffix(f.File, "_test.go") && (strings.HasPrefix(name, "ingest/amqp") || strings.HasPrefix(name, "hub/admission")) {
@@ -48,7 +48,7 @@ func TestAnIdleDeviceOnASharedConnectionNeedsLittleMemory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	const devices = 300
+	const devices = 600 // far more than the actors that keep running
 	r, ctx := newRig(t), t.Context()
 	must := func(err error) {
 		t.Helper()
@@ -90,21 +90,21 @@ func TestAnIdleDeviceOnASharedConnectionNeedsLittleMemory(t *testing.T) {
 	defer func(rate int) { runtime.MemProfileRate = rate }(runtime.MemProfileRate)
 	runtime.MemProfileRate = 1
 	bytesBefore, objectsBefore := sessionHeap()
-	check := func(links string, most int64, attach func(prefix string)) {
+	check := func(links string, most, mostObjects int64, attach func(prefix string)) {
 		for i := range devices {
 			attach("/devices/" + name(i))
 		}
 		bytes, objects := sessionHeap()
-		each := (bytes - bytesBefore) / devices
-		t.Logf("with %s, a device needs %d bytes in %d objects", links, each, (objects-objectsBefore)/devices)
-		if each > most {
-			t.Errorf("want at most %d bytes", most)
+		bytes, objects = (bytes-bytesBefore)/devices, (objects-objectsBefore)/devices
+		t.Logf("with %s, a device needs %d bytes in %d objects", links, bytes, objects)
+		if bytes > most || objects > mostObjects {
+			t.Errorf("want at most %d bytes in %d objects", most, mostObjects)
 		}
 	}
-	check("a telemetry link", 1300, func(prefix string) {
+	check("a telemetry link", 800, 3, func(prefix string) {
 		must(sender(prefix+"/messages/events").Send(ctx, client.NewMessage([]byte("{}")), nil))
 	})
-	check("all six links", 3400, func(prefix string) {
+	check("all six links", 2400, 17, func(prefix string) {
 		receiver(prefix + "/messages/devicebound")
 		receiver(prefix + "/methods/devicebound")
 		sender(prefix + "/methods/devicebound")

@@ -13,8 +13,8 @@ import (
 func (l *link) PublishAll(all []ingest.Message, done func(error)) {
 	parts := ingest.NewParts(func(err error) { done(IngestError(err)) })
 	var err error
-	for part := range Parts(l.ctx, l.Limiter, all, func(m *ingest.Message) (device.Ref, []byte) { return l.ref, m.Body }) {
-		l.Limiter.Messages(l.ctx, &l.usage, len(part))
+	for part := range Parts(&l.ctx, l.Limiter, all, func(m *ingest.Message) (device.Ref, []byte) { return l.ref, m.Body }) {
+		l.Limiter.Messages(&l.ctx, &l.usage, len(part))
 		if l.ctx.Err() != nil {
 			err = ingest.ErrClosed
 			break
@@ -22,7 +22,7 @@ func (l *link) PublishAll(all []ingest.Message, done func(error)) {
 		if parts.Add() != nil {
 			break
 		}
-		l.node.PublishAll(l.ctx, l.telemetry(), contentsOf(part), parts.Finish)
+		l.node.PublishAll(&l.ctx, l.telemetry(), contentsOf(part), parts.Finish)
 	}
 	parts.Finish(err)
 }
@@ -35,12 +35,12 @@ func (l *link) TryPublish(all []ingest.Message, done func(error)) bool {
 		return false // counting its values takes too long for a caller that must not wait
 	}
 	return l.Limiter.tryMessages(&l.usage, len(all), func() bool {
-		return l.node.TryPublishAll(l.ctx, l.telemetry(), contentsOf(all), func(err error) { done(IngestError(err)) })
+		return l.node.TryPublishAll(&l.ctx, l.telemetry(), contentsOf(all), func(err error) { done(IngestError(err)) })
 	})
 }
 
 // Pace applies the rate limits to a message that only MQTT subscribers get.
-func (l *link) Pace() { l.Limiter.Messages(l.ctx, &l.usage, 1) }
+func (l *link) Pace() { l.Limiter.Messages(&l.ctx, &l.usage, 1) }
 
 func contentsOf(all []ingest.Message) []registry.Content {
 	contents := make([]registry.Content, len(all))

@@ -29,7 +29,7 @@ const checkTimeout = 5 * time.Second
 // the device stops being an edge device. If the session is not that of a gateway, the error wraps
 // ingest.ErrUnauthorized.
 func (l *link) Edge(ctx context.Context) (*Edge, error) {
-	v := l.verifier.Load()
+	v := l.proof.Load()
 	if v.token == "" || v.policy != "" || !isGateway(l.ref) {
 		return nil, fmt.Errorf("%w: %w", ingest.ErrUnauthorized, errEdgeToken)
 	}
@@ -59,7 +59,7 @@ func (l *link) checkEdge() error {
 	if was == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(l.ctx, checkTimeout)
+	ctx, cancel := context.WithTimeout(&l.ctx, checkTimeout)
 	defer cancel()
 	now, err := l.Hub.edge(ctx, was.ID)
 	if err == nil && *now != *was {
@@ -85,8 +85,8 @@ func (l *link) Carry(ctx context.Context, c ingest.Credentials, s ingest.Session
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(l.ctx, func() { s.Close(ingest.ReasonDisabled) })
-	context.AfterFunc(carried.ctx, func() { stop() })
+	stop := context.AfterFunc(&l.ctx, func() { s.Close(ingest.ReasonDisabled) })
+	context.AfterFunc(&carried.ctx, func() { stop() })
 	return carried, nil
 }
 

@@ -122,7 +122,7 @@ func (e *Edge) UseCertificate(ctx context.Context, child *device.Identity, thumb
 
 // IssueCertificate implements mqtt.CertificateLink.
 func (l *link) IssueCertificate(ctx context.Context, r issuance.Request) (*issuance.Certificate, error) {
-	v := l.verifier.Load()
+	v := l.proof.Load()
 	switch {
 	case l.ref.Module != "":
 		return nil, fmt.Errorf("%w: %s is a module, and the hub issues certificates only to devices", ingest.ErrUnauthorized, l.ref)
@@ -131,6 +131,6 @@ func (l *link) IssueCertificate(ctx context.Context, r issuance.Request) (*issua
 	case l.issuer == nil:
 		return nil, issuance.ErrNoCA
 	}
-	r.DeviceID, r.Generation, r.Presented, r.Remote = l.ref.Device, l.admitted.Load().generation, v.issued(), l.remote
+	r.DeviceID, r.Generation, r.Presented, r.Remote = l.ref.Device, l.generation, v.issued(), l.remote
 	return l.issuer.Issue(ctx, r)
 }

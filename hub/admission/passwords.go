@@ -6,7 +6,6 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/password"
-	"github.com/gemello/gemello/ingest"
 )
 
 // deviceView returns a twin as its owner receives it. Only $edgeAgent receives registry passwords in
@@ -19,21 +18,4 @@ func (g *Hub) deviceView(doc *device.Document) []byte {
 		return view
 	}
 	return fmt.Appendf(nil, `{"desired":%s,"reported":%s}`, password.OpenDesired(g.sealer, sections.Desired), sections.Reported)
-}
-
-// openingPasswords returns a session that opens the passwords in the desired properties of $edgeAgent.
-func (g *Hub) openingPasswords(owner device.Ref, s ingest.Session) ingest.Session {
-	if owner.Module != password.Module {
-		return s
-	}
-	return agentSession{s, g}
-}
-
-type agentSession struct {
-	ingest.Session
-	hub *Hub
-}
-
-func (s agentSession) DesiredChanged(version int64, patch []byte) {
-	s.Session.DesiredChanged(version, password.Open(s.hub.sealer, patch))
 }

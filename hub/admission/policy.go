@@ -15,11 +15,11 @@ import (
 const groupDeviceCA = "\x00device CA"
 
 // group names what the session was admitted by, "" for the device's own.
-func (v *verifier) group(a *admitted) string {
+func (p *proof) group() string {
 	switch {
-	case v.token != "":
-		return v.policy
-	case a.byCA || a.origin != nil:
+	case p.token != "":
+		return p.policy
+	case p.byCA || p.origin != nil:
 		return groupDeviceCA
 	}
 	return ""
@@ -53,14 +53,14 @@ func (v *verifier) signedByPolicy() error {
 // being valid. It reports whether it did.
 func (l *link) closeIfRevoked() bool {
 	var err error
-	switch v, a := l.verifier.Load(), l.admitted.Load(); {
-	case v.group(a) == "":
-	case v.token != "":
-		err = v.signedByPolicy()
-	case a.origin != nil:
-		err = l.cas.checkProvisioned(v.certificates, a.origin, l.Now())
+	switch p := l.proof.Load(); {
+	case p.group() == "":
+	case p.token != "":
+		err = p.signedByPolicy()
+	case p.origin != nil:
+		err = l.cas.checkProvisioned(p.certificates, p.origin, l.Now())
 	default:
-		_, err = v.chain(l.ref)
+		_, err = p.chain(l.ref)
 	}
 	if err != nil {
 		l.session.Close(ingest.ReasonDisabled)
@@ -72,8 +72,8 @@ func (l *link) closeIfRevoked() bool {
 // sessions, because policies and CAs change too rarely to be worth the memory of an index.
 func (g *Hub) recheck(what, group string) {
 	sessions, cut := 0, 0
-	for _, l := range g.open.list() {
-		if l.verifier.Load().group(l.admitted.Load()) != group {
+	for _, l := range g.openLinks() {
+		if l.proof.Load().group() != group {
 			continue
 		}
 		if sessions++; l.closeIfRevoked() {

@@ -27,13 +27,10 @@ func (l *link) Renew(ctx context.Context, token string) error {
 	if err != nil {
 		return err
 	}
-	old := l.admitted.Load()
-	if got.generation != old.generation {
+	if got.generation != l.generation {
 		return fmt.Errorf("%w: %s was deleted and created again after it connected; the device must connect again", ingest.ErrUnauthorized, l.ref)
 	}
-	got.generation = old.generation // the copy that check has made
-	l.verifier.Store(v)
-	l.admitted.Store(&got)
+	l.proof.Store(l.proofs.of(v, got))
 	l.closeIfRevoked()
 	return nil
 }

@@ -1,0 +1,181 @@
+package actors
+
+import (
+	"context"
+	"strings"
+	"sync"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/internal/rowtable"
+)
+
+// connections are the clients that are connected to this process. Their device actors know
+// them by their session IDs alone, and may be in another process.
+//
+// Each connection is a row in the table of its device's partition, so the move of one partition does
+// not visit the connections of the others. The row's key is the session ID, and its text has the other
+// strings of a sessionAt. Rows move, so nothing outside this file keeps a pointer to a row.
+type connections struct {
+	node *Node
+
+	mu          sync.Mutex // guards the following; only Options.DeviceLimit and the clock are called under it
+	byPartition map[int32]*rowtable.Table[connection]
+	telling     map[int32]context.CancelFunc // ends what is being told about sessions, by partition
+	admitted    int                          // connections that count toward the device limit
+}
+
+// connection is a client, and what its actor knows or must be told again. See sessionAt for the fields.
+type connection struct {
+	client                     Client
+	filters                    *mqtttopic.Set
+	offset, desired            int64
+	changes                    int
+	expiry                     uint32
+	commands                   int32
+	status                     device.Status
+	features                   [featureCount]bool
+	attached, closed, admitted bool
+}
+
+// textSeparator cannot occur in a valid ID. The ETag comes last, and may contain anything.
+const textSeparator = "\x00"
+
+func (k *connection) unpack(id, text string) sessionAt {
+	s := sessionAt{
+		Session: id, Status: k.status, Offset: k.offset, Expiry: k.expiry, Commands: int(k.commands), Filters: k.filters,
+		Changes: k.changes, Desired: k.desired, Features: k.features, attached: k.attached, closed: k.closed,
+	}
+	s.Ref.Device, text, _ = strings.Cut(text, textSeparator)
+	s.Ref.Module, s.ETag, _ = strings.Cut(text, textSeparator)
+	return s
+}
+
+func (k *connection) pack(s *sessionAt) (text string) {
+	k.status, k.offset, k.expiry, k.commands, k.filters = s.Status, s.Offset, s.Expiry, int32(s.Commands), s.Filters
+	k.changes, k.desired, k.features, k.attached, k.closed = s.Changes, s.Desired, s.Features, s.attached, s.closed
+	if !s.attached {
+		return "" // nobody is told of the session yet, and a text that is replaced leaves a gap in the table
+	}
+	return s.Ref.Device + textSeparator + s.Ref.Module + textSeparator + s.ETag
+}
+
+func (c *connections) ofPartitionLocked(p int32) *rowtable.Table[connection] {
+	if c.byPartition[p] == nil {
+		c.byPartition[p] = new(rowtable.Table[connection])
+	}
+	return c.byPartition[p]
+}
+
+func (c *connections) tableLocked(ref device.Ref) *rowtable.Table[connection] {
+	return c.ofPartitionLocked(c.node.PartitionOf(ref.Device))
+}
+
+func (c *connections) add(ref device.Ref, a *Attachment) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.tableLocked(ref).Put(a.ID, connection{client: a.Client, expiry: a.Expiry, commands: int32(a.Commands)}, "")
+}
+
+// get returns nil if the connection has ended.
+func (c *connections) get(ref device.Ref, id string) Client {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if k := c.tableLocked(ref).Get(id); k != nil {
+		return k.client
+	}
+	return nil
+}
+
+func (c *connections) remove(ref device.Ref, id string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	table := c.tableLocked(ref)
+	if k := table.Get(id); k != nil && k.admitted {
+		c.admitted--
+	}
+	table.Delete(id)
+}
+
+// change lets f change what is known of a connection that is there.
+func (c *connections) change(ref device.Ref, id string, f func(*sessionAt)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	table := c.tableLocked(ref)
+	if k, text := table.Lookup(id); k != nil {
+		s := k.unpack(id, text)
+		s.Ref = ref
+		f(&s)
+		text = k.pack(&s)
+		table.Put(id, *k, text)
+	}
+}
+
+// count includes the connections that are still signing in.
+func (c *connections) count() (n int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, table := range c.byPartition {
+		n += table.Len()
+	}
+	return n
+}
+
+// sessionIDs returns the IDs of a partition's connections that count toward the device limit.
+func (c *connections) sessionIDs(p int32) []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	table := c.ofPartitionLocked(p)
+	ids := make([]string, 0, table.Len())
+	for id, k := range table.All() {
+		if k.admitted {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// describe returns the present state of those connections of a partition that are still open.
+func (c *connections) describe(p int32, ids []string) []sessionAt {
+	sessions := make([]sessionAt, 0, len(ids))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, id := range ids {
+		if k, text := c.ofPartitionLocked(p).Lookup(id); k != nil && k.attached {
+			sessions = append(sessions, k.unpack(strings.Clone(id), strings.Clone(text)))
+		}
+	}
+	return sessions
+}
+
+// Clients returns the clients that are connected to this node, and those that are signing in.
+func (n *Node) Clients() []Client {
+	c := &n.connections
+	all := make([]Client, 0, c.count())
+	for p := range n.Partitions() { // the lock is released in between, so that devices are not held up
+		c.mu.Lock()
+		for _, k := range c.ofPartitionLocked(p).All() {
+			all = append(all, k.client)
+		}
+		c.mu.Unlock()
+	}
+	return all
+}
+
+// closeAll closes the sessions of all devices, which then connect to another node.
+func (c *connections) closeAll() {
+	var open []Session
+	c.mu.Lock()
+	for _, table := range c.byPartition {
+		for _, k := range table.All() {
+			if k.attached && !k.closed {
+				k.closed = true
+				open = append(open, k.client)
+			}
+		}
+	}
+	c.mu.Unlock()
+	for _, s := range open {
+		s.Close(ClosedAside)
+	}
+}
