@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/ingest/amqp/peer"
+	"github.com/gemello/gemello/internal/rowtable"
 )
 
 // place says what an address is for.
@@ -32,8 +33,8 @@ func (id identity) String() string {
 }
 
 // clone returns a copy that does not keep the address in memory from which the identity was parsed.
-func (id identity) clone() identity {
-	return identity{strings.Clone(id.device), strings.Clone(id.module)}
+func (id identity) clone(into *rowtable.Strings) identity {
+	return identity{into.Clone(id.device), into.Clone(id.module)}
 }
 
 // owns reports whether a link has an address of the device or module. A link forgets its address once

@@ -28,14 +28,14 @@ type connection struct {
 	watched    bool           // used only by Watch
 	section    [1][]byte      // room for the data of the message that the reader decodes
 
-	mu       sync.Mutex // guards the following
-	devices  map[identity]*deviceSession
-	modules  map[string][]*deviceSession // the sessions of modules, by device ID; nil before the first
-	expiries expiries
-	service  *serviceSession     // nil: no back end has signed in
-	tokens   map[identity]string // of devices that may attach links
-	shared   string              // token of a policy, for the devices that have put none
-	closed   bool
+	mu         sync.Mutex // guards the following
+	devices    sessionTable
+	modules    map[string][]*deviceSession // the sessions of modules, by device ID; nil before the first
+	nextExpiry int64                       // Unix milliseconds, or 0; see expiries.go
+	service    *serviceSession             // nil: no back end has signed in
+	tokens     map[identity]string         // of devices that may attach links
+	shared     string                      // token of a policy, for the devices that have put none
+	closed     bool
 
 	gateways []identity // edge devices whose tokens are in tokens; also guarded by mu
 	replaced bool       // a session was taken over, so a device that is missing in gateways may be an edge device
@@ -44,7 +44,7 @@ type connection struct {
 var _ peer.Handler = (*connection)(nil)
 
 func newConnection(s *Server, c *peer.Conn, protocol string) *connection {
-	n := &connection{s: s, conn: c, protocol: protocol, signIns: newSignInQueue(s.spareSignIns, &s.signInBytes), devices: make(map[identity]*deviceSession), tokens: make(map[identity]string)}
+	n := &connection{s: s, conn: c, protocol: protocol, signIns: newSignInQueue(s.spareSignIns, &s.signInBytes), tokens: make(map[identity]string)}
 	n.cbs = peer.NewCBS(n.putToken)
 	return n
 }
@@ -52,7 +52,7 @@ func newConnection(s *Server, c *peer.Conn, protocol string) *connection {
 // deviceOf returns the session of a device, and begins it with the first of its links.
 func (n *connection) deviceOf(ctx context.Context, id identity, first *codec.Attach) (*deviceSession, error) {
 	n.mu.Lock()
-	d, token, gateways := n.devices[id], n.tokenLocked(id), n.gateways
+	d, token, gateways := n.devices.get(id), n.tokenLocked(id), n.gateways
 	n.mu.Unlock()
 	if d != nil {
 		return d, nil
@@ -60,7 +60,7 @@ func (n *connection) deviceOf(ctx context.Context, id identity, first *codec.Att
 	if token == "" && len(gateways) == 0 && len(n.conn.Certificates()) == 0 {
 		return nil, ingest.ErrUnauthorized
 	}
-	id = id.clone()
+	id = id.clone(&n.s.ids)
 	c := n.credentials(id, token)
 	c.Agent, _ = codec.Text(first.Properties.Get("com.microsoft:client-version"))
 	c.ModelID, _ = codec.Text(first.Properties.Get("com.microsoft:model-id"))
@@ -102,8 +102,8 @@ func (n *connection) add(d *deviceSession) (token string, ok bool) {
 	if n.closed || d.forgotten {
 		return "", false
 	}
-	n.devices[d.id] = d
-	n.expiries.set(d, d.link.Expires())
+	n.devices.put(d)
+	n.noteExpiryLocked(d)
 	if d.id.module != "" {
 		if n.modules == nil {
 			n.modules = map[string][]*deviceSession{}
@@ -163,7 +163,7 @@ func (n *connection) Attach(l *peer.Link) {
 		return
 	}
 	n.mu.Lock()
-	d := n.devices[id]
+	d := n.devices.get(id)
 	n.mu.Unlock()
 	if d != nil {
 		if err := n.s.admitLink(); err != nil {
@@ -211,11 +211,8 @@ func addressOf(a *codec.Attach) string {
 func (n *connection) forget(d *deviceSession) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.devices[d.id] == d {
-		delete(n.devices, d.id)
-	}
+	n.devices.remove(d)
 	d.forgotten = true
-	n.expiries.set(d, time.Time{})
 	if left := slices.DeleteFunc(n.modules[d.id.device], func(m *deviceSession) bool { return m == d }); len(left) > 0 {
 		n.modules[d.id.device] = left
 	} else {
@@ -239,9 +236,7 @@ func (n *connection) Watch(now time.Time) {
 	if n.service != nil {
 		n.service.expire(now)
 	}
-	for d := n.expiries.takeDue(now); d != nil; d = n.expiries.takeDue(now) {
-		d.Close(ingest.ReasonExpired)
-	}
+	n.closeExpiredLocked(now)
 }
 
 // Closed implements peer.Handler.
@@ -249,10 +244,7 @@ func (n *connection) Closed() {
 	n.signIns.discard()
 	n.mu.Lock()
 	n.closed = true
-	all := make([]*deviceSession, 0, len(n.devices))
-	for _, d := range n.devices {
-		all = append(all, d)
-	}
+	all := slices.Collect(n.devices.all())
 	n.mu.Unlock()
 	for _, d := range all {
 		d.end(ingest.ReasonLost, nil)

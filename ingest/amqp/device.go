@@ -10,16 +10,16 @@ import (
 	"github.com/gemello/gemello/ingest/amqp/peer"
 )
 
-// deviceSession is a device or module that has signed in, with its links.
+// deviceSession is a device or module that has signed in, with its links. A node may have a million
+// sessions, so a session with one link is a single object.
 type deviceSession struct {
 	n    *connection
 	id   identity
 	link ingest.Link
 
 	// n.mu guards the following.
-	expires      int64 // Unix milliseconds
-	heapPosition int32 // in n.expiries, from 1; 0 if the session is not there
-	forgotten    bool  // the connection knows that the session has ended
+	expires   int64 // Unix milliseconds; 0 if the session has no expiry, or is being closed for it
+	forgotten bool  // the connection knows that the session has ended
 
 	unsettled atomic.Int32 // commands that were passed to a link and have no outcome yet
 
@@ -27,6 +27,7 @@ type deviceSession struct {
 	ended         bool
 	desired       bool // the device wants to hear of desired properties
 	links         []deviceLink
+	firstLink     [1]deviceLink // the array of links, until there is a second link
 	reason        ingest.Reason // of a close that came before begin
 	commandsMoved signal        // raised when a command was passed to a link or settled; nil before the first drain
 
@@ -110,31 +111,30 @@ func (d *deviceSession) attach(l *peer.Link, p place) {
 		l.Refuse(peer.Errorf(peer.Unauthorized, "%s must authenticate again", d.id))
 		return
 	}
-	d.links = append(d.links, deviceLink{link: l, place: p})
+	d.addLocked(deviceLink{link: l, place: p})
 	d.mu.Unlock()
 	defer l.ForgetAttach()
-	closed := func() { d.detached(l) }
 	take := func(in peer.Inbound) {
 		if !l.Take(in) { // the client has detached the link while the device was signing in
-			closed()
+			d.detached(l)
 		}
 	}
 	receives := l.Attach.Receiver
 	switch {
 	case p == forwarded:
-		d.attachBatches(l, closed)
+		d.attachBatches(l)
 	case p == events && !receives:
-		take(peer.Inbound{Credit: telemetryCredit, MaxSize: maxEncoded, Slack: batchSlack, Take: d.takeTelemetry, Closed: closed})
+		take(peer.Inbound{Credit: telemetryCredit, MaxSize: maxEncoded, Slack: batchSlack, Receiver: telemetryLink{linkOf{d}}})
 	case p == methods && !receives:
-		take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Take: d.takeMethodAnswer, Closed: closed})
+		take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Receiver: methodsLink{linkOf{d}}})
 	case p == twin && !receives:
-		take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Slack: twinSlack, Take: d.takeTwinRequest, Closed: closed})
+		take(peer.Inbound{Credit: requestCredit, MaxSize: maxRequest, Slack: twinSlack, Receiver: twinLink{linkOf{d}}})
 	case receives && (p == devicebound || p == methods || p == twin):
-		d.give(l, p, closed)
+		d.give(l, p)
 	case receives && p == events && d.id.module != "":
-		d.giveInputs(l, closed)
+		d.giveInputs(l)
 	default:
-		closed()
+		d.detached(l)
 		l.Refuse(peer.Errorf(peer.NotAllowed, "the address %s does not support links in this direction", addressOf(l.Attach)))
 	}
 }
@@ -150,11 +150,8 @@ const (
 )
 
 // give makes a link the one by which commands, calls or twins leave.
-func (d *deviceSession) give(l *peer.Link, p place, closed func()) {
+func (d *deviceSession) give(l *peer.Link, p place) {
 	q := &peer.Queue{Link: l, Most: maxQueued}
-	if p == devicebound {
-		q.Drain, q.Drained = d.drainCommands, func() { d.pauseCommands(l) }
-	}
 	d.mu.Lock()
 	for i := range d.links {
 		if other := &d.links[i]; other.link == l {
@@ -164,16 +161,24 @@ func (d *deviceSession) give(l *peer.Link, p place, closed func()) {
 		}
 	}
 	d.mu.Unlock()
-	ready := func() {
-		switch {
-		case p == devicebound && !d.pauseCommands(l):
-			d.link.Ready(ingest.FeatureCommands, true)
-		case p == methods:
-			d.link.Ready(ingest.FeatureMethods, true)
-		}
+	var owner peer.Sender = linkOf{d}
+	switch p {
+	case devicebound:
+		owner = commandsLink{linkOf{d}}
+	case methods:
+		owner = methodsLink{linkOf{d}}
 	}
-	if !q.Give(ready, closed) {
-		closed()
+	if !q.Give(owner) {
+		d.detached(l)
+	}
+}
+
+func (d *deviceSession) addLocked(l deviceLink) {
+	if d.links == nil {
+		d.links = d.firstLink[:0]
+	}
+	if d.links = append(d.links, l); cap(d.links) > len(d.firstLink) {
+		clear(d.firstLink[:])
 	}
 }
 

@@ -20,7 +20,7 @@
 //   - A message is accepted only after it is stored in the device log. A batch is accepted only
 //     after all of its messages are stored.
 //   - A cloud-to-device message is locked for delivery only while its link has credit.
-//   - An idle device has no goroutine and no timer, and neither a message nor a regular check visits
-//     the other devices of its connection.
+//   - An idle device has no goroutine, timer or closure, and a message does not visit the other
+//     devices of its connection.
 //   - Devices that are signing in do not delay the messages of connected devices.
 package amqp

@@ -1,52 +1,45 @@
 package amqp
 
 import (
-	"container/heap"
 	"time"
+
+	"github.com/gemello/gemello/ingest"
 )
 
-// expiries is a heap of the sessions of a connection whose credentials expire, earliest first. It lets
-// the check that runs every second skip all sessions that are still valid.
-type expiries []*deviceSession
+// A connection keeps one deadline for all of its sessions: no session expires before nextExpiry. The check
+// that runs every second visits the sessions only when that deadline has passed. Devices renew their tokens
+// long before they expire, so that happens about once in the lifetime of a token. A heap or a timer would
+// cost a pointer for each session.
 
-// set records when a session expires. The zero time removes the session.
-func (e *expiries) set(d *deviceSession, at time.Time) {
-	if d.heapPosition > 0 {
-		heap.Remove(e, int(d.heapPosition)-1)
-	}
-	if !at.IsZero() {
+// noteExpiryLocked records when the credential of a session expires.
+func (n *connection) noteExpiryLocked(d *deviceSession) {
+	d.expires = 0
+	if at := d.link.Expires(); !at.IsZero() {
 		d.expires = at.UnixMilli()
-		heap.Push(e, d)
+		n.expectExpiryLocked(d.expires)
 	}
 }
 
-// takeDue removes and returns a session that has expired, or returns nil.
-func (e *expiries) takeDue(now time.Time) *deviceSession {
-	if len(*e) == 0 || (*e)[0].expires > now.UnixMilli() {
-		return nil
+func (n *connection) expectExpiryLocked(at int64) {
+	if n.nextExpiry == 0 || at < n.nextExpiry {
+		n.nextExpiry = at
 	}
-	return heap.Pop(e).(*deviceSession)
 }
 
-func (e *expiries) Len() int           { return len(*e) }
-func (e *expiries) Less(i, j int) bool { return (*e)[i].expires < (*e)[j].expires }
-
-func (e *expiries) Swap(i, j int) {
-	all := *e
-	all[i], all[j] = all[j], all[i]
-	all[i].heapPosition, all[j].heapPosition = int32(i+1), int32(j+1)
-}
-
-func (e *expiries) Push(x any) {
-	d := x.(*deviceSession)
-	*e = append(*e, d)
-	d.heapPosition = int32(len(*e))
-}
-
-func (e *expiries) Pop() any {
-	last := len(*e) - 1
-	d := (*e)[last]
-	(*e)[last], d.heapPosition = nil, 0
-	*e = (*e)[:last]
-	return d
+// closeExpiredLocked ends the sessions whose credentials have expired.
+func (n *connection) closeExpiredLocked(now time.Time) {
+	if n.nextExpiry == 0 || n.nextExpiry > now.UnixMilli() {
+		return
+	}
+	n.nextExpiry = 0
+	for d := range n.devices.all() {
+		switch {
+		case d.expires == 0:
+		case d.expires > now.UnixMilli():
+			n.expectExpiryLocked(d.expires)
+		default:
+			d.expires = 0
+			d.Close(ingest.ReasonExpired)
+		}
+	}
 }

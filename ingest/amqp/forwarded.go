@@ -35,9 +35,9 @@ func (n *connection) attachForwarded(l *peer.Link, address string) bool {
 }
 
 // attachBatches accepts a link for a gateway's batches, or for the answers to them.
-func (d *deviceSession) attachBatches(l *peer.Link, closed func()) {
+func (d *deviceSession) attachBatches(l *peer.Link) {
 	if l.Attach.Receiver {
-		d.give(l, forwarded, closed)
+		d.give(l, forwarded)
 		return
 	}
 	// The link is opened first, so that a repeat on another link finds it before it has credit.
@@ -46,7 +46,7 @@ func (d *deviceSession) attachBatches(l *peer.Link, closed func()) {
 	})
 	end := func() {
 		link.Close()
-		closed()
+		d.detached(l)
 	}
 	take := func(del peer.Delivery) {
 		// The payload is only borrowed, and the connection must go on serving the gateway's children.

@@ -131,7 +131,7 @@ func (d *deviceSession) hold(l *peer.Link) (closed func(), ok bool) {
 	d.mu.Lock()
 	ended := d.ended
 	if !ended {
-		d.links = append(d.links, deviceLink{link: l})
+		d.addLocked(deviceLink{link: l})
 	}
 	d.mu.Unlock()
 	if ended {

@@ -18,7 +18,7 @@ func (d *deviceSession) WatchInputs(ready func(on bool)) {
 
 // giveInputs makes a link the one on which a module receives its inputs. Only an edge gateway sends
 // anything on the link.
-func (d *deviceSession) giveInputs(l *peer.Link, closed func()) {
+func (d *deviceSession) giveInputs(l *peer.Link) {
 	// switchTo replaces the current link, which ends the deliveries on that link.
 	switchTo := func(next *peer.Link) {
 		if d.inputs != nil && d.inputsReady != nil {
@@ -42,7 +42,7 @@ func (d *deviceSession) giveInputs(l *peer.Link, closed func()) {
 			switchTo(nil)
 		}
 		d.mu.Unlock()
-		closed()
+		d.detached(l)
 	}
 	if !l.Give(peer.Outbound{Ready: ready, Closed: ended}) {
 		ended()

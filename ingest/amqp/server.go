@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/ingest/amqp/registration"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/loglimit"
+	"github.com/gemello/gemello/internal/rowtable"
 	"github.com/gemello/gemello/internal/share"
 )
 
@@ -73,8 +74,9 @@ type Server struct {
 	log          *slog.Logger
 	refused      func(ingest.Refusal)
 	admitLink    func() error
-	spareSignIns chan struct{} // see signInQueue
-	signInBytes  atomic.Int64  // see signInQueue
+	ids          rowtable.Strings // of the devices that are connected or have put a token
+	spareSignIns chan struct{}    // see signInQueue
+	signInBytes  atomic.Int64     // see signInQueue
 
 	clock                func() time.Time
 	fullLines, busyLines loglimit.Limiter

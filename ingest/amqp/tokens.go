@@ -61,7 +61,7 @@ func verdict(err error) error {
 // model the device is.
 func (n *connection) take(ctx context.Context, id identity, token string) error {
 	n.mu.Lock()
-	d := n.devices[id]
+	d := n.devices.get(id)
 	n.mu.Unlock()
 	var err error
 	if d != nil {
@@ -77,7 +77,7 @@ func (n *connection) take(ctx context.Context, id identity, token string) error 
 		return err
 	}
 	n.mu.Lock()
-	n.tokens[id.clone()] = token
+	n.tokens[id.clone(&n.s.ids)] = token
 	n.mu.Unlock()
 	if id.module == "" && isOfPolicy(token) {
 		n.renewModules(id.device, token)
@@ -144,8 +144,8 @@ func (n *connection) share(token string) (replaced bool) {
 func (n *connection) renewShared() {
 	n.mu.Lock()
 	var sessions []*deviceSession
-	for id, d := range n.devices {
-		if n.tokens[id] == "" {
+	for d := range n.devices.all() {
+		if n.tokens[d.id] == "" {
 			sessions = append(sessions, d)
 		}
 	}
@@ -185,9 +185,7 @@ func (n *connection) renew(ctx context.Context, d *deviceSession, token string) 
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !d.forgotten {
-		n.expiries.set(d, d.link.Expires())
-	}
+	n.noteExpiryLocked(d)
 	return nil
 }
 

@@ -50,10 +50,12 @@ type Conn struct {
 	lastSent   int64 // server clock
 	sessions   map[uint16]*session
 	links      int
-	unsettled  int        // bytes of messages that wait for the handler
-	unfinished int        // bytes of messages whose last frame has not come
-	waiting    []*Link    // that have credit, and wait for room to send
-	accepting  []*session // that have accepted deliveries to report with the next write
+	unsettled  int          // bytes of messages that wait for the handler
+	unfinished int          // bytes of messages whose last frame has not come
+	queued     int          // bytes that wait in the queues of links
+	queuedLoan *share.Lease // for those beyond ownQueued
+	waiting    []*Link      // that have credit, and wait for room to send
+	accepting  []*session   // that have accepted deliveries to report with the next write
 	calls      []func()
 	reason     *codec.Error // why it ends, nil: the peer wanted it
 }

@@ -24,7 +24,7 @@ type drain struct {
 // startDrainLocked starts a drain, unless the link is already draining.
 func (l *Link) startDrainLocked() {
 	switch {
-	case l.credit == 0 || l.out.serveDrain == nil:
+	case l.credit == 0 || !l.out.drains:
 		l.finishDrainLocked()
 	case l.out.drain.ctx == nil:
 		l.out.drain.ctx, l.out.drain.cancel = context.WithTimeout(context.Background(), drainTime)
@@ -47,12 +47,12 @@ func (l *Link) serveDrains() {
 		if ctx == nil {
 			return
 		}
-		l.out.serveDrain(ctx)
+		l.out.sender.Drain(ctx, l)
 		c.mu.Lock()
 		if l.out.drain.ctx == ctx {
 			l.finishDrainLocked()
 			c.flushLocked()
-			c.later(l.out.drained)
+			c.later(func() { l.out.sender.Drained(l) })
 		}
 		c.unlock()
 	}

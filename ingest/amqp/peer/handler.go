@@ -31,8 +31,54 @@ type Inbound struct {
 	Slack   int            // that one may have beyond it, for peers that count in another way
 	Take    func(Delivery) // called by the reader in the order in which they came; it may block, and has to settle each
 	Closed  func()         // the link has ended; nil: nobody wants to know
+	// Receiver, if not nil, takes the place of Take and Closed.
+	Receiver Receiver
 	// Properties are those of the link that the peer is told.
 	Properties codec.Map
+}
+
+// Receiver has the functions of an [Inbound] as methods. Each closure is an object on the heap, which
+// matters for the links of a million devices.
+type Receiver interface {
+	Take(Delivery)
+	Closed(*Link)
+}
+
+// Sender has the functions of an [Outbound] as methods, for the same reason as [Receiver].
+type Sender interface {
+	Ready(*Link)
+	Closed(*Link)
+	Drain(context.Context, *Link)
+	Drained(*Link)
+}
+
+// OnClosed is a [Sender] that only wants to know when its link has ended.
+type OnClosed func()
+
+func (f OnClosed) Closed(*Link)               { f() }
+func (OnClosed) Ready(*Link)                  {}
+func (OnClosed) Drain(context.Context, *Link) {}
+func (OnClosed) Drained(*Link)                {}
+
+type inboundFuncs struct {
+	take   func(Delivery)
+	closed func()
+}
+
+func (f inboundFuncs) Take(d Delivery) { f.take(d) }
+func (f inboundFuncs) Closed(*Link)    { callIfSet(f.closed) }
+
+type outboundFuncs struct{ out Outbound }
+
+func (f outboundFuncs) Ready(*Link)                        { callIfSet(f.out.Ready) }
+func (f outboundFuncs) Closed(*Link)                       { callIfSet(f.out.Closed) }
+func (f outboundFuncs) Drain(ctx context.Context, _ *Link) { f.out.Drain(ctx) }
+func (f outboundFuncs) Drained(*Link)                      { callIfSet(f.out.Drained) }
+
+func callIfSet(f func()) {
+	if f != nil {
+		f()
+	}
 }
 
 // Outbound is what a link by which we send needs to know.

@@ -52,7 +52,7 @@ func (s *session) transfer(t *codec.Transfer) error {
 	c.unsettled += d.size
 	c.unlock()
 	c.handling = d.size
-	l.take(d)
+	l.receiver.Take(d)
 	return nil
 }
 

@@ -1,8 +1,6 @@
 package peer
 
 import (
-	"context"
-
 	"github.com/gemello/gemello/ingest/amqp/codec"
 )
 
@@ -23,7 +21,6 @@ type Link struct {
 	Attach *codec.Attach
 
 	s         *session
-	closed    func()        // Inbound.Closed or Outbound.Closed
 	successor *codec.Attach // that waits for the handle of this detached link
 	out       *sending      // nil if the peer sends
 
@@ -34,7 +31,7 @@ type Link struct {
 	state  linkState
 
 	// The peer sends. A connection has thousands of links, so a link keeps only these parts of its Inbound.
-	take                       func(Delivery)
+	receiver                   Receiver
 	fullCredit, maxSize, slack uint32
 	open                       uint32 // deliveries that are not settled
 	part                       *part  // of a message that goes on in the next frame
@@ -42,12 +39,12 @@ type Link struct {
 
 // sending is the state of a link by which we send.
 type sending struct {
-	ready, drained func()                // see Outbound
-	serveDrain     func(context.Context) // Outbound.Drain
-	early          *codec.Flow           // that came before the link was accepted
-	drain          drain
-	waits          bool // ready must be called once a message can be sent
-	listed         bool // the link is in Conn.waiting
+	sender Sender
+	early  *codec.Flow // that came before the link was accepted
+	drain  drain
+	drains bool // messages may be waiting for a drain
+	waits  bool // Ready must be called once a message can be sent
+	listed bool // the link is in Conn.waiting
 }
 
 // ForgetAttach frees the Attach of a link that has been answered. With its names and properties, the
@@ -121,7 +118,9 @@ func (l *Link) Take(in Inbound) bool {
 	if l.state != asked || l.out != nil {
 		return false
 	}
-	l.state, l.take, l.closed = attached, in.Take, in.Closed
+	if l.state, l.receiver = attached, in.Receiver; l.receiver == nil {
+		l.receiver = inboundFuncs{in.Take, in.Closed}
+	}
 	l.fullCredit, l.maxSize, l.slack = uint32(in.Credit), uint32(in.MaxSize), uint32(in.Slack)
 	l.answerLocked(codec.Attach{Source: l.Attach.Source, Target: l.Attach.Target, MaxMessageSize: uint64(in.MaxSize), Properties: in.Properties})
 	l.count = l.Attach.InitialDeliveryCount
@@ -132,16 +131,20 @@ func (l *Link) Take(in Inbound) bool {
 
 // Give accepts a link by which we send. It is false when the link has ended.
 func (l *Link) Give(out Outbound) bool {
+	return l.give(outboundFuncs{out}, out.Drain != nil, codec.Attach{OfferedCapabilities: out.Capabilities, Properties: out.Properties})
+}
+
+func (l *Link) give(sender Sender, drains bool, answer codec.Attach) bool {
 	c := l.s.c
 	c.mu.Lock()
 	defer c.unlock()
 	if l.state != asked || l.out == nil {
 		return false
 	}
-	l.state, l.closed = attached, out.Closed
-	l.out.ready, l.out.serveDrain, l.out.drained = out.Ready, out.Drain, out.Drained
+	l.state, l.out.sender, l.out.drains = attached, sender, drains
 	l.waitLocked()
-	l.answerLocked(codec.Attach{Source: l.Attach.Source, Target: l.Attach.Target, OfferedCapabilities: out.Capabilities, Properties: out.Properties})
+	answer.Source, answer.Target = l.Attach.Source, l.Attach.Target
+	l.answerLocked(answer)
 	if l.out.early != nil {
 		l.flowLocked(l.out.early)
 		l.out.early = nil
@@ -251,7 +254,7 @@ func (l *Link) endLocked() {
 	l.state = ended
 	l.takePartLocked()
 	if l.out == nil {
-		l.s.c.later(l.closed)
+		l.s.c.later(func() { l.receiver.Closed(l) })
 		return
 	}
 	l.cancelDrainLocked()
@@ -262,5 +265,5 @@ func (l *Link) endLocked() {
 		delete(l.s.sent, id)
 		l.s.c.later(func() { m.done(codec.State{}) })
 	}
-	l.s.c.later(l.closed)
+	l.s.c.later(func() { l.out.sender.Closed(l) })
 }

@@ -14,16 +14,21 @@ const (
 	// links do not replace each other, and a share of Limits.Connections alone would not fit the
 	// memory of a small node.
 	maxDeviceConnections = 128
+	// ownQueued is how many bytes may wait in the queues of each connection whatever others do. A
+	// waiting message counts queuedOverhead more than its size.
+	ownQueued      = 16 << 10
+	queuedOverhead = 64
 )
 
 // pools are the limits that the connections of a server share.
-type pools struct{ handshakeData, connections, messages *share.Pool }
+type pools struct{ handshakeData, connections, messages, queued *share.Pool }
 
 func newPools(o *Options) pools {
 	return pools{
 		handshakeData: o.HandshakeData,
 		connections:   o.Pools.New(share.Options{Name: "amqp-connections", What: "AMQP connections of devices", Size: int64(o.Limits.Connections)}),
 		messages:      o.Pools.New(share.Options{Name: "amqp-messages", What: "large AMQP messages", Bytes: true, Size: o.Limits.Shared, Largest: 1 << 20}),
+		queued:        o.Pools.New(share.Options{Name: "amqp-queued", What: "AMQP messages that clients have not read", Bytes: true, Size: o.Limits.Shared / 2, Largest: 256 << 10}),
 	}
 }
 
@@ -82,10 +87,8 @@ func (c *Conn) holdMoreLocked(bytes int) (err error) {
 		return nil
 	case c.borrowed > 0:
 		err = c.loan.Grow(int64(more))
-	case c.device != "":
-		c.loan, err = c.s.pools.messages.Take(share.Device(c.device), int64(more))
 	default:
-		c.loan, err = c.s.pools.messages.Take(share.Address(c.remote.String()), int64(more))
+		c.loan, err = c.s.pools.messages.Take(c.holderLocked(), int64(more))
 	}
 	if err == nil {
 		c.borrowed += more
@@ -99,4 +102,31 @@ func (c *Conn) holdLess(bytes int) {
 		c.loan.Shrink(int64(spare))
 		c.borrowed -= spare
 	}
+}
+
+func (c *Conn) holderLocked() share.Holder {
+	if c.device != "" {
+		return share.Device(c.device)
+	}
+	return share.Address(c.remote.String())
+}
+
+// countQueued adds to the bytes that wait in the connection's queues, or subtracts from them. It reports
+// false, and counts nothing, if the client's share has no room for the bytes.
+func (c *Conn) countQueued(bytes int) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch more := int64(max(0, c.queued+bytes-ownQueued) - max(0, c.queued-ownQueued)); {
+	case more < 0:
+		c.queuedLoan.Shrink(-more)
+	case more > 0:
+		if c.queued <= ownQueued {
+			c.queuedLoan = c.s.pools.queued.Open(c.holderLocked())
+		}
+		if c.queuedLoan.Grow(more) != nil {
+			return false
+		}
+	}
+	c.queued += bytes
+	return true
 }

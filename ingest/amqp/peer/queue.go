@@ -12,10 +12,8 @@ import (
 type Queue struct {
 	Link *Link
 	Most int // bytes that may wait
-	// Drain and Drained are like those of Outbound, for messages that wait elsewhere until the link
-	// has credit. Both may be nil.
-	Drain   func(ctx context.Context)
-	Drained func()
+
+	owner Sender
 
 	mu      sync.Mutex // guards the following
 	waiting []Message
@@ -24,29 +22,38 @@ type Queue struct {
 	emptied chan struct{} // closed when no message waits any more; nil unless a drain waits for that
 }
 
-// Give accepts the link. ready is called when the peer takes messages and none waits; it may be nil.
-// Those that wait when the link ends are done without an outcome.
-func (q *Queue) Give(ready, closed func()) bool {
-	return q.Link.Give(Outbound{
-		Ready: func() {
-			if q.flush() && ready != nil {
-				ready()
-			}
-		},
-		Closed: func() {
-			q.close()
-			closed()
-		},
-		Drain:   q.drain,
-		Drained: q.Drained,
-	})
+// Give accepts the link, and reports false if the link has ended. The owner's Ready is called when the
+// peer takes messages and none waits. Its Drain is for messages that wait elsewhere until the link has
+// credit. Messages that wait here when the link ends are done without an outcome.
+func (q *Queue) Give(owner Sender) bool {
+	q.owner = owner
+	given := q.Link.give(queueSender{q}, true, codec.Attach{})
+	if !given {
+		q.close()
+	}
+	return given
 }
 
-// drain waits until all waiting messages have been sent.
-func (q *Queue) drain(ctx context.Context) {
-	if q.Drain != nil {
-		q.Drain(ctx)
+// queueSender is a queue as its link sees it.
+type queueSender struct{ q *Queue }
+
+func (s queueSender) Ready(l *Link) {
+	if s.q.flush() {
+		s.q.owner.Ready(l)
 	}
+}
+
+func (s queueSender) Closed(l *Link) {
+	s.q.close()
+	s.q.owner.Closed(l)
+}
+
+func (s queueSender) Drained(l *Link) { s.q.owner.Drained(l) }
+
+// Drain waits until all waiting messages have been sent.
+func (s queueSender) Drain(ctx context.Context, l *Link) {
+	q := s.q
+	q.owner.Drain(ctx, l)
 	q.mu.Lock()
 	if len(q.waiting) == 0 {
 		q.mu.Unlock()
@@ -61,7 +68,8 @@ func (q *Queue) drain(ctx context.Context) {
 	}
 }
 
-// Send sends a message, now or later. It is false when too much waits, or the link has ended.
+// Send sends a message, now or later. It is false when the link has ended, or when too much waits
+// in this queue or in the client's share of all queues.
 func (q *Queue) Send(m Message) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -69,6 +77,9 @@ func (q *Queue) Send(m Message) bool {
 		return false
 	}
 	if len(q.waiting) > 0 || !q.Link.Send(m) {
+		if !q.Link.Conn().countQueued(len(m.Payload) + queuedOverhead) {
+			return false
+		}
 		q.waiting = append(q.waiting, m)
 		q.bytes += len(m.Payload)
 	}
@@ -88,6 +99,7 @@ func (q *Queue) flush() bool {
 	defer q.mu.Unlock()
 	for len(q.waiting) > 0 && q.Link.Send(q.waiting[0]) {
 		q.bytes -= len(q.waiting[0].Payload)
+		q.Link.Conn().countQueued(-len(q.waiting[0].Payload) - queuedOverhead)
 		q.waiting[0] = Message{}
 		q.waiting = q.waiting[1:]
 	}
@@ -104,6 +116,7 @@ func (q *Queue) close() {
 	q.waiting, q.closed = nil, true
 	q.mu.Unlock()
 	for _, m := range left {
+		q.Link.Conn().countQueued(-len(m.Payload) - queuedOverhead)
 		if m.Done != nil {
 			m.Done(codec.State{})
 		}

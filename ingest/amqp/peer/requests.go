@@ -43,7 +43,7 @@ func (r *Requests) Attach(l *Link) {
 		defer r.mu.Unlock()
 		r.queues = slices.DeleteFunc(r.queues, func(one *Queue) bool { return one == a })
 	}
-	if !a.Give(nil, closed) {
+	if !a.Give(OnClosed(closed)) {
 		closed()
 	}
 }

@@ -158,7 +158,7 @@ func (c *Conn) wakeLocked() {
 		switch {
 		case l.canSendLocked(0):
 			l.out.waits, l.out.listed = false, false
-			c.later(l.out.ready)
+			c.later(func() { l.out.sender.Ready(l) })
 		case l.state == attached && l.credit > 0:
 			left = append(left, l)
 		default:

@@ -97,13 +97,13 @@ func (a *applicant) attach(l *peer.Link) {
 	a.mu.Lock()
 	a.responses = q
 	a.mu.Unlock()
-	q.Give(nil, func() {
+	q.Give(peer.OnClosed(func() {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if a.responses == q {
 			a.responses = nil
 		}
-	})
+	}))
 }
 
 func (a *applicant) watch(now time.Time) {
