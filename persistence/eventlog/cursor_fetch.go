@@ -61,7 +61,7 @@ func (c *Cursor) fetchDirect(from int64, maxBytes int) logserver.Fetched {
 	c.topicID = topic.ID
 	ask := logserver.Read{Offset: from, MaxBytes: maxBytes, Committed: !c.uncommitted, AtLeastOne: true}
 	ask.Topic, ask.Partition = c.topic, c.partition
-	return server.Read(ask, 0)
+	return server.Read(ask, c.likelyBytes)
 }
 
 func (c *Cursor) fetchRemote(ctx context.Context, from int64, maxBytes int) logserver.Fetched {

@@ -11,6 +11,7 @@ const (
 	// A fetch of VisitRange asks for visitRecordBytes for each remaining offset, up to visitBytes.
 	visitBytes       = 512 << 10
 	visitRecordBytes = 1 << 10
+	usualRecordBytes = 128 // of a compressed message
 	visitStep        = 128
 )
 
@@ -26,6 +27,7 @@ func (l *Log) VisitRange(ctx context.Context, topic TopicInfo, partition int32, 
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+		c.likelyBytes = int(min(to-c.position, visitBytes)) * usualRecordBytes
 		b, err := c.fetch(ctx, int(min(to-c.position, visitBytes/visitRecordBytes))*visitRecordBytes)
 		if err == nil && to > b.High {
 			err = fmt.Errorf("cannot read further, because the partition ends at offset %d%.0w", b.High, ErrOffsetOutOfRange)

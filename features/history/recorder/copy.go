@@ -95,6 +95,7 @@ func (s *session) copyRound(ctx context.Context) (caughtUp bool, err error) {
 		return false, err
 	}
 	rows := dayBuffers{o: &s.o, now: now, deleted: s.deleted()}
+	defer rows.release()
 	reached, err := s.read(ctx, view, position, cut.offsets, &rows)
 	if err != nil {
 		return false, err

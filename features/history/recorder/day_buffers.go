@@ -1,6 +1,8 @@
 package recorder
 
 import (
+	"runtime"
+
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/history"
@@ -39,6 +41,15 @@ func (d *dayBuffers) add(row *history.Row) {
 	before := d.last.Bytes()
 	d.last.Add(row)
 	d.bytes += d.last.Bytes() - before
+	if d.last.Len()%rowfile.YieldRows == 0 {
+		runtime.Gosched()
+	}
+}
+
+func (d *dayBuffers) release() {
+	for _, buffer := range d.days {
+		d.o.buffers.Put(buffer)
+	}
 }
 
 func (d *dayBuffers) turnTo(day int64) {
@@ -50,7 +61,7 @@ func (d *dayBuffers) turnTo(day int64) {
 		d.days = map[int64]*rowfile.Buffer{}
 	}
 	if d.days[day] == nil {
-		d.days[day] = new(rowfile.Buffer)
+		d.days[day] = d.o.buffers.Take()
 	}
 	d.lastDay, d.last = day, d.days[day]
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -68,6 +69,8 @@ type Options struct {
 	// test can stop the node there. The steps are "begin", "written" (a file is stored), "committed"
 	// (the manifest is not yet published), "removed" and "end". Step may be nil, and may block.
 	Step func(work, step string)
+
+	buffers *rowfile.SpareBuffers // for all sources
 }
 
 const (
@@ -82,6 +85,7 @@ const (
 )
 
 func (o Options) withDefaults() Options {
+	o.buffers = new(rowfile.SpareBuffers)
 	o.MaxBytes = cmp.Or(o.MaxBytes, math.MaxInt64)
 	// Even rows that cannot be compressed must make a file that is a small part of the limit.
 	o.BufferBytes = min(cmp.Or(o.BufferBytes, 16<<20), max(o.MaxBytes/8, 16<<10))

@@ -20,6 +20,7 @@ const (
 
 // Buffer collects rows in any order, and writes them as one file. The zero value is an empty buffer.
 type Buffer struct {
+	spare   *SpareBuffers // may be nil
 	entries []entry
 	blocks  [][]byte
 	keys    []string
@@ -44,7 +45,7 @@ func (b *Buffer) Add(r *history.Row) {
 	last := len(b.blocks) - 1
 	if last < 0 || cap(b.blocks[last])-len(b.blocks[last]) < size {
 		// The first blocks are small, because a quiet hub writes few rows at a time.
-		block := make([]byte, 0, max(size, min(blockBytes, int(b.bytes))))
+		block := b.spare.block(max(size, min(blockBytes, int(b.bytes))))
 		b.blocks, b.bytes, last = append(b.blocks, block), b.bytes+int64(cap(block)), last+1
 	}
 	b.entries = append(b.entries, entry{
@@ -89,9 +90,6 @@ func (b *Buffer) Len() int { return len(b.entries) }
 
 // Bytes estimates the memory that the buffer uses.
 func (b *Buffer) Bytes() int64 { return b.bytes }
-
-// Reset empties the buffer and releases its memory.
-func (b *Buffer) Reset() { *b = Buffer{} }
 
 // Write is WriteWith for a file without columns for fields.
 func (b *Buffer) Write(w io.Writer) (Summary, error) { return b.WriteWith(w, shred.Plan{}) }

@@ -188,7 +188,7 @@ func (c *columnWriter) endGroup(e *pageEncoder, out *output) (writtenChunk, erro
 	written := writtenChunk{c.meta, c.stats, c.places}
 	c.pages, c.indexedPages, c.limits, c.meta, c.stats, c.places = nil, 0, limits{}, format.ColumnMetaData{}, format.ColumnIndex{}, format.OffsetIndex{}
 	if c.dictionary != nil {
-		*c.dictionary = dictionary{limit: c.dictionary.limit}
+		*c.dictionary = dictionary{limit: c.dictionary.limit, sorted: c.dictionary.sorted, plain: c.dictionary.plain[:0]}
 	}
 	return written, nil
 }

@@ -18,6 +18,9 @@ const (
 // dictionary has the different values of one column of a row group, in the order of their first use.
 type dictionary struct {
 	limit int // of the values; 0 if the column must not give up its dictionary
+	// sorted says that the column's texts are in order, so a text can only repeat the newest one.
+	sorted bool
+	newest int // where that text begins in plain
 
 	plain        []byte // the values in Parquet's plain encoding
 	size, values int    // how many values plain has, and how many were added
@@ -67,8 +70,15 @@ func (d *dictionary) addTexts(codes []int32, texts []byte) []int32 {
 	var previous []byte
 	for len(texts) > 0 {
 		text, rest := cutText(texts)
-		if previous != nil && bytes.Equal(text, previous) { // the rows are sorted by device
+		if previous != nil && bytes.Equal(text, previous) {
 			codes, texts = append(codes, codes[len(codes)-1]), rest
+			continue
+		}
+		if d.sorted {
+			if encoded := texts[:4+len(text)]; !bytes.Equal(encoded, d.plain[d.newest:]) {
+				d.newest, d.plain, d.size = len(d.plain), append(d.plain, encoded...), d.size+1
+			}
+			codes, texts = append(codes, int32(d.size-1)), rest
 			continue
 		}
 		code, known := d.texts[string(text)]

@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"io"
 	"math"
+	"runtime"
 	"unicode/utf8"
 
 	"github.com/parquet-go/parquet-go/format"
@@ -33,6 +34,10 @@ const (
 	// How much of a text the page index holds. A device ID has at most 128 bytes.
 	indexedKeyBytes, indexedFieldBytes = 128, 40
 )
+
+// YieldRows is after how many rows background work gives way to other goroutines. Go would let it keep
+// a processor for 10 ms, and a device's request would wait that long at each of its ten steps.
+const YieldRows = 128
 
 var (
 	errOrder     = errors.New("cannot write the history file, because its rows are not sorted")
@@ -84,6 +89,7 @@ func NewWriter(w io.Writer, o WriterOptions) *Writer {
 		file.meta.KeyValueMetadata = append(file.meta.KeyValueMetadata, format.KeyValue{Key: fieldsKey, Value: fieldsVersion})
 	}
 	file.addNode("row", schema(o), nil)
+	file.columns[keyColumn].dictionary.sorted = true
 	for _, c := range file.columns[keyColumn+1:] { // readers of every release need the dictionary of the keys
 		if c.dictionary != nil {
 			c.dictionary.limit = min(maxDictionaryValues, maxFileValues/len(o.Fields.Columns))
@@ -136,6 +142,9 @@ func (w *Writer) Write(r *history.Row) error {
 		w.endGroup()
 	} else if c[keyColumn].rows == pageRows || w.pageSize >= alignedBytes {
 		w.endPages()
+	}
+	if s.Rows%YieldRows == 0 {
+		runtime.Gosched()
 	}
 	return w.out.err
 }
