@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"regexp"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -38,7 +39,8 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	watching, free := context.WithCancel(context.WithoutCancel(ctx)) // a node that drains outlives ctx
 	defer free()
 	registry := figures.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	collectorTime := collectors.WithGoCollectorRuntimeMetrics(collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile(`^/cpu/classes/gc/total:`)})
+	registry.MustRegister(collectors.NewGoCollector(collectorTime), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	registry.MustRegister(env.Pools)
 	guard := memory.Budget(watching, cfg, env.Listeners.Devices.Taken, env.Logger, registry)
 	env.Listeners.Devices.WaitWhile(guard.IsShort)

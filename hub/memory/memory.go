@@ -130,8 +130,11 @@ func heapOverhead() int64 {
 // While a fleet connects, the overhead can take nearly all of that room, and the collector would
 // run without a pause. So the overhead gets extra room. Only a large heap lets the overhead take a
 // part of the garbage's room, because its size decides how many devices fit.
+//
+// Above largeHeap, three quarters of each further byte are room. A collection of such a heap takes
+// seconds of CPU time, and the ceiling still protects a node that is short of memory.
 func memoryLimit(least, live, overhead int64) int64 {
-	const step, ample = 16 << 20, 128 << 20
+	const step, ample, largeHeap = 16 << 20, 128 << 20, 256 << 20
 	leastRoom := max(live/3, min(live/2, ample))
-	return max(least, (live+max(live/2, overhead+leastRoom)+step-1)/step*step)
+	return max(least, (live+max(live/2+max(0, live-largeHeap)/4, overhead+leastRoom)+step-1)/step*step)
 }
