@@ -38,5 +38,8 @@ func (s *Service) patchTwin(ctx context.Context, c *rest.Call) error {
 
 func replyTwin(c *rest.Call, d device.Document) error {
 	rest.SetETag(c.W.Header(), d.Twin.ETag())
-	return c.Reply(http.StatusOK, d.AppendServiceView(nil))
+	return c.Reply(http.StatusOK, d.AppendServiceView(make([]byte, 0, usualTwinBytes)))
 }
+
+// usualTwinBytes saves the ten steps in which a buffer would grow to the size of a small twin.
+const usualTwinBytes = 2 << 10
