@@ -89,6 +89,7 @@ type Group struct {
 	metrics *coreMetrics
 	cache   *store.Cache
 	turns   *turns
+	fences  fenceTurns
 	buffers buffers
 	speed   speed
 	running atomic.Int64 // hosts
@@ -108,7 +109,7 @@ type Group struct {
 func NewGroup(o GroupOptions) *Group {
 	return &Group{
 		GroupOptions: o, metrics: newCoreMetrics(o.Registerer),
-		cache: store.NewCache(o.CacheBytes), turns: newTurns(o.Memory.Turns),
+		cache: store.NewCache(o.CacheBytes), turns: newTurns(o.Memory.Turns), fences: make(fenceTurns, maxFences),
 		byName: map[string]*Host{}, tenures: map[int32]*tenure{}, copies: map[int32]bool{}, taken: make(chan struct{}),
 	}
 }

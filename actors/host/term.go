@@ -203,6 +203,11 @@ func (h *Host) newTerm(ctx context.Context) (Producer, error) {
 	if h.Kind == KindPipelines {
 		o.Timeout = burstTimeout
 	}
+	end, err := h.group.fences.take(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer end()
 	return h.group.NewTerm(ctx, h.group.Log, h.Name, o)
 }
 
