@@ -12,7 +12,6 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/bench/floor"
 	"github.com/gemello/gemello/cluster"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -35,7 +34,7 @@ type HoppingOptions struct {
 	Budget    int64         // bytes of window state in memory; 0: the default
 	Limit     time.Duration // longest run; 0: 20 minutes
 	AtHalf    func()        // called once when half of the input is committed
-	Floor     bool          // only read and scan In, which shows the lowest cost of the job
+	Floor     bool          // keep no windows, which shows the lowest cost of the job
 	Logger    *slog.Logger
 }
 
@@ -131,22 +130,6 @@ func Hopping(ctx context.Context, o HoppingOptions, out io.Writer) (err error) {
 		float64(peakRSS())/(1<<20), "peak-MB")
 	fmt.Fprintf(out, "REPORT\tengine=gemello\trecords=%d\twall_s=%.3f\tactive_s=%.3f\trps=%.0f\tcpu_s=%.2f\tcpu_s_per_m=%.3f\thwm_mb=%d\trss_first_tenth_mb=%d\trss_last_tenth_mb=%d\n",
 		records, wall.Seconds(), wall.Seconds(), float64(records)/wall.Seconds(), cpu.Seconds(), cpu.Seconds()/million, peakRSS()>>20, early.mean()>>20, late.mean()>>20)
-	return nil
-}
-
-// hoppingFloor prints what it costs to read and scan the job's input.
-func hoppingFloor(ctx context.Context, o HoppingOptions, out io.Writer) error {
-	start := usageNow()
-	totals, err := floor.Read(ctx, o.Seeds, o.In)
-	if err != nil {
-		return err
-	}
-	wall, cpu, records := time.Since(start.at), OwnCPU()-start.cpu, float64(totals.Records)
-	report(out, "HoppingFloor", totals.Records,
-		float64(wall.Nanoseconds())/records, "ns/op",
-		records/wall.Seconds(), "records/s",
-		cpu.Seconds()/records*1e6, "cpu-s/M",
-		float64(peakRSS())/(1<<20), "peak-MB")
 	return nil
 }
 

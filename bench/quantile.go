@@ -31,7 +31,7 @@ func bucketOf(d time.Duration) int {
 // quantile returns the middle of the bucket that the q-th part falls into, 0
 // without measurements.
 func (l *latencies) quantile(q float64) time.Duration {
-	rank := int64(q * float64(l.n))
+	rank := min(int64(q*float64(l.n)), l.n-1)
 	for i, c := range l.counts {
 		if rank -= c; rank < 0 && c > 0 {
 			if i < 32 {

@@ -1,5 +1,5 @@
-// Package floor is the baseline of `gemello bench hopping`: it reads a topic with a plain Kafka
-// client and extracts the three fields that the benchmark's query needs. It does not validate the
-// JSON, keeps no state and writes nothing. It uses no code of gemello, so the baseline does not move
-// when gemello changes.
+// Package floor is the baseline of `gemello bench hopping`. It reads a topic with a plain Kafka client,
+// extracts the three fields that the benchmark's query needs, and writes as many rows as the query does,
+// in transactions. It does not validate the JSON, and keeps no windows. It uses no code of gemello, so the
+// baseline does not move when gemello changes.
 package floor

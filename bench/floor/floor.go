@@ -12,25 +12,27 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Totals describe the records that were read.
-type Totals struct {
-	Records     int64
-	Newest      int64   // the greatest ts
-	Temperature float64 // the sum of all temperatures
+// reading is what the benchmark's query needs of a record. The device is valid during a visit.
+type reading struct {
+	partition   int32
+	device      string
+	ts          int64
+	temperature float64
 }
 
-// Read scans all committed records that a topic has now. Each record must be a flat JSON object
-// with the members deviceId, ts and temperature.
-func Read(ctx context.Context, seeds []string, topic string) (totals Totals, err error) {
+// read visits all committed records that a topic has now, and returns their number. Each record must be
+// a flat JSON object with the members deviceId, ts and temperature.
+func read(ctx context.Context, seeds []string, topic string, visit func(*reading)) (records int64, err error) {
 	cl, err := kgo.NewClient(
 		kgo.SeedBrokers(seeds...), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepControlRecords(), // a partition may end with a commit marker
 		kgo.FetchMaxPartitionBytes(2<<20), kgo.FetchMaxBytes(16<<20),
 	)
 	if err != nil {
-		return totals, err
+		return 0, err
 	}
 	defer cl.Close()
+	var one reading
 	ends, err := unreadEnds(ctx, kadm.NewClient(cl), topic)
 	for len(ends) > 0 && err == nil {
 		fetches := cl.PollFetches(ctx)
@@ -39,9 +41,12 @@ func Read(ctx context.Context, seeds []string, topic string) (totals Totals, err
 			end := ends[p.Partition]
 			for _, r := range p.Records {
 				if r.Offset < end && err == nil && !r.Attrs.IsControl() {
-					if err = totals.add(r.Value); err != nil {
+					if err = one.scan(r.Value); err != nil {
 						err = fmt.Errorf("partition %d, offset %d: %w", r.Partition, r.Offset, err)
+						break
 					}
+					one.partition, records = r.Partition, records+1
+					visit(&one)
 				}
 				if r.Offset >= end-1 {
 					delete(ends, p.Partition)
@@ -50,13 +55,13 @@ func Read(ctx context.Context, seeds []string, topic string) (totals Totals, err
 			}
 		})
 	}
-	if err == nil && totals.Records == 0 {
+	if err == nil && records == 0 {
 		err = errors.New("the topic has no records")
 	}
 	if err != nil {
-		return totals, fmt.Errorf("cannot read topic %s: %w", topic, err)
+		return 0, fmt.Errorf("cannot read topic %s: %w", topic, err)
 	}
-	return totals, nil
+	return records, nil
 }
 
 // unreadEnds returns the last stable offsets of the partitions that have records.
@@ -78,7 +83,7 @@ func unreadEnds(ctx context.Context, admin *kadm.Client, topic string) (map[int3
 	return ends, stable.Error()
 }
 
-func (t *Totals) add(payload []byte) (err error) {
+func (r *reading) scan(payload []byte) (err error) {
 	found := 0
 	for len(payload) > 0 && err == nil {
 		var name, value string
@@ -86,21 +91,19 @@ func (t *Totals) add(payload []byte) (err error) {
 		value, payload = token(payload)
 		switch name {
 		case "deviceId":
+			r.device = value
 			found++
 		case "ts":
-			var ts int64
-			ts, err = strconv.ParseInt(value, 10, 64)
-			t.Newest, found = max(t.Newest, ts), found+1
+			r.ts, err = strconv.ParseInt(value, 10, 64)
+			found++
 		case "temperature":
-			var temperature float64
-			temperature, err = strconv.ParseFloat(value, 64)
-			t.Temperature, found = t.Temperature+temperature, found+1
+			r.temperature, err = strconv.ParseFloat(value, 64)
+			found++
 		}
 	}
 	if err == nil && found != 3 {
 		return errors.New("the record must have the members deviceId, ts and temperature")
 	}
-	t.Records++
 	return err
 }
 

@@ -40,6 +40,7 @@ func (n *node) call(ctx context.Context, method, path string, header http.Header
 type usage struct {
 	at                   time.Time
 	cpu, logCPU, ownCPU  float64
+	collectorCPU         float64 // 0 for a binary that does not report it
 	resident, peak       float64
 	written, allocations float64
 	records              float64 // written to all topics, without transaction markers
@@ -55,12 +56,12 @@ func (r *run) usage(ctx context.Context) (usage, error) {
 	}
 	for _, n := range r.nodes {
 		m, err := bench.Metrics(ctx, n.Admin, "process_cpu_seconds_total", "process_resident_memory_bytes", "go_memstats_alloc_bytes_total",
-			"gemello_eventlog_append_records_total", "gemello_eventlog_commit_records_total")
+			"gemello_eventlog_append_records_total", "gemello_eventlog_commit_records_total", "go_cpu_classes_gc_total_cpu_seconds_total")
 		if err != nil {
 			return u, err
 		}
 		u.cpu, u.resident, u.allocations = u.cpu+m[0], u.resident+m[1], u.allocations+m[2]
-		u.records += m[3] + m[4]
+		u.records, u.collectorCPU = u.records+m[3]+m[4], u.collectorCPU+m[5]
 		if n.process != nil {
 			u.written += float64(n.process.Broker(false).Usage().Written)
 			u.peak += float64(n.process.PeakMemory())
@@ -70,32 +71,35 @@ func (r *run) usage(ctx context.Context) (usage, error) {
 	return u, nil
 }
 
-// liveMemory returns the bytes of heap and stacks that the nodes hold right after a garbage
-// collection, or 0 for a hub that the benchmark has not started. An older binary cannot be asked to
+// heap is what the nodes hold. The bytes include stacks.
+type heap struct{ bytes, objects float64 }
+
+// liveMemory returns what the nodes hold right after a garbage
+// collection, or zero for a hub that the benchmark has not started. An older binary cannot be asked to
 // collect, so this waits for its next collection, which takes up to two minutes.
-func (r *run) liveMemory(ctx context.Context, phase string) (live float64, err error) {
+func (r *run) liveMemory(ctx context.Context, phase string) (live heap, err error) {
 	if r.hub == nil {
-		return 0, nil
+		return heap{}, nil
 	}
 	asked := float64(time.Now().UnixMicro()) / 1e6
 	for i, n := range r.nodes {
 		// The first collection leaves the contents of sync.Pools.
 		if err := n.process.Profile(ctx, "threadcreate?gc=1", io.Discard); err != nil {
-			return 0, err
+			return heap{}, err
 		}
 		if err := r.saveProfile(ctx, i, "heap?gc=1", phase+".heap"); err != nil {
-			return 0, err
+			return heap{}, err
 		}
 		err := await(ctx, "a garbage collection", func(ctx context.Context) (bool, error) {
-			m, err := bench.Metrics(ctx, n.Admin, "go_memstats_last_gc_time_seconds", "go_memstats_heap_alloc_bytes", "go_memstats_stack_inuse_bytes")
+			m, err := bench.Metrics(ctx, n.Admin, "go_memstats_last_gc_time_seconds", "go_memstats_heap_alloc_bytes", "go_memstats_stack_inuse_bytes", "go_memstats_heap_objects")
 			if err != nil || m[0] < asked {
 				return false, err
 			}
-			live += m[1] + m[2]
+			live = heap{live.bytes + m[1] + m[2], live.objects + m[3]}
 			return true, nil
 		})
 		if err != nil {
-			return 0, err
+			return heap{}, err
 		}
 	}
 	return live, nil

@@ -28,8 +28,8 @@ type run struct {
 	fleet  *fleet
 	caller *caller
 
-	registered, loaded usage   // before the devices connect, and at the end of the load
-	registeredLive     float64 // see liveMemory
+	registered, loaded usage // before the devices connect, and at the end of the load
+	registeredLive     heap  // see liveMemory
 	from, to           topicEnds
 }
 
@@ -223,7 +223,11 @@ func (r *run) load(ctx context.Context) (err error) {
 	if r.Devices > 0 && r.Requests > 0 {
 		pace, cancel := context.WithTimeout(ctx, r.Requests)
 		defer cancel()
+		r.fleet.tally.messages.take()
 		r.caller.run(ctx, pace, r.nodes)
+		if messages := r.fleet.tally.messages.take(); r.Interval > 0 {
+			r.report("Acknowledgement", messages.succeeded, messages.metrics()...)
+		}
 		updates, methods := r.caller.updates.take(), r.caller.methods.take()
 		r.report("TwinUpdate", updates.succeeded, updates.metrics()...)
 		if r.MethodDevices > 0 {
@@ -239,6 +243,9 @@ func (r *run) reportLoad(before, after usage, messages *outcomes, lag int64) {
 	elapsed, cpu := after.at.Sub(before.at), after.cpu-before.cpu
 	percent := 100 / elapsed.Seconds()
 	metrics := []any{cpu * percent, "cpu-%", (after.ownCPU - before.ownCPU) * percent, "generator-cpu-%", (after.records - before.records) / elapsed.Seconds(), "log-records/s"}
+	if after.collectorCPU > 0 && cpu > 0 {
+		metrics = append(metrics, 100*(after.collectorCPU-before.collectorCPU)/cpu, "gc-share-%")
+	}
 	if after.logCPU > 0 {
 		metrics = append(metrics, (after.logCPU-before.logCPU)*percent, "log-cpu-%")
 	}
@@ -272,7 +279,10 @@ func (r *run) reportMemory(ctx context.Context) error {
 	}
 	add("rss", r.registered.resident, r.loaded.resident)
 	if r.hub != nil {
-		add("live", r.registeredLive, live)
+		add("live", r.registeredLive.bytes, live.bytes)
+		if devices > 0 {
+			metrics = append(metrics, (live.objects-r.registeredLive.objects)/devices, "objects/device")
+		}
 		metrics = append(metrics, r.loaded.peak/mib, "peak-rss-MiB")
 	}
 	r.report("Memory", int64(devices), metrics...)

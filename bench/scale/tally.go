@@ -88,5 +88,5 @@ func (t *timings) take() *outcomes {
 }
 
 func (o *outcomes) metrics() []any {
-	return []any{o.took.Quantile(0.5).Seconds() * 1000, "p50-ms", o.took.Quantile(0.99).Seconds() * 1000, "p99-ms", o.failed, "failed"}
+	return []any{o.took.Quantile(0.5).Seconds() * 1000, "p50-ms", o.took.Quantile(0.99).Seconds() * 1000, "p99-ms", o.took.Quantile(1).Seconds() * 1000, "max-ms", o.failed, "failed"}
 }

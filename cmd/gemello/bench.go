@@ -30,6 +30,7 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 	var profile, heap string
 	limit := config.Default().Limits.Memory
 	var avro bool
+	var fill int64
 	cmd := &cobra.Command{
 		Use:   "hopping",
 		Short: "Measure exactly-once hopping windows between two Kafka topics",
@@ -38,6 +39,9 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 			ctx, stop := interruptible(cmd.Context())
 			defer stop()
 			o.Logger = hub.NewLogger(config.LoggingConfig{Level: "warn", Format: "text"}, a.stderr)
+			if fill > 0 {
+				return bench.FillHopping(ctx, o, fill)
+			}
 			if several.Nodes > 0 || avro {
 				several.Job, several.Kafka, several.Dir, several.Keep, several.Profile = o, o.Seeds, o.Data, o.Keep, profile
 				return a.hoppingOnNodes(ctx, several, avro)
@@ -60,9 +64,7 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 					}
 				}
 			}
-			if !o.Floor {
-				memory.Limit(ctx, int64(limit))
-			}
+			memory.Limit(ctx, int64(limit))
 			return bench.Hopping(ctx, o, a.stdout)
 		},
 	}
@@ -84,12 +86,14 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 	f.StringVar(&profile, "profile", "", "write a CPU profile to this file")
 	f.TextVar(&limit, "memory", limit, "soft memory limit, like a node's limits.memory")
 	f.StringVar(&heap, "heap-profile", "", "write a heap profile to this file halfway through the input")
-	f.BoolVar(&o.Floor, "floor", false, "only read and scan the input with a plain Kafka client, as a baseline")
+	f.BoolVar(&o.Floor, "floor", false, "as a baseline, scan the input with a plain Kafka client, and write as many rows as the windows would")
+	f.Int64Var(&fill, "fill", 0, "write this many test records to the input topic, and measure nothing")
 	f.BoolVar(&avro, "avro", false, "compare one node over Avro with one node over JSON, with the flags of --nodes")
 	cmd.MarkFlagsOneRequired("kafka", "nodes", "avro")
 	cmd.MarkFlagsMutuallyExclusive("avro", "kafka")
 	cmd.MarkFlagsMutuallyExclusive("avro", "nodes")
-	cmd.MarkFlagsMutuallyExclusive("floor", "nodes")
+	cmd.MarkFlagsMutuallyExclusive("floor", "nodes", "fill")
+	cmd.MarkFlagsMutuallyExclusive("fill", "avro")
 	return cmd
 }
 
