@@ -44,11 +44,15 @@ func hoppingFloor(ctx context.Context, o HoppingOptions, out io.Writer) error {
 }
 
 // FillHopping writes that many test records to the job's input topic.
-func FillHopping(ctx context.Context, o HoppingOptions, records int64) (err error) {
+func FillHopping(ctx context.Context, o HoppingOptions, records int64, out io.Writer) (err error) {
 	r := &hoppingRun{HoppingNodesOptions: HoppingNodesOptions{Records: records}}
 	if r.log, err = eventlog.Open(ctx, eventlog.Options{Seeds: o.Seeds, ClientID: "gemello-bench", Logger: o.Logger}); err != nil {
 		return err
 	}
 	defer r.log.Close()
-	return r.fill(ctx, o.In, bytes.Clone)
+	if err := r.fill(ctx, o.In, bytes.Clone); err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "Wrote %d records to the topic %s.\n", records, o.In)
+	return nil
 }

@@ -39,8 +39,13 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 			ctx, stop := interruptible(cmd.Context())
 			defer stop()
 			o.Logger = hub.NewLogger(config.LoggingConfig{Level: "warn", Format: "text"}, a.stderr)
-			if fill > 0 {
-				return bench.FillHopping(ctx, o, fill)
+			switch {
+			case o.In == o.Out:
+				return config.Usagef("bench hopping: --in and --out must be different topics")
+			case fill > 0:
+				return bench.FillHopping(ctx, o, fill, a.stdout)
+			case cmd.Flags().Changed("fill"):
+				return config.Usagef("bench hopping: --fill must be at least 1")
 			}
 			if several.Nodes > 0 || avro {
 				several.Job, several.Kafka, several.Dir, several.Keep, several.Profile = o, o.Seeds, o.Data, o.Keep, profile
@@ -91,9 +96,7 @@ func (a *app) newBenchHoppingCmd() *cobra.Command {
 	f.BoolVar(&avro, "avro", false, "compare one node over Avro with one node over JSON, with the flags of --nodes")
 	cmd.MarkFlagsOneRequired("kafka", "nodes", "avro")
 	cmd.MarkFlagsMutuallyExclusive("avro", "kafka")
-	cmd.MarkFlagsMutuallyExclusive("avro", "nodes")
-	cmd.MarkFlagsMutuallyExclusive("floor", "nodes", "fill")
-	cmd.MarkFlagsMutuallyExclusive("fill", "avro")
+	cmd.MarkFlagsMutuallyExclusive("floor", "nodes", "fill", "avro")
 	return cmd
 }
 

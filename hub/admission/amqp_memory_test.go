@@ -27,6 +27,9 @@ func sessionHeap() (bytes, objects int64) {
 	records := make([]runtime.MemProfileRecord, 2*n)
 	n, _ = runtime.MemProfile(records, false)
 	for _, r := range records[:n] {
+		if r.InUseBytes() <= 16*r.InUseObjects() {
+			continue // the runtime packs tiny objects of any package into one block, and names only the first
+		}
 		frames := runtime.CallersFrames(r.Stack())
 		for more := true; more; {
 			var f runtime.Frame

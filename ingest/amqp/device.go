@@ -66,7 +66,7 @@ func (d *deviceSession) Close(r ingest.Reason) {
 	switch r {
 	case ingest.ReasonTakenOver:
 		c = peer.Stolen
-	case ingest.ReasonBusy:
+	case ingest.ReasonBusy, ingest.ReasonSlow: // SDKs connect again after this condition
 		c = peer.DetachForced
 	case ingest.ReasonShutdown:
 		go d.n.conn.Close(peer.Errorf(peer.ConnectionForced, "this node is not serving devices at the moment; reconnect"))
@@ -151,7 +151,7 @@ const (
 
 // give makes a link the one by which commands, calls or twins leave.
 func (d *deviceSession) give(l *peer.Link, p place) {
-	q := &peer.Queue{Link: l, Most: maxQueued}
+	q := &peer.Queue{Link: l, Most: maxQueued, Pooled: p == twin}
 	d.mu.Lock()
 	for i := range d.links {
 		if other := &d.links[i]; other.link == l {

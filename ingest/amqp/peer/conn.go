@@ -52,7 +52,7 @@ type Conn struct {
 	links      int
 	unsettled  int          // bytes of messages that wait for the handler
 	unfinished int          // bytes of messages whose last frame has not come
-	queued     int          // bytes that wait in the queues of links
+	queued     int          // bytes that wait in pooled queues
 	queuedLoan *share.Lease // for those beyond ownQueued
 	waiting    []*Link      // that have credit, and wait for room to send
 	accepting  []*session   // that have accepted deliveries to report with the next write

@@ -49,7 +49,7 @@ type Limits struct {
 	Unfinished int
 	// Shared is how many bytes all connections together may hold of messages that came in several
 	// frames, beyond ownRoom each. The link that adds more is ended. Half as many
-	// bytes may wait in the queues of all connections, beyond ownQueued each. Default 64 MiB.
+	// bytes may wait in the pooled queues of all connections, beyond ownQueued each. Default 64 MiB.
 	Shared int64
 	// Outbound bounds what waits to be written to a peer. Default 1 MiB.
 	Outbound int

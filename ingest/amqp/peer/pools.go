@@ -14,7 +14,7 @@ const (
 	// links do not replace each other, and a share of Limits.Connections alone would not fit the
 	// memory of a small node.
 	maxDeviceConnections = 128
-	// ownQueued is how many bytes may wait in the queues of each connection whatever others do. A
+	// ownQueued is how many bytes may wait in the pooled queues of each connection whatever others do. A
 	// waiting message counts queuedOverhead more than its size.
 	ownQueued      = 16 << 10
 	queuedOverhead = 64
@@ -28,7 +28,7 @@ func newPools(o *Options) pools {
 		handshakeData: o.HandshakeData,
 		connections:   o.Pools.New(share.Options{Name: "amqp-connections", What: "AMQP connections of devices", Size: int64(o.Limits.Connections)}),
 		messages:      o.Pools.New(share.Options{Name: "amqp-messages", What: "large AMQP messages", Bytes: true, Size: o.Limits.Shared, Largest: 1 << 20}),
-		queued:        o.Pools.New(share.Options{Name: "amqp-queued", What: "AMQP messages that clients have not read", Bytes: true, Size: o.Limits.Shared / 2, Largest: 256 << 10}),
+		queued:        o.Pools.New(share.Options{Name: "amqp-twins", What: "twins that AMQP clients have not read", Bytes: true, Size: o.Limits.Shared / 2, Largest: 256 << 10}),
 	}
 }
 
@@ -111,8 +111,8 @@ func (c *Conn) holderLocked() share.Holder {
 	return share.Address(c.remote.String())
 }
 
-// countQueued adds to the bytes that wait in the connection's queues, or subtracts from them. It reports
-// false, and counts nothing, if the client's share has no room for the bytes.
+// countQueued adds to the bytes that wait in the connection's pooled queues, or subtracts from them. It
+// reports false, and counts nothing, if the client's share has no room for the bytes.
 func (c *Conn) countQueued(bytes int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -12,6 +12,9 @@ import (
 type Queue struct {
 	Link *Link
 	Most int // bytes that may wait
+	// Pooled says that the waiting bytes also count toward a limit for the whole server. That suits
+	// twins, of which a client can request any amount with a few bytes.
+	Pooled bool
 
 	owner Sender
 
@@ -69,7 +72,7 @@ func (s queueSender) Drain(ctx context.Context, l *Link) {
 }
 
 // Send sends a message, now or later. It is false when the link has ended, or when too much waits
-// in this queue or in the client's share of all queues.
+// in this queue or in the client's share of the pool.
 func (q *Queue) Send(m Message) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -77,7 +80,7 @@ func (q *Queue) Send(m Message) bool {
 		return false
 	}
 	if len(q.waiting) > 0 || !q.Link.Send(m) {
-		if !q.Link.Conn().countQueued(len(m.Payload) + queuedOverhead) {
+		if !q.count(len(m.Payload) + queuedOverhead) {
 			return false
 		}
 		q.waiting = append(q.waiting, m)
@@ -85,6 +88,8 @@ func (q *Queue) Send(m Message) bool {
 	}
 	return true
 }
+
+func (q *Queue) count(bytes int) bool { return !q.Pooled || q.Link.Conn().countQueued(bytes) }
 
 // waitingBytes returns the size of the messages that wait.
 func (q *Queue) waitingBytes() int {
@@ -99,7 +104,7 @@ func (q *Queue) flush() bool {
 	defer q.mu.Unlock()
 	for len(q.waiting) > 0 && q.Link.Send(q.waiting[0]) {
 		q.bytes -= len(q.waiting[0].Payload)
-		q.Link.Conn().countQueued(-len(q.waiting[0].Payload) - queuedOverhead)
+		q.count(-len(q.waiting[0].Payload) - queuedOverhead)
 		q.waiting[0] = Message{}
 		q.waiting = q.waiting[1:]
 	}
@@ -116,7 +121,7 @@ func (q *Queue) close() {
 	q.waiting, q.closed = nil, true
 	q.mu.Unlock()
 	for _, m := range left {
-		q.Link.Conn().countQueued(-len(m.Payload) - queuedOverhead)
+		q.count(-len(m.Payload) - queuedOverhead)
 		if m.Done != nil {
 			m.Done(codec.State{})
 		}

@@ -14,7 +14,7 @@ func TestTheQueuesOfAClientThatDoesNotReadShareOneLimit(t *testing.T) {
 	var conn *Conn
 	for handle := range uint32(3) {
 		c.send(0, &codec.Attach{Name: "l", Handle: handle, Receiver: true, Source: &codec.Source{Address: "a"}})
-		q := &Queue{Link: <-h.links, Most: poolBytes / 2}
+		q := &Queue{Link: <-h.links, Most: poolBytes / 2, Pooled: true}
 		q.Give(OnClosed(func() { closed <- struct{}{} }))
 		c.want(&codec.Attach{})
 		for range poolBytes / messageBytes {
@@ -26,6 +26,13 @@ func TestTheQueuesOfAClientThatDoesNotReadShareOneLimit(t *testing.T) {
 	}
 	if waiting <= poolBytes/2 || waiting > poolBytes {
 		t.Errorf("%d bytes wait, want more than one queue takes, and at most the pool's %d", waiting, poolBytes)
+	}
+	c.send(0, &codec.Attach{Name: "commands", Handle: 3, Receiver: true, Source: &codec.Source{Address: "a"}})
+	commands := &Queue{Link: <-h.links, Most: poolBytes}
+	commands.Give(OnClosed(func() {}))
+	c.want(&codec.Attach{})
+	if !commands.Send(Message{Payload: make([]byte, poolBytes/2)}) {
+		t.Error("a full pool has refused a message for a queue that is not pooled")
 	}
 	c.send(0, &codec.Flow{Handle: id(0), IncomingWindow: 100, LinkCredit: 1})
 	c.want(&codec.Transfer{})
