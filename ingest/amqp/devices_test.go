@@ -219,6 +219,22 @@ func TestADeviceEndsWithoutTheOthersOfItsSession(t *testing.T) {
 	r.must(err)
 }
 
+// The SDKs take amqp:unauthorized-access as final.
+func TestADeviceThatReadsTooSlowlyMayConnectAgain(t *testing.T) {
+	r := newRig(t, nil)
+	s := r.session()
+	r.signIn(s, "good", "hub/devices/d1")
+	out, err := s.NewSender(r.ctx, "/devices/d1/messages/events", nil)
+	r.must(err)
+	l := r.link()
+	l.session.Close(ingest.ReasonSlow)
+	next(t, l.closed)
+	var ended *amqp.LinkError
+	if err := out.Send(r.ctx, amqp.NewMessage(nil), nil); !errors.As(err, &ended) || ended.RemoteErr == nil || ended.RemoteErr.Condition != amqp.ErrCondDetachForced {
+		t.Errorf("the link has ended with %v", err)
+	}
+}
+
 // One connection carries many devices, and one that ends takes nobody with it.
 func TestDevicesOfAConnectionEndAlone(t *testing.T) {
 	r := newRig(t, nil)
