@@ -9,6 +9,7 @@ ROUNDS  ?= 500
 SEED    ?= 1
 ENGINE  ?= podman
 IMAGE   ?= gemello
+PGO     ?= packaging/gemello.pgo
 SYSTEMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 
 LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
@@ -21,7 +22,7 @@ export PATH := $(PATH):/usr/local/go/bin
 export GOFLAGS := $(shell PATH='$(PATH)' $(GO) env GOFLAGS) -gcflags=all=-dwarf=false
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test test-all test-go test-sdk test-console test-docs test-clients test-image test-modules test-swupdate test-release soak verify torture fuzz bench console-bench kafka lint lint-go lint-js lint-workflows format docs check cross package image clean
+.PHONY: help build release run test test-all test-go test-sdk test-console test-docs test-clients test-image test-modules test-swupdate test-release soak verify torture fuzz bench report profile console-bench kafka lint lint-go lint-js lint-workflows format docs check cross package image clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
@@ -30,6 +31,11 @@ help: ## list the targets
 # within this memory limit without a single collection.
 build: ## bin/gemello, static
 	GOGC=off GOMEMLIMIT=768MiB CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/gemello ./cmd/gemello
+
+# The profile makes the compiler optimize all packages again, which takes several minutes. So the
+# profile is not cmd/gemello/default.pgo, which every build would use.
+release: ## bin/gemello, optimized with the CPU profile PGO; PGO=off for none
+	CGO_ENABLED=0 $(GO) build -trimpath -pgo '$(PGO)' -ldflags '$(LDFLAGS)' -o bin/gemello ./cmd/gemello
 
 run: build ## build, then a demonstration node on loopback
 	bin/gemello serve --demo
@@ -64,7 +70,7 @@ test-clients: build ## kcat, Python and Java tools against bin/gemello log, az i
 	test/clients/azurite.sh
 	test/clients/spark.sh
 
-test-image: build ## build the container image and run it with Podman and runc; rootless unless you are root
+test-image: release ## build the container image and run it with Podman and runc; rootless unless you are root
 	test/deploy/image.sh
 
 test-modules: build ## run an edge gateway's modules in containers with Podman and runc; rootless unless you are root
@@ -97,6 +103,12 @@ fuzz: ## every fuzz target for TIME (20s)
 
 bench: ## all Go benchmarks, lines for benchstat
 	$(GO) test -run '^$$' -bench . -benchmem ./...
+
+report: release ## measure the tables of docs/performance.md, in about an hour (needs mosquitto, a JDK, Maven and Python's duckdb); ONLY=mqtt for some
+	CGO_ENABLED=0 $(GO) run -trimpath ./bench/report $(ONLY)
+
+profile: build ## renew the CPU profile that guides release builds
+	CGO_ENABLED=0 $(GO) run -trimpath ./bench/report -profile '$(PGO)'
 
 console-bench: build ## what the console promises, in Chromium: ONLY=tail,list for parts of test/console/bench.js
 	test/console/run.sh --bench $(ONLY)
@@ -135,7 +147,7 @@ cross: ## compile for each supported system without cgo
 	done
 
 package: ## archives, .deb, .rpm, checksums and module lists in bin/packages; SYSTEMS=linux/amd64 for one alone
-	$(GO) run ./packaging -version '$(VERSION)' -ldflags '$(LDFLAGS)' $(SYSTEMS)
+	$(GO) run ./packaging -version '$(VERSION)' -pgo '$(PGO)' -ldflags '$(LDFLAGS)' $(SYSTEMS)
 
 # The image gets this machine's public CA certificates, from the first of these files that exists.
 CA_BUNDLE ?= $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/cert.pem))

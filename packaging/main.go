@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,6 +29,7 @@ func run(args []string) error {
 	out := fs.String("out", "bin/packages", "directory for the results; what is in it is removed")
 	version := fs.String("version", "", "version such as v1.2.3; empty: the one that Go finds in git")
 	ldflags := fs.String("ldflags", "-s -w", "flags of the linker")
+	pgo := fs.String("pgo", "off", "CPU profile that guides the compiler, or off")
 	fs.Usage = func() {
 		fmt.Fprintln(fs.Output(), "usage, at the top of the source: go run ./packaging [flags] OS/ARCH …")
 		fs.PrintDefaults()
@@ -46,7 +48,7 @@ func run(args []string) error {
 	}
 	first := ""
 	for _, system := range fs.Args() {
-		r, err := build(*out, system, *version, *ldflags)
+		r, err := build(*out, system, *version, "-pgo", *pgo, "-ldflags", *ldflags)
 		if err == nil {
 			if first == "" {
 				first = r.version
@@ -74,14 +76,14 @@ type release struct {
 	time     time.Time // of every file
 }
 
-func build(out, system, version, ldflags string) (*release, error) {
+func build(out, system, version string, flags ...string) (*release, error) {
 	r := &release{out: out}
 	var ok bool
 	if r.os, r.arch, ok = strings.Cut(system, "/"); !ok {
 		return nil, errors.New("not a system; write OS/ARCH, such as linux/amd64")
 	}
 	file := filepath.Join(out, "gemello")
-	if _, err := r.tool("go", "build", "-trimpath", "-ldflags", ldflags, "-o", file, "./cmd/gemello"); err != nil {
+	if _, err := r.tool("go", slices.Concat([]string{"build", "-trimpath"}, flags, []string{"-o", file, "./cmd/gemello"})...); err != nil {
 		return nil, err
 	}
 	defer os.Remove(file)
