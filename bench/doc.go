@@ -4,7 +4,7 @@
 // A workload measures the shipped code from outside, as a user would see it: pipelines run on a
 // real log, and devices connect through sockets. A ratio against a peer or a floor is only
 // meaningful within one run on one machine. docs/performance.md has the current figures, and
-// bench/results has the raw output behind them.
+// bench/results has the raw output behind them. The command in bench/report writes both.
 //
 // Only cmd/gemello imports this package.
 package bench

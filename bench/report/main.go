@@ -1,0 +1,32 @@
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+func main() {
+	binary := flag.String("binary", "bin/gemello", "gemello binary to measure")
+	profile := flag.String("profile", "", "write a CPU profile of the main workloads to this file, instead of the report")
+	flag.Usage = func() {
+		fmt.Fprintln(flag.CommandLine.Output(), "usage, at the top of the source: go run ./bench/report [flags] [BENCHMARK …]")
+		flag.PrintDefaults()
+	}
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	var err error
+	if *profile != "" {
+		err = writeProfile(ctx, *binary, *profile)
+	} else if err = measure(ctx, *binary, flag.Args()); err == nil {
+		err = writePages(".")
+	}
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "report:", err)
+		os.Exit(1)
+	}
+}
