@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/cluster"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/ingest"
 )
 
 // A credential is verified by the process that has the connection, and the identity may be
@@ -154,6 +155,11 @@ type checked struct {
 }
 
 func (c checked) Check(id *device.Identity) error { return c.check(id) }
+
+func (c checked) Request(r ingest.TopicRequest) bool {
+	session, ok := c.Session.(ingest.TopicSession)
+	return ok && session.Request(r)
+}
 
 type recorded struct {
 	checked
