@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -99,7 +101,7 @@ func measure(ctx context.Context, binary string, names []string) error {
 	if err != nil {
 		return err
 	}
-	build, err := describeBuild(binary)
+	build, err := describeBuild(ctx, binary)
 	if err != nil {
 		return err
 	}
@@ -125,19 +127,20 @@ func measure(ctx context.Context, binary string, names []string) error {
 	return errors.Join(failures...)
 }
 
-func describeBuild(binary string) (string, error) {
+// describeBuild asks Git for the commit, because Go can be set to leave the commit out of binaries.
+func describeBuild(ctx context.Context, binary string) (string, error) {
 	info, err := buildinfo.ReadFile(binary)
 	if err != nil {
 		return "", err
 	}
-	settings := map[string]string{}
-	for _, s := range info.Settings {
-		settings[s.Key] = s.Value
+	if !slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "-pgo" }) {
+		return "", fmt.Errorf("%s is not a release build; build it with make release", binary)
 	}
-	if len(settings["vcs.revision"]) < 8 || settings["-pgo"] == "" {
-		return "", fmt.Errorf("%s is not a release build of a commit; build it with make release in a Git checkout", binary)
+	commit, err := exec.CommandContext(ctx, "git", "rev-parse", "--short=8", "HEAD").Output()
+	if err != nil {
+		return "", fmt.Errorf("cannot ask Git for the current commit: %w", err)
 	}
-	return fmt.Sprintf("commit %s, %s", settings["vcs.revision"][:8], info.GoVersion), nil
+	return fmt.Sprintf("commit %s, %s", bytes.TrimSpace(commit), info.GoVersion), nil
 }
 
 // describeMachine leaves out what the system does not tell.
