@@ -12,6 +12,7 @@ import (
 func main() {
 	binary := flag.String("binary", "bin/gemello", "gemello binary to measure")
 	profile := flag.String("profile", "", "write a CPU profile of the main workloads to this file, instead of the report")
+	saved := flag.Bool("saved", false, "measure nothing, and write the tables from the saved results")
 	flag.Usage = func() {
 		fmt.Fprintln(flag.CommandLine.Output(), "usage, at the top of the source: go run ./bench/report [flags] [BENCHMARK …]")
 		flag.PrintDefaults()
@@ -19,10 +20,15 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	var err error
-	if *profile != "" {
+	switch {
+	case *profile != "":
 		err = writeProfile(ctx, *binary, *profile)
-	} else if err = measure(ctx, *binary, flag.Args()); err == nil {
+	case *saved:
 		err = writePages(".")
+	default:
+		if err = measure(ctx, *binary, flag.Args()); err == nil {
+			err = writePages(".")
+		}
 	}
 	stop()
 	if err != nil {

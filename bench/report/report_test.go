@@ -25,7 +25,7 @@ func TestThePagesShowTheRawResults(t *testing.T) {
 	}
 	for file, want := range texts {
 		if read(t, file) != want {
-			t.Errorf("a table in %s differs from %s; run make report", file, resultsDir)
+			t.Errorf("a table in %s differs from %s; run go run ./bench/report -saved", file, resultsDir)
 		}
 	}
 }
@@ -59,13 +59,14 @@ func TestResultsOfTwoBuildsAreRefused(t *testing.T) {
 
 func TestATableHasEveryRoundAndAMissingPeerIsAnError(t *testing.T) {
 	var r results
-	r.add(`command: gemello bench x
+	r.add("x", `command: gemello bench x
 BenchmarkX/server=gemello 	10	1.2345e+06 msgs/s	3 other
 BenchmarkX/server=peer 	10	9960 msgs/s
 BenchmarkX/server=gemello/more 	10	1 msgs/s
 BenchmarkX/server=gemello 	10	50 msgs/s
 BenchmarkX/server=peer 	10	1000 msgs/s
 `)
+	r.add("y", "BenchmarkX/server=gemello 10 7 msgs/s")
 	want := "| | gemello | Peer | gemello ÷ peer |\n|---|---|---|---|\n| Rate | 1,234, 0.050 | 10, 1.0 | 124, 0.050 |\n"
 	if got := comparisonTable("peer", r.versus("Rate", "X/server=%s", "peer", "msgs/s", 1e-3)); got != want || r.err() != nil {
 		t.Errorf("got\n%s%v, want\n%s", got, r.err(), want)

@@ -20,8 +20,8 @@ type results struct {
 }
 
 type line struct {
-	name   string
-	values map[string]float64 // by unit
+	file, name string
+	values     map[string]float64 // by unit
 }
 
 // readResults fails unless all files are from one build and one machine.
@@ -38,19 +38,19 @@ func readResults(root string) (*results, error) {
 			return nil, fmt.Errorf("%s is not from the same machine and build as the other results; run all benchmarks with make report", file)
 		}
 		r.machine, r.build = header[1], header[2]
-		r.add(string(text))
+		r.add(b.name, string(text))
 	}
 	return r, nil
 }
 
 // add takes the benchmark lines of a text: a name, a count, and pairs of a value and a unit.
-func (r *results) add(text string) {
+func (r *results) add(file, text string) {
 	for one := range strings.Lines(text) {
 		fields := strings.Fields(one)
 		if len(fields) < 4 || !strings.HasPrefix(fields[0], "Benchmark") {
 			continue
 		}
-		l := line{strings.TrimPrefix(fields[0], "Benchmark"), map[string]float64{}}
+		l := line{file, strings.TrimPrefix(fields[0], "Benchmark"), map[string]float64{}}
 		for i := 2; i+1 < len(fields); i += 2 {
 			if value, err := strconv.ParseFloat(fields[i], 64); err == nil {
 				l.values[fields[i+1]] = value
@@ -60,12 +60,14 @@ func (r *results) add(text string) {
 	}
 }
 
-// rounds returns the values of a unit in the lines whose whole name matches a regular expression.
+// rounds returns the values of a unit in the lines whose whole name matches a regular expression. Only
+// the first file with such lines counts, because a benchmark may repeat an earlier one for comparison.
 func (r *results) rounds(name, unit string) (values rounds) {
 	pattern := regexp.MustCompile("^(?:" + name + ")$")
+	file := ""
 	for _, l := range r.lines {
-		if value, ok := l.values[unit]; ok && pattern.MatchString(l.name) {
-			values = append(values, value)
+		if value, ok := l.values[unit]; ok && pattern.MatchString(l.name) && (file == "" || l.file == file) {
+			file, values = l.file, append(values, value)
 		}
 	}
 	if len(values) == 0 {
