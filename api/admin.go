@@ -144,13 +144,12 @@ type Admin struct {
 	gate    *access.Gate
 	origins *http.CrossOriginProtection // against pages of others
 
-	routes      []adminRoute             // of /api/v1
-	routesBelow map[string][]*adminRoute // by first segment
-	topicOf     map[string]func() string // rest.Route.Topic of the features' operations, by name
-	groupOf     map[string]rest.GroupUse // by the operation's name
-	hubOnly     map[string]bool          // names of the features' operations that an edge gateway refuses
-	document    []byte                   // openapi.json
-	probes      map[string]http.Handler  // by the only segment of their path
+	routes   []adminRoute             // of /api/v1
+	topicOf  map[string]func() string // rest.Route.Topic of the features' operations, by name
+	groupOf  map[string]rest.GroupUse // by the operation's name
+	hubOnly  map[string]bool          // names of the features' operations that an edge gateway refuses
+	document []byte                   // openapi.json
+	probes   map[string]http.Handler  // by the only segment of their path
 }
 
 // NewAdmin checks the options and returns the handler.
@@ -193,7 +192,6 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 	mounted := slices.Concat(a.gate.Routes(), a.mountedRoutes(), added)
 	a.topicOf, a.groupOf = routeTopics(added), groupUses(mounted)
 	a.routes, a.hubOnly, a.probes = a.allRoutes(mounted), hubOnlyNames(added), a.allProbes()
-	a.routesBelow = byFirstSegment(a.routes)
 	return a, nil
 }
 

@@ -29,25 +29,12 @@ type adminOperation struct {
 
 // route is the first one that a path fits, nil if there is none.
 func (a *Admin) route(path []string) *adminRoute {
-	if len(path) == 0 {
-		return nil
-	}
-	for _, r := range a.routesBelow[strings.ToLower(path[0])] {
-		if r.fits(path) {
-			return r
+	for i := range a.routes {
+		if a.routes[i].fits(path) {
+			return &a.routes[i]
 		}
 	}
 	return nil
-}
-
-// byFirstSegment groups routes, so that a request tries only a few. No first segment is a placeholder.
-func byFirstSegment(routes []adminRoute) map[string][]*adminRoute {
-	groups := map[string][]*adminRoute{}
-	for i := range routes {
-		first, _, _ := strings.Cut(strings.ToLower(routes[i].path), "/")
-		groups[first] = append(groups[first], &routes[i])
-	}
-	return groups
 }
 
 func (r *adminRoute) fits(path []string) bool {
