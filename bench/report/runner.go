@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"debug/buildinfo"
@@ -18,6 +17,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/gemello/gemello/hub/child"
 )
 
 // resultsDir is relative to the top of the source.
@@ -26,7 +27,7 @@ const resultsDir = "bench/results"
 // runner runs benchmarks with a copy of a binary, so that a build in the meantime changes nothing.
 type runner struct {
 	dir, binary string
-	log         *exec.Cmd
+	log         *child.Process
 	logAddress  string
 }
 
@@ -41,7 +42,7 @@ func startRunner(ctx context.Context, binary string) (r *runner, err error) {
 	}
 	r.binary = filepath.Join(r.dir, "gemello")
 	if err = os.WriteFile(r.binary, program, 0o700); err == nil {
-		err = r.startLog(ctx)
+		r.log, r.logAddress, err = child.StartLog(ctx, child.Options{}, r.binary, "--data", filepath.Join(r.dir, "log"), "--listen", "127.0.0.1:0")
 	}
 	if err != nil {
 		r.close()
@@ -50,44 +51,19 @@ func startRunner(ctx context.Context, binary string) (r *runner, err error) {
 	return r, nil
 }
 
-func (r *runner) startLog(ctx context.Context) error {
-	log := r.command(ctx, "log", "--data", filepath.Join(r.dir, "log"), "--listen", "127.0.0.1:0")
-	out, err := log.StdoutPipe()
-	if err == nil {
-		err = log.Start()
-	}
-	if err != nil {
-		return fmt.Errorf("cannot start gemello log: %w", err)
-	}
-	r.log = log
-	line, _ := bufio.NewReader(out).ReadString('\n') // the check below also covers a failed read
-	var listens bool
-	if r.logAddress, listens = strings.CutPrefix(strings.TrimSpace(line), "listening on "); !listens {
-		return fmt.Errorf("gemello log has printed %q instead of its address", line)
-	}
-	return nil
-}
-
 func (r *runner) close() {
 	if r.log != nil {
-		_ = errors.Join(r.log.Process.Kill(), r.log.Wait()) // its data is deleted anyway
+		r.log.Kill()
 	}
 	os.RemoveAll(r.dir)
-}
-
-// command returns a command that gets time to stop its own nodes when ctx ends.
-func (r *runner) command(ctx context.Context, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, r.binary, args...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	cmd.Stderr, cmd.WaitDelay = os.Stderr, time.Minute
-	return cmd
 }
 
 // bench runs a command of a [benchmark], and copies the command and its output to out.
 func (r *runner) bench(ctx context.Context, out io.Writer, command string, more ...string) error {
 	fmt.Fprintf(out, "\ncommand: gemello bench %s\n", command)
-	cmd := r.command(ctx, append(strings.Fields("bench "+strings.ReplaceAll(command, "LOG", r.logAddress)), more...)...)
-	cmd.Stdout = out
+	cmd := exec.CommandContext(ctx, r.binary, append(strings.Fields("bench "+strings.ReplaceAll(command, "LOG", r.logAddress)), more...)...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // so that it stops its nodes
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = out, os.Stderr, time.Minute
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("gemello bench %s: %w", command, err)
 	}
