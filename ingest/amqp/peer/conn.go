@@ -99,11 +99,7 @@ func (c *Conn) Trusted() bool {
 
 // later has f called once the lock is free: callbacks take locks of their own, or call
 // the connection again.
-func (c *Conn) later(f func()) {
-	if f != nil {
-		c.calls = append(c.calls, f)
-	}
-}
+func (c *Conn) later(f func()) { c.calls = append(c.calls, f) }
 
 // unlock ends what lock began.
 func (c *Conn) unlock() {
