@@ -5,8 +5,8 @@
 //  2. Connect the devices over shared AMQP connections, with the token of a policy.
 //  3. Let each device send once per interval. After a warm-up, measure CPU time and written bytes,
 //     and note how far each topic grows.
-//  4. Time acknowledgements, twin updates and direct methods under the same load. This is a step of its own, because
-//     the requests would add to the CPU time and to the topics.
+//  4. Time acknowledgements, twin updates and direct methods under the same load. This is a separate
+//     step, because the requests would add to the CPU time and to the topics.
 //  5. Pause the load, read the memory again, and count the records that step 3 has added.
 //  6. If asked, resume the load, kill a node, and reconnect that node's devices to the others.
 //  7. Compare every twin with what the devices and callers have seen.

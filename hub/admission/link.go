@@ -65,8 +65,8 @@ func (l *link) telemetry() registry.Telemetry {
 	}
 }
 
-// Twin reads the twin on a goroutine of its own: the caller is the connection's
-// reader, and the number under way is bounded by the session.
+// Twin reads the twin on a new goroutine, because the caller is the connection's reader. The session
+// limits the number of reads in progress.
 func (l *link) Twin(done func([]byte, error)) {
 	if err := l.Limiter.Request(throttle.TwinReads, &l.usage); err != nil {
 		done(nil, err)
