@@ -124,6 +124,7 @@ func devicePoolCases() []poolCase {
 		{pool: "amqp-handshakes", testedBy: "internal/connlimit.TestWhenANewcomerReplacesATricklingConnection"},
 		{pool: "amqp-connections", testedBy: "ingest/amqp/peer.TestOneDeviceCannotTakeAllConnections"},
 		{pool: "amqp-messages", testedBy: "ingest/amqp/peer.TestConnectionsShareTheRoomForLargeMessages"},
+		{pool: "amqp-twins", testedBy: "ingest/amqp/peer.TestOneDeviceCannotTakeAllRoomForTwins"},
 		{pool: "gateway-batches", testedBy: "features/gateways/forwarded.TestAGatewayHoldsTheMemoryOfOneBatch"},
 		{pool: "gateway-responses", testedBy: "features/gateways/edgeapi.TestOneGatewayCannotTakeAllTurns"},
 	}

@@ -24,6 +24,21 @@ func TestConnectionsShareTheRoomForLargeMessages(t *testing.T) {
 	}
 }
 
+func TestOneDeviceCannotTakeAllRoomForTwins(t *testing.T) {
+	const poolBytes, twinBytes = 8 << 20, 64 << 10
+	server := New("hub", Options{Limits: Limits{Shared: 2 * poolBytes}})
+	a, again, b := &Conn{s: server, device: "a"}, &Conn{s: server, device: "a"}, &Conn{s: server, device: "b"}
+	for range poolBytes / twinBytes {
+		a.countQueued(twinBytes)
+	}
+	if !again.countQueued(ownQueued) || again.countQueued(twinBytes) {
+		t.Error("a connection must get its own room, and no more while its device has used its share")
+	}
+	if !b.countQueued(4 * twinBytes) {
+		t.Errorf("one device holds %d of %d bytes, and another device is refused", a.queued, poolBytes)
+	}
+}
+
 func TestOneDeviceCannotTakeAllConnections(t *testing.T) {
 	for connections, want := range map[int]int{16: 14, 100_000: maxDeviceConnections} {
 		server := New("hub", Options{Limits: Limits{Connections: connections}})
