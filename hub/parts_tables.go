@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/registry"
-	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/hub/pastsql"
@@ -17,7 +16,7 @@ import (
 	"github.com/gemello/gemello/users"
 )
 
-// editionTimeout limits the wait for the members of a group, because the caller may have no time limit yet.
+// editionTimeout limits the waits for the log and for the members of a group, because the caller may have no time limit yet.
 const editionTimeout = 20 * time.Second
 
 // Peeker returns [Parts.Past] for a feature that lists the columns of sources, or nil if the node has no such service.
@@ -29,7 +28,12 @@ func (p *Parts) Peeker() pastsql.Peeker {
 // PastEdition returns a text that changes when records of a source stop being visible to a user: when history
 // is deleted, when the topic is deleted, and when a device leaves the user's group or is created again.
 func (p *Parts) PastEdition(ctx context.Context, user users.User, source string) (string, error) {
-	edited := p.Actors.SharedSettings().Get(settings.HistoryEdited)
+	ctx, cancel := context.WithTimeout(ctx, editionTimeout)
+	defer cancel()
+	edited, err := p.Actors.SharedSettings().HistoryEdition(ctx)
+	if err != nil {
+		return "", fmt.Errorf("cannot find out whether history was deleted: %w%.0w", err, device.ErrUnavailable)
+	}
 	if source != history.Devices && source != pastsql.Twins {
 		topic, err := p.Log.Topic(ctx, source)
 		if err != nil && !errors.Is(err, eventlog.ErrNoTopic) { // a restore can leave only a topic's history
@@ -38,10 +42,8 @@ func (p *Parts) PastEdition(ctx context.Context, user users.User, source string)
 		return fmt.Sprintf("%x %s", topic.ID, edited), nil
 	}
 	if !user.Limited() {
-		return string(edited), nil
+		return edited, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, editionTimeout)
-	defer cancel()
 	members, err := group.Watch(ctx, p.Groups, user.Devices)
 	if err != nil {
 		return "", err

@@ -1,5 +1,7 @@
 package settings
 
+import "context"
+
 // Settings of the history. Both are part of a backup.
 const (
 	// DefaultHistory exists, with the value {}, in a hub that was created with one node by a release
@@ -15,3 +17,10 @@ func DefaultHistoryEntry() Entry { return Entry{Key: DefaultHistory, Value: []by
 // HistoryEdited gets a new value after each import into the history and each deletion from it. A cache of
 // query results must make the value part of its keys.
 const HistoryEdited = "history-edited"
+
+// HistoryEdition returns the value of [HistoryEdited], including an edit that another node has just
+// confirmed. With an error, it returns the last value that this node knows.
+func (s *Settings) HistoryEdition(ctx context.Context) (string, error) {
+	err := s.CatchUpShared(ctx)
+	return string(s.Get(HistoryEdited)), err
+}

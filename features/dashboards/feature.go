@@ -3,6 +3,7 @@ package dashboards
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
@@ -15,6 +16,8 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/groups"
 )
+
+const editionWait = 2 * time.Second
 
 // Feature returns the feature. It must be opened after the feature that sets [hub.Hooks.Past].
 func Feature() hub.Feature { return hub.Feature{Name: "dashboards", Open: open} }
@@ -36,13 +39,22 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 				Catalog: dashboards, Results: cache, Sources: panels.Sources{Past: p.Past, Fleet: p.Actors, Latest: p.Actors.Registry.Latest, Groups: p.Groups, MemoBytes: memory / 4},
 				Hub: p.Config.Hub, Now: p.Clock.Now, Pools: p.Pools, Tiles: dashboardapi.Tiles{URL: p.Config.Map.Tiles, Attribution: p.Config.Map.Attribution},
 				AlarmTopic: func() string { name, _ := shared.AlarmTopic(); return name },
-				Edition:    func() string { return string(shared.Get(settings.HistoryEdited)) },
+				Edition:    func(ctx context.Context) string { return historyEdition(ctx, shared) },
 			})
 		},
 		TagReaders: tagReaders(p),
 		Configure:  func(ctx context.Context) error { return configure(ctx, p, dashboards) },
 		Close:      cache.Close,
 	}, nil
+}
+
+// historyEdition waits only briefly for the log. While the log is unreachable, the cached results are
+// better than an error.
+func historyEdition(ctx context.Context, shared *settings.Settings) string {
+	ctx, cancel := context.WithTimeout(ctx, editionWait)
+	defer cancel()
+	edition, _ := shared.HistoryEdition(ctx)
+	return edition
 }
 
 func tagReaders(p *hub.Parts) []groups.Source {

@@ -30,7 +30,8 @@ func (h *handler) data(ctx context.Context, c *rest.Call) (err error) {
 	if err := c.Decode(maxDataBody, &request); err != nil {
 		return err
 	}
-	// Every open page makes this request every few seconds, so it does not ask the log for newer settings.
+	// Every open page makes this request every few seconds, so a slightly old definition is good enough, and
+	// the page keeps its results while the log is unreachable.
 	e := h.Catalog.Cached(nameOf(c))
 	if e == nil {
 		if e, err = h.Catalog.Get(ctx, nameOf(c)); err != nil {
@@ -89,6 +90,9 @@ func (h *handler) answer(ctx context.Context, c *rest.Call, who viewer, v view, 
 	if err != nil {
 		return err
 	}
+	if h.Edition != nil {
+		base.Edition = h.Edition(ctx)
+	}
 	ctx, cancel := context.WithTimeout(ctx, h.Wait)
 	defer cancel()
 	variables, err := h.askVariables(ctx, v, base, request.Variables)
@@ -118,11 +122,7 @@ type claim struct {
 func failed(err error) claim { return claim{result: results.Failure(err)} }
 
 func (h *handler) ask(ctx context.Context, job *panels.Job) claim {
-	key := job.Key()
-	if h.Edition != nil {
-		key += h.Edition()
-	}
-	ticket := h.Results.Ask(ctx, key, job)
+	ticket := h.Results.Ask(ctx, job.Key(), job)
 	return claim{ticket: &ticket}
 }
 

@@ -27,7 +27,7 @@ type Options struct {
 	// AlarmTopic returns the name of the topic whose readers may see a list of alarms.
 	AlarmTopic func() string
 	// Edition returns a text that changes when the past does, so that no older result is used. It may be nil.
-	Edition func() string
+	Edition func(ctx context.Context) string
 	// Now is the clock of Results.
 	Now func() time.Time
 	// Wait is how long a request for data waits for running queries; 0 is one second.

@@ -78,12 +78,14 @@ type Job struct {
 	Last string
 	// Measured makes the query go by the time of measurement.
 	Measured bool
+	// Edition changes with each import into the history and each deletion from it.
+	Edition string
 }
 
 // Key returns a text that is equal for jobs with equal results. Rows depend on the user's group, and the
 // details in errors and warnings depend on the user's rights.
 func (j *Job) Key() string {
-	key := fmt.Appendf(nil, "%t %t %s %d:%s", j.User.May(users.ReadHub), j.User.May(users.Administer), j.shape(), len(j.Devices), j.Devices)
+	key := fmt.Appendf(nil, "%q %t %t %s %d:%s", j.Edition, j.User.May(users.ReadHub), j.User.May(users.Administer), j.shape(), len(j.Devices), j.Devices)
 	if j.User.Limited() {
 		key = fmt.Appendf(key, " %q %d", j.User.Devices, j.Group.Epoch)
 	}
