@@ -118,7 +118,7 @@ func (h *jobNode) rows(where string) []string {
 
 func (h *jobNode) answering(id string, answer func(asked) (int, string)) {
 	h.t.Helper()
-	p, ref, session := newPhone(), device.Ref{Device: id}, h.node.NewSession(time.Minute)
+	p, ref, session := newPhone(), device.Ref{Device: id}, newSession(h.node, time.Minute)
 	if err := h.node.Attach(h.t.Context(), ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 		h.t.Fatal(err)
 	}

@@ -55,7 +55,7 @@ func TestAMethodWaitsWhileTheLogStalls(t *testing.T) {
 	c, ref := &caller{harness: h}, device.Ref{Device: called}
 	hubtest.Eventually(t, "the node owns the partition", func() bool { return n.MayAnswer(0) })
 	c.create(called)
-	p := c.attach(n.NewSession(time.Minute), true)
+	p := c.attach(newSession(n, time.Minute), true)
 
 	gate.Lock()
 	resume := sync.OnceFunc(gate.Unlock)

@@ -44,7 +44,7 @@ func TestDevicesThatStayAwayAfterACrashAreDisconnected(t *testing.T) {
 		return err == nil && doc.Presence.Connected
 	}
 	for _, ref := range []device.Ref{gone, back, module} {
-		connect(ref, h.node.NewSession(90*time.Second))
+		connect(ref, newSession(h.node, 90*time.Second))
 	}
 	connect(old, "00112233445566aa-7") // as of versions whose sessions tell nothing
 	for _, ref := range []device.Ref{gone, old, back, module} {
@@ -54,7 +54,7 @@ func TestDevicesThatStayAwayAfterACrashAreDisconnected(t *testing.T) {
 	h.startWith(clocked)
 	defer h.stop()
 	h.running()
-	connect(back, h.node.NewSession(time.Second))
+	connect(back, newSession(h.node, time.Second))
 
 	// The clock races to just after a timeout, and then leaves the node time to act before the next.
 	later := func(what string, until time.Duration, refs ...device.Ref) {

@@ -47,7 +47,7 @@ func TestADesiredChangeWhileASessionResumesIsNotLost(t *testing.T) {
 			n := s.Start("a", t.TempDir())
 			s.Put(n, ref.Device)
 			hubtest.Eventually(t, "the end of the takeover", func() bool { return !n.IsGathering(n.PartitionOf(ref.Device)) })
-			w, session := twinWatcher{newPhone(), make(chan string, 8)}, n.NewSession(0)
+			w, session := twinWatcher{newPhone(), make(chan string, 8)}, newSession(n, 0)
 			if err := n.Attach(t.Context(), ref, actors.Attachment{ID: session, Client: checked{w, anyCredential}}); err != nil {
 				t.Fatal(err)
 			}

@@ -13,6 +13,10 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
+func newSession(n *actors.Node, timeout time.Duration) string {
+	return n.SessionName(n.NewSessionNumber(timeout))
+}
+
 // guest is a client as its gateway has it: it says what outlives its connection.
 type guest struct {
 	*phone
@@ -25,7 +29,7 @@ type guest struct {
 // visit connects a client whose session outlives the connection by so many seconds.
 func (m *mailman) visit(ref device.Ref, expiry uint32, clean bool) *guest {
 	m.t.Helper()
-	g := &guest{phone: newPhone(), m: m, ref: ref, session: m.node.NewSession(time.Hour)}
+	g := &guest{phone: newPhone(), m: m, ref: ref, session: newSession(m.node, time.Hour)}
 	if err := m.node.Attach(m.t.Context(), ref, actors.Attachment{
 		ID: g.session, Client: checked{g.phone, anyCredential}, Expiry: expiry, Clean: clean,
 		Begin: func(b actors.Beginning) { g.begun = b },

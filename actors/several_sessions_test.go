@@ -21,7 +21,7 @@ func TestADisabledDeviceIsDisconnectedThroughABusyLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := newPhone()
-	if err := other.Attach(t.Context(), wanted.Ref(), actors.Attachment{ID: other.NewSession(0), Client: checked{p, func(id *device.Identity) error {
+	if err := other.Attach(t.Context(), wanted.Ref(), actors.Attachment{ID: newSession(other, 0), Client: checked{p, func(id *device.Identity) error {
 		if id.Status != device.Enabled {
 			return errors.New("the device is disabled")
 		}

@@ -37,7 +37,7 @@ func TestTopicsReachADeviceOnAnotherNode(t *testing.T) {
 	}
 	s.Put(gateway, ref.Device)
 	hubtest.Eventually(t, "the end of the upgrade", func() bool { return gateway.TopicsReady() == nil })
-	p, session := plug{newPhone(), make(chan ingest.TopicRequest, 8)}, gateway.NewSession(0)
+	p, session := plug{newPhone(), make(chan ingest.TopicRequest, 8)}, newSession(gateway, 0)
 	if err := gateway.Attach(t.Context(), ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
 		t.Fatal(err)
 	}

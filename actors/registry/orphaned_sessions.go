@@ -18,7 +18,7 @@ import (
 //  1. When a partition moves here, or a process ends, a scan looks for devices that are
 //     recorded as connected to a process that is gone.
 //  2. From then on each client has its keep-alive timeout to reconnect
-//     ([Registry.NewSession]); goneTimeout, if there are other processes to connect to.
+//     ([Registry.SessionName]); goneTimeout, if there are other processes to connect to.
 //  3. Then a record says that its session has ended. The core ignores the record when
 //     another session has begun meanwhile, so it does not matter when it is written.
 //

@@ -10,23 +10,17 @@ import (
 // the longest keep-alive that an SDK asks for by default.
 const defaultKeepAliveTimeout = 450 * time.Second
 
-// NewSession returns a name for a session that no other session of the hub has. It is
-// LIFE/NUMBER/SECONDS: the process that has the connection, and the keep-alive timeout
-// after which the client counts as gone. The record of the connection has the name, so
-// both are known even after that process has crashed.
-func (reg *Registry) NewSession(timeout time.Duration) string {
-	return reg.SessionName(reg.NewSessionNumber(timeout))
-}
-
 // SessionNumber is the name of a session of this process, in a form that needs no string.
 type SessionNumber struct{ sequence, seconds uint64 }
 
-// NewSessionNumber is like NewSession, for a caller that keeps the name for long.
+// NewSessionNumber returns a number that no other session of this process has.
 func (reg *Registry) NewSessionNumber(timeout time.Duration) SessionNumber {
 	return SessionNumber{reg.sessionSeq.Add(1), uint64((timeout + time.Second - 1) / time.Second)}
 }
 
-// SessionName returns the name that a number stands for.
+// SessionName returns a name that no other session of the hub has. It is LIFE/NUMBER/SECONDS: the process
+// that has the connection, and the keep-alive timeout after which the client counts as gone. The record
+// of the connection has the name, so both are known even after that process has crashed.
 func (reg *Registry) SessionName(s SessionNumber) string {
 	b := append(append(make([]byte, 0, 96), reg.group.Life...), '/')
 	b = append(strconv.AppendUint(b, s.sequence, 10), '/')

@@ -13,8 +13,8 @@ func TestASessionTellsWhoseItIsAndWhenItIsLost(t *testing.T) {
 	}
 	n := life(time.UnixMilli(1_750_000_000_000))
 	next := life(time.UnixMilli(1_750_000_000_001))
-	id := n.NewSession(90*time.Second + time.Millisecond)
-	if id == n.NewSession(90*time.Second) {
+	id := n.SessionName(n.NewSessionNumber(90*time.Second + time.Millisecond))
+	if id == n.SessionName(n.NewSessionNumber(90*time.Second)) {
 		t.Error("two sessions have one name")
 	}
 	if _, gone := n.orphaned(id); gone || ProcessOf(id) != n.group.Life {
