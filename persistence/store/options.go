@@ -97,6 +97,9 @@ func engineOptions(o Options, fs *guardedFS) *pebble.Options {
 	}
 	e.Experimental.CompactionScheduler = scheduler
 	if o.BloomFilters {
+		// Filters make more tables in L0 cheap to read. Each flush of devices has keys from the whole
+		// range, so a compaction after every flush would rewrite the next level again and again.
+		e.L0CompactionThreshold, e.L0CompactionFileThreshold = 8, 32
 		const bitsPerKey = 10
 		e.Levels[0].FilterPolicy = bloom.FilterPolicy(bitsPerKey) // the other levels inherit the policy
 	}
