@@ -108,6 +108,8 @@ type packedRecords struct {
 
 	// decompressor is set where producers choose the compression. It keeps its decoders between batches.
 	decompressor kgo.Decompressor
+	// unpacker is set if each batch may overwrite the keys and values of the batch before it.
+	unpacker *batch.Unpacker
 }
 
 // maxUnpacked bounds the records of a compressed batch.
@@ -134,6 +136,9 @@ func (p *packedRecords) take(into *Piece, of *Batch, n int) ([]*Record, error) {
 			return nil, err
 		}
 		if !ok {
+			if p.unpacker != nil && i > 0 {
+				return pointers[:i], nil // the next batch would overwrite these records
+			}
 			if more, err := p.begin(); err != nil || !more {
 				return pointers[:i], err
 			}
@@ -210,8 +215,11 @@ func (p *packedRecords) begin() (more bool, err error) {
 
 // open moves the cursor to the first record of a batch.
 func (p *packedRecords) open(h *batch.Header, one []byte) error {
+	if p.unpacker != nil {
+		return p.cursor.Begin(one, maxUnpacked, p.unpacker)
+	}
 	if p.decompressor == nil {
-		return p.cursor.Begin(one, maxUnpacked)
+		return p.cursor.Begin(one, maxUnpacked, new(batch.Unpacker))
 	}
 	block, err := p.decompressor.Decompress(one[batch.HeaderBytes:], kgo.CompressionCodecType(h.Codec()))
 	if err != nil {

@@ -21,7 +21,7 @@ type Cursor struct {
 	remote       any      // a *fetcher, hidden like hiddenClient; nil before the first fetch from another process
 	topicID      [16]byte // of a topic in this process when it was first read
 	stable, high int64    // as of the last fetch
-	likelyBytes  int      // of the next fetch from this process, whose buffer then need not grow; may be 0
+	buffer       []byte   // what the next fetch from this process overwrites; may be nil
 	uncommitted  bool     // fetches pass open transactions
 	failures     int64    // of fetches from another process
 

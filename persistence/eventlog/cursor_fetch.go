@@ -61,7 +61,12 @@ func (c *Cursor) fetchDirect(from int64, maxBytes int) logserver.Fetched {
 	c.topicID = topic.ID
 	ask := logserver.Read{Offset: from, MaxBytes: maxBytes, Committed: !c.uncommitted, AtLeastOne: true}
 	ask.Topic, ask.Partition = c.topic, c.partition
-	return server.Read(ask, c.likelyBytes)
+	return server.Read(ask, c.buffer)
+}
+
+// fetchBuffer returns memory for a fetch that probably brings so many bytes.
+func fetchBuffer(likely, most int) []byte {
+	return make([]byte, 0, max(0, min(likely+likely/4, most)))
 }
 
 func (c *Cursor) fetchRemote(ctx context.Context, from int64, maxBytes int) logserver.Fetched {

@@ -43,6 +43,7 @@ type Log struct {
 	client  hiddenClient // for administration and offsets only
 
 	termBatches  sync.Pool
+	skimMemory   sync.Pool // of *skimMemory
 	packers      packers
 	continued    atomic.Pointer[continuedTopics]   // nil: none
 	closedTopics atomic.Pointer[func(string) bool] // nil: none

@@ -143,10 +143,10 @@ func (d *directSource) read(p *directPartition, room int) (b Batch, n int, err e
 	from := d.log.ownOffset(p.topic, p.next)
 	ask := logserver.Read{Offset: from, MaxBytes: min(room, int(d.options.MaxPartitionBytes)), Committed: !d.options.ReadUncommitted, AtLeastOne: true}
 	ask.Topic, ask.Partition = p.topic, p.partition
-	got := log.Read(ask, p.bytes)
+	got := log.Read(ask, fetchBuffer(p.bytes, ask.MaxBytes))
 	if errors.Is(got.Err, kerr.OffsetOutOfRange) && p.next == logStart {
 		ask.Offset = got.LogStart
-		got = log.Read(ask, p.bytes)
+		got = log.Read(ask, got.Batches)
 	}
 	if got.Err != nil {
 		return b, 0, got.Err

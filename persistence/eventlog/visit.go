@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/logserver/batch"
 )
 
 const (
@@ -20,6 +21,28 @@ const (
 // fetch outside the budget of the cursors, so the caller must limit the number of concurrent calls.
 // With the embedded log, the error is ErrNoTopic if the topic now has another ID.
 func (l *Log) VisitRange(ctx context.Context, topic TopicInfo, partition int32, from, to int64, visit func(*Record) error) error {
+	return l.visitRange(ctx, topic, partition, from, to, nil, visit)
+}
+
+// SkimRange is [Log.VisitRange] for a caller that keeps nothing: later records overwrite the bytes of keys
+// and values too. A long range then leaves almost no garbage.
+func (l *Log) SkimRange(ctx context.Context, topic TopicInfo, partition int32, from, to int64, visit func(*Record) error) error {
+	memory, ok := l.skimMemory.Get().(*skimMemory)
+	if !ok {
+		memory = &skimMemory{fetched: make([]byte, visitBytes)}
+	}
+	defer l.skimMemory.Put(memory)
+	return l.visitRange(ctx, topic, partition, from, to, memory, visit)
+}
+
+// skimMemory is what each fetch and each compressed batch of [Log.SkimRange] overwrite.
+type skimMemory struct {
+	fetched  []byte
+	unpacker batch.Unpacker
+}
+
+// visitRange gives keys and values new memory if reused is nil.
+func (l *Log) visitRange(ctx context.Context, topic TopicInfo, partition int32, from, to int64, reused *skimMemory, visit func(*Record) error) error {
 	c := l.NewCursor(topic.Name, partition, from)
 	c.topicID = topic.ID
 	var piece Piece
@@ -27,8 +50,13 @@ func (l *Log) VisitRange(ctx context.Context, topic TopicInfo, partition int32, 
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		c.likelyBytes = int(min(to-c.position, visitBytes)) * usualRecordBytes
-		b, err := c.fetch(ctx, int(min(to-c.position, visitBytes/visitRecordBytes))*visitRecordBytes)
+		most := int(min(to-c.position, visitBytes/visitRecordBytes)) * visitRecordBytes
+		if reused != nil {
+			c.buffer = reused.fetched
+		} else if !l.Remote() {
+			c.buffer = fetchBuffer(int(min(to-c.position, visitBytes))*usualRecordBytes, most)
+		}
+		b, err := c.fetch(ctx, most)
 		if err == nil && to > b.High {
 			err = fmt.Errorf("cannot read further, because the partition ends at offset %d%.0w", b.High, ErrOffsetOutOfRange)
 		}
@@ -38,6 +66,9 @@ func (l *Log) VisitRange(ctx context.Context, topic TopicInfo, partition int32, 
 		if err != nil || b.Next == c.position {
 			pause.For(ctx, metadataMinAge)
 			continue
+		}
+		if reused != nil {
+			b.packed.unpacker = &reused.unpacker
 		}
 		if err := b.visitBefore(to, &piece, visit); err != nil {
 			return err

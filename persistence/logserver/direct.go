@@ -38,12 +38,8 @@ func (s *server) Write(batches []Append, o WriteOptions, done func([]Appended)) 
 
 func (s *server) Sync() { s.log.Sync() }
 
-func (s *server) Read(r Read, likely int) Fetched {
-	var buf []byte
-	if likely = min(likely+likely/4, r.MaxBytes); likely > 0 {
-		buf = make([]byte, 0, likely)
-	}
-	got := s.log.Read(r, buf)
+func (s *server) Read(r Read, buf []byte) Fetched {
+	got := s.log.Read(r, buf[:0])
 	s.metrics.fetched.Add(float64(len(got.Batches)))
 	return got
 }

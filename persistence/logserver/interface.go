@@ -54,9 +54,9 @@ type Server interface {
 	Write(batches []Append, o WriteOptions, done func([]Appended))
 	// Sync starts the writes that were left for later.
 	Sync()
-	// Read returns what is in a partition from an offset on, in memory of its own; likely is how
-	// many bytes that probably has. See storage.
-	Read(r Read, likely int) Fetched
+	// Read returns what is in a partition from an offset on. The batches overwrite buf if they fit,
+	// and the server keeps no reference to them. See storage.
+	Read(r Read, buf []byte) Fetched
 	// Watch returns a channel that is closed when there may be more to read of a partition. It is
 	// called before the Read that decides whether to wait.
 	Watch(topic string, partition int32) <-chan struct{}

@@ -74,11 +74,12 @@ func (v *View) Scan(ctx context.Context, partition int32, from, to int64, column
 	})
 }
 
-// Copy is [View.Scan] for all columns. It extends a trail by the records that visit has accepted.
+// Copy is [View.Scan] for all columns. It extends a trail by the records that visit has accepted. The next
+// row overwrites all bytes of a row.
 func (v *View) Copy(ctx context.Context, partition int32, from, to int64, trail *eventlog.Trail, visit func(*history.Row) error) error {
 	var row history.Row
 	last, markAt := eventlog.Record{Offset: -1}, from
-	err := v.log.VisitRange(ctx, v.Topic, partition, from, to, func(r *eventlog.Record) error {
+	err := v.log.SkimRange(ctx, v.Topic, partition, from, to, func(r *eventlog.Record) error {
 		if v.fill(&row, r, history.AllColumns) {
 			if err := visit(&row); err != nil {
 				return err
@@ -87,7 +88,8 @@ func (v *View) Copy(ctx context.Context, partition int32, from, to int64, trail 
 		if r.Offset >= markAt { // one copy covers minutes, so it needs several marks
 			*trail, markAt = trail.With(eventlog.MarkOf(r)), r.Offset+(to-r.Offset)/4
 		}
-		last.Offset, last.Timestamp, last.Key, last.Value = r.Offset, r.Timestamp, r.Key, r.Value
+		last.Offset, last.Timestamp = r.Offset, r.Timestamp
+		last.Key, last.Value = append(last.Key[:0], r.Key...), append(last.Value[:0], r.Value...)
 		return nil
 	})
 	if *trail = trail.With(eventlog.MarkOf(&last)); err == nil && from <= trail.Next {

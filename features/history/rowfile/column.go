@@ -69,7 +69,7 @@ func (c *column) loadDictionary() (err error) {
 	if c.dictionary, err = c.readPage(c.dictionary, c.dictionaryAt, c.pages.Offset(0)-c.dictionaryAt); err != nil {
 		return err
 	}
-	c.texts = c.texts[:0]
+	c.texts = slices.Grow(c.texts[:0], countTexts(c.dictionary))
 	for rest := c.dictionary; len(rest) > 0; {
 		var key []byte
 		if key, rest = cutText(rest); key == nil {
@@ -156,6 +156,14 @@ func cutText(data []byte) (text, rest []byte) {
 		return nil, nil
 	}
 	return data[4:end:end], data[end:]
+}
+
+// countTexts returns how many values cutText finds in data.
+func countTexts(data []byte) (n int) {
+	for ; len(data) > 0; n++ {
+		_, data = cutText(data)
+	}
+	return n
 }
 
 // readPage verifies the page at an offset, and decompresses it into dst.

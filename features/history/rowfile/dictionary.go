@@ -3,6 +3,7 @@ package rowfile
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 
 	"github.com/parquet-go/parquet-go/hashprobe"
 )
@@ -67,6 +68,9 @@ func (d *dictionary) addWords(codes []int32, words []int64) []int32 {
 }
 
 func (d *dictionary) addTexts(codes []int32, texts []byte) []int32 {
+	if d.sorted && len(d.plain) >= len(texts) && cap(d.plain)-len(d.plain) < len(texts) {
+		d.plain = slices.Grow(d.plain, len(d.plain)) // append would grow a large array by only a quarter
+	}
 	var previous []byte
 	for len(texts) > 0 {
 		text, rest := cutText(texts)

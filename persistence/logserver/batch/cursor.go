@@ -12,8 +12,8 @@ type Cursor struct {
 }
 
 // Begin goes to the first record of b, which is one whole batch. A compressed block is
-// decompressed to at most limit bytes, into memory of its own.
-func (c *Cursor) Begin(b []byte, limit int) (err error) {
+// decompressed to at most limit bytes, which are valid until the unpacker's next use.
+func (c *Cursor) Begin(b []byte, limit int, u *Unpacker) (err error) {
 	*c = Cursor{}
 	h, err := Peek(b)
 	if err != nil {
@@ -21,7 +21,7 @@ func (c *Cursor) Begin(b []byte, limit int) (err error) {
 	}
 	block := b[HeaderBytes:h.Size()]
 	if h.Codec() != None {
-		if block, err = new(Unpacker).decompress(h.Codec(), block, limit); err != nil {
+		if block, err = u.decompress(h.Codec(), block, limit); err != nil {
 			return err
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // walk returns what a cursor finds in a batch.
 func walk(b []byte) (found []string, err error) {
 	var c Cursor
-	if err := c.Begin(b, 1<<20); err != nil {
+	if err := c.Begin(b, 1<<20, new(Unpacker)); err != nil {
 		return nil, err
 	}
 	var headers []Field
