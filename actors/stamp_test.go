@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -39,5 +41,20 @@ func TestRowsAreStampedByALogWhoseClockIsAnother(t *testing.T) {
 	}
 	if s, _, err := h.node.Pipeline(t.Context(), "counts"); err != nil || s.State != "running" {
 		t.Errorf("the pipeline is %s (%s), %v", s.State, s.Cause, err)
+	}
+}
+
+// When the log's clock is set back, the commits of many cores are refused, and the first core corrects the clock.
+func TestARefusedTimestampCountsAsWrongAfterAnotherCoreHasCorrectedTheClock(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	h.start()
+	defer h.stop()
+	at, stamp := h.log.Now()
+	for ahead, want := range map[time.Duration]bool{72 * time.Hour: true, 0: false} {
+		refusal := &eventlog.SinkError{Topic: "counts", Err: kerr.InvalidTimestamp, Stamp: stamp.Add(ahead), StampedAt: at}
+		if got := h.node.CorrectClock(t.Context(), refusal); got != want {
+			t.Errorf("for a timestamp that was %v ahead, CorrectClock returns %t", ahead, got)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -30,6 +31,9 @@ func (t *term) produce(ctx context.Context, c *commit) error {
 		p.beforeActions = t.group.BeforeActions()
 	}
 	if err := t.producer.CommitParts(ctx, p.next); err != nil {
+		if refusal, ok := errors.AsType[*eventlog.SinkError](err); ok {
+			refusal.Stamp, refusal.StampedAt = c.started.Stamp, c.started.At
+		}
 		return err
 	}
 	if len(c.effects.Journal) > 0 {

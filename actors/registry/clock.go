@@ -36,17 +36,21 @@ func SyncClock(ctx context.Context, log *eventlog.Log, a *eventlog.Appender, dev
 // CorrectClock reports whether the log refused a record because the node's clock for
 // timestamps was wrong, and corrects that clock: the log's clock was set since SyncClock.
 // It is false when the topic refuses correct timestamps as well.
+//
+// It compares the corrected clock with the refused timestamp. Comparing the clock before and after
+// the correction would miss a correction that another core has just made.
 func (reg *Registry) CorrectClock(ctx context.Context, err *eventlog.SinkError) bool {
 	if !err.InvalidTimestamp() || !reg.log.Remote() {
 		return false
 	}
-	before := reg.log.ClockOffset()
 	ctx, cancel := context.WithTimeout(ctx, syncClockTimeout)
 	defer cancel()
 	if err := SyncClock(ctx, reg.log, reg.appender, reg.topics.DeviceLog, reg.options.Node); err != nil {
 		return true // not known, so nothing is suspended for it
 	}
-	return (reg.log.ClockOffset() - before).Abs() > time.Minute
+	now := reg.group.Clocks()
+	correct := now.Stamp.Add(-now.At.Sub(err.StampedAt))
+	return err.Stamp.Sub(correct).Abs() > time.Minute
 }
 
 // StampTick returns the timestamp that a record would get now.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -31,6 +32,9 @@ var (
 type SinkError struct {
 	Topic string
 	Err   error
+	// Stamp is the timestamp of the refused rows, and StampedAt is the moment at which the node's clock
+	// gave that timestamp. The writer of the rows sets both.
+	Stamp, StampedAt time.Time
 }
 
 func (e *SinkError) Error() string {
