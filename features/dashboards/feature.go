@@ -3,11 +3,13 @@ package dashboards
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/dashboards/catalog"
 	"github.com/gemello/gemello/features/dashboards/dashboardapi"
 	"github.com/gemello/gemello/features/dashboards/definition"
@@ -39,7 +41,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 				Catalog: dashboards, Results: cache, Sources: panels.Sources{Past: p.Past, Fleet: p.Actors, Latest: p.Actors.Registry.Latest, Groups: p.Groups, MemoBytes: memory / 4},
 				Hub: p.Config.Hub, Now: p.Clock.Now, Pools: p.Pools, Tiles: dashboardapi.Tiles{URL: p.Config.Map.Tiles, Attribution: p.Config.Map.Attribution},
 				AlarmTopic: func() string { name, _ := shared.AlarmTopic(); return name },
-				Edition:    func(ctx context.Context) string { return historyEdition(ctx, shared) },
+				Edition:    func(ctx context.Context) (string, error) { return historyEdition(ctx, shared) },
 			})
 		},
 		TagReaders: tagReaders(p),
@@ -48,13 +50,15 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 	}, nil
 }
 
-// historyEdition waits only briefly for the log. While the log is unreachable, the cached results are
-// better than an error.
-func historyEdition(ctx context.Context, shared *settings.Settings) string {
+// historyEdition waits only briefly for the log, so that a page still gets the results that are not due.
+func historyEdition(ctx context.Context, shared *settings.Settings) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, editionWait)
 	defer cancel()
-	edition, _ := shared.HistoryEdition(ctx)
-	return edition
+	edition, err := shared.HistoryEdition(ctx)
+	if err != nil {
+		err = fmt.Errorf("cannot reach the log; the panel tries again in a few seconds: %s%.0w", err.Error(), device.ErrUnavailable)
+	}
+	return edition, err
 }
 
 func tagReaders(p *hub.Parts) []groups.Source {

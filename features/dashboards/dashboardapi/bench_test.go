@@ -3,6 +3,7 @@ package dashboardapi
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"reflect"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/dashboards/catalog"
 	"github.com/gemello/gemello/features/dashboards/dashboardtest"
@@ -30,6 +32,7 @@ type bench struct {
 	// A device query returns its own text, after it has received from hold if that is set.
 	hold          chan struct{}
 	deviceQueries atomic.Int64
+	logIsDown     atomic.Bool
 }
 
 func newBench(t *testing.T, wait time.Duration) *bench {
@@ -46,6 +49,7 @@ func newBench(t *testing.T, wait time.Duration) *bench {
 			return Routes(Options{
 				Catalog: catalog.New(&b.settings, b.past.Now), Results: cache, Sources: panels.Sources{Past: &b.past, Fleet: b, Groups: &b.groups},
 				Hub: dashboardtest.Hub, AlarmTopic: func() string { return "alarm-events" }, Now: b.past.Now, Wait: wait,
+				Edition: b.edition,
 			})
 		},
 	})
@@ -54,6 +58,13 @@ func newBench(t *testing.T, wait time.Duration) *bench {
 	}
 	b.AdminClient = apitest.NewAdminClient(t, admin)
 	return b
+}
+
+func (b *bench) edition(context.Context) (string, error) {
+	if b.logIsDown.Load() {
+		return "", fmt.Errorf("the log is down%.0w", device.ErrUnavailable)
+	}
+	return "", nil
 }
 
 func (b *bench) Query(ctx context.Context, q *query.Query, _ query.Cursor, _ int) (query.Page, error) {

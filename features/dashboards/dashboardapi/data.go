@@ -30,8 +30,7 @@ func (h *handler) data(ctx context.Context, c *rest.Call) (err error) {
 	if err := c.Decode(maxDataBody, &request); err != nil {
 		return err
 	}
-	// Every open page makes this request every few seconds, so a slightly old definition is good enough, and
-	// the page keeps its results while the log is unreachable.
+	// Every open page makes this request every few seconds, so a slightly old definition is good enough.
 	e := h.Catalog.Cached(nameOf(c))
 	if e == nil {
 		if e, err = h.Catalog.Get(ctx, nameOf(c)); err != nil {
@@ -91,7 +90,7 @@ func (h *handler) answer(ctx context.Context, c *rest.Call, who viewer, v view, 
 		return err
 	}
 	if h.Edition != nil {
-		base.Edition = h.Edition(ctx)
+		base.Edition, base.LogErr = h.Edition(ctx)
 	}
 	ctx, cancel := context.WithTimeout(ctx, h.Wait)
 	defer cancel()
