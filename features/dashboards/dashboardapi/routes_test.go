@@ -169,16 +169,16 @@ func TestARunningQueryDoesNotHoldBackTheResponse(t *testing.T) {
 func TestAPanelRecoversSoonAfterTheLogHasStalled(t *testing.T) {
 	b := newBench(t, time.Minute)
 	b.past.Add("devices", "a", time.Second, `{"v":1}`)
-	b.create("d", `{"panels":[{"kind":"table","sql":"SELECT v FROM devices"}]}`)
-	expect := func(want string) {
+	b.create("d", `{"panels":[{"kind":"table","sql":"SELECT v FROM devices"},{"kind":"table","devices":"SELECT deviceId FROM devices"}]}`)
+	expect := func(want ...string) {
 		t.Helper()
-		apitest.Expect(t, b.Call("POST", "/api/v1/dashboards/d/data", "{}"), 200, want)
+		apitest.Expect(t, b.Call("POST", "/api/v1/dashboards/d/data", "{}"), 200, want...)
 	}
 	expect(`"rows":[{"v":1}]`)
 	b.logIsDown.Store(true)
 	expect(`"rows":[{"v":1}]`) // not due yet
 	b.past.Advance(10 * time.Second)
-	expect("the log is down")
+	expect("the log is down", `!"rows"`)
 	b.logIsDown.Store(false)
 	b.past.Advance(10 * time.Second)
 	expect(`"rows":[{"v":1}]`)

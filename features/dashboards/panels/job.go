@@ -80,7 +80,7 @@ type Job struct {
 	Measured bool
 	// Edition changes with each import into the history and each deletion from it.
 	Edition string
-	// LogErr says that the log did not answer just now. A SQL query then fails at once, because a long wait
+	// LogErr says that the log did not answer just now. The job then fails at once, because a long wait
 	// for the log would count as the query's cost, and delay its next runs for minutes.
 	LogErr error
 }
@@ -142,11 +142,11 @@ func (j *Job) isSettled(r pastsql.Range, now time.Time) bool {
 
 // Run implements results.Job.
 func (j *Job) Run(ctx context.Context, lane results.Lane, previous any) (results.Outcome, error) {
-	if j.SQL == "" {
-		return j.runDevices(ctx)
-	}
 	if j.LogErr != nil {
 		return results.Outcome{}, j.LogErr
+	}
+	if j.SQL == "" {
+		return j.runDevices(ctx)
 	}
 	ctx, place, err := j.Past.Start(ctx, pastsql.Task{User: j.User, Origin: "dashboard", Client: j.Dashboard, Text: j.SQL, Holder: holderOf(lane)})
 	if errors.Is(err, rest.ErrQueryCanceled) { // the other lane must not start the query again
