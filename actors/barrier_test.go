@@ -17,7 +17,7 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // waitFor waits for a condition.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // newMeterRig has a pipeline that has read the records of each meter at the seconds 1 and 2.

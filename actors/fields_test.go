@@ -8,8 +8,8 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/fields"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/fields"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func TestTheFieldsOfATopicAreThoseOfItsNewestRecords(t *testing.T) {

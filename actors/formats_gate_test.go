@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/cluster/peers"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func TestNewPayloadFormatsWaitForTheUpgrade(t *testing.T) {

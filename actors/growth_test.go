@@ -15,7 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // grow adds partitions to the source, and waits until the pipeline reads them.

@@ -7,7 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func TestAWindowLongerThanTheRetentionGetsAWarning(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // summingRig has an actor that adds up the values of the device d1.

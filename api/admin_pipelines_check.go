@@ -8,7 +8,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // PipelineCheck says what would happen if a pipeline were applied.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func TestCostlyPipelinesAreRefusedWhenTheyAreSubmitted(t *testing.T) {

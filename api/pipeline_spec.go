@@ -5,10 +5,10 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload/protoschema"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/payload/protoschema"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // PipelineSpec is a pipeline.Definition in requests and answers. Spans are text in Go's

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 func definitionOf(t *testing.T, text string) (pipeline.Definition, error) {

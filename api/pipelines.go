@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows/graph"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/graph"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Pipelines is the stream processor as the admin API needs it.

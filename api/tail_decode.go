@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 // tailDecoder shows the records of a topic as a pipeline with some payload settings reads them.

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 // maxLevels is how deep JSON can be nested for encoding/json, and so for the value with the

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 // Topics reads records for the admin API.

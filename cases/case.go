@@ -10,9 +10,9 @@ import (
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/internal/textfile"
+	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Case is a query or an alarm rule, with records and the rows that it is expected to make of them.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/windows/recordfile"
+	"github.com/gemello/gemello/sql/recordfile"
 )
 
 // Bounds of how hard a comparison looks for rows that are nearly equal.

@@ -1,7 +1,7 @@
 package cases
 
 import (
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // Finding is one thing that keeps a query from running.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 func TestEachErrorOfAQueryIsAFinding(t *testing.T) {

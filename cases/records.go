@@ -9,7 +9,7 @@ import (
 
 	"github.com/gemello/gemello/internal/csvrows"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/windows/recordfile"
+	"github.com/gemello/gemello/sql/recordfile"
 )
 
 // maxFile bounds a file of records or rows.

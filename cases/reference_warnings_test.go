@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // joinCase joins one record with the reference f, and expects some rows.

@@ -10,9 +10,9 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/internal/csvrows"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/recordfile"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/recordfile"
 )
 
 // Reference is reference data that the query may join.

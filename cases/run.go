@@ -13,8 +13,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql/udf"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/udf"
 )
 
 // Outcome is what came of a case.

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/windows/actor"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/actor"
 )
 
 // finalState takes the place of an output's name in a Difference. No topic has a name with a space.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // testConfig is the file that azure-streamanalytics-cicd and the extension for Visual Studio

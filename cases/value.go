@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gemello/gemello/sql/recordfile"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/recordfile"
 )
 
 // canon writes values so that equal ones are equal texts: members in the order of their

@@ -17,7 +17,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/internal/yamlerror"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Bounds of what a file may make of itself by repeating parts.

@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/gemello/gemello/windows/recordfile"
+	"github.com/gemello/gemello/sql/recordfile"
 )
 
 // inputs are records by the name of their source, or those of the only one.

@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
-	sp "github.com/gemello/gemello/windows/payload/sparkplug/sparkplugtest"
+	sp "github.com/gemello/gemello/sql/payload/sparkplug/sparkplugtest"
 )
 
 func TestSparkplugNamesSurviveALostStoreAndAnEdit(t *testing.T) {

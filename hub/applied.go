@@ -23,7 +23,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/internal/wholefile"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // appliedFile says which sections of its configuration a node has applied last.

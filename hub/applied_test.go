@@ -12,8 +12,8 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // shownBy returns the pipelines and routes of a node in short.

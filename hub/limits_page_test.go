@@ -15,8 +15,8 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 func TestThePageOfLimitsSaysWhatHolds(t *testing.T) {

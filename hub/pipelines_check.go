@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func (p pipelinesAdapter) Check(ctx context.Context, d pipeline.Definition) (api.PipelineCheck, error) {

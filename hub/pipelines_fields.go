@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 func (p pipelinesAdapter) Fields(ctx context.Context, source string, format pipeline.Payload, senders func(string, time.Time) bool) (api.SourceFields, error) {

@@ -12,8 +12,8 @@ import (
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/recordfile"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/recordfile"
 )
 
 // maxShownReference bounds the bytes of the rows in one answer.

@@ -7,7 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows/actor"
+	"github.com/gemello/gemello/sql/actor"
 )
 
 // actorStatesAdapter implements api.ActorStates.

@@ -13,8 +13,8 @@ import (
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/hub/groups"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // tagReaders returns the readers of tags that belong to no feature.

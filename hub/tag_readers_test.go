@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func TestTheEarlierRunsOfAPipelineReadTags(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 func TestConditionsSeePayloadAndColumns(t *testing.T) {

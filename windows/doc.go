@@ -1,6 +1,6 @@
 // Package windows implements the event-time part of the stream processor: values, the clock of
 // a partition, window arithmetic, mergeable aggregates, and the operator that closes windows as
-// the watermark advances. Package windows/sql compiles queries into plans for this package.
+// the watermark advances. Package sql compiles queries into plans for this package.
 //
 // Main types:
 //

@@ -1,5 +1,5 @@
 // Package actorbackup copies the state of the actors that users write into a backup, and back into a log.
-// Package windows/actor describes that state, and docs/internals/formats/backup.md the entries.
+// Package sql/actor describes that state, and docs/internals/formats/backup.md the entries.
 //
 // A backup calls [Await], takes its copy of the settings, and makes a [Snapshot] of the actors in that
 // copy. A restore shows all entries to a [Plan], creates the plan's topics, and writes the records that the

@@ -12,7 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/actor"
+	"github.com/gemello/gemello/sql/actor"
 )
 
 // Plan turns the entries of a backup into the records of a restored hub's actors.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/backup"
-	"github.com/gemello/gemello/windows/actor"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/actor"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 const testID = "0123456789abcdef"

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // maxAbsentFields bounds the warnings about fields without a value.

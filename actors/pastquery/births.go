@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/payload/sparkplug"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/payload/sparkplug"
 )
 
 // birthIndex has the Sparkplug births in the range of a query. Workers scan the parts in any order, so the

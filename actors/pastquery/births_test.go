@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/history"
-	sp "github.com/gemello/gemello/windows/payload/sparkplug/sparkplugtest"
-	"github.com/gemello/gemello/windows/pipeline"
+	sp "github.com/gemello/gemello/sql/payload/sparkplug/sparkplugtest"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func sparkplugMessage(device string, seconds int64, messageType string, body []byte) history.Row {

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // narrowFilter is Query.filter without the times that WHERE rejects anyway, so that a condition on the time

@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // randomMessages returns messages in the order of their arrival, some with equal times. Their event times

@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowstore"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // maxRow limits the JSON of a row together with its sort key. SELECT * of the largest payload fits.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // everydaySeeds returns valid queries, and a few messages for them.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // runEveryday runs a query in gemello's dialect over the readings of three devices, and the twins of four. It is

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // filter returns the rows and columns of a source that the query needs.

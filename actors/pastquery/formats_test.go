@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func TestAQueryReadsPayloadsInItsFormat(t *testing.T) {

@@ -1,9 +1,9 @@
 package pastquery
 
 import (
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/keyed"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // A window with HOLD needs the readings that are still valid when the range begins. So the leaves

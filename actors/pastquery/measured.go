@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // With Options.Measured, $time takes the place of the arrival time: it selects the events of the range, is

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // shortRange is the longest range for which a memo is not worth its additional snapshots.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/hopping"
 	"github.com/gemello/gemello/windows/keyed"
 	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/gemello/gemello/actors/pastquery/vectors"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // pageReader is what a worker has for the files of one source that have columns for fields. It takes each

@@ -17,9 +17,9 @@ import (
 	"github.com/gemello/gemello/internal/pgserver"
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/civil"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // fleetNow is ten days after the clocks of Europe went forward.

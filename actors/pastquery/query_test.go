@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 func readings() []history.Row {

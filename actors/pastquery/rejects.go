@@ -2,8 +2,8 @@ package pastquery
 
 import (
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // rejects has the records, rows and values that a query did not use as they were sent.

@@ -13,10 +13,10 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/rowstore"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // run is one execution of a query.

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/relation"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/relation"
 	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // stageInput is what the query of a stage reads besides its sources.

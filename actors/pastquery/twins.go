@@ -8,8 +8,8 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // twinCache keeps the twin columns of senders for all workers of a query. When it is full, it keeps what it

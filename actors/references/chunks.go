@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // format is the version of the stored values.

@@ -1,6 +1,6 @@
 package references
 
-import "github.com/gemello/gemello/windows/recordfile"
+import "github.com/gemello/gemello/sql/recordfile"
 
 // typeSample bounds the bytes that HasFormerTypes examines, because the status of a pipeline waits for it.
 const typeSample = 1 << 20

@@ -3,7 +3,7 @@ package references
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 type metrics struct {

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // origin is a topic, and the registry with the schemas of its records, if there is one.

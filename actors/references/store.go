@@ -18,9 +18,9 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Keys of the settings. A reference is named by its [pipeline.ReferenceKey].

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/gemello/gemello/persistence/schemas"
-	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 // Keys of the settings. The key of a registry is keyPrefix and a hash of its URL. The keys of the registry's

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // PipelineCourse is followed by the name of a pipeline that was started in the past, edited or

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Rules names the version of the rules that all cores of pipelines are to follow. The version

@@ -9,8 +9,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/wire"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql/graph"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/graph"
 	"github.com/gemello/gemello/windows/remark"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // correctKeys sets the key of a reader to none if its writer spreads the rows of one key over the

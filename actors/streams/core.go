@@ -15,9 +15,9 @@ import (
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // pipelinesCore makes a [pipelines.Core] a [host.Core].

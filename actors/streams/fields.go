@@ -15,9 +15,9 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/fields"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/fields"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Limits of the records that are read to find the fields of a source. The partitions that have

@@ -5,8 +5,8 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/fanout"
-	"github.com/gemello/gemello/windows/graph"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/graph"
 )
 
 // Graph returns the stages of a pipeline, with their figures added up over the partitions of all

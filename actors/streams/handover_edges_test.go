@@ -3,8 +3,8 @@ package streams
 import (
 	"testing"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 func TestEditsAndBackfillsOnTheEdgeOfAWindow(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // partialRows returns [settings.Run.Partial] for queries that lack some records. No such record is later

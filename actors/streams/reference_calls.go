@@ -8,8 +8,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/references"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // ReferenceStatus is a reference of a pipeline with its stored data.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // newerRules lists what the newest rules would change in a pipeline's query, decoder and reference data.

@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 func TestNewerRulesNameAReferenceWhoseTypesWouldChange(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"github.com/gemello/gemello/actors/references"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // ConfigurationActor is the actor of the changes that a node makes from its configuration.

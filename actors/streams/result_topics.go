@@ -1,6 +1,6 @@
 package streams
 
-import "github.com/gemello/gemello/windows/sql"
+import "github.com/gemello/gemello/sql"
 
 // ResultTopics returns the topics that pipelines write to. A topic can appear more than once.
 func (rn *Runner) ResultTopics() []string {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // retentionWarnings returns a warning for each source whose retention is shorter than the windows over it.

@@ -21,8 +21,8 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql/udf"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/udf"
 )
 
 // Options configure a Runner. All but Delay and Registerer are required.

@@ -7,8 +7,8 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Every source partition sends its watermarks to every shuffle partition of a pipeline. If a pipeline

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // StateAccess has the facts that decide who may read the state of a pipeline's actors.

@@ -10,10 +10,10 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/fanout"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Status is a pipeline with its state in all processes.

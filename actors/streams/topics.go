@@ -12,9 +12,9 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // pipelineTopics are the topics of a pipeline's queries. several says why their sources can

@@ -6,10 +6,10 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/fields"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/fields"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // logWarnings logs the warnings about the definition of each pipeline once: when this node first

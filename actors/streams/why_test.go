@@ -3,7 +3,7 @@ package streams
 import (
 	"testing"
 
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 func TestTheRowKeyTellsThePartitionOfItsGroup(t *testing.T) {

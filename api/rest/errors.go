@@ -16,8 +16,8 @@ import (
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/internal/outage"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Failure is one row of the table of errors (azure-iot-wire 12).

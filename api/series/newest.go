@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // Row is one row for a table.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 func TestQueriesCompileWithTheColumnsOfThePeer(t *testing.T) {

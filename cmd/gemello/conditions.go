@@ -12,8 +12,8 @@ import (
 	"github.com/gemello/gemello/api/conditions"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/fields"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/fields"
 )
 
 // givenCondition is a condition from the command line.

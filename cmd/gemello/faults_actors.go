@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/actor"
+	"github.com/gemello/gemello/sql/actor"
 )
 
 // faultActorState is the fault that gemello verify --actors must detect: the state of actors is only in memory.

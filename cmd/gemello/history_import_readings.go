@@ -19,8 +19,8 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/importfile"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 const (

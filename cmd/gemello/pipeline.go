@@ -19,7 +19,7 @@ import (
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func newPipelineCmd(a *app) *cobra.Command {

@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/cases"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/wholefile"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func newPipelineTestCmd(a *app) *cobra.Command {

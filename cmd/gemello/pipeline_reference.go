@@ -18,8 +18,8 @@ import (
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/recordfile"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/recordfile"
 )
 
 func newPipelineReferenceCmd(a *app) *cobra.Command {

@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func newPipelineTryCmd(a *app) *cobra.Command {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/gemello/gemello/features/schemaregistry"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 const schemaRegistriesPath = "/schema-registries"

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // addPayloadFlags declares the flags that say how a query reads payloads. They are those of a pipeline,

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gemello/gemello/features/schemaregistry"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // addTailPayloadFlags declares the flags that say how tail decodes the records. The returned function

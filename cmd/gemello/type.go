@@ -17,7 +17,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func newTypeCmd(a *app) *cobra.Command {

@@ -11,8 +11,8 @@ import (
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/edge/forward"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // pipelineName returns the name of a module's pipeline. Module names may be longer than pipeline names.

@@ -21,8 +21,8 @@ import (
 	"github.com/gemello/gemello/edge/agent/driver"
 	"github.com/gemello/gemello/edge/inputs"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Options configure a Driver.

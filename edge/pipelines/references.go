@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/device/manifest"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/recordfile"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/recordfile"
 )
 
 // CheckBudget implements agent.Budgeted. The reference data of all modules may take a third of the

@@ -12,8 +12,8 @@ import (
 
 	"github.com/gemello/gemello/device/manifest"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // settings are those of a pipeline module.

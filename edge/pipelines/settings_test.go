@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/device/manifest"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 var (

@@ -23,7 +23,7 @@ import (
 	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // logClock returns the clock that stamps messages, which is the clock of a rule's times.

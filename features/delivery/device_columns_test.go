@@ -7,7 +7,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 func TestAColumnThatCopiesAFieldHasTheTypeOfThatField(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sinks/definition"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // revisionAdvice returns what the user must know if a query with GRACE writes the sink's topic, or

@@ -12,6 +12,6 @@
 // routes, and package advice has their warnings. Packages dtdl and suggest write first drafts of types.
 //
 // The feature has these parts elsewhere: the format of readings (device.Readings), the hook of the registry
-// (registry.Drivers), the column $time (package windows/sql), and the commands "gemello type" and
+// (registry.Drivers), the column $time (package sql), and the commands "gemello type" and
 // "gemello device set".
 package devicetypes

@@ -23,7 +23,7 @@ import (
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // The gate keeps readings out of the log while a node would replay their records without them.

@@ -2,5 +2,5 @@
 // gate for Avro, schema registries and Kafka sinks.
 //
 // The registries are stored by actors/schemastore, and persistence/schemas is their client. Package
-// windows/payload decodes the records, and sinks/kafka writes records with schemas.
+// sql/payload decodes the records, and sinks/kafka writes records with schemas.
 package schemaregistry

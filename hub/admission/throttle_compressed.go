@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 // compressedLimit bounds the values that each device sends in compressed messages.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/sinks/definition"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Config is the effective configuration of a node. The yaml names are the keys

@@ -10,8 +10,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/windows/payload/protoschema"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/payload/protoschema"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // decodeFunctions reads the functions of a pipeline. Each value of the mapping is the name of a

@@ -14,8 +14,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/spelling"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // Key is one setting: a leaf of Config, addressable in one Config value.

@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // ValidatePipelines checks all but the queries, which a node compiles.

@@ -9,8 +9,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/recordfile"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/recordfile"
 )
 
 // decodeReferences reads the references of a pipeline, with the rows of their files. The names of

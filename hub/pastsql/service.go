@@ -8,9 +8,9 @@ import (
 	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Twins is the name of the source that has one record for each device, whatever the time range is. The

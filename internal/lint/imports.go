@@ -22,23 +22,23 @@ type direction struct {
 var directions = []direction{
 	{from: []string{"device"}, not: []string{"..."}, but: []string{"internal/jsonscan", "internal/mqtttopic"},
 		why: "it is at the bottom, so that everything may build on it"},
-	{from: []string{"internal/jsonscan", "internal/mqtttopic", "internal/rowtable", "windows", "windows/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
+	{from: []string{"internal/jsonscan", "internal/mqtttopic", "internal/rowtable", "windows", "sql/graph", "internal/duration", "internal/invariants", "persistence", "persistence/pace", "persistence/syncwait"}, not: []string{"..."},
 		why: "it is at the bottom, so that everything may build on it"},
 	{from: []string{"console"}, not: []string{"..."}, but: []string{"internal/share", "internal/turns"},
 		why: "it serves pages, which reach the hub only through the admin API"},
-	{from: []string{"windows/sql"}, not: []string{"..."}, but: []string{"windows", "windows/civil", "windows/geo", "windows/graph", "windows/remark", "windows/timezone", "internal/jsonscan", "internal/regexcost", "internal/spelling"},
+	{from: []string{"sql"}, not: []string{"..."}, but: []string{"windows", "sql/civil", "sql/geo", "sql/graph", "windows/remark", "windows/timezone", "internal/jsonscan", "internal/regexcost", "internal/spelling"},
 		why: "text to plan is a pure function"},
 	{from: []string{"windows/rowstore"}, not: []string{"..."}, but: []string{"windows", "windows/stage"},
 		why: "every stream operator builds on it"},
-	{from: []string{"windows/fields"}, not: []string{"..."}, but: []string{"windows/...", "device", "internal/spelling"},
+	{from: []string{"sql/fields"}, not: []string{"..."}, but: []string{"windows/...", "sql/...", "device", "internal/spelling"},
 		why: "it compares a script with payloads, and its caller reads those from the log"},
-	{from: []string{"windows/payload"}, not: []string{"..."}, but: []string{"windows/...", "device", "internal/csvrows"},
+	{from: []string{"sql/payload"}, not: []string{"..."}, but: []string{"windows/...", "sql/...", "device", "internal/csvrows"},
 		why: "decoding is a pure function of a payload and its format"},
-	{from: []string{"windows/udf"}, not: []string{"..."}, but: []string{"windows", "windows/sql"},
+	{from: []string{"sql/udf"}, not: []string{"..."}, but: []string{"windows", "sql"},
 		why: "it runs one call, and knows neither pipelines nor where their records come from"},
-	{from: []string{"actors/partition/..."}, not: []string{"windows/udf"},
+	{from: []string{"actors/partition/..."}, not: []string{"sql/udf"},
 		why: "the engine has a clock, so a core gets it as an option"},
-	{from: []string{"windows/pipeline"}, not: []string{"..."}, but: []string{"windows", "internal/duration", "internal/jsonscan"},
+	{from: []string{"sql/pipeline"}, not: []string{"..."}, but: []string{"windows", "internal/duration", "internal/jsonscan"},
 		why: "the configuration, the API and the core share it"},
 	{from: []string{"device/query", "device/latest"}, not: []string{"..."}, but: []string{"device", "device/latest", "internal/jsonscan"},
 		why: "a condition is a pure function of what it is asked of"},
@@ -46,9 +46,9 @@ var directions = []direction{
 		why: "the devices core, the settings and the protocols share it"},
 	{from: []string{"device/credential"}, not: []string{"ingest/...", "api/...", "persistence/...", "actors/...", "cluster/..."},
 		why: "verification is pure; who asks and where keys are kept is another's"},
-	{from: []string{"persistence/eventlog"}, not: []string{"actors/...", "windows/...", "ingest/...", "cluster/...", "api/...", "persistence/store"},
+	{from: []string{"persistence/eventlog"}, not: []string{"actors/...", "windows/...", "sql/...", "ingest/...", "cluster/...", "api/...", "persistence/store"},
 		why: "the log knows records, not what they mean"},
-	{from: []string{"persistence/logserver/..."}, not: []string{"actors/...", "windows/...", "ingest/...", "cluster/...", "api/...", "persistence/store", "persistence/eventlog"},
+	{from: []string{"persistence/logserver/..."}, not: []string{"actors/...", "windows/...", "sql/...", "ingest/...", "cluster/...", "api/...", "persistence/store", "persistence/eventlog"},
 		why: "the log is a server like Kafka and knows nothing of its clients"},
 	{from: []string{"persistence/store"}, not: []string{"persistence/eventlog", "persistence/logserver/...", "actors/...", "cluster/...", "ingest/...", "api/..."},
 		why: "the store never reads the log: its owner tells it what was applied"},
@@ -130,7 +130,7 @@ var libraries = []library{
 		why: "Kafka's error codes are given a meaning in persistence"},
 	{prefix: "github.com/twmb/franz-go/pkg/sr", by: []string{"persistence/schemas/..."},
 		why: "one package decides where a registry's credentials go, and which answers are verdicts"},
-	{prefix: "github.com/twmb/avro", by: []string{"windows/payload", "sinks/kafka", "bench/..."}, tests: []string{"..."},
+	{prefix: "github.com/twmb/avro", by: []string{"sql/payload", "sinks/kafka", "bench/..."}, tests: []string{"..."},
 		why: "other packages see Avro as JSON"},
 	{prefix: "github.com/twmb/franz-go", by: []string{"persistence/eventlog", "bench/..."}, tests: []string{"persistence/...", "bench/...", "cmd/...", "hub", "features", "sinks", "verify", "verify/torture", "test/conformance", "test/monitoring"},
 		why: "fencing and transactions are safe only behind one contract"},
@@ -138,9 +138,9 @@ var libraries = []library{
 		why: "outside persistence, only tests need another file system"},
 	{prefix: "github.com/cockroachdb/pebble", by: []string{"persistence/..."}, tests: []string{"persistence/..."},
 		why: "the engine can be replaced in one place"},
-	{prefix: "github.com/fxamacker/cbor", by: []string{"actors/wire"}, tests: []string{"windows/payload"},
+	{prefix: "github.com/fxamacker/cbor", by: []string{"actors/wire"}, tests: []string{"sql/payload"},
 		why: "what processes tell each other is written and read in one place"},
-	{prefix: "github.com/bufbuild/protocompile", by: []string{"windows/payload/protoschema"},
+	{prefix: "github.com/bufbuild/protocompile", by: []string{"sql/payload/protoschema"},
 		why: "it can read any file that a .proto file imports, so one package decides what it gets"},
 	{prefix: "github.com/hashicorp/memberlist", by: []string{"cluster/peers"}, tests: []string{"cluster/peers"},
 		why: "only one package knows members"},
@@ -170,11 +170,11 @@ var libraries = []library{
 		why: "one package decides which tokens of an identity provider are valid"},
 	{prefix: "golang.org/x/oauth2", by: []string{"features/sso/provider"},
 		why: "one package sends the client secret, with timeouts and size limits"},
-	{prefix: "github.com/paulmach/orb", by: []string{"windows/geo"}, tests: []string{"windows/geo"},
+	{prefix: "github.com/paulmach/orb", by: []string{"sql/geo"}, tests: []string{"sql/geo"},
 		why: "queries see shapes and their relations, not the library's types"},
 	{prefix: "github.com/jackc/pgx", by: []string{"sinks/postgres", "internal/pgserver", "features/postgres/...", "test/sdk/sqltools/pgx"}, tests: []string{"sinks/postgres", "features", "features/postgres/..."},
 		why: "only the PostgreSQL sink, listeners.postgres and their tests speak that protocol"},
-	{prefix: "modernc.org/", by: []string{"windows/udf"},
+	{prefix: "modernc.org/", by: []string{"sql/udf"},
 		why: "the JavaScript interpreter needs unsafe memory and is slow to compile, so it stays behind sql.Functions"},
 	{prefix: "github.com/spf13", by: []string{"cmd/..."}, tests: []string{"cmd/..."}, why: "flags are read in cmd and handed on as Options"},
 	{prefix: "github.com/oklog/run", by: []string{"hub", "cmd/..."}, tests: []string{"cmd/..."}, why: "only a node and its command compose goroutines by it"},
@@ -183,14 +183,14 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"internal/jsonscan", "internal/rowtable", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "windows/sql", "windows/civil", "windows/relation", "windows/timezone", "windows/fields", "windows/payload", "windows/payload/protoschema", "windows/payload/sparkplug", "actors/partition/births", "windows/pipeline", "windows/actor", "windows/join", "windows/analytic", "windows/pattern", "windows/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay"}
+var pure = []string{"internal/jsonscan", "internal/rowtable", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "sql", "sql/civil", "sql/relation", "windows/timezone", "sql/fields", "sql/payload", "sql/payload/protoschema", "sql/payload/sparkplug", "actors/partition/births", "sql/pipeline", "sql/actor", "sql/join", "sql/analytic", "sql/pattern", "sql/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay"}
 
 // readsFormat reports whether an import is the only kind of library that a pure package may use: the
 // payload decoders need Protobuf's wire format and the compiler of .proto files, and the parser of Avro's
 // schemas with the codecs of its container files.
 func readsFormat(pkg, target string) bool {
 	allowed := []string{"google.golang.org/protobuf/", "github.com/bufbuild/protocompile", "github.com/twmb/avro", "github.com/klauspost/compress/"}
-	return matchesAny([]string{"windows/payload/..."}, pkg) &&
+	return matchesAny([]string{"sql/payload/..."}, pkg) &&
 		slices.ContainsFunc(allowed, func(prefix string) bool { return strings.HasPrefix(target, prefix) })
 }
 

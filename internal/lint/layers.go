@@ -17,7 +17,8 @@ var layers = [][]string{
 	{"hub"},
 	{"actors", "api"},
 	{"sinks"},
-	{"cluster", "ingest", "persistence", "windows"},
+	{"ingest", "sql"},
+	{"cluster", "persistence", "windows"},
 	{"device", "users", "console", "docs"},
 	{"internal"},
 }

@@ -106,7 +106,7 @@ var concurrentImports = []string{"sync", "context", "net/http"}
 // The tests of the pipelines core call it from one goroutine, and would take a quarter of an hour
 // under the race detector. The package itself runs under the detector, as do all packages whose
 // code imports it.
-const selfContained = module + "/windows/udf"
+const selfContained = module + "/sql/udf"
 
 // withGoroutines returns the import paths of the packages that have goroutines: a package
 // or its tests start one, import one of concurrentImports, or import a package of the list

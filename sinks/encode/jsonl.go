@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // jsonLines writes each row as a JSON object on a line of its own.

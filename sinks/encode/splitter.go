@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // A Splitter turns records into rows. The zero Splitter is ready to use, by one goroutine.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // ErrColumns means that a row has a value which the columns of the file cannot hold.

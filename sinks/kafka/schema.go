@@ -12,7 +12,7 @@ import (
 
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // maxNameBytes limits the name of a column that the data adds, because the hub's settings store the name.

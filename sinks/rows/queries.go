@@ -3,8 +3,8 @@ package rows
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // OfQueries returns the columns of a topic that the queries write to, in the order of their

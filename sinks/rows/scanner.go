@@ -3,7 +3,7 @@ package rows
 import (
 	"fmt"
 
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // Member is one member of a row.

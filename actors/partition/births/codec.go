@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/windows/payload/sparkplug"
+	"github.com/gemello/gemello/sql/payload/sparkplug"
 )
 
 // docs/internals/formats/sparkplug-births.md describes the records.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/windows/payload/sparkplug"
+	"github.com/gemello/gemello/sql/payload/sparkplug"
 )
 
 // Limits are bytes of memory. Each limit applies once to the current births, and once more to the replaced

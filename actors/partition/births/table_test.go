@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/windows/payload/sparkplug"
-	sp "github.com/gemello/gemello/windows/payload/sparkplug/sparkplugtest"
+	"github.com/gemello/gemello/sql/payload/sparkplug"
+	sp "github.com/gemello/gemello/sql/payload/sparkplug/sparkplugtest"
 )
 
 // topic is a compacted topic.

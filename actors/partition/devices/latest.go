@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/payload"
 )
 
 // nameLatest is the named value that holds the partition's latestSwitch. It is absent in period 0.

@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/actor"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/actor"
-	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
 

@@ -8,10 +8,10 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/actor"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/actor"
 	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	spec "github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	spec "github.com/gemello/gemello/windows/pipeline"
 )
 
 // modelActor is the actor of one key in the model.

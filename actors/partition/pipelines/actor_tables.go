@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/actor"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/actor"
-	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
 
-// ActorOptions are needed only for pipelines with actors. Package windows/actor describes the design.
+// ActorOptions are needed only for pipelines with actors. Package sql/actor describes the design.
 type ActorOptions struct {
 	// TopicPrefix and the ID of an actor's state make the name of its topic. Without a prefix, as in a
 	// dry run, the state is only in memory.

@@ -10,9 +10,9 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql/actor"
+	spec "github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/actor"
-	spec "github.com/gemello/gemello/windows/pipeline"
 )
 
 // stateTopic has the state of the rig's only actor.

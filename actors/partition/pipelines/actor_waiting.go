@@ -1,8 +1,8 @@
 package pipelines
 
 import (
+	"github.com/gemello/gemello/sql/actor"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/actor"
 )
 
 // ActorStages returns the stages of a pipeline's actors, in all of its runs.

@@ -1,8 +1,8 @@
 package pipelines
 
 import (
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // SourceReader is the part of a query that reads a source, and gives the records their times.

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // applied holds back the effects of an event while APPLY makes rows of it.

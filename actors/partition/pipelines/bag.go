@@ -5,9 +5,9 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // propertyOf finds an application property of a message: of devices in the bag, else among the

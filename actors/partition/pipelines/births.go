@@ -9,8 +9,8 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/births"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows/payload/sparkplug"
-	spec "github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/payload/sparkplug"
+	spec "github.com/gemello/gemello/sql/pipeline"
 )
 
 // BirthStore says where a core keeps Sparkplug births. With the zero value, they are only in memory.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
+	sp "github.com/gemello/gemello/sql/payload/sparkplug/sparkplugtest"
+	spec "github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	sp "github.com/gemello/gemello/windows/payload/sparkplug/sparkplugtest"
-	spec "github.com/gemello/gemello/windows/pipeline"
 )
 
 // birthRig is a rig with a topic of births.

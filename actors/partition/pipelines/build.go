@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // newPipelines builds the pipelines of a definition that read this core's source, without

@@ -3,8 +3,8 @@ package pipelines
 import (
 	"fmt"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // burst is what the windows of a pipeline have given in one step of the watermark.

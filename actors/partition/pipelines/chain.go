@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Guidance is what a core is told about one query in a chain of pipelines. In a chain, a reader takes

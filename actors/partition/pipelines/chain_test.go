@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 func chainRig(t *testing.T, g *Guidance, query string) *rig {

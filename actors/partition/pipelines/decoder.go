@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/windows/payload"
-	spec "github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
+	spec "github.com/gemello/gemello/sql/pipeline"
 )
 
 // formatKey is equal for the definitions that can share a format. A JavaScript decoder is never

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/sql"
+	spec "github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	spec "github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // unluckyDecoder decodes a payload's first byte as v, and runs away for 13.

@@ -1,6 +1,6 @@
 package pipelines
 
-import spec "github.com/gemello/gemello/windows/pipeline"
+import spec "github.com/gemello/gemello/sql/pipeline"
 
 // Definition is what a user applies.
 type Definition = spec.Definition

@@ -18,7 +18,7 @@
 //   - A lane holds a pipeline that is behind the others, because it was started in the past, was
 //     suspended or was edited. A [Duty] says which rows each run of an edited pipeline writes.
 //   - An [ActorTable] has the state of an actor that a user has written. It is the only state that does not
-//     follow from the records and the journal: see package windows/actor.
+//     follow from the records and the journal: see package sql/actor.
 //   - In a chain, a pipeline follows the progress of the pipeline whose rows it reads: see [Guidance].
 //   - A [Barrier] is the position from which the core uses a newer version of the rules that
 //     turn records into rows.

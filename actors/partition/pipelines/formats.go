@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/windows/payload"
-	spec "github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/payload"
+	spec "github.com/gemello/gemello/sql/pipeline"
 )
 
 // format is the way in which some of a core's pipelines read payloads.

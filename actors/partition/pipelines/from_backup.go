@@ -1,8 +1,8 @@
 package pipelines
 
 import (
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Restored says what a run had done on one partition when its hub was backed up. The restored run reads

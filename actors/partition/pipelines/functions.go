@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // FunctionEngine runs user functions: see package udf. A limit of 0 means no time limit.

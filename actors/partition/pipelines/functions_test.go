@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	spec "github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	spec "github.com/gemello/gemello/windows/pipeline"
 )
 
 var sceneFunctions = spec.FunctionsOf(map[string]string{

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
+	spec "github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	spec "github.com/gemello/gemello/windows/pipeline"
 )
 
 // lane holds the pipelines of one run while they are behind their core. One mechanism serves three

@@ -3,8 +3,8 @@ package pipelines
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // slight reports whether the time policies have moved a record by less than a second, from event to ts.

@@ -3,8 +3,8 @@ package pipelines
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/graph"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/graph"
 )
 
 // meter turns the counts of a node into rates for the pipeline's graph. It is no state of the core:

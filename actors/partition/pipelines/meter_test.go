@@ -7,9 +7,9 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/graph"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/graph"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // measured returns the graph of a query with the figures of some cores.

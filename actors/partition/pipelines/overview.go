@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // PartitionTime is what the core of one partition of a source says of a pipeline.

@@ -2,9 +2,9 @@ package pipelines
 
 import (
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // A record is one event, or several: an array of objects, an object a line, or lines of CSV.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/windows/payload"
-	spec "github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/payload"
+	spec "github.com/gemello/gemello/sql/pipeline"
 )
 
 const noPayload = "the record has no payload"

@@ -2,8 +2,8 @@ package pipelines
 
 import (
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/sql"
+	spec "github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	spec "github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // How the new run of an edit joins old input with the reference data of that time.

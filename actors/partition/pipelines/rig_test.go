@@ -8,8 +8,8 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
+	"github.com/gemello/gemello/sql/udf"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/udf"
 )
 
 // rig runs a Pipelines core as its host does: commits, flushes at barriers,

@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // project emits the row of a query without windows. Within APPLY it returns sql.ErrTooMuch for a

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
 	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // newLegacyRig returns a rig of a hub that has not raised its rules yet.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows/remark"
 )
 

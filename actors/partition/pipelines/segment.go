@@ -3,8 +3,8 @@ package pipelines
 import (
 	"fmt"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // A segment is a part of a query's tree that one core runs. The tree is cut wherever partial

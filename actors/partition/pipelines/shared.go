@@ -4,9 +4,9 @@ import (
 	"math"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // shared are pipelines that have one timeline, so that a record need not visit each of them.

@@ -3,15 +3,15 @@ package pipelines
 import (
 	"fmt"
 
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/actor"
+	"github.com/gemello/gemello/sql/analytic"
+	"github.com/gemello/gemello/sql/join"
+	"github.com/gemello/gemello/sql/pattern"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/actor"
-	"github.com/gemello/gemello/windows/analytic"
 	"github.com/gemello/gemello/windows/hopping"
-	"github.com/gemello/gemello/windows/join"
 	"github.com/gemello/gemello/windows/keyed"
-	"github.com/gemello/gemello/windows/pattern"
 	"github.com/gemello/gemello/windows/rowstore"
-	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/internal/topicname"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // CheckTopicNames refuses the inputs and outputs of a definition's queries that are not valid

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	spec "github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	spec "github.com/gemello/gemello/sql/pipeline"
 )
 
 // Warnings returns the warnings that follow from a definition and its compiled queries alone,

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	spec "github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	spec "github.com/gemello/gemello/windows/pipeline"
 )
 
 func TestTimePoliciesWithoutTimestampByAreReported(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
 

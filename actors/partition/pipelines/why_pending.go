@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/stage"
 )
 

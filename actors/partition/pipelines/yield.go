@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // yield is what one record has made a pipeline give so far.

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/actor"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/actor"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // LogLine is what an actor has printed with console.log.

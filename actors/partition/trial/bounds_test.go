@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/partition/trial"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 func boundedOptions(query string, records int, payload func(i int) string) trial.Options {

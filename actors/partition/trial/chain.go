@@ -2,8 +2,8 @@ package trial
 
 import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Chain says that a source holds the rows of another pipeline. The rows keep their times in whatever

@@ -13,7 +13,7 @@ import (
 // Each example of the dialect that runs gives the same rows from one partition and from three,
 // and all of its rows can be explained.
 func TestExamplesFromSeveralPartitions(t *testing.T) {
-	text, err := os.ReadFile("../../../windows/sql/testdata/examples.sql")
+	text, err := os.ReadFile("../../../sql/testdata/examples.sql")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // sideCalls runs user functions outside the cores, where a trial finds out the event time of a

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 func referencePage(t *testing.T, name string) string {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 const patternRecords = `{"k":"a","t":"2026-01-01T00:00:01Z","v":"off","up":false}

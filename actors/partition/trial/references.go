@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // tables are the reference data of a trial by key. Each reference has one version, whose ID is 1.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows/remark"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Result is what a pipeline made of its records.

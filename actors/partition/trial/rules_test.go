@@ -9,8 +9,8 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // rowsUnder runs a query under a version of the rules, and returns its rows in sorted order. Each

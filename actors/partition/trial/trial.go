@@ -11,9 +11,9 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
+	"github.com/gemello/gemello/sql/actor"
+	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/actor"
-	"github.com/gemello/gemello/windows/payload"
 )
 
 // Records without a time arrive Step after one another, the first one Step after Start. They

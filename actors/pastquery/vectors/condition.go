@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // condition evaluates a [sql.Test].

@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // interval is a [sql.Range] as the first and last float, and the first and last integer, that lie in the

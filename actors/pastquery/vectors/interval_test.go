@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 func TestAnIntervalHasTheValuesOfItsRange(t *testing.T) {

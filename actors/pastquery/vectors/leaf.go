@@ -2,8 +2,8 @@ package vectors
 
 import (
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Groups holds the aggregates of a leaf.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // wholeNumbers is a page with one row. Its columns are an integer that no float has, and the number 21.

@@ -9,8 +9,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Compiled has the compiled expressions of a rule. It is immutable.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
-	"github.com/gemello/gemello/windows/fields"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/fields"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func TestCheckGivesEachDefaultOneSpelling(t *testing.T) {

@@ -7,6 +7,6 @@
 //     (package features/alarms/tracker) what each rule sees in them. It also evaluates rules when a
 //     twin changes, and fills in the last values of the fields that a message lacks.
 //
-// The expressions mean what they mean in a pipeline (package windows/sql). The package is pure: it
+// The expressions mean what they mean in a pipeline (package sql). The package is pure: it
 // reads no clock, starts no goroutine and does no I/O.
 package conditions

@@ -3,7 +3,7 @@ package conditions
 import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows/payload"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 // describe fills in the built-in columns of the current record.

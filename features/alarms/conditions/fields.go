@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Field is a field of the payload that the conditions of a rule read.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/fields"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/fields"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // oddName matches names that devices use and that need brackets: DS18B20-1, pm2.5 and Battery Level.

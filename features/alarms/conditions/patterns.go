@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device/alarm"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // maxPatternBytes limits the [PatternBytes] of one rule. It allows about 8,000 characters of patterns.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/tracker"
+	"github.com/gemello/gemello/sql/fields"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/fields"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 func TestEachRuleSeesOnlyTheLastValuesThatAreYoungEnoughForIt(t *testing.T) {

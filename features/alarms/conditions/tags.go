@@ -4,8 +4,8 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Tags compiles a stored rule, and returns the tags that the rule reads.

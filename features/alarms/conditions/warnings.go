@@ -7,9 +7,9 @@ import (
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/tracker"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/fields"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/fields"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // maxWarnings limits the warnings about one rule.

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/internal/duration"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/internal/spelling"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // Plan says what the queries of a dashboard use. Its lists are parallel to those of the dashboard.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Query is where a panel gets its data, or a variable its choices. At most one field is set.

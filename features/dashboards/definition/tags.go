@@ -2,7 +2,7 @@ package definition
 
 import (
 	"github.com/gemello/gemello/device/group/protect"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // Tags compiles the queries of a dashboard, and returns the tags that they read.

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Bucket is the name of the built-in variable that has a number of seconds which suits the time range.

@@ -7,8 +7,8 @@ import (
 	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // maxBuckets is the most windows that @bucket gives a range, which is about one for every three pixels.

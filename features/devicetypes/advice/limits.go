@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/features/devicetypes/definition"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // hiddenByLimits returns a warning for each limit of a type that turns values which would raise a rule's

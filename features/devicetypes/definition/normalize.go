@@ -12,8 +12,8 @@ import (
 
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/spelling"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // The limits of a type.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Type is a kind of device.

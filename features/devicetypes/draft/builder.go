@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
 	"github.com/gemello/gemello/internal/printable"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // maxListed limits the names in one note.

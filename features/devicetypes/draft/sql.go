@@ -4,8 +4,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Component is the expression for the Plug and Play component that sent a message.

@@ -9,9 +9,9 @@ import (
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/devicetypes/definition"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/timezone"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // ProblemKind says what a reader could not use.

@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/driver/script"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 var now = time.Date(2026, 10, 25, 12, 0, 0, 0, time.UTC)

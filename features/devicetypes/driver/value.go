@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/features/devicetypes/definition"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // AppendValue converts a value to the type of a field, and appends it as JSON. If the value does not

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/registry"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/driver"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // maxQuickBody is the largest message that a driver reads on a goroutine that serves many connections.

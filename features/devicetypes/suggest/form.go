@@ -11,9 +11,9 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/draft"
 	"github.com/gemello/gemello/features/devicetypes/driver"
+	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/pipeline"
 )
 
 // The limits of the work for one message.

@@ -7,8 +7,8 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/draft"
 	"github.com/gemello/gemello/features/devicetypes/driver"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // maxDepth limits the path of a member. A deeper object stays one value, which no field can hold.

@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/draft"
 	"github.com/gemello/gemello/features/devicetypes/driver"
-	"github.com/gemello/gemello/windows/pipeline"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // The limits of the values that a suggestion looks at.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 const (

@@ -15,8 +15,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 // The limits of the recent messages that a request gets.

@@ -20,8 +20,8 @@ import (
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/internal/yamlerror"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // MaxFile leaves room for comments and indentation.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/driver"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 const thermostat = `name: thermostat

@@ -8,8 +8,8 @@ import (
 
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/hub/pastsql"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
 )
 
 // minChartPoints is the points of the two intervals that even the shortest range may touch.

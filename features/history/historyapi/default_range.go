@@ -6,8 +6,8 @@ import (
 
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // widenRange moves the start of a default range back to the earliest time that the query asks

@@ -3,7 +3,7 @@ package historyapi
 import (
 	"sync"
 
-	"github.com/gemello/gemello/windows/udf"
+	"github.com/gemello/gemello/sql/udf"
 )
 
 // sharedEngine runs the JavaScript decoders of all queries. An engine bounds the memory of its own calls,

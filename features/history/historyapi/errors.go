@@ -16,7 +16,7 @@ import (
 	"github.com/gemello/gemello/persistence/disk"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // explain gives an error of a read the status and the advice that the client needs. ctx is the context

@@ -17,9 +17,9 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/encode"
-	"github.com/gemello/gemello/windows/payload/protoschema"
-	"github.com/gemello/gemello/windows/pipeline"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload/protoschema"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // maxSQLBody has room for the longest query and decoder, even if a client escapes each of their bytes.

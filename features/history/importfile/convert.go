@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // converter turns records into readings.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // The properties with a message's creation time, as in [sql.Envelope.Created].

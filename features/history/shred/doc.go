@@ -9,7 +9,7 @@
 //  3. A [Splitter] gives each row its values and its [Marks].
 //
 // A reader uses a [Layout] to find the column of a member, and the marks of the rows whose columns do not tell
-// that member's value. For all other rows, the column has exactly what package windows/sql would parse. So the
+// that member's value. For all other rows, the column has exactly what package sql would parse. So the
 // choice of columns affects the speed of a query, but never its answer.
 //
 // The package does no I/O. docs/internals/formats/history-files.md describes what is stored.

@@ -6,8 +6,8 @@ import (
 	"unicode"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // SampleRows is how many rows a [Sample] should get.

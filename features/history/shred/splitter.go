@@ -5,9 +5,9 @@ import (
 
 	"github.com/gemello/gemello/features/history/measured"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/payload"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // FuzzSplitter checks that a row's columns have what a query parses, unless the marks say otherwise.

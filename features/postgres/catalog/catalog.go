@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/users"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // ServerVersion is the version of PostgreSQL whose catalog the clients should expect.

@@ -18,9 +18,9 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 var (

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/users"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // maxColumns limits the fields that a table lists, because devices choose the names in their payloads.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // The only schema, and the owner of everything.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Limits of [fields].

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // Column is a column of a [Query].

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/pastquery"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 // The tools themselves run in test/sdk. These queries have the features of the tools' other releases.

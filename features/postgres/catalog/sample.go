@@ -13,7 +13,7 @@ import (
 
 	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // Limits of a sample.

@@ -1,6 +1,6 @@
 package catalog
 
-import "github.com/gemello/gemello/windows/sql"
+import "github.com/gemello/gemello/sql"
 
 // pgType is a type of PostgreSQL.
 type pgType struct {

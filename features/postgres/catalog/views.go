@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // views are the parts of PostgreSQL's catalog that any query can read, with the names of their columns.

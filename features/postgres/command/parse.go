@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/features/postgres/wire"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // Kind is what a statement does.

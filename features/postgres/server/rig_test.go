@@ -26,9 +26,9 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

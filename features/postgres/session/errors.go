@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/internal/outage"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 // explain gives an error its SQLSTATE.

@@ -11,8 +11,8 @@ import (
 	"github.com/gemello/gemello/features/postgres/spool"
 	"github.com/gemello/gemello/features/postgres/values"
 	"github.com/gemello/gemello/features/postgres/wire"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 	"github.com/gemello/gemello/windows/timezone"
 )
 

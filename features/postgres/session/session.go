@@ -21,8 +21,8 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/destination"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/users"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 const (

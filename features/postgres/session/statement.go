@@ -12,7 +12,7 @@ import (
 	"github.com/gemello/gemello/features/postgres/values"
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/windows/sql"
+	"github.com/gemello/gemello/sql"
 )
 
 const (

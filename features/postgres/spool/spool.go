@@ -10,8 +10,8 @@ import (
 
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/destination"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/gemello/gemello/features/postgres/wire"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/civil"
-	"github.com/gemello/gemello/windows/sql"
 )
 
 const (

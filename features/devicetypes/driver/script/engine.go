@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/udf"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/sql"
-	"github.com/gemello/gemello/windows/udf"
 )
 
 // Engine implements [sql.Functions]. It is safe for concurrent use, and takes no memory before its first call.

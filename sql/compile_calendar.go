@@ -1,0 +1,281 @@
+package sql
+
+import (
+	"errors"
+	"math"
+	"strings"
+
+	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/timezone"
+)
+
+// timeCallNames are PostgreSQL's functions of times. All their arguments but the time must be constants.
+var timeCallNames = []string{"DATE_TRUNC", "DATE_BIN", "TIME_BUCKET", "DATE_PART", "TO_CHAR", "TO_TIMESTAMP", intervalFunction}
+
+// timeCallOf returns the method that compiles such a function, or nil.
+func timeCallOf(name string) func(*compiler, *call) (code, error) {
+	switch name {
+	case "DATE_TRUNC", "DATE_BIN", "TIME_BUCKET":
+		return (*compiler).bucketCall
+	case "DATE_PART":
+		return (*compiler).datePartCall
+	case "TO_CHAR":
+		return (*compiler).toChar
+	case "TO_TIMESTAMP":
+		return (*compiler).toTimestamp
+	case intervalFunction:
+		return (*compiler).intervalCall
+	case addInZone:
+		return (*compiler).shiftInZone
+	}
+	return nil
+}
+
+// errNullArgument says that a constant argument is NULL, as a parameter is before it has a value.
+var errNullArgument = errors.New("the argument is NULL")
+
+// orNull turns errNullArgument into the value NULL.
+func orNull(err error) (code, error) {
+	if errors.Is(err, errNullArgument) {
+		return constant(windows.Value{}), nil
+	}
+	return code{}, err
+}
+
+// constantArgument returns the value of an argument that must be a constant.
+func (c *compiler) constantArgument(x *call, i int, expected string) (windows.Value, error) {
+	v, err := c.expr(x.args[i])
+	if err != nil {
+		return windows.Value{}, err
+	}
+	if !v.constant() {
+		return windows.Value{}, errorAt(x.args[i].position(), expected, "argument %d of %s is not a constant", i+1, strings.ToUpper(x.name))
+	}
+	if value := v.value(); !value.IsNull() {
+		return value, nil
+	}
+	return windows.Value{}, errNullArgument
+}
+
+// ofTime compiles a function of the time that is an operand of a call.
+func (c *compiler) ofTime(x *call, operand expr, f func(windows.Tick) windows.Value) (code, error) {
+	t, err := c.dateOperand(operand)
+	if err != nil {
+		return code{}, err
+	}
+	return fold(func(e *Env) windows.Value {
+		v := t.eval(e)
+		switch {
+		case v.IsNull():
+			return v
+		case isNumber(&v):
+			return e.fail(x, v, "expected a datetime, but the value is a number; convert Unix seconds with TO_TIMESTAMP")
+		}
+		t, ok := e.datetime(x, &v)
+		if !ok {
+			return windows.Value{}
+		}
+		if v = f(t); v.Kind() == windows.Datetime && !inRange(v.Datetime()) {
+			return e.overflow()
+		}
+		return v
+	}, t), nil
+}
+
+// bucket is what a call of DATE_TRUNC, DATE_BIN or TIME_BUCKET does to its second argument.
+type bucket struct {
+	civil.Bucket
+	zoneName string
+}
+
+func isBucketCall(x expr) bool {
+	f, ok := x.(*call)
+	return ok && len(f.args) > 1 && (equalNames(f.name, "DATE_TRUNC") || equalNames(f.name, "DATE_BIN") || equalNames(f.name, "TIME_BUCKET"))
+}
+
+func (c *compiler) bucketCall(x *call) (code, error) {
+	b, err := c.bucketOf(x)
+	if err != nil {
+		return orNull(err)
+	}
+	return c.ofTime(x, x.args[1], func(t windows.Tick) windows.Value { return windows.DatetimeOf(b.Start(t)) })
+}
+
+// bucketOf reads the constant arguments of a call. After the time, they are an origin, an offset or a time zone.
+func (c *compiler) bucketOf(x *call) (b bucket, err error) {
+	if err := checkArgs(x, strings.ToUpper(x.name), 2, 4); err != nil {
+		return b, err
+	}
+	if b.Width, err = c.bucketWidth(x); err != nil {
+		return b, err
+	}
+	b.Origin = civil.DefaultOrigin(b.Width)
+	const expected = "a time zone, the time at which a bucket starts, or an interval by which all buckets are shifted"
+	for i := 2; i < len(x.args); i++ {
+		v, err := c.constantArgument(x, i, expected)
+		if err != nil {
+			return b, err
+		}
+		origin, isTime := timeIn(v)
+		zone, isZone := timezone.Find(v.Str())
+		offset, isOffset := constantInterval(x.args[i])
+		switch {
+		case isTime:
+			b.Origin = civil.Local(origin, b.Zone)
+		case isZone:
+			b.Zone, b.zoneName = zone, v.Str()
+		case isOffset:
+			b.Origin, _ = offset.AddTo(b.Origin, nil) // any origin will do
+		case v.Kind() == windows.String:
+			return b, unknownZone(x.args[i], v.Str())
+		default:
+			return b, errorAt(x.args[i].position(), expected, "%s cannot take %s", strings.ToUpper(x.name), clip(printExpr(x.args[i])))
+		}
+	}
+	return b, nil
+}
+
+func (c *compiler) bucketWidth(x *call) (civil.Interval, error) {
+	arg := x.args[0]
+	if equalNames(x.name, "DATE_TRUNC") {
+		const units = "'second', 'minute', 'hour', 'day', 'week', 'month', 'quarter' or 'year'"
+		v, err := c.constantArgument(x, 0, units)
+		width, ok := civil.Unit(v.Str())
+		if err == nil && !ok {
+			err = errorAt(arg.position(), units+", or TIME_BUCKET for other widths", "%s is not a unit of time", clip(printExpr(arg)))
+		}
+		return width, err
+	}
+	i, err := c.interval(arg)
+	if err != nil {
+		return civil.Interval{}, err
+	}
+	if i.on != onNothing {
+		return civil.Interval{}, errorAt(arg.position(), intervalExamples, "the width of %s is not a constant", strings.ToUpper(x.name))
+	}
+	width, ok := i.eval(&Env{})
+	if !ok {
+		return width, errNullArgument
+	}
+	if !width.IsWidth() {
+		return width, errorAt(arg.position(), "a positive interval of either months or shorter units", "%s cannot be the width of a bucket", clip(printExpr(arg)))
+	}
+	return width, nil
+}
+
+// datePartCall compiles DATE_PART, which EXTRACT becomes.
+func (c *compiler) datePartCall(x *call) (code, error) {
+	if err := checkArgs(x, "DATE_PART", 2, 2); err != nil {
+		return code{}, err
+	}
+	name, err := c.constantArgument(x, 0, civil.FieldNames)
+	if err != nil {
+		return orNull(err)
+	}
+	operand := x.args[1]
+	minus, subtracts := operand.(*binaryExpr)
+	if subtracts = subtracts && minus.op == "-" && !isInterval(minus.y); !subtracts && !isInterval(operand) {
+		field := civil.Field(name.Str())
+		if field == nil {
+			return code{}, errorAt(x.args[0].position(), civil.FieldNames, "%s is not a part of a time", clip(printExpr(x.args[0])))
+		}
+		return c.ofTime(x, operand, func(t windows.Tick) windows.Value { return windows.FloatOf(field(t)) })
+	}
+	field := civil.IntervalField(name.Str())
+	if field == nil {
+		return code{}, errorAt(x.args[0].position(), "epoch, day, hour, minute or second", "%s is not a part of an interval", clip(printExpr(x.args[0])))
+	}
+	seconds, err := c.expr(operand)
+	if err == nil && subtracts && !c.o.Finite { // elsewhere in a pipeline, times cannot be subtracted
+		var sides []code
+		if sides, err = c.exprs([]expr{minus.x, minus.y}); err == nil {
+			seconds = difference(minus, sides[0], sides[1])
+		}
+	}
+	if err != nil {
+		return code{}, err
+	}
+	return fold(func(e *Env) windows.Value {
+		v := seconds.eval(e)
+		if v.IsNull() {
+			return v
+		}
+		length, ok := civil.FromSeconds(asFloat(&v))
+		if !ok {
+			return e.overflow()
+		}
+		return windows.FloatOf(field(length.Ticks))
+	}, seconds), nil
+}
+
+// format reads the pattern that is the second argument of a call.
+func (c *compiler) format(x *call) (civil.Format, error) {
+	pattern, err := c.constantArgument(x, 1, "a pattern such as 'YYYY-MM-DD HH24:MI'")
+	if err != nil {
+		return nil, err
+	}
+	f, err := civil.ParseFormat(pattern.Str())
+	if err == nil && equalNames(x.name, "TO_TIMESTAMP") {
+		err = f.CheckReadable()
+	}
+	if err == nil && len(pattern.Str()) > maxPattern {
+		err = errors.New("the pattern is longer than " + decimal(maxPattern) + " bytes")
+	}
+	if err != nil {
+		return nil, errorAt(x.args[1].position(), "", "%v", err)
+	}
+	return f, nil
+}
+
+func (c *compiler) toChar(x *call) (code, error) {
+	if err := checkArgs(x, "TO_CHAR", 2, 2); err != nil {
+		return code{}, err
+	}
+	f, err := c.format(x)
+	if err != nil {
+		return orNull(err)
+	}
+	return c.ofTime(x, x.args[0], func(t windows.Tick) windows.Value { return windows.StringOf(string(f.Append(nil, t))) })
+}
+
+// toTimestamp compiles TO_TIMESTAMP(seconds) and TO_TIMESTAMP(text, pattern).
+func (c *compiler) toTimestamp(x *call) (code, error) {
+	if err := checkArgs(x, "TO_TIMESTAMP", 1, 2); err != nil {
+		return code{}, err
+	}
+	read := func(e *Env, v windows.Value) windows.Value {
+		v = e.unquoted(v)
+		seconds, ok := e.number(x, &v)
+		if !ok {
+			return windows.Value{}
+		}
+		if math.Abs(seconds) > civil.Seconds(windows.MaxTick) || !inRange(civil.Ticks(seconds)) {
+			return e.fail(x, v, "the number is out of range for Unix seconds; divide milliseconds by 1000.0")
+		}
+		return windows.DatetimeOf(civil.Ticks(seconds))
+	}
+	if len(x.args) == 2 {
+		f, err := c.format(x)
+		if err != nil {
+			return orNull(err)
+		}
+		read = func(e *Env, v windows.Value) windows.Value {
+			s, _ := e.text(x, &v)
+			if t, ok := f.Parse(s); ok && s != "" {
+				return windows.DatetimeOf(t)
+			}
+			return e.fail(x, v, "the value does not match the pattern")
+		}
+	}
+	operand, err := c.expr(x.args[0])
+	if err != nil {
+		return code{}, err
+	}
+	return fold(func(e *Env) windows.Value {
+		if v := operand.eval(e); !v.IsNull() {
+			return read(e, v)
+		}
+		return windows.Value{}
+	}, operand), nil
+}

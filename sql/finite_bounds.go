@@ -1,0 +1,124 @@
+package sql
+
+import (
+	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/windows"
+)
+
+// Period is the times from From to To, both included.
+type Period struct{ From, To windows.Tick }
+
+var always = Period{windows.MinTick, windows.MaxTick}
+
+// IsAll reports whether the period has every time.
+func (p Period) IsAll() bool { return p.From <= always.From && p.To >= always.To }
+
+func (p Period) and(o Period) Period { return Period{max(p.From, o.From), min(p.To, o.To)} }
+func (p Period) or(o Period) Period  { return Period{min(p.From, o.From), max(p.To, o.To)} }
+
+// bounds has, for each clock, the period outside of which WHERE rejects all records. Unlike [Earliest],
+// which may be a guess, bounds must hold, because the other records are not read.
+type bounds [rangeClock + 1]Period
+
+var unboundedTimes = bounds{always, always, always, always}
+
+func (b bounds) combine(o bounds, f func(Period, Period) Period) bounds {
+	for i := range b {
+		b[i] = f(b[i], o[i])
+	}
+	return b
+}
+
+// Bounds returns the arrival times and the times of measurement of all records that can pass the WHERE of
+// any of some leaves of a finite query, which must not be empty. For measured, see [Options.Measured].
+func Bounds(leaves []*Query, measured bool) (arrival, measurement Period) {
+	var all bounds
+	for i, leaf := range leaves {
+		b, clock := unboundedTimes, arrivalClock
+		if leaf.bounds != nil {
+			b = *leaf.bounds
+		}
+		if measured {
+			clock = measuredClock
+		}
+		if b[clock] = b[clock].and(b[rangeClock]); i == 0 {
+			all = b
+		}
+		all = all.combine(b, Period.or)
+	}
+	return all[arrivalClock], all[measuredClock]
+}
+
+// boundsOf returns the bounds of a condition. Steps share expressions, so it remembers its results in known.
+func (t *timeConditions) boundsOf(x expr, known map[expr]bounds) bounds {
+	b, ok := known[x]
+	if ok {
+		return b
+	}
+	b = unboundedTimes
+	switch x := x.(type) {
+	case *between:
+		if !x.not {
+			b = t.bounded(x.x, ">=", x.lo).combine(t.bounded(x.x, "<=", x.hi), Period.and)
+		}
+	case *binaryExpr:
+		switch x.op {
+		case "AND":
+			b = t.boundsOf(x.x, known).combine(t.boundsOf(x.y, known), Period.and)
+		case "OR":
+			b = t.boundsOf(x.x, known).combine(t.boundsOf(x.y, known), Period.or)
+		case "=", "<", "<=", ">", ">=":
+			b = t.bounded(x.x, x.op, x.y).combine(t.bounded(x.y, mirrored[x.op], x.x), Period.and)
+		}
+	}
+	known[x] = b
+	return b
+}
+
+// bounded returns the bounds of a comparison of a time with a constant.
+func (t *timeConditions) bounded(subject expr, op string, bound expr) bounds {
+	b := unboundedTimes
+	source, early, late := t.unrounded(subject)
+	clock := t.clockOf(source)
+	// In a topic, a member of the payload takes the place of a built-in column.
+	if clock == noClock || clock != rangeClock && !t.c.q.FromDevices || clock == payloadClock {
+		return b
+	}
+	if at, ok := t.constantTime(bound); ok {
+		if op != "<" && op != "<=" {
+			b[clock].From = at - late
+		}
+		if op != ">" && op != ">=" {
+			b[clock].To = at + early
+		}
+	}
+	return b
+}
+
+// unrounded returns the time that an expression rounds or shifts, and by how much the expression can be
+// earlier and later than that time.
+func (t *timeConditions) unrounded(x expr) (source expr, early, late windows.Tick) {
+	for range maxIntervalDepth {
+		f, _ := x.(*call)
+		switch {
+		case f == nil:
+			return x, early, late
+		case f.name == atTimeZone:
+			x, early, late = f.args[0], early+2*windows.Day, late+2*windows.Day
+		case f.name == conversion(TypeDate):
+			x, early = f.args[0], early+windows.Day
+		case isBucketCall(f):
+			b, err := constantCompiler().bucketOf(f)
+			if err != nil {
+				return x, early, late
+			}
+			longest := civil.Interval{Days: b.Width.Months*31 + b.Width.Days, Ticks: b.Width.Ticks}
+			if x, early = f.args[1], early+longest.Length(); b.Zone != nil {
+				early, late = early+windows.Day, late+windows.Day
+			}
+		default:
+			return x, early, late
+		}
+	}
+	return x, early, late
+}

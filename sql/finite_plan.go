@@ -1,0 +1,214 @@
+package sql
+
+import (
+	"math"
+	"slices"
+
+	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/windows"
+)
+
+// Plan is a compiled finite script: a tree of stages, each of which passes typed rows to the next. Most
+// scripts have only one stage. A Plan is immutable.
+type Plan struct {
+	// Result gives the rows of the script, and always has Queries.
+	Result *Stage
+	// Subqueries are the subqueries in expressions. The stage of each may use those before it.
+	Subqueries []*Subquery
+	// Columns are the columns of the result in PostgreSQL's dialect, where several can have the same name.
+	Columns    []Column
+	Parameters []ParameterType
+	// ReadsClock says that the script depends on [Options.Now].
+	ReadsClock bool
+	// FollowsRange says that the script depends on [Options.Measured].
+	FollowsRange bool
+}
+
+// Stage is one step of a [Plan]. At most one of Queries, Join, Over and Series is set. A stage without any of
+// those gives its Rows, and then the rows of each input in turn.
+type Stage struct {
+	Inputs []*Stage
+	// Queries are the parts of an ordinary finite query. Without an input, they read sources. Otherwise, the
+	// rows of the input go to the node for which [Query.IsFeed] is true.
+	Queries []*Query
+	Join    *TableJoin
+	Over    *Over
+	Series  *Series
+	Rows    [][]windows.Value
+
+	columns  []Column // of the rows
+	ordering *ordering
+}
+
+// Stages returns all stages of the plan.
+func (p *Plan) Stages() (stages []*Stage) {
+	for _, l := range p.Subqueries {
+		stages = append(stages, l.Stage)
+	}
+	stages = append(stages, p.Result)
+	for i := 0; i < len(stages); i++ {
+		stages = append(stages, stages[i].Inputs...)
+	}
+	return stages
+}
+
+// Width returns the number of values in a row of the stage.
+func (s *Stage) Width() int { return len(s.columns) }
+
+// place returns the index of the column that a reference to another stage names.
+func (s *Stage) place(x expr) int {
+	return slices.IndexFunc(s.columns, func(c Column) bool { return c.Name == columnPath(x)[0] })
+}
+
+func (s *Stage) places(xs []expr) (places []int) {
+	for _, x := range xs {
+		places = append(places, s.place(x))
+	}
+	return places
+}
+
+// TableJoin joins the rows of two inputs. Its rows have the columns of both.
+type TableJoin struct {
+	// Keys are the columns of each input that must be equal, if Condition is to hold.
+	Keys [2][]int
+	// Ascending and Descending each have a column of both inputs, or NoColumn. If Condition is to hold, the held
+	// input's Ascending is at most the other input's, and its Descending is at least the other input's.
+	Ascending, Descending [2]int
+	// Condition accepts the pairs that match. Its row has the columns of both inputs.
+	Condition *Query
+	// Keeps says for each input that its rows without a match are kept, with NULL for the other input.
+	Keeps [2]bool
+	// Held is the input that is likely to be smaller, and should be kept in memory.
+	Held int
+}
+
+// Over appends the results of some window functions to each row. Its input is sorted by the columns in
+// Partition, and then by those in Order.
+type Over struct {
+	Partition, Order []int
+	// Descending is the direction of the first column in Order.
+	Descending bool
+	Calls      []OverCall
+}
+
+// OverFunction says what an [OverCall] computes.
+type OverFunction uint8
+
+// The window functions. LAG and LEAD are OverFirst with a frame of one row.
+const (
+	OverAggregate OverFunction = iota // the aggregate of the frame
+	OverFirst                         // the value of the frame's first row, or the default if the frame is empty
+	OverLast                          // the value of the frame's last row
+	OverRowNumber
+	OverRank
+	OverDenseRank
+	OverPercentRank
+	OverNtile
+)
+
+// OverCall is one call of a window function.
+type OverCall struct {
+	Function  OverFunction
+	Text      string // for remarks
+	Aggregate windows.Aggregate
+	// Value and Default are columns of the input, or NoColumn.
+	Value, Default int
+	Tiles          int64
+	Frame          Frame
+}
+
+// Frame is the rows that a window function sees. Start and End are distances from the current row, which
+// are negative before it and may be infinite.
+type Frame struct {
+	// Range makes the distances differences of the ORDER BY value, in seconds for times, instead of rows.
+	Range      bool
+	Start, End float64
+}
+
+// The frames of a window without ROWS or RANGE, and of a whole partition.
+var (
+	defaultFrame = Frame{Range: true, Start: math.Inf(-1)}
+	wholeFrame   = Frame{Start: math.Inf(-1), End: math.Inf(1)}
+)
+
+// Series repeats each row of its input for the numbers or times from one of its columns to another, and
+// appends that number or time.
+type Series struct {
+	Start, Stop int
+	// Step is the distance between numbers. If it is NULL, the series has times at the distance Every.
+	Step  windows.Value
+	Every civil.Interval
+	Zone  windows.Zone
+}
+
+// SubqueryKind says what a subquery in an expression is asked.
+type SubqueryKind uint8
+
+// The kinds of subqueries. The arguments of each begin with its keys.
+const (
+	// SubqueryValue is the value of the only row with the keys. The last argument is the value without such a row.
+	SubqueryValue SubqueryKind = iota
+	// SubqueryExists says whether a row has the keys.
+	SubqueryExists
+	// SubqueryIn says whether a row with the keys has the last argument as its value.
+	SubqueryIn
+)
+
+// Subquery is a subquery in an expression. Its rows are computed once, and have Keys columns that the outer
+// query looks up, and then the value. A subquery that does not refer to the outer query has no keys.
+type Subquery struct {
+	Stage *Stage
+	Kind  SubqueryKind
+	Keys  int
+	Pos   Pos
+
+	number int // in Plan.Subqueries
+}
+
+// SubqueryRows has the rows of a [Subquery]. Any number of goroutines may use it at once.
+type SubqueryRows interface {
+	// Find returns the subquery's value for some arguments, or false if there is more than one.
+	Find(args []windows.Value) (windows.Value, bool)
+}
+
+// Equal reports whether a = b is true.
+func Equal(a, b *windows.Value) bool {
+	if a.Kind() == b.Kind() && (a.Kind() != windows.String || a.Str() == b.Str()) {
+		order, ok := windows.Compare(a, b)
+		return ok && order == 0
+	}
+	order, ok := (&Env{}).compare(a, b, false)
+	return ok && order == 0
+}
+
+// subquery compiles the call that stands for a [Subquery].
+func (c *compiler) subquery(x *call) (code, error) {
+	args, err := c.exprs(x.args)
+	number := x.planned.number
+	return varying(func(e *Env) windows.Value {
+		base := len(e.stack)
+		for i := range args {
+			v := args[i].eval(e)
+			e.stack = append(e.stack, v)
+		}
+		v, single := e.Subqueries[number].Find(e.stack[base:])
+		if e.stack = e.stack[:base]; !single {
+			return e.fail(x, v, "the subquery has more than one row; use an aggregate, or ORDER BY with LIMIT 1")
+		}
+		return v
+	}), err
+}
+
+// feed compiles the node that stands for the rows of another stage.
+func (c *compiler) feed(columns []Column) {
+	q := c.q
+	q.Operator, q.Inputs, q.KeyColumns = Gather{}, []Input{}, anyKey
+	for i, column := range columns {
+		x := c.expression(rowColumn(c.source.pos, column.Name), varying(func(e *Env) windows.Value { return e.row[i] }))
+		q.outputs, q.Columns = append(q.outputs, output{name: column.Name, expr: x, kind: column.Type.kind()}), append(q.Columns, column.Name)
+	}
+}
+
+// IsFeed reports whether the node stands for the rows of a stage's input. The offsets of those rows must
+// count them, and their times must be equal.
+func (q *Query) IsFeed() bool { return q.Inputs != nil && len(q.Inputs) == 0 }

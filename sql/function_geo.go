@@ -1,0 +1,223 @@
+package sql
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/sql/geo"
+	"github.com/gemello/gemello/windows"
+)
+
+// geoStepWork is the work of a step of package geo.
+const geoStepWork = 4
+
+// geoFunctions lists the geospatial functions. Those without eval are compiled by compiler.relation.
+var geoFunctions = []function{
+	{name: "CreatePoint", min: 2, max: 2, numeric: true, eval: func(e *Env, x expr, a []windows.Value) windows.Value {
+		latitude, ok := e.number(x, &a[0])
+		if !ok {
+			return windows.Value{}
+		}
+		longitude, ok := e.number(x, &a[1])
+		if !ok {
+			return windows.Value{}
+		}
+		v, err := geo.Point(latitude, longitude)
+		if err != nil {
+			return e.fail(x, a[0], err.Error())
+		}
+		return v
+	}},
+	{name: "CreateLineString", min: 2, max: -1, eval: ofPoints(geo.LineString)},
+	{name: "CreatePolygon", min: 3, max: -1, eval: ofPoints(geo.Polygon)},
+	{name: "ST_DISTANCE", min: 2, max: 2},
+	{name: "ST_WITHIN", min: 2, max: 2},
+	{name: "ST_INTERSECTS", min: 2, max: 2},
+	{name: "ST_OVERLAPS", min: 2, max: 2},
+}
+
+// relations are the geospatial functions that hold only if the bounding boxes of their arguments meet.
+var relations = map[string]func(x, y *geo.Shape, b *geo.Budget) bool{
+	"ST_WITHIN": geo.Within, "ST_INTERSECTS": geo.Intersects, "ST_OVERLAPS": geo.Overlaps,
+}
+
+func isGeoFunction(name string) bool {
+	return slices.ContainsFunc(geoFunctions, func(f function) bool { return f.name == name })
+}
+
+func ofPoints(create func([]*geo.Shape) (windows.Value, error)) func(*Env, expr, []windows.Value) windows.Value {
+	return func(e *Env, x expr, a []windows.Value) windows.Value {
+		points := make([]*geo.Shape, len(a))
+		for i := range a {
+			if points[i] = e.shape(x, a[i], plainShapes); points[i] == nil {
+				return windows.Value{}
+			}
+		}
+		v, err := create(points)
+		if err != nil {
+			return e.fail(x, a[0], err.Error())
+		}
+		return v
+	}
+}
+
+// shapeForms says which spellings of shapes a function reads.
+type shapeForms int
+
+const (
+	plainShapes    shapeForms = iota
+	exportedShapes            // also those of geo.FromExtendedWKT and geo.FromLooseGeoJSON
+)
+
+// shapeForms returns the spellings that a geospatial function of two shapes reads.
+func (c *compiler) shapeForms(x *call, args []code) shapeForms {
+	for i, arg := range args {
+		f, isCall := x.args[i].(*call)
+		plain := isCall && isGeoFunction(functionName(f.name)) || constantShape(arg, plainShapes) != nil
+		if !plain && !c.follows(windows.Rules4, "geospatial functions read shapes with Z or M values, an SRID or a single ring") {
+			return plainShapes
+		}
+	}
+	if c.o.Rules.OrNewest() < windows.Rules4 {
+		return plainShapes // all calls share the shapes of a join
+	}
+	return exportedShapes
+}
+
+// constantShape returns the shape of a constant argument, or nil.
+func constantShape(arg code, forms shapeForms) (s *geo.Shape) {
+	if arg.constant() {
+		s, _ = (&Env{query: &Query{limits: limits{shares: 1}}}).readShape(arg.value(), forms)
+	}
+	return s
+}
+
+// shape reads a GeoJSON record, or text in GeoJSON or WKT. It returns nil for NULL, and with a row
+// error for any other value that is no geometry.
+func (e *Env) shape(x expr, v windows.Value, forms shapeForms) *geo.Shape {
+	s, reason := e.readShape(v, forms)
+	if reason != "" {
+		e.fail(x, v, reason)
+	}
+	return s
+}
+
+func (e *Env) readShape(v windows.Value, forms shapeForms) (s *geo.Shape, reason string) {
+	if v.IsNull() || !e.spend(len(v.Str())*parseWork) || !e.copies(&v) {
+		return nil, ""
+	}
+	if text := strings.TrimSpace(v.Str()); strings.HasPrefix(text, "{") {
+		t := jsonText{data: []byte(text)}
+		if t.value(0, 0, &v) != len(text) {
+			return nil, "the text is not valid GeoJSON"
+		}
+	}
+	var err error
+	switch isText := v.Kind() == windows.String; {
+	case isText && forms == exportedShapes:
+		s, err = geo.FromExtendedWKT(v.Str())
+	case isText:
+		s, err = geo.FromWKT(v.Str())
+	case forms == exportedShapes:
+		s, err = geo.FromLooseGeoJSON(&v)
+	default:
+		s, err = geo.FromGeoJSON(&v)
+	}
+	if err != nil {
+		return nil, err.Error()
+	}
+	return s, ""
+}
+
+// relation compiles a geospatial function of two shapes.
+func (c *compiler) relation(x *call, name string) (code, error) {
+	args, err := c.exprs(x.args)
+	if err != nil {
+		return code{}, err
+	}
+	forms := c.shapeForms(x, args)
+	first, second, holds := c.shapeOf(x, 0, args[0], forms), c.shapeOf(x, 1, args[1], forms), relations[name]
+	return fold(func(e *Env) windows.Value {
+		a, b := first(e), second(e)
+		if a == nil || b == nil || !e.spend(nodeWork) {
+			return windows.Value{}
+		}
+		allowed := geo.Budget((MaxWork - e.work) / geoStepWork)
+		if e.query == nil {
+			allowed = foldWork
+		}
+		left, v := allowed, windows.BigintOf(0)
+		if holds == nil {
+			v = windows.FloatOf(geo.Distance(a, b, &left))
+		} else if holds(a, b, &left) {
+			v = windows.BigintOf(1)
+		}
+		if !e.spend(int(allowed-left) * geoStepWork) {
+			return windows.Value{}
+		}
+		return v
+	}, args...), nil
+}
+
+// shapeOf returns the function that reads an argument of a call as a shape. A constant is read only
+// once, and a column of reference data once for each version.
+func (c *compiler) shapeOf(x *call, i int, arg code, forms shapeForms) func(*Env) *geo.Shape {
+	read := func(e *Env) *geo.Shape { return e.shape(x, arg.eval(e), forms) }
+	if s := constantShape(arg, forms); s != nil {
+		return func(*Env) *geo.Shape { return s }
+	}
+	for _, j := range c.tableJoins {
+		if c.windowed || !usesOf(x.args[i], j.number).rowAlone() {
+			continue
+		}
+		at, slot := slices.Index(c.applies, j.number), len(j.shapes)
+		j.shapes, j.forms = append(j.shapes, c.expression(x.args[i], arg)), forms
+		return func(e *Env) *geo.Shape {
+			if at < len(e.joins) { // not while a table is being indexed
+				if s := &e.joins[at]; s.row >= 0 && s.shapes[slot][s.row] != nil {
+					return s.shapes[slot][s.row]
+				}
+			}
+			return read(e)
+		}
+	}
+	return read
+}
+
+// shapes returns the value of an expression for each row as a shape, or nil where it is none.
+func (t *Table) shapes(at int, x *Expr, forms shapeForms) []*geo.Shape {
+	list := make([]*geo.Shape, len(t.rows))
+	t.eachRow(at, func(env *Env, row int) { list[row], _ = env.readShape(x.Eval(env), forms) })
+	return list
+}
+
+// nearRows returns the rows whose shapes may meet the shape that x gives for the record.
+func (e *Env) nearRows(scratch []int32, tree *geo.Index, x *Expr, forms shapeForms) []int32 {
+	v := x.Eval(e)
+	s, reason := e.readShape(v, forms)
+	if reason != "" {
+		e.refuse(x.text, reason)
+	}
+	if s == nil {
+		return scratch
+	}
+	return tree.Near(scratch, s)
+}
+
+// operandsOfRelation returns the arguments of a condition such as ST_WITHIN(a, b) = 1, or nil.
+func operandsOfRelation(x expr) (a, b expr) {
+	if f, g := operandsOfEquality(x); isOne(f) {
+		x = g
+	} else if isOne(g) {
+		x = f
+	}
+	if f, ok := x.(*call); ok && len(f.args) == 2 && relations[functionName(f.name)] != nil {
+		return f.args[0], f.args[1]
+	}
+	return nil, nil
+}
+
+func isOne(x expr) bool {
+	l, ok := x.(*literal)
+	return ok && l.value.Kind() == windows.Bigint && l.value.Bigint() == 1
+}
