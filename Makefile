@@ -90,7 +90,7 @@ verify: build ## kill nodes at random, then check that nothing is lost or repeat
 
 # A real Kafka in place of our log: TORTURE='-start "kafka-start.sh ..." -addr HOST:PORT -pid-file FILE'.
 torture: build ## kill the log ROUNDS times (500) under transactions, then compare with what clients know
-	$(GO) test -v -count=1 -timeout 2h -run Promises ./verify/torture -rounds $(ROUNDS) -seed $(SEED) -binary $(CURDIR)/bin/gemello $(TORTURE)
+	$(GO) test -v -count=1 -timeout 2h -run Promises ./bench/verify/torture -rounds $(ROUNDS) -seed $(SEED) -binary $(CURDIR)/bin/gemello $(TORTURE)
 
 # Left to itself, Go spends up to a minute on shrinking each input that reaches new code.
 fuzz: ## every fuzz target for TIME (20s)

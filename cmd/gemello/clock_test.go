@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/bench/verify"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/verify"
 )
 
 // TestAHubGoesOnWhileItsClockIsSet sets the clock of a node that runs: a connected device

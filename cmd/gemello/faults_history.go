@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/host"
+	"github.com/gemello/gemello/bench/verify/historysim"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/verify/historysim"
 )
 
 // The faults that gemello verify --history must detect.

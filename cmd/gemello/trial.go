@@ -8,10 +8,10 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/gemello/gemello/bench/verify"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/cutnet"
 	"github.com/gemello/gemello/internal/nodetime"
-	"github.com/gemello/gemello/verify"
 )
 
 // trial is what gemello verify asks of the nodes that it starts and nobody else

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gemello/gemello/bench/verify"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/verify"
 )
 
 // errVerdict makes a verdict that failed exit code 1.

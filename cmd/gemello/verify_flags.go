@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/gemello/gemello/bench/verify"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/verify"
 )
 
 // verifyFlags holds the flags of all tests of gemello verify.

@@ -8,17 +8,17 @@ import (
 	"os/exec"
 	"strings"
 
-	"github.com/gemello/gemello/verify"
-	"github.com/gemello/gemello/verify/actorsim"
-	"github.com/gemello/gemello/verify/agedsim"
-	"github.com/gemello/gemello/verify/alarmsim"
-	"github.com/gemello/gemello/verify/campaignsim"
-	"github.com/gemello/gemello/verify/certificatesim"
-	"github.com/gemello/gemello/verify/edgesim"
-	"github.com/gemello/gemello/verify/historysim"
-	"github.com/gemello/gemello/verify/mqttsim"
-	"github.com/gemello/gemello/verify/provisioningsim"
-	"github.com/gemello/gemello/verify/sinksim"
+	"github.com/gemello/gemello/bench/verify"
+	"github.com/gemello/gemello/bench/verify/actorsim"
+	"github.com/gemello/gemello/bench/verify/agedsim"
+	"github.com/gemello/gemello/bench/verify/alarmsim"
+	"github.com/gemello/gemello/bench/verify/campaignsim"
+	"github.com/gemello/gemello/bench/verify/certificatesim"
+	"github.com/gemello/gemello/bench/verify/edgesim"
+	"github.com/gemello/gemello/bench/verify/historysim"
+	"github.com/gemello/gemello/bench/verify/mqttsim"
+	"github.com/gemello/gemello/bench/verify/provisioningsim"
+	"github.com/gemello/gemello/bench/verify/sinksim"
 )
 
 // faultTest is one of the tests of gemello verify.

@@ -11,7 +11,6 @@ import (
 var layers = [][]string{
 	{"cmd", "test", "packaging", "examples"},
 	{"edge"},
-	{"verify"},
 	{"bench", "cases"},
 	{"features"},
 	{"hub"},

@@ -13,8 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/gemello/gemello/bench/verify/torture"
 	"github.com/gemello/gemello/persistence/logserver/storage"
-	"github.com/gemello/gemello/verify/torture"
 )
 
 // writer is a producer, with a transactional id or without.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/gemello/gemello/bench/verify/torture"
 	"github.com/gemello/gemello/persistence/logserver/batch"
 	"github.com/gemello/gemello/persistence/logserver/storage"
-	"github.com/gemello/gemello/verify/torture"
 )
 
 // commits commits growing offsets of a group.

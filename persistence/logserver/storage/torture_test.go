@@ -16,8 +16,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/gemello/gemello/bench/verify/torture"
 	"github.com/gemello/gemello/persistence/logserver/storage"
-	"github.com/gemello/gemello/verify/torture"
 )
 
 var (
