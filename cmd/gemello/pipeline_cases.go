@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/cases"
+	"github.com/gemello/gemello/cmd/cases"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/sql/pipeline"

@@ -178,7 +178,7 @@ var libraries = []library{
 		why: "the JavaScript interpreter needs unsafe memory and is slow to compile, so it stays behind sql.Functions"},
 	{prefix: "github.com/spf13", by: []string{"cmd/..."}, tests: []string{"cmd/..."}, why: "flags are read in cmd and handed on as Options"},
 	{prefix: "github.com/oklog/run", by: []string{"hub", "cmd/..."}, tests: []string{"cmd/..."}, why: "only a node and its command compose goroutines by it"},
-	{prefix: "go.yaml.in/yaml/v3", by: []string{"hub/config", "cases", "features/dashboards/dashfile", "features/devicetypes/typefile", "cmd/..."}, tests: []string{"cmd/...", "test/deploy"}, why: "configuration, test cases, dashboards and device types are each read in one place and handed on as Options"},
+	{prefix: "go.yaml.in/yaml/v3", by: []string{"hub/config", "features/dashboards/dashfile", "features/devicetypes/typefile", "cmd/..."}, tests: []string{"cmd/...", "test/deploy"}, why: "configuration, test cases, dashboards and device types are each read in one place and handed on as Options"},
 }
 
 // pure are the packages that never read clocks, start goroutines or use

@@ -11,7 +11,7 @@ import (
 var layers = [][]string{
 	{"cmd", "test", "packaging", "examples"},
 	{"edge"},
-	{"bench", "cases"},
+	{"bench"},
 	{"features"},
 	{"hub"},
 	{"actors", "api"},

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/pastquery"
-	"github.com/gemello/gemello/cases"
+	"github.com/gemello/gemello/cmd/cases"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
 )

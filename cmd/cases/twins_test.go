@@ -27,7 +27,7 @@ func TestWrongTwinsAreRefusedWithTheirLine(t *testing.T) {
 }
 
 func TestTheFirmwareExamplePasses(t *testing.T) {
-	const file = "../examples/queries/firmware/decode.case.yaml"
+	const file = "../../examples/queries/firmware/decode.case.yaml"
 	text, err := readFile(file)
 	if err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ func runRuleCase(t *testing.T, text string) string {
 }
 
 func TestTheExamplesOfRulesHold(t *testing.T) {
-	files, err := Find("../examples/alarms")
+	files, err := Find("../../examples/alarms")
 	if err != nil || len(files) != 2 {
 		t.Fatalf("%v, %v", files, err)
 	}
