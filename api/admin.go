@@ -25,7 +25,7 @@ import (
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // AdminOptions says what an Admin works with. Parties that are nil are answered

@@ -8,7 +8,7 @@ import (
 
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // fakeActorStates has one key in each pipeline. A pipeline reads the topic of its own name.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestADeviceKeepsItsProvisioningRecord(t *testing.T) {

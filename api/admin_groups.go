@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // recheckDeviceEvery is how often a long request about one device checks that the device is still in

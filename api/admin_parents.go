@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // keepKeysFromGateways refuses an operator's change that would show a gateway keys which it cannot

@@ -8,8 +8,8 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/users"
 )
 
 // SourceFields lists the fields that a query over a source can read.

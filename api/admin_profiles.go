@@ -5,7 +5,7 @@ import (
 
 	"github.com/gemello/gemello/api/profiles"
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // serveProfile answers a request below /debug/pprof, if its user is an admin.

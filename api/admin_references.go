@@ -11,8 +11,8 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/users"
 )
 
 // References is the reference data of pipelines as the admin API needs it. Errors wrap

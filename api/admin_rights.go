@@ -10,9 +10,9 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/users"
 )
 
 // Permit returns an error unless the user of a call has a right and may read the topics. Routes,

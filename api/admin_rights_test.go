@@ -11,7 +11,7 @@ import (
 
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // lowestLevel says who may call a route. It restates docs/operate/users.md without looking at the

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // adminRoute is a resource of the admin API. In its path, which is below /api/v1,

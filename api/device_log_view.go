@@ -11,8 +11,8 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/users"
 )
 
 // Only admins can read the device log as it is stored, because it contains sealed keys and is the

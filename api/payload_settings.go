@@ -8,9 +8,9 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql/payload/protoschema"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/users"
 )
 
 // payloadOf returns the settings with which a GET request wants to read a topic. A large file does not

@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestAnAdminSeesWhoHoldsThePlacesOnEveryNode(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/users"
 )
 
 // SchemaRegistries are the schema registries that admins have introduced.

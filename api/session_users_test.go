@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api/apitest"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestOneSecretWorksEverywhereUntilItIsReplaced(t *testing.T) {

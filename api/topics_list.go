@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // listTopics answers with the topics that may be read and who writes them.

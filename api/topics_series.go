@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/series"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/users"
 )
 
 func (a *Admin) seriesRoutes() []rest.Route {

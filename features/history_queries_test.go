@@ -20,8 +20,8 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/hub/wiretest"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/logtest"
-	"github.com/gemello/gemello/users"
 )
 
 // startQueryNode returns a node with all features, and the service that a further feature gets.

@@ -15,7 +15,7 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestMQTTRulesAndTagsReachTheGrantsOfAnotherNode(t *testing.T) {

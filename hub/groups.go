@@ -8,7 +8,7 @@ import (
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/ingest/bridge"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // openGroups prepares the lookups for users who are limited to a group of devices. The caller must close

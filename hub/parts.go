@@ -23,12 +23,12 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/outage"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/files"
 	"github.com/gemello/gemello/persistence/files/sharing"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/users"
 )
 
 // Parts are what a [Feature] or an [Extension] can use of the running node.

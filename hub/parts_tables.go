@@ -10,10 +10,10 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/users"
 )
 
 // editionTimeout limits the waits for the log and for the members of a group, because the caller may have no time limit yet.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // SignOn connects a Gate to an identity provider. All fields are required.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestARunningRequestEndsWithThePersonsSignIn(t *testing.T) {

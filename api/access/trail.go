@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // The objects under which the audit trail lists sign-ins.

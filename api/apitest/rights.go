@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // The levels of users, from the fewest rights to the most.

@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // MemoryUsers is an access.Store that several benches can share.

@@ -13,8 +13,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/topicname"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sinks/encode"
-	"github.com/gemello/gemello/users"
 )
 
 // maxExports bounds the exports of a node, each of which may hold a Parquet row group.

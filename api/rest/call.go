@@ -22,7 +22,7 @@ import (
 	"github.com/gemello/gemello/internal/outage"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // JSONType is the content type of JSON responses.

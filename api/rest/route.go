@@ -3,7 +3,7 @@ package rest
 import (
 	"context"
 
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // GroupUse declares how an operation applies the group of a user who is limited to some devices.

@@ -15,7 +15,7 @@ import (
 	"github.com/gemello/gemello/internal/bytesize"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/topicname"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // rightsFlags are the flags that set a user's rights.

@@ -17,11 +17,11 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub/claims"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/webhook"
-	"github.com/gemello/gemello/users"
 )
 
 const (

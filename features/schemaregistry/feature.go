@@ -13,8 +13,8 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/claims"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/schemas"
-	"github.com/gemello/gemello/users"
 )
 
 // maxBody has room for a bundle of CA certificates.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestTheStoredFormOfAUser(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // Bounds of the oidc keys.

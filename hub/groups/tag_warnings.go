@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device/group/protect"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // maxWarnings keeps a file with many rules from flooding the output.

@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // TagOptions are the dependencies of [Tags]. All are required, except for Fixed.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // MetricsConnections limits the connections to the metrics listener. At the limit, a new

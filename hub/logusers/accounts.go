@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logserver/access"
-	"github.com/gemello/gemello/users"
 )
 
 // accountsOf returns the Kafka accounts of the users in a hub's settings. hubs are all hubs that

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logserver"
-	"github.com/gemello/gemello/users"
 )
 
 func check(t *testing.T, err error) {

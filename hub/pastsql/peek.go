@@ -1,8 +1,8 @@
 package pastsql
 
 import (
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 // Peeker is a [Service] that also lets a caller look at a few records without a place.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"
 )
 

@@ -3,8 +3,8 @@ package topicadmin
 import (
 	"slices"
 
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/logserver/access"
-	"github.com/gemello/gemello/users"
 )
 
 // OwnsGroup implements topicapi.Manager. If the log cannot be asked, the group's name decides.

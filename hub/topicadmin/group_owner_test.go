@@ -3,7 +3,7 @@ package topicadmin
 import (
 	"testing"
 
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestAGroupIsReservedForTheUserWithTheLongestName(t *testing.T) {

@@ -17,9 +17,9 @@ import (
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/users"
 )
 
 // Manager implements topicapi.Manager. All fields but Histories are required.

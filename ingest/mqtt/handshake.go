@@ -10,7 +10,7 @@ import (
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/connlimit"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // handshake leads a connection from accept to CONNACK. Then the poller takes it over,

@@ -18,7 +18,7 @@ var layers = [][]string{
 	{"sinks"},
 	{"ingest", "sql"},
 	{"cluster", "persistence", "windows"},
-	{"device", "users", "console", "docs"},
+	{"device", "console", "docs"},
 	{"internal"},
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/users"
 )
 
 // View has all alarms, or those of a group of devices. [engine.View] describes the methods.

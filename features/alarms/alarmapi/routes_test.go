@@ -19,9 +19,9 @@ import (
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
 	"github.com/gemello/gemello/features/alarms/tracker"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
-	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/conditions"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"
 )
 

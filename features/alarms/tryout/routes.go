@@ -12,7 +12,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/hub/pastsql"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // Devices lists the devices, from any node of a cluster.

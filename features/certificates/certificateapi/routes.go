@@ -17,7 +17,7 @@ import (
 	"github.com/gemello/gemello/features/certificates/castore"
 	"github.com/gemello/gemello/features/certificates/issuer"
 	"github.com/gemello/gemello/internal/pki"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // maxBody holds a chain and a key, also with the text that tools print between PEM blocks.

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/panels"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // idsPerLookup keeps a query for devices with the longest IDs within the limit of a query's text.

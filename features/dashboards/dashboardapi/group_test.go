@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 const milan, rome = "tags.site = 'milan'", "tags.site = 'rome'"

@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/dashboards/catalog"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 const mapPanel = `"kind":"map","devices":"SELECT deviceId, tags.position FROM devices"`

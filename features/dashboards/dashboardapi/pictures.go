@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/dashboards/catalog"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func pictureOf(c *rest.Call) string { return c.Path[5] }

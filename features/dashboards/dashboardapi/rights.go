@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/dashboards/catalog"
 	"github.com/gemello/gemello/features/dashboards/definition"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // permitQuery returns why a user cannot run a query, or nil.

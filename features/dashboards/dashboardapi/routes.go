@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/features/dashboards/panels"
 	"github.com/gemello/gemello/features/dashboards/results"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // Options configure the routes. All fields but Pools, Tiles and Wait are required.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestAnETagPreventsALostEdit(t *testing.T) {

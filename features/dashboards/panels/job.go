@@ -21,7 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // Choices is the kind of job that lists the choices of a variable. Its outcome has the field Choices.

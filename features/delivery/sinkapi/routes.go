@@ -9,8 +9,8 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sinks/definition"
-	"github.com/gemello/gemello/users"
 )
 
 // maxBody limits the JSON of a definition.

@@ -20,8 +20,8 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/typefile"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/users"
 )
 
 // Fleet reads devices from any node of a cluster.

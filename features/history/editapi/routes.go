@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // Editor changes the history of a hub, from any of its nodes. Each method audits its change.

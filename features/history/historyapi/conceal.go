@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/features/history/rowfile"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 // readerFor returns the reader for a user.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api/apitest"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 func TestOnlyAdminsSeeTheLocationInErrorsAndWarnings(t *testing.T) {

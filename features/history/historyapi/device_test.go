@@ -15,8 +15,8 @@ import (
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 func document(id, desired string) device.Document {

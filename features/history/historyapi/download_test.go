@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api/apitest"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // pausedWriter calls a function before it accepts bytes.

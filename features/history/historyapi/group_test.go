@@ -11,8 +11,8 @@ import (
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 const milan = "tags.site = 'milan'"

@@ -2,8 +2,8 @@ package historyapi
 
 import (
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 var _ pastsql.Peeker = (*Service)(nil)

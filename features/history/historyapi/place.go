@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/features/history/running"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // Now implements pastsql.Service.

@@ -21,7 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func (b *bench) listed() []running.Query {

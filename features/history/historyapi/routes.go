@@ -14,8 +14,8 @@ import (
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/history/budget"
 	"github.com/gemello/gemello/features/history/running"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 // Devices reads the registry of devices, from any node of a cluster.

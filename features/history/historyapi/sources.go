@@ -8,8 +8,8 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 // Sources implements pastsql.Service.

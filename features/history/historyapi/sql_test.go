@@ -20,8 +20,8 @@ import (
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 const hottest = "SELECT TOP 10 deviceId, MAX(t) AS hottest, COUNT(*) AS n FROM devices GROUP BY deviceId ORDER BY hottest DESC"

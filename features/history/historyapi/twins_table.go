@@ -11,8 +11,8 @@ import (
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/internal/outage"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 // twinsQuery selects the members of SELECT *, and the latest values, which SELECT * lacks. The device

@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/users"
 )
 
 // Query implements Fleet.

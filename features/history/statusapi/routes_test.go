@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 type fixedHistory struct{ merges []bool }

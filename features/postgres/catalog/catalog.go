@@ -9,9 +9,9 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/users"
 )
 
 // ServerVersion is the version of PostgreSQL whose catalog the clients should expect.

@@ -16,10 +16,10 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/users"
 )
 
 // maxColumns limits the fields that a table lists, because devices choose the names in their payloads.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/users"
 )
 
 const (

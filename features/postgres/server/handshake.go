@@ -20,7 +20,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/printable"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 const (

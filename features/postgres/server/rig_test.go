@@ -26,8 +26,8 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/users"
 	"github.com/gemello/gemello/windows"
 )
 

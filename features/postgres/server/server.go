@@ -21,8 +21,8 @@ import (
 	"github.com/gemello/gemello/internal/connlimit"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/logserver/access"
-	"github.com/gemello/gemello/users"
 )
 
 const (

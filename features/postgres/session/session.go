@@ -20,9 +20,9 @@ import (
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/users"
 )
 
 const (

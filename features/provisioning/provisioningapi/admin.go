@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/enrollment"
 	"github.com/gemello/gemello/device/enrollment/document"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // adminID is the place of the ID in a path such as /api/v1/enrollments/ID.

@@ -17,9 +17,9 @@ import (
 	"github.com/gemello/gemello/features/pubsub/state"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
-	"github.com/gemello/gemello/users"
 )
 
 // rig serves the routes of node-1, whose peer is node-2. Both nodes have a real router on one log.

@@ -12,7 +12,7 @@ import (
 	"github.com/gemello/gemello/features/pubsub/router"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestWithoutTheBrokerTheRoutesSayHowToTurnItOn(t *testing.T) {

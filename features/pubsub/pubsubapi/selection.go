@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/features/pubsub/router"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/mqtttopic"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestAGrantFollowsTheGroupOfItsUser(t *testing.T) {

@@ -18,8 +18,8 @@ import (
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sinks/definition"
-	"github.com/gemello/gemello/users"
 )
 
 // Settings is the part of [settings.Settings] that a Keeper uses.

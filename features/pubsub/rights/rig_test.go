@@ -17,7 +17,7 @@ import (
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // Rig is a Keeper with settings, users and devices in memory. The test calls the steps of Run itself.

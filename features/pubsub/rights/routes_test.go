@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/pubsub/rights"
 	"github.com/gemello/gemello/features/pubsub/rightsapi"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestRoutes(t *testing.T) {

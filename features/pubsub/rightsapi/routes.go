@@ -8,7 +8,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/pubsub/rights"
 	"github.com/gemello/gemello/features/pubsub/rules"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // maxBody is enough for the largest rule, even if JSON escapes each of its characters.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/internal/shellword"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // Decision says whether a client may use a topic, and why.

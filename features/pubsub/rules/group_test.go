@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestALimitedUserPublishesOnlyToTheGroupsOwnTopics(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 const generation = "1"

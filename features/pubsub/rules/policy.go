@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // Defaults returns the filters that every device may publish and subscribe to.

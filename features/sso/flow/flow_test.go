@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/features/sso/providertest"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 func TestEachStepOfASignInWorksOnAnotherNodeAndOnlyOnce(t *testing.T) {

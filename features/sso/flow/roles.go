@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // roles are the entries of oidc.roles.

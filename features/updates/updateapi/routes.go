@@ -12,7 +12,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
-	"github.com/gemello/gemello/users"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // MaxSignature is the largest size of a signature in bytes. It fits RSA with 16,384 bits, and its
