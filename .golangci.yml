@@ -52,7 +52,7 @@ linters:
     # Close, Flush, Remove and what prints: their errors show elsewhere.
     presets: [std-error-handling]
     rules:
-      - path: ^(cmd/gemello|bench/report|packaging|internal/suite|test/docs|test/sdk/paho)/main\.go
+      - path: ^(cmd/gemello|bench/report|deploy/packaging|internal/suite|test/docs|test/sdk/paho)/main\.go
         linters: [forbidigo]
       - path: _test\.go
         linters: [forbidigo]

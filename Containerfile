@@ -39,7 +39,7 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -pgo packaging/gemello.pgo -ldflags '-s -w' -o /gemello ./cmd/gemello
+RUN CGO_ENABLED=0 go build -trimpath -pgo deploy/packaging/gemello.pgo -ldflags '-s -w' -o /gemello ./cmd/gemello
 
 FROM base
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/

@@ -9,7 +9,7 @@ ROUNDS  ?= 500
 SEED    ?= 1
 ENGINE  ?= podman
 IMAGE   ?= gemello
-PGO     ?= packaging/gemello.pgo
+PGO     ?= deploy/packaging/gemello.pgo
 SYSTEMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 
 LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
@@ -147,7 +147,7 @@ cross: ## compile for each supported system without cgo
 	done
 
 package: ## archives, .deb, .rpm, checksums and module lists in bin/packages; SYSTEMS=linux/amd64 for one alone
-	$(GO) run ./packaging -version '$(VERSION)' -pgo '$(PGO)' -ldflags '$(LDFLAGS)' $(SYSTEMS)
+	$(GO) run ./deploy/packaging -version '$(VERSION)' -pgo '$(PGO)' -ldflags '$(LDFLAGS)' $(SYSTEMS)
 
 # The image gets this machine's public CA certificates, from the first of these files that exists.
 CA_BUNDLE ?= $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/cert.pem))

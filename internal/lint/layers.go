@@ -9,7 +9,7 @@ import (
 // layers lists the top-level folders from the top down, as the table in CONTRIBUTING.md does. A folder
 // imports only folders on lower lines.
 var layers = [][]string{
-	{"cmd", "test", "packaging", "examples"},
+	{"cmd", "test", "deploy", "examples"},
 	{"edge"},
 	{"bench"},
 	{"features"},

@@ -3,7 +3,7 @@
 # the demonstration from there as a user with an empty home. Then tries go install. Wants
 # the results of make package, and leaves nothing behind.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 source=$PWD packages=$PWD/bin/packages
 . test/lib.sh

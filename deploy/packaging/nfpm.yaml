@@ -15,23 +15,23 @@ contents:
   - {src: "${BUILT}/gemello", dst: /usr/bin/gemello, expand: true, file_info: {mode: 0755}}
   - {src: "${BUILT}/THIRD-PARTY-LICENSES", dst: /usr/share/doc/gemello/THIRD-PARTY-LICENSES, expand: true, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/gemello/copyright, file_info: {mode: 0644}}
-  - {src: packaging/gemello.yaml, dst: /etc/gemello/gemello.yaml, type: config|noreplace, file_info: {mode: 0644}}
-  - {src: packaging/gemello.service, dst: /usr/lib/systemd/system/gemello.service, file_info: {mode: 0644}}
-  - {src: packaging/edge.yaml, dst: /etc/gemello/edge.yaml, type: config|noreplace, file_info: {mode: 0644}}
-  - {src: packaging/gemello-edge.service, dst: /usr/lib/systemd/system/gemello-edge.service, file_info: {mode: 0644}}
-  - {src: packaging/gemello.sysusers, dst: /usr/lib/sysusers.d/gemello.conf, file_info: {mode: 0644}}
+  - {src: deploy/packaging/gemello.yaml, dst: /etc/gemello/gemello.yaml, type: config|noreplace, file_info: {mode: 0644}}
+  - {src: deploy/packaging/gemello.service, dst: /usr/lib/systemd/system/gemello.service, file_info: {mode: 0644}}
+  - {src: deploy/packaging/edge.yaml, dst: /etc/gemello/edge.yaml, type: config|noreplace, file_info: {mode: 0644}}
+  - {src: deploy/packaging/gemello-edge.service, dst: /usr/lib/systemd/system/gemello-edge.service, file_info: {mode: 0644}}
+  - {src: deploy/packaging/gemello.sysusers, dst: /usr/lib/sysusers.d/gemello.conf, file_info: {mode: 0644}}
 overrides:
   deb:
     depends: [systemd | systemd-standalone-sysusers | systemd-sysusers]
     scripts:
-      postinstall: packaging/deb/postinst
-      preremove: packaging/deb/prerm
-      postremove: packaging/deb/postrm
+      postinstall: deploy/packaging/deb/postinst
+      preremove: deploy/packaging/deb/prerm
+      postremove: deploy/packaging/deb/postrm
   rpm:
     depends: [systemd]
     scripts:
-      postinstall: packaging/rpm/post
-      preremove: packaging/rpm/preun
-      postremove: packaging/rpm/postun
+      postinstall: deploy/packaging/rpm/post
+      preremove: deploy/packaging/rpm/preun
+      postremove: deploy/packaging/rpm/postun
 rpm:
   buildhost: gemello

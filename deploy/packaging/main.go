@@ -31,7 +31,7 @@ func run(args []string) error {
 	ldflags := fs.String("ldflags", "-s -w", "flags of the linker")
 	pgo := fs.String("pgo", "off", "CPU profile that guides the compiler, or off")
 	fs.Usage = func() {
-		fmt.Fprintln(fs.Output(), "usage, at the top of the source: go run ./packaging [flags] OS/ARCH …")
+		fmt.Fprintln(fs.Output(), "usage, at the top of the source: go run ./deploy/packaging [flags] OS/ARCH …")
 		fs.PrintDefaults()
 	}
 	if err := fs.Parse(args); err != nil {
@@ -176,7 +176,7 @@ func (r *release) files() ([]file, error) {
 	files := []file{{binary, 0o755, r.binary}, {"THIRD-PARTY-LICENSES", 0o644, r.licenses}}
 	from := []string{"LICENSE"}
 	if r.os == "linux" {
-		from = append(from, "packaging/gemello.service", "packaging/gemello.yaml")
+		from = append(from, "deploy/packaging/gemello.service", "deploy/packaging/gemello.yaml")
 	}
 	for _, path := range from {
 		b, err := os.ReadFile(path)
@@ -207,7 +207,7 @@ func (r *release) systemPackages() error {
 	}
 	for _, kind := range []string{"deb", "rpm"} {
 		cmd := exec.Command("go", "tool", "-modfile=.ci/package/go.mod", "nfpm", "package",
-			"--config", "packaging/nfpm.yaml", "--packager", kind, "--target", r.out)
+			"--config", "deploy/packaging/nfpm.yaml", "--packager", kind, "--target", r.out)
 		cmd.Env = append(os.Environ(), "BUILT="+dir, "ARCH="+r.arch, "VERSION="+r.version,
 			"SOURCE_DATE_EPOCH="+strconv.FormatInt(r.time.Unix(), 10))
 		if text, err := cmd.CombinedOutput(); err != nil {
