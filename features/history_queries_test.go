@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/history/running"
 	"github.com/gemello/gemello/hub"
@@ -22,6 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/logtest"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // startQueryNode returns a node with all features, and the service that a further feature gets.
@@ -49,10 +49,10 @@ func TestQueriesAndTwinsWorkThroughEveryNodeOfACluster(t *testing.T) {
 		c.Node.Name, c.Cluster.Listen, c.History.QueryTimeout = name, "127.0.0.1:0", config.Duration(time.Hour)
 		return startQueryNode(t, c)
 	}
-	a, past := start("a")
+	a, service := start("a")
 	b, _ := start("b")
 	ana := users.User{Name: "ana", Role: users.Viewer}
-	ctx, place, err := past.Start(t.Context(), pastsql.Task{User: ana, Origin: "test", Text: "SELECT 1"})
+	ctx, place, err := service.Start(t.Context(), pastsql.Task{User: ana, Origin: "test", Text: "SELECT 1"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,14 +98,14 @@ func TestQueriesAndTwinsWorkThroughEveryNodeOfACluster(t *testing.T) {
 	}
 
 	a.Must("PUT", "/topics/twins", "")
-	sources, err := past.Sources(t.Context(), ana)
-	if has, _ := past.HasTopic(t.Context(), ana, "twins"); err != nil || !has || !slices.Contains(sources, "twins") || slices.Contains(sources, "gemello.device-log") {
+	sources, err := service.Sources(t.Context(), ana)
+	if has, _ := service.HasTopic(t.Context(), ana, "twins"); err != nil || !has || !slices.Contains(sources, "twins") || slices.Contains(sources, "gemello.device-log") {
 		t.Errorf("the sources are %v (%v)", sources, err)
 	}
 }
 
 func TestARefreshReadsNoFileOfTheHistoryAgain(t *testing.T) {
-	n, past := startQueryNode(t, historyConfig(t))
+	n, service := startQueryNode(t, historyConfig(t))
 	n.awaitEdits()
 	n.Device("d")
 	n.send(0, 3)
@@ -116,17 +116,17 @@ func TestARefreshReadsNoFileOfTheHistoryAgain(t *testing.T) {
 	}
 	n.Must("POST", "/history/import", `{"name":"old.csv","readings":[`+strings.Join(readings, ",")+"]}")
 	n.flush()
-	q, err := pastquery.Compile("SELECT COUNT(*) AS messages, SUM(n) AS total FROM devices", pastquery.CompileOptions{})
+	q, err := past.Compile("SELECT COUNT(*) AS messages, SUM(n) AS total FROM devices", past.CompileOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := func(measured bool, memo *pastquery.Memo) (row json.RawMessage, records int64) {
-		ctx, place, err := past.Start(t.Context(), pastsql.Task{User: users.User{Name: "vic", Role: users.Viewer}})
+	run := func(measured bool, memo *past.Memo) (row json.RawMessage, records int64) {
+		ctx, place, err := service.Start(t.Context(), pastsql.Task{User: users.User{Name: "vic", Role: users.Viewer}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer place.Release()
-		now := past.Now()
+		now := service.Now()
 		if memo != nil {
 			memo.Settled = now.Add(-30 * time.Second).UnixMilli()
 		}
@@ -143,7 +143,7 @@ func TestARefreshReadsNoFileOfTheHistoryAgain(t *testing.T) {
 	// A range by measurement reads its first day again, and an hour or a day may end during the test.
 	const perDay, sent = 8, 7
 	for measured, most := range map[bool]int64{false: 2*perDay + sent, true: 2*perDay + 2*sent} {
-		memo := &pastquery.Memo{MaxBytes: 1 << 20}
+		memo := &past.Memo{MaxBytes: 1 << 20}
 		run(measured, memo)
 		n.send(3, 5)
 		got, read := run(measured, memo)

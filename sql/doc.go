@@ -32,7 +32,7 @@
 //
 // With [Options.Finite], a script reads a range of records that has an end, and may total, sort and
 // limit its rows. With subqueries, joins of whole tables or window functions, it becomes a [Plan] of
-// several stages: see the type binder. Package actors/pastquery runs such scripts.
+// several stages: see the type binder. Package sql/past runs such scripts.
 //
 // The package never reads a clock, starts a goroutine or depends on map iteration order.
 package sql

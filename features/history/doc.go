@@ -12,7 +12,7 @@
 //   - deletions, which stores whose past is deleted, and the record kind forget in actors/partition/devices
 //   - running, which lists and cancels queries
 //   - topics, which stores which topics have a history
-//   - actors/pastquery, which runs SQL over the past
+//   - sql/past, which runs SQL over the past
 //   - the history keys in hub/config, and the stored settings in actors/settings
 //   - the option "history" of a topic, in hub/topicadmin
 //   - the commands history and sql in cmd/gemello

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -17,7 +17,7 @@ import (
 // record has the members that a device query can select, including the latest values.
 const Twins = sql.TwinsSource
 
-// Tables returns [pastquery.CompileOptions.Tables] for a user. The name twins means [Twins], unless the user has
+// Tables returns [past.CompileOptions.Tables] for a user. The name twins means [Twins], unless the user has
 // a topic of that name.
 func Tables(ctx context.Context, s Service, user users.User) func(name string) (sql.SourceTable, error) {
 	return func(name string) (sql.SourceTable, error) {
@@ -39,7 +39,7 @@ type Service interface {
 	Now() time.Time
 	// Permit returns an error unless the user may read everything that the query reads. It does not
 	// reveal which topics exist.
-	Permit(user users.User, q *pastquery.Query) error
+	Permit(user users.User, q *past.Query) error
 	// Sources returns the names that the user may use in FROM: history.Devices, [Twins], and then the
 	// topics in order, including those that have only a history.
 	Sources(ctx context.Context, user users.User) ([]string, error)
@@ -79,11 +79,11 @@ type Place interface {
 	// Run checks the user's rights, runs a query and counts it in the metrics. The query of a limited user
 	// reads only the group's devices, and fails if one of them leaves the group in the meantime. On a place
 	// from [Service.Admit], each call has the node's time limit, and is listed without a text.
-	Run(ctx context.Context, q *pastquery.Query, r Request) (pastquery.Stats, error)
+	Run(ctx context.Context, q *past.Query, r Request) (past.Stats, error)
 	// Options returns the reader and the limits that Run uses, for a caller that reads records itself.
 	// The reader opens only the sources and devices that the user may read. Twin is set if twins is true and the
 	// user may read twins.
-	Options(twins bool) pastquery.Options
+	Options(twins bool) past.Options
 	// Explain gives an error of such a read the status and the advice that a client needs. ctx is the
 	// context of the read. Explain returns nil for nil.
 	Explain(ctx context.Context, err error) error
@@ -91,7 +91,7 @@ type Place interface {
 	Release()
 }
 
-// Request is the part of [pastquery.Options] that the caller of [Place.Run] chooses.
+// Request is the part of [past.Options] that the caller of [Place.Run] chooses.
 type Request struct {
 	Range
 	Limit       int64
@@ -99,7 +99,7 @@ type Request struct {
 	Row         func(row []byte) error
 	Values      func(row []windows.Value) error
 	Warn        func(history.Warning)
-	Progress    func(pastquery.Progress)
+	Progress    func(past.Progress)
 	// Memo, if it is not nil, has the work of the query's earlier runs, by users with the same devices.
-	Memo *pastquery.Memo
+	Memo *past.Memo
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-var compilerCall = regexp.MustCompile(`\b((query|group)\.Parse(With|Condition|Target|Route|EdgeRoute)?|(sql|pastquery|pipelines)\.Compile\w*|twins\.ParseSelector)\(`)
+var compilerCall = regexp.MustCompile(`\b((query|group)\.Parse(With|Condition|Target|Route|EdgeRoute)?|(sql|past|pipelines)\.Compile\w*|twins\.ParseSelector)\(`)
 
 const (
 	// withTagSource are the packages whose stored conditions and queries a groups.Source lists.
@@ -18,7 +18,7 @@ const (
 		hub hub/config hub/groups`
 	// withoutStoredTags are the packages that store nothing of what they compile, or only the routes of edge
 	// gateways, which never receive tags.
-	withoutStoredTags = `actors/actorbackup actors/partition/trial actors/pastquery api/conditions api/ingroup cases cmd/gemello edge/routes
+	withoutStoredTags = `actors/actorbackup actors/partition/trial sql/past api/conditions api/ingroup cases cmd/gemello edge/routes
 		features/dashboards/dashboardapi features/dashboards/panels features/gateways/deployments
 		features/devicetypes/advice features/devicetypes/draft features/devicetypes/typeapi
 		features/gateways/edgeadmin features/gateways/edgeapi features/history/historyapi

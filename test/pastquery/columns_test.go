@@ -11,11 +11,11 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // files is a history.Reader that has the same files for every source, and counts how they are read.
@@ -96,7 +96,7 @@ func (p countedPage) Row(i int, columns history.Columns, r *history.Row) error {
 }
 
 // answer returns everything that a user learns from a query, line by line.
-func answer(t testing.TB, q *pastquery.Query, o pastquery.Options) (lines []string) {
+func answer(t testing.TB, q *past.Query, o past.Options) (lines []string) {
 	o.Twin = twinOf
 	o.Row = func(row []byte) error { lines = append(lines, string(row)); return nil }
 	o.Warn = func(w history.Warning) { lines = append(lines, "warning: "+w.Message) }
@@ -107,7 +107,7 @@ func answer(t testing.TB, q *pastquery.Query, o pastquery.Options) (lines []stri
 	return append(lines, fmt.Sprintf("%d records, %d bad, error %v", stats.Records, stats.BadRecords, err))
 }
 
-func firstDifference(t *testing.T, q *pastquery.Query, o pastquery.Options, with, without *files) string {
+func firstDifference(t *testing.T, q *past.Query, o past.Options, with, without *files) string {
 	o.Reader = with
 	got := answer(t, q, o)
 	o.Reader = without
@@ -152,13 +152,13 @@ func TestColumnsChangeNoAnswer(t *testing.T) {
 		}
 		for range 40 {
 			text := m.query(map[bool]string{false: "devices", true: "readings"}[m.topic])
-			q, err := pastquery.Compile(text, pastquery.CompileOptions{})
+			q, err := past.Compile(text, past.CompileOptions{})
 			if err != nil && m.topic && strings.Contains(text, "$twin") {
 				continue
 			} else if err != nil {
 				t.Fatalf("%s: %v", text, err)
 			}
-			o := pastquery.Options{
+			o := past.Options{
 				From: start + oneOf(m, -m.span, m.Int64N(m.span/2)), To: start + oneOf(m, 2*m.span, m.span-m.Int64N(m.span/2)), Measured: m.IntN(2) == 0,
 				Workers: 1, MaxMemory: oneOf[int64](m, 0, 0, 1<<20), ScratchDir: scratch,
 			}
@@ -205,8 +205,8 @@ var dashboard = map[string]string{
 		AND (state IN ('idle', 'fault') OR humidity BETWEEN 40 AND 50) GROUP BY deviceId, state, TumblingWindow(hour, 6) WINDOW BOUNDS START`,
 }
 
-func mustCompile(t testing.TB, text string) *pastquery.Query {
-	q, err := pastquery.Compile(text, pastquery.CompileOptions{})
+func mustCompile(t testing.TB, text string) *past.Query {
+	q, err := past.Compile(text, past.CompileOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -222,7 +222,7 @@ func TestDashboardsTakeTheVectorLoops(t *testing.T) {
 				f.rows.Store(0)
 				f.single.Store(0)
 				q := mustCompile(t, strings.Replace(text, "devices", source, 1))
-				lines := answer(t, q, pastquery.Options{Reader: f, From: start, To: start + 86_400_000, Measured: measured})
+				lines := answer(t, q, past.Options{Reader: f, From: start, To: start + 86_400_000, Measured: measured})
 				want := int64(600)
 				if name == "series" && source == "devices" { // its conditions on the time narrow the range
 					want = 577
@@ -253,7 +253,7 @@ func TestAQueryReadsOnlyWhatItNeeds(t *testing.T) {
 	} {
 		f.parsed.Store(0)
 		f.vectors.Store(0)
-		lines := answer(t, mustCompile(t, c.query), pastquery.Options{Reader: f, From: start, To: start + 86_400_000})
+		lines := answer(t, mustCompile(t, c.query), past.Options{Reader: f, From: start, To: start + 86_400_000})
 		if parsed, vectors := f.parsed.Load(), f.vectors.Load(); !strings.HasPrefix(lines[0], c.want) || parsed > c.parsed || vectors > c.vectors {
 			t.Errorf("%s parsed %d rows, read %d vectors, and gave %v", c.query, parsed, vectors, lines)
 		}
@@ -275,7 +275,7 @@ func BenchmarkColumns(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			q := mustCompile(b, text)
 			for b.Loop() {
-				answer(b, q, pastquery.Options{Reader: sources{"devices": {opened: f.list}}, From: start, To: start + 86_400_000, Measured: name == "series"})
+				answer(b, q, past.Options{Reader: sources{"devices": {opened: f.list}}, From: start, To: start + 86_400_000, Measured: name == "series"})
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*devices*each), "ns/row")
 		})

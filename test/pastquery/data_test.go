@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // start is 2026-01-01T00:00:00Z. All times are Unix milliseconds.
@@ -145,8 +145,8 @@ func (all sources) Open(_ context.Context, name string, f history.Filter) (*hist
 }
 
 // run returns the engine's rows, each with its values in the order of the columns.
-func run(t *testing.T, text string, o pastquery.Options) (rows [][]any, stats pastquery.Stats, err error) {
-	q, err := pastquery.Compile(text, pastquery.CompileOptions{})
+func run(t *testing.T, text string, o past.Options) (rows [][]any, stats past.Stats, err error) {
+	q, err := past.Compile(text, past.CompileOptions{})
 	if err != nil {
 		return nil, stats, err
 	}

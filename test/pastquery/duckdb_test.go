@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/gemello/gemello/actors/pastquery"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // duckDBScript reads a list of queries, and prints a list of their results. In the view m, ms and at
@@ -77,7 +77,7 @@ func TestQueriesGiveTheRowsOfDuckDB(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	o := pastquery.Options{Reader: sources{"devices": devices}, From: start + 100_000, To: start + 1_900_000, ScratchDir: t.TempDir()}
+	o := past.Options{Reader: sources{"devices": devices}, From: start + 100_000, To: start + 1_900_000, ScratchDir: t.TempDir()}
 	var queries []string
 	for _, pair := range pairs {
 		queries = append(queries, pair[1])

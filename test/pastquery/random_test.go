@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/sql/past"
 )
 
 var kinds = []struct {
@@ -33,14 +33,14 @@ func TestRandomQueriesGiveTheRowsOfTheModel(t *testing.T) {
 		}
 		m.devices = 1 + m.IntN(12)
 		all := sources{"devices": newSource(t, m.Rand, records, m.devices, true), "replies": newSource(t, m.Rand, records/2, 3, true)}
-		o := pastquery.Options{Reader: all, From: start + 500*(m.Int64N(12)-4), To: start + 500*(10+m.Int64N(int64(records))), ScratchDir: scratch}
+		o := past.Options{Reader: all, From: start + 500*(m.Int64N(12)-4), To: start + 500*(10+m.Int64N(int64(records))), ScratchDir: scratch}
 		outside := func(e event) bool { return e.arrival < o.From || e.arrival >= o.To }
 		m.events, m.replies = slices.DeleteFunc(all["devices"].events, outside), slices.DeleteFunc(all["replies"].events, outside)
 		for _, kind := range kinds {
 			q := kind.make(m)
 			o.Workers, o.MaxMemory = 1+m.IntN(4), pick[int64](m, 256<<10, 256<<10, 4<<20, 0)
 			got, stats, err := run(t, q.text, o)
-			if _, tooLarge := errors.AsType[*pastquery.MemoryError](err); tooLarge && o.MaxMemory != 0 {
+			if _, tooLarge := errors.AsType[*past.MemoryError](err); tooLarge && o.MaxMemory != 0 {
 				o.MaxMemory = 0
 				got, stats, err = run(t, q.text, o)
 			}

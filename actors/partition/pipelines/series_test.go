@@ -12,9 +12,9 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/cmd/cases"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -140,11 +140,11 @@ func (s *story) asTestCase(t *testing.T) (rows []string) {
 
 // overThePast returns the rows of gemello sql.
 func (s *story) overThePast(t *testing.T, from, to int64) (rows []string) {
-	q, err := pastquery.Compile(s.query(), pastquery.CompileOptions{})
+	q, err := past.Compile(s.query(), past.CompileOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = q.Run(t.Context(), pastquery.Options{Reader: s, From: from, To: to, ScratchDir: t.TempDir(), Row: func(row []byte) error {
+	_, err = q.Run(t.Context(), past.Options{Reader: s, From: from, To: to, ScratchDir: t.TempDir(), Row: func(row []byte) error {
 		rows = append(rows, string(row))
 		return nil
 	}})

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/rest"
@@ -17,6 +16,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // The history of the tests has the hour before now.
@@ -25,8 +25,8 @@ var (
 	minute = func(n int) time.Time { return now.Add(time.Duration(n-60) * time.Minute) }
 )
 
-// past is a query service over rows and devices in memory.
-type past struct {
+// fakePast is a query service over rows and devices in memory.
+type fakePast struct {
 	pastsql.Service
 	pastsql.Place
 	*apitest.AdminClient
@@ -37,9 +37,9 @@ type past struct {
 	admitted int
 }
 
-func newPast(t *testing.T) *past {
+func newPast(t *testing.T) *fakePast {
 	t.Helper()
-	p := &past{rows: map[string][]history.Row{}}
+	p := &fakePast{rows: map[string][]history.Row{}}
 	admin, err := api.NewAdmin(api.AdminOptions{
 		Token: apitest.Token, Hosts: []string{"localhost", "127.0.0.1"}, HubName: "gemello", Users: &apitest.MemoryUsers{},
 		Routes: func(a *api.Admin) []rest.Route { return Routes(Options{Past: p, Devices: p, Endless: a.Endless}) },
@@ -51,19 +51,19 @@ func newPast(t *testing.T) *past {
 	return p
 }
 
-func (p *past) Now() time.Time                             { return now }
-func (p *past) Release()                                   { p.places-- }
-func (p *past) Explain(_ context.Context, err error) error { return err }
-func (p *past) Partitions() int32                          { return 1 }
+func (p *fakePast) Now() time.Time                             { return now }
+func (p *fakePast) Release()                                   { p.places-- }
+func (p *fakePast) Explain(_ context.Context, err error) error { return err }
+func (p *fakePast) Partitions() int32                          { return 1 }
 
-func (p *past) Admit(context.Context, users.User) (pastsql.Place, error) {
+func (p *fakePast) Admit(context.Context, users.User) (pastsql.Place, error) {
 	p.places++
 	p.admitted++
 	return p, nil
 }
 
-func (p *past) Options(bool) pastquery.Options {
-	return pastquery.Options{Reader: p, MaxMemory: 32 << 20, Twin: func(_ context.Context, ref device.Ref) ([]byte, error) {
+func (p *fakePast) Options(bool) past.Options {
+	return past.Options{Reader: p, MaxMemory: 32 << 20, Twin: func(_ context.Context, ref device.Ref) ([]byte, error) {
 		if at := slices.IndexFunc(p.docs, func(d device.Document) bool { return d.Identity.Ref() == ref }); at >= 0 {
 			return p.docs[at].Twin.AppendBinary(nil)
 		}
@@ -72,14 +72,14 @@ func (p *past) Options(bool) pastquery.Options {
 }
 
 // Documents returns one device at a time.
-func (p *past) Documents(_ context.Context, _ int32, after device.Ref, _ int) ([]device.Document, error) {
+func (p *fakePast) Documents(_ context.Context, _ int32, after device.Ref, _ int) ([]device.Document, error) {
 	if at := slices.IndexFunc(p.docs, func(d device.Document) bool { return d.Identity.DeviceID > after.Device }); at >= 0 {
 		return p.docs[at : at+1], nil
 	}
 	return nil, nil
 }
 
-func (p *past) Open(_ context.Context, source string, f history.Filter) (*history.Snapshot, error) {
+func (p *fakePast) Open(_ context.Context, source string, f history.Filter) (*history.Snapshot, error) {
 	rows := slices.DeleteFunc(slices.Clone(p.rows[source]), func(r history.Row) bool { return r.Time < f.From || r.Time >= f.To })
 	return &history.Snapshot{Parts: []history.Part{part(rows)}, Warnings: p.warnings, Close: func() {}}, nil
 }
@@ -96,11 +96,11 @@ func (p part) Scan(_ context.Context, visit func(*history.Batch) error) error {
 	return visit(&b)
 }
 
-func (p *past) add(source, key string, at int, body string) {
+func (p *fakePast) add(source, key string, at int, body string) {
 	p.rows[source] = append(p.rows[source], history.Row{Key: []byte(key), Time: minute(at).UnixMilli(), Offset: int64(len(p.rows[source])), Body: []byte(body)})
 }
 
-func (p *past) addDevice(t *testing.T, id string, created int, tags string) {
+func (p *fakePast) addDevice(t *testing.T, id string, created int, tags string) {
 	t.Helper()
 	doc := device.Document{}
 	doc.Identity, doc.Twin = device.Identity{DeviceID: id, GenerationID: fmt.Sprint(minute(created).UnixMilli(), "-1")}, device.NewTwin()
@@ -112,7 +112,7 @@ func (p *past) addDevice(t *testing.T, id string, created int, tags string) {
 
 // expect tries a rule on the last hour. Events are written as "MINUTE STATE KEY", and each warning must
 // contain its text.
-func (p *past) expect(t *testing.T, rule, events string, warnings ...string) (r Response) {
+func (p *fakePast) expect(t *testing.T, rule, events string, warnings ...string) (r Response) {
 	t.Helper()
 	w := apitest.Expect(t, p.Call("POST", "/api/v1/alarms/try", `{"from":"1h","to":"2031-01-01","rule":`+rule+`}`), 200)
 	if err := json.Unmarshal(w.Body.Bytes(), &r); err != nil {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/conditions"
@@ -16,6 +15,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/fields"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -36,7 +36,7 @@ const (
 type dryRun struct {
 	rule    alarm.Rule
 	devices Devices
-	reading pastquery.Options
+	reading past.Options
 	replay  *replay.Replay
 	sample  *fields.Sample
 
@@ -68,7 +68,7 @@ func run(ctx context.Context, rule alarm.Rule, span pastsql.Range, place pastsql
 		err = t.read(ctx)
 	}
 	if errors.Is(err, replay.ErrTooManyTwins) {
-		err = &pastquery.MemoryError{Limit: memory, Needs: "the twins of the devices", Advice: "read fewer $twin columns, or give the node more memory"}
+		err = &past.MemoryError{Limit: memory, Needs: "the twins of the devices", Advice: "read fewer $twin columns, or give the node more memory"}
 	}
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func (t *dryRun) read(ctx context.Context) error {
 	if fleet {
 		columns = 0
 	}
-	err := pastquery.Records(ctx, conditions.Source(t.rule), columns, t.reading, func(number int32, r *partition.Record) error {
+	err := past.Records(ctx, conditions.Source(t.rule), columns, t.reading, func(number int32, r *partition.Record) error {
 		if err := t.start(ctx, r.Arrival); err != nil {
 			return err
 		}

@@ -7,12 +7,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // Hub is the name of the hub.
@@ -59,7 +59,7 @@ func (p *Past) Upload(deviceID string, ago time.Duration, reading string) {
 }
 
 // Permit implements pastsql.Service.
-func (p *Past) Permit(user users.User, q *pastquery.Query) error {
+func (p *Past) Permit(user users.User, q *past.Query) error {
 	for _, source := range q.Sources {
 		err := api.CheckRights(Hub, user, users.ReadTopics, source)
 		if source == history.Devices || source == pastsql.Twins {
@@ -80,15 +80,15 @@ func (p *Past) Start(ctx context.Context, _ pastsql.Task) (context.Context, past
 // place does not check rights, so that a test notices a query which should not have been started.
 type place struct{ past *Past }
 
-func (p place) Options(bool) pastquery.Options {
-	return pastquery.Options{Reader: p, Workers: 1, MaxMemory: 16 << 20}
+func (p place) Options(bool) past.Options {
+	return past.Options{Reader: p, Workers: 1, MaxMemory: 16 << 20}
 }
 
 func (p place) Explain(_ context.Context, err error) error { return err }
 
 func (p place) Release() {}
 
-func (p place) Run(ctx context.Context, q *pastquery.Query, r pastsql.Request) (pastquery.Stats, error) {
+func (p place) Run(ctx context.Context, q *past.Query, r pastsql.Request) (past.Stats, error) {
 	o := p.Options(false)
 	o.From, o.To, o.Measured, o.Limit, o.Row, o.Warn = r.From, r.To, r.Measured, r.Limit, r.Row, r.Warn
 	stats, err := q.Refresh(ctx, o, r.Memo)

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // Plan says what the queries of a dashboard use. Its lists are parallel to those of the dashboard.
@@ -18,7 +18,7 @@ type Plan struct{ Variables, Panels []Uses }
 type Uses struct {
 	// Reads has only the fields Sources and ReadsTwin of a SQL query, which decide who may run the query.
 	// It is nil unless there is a valid SQL query.
-	Reads *pastquery.Query
+	Reads *past.Query
 	// Variables are the names of the dashboard's variables that the query uses.
 	Variables []string
 	// Err says why the query is invalid.
@@ -46,7 +46,7 @@ func (d *Dashboard) planPanel(p *Panel) (uses Uses) {
 	if name, ok := strings.CutPrefix(p.Device, "@"); ok {
 		uses.Variables = []string{name}
 	}
-	check := func(value func(*Variable) any) (*pastquery.Query, error) {
+	check := func(value func(*Variable) any) (*past.Query, error) {
 		return p.check(p, func(name string) (any, error) {
 			v := d.Variable(name)
 			switch {
@@ -107,7 +107,7 @@ func (v *Variable) example(unknown any) any {
 }
 
 // check compiles the query for a panel, and returns [Uses.Reads].
-func (q *Query) check(p *Panel, lookup Lookup) (*pastquery.Query, error) {
+func (q *Query) check(p *Panel, lookup Lookup) (*past.Query, error) {
 	switch {
 	case q.IsZero():
 		return nil, nil
@@ -138,7 +138,7 @@ func (q *Query) check(p *Panel, lookup Lookup) (*pastquery.Query, error) {
 	if twins != nil && !strings.Contains(strings.ToLower(q.SQL), sql.TwinsSource) {
 		sources = slices.DeleteFunc(sources, func(name string) bool { return name == sql.TwinsSource })
 	}
-	return &pastquery.Query{Sources: append(sources, twins...), ReadsTwin: compiled.ReadsTwin}, nil
+	return &past.Query{Sources: append(sources, twins...), ReadsTwin: compiled.ReadsTwin}, nil
 }
 
 // checkColumns returns an error if a query lacks a column that the panel needs.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -58,25 +58,25 @@ func (v Values) Lookup(name string) (any, error) {
 }
 
 // CompileSQL compiles the field SQL, with lookup for the variables of the options.
-func (q *Query) CompileSQL(lookup Lookup, o pastquery.CompileOptions) (*pastquery.Query, error) {
+func (q *Query) CompileSQL(lookup Lookup, o past.CompileOptions) (*past.Query, error) {
 	o.Variables = func(name string) (sql.Variable, error) {
 		value, err := lookup(name)
 		return sqlVariable(value), err
 	}
-	return pastquery.Compile(q.SQL, o)
+	return past.Compile(q.SQL, o)
 }
 
 // inspectSQL compiles the field SQL before it is known whether the name twins means a topic. It prefers the
 // table of twins, and returns the spellings of the name that the query has.
-func (q *Query) inspectSQL(lookup Lookup) (compiled *pastquery.Query, twins []string, err error) {
-	compiled, err = q.CompileSQL(lookup, pastquery.CompileOptions{Tables: func(name string) (sql.SourceTable, error) {
+func (q *Query) inspectSQL(lookup Lookup) (compiled *past.Query, twins []string, err error) {
+	compiled, err = q.CompileSQL(lookup, past.CompileOptions{Tables: func(name string) (sql.SourceTable, error) {
 		if strings.EqualFold(name, "twins") {
 			name, twins = sql.TwinsSource, append(twins, name)
 		}
 		return sql.SourceTable{Source: name}, nil
 	}})
 	if err != nil && twins != nil {
-		compiled, err = q.CompileSQL(lookup, pastquery.CompileOptions{})
+		compiled, err = q.CompileSQL(lookup, past.CompileOptions{})
 	}
 	return compiled, twins, err
 }
@@ -94,7 +94,7 @@ func (q *Query) CompileDevices(lookup Lookup) (*query.Query, error) {
 
 // TimeColumn returns the column that places the rows of a time series: the first column whose type is a
 // time, or else the column named time.
-func TimeColumn(q *pastquery.Query) (string, error) {
+func TimeColumn(q *past.Query) (string, error) {
 	for _, c := range q.Outputs[0].OutputColumns() {
 		if c.Kind == windows.Datetime {
 			return c.Name, nil

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // Whatever a value contains, it is one constant in both languages.
@@ -19,7 +19,7 @@ func FuzzAValueIsNeverText(f *testing.F) {
 		}
 		values := Values{"v": value}
 		q := Query{SQL: "SELECT a FROM t WHERE a = @v AND b = '@v' -- @none", Devices: "SELECT * FROM devices WHERE tags.a = @v"}
-		compiled, err := q.CompileSQL(values.Lookup, pastquery.CompileOptions{})
+		compiled, err := q.CompileSQL(values.Lookup, past.CompileOptions{})
 		if err != nil || len(compiled.Sources) != 1 || len(compiled.Outputs) != 1 {
 			t.Fatalf("SQL: %+v, %v", compiled, err)
 		}

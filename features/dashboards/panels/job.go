@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/ingroup"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
@@ -22,6 +21,7 @@ import (
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // Choices is the kind of job that lists the choices of a variable. Its outcome has the field Choices.
@@ -160,7 +160,7 @@ func (j *Job) Run(ctx context.Context, lane results.Lane, previous any) (results
 			return s.bucket.Seconds(), nil
 		}
 		return j.Values.Lookup(name)
-	}, pastquery.CompileOptions{Now: now, Measured: r.Measured, Tables: pastsql.Tables(ctx, j.Past, j.User)})
+	}, past.CompileOptions{Now: now, Measured: r.Measured, Tables: pastsql.Tables(ctx, j.Past, j.User)})
 	if err != nil {
 		return results.Outcome{}, fmt.Errorf("%w%.0w", err, rest.ErrSQL)
 	}
@@ -208,7 +208,7 @@ func (j *Job) collector(columns []string) collector {
 	return newTable(columns)
 }
 
-func (j *Job) runRows(ctx context.Context, place pastsql.Place, q *pastquery.Query, r pastsql.Request) (results.Outcome, error) {
+func (j *Job) runRows(ctx context.Context, place pastsql.Place, q *past.Query, r pastsql.Request) (results.Outcome, error) {
 	c := j.collector(q.Columns)
 	var n notes
 	r.Limit, r.Row, r.Warn = int64(c.limit()), c.add, n.warn

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -57,7 +57,7 @@ type series struct {
 	scanner                                     rows.Scanner
 }
 
-func newSeries(q *pastquery.Query, timeColumn string, w *window) *series {
+func newSeries(q *past.Query, timeColumn string, w *window) *series {
 	c := &series{timeColumn: timeColumn, window: w, keys: map[string]bool{}, otherTimes: map[string]bool{}, lines: map[lineKey][]point{}}
 	for _, column := range q.Outputs[0].OutputColumns() {
 		c.keys[column.Name] = q.Outputs[0].ContentOf(column.Name) == sql.KeyContent

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/results"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // maxSeriesRows stops a query that has far more rows than a chart can show.
@@ -30,7 +30,7 @@ type seriesState struct {
 // seriesRun computes a time series.
 type seriesRun struct {
 	place pastsql.Place
-	query *pastquery.Query
+	query *past.Query
 	state *state
 	// ofStates makes the last column a state instead of a number.
 	ofStates bool
@@ -86,7 +86,7 @@ func (c *series) keep(earlier *seriesState, from, to int64) {
 // warnInUpdate adds only new kinds of warnings. That the newest messages lack a field is no mistake in the
 // query.
 func (c *series) warnInUpdate(w history.Warning) {
-	if w.Code != pastquery.QueryWarning && !c.notes.has(w.Code) {
+	if w.Code != past.QueryWarning && !c.notes.has(w.Code) {
 		c.notes.warn(w)
 	}
 }

@@ -3,8 +3,8 @@ package panels
 import (
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/features/dashboards/results"
+	"github.com/gemello/gemello/sql/past"
 )
 
 const (
@@ -21,7 +21,7 @@ const (
 // state is what a SQL job keeps, so that its next run reads only what is new. Imports, deletions and a
 // device that leaves the viewer's group change the job's key, and so end the state.
 type state struct {
-	memo   pastquery.Memo
+	memo   past.Memo
 	series *seriesState // nil unless a time series cannot use the memo
 
 	bucket    time.Duration // the value of @bucket
@@ -33,7 +33,7 @@ type state struct {
 func (j *Job) resume(previous any, bucket time.Duration, now time.Time) *state {
 	s, _ := previous.(*state)
 	if s == nil || s.bucket != bucket || s.groupSize != j.Group.Size { // the state lacks the devices that have joined
-		s = &state{memo: pastquery.Memo{MaxBytes: j.MemoBytes}, bucket: bucket, groupSize: j.Group.Size}
+		s = &state{memo: past.Memo{MaxBytes: j.MemoBytes}, bucket: bucket, groupSize: j.Group.Size}
 	}
 	if s.memo.Settled = now.Add(-overlap).UnixMilli(); s.isDue(now) {
 		s.memo.Doubt()

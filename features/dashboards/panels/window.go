@@ -4,10 +4,10 @@ import (
 	"math"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -47,7 +47,7 @@ type window struct {
 }
 
 // windowOf returns nil unless the time column of a query is an edge of a tumbling window.
-func windowOf(q *pastquery.Query, timeColumn string) *window {
+func windowOf(q *past.Query, timeColumn string) *window {
 	out := q.Outputs[0]
 	w, content := out.FixedWindow(), out.ContentOf(timeColumn)
 	if len(q.Outputs) > 1 || w == nil || out.Total || w.Size != w.Hop ||

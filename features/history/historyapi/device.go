@@ -8,13 +8,13 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // lookupTimeout keeps the history readable while the device's partition is unavailable.
@@ -56,7 +56,7 @@ func (h *handler) deviceHistory(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	var sorting pastquery.Options
+	var sorting past.Options
 	if r.Measured { // sorting needs the memory and the disk space of a query
 		place, err := h.admit(ctx, c.User)
 		if err != nil {
@@ -82,23 +82,23 @@ func (h *handler) deviceHistory(ctx context.Context, c *rest.Call) error {
 }
 
 // writeMessages writes the file and returns the number of its messages.
-func (h *handler) writeMessages(ctx context.Context, r *deviceRequest, format encode.Format, sorting pastquery.Options, w *export.Response) (count int64, err error) {
-	past, err := h.openDevice(ctx, r, history.AllColumns)
+func (h *handler) writeMessages(ctx context.Context, r *deviceRequest, format encode.Format, sorting past.Options, w *export.Response) (count int64, err error) {
+	stored, err := h.openDevice(ctx, r, history.AllColumns)
 	if err != nil {
 		return 0, err
 	}
-	defer past.close()
+	defer stored.close()
 	warn := func() {
-		for _, warning := range past.warnings() {
+		for _, warning := range stored.warnings() {
 			w.Warn(export.Warning(warning))
 		}
 	}
 	warn()
 	passes, done := 1.0, 0.0
 	download := downloadRows{table: format.HasColumns()}
-	var pass pastquery.TimedRows = func(visit func(int64, *history.Row) error) error {
+	var pass past.TimedRows = func(visit func(int64, *history.Row) error) error {
 		count = 0
-		err := past.each(ctx, func(m *selected) error {
+		err := stored.each(ctx, func(m *selected) error {
 			count++
 			return download.each(m, visit)
 		}, func(ofPass float64) error { return w.Progress((done + ofPass) / passes) })
@@ -129,7 +129,7 @@ func (h *handler) writeMessages(ctx context.Context, r *deviceRequest, format en
 		out = &messageTable{format.NewEncoder(w, survey.columns()), splitter}
 	}
 	if r.Measured {
-		pass = pastquery.SortRows(ctx, sorting, pass)
+		pass = past.SortRows(ctx, sorting, pass)
 	}
 	if err := pass(func(_ int64, row *history.Row) error { return out.write(row) }); err != nil {
 		return count, err

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // paceRows is how many rows take about a millisecond to encode.
@@ -29,7 +29,7 @@ type devicePast struct {
 func (h *handler) openDevice(ctx context.Context, r *deviceRequest, columns history.Columns) (*devicePast, error) {
 	f := history.Filter{From: r.From, To: r.To}
 	if r.Measured {
-		f = pastquery.MeasuredFilter(r.From, r.To)
+		f = past.MeasuredFilter(r.From, r.To)
 	}
 	f.Keys = []string{r.Device}
 	f.Columns |= columns | history.Module | history.Time | history.Partition | history.Offset

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"net/http"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/rowfile"
@@ -17,6 +16,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // explain gives an error of a read the status and the advice that the client needs. ctx is the context
@@ -24,8 +24,8 @@ import (
 func explain(ctx context.Context, err error) error {
 	_, unreadable := errors.AsType[*history.FileError](err)
 	_, invalid := errors.AsType[*sql.Error](err)
-	_, overMemory := errors.AsType[*pastquery.MemoryError](err)
-	_, overDisk := errors.AsType[*pastquery.DiskError](err)
+	_, overMemory := errors.AsType[*past.MemoryError](err)
+	_, overDisk := errors.AsType[*past.DiskError](err)
 	down := outage.Current(ctx)
 	switch f := rest.Classify(err); {
 	case err == nil:

@@ -5,13 +5,13 @@ import (
 	"context"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/features/history/budget"
 	"github.com/gemello/gemello/features/history/running"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // Now implements pastsql.Service.
@@ -80,9 +80,9 @@ type place struct {
 }
 
 // Options implements pastsql.Place.
-func (p *place) Options(twins bool) pastquery.Options {
+func (p *place) Options(twins bool) past.Options {
 	g := p.grant
-	o := pastquery.Options{
+	o := past.Options{
 		Reader:  permittedReader{p.service, p.user, p.group},
 		Workers: g.Workers, MaxMemory: g.Memory, ScratchDir: g.Dir, MaxDisk: g.SortDisk, Pace: g.Pace,
 	}
@@ -97,7 +97,7 @@ func (p *place) Options(twins bool) pastquery.Options {
 }
 
 // Run implements pastsql.Place.
-func (p *place) Run(ctx context.Context, q *pastquery.Query, r pastsql.Request) (stats pastquery.Stats, err error) {
+func (p *place) Run(ctx context.Context, q *past.Query, r pastsql.Request) (stats past.Stats, err error) {
 	if p.entry == nil { // no query may escape the time limit
 		ctx, p.entry = p.service.Running.Add(ctx, &pastsql.Task{User: p.user, Origin: "hub"})
 		p.entry.Admitted()
@@ -118,11 +118,11 @@ func (p *place) Run(ctx context.Context, q *pastquery.Query, r pastsql.Request) 
 }
 
 // run runs a query. The caller explains and counts the outcome, which may depend on further steps.
-func (p *place) run(ctx context.Context, q *pastquery.Query, r pastsql.Request) (pastquery.Stats, error) {
+func (p *place) run(ctx context.Context, q *past.Query, r pastsql.Request) (past.Stats, error) {
 	o := p.Options(q.ReadsTwin)
 	o.From, o.To, o.Measured, o.Limit, o.SkipDamaged = r.From, r.To, r.Measured, r.Limit, r.SkipDamaged
 	o.Row, o.Values, o.Warn = r.Row, r.Values, r.Warn
-	o.Progress = func(progress pastquery.Progress) {
+	o.Progress = func(progress past.Progress) {
 		if p.entry.Report(progress); r.Progress != nil {
 			r.Progress(progress)
 		}

@@ -12,7 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
@@ -22,6 +21,7 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/sql/past"
 )
 
 func (b *bench) listed() []running.Query {
@@ -180,7 +180,7 @@ func TestTheQueueOfAUserIsBounded(t *testing.T) {
 func TestAQueryOnAPlaceFromAdmitHasTheTimeLimitToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, stalledPart(nil))
-		q, err := pastquery.Compile(hottest, pastquery.CompileOptions{})
+		q, err := past.Compile(hottest, past.CompileOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

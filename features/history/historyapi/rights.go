@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
@@ -16,10 +15,11 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // Permit implements pastsql.Service.
-func (s *Service) Permit(user users.User, q *pastquery.Query) error {
+func (s *Service) Permit(user users.User, q *past.Query) error {
 	for _, source := range q.Sources {
 		if err := s.permitSource(user, source); err != nil {
 			return err

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
@@ -18,6 +17,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/payload/protoschema"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -43,7 +43,7 @@ type Summary struct {
 
 // sqlRun is a query that has passed all checks.
 type sqlRun struct {
-	query *pastquery.Query
+	query *past.Query
 	pastsql.Range
 	format      encode.Format
 	limit       int64
@@ -127,9 +127,9 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (_ context.Conte
 			p.Release()
 		}
 	}(run.place)
-	options := pastquery.CompileOptions{Payload: body.Payload, Now: now, Measured: run.Measured, Tables: pastsql.Tables(ctx, h.Service, c.User)}
+	options := past.CompileOptions{Payload: body.Payload, Now: now, Measured: run.Measured, Tables: pastsql.Tables(ctx, h.Service, c.User)}
 	options.Schemas = h.admin.Schemas(ctx, body.Payload.Registry)
-	if run.query, err = pastquery.Compile(body.Query, options); errors.Is(err, device.ErrArgument) || errors.Is(err, device.ErrUnavailable) {
+	if run.query, err = past.Compile(body.Query, options); errors.Is(err, device.ErrArgument) || errors.Is(err, device.ErrUnavailable) {
 		return nil, nil, err
 	} else if err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", rest.ErrSQL, err)
@@ -165,7 +165,7 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 		Range: run.Range, Limit: run.limit, SkipDamaged: run.skipDamaged,
 		Row:  out.add,
 		Warn: func(warning history.Warning) { w.Warn(export.Warning(warning)) },
-		Progress: func(p pastquery.Progress) {
+		Progress: func(p past.Progress) {
 			if err := w.Progress(float64(p.Read) / float64(max(p.Total, p.Read, 1))); err != nil {
 				cancel(err)
 			}

@@ -13,12 +13,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/sql/past"
 )
 
 const (
@@ -151,7 +151,7 @@ func (e *Entry) Admitted() {
 }
 
 // Report records the progress of the query.
-func (e *Entry) Report(p pastquery.Progress) {
+func (e *Entry) Report(p past.Progress) {
 	e.registry.mu.Lock()
 	defer e.registry.mu.Unlock()
 	e.query.Done = float64(p.Read) / float64(max(p.Total, p.Read, 1))

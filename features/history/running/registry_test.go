@@ -12,7 +12,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/apitest"
 	"github.com/gemello/gemello/api/rest"
@@ -20,6 +19,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/sql/past"
 )
 
 func newRegistry(t *testing.T, o Options) *Registry {
@@ -86,7 +86,7 @@ func TestTheListIsBoundedAndBeginsWithTheRunningQueries(t *testing.T) {
 	_, e := r.Add(t.Context(), &pastsql.Task{Text: "x" + strings.Repeat("é", maxText)})
 	defer e.Close()
 	e.Admitted()
-	e.Report(pastquery.Progress{Read: 1, Total: 4})
+	e.Report(past.Progress{Read: 1, Total: 4})
 	list := r.own()
 	if q := list.Queries[0]; len(list.Queries) != maxListed || list.Omitted != 5 || q.Done != 0.25 || !q.TextTruncated || len(q.Text) != maxText-1 || !utf8.ValidString(q.Text) {
 		t.Errorf("the list has %d queries, omits %d, and begins with %+v", len(list.Queries), list.Omitted, q)

@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
@@ -20,6 +19,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -282,7 +282,7 @@ func TestColumnsAndTheCacheAreBounded(t *testing.T) {
 		t.Fatalf("%d columns (%v)", len(table.Columns), err)
 	}
 	const widest = "SELECT * FROM devices d JOIN devices e USING (deviceId)"
-	if _, err := pastquery.Compile(widest, pastquery.CompileOptions{Tables: c.Tables(t.Context(), viewer), Postgres: &sql.Postgres{}}); err != nil {
+	if _, err := past.Compile(widest, past.CompileOptions{Tables: c.Tables(t.Context(), viewer), Postgres: &sql.Postgres{}}); err != nil {
 		t.Errorf("the engine cannot select all columns: %v", err)
 	}
 	full := c.samples.entries[sampleKey{source: "devices"}]

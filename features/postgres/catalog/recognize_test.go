@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -56,11 +56,11 @@ func answer(t *testing.T, c *Catalog, text, parameter string) (rows [][]windows.
 	if q := c.Recognize(viewer, text); q != nil {
 		return q.Run(t.Context(), parameters)
 	}
-	q, err := pastquery.Compile(text, pastquery.CompileOptions{Tables: c.Tables(t.Context(), viewer), Postgres: &sql.Postgres{Parameters: parameters}})
+	q, err := past.Compile(text, past.CompileOptions{Tables: c.Tables(t.Context(), viewer), Postgres: &sql.Postgres{Parameters: parameters}})
 	if err != nil {
 		return nil, err
 	}
-	_, err = q.Run(t.Context(), pastquery.Options{To: math.MaxInt64, Measured: true, Values: func(values []windows.Value) error {
+	_, err = q.Run(t.Context(), past.Options{To: math.MaxInt64, Measured: true, Values: func(values []windows.Value) error {
 		var row []windows.Value
 		for _, v := range values {
 			row = append(row, windows.StringOf(strings.Clone(textOf(v))))

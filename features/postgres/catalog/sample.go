@@ -11,9 +11,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // Limits of a sample.
@@ -157,14 +157,14 @@ func (s *sample) addFields(ctx context.Context, source string, to fields) error 
 	case sql.TwinsSource:
 		text = "SELECT tags, latest FROM sample"
 	}
-	q, err := pastquery.Compile(text, pastquery.CompileOptions{})
+	q, err := past.Compile(text, past.CompileOptions{})
 	if err != nil {
 		return err
 	}
 	defer to.trim()
 	parts, left := s.byWeight(), int64(4*keptRows*partsPerAge)
 	for _, weight := range slices.Backward(slices.Sorted(maps.Keys(parts))) {
-		_, err = q.Run(ctx, pastquery.Options{Reader: parts[weight], To: math.MaxInt64, Workers: 1, Limit: max(left, keptRows), Row: func(row []byte) error {
+		_, err = q.Run(ctx, past.Options{Reader: parts[weight], To: math.MaxInt64, Workers: 1, Limit: max(left, keptRows), Row: func(row []byte) error {
 			var object map[string]any
 			d := json.NewDecoder(bytes.NewReader(row))
 			if d.UseNumber(); d.Decode(&object) == nil {

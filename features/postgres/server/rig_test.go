@@ -18,7 +18,6 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"go.uber.org/goleak"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/postgres/catalog"
 	"github.com/gemello/gemello/features/postgres/session"
@@ -28,6 +27,7 @@ import (
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -144,11 +144,11 @@ type place struct {
 	rig *rig
 }
 
-func (p place) Options(bool) pastquery.Options { return pastquery.Options{ScratchDir: p.rig.dir} }
-func (p place) Release()                       { <-p.rig.place }
+func (p place) Options(bool) past.Options { return past.Options{ScratchDir: p.rig.dir} }
+func (p place) Release()                  { <-p.rig.place }
 
-func (p place) Run(ctx context.Context, q *pastquery.Query, r pastsql.Request) (pastquery.Stats, error) {
-	return q.Run(ctx, pastquery.Options{To: r.To, Measured: r.Measured, Values: r.Values, Warn: r.Warn, ScratchDir: p.rig.dir})
+func (p place) Run(ctx context.Context, q *past.Query, r pastsql.Request) (past.Stats, error) {
+	return q.Run(ctx, past.Options{To: r.To, Measured: r.Measured, Values: r.Values, Warn: r.Warn, ScratchDir: p.rig.dir})
 }
 
 func (r *rig) Recognize(catalog.Session, string) *catalog.Query { return nil }

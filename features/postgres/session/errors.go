@@ -5,13 +5,13 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/internal/outage"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // explain gives an error its SQLSTATE.
@@ -20,7 +20,7 @@ func (s *Session) explain(err error) *wire.Error {
 		return known
 	}
 	_, refused := errors.AsType[*share.Refusal](err)
-	_, overMemory := errors.AsType[*pastquery.MemoryError](err)
+	_, overMemory := errors.AsType[*past.MemoryError](err)
 	down := outage.Current(s.ctx)
 	var code string
 	switch {

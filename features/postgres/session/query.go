@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/actors/pastquery"
 	"github.com/gemello/gemello/features/postgres/catalog"
 	"github.com/gemello/gemello/features/postgres/spool"
 	"github.com/gemello/gemello/features/postgres/wire"
@@ -19,6 +18,7 @@ import (
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -44,12 +44,12 @@ func (s *Session) admit(ctx context.Context, st *statement, parameters []sql.Par
 	})
 }
 
-func (s *Session) compile(ctx context.Context, st *statement, parameters []sql.Parameter) (*pastquery.Query, error) {
+func (s *Session) compile(ctx context.Context, st *statement, parameters []sql.Parameter) (*past.Query, error) {
 	if err := checkPatterns(st.Text, parameters); err != nil {
 		return nil, err
 	}
 	var unknownSetting error
-	q, err := pastquery.Compile(st.Text, pastquery.CompileOptions{
+	q, err := past.Compile(st.Text, past.CompileOptions{
 		Now: s.o.Past.Now(), Tables: s.o.Catalog.Tables(ctx, s.asker()),
 		Postgres: &sql.Postgres{Zone: s.settings.Zone(), Parameters: parameters, Session: func(name string, args []string) (string, bool) {
 			value, ok, err := s.call(name, args)
@@ -98,7 +98,7 @@ func (s *Session) call(name string, args []string) (value string, ok bool, err e
 }
 
 // compileOnly compiles a query for its description.
-func (s *Session) compileOnly(st *statement, parameters []sql.Parameter) (*pastquery.Query, error) {
+func (s *Session) compileOnly(st *statement, parameters []sql.Parameter) (*past.Query, error) {
 	ctx, cancel := context.WithCancelCause(s.ctx)
 	defer cancel(nil)
 	s.await(cancel)
@@ -158,7 +158,7 @@ func (s *Session) startQuery(p *portal) ([]sql.Column, error) {
 
 // hasStart reports whether a query asks for the records after some time. Any other query asks for all records that
 // exist, so it needs no warning that there are no older records.
-func hasStart(q *pastquery.Query) bool {
+func hasStart(q *past.Query) bool {
 	return slices.ContainsFunc(sql.Leaves(q.Plans), func(leaf *sql.Query) bool {
 		arrival, measured := sql.Bounds([]*sql.Query{leaf}, true)
 		return arrival.From > 0 || measured.From > 0
@@ -174,7 +174,7 @@ func (s *Session) runLight(p *portal) ([]sql.Column, error) {
 	if len(q.Sources) > 0 {
 		return nil, errors.New("a query without FROM reads a source")
 	}
-	_, err = q.Run(p.ctx, pastquery.Options{
+	_, err = q.Run(p.ctx, past.Options{
 		To: everything.To, Measured: true, Workers: 1, MaxMemory: lightMemory,
 		Warn:   func(w history.Warning) { s.warn(wire.Warning, w.Message) },
 		Values: func(row []windows.Value) error { return p.keep(spool.Item{Row: spool.Clone(row)}) },

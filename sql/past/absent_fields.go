@@ -1,0 +1,77 @@
+package past
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+)
+
+// maxAbsentFields bounds the warnings about fields without a value.
+const maxAbsentFields = 5
+
+// seenFields notes which columns of the query's text have had a value. Payloads have no schema, so a
+// misspelled field, or a column of another database such as "time", is NULL instead of an error. Without
+// a warning, WHERE time > … would look like a range without messages.
+type seenFields struct {
+	mu sync.Mutex
+	// at has the columns for which a record was read. A column behind a UNION stands for several fields,
+	// and counts as seen if any of them had a value.
+	at map[sql.Pos]bool
+}
+
+// note returns those of the fields that have no value in the record that env shows.
+func (s *seenFields) note(fields []sql.PayloadField, env *sql.Env, first bool) []sql.PayloadField {
+	if !first && !slices.ContainsFunc(fields, env.Has) {
+		return fields
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.at == nil {
+		s.at = map[sql.Pos]bool{}
+	}
+	for _, f := range fields {
+		s.at[f.Pos] = s.at[f.Pos] || env.Has(f)
+	}
+	return slices.DeleteFunc(fields, env.Has)
+}
+
+// warnings names the fields that had no value in any record.
+func (s *seenFields) warnings(leaves []*sql.Query) (warnings []history.Warning) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var texts []string
+	for _, leaf := range leaves {
+		for _, f := range leaf.PayloadFields() {
+			if seen, read := s.at[f.Pos]; read && !seen {
+				texts = appendNew(texts, fmt.Sprintf("the field %.100s is missing or null in all records that the query read; %s", sql.PathText(f.Path), adviceFor(f.Path, leaf)))
+			}
+		}
+	}
+	for _, text := range texts[:min(len(texts), maxAbsentFields)] {
+		warnings = append(warnings, history.Warning{Code: QueryWarning, Message: text})
+	}
+	return warnings
+}
+
+// adviceFor says what a field without a value was probably meant to be.
+func adviceFor(path []string, leaf *sql.Query) string {
+	switch name, fromDevices := strings.ToLower(path[0]), leaf.FromDevices; {
+	case leaf.Source == sql.TwinsSource:
+		return "a twin's values are below tags, properties and latest, as in tags.site or latest.temperature"
+	case name == "time" || name == "timestamp" || name == "ts":
+		return "the arrival time is the column EventEnqueuedUtcTime, and the time of measurement is $time"
+	case name == "current_timestamp" || name == "current_date":
+		return "write now(), or date_trunc('day', now()) for the start of today"
+	case name == "body" && len(path) > 1:
+		return "write the field's name without 'body.'"
+	case fromDevices && name == "latest":
+		return "use LASTVALUE(field) with GROUP BY deviceId, or read the latest values from the table twins"
+	case fromDevices && (name == "device" || name == "device_id"):
+		return "the sender is the column deviceId"
+	}
+	return "check its spelling, or list the fields with SELECT TOP 10 *"
+}

@@ -1,0 +1,54 @@
+package past
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
+)
+
+// narrowFilter is Query.filter without the times that WHERE rejects anyway, so that a condition on the time
+// selects the files.
+func (q *Query) narrowFilter(source string, o *Options) history.Filter {
+	// HOLD and DEDUPLICATE BY need the records before the range, and Sparkplug needs the births.
+	if q.readsBefore(source) > 0 || q.payload.Format == pipeline.Sparkplug || source == sql.TwinsSource {
+		return q.filter(source, o)
+	}
+	leaves := slices.DeleteFunc(slices.Clone(q.leaves), func(l *sql.Query) bool { return l.Source != source })
+	arrival, measured := sql.Bounds(leaves, o.Measured)
+	narrowed := *o
+	if o.Measured {
+		narrowed.From, narrowed.To = within(o.From, o.To, measured)
+	}
+	f := q.filter(source, &narrowed)
+	f.From, f.To = within(f.From, f.To, arrival)
+	if !o.Measured && !measured.IsAll() {
+		from, to := within(0, all, measured)
+		wanted := MeasuredFilter(from, to)
+		f.From, f.Measured = min(max(f.From, wanted.From), f.To), wanted.Measured
+	}
+	if narrowed.From == narrowed.To {
+		f.To = f.From
+	}
+	return f
+}
+
+// within returns the part of the milliseconds [from, to) that can have times of a period.
+func within(from, to int64, p sql.Period) (int64, int64) {
+	if p.IsAll() {
+		return from, to
+	}
+	from = min(max(from, p.From.Millis()), to)
+	return from, max(min(to, p.To.Millis()+1), from)
+}
+
+// warnOfRange warns if a condition such as $time > now() - interval '7 days' asks for records before the range,
+// as it can in a panel. The minute allows for a range that was rounded.
+func (q *Query) warnOfRange(o *Options) {
+	e := sql.EarliestOf(q.Plans)
+	if start := max(e.Arrival, e.Measured); q.ReadsClock && o.Warn != nil && start > 0 && (start+windows.Minute).Millis() < o.From {
+		o.Warn(history.Warning{Code: QueryWarning, Message: "WHERE asks for records from before the time range, and the query does not read them; choose a longer range"})
+	}
+}

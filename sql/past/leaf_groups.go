@@ -1,0 +1,130 @@
+package past
+
+import (
+	"encoding/binary"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// groupTime is the time of all records in an operator that has only one window, as that of a total has.
+const groupTime windows.Tick = 1
+
+// checkEvery is the value of leaf.unchecked at which the size is checked.
+const checkEvery = 8 << 10
+
+// openGroups makes sure that the leaf has an operator.
+func (l *leaf) openGroups() (err error) {
+	if l.groups == nil {
+		l.groups, err = windows.New(windows.Options{Window: windows.Window{Size: 1, Hop: 1}, Aggregates: l.q.Aggregates, Partials: true})
+		if err == nil && l.plan != nil {
+			l.groups.KeepWide()
+		}
+	}
+	return err
+}
+
+// aggregate adds the current row to its group.
+func (l *leaf) aggregate() error {
+	w, q, env := l.w, l.q, l.env
+	key := w.key[:0]
+	if !q.Total {
+		if t := env.Timestamp; t <= l.lo || t > l.hi {
+			l.lo, l.hi = q.Window.Slice(t)
+		}
+		key = appendTime(key, l.lo+1)
+	}
+	w.key, l.values = q.AppendKey(key, env), q.AppendArgs(l.values[:0], env)
+	if l.failed() {
+		return nil
+	}
+	if err := l.openGroups(); err != nil {
+		return err
+	}
+	var out windows.Outcome
+	before := l.groups.OpenKeys()
+	if env.KeyFloats.Any() {
+		out = l.groups.AddFloats(nil, 0, groupTime, w.key, env.KeyFloats, l.values)
+	} else {
+		out = l.groups.Add(0, groupTime, w.key, l.values)
+	}
+	if out.Refused != 0 {
+		w.reject(q.RefusedValue(out.Refused, l.values))
+	}
+	// A flush affects the last digits of sums. So a row that vector loops could also take counts only as it
+	// would there: if it begins a group.
+	grown := 0
+	if l.plan == nil || l.groups.OpenKeys() > before {
+		grown = groupBytes(w.key)
+	}
+	for i := range l.values {
+		switch v := &l.values[i]; {
+		case l.plan != nil && l.plan.Args[i].Counted:
+		case v.Kind() >= windows.Record:
+			grown += checkEvery
+		default:
+			grown += len(v.Str())
+		}
+	}
+	if l.isFullAfter(grown) {
+		return l.Flush()
+	}
+	return nil
+}
+
+func groupBytes(key []byte) int { return 64 + len(key) }
+
+// isFullAfter notes that the groups may have grown by about some bytes, and reports whether they must be flushed.
+func (l *leaf) isFullAfter(bytes int) bool {
+	if l.unchecked += bytes; l.unchecked < checkEvery {
+		return false
+	}
+	l.unchecked = 0
+	return l.groups.StateBytes() >= l.maxBytes*2/3 // sorting the groups takes memory too
+}
+
+// Find implements vectors.Groups.
+func (l *leaf) Find(after windows.Tick, tuple []byte) (group int32, full bool, err error) {
+	if err := l.openGroups(); err != nil {
+		return 0, false, err
+	}
+	w := l.w
+	if w.key = w.key[:0]; !l.q.Total {
+		w.key = appendTime(w.key, after+1)
+	}
+	w.key = append(w.key, tuple...)
+	group, isNew := l.groups.Group(groupTime, w.key)
+	return group, isNew && l.isFullAfter(groupBytes(w.key)), nil
+}
+
+// Add implements vectors.Groups.
+func (l *leaf) Add(runs []windows.Run, args []windows.Numbers) { l.groups.AddRuns(runs, args) }
+
+// SawNumber implements vectors.Groups.
+func (l *leaf) SawNumber(arg int) { l.q.ConfirmNumber(l.env, arg) }
+
+// Flush turns the groups into a run of partial aggregates.
+func (l *leaf) Flush() error {
+	w, groups := l.w, l.groups
+	if l.dropGroups(); groups == nil {
+		return nil
+	}
+	return w.input.write(func(add func(key, value []byte) error) error {
+		return groups.Fire(groupTime+1, func(r *windows.Result) error {
+			group := r.Key
+			if l.q.Total { // its partials need not wait for any watermark
+				w.key = appendTime(w.key[:0], windows.Unset)
+			} else {
+				w.key, group = append(w.key[:0], group[:timeBytes]...), group[timeBytes:]
+			}
+			w.key = binary.BigEndian.AppendUint16(w.key, l.index)
+			w.text = append(appendField(w.text[:0], group), r.Partial...)
+			return add(w.key, w.text)
+		})
+	})
+}
+
+func (l *leaf) dropGroups() {
+	if l.groups, l.unchecked = nil, 0; l.vectors != nil {
+		l.vectors.ForgetGroups()
+	}
+}

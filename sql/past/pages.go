@@ -1,0 +1,196 @@
+package past
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past/vectors"
+	"github.com/gemello/gemello/windows"
+)
+
+// pageReader is what a worker has for the files of one source that have columns for fields. It takes each
+// row of a page in the cheapest of three ways:
+//
+//  1. Package vectors filters and aggregates the row together with its neighbors.
+//  2. The compiled query evaluates the row, and the scanner gets the fields from the columns.
+//  3. The columns lack a field that the query reads, so the row's payload is parsed, as in any other part.
+//
+// The way must not show in the answer. So the rows keep their order, and the first way takes only rows whose
+// sole effect is on the aggregates. A row that could cause a warning, or that shows for the first time that
+// a field exists, takes another way.
+type pageReader struct {
+	w      *worker
+	page   *vectors.Page
+	leaves []*leaf
+	// envelope has the columns that the second way reads, beside the fields.
+	envelope history.Columns
+	// timeMember is the path of the member that can be the time of a record, or nil.
+	timeMember []string
+	fields     []int // all columns of the page
+
+	vectors []*history.Vector // of the fields; empty until a row of the current page needs them
+	members []windows.Value
+	row     history.Row
+}
+
+func newPageReader(w *worker, s *sourceReader) *pageReader {
+	paths := s.scanner.Paths()
+	r := &pageReader{w: w, page: vectors.NewPage(paths), leaves: s.leaves, members: make([]windows.Value, len(paths)), envelope: history.AllColumns}
+	for i := range paths {
+		r.fields = append(r.fields, i)
+	}
+	if s.clock != nil {
+		r.timeMember = []string{timeMember}
+	}
+	// The time of measurement is stored, so it needs neither the readings nor the properties.
+	r.envelope &^= history.Body | history.Readings
+	if !slices.ContainsFunc(s.plans, func(q *sql.Query) bool { return q.NeedsBesideTime()&sql.NeedsProperties != 0 }) {
+		r.envelope &^= history.Properties
+	}
+	for _, l := range s.leaves {
+		if l.q.ColumnPlan() != nil && l.from == windows.Unset {
+			l.vectors = vectors.NewLeaf(l.q, r.page, w.run.o.Measured, l)
+		}
+	}
+	return r
+}
+
+// read processes a batch that has a page.
+func (r *pageReader) read(b *history.Batch) error {
+	r.page.Reset(b.Page)
+	r.vectors = r.vectors[:0]
+	single, err := r.selectRows(&b.Selected)
+	if err != nil {
+		return err
+	}
+	var unstored history.RowSet
+	if !single.IsEmpty() {
+		if err := r.page.AddUnstored(&unstored, r.fields...); err != nil {
+			return err
+		}
+	}
+	for i := single.Next(0); ; i = single.Next(i + 1) {
+		for _, l := range r.leaves {
+			if l.vectors != nil {
+				if err := l.vectors.Add(i); err != nil {
+					return err
+				}
+			}
+		}
+		switch {
+		case i == history.MaxPageRows:
+			return nil
+		case unstored.Has(i):
+			err = r.parse(i)
+		default:
+			err = r.show(i)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// selectRows prepares the vector loops, and returns the selected rows that those loops do not take.
+func (r *pageReader) selectRows(selected *history.RowSet) (single history.RowSet, err error) {
+	if err := r.page.AddUnstored(&single); err != nil {
+		return single, err
+	}
+	rows := *selected
+	if r.w.run.o.Measured {
+		if err := r.page.KeepMeasured(&rows, r.w.part.measured, r.timeMember, &single); err != nil {
+			return single, err
+		}
+	}
+	rows.AndNot(&single)
+	var own history.RowSet // the single rows among rows
+	for _, l := range r.leaves {
+		if l.vectors == nil {
+			own = rows
+			continue
+		}
+		if err := r.addRevealing(l, &rows, &own); err != nil {
+			return single, err
+		}
+		if err := l.vectors.Select(&rows, &own); err != nil {
+			return single, err
+		}
+	}
+	own.And(&rows)
+	single.And(selected)
+	single.Or(&own)
+	for _, l := range r.leaves {
+		if l.vectors != nil {
+			if err := l.vectors.Begin(&single); err != nil {
+				return single, err
+			}
+		}
+	}
+	return single, nil
+}
+
+// addRevealing adds to single those of some rows that [seenFields] must look at for a leaf.
+func (r *pageReader) addRevealing(l *leaf, rows, single *history.RowSet) error {
+	addFirst := func(set *history.RowSet) {
+		if r.w.oldestFirst { // the worker may skip any row
+			single.Or(set)
+		} else if first := set.Next(0); first < history.MaxPageRows {
+			single.Add(first)
+		}
+	}
+	if len(l.unseen) > 0 && !l.began {
+		addFirst(rows)
+	}
+	for _, f := range l.unseen {
+		column := r.page.Column(f.Path)
+		present, err := r.page.Present(column)
+		if err != nil {
+			return err
+		}
+		having := *rows
+		having.And(present)
+		addFirst(&having)
+		if err := r.page.AddUnstored(single, column); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// parse processes a row from its payload.
+func (r *pageReader) parse(i int) error {
+	if err := r.page.Row(i, r.w.part.columns, &r.row); err != nil {
+		return err
+	}
+	return r.w.record(&r.row)
+}
+
+// show processes a row from its columns.
+func (r *pageReader) show(i int) (err error) {
+	w := r.w
+	for _, column := range r.fields[len(r.vectors):] {
+		v, err := r.page.Vector(column)
+		if err != nil {
+			return err
+		}
+		r.vectors = append(r.vectors, v)
+	}
+	if err := r.page.Row(i, w.part.columns&r.envelope, &r.row); err != nil {
+		return err
+	}
+	var measured windows.Tick
+	if w.part.columns&history.Properties != 0 { // otherwise, the query does not read $time
+		if measured, err = r.page.MeasuredAt(i); err != nil {
+			return err
+		}
+	}
+	if wanted, err := w.enter(&r.row, measured); !wanted {
+		return err
+	}
+	for column, v := range r.vectors {
+		r.members[column] = vectors.Value(v, i)
+	}
+	w.source.scanner.Show(r.members, &w.envelope)
+	return w.toLeaves()
+}

@@ -1,0 +1,377 @@
+package past
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowstore"
+)
+
+// run is one execution of a query.
+//
+// # Steps
+//
+//  1. The parts of all sources are ordered by their earliest arrival time.
+//  2. Workers scan the parts. They evaluate the leaves of the query's tree, which read records, and turn
+//     each part into runs that are sorted by time. A leaf with a window gives partial aggregates, and
+//     any other leaf gives rows: see [leaf].
+//  3. The goroutine that called Run adopts the runs in the order of the parts. No record of a later part
+//     arrived before that part's MinTime, so this time is the watermark. With TIMESTAMP BY or
+//     Options.Measured, any record can have any time, and the watermark waits for the last part.
+//  4. The entries before the watermark are merged and given to the rest of the tree: see [graph].
+//  5. Rows of the result are emitted at once if they come in order. Otherwise they are sorted too, and
+//     emitted up to the watermark, or at the end if the query has ORDER BY.
+//
+// # Invariants
+//
+//   - What a worker makes of a part depends on that part alone, and parts are adopted in a fixed order.
+//     The rows therefore do not depend on the number of workers or on their speed.
+//   - A part counts as a whole or not at all, so a damaged part can be skipped.
+//   - Workers are only a few parts ahead, so a slow client slows them down.
+//
+// Why not feed the cores of pipelines, as a dry run does: a core needs its records in the order of
+// arrival, but a file is sorted by device. Every query would have to sort all payloads first, and would
+// then parse them on one processor.
+type run struct {
+	q      *Query
+	o      *Options
+	shares shares
+	wanted int64 // rows of the result, including those of OFFSET and one beyond Options.Limit
+
+	stageInput
+	skip   int64           // rows that OFFSET has yet to drop
+	values []windows.Value // of the row that is being emitted
+
+	topicClock *sql.Query // nil without Options.Measured; see compileTopicClock
+	refresh    *refresh   // nil without a [Memo]
+
+	ctx     context.Context
+	stop    context.CancelCauseFunc
+	stopped atomic.Bool
+
+	// Shared with the workers.
+	blocks  blockStore
+	twins   twinCache
+	births  *birthIndex   // nil unless the format is sparkplug
+	large   chan struct{} // has an element for each large event that is being processed
+	records atomic.Int64  // that have been read
+	read    atomic.Int64  // Progress.Read
+
+	total   int64 // Progress.Total
+	stats   Stats
+	skipped map[string]bool // names of damaged files
+
+	seen    seenFields
+	unnamed int // metrics of Sparkplug with an unknown alias, in the parts so far
+}
+
+// part is a part of a source, and what a worker has made of it.
+type part struct {
+	history.Part
+	info     history.PartInfo
+	source   string
+	columns  history.Columns
+	measured history.Period // of the events that are wanted, with Options.Measured
+
+	done          chan struct{} // closed when the following fields are set
+	input, output []*sortedRun
+	rejects       rejects
+	unnamed       int
+	oldest        windows.Tick // see graph.oldest
+	err           error
+}
+
+// Run runs the query, and returns when all of its goroutines have ended and its scratch file is removed. If
+// ctx ends first, Run returns the cause.
+func (q *Query) Run(ctx context.Context, o Options) (Stats, error) { return q.runWith(ctx, o, nil) }
+
+func (q *Query) runWith(ctx context.Context, o Options, refresh *refresh) (Stats, error) {
+	o.MaxMemory, o.MaxDisk = cmp.Or(o.MaxMemory, DefaultMaxMemory), cmp.Or(o.MaxDisk, DefaultMaxDisk)
+	if q.plan.FollowsRange && o.Measured != q.measured {
+		return Stats{}, errors.New("internal error: the query was compiled for a range by another time")
+	}
+	q.warnOfRange(&o)
+	if q.Staged {
+		return q.runStages(ctx, o)
+	}
+	return q.runStage(ctx, o, stageInput{}, refresh)
+}
+
+// runStage runs the query of one stage.
+func (q *Query) runStage(ctx context.Context, options Options, input stageInput, refresh *refresh) (Stats, error) {
+	o, out := &options, q.Outputs[0]
+	if slices.Contains(q.Sources, sql.TwinsSource) { // the twins are those of now, whatever the range
+		o.Measured = false
+	}
+	r := &run{q: q, o: o, shares: sharesOf(o), wanted: out.Top, skip: out.Skip, stageInput: input, skipped: map[string]bool{}}
+	if o.Limit > 0 && o.Limit < r.wanted {
+		r.wanted = o.Limit + 1
+	}
+	if r.wanted > 0 {
+		r.wanted += min(r.skip, all-r.wanted)
+	}
+	r.blocks = blockStore{dir: o.ScratchDir, maxMemory: r.shares.blocks, maxDisk: o.MaxDisk}
+	r.twins = twinCache{load: o.Twin, columns: map[device.Ref][]windows.Value{}, room: r.shares.twins}
+	r.large = make(chan struct{}, r.shares.large)
+	r.ctx, r.stop = context.WithCancelCause(ctx)
+	defer r.stop(nil)
+	context.AfterFunc(r.ctx, func() { r.stopped.Store(true) })
+
+	if err := r.checkFunctions(); err != nil {
+		return Stats{}, err
+	}
+	if o.Measured {
+		var err error
+		if r.topicClock, err = compileTopicClock(); err != nil {
+			return Stats{}, err
+		}
+	}
+	var parts []*part
+	for _, source := range q.Sources {
+		f := q.narrowFilter(source, o)
+		f.Paged, f.Fields = r.fields(source)
+		measured := f.Measured
+		if q.payload.Format == pipeline.Sparkplug { // a skipped file could have the birth that holds for a later one
+			f.Measured = history.Period{}
+		}
+		snapshot, err := o.Reader.Open(r.ctx, source, f)
+		if err != nil {
+			return Stats{}, err
+		}
+		defer snapshot.Close()
+		refresh.opened(source, f, snapshot)
+		for _, w := range snapshot.Warnings {
+			r.warn(w)
+		}
+		if r.wanted == 0 || f.From >= f.To || f.Keys != nil && len(f.Keys) == 0 {
+			continue
+		}
+		for _, p := range snapshot.Parts {
+			parts = append(parts, &part{Part: p, info: p.Info(), source: source, columns: f.Columns, measured: measured, oldest: ending, done: make(chan struct{})})
+			r.total += p.Info().Rows
+		}
+	}
+	slices.SortStableFunc(parts, func(a, b *part) int { return cmp.Compare(a.info.MinTime, b.info.MinTime) })
+	if r.refresh = refresh; refresh != nil {
+		var err error
+		if parts, err = refresh.plan(r, parts); err != nil {
+			return Stats{}, err
+		}
+	}
+	r.warnOfText()
+	if q.payload.Format == pipeline.Sparkplug {
+		if err := r.collectBirths(parts); err != nil {
+			return Stats{}, err
+		}
+	}
+	err := r.execute(parts)
+	r.stats.Records, r.stats.SpilledBytes = r.records.Load(), r.blocks.size
+	return r.stats, err
+}
+
+// checkFunctions returns an error if a JavaScript function that the query calls cannot be loaded.
+func (r *run) checkFunctions() error {
+	if code := r.q.payload.Decoder; code != "" && r.o.Functions != nil {
+		if err := r.o.Functions.Check(sql.NewDecoder(string(code), r.q.payload.DecoderRules), pipelines.MaxCallTime); err != nil {
+			return fmt.Errorf("%w: cannot load the decoder: %w", device.ErrArgument, err)
+		}
+	}
+	for _, out := range r.q.Outputs {
+		for _, f := range out.UserFunctions() {
+			if r.o.Functions == nil {
+				return fmt.Errorf("cannot call the function %s, because the query has no JavaScript engine", &f)
+			}
+			if err := r.o.Functions.Check(&f, pipelines.MaxCallTime); err != nil {
+				return fmt.Errorf("cannot load the function %s: %w", &f, err)
+			}
+		}
+	}
+	return nil
+}
+
+func (r *run) warn(w history.Warning) {
+	if r.o.Warn != nil {
+		r.o.Warn(w)
+	}
+}
+
+// warnOfText reports the compiler's warnings.
+func (r *run) warnOfText() {
+	var texts []string
+	for _, out := range r.q.Outputs {
+		for _, n := range out.Nodes() {
+			for _, w := range n.Warnings {
+				texts = appendNew(texts, w.String())
+			}
+		}
+	}
+	for _, text := range texts {
+		r.warn(history.Warning{Code: QueryWarning, Message: text})
+	}
+}
+
+// execute starts the workers, processes the parts, and cleans up.
+func (r *run) execute(parts []*part) (err error) {
+	g, err := newGraph(r)
+	if err != nil {
+		return err
+	}
+	var workers sync.WaitGroup
+	queue := make(chan *part, 2*r.shares.workers)
+	defer func() { // also if a function of the caller panics
+		r.stop(nil)
+		close(queue)
+		workers.Wait()
+		err = cmp.Or(err, r.blocks.close())
+	}()
+	for range min(r.shares.workers, len(parts)) {
+		workers.Go(func() { newWorker(r).work(queue) })
+	}
+	if r.wanted > 0 {
+		err = r.process(g, parts, queue)
+	}
+	r.stats.BadRecords = g.rejects.count
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	if r.ctx.Err() != nil && (err == nil || errors.Is(err, r.ctx.Err())) {
+		return context.Cause(r.ctx)
+	}
+	if err != nil {
+		return err
+	}
+	for _, line := range g.rejects.remarks.Lines("") {
+		r.warn(history.Warning{Code: BadRecords, Message: line})
+	}
+	if r.unnamed > 0 {
+		r.warn(unnamedWarning(r.unnamed))
+	}
+	r.report(r.total)
+	return nil
+}
+
+// process hands the parts to the workers, and their results to the graph.
+func (r *run) process(g *graph, parts []*part, queue chan<- *part) error {
+	if r.feed != nil {
+		if err := r.feed(g.takeFed); err != nil {
+			return err
+		}
+	}
+	queued := 0
+	for i, p := range parts {
+		for ; queued < min(i+cap(queue), len(parts)); queued++ {
+			queue <- parts[queued]
+		}
+		if err := r.await(p); err != nil {
+			return err
+		}
+		if err := r.refresh.exchange(g, p); err != nil {
+			return err
+		}
+		r.unnamed += p.unnamed
+		if err := g.adopt(p); err != nil {
+			return err
+		}
+		if i+1 == len(parts) {
+			break
+		}
+		watermark := beginning
+		if !r.q.timed && !r.q.dedups && !r.o.Measured {
+			watermark = tickOf(min(parts[i+1].info.MinTime, r.o.To))
+		}
+		if err := g.drain(watermark); err != nil {
+			return err
+		}
+	}
+	for _, w := range r.seen.warnings(r.q.leaves) {
+		r.warn(w)
+	}
+	if r.q.dedups {
+		if err := g.dropDuplicates(); err != nil {
+			return err
+		}
+	}
+	return g.finish()
+}
+
+// progressEvery is how often progress is reported within a part. Waking a thread after each batch would
+// cost a noticeable share of a simple query's CPU time.
+const progressEvery = 100 * time.Millisecond
+
+// await reports progress until a worker has scanned a part. It returns the part's error, unless the part
+// may be skipped.
+func (r *run) await(p *part) error {
+	ticker := time.NewTicker(progressEvery)
+	defer ticker.Stop()
+	for waiting := true; waiting; {
+		select {
+		case <-r.ctx.Done():
+			return r.ctx.Err()
+		case <-ticker.C:
+		case <-p.done:
+			waiting = false
+		}
+		r.report(r.read.Load())
+	}
+	damaged, ok := errors.AsType[*history.FileError](p.err)
+	if !ok || !r.o.SkipDamaged || r.ctx.Err() != nil {
+		return p.err
+	}
+	if !r.skipped[damaged.Name] {
+		r.skipped[damaged.Name] = true
+		r.warn(history.Warning{Code: history.SkippedFile, Message: fmt.Sprintf("The result lacks some or all records of a file: %v.", damaged)})
+	}
+	return nil
+}
+
+func (r *run) report(read int64) {
+	if r.o.Progress != nil {
+		r.o.Progress(Progress{read, r.total})
+	}
+}
+
+// emit gives a row to the caller. It returns errEnough after the last row that is wanted.
+func (r *run) emit(row []byte) error {
+	if r.skip > 0 {
+		r.skip--
+		return nil
+	}
+	if r.o.Limit > 0 && r.stats.Rows == r.o.Limit {
+		r.stats.Truncated = true
+		return errEnough
+	}
+	if err := r.deliver(row); err != nil {
+		return err
+	}
+	if r.stats.Rows++; r.stats.Rows == r.q.Outputs[0].Top {
+		return errEnough
+	}
+	return nil
+}
+
+// deliver gives the caller a row that evaluator.render has written.
+func (r *run) deliver(row []byte) (err error) {
+	if r.o.Values == nil {
+		return r.o.Row(row)
+	}
+	for r.values = r.values[:0]; len(row) > 0; {
+		var v windows.Value
+		if v, row, err = rowstore.DecodeValue(row); err != nil {
+			return errScratch
+		}
+		r.values = append(r.values, v)
+	}
+	return r.o.Values(r.values)
+}

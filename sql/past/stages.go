@@ -1,0 +1,187 @@
+package past
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/relation"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
+)
+
+// stageInput is what the query of a stage reads besides its sources.
+type stageInput struct {
+	// feed gives the rows of the stage's input to a function. It is nil if the query reads sources.
+	feed    func(relation.Emit) error
+	lookups []sql.SubqueryRows
+}
+
+// stagedRun is one execution of a query that has several stages.
+//
+// # Steps
+//
+//  1. The subqueries in expressions run one after the other, and their rows are kept in memory.
+//  2. The last stage starts its input, which starts its own input, and so on. Rows are then pushed up, all on
+//     the caller's goroutine. Only the stages that read sources have workers.
+//  3. A join first runs the input that it holds in memory, and then streams the other input.
+//
+// A third of the memory is for the rows that subqueries, joins and window functions hold. Each query stage gets
+// another third, and half of the disk. That suffices because a stage that sorts or groups has no state before
+// its input emits, and its input emits only after the stages below that input have ended. The parts of a union
+// are the exception, since their reader already has the rows of the earlier parts. So they get half as much.
+//
+// Each stage opens its sources anew, and may see records that have arrived since an earlier stage ran.
+type stagedRun struct {
+	q       *Query
+	ctx     context.Context
+	o       *Options
+	pacer   pacer
+	held    relation.Budget
+	lookups []sql.SubqueryRows
+
+	stats    Stats
+	rejects  rejects
+	warned   []history.Warning
+	progress map[*sql.Stage]Progress
+}
+
+// allowance is the memory and the disk of a stage.
+type allowance struct{ memory, disk int64 }
+
+func (q *Query) runStages(ctx context.Context, o Options) (Stats, error) {
+	s := &stagedRun{q: q, ctx: ctx, o: &o, held: relation.Budget{Free: o.MaxMemory / 3}, progress: map[*sql.Stage]Progress{}}
+	s.pacer = pacer{ctx: ctx, stopped: new(atomic.Bool), pace: o.Pace}
+	err := s.execute(allowance{o.MaxMemory / 3, o.MaxDisk / 2})
+	s.stats.BadRecords += s.rejects.count
+	if full, ok := errors.AsType[*relation.FullError](err); ok {
+		err = &MemoryError{Needs: full.Needs, Advice: full.Advice}
+	}
+	if tooMuch, ok := errors.AsType[*MemoryError](err); ok {
+		tooMuch.Limit = o.MaxMemory
+	}
+	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
+		err = context.Cause(ctx)
+	}
+	if err == nil {
+		for _, line := range s.rejects.remarks.Lines("") {
+			s.warn(history.Warning{Code: BadRecords, Message: line})
+		}
+	}
+	return s.stats, err
+}
+
+func (s *stagedRun) execute(a allowance) error {
+	for _, l := range s.q.plan.Subqueries {
+		table := relation.NewLookup(l, &s.held)
+		err := s.rows(l.Stage, a, func(row []windows.Value) error {
+			if complete, err := table.Add(row); err != nil || !complete {
+				return err
+			}
+			return errEnough
+		})
+		if err != nil && !errors.Is(err, errEnough) {
+			return err
+		}
+		s.lookups = append(s.lookups, table)
+	}
+	stats, err := s.query(s.q.plan.Result, a, *s.o)
+	s.stats.Rows, s.stats.Truncated = stats.Rows, stats.Truncated
+	return err
+}
+
+// query runs a stage that has queries. o says where its rows go.
+func (s *stagedRun) query(stage *sql.Stage, a allowance, o Options) (Stats, error) {
+	o.MaxMemory, o.MaxDisk, o.Warn = a.memory, a.disk, s.warn
+	o.Progress = func(p Progress) { s.report(stage, p) }
+	input := stageInput{lookups: s.lookups}
+	if len(stage.Inputs) > 0 {
+		input.feed = func(emit relation.Emit) error { return s.rows(stage.Inputs[0], a, emit) }
+	}
+	stats, err := s.q.stages[stage].runStage(s.ctx, o, input, nil)
+	s.stats.Records, s.stats.BadRecords = s.stats.Records+stats.Records, s.stats.BadRecords+stats.BadRecords
+	s.stats.SpilledBytes = max(s.stats.SpilledBytes, stats.SpilledBytes)
+	return stats, err
+}
+
+// rows gives the rows of a stage to emit. It returns any error of emit, including errEnough.
+func (s *stagedRun) rows(stage *sql.Stage, a allowance, emit relation.Emit) error {
+	host := relation.Host{Budget: &s.held, Emit: emit, Step: func() error { return s.pacer.step(0) }, Reject: s.reject}
+	switch {
+	case stage.Queries != nil:
+		o, refusal := *s.o, error(nil)
+		o.Limit, o.Values = 0, func(row []windows.Value) error {
+			refusal = emit(row)
+			return refusal
+		}
+		if _, err := s.query(stage, a, o); err != nil {
+			return err
+		}
+		return refusal // the stage has taken errEnough for its own
+	case stage.Join != nil:
+		return s.join(stage, a, host)
+	case stage.Over != nil:
+		over := relation.NewOver(stage.Over, host)
+		defer over.Release()
+		if err := s.rows(stage.Inputs[0], a, over.Add); err != nil {
+			return err
+		}
+		return over.Finish()
+	case stage.Series != nil:
+		return s.rows(stage.Inputs[0], a, func(row []windows.Value) error { return relation.Series(stage.Series, row, host) })
+	}
+	for _, row := range stage.Rows {
+		if err := emit(row); err != nil {
+			return err
+		}
+	}
+	for _, part := range stage.Inputs {
+		if err := s.rows(part, allowance{a.memory / 2, a.disk / 2}, emit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *stagedRun) join(stage *sql.Stage, a allowance, host relation.Host) error {
+	env := stage.Join.Condition.NewEnv()
+	env.Subqueries, env.Remarks = s.lookups, func(e remark.Event) { s.rejects.remarks.Add(&e) }
+	join := relation.NewJoin(stage, env, host)
+	defer join.Release()
+	held := stage.Join.Held
+	if err := s.rows(stage.Inputs[held], a, join.Hold); err != nil {
+		return err
+	}
+	if err := s.rows(stage.Inputs[1-held], a, join.Probe); err != nil {
+		return err
+	}
+	return join.Finish()
+}
+
+func (s *stagedRun) reject(e remark.Event) {
+	s.rejects.count++
+	s.rejects.remarks.Add(&e)
+}
+
+// warn passes a warning on, unless another stage has had the same.
+func (s *stagedRun) warn(w history.Warning) {
+	if s.o.Warn != nil && !slices.Contains(s.warned, w) {
+		s.warned = append(s.warned, w)
+		s.o.Warn(w)
+	}
+}
+
+// report passes on the progress of all stages that have begun.
+func (s *stagedRun) report(stage *sql.Stage, p Progress) {
+	if s.progress[stage] = p; s.o.Progress == nil {
+		return
+	}
+	var sum Progress
+	for _, p := range s.progress {
+		sum.Read, sum.Total = sum.Read+p.Read, sum.Total+p.Total
+	}
+	s.o.Progress(sum)
+}

@@ -1,0 +1,308 @@
+package past
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
+)
+
+// worker scans parts, one at a time. It reads their records as a pipeline does, and gives each event to the
+// leaves of the query.
+type worker struct {
+	evaluator
+	readers map[string]*sourceReader
+	decoder payload.Decoder
+	// oldestFirst says that the rows are those of the leaves in the order of arrival. A record can then be
+	// skipped unread if the part already has enough older rows.
+	oldestFirst bool
+
+	// The current record.
+	part     *part
+	source   *sourceReader
+	envelope sql.Envelope
+	metadata metadata
+	arrival  arrival      // set only for Sparkplug
+	at       windows.Tick // by which the range selects the current event: its arrival or its $time
+	rows     uint32       // that the record has given so far
+	rejected bool         // the current event has been counted in rejects
+}
+
+// sourceReader is what a worker has for one source.
+type sourceReader struct {
+	devices bool
+	scanner *sql.Scanner
+	plans   []*sql.Query // of the leaves
+	leaves  []*leaf
+	twins   *twinReader // nil: no twins are needed
+	pages   *pageReader // nil until a part gives a page
+	clock   *sql.Env    // of run.topicClock; nil unless the source is a topic that is read by $time
+}
+
+func newWorker(r *run) *worker {
+	q := r.q
+	w := &worker{readers: map[string]*sourceReader{}, oldestFirst: !q.sorted && !q.timed && !r.o.Measured && slices.Equal(q.leaves, q.Outputs)}
+	buffer := r.shares.buffer / len(q.leaves)
+	w.init(r, buffer)
+	if w.decoder.Envelope = &w.envelope; r.o.Functions != nil {
+		w.decoder.Functions = &w.evaluator
+	}
+	if r.births != nil {
+		w.decoder.Births = w.birthOf
+	}
+	for _, name := range q.Sources {
+		plans := q.leavesOf(name)
+		s := &sourceReader{devices: plans[0].FromDevices, plans: plans}
+		for _, plan := range plans {
+			s.leaves = append(s.leaves, newLeaf(w, plan, buffer))
+			w.oldestFirst = w.oldestFirst && plan.Window == nil
+		}
+		w.renew(s)
+		if paths := s.scanner.TwinPaths(); len(paths) > 0 && r.o.Twin != nil {
+			s.twins = newTwinReader(&r.twins, paths)
+		}
+		w.readers[name] = s
+	}
+	return w
+}
+
+// renew gives a source a new scanner, and thereby frees all values of the event that was scanned last.
+func (w *worker) renew(s *sourceReader) {
+	s.scanner, s.clock = w.run.newScanner(s.plans)
+	for i, l := range s.leaves {
+		l.env, l.values, l.row.Values = w.bind(s.scanner.Env(i)), nil, nil
+		l.env.Remarks = w.note
+	}
+}
+
+// work scans the parts in a queue until the queue is closed.
+func (w *worker) work(queue <-chan *part) {
+	defer func() { // any viewer can run a query, and a bug that it finds must not end the node
+		if cause := recover(); cause != nil {
+			w.run.stop(fmt.Errorf("internal error in the query: %v", cause))
+		}
+	}()
+	for p := range queue {
+		p.err = w.scan(p)
+		if _, damaged := errors.AsType[*history.FileError](p.err); p.err != nil && !damaged {
+			w.run.stop(p.err) // without waiting for the earlier parts
+		}
+		close(p.done)
+	}
+}
+
+// scan turns a part into sorted runs.
+func (w *worker) scan(p *part) (err error) {
+	r := w.run
+	if err := r.ctx.Err(); err != nil {
+		return err
+	}
+	w.part, w.source, w.rejects = p, w.readers[p.source], rejects{}
+	w.envelope = sql.Envelope{}
+	w.metadata.bind(&w.envelope, w.source.devices)
+	unread, unnamed := p.info.Rows, w.decoder.Unnamed()
+	err = p.Scan(r.ctx, func(b *history.Batch) error {
+		if err := w.batch(b); err != nil {
+			return err
+		}
+		n := min(int64(b.Len), unread)
+		unread -= n
+		r.records.Add(int64(b.Len))
+		r.read.Add(n)
+		if b.Page != nil { // it may have taken only microseconds
+			return w.pacer.check()
+		}
+		return w.pacer.pause()
+	})
+	r.read.Add(unread)
+	for _, l := range w.source.leaves {
+		if err == nil {
+			err = l.Flush()
+		}
+		l.dropGroups()
+	}
+	if err != nil {
+		w.input.reset()
+		w.output.reset()
+		return err
+	}
+	if p.input, err = w.input.finish(); err == nil {
+		p.output, err = w.output.finish()
+	}
+	p.rejects, p.unnamed = w.rejects, w.decoder.Unnamed()-unnamed
+	return err
+}
+
+// batch processes the rows of a batch.
+func (w *worker) batch(b *history.Batch) error {
+	if s := w.source; b.Page != nil {
+		if s.pages == nil {
+			s.pages = newPageReader(w, s)
+		}
+		return s.pages.read(b)
+	}
+	for i := range b.Len {
+		row := b.Row(i)
+		if err := w.record(&row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// record processes a row that has its payload.
+func (w *worker) record(row *history.Row) error {
+	if wanted, err := w.enter(row, 0); !wanted {
+		return err
+	}
+	// One small JSON object, the usual payload, needs no decoder.
+	if e := &w.envelope; w.run.q.payload.IsJSON() {
+		if text := payload.Object(e, row.Body); len(text) < largeEvent && w.source.scanner.Scan(text, e) == nil {
+			return w.toLeaves()
+		}
+	}
+	return w.decode(row.Body)
+}
+
+// enter makes a row the current record, and reports whether the query needs the record's events. measured is
+// the row's time of measurement, or 0 if the row's readings and properties tell that time.
+func (w *worker) enter(row *history.Row, measured windows.Tick) (wanted bool, err error) {
+	e, columns := &w.envelope, w.part.columns
+	if err := w.pacer.step(len(row.Body)); err != nil {
+		return false, err
+	}
+	if columns&history.Time != 0 {
+		if row.Time < w.part.info.MinTime {
+			return false, fmt.Errorf("internal error: a part of the history that begins at %v has a record from %v", tickOf(w.part.info.MinTime), tickOf(row.Time))
+		}
+		e.Enqueued = tickOf(row.Time)
+		e.Processed = e.Enqueued
+		if w.oldestFirst {
+			if w.key = appendTime(w.key[:0], e.Enqueued); w.output.rejects(w.key) {
+				return false, nil
+			}
+		}
+	}
+	if e.Key = row.Key; w.source.devices {
+		if e.DeviceID = partition.Text(e.Key); columns&history.Module != 0 {
+			e.ModuleID = partition.Text(row.Module)
+		}
+	}
+	if columns&history.Offset != 0 {
+		e.Partition, e.Offset = row.Partition, row.Offset
+	}
+	if columns&history.Properties != 0 {
+		w.metadata.set(e, row.Properties)
+	}
+	if payload.SetReadings(e, row.Readings); measured != 0 {
+		e.Measured = measured
+	}
+	// All events of a message have the same time, unless they are a batch of readings.
+	if w.run.o.Measured && w.source.devices && (e.Readings == nil || e.Measured != 0) && !w.wants(e.Time()) {
+		return false, nil
+	}
+	if w.source.twins != nil {
+		if e.Twin, err = w.source.twins.find(w.run.ctx, device.Ref{Device: e.DeviceID, Module: e.ModuleID}); err != nil {
+			return false, err
+		}
+	}
+	if w.run.births != nil {
+		w.arrival = arrival{row.Time, row.Offset}
+	}
+	w.rows, w.rejected = 0, false
+	return true, nil
+}
+
+// decode processes the events of a payload that is compressed, large, malformed, a batch or not JSON.
+func (w *worker) decode(body []byte) error {
+	q := w.run.q
+	if q.payload.Decoder != "" { // the time of a decoder does not depend on the size of the payload
+		if err := w.pacer.pause(); err != nil {
+			return err
+		}
+	}
+	e := &w.envelope
+	if len(body) == 0 && e.Readings == nil && (q.payload.Format != pipeline.Protobuf || !w.source.devices) {
+		if w.source.devices { // in a topic, such a record is a tombstone
+			w.unreadable("the record has no payload", nil)
+		}
+		return nil
+	}
+	w.decoder.Reset(body)
+	defer func() {
+		w.decoder.Reset(nil)
+		e.Event, e.Share = 0, 0
+	}()
+	batch, fault := w.decoder.Decode(&q.format)
+	switch {
+	case fault != nil && fault.Unavailable:
+		return fmt.Errorf("%s%.0w", fault.Detail, device.ErrUnavailable)
+	case fault != nil:
+		w.unreadable(fault.Detail, body)
+	}
+	for _, converted := range batch.Remarks {
+		w.note(converted)
+	}
+	measured := e.Measured // an unreadable event has the time of its message, and not that of the previous event
+	for i := range batch.Events {
+		text := batch.Events[i].JSON
+		w.rejected, e.Measured = false, measured
+		batch.Enter(i, e)
+		if fault := batch.Events[i].Err; fault != nil {
+			w.unreadable(fault.Detail, batch.Events[i].Raw)
+		} else if err := w.event(text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// event processes the JSON text of an event.
+func (w *worker) event(text []byte) error {
+	if err := w.pacer.step(len(text)); err != nil {
+		return err
+	}
+	if len(text) >= largeEvent {
+		select {
+		case w.run.large <- struct{}{}:
+			defer func() {
+				w.renew(w.source)
+				<-w.run.large
+			}()
+		case <-w.run.ctx.Done():
+			return w.run.ctx.Err()
+		}
+	}
+	if err := w.source.scanner.Scan(text, &w.envelope); err != nil {
+		w.unreadable(err.Error(), text)
+		return nil
+	}
+	return w.toLeaves()
+}
+
+// toLeaves gives the event that was scanned last to the leaves.
+func (w *worker) toLeaves() (err error) {
+	if w.at = w.envelope.Enqueued; w.run.o.Measured {
+		if w.at = w.measuredAt(); !w.wants(w.at) {
+			return nil
+		}
+	}
+	for _, l := range w.source.leaves {
+		if l.env.Timestamp = w.at; l.q.Dedup != nil {
+			err = l.takeCopy()
+		} else {
+			err = l.take()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
