@@ -1,8 +1,6 @@
 # golangci-lint v2. Import directions, pure packages, file sizes and the like
 # are checked by internal/lint, which needs nothing installed.
 version: "2"
-run:
-  build-tags: [invariants]
 linters:
   default: none
   enable:

@@ -192,7 +192,7 @@ func ask[R any](ctx context.Context, n *Node, ref device.Ref, m any) (r R, err e
 // sent is a message as it comes out in another process; release builds do without the way
 // there and back.
 func (n *Node) sent(m any) any {
-	if !invariants.Enabled {
+	if !invariants.Enabled() {
 		return m
 	}
 	out, err := n.codec.Copy(m)

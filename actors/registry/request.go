@@ -73,7 +73,7 @@ func ReadDevice[R any](ctx context.Context, reg *Registry, deviceID string, q Re
 // ask returns the position of the core as well, -1 if the core was not reached.
 func ask[R any](ctx context.Context, reg *Registry, p int32, q Request[R]) (r R, next int64, err error) {
 	owners := reg.group.Owners
-	if !invariants.Enabled && (owners == nil || owners.Here(p)) {
+	if !invariants.Enabled() && (owners == nil || owners.Here(p)) {
 		if e := reg.hosts[p].Do(ctx, func(c host.Core) {
 			core := c.(*devicesCore).Core
 			r, err = q.Serve(core)

@@ -9,7 +9,7 @@ import (
 )
 
 // Invariants is the flag that turns on the invariant checks.
-const Invariants = "-tags=invariants"
+const Invariants = "-ldflags=-s -w -X github.com/gemello/gemello/internal/invariants.mode=on"
 
 // Gemello builds the gemello command into a file, with further flags for go build.
 func Gemello(ctx context.Context, file string, flags ...string) error {

@@ -93,7 +93,7 @@ func (c *conn) decode(f frame) (*request, error) {
 // serve calls the handler. One that panics is an error of ours, which must not
 // end the process that the log is a part of: the connection is closed.
 func (r *request) serve() (resp kmsg.Response, err error) {
-	if !invariants.Enabled {
+	if !invariants.Enabled() {
 		defer func() {
 			if v := recover(); v != nil {
 				s := r.conn.server
