@@ -54,10 +54,18 @@ func TestCompactionsCopyLittleOfAQueue(t *testing.T) {
 }
 
 func TestACrashKeepsAllTablesOfAFlushOrNone(t *testing.T) {
-	step := 11
+	crashDuringFlushes(t, 71)
+}
+
+func TestCrashesAtManyPointsKeepAllTablesOfAFlushOrNone(t *testing.T) {
 	if testing.Short() {
-		step = 71
+		t.Skip("slow: runs in make test-all")
 	}
+	crashDuringFlushes(t, 11)
+}
+
+// crashDuringFlushes crashes a store in each round, step file operations later than in the round before.
+func crashDuringFlushes(t *testing.T, step int) {
 	for k := 40; ; k += step {
 		fs, states := newCrashingFS(k, k%2*50), []state{{}}
 		s := open(t, fs)

@@ -162,10 +162,17 @@ func TestAFlappingAlarmNeitherFloodsNorDelaysOthers(t *testing.T) {
 }
 
 func TestABurstIsOneSummaryOfBoundedSize(t *testing.T) {
-	batches := 100
+	checkSummaryOfBurst(t, 3)
+}
+
+func TestALargeBurstIsOneSummaryOfBoundedSize(t *testing.T) {
 	if testing.Short() {
-		batches = 3
+		t.Skip("slow: runs in make test-all")
 	}
+	checkSummaryOfBurst(t, 100)
+}
+
+func checkSummaryOfBurst(t *testing.T, batches int) {
 	r := newRig(t, Notifier{Pace: ForPeople()})
 	for i := range batches {
 		r.write(time.Duration(i)*50*time.Millisecond, raises(i*1000, (i+1)*1000)...)

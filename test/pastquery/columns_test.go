@@ -122,12 +122,23 @@ func firstDifference(t *testing.T, q *past.Query, o past.Options, with, without 
 
 func TestColumnsChangeNoAnswer(t *testing.T) {
 	t.Parallel()
-	seeds, large := 6, 1000
+	compareWithAndWithoutColumns(t, 6, 1000)
+}
+
+func TestColumnsOfSeveralPagesChangeNoAnswer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Parallel()
+	seeds, large := 12, 12
 	if soak.On() {
 		seeds, large = 300, 25
-	} else if !testing.Short() {
-		seeds, large = 12, 12
 	}
+	compareWithAndWithoutColumns(t, seeds, large)
+}
+
+// compareWithAndWithoutColumns tries the seeds from 1 on. Multiples of large get a file of several pages.
+func compareWithAndWithoutColumns(t *testing.T, seeds, large int) {
 	var rows, single, parsed int64
 	scratch := t.TempDir()
 	for seed := 1; seed <= seeds && !t.Failed(); seed++ {

@@ -113,12 +113,10 @@ func (p program) rows(key string, readings []reading, ttl windows.Tick) (rows []
 
 func TestRandomActorsAgreeWithAModel(t *testing.T) {
 	seeds := uint64(10)
-	if testing.Short() {
-		seeds = 4
-	} else if os.Getenv("SOAK") != "" {
+	if os.Getenv("SOAK") != "" {
 		seeds = 200
 	}
-	for seed := range seeds {
+	runSeeds(t, 4, seeds, func(t *testing.T, seed uint64) {
 		c := []struct{ source, time, key string }{
 			{"devices", "TIMESTAMP BY t", "deviceId"}, {"devices", "", "deviceId"}, {"devices", "TIMESTAMP BY t", "site"}, {"s", "", "deviceId"},
 		}[seed%4]
@@ -154,5 +152,5 @@ func TestRandomActorsAgreeWithAModel(t *testing.T) {
 			t.Errorf("seed %d: %d rows, %+v, %+v\n%s", seed, len(want), c, f, p.code())
 			compare(t, want, got)
 		}
-	}
+	})
 }

@@ -220,17 +220,19 @@ func TestKeysThatNeverRepeatGetARemark(t *testing.T) {
 		"large keys":          {90, 1, func(i int) int { return i }, "self.state.last = 'x'.repeat(200000)"},
 		"large keys that end": {180, 0, func(i int) int { return i / 2 }, "self.state = self.state.last ? {} : {last: 'x'.repeat(200000)}"},
 	} {
-		if testing.Short() && strings.HasPrefix(name, "large") {
-			continue // slow: runs in make test-all
-		}
-		r := newActorRig(t, "SELECT * INTO o FROM actor.f(devices PARTITION BY deviceId, id)", "function onMessage(self) {"+c.code+"}", ActorOptions{})
-		for i := range c.rows {
-			r.message(1, "d", fmt.Sprintf(`{"id":%d}`, c.key(i)))
-		}
-		lines := r.core.Remarks(partitiontest.Base)["p"].Notable().Lines("")
-		if len(lines) != c.remarks || len(lines) > 0 && (!strings.Contains(lines[0], "deviceId, id") || !strings.Contains(lines[0], "state_ttl")) {
-			t.Errorf("%s: the remarks are %q", name, lines)
-		}
+		t.Run(name, func(t *testing.T) {
+			if testing.Short() && strings.HasPrefix(name, "large") {
+				t.Skip("slow: runs in make test-all")
+			}
+			r := newActorRig(t, "SELECT * INTO o FROM actor.f(devices PARTITION BY deviceId, id)", "function onMessage(self) {"+c.code+"}", ActorOptions{})
+			for i := range c.rows {
+				r.message(1, "d", fmt.Sprintf(`{"id":%d}`, c.key(i)))
+			}
+			lines := r.core.Remarks(partitiontest.Base)["p"].Notable().Lines("")
+			if len(lines) != c.remarks || len(lines) > 0 && (!strings.Contains(lines[0], "deviceId, id") || !strings.Contains(lines[0], "state_ttl")) {
+				t.Errorf("the remarks are %q", lines)
+			}
+		})
 	}
 }
 

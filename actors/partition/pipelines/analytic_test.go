@@ -57,7 +57,7 @@ func TestAnalyticFunctionsAgreeWithAModel(t *testing.T) {
 		clause string
 		key    func(reading) string
 	}{{"PARTITION BY deviceId", deviceOf}, {"PARTITION BY site", siteOf}, {"", noKey}}
-	for seed := range seedCount(8) {
+	trySeeds(t, 8, func(t *testing.T, seed uint64) {
 		s, by := newScene(seed+2, "a"), partitions[seed%3]
 		var want []string
 		for i, e := range s.readings {
@@ -66,14 +66,14 @@ func TestAnalyticFunctionsAgreeWithAModel(t *testing.T) {
 			}
 		}
 		s.expect(t, "SELECT id, "+fmt.Sprintf(analyticColumns, by.clause)+" INTO o FROM a TIMESTAMP BY t WHERE id % 4 > 0", want)
-	}
+	})
 }
 
 // The rows are shuffled twice, and rows with equal times must still keep the order of their offsets.
 func TestStackedAnalyticFunctionsAgreeWithAModel(t *testing.T) {
 	const query = `SELECT id, LAG(id) OVER (PARTITION BY site LIMIT DURATION(second, 9)) AS ofSite, LAG(*) OVER (LIMIT DURATION(second, 3)).id AS ofAll,
 		LAG(id) OVER (PARTITION BY deviceId LIMIT DURATION(second, 30)) AS ofDevice INTO o FROM a TIMESTAMP BY t`
-	for seed := range seedCount(2) {
+	trySeeds(t, 2, func(t *testing.T, seed uint64) {
 		s := newScene(seed+1, "a")
 		var want []string
 		for i, e := range s.readings {
@@ -81,7 +81,7 @@ func TestStackedAnalyticFunctionsAgreeWithAModel(t *testing.T) {
 				lagOf(earlier(s.readings, i, 3, noKey), 1, "null"), lagOf(earlier(s.readings, i, 30, deviceOf), 1, "null")))
 		}
 		s.expect(t, query, want)
-	}
+	})
 }
 
 func TestWindowsBetweenAnalyticFunctionsAgreeWithAModel(t *testing.T) {
@@ -92,7 +92,7 @@ func TestWindowsBetweenAnalyticFunctionsAgreeWithAModel(t *testing.T) {
 		site string
 		end  windows.Tick
 	}
-	for seed := range seedCount(2) {
+	trySeeds(t, 2, func(t *testing.T, seed uint64) {
 		s := newScene(seed+4, "a", "b")
 		counts := map[group]int{}
 		for i, e := range s.readings {
@@ -105,7 +105,7 @@ func TestWindowsBetweenAnalyticFunctionsAgreeWithAModel(t *testing.T) {
 			want = append(want, fmt.Sprintf(`{"site":%q,"at":%q,"rise":%d}`, g.site, g.end, n-counts[group{g.site, g.end - 10*windows.Second}]))
 		}
 		s.expect(t, query, want)
-	}
+	})
 }
 
 // Scores have many digits, and each of them must survive every fault.
@@ -113,12 +113,12 @@ func TestAnomalyScoresAndFloatTotalsSurviveFaults(t *testing.T) {
 	const query = `SELECT id, AnomalyDetection_ChangePoint(v + id / 40 * 8, 60, 12) OVER (%[1]s LIMIT DURATION(second, 40)) AS change,
 		AnomalyDetection_SpikeAndDip(v, 80, 12, 'spikesanddips') OVER (%[1]s LIMIT DURATION(second, 40)) AS spike,
 		STDEV(EXP(4 * v)) OVER (%[1]s LIMIT DURATION(second, 15)) AS spread INTO o FROM a TIMESTAMP BY t`
-	for seed := range seedCount(2) {
+	trySeeds(t, 2, func(t *testing.T, seed uint64) {
 		s, text := newScene(seed*3+2, "a"), fmt.Sprintf(query, []string{"", "PARTITION BY site"}[seed%2])
 		want := s.run(t, text, sceneFaults[0])
 		if len(want) != len(s.readings) || !strings.Contains(strings.Join(want, ""), `"IsAnomaly":1`) {
 			t.Fatalf("seed %d gives the rows %v", seed, want)
 		}
 		s.expect(t, text, want)
-	}
+	})
 }

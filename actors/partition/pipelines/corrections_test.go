@@ -19,7 +19,7 @@ func TestCorrectedWindowsSurviveCrashesAtTheBarrier(t *testing.T) {
 		SELECT 100 / k AS share, SUM(q) AS total, MAX(at) AS newest, TopOne(k) OVER (ORDER BY at DESC, q) / 3 AS third,
 			PERCENTILE_DISC(0.5) OVER (ORDER BY q) AS median, System.Timestamp() AS windowEnd
 		INTO o FROM s TIMESTAMP BY t WHERE on1 = true OR on1 IS NOT NULL GROUP BY k, HoppingWindow(second, 60, 5)`}
-	for seed := range seedCount(20) {
+	trySeeds(t, 20, func(t *testing.T, seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 9))
 		steps := stream(r, 200, [][]Definition{{d}})
 		for _, s := range steps {
@@ -48,7 +48,7 @@ func TestCorrectedWindowsSurviveCrashesAtTheBarrier(t *testing.T) {
 			f.every, f.commit, f.flush = 12, 4, 15
 			compare(t, want, run(f))
 		}
-	}
+	})
 }
 
 // The plans of true and [true] are equal, so their pipelines have one id.

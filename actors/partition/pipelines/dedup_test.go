@@ -75,16 +75,14 @@ func TestDuplicatesHaveNoEffect(t *testing.T) {
 		"WITH c AS (SELECT * FROM s %s) SELECT deviceId, INCREASE(v) INTO o FROM c TIMESTAMP BY t GROUP BY deviceId, TumblingWindow(second, 9) HOLD Duration(second, 9)",
 		"SELECT a.v, b.v AS w INTO o FROM s a %[1]s JOIN s b %[1]s ON a.deviceId = b.deviceId AND DATEDIFF(second, a, b) BETWEEN 1 AND 3",
 	}
-	seeds := 18
+	seeds := uint64(18)
 	if soak.On() {
 		seeds = 360
-	} else if testing.Short() {
-		seeds = 2
 	}
-	for seed := range seeds {
-		s := &scene{r: rand.New(rand.NewPCG(uint64(seed), 65)), sources: []string{"s"}}
+	runSeeds(t, 2, seeds, func(t *testing.T, seed uint64) {
+		s := &scene{r: rand.New(rand.NewPCG(seed, 65)), sources: []string{"s"}}
 		s.partitions = 1 + s.r.IntN(4)
-		query, byDevice, batches := queries[seed/3%len(queries)], seed%3 > 0, (seed+seed/18)%2 == 1
+		query, byDevice, batches := queries[int(seed)/3%len(queries)], seed%3 > 0, (seed+seed/18)%2 == 1
 		plain := Definition{Name: "p", Query: fmt.Sprintf(query, ""), Late: 6 * windows.Second, OutOfOrder: 2 * windows.Second, Early: 3 * windows.Second, OnEarly: "drop"}
 		d, keys := plain, "deviceId, seq"
 		if d.Regroup = seed%3 == 2; !batches && !d.Regroup && !strings.Contains(query, "OVER") { // late records name their event and watermark
@@ -104,7 +102,7 @@ func TestDuplicatesHaveNoEffect(t *testing.T) {
 				compare(t, want, got)
 			}
 		}
-	}
+	})
 }
 
 func TestKeysThatNeverRepeatAreBoundedAndExpire(t *testing.T) {

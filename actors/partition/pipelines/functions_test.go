@@ -26,7 +26,7 @@ func TestUserAggregatesAgreeWithAModel(t *testing.T) {
 		site string
 		end  windows.Tick
 	}
-	for seed := range seedCount(4) {
+	trySeeds(t, 4, func(t *testing.T, seed uint64) {
 		s := newScene(3*seed+2, "a")
 		s.functions = sceneFunctions
 		ids := map[group][]string{}
@@ -40,7 +40,7 @@ func TestUserAggregatesAgreeWithAModel(t *testing.T) {
 			want = append(want, fmt.Sprintf(`{"site":%q,"ids":%q,"at":%q}`, g.site, strings.Join(list, ","), g.end))
 		}
 		s.expect(t, "SELECT site, uda.trail(udf.count(id)) AS ids, System.Timestamp() AS at INTO o FROM a TIMESTAMP BY t GROUP BY site, Hopping(second, 20, 10)", want)
-	}
+	})
 }
 
 func TestRandomNumbersAndClocksSurviveCrashes(t *testing.T) {

@@ -19,7 +19,7 @@ func TestWindowsOverWindowsOverAUnionAgreeWithAModel(t *testing.T) {
 		site string
 		end  windows.Tick
 	}
-	for seed := range seedCount(8) {
+	trySeeds(t, 8, func(t *testing.T, seed uint64) {
 		s := newScene(seed+2, "a", "b")
 		count, perSite, overall := map[group]int{}, map[group]int{}, map[group]int{}
 		for _, e := range s.readings {
@@ -38,14 +38,14 @@ func TestWindowsOverWindowsOverAUnionAgreeWithAModel(t *testing.T) {
 		}
 		s.expect(t, counts+" SELECT site, MAX(n) AS most, System.Timestamp() AS at INTO o FROM w GROUP BY site, Tumbling(second, 20)", bySite)
 		s.expect(t, counts+" SELECT MAX(n) AS most, System.Timestamp() AS at INTO o FROM w GROUP BY Tumbling(second, 20)", inAll)
-	}
+	})
 }
 
 func TestStarWithApplyOverWindowsAgreesWithAModel(t *testing.T) {
 	const query = `WITH w AS (SELECT site, CollectTop(1, id) OVER (ORDER BY id DESC) AS newest FROM a TIMESTAMP BY t GROUP BY site, Tumbling(second, 10)),
 		spread AS (SELECT * FROM w CROSS APPLY GetArrayElements(newest) AS x)
 		SELECT site, x.ArrayValue.value AS id INTO o FROM spread`
-	for seed := range seedCount(4) {
+	trySeeds(t, 4, func(t *testing.T, seed uint64) {
 		s := newScene(seed+3, "a")
 		newest := map[string]reading{}
 		for _, e := range s.readings {
@@ -58,5 +58,5 @@ func TestStarWithApplyOverWindowsAgreesWithAModel(t *testing.T) {
 			want = append(want, fmt.Sprintf(`{"site":%q,"id":%d}`, e.site, e.id))
 		}
 		s.expect(t, query, want)
-	}
+	})
 }

@@ -81,7 +81,7 @@ func (m *model) arrivalOf(stamp windows.Tick, c *modelClocks) windows.Tick {
 // Several pipelines with tolerances of their own read one topic of producers'
 // timestamps, wrong ones among them: each gives the rows of its model.
 func TestRowsOfProducersTimestampsAreThoseOfTheModel(t *testing.T) {
-	for seed := range seedCount(60) {
+	trySeeds(t, 60, func(t *testing.T, seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 5))
 		var defs []Definition
 		var models []*model
@@ -130,7 +130,7 @@ func TestRowsOfProducersTimestampsAreThoseOfTheModel(t *testing.T) {
 				t.Fatalf("only %d rows: the test tests nothing", len(m.rows))
 			}
 		}
-	}
+	})
 }
 
 // idle moves the arrival clock without a reading.

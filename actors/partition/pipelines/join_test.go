@@ -125,19 +125,19 @@ func (s *scene) randomJoin(keys ...string) (query string, want []string) {
 }
 
 func TestJoinsInPlaceAgreeWithAModel(t *testing.T) {
-	for seed := range seedCount(8) {
+	trySeeds(t, 8, func(t *testing.T, seed uint64) {
 		s := newScene(seed+2, "a")
 		query, want := s.randomJoin("deviceId")
 		s.expect(t, query, want)
-	}
+	})
 }
 
 func TestShuffledJoinsAgreeWithAModel(t *testing.T) {
-	for seed := range seedCount(8) {
+	trySeeds(t, 8, func(t *testing.T, seed uint64) {
 		s := newScene(seed+1, []string{"a", "b"}[:2-seed%3/2]...)
 		query, want := s.randomJoin("deviceId", "site", "v", "none")
 		s.expect(t, query, want)
-	}
+	})
 }
 
 // The second join hears from the two partitions of its right side before it learns that its left
@@ -155,7 +155,7 @@ func TestAJoinWithWindowsAgreesWithAModel(t *testing.T) {
 	const query = `WITH peaks AS (SELECT %s, MAX(v) AS peak FROM a TIMESTAMP BY t GROUP BY %[1]s, Tumbling(second, 10))
 		SELECT r.id, System.Timestamp() AS at INTO o FROM a r TIMESTAMP BY t JOIN peaks
 		ON r.%[1]s = peaks.%[1]s AND r.v = peak AND DATEDIFF(second, r, peaks) >= 0 AND DATEDIFF(second, r, peaks) < 10`
-	for seed := range seedCount(2) {
+	trySeeds(t, 2, func(t *testing.T, seed uint64) {
 		s := newScene(3*seed+1, "a")
 		column := []string{"deviceId", "site"}[seed%2]
 		var want []string
@@ -168,5 +168,5 @@ func TestAJoinWithWindowsAgreesWithAModel(t *testing.T) {
 			}
 		}
 		s.expect(t, fmt.Sprintf(query, column), want)
-	}
+	})
 }

@@ -98,15 +98,15 @@ func (g grouping) sessionRows(id string, readings []reading, by grouping, timeou
 }
 
 func TestSlidingWindowsAgreeWithAModel(t *testing.T) {
-	for seed := range seedCount(8) {
+	trySeeds(t, 8, func(t *testing.T, seed uint64) {
 		s, g := newScene(seed+1, "a"), groupings[seed%3]
 		size := 1 + s.r.IntN(30)
 		s.expect(t, g.query(fmt.Sprintf("SlidingWindow(second, %d)", size)), g.slidingRows("null", s.readings, windows.Tick(size)*windows.Second))
-	}
+	})
 }
 
 func TestSessionWindowsAgreeWithAModel(t *testing.T) {
-	for seed := range seedCount(16) {
+	trySeeds(t, 16, func(t *testing.T, seed uint64) {
 		s, g := newScene(seed+2, "a"), groupings[(seed+1)%3]
 		timeout, longest := 1+s.r.IntN(12), 2+s.r.IntN(20)
 		window, by := fmt.Sprintf("SessionWindow(second, %d, %d)", timeout, longest), g
@@ -115,7 +115,7 @@ func TestSessionWindowsAgreeWithAModel(t *testing.T) {
 			window += " OVER (PARTITION BY " + by.column + ")"
 		}
 		s.expect(t, g.query(window), g.sessionRows("null", s.readings, by, windows.Tick(timeout)*windows.Second, windows.Tick(longest)*windows.Second))
-	}
+	})
 }
 
 func TestListOfWindowsAgreesWithAModel(t *testing.T) {
@@ -124,7 +124,7 @@ func TestListOfWindowsAgreesWithAModel(t *testing.T) {
 	shift := (zone.Local(partitiontest.Base+100*windows.Second) - windows.Origin) % windows.Day
 	list := fmt.Sprintf(`Windows(Window('hop', Hopping(second, 20, 10)), Window('slide', Sliding(second, 4)), Window('visit', Session(second, 3, 15)),
 		Window('day', Tumbling(Duration(day, 1), Offset(second, %d), 'Asia/Kolkata')))`, shift/windows.Second)
-	for seed := range seedCount(3) {
+	trySeeds(t, 3, func(t *testing.T, seed uint64) {
 		s, g := newScene(seed+4, "a"), groupings[(seed+1)%3]
 		want := g.slidingRows(`"slide"`, s.readings, 4*windows.Second)
 		want = append(want, g.sessionRows(`"visit"`, s.readings, g, 3*windows.Second, 15*windows.Second)...)
@@ -135,7 +135,7 @@ func TestListOfWindowsAgreesWithAModel(t *testing.T) {
 			want = append(want, g.windowRows(`"day"`, end-windows.Day, end, within(s.readings, end-windows.Day, end))...)
 		}
 		s.expect(t, g.query(list), want)
-	}
+	})
 }
 
 func TestWhyExplainsWhatAKeyWaitsFor(t *testing.T) {

@@ -89,7 +89,7 @@ func TestOperatorsInLanesGiveTheSameRows(t *testing.T) {
 		`WITH j AS (SELECT a.site, b.id FROM s a TIMESTAMP BY t LEFT JOIN s b TIMESTAMP BY t ON a.site = b.site AND DATEDIFF(second, a, b) BETWEEN 1 AND 5)
 			SELECT site, SUM(id) AS n, System.Timestamp() AS at INTO o FROM j GROUP BY site, Tumbling(second, 10)`,
 	} {
-		for seed := range 1 + seedCount(3) {
+		runSeeds(t, 2, 4, func(t *testing.T, seed uint64) {
 			defs := []Definition{{Name: "p", Query: query, Late: 2 * sceneDisorder, OutOfOrder: sceneDisorder, Early: windows.Hour}}
 			options, steps := senderOptions(0, 1), newScene(8*seed, "s").steps("s", 0)
 			if seed%2 == 1 {
@@ -141,6 +141,6 @@ func TestOperatorsInLanesGiveTheSameRows(t *testing.T) {
 			if compare(t, want, got); len(want) == 0 {
 				t.Errorf("no rows for %s", query)
 			}
-		}
+		})
 	}
 }

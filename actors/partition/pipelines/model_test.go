@@ -225,7 +225,7 @@ func TestRowsAreThoseOfTheModel(t *testing.T) {
 		{"graceKeyed", "TumblingWindow(second, 10) GRACE Duration(second, 12)", 15, 1, 20, 10, 10, 12, true, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			for seed := range seedCount(20) {
+			trySeeds(t, 20, func(t *testing.T, seed uint64) {
 				r := rand.New(rand.NewPCG(seed, 3))
 				over, action := "", ""
 				if c.keyed {
@@ -266,7 +266,7 @@ func TestRowsAreThoseOfTheModel(t *testing.T) {
 				if len(got) < 10 {
 					t.Fatalf("only %d rows: the test tests nothing", len(got))
 				}
-			}
+			})
 		})
 	}
 }

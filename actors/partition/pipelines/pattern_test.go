@@ -17,7 +17,7 @@ func TestPatternsAgreeWithAModel(t *testing.T) {
 		clause string
 		key    func(reading) string
 	}{{"PARTITION BY deviceId", deviceOf}, {"PARTITION BY site", siteOf}, {"", noKey}}
-	for seed := range max(seedCount(8), 3) {
+	runSeeds(t, 3, seedCount(8), func(t *testing.T, seed uint64) {
 		s, by := newScene(seed+2, "a"), partitions[seed%3]
 		var want []string
 		for i, low := range s.readings {
@@ -34,7 +34,7 @@ func TestPatternsAgreeWithAModel(t *testing.T) {
 			}
 		}
 		s.expect(t, fmt.Sprintf(query, by.clause), want)
-	}
+	})
 }
 
 func TestOneDroppedMatchGetsARemark(t *testing.T) {

@@ -138,7 +138,7 @@ func joinedRun(t *testing.T, seed uint64, query string, crashes bool) (rows []st
 func TestEachRecordIsJoinedWithTheVersionOfItsOffset(t *testing.T) {
 	const query = `SELECT a.deviceId, SUM(a.id * COALESCE(r.factor, -1)) AS total, System.Timestamp() AS at INTO o
 		FROM a TIMESTAMP BY t LEFT JOIN r ON a.deviceId = r.id GROUP BY a.deviceId, Tumbling(second, 20)`
-	for seed := range seedCount(6) {
+	trySeeds(t, 6, func(t *testing.T, seed uint64) {
 		got, versions := joinedRun(t, seed, query, true)
 		type group struct {
 			device string
@@ -158,7 +158,7 @@ func TestEachRecordIsJoinedWithTheVersionOfItsOffset(t *testing.T) {
 		}
 		slices.Sort(want)
 		compare(t, want, got)
-	}
+	})
 }
 
 func TestCrashesDoNotChangeJoinsBetweenStages(t *testing.T) {
@@ -168,13 +168,13 @@ func TestCrashesDoNotChangeJoinsBetweenStages(t *testing.T) {
 		`WITH j AS (SELECT deviceId, r.factor FROM a TIMESTAMP BY t JOIN r ON a.deviceId = r.id)
 		SELECT deviceId, factor, LAG(factor) OVER (PARTITION BY deviceId LIMIT DURATION(second, 15)) AS before INTO o FROM j`,
 	} {
-		for seed := range seedCount(4) {
+		trySeeds(t, 4, func(t *testing.T, seed uint64) {
 			want, _ := joinedRun(t, seed, query, false)
 			got, _ := joinedRun(t, seed, query, true)
 			if compare(t, want, got); len(want) == 0 {
 				t.Fatalf("no rows for %s", query)
 			}
-		}
+		})
 	}
 }
 

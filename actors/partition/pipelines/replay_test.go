@@ -329,7 +329,7 @@ func TestCrashesWithChangesOfPlans(t *testing.T) {
 		{"eachRecordLost", faults{every: 1, ending: lost}},
 	} {
 		t.Run(f.name, func(t *testing.T) {
-			for seed := range seedCount(25) {
+			trySeeds(t, 25, func(t *testing.T, seed uint64) {
 				r := rand.New(rand.NewPCG(seed, 8))
 				n := 400
 				if f.every == 1 {
@@ -343,7 +343,7 @@ func TestCrashesWithChangesOfPlans(t *testing.T) {
 				want := uncrashed(t, o, steps)
 				got := crashed(t, o, r, steps, f.faults)
 				compare(t, want.rows, got.rows)
-			}
+			})
 		})
 	}
 }

@@ -28,12 +28,11 @@ func TestTimeSeriesAgreeWithAModel(t *testing.T) {
 		{name: "hold and calendar", hold: true, calendar: true},
 		{name: "all", duplicates: true, hold: true, calendar: true},
 	} {
-		seeds := pipelines.SeedCount(160)
-		if testing.Short() {
-			seeds = 2
-		}
-		for seed := range seeds {
+		for seed := range pipelines.SeedCount(160) {
 			t.Run(fmt.Sprint(th.name, "/", seed), func(t *testing.T) {
+				if testing.Short() && seed >= 2 {
+					t.Skip("slow: runs in make test-all")
+				}
 				s := newStory(seed, th)
 				t.Logf("%s\n%d partitions, %+v", s.query(), s.partitions, s.policies)
 				want := s.rows(true)
@@ -51,7 +50,7 @@ func TestTimeSeriesAgreeWithAModel(t *testing.T) {
 // A range of whole windows has the same rows as those windows have in a longer range. So the query must
 // read the values that are held into its range, and must hold nothing past the end.
 func TestARangeOfThePastHasTheHeldRowsOfTheModel(t *testing.T) {
-	for seed := range pipelines.SeedCount(50) {
+	for seed := range pipelines.SeedCount(100) {
 		s := newStory(seed, theme{hold: true, calendar: seed%2 == 0})
 		s.byArrival, s.includesStart = true, true
 		for i := range s.messages {
@@ -63,6 +62,9 @@ func TestARangeOfThePastHasTheHeldRowsOfTheModel(t *testing.T) {
 		spans := s.window.spans(s.messages[50].arrival, s.messages[100].arrival, true)
 		from, to := spans[len(spans)/2].start, spans[len(spans)-1].end
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			if testing.Short() && seed >= 5 {
+				t.Skip("slow: runs in make test-all")
+			}
 			t.Logf("%s\nfrom %s to %s", s.query(), timeText(from), timeText(to))
 			expectRows(t, s.overThePast(t, from, to), slices.DeleteFunc(s.rows(false), func(row object) bool {
 				return row["at"].(string) <= timeText(from) || row["at"].(string) > timeText(to)

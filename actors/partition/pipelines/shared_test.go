@@ -57,7 +57,7 @@ func TestSharingShowsInNothing(t *testing.T) {
 	defs := similar()
 	plans := [][]Definition{defs, defs[:20], defs[10:], {defs[3], defs[6], defs[8], defs[13], defs[len(defs)-1]}}
 	sharing, text := 0, ""
-	for seed := range seedCount(40) {
+	trySeeds(t, 40, func(t *testing.T, seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 18))
 		o := Options{Source: "s", SinglePartition: true, ProducerTime: seed%4 == 0}
 		if seed%5 == 0 {
@@ -83,7 +83,7 @@ func TestSharingShowsInNothing(t *testing.T) {
 			}
 		}
 		text += strings.Join(together.rows, "\n")
-	}
+	})
 	for _, reason := range []string{partition.ReasonRowError, partition.ReasonTsInvalid, partition.ReasonLate, "p00 ", "pr ", "ch "} {
 		if sharing == 0 || !strings.Contains(text, reason) {
 			t.Errorf("no %s among the rows, or no sharing (%d): the test tests nothing", reason, sharing)

@@ -124,7 +124,7 @@ func TestTwoStagesGiveTheRowsOfOne(t *testing.T) {
 		"paired": "GROUP BY site, HoppingWindow(second, 10, 7)", "sampling": "GROUP BY site, HoppingWindow(second, 3, 10)",
 		"bounds": "GROUP BY site, HoppingWindow(second, 9, 3) WINDOW BOUNDS START", "filtered": "WHERE v > 20 GROUP BY site, TumblingWindow(second, 5) HAVING COUNT(*) > 1",
 	} {
-		for seed := range seedCount(2) {
+		trySeeds(t, 2, func(t *testing.T, seed uint64) {
 			r := rand.New(rand.NewPCG(seed, 1))
 			d := Definition{Name: "p", Query: sites + group, Late: windows.Hour, OutOfOrder: windows.Hour, Early: windows.Hour}
 			records, all := spread(r, 3)
@@ -142,7 +142,7 @@ func TestTwoStagesGiveTheRowsOfOne(t *testing.T) {
 					compare(t, sorted, got)
 				}
 			}
-		}
+		})
 	}
 }
 

@@ -67,36 +67,38 @@ func TestAnUpdateEqualsAWholeRun(t *testing.T) {
 		"SELECT EventEnqueuedUtcTime, deviceId, v FROM devices":                                                        false,
 		"WITH d AS (SELECT site, v - LAG(v) OVER (LIMIT DURATION(minute, 5)) AS v FROM devices) " + sum + "d" + bucket: false,
 	} {
-		if testing.Short() && !incremental {
-			continue
-		}
-		for seed := range seeds {
-			past, random := &dashboardtest.Past{}, rand.New(rand.NewPCG(seed, 1))
-			job := newJob(past, definition.TimeSeries, sql)
-			var state any
-			var updated, whole int64
-			for step := range 16 {
-				// Whole seconds put many messages on the edges of windows. Some become readable late.
-				past.Advance(time.Duration(random.IntN(120)) * time.Second)
-				for range 8 {
-					ago := time.Duration(random.IntN(25)) * time.Second
-					sent := past.Now().Add(-time.Duration(random.IntN(500)) * time.Second).Format(time.RFC3339)
-					body := fmt.Sprintf(`{"site":"s%d","v":%d,"sent":%q}`, step/4+random.IntN(2), random.IntN(100), sent)
-					past.Add("devices", "d", ago, body)
-					past.Add("readings", "d", 10*ago, body)
+		t.Run(sql, func(t *testing.T) {
+			if testing.Short() && !incremental {
+				t.Skip("slow: runs in make test-all")
+			}
+			for seed := range seeds {
+				past, random := &dashboardtest.Past{}, rand.New(rand.NewPCG(seed, 1))
+				job := newJob(past, definition.TimeSeries, sql)
+				var state any
+				var updated, whole int64
+				for step := range 16 {
+					// Whole seconds put many messages on the edges of windows. Some become readable late.
+					past.Advance(time.Duration(random.IntN(120)) * time.Second)
+					for range 8 {
+						ago := time.Duration(random.IntN(25)) * time.Second
+						sent := past.Now().Add(-time.Duration(random.IntN(500)) * time.Second).Format(time.RFC3339)
+						body := fmt.Sprintf(`{"site":"s%d","v":%d,"sent":%q}`, step/4+random.IntN(2), random.IntN(100), sent)
+						past.Add("devices", "d", ago, body)
+						past.Add("readings", "d", 10*ago, body)
+					}
+					past.Records.Store(0)
+					outcome, got := run(t, job, state)
+					state, updated = outcome.State, updated+past.Records.Swap(0)
+					_, want := run(t, job, nil)
+					if whole += past.Records.Load(); !reflect.DeepEqual(got, want) || step > 2 && len(got.Series) == 0 {
+						t.Fatalf("seed %d, step %d: the update gives %s", seed, step, outcome.JSON)
+					}
 				}
-				past.Records.Store(0)
-				outcome, got := run(t, job, state)
-				state, updated = outcome.State, updated+past.Records.Swap(0)
-				_, want := run(t, job, nil)
-				if whole += past.Records.Load(); !reflect.DeepEqual(got, want) || step > 2 && len(got.Series) == 0 {
-					t.Fatalf("%s, seed %d, step %d: the update gives %s", sql, seed, step, outcome.JSON)
+				if updated < whole*2/3 != incremental {
+					t.Errorf("the updates have read %d records, and the whole runs %d", updated, whole)
 				}
 			}
-			if updated < whole*2/3 != incremental {
-				t.Errorf("%s: the updates have read %d records, and the whole runs %d", sql, updated, whole)
-			}
-		}
+		})
 	}
 }
 

@@ -173,12 +173,22 @@ func (c *checker) finish(change ...func(*Options)) {
 
 func TestWritersThatFreezeWakeAndDieKeepEachRowOnce(t *testing.T) {
 	t.Parallel()
-	seeds, actions := 4, 70
+	freezeAndKillWriters(t, 1, 25)
+}
+
+func TestWritersKeepEachRowOnceThroughManyFaults(t *testing.T) {
 	if testing.Short() {
-		seeds, actions = 1, 25
-	} else if soak.On() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Parallel()
+	seeds := 4
+	if soak.On() {
 		seeds = 200
 	}
+	freezeAndKillWriters(t, seeds, 70)
+}
+
+func freezeAndKillWriters(t *testing.T, seeds, actions int) {
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

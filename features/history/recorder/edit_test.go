@@ -257,12 +257,22 @@ func TestADeletionHidesAtOnceAndLaterReplacesOnlyTheFilesThatHaveTheDevice(t *te
 }
 
 func TestImportsAndDeletionsSurviveKills(t *testing.T) {
+	killImportsAndDeletions(t, 29)
+}
+
+func TestImportsAndDeletionsSurviveKillsAtManySteps(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
 	stride := 5
 	if soak.On() {
 		stride = 1
-	} else if testing.Short() {
-		stride = 29
 	}
+	killImportsAndDeletions(t, stride)
+}
+
+// killImportsAndDeletions kills a node in each round, stride steps later than in the round before.
+func killImportsAndDeletions(t *testing.T, stride int) {
 	r := newEditRig(t)
 	r.sources[0].Keep = 0
 	for limit, killed := 1, true; killed; limit += stride {

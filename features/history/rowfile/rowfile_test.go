@@ -102,44 +102,46 @@ func randomRows(r *rand.Rand, n int, keys []string) []history.Row {
 
 func TestMergedFilesReturnTheRowsThatMatch(t *testing.T) {
 	for seed, n := range []int{1, 7, 300, 20_000, groupRows + 20_000} {
-		if n > groupRows && testing.Short() {
-			continue
-		}
-		r := rand.New(rand.NewPCG(uint64(seed), 0))
-		keys := []string{"", "\xff\xff", strings.Repeat("long", 100) + "a", strings.Repeat("long", 100) + "b"}[:seed]
-		for i := range 40 {
-			keys = append(keys, fmt.Sprint("sensor-", i))
-		}
-		rows := randomRows(r, n, keys)
-		var files []*File
-		for piece := range slices.Chunk(rows, n/3+1) {
-			data, s := write(t, piece)
-			files = append(files, open(t, data, s))
-		}
-		var merged bytes.Buffer
-		s, err := Merge(t.Context(), &merged, files, shred.Plan{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		f, all := open(t, merged.Bytes(), s).With(bytes.NewReader(merged.Bytes()), new(Buffers)), sorted(rows)
-		filters := []history.Filter{everything}
-		for i := range 2 * len(keys[:6]) {
-			filter := history.Filter{From: r.Int64N(600) - 100, To: 500 + r.Int64N(600), Columns: history.AllColumns}
-			if i%2 == 0 {
-				filter.Keys = []string{keys[i/2]}
-			} else if i%4 == 1 {
-				filter.Keys = slices.Sorted(slices.Values([]string{keys[r.IntN(len(keys))], "sensor-1x", "sensor-9"}))
+		t.Run(fmt.Sprint(n, " rows"), func(t *testing.T) {
+			if testing.Short() && n > groupRows {
+				t.Skip("slow: runs in make test-all")
 			}
-			filters = append(filters, filter)
-		}
-		for _, filter := range filters {
-			want := slices.DeleteFunc(slices.Clone(all), func(r history.Row) bool {
-				return r.Time < filter.From || r.Time >= filter.To || filter.Keys != nil && !slices.Contains(filter.Keys, string(r.Key))
-			})
-			if got, err := read(f, filter); err != nil || !equalRows(got, want) {
-				t.Fatalf("%d rows, filter %.60v: got %d rows, want %d: %v", n, filter, len(got), len(want), err)
+			r := rand.New(rand.NewPCG(uint64(seed), 0))
+			keys := []string{"", "\xff\xff", strings.Repeat("long", 100) + "a", strings.Repeat("long", 100) + "b"}[:seed]
+			for i := range 40 {
+				keys = append(keys, fmt.Sprint("sensor-", i))
 			}
-		}
+			rows := randomRows(r, n, keys)
+			var files []*File
+			for piece := range slices.Chunk(rows, n/3+1) {
+				data, s := write(t, piece)
+				files = append(files, open(t, data, s))
+			}
+			var merged bytes.Buffer
+			s, err := Merge(t.Context(), &merged, files, shred.Plan{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			f, all := open(t, merged.Bytes(), s).With(bytes.NewReader(merged.Bytes()), new(Buffers)), sorted(rows)
+			filters := []history.Filter{everything}
+			for i := range 2 * len(keys[:6]) {
+				filter := history.Filter{From: r.Int64N(600) - 100, To: 500 + r.Int64N(600), Columns: history.AllColumns}
+				if i%2 == 0 {
+					filter.Keys = []string{keys[i/2]}
+				} else if i%4 == 1 {
+					filter.Keys = slices.Sorted(slices.Values([]string{keys[r.IntN(len(keys))], "sensor-1x", "sensor-9"}))
+				}
+				filters = append(filters, filter)
+			}
+			for _, filter := range filters {
+				want := slices.DeleteFunc(slices.Clone(all), func(r history.Row) bool {
+					return r.Time < filter.From || r.Time >= filter.To || filter.Keys != nil && !slices.Contains(filter.Keys, string(r.Key))
+				})
+				if got, err := read(f, filter); err != nil || !equalRows(got, want) {
+					t.Fatalf("%d rows, filter %.60v: got %d rows, want %d: %v", n, filter, len(got), len(want), err)
+				}
+			}
+		})
 	}
 }
 
