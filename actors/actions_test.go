@@ -63,6 +63,7 @@ func TestActionsIgnoreTheRowsOfABackfill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()
@@ -117,6 +118,7 @@ func TestALoopThroughTwoQueriesIsTraced(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

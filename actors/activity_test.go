@@ -198,6 +198,7 @@ func TestANewCopyTakesOverUnsavedActivity(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	s := hubtest.NewCluster(t)
 	s.Standbys = 1
 	a := s.Start("a", t.TempDir())

@@ -17,6 +17,7 @@ import (
 
 func TestTheAlarmTopicIsClaimedOnceAfterARollingUpgrade(t *testing.T) {
 	skipSlow(t)
+	t.Parallel()
 	s, ctx, dir := hubtest.NewCluster(t), t.Context(), t.TempDir()
 	on := func(n *actors.Node) claims.Topics { return claims.Topics{Node: n, Log: s.Log, Hub: "hub"} }
 	hubtest.PutSetting(t, s.Log, settings.Entry{Key: settings.Hub, Value: []byte(`{"id":"07"}`)}) // as a release names a hub

@@ -105,6 +105,7 @@ func TestEmptyPartitionsOfOtherNodesHoldUpNoBackfill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b", "c")
 	h := &harness{t: t, log: s.Log, node: s.Nodes["a"]}
 	h.applyBackfill()

@@ -224,6 +224,7 @@ func TestOffersWithoutACampaignAreWithdrawn(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h := &campaignNode{jobNode: &jobNode{newHarness(t)}}
 	h.restart(0)
 	defer h.stop()

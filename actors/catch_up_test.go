@@ -471,6 +471,7 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 
 func TestABackfillGoesOnWhileItsCoreWaitsForTwins(t *testing.T) {
 	skipSlow(t)
+	t.Parallel()
 	h := newJobNode(t, 1)
 	defer h.stop()
 	ref := device.Ref{Device: "d000"}

@@ -37,6 +37,7 @@ func TestEachNodeShowsTheWholeCluster(t *testing.T) {
 
 func TestAStoreOfAnEarlierProcessCounts(t *testing.T) {
 	skipSlow(t)
+	t.Parallel()
 	s := hubtest.NewCluster(t)
 	dir := t.TempDir()
 	s.Start("a", dir)

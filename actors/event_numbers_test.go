@@ -226,6 +226,7 @@ func TestSequenceNumbersBeginAfterARollingUpgrade(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	const each = 12
 	s := hubtest.NewCluster(t)
 	s.Standbys = 1

@@ -16,6 +16,7 @@ func TestNewPayloadFormatsWaitForTheUpgrade(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	s := hubtest.NewCluster(t)
 	h := &harness{t: t, log: s.Log}
 	h.putSetting(settings.Entry{Key: settings.Hub, Value: []byte(`{"id":"07"}`)}) // as a release names a hub

@@ -149,6 +149,7 @@ func TestLatestValuesInACluster(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	s := hubtest.NewCluster(t)
 	s.Standbys = 1
 	s.StartTogether("a", "b")

@@ -108,6 +108,7 @@ func TestWindowsOverTopicSurviveRestart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 5}); err != nil {
 		t.Fatal(err)

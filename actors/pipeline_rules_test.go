@@ -126,6 +126,7 @@ func TestOnlyAChangedQueryGetsTheNewRules(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h, d := upgradedHub(t, settings.RulesEntry(3))
 	defer h.stop()
 	h.wantRules("after the upgrade", windows.Rules3, false)

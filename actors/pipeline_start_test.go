@@ -165,6 +165,7 @@ func TestNewFeaturesOfPipelinesWaitForTheUpgrade(t *testing.T) {
 
 func TestAPipelineThatIsSuspendedDuringAnUpgradeCountsWhatItSkips(t *testing.T) {
 	skipSlow(t)
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	h.unfinishUpgrade()

@@ -96,6 +96,7 @@ func (r *billingRig) awaitSwitch() streams.Status {
 }
 
 func TestStateIsRecomputedWithTheReferenceDataOfItsTime(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		partitions int32
 		change     func(*billingRig)
@@ -140,6 +141,7 @@ func TestStateIsRecomputedWithTheReferenceDataOfItsTime(t *testing.T) {
 }
 
 func TestTheStatusSaysThatRecordsForARecomputationAreGone(t *testing.T) {
+	t.Parallel()
 	r := newBillingRig(t, billing, 1)
 	r.expire()
 	if refusal, err := r.node.CheckGrowth(t.Context(), "meters", 1); !strings.Contains(refusal, "would split") {
@@ -163,6 +165,7 @@ func TestTheStatusSaysThatRecordsForARecomputationAreGone(t *testing.T) {
 // The cores that join the prices keep no state here, so only the session behind the shuffle needs
 // the earlier prices.
 func TestAnEditKeepsTheReferenceDataOfStateBehindAShuffle(t *testing.T) {
+	t.Parallel()
 	r := newBillingRig(t, `
 		SELECT SUM(p.price) AS v INTO total FROM meters m TIMESTAMP BY t JOIN prices p ON m.site = p.site GROUP BY SessionWindow(minute, 5, 60)
 		SELECT COUNT(*) AS v INTO seen FROM meters TIMESTAMP BY t GROUP BY site, Tumbling(second, 10)`, 2)

@@ -17,6 +17,7 @@ func TestVersionsOfReferenceDataReachAllNodesAndSurviveLostStores(t *testing.T) 
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	h := harnessAt(s.T, s.Nodes["a"])
 	h.log = s.Log

@@ -186,6 +186,7 @@ func TestADeletedTopicOfARouteIsUsedAgainOnceItIsThere(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h := newHarness(t)
 	h.start()
 	defer h.stop()

@@ -17,6 +17,7 @@ func TestAScriptWithGroupsOverSeveralPartitions(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h := newHarness(t)
 	if err := h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "tele", Partitions: 3}); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ func TestAPipelineStartsAtThePresentOnAllNodes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	log, err := eventlog.Open(t.Context(), eventlog.Options{Seeds: []string{s.Addr}})
 	if err != nil {

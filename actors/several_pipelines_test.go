@@ -20,6 +20,7 @@ func TestAnyNodeTellsOfPipelinesInAllProcesses(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	s := hubtest.NewCluster(t, "a", "b")
 	a := harnessAt(s.T, s.Nodes["a"])
 	var err error

@@ -18,6 +18,7 @@ func TestANewPipelineUsesEightShufflePartitions(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	r := newRig(t)
 	n := r.run(t.TempDir(), actors.Options{Partitions: 10})
 	defer n.end()

@@ -30,6 +30,7 @@ func TestTopicsReachADeviceOnAnotherNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	s, ref := hubtest.NewCluster(t, "a", "b"), device.Ref{Device: "d"}
 	owner, gateway := "a", s.Nodes["b"]
 	if gateway.Owns(gateway.PartitionOf(ref.Device)) {
@@ -105,6 +106,7 @@ func TestTopicsAreRefusedWhileAnEarlierBuildRuns(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	log, server := logtest.Start(t, logtest.Options{Remote: true})
 	s := &hubtest.Cluster{T: t, Addr: server.Addr(), Log: log, Nodes: map[string]*actors.Node{}}
 	s.Announce = func(m *peers.Member) { m.MQTT = m.Node != "old" }

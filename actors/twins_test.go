@@ -70,6 +70,7 @@ func skipSlow(t *testing.T) {
 
 func TestQueriesSeeTheTwinAsOfEachMessage(t *testing.T) {
 	skipSlow(t)
+	t.Parallel()
 	h := newJobNode(t, 2)
 	defer h.stop()
 	d0, d1, module := device.Ref{Device: "d000"}, device.Ref{Device: "d001"}, device.Ref{Device: "d000", Module: "m"}
@@ -137,6 +138,7 @@ func TestQueriesSeeTheTwinAsOfEachMessage(t *testing.T) {
 
 func TestABackfillWithTwinsNeedsTheHistoryOfItsMessages(t *testing.T) {
 	skipSlow(t)
+	t.Parallel()
 	past := pipelines.Definition{Name: "past", Query: strings.Replace(bySite, "INTO sites", "INTO past", 1), Late: 5 * windows.Second, Early: pipelines.DefaultEarly}
 	for _, earlier := range []bool{false, true} {
 		h := newJobNode(t, 2) // its devices are in the log before the history begins
@@ -163,6 +165,7 @@ func TestABackfillWithTwinsNeedsTheHistoryOfItsMessages(t *testing.T) {
 
 func TestDevicesGoOnWhenTheHistoryTopicRefusesRecords(t *testing.T) {
 	skipSlow(t)
+	t.Parallel()
 	h := newJobNode(t, 1)
 	defer h.stop()
 	h.applyAndAwait("sites", bySite)
@@ -186,6 +189,7 @@ func TestDevicesGoOnWhenTheHistoryTopicRefusesRecords(t *testing.T) {
 
 func TestARebuildSeesTheTwinsAndEnrichmentsOfThePast(t *testing.T) {
 	skipSlow(t)
+	t.Parallel()
 	h := newJobNode(t, 1)
 	defer h.stop()
 	base := recentPast()
@@ -269,6 +273,7 @@ func TestWindowsStayOpenWhileTheirMessagesWaitForTwins(t *testing.T) {
 
 func TestAStandbyCopyHasTheTwinsOfItsOwner(t *testing.T) {
 	skipSlow(t)
+	t.Parallel()
 	s := hubtest.NewCluster(t)
 	s.Standbys = 1
 	a, b := s.Start("a", t.TempDir()), s.Start("b", t.TempDir())

@@ -15,6 +15,7 @@ func TestChildrenUpdateThroughTheGateway(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	const image = "the bytes of an image"
 	r := edgetest.New(t, 1)
 	for _, id := range []string{"twin", "board", "idle"} {

@@ -95,6 +95,7 @@ func TestAClusterRunsAlarmsOnOneNodeAndAnswersOnAll(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	address := logtest.Serve(t, logtest.Options{}).Addr()
 	var nodes []engineNode
 	for _, name := range []string{"a", "b"} {

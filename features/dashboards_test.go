@@ -41,6 +41,7 @@ func TestAConfiguredDashboardWorksOnEveryNodeWithoutAHistory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	file := configtest.File(t, "plant.yaml", dashboardFile)
 	address := logtest.Serve(t, logtest.Options{}).Addr()
 	start := func(name string, dashboards ...string) historyNode {

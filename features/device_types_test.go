@@ -66,6 +66,7 @@ func TestThreeFormatsGiveTheSameReadingsInACluster(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	address := logtest.Serve(t, logtest.Options{}).Addr()
 	start := func(name string) historyNode {
 		c := historyConfig(t, address)

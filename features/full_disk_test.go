@@ -20,6 +20,7 @@ func TestFeaturesOpenOnAFullDiskAndAreConfiguredLater(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	start := func(c *config.Config, freeFile string) *wiretest.Node {
 		return wiretest.Start(t, c, func(ctx context.Context, c *config.Config, ready func(*datadir.RunInfo)) error {
 			return hub.Serve(ctx, hub.Options{Config: c, Features: All(Options{}), FreeFile: freeFile, Ready: ready})

@@ -60,6 +60,7 @@ func (r *scopeRig) want(status int, method, path, body, part string, headers ...
 func queryBody(text string) string { return fmt.Sprintf(`{"query":%q}`, text) }
 
 func TestALimitedUserReadsNothingAboutOtherDevices(t *testing.T) {
+	t.Parallel()
 	r := newScopeRig(t)
 	r.want(200, "GET", "/devices?limit=2", "", `"next":"own"`)
 	r.want(200, "GET", "/devices?after=own", "", `"deviceId":"stray"`)
@@ -108,6 +109,7 @@ func TestALimitedUserReadsNothingAboutOtherDevices(t *testing.T) {
 }
 
 func TestALimitedOperatorCannotChangeWhatGrantsRights(t *testing.T) {
+	t.Parallel()
 	r := newScopeRig(t)
 	r.Must("POST", "/users", `{"name":"other","role":"viewer","devices":"tags.line.number = 2"}`)
 	r.Must("POST", "/mqtt/rules", `{"devices":"tags.kind = 'lamp'","subscribe":["lamps/#"]}`)
@@ -194,6 +196,7 @@ func (r *scopeRig) follow(text string, headers ...string) (rows func() string) {
 }
 
 func TestLiveQueriesFollowTheGroup(t *testing.T) {
+	t.Parallel()
 	r := newScopeRig(t)
 	var start []string
 	for p := range wiretest.Config("").Log.Partitions {
@@ -215,6 +218,7 @@ func TestLiveQueriesFollowTheGroup(t *testing.T) {
 }
 
 func TestWhatLetsADeviceChooseItsGroupGetsAWarning(t *testing.T) {
+	t.Parallel()
 	r := newScopeRig(t)
 	want := func(method, path, body, part string) {
 		t.Helper()

@@ -63,6 +63,7 @@ func (r pastRig) follow(request string) (until func(text string) (before string)
 }
 
 func TestALimitedUserReadsOnlyThePastOfTheGroup(t *testing.T) {
+	t.Parallel()
 	r := newPastRig(t, "null")
 	for range 2 { // once for the files, and once for the log
 		r.flush()
@@ -114,6 +115,7 @@ func TestALimitedUserReadsOnlyThePastOfTheGroup(t *testing.T) {
 }
 
 func TestALimitedUserCannotReadTheEventsOrAlarmTopics(t *testing.T) {
+	t.Parallel()
 	r := newPastRig(t, `["*","gemello.*","pages"]`)
 	r.Must("PUT", "/topics/results", "")
 	waiting := r.follow(`POST live {"follow":{"t":{"topic":"pages"}}}`)

@@ -13,6 +13,7 @@ func TestAHawkbitClientFollowsCampaigns(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	n := newWireNode(t)
 	// The device's name is also a word of the API's paths.
 	const id, root, image = "controller", "/plant/controller/v1/controller", "the bytes of an image"

@@ -48,6 +48,7 @@ func (n historyNode) awaitEdits() {
 }
 
 func TestImportsAndDeletionsWorkThroughEveryNodeOfACluster(t *testing.T) {
+	t.Parallel()
 	address, shared := logtest.Serve(t, logtest.Options{}).Addr(), t.TempDir()
 	start := func(name string) historyNode {
 		c := historyConfig(t, address)
@@ -123,6 +124,7 @@ func TestImportsAndDeletionsWorkThroughEveryNodeOfACluster(t *testing.T) {
 }
 
 func TestWithoutAHistoryADeletionHidesTheLogAndAnImportIsRefused(t *testing.T) {
+	t.Parallel()
 	c := historyConfig(t)
 	c.History.Location = config.HistoryOff
 	n := startHistoryNode(t, c, hub.Options{})
@@ -151,6 +153,7 @@ func TestWithoutAHistoryADeletionHidesTheLogAndAnImportIsRefused(t *testing.T) {
 }
 
 func TestALimitedUserSeesNoImportedReadingFromBeforeTheDevice(t *testing.T) {
+	t.Parallel()
 	r := newPastRig(t, "null")
 	r.Message("a", `{"n":1}`)
 	now := time.Now().UTC().Format(time.RFC3339Nano)

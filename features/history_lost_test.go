@@ -14,6 +14,7 @@ import (
 )
 
 func TestTheStatusFollowsLostFilesWithoutAQuery(t *testing.T) {
+	t.Parallel()
 	c := historyConfig(t)
 	n := startHistoryNode(t, c, hub.Options{})
 	n.Device("d")

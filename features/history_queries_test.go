@@ -43,6 +43,7 @@ func startQueryNode(t *testing.T, c *config.Config) (historyNode, pastsql.Servic
 }
 
 func TestQueriesAndTwinsWorkThroughEveryNodeOfACluster(t *testing.T) {
+	t.Parallel()
 	address := logtest.Serve(t, logtest.Options{}).Addr()
 	start := func(name string) (historyNode, pastsql.Service) {
 		c := historyConfig(t, address)

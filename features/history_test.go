@@ -112,6 +112,7 @@ func parquetFiles(t *testing.T, dir string) []string {
 }
 
 func TestANewHubKeepsAHistoryUnlessItIsTurnedOff(t *testing.T) {
+	t.Parallel()
 	c := historyConfig(t)
 	n := startHistoryNode(t, c, hub.Options{})
 	n.Device("d")
@@ -139,6 +140,7 @@ func TestANewHubKeepsAHistoryUnlessItIsTurnedOff(t *testing.T) {
 }
 
 func TestAHubOfAnEarlierReleaseNeedsALocation(t *testing.T) {
+	t.Parallel()
 	log, server := logtest.Start(t, logtest.Options{Remote: true})
 	c := historyConfig(t, server.Addr())
 	c.Hub, c.Log.Partitions = "hub", 4
@@ -166,6 +168,7 @@ func TestAGatewayHasNoHistory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	c := historyConfig(t)
 	gateway := hub.Extension{Open: func(context.Context, *hub.Parts, *hub.Role) error { return nil }}
 	n := wiretest.Start(t, c, func(ctx context.Context, c *config.Config, ready func(*datadir.RunInfo)) error {
@@ -181,6 +184,7 @@ func TestAGatewayHasNoHistory(t *testing.T) {
 }
 
 func TestTheHistoryWaitsForDiskSpaceWhileMessagesArrive(t *testing.T) {
+	t.Parallel()
 	c, free := historyConfig(t), configtest.File(t, "free", fmt.Sprint(900<<20))
 	c.Files.KeepFree = 1 << 30
 	n := startHistoryNode(t, c, hub.Options{FreeFile: free})
@@ -209,6 +213,7 @@ func TestTheHistoryWaitsForDiskSpaceWhileMessagesArrive(t *testing.T) {
 }
 
 func TestStatusNamesAFileThatAQueryCouldNotRead(t *testing.T) {
+	t.Parallel()
 	c := historyConfig(t)
 	n := startHistoryNode(t, c, hub.Options{})
 	n.Device("d")
@@ -227,6 +232,7 @@ func TestStatusNamesAFileThatAQueryCouldNotRead(t *testing.T) {
 }
 
 func TestTheHistoryDoesNotBringBackARemovedDataDirectory(t *testing.T) {
+	t.Parallel()
 	address := logtest.Serve(t, logtest.Options{}).Addr()
 	c := historyConfig(t, address)
 	n := startHistoryNode(t, c, hub.Options{})
@@ -265,6 +271,7 @@ func (n historyNode) awaitResults(count int64) {
 }
 
 func TestTheHistoryOfATopicEndsWithTheTopic(t *testing.T) {
+	t.Parallel()
 	c := historyConfig(t)
 	n := startHistoryNode(t, c, hub.Options{})
 	n.Device("d")
@@ -300,6 +307,7 @@ func TestTheHistoryOfATopicEndsWithTheTopic(t *testing.T) {
 }
 
 func TestARestoredHubContinuesItsHistoryWithOtherPartitions(t *testing.T) {
+	t.Parallel()
 	old := historyConfig(t)
 	n := startHistoryNode(t, old, hub.Options{})
 	n.Device("d")
@@ -356,6 +364,7 @@ func restore(t *testing.T, saved []byte, log *eventlog.Log, partitions int32) {
 }
 
 func TestAClusterRecordsOnOneNodeAndAnswersOnAll(t *testing.T) {
+	t.Parallel()
 	address := logtest.Serve(t, logtest.Options{}).Addr()
 	shared := t.TempDir()
 	start := func(name, location string) historyNode {

@@ -22,6 +22,7 @@ func TestMQTTRulesAndTagsReachTheGrantsOfAnotherNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	cluster := hubtest.NewCluster(t, "a", "b")
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup

@@ -90,6 +90,7 @@ func (r *rightsRig) expect(what string, from *wiretest.Frames, topics string, re
 }
 
 func TestEachKindOfMQTTClientAgainstEachKindOfRule(t *testing.T) {
+	t.Parallel()
 	r := newRightsRig(t)
 	const limited = `"role":"viewer","topics":["t"]`
 	for name, members := range map[string]string{"root": `"role":"admin"`, "guest": `"role":"viewer"`, "node-red": limited, "z2m": limited} {
@@ -152,6 +153,7 @@ func TestEachKindOfMQTTClientAgainstEachKindOfRule(t *testing.T) {
 }
 
 func TestMQTTRightsAreCheckedAtDelivery(t *testing.T) {
+	t.Parallel()
 	r := newRightsRig(t)
 	r.Device("lamp")
 	r.Device("plug")

@@ -22,6 +22,7 @@ func TestProvisioningBeginsAfterARollingUpgrade(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	s := hubtest.NewCluster(t)
 	s.Standbys = 1
 	ctx, audit := t.Context(), device.Audit{}

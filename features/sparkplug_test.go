@@ -14,6 +14,7 @@ import (
 )
 
 func TestSparkplugNamesSurviveALostStoreAndAnEdit(t *testing.T) {
+	t.Parallel()
 	c := historyConfig(t)
 	c.MQTT.Generic = true
 	n := startHistoryNode(t, c, hub.Options{})

@@ -41,6 +41,7 @@ func TestOnlyTheHubWritesAlarmEvents(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	var topics claims.Topics
 	peek := Feature{Name: "peek", Open: func(p *Parts) (*Hooks, error) { topics = p.Topics; return &Hooks{}, nil }}
 	n, ctx := startTestNode(t, Options{Config: wiretest.Config(t.TempDir()), Features: []Feature{peek}}), t.Context()

@@ -40,6 +40,7 @@ func TestANodeOfSeveralAppliesItsConfigurationWhenItHasChanged(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	for _, alone := range []bool{false, true} {
 		cfg := wiretest.Config(t.TempDir())
 		if !alone {

@@ -46,6 +46,7 @@ func TestALeaseAndItsOwnerSurviveARestart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	data := t.TempDir()
 	start := func() *wiretest.Client {
 		return &wiretest.Client{Node: startTestNode(t, Options{Config: wiretest.Config(data)})}
@@ -89,6 +90,7 @@ func TestAClusterAcceptsUploadsOnlyIntoASharedDirectory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	log, keyFile, shared := sharedLog(t), filepath.Join(t.TempDir(), datadir.HubKeyFile), t.TempDir()
 	if err := os.WriteFile(keyFile, []byte(strings.Repeat("k", config.HubKeyBytes)), 0o600); err != nil {
 		t.Fatal(err)

@@ -87,6 +87,7 @@ func TestTheOtherNodesKnowOfAFullDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	steer := filepath.Join(t.TempDir(), "free")
 	cfg := wiretest.Config(t.TempDir())
 	cfg.Log.Kafka, cfg.Cluster.Listen = []string{sharedLog(t)}, "127.0.0.1:0"
@@ -168,6 +169,7 @@ func TestHealthTellsOfADamagedLog(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
 	client := func(n *wiretest.Node, o ...kgo.Opt) *kgo.Client {
 		c, err := kgo.NewClient(append(o, kgo.SeedBrokers(n.Info.Kafka...), kgo.ProducerBatchCompression(kgo.NoCompression()))...)

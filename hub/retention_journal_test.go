@@ -12,6 +12,7 @@ func TestCoresRecoverAfterRetentionHasTrimmedTheJournal(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	s := newSourceTopic(t, 2)
 	n := s.start()
 	n.Must("PUT", "/pipelines/rows", `{"query":"SELECT n INTO rows FROM tele"}`)

@@ -115,6 +115,7 @@ func TestAChangeOfRetentionReachesExistingTopics(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	r := newRetentionRig(t)
 	r.set("late", eventlog.ConfigRetention, fmt.Sprint((9 * oneDay).Milliseconds()))
 	dir, key := t.TempDir(), filepath.Join(t.TempDir(), "hub.key")

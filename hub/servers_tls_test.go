@@ -17,6 +17,7 @@ func TestNodesWithOneHubKeyResumeSessionsAndStillCheckCertificates(t *testing.T)
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	var self *pkitest.Signer
 	ca := self.Sign(t, "devices", true)
 	leaf := ca.Sign(t, "d", false)

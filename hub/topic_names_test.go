@@ -17,6 +17,7 @@ func TestReservedTopicNames(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	cfg := wiretest.Config(t.TempDir())
 	n := startTestNode(t, Options{Config: cfg})
 

@@ -14,6 +14,7 @@ func TestMessagesAndMethodsOnADevicesOwnTopics(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	n := newWireNode(t, func(c *config.Config) { c.MQTT.Generic = true })
 	hello := func(n *wiretest.Client, id string) wiretest.Hello {
 		return wiretest.Hello{ID: id, User: id, Password: n.Keys.Primary.Reveal(), Persist: true}
