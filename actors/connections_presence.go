@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Limits of the retries of connection records.
@@ -29,7 +30,8 @@ func (r *presenceRetries) repeat(ctx context.Context, failures int, write func(d
 		r.waiting.Add(-1)
 		return false
 	}
-	time.AfterFunc(min(firstPresenceRetry<<min(failures-1, 10), maxPresenceRetry), func() {
+	retry := pause.Backoff{First: firstPresenceRetry, Max: maxPresenceRetry}
+	time.AfterFunc(retry.Delay(failures), func() {
 		if ctx.Err() != nil {
 			r.waiting.Add(-1)
 			return

@@ -13,10 +13,10 @@ import (
 func TestAConnectionRecordIsRepeatedWithGrowingPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var r presenceRetries
-		var pauses []int
+		var pauses []float64
 		last, written := time.Now(), make(chan struct{})
 		r.repeat(t.Context(), 1, func(done func(error)) {
-			pauses, last = append(pauses, int(time.Since(last).Seconds())), time.Now()
+			pauses, last = append(pauses, time.Since(last).Seconds()), time.Now()
 			if len(pauses) < 8 {
 				done(device.ErrUnavailable)
 				return
@@ -25,8 +25,9 @@ func TestAConnectionRecordIsRepeatedWithGrowingPauses(t *testing.T) {
 			close(written)
 		})
 		<-written
-		if want := []int{1, 2, 4, 8, 16, 32, 60, 60}; !slices.Equal(pauses, want) || r.waiting.Load() != 0 {
-			t.Errorf("paused for %v seconds, want %v; %d records still wait", pauses, want, r.waiting.Load())
+		within := func(pause, limit float64) bool { return limit/2 <= pause && pause <= limit }
+		if want := []float64{1, 2, 4, 8, 16, 32, 60, 60}; !slices.EqualFunc(pauses, want, within) || r.waiting.Load() != 0 {
+			t.Errorf("paused for %v seconds, want between half and all of %v; %d records still wait", pauses, want, r.waiting.Load())
 		}
 	})
 }

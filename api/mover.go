@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/internal/outage"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // MoverOptions say what a Mover works with. Hub, Moves and Sealer are required.
@@ -89,7 +90,7 @@ func (m *Mover) patiently(ctx context.Context, fn func(context.Context) error) e
 	defer release()
 	wait := time.NewTimer(0)
 	defer wait.Stop()
-	pause := 10 * time.Millisecond
+	retry := pause.Backoff{First: 10 * time.Millisecond, Max: time.Second}
 	var last error
 	for {
 		select {
@@ -108,7 +109,6 @@ func (m *Mover) patiently(ctx context.Context, fn func(context.Context) error) e
 			return err // it will not pass soon
 		}
 		last = err
-		wait.Reset(pause)
-		pause = min(2*pause, time.Second)
+		wait.Reset(retry.Next())
 	}
 }

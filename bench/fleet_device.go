@@ -9,6 +9,8 @@ import (
 	"net"
 	"sync/atomic"
 	"time"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // fleetDevice sends numbered messages one after the other. A message without an
@@ -23,17 +25,14 @@ type fleetDevice struct {
 
 // send runs until ctx ends.
 func (d *fleetDevice) send(ctx context.Context) {
-	wait := time.Second
+	retry := pause.Backoff{First: time.Second, Max: 10 * time.Second}
 	for ctx.Err() == nil {
 		nc, err := d.dial(ctx)
 		if err != nil {
-			if sleep(ctx, wait/2+rand.N(wait)) != nil {
-				return
-			}
-			wait = min(2*wait, 10*time.Second)
+			retry.Wait(ctx)
 			continue
 		}
-		wait = time.Second
+		retry.Reset()
 		d.run.connected.Add(1)
 		stop := context.AfterFunc(ctx, func() { nc.Close() })
 		d.publish(ctx, nc)

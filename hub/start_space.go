@@ -40,7 +40,8 @@ func Serve(ctx context.Context, o Options) error {
 		started, ready, o.ports = true, nil, info.Ports
 	}
 	// The pause grows, because a quota or a lack of inodes does not show in the free space.
-	for wait := diskLook; ; wait = min(2*wait, 10*diskLook) {
+	retry := pause.Backoff{First: diskLook, Max: 10 * diskLook}
+	for {
 		err := serveOnce(ctx, o)
 		if errors.Is(err, setback.ErrRestart) && ctx.Err() == nil {
 			o.Logger.Error(setback.ErrRestart.Error())
@@ -50,7 +51,7 @@ func Serve(ctx context.Context, o Options) error {
 		if started || !blamesFullDisk(err) {
 			return err
 		}
-		if err := awaitSpace(ctx, &o, err, wait); err != nil || ctx.Err() != nil {
+		if err := awaitSpace(ctx, &o, err, retry.Next()); err != nil || ctx.Err() != nil {
 			return err
 		}
 	}

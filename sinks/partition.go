@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -100,8 +99,7 @@ func (p *partition) run(ctx context.Context) {
 
 // backoff returns the pause before the next attempt.
 func (p *partition) backoff() time.Duration {
-	wait := min(minWait<<min(p.failures-1, 20), p.w.o.MaxWait)
-	return wait/2 + rand.N(wait)
+	return pause.Backoff{First: minWait, Max: p.w.o.MaxWait}.Delay(p.failures)
 }
 
 // wait returns when the partition may have new records, or other work is due.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -91,7 +90,8 @@ func (h *Host) recoverCopy(ctx context.Context) (w *warm, err error) {
 	if t.store, err = h.openStore(); err != nil {
 		return nil, err
 	}
-	for wait := minCopyPause; w == nil; wait = min(2*wait, time.Second) {
+	retry := pause.Backoff{First: minCopyPause, Max: time.Second}
+	for w == nil {
 		r, err := t.restoring(ctx)
 		if err != nil {
 			return nil, err
@@ -112,7 +112,7 @@ func (h *Host) recoverCopy(ctx context.Context) (w *warm, err error) {
 				return nil, err
 			}
 		}
-		if !pause.For(ctx, wait/2+rand.N(wait)) {
+		if !retry.Wait(ctx) {
 			return nil, ctx.Err()
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -159,7 +158,7 @@ func (h *Host) run(ctx context.Context) {
 func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 	h.group.running.Add(1)
 	defer h.group.running.Add(-1)
-	wait := 50 * time.Millisecond
+	retry := pause.Backoff{First: 50 * time.Millisecond, Max: 5 * time.Second}
 	for {
 		started := h.group.Now()
 		err := h.guarded(ctx, tenure, w)
@@ -185,7 +184,7 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 			class = eventlog.Fenced
 		}
 		if h.group.Now().Sub(started) > 10*time.Second {
-			wait = 50 * time.Millisecond
+			retry.Reset()
 		}
 		switch class {
 		case eventlog.Fenced:
@@ -202,14 +201,14 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 			}
 			// An older process that mistook its loss for a failure of the log may
 			// have come back: it goes away at the next try.
-			if h.earlierOwner(ctx) && pause.For(ctx, wait/2+rand.N(wait)) {
-				wait = min(2*wait, 5*time.Second)
+			if h.earlierOwner(ctx) && retry.Wait(ctx) {
 				continue
 			}
 			if !h.awaitStandstill(ctx) {
 				return
 			}
 		default:
+			wait := retry.Next()
 			var sink *eventlog.SinkError
 			if errors.As(err, &sink) && h.Hooks.Refused(ctx, sink) {
 				h.logger.Error("a topic rejected rows; the pipelines or routes that write to it are suspended", "topic", sink.Topic, "err", err)
@@ -217,10 +216,9 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 				h.logger.Warn("partition processing stopped and will restart from the last checkpoint; the partition's devices or pipelines wait for that restart", "err", err, "again_in", wait)
 			}
 			h.setStatus("waiting", err.Error())
-			if !pause.For(ctx, wait/2+rand.N(wait)) {
+			if !pause.For(ctx, wait) {
 				return
 			}
-			wait = min(2*wait, 5*time.Second)
 		}
 	}
 }

@@ -212,12 +212,13 @@ func (reg *Registry) Await(ctx context.Context, positions []device.LogPosition) 
 		if want.Partition < 0 || want.Partition >= reg.Partitions() {
 			return fmt.Errorf("%w: partition %d does not exist; the hub has %d partitions", device.ErrArgument, want.Partition, reg.Partitions())
 		}
-		for wait := minAwaitPoll; ; wait = min(2*wait, maxAwaitPoll) {
+		poll := pause.Backoff{First: minAwaitPoll, Max: maxAwaitPoll}
+		for {
 			at, err := Ask(ctx, reg, want.Partition, getPosition{})
 			if err == nil && at >= want.Next {
 				break
 			}
-			if !pause.For(ctx, wait) {
+			if !poll.Wait(ctx) {
 				return fmt.Errorf("the latest device changes are not visible yet: timed out waiting for partition %d to catch up from offset %d to offset %d: %w", want.Partition, at, want.Next, device.ErrUnavailable)
 			}
 		}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // AwaitVersion returns when this node has read the settings at least up to a version. It may
@@ -21,8 +23,8 @@ const (
 // told of records alone: it never hears that the log ends in places that compaction has
 // emptied. So what does not come soon is read here.
 func (s *Settings) await(ctx context.Context, offset int64) error {
-	patience := awaitPatience
-	t := time.NewTimer(patience)
+	retry := pause.Backoff{First: awaitPatience, Max: awaitMaxPatience}
+	t := time.NewTimer(retry.Next())
 	defer t.Stop()
 	var last error
 	for {
@@ -36,8 +38,7 @@ func (s *Settings) await(ctx context.Context, offset int64) error {
 		case <-moved:
 		case <-t.C:
 			last = s.read(ctx, offset)
-			patience = min(2*patience, awaitMaxPatience)
-			t.Reset(patience)
+			t.Reset(retry.Next())
 		case <-ctx.Done():
 			err := fmt.Errorf("cannot get the latest hub settings in time (check the connection to the log's brokers): this node has read only up to offset %d of topic %s, but must reach offset %d: %w", position, s.topic, offset, ctx.Err())
 			if last != nil {

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	mathrand "math/rand/v2"
 	"slices"
 	"time"
 
@@ -27,7 +26,7 @@ const (
 	transactTimeout    = 30 * time.Second // of all attempts
 	transactAttempts   = 12
 	// The longest pauses between attempts; the first doubles.
-	firstRetryPause = 10 * time.Millisecond
+	firstRetryPause = 20 * time.Millisecond
 	lastRetryPause  = time.Second
 
 	// transactionHeader names the transaction that a record is of.
@@ -109,7 +108,7 @@ func AuditFailure(ctx context.Context, audit func(context.Context, ...device.Set
 // pauseBetween waits after an attempt for a random time, so that writers get out of each other's
 // way, and reports whether ctx is still alive.
 func pauseBetween(ctx context.Context, attempt int) bool {
-	return pause.For(ctx, mathrand.N(min(firstRetryPause<<attempt, lastRetryPause)))
+	return pause.For(ctx, pause.Backoff{First: firstRetryPause, Max: lastRetryPause}.Delay(attempt))
 }
 
 // transaction is a call of Transact.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 const (
@@ -204,15 +205,8 @@ func (d *simulated) drop(err error) {
 
 // reconnect tries until it is connected; false: ctx has ended.
 func (d *simulated) reconnect(ctx context.Context) bool {
-	for wait := minBackoff; ; wait = min(2*wait, maxBackoff) {
-		// Devices that come back all at once are what overloads a hub.
-		timer := time.NewTimer(wait/2 + rand.N(wait/2))
-		select {
-		case <-ctx.Done():
-			timer.Stop()
-			return false
-		case <-timer.C:
-		}
+	retry := pause.Backoff{First: minBackoff, Max: maxBackoff}
+	for retry.Wait(ctx) {
 		err := d.connect(ctx)
 		if err == nil {
 			d.fleet.reconnects.Add(1)
@@ -222,6 +216,7 @@ func (d *simulated) reconnect(ctx context.Context) bool {
 			d.fleet.o.Logger.Debug("simulated device cannot connect", "device", d.id, "error", err)
 		}
 	}
+	return false
 }
 
 // close says goodbye and waits until the client's goroutines are gone.

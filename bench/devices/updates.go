@@ -5,9 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"strconv"
 	"time"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // updateProperty is the desired property that holds an offer, and the reported property that
@@ -84,13 +85,14 @@ func (in *installer) responded(r twinResponse) {
 
 // run answers offers over one connection until ctx ends.
 func (in *installer) run(ctx context.Context, c client) {
-	for wait := minBackoff; ; {
+	backoff := pause.Backoff{First: minBackoff, Max: maxBackoff}
+	for {
 		var retry <-chan time.Time
 		if err := in.answerOffer(ctx, c); err != nil && ctx.Err() == nil {
 			in.fleet.o.Logger.Debug("simulated device cannot answer its update offer", "error", err)
-			retry, wait = time.After(wait/2+rand.N(wait/2)), min(2*wait, maxBackoff)
+			retry = time.After(backoff.Next())
 		} else {
-			wait = minBackoff
+			backoff.Reset()
 		}
 		select {
 		case <-ctx.Done():

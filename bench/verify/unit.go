@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // unit is one device of a run with several nodes. By one session with any of them it sends
@@ -34,7 +35,8 @@ const (
 
 func newUnit(id string, key credential.Key, partition int, at func() *endpoint, m *methods, c *commands) *unit {
 	u := &unit{partition: partition}
-	u.line = &line{id: id, key: key, at: at, wait: backoff, hears: func(number int) hearing {
+	retry := pause.Backoff{First: firstBackoff, Max: lastBackoff}
+	u.line = &line{id: id, key: key, at: at, wait: retry.Delay, hears: func(number int) hearing {
 		return hearing{
 			desired: func(version int64, patch []byte) { u.told.hear(number, version, patch) },
 			method: func(s *session, rid, _ string, payload []byte) {
@@ -57,13 +59,6 @@ func newUnit(id string, key credential.Key, partition int, at func() *endpoint, 
 		}
 	}}
 	return u
-}
-
-// backoff is how long a device waits after so many attempts to connect: longer and longer,
-// and not all devices the same.
-func backoff(attempts int) time.Duration {
-	d := min(firstBackoff<<min(attempts-1, 10), lastBackoff)
-	return d/2 + rand.N(d/2)
 }
 
 // publish sends telemetry with event times from a time on until over is closed and all is

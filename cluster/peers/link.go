@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 const (
@@ -74,17 +76,18 @@ func newLink(p *Peers, m Member) *link {
 func (l *link) run() {
 	beats := time.NewTicker(beatEvery)
 	defer beats.Stop()
-	var pause <-chan time.Time
+	backoff := pause.Backoff{First: firstPause, Max: maxPause}
+	var due <-chan time.Time
 	for {
 		select {
 		case <-l.retry:
 			l.mu.Lock()
-			d := min(firstPause<<min(l.failures, 10), maxPause)
 			l.failures++
+			d := backoff.Delay(l.failures)
 			l.mu.Unlock()
-			pause = time.After(d)
-		case <-pause:
-			pause = nil
+			due = time.After(d)
+		case <-due:
+			due = nil
 			l.open()
 		case <-beats.C:
 			l.tick()

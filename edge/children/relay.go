@@ -169,7 +169,7 @@ func (r *round) end(answered bool) {
 }
 
 func (r *relay) run() {
-	var retry backoff
+	retry := newBackoff()
 	for r.idle(0) {
 		conn := r.hub.o.Uplink.Current()
 		if conn == nil {
@@ -178,7 +178,7 @@ func (r *relay) run() {
 		began := time.Now()
 		err := r.session(conn)
 		if err == nil || time.Since(began) > lastRetry {
-			retry.reset()
+			retry.Reset()
 		}
 		if err != nil && !r.afterFailure(err, &retry) {
 			break
@@ -191,16 +191,16 @@ func (r *relay) run() {
 
 // afterFailure handles the end of a session, and waits until the next attempt. It returns false if
 // the relay is finished.
-func (r *relay) afterFailure(cause error, retry *backoff) bool {
+func (r *relay) afterFailure(cause error, retry *pause.Backoff) bool {
 	if errors.Is(cause, uplink.ErrOffline) || r.ctx.Err() != nil {
-		retry.reset()
+		retry.Reset()
 		r.lagging.Store(false)
 		return r.idle(firstRetry)
 	}
 	r.lagging.Store(true)
 	r.unsure = true
 	if errors.Is(cause, device.ErrBusy) {
-		return r.idle(retry.next())
+		return r.idle(retry.Next())
 	}
 	r.hub.o.Logger.Debug("the hub has ended or refused a client's session", "client", r.ref.String(), "err", cause)
 	if errors.Is(cause, uplink.ErrTakenOver) && r.client != nil {
@@ -212,7 +212,7 @@ func (r *relay) afterFailure(cause error, retry *backoff) bool {
 	if _, err := r.hub.readIdentity(r.ctx, r.ref); err == nil && errors.Is(cause, ingest.ErrUnauthorized) {
 		r.refusal.Store(&cause)
 	}
-	return r.idle(retry.next())
+	return r.idle(retry.Next())
 }
 
 // idle serves requests without the hub. It returns true after the delay if there is one, and
@@ -292,7 +292,7 @@ func (r *relay) session(conn *uplink.Conn) error {
 	}
 	r.refusal.Store(nil)
 	r.stale, r.patches = true, nil
-	var retry backoff
+	retry := newBackoff()
 	for first := true; ; {
 		had := r.client
 		next := r.begin()
@@ -309,8 +309,8 @@ func (r *relay) session(conn *uplink.Conn) error {
 		next.end(err == nil)
 		var again <-chan time.Time
 		if err != nil {
-			again = time.After(retry.next())
-		} else if retry.reset(); r.client == nil {
+			again = time.After(retry.Next())
+		} else if retry.Reset(); r.client == nil {
 			return nil
 		}
 		select {

@@ -22,7 +22,7 @@ const (
 
 // followScope reads the scope at each connect and then every hour, until ctx ends.
 func (h *Hub) followScope(ctx context.Context) {
-	var retry backoff
+	retry := newBackoff()
 	for {
 		conn, err := h.o.Uplink.Await(ctx)
 		if err != nil {
@@ -30,9 +30,9 @@ func (h *Hub) followScope(ctx context.Context) {
 		}
 		wait, reread := scopeInterval, h.reread
 		if err := errors.Join(h.relayUnsent(ctx), h.readScope(ctx)); err == nil {
-			retry.reset()
+			retry.Reset()
 		} else if ctx.Err() == nil {
-			wait, reread = retry.next(), nil
+			wait, reread = retry.Next(), nil
 			h.o.Logger.Warn("cannot read the gateway's child devices on the hub; the stored copies stay in use", "retry", wait, "err", err)
 		}
 		timer := time.NewTimer(wait)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/edgebatch"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Link is a connection to the hub. *uplink.Conn implements it.
@@ -152,8 +153,9 @@ func (f *Forwarder) ended(a *attempt) {
 		f.pacer.restart()
 		if f.online() && link == f.link {
 			f.warn("the hub has not confirmed a batch of messages; the batch will be sent again", a.err)
-			f.retryAt = time.Now().Add(min(f.o.RetryAfter<<min(f.failures, 16), maxRetryDelay))
 			f.failures++
+			retry := pause.Backoff{First: f.o.RetryAfter, Max: maxRetryDelay}
+			f.retryAt = time.Now().Add(retry.Delay(f.failures))
 		}
 		return
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/url"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // stableAfter is how long a connection must last to reset the back-off. Two gateways with the same
@@ -70,14 +70,14 @@ func (c *Client) Run(ctx context.Context) error {
 	defer c.requests.CloseIdleConnections()
 	defer c.downloads.CloseIdleConnections()
 	defer c.sockets.CloseIdleConnections()
-	backoff := c.o.MinBackoff
+	retry := pause.Backoff{First: c.o.MinBackoff, Max: c.o.MaxBackoff}
 	for {
 		conn, err := c.connect(ctx)
 		if err == nil {
 			began := time.Now()
 			c.setConnected(conn)
 			if err = conn.serve(ctx); time.Since(began) >= stableAfter {
-				backoff = c.o.MinBackoff
+				retry.Reset()
 			}
 			c.requests.CloseIdleConnections() // they took the same path as the lost connection
 			c.downloads.CloseIdleConnections()
@@ -85,14 +85,9 @@ func (c *Client) Run(ctx context.Context) error {
 		if fatal := c.setOffline(err, ctx.Err() != nil); fatal != nil || ctx.Err() != nil {
 			return fatal
 		}
-		pause := time.NewTimer(backoff/2 + rand.N(backoff/2+1))
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
-			pause.Stop()
+		if !retry.Wait(ctx) {
 			return nil
 		}
-		backoff = min(2*backoff, c.o.MaxBackoff)
 	}
 }
 

@@ -57,7 +57,7 @@ func New(o Options) *Jobs {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Jobs{Options: o, ledger: ledger{o.Settings, o.Sealer}, wake: make(chan struct{}, 1), retry: time.Second, poll: time.Second}
+	return &Jobs{Options: o, ledger: ledger{o.Settings, o.Sealer}, wake: make(chan struct{}, 1), retry: 4 * time.Second, poll: time.Second}
 }
 
 // CreateBlobJob implements api.BlobJobs.

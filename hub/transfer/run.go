@@ -55,6 +55,7 @@ func (js *Jobs) run(ctx context.Context, r *record) {
 		return
 	}
 	js.Logger.Info("import or export job started", "job", r.ID, "type", r.Type, "progress", r.Progress)
+	retry := pause.Backoff{First: js.retry, Max: maxRetry}
 	from := 0 // where the last attempt began
 	for attempt := 1; ; attempt++ {
 		err := w.attempt(ctx)
@@ -76,7 +77,7 @@ func (js *Jobs) run(ctx context.Context, r *record) {
 			}
 		}
 		js.Logger.Warn("retrying an import or export job for devices after an error", "job", r.ID, "err", w.reason(err))
-		if !pause.For(ctx, min(js.retry<<min(attempt, 10), maxRetry)) {
+		if !pause.For(ctx, retry.Delay(attempt)) {
 			return
 		}
 	}

@@ -124,11 +124,7 @@ func (s *session) run(ctx context.Context) {
 
 // backoff returns the pause before a connection that follows the given number of failures in a row.
 func (c *config) backoff(failures int) time.Duration {
-	d := c.RetryMax
-	if failures <= 16 {
-		d = min(c.RetryMin<<max(failures-1, 0), c.RetryMax)
-	}
-	return d/2 + rand.N(d/2+1)
+	return pause.Backoff{First: c.RetryMin, Max: c.RetryMax}.Delay(failures)
 }
 
 // serve makes one connection. It returns nil only if it has ended the session.

@@ -5,15 +5,18 @@ import (
 	"log/slog"
 	"net"
 	"time"
+
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // Accept passes on the connections of a listener. It returns nil once stop is closed, and the error
 // of a listener that was closed before.
 func Accept(l net.Listener, stop <-chan struct{}, log *slog.Logger, begin func(net.Conn)) error {
-	for pause := time.Duration(0); ; {
+	retry := pause.Backoff{First: 5 * time.Millisecond, Max: time.Second}
+	for {
 		nc, err := l.Accept()
 		if err == nil {
-			pause = 0
+			retry.Reset()
 			begin(nc)
 			continue
 		}
@@ -26,12 +29,12 @@ func Accept(l net.Listener, stop <-chan struct{}, log *slog.Logger, begin func(n
 			return err
 		}
 		// Out of files or memory: wait for some connection to end.
-		pause = min(max(2*pause, 5*time.Millisecond), time.Second)
-		log.Error("cannot accept a client connection; the node will try again, but check its open file limit and memory", "err", err, "retry", pause)
+		wait := retry.Next()
+		log.Error("cannot accept a client connection; the node will try again, but check its open file limit and memory", "err", err, "retry", wait)
 		select {
 		case <-stop:
 			return nil
-		case <-time.After(pause):
+		case <-time.After(wait):
 		}
 	}
 }

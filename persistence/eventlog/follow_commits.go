@@ -40,9 +40,7 @@ const (
 // log any more goes on at the log's start, and what is there comes again.
 func (l *Log) FollowCommits(ctx context.Context, topic string, from map[int32]int64, visit func(*Record), reached func(partition int32, next int64)) error {
 	r, err := newReader(l, ReaderOptions{ReadUncommitted: true, control: true, MaxWait: commitsMaxWait},
-		kgo.RetryBackoffFn(func(attempt int) time.Duration {
-			return min(metadataMinAge<<min(attempt, 10), commitsMaxBackoff)
-		}))
+		kgo.RetryBackoffFn(pause.Backoff{First: 2 * metadataMinAge, Max: commitsMaxBackoff}.Delay))
 	if err != nil {
 		return err
 	}

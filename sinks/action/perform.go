@@ -15,6 +15,9 @@ const (
 	maxRetry = 2 * time.Second
 )
 
+// warnAfter is the number of failed attempts, a few seconds in all, after which the sink warns.
+const warnAfter = 8
+
 // handle applies a row or writes its dead letter. It returns an error if it could do neither.
 func (w *writer) handle(r *row) error {
 	ref := r.action.Ref
@@ -77,9 +80,10 @@ func (w *writer) awaitToken(r *row) bool {
 // act requests an action until the devices core answers or the writer is closed. It continues after
 // the row's deadline, because only the core knows whether an earlier request was applied.
 func (w *writer) act(r *row) error {
-	for delay := minRetry; ; delay = min(2*delay, maxRetry) {
+	retry := pause.Backoff{First: minRetry, Max: maxRetry}
+	for attempt := 1; ; attempt++ {
 		var err error
-		if delay > minRetry { // a node with an earlier build may have joined, and would apply a repeat
+		if attempt > 1 { // a node with an earlier build may have joined, and would apply a repeat
 			err = w.Hub.ActionsReady()
 		}
 		if err == nil {
@@ -88,10 +92,10 @@ func (w *writer) act(r *row) error {
 		if err == nil || isAnswer(err) {
 			return err
 		}
-		if delay == maxRetry && w.ctx.Err() == nil {
+		if attempt >= warnAfter && w.ctx.Err() == nil {
 			w.warn(aboutRetries, "the hub cannot apply some actions at the moment, and keeps trying: "+err.Error())
 		}
-		if !pause.For(w.ctx, delay) {
+		if !retry.Wait(w.ctx) {
 			return w.ctx.Err()
 		}
 	}
@@ -113,7 +117,8 @@ func isAnswer(err error) bool {
 // invoke calls the method that the core has recorded. It tries again only if the hub was too busy
 // to send the call.
 func (w *writer) invoke(r *row) error {
-	for delay := minRetry; ; delay = min(2*delay, maxRetry) {
+	retry := pause.Backoff{First: minRetry, Max: maxRetry}
+	for {
 		if w.Now().After(r.action.Deadline) {
 			return device.ErrExpired
 		}
@@ -121,7 +126,7 @@ func (w *writer) invoke(r *row) error {
 		if err == nil && result.Status >= 400 {
 			return fmt.Errorf("device %s responded to the method %.60q with status %d: %.200s", r.action.Ref, r.call.Name, result.Status, result.Payload)
 		}
-		if !errors.Is(err, device.ErrBusy) || !pause.For(w.ctx, delay) {
+		if !errors.Is(err, device.ErrBusy) || !retry.Wait(w.ctx) {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/persistence/logtest"
@@ -152,7 +153,8 @@ func (r Running) Retry(t testing.TB, want definition.RetryCounts) sinks.Status {
 func Eventually(t testing.TB, check func() error) {
 	t.Helper()
 	end := time.Now().Add(deadline)
-	for wait := time.Millisecond; ; wait = min(2*wait, 50*time.Millisecond) {
+	poll := pause.Backoff{First: time.Millisecond, Max: 50 * time.Millisecond}
+	for {
 		err := check()
 		if err == nil {
 			return
@@ -160,7 +162,7 @@ func Eventually(t testing.TB, check func() error) {
 		if time.Now().After(end) {
 			t.Fatal(err)
 		}
-		time.Sleep(wait)
+		time.Sleep(poll.Next())
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 
 const (
 	// The pause before a new term doubles with each failure in a row, between these bounds.
-	firstRetry, lastRetry = 100 * time.Millisecond, 10 * time.Second
+	firstRetry, lastRetry = 200 * time.Millisecond, 10 * time.Second
 	// fencedPause is the least pause after another node has taken over. It gives this node the time to
 	// learn that it is not the owner any more.
 	fencedPause = 3 * time.Second
@@ -105,7 +105,7 @@ func (e *Engine) sleep(ctx context.Context) {
 // failed reports the error that has ended a term, and returns the pause before the next term.
 func (e *Engine) failed(err error, failures int) time.Duration {
 	e.metrics.failures.Inc()
-	wait := min(firstRetry<<min(failures-1, 10), lastRetry)
+	wait := pause.Backoff{First: firstRetry, Max: lastRetry}.Delay(failures)
 	if !e.hasRules() { // a hub that does not use alarms may lack the right to look for their topic
 		e.o.Logger.Debug("cannot check for the alarms of deleted rules", "err", err)
 		e.locked(func() { e.failure = nil })

@@ -100,7 +100,8 @@ var errNoAnswer = fmt.Errorf("the node that runs the alarm rules did not answer 
 func (e *Engine) ask(ctx context.Context, q *request, timeout time.Duration) (response, error) {
 	within, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for wait := askAgainAfter; ; wait = min(2*wait, 10*askAgainAfter) {
+	retry := pause.Backoff{First: askAgainAfter, Max: 10 * askAgainAfter}
+	for {
 		var r response
 		if e.owns() {
 			r = e.answerInGroup(within, q)
@@ -111,7 +112,7 @@ func (e *Engine) ask(ctx context.Context, q *request, timeout time.Duration) (re
 			return r, r.err()
 		}
 		// A second try in the same session would not return the announcements of a lost answer.
-		if q.Inquiry.Session != "" || !pause.For(within, wait) {
+		if q.Inquiry.Session != "" || !retry.Wait(within) {
 			return response{}, cmp.Or(ctx.Err(), errNoAnswer)
 		}
 	}

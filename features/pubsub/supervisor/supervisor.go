@@ -74,8 +74,8 @@ func (s *Supervisor) Close() {
 
 // run starts routers until ctx ends.
 func (s *Supervisor) run(ctx context.Context) {
-	const firstDelay, longestDelay = 10 * time.Millisecond, time.Second
-	for delay := firstDelay; ; delay = min(2*delay, longestDelay) {
+	retry := pause.Backoff{First: 10 * time.Millisecond, Max: time.Second}
+	for {
 		loaded, err := s.load(ctx)
 		if err == nil {
 			err = s.serve(ctx, loaded)
@@ -84,7 +84,7 @@ func (s *Supervisor) run(ctx context.Context) {
 			return
 		}
 		s.report(err)
-		pause.For(ctx, delay)
+		retry.Wait(ctx)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/filelock"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // lockFiles is over how many locks names are spread. Two names that share one wait for each
@@ -32,7 +33,8 @@ func (s *Store) lock(ctx context.Context, kind, key string, mode filelock.Mode) 
 	if err != nil {
 		return nil, err
 	}
-	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
+	retry := pause.Backoff{First: time.Millisecond, Max: 50 * time.Millisecond}
+	for {
 		err := filelock.Try(f, mode)
 		if err == nil {
 			return func() { f.Close() }, nil
@@ -41,11 +43,9 @@ func (s *Store) lock(ctx context.Context, kind, key string, mode filelock.Mode) 
 			f.Close()
 			return nil, fmt.Errorf("cannot lock %s: %w", key, err)
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx) {
 			f.Close()
 			return nil, ctx.Err()
-		case <-time.After(pause):
 		}
 	}
 }
