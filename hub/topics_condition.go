@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 )
@@ -129,7 +130,7 @@ func (c *topicCondition) system(header string) string {
 		return value
 	}
 	auth, _ := headerOf(c.record, device.HeaderAuth)
-	return partition.SystemProperty(header, auth, c.bag())
+	return logrecord.SystemProperty(header, auth, c.bag())
 }
 
 // eachProperty calls yield for each application property, until yield returns false.

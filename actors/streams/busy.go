@@ -6,20 +6,20 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
 )
 
 // yieldingEngine lets other topics work between the function calls of a core. One record may spend
 // ten seconds in functions, which is much longer than a time slice.
 type yieldingEngine struct {
-	pipelines.FunctionEngine
+	execution.FunctionEngine
 	yield func() // see host.Restoring
 	core  *pipelinesCore
 }
 
-// Run implements pipelines.FunctionEngine.
+// Run implements execution.FunctionEngine.
 func (e *yieldingEngine) Run(call *sql.UserCall, limit time.Duration) (windows.Value, time.Duration, error) {
 	before := time.Now()
 	if e.yield(); !e.core.began.IsZero() {

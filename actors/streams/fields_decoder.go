@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -16,7 +17,7 @@ const maxSampleCalls = 500 * time.Millisecond
 
 // sampleCalls runs the JavaScript decoder of a sample.
 type sampleCalls struct {
-	engine pipelines.FunctionEngine
+	engine execution.FunctionEngine
 	took   time.Duration
 }
 
@@ -25,7 +26,7 @@ func (s *sampleCalls) Call(c *sql.UserCall) (windows.Value, error) {
 	if s.took >= maxSampleCalls {
 		return windows.Value{}, errors.New("the sample has used up its time")
 	}
-	v, took, err := s.engine.Run(c, pipelines.MaxCallTime)
+	v, took, err := s.engine.Run(c, execution.MaxCallTime)
 	s.took += took
 	return v, err
 }

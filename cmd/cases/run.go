@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/udf"
 	"github.com/gemello/gemello/windows"
 )
@@ -162,7 +162,7 @@ func names(sources []trial.Source) string { return strings.Join(sourceNames(sour
 
 // records reads the records of an input with what the log would know of them, and the
 // line of each.
-func (in *Input) records(s *trial.Source, c *Case, engine pipelines.FunctionEngine, keepBroken bool) ([]trial.Record, []int, error) {
+func (in *Input) records(s *trial.Source, c *Case, engine execution.FunctionEngine, keepBroken bool) ([]trial.Record, []int, error) {
 	read, err := in.messages(c.Definition.Payload(), keepBroken)
 	if err != nil {
 		return nil, nil, err

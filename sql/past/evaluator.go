@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowstore"
 )
@@ -53,7 +53,7 @@ func (e *evaluator) Call(c *sql.UserCall) (windows.Value, error) {
 	if err := e.run.ctx.Err(); err != nil {
 		return windows.Value{}, err
 	}
-	v, _, err := e.run.o.Functions.Run(c, pipelines.MaxCallTime)
+	v, _, err := e.run.o.Functions.Run(c, execution.MaxCallTime)
 	if runaway, ok := errors.AsType[*sql.Runaway](err); ok {
 		e.run.stop(fmt.Errorf("the function %s %s%.0w", c.Function, runaway.Reason, err))
 	}

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
@@ -58,7 +58,7 @@ func TestReadingsTakeThePlaceOfAJSONBody(t *testing.T) {
 	}
 
 	var got []string
-	err = Records(t.Context(), history.Devices, history.Body, o, func(_ int32, r *partition.Record) error {
+	err = Records(t.Context(), history.Devices, history.Body, o, func(_ int32, r *logrecord.Record) error {
 		got = append(got, string(r.Value)+string(r.Header(device.HeaderReadings)))
 		return nil
 	})

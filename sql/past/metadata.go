@@ -1,10 +1,10 @@
 package past
 
 import (
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/logrecord"
 )
 
 // metadata shows the properties of the current record to a query. They are the property bag of a device's
@@ -12,7 +12,7 @@ import (
 type metadata struct {
 	devices bool
 	bag     device.Bag
-	headers partition.Record
+	headers logrecord.Record
 }
 
 // bind makes an envelope read its properties from m.
@@ -21,7 +21,7 @@ func (m *metadata) bind(e *sql.Envelope, devices bool) {
 	if devices {
 		e.Property = func(name string) (string, bool) { return m.bag.Property(name) }
 		e.Properties = func(yield func(name, value string) bool) { m.bag.EachApplicationProperty(yield) }
-		e.System = func(header string) string { return partition.SystemProperty(header, "", m.bag) }
+		e.System = func(header string) string { return logrecord.SystemProperty(header, "", m.bag) }
 		return
 	}
 	e.Property = func(name string) (string, bool) {
@@ -41,7 +41,7 @@ func (m *metadata) bind(e *sql.Envelope, devices bool) {
 // set takes the [history.Row.Properties] of the next record.
 func (m *metadata) set(e *sql.Envelope, properties []byte) {
 	if m.devices {
-		m.bag = device.Bag(partition.Text(history.AppendBag(nil, properties)))
+		m.bag = device.Bag(viewOf(history.AppendBag(nil, properties)))
 		e.MessageID, e.CorrelationID = m.bag.IDs()
 		return
 	}
@@ -49,9 +49,9 @@ func (m *metadata) set(e *sql.Envelope, properties []byte) {
 }
 
 // appendHeaders appends the [history.Row.Properties] of a topic's record.
-func appendHeaders(headers []partition.Header, properties []byte) []partition.Header {
+func appendHeaders(headers []logrecord.Header, properties []byte) []logrecord.Header {
 	for name, value := range history.EachProperty(properties) {
-		headers = append(headers, partition.Header{Key: name, Value: []byte(value)})
+		headers = append(headers, logrecord.Header{Key: name, Value: []byte(value)})
 	}
 	return headers
 }

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/hopping"
 	"github.com/gemello/gemello/windows/keyed"
@@ -37,7 +37,7 @@ func (n *node) open() (err error) {
 	q, storage := n.q, stage.Storage{Budget: n.g.budget, Work: func() error { return n.g.step(0) }}
 	storage.Remarks = func(e remark.Event) { n.g.note(e, q.SenderOf(e.Group)) }
 	if q.Operator != nil || q.Window == nil {
-		n.stage, err = pipelines.NewStage(q, n.env, storage, n)
+		n.stage, err = execution.NewStage(q, n.env, storage, n)
 		if held, ok := n.stage.(*keyed.Held); ok {
 			held.Limit(tickOf(n.g.run.o.From), tickOf(n.g.run.o.To))
 		}

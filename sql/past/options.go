@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"runtime"
 
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -51,7 +51,7 @@ type Options struct {
 	// goroutines call it at once. If Twin is nil, no sender has a twin.
 	Twin func(ctx context.Context, sender device.Ref) ([]byte, error)
 	// Functions runs the JavaScript functions of [CompileOptions].
-	Functions pipelines.FunctionEngine
+	Functions execution.FunctionEngine
 	// Pace is called after each batch and after about a millisecond of other work, by several goroutines
 	// at once. It may block to give the CPU to others, and an error ends the query. It may be nil.
 	Pace func(ctx context.Context) error

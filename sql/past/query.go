@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
@@ -130,7 +129,7 @@ func (q *Query) setOutputs(outputs []*sql.Query) error {
 	if len(q.leaves) > 0 && q.leaves[0].Source == sql.TwinsSource { // the twins are JSON, whatever the messages are
 		q.payload, q.format = pipeline.Payload{}, payload.NewFormat(pipeline.Payload{})
 	}
-	pipelines.DropTagHints(q.payload.Format, outputs)
+	payload.DropTagHints(q.payload.Format, outputs)
 	for _, out := range outputs {
 		if err := out.CheckLimits(); err != nil {
 			return err

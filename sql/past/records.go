@@ -5,9 +5,9 @@ import (
 	"context"
 	"encoding/binary"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/logrecord"
 )
 
 // Records calls visit for each record of a source, in the order of arrival, partition and offset. It
@@ -17,7 +17,7 @@ import (
 //
 // Records uses the reader, the range, the limits, Pace and Warn of the options. It needs a sixth of
 // MaxMemory. The warnings come before the first record.
-func Records(ctx context.Context, source string, columns history.Columns, o Options, visit func(partition int32, r *partition.Record) error) (err error) {
+func Records(ctx context.Context, source string, columns history.Columns, o Options, visit func(partition int32, r *logrecord.Record) error) (err error) {
 	columns |= history.Key | history.Time | history.Partition | history.Offset
 	if columns&history.Body != 0 && source == history.Devices {
 		columns |= history.Readings
@@ -55,10 +55,10 @@ type recordSorter struct {
 	sorter
 	devices bool
 	columns history.Columns
-	visit   func(int32, *partition.Record) error
+	visit   func(int32, *logrecord.Record) error
 
 	key, value, bag []byte
-	record          partition.Record
+	record          logrecord.Record
 }
 
 func (s *recordSorter) addBatch(b *history.Batch) error {
@@ -93,16 +93,16 @@ func (s *recordSorter) deliver(key, value []byte) error {
 	readings, value = cutField(value)
 	properties, r.Value = cutField(value)
 	if len(module) > 0 {
-		r.Headers = append(r.Headers, partition.Header{Key: device.HeaderModule, Value: module})
+		r.Headers = append(r.Headers, logrecord.Header{Key: device.HeaderModule, Value: module})
 	}
 	if len(readings) > 0 {
-		r.Headers = append(r.Headers, partition.Header{Key: device.HeaderReadings, Value: readings})
+		r.Headers = append(r.Headers, logrecord.Header{Key: device.HeaderReadings, Value: readings})
 	}
 	switch {
 	case len(properties) == 0:
 	case s.devices:
 		s.bag = history.AppendBag(s.bag[:0], properties)
-		r.Headers = append(r.Headers, partition.Header{Key: device.HeaderBag, Value: s.bag})
+		r.Headers = append(r.Headers, logrecord.Header{Key: device.HeaderBag, Value: s.bag})
 	default:
 		r.Headers = appendHeaders(r.Headers, properties)
 	}

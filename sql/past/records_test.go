@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/logrecord"
 )
 
 func TestRecordsComeInTheOrderOfArrival(t *testing.T) {
@@ -28,7 +28,7 @@ func TestRecordsComeInTheOrderOfArrival(t *testing.T) {
 	var warnings []history.Warning
 	o := Options{Reader: reader, From: t0, To: t0 + 2999_000, MaxMemory: 64 << 10, ScratchDir: dir, MaxDisk: 1 << 30}
 	o.Warn = func(w history.Warning) { warnings = append(warnings, w) }
-	err := Records(t.Context(), history.Devices, history.Module|history.Properties|history.Body, o, func(p int32, r *partition.Record) error {
+	err := Records(t.Context(), history.Devices, history.Module|history.Properties|history.Body, o, func(p int32, r *logrecord.Record) error {
 		got = append(got, fmt.Sprintf("%d %d %d %s %s %s %s", r.Arrival.Time().UnixMilli(), p, r.Offset, r.Key, r.Header(device.HeaderModule), r.Header(device.HeaderBag), r.Value))
 		return nil
 	})
@@ -39,7 +39,7 @@ func TestRecordsComeInTheOrderOfArrival(t *testing.T) {
 		t.Errorf("files %v, %d open snapshots, warnings %v", left, reader.open.Load(), warnings)
 	}
 	o.MaxDisk = 1
-	if err := Records(t.Context(), history.Devices, history.Body, o, func(int32, *partition.Record) error { return nil }); err == nil {
+	if err := Records(t.Context(), history.Devices, history.Body, o, func(int32, *logrecord.Record) error { return nil }); err == nil {
 		t.Error("the records were sorted within a limit that they exceed")
 	}
 }

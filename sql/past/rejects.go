@@ -1,7 +1,6 @@
 package past
 
 import (
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -26,7 +25,7 @@ func takeErrors(env *sql.Env, kind remark.Kind) remark.Event {
 
 // note counts a remark about the current record.
 func (w *worker) note(e remark.Event) {
-	e.Sender, e.Arrival = partition.Text(w.envelope.Key), w.envelope.Enqueued
+	e.Sender, e.Arrival = viewOf(w.envelope.Key), w.envelope.Enqueued
 	w.rejects.remarks.Add(&e)
 }
 

@@ -10,10 +10,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowstore"
@@ -184,7 +184,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 // checkFunctions returns an error if a JavaScript function that the query calls cannot be loaded.
 func (r *run) checkFunctions() error {
 	if code := r.q.payload.Decoder; code != "" && r.o.Functions != nil {
-		if err := r.o.Functions.Check(sql.NewDecoder(string(code), r.q.payload.DecoderRules), pipelines.MaxCallTime); err != nil {
+		if err := r.o.Functions.Check(sql.NewDecoder(string(code), r.q.payload.DecoderRules), execution.MaxCallTime); err != nil {
 			return fmt.Errorf("%w: cannot load the decoder: %w", device.ErrArgument, err)
 		}
 	}
@@ -193,7 +193,7 @@ func (r *run) checkFunctions() error {
 			if r.o.Functions == nil {
 				return fmt.Errorf("cannot call the function %s, because the query has no JavaScript engine", &f)
 			}
-			if err := r.o.Functions.Check(&f, pipelines.MaxCallTime); err != nil {
+			if err := r.o.Functions.Check(&f, execution.MaxCallTime); err != nil {
 				return fmt.Errorf("cannot load the function %s: %w", &f, err)
 			}
 		}

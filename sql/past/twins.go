@@ -6,9 +6,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/twinpath"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -28,14 +28,14 @@ const twinEntryBytes = 256
 // twinReader finds twin columns for one worker.
 type twinReader struct {
 	cache *twinCache
-	table *twins.Table // extracts the columns, and holds one twin at a time
+	paths [][]string
 
 	sender  device.Ref // of the previous record, which is usually that of the next record too
 	columns []windows.Value
 }
 
 func newTwinReader(cache *twinCache, paths [][]string) *twinReader {
-	return &twinReader{cache: cache, table: twins.New(twins.Options{Paths: paths})}
+	return &twinReader{cache: cache, paths: paths}
 }
 
 // find returns the twin columns of a sender, whose texts may be reused afterwards.
@@ -51,18 +51,16 @@ func (t *twinReader) find(ctx context.Context, sender device.Ref) ([]windows.Val
 	if t.columns != nil {
 		return t.columns, nil
 	}
-	twin, err := c.load(ctx, t.sender)
-	if err == nil {
-		err = t.table.Set(nil, twin)
-	}
-	var found twins.Sender
-	if err == nil {
-		err = t.table.Find(&found, "", "", 0)
+	var twin *device.Twin
+	encoded, err := c.load(ctx, t.sender)
+	if err == nil && len(encoded) > 0 {
+		twin = new(device.Twin)
+		err = twin.UnmarshalBinary(encoded)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the twin of the device %s: %w", sender.Device, err)
 	}
-	t.columns = found.Columns
+	t.columns, _ = twinpath.Values(twin, t.paths)
 	size := int64(twinEntryBytes + len(sender.Device) + len(sender.Module))
 	for i := range t.columns {
 		if v := &t.columns[i]; v.Kind() < windows.Record {

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"unsafe"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
@@ -191,8 +191,8 @@ func (w *worker) enter(row *history.Row, measured windows.Tick) (wanted bool, er
 		}
 	}
 	if e.Key = row.Key; w.source.devices {
-		if e.DeviceID = partition.Text(e.Key); columns&history.Module != 0 {
-			e.ModuleID = partition.Text(row.Module)
+		if e.DeviceID = viewOf(e.Key); columns&history.Module != 0 {
+			e.ModuleID = viewOf(row.Module)
 		}
 	}
 	if columns&history.Offset != 0 {
@@ -306,3 +306,6 @@ func (w *worker) toLeaves() (err error) {
 	}
 	return nil
 }
+
+// viewOf returns bytes as a string, which is valid until the bytes change.
+func viewOf(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

@@ -19,5 +19,5 @@
 //  1. Describe it with a type that implements sql.Operator, and lower its syntax to that type.
 //  2. Implement [Stage] and [Explainer] in a new package. Package rowstore keeps rows and keyed
 //     state within the memory budget.
-//  3. Add one case to NewStage in package pipelines.
+//  3. Add one case to NewStage in package sql/execution.
 package stage

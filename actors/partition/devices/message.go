@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -341,7 +342,7 @@ func (a *authTexts) of(auth string) string {
 			return a.known[i].text
 		}
 	}
-	t := partition.AuthMethod(auth)
+	t := logrecord.AuthMethod(auth)
 	if len(a.known) < maxAuthTexts {
 		a.known = append(a.known, authText{strings.Clone(auth), t})
 	}

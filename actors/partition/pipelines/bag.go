@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 )
@@ -49,7 +50,7 @@ func (c *Core) systemProperty(header string) string {
 	if !c.readsMessages() {
 		return string(r.Header(header))
 	}
-	value := partition.SystemProperty(header, string(r.Header(device.HeaderAuth)), device.Bag(r.Header(device.HeaderBag)))
+	value := logrecord.SystemProperty(header, string(r.Header(device.HeaderAuth)), device.Bag(r.Header(device.HeaderBag)))
 	if value == "" && c.o.Messages && header == partition.HeaderNames[partition.HeaderCreated] {
 		// The hub gets this time as $.ctime, so a query reads the same value in both places.
 		if created, set := device.Bag(r.Header(device.HeaderBag)).Property(header); set {

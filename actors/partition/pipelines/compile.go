@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -27,7 +28,7 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	if err != nil {
 		return nil, fmt.Errorf("pipeline %q: %w", d.Name, err)
 	}
-	DropTagHints(d.Format, queries)
+	payload.DropTagHints(d.Format, queries)
 	windowed := false
 	for _, q := range queries {
 		if accepts && q.HasOperator() {

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 )
@@ -51,7 +52,7 @@ type Options struct {
 	Compile func(d *Definition, singlePartition bool) ([]*sql.Query, error)
 
 	// Functions runs user functions. nil: each call of one is an error of its row.
-	Functions FunctionEngine
+	Functions execution.FunctionEngine
 
 	// Reference returns a version of the reference data of a key, or nil if the hub has deleted that
 	// version. It is needed only for pipelines that have references.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/payload"
 	spec "github.com/gemello/gemello/sql/pipeline"
 )
@@ -30,11 +31,11 @@ func formatKeyOf(d *Definition) formatKey {
 }
 
 // checkDecoder refuses a definition whose decoder cannot be loaded.
-func checkDecoder(d *Definition, engine FunctionEngine) error {
+func checkDecoder(d *Definition, engine execution.FunctionEngine) error {
 	if d.Decoder == "" {
 		return nil
 	}
-	if err := engine.Check(sql.NewDecoder(string(d.Decoder), d.Rules), MaxCallTime); err != nil {
+	if err := engine.Check(sql.NewDecoder(string(d.Decoder), d.Rules), execution.MaxCallTime); err != nil {
 		return fmt.Errorf("pipeline %q: cannot load the decoder: %w%.0w", d.Name, err, ErrDefinition)
 	}
 	return nil

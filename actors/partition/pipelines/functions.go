@@ -11,28 +11,20 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
 )
 
-// FunctionEngine runs user functions: see package udf. A limit of 0 means no time limit.
-type FunctionEngine interface {
-	Run(c *sql.UserCall, limit time.Duration) (result windows.Value, took time.Duration, err error)
-	Check(f *sql.UserFunction, limit time.Duration) error
-}
-
-// Limits of the CPU time of user functions. A record with many events or array elements makes many
-// calls, whose number the record's allowance of work bounds.
-const (
-	MaxCallTime = slowdown * time.Second
-	maxRowTime  = 10 * MaxCallTime // of all calls for one record or row
-)
+// maxRowTime limits the CPU time of all calls for one record or row. A record with many events or array
+// elements makes many calls, whose number the record's allowance of work bounds.
+const maxRowTime = 10 * execution.MaxCallTime
 
 // RecordTime is about what a record takes without user functions. It converts their time into the
 // work by which the metrics divide a core's processing time among its pipelines.
 const RecordTime = 250 * time.Nanosecond
 
 // CheckFunctions refuses a definition whose decoder, or a function that its queries call, cannot be loaded.
-func CheckFunctions(d *Definition, queries []*sql.Query, engine FunctionEngine) error {
+func CheckFunctions(d *Definition, queries []*sql.Query, engine execution.FunctionEngine) error {
 	if engine == nil {
 		return nil
 	}
@@ -47,7 +39,7 @@ func CheckFunctions(d *Definition, queries []*sql.Query, engine FunctionEngine) 
 				continue
 			}
 			checked = append(checked, f)
-			if err := engine.Check(&f, MaxCallTime); err != nil {
+			if err := engine.Check(&f, execution.MaxCallTime); err != nil {
 				errs = append(errs, fmt.Errorf("pipeline %q: cannot load the function %s: %w%.0w", d.Name, &f, err, ErrDefinition))
 				if _, runaway := errors.AsType[*sql.Runaway](err); runaway {
 					return errors.Join(errs...) // each further one could take as long
@@ -136,7 +128,7 @@ func (f *calls) Call(call *sql.UserCall) (windows.Value, error) {
 	}
 	var limit time.Duration
 	if !c.suppressed {
-		limit = min(MaxCallTime, max(maxRowTime-f.took, 1))
+		limit = min(execution.MaxCallTime, max(maxRowTime-f.took, 1))
 	}
 	v, took, err := c.o.Functions.Run(call, limit)
 	f.took += took

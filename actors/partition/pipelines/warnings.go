@@ -2,7 +2,6 @@ package pipelines
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/sql"
@@ -49,21 +48,6 @@ func dedupWarnings(d Definition, queries []*sql.Query) []spec.Warning {
 		}
 	}
 	return nil
-}
-
-// DropTagHints removes the warnings that tags.NAME does not read the twin, if the format's events have
-// tags of their own.
-func DropTagHints(format spec.Format, queries []*sql.Query) {
-	if format != spec.Influx {
-		return
-	}
-	for _, q := range queries {
-		for _, node := range q.Nodes() {
-			node.Warnings = slices.DeleteFunc(slices.Clone(node.Warnings), func(w sql.Warning) bool {
-				return strings.Contains(strings.ToLower(w.Msg), "write $twin.tags.")
-			})
-		}
-	}
 }
 
 // unusedTimePolicies returns the time settings that differ from their defaults although no query

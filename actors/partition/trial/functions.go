@@ -3,8 +3,8 @@ package trial
 import (
 	"errors"
 
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -12,12 +12,12 @@ import (
 // record or explains a row. After one runaway it makes no more calls; a core will meet the same
 // function and end the trial.
 type sideCalls struct {
-	engine  pipelines.FunctionEngine
+	engine  execution.FunctionEngine
 	runaway error
 }
 
 // Calls returns what runs functions for a caller that looks at the records before a trial.
-func Calls(engine pipelines.FunctionEngine) sql.Functions { return &sideCalls{engine: engine} }
+func Calls(engine execution.FunctionEngine) sql.Functions { return &sideCalls{engine: engine} }
 
 // Call implements sql.Functions.
 func (s *sideCalls) Call(c *sql.UserCall) (windows.Value, error) {
@@ -27,7 +27,7 @@ func (s *sideCalls) Call(c *sql.UserCall) (windows.Value, error) {
 	if s.runaway != nil {
 		return windows.Value{}, s.runaway
 	}
-	v, _, err := s.engine.Run(c, pipelines.MaxCallTime)
+	v, _, err := s.engine.Run(c, execution.MaxCallTime)
 	if _, ok := errors.AsType[*sql.Runaway](err); ok {
 		s.runaway = err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/sql/actor"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 )
@@ -60,7 +61,7 @@ type Options struct {
 	// MaxState bounds the bytes of open windows; 0: DefaultMaxBytes.
 	MaxState int64
 	// Functions runs the user functions of the definition. One that exceeds a limit ends the trial.
-	Functions pipelines.FunctionEngine
+	Functions execution.FunctionEngine
 	// Schemas has the schemas of the definition's registry. An error of it ends the trial.
 	Schemas payload.Schemas
 	// State is what the actors start with.

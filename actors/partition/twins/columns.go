@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/twinpath"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -16,7 +17,7 @@ import (
 func (t *Table) appendRow(dst []byte, key string, twin, columns *device.Twin) []byte {
 	dst = append(dst, '[')
 	for _, path := range t.o.Paths {
-		dst = append(appendValue(dst, columns, path), ',')
+		dst = append(twinpath.AppendJSON(dst, columns, path), ',')
 	}
 	for i := range t.enrichments {
 		text, _ := json.Marshal(t.enrichments[i].Resolve(twin)) // every string can be encoded
@@ -29,45 +30,6 @@ func (t *Table) appendRow(dst []byte, key string, twin, columns *device.Twin) []
 		dst = dst[:len(dst)-1]
 	}
 	return append(dst, ']')
-}
-
-// Values returns the values of a twin at the paths of a scanner's twin columns, and the size of their JSON.
-// The values do not refer to the twin.
-func Values(twin *device.Twin, paths [][]string) (values []windows.Value, size int) {
-	for _, path := range paths {
-		text := appendValue(nil, twin, path)
-		v, _ := sql.ParseJSON(text) // a twin is valid JSON
-		values, size = append(values, v), size+len(text)
-	}
-	return values, size
-}
-
-// appendValue appends the JSON value at a path. As in routes, a name in another case matches if no
-// member has exactly that name.
-func appendValue(dst []byte, twin *device.Twin, path []string) []byte {
-	var v device.View
-	switch {
-	case twin == nil:
-	case len(path) == 0:
-		dst = twin.Tags.Members().AppendJSON(append(dst, `{"tags":`...))
-		return append(appendValue(append(dst, `,"properties":`...), twin, []string{"properties"}), '}')
-	case path[0] == "tags":
-		v, path = twin.Tags.Members(), path[1:]
-	case len(path) == 1:
-		dst = twin.Desired.View().AppendJSON(append(dst, `{"desired":`...))
-		return append(twin.Reported.View().AppendJSON(append(dst, `,"reported":`...)), '}')
-	case path[1] == "desired":
-		v, path = twin.Desired.View(), path[2:]
-	default:
-		v, path = twin.Reported.View(), path[2:]
-	}
-	for i, name := range path {
-		var text string
-		if v, text = v.Member(name, true); text != "" && i == len(path)-1 {
-			return append(dst, text...)
-		}
-	}
-	return v.AppendJSON(dst)
 }
 
 // row is the columns of all twins that have the same values.

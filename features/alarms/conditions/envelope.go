@@ -3,6 +3,7 @@ package conditions
 import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/payload"
 )
 
@@ -34,7 +35,7 @@ func (e *Evaluator) bindProperties() {
 		v.Property = func(name string) (string, bool) { return e.bag().Property(name) }
 		v.Properties = func(yield func(name, value string) bool) { e.bag().EachApplicationProperty(yield) }
 		v.System = func(header string) string {
-			return partition.SystemProperty(header, partition.Text(e.record.Header(device.HeaderAuth)), e.bag())
+			return logrecord.SystemProperty(header, partition.Text(e.record.Header(device.HeaderAuth)), e.bag())
 		}
 		return
 	}

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 )
@@ -65,7 +65,7 @@ func NewReader(t *Type) *Reader {
 	e := &r.envelope
 	e.Property = func(name string) (string, bool) { return r.message.Bag.Property(name) }
 	e.Properties = func(yield func(name, value string) bool) { r.message.Bag.EachApplicationProperty(yield) }
-	e.System = func(header string) string { return partition.SystemProperty(header, "", r.message.Bag) }
+	e.System = func(header string) string { return logrecord.SystemProperty(header, "", r.message.Bag) }
 	r.decoder.Envelope = e
 	return r
 }

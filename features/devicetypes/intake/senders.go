@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
+	"github.com/gemello/gemello/sql/twinpath"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -221,7 +221,7 @@ func (c *senders) load(ctx context.Context, ref device.Ref, modelID string, set 
 		if entry == nil {
 			return resolved{}, 0, nil
 		}
-		values, size := twins.Values(&doc.Twin, entry.Compiled.TwinPaths)
+		values, size := twinpath.Values(&doc.Twin, entry.Compiled.TwinPaths)
 		return resolved{t: c.usage.of(entry), twin: values}, int64(4*size + valueBytes*len(values)), nil
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/twinpath"
 )
 
 // The limits of the recent messages that a request gets.
@@ -71,7 +72,7 @@ func (h *handler) recent(ctx context.Context, c *rest.Call, condition string) ([
 				if err != nil {
 					return nil, err
 				}
-				whole, _ := twins.Values(&doc.Twin, [][]string{nil})
+				whole, _ := twinpath.Values(&doc.Twin, [][]string{nil})
 				twinOf[id] = sql.AppendJSON(nil, &whole[0])
 			}
 			row := &newest[id][round]

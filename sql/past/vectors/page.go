@@ -2,8 +2,8 @@ package vectors
 
 import (
 	"slices"
+	"unsafe"
 
-	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -210,7 +210,8 @@ func valueOfCode(v *history.Vector, code int32, origin sql.Origin) windows.Value
 	case v.Type == history.Boolean:
 		return windows.BitOf(code == 1)
 	}
-	return windows.StringOf(partition.Text(v.Texts[code]))
+	text := v.Texts[code]
+	return windows.StringOf(unsafe.String(unsafe.SliceData(text), len(text)))
 }
 
 // asFloats returns a Number vector with the values of a Number or Integer vector as floats. It may use the

@@ -3,8 +3,8 @@ package script
 import (
 	"time"
 
-	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/udf"
 	"github.com/gemello/gemello/windows"
 )
@@ -19,11 +19,11 @@ func NewEngine() Engine { return Engine{udf.NewEngine()} }
 func (e Engine) Close() { e.engine.Close() }
 
 // Load returns an error if a decoder cannot be loaded.
-func (e Engine) Load(f *sql.UserFunction) error { return e.engine.Check(f, pipelines.MaxCallTime) }
+func (e Engine) Load(f *sql.UserFunction) error { return e.engine.Check(f, execution.MaxCallTime) }
 
 // Run runs a call, and also returns its CPU time.
 func (e Engine) Run(c *sql.UserCall) (windows.Value, time.Duration, error) {
-	return e.engine.Run(c, pipelines.MaxCallTime)
+	return e.engine.Run(c, execution.MaxCallTime)
 }
 
 // Call runs a call.

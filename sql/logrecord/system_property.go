@@ -1,4 +1,4 @@
-package partition
+package logrecord
 
 import (
 	"encoding/json"
@@ -29,16 +29,16 @@ func AuthMethod(auth string) string {
 // can read and that are not built-in columns.
 func SystemProperty(header, auth string, bag device.Bag) string {
 	switch header {
-	case HeaderNames[HeaderAuthMethod]:
+	case "iothub-connection-auth-method":
 		if auth != "" {
 			return AuthMethod(auth)
 		}
-	case HeaderNames[HeaderSource]:
+	case "iothub-message-source":
 		return "Telemetry"
-	case HeaderNames[HeaderCreated]:
+	case "iothub-creation-time-utc":
 		created, _ := bag.Property("$.ctime")
 		return created
-	case HeaderNames[HeaderSubject]:
+	case "dt-subject":
 		component, _ := bag.Property("$.sub")
 		return component
 	}

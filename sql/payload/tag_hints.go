@@ -1,0 +1,24 @@
+package payload
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
+)
+
+// DropTagHints removes the warnings that tags.NAME does not read the twin, if the format's events have
+// tags of their own.
+func DropTagHints(format pipeline.Format, queries []*sql.Query) {
+	if format != pipeline.Influx {
+		return
+	}
+	for _, q := range queries {
+		for _, node := range q.Nodes() {
+			node.Warnings = slices.DeleteFunc(slices.Clone(node.Warnings), func(w sql.Warning) bool {
+				return strings.Contains(strings.ToLower(w.Msg), "write $twin.tags.")
+			})
+		}
+	}
+}
