@@ -28,6 +28,12 @@ var directions = []direction{
 		why: "it serves pages, which reach the hub only through the admin API"},
 	{from: []string{"sql"}, not: []string{"..."}, but: []string{"windows", "sql/civil", "sql/geo", "sql/graph", "windows/remark", "windows/timezone", "internal/jsonscan", "internal/regexcost", "internal/spelling"},
 		why: "text to plan is a pure function"},
+	{from: []string{"sql/...", "!sql/past/..."}, not: []string{"sql/past/...", "persistence/...", "cluster/..."},
+		why: "the cores run these packages, so only sql/past reads stored records"},
+	{from: []string{"actors/...", "api/...", "sinks/..."}, not: []string{"sql/past/..."},
+		why: "a query over the past needs a place and a user's rights, which hub/pastsql provides"},
+	{from: []string{"sql/logrecord"}, not: []string{"..."}, but: []string{"windows", "device"},
+		why: "every core and its host build on it, whether they run SQL or not"},
 	{from: []string{"windows/rowstore"}, not: []string{"..."}, but: []string{"windows", "windows/stage"},
 		why: "every stream operator builds on it"},
 	{from: []string{"sql/fields"}, not: []string{"..."}, but: []string{"windows/...", "sql/...", "device", "internal/spelling"},
@@ -183,7 +189,7 @@ var libraries = []library{
 
 // pure are the packages that never read clocks, start goroutines or use
 // randomness.
-var pure = []string{"internal/jsonscan", "internal/rowtable", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "sql", "sql/civil", "sql/relation", "windows/timezone", "sql/fields", "sql/payload", "sql/payload/protoschema", "sql/payload/sparkplug", "actors/partition/births", "sql/pipeline", "sql/actor", "sql/join", "sql/analytic", "sql/pattern", "sql/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay"}
+var pure = []string{"internal/jsonscan", "internal/rowtable", "internal/mqtttopic", "device", "device/manifest", "features/pubsub/rules", "edge/agent/lifecycle", "device/enrollment", "device/query", "device/latest", "windows", "sql", "sql/civil", "sql/relation", "sql/execution", "sql/logrecord", "sql/twinpath", "windows/timezone", "sql/fields", "sql/payload", "sql/payload/protoschema", "sql/payload/sparkplug", "actors/partition/births", "sql/pipeline", "sql/actor", "sql/join", "sql/analytic", "sql/pattern", "sql/graph", "windows/keyed", "windows/hopping", "windows/stage", "windows/rowstore", "actors/partition/twinhistory", "actors/partition/twins", "internal/csvrows", "actors/partition", "actors/partition/devices", "actors/partition/pipelines", "actors/partition/trial", "actors/placement", "device/alarm", "features/alarms/tracker", "features/alarms/conditions", "features/alarms/replay"}
 
 // readsFormat reports whether an import is the only kind of library that a pure package may use: the
 // payload decoders need Protobuf's wire format and the compiler of .proto files, and the parser of Avro's
