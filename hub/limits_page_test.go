@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
 )
 
@@ -48,9 +49,9 @@ func TestThePageOfLimitsSaysWhatHolds(t *testing.T) {
 		"Configuration definition":                         size(device.MaxConfigurationBody),
 		"Text of a device query":                           size(query.MaxText),
 		"Text of a pipeline query":                         size(sql.MaxText),
-		"Input record":                                     size(sql.MaxPayload),
+		"Input record":                                     size(jsontext.MaxPayload),
 		"Input record after [decompression](payloads.md#compression)": size(payload.MaxDecompressed),
-		"Nesting depth of an input record":                            fmt.Sprint(sql.MaxDepth),
+		"Nesting depth of an input record":                            fmt.Sprint(jsontext.MaxDepth),
 		"Shared access policies":                                      fmt.Sprint(credential.MaxPolicies),
 		"Policies with `ServiceConnect`":                              fmt.Sprint(credential.MaxServicePolicies),
 		"IP filter rules":                                             fmt.Sprint(ipfilter.MaxRules),

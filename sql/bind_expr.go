@@ -138,7 +138,7 @@ func (b *binder) timeLiteral(s string, to Type) (windows.Value, bool) {
 	zone := b.sessionZone()
 	local, name, ok := civil.ParseLiteral(s)
 	now := civil.Local(b.o.Now, zone)
-	_, sinceMidnight := splitDay(now)
+	_, sinceMidnight := civil.SplitDay(now)
 	switch word := strings.ToLower(strings.TrimSpace(s)); word {
 	case "infinity":
 		return windows.DatetimeOf(windows.MaxTick), true
@@ -158,7 +158,7 @@ func (b *binder) timeLiteral(s string, to Type) (windows.Value, bool) {
 			local, zone = named.UTC(local), nil
 		}
 	}
-	switch _, within := splitDay(local); {
+	switch _, within := civil.SplitDay(local); {
 	case !ok:
 	case to == TypeDate:
 		local -= within

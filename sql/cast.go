@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -41,7 +42,7 @@ func (e *Env) cast(v windows.Value, k windows.Kind) (windows.Value, bool) {
 			return windows.FloatOf(float64(bitNumber(&v))), true
 		}
 	case windows.String:
-		return windows.StringOf(string(appendText(nil, &v))), true
+		return windows.StringOf(string(jsontext.AppendText(nil, &v))), true
 	case windows.Datetime:
 		if from == windows.String {
 			t, ok := e.parseDatetime(strings.TrimSpace(v.Str()))
@@ -83,17 +84,3 @@ func parseFloat(s string) (float64, bool) {
 
 // parseNumber reads a string as a comparison does: bigint if it can be one.
 func parseNumber(s string) (windows.Value, bool) { return windows.ParseNumber(s) }
-
-// appendText writes a value as nvarchar: a string as it is, bits as 1 and 0,
-// everything else as in a result row.
-func appendText(dst []byte, v *windows.Value) []byte {
-	switch v.Kind() {
-	case windows.String:
-		return append(dst, v.Str()...)
-	case windows.Datetime:
-		return appendDatetime(dst, v.Datetime())
-	case windows.Bit:
-		return strconv.AppendInt(dst, bitNumber(v), 10)
-	}
-	return appendJSON(dst, v)
-}

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"strings"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -110,7 +111,7 @@ func fold(f func(*Env) windows.Value, operands ...code) code {
 }
 
 func sameValue(a, b *windows.Value) bool {
-	return a.Kind() == b.Kind() && bytes.Equal(appendJSON(nil, a), appendJSON(nil, b))
+	return a.Kind() == b.Kind() && bytes.Equal(jsontext.AppendValue(nil, a), jsontext.AppendValue(nil, b))
 }
 
 func (c *compiler) exprs(xs []expr) ([]code, error) {
@@ -238,7 +239,7 @@ func notGrouped(at Pos, column string) error {
 func prefixes(x expr) iter.Seq2[*columnRef, []string] {
 	return func(yield func(*columnRef, []string) bool) {
 		column, ok := x.(*columnRef)
-		if !ok || len(column.path) > MaxDepth {
+		if !ok || len(column.path) > jsontext.MaxDepth {
 			return
 		}
 		for n := len(column.path) - 1; n > 0 || n == 0 && column.apply > 0; n-- {

@@ -3,6 +3,8 @@ package sql
 import (
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // selectList compiles the items of SELECT and names their columns.
@@ -33,7 +35,7 @@ func (c *compiler) selectList(s *selectStmt) {
 			q.Columns = append(q.Columns, name)
 		}
 		q.stars = q.stars || item.added
-		out := output{name: name, expr: x, added: item.added, prefix: string(appendQuoted(nil, name)) + ":"}
+		out := output{name: name, expr: x, added: item.added, prefix: string(jsontext.AppendQuoted(nil, name)) + ":"}
 		if !c.checking {
 			out.kind = c.kindOf(item.expr)
 		}

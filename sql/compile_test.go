@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -329,10 +330,10 @@ func FuzzCompileNeverPanics(f *testing.F) {
 			}
 			row := q.AppendRow(nil, env)
 			q.AppendRowKey(nil, env)
-			var back jsonText
-			back.data = row
-			if i := back.skip(0, -64); i != len(row) {
-				t.Fatalf("row %s is not JSON: %v", row, back.fault)
+			var back jsontext.Reader
+			back.Data = row
+			if i := back.Skip(0, -64); i != len(row) {
+				t.Fatalf("row %s is not JSON: %v", row, back.Fault)
 			}
 		}
 	})

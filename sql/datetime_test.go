@@ -3,6 +3,7 @@ package sql
 import (
 	"testing"
 
+	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -24,7 +25,7 @@ func TestPartsAndDifferencesAgreeWithTheClockLibrary(t *testing.T) {
 				t.Fatalf("%v of %v is %d, want %d", c.u, tick, got, c.want)
 			}
 		}
-		text := string(appendDatetime(nil, tick))
+		text := string(civil.AppendDatetime(nil, tick))
 		if text != tick.String() {
 			t.Fatalf("%v is written %s", tick, text)
 		}

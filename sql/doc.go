@@ -24,8 +24,8 @@
 // A window result passes through SetResult and Keep (HAVING). AppendRow and AppendRowKey then
 // produce the output record.
 //
-// Bad data never stops a query. An unreadable payload causes a DataError. A failed expression
-// returns NULL and adds a RowError to Env.Errors. An overflow returns NULL and is counted.
+// Bad data never stops a query. An unreadable payload causes a jsontext.DataError. A failed
+// expression returns NULL and adds a RowError to Env.Errors. An overflow returns NULL and is counted.
 //
 // The dialect extends Azure Stream Analytics SQL with System.WindowStart(), System.WindowEnd(),
 // WINDOW BOUNDS START, GRACE, and SELECT aliases in HAVING.

@@ -45,18 +45,6 @@ func unsupported(p Pos, what, instead string) *Error {
 	return errorAt(p, "", "not supported yet: %s; %s", what, instead)
 }
 
-// DataError says why a record can't be read at all. It goes to the
-// dead-letter topic and the partition goes on.
-type DataError struct {
-	Reason string
-	// Offset is the byte of the payload at which reading stopped.
-	Offset int
-}
-
-func (e *DataError) Error() string {
-	return fmt.Sprintf("cannot read the payload at byte %d: %s", e.Offset, e.Reason)
-}
-
 // RowError says which expression failed for a row, on which value and why.
 type RowError struct {
 	// Expr is the text of the expression.

@@ -16,13 +16,13 @@ func EventOffset(offset int64, event int) int64 { return offset*(MaxEvents+1) + 
 // several events: the elements of an array, or lines of which the first or the last
 // is an object of its own. Each is for Scan to read, which may refuse one and take
 // the others; a text cut off in the middle of a message costs one event alone. It
-// reports false for a payload that is neither. An error is a *DataError: the array
+// reports false for a payload that is neither. An error is a *jsontext.DataError: the array
 // is no JSON text or has no object in it, or there are more than MaxEvents. What it
 // returns aliases the payload and is valid until the next call.
 func (s *Scanner) Events(payload []byte) (events [][]byte, several bool, err error) {
-	s.data = payload
+	s.json.Data = payload
 	s.events = s.events[:0]
-	i, ok := s.space(0), false
+	i, ok := s.json.Space(0), false
 	switch {
 	case i < len(payload) && payload[i] == '[':
 		ok = s.elements(i)
@@ -32,7 +32,7 @@ func (s *Scanner) Events(payload []byte) (events [][]byte, several bool, err err
 		return nil, false, nil
 	}
 	if !ok {
-		fault := s.fault
+		fault := s.json.Fault
 		return nil, false, &fault
 	}
 	return s.events, true, nil
@@ -40,28 +40,28 @@ func (s *Scanner) Events(payload []byte) (events [][]byte, several bool, err err
 
 // elements notes the elements of the array at i.
 func (s *Scanner) elements(i int) bool {
-	i = s.space(i + 1)
-	if more := i >= len(s.data) || s.data[i] != ']'; more {
+	i = s.json.Space(i + 1)
+	if more := i >= len(s.json.Data) || s.json.Data[i] != ']'; more {
 		objects := false
 		for more {
 			from := i
-			if i = s.skip(i, 1); i < 0 || !s.event(s.data[from:i], from) {
+			if i = s.json.Skip(i, 1); i < 0 || !s.event(s.json.Data[from:i], from) {
 				return false
 			}
-			objects = objects || s.data[from] == '{'
-			if i, more = s.next(i, ']'); i < 0 {
+			objects = objects || s.json.Data[from] == '{'
+			if i, more = s.json.Next(i, ']'); i < 0 {
 				return false
 			}
 		}
 		if !objects {
-			s.fail(0, "the payload is an array that contains no JSON object")
+			s.json.Fail(0, "the payload is an array that contains no JSON object")
 			return false
 		}
 	} else {
 		i++
 	}
-	if i = s.space(i); i < len(s.data) {
-		s.fail(i, "unexpected text after the JSON array")
+	if i = s.json.Space(i); i < len(s.json.Data) {
+		s.json.Fail(i, "unexpected text after the JSON array")
 		return false
 	}
 	return true
@@ -76,7 +76,7 @@ func (s *Scanner) areLines(text []byte) bool {
 
 // lines notes the lines that are not blank.
 func (s *Scanner) lines(text []byte) bool {
-	s.data = text
+	s.json.Data = text
 	at := 0
 	for line := range bytes.Lines(text) {
 		if trimmed := bytes.TrimSpace(line); len(trimmed) > 0 && !s.event(trimmed, at) {
@@ -89,18 +89,18 @@ func (s *Scanner) lines(text []byte) bool {
 
 // isObject reports whether a text is one JSON object.
 func (s *Scanner) isObject(text []byte) bool {
-	s.data = text
-	i := s.space(0)
+	s.json.Data = text
+	i := s.json.Space(0)
 	if i == len(text) || text[i] != '{' {
 		return false
 	}
-	i = s.skip(i, 0)
-	return i >= 0 && s.space(i) == len(text)
+	i = s.json.Skip(i, 0)
+	return i >= 0 && s.json.Space(i) == len(text)
 }
 
 func (s *Scanner) event(text []byte, at int) bool {
 	if len(s.events) == MaxEvents {
-		s.fail(at, "the payload has more than "+strconv.Itoa(MaxEvents)+" events; send them in several messages")
+		s.json.Fail(at, "the payload has more than "+strconv.Itoa(MaxEvents)+" events; send them in several messages")
 		return false
 	}
 	s.events = append(s.events, text)

@@ -200,9 +200,3 @@ func (x *Expression) Operands() (list []Operand) {
 
 // Operand returns the value of an operand of the environment's expression in the current record.
 func (e *Env) Operand(o *Operand) *windows.Value { return &e.values[e.index[o.index]] }
-
-// AppendJSON appends a value as it appears in a row.
-func AppendJSON(dst []byte, v *windows.Value) []byte { return appendJSON(dst, v) }
-
-// AppendText appends a value as it appears in the key of a row: a string or a time has no quotes.
-func AppendText(dst []byte, v *windows.Value) []byte { return appendText(dst, v) }

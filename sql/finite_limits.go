@@ -1,12 +1,15 @@
 package sql
 
-import "github.com/gemello/gemello/windows"
+import (
+	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/windows"
+)
 
 // maxCopied limits the bytes that one row of a finite query hands to the next step, or to its aggregates.
 //
 // Naming a large field many times costs nothing while the values alias the record. But each value is
 // copied when the row is stored, and the caller can check its memory only after that copy.
-const maxCopied = 2 * MaxPayload
+const maxCopied = 2 * jsontext.MaxPayload
 
 // limitStepRow gives env an error if the columns of a step's row are too large together.
 func limitStepRow(values []windows.Value, env *Env) {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -78,7 +79,7 @@ func (e *Env) text(expr expr, v *windows.Value) (string, bool) {
 		e.fail(expr, *v, "expected a string, but the value has the type "+v.Kind().String())
 		return "", false
 	}
-	return string(appendText(nil, v)), true
+	return string(jsontext.AppendText(nil, v)), true
 }
 
 // datetime reads a datetime argument, or a string that is one.

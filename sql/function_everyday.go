@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -54,18 +55,18 @@ var operatorFunctions = []function{
 	{name: "::integer", min: 1, max: 1, numeric: true, eval: nearestInteger},
 	{name: "::bigint", min: 1, max: 1, numeric: true, eval: nearestInteger},
 	{name: "::date", min: 1, max: 1, eval: timeFunction(func(t windows.Tick) windows.Value {
-		_, within := splitDay(t)
+		_, within := civil.SplitDay(t)
 		return windows.DatetimeOf(t - within)
 	})},
 	{name: "::time", min: 1, max: 1, eval: timeFunction(func(t windows.Tick) windows.Value {
-		_, within := splitDay(t)
+		_, within := civil.SplitDay(t)
 		return windows.FloatOf(civil.Seconds(within))
 	})},
 	{name: "::json", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.String {
 			return a[0]
 		}
-		if v, ok := ParseJSON([]byte(a[0].Str())); ok && e.spend(len(a[0].Str())*parseWork) {
+		if v, ok := jsontext.Parse([]byte(a[0].Str())); ok && e.spend(len(a[0].Str())*parseWork) {
 			return v
 		}
 		return e.fail(expr, a[0], "the string is not valid JSON")

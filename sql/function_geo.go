@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/geo"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -107,8 +108,8 @@ func (e *Env) readShape(v windows.Value, forms shapeForms) (s *geo.Shape, reason
 		return nil, ""
 	}
 	if text := strings.TrimSpace(v.Str()); strings.HasPrefix(text, "{") {
-		t := jsonText{data: []byte(text)}
-		if t.value(0, 0, &v) != len(text) {
+		t := jsontext.Reader{Data: []byte(text)}
+		if t.Value(0, 0, &v) != len(text) {
 			return nil, "the text is not valid GeoJSON"
 		}
 	}

@@ -3,6 +3,7 @@ package sql
 import (
 	"math"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -185,11 +186,11 @@ func round(e *Env, expr expr, a []windows.Value) windows.Value {
 		p := math.Pow(10, float64(-n))
 		return e.finite(math.Round(x/p) * p)
 	}
-	scaled := x * pow10[n]
+	scaled := x * jsontext.Pow10[n]
 	if math.Abs(scaled) >= 1<<53 {
 		return a[0] // no digits beyond that place
 	}
-	return e.finite(math.Round(scaled) / pow10[n])
+	return e.finite(math.Round(scaled) / jsontext.Pow10[n])
 }
 
 func (e *Env) roundInteger(i, n int64) windows.Value {

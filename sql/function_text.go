@@ -6,6 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -144,7 +145,7 @@ func (e *Env) concat(expr expr, separator string, a []windows.Value) windows.Val
 			b = append(b, separator...)
 		}
 		first = false
-		if b = appendText(b, &a[i]); len(b) > maxString {
+		if b = jsontext.AppendText(b, &a[i]); len(b) > maxString {
 			return e.tooLong(expr)
 		}
 	}

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -41,11 +42,11 @@ var valueFunctions = []function{
 		if !e.spend(len(a[0].Str()) * parseWork) {
 			return windows.Value{}
 		}
-		t := jsonText{data: []byte(a[0].Str())}
+		t := jsontext.Reader{Data: []byte(a[0].Str())}
 		var v windows.Value
-		i := t.value(t.space(0), 0, &v)
-		if i >= 0 && t.space(i) == len(t.data) {
-			e.Counts.Overflows += t.overflows
+		i := t.Value(t.Space(0), 0, &v)
+		if i >= 0 && t.Space(i) == len(t.Data) {
+			e.Counts.Overflows += t.Overflows
 			return v
 		}
 		return e.noJSON(expr, &a[0], "the string is not valid JSON")

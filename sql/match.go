@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -126,7 +127,7 @@ func (m *Match) KeyText(row []windows.Value) string {
 	if m.Keys > 1 {
 		key = windows.ArrayOf(row[:m.Keys])
 	}
-	return "the key " + clipTo(string(appendJSON(nil, &key)), maxShownKey)
+	return "the key " + clipTo(string(jsontext.AppendValue(nil, &key)), maxShownKey)
 }
 
 // maxShownKey has room for the longest device ID in quotes.

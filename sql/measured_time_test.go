@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -27,7 +28,7 @@ func TestTheTimeOfMeasurementFallsBackToCreationAndArrival(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, v := range queries[0].AppendValues(nil, scanner.Env(0)) {
-			if got := string(AppendText(nil, &v)); !strings.HasPrefix(got, "2026-01-"+c.want) {
+			if got := string(jsontext.AppendText(nil, &v)); !strings.HasPrefix(got, "2026-01-"+c.want) {
 				t.Errorf("%+v: got %s", c, got)
 			}
 		}

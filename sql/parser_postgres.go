@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -186,7 +187,7 @@ func (p *parser) sessionValue(c *call) expr {
 		if !ok {
 			return nil
 		}
-		args = append(args, string(appendText(nil, &l.value)))
+		args = append(args, string(jsontext.AppendText(nil, &l.value)))
 	}
 	if session := p.o.Postgres.Session; session != nil {
 		if text, ok := session(strings.ToLower(c.name), args); ok {

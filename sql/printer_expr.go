@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -259,7 +260,7 @@ func (p *printer) literal(x *literal) {
 	case windows.String:
 		p.put(quoteString(v.Str()))
 	case windows.Datetime:
-		p.put("CAST('", string(appendDatetime(nil, v.Datetime())), "' AS datetime)")
+		p.put("CAST('", string(civil.AppendDatetime(nil, v.Datetime())), "' AS datetime)")
 	case windows.Bit:
 		if p.column != nil {
 			p.put("bit ") // in a plan, a column can be called true

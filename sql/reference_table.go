@@ -7,6 +7,7 @@ import (
 	"sync"
 	"unsafe"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -26,9 +27,9 @@ func NewTable(rows string) (*Table, error) {
 	t := &Table{text: rows, rows: make([]windows.Object, 0, strings.Count(rows, "\n"))}
 	var fields []windows.Field // of many rows, which then lie together without spare capacity
 	for line := range strings.Lines(rows) {
-		text := jsonText{data: unsafe.Slice(unsafe.StringData(line), len(line))}
+		text := jsontext.Reader{Data: unsafe.Slice(unsafe.StringData(line), len(line))}
 		var v windows.Value
-		if text.value(0, 0, &v) < 0 || v.Kind() != windows.Record {
+		if text.Value(0, 0, &v) < 0 || v.Kind() != windows.Record {
 			return nil, fmt.Errorf("row %d of the reference data is not a JSON object", len(t.rows)+1)
 		}
 		row := v.Record().Fields

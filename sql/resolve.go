@@ -1,6 +1,10 @@
 package sql
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/gemello/gemello/sql/jsontext"
+)
 
 // isSource reports whether a name before a dot means the source.
 func (c *compiler) isSource(name string) bool { return c.source.isCalled(name) }
@@ -14,8 +18,8 @@ func (c *compiler) resolve(x *columnRef) (field, error) {
 	if len(path) == 0 {
 		return field{}, nil // the whole record
 	}
-	if len(path) > MaxDepth {
-		return field{}, errorAt(x.Pos, "", "the column is nested more than %d levels deep", MaxDepth)
+	if len(path) > jsontext.MaxDepth {
+		return field{}, errorAt(x.Pos, "", "the column is nested more than %d levels deep", jsontext.MaxDepth)
 	}
 	if isTwin(path) {
 		return c.twinField(x, path)

@@ -3,6 +3,7 @@ package sql
 import (
 	"bytes"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -109,12 +110,12 @@ func (q *Query) AppendRow(dst []byte, env *Env) []byte {
 func (e *Env) appendColumn(dst []byte, x *Expr) []byte {
 	switch { // most values are there already, and need no copy
 	case x.result > 0:
-		return appendJSON(dst, &e.results[x.result-1])
+		return jsontext.AppendValue(dst, &e.results[x.result-1])
 	case x.key > 0:
-		return appendJSON(dst, &e.keys[x.key-1])
+		return jsontext.AppendValue(dst, &e.keys[x.key-1])
 	}
 	v := x.eval(e)
-	return appendJSON(dst, &v)
+	return jsontext.AppendValue(dst, &v)
 }
 
 // fixed is the text of a column that is the same in all rows of a window.
@@ -140,7 +141,7 @@ func (e *Env) appendFixed(dst []byte, out *output, i int) []byte {
 	v := out.expr.eval(e)
 	f.start, f.end = e.Start, e.Timestamp
 	f.text = append(f.text[:0], out.prefix...)
-	f.text = appendJSON(f.text, &v)
+	f.text = jsontext.AppendValue(f.text, &v)
 	dst = append(dst, f.text...)
 	if len(e.Errors) != failed || failed == MaxRowErrors || e.Counts != counts {
 		f.text = f.text[:0] // every row reports it
@@ -193,7 +194,7 @@ func appendKeyText(dst []byte, keys []windows.Value) []byte {
 		if keys[0].IsNull() {
 			return dst
 		}
-		return appendText(dst, &keys[0])
+		return jsontext.AppendText(dst, &keys[0])
 	}
 	limit := len(dst) + maxValue
 	dst = append(dst, '[')
@@ -201,7 +202,7 @@ func appendKeyText(dst []byte, keys []windows.Value) []byte {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = appendJSON(dst, &keys[i])
+		dst = jsontext.AppendValue(dst, &keys[i])
 	}
 	return append(dst, ']')
 }

@@ -3,6 +3,7 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -34,9 +35,9 @@ func (q *Query) appendStar(dst []byte, env *Env, at int, comma bool) ([]byte, bo
 			dst = append(dst, ',')
 		}
 		comma = true
-		dst = appendQuoted(dst, name)
+		dst = jsontext.AppendQuoted(dst, name)
 		dst = append(dst, ':')
-		dst = appendJSON(dst, v)
+		dst = jsontext.AppendValue(dst, v)
 	}
 	if record.Kind() == windows.Record {
 		fields := record.Record().Fields

@@ -1,6 +1,9 @@
 package sql
 
-import "github.com/gemello/gemello/windows"
+import (
+	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/windows"
+)
 
 // template writes the rows of one window, which can be a million. These rows differ only in the
 // values that depend on the group. The text between those values, including the columns that
@@ -74,7 +77,7 @@ func (t *template) appendRow(dst []byte, e *Env) []byte {
 		dst = append(dst, text[at:g.at]...)
 		at = g.at
 		if result := g.expr.result; result > 0 && e.results[result-1].Kind() == windows.Float {
-			dst = appendFloat(dst, e.results[result-1].Float())
+			dst = jsontext.AppendFloat(dst, e.results[result-1].Float())
 		} else if dst = e.appendColumn(dst, g.expr); len(dst) > limit {
 			return append(dst, '}') // the caller refuses a row that is far shorter
 		}

@@ -2,8 +2,6 @@ package sql
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -38,35 +36,6 @@ func TestATemplateWritesTheSameRowsAndErrors(t *testing.T) {
 		}
 		if got := shared.template.state; got != want {
 			t.Errorf("%.80s: the template has the state %d, want %d", columns, got, want)
-		}
-	}
-}
-
-func TestShortNumbersAreWrittenAsByTheStandardLibrary(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
-	for i := range int64(30_000) {
-		for _, n := range []int64{i, i * 10_000, digitsLimit - 15_000 + i, -i, r.Int64() >> r.IntN(64)} {
-			if got := string(appendInt([]byte("x"), n)); got != "x"+strconv.FormatInt(n, 10) {
-				t.Fatalf("%d is written %s", n, got)
-			}
-			f := float64(n%1e15) / pow10[r.IntN(7)]
-			if got := string(appendFloat([]byte("x"), f)); got != "x"+strconv.FormatFloat(f, 'f', -1, 64) {
-				t.Fatalf("%v is written %s", f, got)
-			}
-		}
-	}
-}
-
-func TestEveryByteIsEscapedWhereverItIsInAString(t *testing.T) {
-	for c := range 256 {
-		one := string([]byte{byte(c)})
-		quoted := appendQuoted(nil, one) // too short to be tested eight bytes at a time
-		for at := range 20 {
-			before, after := strings.Repeat("a", at), strings.Repeat("z", 19-at)
-			want := `"` + before + string(quoted[1:len(quoted)-1]) + after + `"`
-			if got := string(appendQuoted(nil, before+one+after)); got != want {
-				t.Fatalf("byte %#x at %d gives %s, want %s", c, at, got, want)
-			}
 		}
 	}
 }

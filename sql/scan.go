@@ -5,11 +5,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
-
-// MaxPayload is the longest payload that is read, in bytes.
-const MaxPayload = 1 << 20
 
 // field is one input of a query: a member of the payload, a built-in column,
 // or both: then the built-in counts where the payload has no such member.
@@ -38,7 +36,7 @@ func (f *field) id() string {
 // needs. It is not safe for concurrent use. What it gave out is valid until
 // the next Scan.
 type Scanner struct {
-	jsonText
+	json     jsontext.Reader
 	root     *node
 	nodes    []*node
 	unneeded node            // has the shape of all objects that no query needs
@@ -192,7 +190,7 @@ func (n *node) find(name string) int32 {
 // its expressions see the record scanned last.
 func (s *Scanner) Env(i int) *Env { return s.envs[i] }
 
-// Scan reads one record. An error is a *DataError: the payload is no JSON
+// Scan reads one record. An error is a *jsontext.DataError: the payload is no JSON
 // object, or too long; the environments are then empty. The values alias the
 // payload.
 func (s *Scanner) Scan(payload []byte, e *Envelope) error {
@@ -211,14 +209,14 @@ func (s *Scanner) Read(payload []byte, e *Envelope) error {
 	for _, n := range s.nodes {
 		n.match = unseen
 	}
-	s.data = payload
-	s.arena = s.arena[:0]
-	if len(payload) > MaxPayload {
-		return &DataError{Reason: "the payload has " + strconv.Itoa(len(payload)) + " bytes, and the limit is " + strconv.Itoa(MaxPayload)}
+	s.json.Data = payload
+	s.json.Arena = s.json.Arena[:0]
+	if len(payload) > jsontext.MaxPayload {
+		return &jsontext.DataError{Reason: "the payload has " + strconv.Itoa(len(payload)) + " bytes, and the limit is " + strconv.Itoa(jsontext.MaxPayload)}
 	}
 	if s.payload() < 0 {
 		clear(s.values)
-		fault := s.fault
+		fault := s.json.Fault
 		return &fault
 	}
 	s.complete(e)
@@ -239,39 +237,39 @@ func (s *Scanner) complete(e *Envelope) {
 }
 
 func (s *Scanner) payload() int {
-	i := s.space(0)
-	if i >= len(s.data) {
-		return s.fail(i, "the payload is empty; expected a JSON object")
+	i := s.json.Space(0)
+	if i >= len(s.json.Data) {
+		return s.json.Fail(i, "the payload is empty; expected a JSON object")
 	}
-	if s.data[i] != '{' {
-		return s.fail(i, "the payload is not a JSON object")
+	if s.json.Data[i] != '{' {
+		return s.json.Fail(i, "the payload is not a JSON object")
 	}
 	if s.root.slot >= 0 {
 		var v windows.Value
-		if i = s.record(i, 1, &v); i >= 0 {
+		if i = s.json.Record(i, 1, &v); i >= 0 {
 			s.assign(s.root, v)
 		}
 	} else {
-		if len(s.data) < maxPadded {
-			s.padded.set(s.data)
+		if len(s.json.Data) < maxPadded {
+			s.padded.set(s.json.Data)
 		}
 		i = s.object(i, s.root, 1)
 	}
 	if i < 0 {
 		return i
 	}
-	if i = s.space(i); i < len(s.data) {
-		return s.fail(i, "unexpected text after the JSON object")
+	if i = s.json.Space(i); i < len(s.json.Data) {
+		return s.json.Fail(i, "unexpected text after the JSON object")
 	}
 	return i
 }
 
 // object reads the object at i for the members of n that are needed.
 func (s *Scanner) object(i int, n *node, depth int) int {
-	if s.tooDeep(i, depth) {
+	if s.json.TooDeep(i, depth) {
 		return -1
 	}
-	data := s.data
+	data := s.json.Data
 	for prev := &n.shape.start; ; {
 		if len(data) < maxPadded {
 			i, prev = s.simpleMembers(i, prev)
@@ -281,7 +279,7 @@ func (s *Scanner) object(i int, n *node, depth int) int {
 		}
 		h := prev.expected(data[i:])
 		if h != nil {
-			i = s.space(i + len(h.text))
+			i = s.json.Space(i + len(h.text))
 		} else if h, i = s.head(i, n, prev); h == nil {
 			return i
 		}
@@ -300,7 +298,7 @@ func (s *Scanner) object(i int, n *node, depth int) int {
 // skipMember checks the value at i of a member that is not needed. A shape makes that faster for
 // objects, unless they have too many different names.
 func (s *Scanner) skipMember(i, depth int) int {
-	if i < len(s.data) && s.data[i] == '{' {
+	if i < len(s.json.Data) && s.json.Data[i] == '{' {
 		if s.unneeded.shape == nil {
 			s.unneeded.shape = new(shape)
 		}
@@ -308,7 +306,7 @@ func (s *Scanner) skipMember(i, depth int) int {
 			return s.object(i, &s.unneeded, depth+1)
 		}
 	}
-	return s.skip(i, depth)
+	return s.json.Skip(i, depth)
 }
 
 // head reads the text from the opening brace, or from the end of the value of prev, up to the next
@@ -316,26 +314,26 @@ func (s *Scanner) skipMember(i, depth int) int {
 func (s *Scanner) head(i int, n *node, prev *head) (h *head, at int) {
 	begin, more := i, true
 	if prev != &n.shape.start {
-		i, more = s.next(i, '}')
-	} else if i = s.space(i + 1); i < len(s.data) && s.data[i] == '}' {
+		i, more = s.json.Next(i, '}')
+	} else if i = s.json.Space(i + 1); i < len(s.json.Data) && s.json.Data[i] == '}' {
 		i, more = i+1, false
 	}
 	if !more {
 		return nil, i
 	}
-	if i >= len(s.data) || s.data[i] != '"' {
-		return nil, s.unexpected(i, "a field name in double quotes")
+	if i >= len(s.json.Data) || s.json.Data[i] != '"' {
+		return nil, s.json.Unexpected(i, "a field name in double quotes")
 	}
-	end, escaped := s.stringEnd(i + 1)
+	end, escaped := s.json.StringEnd(i + 1)
 	if end < 0 {
 		return nil, end
 	}
-	name := s.content(i+1, end, escaped)
-	if i = s.colon(end + 1); i < 0 {
+	name := s.json.Content(i+1, end, escaped)
+	if i = s.json.Colon(end + 1); i < 0 {
 		return nil, i
 	}
-	i = s.space(i)
-	return n.learn(prev, s.data[begin:i], name), i
+	i = s.json.Space(i)
+	return n.learn(prev, s.json.Data[begin:i], name), i
 }
 
 // member reads the value at i of a member that is needed.
@@ -343,7 +341,7 @@ func (s *Scanner) member(i int, n *node, m *meaning, depth int) int {
 	c := m.node
 	if c == nil {
 		var v windows.Value
-		if i = s.value(i, depth, &v); i >= 0 {
+		if i = s.json.Value(i, depth, &v); i >= 0 {
 			for _, c := range n.groups[m.group].nodes {
 				s.offer(c, m.name, v)
 			}
@@ -351,23 +349,23 @@ func (s *Scanner) member(i int, n *node, m *meaning, depth int) int {
 		return i
 	}
 	if c.match != unseen && !s.again(c, m.match == exact) {
-		return s.skip(i, depth)
+		return s.json.Skip(i, depth)
 	}
 	c.match = m.match
-	if i < len(s.data) && s.data[i] == '{' {
+	if i < len(s.json.Data) && s.json.Data[i] == '{' {
 		if c.slot < 0 {
 			return s.object(i, c, depth+1)
 		}
 		var v windows.Value
-		if i = s.record(i, depth+1, &v); i >= 0 {
+		if i = s.json.Record(i, depth+1, &v); i >= 0 {
 			s.assign(c, v)
 		}
 		return i
 	}
 	if c.slot < 0 {
-		return s.skip(i, depth)
+		return s.json.Skip(i, depth)
 	}
-	return s.value(i, depth, &s.values[c.slot])
+	return s.json.Value(i, depth, &s.values[c.slot])
 }
 
 // again decides whether a member that was found already is replaced: of

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -51,15 +52,15 @@ func (s *Scanner) simpleMembers(i int, prev *head) (int, *head) {
 		if first == '"' {
 			at++
 			end := at
-			m := notPlain(text.word(end))
+			m := jsontext.NotPlain(text.word(end))
 			if m == 0 {
 				end += 8
-				m = notPlain(text.word(end))
+				m = jsontext.NotPlain(text.word(end))
 			}
 			if m != 0 {
 				end += bits.TrailingZeros64(m) >> 3
 			} else {
-				end += 8 + plainPrefix(text[end+8:])
+				end += 8 + jsontext.PlainPrefix(text[end+8:])
 			}
 			if text.at(end) != '"' {
 				return i, prev
@@ -68,7 +69,7 @@ func (s *Scanner) simpleMembers(i int, prev *head) (int, *head) {
 				if c.match != unseen {
 					return i, prev
 				}
-				c.match, s.values[c.slot] = h.match, windows.StringOf(aliasString(s.data[at:end]))
+				c.match, s.values[c.slot] = h.match, windows.StringOf(aliasString(s.json.Data[at:end]))
 			}
 			i, prev = end+1, h
 			continue
@@ -96,9 +97,9 @@ func (s *Scanner) simpleMembers(i int, prev *head) (int, *head) {
 			}
 			var m uint64
 			for ; point-at > 8; at += 8 {
-				m = m*1e8 + valueOfDigits(text.word(at), 8)
+				m = m*1e8 + jsontext.ValueOfDigits(text.word(at), 8)
 			}
-			m = m*pow10Int[point-at] + valueOfDigits(text.word(at), point-at)
+			m = m*jsontext.Pow10Int[point-at] + jsontext.ValueOfDigits(text.word(at), point-at)
 			if end == point {
 				if first == '-' {
 					m = -m
@@ -107,12 +108,12 @@ func (s *Scanner) simpleMembers(i int, prev *head) (int, *head) {
 			} else {
 				var f float64
 				for at = point + 1; end-at > 8; at += 8 {
-					m = m*1e8 + valueOfDigits(text.word(at), 8)
+					m = m*1e8 + jsontext.ValueOfDigits(text.word(at), 8)
 				}
-				if m = m*pow10Int[end-at] + valueOfDigits(text.word(at), end-at); m < 1<<53 {
-					f = float64(int64(m)) / pow10[end-point-1]
+				if m = m*jsontext.Pow10Int[end-at] + jsontext.ValueOfDigits(text.word(at), end-at); m < 1<<53 {
+					f = float64(int64(m)) / jsontext.Pow10[end-point-1]
 				} else {
-					f = quotient(m, pow10Int[end-point-1])
+					f = jsontext.Quotient(m, jsontext.Pow10Int[end-point-1])
 				}
 				if first == '-' {
 					f = -f
@@ -128,7 +129,7 @@ func (s *Scanner) simpleMembers(i int, prev *head) (int, *head) {
 // digitsEnd returns the place after the digits from i on.
 func (p *padded) digitsEnd(i int) int {
 	for ; ; i += 8 {
-		if m := notDigit(p.word(i)); m != 0 {
+		if m := jsontext.NotDigit(p.word(i)); m != 0 {
 			return i + bits.TrailingZeros64(m)>>3
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -35,7 +36,7 @@ func show(env *Env, n int) string {
 			b = append(b, ' ')
 		}
 		v := env.column(i)
-		b = appendJSON(b, &v)
+		b = jsontext.AppendValue(b, &v)
 	}
 	return string(b)
 }
@@ -157,7 +158,7 @@ func TestMalformedPayloadsAreRefusedWherever(t *testing.T) {
 	} {
 		s := scannerOf("a")
 		err := s.Scan([]byte(c.payload), &Envelope{})
-		var d *DataError
+		var d *jsontext.DataError
 		switch {
 		case strings.HasPrefix(c.want, "payload of"):
 			if err = s.Scan([]byte(c.payload+" "), &Envelope{}); err == nil || !strings.Contains(err.Error(), "and the limit is 1048576") {
@@ -385,7 +386,7 @@ func FuzzScanAgainstTheStandardLibrary(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		want, wantErr := reference(data)
 		object, isObject := want.(map[string]any)
-		valid := wantErr == nil && isObject && utf8.Valid(data) && depthOf(want) <= MaxDepth && !bytes.HasPrefix(bytes.TrimSpace(data), []byte("\xef\xbb\xbf"))
+		valid := wantErr == nil && isObject && utf8.Valid(data) && depthOf(want) <= jsontext.MaxDepth && !bytes.HasPrefix(bytes.TrimSpace(data), []byte("\xef\xbb\xbf"))
 		for _, s := range []*Scanner{whole, parts, scalars} {
 			if err := s.Scan(data, &Envelope{}); (err == nil) != valid {
 				t.Fatalf("%q: error %v; standard library: %v", data, err, wantErr)
@@ -456,11 +457,11 @@ func FuzzNumbers(f *testing.F) {
 		if !numberAgrees(&v, text) {
 			t.Fatalf("%s is %s", text, show(s.Env(0), 1))
 		}
-		out := appendJSON(nil, &v)
-		var back jsonText
-		back.data = out
+		out := jsontext.AppendValue(nil, &v)
+		var back jsontext.Reader
+		back.Data = out
 		var again windows.Value
-		if i := back.value(0, 0, &again); i != len(out) {
+		if i := back.Value(0, 0, &again); i != len(out) {
 			t.Fatalf("%s is written %s", text, out)
 		}
 		if v.IsNull() {
@@ -479,7 +480,7 @@ func FuzzNumbers(f *testing.F) {
 // TakeCounts returns how many integers outside bigint became floats and how
 // many numbers outside float became NULL since the last call.
 func (s *Scanner) TakeCounts() (bigintToFloat, overflow int) {
-	bigintToFloat, overflow = s.bigints, s.overflows
-	s.bigints, s.overflows = 0, 0
+	bigintToFloat, overflow = s.json.Bigints, s.json.Overflows
+	s.json.Bigints, s.json.Overflows = 0, 0
 	return bigintToFloat, overflow
 }

@@ -1,6 +1,10 @@
 package sql
 
-import "github.com/gemello/gemello/windows"
+import (
+	"unsafe"
+
+	"github.com/gemello/gemello/windows"
+)
 
 // scratch has the memory for the records and arrays that the arguments of aggregates make. A window
 // encodes these values at once, so the next record can use the same memory. Allocating the values
@@ -42,4 +46,12 @@ func room[T any](s *scratch, pool *[]T, n int) []T {
 // newObject returns an empty object with room for n fields.
 func (s *scratch) newObject(n int) *windows.Object {
 	return &append(room(s, &s.objects, 1), windows.Object{Fields: room(s, &s.fields, n)})[0]
+}
+
+// aliasString makes a string of bytes that nobody changes.
+func aliasString(b []byte) string {
+	if len(b) == 0 {
+		return ""
+	}
+	return unsafe.String(&b[0], len(b))
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -30,7 +31,7 @@ func TestListArgumentsLastUntilTheNextRecord(t *testing.T) {
 		}
 		for i := range args {
 			v := valueOf(&args[i])
-			if got, want := string(appendJSON(nil, &v)), `{"v":`+xs[i]+`}`; got != want {
+			if got, want := string(jsontext.AppendValue(nil, &v)), `{"v":`+xs[i]+`}`; got != want {
 				t.Fatalf("argument %d of %d is %s, want %s", i, n, got, want)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -135,10 +136,8 @@ func (s *Scanner) TwinPaths() [][]string {
 	return paths
 }
 
-// ParseJSON reads a JSON text as a payload is read, and reports whether the text is valid. The
-// value refers to the text, which the caller must not change afterwards.
-func ParseJSON(text []byte) (v windows.Value, ok bool) {
-	t := jsonText{data: text}
-	i := t.value(t.space(0), 0, &v)
-	return v, i >= 0 && t.space(i) == len(text)
-}
+// ParseJSON is [jsontext.Parse], until cmd/gemello calls that function.
+func ParseJSON(text []byte) (windows.Value, bool) { return jsontext.Parse(text) }
+
+// AppendString is [jsontext.AppendString], until cmd/gemello calls that function.
+func AppendString(dst, text []byte) []byte { return jsontext.AppendString(dst, text) }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // Row is one row for a table.
@@ -65,9 +65,9 @@ func appendValues(object []byte, members []rows.Member) (_ []byte, shortened boo
 	for _, m := range members {
 		switch {
 		case len(m.JSON) > maxCellBytes && len(m.Text) > maxCellBytes:
-			m.JSON, shortened = sql.AppendString(nil, []byte(cut(m.Text, maxCellBytes))), true
+			m.JSON, shortened = jsontext.AppendString(nil, []byte(cut(m.Text, maxCellBytes))), true
 		case m.Kind == rows.Number && len(m.JSON) > 15 && !m.Fits(rows.Double):
-			m.JSON = sql.AppendString(nil, m.Text) // a browser would round the number
+			m.JSON = jsontext.AppendString(nil, m.Text) // a browser would round the number
 		}
 		if len(object)+len(m.Name)+len(m.JSON) > maxRowBytes {
 			shortened = true

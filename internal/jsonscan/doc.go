@@ -7,7 +7,7 @@
 //   - [StringEnd] and [Measure] check nothing. They are for text that other code validates.
 //   - [Unescape] and [AppendUnescaped] decode the content of a string.
 //
-// The parsers of twins (package device) and of payloads (sql) check values themselves, because
+// The parsers of twins (package device) and of payloads (sql/jsontext) check values themselves, because
 // they require UTF-8 and name each fault in their errors.
 //
 // FuzzScannerAgreesWithEncodingJSON in device/latest compares this package with encoding/json.

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // jsonLines writes each row as a JSON object on a line of its own.
@@ -19,7 +19,7 @@ func (j *jsonLines) Write(row []rows.Member) error {
 		if i > 0 {
 			j.out = append(j.out, ',')
 		}
-		j.out = append(sql.AppendString(j.out, row[i].Name), ':')
+		j.out = append(jsontext.AppendString(j.out, row[i].Name), ':')
 		j.out = appendJSON(j.out, &row[i].Value)
 	}
 	return j.endLine("}\n")

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // A Splitter turns records into rows. The zero Splitter is ready to use, by one goroutine.
@@ -27,5 +27,5 @@ func (s *Splitter) Split(value []byte, from rows.Sender) ([]rows.Member, bool) {
 	if !utf8.Valid(value) || bytes.IndexByte(value, 0) >= 0 {
 		name, value = "bodyBase64", base64.StdEncoding.AppendEncode(nil, value)
 	}
-	return []rows.Member{{Name: []byte(name), Value: rows.Value{Kind: rows.String, JSON: sql.AppendString(nil, value), Text: value}}}, true
+	return []rows.Member{{Name: []byte(name), Value: rows.Value{Kind: rows.String, JSON: jsontext.AppendString(nil, value), Text: value}}}, true
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // ErrColumns means that a row has a value which the columns of the file cannot hold.
@@ -47,7 +47,7 @@ func (t *table) arrange(row []rows.Member) ([]*rows.Value, error) {
 		case column >= 0 && (!t.typed || !t.hasOther || m.Fits(t.columns[column].Type)):
 			t.cells[column] = &m.Value
 		case t.hasOther:
-			other = append(sql.AppendString(append(other, ','), m.Name), ':')
+			other = append(jsontext.AppendString(append(other, ','), m.Name), ':')
 			other = appendJSON(other, &m.Value)
 		default:
 			return nil, fmt.Errorf("%w for the member %.80q", ErrColumns, m.Name)

@@ -17,7 +17,7 @@ import (
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // partBytes is the size of the values that get their prefix at a time.
@@ -117,7 +117,7 @@ func (w *plainWriter) checkLimit(ctx context.Context) error {
 
 func appendConnectKey(b, key []byte) []byte {
 	if utf8.Valid(key) {
-		return append(sql.AppendString(append(b, `{"schema":{"type":"string","optional":true},"payload":`...), key), '}')
+		return append(jsontext.AppendString(append(b, `{"schema":{"type":"string","optional":true},"payload":`...), key), '}')
 	}
 	b = append(b, `{"schema":{"type":"bytes","optional":true},"payload":"`...)
 	return append(base64.StdEncoding.AppendEncode(b, key), `"}`...)
@@ -262,9 +262,9 @@ func (e *encoder) appendField(column int, v *rows.Value, first bool) (fits bool)
 	case e.avro:
 		b = append(b, 2) // the second branch of the union
 	case first:
-		b = append(sql.AppendString(append(b, '{'), []byte(c.Name)), ':')
+		b = append(jsontext.AppendString(append(b, '{'), []byte(c.Name)), ':')
 	default:
-		b = append(sql.AppendString(append(b, ','), []byte(c.Name)), ':')
+		b = append(jsontext.AppendString(append(b, ','), []byte(c.Name)), ':')
 	}
 	switch c.Type {
 	case rows.Bigint:
@@ -312,5 +312,5 @@ func (e *encoder) appendString(b, text []byte) []byte {
 	if e.avro {
 		return append(binary.AppendVarint(b, int64(len(text))), text...)
 	}
-	return sql.AppendString(b, text)
+	return jsontext.AppendString(b, text)
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/rows"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // maxNameBytes limits the name of a column that the data adds, because the hub's settings store the name.
@@ -209,7 +209,7 @@ func connectPrefix(columns []rows.Column) []byte {
 	list := make([]string, len(columns))
 	for i, c := range columns {
 		_, typ := typeNames(c.Type)
-		list[i] = fmt.Sprintf(`{"field":%s,"type":%s,"optional":true}`, sql.AppendString(nil, []byte(c.Name)), typ)
+		list[i] = fmt.Sprintf(`{"field":%s,"type":%s,"optional":true}`, jsontext.AppendString(nil, []byte(c.Name)), typ)
 	}
 	return fmt.Appendf(nil, `{"schema":{"type":"struct","optional":false,"fields":[%s]},"payload":`, strings.Join(list, ","))
 }

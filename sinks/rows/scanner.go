@@ -3,7 +3,7 @@ package rows
 import (
 	"fmt"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // Member is one member of a row.
@@ -15,7 +15,7 @@ type Member struct {
 // A Scanner splits records into the members of a row. It does not allocate once its buffers have
 // grown. The zero Scanner is ready to use, by one goroutine at a time.
 type Scanner struct {
-	json    sql.MemberReader
+	json    jsontext.MemberReader
 	members []Member
 	made    []byte // the text of values that are not part of the record's value
 }
@@ -60,6 +60,6 @@ func AppendMember(object []byte, m *Member) []byte {
 	} else {
 		object = append(object, ',')
 	}
-	object = append(sql.AppendString(object, m.Name), ':')
+	object = append(jsontext.AppendString(object, m.Name), ':')
 	return append(object, m.JSON...)
 }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -163,6 +163,6 @@ func (s *Scanner) addText(name, text []byte) {
 		text = bytes.ToValidUTF8(text, []byte("\uFFFD"))
 	}
 	from := len(s.made)
-	s.made = sql.AppendString(s.made, text)
+	s.made = jsontext.AppendString(s.made, text)
 	s.add(name, s.made[from:len(s.made):len(s.made)], text)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/stage"
@@ -98,7 +99,7 @@ func (s *Stage) fail(failure error) {
 		input = windows.RecordOf(&windows.Object{Fields: []windows.Field{{Name: "timer", Value: windows.StringOf(d.Timer)}}})
 	}
 	s.out.RecordKey = s.out.RecordKey[:min(len(s.out.RecordKey), maxKey)]
-	s.host.Fail(&s.out, sql.AppendJSON(nil, &input), fmt.Sprintf("%s of %s failed for the key %.200s: %v", handler, s.op.Function, sql.AppendJSON(nil, &d.Key), failure))
+	s.host.Fail(&s.out, jsontext.AppendValue(nil, &input), fmt.Sprintf("%s of %s failed for the key %.200s: %v", handler, s.op.Function, jsontext.AppendValue(nil, &d.Key), failure))
 }
 
 // growth notices keys that never repeat, such as message IDs, by how the table grows over some events.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -68,7 +69,7 @@ func (t *Table) List(op *sql.Actor, p Page) (views []View, next []byte, err erro
 			t.err = errRecord
 			return
 		}
-		v := View{Actor: op.Function.Name, Key: sql.AppendJSON(nil, new(selfKey(keys))), State: in.state, Timers: map[string]time.Time{}}
+		v := View{Actor: op.Function.Name, Key: jsontext.AppendValue(nil, new(selfKey(keys))), State: in.state, Timers: map[string]time.Time{}}
 		if len(v.State) == 0 {
 			v.State = []byte("{}")
 		}
@@ -110,7 +111,7 @@ func (v *View) Values(op *sql.Actor) ([]windows.Value, error) {
 	if len(v.Key) > maxKeyJSON {
 		return nil, fmt.Errorf("the key %.100s is longer than %d bytes; use a shorter key", v.Key, maxKey)
 	}
-	key, ok := sql.ParseJSON(v.Key)
+	key, ok := jsontext.Parse(v.Key)
 	keys := key.Array()
 	if len(op.Keys) == 1 {
 		keys = []windows.Value{key}

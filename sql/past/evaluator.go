@@ -7,12 +7,13 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowstore"
 )
 
 // maxRow limits the JSON of a row together with its sort key. SELECT * of the largest payload fits.
-const maxRow = 2 * sql.MaxPayload
+const maxRow = 2 * jsontext.MaxPayload
 
 // evaluator is what each goroutine of a query needs to evaluate expressions and to sort rows.
 type evaluator struct {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // avroReader converts Avro's binary encoding to JSON in one pass.
@@ -102,12 +102,12 @@ func (r *avroReader) choice(among int) (i int64, ok bool) {
 }
 
 func (r *avroReader) value(t *avroType, depth int) {
-	if r.values--; r.err == nil && (r.values < 0 || len(r.out.text)-r.out.size > sql.MaxPayload) {
+	if r.values--; r.err == nil && (r.values < 0 || len(r.out.text)-r.out.size > jsontext.MaxPayload) {
 		r.err = &Error{TooLarge: true, Detail: fmt.Sprintf(
-			"the Avro data has too many values for its size, or exceeds %d bytes when it is converted to JSON; send the data in several messages", sql.MaxPayload)}
+			"the Avro data has too many values for its size, or exceeds %d bytes when it is converted to JSON; send the data in several messages", jsontext.MaxPayload)}
 	}
-	if t.kind >= avroRecord && t.kind != avroUnion && depth > sql.MaxDepth {
-		r.fail("the value is nested more than %d levels deep", sql.MaxDepth)
+	if t.kind >= avroRecord && t.kind != avroUnion && depth > jsontext.MaxDepth {
+		r.fail("the value is nested more than %d levels deep", jsontext.MaxDepth)
 	}
 	if r.err != nil {
 		return

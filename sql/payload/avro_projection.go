@@ -10,11 +10,11 @@ import (
 	"unicode/utf8"
 	"unsafe"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
-// The fields for which a projection writes no JSON would take less than half of sql.MaxPayload, because their
+// The fields for which a projection writes no JSON would take less than half of jsontext.MaxPayload, because their
 // names and numbers have at most maxUnwritten bytes, and the payload has at most maxProjected bytes.
 const (
 	maxUnwritten = 128 << 10
@@ -83,7 +83,7 @@ func (p *projection) read(t *avroType, data []byte, out *converted) bool {
 			return false
 		}
 	}
-	return r.err == nil && r.values >= 0 && r.at == len(data) && len(out.text) <= sql.MaxPayload/2
+	return r.err == nil && r.values >= 0 && r.at == len(data) && len(out.text) <= jsontext.MaxPayload/2
 }
 
 // planOf returns the plan for a schema.

@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/reflect/protodesc"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload/protoschema"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -375,7 +376,7 @@ func checkProjection(t *testing.T, f *Format, value []byte, query string) (appli
 			continue
 		}
 		for _, v := range queries[0].AppendValues(nil, s.Env(0)) {
-			results[i] += fmt.Sprintf("%s %s\n", v.Kind(), sql.AppendJSON(nil, &v))
+			results[i] += fmt.Sprintf("%s %s\n", v.Kind(), jsontext.AppendValue(nil, &v))
 		}
 		results[i] += fmt.Sprint(batch.Remarks)
 	}

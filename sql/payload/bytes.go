@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -80,6 +81,6 @@ func (d *Decoder) addValue(v *windows.Value, raw []byte) *Error {
 	if v.Kind() != windows.Record {
 		return malformed("the decoder returned no object; make decodeUplink return {data: {…}}, or {data: [{…}, …]} for several events")
 	}
-	d.out.text = sql.AppendJSON(d.out.text, v)
+	d.out.text = jsontext.AppendValue(d.out.text, v)
 	return d.out.add(raw, nil)
 }

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // The major types of CBOR (RFC 8949, section 3.1).
@@ -44,7 +44,7 @@ type cborHead struct {
 }
 
 // cborReader converts CBOR to JSON in one pass. It allocates nothing for a length that the payload
-// declares, and its recursion is limited by sql.MaxDepth.
+// declares, and its recursion is limited by jsontext.MaxDepth.
 //
 // A library that decodes into Go values does not fit. Its maps lose the order of the members,
 // which SELECT * keeps, and a payload of tiny items takes many times its size as Go values. The
@@ -213,8 +213,8 @@ func (r *cborReader) more(h cborHead, n uint64) bool {
 
 // within reports whether a map, array or tag at a depth is within the limit.
 func (r *cborReader) within(depth int) bool {
-	if depth > sql.MaxDepth {
-		r.fail(r.at, "the payload is nested more than %d levels deep", sql.MaxDepth)
+	if depth > jsontext.MaxDepth {
+		r.fail(r.at, "the payload is nested more than %d levels deep", jsontext.MaxDepth)
 	}
 	return r.err == nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload/sparkplug"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -16,7 +17,7 @@ import (
 // Limits of one payload, in bytes.
 const (
 	// MaxDecompressed limits a payload after decompression.
-	MaxDecompressed = sql.MaxPayload
+	MaxDecompressed = jsontext.MaxPayload
 	// MaxConverted limits the JSON that another format is converted to. Each line of CSV repeats the
 	// names of the columns, so the size of the payload alone does not bound the JSON.
 	MaxConverted = 4 << 20
@@ -152,10 +153,10 @@ func (d *Decoder) Decode(f *Format) (Batch, *Error) {
 		return d.splitReadings()
 	}
 	data := d.value
-	if id, framed := SchemaID(data); framed && f.registered && len(data) <= sql.MaxPayload {
+	if id, framed := SchemaID(data); framed && f.registered && len(data) <= jsontext.MaxPayload {
 		return d.decodeFramed(f, id)
 	}
-	if !d.Uncompressed && len(data) <= sql.MaxPayload {
+	if !d.Uncompressed && len(data) <= jsontext.MaxPayload {
 		plain, compression, err := d.inflater.decompress(f, data, MaxDecompressed)
 		if err == nil && compression != "" {
 			err = checkExpansion(f, plain, compression, len(data))
@@ -168,8 +169,8 @@ func (d *Decoder) Decode(f *Format) (Batch, *Error) {
 	if f.kind == pipeline.JSON {
 		return d.splitJSON(device.JSONText(data))
 	}
-	if len(data) > sql.MaxPayload {
-		return Batch{}, &Error{TooLarge: true, Detail: fmt.Sprintf("the payload has %d bytes, and the limit is %d", len(data), sql.MaxPayload)}
+	if len(data) > jsontext.MaxPayload {
+		return Batch{}, &Error{TooLarge: true, Detail: fmt.Sprintf("the payload has %d bytes, and the limit is %d", len(data), jsontext.MaxPayload)}
 	}
 	var err *Error
 	if f.broken != nil {
@@ -209,7 +210,7 @@ func (d *Decoder) converted(err *Error) (Batch, *Error) {
 // whose faults the scanner reports.
 func (d *Decoder) splitJSON(text []byte) (Batch, *Error) {
 	texts, several := [][]byte{text}, false
-	if len(text) <= sql.MaxPayload {
+	if len(text) <= jsontext.MaxPayload {
 		if d.splitter == nil {
 			d.splitter = sql.NewScanner()
 		}

@@ -11,6 +11,6 @@
 // version of the processing rules, because pipelines decode their input again when they recover.
 //
 // Time and memory are bounded for each payload by [MaxDecompressed], [ValuesPerByte],
-// [MaxConverted], [sql.MaxEvents] and [sql.MaxDepth]. A payload that exceeds a limit gives no
+// [MaxConverted], [sql.MaxEvents] and [jsontext.MaxDepth]. A payload that exceeds a limit gives no
 // events at all.
 package payload

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
@@ -43,7 +44,7 @@ func checkConverted(t *testing.T, d *Decoder, f *Format, value []byte) (Batch, *
 	}
 	scanner := sql.NewScanner()
 	for _, e := range batch.Events {
-		if e.Err != nil || len(e.JSON) > sql.MaxPayload {
+		if e.Err != nil || len(e.JSON) > jsontext.MaxPayload {
 			continue
 		}
 		if err := scanner.Scan(e.JSON, &sql.Envelope{}); err != nil || !json.Valid(e.JSON) {

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // protoSpan is one occurrence of a field in a payload.
@@ -59,8 +59,8 @@ func (r *protoReader) fail(format string, args ...any) {
 
 // ok reports whether the conversion can go on.
 func (r *protoReader) ok() bool {
-	if r.err == nil && len(r.out.text) > sql.MaxPayload {
-		r.err = &Error{TooLarge: true, Detail: fmt.Sprintf("the Protobuf message exceeds the limit of %d bytes when it is converted to JSON; send the data in several messages", sql.MaxPayload)}
+	if r.err == nil && len(r.out.text) > jsontext.MaxPayload {
+		r.err = &Error{TooLarge: true, Detail: fmt.Sprintf("the Protobuf message exceeds the limit of %d bytes when it is converted to JSON; send the data in several messages", jsontext.MaxPayload)}
 	}
 	return r.err == nil
 }
@@ -145,8 +145,8 @@ func cutField(spans []protoSpan, field int) (own, rest []protoSpan) {
 
 // message appends the message that the parts make up together.
 func (r *protoReader) message(t *protoType, parts []protoSpan, depth int) {
-	if depth > sql.MaxDepth {
-		r.fail("it is nested more than %d levels deep", sql.MaxDepth)
+	if depth > jsontext.MaxDepth {
+		r.fail("it is nested more than %d levels deep", jsontext.MaxDepth)
 	}
 	base := len(r.spans)
 	switch spans := r.list(t, parts); {

@@ -3,6 +3,7 @@ package payload
 import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -54,7 +55,7 @@ func (d *Decoder) splitReadings() (Batch, *Error) {
 			d.out.events = append(d.out.events, Event{JSON: r.JSON, Raw: r.JSON, Measured: measured(d.Envelope, r.Time)})
 			continue
 		}
-		detail, ok := sql.ParseJSON(r.Error)
+		detail, ok := jsontext.Parse(r.Error)
 		if !ok {
 			return Batch{}, malformed("the stored reading is malformed")
 		}

@@ -2,7 +2,7 @@ package twinpath
 
 import (
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -11,7 +11,7 @@ import (
 func Values(twin *device.Twin, paths [][]string) (values []windows.Value, size int) {
 	for _, path := range paths {
 		text := AppendJSON(nil, twin, path)
-		v, _ := sql.ParseJSON(text) // a twin is valid JSON
+		v, _ := jsontext.Parse(text) // a twin is valid JSON
 		values, size = append(values, v), size+len(text)
 	}
 	return values, size

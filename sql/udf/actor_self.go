@@ -10,6 +10,7 @@ import (
 	qjs "modernc.org/libquickjs"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -59,7 +60,7 @@ func emit(_ *libc.TLS, context uintptr, _ value, _ int32, argv uintptr) value {
 	before := m.resultSize
 	row, out := m.convert(v, 0), m.actor.outcome
 	// The output would refuse the row only after the call has changed the state. An escape takes up to six bytes.
-	if m.resultSize-before > maxEmittedRow/6 && len(sql.AppendJSON(nil, &row)) > maxEmittedRow {
+	if m.resultSize-before > maxEmittedRow/6 && len(jsontext.AppendValue(nil, &row)) > maxEmittedRow {
 		panic(m.misuse(fmt.Sprintf("the emitted row is larger than the limit of %d KiB", maxEmittedRow>>10), "emit several smaller rows"))
 	}
 	if len(out.Rows) >= sql.MaxActorRows {

@@ -12,6 +12,7 @@ import (
 	qjs "modernc.org/libquickjs"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // readState returns self.state for the JSON that an earlier call or a test case has given.
@@ -113,7 +114,7 @@ func (w *stateWriter) write(v value) {
 func (w *stateWriter) writeDate(v value) {
 	switch w.atomText(w.path[len(w.path)-1].member) {
 	case "EventEnqueuedUtcTime", "EventProcessedUtcTime", "EnqueuedTime", "CreationTimeUtc":
-		w.json = sql.AppendJSON(w.json, new(w.convert(v, 0)))
+		w.json = jsontext.AppendValue(w.json, new(w.convert(v, 0)))
 	default:
 		w.fail("is a Date, which is not JSON", "store milliseconds, such as self.now or date.getTime()")
 	}

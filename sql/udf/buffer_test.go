@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -13,7 +14,7 @@ func decoded(e *Engine, code string, rules windows.Rules) string {
 	if err != nil {
 		return err.Error()
 	}
-	return string(sql.AppendJSON(nil, &v))
+	return string(jsontext.AppendValue(nil, &v))
 }
 
 func TestBufferWorksAsInNode(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -32,7 +33,7 @@ func TestADecoderGivesItsDataOrAnOrdinaryError(t *testing.T) {
 		"function decode() {}":                                     "!the code defines no function decodeUplink",
 	} {
 		v, _, err := engine.Run(new(sql.Envelope).DecoderCall(sql.NewDecoder(code, 0), input), 0)
-		got := string(sql.AppendJSON(nil, &v))
+		got := string(jsontext.AppendValue(nil, &v))
 		if err != nil {
 			got = "!" + err.Error()
 		}

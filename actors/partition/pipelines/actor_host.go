@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/actor"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/stage"
@@ -133,12 +134,12 @@ func (a *actorHost) Call(call *sql.UserCall) error {
 	call.Function, call.Row, call.Seed = a.op.Function, stage.MixID(call.Row, a.code), stage.MixID(call.Seed, ^a.code)
 	if o.Log != nil {
 		call.Actor.Log = func(line string) {
-			o.Log(a.op.Function.Name, string(sql.AppendJSON(nil, &call.Actor.Key)), call.Clock, line)
+			o.Log(a.op.Function.Name, string(jsontext.AppendValue(nil, &call.Actor.Key)), call.Clock, line)
 		}
 	}
 	_, err := p.calls.Call(call)
 	if runaway, ok := errors.AsType[*sql.Runaway](err); ok && p.halted() {
-		cause := fmt.Sprintf("%s %s for the key %.200s at %s", a.op.Function, runaway.Reason, sql.AppendJSON(nil, &call.Actor.Key), call.Clock)
+		cause := fmt.Sprintf("%s %s for the key %.200s at %s", a.op.Function, runaway.Reason, jsontext.AppendValue(nil, &call.Actor.Key), call.Clock)
 		if p.interrupt == nil {
 			cause += "; fix the code and apply the pipeline, or send that input to the dead-letter topic with: gemello pipeline resume " + p.def.Name
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -27,7 +28,7 @@ const (
 	// maxRepeated bounds the size of a row times the overlap of its windows, within a burst.
 	maxRepeated = 128 << 20
 	// harmlessOverlap is the overlap up to which no row that fits a topic exceeds maxRepeated.
-	harmlessOverlap = maxRepeated / sql.MaxPayload
+	harmlessOverlap = maxRepeated / jsontext.MaxPayload
 )
 
 // writeOverlapping writes a row of windows that overlap more than harmlessOverlap.

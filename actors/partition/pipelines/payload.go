@@ -2,7 +2,7 @@ package pipelines
 
 import (
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 )
@@ -90,7 +90,7 @@ func (c *Core) readBatch(r *partition.Record, batch payload.Batch, fault *payloa
 // readEvent gives a record or event with this JSON text to the pipelines.
 func (c *Core) readEvent(r *partition.Record, text []byte) error {
 	if err := c.scan(text); err != nil {
-		return c.unreadable(r, &payload.Error{Detail: err.Error(), TooLarge: len(text) > sql.MaxPayload})
+		return c.unreadable(r, &payload.Error{Detail: err.Error(), TooLarge: len(text) > jsontext.MaxPayload})
 	}
 	return c.apply(r)
 }
@@ -98,7 +98,7 @@ func (c *Core) readEvent(r *partition.Record, text []byte) error {
 // unreadable sends a record or event that can't be read to the dead letters.
 func (c *Core) unreadable(r *partition.Record, fault *payload.Error) error {
 	f := partition.Refusal{Reason: partition.ReasonMalformed, Detail: fault.Detail}
-	if fault.TooLarge || len(r.Value) > sql.MaxPayload {
+	if fault.TooLarge || len(r.Value) > jsontext.MaxPayload {
 		f.Reason = partition.ReasonTooLarge
 	}
 	c.countRefused(r, f.Reason, f.Detail)

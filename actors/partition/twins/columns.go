@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/twinpath"
 	"github.com/gemello/gemello/windows"
 )
@@ -50,7 +50,7 @@ const (
 
 // parseRow reads the text of a row, and keeps it.
 func parseRow(text []byte) (*row, error) {
-	v, ok := sql.ParseJSON(text)
+	v, ok := jsontext.Parse(text)
 	if !ok || v.Kind() != windows.Array {
 		return nil, fmt.Errorf("%w: the device twin fields that were stored for a query are not valid JSON", partition.ErrCorrupt)
 	}

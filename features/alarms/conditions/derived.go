@@ -7,7 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -54,10 +54,10 @@ func (d *derived) setKey(v windows.Value) {
 	case v.Kind() == windows.String:
 		d.text = v.Str()
 	case v.Kind() == windows.Bit:
-		d.buffer = sql.AppendJSON(d.buffer[:0], &v)
+		d.buffer = jsontext.AppendValue(d.buffer[:0], &v)
 		d.text = partition.Text(d.buffer)
 	default:
-		d.buffer = sql.AppendText(d.buffer[:0], &v)
+		d.buffer = jsontext.AppendText(d.buffer[:0], &v)
 		d.text = partition.Text(d.buffer)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -228,7 +229,7 @@ func appendLast(dst []byte, v *windows.Value) []byte {
 	case windows.String:
 		dst = append(append(dst, lastString, 0), v.Str()[:min(len(v.Str()), maxLastBytes+1)]...)
 	default:
-		dst = sql.AppendJSON(append(dst, lastJSON, 0), v)
+		dst = jsontext.AppendValue(append(dst, lastJSON, 0), v)
 	}
 	size := len(dst) - start - 2
 	if size > maxLastBytes {
@@ -265,7 +266,7 @@ func decodeLast(b []byte) (v windows.Value) {
 	case lastString:
 		return windows.StringOf(partition.Text(b[2:]))
 	}
-	if parsed, ok := sql.ParseJSON(b[2:]); ok {
+	if parsed, ok := jsontext.Parse(b[2:]); ok {
 		return parsed
 	}
 	return v

@@ -7,7 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/alarms/tracker"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -93,7 +93,7 @@ func (s *Sender) column(i int) []byte {
 	if s.Twin == nil {
 		return []byte("null")
 	}
-	return sql.AppendJSON(nil, &s.Twin[i])
+	return jsontext.AppendValue(nil, &s.Twin[i])
 }
 
 // observeTwin is observe for a twin. In event time, the change belongs to the newest remembered reading.

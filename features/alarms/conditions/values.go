@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -82,12 +83,12 @@ func (w *valuesWriter) writeWithin(members []member, limit int) (complete bool) 
 func appendShort(dst []byte, v *windows.Value, limit int) []byte {
 	text := v.Str()
 	if v.Kind() == windows.Record || v.Kind() == windows.Array {
-		text = partition.Text(sql.AppendJSON(nil, v))
+		text = partition.Text(jsontext.AppendValue(nil, v))
 	}
 	if len(text) <= limit {
-		return sql.AppendJSON(dst, v)
+		return jsontext.AppendValue(dst, v)
 	}
-	return sql.AppendJSON(dst, new(windows.StringOf(cut(text, limit)+"…")))
+	return jsontext.AppendValue(dst, new(windows.StringOf(cut(text, limit)+"…")))
 }
 
 // cut returns at most limit bytes of a text, without splitting a character.

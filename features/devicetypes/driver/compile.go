@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/timezone"
@@ -82,7 +83,7 @@ func Compile(d *definition.Type, rules windows.Rules) (*Type, error) {
 	}
 	t.plain = t.newDriver()
 	for i := range d.Fields {
-		t.keys = append(t.keys, append(sql.AppendString(nil, []byte(d.Fields[i].Name)), ':'))
+		t.keys = append(t.keys, append(jsontext.AppendString(nil, []byte(d.Fields[i].Name)), ':'))
 	}
 	drivers := d.Drivers
 	if len(drivers) == 0 {

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -97,7 +98,7 @@ func (r *Reader) lower(name []byte) []byte {
 }
 
 func (r *Reader) copyMember(name, json []byte) {
-	r.object = append(sql.AppendString(r.object, name), ':')
+	r.object = append(jsontext.AppendString(r.object, name), ':')
 	from := len(r.object)
 	r.object = append(append(r.object, json...), ',')
 	if json[0] != '{' && json[0] != '[' && json[0] != '"' {
@@ -153,7 +154,7 @@ func (f *found) value() windows.Value {
 	if n, ok := wholeNumber(f.json); ok {
 		return windows.BigintOf(n)
 	}
-	v, _ := sql.ParseJSON(f.json) // the member reader has checked the text
+	v, _ := jsontext.Parse(f.json) // the member reader has checked the text
 	return v
 }
 

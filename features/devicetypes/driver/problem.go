@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -51,4 +51,4 @@ func clip(text string) string {
 	return strings.Clone(strings.ToValidUTF8(text, ""))
 }
 
-func jsonText(v *windows.Value) string { return string(sql.AppendJSON(nil, v)) }
+func jsonText(v *windows.Value) string { return string(jsontext.AppendValue(nil, v)) }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
@@ -35,7 +36,7 @@ type Reader struct {
 	when     *sql.Scanner
 	scanners []*sql.Scanner // by driver; nil if the driver has no expressions
 	decoder  payload.Decoder
-	members  sql.MemberReader
+	members  jsontext.MemberReader
 
 	// shape has the members of the last event that the driver shapeOf has read.
 	shape   []seenMember
@@ -134,7 +135,7 @@ func (r *Reader) withProperties(event []byte) []byte {
 	r.object = append(r.object[:0], '{')
 	if r.t.whenPayload {
 		r.message.Bag.EachApplicationProperty(func(name, value string) bool {
-			r.object = append(sql.AppendString(append(sql.AppendString(r.object, []byte(name)), ':'), []byte(value)), ',')
+			r.object = append(jsontext.AppendString(append(jsontext.AppendString(r.object, []byte(name)), ':'), []byte(value)), ',')
 			return true
 		})
 	}
@@ -222,7 +223,7 @@ func (r *Reader) eventOrError(dst device.Readings, c *compiled, s *sql.Scanner, 
 }
 
 func (r *Reader) appendError(dst device.Readings, reason string) device.Readings {
-	return append(sql.AppendString(dst, []byte("the type "+r.t.Name+": "+clip(reason))), '\n')
+	return append(jsontext.AppendString(dst, []byte("the type "+r.t.Name+": "+clip(reason))), '\n')
 }
 
 // preview returns the beginning of a payload as quoted text, or in hexadecimal.

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/driver/script"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -180,7 +181,7 @@ func FuzzReadingsAreValid(f *testing.F) {
 		m := &driver.Message{Body: body, Arrival: windows.TickOf(now)}
 		readings, _, _ := driver.NewReader(compiled).Read(nil, m, nil)
 		for r := range readings.All() {
-			if _, ok := sql.ParseJSON(append(r.JSON[:len(r.JSON):len(r.JSON)], r.Error...)); !ok || strings.Contains(string(r.Error), "stored reading") {
+			if _, ok := jsontext.Parse(append(r.JSON[:len(r.JSON):len(r.JSON)], r.Error...)); !ok || strings.Contains(string(r.Error), "stored reading") {
 				t.Errorf("%q gives %q", body, readings)
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -68,7 +69,7 @@ func (r *Reader) Try(s *Sample, now time.Time, functions sql.Functions) (Result,
 	if err != nil {
 		return Result{}, fmt.Errorf("%w%.0w", err, device.ErrArgument)
 	}
-	twin, ok := sql.ParseJSON(s.Twin)
+	twin, ok := jsontext.Parse(s.Twin)
 	if len(s.Twin) > 0 && (!ok || twin.Kind() != windows.Record) {
 		return Result{}, fmt.Errorf("the twin must be an object with tags and properties%.0w", device.ErrArgument)
 	}

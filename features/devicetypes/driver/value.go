@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/features/devicetypes/definition"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -21,9 +21,9 @@ func AppendValue(dst []byte, f *definition.Field, v windows.Value) ([]byte, Prob
 		}
 	case definition.Text:
 		if kind := v.Kind(); kind == windows.String || kind == windows.Datetime {
-			return sql.AppendJSON(dst, &v), ""
+			return jsontext.AppendValue(dst, &v), ""
 		} else if isNumber(&v) || kind == windows.Bit {
-			return append(sql.AppendJSON(append(dst, '"'), &v), '"'), ""
+			return append(jsontext.AppendValue(append(dst, '"'), &v), '"'), ""
 		}
 	case definition.Point:
 		return appendPoint(dst, v)
@@ -118,7 +118,7 @@ func appendNumber(dst []byte, f *definition.Field, v windows.Value) ([]byte, Pro
 	case !inRange(f, n):
 		return dst, OutOfRange
 	case f.Kind == definition.Integer:
-		return sql.AppendJSON(dst, &v), ""
+		return jsontext.AppendValue(dst, &v), ""
 	}
 	return appendFloat(dst, n), ""
 }
@@ -126,7 +126,7 @@ func appendNumber(dst []byte, f *definition.Field, v windows.Value) ([]byte, Pro
 // appendFloat appends a number that SQL reads as a float, even if it is whole.
 func appendFloat(dst []byte, n float64) []byte {
 	v, from := windows.FloatOf(n), len(dst)
-	if dst = sql.AppendJSON(dst, &v); n == math.Trunc(n) && !bytes.ContainsAny(dst[from:], ".eE") {
+	if dst = jsontext.AppendValue(dst, &v); n == math.Trunc(n) && !bytes.ContainsAny(dst[from:], ".eE") {
 		dst = append(dst, '.', '0')
 	}
 	return dst

@@ -7,7 +7,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/draft"
 	"github.com/gemello/gemello/features/devicetypes/driver"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -44,7 +44,7 @@ func (l *leaf) expression() string {
 }
 
 func isObject(text []byte) bool {
-	return new(sql.MemberReader).Read(text, func(_, _, _ []byte) {}) == nil
+	return new(jsontext.MemberReader).Read(text, func(_, _, _ []byte) {}) == nil
 }
 
 // leavesOf returns the values in a JSON object, but at most limit. A GeoJSON point is one value.
@@ -61,7 +61,7 @@ func leavesOf(text []byte, limit int) (leaves []leaf) {
 			leaves = append(leaves, leaf{path: path, value: v})
 		}
 	}
-	v, _ := sql.ParseJSON(text) // any other text gives NULL, which has no members
+	v, _ := jsontext.Parse(text) // any other text gives NULL, which has no members
 	visit(v, nil)
 	return leaves
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/draft"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -50,7 +50,7 @@ func traitsOf(m *message) map[trait]string {
 		if v.Kind() == windows.String && draft.Usable(v.Str()) {
 			traits[t] = draft.Quote(v.Str())
 		} else if v.Kind() == windows.Bigint || v.Kind() == windows.Float {
-			traits[t] = string(sql.AppendJSON(nil, &v))
+			traits[t] = string(jsontext.AppendValue(nil, &v))
 		}
 	}
 	for _, l := range leavesOf(m.Twin, 10*maxTraits) {

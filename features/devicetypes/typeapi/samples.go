@@ -15,7 +15,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/twinpath"
 )
@@ -73,7 +73,7 @@ func (h *handler) recent(ctx context.Context, c *rest.Call, condition string) ([
 					return nil, err
 				}
 				whole, _ := twinpath.Values(&doc.Twin, [][]string{nil})
-				twinOf[id] = sql.AppendJSON(nil, &whole[0])
+				twinOf[id] = jsontext.AppendValue(nil, &whole[0])
 			}
 			row := &newest[id][round]
 			if size += len(row.Body) + len(row.Properties) + len(twinOf[id]); size > maxSamplesSize {

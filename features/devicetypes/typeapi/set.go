@@ -15,7 +15,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/internal/spelling"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 const maxSetBody = 64 << 10
@@ -110,7 +110,7 @@ func checkValues(t *definition.Type, deviceID string, values map[string]json.Raw
 		case slices.ContainsFunc(fields, func(other SetField) bool { return other.field == f }):
 			return nil, invalidf("the field %s is given twice", f.Name)
 		}
-		v, _ := sql.ParseJSON(values[name]) // the body is valid JSON
+		v, _ := jsontext.Parse(values[name]) // the body is valid JSON
 		value, problem := driver.AppendValue(nil, f, v)
 		if problem != "" {
 			return nil, invalidf("cannot set %s to %.60s; expected %s", f.Name, values[name], expected(f))

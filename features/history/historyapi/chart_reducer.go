@@ -8,7 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/hub/pastsql"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
 )
 
@@ -38,10 +38,10 @@ type chartReducer struct {
 	truncated bool // a numeric field was left out
 
 	decoder payload.Decoder
-	readers [latest.MaxDepth]sql.MemberReader // one for each level of nesting
-	path    []byte                            // of the current member
-	found   []foundNumber                     // in the current event
-	paths   []byte                            // the paths of found, one after the other
+	readers [latest.MaxDepth]jsontext.MemberReader // one for each level of nesting
+	path    []byte                                 // of the current member
+	found   []foundNumber                          // in the current event
+	paths   []byte                                 // the paths of found, one after the other
 }
 
 type foundNumber struct {

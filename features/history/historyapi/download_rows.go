@@ -8,7 +8,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // downloadRows turns messages into the rows of a download. JSON lines have a row for each message, because
@@ -55,7 +55,7 @@ func (d *downloadRows) each(m *selected, visit func(at int64, row *history.Row) 
 // would stand in the columns of the type's fields, perhaps in other units.
 func appendRawBody(dst, body []byte) []byte {
 	if utf8.Valid(body) && bytes.IndexByte(body, 0) < 0 {
-		return sql.AppendString(append(dst, `,"body":`...), body)
+		return jsontext.AppendString(append(dst, `,"body":`...), body)
 	}
 	return append(base64.StdEncoding.AppendEncode(append(dst, `,"bodyBase64":"`...), body), '"')
 }

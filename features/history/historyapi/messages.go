@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -90,7 +91,7 @@ func (m messageLines) appendMessage(b []byte, row *history.Row) []byte {
 	for _, member := range [...][2]string{{"encoding", v.Encoding}, {"compression", string(v.Compression)}, {"decompressed", v.Decompressed}, {"module", string(row.Module)}} {
 		if member[1] != "" {
 			b = append(append(append(b, `,"`...), member[0]...), `":`...)
-			b = sql.AppendString(b, []byte(member[1]))
+			b = jsontext.AppendString(b, []byte(member[1]))
 		}
 	}
 	if len(row.Properties) > 0 {
@@ -206,7 +207,7 @@ func (s *messageSplitter) split(row *history.Row) []rows.Member {
 		}
 	}
 	text := []byte(windows.TickOfMillis(firstMeasured(row)).String())
-	at := rows.Member{Name: []byte(timeColumn), Value: rows.Value{Kind: rows.String, JSON: sql.AppendString(nil, text), Text: text}}
+	at := rows.Member{Name: []byte(timeColumn), Value: rows.Value{Kind: rows.String, JSON: jsontext.AppendString(nil, text), Text: text}}
 	s.fields = slices.Insert(s.fields, 0, at)
 	return s.fields
 }

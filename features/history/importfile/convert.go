@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // converter turns records into readings.
@@ -161,7 +161,7 @@ func (c *converter) cellValue(f Field, exported bool) (json.RawMessage, error) {
 			return json.RawMessage(number), err
 		}
 	}
-	return sql.AppendString(nil, []byte(cell)), nil
+	return jsontext.AppendString(nil, []byte(cell)), nil
 }
 
 // restoreMessage undoes what an export does to give a message columns.
@@ -187,9 +187,9 @@ func restoreMessage(r *Reading) {
 	}
 	switch f := r.Fields[0]; {
 	case f.Name == exportBinary:
-		r.Fields, r.Raw, r.Encoding = nil, sql.AppendString(nil, []byte(cmp.Or(f.Cell, f.text()))), "base64"
+		r.Fields, r.Raw, r.Encoding = nil, jsontext.AppendString(nil, []byte(cmp.Or(f.Cell, f.text()))), "base64"
 	case f.Name == exportText && f.JSON[0] != '{':
-		r.Fields, r.Raw, r.Encoding = nil, sql.AppendString(nil, []byte(f.text())), "text"
+		r.Fields, r.Raw, r.Encoding = nil, jsontext.AppendString(nil, []byte(f.text())), "text"
 	}
 }
 
@@ -225,7 +225,7 @@ func unwrap(r *record, reading *Reading, visit func(*Reading) error) (err error)
 	}
 	body := r.member("body")
 	if reading.Encoding = r.member("encoding").text(); body.JSON == nil {
-		body.JSON = sql.AppendString(nil, []byte(body.Cell))
+		body.JSON = jsontext.AppendString(nil, []byte(body.Cell))
 	}
 	// A table has the JSON of a body as text. A line of an export has a text only with its encoding.
 	if text := body.text(); reading.Encoding == "" && body.JSON[0] == '"' && json.Valid([]byte(text)) && strings.ContainsAny(text[:1], "{[") {

@@ -16,7 +16,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 const (
@@ -107,7 +107,7 @@ func eachParquetRow(group parquet.RowGroup, visit func(parquet.Row) error) error
 
 // appendValue appends a value that is not null as JSON. Bytes that are not text become base64.
 func appendValue(members []Field, f parquet.Field, v parquet.Value) []Field {
-	text := func(s string) []byte { return sql.AppendString(nil, []byte(s)) }
+	text := func(s string) []byte { return jsontext.AppendString(nil, []byte(s)) }
 	var value []byte
 	switch logical := logicalOf(f); {
 	case logical.unit > 0 && v.Kind() == parquet.Int64:
@@ -137,7 +137,7 @@ func appendValue(members []Field, f parquet.Field, v parquet.Value) []Field {
 	case logical.json && json.Valid(v.ByteArray()) && utf8.Valid(v.ByteArray()):
 		value = bytes.Clone(bytes.TrimSpace(v.ByteArray()))
 	case utf8.Valid(v.ByteArray()):
-		value = sql.AppendString(nil, v.ByteArray())
+		value = jsontext.AppendString(nil, v.ByteArray())
 	default:
 		value = text(base64.StdEncoding.EncodeToString(v.ByteArray()))
 	}

@@ -6,7 +6,7 @@ import (
 	"unicode"
 
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -28,7 +28,7 @@ type Sample struct {
 	tallies map[string]*tally // by the key of the path
 
 	// The current row.
-	walker  sql.Walker
+	walker  jsontext.Walker
 	sender  []byte
 	path    []string
 	members int
@@ -61,10 +61,10 @@ func (s *Sample) Add(r *history.Row) {
 	s.walker.Walk(objectOf(r), s) // the members before a fault do no harm
 }
 
-// Leave implements [sql.Visitor].
+// Leave implements [jsontext.Visitor].
 func (s *Sample) Leave() { s.path = s.path[:len(s.path)-1] }
 
-// Member implements [sql.Visitor].
+// Member implements [jsontext.Visitor].
 func (s *Sample) Member(name string, v windows.Value) (enter bool) {
 	if s.members++; s.members > maxMembers || v.IsNull() || !isColumnName(name) {
 		return false

@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/features/history/measured"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 )
@@ -38,7 +39,7 @@ type Splitter struct {
 
 	plan    Plan
 	layout  *Layout
-	walker  sql.Walker
+	walker  jsontext.Walker
 	objects []object // by node.index
 	open    []*object
 	row     int64
@@ -99,10 +100,10 @@ func (s *Splitter) enter(n *node) {
 	s.open = append(s.open, o)
 }
 
-// Leave implements [sql.Visitor].
+// Leave implements [jsontext.Visitor].
 func (s *Splitter) Leave() { s.open = s.open[:len(s.open)-1] }
 
-// Member implements [sql.Visitor]. If a name repeats, even in another case, the member that counts depends on
+// Member implements [jsontext.Visitor]. If a name repeats, even in another case, the member that counts depends on
 // the spelling in the query. So no column can have its value.
 func (s *Splitter) Member(name string, v windows.Value) (enter bool) {
 	switch n, other := s.find(name); {

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
 )
@@ -68,7 +69,7 @@ func checkPatterns(text string, parameters []sql.Parameter) error {
 	}
 	texts := []string{trigger + text}
 	for i := range parameters {
-		texts = append(texts, string(sql.AppendText([]byte(trigger), &parameters[i].Value)))
+		texts = append(texts, string(jsontext.AppendText([]byte(trigger), &parameters[i].Value)))
 	}
 	if err := sql.CheckPatterns(texts...); err != nil {
 		return wire.Errorf(wire.LimitExceeded, "%v", err)

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/postgres/values"
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/timezone"
 )
@@ -123,7 +124,7 @@ func (s *Session) sendRows(p *portal, f formats, limit int64) (n int64, err erro
 			} else if !p.misfits[i] {
 				p.misfits[i] = true
 				s.warn(wire.Warning, fmt.Sprintf("the column %q has values that do not fit its type, such as %.60s, and they are returned as NULL; cast the column to text to see them",
-					c.Name, sql.AppendJSON(nil, v)))
+					c.Name, jsontext.AppendValue(nil, v)))
 			}
 		}
 		s.out.Send(&row)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/destination"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -86,7 +86,7 @@ func appendValue(b []byte, v *windows.Value) []byte {
 	case windows.String:
 		text = v.Str()
 	case windows.Record, windows.Array:
-		text = string(sql.AppendJSON(nil, v))
+		text = string(jsontext.AppendValue(nil, v))
 	}
 	return append(binary.BigEndian.AppendUint64(append(b, byte(v.Kind())), number+uint64(len(text))), text...)
 }
@@ -104,7 +104,7 @@ func cutValue(b []byte) (v windows.Value, rest []byte) {
 		v = windows.DatetimeOf(windows.Tick(number))
 	case windows.String, windows.Record, windows.Array:
 		if v = windows.StringOf(string(rest[:number])); kind != windows.String {
-			if parsed, ok := sql.ParseJSON(rest[:number]); ok {
+			if parsed, ok := jsontext.Parse(rest[:number]); ok {
 				v = parsed
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -51,7 +52,7 @@ func (e *Encoder) Append(dst []byte, v *windows.Value, oid uint32, isBinary bool
 		if isBinary && oid == pgtype.JSONBOID {
 			dst = append(dst, 1) // the version of the format
 		}
-		return append(dst, wire.Clean(string(sql.AppendJSON(nil, v)))...), true
+		return append(dst, wire.Clean(string(jsontext.AppendValue(nil, v)))...), true
 	case pgtype.TextOID, pgtype.VarcharOID, pgtype.NameOID, pgtype.QCharOID:
 	default:
 		if isBinary {
@@ -61,7 +62,7 @@ func (e *Encoder) Append(dst []byte, v *windows.Value, oid uint32, isBinary bool
 	if v.Kind() == windows.String {
 		return append(dst, wire.Clean(v.Str())...), true
 	}
-	return append(dst, wire.Clean(string(sql.AppendText(nil, v)))...), true
+	return append(dst, wire.Clean(string(jsontext.AppendText(nil, v)))...), true
 }
 
 // appendOther converts the text of a value to its binary format.
@@ -70,7 +71,7 @@ func (e *Encoder) appendOther(dst []byte, v *windows.Value, oid uint32) ([]byte,
 		e.other = pgtype.NewMap()
 	}
 	var value any
-	if _, known := e.other.TypeForOID(oid); !known || e.other.Scan(oid, pgtype.TextFormatCode, sql.AppendText([]byte{}, v), &value) != nil {
+	if _, known := e.other.TypeForOID(oid); !known || e.other.Scan(oid, pgtype.TextFormatCode, jsontext.AppendText([]byte{}, v), &value) != nil {
 		return dst, false
 	}
 	out, err := e.other.Encode(oid, pgtype.BinaryFormatCode, value, dst)

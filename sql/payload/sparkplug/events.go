@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // Events converts messages to events, one message at a time. The zero value is ready for use.
@@ -71,7 +71,7 @@ func (m *metric) label() []byte {
 func (e *Events) event(w *writer, m *metric, place int32) {
 	w.out = append(append(w.out, e.prefix...), `,"name":`...)
 	if name := m.label(); len(name) > 0 {
-		w.out = sql.AppendString(w.out, name)
+		w.out = jsontext.AppendString(w.out, name)
 	} else {
 		w.text("null")
 	}

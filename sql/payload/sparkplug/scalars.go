@@ -7,12 +7,12 @@ import (
 	"strconv"
 	"unsafe"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
 func appendString(dst []byte, s string) []byte {
-	return sql.AppendString(dst, unsafe.Slice(unsafe.StringData(s), len(s)))
+	return jsontext.AppendString(dst, unsafe.Slice(unsafe.StringData(s), len(s)))
 }
 
 // appendInteger appends a number that was sent in an unsigned field of so many bytes. Libraries disagree
@@ -64,7 +64,7 @@ func (w *writer) array(t dataType, b []byte) {
 		for len(b) > 0 && w.separate() {
 			var s []byte
 			s, b, _ = bytes.Cut(b, []byte{0})
-			w.out = sql.AppendString(w.out, s)
+			w.out = jsontext.AppendString(w.out, s)
 		}
 	default:
 		w.numbers(t, b)

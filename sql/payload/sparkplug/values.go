@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 )
 
 // writer converts the values of one payload to JSON.
@@ -34,7 +34,7 @@ func (w *writer) separate() bool {
 // member is separate for a member with this name.
 func (w *writer) member(name []byte) bool {
 	ok := w.separate()
-	w.out = append(sql.AppendString(w.out, name), ':')
+	w.out = append(jsontext.AppendString(w.out, name), ':')
 	return ok
 }
 
@@ -55,7 +55,7 @@ func (w *writer) value(t dataType, v value, place int32, depth int) {
 	case booleanValue:
 		w.out = strconv.AppendBool(w.out, v.bits != 0)
 	case stringValue:
-		w.out = sql.AppendString(w.out, v.bytes)
+		w.out = jsontext.AppendString(w.out, v.bytes)
 	case bytesValue:
 		if t.isArray() {
 			w.array(t, v.bytes)

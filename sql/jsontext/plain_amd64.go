@@ -1,9 +1,9 @@
 //go:build !purego
 
-package sql
+package jsontext
 
-// plainPrefix returns how many plain bytes b begins with.
-func plainPrefix(b []byte) int {
+// PlainPrefix returns how many plain bytes b begins with.
+func PlainPrefix(b []byte) int {
 	if len(b) < 16 {
 		return plainPrefixPortable(b)
 	}

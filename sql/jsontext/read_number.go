@@ -1,4 +1,4 @@
-package sql
+package jsontext
 
 import (
 	"math"
@@ -10,8 +10,8 @@ import (
 )
 
 // skipNumber checks the number at i.
-func (t *jsonText) skipNumber(i int) int {
-	data := t.data
+func (t *Reader) skipNumber(i int) int {
+	data := t.Data
 	if data[i] == '-' {
 		i++
 	}
@@ -20,10 +20,10 @@ func (t *jsonText) skipNumber(i int) int {
 		n = leadingDigits(wordAt(data, i))
 	}
 	if i == begin {
-		return t.unexpected(i, "a digit")
+		return t.Unexpected(i, "a digit")
 	}
 	if data[begin] == '0' && i > begin+1 {
-		return t.unexpected(begin+1, "a number without leading zeros")
+		return t.Unexpected(begin+1, "a number without leading zeros")
 	}
 	if i < len(data) && data[i] == '.' {
 		i++
@@ -32,7 +32,7 @@ func (t *jsonText) skipNumber(i int) int {
 			n = leadingDigits(wordAt(data, i))
 		}
 		if i == begin {
-			return t.unexpected(i, "a digit")
+			return t.Unexpected(i, "a digit")
 		}
 	}
 	if i < len(data) && data[i]|0x20 == 'e' {
@@ -45,23 +45,25 @@ func (t *jsonText) skipNumber(i int) int {
 			i++
 		}
 		if i == begin {
-			return t.unexpected(i, "a digit")
+			return t.Unexpected(i, "a digit")
 		}
 	}
 	return i
 }
 
-var pow10 = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11,
+// Pow10 has the powers of ten that are exact floats.
+var Pow10 = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11,
 	1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22}
 
-var pow10Int = [...]uint64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11,
+// Pow10Int has the powers of ten that fit into 64 bits.
+var Pow10Int = [...]uint64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11,
 	1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19}
 
 // number reads the number at i. Integers are read from their digits, never
 // through a float; a fraction with a short significand is one exact division,
 // a longer one is a division of integers, and the rest is left to strconv (semantics 6.2).
-func (t *jsonText) number(i int, v *windows.Value) int {
-	data := t.data
+func (t *Reader) number(i int, v *windows.Value) int {
+	data := t.Data
 	begin := i
 	negative := data[i] == '-'
 	if negative {
@@ -72,15 +74,15 @@ func (t *jsonText) number(i int, v *windows.Value) int {
 	for k := 8; k == 8; i += k {
 		w := wordAt(data, i)
 		k = leadingDigits(w)
-		m = m*pow10Int[k] + valueOfDigits(w, k)
+		m = m*Pow10Int[k] + ValueOfDigits(w, k)
 	}
 	n := i - lead // digits in m
 	if n == 0 {
-		return t.unexpected(i, "a digit")
+		return t.Unexpected(i, "a digit")
 	}
 	if data[lead] == '0' {
 		if n > 1 {
-			return t.unexpected(lead+1, "a number without leading zeros")
+			return t.Unexpected(lead+1, "a number without leading zeros")
 		}
 		n = 0
 	}
@@ -92,7 +94,7 @@ func (t *jsonText) number(i int, v *windows.Value) int {
 			*v = windows.BigintOf(int64(m))
 			return i
 		}
-		t.bigints++
+		t.Bigints++
 		t.slowFloat(begin, i, v)
 		return i
 	}
@@ -103,11 +105,11 @@ func (t *jsonText) number(i int, v *windows.Value) int {
 		for k := 8; k == 8; i += k {
 			w := wordAt(data, i)
 			k = leadingDigits(w)
-			m = m*pow10Int[k] + valueOfDigits(w, k)
+			m = m*Pow10Int[k] + ValueOfDigits(w, k)
 		}
 		n += i - first
 		if i == first {
-			return t.unexpected(i, "a digit")
+			return t.Unexpected(i, "a digit")
 		}
 		exp = first - i
 	}
@@ -124,7 +126,7 @@ func (t *jsonText) number(i int, v *windows.Value) int {
 			i++
 		}
 		if i == first {
-			return t.unexpected(i, "a digit")
+			return t.Unexpected(i, "a digit")
 		}
 		if down {
 			e = -e
@@ -136,11 +138,11 @@ func (t *jsonText) number(i int, v *windows.Value) int {
 	var f float64
 	switch short := n <= 19 && m < 1<<53; {
 	case short && -22 <= exp && exp < 0:
-		f = float64(int64(m)) / pow10[-exp]
+		f = float64(int64(m)) / Pow10[-exp]
 	case short && 0 <= exp && exp <= 22:
-		f = float64(int64(m)) * pow10[exp]
+		f = float64(int64(m)) * Pow10[exp]
 	case n <= 19 && -19 <= exp && exp <= 0:
-		f = quotient(m, pow10Int[-exp])
+		f = Quotient(m, Pow10Int[-exp])
 	default:
 		t.slowFloat(begin, i, v)
 		return i
@@ -152,10 +154,10 @@ func (t *jsonText) number(i int, v *windows.Value) int {
 	return i
 }
 
-// quotient returns the float nearest to a/b. Neither may be zero. The integer quotient has at least
+// Quotient returns the float nearest to a/b. Neither may be zero. The integer quotient has at least
 // 62 bits, and its lowest bit is set if there is a remainder, so the conversion to 53 bits rounds as
 // the exact quotient would.
-func quotient(a, b uint64) float64 {
+func Quotient(a, b uint64) float64 {
 	za, zb := bits.LeadingZeros64(a), bits.LeadingZeros64(b)
 	a, b = a<<za, b<<zb
 	q, rest := bits.Div64(a>>2, a<<62, b)
@@ -164,23 +166,23 @@ func quotient(a, b uint64) float64 {
 
 // leadingDigits returns how many digits the eight characters of w begin with. Unlike a loop over
 // the characters, it has no branch that the processor could mispredict when the lengths of numbers vary.
-func leadingDigits(w uint64) int { return bits.TrailingZeros64(notDigit(w)) >> 3 }
+func leadingDigits(w uint64) int { return bits.TrailingZeros64(NotDigit(w)) >> 3 }
 
-// notDigit marks the first character of w that is no digit, as notPlain does.
-func notDigit(w uint64) uint64 { return ((w + (0x7f-'9')*ones) | (w - '0'*ones)) & highs }
+// NotDigit marks the first character of w that is no digit, as NotPlain does.
+func NotDigit(w uint64) uint64 { return ((w + (0x7f-'9')*ones) | (w - '0'*ones)) & highs }
 
-// valueOfDigits reads the first n characters of w, which are digits, by adding up
+// ValueOfDigits reads the first n characters of w, which are digits, by adding up
 // neighbours: digits to pairs, pairs to fours, fours to the number.
-func valueOfDigits(w uint64, n int) uint64 {
+func ValueOfDigits(w uint64, n int) uint64 {
 	w = (w ^ '0'*ones) << uint(64-8*n)
 	w = w*10 + w>>8
 	return (w&0x000000ff000000ff*(100+1000000<<32) + w>>16&0x000000ff000000ff*(1+10000<<32)) >> 32
 }
 
-func (t *jsonText) slowFloat(begin, end int, v *windows.Value) {
-	f, _ := strconv.ParseFloat(unsafe.String(&t.data[begin], end-begin), 64)
+func (t *Reader) slowFloat(begin, end int, v *windows.Value) {
+	f, _ := strconv.ParseFloat(unsafe.String(&t.Data[begin], end-begin), 64)
 	if math.IsInf(f, 0) {
-		t.overflows++
+		t.Overflows++
 		*v = windows.Value{}
 		return
 	}

@@ -1,27 +1,28 @@
-package sql
+package jsontext
 
 import (
 	"strconv"
 	"unicode/utf8"
 	"unsafe"
 
+	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/windows"
 )
 
-// appendJSON writes a value as JSON: bigints as numbers, floats in the
+// AppendValue writes a value as JSON: bigints as numbers, floats in the
 // shortest form that reads back the same, datetimes as strings (semantics
 // 6.8).
-func appendJSON(dst []byte, v *windows.Value) []byte {
+func AppendValue(dst []byte, v *windows.Value) []byte {
 	switch v.Kind() {
 	case windows.Bigint:
 		return appendInt(dst, v.Bigint())
 	case windows.Float:
-		return appendFloat(dst, v.Float())
+		return AppendFloat(dst, v.Float())
 	case windows.String:
-		return appendQuoted(dst, v.Str())
+		return AppendQuoted(dst, v.Str())
 	case windows.Datetime:
 		dst = append(dst, '"')
-		dst = appendDatetime(dst, v.Datetime())
+		dst = civil.AppendDatetime(dst, v.Datetime())
 		return append(dst, '"')
 	case windows.Bit:
 		return strconv.AppendBool(dst, v.Bit())
@@ -32,9 +33,9 @@ func appendJSON(dst []byte, v *windows.Value) []byte {
 				if i > 0 {
 					dst = append(dst, ',')
 				}
-				dst = appendQuoted(dst, o.Fields[i].Name)
+				dst = AppendQuoted(dst, o.Fields[i].Name)
 				dst = append(dst, ':')
-				dst = appendJSON(dst, &o.Fields[i].Value)
+				dst = AppendValue(dst, &o.Fields[i].Value)
 			}
 		}
 		return append(dst, '}')
@@ -45,7 +46,7 @@ func appendJSON(dst []byte, v *windows.Value) []byte {
 			if i > 0 {
 				dst = append(dst, ',')
 			}
-			dst = appendJSON(dst, &a[i])
+			dst = AppendValue(dst, &a[i])
 		}
 		return append(dst, ']')
 	}
@@ -54,11 +55,11 @@ func appendJSON(dst []byte, v *windows.Value) []byte {
 
 const hexDigits = "0123456789abcdef"
 
-// appendQuoted writes a JSON string. Bytes that are no UTF-8 become U+FFFD.
-func appendQuoted(dst []byte, s string) []byte {
+// AppendQuoted writes a JSON string. Bytes that are no UTF-8 become U+FFFD.
+func AppendQuoted(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	from := 0
-	for i := plainPrefix(unsafe.Slice(unsafe.StringData(s), len(s))); i < len(s); {
+	for i := PlainPrefix(unsafe.Slice(unsafe.StringData(s), len(s))); i < len(s); {
 		c := s[i]
 		if c >= utf8.RuneSelf {
 			r, n := utf8.DecodeRuneInString(s[i:])
@@ -92,4 +93,26 @@ func appendQuoted(dst []byte, s string) []byte {
 	}
 	dst = append(dst, s[from:]...)
 	return append(dst, '"')
+}
+
+// AppendString appends text as a JSON string. Bytes that are not UTF-8 become U+FFFD.
+func AppendString(dst, text []byte) []byte {
+	return AppendQuoted(dst, unsafe.String(unsafe.SliceData(text), len(text)))
+}
+
+// AppendText writes a value as nvarchar: a string as it is, bits as 1 and 0,
+// everything else as in a result row.
+func AppendText(dst []byte, v *windows.Value) []byte {
+	switch v.Kind() {
+	case windows.String:
+		return append(dst, v.Str()...)
+	case windows.Datetime:
+		return civil.AppendDatetime(dst, v.Datetime())
+	case windows.Bit:
+		if v.Bit() {
+			return append(dst, '1')
+		}
+		return append(dst, '0')
+	}
+	return AppendValue(dst, v)
 }

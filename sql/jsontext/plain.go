@@ -1,4 +1,4 @@
-package sql
+package jsontext
 
 import (
 	"encoding/binary"
@@ -26,17 +26,17 @@ func wordAt(data []byte, i int) (w uint64) {
 	return w >> uint(8*i)
 }
 
-// notPlain marks the first byte of w that is not plain, by the highest bit of that byte. Later bytes
+// NotPlain marks the first byte of w that is not plain, by the highest bit of that byte. Later bytes
 // may be marked wrongly. A plain byte needs no attention inside a string: it is ASCII, and neither
 // a control character, a quote nor a backslash.
-func notPlain(w uint64) uint64 {
+func NotPlain(w uint64) uint64 {
 	return (((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones) | (w - ' '*ones) | w) & highs
 }
 
 // plainPrefixPortable returns how many plain bytes b begins with.
 func plainPrefixPortable(b []byte) int {
 	for i := 0; ; i += 8 {
-		if m := notPlain(wordAt(b, i)); m != 0 {
+		if m := NotPlain(wordAt(b, i)); m != 0 {
 			return i + bits.TrailingZeros64(m)>>3
 		}
 	}

@@ -1,4 +1,4 @@
-package sql
+package jsontext
 
 import (
 	"encoding/binary"
@@ -40,13 +40,13 @@ func appendInt(dst []byte, n int64) []byte {
 	return dst[:len(dst)-zeros]
 }
 
-// appendFloat writes the shortest form that reads back the same. JSON has no NaN and no infinity:
+// AppendFloat writes the shortest form that reads back the same. JSON has no NaN and no infinity:
 // they are null. -0.0 is 0 (semantics 6.5).
 //
-// Readings of sensors have a few decimals, so appendFloat first tries whether the float is a whole
+// Readings of sensors have a few decimals, so AppendFloat first tries whether the float is a whole
 // number of millionths. Up to 15 digits, no two decimals share a float, so that decimal is
 // the shortest form. The division of two exact integers rounds as reading the decimal does.
-func appendFloat(dst []byte, f float64) []byte {
+func AppendFloat(dst []byte, f float64) []byte {
 	abs := math.Abs(f)
 	if !(abs < digitsLimit) {
 		return appendAnyFloat(dst, f)
@@ -68,7 +68,7 @@ func appendFloat(dst []byte, f float64) []byte {
 	return dst[:point+(bits.Len64(fraction)+7)>>3] // without trailing zeros
 }
 
-// appendAnyFloat is appendFloat without the shortcut.
+// appendAnyFloat is AppendFloat without the shortcut.
 func appendAnyFloat(dst []byte, f float64) []byte {
 	switch abs := math.Abs(f); {
 	case abs < 1e15 && float64(int64(f)) == f:
