@@ -45,6 +45,7 @@ func (r *results) tables() map[string]string {
 	const steady, pubsub = "Everyday/server=%s/.*/rate=", "PubSub/workload=%s/server=%%s/.*"
 	var (
 		rate    = mosquitto("Thousands of messages per second", "MQTTPublish/server=%s/conns=200/window=20", "msgs/s", 1e-3)
+		quiet   = mosquitto("200 messages per second: CPU, in percent of one core", steady+"200", "cpu-%", 1)
 		day     = mosquitto("2,000 messages per second: CPU, in percent of one core", steady+"2000", "cpu-%", 1)
 		fanIn   = mosquitto("200 publishers, one subscriber: thousands of messages per second", fmt.Sprintf(pubsub, "fan-in"), "msgs/s", 1e-3)
 		nexmark = r.nexmark()
@@ -54,7 +55,7 @@ func (r *results) tables() map[string]string {
 		"build": table(row("Machine", "Build"), row(r.machine, "The release build of "+r.build)),
 		"mqtt":  comparisonTable("Mosquitto", rate, mosquitto("Median latency of a single message, in µs", "MQTTPublish/server=%s/conns=1/window=1", "p50-µs", 1)),
 		"everyday": comparisonTable("Mosquitto",
-			mosquitto("200 messages per second: CPU, in percent of one core", steady+"200", "cpu-%", 1), day,
+			quiet, day,
 			mosquitto("2,000 messages per second: PUBACK latency, 99th percentile, in ms", steady+"2000", "puback-p99-ms", 1)),
 		"pubsub": comparisonTable("Mosquitto", fanIn,
 			mosquitto("One publisher, 1,000 subscribers: thousands of deliveries per second", fmt.Sprintf(pubsub, "fan-out"), "msgs/s", 1e-3),
@@ -66,6 +67,7 @@ func (r *results) tables() map[string]string {
 		"headlines": table(row("Workload", "Compared with", "Result"),
 			row("MQTT messages per second, each synced to disk", "Mosquitto, which stores nothing", spanOf(rate)+" times as many"),
 			row("Messages per second from 200 publishers to a subscriber, each synced to disk", "Mosquitto, which stores nothing", spanOf(fanIn)+" times as many"),
+			row("CPU for an even 200 messages per second, with one window", "Mosquitto, which stores nothing", spanOf(quiet)+" times as much"),
 			row("CPU for an even 2,000 messages per second, with one window", "Mosquitto, which stores nothing", spanOf(day)+" times as much"),
 			row("CPU for four NEXMark queries with windows or joins, exactly once", "Flink SQL, including the JVM's warm-up", spanOf(nexmark...)+" times as much"),
 			row("CPU for three SQL queries of a dashboard over 10 million past readings", "DuckDB, over a Parquet file with typed columns", spanOf(queries...)+" times as much")),
