@@ -45,7 +45,8 @@ for (const [name, minutes] of Object.entries(parts)) {
   let timer;
   try {
     const late = new Promise((_, reject) => { timer = setTimeout(() => reject(new Error(`not done within ${minutes} minutes`)), minutes * 60_000); });
-    figures.push(...await Promise.race([late, import(`./bench/${name}.js`).then((part) => part.run(setting))]));
+    const measured = await Promise.race([late, import(`./bench/${name}.js`).then((part) => part.run(setting))]);
+    for (const figure of measured) figures.push({ ...figure, part: name });
   } catch (e) {
     failed++;
     console.error(`${name} failed: ${e instanceof Error ? e.stack : e}`);

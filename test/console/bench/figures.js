@@ -1,6 +1,6 @@
 // What was measured, beside what was promised.
 
-/** @typedef {{ show: number, what: string, value: string, goal: string, met: boolean | null }} Figure met: null without a goal */
+/** @typedef {{ what: string, value: string, goal: string, met: boolean | null }} Figure met: null without a goal */
 
 /** @param {number[]} values @param {number} share */
 export function quantile(values, share) {
@@ -16,15 +16,15 @@ export function median(values) {
 const round = (/** @type {number} */ v) => (Math.abs(v) < 10 ? v.toFixed(1) : String(Math.round(v)));
 export const ms = (/** @type {number} */ v) => `${round(v)} ms`;
 
-/** Times of several runs, of which the p99 has a goal. @param {number} show @param {string} what @param {number[]} times in ms @param {number} most @returns {Figure} */
-export function times(show, what, times, most) {
+/** Times of several runs, of which the p99 has a goal. @param {string} what @param {number[]} times in ms @param {number} most @returns {Figure} */
+export function times(what, times, most) {
   const p99 = quantile(times, 0.99);
-  return { show, what, value: `${ms(median(times))}, p99 ${ms(p99)} of ${times.length}`, goal: `< ${most} ms`, met: p99 < most };
+  return { what, value: `${ms(median(times))}, p99 ${ms(p99)} of ${times.length}`, goal: `< ${most} ms`, met: p99 < most };
 }
 
-/** @param {Figure[]} figures */
+/** @param {(Figure & { part: string })[]} figures */
 export function table(figures) {
-  const lines = [['show', 'what', 'figure', 'goal', ''], ...figures.map((f) => [String(f.show), f.what, f.value, f.goal, f.met === null ? '' : f.met ? 'met' : 'MISSED'])];
+  const lines = [['part', 'what', 'figure', 'goal', ''], ...figures.map((f) => [f.part, f.what, f.value, f.goal, f.met === null ? '' : f.met ? 'met' : 'MISSED'])];
   const wide = lines[0].map((_, i) => lines.reduce((n, l) => Math.max(n, l[i].length), 0));
   return lines.map((l) => l.map((c, i) => c.padEnd(wide[i])).join('  ').trimEnd()).join('\n');
 }

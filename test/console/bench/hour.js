@@ -1,4 +1,4 @@
-// Show 4: an hour of data goes through open pages, and they hold no more than at its beginning.
+// An hour of data goes through open pages, and they hold no more than at its beginning.
 import { context, holds, visit } from './browser.js';
 import { deviceId } from './fleet.js';
 import { PACE, motion, query } from './motion.js';
@@ -47,7 +47,7 @@ export async function run({ share, say }) {
   const more = (/** @type {'heap' | 'nodes' | 'listeners' | 'connections'} */ what) => first.map((f, i) => last[i][what] - f[what]);
   const signed = (/** @type {number} */ v, digits = 0) => `${v < 0 ? '−' : '+'}${Math.abs(v).toFixed(digits)}`;
   return [
-    { show: 4, what: `heap after ${share === 1 ? 'an hour' : `${Math.round(share * 60)} minutes`} of data (${name.join(', ')})`, value: more('heap').map((v) => signed(v, 1)).join(', ') + ' MB', goal: '≤ 5 MB', met: more('heap').every((v) => v <= 5) },
-    ...(/** @type {const} */ (['nodes', 'listeners', 'connections'])).map((what) => ({ show: 4, what, value: more(what).map((v) => signed(v)).join(', '), goal: 'as many', met: more(what).every((v, i) => v <= first[i][what] * 0.02) })),
+    { what: `heap after ${share === 1 ? 'an hour' : `${Math.round(share * 60)} minutes`} of data (${name.join(', ')})`, value: more('heap').map((v) => signed(v, 1)).join(', ') + ' MB', goal: '≤ 5 MB', met: more('heap').every((v) => v <= 5) },
+    ...(/** @type {const} */ (['nodes', 'listeners', 'connections'])).map((what) => ({ what, value: more(what).map((v) => signed(v)).join(', '), goal: 'as many', met: more(what).every((v, i) => v <= first[i][what] * 0.02) })),
   ];
 }

@@ -1,4 +1,4 @@
-// Show 5: the list of very many devices.
+// The list of very many devices.
 import { go, visit } from './browser.js';
 import { deviceId } from './fleet.js';
 import { quantile, times } from './figures.js';
@@ -19,7 +19,7 @@ export async function run({ runs, devices, fleet, say }) {
       return await /** @type {any} */ (window).bench.painted(() => { const rows = document.querySelectorAll('main.devices .rows .body a'); return rows.length > 10 && rows[0].closest('[role=row]')?.textContent !== '…'; }) - began;
     }));
   }
-  figures.push(times(5, `list of ${devices} devices`, list, 300));
+  figures.push(times(`list of ${devices} devices`, list, 300));
 
   const field = page.locator('main.devices .query textarea');
   for (let i = 0; i < runs; i++) {
@@ -34,7 +34,7 @@ export async function run({ runs, devices, fleet, say }) {
     await page.keyboard.insertText(id);
     found.push(await page.evaluate(async () => await /** @type {any} */ (window).found - /** @type {any} */ (window).typed));
   }
-  figures.push(times(5, 'an id found, from its last letter', found, 200));
+  figures.push(times('an id found, from its last letter', found, 200));
 
   await field.click();
   await page.keyboard.press('ControlOrMeta+A');
@@ -58,7 +58,7 @@ export async function run({ runs, devices, fleet, say }) {
     return { frames: frames.filter((f) => f === f), filled };
   }, [runs]);
   const longest = scrolled.frames.reduce((a, b) => Math.max(a, b), 0), long = scrolled.frames.filter((f) => f > 50).length;
-  figures.push({ show: 5, what: 'longest frame while going to any place', value: `${Math.round(longest)} ms, ${long} of ${scrolled.frames.length} over 50`, goal: '≤ 50 ms', met: longest <= 50 });
+  figures.push({ what: 'longest frame while going to any place', value: `${Math.round(longest)} ms, ${long} of ${scrolled.frames.length} over 50`, goal: '≤ 50 ms', met: longest <= 50 });
   say(`rows of another place are filled after ${Math.round(quantile(scrolled.filled, 0.5))} ms, p99 ${Math.round(quantile(scrolled.filled, 0.99))} ms`);
 
   for (let i = 0; i < runs; i++) {
@@ -74,7 +74,7 @@ export async function run({ runs, devices, fleet, say }) {
   end.abort();
   const n = await load;
   say(`${n} changes of twins meanwhile`);
-  figures.push(times(5, 'a row in sight, from the call that changes its twin', changed, 250));
+  figures.push(times('a row in sight, from the call that changes its twin', changed, 250));
   await page.context().close();
   return figures;
 }

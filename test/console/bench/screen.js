@@ -1,4 +1,4 @@
-// Show 2: from the opening of the link to a screen with live numbers, in a browser without a past.
+// From the opening of the link to a screen with live numbers, in a browser without a past.
 import { context } from './browser.js';
 import { times } from './figures.js';
 import { start, until } from './node.js';
@@ -28,5 +28,5 @@ export async function run({ runs, fleet }) {
   const few = await open(demo, runs);
   await demo.stop();
   const many = await open(await fleet(), runs);
-  return [times(2, 'first useful screen, 50 devices', few, 1000), times(2, 'first useful screen, 100,000 devices', many, 1000)];
+  return [times('first useful screen, 50 devices', few, 1000), times('first useful screen, 100,000 devices', many, 1000)];
 }

@@ -1,4 +1,4 @@
-// Show 2: how much the console's first page loads.
+// How much the console's first page loads.
 import { readdirSync } from 'node:fs';
 import { get } from 'node:http';
 import { fileURLToPath } from 'node:url';
@@ -25,7 +25,7 @@ export async function run() {
   await node.stop();
   const kb = (/** @type {number} */ n) => `${(n / 1000).toFixed(1)} KB`;
   return [
-    { show: 2, what: 'size of what the first page loads', value: kb(plain), goal: '≤ 520 KB', met: plain <= 520_000 },
-    { show: 2, what: 'compressed', value: kb(compressed), goal: '≤ 160 KB', met: compressed <= 160_000 },
+    { what: 'size of what the first page loads', value: kb(plain), goal: '≤ 520 KB', met: plain <= 520_000 },
+    { what: 'compressed', value: kb(compressed), goal: '≤ 160 KB', met: compressed <= 160_000 },
   ];
 }

@@ -1,4 +1,4 @@
-// Show 6: eight tabs with live pages, and a tail beside them. Chromium without a window hides no
+// Eight tabs with live pages, and a tail beside them. Chromium without a window hides no
 // tab, so each is told that it is hidden, as a browser with one tells it.
 import { context, visit } from './browser.js';
 import { times } from './figures.js';
@@ -48,8 +48,8 @@ export async function run({ runs, say }) {
   await node.stop();
   const most = held.reduce((a, b) => Math.max(a, b), 0);
   return [
-    { ...times(6, 'a tab of eight, shown until it is served', took, 20_000), goal: 'served' },
-    { show: 6, what: 'connections of the seven hidden tabs', value: String(most), goal: '0', met: most === 0 },
-    { show: 6, what: 'gemello tail beside them', value: `${records} records${silent ? `, silent in ${silent} of ${held.length} turns` : ''}`, goal: 'served', met: silent === 0 },
+    { ...times('a tab of eight, shown until it is served', took, 20_000), goal: 'served' },
+    { what: 'connections of the seven hidden tabs', value: String(most), goal: '0', met: most === 0 },
+    { what: 'gemello tail beside them', value: `${records} records${silent ? `, silent in ${silent} of ${held.length} turns` : ''}`, goal: 'served', met: silent === 0 },
   ];
 }

@@ -1,4 +1,4 @@
-// Show 3: how long a record takes from the log to the page, and whether the page answers when
+// How long a record takes from the log to the page, and whether the page answers when
 // more come than anybody can read.
 import { visit } from './browser.js';
 import { median, times } from './figures.js';
@@ -39,7 +39,7 @@ async function delay(node, runs) {
   }), [runs * 1000]));
   await end();
   await page.context().close();
-  return times(3, 'tail at 500/s, log to painted row', delays, 250);
+  return times('tail at 500/s, log to painted row', delays, 250);
 }
 
 /** @param {import('./node.js').Node} node @param {number} runs */
@@ -68,7 +68,7 @@ async function flood(node, runs) {
   log.close();
   await page.context().close();
   return [
-    times(3, `key to painted answer at ${rate}/s`, keys, 100),
-    { show: 3, what: 'left out, in the page’s words', value: `${said} in a second`, goal: 'said', met: said > 0 },
+    times(`key to painted answer at ${rate}/s`, keys, 100),
+    { what: 'left out, in the page’s words', value: `${said} in a second`, goal: 'said', met: said > 0 },
   ];
 }

@@ -1,4 +1,4 @@
-// Show 7: what it costs a pipeline to be watched, and whether what is seen is true.
+// What it costs a pipeline to be watched, and whether what is seen is true.
 import { readFileSync } from 'node:fs';
 import { context, go, visit } from './browser.js';
 import { median } from './figures.js';
@@ -44,8 +44,8 @@ async function cost(turns, records, say) {
   const of = (/** @type {'rate' | 'cpu'} */ what) => [median(seen.open[what]), median(seen.closed[what])], [fast, faster] = of('rate'), [costs, cheaper] = of('cpu');
   // The browser has the node's own cores here; on another machine, only what the node spends counts.
   return [
-    { show: 7, what: 'the node’s CPU for a million records, watched', value: `${costs.toFixed(2)} s against ${cheaper.toFixed(2)} s: ${((costs / cheaper - 1) * 100).toFixed(1)} % more, ${turns} turns`, goal: '≤ 2 % more', met: costs <= cheaper * 1.02 },
-    { show: 7, what: 'throughput beside a browser on the same cores', value: `${fast.toFixed(2)} million/s against ${faster.toFixed(2)}: ${((1 - fast / faster) * 100).toFixed(1)} % less`, goal: '≤ 2 % less', met: fast >= faster * 0.98 },
+    { what: 'the node’s CPU for a million records, watched', value: `${costs.toFixed(2)} s against ${cheaper.toFixed(2)} s: ${((costs / cheaper - 1) * 100).toFixed(1)} % more, ${turns} turns`, goal: '≤ 2 % more', met: costs <= cheaper * 1.02 },
+    { what: 'throughput beside a browser on the same cores', value: `${fast.toFixed(2)} million/s against ${faster.toFixed(2)}: ${((1 - fast / faster) * 100).toFixed(1)} % less`, goal: '≤ 2 % less', met: fast >= faster * 0.98 },
   ];
 }
 
@@ -118,7 +118,7 @@ async function truth(windows, say) {
   await c.close();
   await node.stop();
   return [
-    { show: 7, what: 'clocks on the page against explain, a kill among them', value: `${ahead} of ${behind.length} ahead, reached within ${Math.round(Math.max(...behind))} ms`, goal: 'equal', met: ahead === 0 },
-    { show: 7, what: 'windows whose rows differ from the topic', value: `${wrong.length}; ${ends.length} of ${written.size} were seen`, goal: '0', met: wrong.length === 0 && ends.length >= written.size - 1 },
+    { what: 'clocks on the page against explain, a kill among them', value: `${ahead} of ${behind.length} ahead, reached within ${Math.round(Math.max(...behind))} ms`, goal: 'equal', met: ahead === 0 },
+    { what: 'windows whose rows differ from the topic', value: `${wrong.length}; ${ends.length} of ${written.size} were seen`, goal: '0', met: wrong.length === 0 && ends.length >= written.size - 1 },
   ];
 }
