@@ -6,5 +6,6 @@
 // meaningful within one run on one machine. docs/performance.md has the current figures, and
 // bench/results has the raw output behind them. The command in bench/report writes both.
 //
-// Only cmd/gemello imports this package.
+// Further workloads have their own packages below this one, and bench/verify has the fault tests of
+// `gemello verify`. Outside this folder, only commands and tests import these packages.
 package bench

@@ -15,6 +15,10 @@
 //   - An [Aggregator] computes the same aggregates for windows that have no common slices, such
 //     as the sliding and session windows of package windows/keyed.
 //
+// Among the packages below this one, package stage is the contract of all stream
+// operators, packages hopping and keyed implement that contract for windows, and package rowstore
+// keeps the rows of operators. The other operators, such as joins, are below package sql.
+//
 // Rows depend only on the sequence of calls. They do not depend on the available memory, on
 // saving and loading, on map iteration order, or on other activity in the process. A window's
 // end time determines the order in which its partial aggregates are merged, so floating-point
