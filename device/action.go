@@ -14,6 +14,9 @@ const MaxActionAge = 24 * time.Hour
 // The value 0 means that the query replayed input from before the query was applied.
 const HeaderInputTime = "gemello-input-time"
 
+// HeaderIncomplete has the value "true" on a result row that may lack some of its input.
+const HeaderIncomplete = "gemello-incomplete"
+
 // HeaderCause is a header of a result row that leads to an action. It is present if queries without
 // windows computed the row from a twin change event, and holds the request ID of that change.
 const HeaderCause = "gemello-cause"

@@ -3,11 +3,9 @@ package sinks
 import (
 	"time"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
-
-// IncompleteHeader marks a row that a pipeline has computed without some of its input.
-const IncompleteHeader = "gemello-incomplete"
 
 // incompleteLogInterval limits the log lines, because one loss can affect rows for as long as a window lasts.
 const incompleteLogInterval = 10 * time.Minute
@@ -16,7 +14,7 @@ const incompleteLogInterval = 10 * time.Minute
 // message can have any header, and so does not count.
 func countIncomplete(records []*Record) (n int64) {
 	for _, r := range records {
-		if eventlog.HeaderValue(r, IncompleteHeader) != nil && eventlog.HeaderValue(r, routedHeader) == nil {
+		if eventlog.HeaderValue(r, device.HeaderIncomplete) != nil && eventlog.HeaderValue(r, routedHeader) == nil {
 			n++
 		}
 	}

@@ -42,7 +42,7 @@ type Status struct {
 	// have offsets too, so fewer records may be lost.
 	Lost   int64
 	LostAt time.Time // when the last loss was noticed
-	// Incomplete counts the records with [IncompleteHeader] that the sink has passed.
+	// Incomplete counts the records with device.HeaderIncomplete that the sink has passed.
 	Incomplete   int64
 	IncompleteAt time.Time // when the sink passed the last such record
 

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
@@ -96,7 +97,7 @@ func (f *stateFacts) lossText() string {
 			f.at.Time().UTC().Format(time.RFC3339), firstPlaces(f.lost))
 	}
 	return fmt.Sprintf("%s; rows up to %s may be missing or incomplete, and incomplete rows have the header %s",
-		cause, f.until.Time().UTC().Format(time.RFC3339), pipelines.HeaderIncomplete)
+		cause, f.until.Time().UTC().Format(time.RFC3339), device.HeaderIncomplete)
 }
 
 func (f *stateFacts) riskText(upgraded bool) string {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	core "github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/registry"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -168,7 +168,7 @@ func (p *publisher) commit(ctx context.Context, term *eventlog.Term, info eventl
 func (p *publisher) properties(row *eventlog.Record) []ingest.Property {
 	all := []ingest.Property{{Key: "$.on", Value: p.output}, {Key: "$.ct", Value: "application/json"}, {Key: "$.ce", Value: "utf-8"}}
 	for _, h := range row.Headers {
-		if h.Key == "kind" || h.Key == "rev" || h.Key == core.HeaderIncomplete {
+		if h.Key == "kind" || h.Key == "rev" || h.Key == device.HeaderIncomplete {
 			all = append(all, ingest.Property{Key: h.Key, Value: string(h.Value)})
 		}
 	}

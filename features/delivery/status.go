@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -129,7 +130,7 @@ func incompleteWarning(topic string, s *sinks.Status, now time.Time) string {
 		return ""
 	}
 	return fmt.Sprintf("the destination may have wrong values, because a pipeline computed rows without some of its input (%d so far, most recently at %s); "+
-		"gemello tail %s --from start shows those rows with the header %s", s.Incomplete, s.IncompleteAt.UTC().Format(time.RFC3339), topic, sinks.IncompleteHeader)
+		"gemello tail %s --from start shows those rows with the header %s", s.Incomplete, s.IncompleteAt.UTC().Format(time.RFC3339), topic, device.HeaderIncomplete)
 }
 
 func lossWarning(s *sinkapi.Status) string {

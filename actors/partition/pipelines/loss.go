@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -16,7 +17,7 @@ import (
 //  1. The pipeline replays the input that is left, with its output suppressed like that of any replay.
 //  2. At the committed position, it takes the clocks of the checkpoint. That silently closes the windows
 //     whose rows were written before.
-//  3. It marks its rows with HeaderIncomplete, up to the last row that a lost record can affect. It
+//  3. It marks its rows with device.HeaderIncomplete, up to the last row that a lost record can affect. It
 //     sends that time through the shuffle topic, and readers of marked rows mark their own rows.
 //  4. No replay from before Offset gives the new state, so the host writes a snapshot.
 //
@@ -33,9 +34,6 @@ type Loss struct {
 	// row is affected.
 	At, Until windows.Tick
 }
-
-// HeaderIncomplete has the value "true" on a result row that may lack some of its input.
-const HeaderIncomplete = "gemello-incomplete"
 
 // gap is the input from an offset up to the start of the log.
 type gap struct {
@@ -237,7 +235,7 @@ func (p *pipeline) tellIncomplete() {
 
 // isIncomplete reports whether a record is a marked row. A device's message can have any header.
 func isIncomplete(r *partition.Record) bool {
-	return r.Header(HeaderIncomplete) != nil && r.Header(partition.EventSource) == nil
+	return r.Header(device.HeaderIncomplete) != nil && r.Header(partition.EventSource) == nil
 }
 
 // passOnIncomplete follows the step of a marked row.
@@ -256,6 +254,6 @@ func (c *Core) passOnIncomplete(r *partition.Record) {
 // markRow gives the newest output HeaderIncomplete if the row with the time t needs that header.
 func (p *pipeline) markRow(t windows.Tick) {
 	if (p.loss.At != 0 && t <= p.loss.Until) || (p.core.incomplete && len(p.scheduled) == 0) || p.partialAfterRestore(t) {
-		p.core.effects.WithHeaders(partition.Header{Key: HeaderIncomplete, Value: []byte("true")})
+		p.core.effects.WithHeaders(partition.Header{Key: device.HeaderIncomplete, Value: []byte("true")})
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -89,7 +90,7 @@ func (r *rig) wantCounts(topic, want string) {
 	for _, row := range r.rows {
 		if fields := strings.Fields(row); fields[0] == topic {
 			value := strings.TrimSuffix(strings.TrimPrefix(fields[len(fields)-1], `{"n":`), "}")
-			got = append(got, value+strings.Repeat("?", strings.Count(row, HeaderIncomplete+"=true")))
+			got = append(got, value+strings.Repeat("?", strings.Count(row, device.HeaderIncomplete+"=true")))
 		}
 	}
 	if !slices.Equal(got, strings.Fields(want)) {
@@ -169,7 +170,7 @@ func TestReadersOfIncompleteRowsMarkTheirOwnRows(t *testing.T) {
 	r := lossRig(t, senderOptions(0, 1), shortCounts, "SELECT v AS n INTO copy FROM s WHERE v BETWEEN 5 AND 7")
 	r.readUpTo(6)
 	marked := siteReading(6)
-	marked.Headers = []partition.Header{{Key: HeaderIncomplete, Value: []byte("true")}}
+	marked.Headers = []partition.Header{{Key: device.HeaderIncomplete, Value: []byte("true")}}
 	r.apply(marked)
 	r.readUpTo(16)
 	r.wantCounts("short", "5 5? 5")
