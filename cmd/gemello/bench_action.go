@@ -12,7 +12,7 @@ import (
 func (a *app) newBenchActionCmd() *cobra.Command {
 	o := action.Options{}
 	cmd := &cobra.Command{Use: "action", Short: "Measure the time from a device's message through a query and a twin action back to the device"}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return action.Run(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()

@@ -14,7 +14,7 @@ func (a *app) newBenchActorsCmd() *cobra.Command {
 	o := counter.Options{}
 	var memory config.Size
 	cmd := &cobra.Command{Use: "actors", Short: "Measure JavaScript actors that keep a counter and a timer for each key"}
-	onNodes(cmd, &o.NodesOptions, func(ctx context.Context) error {
+	onNodes(a, cmd, &o.NodesOptions, func(ctx context.Context) error {
 		o.Memory = int64(memory)
 		if err := o.Validate(); err != nil {
 			return config.Usagef("%v", err)

@@ -9,7 +9,6 @@ func TestBenchActorsGetsTheCountOfEveryKey(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
 	code, stdout, stderr := shell{}.run(t, "bench", "actors", "--dir", t.TempDir(), "--keys", "30", "--records", "100", "--limit", "3m", "--serve-arg=--log.partitions=2")
 	if code != exitDone || !strings.Contains(stdout, "BenchmarkActors/keys=30/renew=true/nodes=1 \t100\t") {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)

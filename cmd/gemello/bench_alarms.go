@@ -21,7 +21,7 @@ func (a *app) newBenchAlarmsCmd() *cobra.Command {
 			"It fails unless each expected alarm is raised and cleared exactly once. With the default flags, the benchmark takes about 9 minutes.\n\n" +
 			"With --baseline, the benchmark instead compares the rules on another binary, without --remember, with the rules on this binary.",
 	}
-	onUnprofiledNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onUnprofiledNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if err := o.Validate(); err != nil {
 			return config.Usagef("bench alarms: %v", err)
 		}

@@ -19,7 +19,7 @@ func (a *app) newBenchAMQPCmd() *cobra.Command {
 			"With --idle, the benchmark measures the memory used by idle connections instead, and starts a new node for " +
 			"each protocol.",
 	}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if o.Connections < 1 || o.Window < 1 || o.Window > bench.MaxLoadWindow || o.Batch < 2 || o.Rounds < 1 || o.Idle < 0 {
 			return config.Usagef("bench amqp: invalid flags; --devices and --rounds must be at least 1, --window must be 1 to %d, --batch must "+
 				"be at least 2, and --idle cannot be negative", bench.MaxLoadWindow)

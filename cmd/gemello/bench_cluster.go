@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"os"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -24,13 +23,13 @@ func nodesFlags(cmd *cobra.Command, o *bench.NodesOptions) {
 }
 
 // onNodes makes cmd run a workload that starts several nodes.
-func onNodes(cmd *cobra.Command, o *bench.NodesOptions, run func(context.Context) error) *cobra.Command {
+func onNodes(a *app, cmd *cobra.Command, o *bench.NodesOptions, run func(context.Context) error) *cobra.Command {
 	nodesFlags(cmd, o)
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
-		if o.Binary, err = os.Executable(); err != nil {
+		if o.Binary, err = a.executable(); err != nil {
 			return err
 		}
 		return run(ctx)
@@ -42,7 +41,7 @@ func (a *app) newBenchTakeoverCmd() *cobra.Command {
 	o := bench.TakeoverOptions{}
 	state := config.Size(1 << 30)
 	cmd := &cobra.Command{Use: "takeover", Short: "Measure failover time when one of three nodes is killed"}
-	onNodes(cmd, &o.NodesOptions, func(ctx context.Context) error {
+	onNodes(a, cmd, &o.NodesOptions, func(ctx context.Context) error {
 		o.State = int64(state)
 		return bench.Takeover(ctx, o, a.stdout)
 	})
@@ -57,7 +56,7 @@ func (a *app) newBenchTakeoverCmd() *cobra.Command {
 func (a *app) newBenchClusterCmd() *cobra.Command {
 	o := bench.ClusterOptions{}
 	cmd := &cobra.Command{Use: "cluster", Short: "Compare twin and method latency on local and remote partitions"}
-	onNodes(cmd, &o.NodesOptions, func(ctx context.Context) error { return bench.Cluster(ctx, o, a.stdout) })
+	onNodes(a, cmd, &o.NodesOptions, func(ctx context.Context) error { return bench.Cluster(ctx, o, a.stdout) })
 	f := cmd.Flags()
 	f.IntVar(&o.Standbys, "standbys", 1, "number of standby copies of each partition's state")
 	f.IntVar(&o.Devices, "devices", 600, "total number of devices. Only the devices that are connected to one chosen node send twin patches, as fast as they can")
@@ -80,7 +79,7 @@ func hoppingNodesFlags(f *pflag.FlagSet, o *bench.HoppingNodesOptions) {
 }
 
 func (a *app) hoppingOnNodes(ctx context.Context, o bench.HoppingNodesOptions, avro bool) (err error) {
-	if o.Binary, err = os.Executable(); err != nil {
+	if o.Binary, err = a.executable(); err != nil {
 		return err
 	}
 	if avro {

@@ -21,7 +21,7 @@ func (a *app) newBenchDashboardsCmd() *cobra.Command {
 		Long: "Connect the demo's devices to a temporary node, and measure the node's CPU time while no copy, one copy and many copies " +
 			"of the demo's dashboard are open. Each copy makes the requests that the console makes, and follows its status stream. CPU time is measured on Linux only.",
 	}
-	onUnprofiledNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onUnprofiledNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return bench.Dashboards(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()

@@ -19,7 +19,7 @@ func (a *app) newBenchEventsCmd() *cobra.Command {
 			"The benchmark first reads a backlog of messages with one AMQP connection per partition, and compares the throughput with that of a Kafka client " +
 			"on the same topic. The benchmark then measures live traffic with no reader, one reader and many readers.",
 	}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if o.Connections < 1 || o.Rounds < 1 || o.Readers < 2 || o.Rate < 1 {
 			return config.Usagef("bench events: invalid flags; --devices, --rounds and --rate must be at least 1, and --readers must be at least 2")
 		}

@@ -19,7 +19,7 @@ func (a *app) newBenchEverydayCmd() *cobra.Command {
 			"For each rate, the benchmark reports CPU time, bytes written, PUBACK latency, memory, wake-ups and the delay of rare alarms. " +
 			"It fails unless the window counts every acknowledged message. With the default flags, the benchmark takes about 90 minutes. It runs on Linux only.",
 	}
-	onUnprofiledNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onUnprofiledNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if err := o.Validate(); err != nil {
 			return config.Usagef("bench everyday: %v", err)
 		}

@@ -15,7 +15,6 @@ func TestBenchEverydayMeasuresANodeAndMosquitto(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("bench everyday runs on Linux only")
 	}
-	t.Setenv(programEnv, "1")
 	dir := t.TempDir()
 	code, stdout, stderr := shell{}.run(t, "bench", "everyday", "--host", "127.63.0.1", "--dir", dir, "--profile", filepath.Join(dir, "cpu"),
 		"--tls", "--rates", "100", "--devices", "4", "--warm", "0", "--duration", "300ms", "--alarms", "1", "--serve-arg=--log.partitions=2")

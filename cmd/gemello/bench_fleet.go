@@ -13,7 +13,7 @@ func (a *app) newBenchFleetCmd() *cobra.Command {
 	o := bench.FleetOptions{}
 	var memory config.Size
 	cmd := &cobra.Command{Use: "fleet", Short: "Measure a node's memory under load; check that crashes lose no data"}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		o.Memory = int64(memory)
 		return bench.Fleet(ctx, o, a.stdout)
 	})

@@ -12,7 +12,7 @@ import (
 func (a *app) newBenchFloodCmd() *cobra.Command {
 	o := bench.FloodOptions{}
 	cmd := &cobra.Command{Use: "flood", Short: "Measure how one misbehaving device affects the others"}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return bench.Flood(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()

@@ -17,7 +17,7 @@ func (a *app) newBenchGroupsCmd() *cobra.Command {
 		Long: "Start a temporary node with devices at several sites, and with a history of their readings. A user who is limited to one site and an admin " +
 			"then take turns to list that site's devices and to query their history. The benchmark reports every round, and fails if an answer is wrong.",
 	}
-	onUnprofiledNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onUnprofiledNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if err := o.Validate(); err != nil {
 			return config.Usagef("bench groups: %v", err)
 		}

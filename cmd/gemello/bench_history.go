@@ -19,7 +19,7 @@ func (a *app) newBenchHistoryCmd() *cobra.Command {
 			"with a typed column for each field. The benchmark fails if an answer is wrong.\n\n" +
 			"100 million readings need about 4 GB of disk space. CPU time and memory are measured on Linux only.",
 	}
-	onUnprofiledNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onUnprofiledNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if err := o.Validate(); err != nil {
 			return config.Usagef("bench history: %v", err)
 		}

@@ -9,7 +9,6 @@ func TestBenchHistoryChecksTheAnswersOfANode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
 	code, stdout, stderr := shell{}.run(t, "bench", "history", "--host", "127.63.0.2", "--dir", t.TempDir(), "--peer=false",
 		"--readings", "3000", "--devices", "30", "--days", "2", "--rounds", "1", "--serve-arg=--log.partitions=2")
 	if code != exitDone {

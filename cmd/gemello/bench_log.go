@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"io"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -15,7 +14,7 @@ func (a *app) newBenchLogCmd() *cobra.Command {
 	o := bench.LogOptions{}
 	cmd := a.benchCommand("log", "Measure the write and read throughput of the embedded log",
 		func(ctx context.Context, out io.Writer) (err error) {
-			if o.Binary, err = os.Executable(); err != nil {
+			if o.Binary, err = a.executable(); err != nil {
 				return err
 			}
 			return bench.Log(ctx, o, out)
@@ -43,7 +42,7 @@ func (a *app) newBenchLogSizeCmd() *cobra.Command {
 	sizes, extrapolate := []string{"2GiB", "10GiB"}, config.Size(100<<30)
 	cmd := a.benchCommand("logsize", "Measure the memory, restart time and write speed of a large log",
 		func(ctx context.Context, out io.Writer) (err error) {
-			if o.Binary, err = os.Executable(); err != nil {
+			if o.Binary, err = a.executable(); err != nil {
 				return err
 			}
 			for _, text := range sizes {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,7 +13,7 @@ func (a *app) newBenchMQTTCmd() *cobra.Command {
 	o := bench.MQTTOptions{}
 	var syncDelay time.Duration
 	cmd := &cobra.Command{Use: "mqtt", Short: "Measure MQTT QoS 1 throughput and compare it with Mosquitto"}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if syncDelay > 0 {
 			o.ServeArgs = append(o.ServeArgs, "--sync-delay", syncDelay.String())
 		}
@@ -44,7 +43,7 @@ func (a *app) newBenchIdleCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			ctx, stop := interruptible(cmd.Context())
 			defer stop()
-			if o.Binary, err = os.Executable(); err != nil {
+			if o.Binary, err = a.executable(); err != nil {
 				return err
 			}
 			return bench.Idle(ctx, o, a.stdout)

@@ -11,7 +11,7 @@ import (
 func (a *app) newBenchNEXMarkCmd() *cobra.Command {
 	o := nexmark.Options{}
 	cmd := &cobra.Command{Use: "nexmark", Short: "Measure the CPU time of NEXMark's queries, and compare it and their rows with Flink SQL"}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return nexmark.Run(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()

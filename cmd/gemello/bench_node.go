@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"os"
 
 	"github.com/spf13/cobra"
 )
@@ -14,10 +13,10 @@ type nodeOptions struct {
 }
 
 // onNode makes cmd run such a workload and adds the flags of the node.
-func onNode(cmd *cobra.Command, o nodeOptions, run func(context.Context) error) {
+func onNode(a *app, cmd *cobra.Command, o nodeOptions, run func(context.Context) error) {
 	var profile string
 	cmd.Flags().StringVar(&profile, "profile", "", "write a CPU profile of the node to this file")
-	onUnprofiledNode(cmd, o, func(ctx context.Context) error {
+	onUnprofiledNode(a, cmd, o, func(ctx context.Context) error {
 		if profile != "" {
 			*o.serveArgs = append(*o.serveArgs, "--cpuprofile", profile)
 		}
@@ -26,7 +25,7 @@ func onNode(cmd *cobra.Command, o nodeOptions, run func(context.Context) error) 
 }
 
 // onUnprofiledNode is onNode without the flag --profile, for a workload that takes its own profiles.
-func onUnprofiledNode(cmd *cobra.Command, o nodeOptions, run func(context.Context) error) {
+func onUnprofiledNode(a *app, cmd *cobra.Command, o nodeOptions, run func(context.Context) error) {
 	f := cmd.Flags()
 	f.StringVar(o.dir, "dir", "", "directory for the node's data (default: the system's temporary directory)")
 	f.StringVar(o.host, "host", "127.0.0.1", "loopback address for the node")
@@ -35,7 +34,7 @@ func onUnprofiledNode(cmd *cobra.Command, o nodeOptions, run func(context.Contex
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
-		if *o.binary, err = os.Executable(); err != nil {
+		if *o.binary, err = a.executable(); err != nil {
 			return err
 		}
 		return run(ctx)

@@ -16,7 +16,7 @@ func (a *app) newBenchOperatorsCmd() *cobra.Command {
 	memory := config.Size(512 << 20)
 	cmd := &cobra.Command{Use: "operators", Short: "Compare the CPU time of joins, windows and LAG with a tumbling window, or run a large join"}
 	f := cmd.Flags()
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		switch {
 		case f.Changed("state"):
 			return operators.LargeJoin(ctx, operators.LargeJoinOptions{NodeOptions: o.NodeOptions, State: int64(state), Memory: int64(memory), Confine: confine, Compare: compare}, a.stdout)

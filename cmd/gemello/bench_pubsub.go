@@ -20,7 +20,7 @@ func (a *app) newBenchPubSubCmd() *cobra.Command {
 			"many subscribers get from one publisher. The workload latency measures the time from publisher to subscriber at an even rate. " +
 			"The benchmark fails unless every subscriber gets every message once and in order. It runs on Linux only.",
 	}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if err := o.Validate(); err != nil {
 			return config.Usagef("bench pubsub: %v", err)
 		}

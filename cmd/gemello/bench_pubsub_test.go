@@ -13,7 +13,6 @@ func TestBenchPubSubMeasuresANodeAndMosquitto(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("bench pubsub runs on Linux only")
 	}
-	t.Setenv(programEnv, "1")
 	code, stdout, stderr := shell{}.run(t, "bench", "pubsub", "--host", "127.67.0.1", "--dir", t.TempDir(), "--rounds", "1", "--publishers", "3",
 		"--subscribers", "5", "--deliveries", "200", "--rate", "200", "--duration", "100ms", "--serve-arg=--log.partitions=2")
 	if strings.Contains(stderr, "mosquitto is not installed") {

@@ -11,7 +11,7 @@ import (
 func (a *app) newBenchQueryCmd() *cobra.Command {
 	o := bench.QueryOptions{}
 	cmd := &cobra.Command{Use: "query", Short: "Measure device queries: full scans, index lookups and ID lookups"}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return bench.Query(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()

@@ -29,7 +29,7 @@ func (a *app) newBenchScaleCmd() *cobra.Command {
 			"gemello bench scale --devices 0 --partitions 256 --pipeline --separate-log",
 	}
 	running := &adminFlags{app: a, cmd: cmd}
-	onNodes(cmd, &o.NodesOptions, func(ctx context.Context) (err error) {
+	onNodes(a, cmd, &o.NodesOptions, func(ctx context.Context) (err error) {
 		o.Binary, o.Memory = cmp.Or(binary, o.Binary), int64(memory)
 		if err := o.Validate(); err != nil {
 			return config.Usagef("bench scale: %v", err)

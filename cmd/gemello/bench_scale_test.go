@@ -11,7 +11,6 @@ func TestBenchScaleMeasuresAClusterAndKillsANode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
 	dir := t.TempDir()
 	args := strings.Fields("bench scale --host 127.63.0.2 --devices 60 --per-connection 10 --nodes 2 --partitions 4 --kill --scatter --interval 200ms --warm 0 --duration 1s --requests 200ms")
 	code, stdout, stderr := shell{}.run(t, append(args, "--dir", dir)...)
@@ -32,7 +31,6 @@ func TestBenchScaleProfilesAnIdleHub(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
 	dir := t.TempDir()
 	args := strings.Fields("bench scale --host 127.63.0.2 --devices 0 --partitions 2 --pipeline --warm 0 --duration 100ms")
 	code, stdout, stderr := shell{}.run(t, append(args, "--dir", dir, "--profile", filepath.Join(dir, "p"))...)

@@ -19,7 +19,7 @@ func (a *app) newBenchSinksCmd() *cobra.Command {
 			"The results include the node's peak memory for each size of backlog. The benchmark starts its own PostgreSQL server, " +
 			"so PostgreSQL must be installed.",
 	}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return bench.Sinks(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()

@@ -11,7 +11,7 @@ import (
 func (a *app) newBenchStormCmd() *cobra.Command {
 	o := bench.StormOptions{}
 	cmd := &cobra.Command{Use: "storm", Short: "Measure how a fleet that reconnects all at once comes back"}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return bench.Storm(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()

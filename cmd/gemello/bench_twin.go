@@ -13,7 +13,7 @@ func (a *app) newBenchTwinCmd() *cobra.Command {
 	cmd := &cobra.Command{Use: "twin", Short: "Measure twin updates over MQTT and twin reads over REST"}
 	bulk := 0
 	var logArgs []string
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		if bulk > 0 {
 			return bench.TwinBulk(ctx, bench.TwinBulkOptions{
 				Binary: o.Binary, Dir: o.Dir, Host: o.Host, Devices: o.Connections, Patches: bulk, Patch: o.Patch,
@@ -40,7 +40,7 @@ func (a *app) newBenchTwinCmd() *cobra.Command {
 func (a *app) newBenchMethodsCmd() *cobra.Command {
 	o := bench.MethodsOptions{}
 	cmd := &cobra.Command{Use: "methods", Short: "Measure the round trip of direct methods"}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return bench.Methods(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()
@@ -56,7 +56,7 @@ func (a *app) newBenchMethodsCmd() *cobra.Command {
 func (a *app) newBenchRegistryCmd() *cobra.Command {
 	o := bench.RegistryOptions{}
 	cmd := &cobra.Command{Use: "registry", Short: "Measure memory, restart time and reads with a million devices"}
-	onNode(cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
+	onNode(a, cmd, nodeOptions{&o.Binary, &o.Dir, &o.Host, &o.ServeArgs}, func(ctx context.Context) error {
 		return bench.Registry(ctx, o, a.stdout)
 	})
 	f := cmd.Flags()

@@ -26,13 +26,13 @@ import (
 // late the test is.
 type blobGate struct {
 	*httptest.Server
+	env    map[string]string // makes a node trust the gate
 	user   atomic.Pointer[blobUser]
 	closed atomic.Bool
 	reads  atomic.Int64
 	held   atomic.Bool // a request is waiting at the gate
 }
 
-// startBlobGate must be called before the test starts its nodes, which then trust the gate.
 func startBlobGate(t *testing.T) *blobGate {
 	t.Helper()
 	const host = "127.63.0.2" // no name of the hub's
@@ -53,10 +53,7 @@ func startBlobGate(t *testing.T) *blobGate {
 	if err := os.WriteFile(trusted, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("SSL_CERT_FILE", trusted)
-	t.Setenv("GEMELLO_FILES_HOSTS", host)
-
-	g := &blobGate{}
+	g := &blobGate{env: map[string]string{"SSL_CERT_FILE": trusted, "GEMELLO_FILES_HOSTS": host}}
 	g.Server = &httptest.Server{
 		Listener: listener, Config: &http.Server{Handler: g},
 		TLS: &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}},

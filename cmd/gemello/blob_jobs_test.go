@@ -247,7 +247,7 @@ func TestDevicesMoveThroughBlobsWhileTheNodeIsKilled(t *testing.T) {
 		t.Skip("slow: runs in make test-all")
 	}
 	gate := startBlobGate(t)
-	one := newBlobUser(startKilledHub(t))
+	one := newBlobUser(startKilledHubWith(t, gate.env))
 	var text bytes.Buffer
 	for i := range *blobDevices {
 		key := testKey(i)
@@ -271,7 +271,7 @@ func TestDevicesMoveThroughBlobsWhileTheNodeIsKilled(t *testing.T) {
 		t.Errorf("exported without its key: %s", d)
 	}
 
-	two := newBlobUser(startKilledHub(t))
+	two := newBlobUser(startKilledHubWith(t, gate.env))
 	if err := two.container().Write(t.Context(), "devices.txt", strings.NewReader(moved)); err != nil {
 		t.Fatal(err)
 	}

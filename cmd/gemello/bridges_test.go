@@ -125,7 +125,7 @@ func TestThreeNodesBridgeEachMessageOnceAndSurviveAKill(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := startProgram(t, filepath.Join(dir, name), "serve", "--node.name", name, "--kafka", seed, "--secrets.key_file", key,
+		p := shell{}.startProgram(t, filepath.Join(dir, name), "serve", "--node.name", name, "--kafka", seed, "--secrets.key_file", key,
 			"--log.partitions", "2", "--cluster.listen", address, "--bridges", bridges,
 			"--listeners.mqtts=", "--listeners.amqps=", "--listeners.https=", "--listeners.mqtt", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0")
 		awaitNode(t, p.data)

@@ -3,32 +3,19 @@ package main
 import (
 	"bytes"
 	"context"
+	"io"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 
 	"go.uber.org/goleak"
 
 	"github.com/gemello/gemello/internal/nodelist"
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
-// programEnv makes the test binary the program itself, for tests that need it as
-// a process.
-const programEnv = "RUN_AS_GEMELLO"
-
-func TestMain(m *testing.M) {
-	if os.Getenv(programEnv) != "" {
-		becomeChildBinary()
-		os.Exit(execute(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
-	}
-	// Nodes that tests start as processes must not appear among the user's running nodes.
-	os.Setenv(nodelist.DirVariable, "")
-	goleak.VerifyTestMain(allTests{m})
-}
-
-type allTests struct{ m *testing.M }
-
-func (a allTests) Run() int { return runWithChildBinary(a.m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // shell is one call of the program.
 type shell struct {
@@ -44,19 +31,38 @@ func (s shell) run(t *testing.T, args ...string) (code int, stdout, stderr strin
 
 func (s shell) runContext(ctx context.Context, args ...string) (code int, stdout, stderr string) {
 	var out, err bytes.Buffer
-	a := &app{
-		stdin: strings.NewReader(s.stdin), stdout: &out, stderr: &err,
-		lookupEnv: func(name string) (string, bool) { v, ok := s.env[name]; return v, ok },
-		environ: func() []string {
-			var kv []string
-			for k, v := range s.env {
-				kv = append(kv, k+"="+v)
-			}
-			return kv
-		},
-	}
-	code = a.run(ctx, args)
+	code = s.stream(ctx, &out, &err, args...)
 	return code, out.String(), err.String()
+}
+
+// stream runs a command whose output the test reads while the command is running.
+func (s shell) stream(ctx context.Context, stdout, stderr io.Writer, args ...string) (code int) {
+	return s.app(stdout, stderr).run(ctx, args)
+}
+
+func (s shell) app(stdout, stderr io.Writer) *app {
+	return &app{
+		stdin: strings.NewReader(s.stdin), stdout: stdout, stderr: stderr,
+		lookupEnv: func(name string) (string, bool) { v, ok := s.env[name]; return v, ok },
+		environ:   s.environ, executable: testbuild.SharedProgram,
+	}
+}
+
+// environ returns the shell's variables. Unless they name a list of running nodes, the list is off, because
+// the processes of tests must not appear among the user's nodes.
+func (s shell) environ() []string {
+	all := []string{nodelist.Off}
+	for name, value := range s.env {
+		all = append(all, name+"="+value)
+	}
+	return all
+}
+
+// command prepares a child process, which has the shell's variables in addition to those of the test.
+func (s shell) command(name string, args ...string) *exec.Cmd {
+	cmd := exec.Command(name, args...)
+	cmd.Env = append(os.Environ(), s.environ()...)
+	return cmd
 }
 
 // wantOneLine checks an exit code and that the complaint is one line with the

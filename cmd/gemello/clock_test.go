@@ -6,29 +6,22 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/gemello/gemello/bench/verify"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // TestAHubGoesOnWhileItsClockIsSet sets the clock of a node that runs: a connected device
 // is acknowledged at any time, and its telemetry and twin get through the cores.
 func TestAHubGoesOnWhileItsClockIsSet(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("the node is started by a shell script")
-	}
 	dir := t.TempDir()
 	set := filepath.Join(dir, "set")
 	hub := verify.HubPrefix + "clock"
-	exe := filepath.Join(dir, "node")
-	if err := os.WriteFile(exe, fmt.Appendf(nil, "#!/bin/sh\nexec '%s' \"$@\" --hub %s --clock-set-by '%s'\n", os.Args[0], hub, set), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	h := startKilledHubOf(t, exe, filepath.Join(dir, "data"))
+	h := startKilledHubOf(t, testbuild.Program(t), filepath.Join(dir, "data"), "--hub", hub, "--clock-set-by", set)
 	ref := device.Ref{Device: "d"}
 	c := h.connect(ref, h.make(ref))
 	steps := []string{"0s", "30m", "0s", "-3h", "0s", "-200h"}

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/internal/freeport"
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // program is gemello as a process of its own, which ends with the test.
@@ -24,10 +25,9 @@ type program struct {
 	name   string // of the node
 }
 
-func startProgram(t *testing.T, data string, args ...string) *program {
+func (s shell) startProgram(t *testing.T, data string, args ...string) *program {
 	t.Helper()
-	p := &program{testNode: &testNode{data: data}, cmd: exec.Command(os.Args[0], append(args, "--data", data)...), output: &screen{}}
-	p.cmd.Env = append(os.Environ(), programEnv+"=1")
+	p := &program{testNode: &testNode{data: data}, cmd: s.command(testbuild.Program(t), append(args, "--data", data)...), output: &screen{}}
 	p.cmd.Stdout, p.cmd.Stderr = p.output, p.output
 	if err := p.cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func startProgram(t *testing.T, data string, args ...string) *program {
 // startLogProgram runs "gemello log" with its data below dir, and waits for its address.
 func startLogProgram(t *testing.T, dir string) (log *program, seed string) {
 	t.Helper()
-	log = startProgram(t, filepath.Join(dir, "log"), "log", "--listen", "127.0.0.1:0")
+	log = shell{}.startProgram(t, filepath.Join(dir, "log"), "log", "--listen", "127.0.0.1:0")
 	hubtest.Eventually(t, "the log listens", func() bool {
 		seed = log.output.find(`(?m)^listening on (\S+)\n`)
 		return seed != ""
@@ -75,7 +75,7 @@ func TestStatusShowsADeadNodeAndALostLog(t *testing.T) {
 	log, seed := startLogProgram(t, dir)
 	start := func(name string, args ...string) *program {
 		t.Helper()
-		p := startProgram(t, filepath.Join(dir, name), append([]string{"serve", "--kafka", seed, "--secrets.key_file", key, "--log.partitions", "2",
+		p := shell{}.startProgram(t, filepath.Join(dir, name), append([]string{"serve", "--kafka", seed, "--secrets.key_file", key, "--log.partitions", "2",
 			"--listeners.mqtts=", "--listeners.amqps=", "--listeners.https=", "--listeners.mqtt", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0"}, args...)...)
 		awaitNode(t, p.data)
 		text, err := os.ReadFile(filepath.Join(p.data, datadir.NodeNameFile))

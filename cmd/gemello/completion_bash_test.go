@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // A new Debian has bash and not the package bash-completion.
@@ -19,10 +21,7 @@ func TestBashCompletesWithoutItsPackage(t *testing.T) {
 		t.Fatal(stderr)
 	}
 	dir := t.TempDir()
-	exe, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	exe := testbuild.Program(t)
 	if err := os.Symlink(exe, filepath.Join(dir, "gemello")); err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +36,7 @@ func TestBashCompletesWithoutItsPackage(t *testing.T) {
 			" COMP_LINE='" + c.line + "' COMP_POINT=${#COMP_LINE}\n__start_gemello\nprintf '%s\\n' \"${COMPREPLY[@]}\"\n"
 		cmd := exec.CommandContext(t.Context(), bash, "--norc", "--noprofile")
 		cmd.Stdin = strings.NewReader(typed)
-		cmd.Env = append(os.Environ(), programEnv+"=1", "PATH="+dir+":"+os.Getenv("PATH"))
+		cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))
 		out, err := cmd.Output() // on standard error bash says that nobody pressed Tab
 		if err != nil || !strings.HasPrefix(strings.TrimSpace(string(out)), c.want) {
 			t.Errorf("%s: %v, %q, want %s", c.line, err, out, c.want)

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
-	"runtime/debug"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // TestANodeIsConfined starts a node where everybody may read new files and core
@@ -22,9 +21,8 @@ func TestANodeIsConfined(t *testing.T) {
 		t.Skip("the limits of a process are read from /proc")
 	}
 	data := filepath.Join(t.TempDir(), "data")
-	cmd := exec.Command("sh", "-c", unconfined, os.Args[0], "serve", "--data", data, "--log.partitions", "1", "--log.listen", "127.0.0.1:0",
+	cmd := shell{}.command("sh", "-c", unconfined, testbuild.Program(t), "serve", "--data", data, "--log.partitions", "1", "--log.listen", "127.0.0.1:0",
 		"--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.admin", "127.0.0.1:0")
-	cmd.Env = append(os.Environ(), programEnv+"=1")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -55,8 +53,7 @@ func TestALogIsConfined(t *testing.T) {
 		t.Skip("the limits of a process are read from /proc")
 	}
 	data := filepath.Join(t.TempDir(), "data")
-	cmd := exec.Command("sh", "-c", unconfined, os.Args[0], "log", "--data", data, "--listen", "127.0.0.1:0")
-	cmd.Env = append(os.Environ(), programEnv+"=1")
+	cmd := shell{}.command("sh", "-c", unconfined, testbuild.Program(t), "log", "--data", data, "--listen", "127.0.0.1:0")
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -94,13 +91,7 @@ func wantConfined(t *testing.T, pid int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !builtWithCgo() && !strings.Contains(string(status), "NoNewPrivs:\t1") {
+	if !strings.Contains(string(status), "NoNewPrivs:\t1") {
 		t.Error("the node could gain rights")
 	}
-}
-
-// builtWithCgo reports whether this binary can't bind all of its threads at once.
-func builtWithCgo() bool {
-	info, ok := debug.ReadBuildInfo()
-	return !ok || slices.Contains(info.Settings, debug.BuildSetting{Key: "CGO_ENABLED", Value: "1"})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -71,7 +72,7 @@ func printConsoleLink(ctx context.Context, w io.Writer, info *datadir.RunInfo, l
 		var link *consoleLink
 		if link, err = c.consoleLink(ctx); err == nil {
 			fmt.Fprintf(w, "%s\nOpen this link to sign in to the web console. It works once and expires in ten minutes. For a new link, run: %s console --data %s\n",
-				link.URL, selfCommand(), shellQuote(dirOf(info.TokenFile)))
+				link.URL, selfCommand(), shellQuote(filepath.Dir(info.TokenFile)))
 			return
 		}
 	}

@@ -120,12 +120,10 @@ func TestADemoBeginsWithALink(t *testing.T) {
 	defer http.DefaultClient.CloseIdleConnections()
 	ctx, cancel := context.WithCancel(t.Context())
 	out, complaints := &screen{}, &screen{}
-	a := &app{stdin: strings.NewReader(""), stdout: out, stderr: complaints,
-		lookupEnv: func(string) (string, bool) { return "", false }, environ: func() []string { return nil }}
 	done := make(chan int, 1)
 	go func() {
-		done <- a.run(ctx, []string{"serve", "--demo", "--log.partitions", "2", "--log.listen", "127.0.0.1:0",
-			"--listeners.mqtts", "127.0.0.1:0", "--listeners.https", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0"})
+		done <- shell{}.stream(ctx, out, complaints, "serve", "--demo", "--log.partitions", "2", "--log.listen", "127.0.0.1:0",
+			"--listeners.mqtts", "127.0.0.1:0", "--listeners.https", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0")
 	}()
 	hubtest.Eventually(t, "a first line", func() bool { return out.find(`^(.*)\n`) != "" })
 	openLink(t, out.find(`^(.*)\n`))

@@ -51,8 +51,12 @@ func TestApplyingAnExportedDashboardChangesNothing(t *testing.T) {
 	if code, _, stderr := n.run(t, "", "dashboard", "upload", "climate", "plan", "demo_map.png"); code != 0 || !strings.Contains(stderr, "no map of climate shows") {
 		t.Errorf("an upload that no map shows: code %d, %s", code, stderr)
 	}
-	if picture := n.must(t, "dashboard", "download", "climate", "plan"); picture != string(demoMap) {
-		t.Errorf("the download has %d bytes, and the upload had %d", len(picture), len(demoMap))
+	uploaded, err := os.ReadFile("demo_map.png")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if picture := n.must(t, "dashboard", "download", "climate", "plan"); picture != string(uploaded) {
+		t.Errorf("the download has %d bytes, and the upload had %d", len(picture), len(uploaded))
 	}
 	want("deleted climate", "delete", "climate")
 	want("[]", "list", "--json")

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -156,7 +157,7 @@ func printDemo(w io.Writer, info *datadir.RunInfo, self string) {
 	fmt.Fprintf(w, `gemello is running with %d simulated devices at %d sites. Try these commands in another terminal:
 %sMetrics are at %s, and Kafka clients read results at %s.
 MQTT is on port %s and HTTPS on port %s. Press Ctrl-C to stop the demo.
-`, demoDevices, len(demoSites()), demoSuggestions(self, dirOf(info.TokenFile))+psqlSuggestion(self, dirOf(info.TokenFile), info),
+`, demoDevices, len(demoSites()), demoSuggestions(self, filepath.Dir(info.TokenFile))+psqlSuggestion(self, filepath.Dir(info.TokenFile), info),
 		metricsURL(info), first(info.Kafka), info.Port("mqtts"), info.Port("https"))
 }
 

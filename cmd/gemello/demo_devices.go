@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,7 +36,7 @@ func simulateDemo(ctx context.Context, c *adminClient, info *datadir.RunInfo, th
 		Registry: c.devicesOf, Through: through, Logger: logger,
 	}
 	o.Prepare = func(ctx context.Context, id, site string) error { return installDemoDevice(ctx, c, id, site) }
-	f := &adminFlags{app: &app{}, admin: info.Admin, tokenFile: info.TokenFile, ca: info.CA, data: dirOf(info.TokenFile)}
+	f := &adminFlags{app: &app{}, admin: info.Admin, tokenFile: info.TokenFile, ca: info.CA, data: filepath.Dir(info.TokenFile)}
 	text, err := c.connectionString(ctx, credentialOf{policy: simulatePolicy})
 	if err != nil {
 		return err

@@ -42,6 +42,7 @@ const (
 type demoHub struct {
 	hub     string   // its name
 	binary  string   // of gemello
+	env     []string // of the processes
 	args    []string // configuration of the nodes
 	metrics string   // listeners.metrics of the first node; "": off
 	dir     string
@@ -125,7 +126,7 @@ func (d *demoHub) prepare(nodes int) error {
 // childOptions are those of the log and of each node. With --end-with-stdin, they make the child
 // exit when this process exits.
 func (d *demoHub) childOptions(name string) child.Options {
-	return child.Options{Name: "node " + name, Log: filepath.Join(d.dir, name+".log"), HoldStdin: true}
+	return child.Options{Name: "node " + name, Log: filepath.Join(d.dir, name+".log"), Env: d.env, HoldStdin: true}
 }
 
 // say prints a line for people.

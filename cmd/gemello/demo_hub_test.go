@@ -17,6 +17,8 @@ import (
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/internal/nodelist"
+	"github.com/gemello/gemello/internal/testbuild"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -47,14 +49,10 @@ func TestADemoGoesOnWithoutANode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
-	binary, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := testbuild.Program(t)
 	out := &screen{}
 	d := &demoHub{
-		hub: "gemello", binary: binary, args: []string{"--log.partitions=2"}, dir: t.TempDir(), restart: 3 * time.Second,
+		hub: "gemello", binary: binary, env: append(os.Environ(), nodelist.Off), args: []string{"--log.partitions=2"}, dir: t.TempDir(), restart: 3 * time.Second,
 		stdout: out, logger: slog.New(slog.DiscardHandler),
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -65,10 +63,8 @@ func TestADemoGoesOnWithoutANode(t *testing.T) {
 		if err := <-done; err != nil {
 			t.Errorf("the demo ended with %v", err)
 		}
-		for _, n := range d.nodes {
-			if info := d.infoOf(n); info != nil {
-				t.Errorf("node %s still runs as process %d", n.name, info.PID)
-			}
+		for _, info := range d.infos() {
+			t.Errorf("a node still runs as process %d", info.PID)
 		}
 		if t.Failed() {
 			t.Logf("the demo printed:\n%s", out.find(`(?s)(.*)`))
@@ -137,7 +133,6 @@ func TestADemoWithNodesChoosesItsAddresses(t *testing.T) {
 
 // What is in these files is looked at by the nodes alone.
 func TestADemoWhoseNodesCannotStartSaysWhy(t *testing.T) {
-	t.Setenv(programEnv, "1")
 	bad := configtest.File(t, "cert.pem", "x")
 	code, stdout, stderr := shell{}.run(t, "serve", "--demo", "--nodes", "2", "--data", t.TempDir(), "--tls.cert", bad, "--tls.key", bad)
 	wantOneLine(t, code, exitFailed, stdout, stderr, "demo: the process 'node ", bad)

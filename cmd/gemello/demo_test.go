@@ -42,6 +42,9 @@ func TestDemoIsLoopbackOnlyAndBringsAPipeline(t *testing.T) {
 	if err := demoConfig(mine, demoWindow); err != nil || len(mine.Pipelines) != 1 || mine.Pipelines[0].Name != "mine" {
 		t.Errorf("pipelines %+v, %v", mine.Pipelines, err)
 	}
+}
+
+func TestADemoRefusesPublicAddresses(t *testing.T) {
 	for name, args := range map[string][]string{
 		"hostnames":       {"--hostname", "hub.example.com"},
 		"listeners.mqtts": {"--listeners.mqtts", "0.0.0.0:8883"},

@@ -12,9 +12,13 @@ import (
 	"testing"
 )
 
+// The key and the thumbprint of devices whose credentials a test must know.
 const (
-	movedKey    = "a2V5IG9mIGEgZGV2aWNlIHRoYXQgbW92ZXMhISEhISE="
-	movedPrint  = "0123456789ABCDEF0123456789ABCDEF01234567"
+	movedKey   = "a2V5IG9mIGEgZGV2aWNlIHRoYXQgbW92ZXMhISEhISE="
+	movedPrint = "0123456789ABCDEF0123456789ABCDEF01234567"
+)
+
+const (
 	movedScope  = "ms-azure-iot-edge://e1-637000000000000001"
 	cloudExport = `{"id":"d1","eTag":"MQ==","importMode":"create","status":"enabled","statusReason":"new","authentication":{"symmetricKey":{"primaryKey":"` + movedKey + `","secondaryKey":"` + movedKey + `"},"x509Thumbprint":{"primaryThumbprint":null,"secondaryThumbprint":null},"type":"sas"},"twinETag":"AAAAAAAAAAE=","tags":{"site":"a"},"properties":{"desired":{"rate":5,"$metadata":{"$lastUpdated":"2026-01-01T00:00:00Z"},"$version":3},"reported":{"fw":"1.2","$metadata":{},"$version":9}}}` + "\r\n" +
 		`{"id":"x1","status":"disabled","authentication":{"type":"selfSigned","x509Thumbprint":{"primaryThumbprint":"` + movedPrint + `"}}}` + "\r\n\r\n" +

@@ -1,7 +1,7 @@
 // Command gemello runs a node and provides the commands that manage one.
 //
 // This package holds commands and flags only. Each command has a file of its own and an
-// entry in [sections]. [execute] runs a whole command line with the streams passed in,
+// entry in [sections]. [app.run] runs a whole command line with the streams passed in,
 // so tests can call the program the way a shell does.
 //
 // Commands that manage a running node call its admin API through package api/client.

@@ -8,8 +8,9 @@ import (
 	"github.com/gemello/gemello/hub/config"
 )
 
-func newEdgeCmd(a *app) *cobra.Command {
-	return commandGroup("edge", "Run and manage edge gateways", newEdgeRunCmd(a), newEdgeDeployCmd(a), newEdgeDisableCmd(a), newEdgeStatusCmd(a), newEdgeCheckCmd(a))
+// newEdgeCmd returns gemello edge. Its subcommand run starts a node, and is therefore declared beside gemello serve.
+func newEdgeCmd(a *app, run *cobra.Command) *cobra.Command {
+	return commandGroup("edge", "Run and manage edge gateways", run, newEdgeDeployCmd(a), newEdgeDisableCmd(a), newEdgeStatusCmd(a), newEdgeCheckCmd(a))
 }
 
 func newEdgeRunCmd(a *app) *cobra.Command {

@@ -130,8 +130,7 @@ func TestANodeIsFoundUntilItIsKilled(t *testing.T) {
 		t.Skip("slow: runs in make test-all")
 	}
 	s := shell{env: map[string]string{nodelist.DirVariable: filepath.Join(t.TempDir(), "nodes")}}
-	t.Setenv(nodelist.DirVariable, s.env[nodelist.DirVariable])
-	p := startProgram(t, filepath.Join(t.TempDir(), "data"), "serve", "--log.partitions", "1", "--log.listen", "127.0.0.1:0",
+	p := s.startProgram(t, filepath.Join(t.TempDir(), "data"), "serve", "--log.partitions", "1", "--log.listen", "127.0.0.1:0",
 		"--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.amqps=", "--listeners.admin", "127.0.0.1:0")
 	awaitNode(t, p.data)
 	t.Chdir(t.TempDir())

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,9 +13,7 @@ import (
 // testRoot returns all commands as run declares them.
 func testRoot(t *testing.T) *cobra.Command {
 	t.Helper()
-	a := &app{stdin: strings.NewReader(""), stdout: &strings.Builder{}, stderr: &strings.Builder{},
-		lookupEnv: func(string) (string, bool) { return "", false }, environ: func() []string { return nil }}
-	return a.root()
+	return shell{}.app(io.Discard, io.Discard).root()
 }
 
 func TestHelpFitsATerminal(t *testing.T) {

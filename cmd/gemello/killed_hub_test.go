@@ -24,6 +24,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // testWithin bounds what a test waits for: a machine may be slow.
@@ -32,7 +33,8 @@ const testWithin = 60 * time.Second
 // killedHub is a node as a process of its own, which can be killed at once.
 type killedHub struct {
 	t    *testing.T
-	exe  string // the program, or a test binary that runs as it
+	exe  string // the binary
+	env  map[string]string
 	data string
 	args []string // the command and its flags, without those that hubs and gateways share
 	http *http.Client
@@ -46,22 +48,31 @@ type killedHub struct {
 // startKilledHub starts a node that ends with the test.
 func startKilledHub(t *testing.T) *killedHub {
 	t.Helper()
-	return startKilledHubOf(t, os.Args[0], filepath.Join(t.TempDir(), "data"))
+	return startKilledHubWith(t, nil)
+}
+
+// startKilledHubWith is startKilledHub with further environment variables.
+func startKilledHubWith(t *testing.T, env map[string]string) *killedHub {
+	t.Helper()
+	return shell{env: env}.startKilled(t, testbuild.Program(t), filepath.Join(t.TempDir(), "data"), killedHubArgs()...)
 }
 
 // startKilledHubOf is startKilledHub for another binary and a directory that may
 // hold a hub.
 func startKilledHubOf(t *testing.T, exe, data string, flags ...string) *killedHub {
 	t.Helper()
+	return shell{}.startKilled(t, exe, data, append(killedHubArgs(), flags...)...)
+}
+
+func killedHubArgs() []string {
 	// The records that a release has written must not expire, however old they are.
-	serve := []string{"serve", "--log.partitions", "2", "--commit.interval", "50ms", "--log.listen", "127.0.0.1:0", "--log.retention", "876000h"}
-	return startKilled(t, exe, data, append(serve, flags...)...)
+	return []string{"serve", "--log.partitions", "2", "--commit.interval", "50ms", "--log.listen", "127.0.0.1:0", "--log.retention", "876000h"}
 }
 
 // startKilled starts a hub or a gateway that ends with the test.
-func startKilled(t *testing.T, exe, data string, args ...string) *killedHub {
+func (s shell) startKilled(t *testing.T, exe, data string, args ...string) *killedHub {
 	t.Helper()
-	h := &killedHub{t: t, exe: exe, data: data, args: args, http: &http.Client{Timeout: testWithin, Transport: &http.Transport{MaxIdleConnsPerHost: 32}}}
+	h := &killedHub{t: t, exe: exe, env: s.env, data: data, args: args, http: &http.Client{Timeout: testWithin, Transport: &http.Transport{MaxIdleConnsPerHost: 32}}}
 	h.start()
 	t.Cleanup(func() {
 		h.kill()
@@ -80,10 +91,9 @@ func (h *killedHub) start() {
 		h.t.Fatal(err)
 	}
 	defer log.Close()
-	cmd := exec.Command(h.exe, h.args...)
+	cmd := shell{env: h.env}.command(h.exe, h.args...)
 	cmd.Args = append(cmd.Args, "--data", h.data, "--logging.level", "warn",
 		"--listeners.mqtts", "127.0.0.1:0", "--listeners.mqtt", "127.0.0.1:0", "--listeners.https", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0")
-	cmd.Env = append(os.Environ(), programEnv+"=1")
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		h.t.Fatal(err)

@@ -25,13 +25,11 @@ func TestLogServesUntilInterrupted(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	out, in := io.Pipe()
-	a := &app{stdin: strings.NewReader(""), stdout: in, stderr: io.Discard,
-		lookupEnv: func(string) (string, bool) { return "", false }}
 	code := make(chan int, 1)
 	users := configtest.File(t, "users", "# comment\nann:s3cret\n")
 	metrics, _ := freeAddresses(t)
 	go func() {
-		code <- a.run(ctx, []string{"log", "--data", filepath.Join(t.TempDir(), "log"), "--listen", "127.0.0.1:0", "--auth", users, "--log-level", "error", "--metrics", metrics})
+		code <- shell{}.stream(ctx, in, io.Discard, "log", "--data", filepath.Join(t.TempDir(), "log"), "--listen", "127.0.0.1:0", "--auth", users, "--log-level", "error", "--metrics", metrics)
 		in.Close()
 	}()
 	line, err := bufio.NewReader(out).ReadString('\n')
@@ -134,12 +132,10 @@ func TestLogTellsClientsOfEachAddressTheirOwn(t *testing.T) {
 	defer cancel()
 	inside, outside := freeAddresses(t)
 	out, in := io.Pipe()
-	a := &app{stdin: strings.NewReader(""), stdout: in, stderr: io.Discard,
-		lookupEnv: func(string) (string, bool) { return "", false }}
 	code := make(chan int, 1)
 	go func() {
-		code <- a.run(ctx, []string{"log", "--data", filepath.Join(t.TempDir(), "log"), "--log-level", "error",
-			"--listen", inside + "," + outside, "--advertise", "hub.internal:9092,localhost:9094"})
+		code <- shell{}.stream(ctx, in, io.Discard, "log", "--data", filepath.Join(t.TempDir(), "log"), "--log-level", "error",
+			"--listen", inside+","+outside, "--advertise", "hub.internal:9092,localhost:9094")
 		in.Close()
 	}()
 	lines := bufio.NewScanner(out)

@@ -47,11 +47,10 @@ func (s shell) logIn(t *testing.T, browser *page) string {
 	t.Helper()
 	var stdout bytes.Buffer
 	printed, stderr := io.Pipe()
-	a := &app{stdout: &stdout, stderr: stderr, lookupEnv: func(name string) (string, bool) { v, ok := s.env[name]; return v, ok }, environ: func() []string { return nil }}
 	done := make(chan int, 1)
 	go func() {
 		defer stderr.Close()
-		done <- a.run(t.Context(), []string{"login", "--admin", browser.at})
+		done <- s.stream(t.Context(), &stdout, stderr, "login", "--admin", browser.at)
 	}()
 	defer printed.Close()
 	isCode, said := regexp.MustCompile(`^ +(\w{4}-){3}\w{4}$`), ""

@@ -31,7 +31,7 @@ func (p parentFlag) interruptible(ctx context.Context, a *app) (context.Context,
 	go func() {
 		_, _ = io.Copy(io.Discard, a.stdin) // its end is all that counts
 		// An orderly end would wait for the other processes, which end as well.
-		os.Exit(exitFailed) //nolint:forbidigo // nobody is left to tell
+		a.exit(exitFailed)
 	}()
 	return signal.NotifyContext(ctx, syscall.SIGTERM)
 }

@@ -32,7 +32,11 @@ func TestPipelineCheckNamesWhatHinders(t *testing.T) {
 		t.Errorf("%d, %s%s", code, out, errOut)
 	}
 	code, out, _ = shell{stdin: "SELECT"}.run(t, "pipeline", "check", "--json", good, "-")
-	var all []checkedScript
+	var all []struct {
+		File     string
+		Runs     bool
+		Findings []struct{ Line int }
+	}
 	if err := json.Unmarshal([]byte(out), &all); err != nil || code != exitFailed || len(all) != 2 || !all[0].Runs || all[1].Runs ||
 		all[1].File != stdinName || len(all[1].Findings) == 0 || all[1].Findings[0].Line != 1 {
 		t.Errorf("%d, %s, %v", code, out, err)

@@ -37,10 +37,8 @@ func followInShell(t *testing.T, args ...string) *liveCommand {
 	t.Cleanup(stop)
 	r, w := io.Pipe()
 	c := &liveCommand{t: t, lines: make(chan string, 1024), stop: stop, ended: make(chan int, 1), stderr: &strings.Builder{}}
-	none := func(string) (string, bool) { return "", false }
-	a := &app{stdin: strings.NewReader(""), stdout: w, stderr: c.stderr, lookupEnv: none, environ: func() []string { return nil }}
 	go func() {
-		c.ended <- a.run(ctx, append([]string{"query", "--live"}, args...))
+		c.ended <- shell{}.stream(ctx, w, c.stderr, append([]string{"query", "--live"}, args...)...)
 		w.Close()
 	}()
 	go func() {

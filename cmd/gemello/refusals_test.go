@@ -62,7 +62,7 @@ func TestRefusalsAndFiguresArePrinted(t *testing.T) {
 func TestRefusalsShowsAPublishToAWrongTopic(t *testing.T) {
 	n := startTestNode(t, filepath.Join(t.TempDir(), "data"))
 	n.must(t, "device", "create", "d1")
-	var token clientToken
+	var token printedToken
 	if err := json.Unmarshal([]byte(n.must(t, "token", "--device", "d1", "--mqtt", "--json")), &token); err != nil {
 		t.Fatal(err)
 	}

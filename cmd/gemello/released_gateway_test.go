@@ -35,7 +35,7 @@ func startReleasedGateway(t *testing.T, h *killedHub, data string) *killedHub {
 		t.Fatal(err)
 	}
 	connection := h.cli("connection-string", "--device", releasedGateway, "--hostname", "127.0.0.1:"+port)
-	return startKilled(t, h.exe, data, "edge", "run", "--connection", configtest.File(t, "connection.txt", connection), "--hub-ca", info.CA,
+	return shell{}.startKilled(t, h.exe, data, "edge", "run", "--connection", configtest.File(t, "connection.txt", connection), "--hub-ca", info.CA,
 		"--listeners.amqps", "127.0.0.1:0", "--edge.engine", filepath.Join(data, "no-engine"))
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 const releasedMeterType = `name: meter
@@ -90,7 +91,7 @@ func TestMetersOfAReleaseOpenWhole(t *testing.T) {
 	}
 	// The sum has the imported readings, those of the release, and a new one that the stored type converts.
 	start := func(t *testing.T, data string) *killedHub {
-		h := startKilledHubOf(t, os.Args[0], data, releasedFlags(release)...)
+		h := startKilledHubOf(t, testbuild.Program(t), data, releasedFlags(release)...)
 		sendMeterReading(h, time.Now().AddDate(0, 0, 19), 8000)
 		hubtest.Eventually(t, "all readings in the history", func() bool {
 			return h.cli("sql", "SELECT COUNT(*) AS n, SUM(kWh) AS kWh FROM devices", "--from", "start", "--format", "jsonl") == `{"n":6,"kWh":315.75}`+"\n"

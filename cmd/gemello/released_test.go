@@ -21,6 +21,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // TestDataOfReleasesOpensWhole starts a node on what each release left behind
@@ -41,7 +42,7 @@ func TestDataOfReleasesOpensWhole(t *testing.T) {
 			}
 			// Twice: what the first start has migrated is read by the second.
 			for _, first := range []bool{true, false} {
-				h := startKilledHubOf(t, os.Args[0], data, releasedFlags(release)...)
+				h := startKilledHubOf(t, testbuild.Program(t), data, releasedFlags(release)...)
 				checkReleased(t, h, release)
 				checkReleasedWindows(t, h)
 				checkReleasedLog(t, h, first)
@@ -90,7 +91,7 @@ func TestWindowsOfAReleaseAreRebuiltFromItsLog(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		return startKilledHubOf(t, os.Args[0], data)
+		return startKilledHubOf(t, testbuild.Program(t), data)
 	}
 	h := startWithoutStores()
 	releasedRows(t, h, "copied", float64(len(committedReadings)+len(unreadReadings)))
@@ -117,7 +118,7 @@ func TestBackupsOfReleasesRestoreWhole(t *testing.T) {
 			if hasPlant(release) {
 				copyReleasedHistory(t, release, data)
 			}
-			h := startKilledHubOf(t, os.Args[0], data, releasedFlags(release)...)
+			h := startKilledHubOf(t, testbuild.Program(t), data, releasedFlags(release)...)
 			checkReleased(t, h, release)
 			if hasPlant(release) {
 				plant := openReleasedPlant(t, h, release)

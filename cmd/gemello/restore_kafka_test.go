@@ -162,11 +162,7 @@ func interruptRestore(t *testing.T, file, kafka string, log *eventlog.Log) {
 	target := plannedTarget(t, file, 0)
 	target.kafka = config.Default()
 	target.kafka.Log.Kafka = []string{kafka}
-	if err := target.openKafka(ctx); err != nil {
-		t.Fatal(err)
-	}
-	defer target.log.Close()
-	if err := target.fillKafka(ctx, in); err == nil || ctx.Err() == nil {
+	if err := target.restore(ctx, in, nil); err == nil || ctx.Err() == nil {
 		t.Fatalf("a restore that is interrupted ended with %v", err)
 	}
 }

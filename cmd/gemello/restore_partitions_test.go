@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,11 +15,16 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/features"
+	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/internal/testbuild"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -49,7 +55,11 @@ func plannedTarget(t *testing.T, file string, partitions int) *restoreTarget {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan, err := (&restoreCommand{app: &app{}, partitions: partitions}).plan(t.Context(), openBackup(t, file), verified)
+	plan, err := actors.PlanRestore(t.Context(), actors.RestorePlanOptions{
+		Verified: verified, Open: func() (*backup.Reader, error) { return backup.NewReader(openBackup(t, file)) },
+		Partitions: cmp.Or(int32(partitions), verified.Header.Partitions), Now: time.Now(),
+		OwnedTopics: hub.OwnedTopics(features.All(features.Options{}), verified.Header.Hub),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +215,7 @@ func TestBackupsOfReleasesTakeAnotherPartitionCount(t *testing.T) {
 			code, stdout, stderr := shell{}.run(t, "serve", "--data", data, "--log.partitions", "8", "--logging.level", "error",
 				"--log.listen", "127.0.0.1:0", "--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.admin", "127.0.0.1:0")
 			wantOneLine(t, code, exitFailed, stdout, stderr, "set log.partitions to "+partitions, "gemello restore FILE --partitions 8")
-			h := startKilled(t, os.Args[0], data, "serve", "--log.listen", "127.0.0.1:0") // without log.partitions
+			h := shell{}.startKilled(t, testbuild.Program(t), data, "serve", "--log.listen", "127.0.0.1:0") // without log.partitions
 			defer h.kill()
 			commands := []string{"device|export", "enrollment|export", "configuration|list|--json"}
 			if keepsReleasedJob(h) {

@@ -34,6 +34,7 @@ type section struct {
 // an Example. If the command talks to a node and changes nothing, annotate it with readOnly.
 func sections() []section {
 	type list = []func(*app) *cobra.Command
+	edge := func(a *app) *cobra.Command { return newEdgeCmd(a, newEdgeRunCmd(a)) }
 	return []section{
 		{"Devices", list{
 			newDeviceCmd, newTypeCmd, newTwinCmd, newQueryCmd, newHistoryCmds, newIndexCmd, newMethodCmd, newCommandCmd, newJobCmd, newConfigurationCmd,
@@ -41,7 +42,7 @@ func sections() []section {
 		}},
 		{"Provisioning", list{newProvisioningCmd, newEnrollmentCmd, newEnrollmentGroupCmd, newRegistrationCmd, newLinkedHubCmd, newCACmd}},
 		{"Updates", list{newUpdateCmd, newCampaignCmd}},
-		{"Edge", list{newEdgeCmd}},
+		{"Edge", list{edge}},
 		{"Streams", list{newPipelineCmd, newSQLCmds, newDashboardCmd, newRouteCmd, newSinkCmd, newSchemaRegistryCmd, newTailCmd, newTopicCmd}},
 		{"Alarms", list{newAlarmCmd}},
 		{"Operations", list{
@@ -61,17 +62,10 @@ type app struct {
 	stdout, stderr io.Writer
 	lookupEnv      func(string) (string, bool)
 	environ        func() []string
-	progress       *progress // nil: nobody watches
-}
-
-// execute runs one command line and returns the exit code. It starts nothing
-// that outlives it.
-func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	a := &app{stdin: stdin, stdout: stdout, stderr: stderr, lookupEnv: os.LookupEnv, environ: os.Environ}
-	if isTerminal(stderr) {
-		a.watch()
-	}
-	return a.run(ctx, args)
+	executable     func() (string, error) // the binary that child processes run
+	exit           func(code int)         // ends the process at once
+	version        string                 // as set at link time; see versionText
+	progress       *progress              // nil: nobody watches
 }
 
 // root returns the program's commands.
@@ -86,7 +80,7 @@ func (a *app) root() *cobra.Command {
 			"./data. If ./data does not exist and you are running exactly one node, read-only commands use that node.",
 		SilenceUsage:  true,
 		SilenceErrors: true,
-		Version:       versionText(),
+		Version:       a.versionText(),
 	}
 	root.Flags().BoolP("version", "v", false, "print the version of gemello")
 	root.SetVersionTemplate("gemello {{.Version}}\n")
@@ -112,7 +106,12 @@ func (a *app) root() *cobra.Command {
 	return root
 }
 
+// run runs one command line and returns the exit code. It starts nothing
+// that outlives it.
 func (a *app) run(ctx context.Context, args []string) int {
+	if isTerminal(a.stderr) {
+		a.watch()
+	}
 	root := a.root()
 	root.SetArgs(args)
 	a.allowDeviceNamedLikeCommand(root, args)

@@ -149,7 +149,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 	ready := make(chan *datadir.RunInfo, 1)
 	var g run.Group
 	o := hub.Options{
-		Config: cfg, Logger: logger, Version: versionText(), FreePorts: s.demo, Adopt: s.adopt, Clock: clock, Drain: s.drain,
+		Config: cfg, Logger: logger, Version: s.app.versionText(), FreePorts: s.demo, Adopt: s.adopt, Clock: clock, Drain: s.drain,
 		Ready:     func(info *datadir.RunInfo) { ready <- info },
 		SyncDelay: s.syncDelay, FlushRecords: s.trial.flushRecords, FreeFile: s.trial.disk, Net: network,
 	}
@@ -217,7 +217,7 @@ func (s *server) checkNodes(c *config.Config) error {
 func (s *server) serveNodes(ctx context.Context, cfg *config.Config, args []string) error {
 	logger := hub.NewLogger(cfg.Logging, s.app.stderr)
 	hub.ConfineProcess(logger)
-	binary, err := os.Executable()
+	binary, err := s.app.executable()
 	if err != nil {
 		return err
 	}
@@ -231,5 +231,5 @@ func (s *server) serveNodes(ctx context.Context, cfg *config.Config, args []stri
 	}
 	// The demo ends by killing its nodes. Reading the list deletes their stale entries.
 	defer nodelist.List(nodelist.Dir(s.app.lookupEnv))
-	return runDemoHub(ctx, &demoHub{hub: cfg.Hub, binary: binary, args: args, metrics: cfg.Listeners.Metrics, dir: cfg.Data, restart: demoRestart, stdout: s.app.stdout, logger: logger}, s.nodes)
+	return runDemoHub(ctx, &demoHub{hub: cfg.Hub, binary: binary, env: s.app.environ(), args: args, metrics: cfg.Listeners.Metrics, dir: cfg.Data, restart: demoRestart, stdout: s.app.stdout, logger: logger}, s.nodes)
 }

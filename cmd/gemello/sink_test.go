@@ -31,14 +31,15 @@ import (
 type numberedTopic struct {
 	name       string
 	partitions int
-	client     *kgo.Client
+	seeds      []string
+	produce    func(...*kgo.Record) error
 	next       int
 }
 
 func newNumberedTopic(t *testing.T, seeds []string, name string, partitions int) *numberedTopic {
 	t.Helper()
 	nt := openNumberedTopic(t, seeds, name, partitions)
-	if _, err := kadm.NewClient(nt.client).CreateTopic(t.Context(), int32(partitions), 1, nil, name); err != nil {
+	if _, err := kadm.NewClient(kafkaClient(t, seeds)).CreateTopic(t.Context(), int32(partitions), 1, nil, name); err != nil {
 		t.Fatal(err)
 	}
 	return nt
@@ -46,12 +47,29 @@ func newNumberedTopic(t *testing.T, seeds []string, name string, partitions int)
 
 func openNumberedTopic(t *testing.T, seeds []string, name string, partitions int) *numberedTopic {
 	t.Helper()
+	client := kafkaClient(t, seeds)
+	produce := func(records ...*kgo.Record) error { return client.ProduceSync(t.Context(), records...).FirstErr() }
+	return &numberedTopic{name: name, partitions: partitions, seeds: seeds, produce: produce}
+}
+
+func kafkaClient(t *testing.T, seeds []string) *kgo.Client {
+	t.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(client.Close)
-	return &numberedTopic{name: name, partitions: partitions, client: client}
+	return client
+}
+
+// deleteBefore deletes the first rows of partition 0, as retention would.
+func (nt *numberedTopic) deleteBefore(t *testing.T, offset int64) {
+	t.Helper()
+	var passed kadm.Offsets
+	passed.AddOffset(nt.name, 0, offset, -1)
+	if deleted, err := kadm.NewClient(kafkaClient(t, nt.seeds)).DeleteRecords(t.Context(), passed); err != nil || deleted.Error() != nil {
+		t.Fatal(err, deleted.Error())
+	}
 }
 
 // write appends rows whose timestamps are age in the past.
@@ -64,7 +82,7 @@ func (nt *numberedTopic) write(t *testing.T, count int, age time.Duration) {
 		})
 		nt.next++
 	}
-	if err := nt.client.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+	if err := nt.produce(records...); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -305,11 +323,7 @@ func testSinkRetention(t *testing.T, n *testNode) {
 	topic.write(t, 2, 0)
 	n.awaitStatus(t, `sink slow is degraded: the oldest undelivered record is 5d.* after about 7d`)
 
-	var passed kadm.Offsets
-	passed.AddOffset("brief", 0, 4, -1)
-	if deleted, err := kadm.NewClient(topic.client).DeleteRecords(t.Context(), passed); err != nil || deleted.Error() != nil {
-		t.Fatal(err, deleted.Error())
-	}
+	topic.deleteBefore(t, 4)
 	n.awaitStatus(t, `sink slow is degraded: retention deleted up to 4 records`)
 	n.must(t, "sink", "resume", "slow")
 	awaitRows(t, folderText(n.data, "archive", "slow"), 4, 6)
@@ -356,7 +370,7 @@ func TestASinksWorkerMovesWhenItsNodeDies(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := startProgram(t, filepath.Join(dir, name), "serve", "--kafka", seed, "--secrets.key_file", key, "--log.partitions", "3", "--cluster.listen", address,
+		p := shell{}.startProgram(t, filepath.Join(dir, name), "serve", "--kafka", seed, "--secrets.key_file", key, "--log.partitions", "3", "--cluster.listen", address,
 			"--archive.dir", filepath.Join(dir, "archive"), "--files.keep_free", "1MiB",
 			"--listeners.mqtts=", "--listeners.amqps=", "--listeners.https=", "--listeners.mqtt", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0")
 		awaitNode(t, p.data)

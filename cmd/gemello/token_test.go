@@ -51,11 +51,7 @@ func TestAHubWithoutHTTPSIsUsedFromAShell(t *testing.T) {
 func TestTokenAdmitsAnyMQTTClient(t *testing.T) {
 	n := startTestNode(t, filepath.Join(t.TempDir(), "data"))
 	n.must(t, "device", "create", "d$1")
-	var told struct {
-		Token   string
-		Expires time.Time
-		MQTT    mqttSettings
-	}
+	var told printedToken
 	if err := json.Unmarshal([]byte(n.must(t, "token", "--device", "d$1", "--mqtt", "--json", "--for", "2h")), &told); err != nil {
 		t.Fatal(err)
 	}
@@ -119,5 +115,15 @@ func TestHintsCanBePasted(t *testing.T) {
 	code, stdout, stderr := shell{}.run(t, words[1:]...)
 	if code != exitDone || !strings.Contains(stdout, ";DeviceId=sensor($1);") {
 		t.Errorf("%s: code %d, %s%s", hint, code, stdout, stderr)
+	}
+}
+
+// printedToken is the output of gemello token --mqtt --json.
+type printedToken struct {
+	Token   string
+	Expires time.Time
+	MQTT    struct {
+		Host, ClientID, UserName, Publish, Subscribe string
+		Port                                         int
 	}
 }

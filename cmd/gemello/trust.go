@@ -123,5 +123,3 @@ func printTrust(w io.Writer, ca string, steps []trustStep) error {
 	}
 	return nil
 }
-
-func dirOf(file string) string { return filepath.Dir(file) }

@@ -36,7 +36,10 @@ func TestTrustAsJSONAndByRunFile(t *testing.T) {
 	var out struct {
 		CA        string
 		Hostnames []string
-		Steps     []trustStep
+		Steps     []struct {
+			For   string
+			Lines []string
+		}
 	}
 	if err := json.Unmarshal([]byte(stdout), &out); err != nil || code != exitDone || out.CA != ca || len(out.Hostnames) != 1 || len(out.Steps) < 10 {
 		t.Errorf("code %d, stderr %q, %v, %+v", code, stderr, err, out)

@@ -149,7 +149,7 @@ func TestUsersAndSignInsOfACluster(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := startProgram(t, t.TempDir(), "serve", "--kafka", seed, "--secrets.key_file", key, "--log.partitions", "2", "--cluster.listen", address,
+		p := shell{}.startProgram(t, t.TempDir(), "serve", "--kafka", seed, "--secrets.key_file", key, "--log.partitions", "2", "--cluster.listen", address,
 			"--listeners.mqtts=", "--listeners.amqps=", "--listeners.https=", "--listeners.mqtt", "127.0.0.1:0", "--listeners.admin", "127.0.0.1:0")
 		nodes = append(nodes, &testNode{data: p.data, info: awaitNode(t, p.data)})
 	}

@@ -89,7 +89,7 @@ func newVerifyCmd(a *app) *cobra.Command {
 // verify runs a test in a new directory and prints the verdict. The directory is kept if the test
 // fails, or with --keep.
 func (a *app) verify(ctx context.Context, test faultTest, f *verifyFlags) (err error) {
-	if f.Binary, err = os.Executable(); err != nil {
+	if f.Binary, err = a.executable(); err != nil {
 		return err
 	}
 	if f.data != "" {

@@ -11,7 +11,6 @@ func TestVerifyActors(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
 	runs := map[string]int{"--rounds 1": exitDone}
 	if soak.On() {
 		runs["--break actor-state"] = exitFailed

@@ -11,7 +11,6 @@ func TestVerifyAged(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
 	runs := map[string]int{"--rounds 2": exitDone}
 	if soak.On() {
 		runs["--nodes 3"] = exitDone

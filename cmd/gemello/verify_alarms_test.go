@@ -9,7 +9,6 @@ func TestVerifyAlarms(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
 	const clean = "0 lost, 0 repeated, 0 wrong, 0 wrong in the list"
 	for _, c := range []struct {
 		args string

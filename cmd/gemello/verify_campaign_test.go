@@ -11,7 +11,6 @@ func TestVerifyCampaignPassesAKill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts a hub, and kills it during a campaign")
 	}
-	t.Setenv(programEnv, "1")
 	code, stdout, stderr := shell{}.run(t, "verify", "--campaign", "--nodes", "1", "--rounds", "1", "--devices", "6", "--data", t.TempDir())
 	if code != exitDone || !strings.Contains(stdout, "PASSED: 6 devices in 2 stages") {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)

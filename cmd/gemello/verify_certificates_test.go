@@ -10,7 +10,6 @@ func TestVerifyCertificates(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
 	for _, c := range []struct {
 		args string
 		code int

@@ -9,7 +9,6 @@ func TestVerifyPassesAClusterAndFindsAPlantedFault(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts and kills nodes for a minute; run without -short")
 	}
-	t.Setenv(programEnv, "1")
 	for _, c := range []struct {
 		name  string
 		args  []string
@@ -38,7 +37,6 @@ func TestVerifyPassesACutAndFindsNodesThatDoNotStepAside(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
 	for _, c := range []struct {
 		fault string
 		code  int

@@ -11,7 +11,6 @@ func TestVerifyEdgePassesFailures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts a hub and a gateway, and makes them fail")
 	}
-	t.Setenv(programEnv, "1")
 	code, stdout, stderr := shell{}.run(t, "verify", "--edge", "--nodes", "1", "--rounds", "1", "--data", t.TempDir())
 	if code != exitDone || !strings.Contains(stdout, "PASSED") {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)

@@ -9,7 +9,6 @@ func TestVerifyHistoryPassesAHubAndFindsPlantedFaults(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts and kills nodes")
 	}
-	t.Setenv(programEnv, "1")
 	const clean = "0 lost, 0 doubled, 0 wrong, 0 wrong latest values"
 	// A run ends at its first finding, so the planted faults do not take all of their rounds.
 	for _, c := range []struct {

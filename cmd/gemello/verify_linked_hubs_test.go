@@ -11,7 +11,6 @@ func TestVerifyLinkedHubsPassesMoves(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts three hubs and kills one")
 	}
-	t.Setenv(programEnv, "1")
 	code, stdout, stderr := shell{}.run(t, "verify", "--linked-hubs", "--devices", "20", "--rounds", "1", "--data", t.TempDir())
 	if code != exitDone || !strings.Contains(stdout, "PASSED: 20 devices") || !strings.Contains(stdout, "20 moves") || strings.Contains(stdout, " 0 kills") {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)

@@ -10,7 +10,6 @@ func TestVerifyMQTT(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	t.Setenv(programEnv, "1")
 	// The fault mqtt-will is left out, because only a minute of waiting shows that a will is lost.
 	for _, c := range []struct {
 		args string

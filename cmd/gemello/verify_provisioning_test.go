@@ -9,7 +9,6 @@ func TestVerifyProvisioningPassesACluster(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts three nodes and kills one")
 	}
-	t.Setenv(programEnv, "1")
 	code, stdout, stderr := shell{}.run(t, "verify", "--provisioning", "--devices", "60", "--rounds", "1", "--data", t.TempDir())
 	if code != exitDone {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)

@@ -11,7 +11,6 @@ func TestVerifySetBackPassesAClusterAndFindsAPlantedFault(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts nodes and PostgreSQL")
 	}
-	t.Setenv(programEnv, "1")
 	for _, c := range []struct {
 		args string
 		code int

@@ -11,7 +11,6 @@ func TestVerifySinksPassesAHubAndFindsAPlantedFault(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts and kills nodes and PostgreSQL")
 	}
-	t.Setenv(programEnv, "1")
 	// With this seed, a node is frozen, PostgreSQL crashes, and a node is frozen and then killed.
 	// Only the kill is certain to make a writer resume, so the planted fault needs all four rounds.
 	for _, c := range []struct {

@@ -9,7 +9,6 @@ func TestVerifyPassesAHubAndFindsAPlantedFault(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts and kills processes for a quarter of a minute; run without -short")
 	}
-	t.Setenv(programEnv, "1")
 	for _, c := range []struct {
 		name  string
 		args  []string

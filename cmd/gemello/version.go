@@ -8,9 +8,6 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// version is set at link time (-ldflags "-X main.version=v1.2.3").
-var version = ""
-
 func newVersionCmd(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
@@ -18,7 +15,7 @@ func newVersionCmd(a *app) *cobra.Command {
 		Args:    cobra.NoArgs,
 		Example: "gemello version",
 		RunE: func(*cobra.Command, []string) error {
-			_, err := fmt.Fprintf(a.stdout, "gemello %s %s %s/%s\n", versionText(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+			_, err := fmt.Fprintf(a.stdout, "gemello %s %s %s/%s\n", a.versionText(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 			return err
 		},
 	}
@@ -26,9 +23,9 @@ func newVersionCmd(a *app) *cobra.Command {
 
 // versionText is the linked version, else the module's (go install), else the commit
 // that the binary was built from, else "dev".
-func versionText() string {
-	if version != "" {
-		return version
+func (a *app) versionText() string {
+	if a.version != "" {
+		return a.version
 	}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
