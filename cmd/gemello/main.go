@@ -4,6 +4,8 @@ import (
 	"context"
 	"os"
 
+	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/cmd/gemello/root"
 	"github.com/gemello/gemello/edge/process"
 )
 
@@ -14,9 +16,9 @@ func main() {
 	if code, ok := process.Supervise(os.Args[1:]); ok {
 		os.Exit(code)
 	}
-	a := &app{
-		stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr, lookupEnv: os.LookupEnv, environ: os.Environ,
-		executable: os.Executable, exit: os.Exit, version: version,
+	a := &cli.App{
+		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, LookupEnv: os.LookupEnv, Environ: os.Environ,
+		Executable: os.Executable, Exit: os.Exit, Version: version,
 	}
-	os.Exit(a.run(context.Background(), os.Args[1:]))
+	os.Exit(root.Run(context.Background(), a, os.Args[1:]))
 }

@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"syscall"
+)
+
+// Exit codes of every command.
+const (
+	ExitDone   = 0
+	ExitFailed = 1
+	ExitUsage  = 2
+)
+
+// App is what a command sees of the process around it.
+type App struct {
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+	LookupEnv      func(string) (string, bool)
+	Environ        func() []string
+	Executable     func() (string, error) // the binary that child processes run
+	Exit           func(code int)         // ends the process at once
+	Version        string                 // as set at link time; see VersionText
+	Progress       *Progress              // nil: nobody watches
+}
+
+// Interruptible ends the context at the first interrupt or termination signal;
+// after stop, or after that first one, a second signal ends the process.
+func Interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop)
+	return ctx, stop
+}
+
+// SelfCommand is how a shell calls this program: by its name when that leads
+// here, else as it was called.
+func SelfCommand() string {
+	const name = "gemello"
+	if found, err := exec.LookPath(name); err == nil {
+		a, errA := os.Stat(found)
+		b, errB := os.Stat(os.Args[0])
+		if errB != nil || errA == nil && os.SameFile(a, b) {
+			return name
+		}
+	}
+	return ShellQuote(os.Args[0])
+}

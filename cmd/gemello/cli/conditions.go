@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/conditions"
+	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/fields"
+)
+
+// givenCondition is a condition from the command line.
+type givenCondition struct {
+	conditions.Request
+	prefix string // of its warnings, to tell several conditions apart
+}
+
+// WarnAbout makes WithClient print the node's warnings about a condition if the command succeeds.
+func (f *AdminFlags) WarnAbout(prefix, kind, condition string) {
+	if condition != "" {
+		f.conditions = append(f.conditions, givenCondition{conditions.Request{Kind: kind, Condition: condition}, prefix})
+	}
+}
+
+// CheckConditions returns the warnings as lines, the first time that it is called. It ignores errors:
+// an older node lacks the call, and the command's own request reports an invalid condition.
+func (f *AdminFlags) CheckConditions(ctx context.Context, c *AdminClient) (lines string) {
+	for _, given := range f.conditions {
+		var found conditions.Response
+		if c.Call(ctx, http.MethodPost, "/conditions/check", nil, nil, given.Request, &found) != nil {
+			break
+		}
+		for _, w := range found.Warnings {
+			lines += fmt.Sprintf("warning: %s\n", printable.Text(given.prefix+w))
+		}
+	}
+	f.conditions = nil
+	return lines
+}
+
+// WarnAboutFilter prints a warning for each field of a --where condition that the recent records of a
+// topic lack. It ignores errors, because the command's own request reports a topic that cannot be read.
+func (f *AdminFlags) WarnAboutFilter(ctx context.Context, c *AdminClient, topic, condition string) {
+	if condition == "" {
+		return
+	}
+	if strings.HasSuffix(topic, "."+eventlog.TopicDeviceLog) {
+		topic = sql.DevicesSource // a condition selects only the telemetry in the device log
+	}
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	var recent api.SourceFields
+	if c.Call(ctx, http.MethodGet, "/topics/"+url.PathEscape(topic)+"/fields", nil, nil, nil, &recent) != nil || recent.Truncated {
+		return
+	}
+	paths := make([][]string, len(recent.Fields))
+	for i, field := range recent.Fields {
+		paths[i] = field.Path
+	}
+	for _, w := range fields.UnknownInFilter(condition, topic, recent.Records, paths) {
+		fmt.Fprintf(f.App.Stderr, "warning: %s\n", printable.Text(w))
+	}
+}

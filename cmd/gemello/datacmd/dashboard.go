@@ -1,0 +1,199 @@
+package datacmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/features/dashboards/dashboardapi"
+	"github.com/gemello/gemello/features/dashboards/dashfile"
+	"github.com/gemello/gemello/features/dashboards/definition"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/textfile"
+)
+
+func NewDashboardCmd(a *cli.App) *cobra.Command {
+	return cli.CommandGroup("dashboard", "Keep the console's dashboards as YAML files",
+		newDashboardApplyCmd(a), newDashboardExportCmd(a), newDashboardListCmd(a), newDashboardDeleteCmd(a),
+		newDashboardUploadCmd(a), newDashboardDownloadCmd(a))
+}
+
+// dashboardPath returns the path of a dashboard in the admin API.
+func dashboardPath(cmd *cobra.Command, name string) (string, error) {
+	if err := definition.CheckName(name); err != nil {
+		return "", config.Usagef("%s: %v", cli.CommandName(cmd), err)
+	}
+	return "/dashboards/" + name, nil
+}
+
+// appliedDashboard is what "dashboard apply" has done with a file.
+type appliedDashboard struct {
+	Name   string `json:"name"`
+	Result string `json:"result"` // created, updated, unchanged or valid
+}
+
+func newDashboardApplyCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "apply FILE...", Short: "Create or replace dashboards from YAML files", Args: cobra.ArbitraryArgs,
+		Long: "Create or replace one dashboard for each YAML file, or for standard input if FILE is -. " +
+			"A dashboard without a name is named after its file. The command checks all files and their queries before it applies any of them.",
+		Example: "gemello dashboard apply fleet.yaml\n" +
+			"gemello dashboard apply --check dashboards/*.yaml",
+	}
+	f := cli.AddAdminFlags(a, cmd)
+	check := cmd.Flags().Bool("check", false, "only check the files, which needs no hub")
+	flagged := cmd.Flags().StringArrayP("file", "f", nil, "same as FILE")
+	cmd.RunE = func(cmd *cobra.Command, files []string) error {
+		if files = append(*flagged, files...); len(files) == 0 {
+			return config.Usagef("%s: give a YAML file, or - for standard input", cli.CommandName(cmd))
+		}
+		all, err := readDashboards(a, files)
+		if err != nil {
+			return config.Usagef("%s: %v", cli.CommandName(cmd), err)
+		}
+		if *check {
+			return reportDashboards(f, all, func(*definition.Dashboard) (string, error) { return "valid", nil })
+		}
+		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
+			return reportDashboards(f, all, func(d *definition.Dashboard) (string, error) { return applyDashboard(ctx, c, d) })
+		})
+	}
+	return cmd
+}
+
+func readDashboards(a *cli.App, files []string) (all []*definition.Dashboard, _ error) {
+	fileOf := map[string]string{}
+	for _, file := range files {
+		name, text, err := a.ReadText(file, textfile.HashComments)
+		if err != nil {
+			return nil, err
+		}
+		d, err := dashfile.Parse(name, text)
+		if err != nil {
+			return nil, err
+		}
+		if other, ok := fileOf[d.Name]; ok {
+			return nil, fmt.Errorf("%s and %s both have the dashboard %s; rename one of them", other, name, d.Name)
+		}
+		all, fileOf[d.Name] = append(all, d), name
+	}
+	return all, nil
+}
+
+// reportDashboards calls apply for each dashboard, and prints the results.
+func reportDashboards(f *cli.AdminFlags, all []*definition.Dashboard, apply func(*definition.Dashboard) (string, error)) error {
+	var applied []appliedDashboard
+	for _, d := range all {
+		result, err := apply(d)
+		if err == nil && !f.JSON {
+			_, err = fmt.Fprintf(f.App.Stdout, "%s %s\n", result, d.Name)
+		}
+		if err != nil {
+			return err
+		}
+		applied = append(applied, appliedDashboard{d.Name, result})
+	}
+	if f.JSON {
+		return f.PrintJSON(applied)
+	}
+	return nil
+}
+
+// applyDashboard stores a dashboard, and returns created, updated or unchanged.
+func applyDashboard(ctx context.Context, c *cli.AdminClient, d *definition.Dashboard) (string, error) {
+	var before, after dashboardapi.Response
+	path := "/dashboards/" + d.Name
+	if err := c.Call(ctx, http.MethodGet, path, nil, nil, nil, &before); err != nil && client.StatusOf(err) != http.StatusNotFound {
+		return "", err
+	}
+	switch err := c.Call(ctx, http.MethodPut, path, nil, nil, d, &after); {
+	case err != nil:
+		return "", err
+	case before.ETag == "":
+		return "created", nil
+	case before.ETag == after.ETag:
+		return "unchanged", nil
+	}
+	return "updated", nil
+}
+
+func newDashboardExportCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "export NAME", Short: "Print a dashboard as a YAML file", Args: cobra.ExactArgs(1),
+		Example:     "gemello dashboard export fleet > fleet.yaml",
+		Annotations: cli.ReadOnly(),
+	}
+	f := cli.AddAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		path, err := dashboardPath(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
+			var d dashboardapi.Response
+			if err := c.Call(ctx, http.MethodGet, path, nil, nil, nil, &d); err != nil {
+				return err
+			}
+			if d.HiddenPanels > 0 {
+				fmt.Fprintf(a.Stderr, "warning: the export lacks %d of the panels, because you may not read their data\n", d.HiddenPanels)
+			}
+			if f.JSON {
+				return f.PrintJSON(d.Dashboard)
+			}
+			text, err := dashfile.Format(&d.Dashboard)
+			if err == nil {
+				_, err = a.Stdout.Write(text)
+			}
+			return err
+		})
+	}
+	return cmd
+}
+
+func newDashboardListCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "list", Short: "List the dashboards", Args: cobra.NoArgs,
+		Example:     "gemello dashboard list",
+		Annotations: cli.ReadOnly(),
+	}
+	f := cli.AddAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
+			var out struct{ Dashboards []dashboardapi.Summary }
+			if err := c.Call(ctx, http.MethodGet, "/dashboards", nil, nil, nil, &out); err != nil {
+				return err
+			}
+			if f.JSON {
+				return f.PrintJSON(out.Dashboards)
+			}
+			w := cli.NewTable(a.Stdout)
+			fmt.Fprintln(w, "NAME\tTITLE\tPANELS\tUPDATED")
+			for _, d := range out.Dashboards {
+				w.Printf("%s\t%s\t%d\t%s\n", d.Name, d.Title, d.Panels, d.Updated.Format(time.RFC3339))
+			}
+			return w.Flush()
+		})
+	}
+	return cmd
+}
+
+func newDashboardDeleteCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "delete NAME", Short: "Delete a dashboard", Args: cobra.ExactArgs(1),
+		Example: "gemello dashboard delete fleet",
+	}
+	f := cli.AddAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		path, err := dashboardPath(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		return f.DeleteNamed(cmd, path, args[0])
+	}
+	return cmd
+}

@@ -1,0 +1,82 @@
+package datacmd
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/editapi"
+	"github.com/gemello/gemello/hub/config"
+)
+
+// NewHistoryCmds returns the command that prints a device's history, with the subcommands that change it.
+func NewHistoryCmds(a *cli.App) *cobra.Command {
+	cmd := newHistoryCmd(a)
+	cmd.AddCommand(newHistoryImportCmd(a), newHistoryDeleteCmd(a))
+	return cmd
+}
+
+// AllowDeviceNamedLikeCommand makes "gemello history import" and "gemello history delete" print the history
+// of the device with that ID, as they did before those subcommands existed. Each subcommand needs an
+// argument, so a command line that is valid for their parent cannot mean them.
+func AllowDeviceNamedLikeCommand(a *cli.App, root *cobra.Command, args []string) {
+	sub, rest, err := root.Find(args)
+	if err != nil || !sub.HasParent() || cli.CommandName(sub.Parent()) != "history" || slices.Contains(rest, "-h") || slices.Contains(rest, "--help") {
+		return
+	}
+	if trial := newHistoryCmd(a); trial.Flags().Parse(rest) != nil || trial.Flags().NArg() > 0 {
+		return
+	}
+	parent, usage := sub.Parent(), sub.CommandPath()+strings.TrimPrefix(sub.Use, sub.Name())
+	parent.RemoveCommand(sub)
+	show := parent.RunE
+	parent.RunE = func(cmd *cobra.Command, args []string) error {
+		err := show(cmd, args)
+		if client.StatusOf(err) == http.StatusNotFound { // more likely, the argument was forgotten
+			return config.Usagef("the argument is missing (usage: %s), and no device with the ID %s has messages in the range", usage, args[0])
+		}
+		return err
+	}
+}
+
+func newHistoryDeleteCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "delete DEVICE", Short: "Delete the past messages and the latest values of a device", Args: cobra.ExactArgs(1),
+		Long: "Hide the past messages of a device and its modules from all queries and dashboards, including imported readings, and delete " +
+			"their latest values. This takes effect at once, and cannot be undone. The hub then replaces the history files that have the " +
+			"messages, normally within two hours.\n\n" +
+			"The device itself and its later messages are kept. The command also works for a device that has been deleted.\n\n" +
+			"The messages stay in the log until its retention ends, where gemello tail and the readers of topics can still see them. " +
+			"Backups, sinks and the results of pipelines do not change.",
+		Example: "gemello history delete sensor-1",
+	}
+	f := cli.AddAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := device.ValidID(args[0]); err != nil {
+			return config.Usagef("%s: %v", cli.CommandName(cmd), err)
+		}
+		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
+			var out editapi.Deleted
+			if err := c.Call(ctx, http.MethodDelete, cli.DevicePath(args[0])+"/history", nil, nil, nil, &out); err != nil {
+				return err
+			}
+			if f.JSON {
+				return f.PrintJSON(out)
+			}
+			fmt.Fprintf(a.Stdout, "deleted the history and the latest values of %s up to %s\n", args[0], out.Through.Format(time.RFC3339))
+			if !out.Registered {
+				fmt.Fprintf(a.Stderr, "warning: no device has the ID %s; unless you have deleted that device, check the spelling\n", args[0])
+			}
+			return nil
+		})
+	}
+	return cmd
+}

@@ -1,0 +1,192 @@
+package datacmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/editapi"
+	"github.com/gemello/gemello/features/history/importfile"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/printable"
+	"github.com/gemello/gemello/windows/timezone"
+)
+
+const (
+	// maxImportFile limits a file, which is in memory together with its readings.
+	maxImportFile = 512 << 20
+	// importAttempts is how often a request is sent while the hub is unavailable, as during a failover.
+	importAttempts = 5
+)
+
+func newHistoryImportCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "import FILE", Short: "Add old readings to the history from CSV, JSON lines or Parquet", Args: cobra.ExactArgs(1),
+		Long: "Add the rows of FILE, or of standard input for -, to the history under their own dates. One column has the time, one has the device, " +
+			"and the others become the fields of the reading. If the device has a type, its rules for values apply. " +
+			"The command also reads what gemello history writes.\n\n" +
+			"The readings reach no pipeline, alarm or latest value, and are kept for history.keep from now. " +
+			"A reading that was imported before is skipped, so you can repeat an import that was interrupted.\n\n" +
+			"The command reads the whole file first. If a line is wrong or ambiguous, it names the line and imports nothing. " +
+			"Only gemello history delete takes an import back, so check a new kind of file with --dry-run.",
+		Example: "gemello history import readings.parquet\n" +
+			"gemello history import logger.csv --device cellar --zone Europe/Rome --dry-run",
+	}
+	f := cli.AddAdminFlags(a, cmd)
+	var o importfile.Options
+	fs := cmd.Flags()
+	fs.StringVar(&o.Device, "device", "", "`ID` of the device that all readings belong to")
+	fs.StringVar(&o.DeviceColumn, "device-column", "", "`name` of the column with the device ID (default: a usual name, such as deviceId)")
+	fs.StringVar(&o.TimeColumn, "time-column", "", "`name` of the column with the time (default: a usual name, such as time or timestamp)")
+	zone := fs.String("zone", "", "time `zone` of the times that have no offset, such as UTC or Europe/Rome")
+	fs.StringVar(&o.Dates, "dates", "", "`order` of dates such as 01/02/2024: day-first or month-first (default: as the file's other dates show)")
+	fs.StringVar(&o.Decimal, "decimal", "", "decimal `sign` in numbers such as 1,234: point or comma (default: as the file's other numbers show)")
+	dryRun := fs.Bool("dry-run", false, "read the file and print its first readings, but import nothing")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := checkImportOptions(&o, *zone); err != nil {
+			return config.Usagef("%s: %v", cli.CommandName(cmd), err)
+		}
+		name, data, err := readImportFile(a, args[0])
+		if err != nil {
+			return err
+		}
+		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
+			b := newImportBatch(ctx, c, a.Progress)
+			notes, err := importfile.Read(data, o, b.add)
+			if err != nil {
+				return fmt.Errorf("cannot import %s: %w", name, err)
+			}
+			result := b.result(notes)
+			if *dryRun {
+				return printImport(f, &result, b.readings[:min(len(b.readings), 5)])
+			}
+			if err := sendReadings(ctx, c, filepath.Base(name), b.readings, &result.Imported, a.Progress); err != nil {
+				if done := result.Added + result.Skipped; done > 0 {
+					return fmt.Errorf("the import of %s stopped after %d of %d readings, and continues if you repeat the command: %w", name, done, result.Readings, err)
+				}
+				return fmt.Errorf("cannot import %s: %w", name, err)
+			}
+			return printImport(f, &result, nil)
+		})
+	}
+	return cmd
+}
+
+// checkImportOptions also sets the zone.
+func checkImportOptions(o *importfile.Options, zone string) error {
+	if zone != "" {
+		found, ok := timezone.Find(zone)
+		if !ok {
+			return fmt.Errorf("--zone %s is not a time zone; use a name such as UTC or Europe/Rome", config.QuoteValue(zone))
+		}
+		o.Zone = &found
+	}
+	switch {
+	case o.Dates != "" && o.Dates != importfile.DayFirst && o.Dates != importfile.MonthFirst:
+		return fmt.Errorf("invalid value %s for --dates; use %s or %s", config.QuoteValue(o.Dates), importfile.DayFirst, importfile.MonthFirst)
+	case o.Decimal != "" && o.Decimal != importfile.Point && o.Decimal != importfile.Comma:
+		return fmt.Errorf("invalid value %s for --decimal; use %s or %s", config.QuoteValue(o.Decimal), importfile.Point, importfile.Comma)
+	case o.Device != "":
+		return device.ValidID(o.Device)
+	}
+	return nil
+}
+
+func readImportFile(a *cli.App, file string) (name string, data []byte, err error) {
+	name, in := cli.StdinName, a.Stdin
+	if file != "-" {
+		opened, err := os.Open(file)
+		if err != nil {
+			return "", nil, fmt.Errorf("cannot read the file to import: %w", err)
+		}
+		defer opened.Close()
+		name, in = file, opened
+	}
+	if data, err = io.ReadAll(io.LimitReader(in, maxImportFile+1)); err != nil {
+		return "", nil, fmt.Errorf("cannot read %s: %w", name, err)
+	}
+	if len(data) > maxImportFile {
+		return "", nil, fmt.Errorf("%s has more than %d MiB; split it, and import each part", name, maxImportFile>>20)
+	}
+	return name, data, nil
+}
+
+// sendReadings sends the readings day by day, so that the hub writes each day's file once. The newest go
+// first, because only the hub knows whether they are in its future.
+func sendReadings(ctx context.Context, c *cli.AdminClient, name string, all []encodedReading, total *editapi.Imported, bar *cli.Progress) error {
+	slices.SortStableFunc(all, func(a, b encodedReading) int { return cmp.Compare(b.time, a.time) })
+	day := func(i int) int64 { return all[i].time / (24 * time.Hour).Milliseconds() }
+	for next := 0; next < len(all); {
+		bar.Bar(float64(next) / float64(len(all)))
+		body := fmt.Appendf(nil, `{"name":%s,"readings":[%s`, rest.Marshal(name), all[next].json)
+		next++
+		for days := 1; next < len(all) && len(body)+len(all[next].json)+len(",]}") <= editapi.MaxImportBytes; next++ {
+			if day(next) != day(next-1) {
+				if days++; days > editapi.MaxImportDays {
+					break
+				}
+			}
+			body = append(append(body, ','), all[next].json...)
+		}
+		out, err := postReadings(ctx, c, append(body, "]}"...))
+		if err != nil {
+			return err
+		}
+		total.Added, total.Skipped = total.Added+out.Added, total.Skipped+out.Skipped
+	}
+	return nil
+}
+
+func postReadings(ctx context.Context, c *cli.AdminClient, body []byte) (out editapi.Imported, err error) {
+	for attempt := 1; ; attempt++ {
+		resp, err := c.Patient().Request(ctx, http.MethodPost, "/history/import", nil, nil, body)
+		if client.StatusOf(err) == http.StatusServiceUnavailable && attempt < importAttempts && pause.For(ctx, time.Second) {
+			continue
+		}
+		if err != nil {
+			return out, err
+		}
+		err = json.NewDecoder(resp.Body).Decode(&out)
+		_ = resp.Body.Close() // the body was only read
+		return out, err
+	}
+}
+
+// printImport prints the result. examples is nil unless the import was a dry run.
+func printImport(f *cli.AdminFlags, r *historyImport, examples []encodedReading) error {
+	if f.JSON {
+		return f.PrintJSON(r)
+	}
+	for _, w := range r.Warnings {
+		fmt.Fprintln(f.App.Stderr, "warning:", printable.Text(w))
+	}
+	what := fmt.Sprintf("%s of %s, from %s to %s", cli.Plural(r.Readings, "reading"), cli.Plural(r.Devices, "device"), r.From.Format(time.RFC3339), r.To.Format(time.RFC3339))
+	for _, e := range examples {
+		withoutID := e.json[:bytes.LastIndex(e.json, []byte(`,"id":`))]
+		fmt.Fprintf(f.App.Stdout, "%s}\n", printable.JSON(withoutID))
+	}
+	switch {
+	case examples != nil:
+		fmt.Fprintf(f.App.Stdout, "the file has %s; nothing was imported\n", what)
+	case r.Skipped > 0:
+		fmt.Fprintf(f.App.Stdout, "the file has %s; imported %d, and skipped %d that the history already has\n", what, r.Added, r.Skipped)
+	default:
+		fmt.Fprintf(f.App.Stdout, "imported %s\n", what)
+	}
+	return nil
+}

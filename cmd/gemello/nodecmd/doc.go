@@ -1,0 +1,3 @@
+// Package nodecmd has the commands that inspect and remove running nodes: status, metrics, pools,
+// cluster and node.
+package nodecmd

@@ -1,0 +1,48 @@
+package nodecmd
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/api"
+)
+
+func TestStatusIsCalmAboutAMissingListenerOnly(t *testing.T) {
+	https := api.Component{Name: "https", State: api.Degraded, Cause: "no permission", Impact: "no HTTPS", Next: "allow the port"}
+	printed := func(components ...api.Component) string {
+		var b strings.Builder
+		s := &nodeSummary{Health: nodeHealth{Status: api.Degraded, Components: components}}
+		if err := s.print(&b, time.Time{}); err != nil {
+			t.Fatal(err)
+		}
+		return b.String()
+	}
+	got := printed(api.Component{Name: "log", State: api.Available}, https)
+	if !strings.HasPrefix(got, "running without https: ") || !strings.HasSuffix(got, "https is off: no permission\n  impact: no HTTPS\n  what to do: allow the port\n") {
+		t.Errorf("without HTTPS:\n%s", got)
+	}
+	if got := printed(https, api.Component{Name: "clock", State: api.Degraded}); !strings.HasPrefix(got, "degraded: ") {
+		t.Errorf("with a second problem:\n%s", got)
+	}
+}
+
+func TestStatusSaysWhyAHealthyClusterRejectsUploads(t *testing.T) {
+	var s nodeSummary
+	s.Health.Components = []api.Component{{Name: "uploads", State: api.Available, Cause: "files.dir is not set"}}
+	var out strings.Builder
+	if s.printProblems(&out); out.String() != "uploads are off: files.dir is not set\n" {
+		t.Errorf("status prints %q", &out)
+	}
+}
+
+func TestStatusNamesThePipelinesThatNewerRulesWouldChange(t *testing.T) {
+	s := &nodeSummary{Pipelines: []api.Pipeline{
+		{PipelineSpec: api.PipelineSpec{Name: "counts"}, Rules: 3},
+		{PipelineSpec: api.PipelineSpec{Name: "peaks"}, Rules: 3, NewerRules: []string{"MIN and MAX"}},
+	}}
+	var b strings.Builder
+	if s.printPipelines(&b); !strings.Contains(b.String(), "newer SQL rules can give other rows for: peaks\n") {
+		t.Errorf("status:\n%s", &b)
+	}
+}

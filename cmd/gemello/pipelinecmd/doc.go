@@ -1,0 +1,2 @@
+// Package pipelinecmd has the commands pipeline and schema-registry.
+package pipelinecmd

@@ -1,0 +1,199 @@
+package pipelinecmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/printable"
+)
+
+func newPipelineShowCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "show NAME", Short: "Show the query, settings and state of a pipeline", Args: cobra.ExactArgs(1),
+		Example:     "gemello pipeline show recent",
+		Annotations: cli.ReadOnly(),
+	}
+	f := cli.AddAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
+			var raw json.RawMessage
+			if err := c.Call(ctx, "GET", pipelinePath(args[0]), nil, nil, nil, &raw); err != nil {
+				return err
+			}
+			if f.JSON {
+				return f.PrintRaw(raw)
+			}
+			var p api.Pipeline
+			if err := json.Unmarshal(raw, &p); err != nil {
+				return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
+			}
+			lag, watermark := pipelineProgress(&p)
+			w := cli.NewTable(a.Stdout)
+			for _, line := range [][2]string{
+				{"state", p.State}, {"from", strings.Join(sourcesOf(&p), ", ")}, {"into", strings.Join(p.Into, ", ")}, {"lag", strconv.FormatInt(lag, 10)}, {"watermark", watermark},
+				{"format", formatOf(&p)}, {"references", strings.Join(p.References.Names(), ", ")}, {"functions", p.Functions.String()}, {"state TTL", p.StateTTL},
+				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
+				{"duplicates", duplicatesOf(&p)}, {"tombstones", tombstonesOf(&p)},
+				{"snapshots", snapshotsOf(&p)}, {"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
+			} {
+				if line[1] != "" {
+					w.Printf("%s\t%s\n", line[0], line[1])
+				}
+			}
+			if err := w.Flush(); err != nil {
+				return err
+			}
+			_, err := fmt.Fprintf(a.Stdout, "\n%s\n", printable.Lines(p.Query))
+			return err
+		})
+	}
+	return cmd
+}
+
+// tombstonesOf says how many tombstones the pipeline has skipped, or returns "" for none.
+func tombstonesOf(p *api.Pipeline) string {
+	var n int64
+	for i := range p.Partitions {
+		n += p.Partitions[i].Tombstones
+	}
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d skipped", n)
+}
+
+// duplicatesOf says how many records DEDUPLICATE BY has dropped, or returns "" for none.
+func duplicatesOf(p *api.Pipeline) string {
+	var n int64
+	for _, part := range p.Partitions {
+		n += part.Duplicates
+	}
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d dropped", n)
+}
+
+// snapshotsOf returns the size of a pipeline's snapshots, or "" for none.
+func snapshotsOf(p *api.Pipeline) string {
+	if p.SnapshotBytes == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%.1f KiB", float64(p.SnapshotBytes)/(1<<10))
+}
+
+// shuffleOf says how many partitions of the shuffle topic a pipeline runs on, or returns "" for none.
+func shuffleOf(p *api.Pipeline) string {
+	n := 0
+	for _, part := range p.Partitions {
+		if strings.HasSuffix(part.Source, ".shuffle") {
+			n++
+		}
+	}
+	switch n {
+	case 0:
+		return ""
+	case 1:
+		return "1 partition"
+	}
+	return fmt.Sprintf("%d partitions", n)
+}
+
+func newPipelineTimeCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "time NAME", Short: "Show the watermarks and windows of a pipeline",
+		Long: "Show the watermark and the newest event time of each partition of a pipeline. Then list the\n" +
+			"recently closed windows with their row counts, and the open windows with their record counts.",
+		Args:        cobra.ExactArgs(1),
+		Example:     "gemello pipeline time recent",
+		Annotations: cli.ReadOnly(),
+	}
+	f := cli.AddAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
+			var raw json.RawMessage
+			if err := c.Call(ctx, "GET", pipelinePath(args[0])+"/time", nil, nil, nil, &raw); err != nil {
+				return err
+			}
+			if f.JSON {
+				return f.PrintRaw(raw)
+			}
+			var t api.PipelineTime
+			if err := json.Unmarshal(raw, &t); err != nil {
+				return fmt.Errorf("cannot decode the watermarks in the node's response: %w", err)
+			}
+			return printTime(a, &t)
+		})
+	}
+	return cmd
+}
+
+func printTime(a *cli.App, t *api.PipelineTime) error {
+	w := cli.NewTable(a.Stdout)
+	fmt.Fprintln(w, "PARTITION\tWATERMARK\tNEWEST\tLAG\tIN\tOUT\tADJUSTED\tDROPPED")
+	for i := range t.Partitions {
+		p := &t.Partitions[i]
+		name := strconv.Itoa(int(p.Partition))
+		if p.Source != "" {
+			name = p.Source + "/" + name
+		}
+		w.Printf("%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\n", name, clockText(p.Watermark), clockText(p.Newest), p.Lag, p.In, p.Out, p.Adjusted, p.Dropped)
+	}
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	steps := t.Steps
+	if len(steps) == 0 {
+		steps = []api.TimeStep{t.TimeStep}
+	}
+	for i := range steps {
+		s := &steps[i]
+		if s.Size == "" {
+			continue // the query has no windows
+		}
+		title := "windows of " + s.Size + " every " + cmp.Or(s.Hop, s.Size)
+		if s.Months > 0 {
+			title = fmt.Sprintf("%d-month windows", s.Months)
+		}
+		if _, err := fmt.Fprintln(a.Stdout, "\n"+printable.Text(strings.TrimSpace(s.Name+" "+title))); err != nil {
+			return err
+		}
+		w := cli.NewTable(a.Stdout)
+		fmt.Fprintln(w, "END\tSTATE\tRECORDS\tGROUPS\tROWS")
+		for _, one := range s.Windows {
+			state := "open"
+			if one.Closed {
+				state = "closed"
+			}
+			w.Printf("%s\t%s\t%d\t%s\t%s\n", clockText(one.End), state, one.Records, countText(one.Keys), countText(one.Rows))
+		}
+		if err := w.Flush(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func clockText(t time.Time) string {
+	if t.IsZero() {
+		return "-"
+	}
+	return t.UTC().Format("2006-01-02T15:04:05.000Z")
+}
+
+func countText(n *int64) string {
+	if n == nil {
+		return "-"
+	}
+	return strconv.FormatInt(*n, 10)
+}

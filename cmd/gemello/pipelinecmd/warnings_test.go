@@ -1,0 +1,42 @@
+package pipelinecmd_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/cmd/gemello/cmdtest"
+	"github.com/gemello/gemello/hub/hubtest"
+)
+
+func TestApplyAndTryWarnAboutUnknownFieldsAndUnusedTimePolicies(t *testing.T) {
+	n := cmdtest.StartNode(t, t.TempDir())
+	n.Must(t, "device", "create", "d1")
+	stderrOf := func(args ...string) string {
+		code, _, stderr := n.Run(t, "", append([]string{"pipeline"}, args...)...)
+		if code != cli.ExitDone {
+			t.Fatalf("%v: code %d, %s", args, code, stderr)
+		}
+		return stderr
+	}
+	const query = "SELECT deviceId, AVG(humidty) AS h INTO o FROM devices GROUP BY deviceId, TumblingWindow(second, 5)"
+	if got := stderrOf("apply", "p", "--query", query); strings.Contains(got, "warning") {
+		t.Errorf("without records: %s", got)
+	}
+
+	n.Request(t, []string{"--device", "d1"}, "POST", "/devices/d1/messages/events", `{"humidity":40}`)
+	const unknown = "warning: line 1, column 22: the only recent record of devices has no field humidty, so its value is NULL; did you mean humidity?"
+	const unused = "warning: line 1, column 48: the settings late and on_late have no effect"
+	for _, args := range [][]string{{"apply", "p"}, {"apply", "p", "--json"}, {"try"}, {"try", "--json"}} {
+		hubtest.Eventually(t, "the warnings of "+strings.Join(args, " "), func() bool { // a slow log gives none
+			got := stderrOf(append(args, "--query", query, "--late", "1m", "--on_late", "drop")...)
+			return strings.Count(got, unknown) == 1 && strings.Count(got, unused) == 1
+		})
+	}
+	if got := n.Must(t, "pipeline", "explain", "p"); strings.Count(got, "late and on_late have no effect") != 1 {
+		t.Errorf("explain: %s", got)
+	}
+	if got := stderrOf("apply", "p", "--query", "SELECT humidity INTO o FROM devices TIMESTAMP BY EventEnqueuedUtcTime", "--late", "1m"); strings.Contains(got, "warning") {
+		t.Errorf("a correct query: %s", got)
+	}
+}

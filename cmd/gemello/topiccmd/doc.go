@@ -1,0 +1,3 @@
+// Package topiccmd has the commands that fill, read and deliver topics: route, topic, tail, sink and
+// mqtt.
+package topiccmd
