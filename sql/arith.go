@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"math"
 	"math/bits"
 
@@ -11,7 +12,7 @@ import (
 // for overflow; mixed operands are floats; division by zero and overflow are
 // NULL and counted; + joins two strings; otherwise numbers in quotes are cast. Another operand is
 // a row error.
-func (e *Env) arithmetic(op byte, a, b *windows.Value, expr expr) windows.Value {
+func (e *Env) arithmetic(op byte, a, b *windows.Value, expr fmt.Stringer) windows.Value {
 	switch {
 	case a.Kind() == windows.Bigint && b.Kind() == windows.Bigint:
 		return e.integers(op, a.Bigint(), b.Bigint())
@@ -45,7 +46,7 @@ func (e *Env) arithmetic(op byte, a, b *windows.Value, expr expr) windows.Value 
 
 // quotient divides without dropping a remainder. A whole quotient of bigints stays a bigint, so that
 // bitwise operators accept it.
-func (e *Env) quotient(a, b windows.Value, expr expr) windows.Value {
+func (e *Env) quotient(a, b windows.Value, expr fmt.Stringer) windows.Value {
 	z := e.arithmetic('/', &a, &b, expr)
 	if z.Kind() == windows.Bigint && z.Bigint()*integerOf(&b) != integerOf(&a) {
 		return windows.FloatOf(float64(integerOf(&a)) / float64(integerOf(&b)))

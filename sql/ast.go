@@ -6,12 +6,12 @@ import "github.com/gemello/gemello/windows"
 type script struct {
 	tables     []*createTable
 	statements []*statement
-	warnings   []Warning
 	notes
 }
 
 // notes are what the parser has noticed about a script as a whole.
 type notes struct {
+	warnings []Warning
 	// everyday is the first construct that came with [windows.Rules5] from other dialects, or nil.
 	everyday *nameRef
 	// readsClock says that the script calls now().
@@ -89,7 +89,13 @@ type selectStmt struct {
 	// resolved says that the columns need no alias any more: see steps.resolve.
 	resolved bool
 	// feed is set for the node that stands for the rows of another stage, and has their columns.
-	feed []Column
+	feed []feedColumn
+}
+
+// feedColumn is a column of the rows that one stage passes to another.
+type feedColumn struct {
+	name string
+	typ  Type
 }
 
 type nameRef struct {
@@ -312,9 +318,9 @@ type (
 		star     bool // COUNT(*)
 		distinct bool
 		over     *overClause
-		// sub is set for a subquery, and planned instead once a binder has planned the subquery.
+		// sub is set for a subquery, and Planned instead, which counts from 1, once the subquery has a plan.
 		sub     []*selectStmt
-		planned *Subquery
+		planned int
 		// ofRecord marks a System.Timestamp() that stands for a column, and is never the end of a window.
 		ofRecord bool
 	}

@@ -21,8 +21,8 @@ type finiteClauses struct {
 
 	// subqueries and windowCalls are the calls of those kinds in the SELECT's expressions.
 	subqueries, windowCalls []*call
-	// planned says that the SELECT needs a [binder], and streams that the SELECT has a construct of
-	// pipelines, which needs its rows in the order of time. See also [traits].
+	// planned says that the SELECT needs the binder, and streams that the SELECT has a construct of
+	// pipelines, which needs its rows in the order of time.
 	planned, streams bool
 	// timeJoins says that the SELECT compares the times of joined sources, as pipelines must.
 	timeJoins bool
@@ -34,9 +34,8 @@ type finiteSource struct {
 	series  *call    // generate_series(…)
 	columns []string // of AS alias(a, b)
 	lateral bool
-	// step or table is what the name of the source means. They are set by binder.link.
-	step  *cte
-	table *SourceTable
+	// step is the step that the name of the source means, if any. The binder sets it.
+	step *cte
 }
 
 // isEmpty reports whether the source stands for a missing FROM.

@@ -49,12 +49,13 @@ type binder struct {
 	// err is the first fault. After it, the binder's methods return at once, with values that mean nothing.
 	err error
 
-	traits      map[*selectStmt]traits
-	types       map[expr]Type
-	columnTypes map[string]Type        // of the columns that stages pass on, by their names in lower case
-	stepNames   map[*selectStmt]string // of the subqueries that are left to steps, by their first SELECT
-	postgres    bool
-	zone        string // the session's time zone, or "" for UTC
+	traits       map[*selectStmt]traits
+	sourceTables map[*sourceItem]SourceTable // of the names that are not steps
+	types        map[expr]Type
+	columnTypes  map[string]Type        // of the columns that stages pass on, by their names in lower case
+	stepNames    map[*selectStmt]string // of the subqueries that are left to steps, by their first SELECT
+	postgres     bool
+	zone         string // the session's time zone, or "" for UTC
 }
 
 // traits are those of a SELECT together with all that it reads: see [finiteClauses].
@@ -64,7 +65,7 @@ func (t *traits) add(o traits) { t.planned, t.streams = t.planned || o.planned, 
 
 func newBinder(u *compilation, s *script, out *Plan) *binder {
 	return &binder{
-		compilation: u, parsed: s, out: out, postgres: u.o.Postgres != nil,
+		compilation: u, parsed: s, out: out, postgres: u.o.Postgres != nil, sourceTables: map[*sourceItem]SourceTable{},
 		traits: map[*selectStmt]traits{}, types: map[expr]Type{}, columnTypes: map[string]Type{}, stepNames: map[*selectStmt]string{},
 	}
 }
@@ -101,7 +102,7 @@ func (b *binder) shared(x expr) expr {
 func fullText(x expr) string {
 	p := &printer{}
 	p.expr(x, levelOr)
-	return p.b.String()
+	return p.String()
 }
 
 // isNeeded links the script, and reports whether the script needs the binder.
@@ -169,18 +170,20 @@ func (b *binder) linkSource(item *sourceItem, steps []*cte) (t traits) {
 	}
 	isCalled := func(name string) bool { return equalNames(name, item.name) }
 	t.streams = slices.ContainsFunc(b.o.References, isCalled) || len(b.parsed.tables) > 0
-	if item.table = (&SourceTable{Source: item.name}); isCalled(DevicesSource) {
-		item.table.Source = DevicesSource
+	table := SourceTable{Source: item.name}
+	if isCalled(DevicesSource) {
+		table.Source = DevicesSource
 	}
 	if b.o.Tables != nil {
-		table, err := b.o.Tables(item.table.Source)
-		if item.table = &table; err != nil {
+		var err error
+		if table, err = b.o.Tables(table.Source); err != nil {
 			b.fail(err)
 		}
 	} else if b.postgres {
-		*item.table = NewSourceTable(item.table.Source, nil)
+		table = NewSourceTable(table.Source, nil)
 	}
-	t.planned = t.planned || item.table.Source == TwinsSource || item.table.Source == ""
+	b.sourceTables[item] = table
+	t.planned = t.planned || table.Source == TwinsSource || table.Source == ""
 	return t
 }
 

@@ -66,7 +66,7 @@ func (b *binder) export(k *block, x expr) expr {
 	if r, ok := x.(*columnRef); ok && k.input != nil && len(r.path) == 1 {
 		return x
 	} else if ok {
-		id = pathText(r.path) // so that GROUP BY finds its column again
+		id = PathText(r.path) // so that GROUP BY finds its column again
 	}
 	ref := k.exported[id]
 	if ref == nil {
@@ -188,7 +188,7 @@ func (b *binder) project(k *block, items []selectItem) *Stage {
 	if k.input != nil {
 		s.from = &sourceItem{pos: k.pos}
 		stage.Inputs = []*Stage{k.input.stage(b, b.clausesOf(s))}
-		s.input, s.resolved = &selectStmt{pos: k.pos, from: s.from, feed: append([]Column{}, stage.Inputs[0].columns...)}, true
+		s.input, s.resolved = &selectStmt{pos: k.pos, from: s.from, feed: stage.Inputs[0].feed()}, true
 	} else {
 		b.clausesOf(s)
 	}

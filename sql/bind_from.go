@@ -34,7 +34,7 @@ func (b *binder) stream(q *selectStmt, sc *scope) {
 	}
 	var r *relation
 	switch simple := len(q.joins) == 0 && q.match == nil && q.actor == "" && b.err == nil; {
-	case simple && item.table != nil && item.table.Source != "":
+	case simple && b.sourceTables[item].Source != "":
 		r = b.scan(item)
 	case simple && list != nil && !b.traitsOf(list).planned && !b.postgres:
 		r = b.overStep(item, cmp.Or(item.name, "SELECT"), list)
@@ -82,7 +82,7 @@ func (b *binder) source(item *sourceItem, sc *scope) (r *relation) {
 		b.rename(r, item.step.pos, item.step.columns)
 	case item.sub != nil:
 		r = b.query(item.sub, outer)
-	case item.table.Source == "":
+	case b.sourceTables[item].Source == "":
 		r = b.values(item)
 	default:
 		r = b.scan(item)
@@ -137,7 +137,7 @@ var twinColumns = []Column{{Name: "deviceId", Type: TypeText}, {Name: "tags"}, {
 
 // scan returns the relation of a source.
 func (b *binder) scan(item *sourceItem) *relation {
-	at, source := item.pos, item.table.Source
+	at, source := item.pos, b.sourceTables[item].Source
 	r := &relation{block: b.readsSource(at, source)}
 	r.block.scans = true
 	add := func(c Column, hidden bool) {
@@ -155,7 +155,7 @@ func (b *binder) scan(item *sourceItem) *relation {
 		}
 		r.columns = append(r.columns, column{name: c.Name, x: b.typed(x, c.Type), path: c.Path, hidden: hidden})
 	}
-	for _, c := range item.table.Columns {
+	for _, c := range b.sourceTables[item].Columns {
 		add(c, !b.postgres)
 	}
 	b.charge(at, len(r.columns))
@@ -208,9 +208,9 @@ func (b *binder) overStep(item *sourceItem, name string, list []*selectStmt) *re
 
 // values returns the relation of a table that is given by its rows.
 func (b *binder) values(item *sourceItem) *relation {
-	n := &valuesNode{rows: item.table.Rows}
+	n := &valuesNode{rows: b.sourceTables[item].Rows}
 	r := &relation{block: b.newBlock(item.pos, n)}
-	for _, c := range item.table.Columns {
+	for _, c := range b.sourceTables[item].Columns {
 		n.columns = append(n.columns, b.newColumn(item.pos, c.Name, c.Type))
 		r.columns = append(r.columns, column{name: c.Name, x: n.columns[len(n.columns)-1]})
 	}

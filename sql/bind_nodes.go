@@ -79,7 +79,7 @@ func (n *joinNode) stage(b *binder, needed []expr) *Stage {
 	}
 	from := &sourceItem{pos: at}
 	s := &selectStmt{pos: at, items: numbered([]expr{integerAt(at, 1)}), from: from, where: n.on, resolved: true}
-	s.input = &selectStmt{pos: at, from: from, feed: append([]Column{}, stage.columns...)}
+	s.input = &selectStmt{pos: at, from: from, feed: stage.feed()}
 	if b.clausesOf(s); b.err == nil {
 		join.Condition = b.compile(s, false)
 		b.warnings = append(b.warnings, join.Condition.Warnings...)

@@ -309,7 +309,7 @@ func (b *binder) star(item selectItem, sc *scope) (columns []column) {
 	} else if t := sc.table(item.qualifier[0]); t != nil && len(item.qualifier) == 1 {
 		columns = slices.Clone(t.columns)
 	} else if b.postgres {
-		b.fail(errorAt(item.pos, "the alias of a table, or the members by their names", "%s.* is not supported", clip(pathText(item.qualifier))))
+		b.fail(errorAt(item.pos, "the alias of a table, or the members by their names", "%s.* is not supported", clip(PathText(item.qualifier))))
 	} else {
 		record := b.bind(&columnRef{Pos: item.pos, path: item.qualifier}, sc)
 		columns = []column{{x: record, open: func(at Pos, path []string) expr { return memberAt(b.shared(record), at, path) }}}

@@ -363,7 +363,7 @@ func (b *binder) subquery(x *call, sc *scope) expr {
 		l.Kind, last, r.columns = SubqueryIn, operands[wanted-1], columns[wanted-1:]
 		b.distinct(r)
 	}
-	found := &call{Pos: x.Pos, planned: l}
+	found := &call{Pos: x.Pos}
 	var outputs []expr
 	for _, key := range r.keys {
 		outputs, found.args = append(outputs, key.inner), append(found.args, key.outer)
@@ -372,7 +372,8 @@ func (b *binder) subquery(x *call, sc *scope) expr {
 		outputs, found.args = append(outputs, r.columns[0].x), append(found.args, last)
 	}
 	l.Stage = b.project(r.block, numbered(outputs))
-	l.number, b.out.Subqueries = len(b.out.Subqueries), append(b.out.Subqueries, l)
-	found.name = "(subquery " + decimal(len(b.out.Subqueries)) + ")"
+	b.out.Subqueries = append(b.out.Subqueries, l)
+	found.planned = len(b.out.Subqueries)
+	found.name = "(subquery " + decimal(found.planned) + ")"
 	return b.typed(found, result)
 }

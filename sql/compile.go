@@ -74,6 +74,17 @@ type Options struct {
 	Postgres *Postgres
 }
 
+func (o *Options) forParser() *parseOptions {
+	p := &parseOptions{Finite: o.Finite, HasReferences: len(o.References) > 0, Variables: o.Variables, Now: o.Now, Interval: constantInterval}
+	if o.Postgres != nil {
+		p.Postgres, p.Session = true, o.Postgres.Session
+		for _, parameter := range o.Postgres.Parameters {
+			p.Parameters = append(p.Parameters, parameter.Value)
+		}
+	}
+	return p
+}
+
 // Compile turns a script into the plans of its outputs, in their order: one for each SELECT,
 // with several for one that reads a union. An error is an *Error or, where a text has several
 // faults, Errors: each names its place, and constructs of the dialect that can't run yet are
@@ -98,12 +109,12 @@ func CompilePlan(text string, o Options) (*Plan, error) {
 
 // plan parses and compiles a script. A compilation can do that only once.
 func (u *compilation) plan(text string) (*Plan, error) {
-	s, errs := parseAs(text, u.o)
+	s, errs := parse(text, u.o.forParser())
 	if len(errs) > 0 {
 		return nil, (&faults{list: errs}).err()
 	}
 	u.warnings = s.warnings
-	u.faults.add(s.checkRules(u.o))
+	u.faults.add(checkRules(&s.notes, u.o))
 	plan, err := &Plan{ReadsClock: s.readsClock}, error(nil)
 	if b := newBinder(u, s, plan); u.o.Finite && b.isNeeded() {
 		err = b.run()
@@ -185,6 +196,10 @@ type compilation struct {
 	creationTime bool     // see Query.ReadsCreationTime
 	newerRules   []string // see Query.NewerRules
 
+	// planners make the operators. A planner's compiler knows the operation's columns, so a join can
+	// compile its condition. Faults go to the compiler's list.
+	planners map[*operation]func(*compiler) Operator
+
 	references   map[string]bool // names of reference data, in lower case
 	tableColumns map[expr]bool   // expressions of steps over reference data that have been checked
 
@@ -206,6 +221,7 @@ func newCompilation(o *Options) *compilation {
 		spellings: spellings{map[expr]string{}, map[expr]string{}, map[expr]string{}, map[expr]*longText{}, map[*corrected]bool{}},
 		checked:   map[use]bool{},
 		patterns:  map[string]scriptRegex{},
+		planners:  map[*operation]func(*compiler) Operator{},
 
 		tableColumns: map[expr]bool{},
 

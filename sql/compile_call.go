@@ -40,7 +40,7 @@ func (c *compiler) call(x *call) (code, error) {
 	if isUserCall(x.name) {
 		return c.userCall(x)
 	}
-	if x.planned != nil {
+	if x.planned > 0 {
 		return c.subquery(x)
 	}
 	name := functionName(x.name)

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"sync"
 
 	"github.com/gemello/gemello/windows"
@@ -248,7 +249,7 @@ const maxPattern = 256
 
 // pattern compiles the pattern of LIKE and PATINDEX, a literal once and for
 // all. It gives nil for NULL and for a failure, which is noted for in.
-func (c *compiler) pattern(in, x expr) (func(*Env) *pattern, dependence, error) {
+func (c *compiler) pattern(in fmt.Stringer, x expr) (func(*Env) *pattern, dependence, error) {
 	v, err := c.expr(x)
 	if err != nil {
 		return nil, onRow, err

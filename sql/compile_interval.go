@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"fmt"
+
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/timezone"
@@ -103,7 +105,7 @@ func (c *compiler) intervalValue(x expr) (intervalCode, error) {
 			i, ok = civil.ParseInterval(v.Str())
 		}
 		if !ok {
-			e.fail(x, windows.Value{}, "the value is not "+intervalExamples)
+			e.fail(printed{x}, windows.Value{}, "the value is not "+intervalExamples)
 		}
 		return i, ok
 	}
@@ -119,7 +121,7 @@ func (c *compiler) intervalValue(x expr) (intervalCode, error) {
 }
 
 // scaled compiles an interval that is multiplied or divided by a number.
-func (c *compiler) scaled(x, interval, number expr, divides bool) (intervalCode, error) {
+func (c *compiler) scaled(x fmt.Stringer, interval, number expr, divides bool) (intervalCode, error) {
 	a, err := c.interval(interval)
 	if err != nil {
 		return a, err
@@ -186,7 +188,7 @@ func (c *compiler) intervalCall(x *call) (code, error) {
 }
 
 // shift compiles the sum of a time and an interval. Months and days are those of the zone.
-func (c *compiler) shift(x, t, interval expr, zone windows.Zone) (code, error) {
+func (c *compiler) shift(x fmt.Stringer, t, interval expr, zone windows.Zone) (code, error) {
 	from, err := c.dateOperand(t)
 	if err != nil {
 		return code{}, err

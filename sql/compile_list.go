@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -195,15 +196,15 @@ func flipped(b []byte) []byte {
 }
 
 // listed are the values of these functions from the entries of their lists.
-var listed = map[string]func(e *Env, x *call, entries []windows.Value, separator string) windows.Value{
-	"COLLECT": func(_ *Env, _ *call, entries []windows.Value, _ string) windows.Value {
+var listed = map[string]func(e *Env, x fmt.Stringer, entries []windows.Value, separator string) windows.Value{
+	"COLLECT": func(_ *Env, _ fmt.Stringer, entries []windows.Value, _ string) windows.Value {
 		all := make([]windows.Value, len(entries))
 		for i := range entries {
 			all[i] = valueOf(&entries[i])
 		}
 		return windows.ArrayOf(all)
 	},
-	"COLLECTTOP": func(_ *Env, _ *call, entries []windows.Value, _ string) windows.Value {
+	"COLLECTTOP": func(_ *Env, _ fmt.Stringer, entries []windows.Value, _ string) windows.Value {
 		all := make([]windows.Value, len(entries))
 		places := make([]struct {
 			windows.Object
@@ -218,7 +219,7 @@ var listed = map[string]func(e *Env, x *call, entries []windows.Value, separator
 		return windows.ArrayOf(all)
 	},
 	"TOPONE": firstOf, "FIRST": firstOf, "LASTVALUE": firstOf,
-	"STRING_AGG": func(e *Env, x *call, entries []windows.Value, separator string) windows.Value {
+	"STRING_AGG": func(e *Env, x fmt.Stringer, entries []windows.Value, separator string) windows.Value {
 		var b strings.Builder
 		for i := range entries {
 			v := valueOf(&entries[i])
@@ -237,7 +238,7 @@ var listed = map[string]func(e *Env, x *call, entries []windows.Value, separator
 	},
 }
 
-func firstOf(_ *Env, _ *call, entries []windows.Value, _ string) windows.Value {
+func firstOf(_ *Env, _ fmt.Stringer, entries []windows.Value, _ string) windows.Value {
 	return valueOf(&entries[0])
 }
 

@@ -20,7 +20,7 @@ const (
 // can expand to 100,000 instructions.
 func ConditionMemory(text string) int64 {
 	const largest = 2 * maxCompileWork * instructionMemory
-	tokens, _ := tokenize(text) // Compile reports the error before it takes any memory.
+	tokens, _ := tokenize(text, &parseOptions{}) // Compile reports the error before it takes any memory.
 	size := int64(len(tokens)) * tokenMemory
 	var inMatch []bool // for each open parenthesis, whether it belongs to REGEXMATCH
 	for i := range tokens {

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
@@ -94,10 +95,10 @@ func (e *Env) ErrorText() string {
 // column returns the i-th field of the query.
 func (e *Env) column(i int) windows.Value { return e.values[e.index[i]] }
 
-// fail notes a row error and returns NULL.
-func (e *Env) fail(x expr, v windows.Value, reason string) windows.Value {
+// fail notes a row error and returns NULL. The text of x is all that evaluation knows of an expression.
+func (e *Env) fail(x fmt.Stringer, v windows.Value, reason string) windows.Value {
 	if len(e.Errors) < MaxRowErrors {
-		text := printExpr(x)
+		text := x.String()
 		e.Errors = append(e.Errors, RowError{text, v, reason})
 		e.work += errorWork + len(text)*textWork
 	}

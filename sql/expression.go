@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -33,7 +34,10 @@ type Expression struct {
 // CompileExpression compiles an expression over the records of a source, which is [DevicesSource]
 // or a topic. An error is an *Error.
 func CompileExpression(text, source string, role Role, rules windows.Rules) (*Expression, error) {
-	x, fault := parseExpression(text, rules)
+	x, noted, fault := parseLone(text)
+	if tooNew, ok := errors.AsType[*Error](checkRules(&noted, &Options{Rules: rules})); ok {
+		return nil, tooNew
+	}
 	if fault == nil {
 		fault = refuseState(x)
 	}
@@ -56,33 +60,8 @@ func CompileExpression(text, source string, role Role, rules windows.Rules) (*Ex
 	if fault != nil {
 		return nil, fault
 	}
-	tokens, _ := tokenize(text) // the text has been parsed
-	q.Warnings = append(q.Warnings, powerWarnings(tokens)...)
+	q.Warnings = append(q.Warnings, noted.warnings...)
 	return &Expression{q, x}, nil
-}
-
-// parseExpression reads a text that must end after one expression.
-func parseExpression(text string, rules windows.Rules) (expr, *Error) {
-	tokens, fault := tokenize(text)
-	if fault != nil {
-		return nil, fault
-	}
-	if t := &tokens[0]; len(tokens) == 2 && t.kind == tokQuoted && strings.ContainsAny(t.text, "<=>") {
-		return nil, errorAt(t.pos, "", "the double quotes make the whole expression the name of a field; remove them")
-	}
-	p := newParser(tokens, &Options{Rules: rules})
-	x, err := p.expr()
-	if err == nil {
-		err = p.checkRules(p.o)
-	}
-	if err == nil && p.peek().kind != tokEnd {
-		err = p.unexpected("an operator or the end of the expression")
-	}
-	if p.report(err); len(p.errors) > 0 {
-		p.errors[0].Msg = strings.Replace(p.errors[0].Msg, "end of the query", "end of the expression", 1)
-		return nil, p.errors[0]
-	}
-	return x, nil
 }
 
 // refuseState returns an error for the first call that needs more than the current record.

@@ -76,7 +76,7 @@ func FieldReferences(script string, queries []*Query) []FieldReference {
 	}
 	var open *FieldReference // whose path is being read
 	dotted := false
-	l := &lexer{text: script, line: 1, column: 1}
+	l := newLexer(script, &parseOptions{})
 	for t := l.next(); t.kind != tokEnd; t = l.next() {
 		if !dotted && !t.is(".") {
 			open = refs[t.pos]
@@ -103,6 +103,3 @@ func (r *FieldReference) Span(path []string, from, to int) (at Pos, length int, 
 	start, end := r.names[from+shift].start, r.names[to+shift-1].end
 	return start, end.Column - start.Column, start.Line == end.Line
 }
-
-// PathText writes the path of a field as a query has to, with brackets where a name needs them.
-func PathText(path []string) string { return pathText(path) }

@@ -74,4 +74,4 @@ func columnsOf(x expr, keys map[string]bool) (columns, ungrouped bool) {
 	return columns, ungrouped
 }
 
-func foldedPath(path []string) string { return strings.ToLower(pathText(path)) }
+func foldedPath(path []string) string { return strings.ToLower(PathText(path)) }

@@ -161,8 +161,6 @@ type Subquery struct {
 	Kind  SubqueryKind
 	Keys  int
 	Pos   Pos
-
-	number int // in Plan.Subqueries
 }
 
 // SubqueryRows has the rows of a [Subquery]. Any number of goroutines may use it at once.
@@ -184,7 +182,7 @@ func Equal(a, b *windows.Value) bool {
 // subquery compiles the call that stands for a [Subquery].
 func (c *compiler) subquery(x *call) (code, error) {
 	args, err := c.exprs(x.args)
-	number := x.planned.number
+	number := x.planned - 1
 	return varying(func(e *Env) windows.Value {
 		base := len(e.stack)
 		for i := range args {
@@ -200,13 +198,22 @@ func (c *compiler) subquery(x *call) (code, error) {
 }
 
 // feed compiles the node that stands for the rows of another stage.
-func (c *compiler) feed(columns []Column) {
+func (c *compiler) feed(columns []feedColumn) {
 	q := c.q
 	q.Operator, q.Inputs, q.KeyColumns = Gather{}, []Input{}, anyKey
 	for i, column := range columns {
-		x := c.expression(rowColumn(c.source.pos, column.Name), varying(func(e *Env) windows.Value { return e.row[i] }))
-		q.outputs, q.Columns = append(q.outputs, output{name: column.Name, expr: x, kind: column.Type.kind()}), append(q.Columns, column.Name)
+		x := c.expression(rowColumn(c.source.pos, column.name), varying(func(e *Env) windows.Value { return e.row[i] }))
+		q.outputs, q.Columns = append(q.outputs, output{name: column.name, expr: x, kind: column.typ.kind()}), append(q.Columns, column.name)
 	}
+}
+
+// feed returns the stage's columns for the node that stands for its rows. The result is never nil.
+func (s *Stage) feed() []feedColumn {
+	columns := make([]feedColumn, len(s.columns))
+	for i, c := range s.columns {
+		columns[i] = feedColumn{c.Name, c.Type}
+	}
+	return columns
 }
 
 // IsFeed reports whether the node stands for the rows of a stage's input. The offsets of those rows must

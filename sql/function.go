@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"math"
 	"strings"
 
@@ -16,7 +17,7 @@ type function struct {
 	nulls    bool
 	numeric  bool          // all arguments are numbers, so that numbers in quotes are cast
 	since    windows.Rules // the first version of the rules that has the function, or 0 for all
-	eval     func(e *Env, expr expr, args []windows.Value) windows.Value
+	eval     func(e *Env, expr fmt.Stringer, args []windows.Value) windows.Value
 }
 
 func scalarFunctions() [7][]function {
@@ -48,7 +49,7 @@ func (e *Env) unquoted(v windows.Value) windows.Value {
 }
 
 // number reads a numeric argument.
-func (e *Env) number(expr expr, v *windows.Value) (float64, bool) {
+func (e *Env) number(expr fmt.Stringer, v *windows.Value) (float64, bool) {
 	if isNumber(v) {
 		return asFloat(v), true
 	}
@@ -57,7 +58,7 @@ func (e *Env) number(expr expr, v *windows.Value) (float64, bool) {
 }
 
 // whole reads an argument that counts; fractions are cut off.
-func (e *Env) whole(expr expr, v *windows.Value) (int64, bool) {
+func (e *Env) whole(expr fmt.Stringer, v *windows.Value) (int64, bool) {
 	switch v := e.unquoted(*v); v.Kind() {
 	case windows.Bigint:
 		return v.Bigint(), true
@@ -71,7 +72,7 @@ func (e *Env) whole(expr expr, v *windows.Value) (int64, bool) {
 }
 
 // text reads a string argument; scalars of other kinds are cast.
-func (e *Env) text(expr expr, v *windows.Value) (string, bool) {
+func (e *Env) text(expr fmt.Stringer, v *windows.Value) (string, bool) {
 	switch v.Kind() {
 	case windows.String:
 		return v.Str(), true
@@ -83,7 +84,7 @@ func (e *Env) text(expr expr, v *windows.Value) (string, bool) {
 }
 
 // datetime reads a datetime argument, or a string that is one.
-func (e *Env) datetime(expr expr, v *windows.Value) (windows.Tick, bool) {
+func (e *Env) datetime(expr fmt.Stringer, v *windows.Value) (windows.Tick, bool) {
 	switch v.Kind() {
 	case windows.Datetime:
 		return v.Datetime(), true

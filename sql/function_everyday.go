@@ -1,8 +1,8 @@
 package sql
 
 import (
+	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -26,29 +26,29 @@ var everydayFunctions = []function{
 	{name: "WIDTH_BUCKET", min: 4, max: 4, numeric: true, since: windows.Rules5, eval: widthBucket},
 }
 
-func isEverydayFunction(name string) bool {
-	return slices.Contains(timeCallNames, name) || slices.ContainsFunc(everydayFunctions, func(f function) bool { return f.name == name })
-}
-
-// The names of calls that no text has as calls: operators, and what a binder puts in for PostgreSQL's dialect.
+// The names of the calls that stand for operators, and for a cast to a numeric with decimals.
 const (
 	concatOperator   = "||"
 	distinctOperator = "IS DISTINCT FROM"
-	roundHalfEven    = "ROUND TO EVEN"
 	roundDecimal     = "ROUND TO DECIMALS"
-	postgresPattern  = "LIKE PATTERN"
-	timeOrSelf       = "AS TIME"
-	timestampText    = "TEXT OF TIME"
-	intervalText     = "TEXT OF INTERVAL"
-	addInZone        = "ADD IN ZONE"
+)
+
+// The names of the calls that a binder puts in for PostgreSQL's dialect.
+const (
+	roundHalfEven   = "ROUND TO EVEN"
+	postgresPattern = "LIKE PATTERN"
+	timeOrSelf      = "AS TIME"
+	timestampText   = "TEXT OF TIME"
+	intervalText    = "TEXT OF INTERVAL"
+	addInZone       = "ADD IN ZONE"
 )
 
 // isOperator reports whether the name of a call is none that a text can have.
 func isOperator(name string) bool { return strings.ContainsAny(name, " :|(") }
 
 var operatorFunctions = []function{
-	{name: concatOperator, min: 2, max: 2, eval: func(e *Env, expr expr, a []windows.Value) windows.Value { return e.concat(expr, "", a) }},
-	{name: distinctOperator, min: 2, max: 2, nulls: true, eval: func(e *Env, _ expr, a []windows.Value) windows.Value {
+	{name: concatOperator, min: 2, max: 2, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value { return e.concat(expr, "", a) }},
+	{name: distinctOperator, min: 2, max: 2, nulls: true, eval: func(e *Env, _ fmt.Stringer, a []windows.Value) windows.Value {
 		order, ok := e.compare(&a[0], &a[1], false)
 		return windows.BitOf((!ok || order != 0) && !(a[0].IsNull() && a[1].IsNull()))
 	}},
@@ -62,7 +62,7 @@ var operatorFunctions = []function{
 		_, within := civil.SplitDay(t)
 		return windows.FloatOf(civil.Seconds(within))
 	})},
-	{name: "::json", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "::json", min: 1, max: 1, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.String {
 			return a[0]
 		}
@@ -74,14 +74,14 @@ var operatorFunctions = []function{
 	{name: roundHalfEven, min: 1, max: 1, numeric: true, eval: wholeOr(math.RoundToEven)},
 	{name: roundDecimal, min: 1, max: 2, numeric: true, eval: decimals(math.Round)},
 	{name: postgresPattern, min: 1, max: 1, eval: mapText(fromPostgresPattern)},
-	{name: timeOrSelf, min: 1, max: 1, eval: func(_ *Env, _ expr, a []windows.Value) windows.Value {
+	{name: timeOrSelf, min: 1, max: 1, eval: func(_ *Env, _ fmt.Stringer, a []windows.Value) windows.Value {
 		if t, ok := timeIn(a[0]); ok {
 			return windows.DatetimeOf(t)
 		}
 		return a[0]
 	}},
 	{name: timestampText, min: 1, max: 2, eval: textOfTime},
-	{name: intervalText, min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: intervalText, min: 1, max: 1, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		seconds, ok := e.number(expr, &a[0])
 		length, fits := civil.FromSeconds(seconds)
 		if !ok || !e.fits(fits) {
@@ -91,8 +91,8 @@ var operatorFunctions = []function{
 	}},
 }
 
-func timeFunction(f func(windows.Tick) windows.Value) func(*Env, expr, []windows.Value) windows.Value {
-	return func(e *Env, expr expr, a []windows.Value) windows.Value {
+func timeFunction(f func(windows.Tick) windows.Value) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+	return func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		t, ok := e.datetime(expr, &a[0])
 		if !ok {
 			return windows.Value{}
@@ -102,7 +102,7 @@ func timeFunction(f func(windows.Tick) windows.Value) func(*Env, expr, []windows
 }
 
 // nearestInteger is x::integer, which rounds as PostgreSQL and DuckDB do.
-func nearestInteger(e *Env, expr expr, a []windows.Value) windows.Value {
+func nearestInteger(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	v := a[0]
 	if v.Kind() == windows.Float {
 		v = windows.FloatOf(math.RoundToEven(v.Float()))
@@ -115,8 +115,8 @@ func nearestInteger(e *Env, expr expr, a []windows.Value) windows.Value {
 
 // decimals returns a function that rounds a number to some decimals. It works on the number's 15 significant
 // digits, as PostgreSQL's numeric does, so 1.005 is not taken for 1.00499….
-func decimals(whole func(float64) float64) func(*Env, expr, []windows.Value) windows.Value {
-	return func(e *Env, expr expr, a []windows.Value) windows.Value {
+func decimals(whole func(float64) float64) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+	return func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		x, ok := e.number(expr, &a[0])
 		var n int64
 		if ok && len(a) > 1 {
@@ -145,7 +145,7 @@ func fromPostgresPattern(s string) string {
 }
 
 // textOfTime writes a local time as PostgreSQL does. A second argument is the same time in UTC.
-func textOfTime(e *Env, expr expr, a []windows.Value) windows.Value {
+func textOfTime(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	local, ok := e.datetime(expr, &a[0])
 	if !ok {
 		return windows.Value{}
@@ -158,7 +158,7 @@ func textOfTime(e *Env, expr expr, a []windows.Value) windows.Value {
 	return windows.StringOf(string(text))
 }
 
-func splitPart(e *Env, expr expr, a []windows.Value) windows.Value {
+func splitPart(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	parts := splitText(e, expr, a)
 	n, ok := e.whole(expr, &a[2])
 	list := parts.Array()
@@ -180,8 +180,8 @@ func splitPart(e *Env, expr expr, a []windows.Value) windows.Value {
 }
 
 // padding returns LPAD or RPAD, which also cut a text that is too long.
-func padding(left bool) func(*Env, expr, []windows.Value) windows.Value {
-	return func(e *Env, expr expr, a []windows.Value) windows.Value {
+func padding(left bool) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+	return func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		s, n, ok := e.textAndCount(expr, a)
 		fill := " "
 		if ok && len(a) > 2 {
@@ -206,8 +206,8 @@ func padding(left bool) func(*Env, expr, []windows.Value) windows.Value {
 }
 
 // outermost returns GREATEST for the sign 1, and LEAST for -1. Both skip NULL.
-func outermost(sign int) func(*Env, expr, []windows.Value) windows.Value {
-	return func(e *Env, expr expr, a []windows.Value) (best windows.Value) {
+func outermost(sign int) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+	return func(e *Env, expr fmt.Stringer, a []windows.Value) (best windows.Value) {
 		for i := range a {
 			order, ok := e.compare(&a[i], &best, false)
 			switch {
@@ -223,7 +223,7 @@ func outermost(sign int) func(*Env, expr, []windows.Value) windows.Value {
 
 // widthBucket numbers equal parts of a range from 1. A value before the range gives 0, and a value after it the
 // number after the last part.
-func widthBucket(e *Env, expr expr, a []windows.Value) windows.Value {
+func widthBucket(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	var n [4]float64
 	for i := range n {
 		var ok bool

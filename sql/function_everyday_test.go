@@ -70,3 +70,22 @@ func TestPipelinesRefuseWhatNeedsAnEnd(t *testing.T) {
 		}
 	}
 }
+
+// The parser has its own lists of these names, because it does not know the functions.
+func TestTheParserKnowsEachEverydayFunction(t *testing.T) {
+	for _, f := range everydayFunctions {
+		text := f.name + "(a)"
+		if strings.HasPrefix(f.name, "::") {
+			text = "a" + f.name
+		} else if isOperator(f.name) {
+			continue
+		}
+		s, errs := parse("SELECT "+text, &parseOptions{Finite: true})
+		if errs != nil {
+			t.Fatalf("%s: %v", text, errs)
+		}
+		if c, ok := s.statements[0].queries[0].items[0].expr.(*call); !ok || c.name != f.name || s.everyday == nil {
+			t.Errorf("%s is not read as a call that needs version 5 of the rules", text)
+		}
+	}
+}

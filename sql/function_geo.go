@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -14,7 +15,7 @@ const geoStepWork = 4
 
 // geoFunctions lists the geospatial functions. Those without eval are compiled by compiler.relation.
 var geoFunctions = []function{
-	{name: "CreatePoint", min: 2, max: 2, numeric: true, eval: func(e *Env, x expr, a []windows.Value) windows.Value {
+	{name: "CreatePoint", min: 2, max: 2, numeric: true, eval: func(e *Env, x fmt.Stringer, a []windows.Value) windows.Value {
 		latitude, ok := e.number(x, &a[0])
 		if !ok {
 			return windows.Value{}
@@ -46,8 +47,8 @@ func isGeoFunction(name string) bool {
 	return slices.ContainsFunc(geoFunctions, func(f function) bool { return f.name == name })
 }
 
-func ofPoints(create func([]*geo.Shape) (windows.Value, error)) func(*Env, expr, []windows.Value) windows.Value {
-	return func(e *Env, x expr, a []windows.Value) windows.Value {
+func ofPoints(create func([]*geo.Shape) (windows.Value, error)) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+	return func(e *Env, x fmt.Stringer, a []windows.Value) windows.Value {
 		points := make([]*geo.Shape, len(a))
 		for i := range a {
 			if points[i] = e.shape(x, a[i], plainShapes); points[i] == nil {
@@ -95,7 +96,7 @@ func constantShape(arg code, forms shapeForms) (s *geo.Shape) {
 
 // shape reads a GeoJSON record, or text in GeoJSON or WKT. It returns nil for NULL, and with a row
 // error for any other value that is no geometry.
-func (e *Env) shape(x expr, v windows.Value, forms shapeForms) *geo.Shape {
+func (e *Env) shape(x fmt.Stringer, v windows.Value, forms shapeForms) *geo.Shape {
 	s, reason := e.readShape(v, forms)
 	if reason != "" {
 		e.fail(x, v, reason)

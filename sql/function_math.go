@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"math"
 
 	"github.com/gemello/gemello/sql/jsontext"
@@ -8,7 +9,7 @@ import (
 )
 
 var mathFunctions = []function{
-	{name: "ABS", min: 1, max: 1, numeric: true, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "ABS", min: 1, max: 1, numeric: true, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		if a[0].Kind() == windows.Bigint {
 			if i := a[0].Bigint(); i < 0 {
 				return e.integers('-', 0, i)
@@ -23,7 +24,7 @@ var mathFunctions = []function{
 	{name: "SQRT", min: 1, max: 1, numeric: true, eval: floatOf(math.Sqrt)},
 	{name: "SQUARE", min: 1, max: 1, numeric: true, eval: floatOf(func(x float64) float64 { return x * x })},
 	{name: "POWER", min: 2, max: 2, numeric: true, eval: power},
-	{name: "SIGN", min: 1, max: 1, numeric: true, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "SIGN", min: 1, max: 1, numeric: true, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		zero := windows.BigintOf(0)
 		if _, ok := e.number(expr, &a[0]); !ok {
 			return windows.Value{}
@@ -51,11 +52,11 @@ var mathFunctions = []function{
 	{name: "RADIANS", min: 1, max: 1, numeric: true, since: windows.Rules5, eval: floatOf(func(x float64) float64 { return x / 180 * math.Pi })},
 	{name: "ATAN2", min: 2, max: 2, numeric: true, since: windows.Rules5, eval: angle},
 	{name: "ATN2", min: 2, max: 2, numeric: true, since: windows.Rules5, eval: angle},
-	{name: "PI", min: 0, max: 0, numeric: true, since: windows.Rules5, eval: func(*Env, expr, []windows.Value) windows.Value { return windows.FloatOf(math.Pi) }},
+	{name: "PI", min: 0, max: 0, numeric: true, since: windows.Rules5, eval: func(*Env, fmt.Stringer, []windows.Value) windows.Value { return windows.FloatOf(math.Pi) }},
 }
 
 // logarithm follows T-SQL: the base is the second argument, and is e by default.
-func logarithm(e *Env, expr expr, a []windows.Value) windows.Value {
+func logarithm(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	if len(a) == 1 {
 		return e.float1(expr, &a[0], math.Log)
 	}
@@ -90,10 +91,12 @@ func log10(x float64) float64 {
 	return float64(n*low) + float64(math.Log10E*math.Log(fraction)) + n*high
 }
 
-func angle(e *Env, expr expr, a []windows.Value) windows.Value { return e.float2(expr, a, math.Atan2) }
+func angle(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
+	return e.float2(expr, a, math.Atan2)
+}
 
 // float1 applies f to a number; a result that is not finite is a counted NULL.
-func (e *Env) float1(expr expr, v *windows.Value, f func(float64) float64) windows.Value {
+func (e *Env) float1(expr fmt.Stringer, v *windows.Value, f func(float64) float64) windows.Value {
 	x, ok := e.number(expr, v)
 	if !ok {
 		return windows.Value{}
@@ -101,13 +104,13 @@ func (e *Env) float1(expr expr, v *windows.Value, f func(float64) float64) windo
 	return e.finite(f(x))
 }
 
-func floatOf(f func(float64) float64) func(*Env, expr, []windows.Value) windows.Value {
-	return func(e *Env, expr expr, a []windows.Value) windows.Value { return e.float1(expr, &a[0], f) }
+func floatOf(f func(float64) float64) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+	return func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value { return e.float1(expr, &a[0], f) }
 }
 
 // wholeOr leaves bigints as they are.
-func wholeOr(f func(float64) float64) func(*Env, expr, []windows.Value) windows.Value {
-	return func(e *Env, expr expr, a []windows.Value) windows.Value {
+func wholeOr(f func(float64) float64) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+	return func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		if a[0].Kind() == windows.Bigint {
 			return a[0]
 		}
@@ -116,7 +119,7 @@ func wholeOr(f func(float64) float64) func(*Env, expr, []windows.Value) windows.
 }
 
 // power keeps the type of a bigint as long as the result is one.
-func power(e *Env, expr expr, a []windows.Value) windows.Value {
+func power(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	if a[0].Kind() == windows.Bigint && a[1].Kind() == windows.Bigint {
 		if i, ok := integerPower(a[0].Bigint(), a[1].Bigint()); ok {
 			return windows.BigintOf(i)
@@ -126,7 +129,7 @@ func power(e *Env, expr expr, a []windows.Value) windows.Value {
 }
 
 // float2 is float1 for two numbers.
-func (e *Env) float2(expr expr, a []windows.Value, f func(x, y float64) float64) windows.Value {
+func (e *Env) float2(expr fmt.Stringer, a []windows.Value, f func(x, y float64) float64) windows.Value {
 	x, ok := e.number(expr, &a[0])
 	if !ok {
 		return windows.Value{}
@@ -163,7 +166,7 @@ func integerPower(x, n int64) (int64, bool) {
 
 // round rounds half away from zero to a number of decimals; a negative number
 // rounds to tens, hundreds, ….
-func round(e *Env, expr expr, a []windows.Value) windows.Value {
+func round(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	n := int64(0)
 	if len(a) > 1 {
 		var ok bool

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"strings"
 	"unicode/utf8"
 
@@ -8,7 +9,7 @@ import (
 )
 
 // texts3 reads three string arguments.
-func (e *Env) texts3(expr expr, a []windows.Value) (x, y, z string, ok bool) {
+func (e *Env) texts3(expr fmt.Stringer, a []windows.Value) (x, y, z string, ok bool) {
 	if x, ok = e.text(expr, &a[0]); !ok {
 		return
 	}
@@ -19,7 +20,7 @@ func (e *Env) texts3(expr expr, a []windows.Value) (x, y, z string, ok bool) {
 	return
 }
 
-func replace(e *Env, expr expr, a []windows.Value) windows.Value {
+func replace(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	s, old, to, ok := e.texts3(expr, a)
 	if !ok {
 		return windows.Value{}
@@ -36,7 +37,7 @@ func replace(e *Env, expr expr, a []windows.Value) windows.Value {
 // translate replaces each character of a list by the one in the same place of
 // another list, all at once: TRANSLATE('ab', 'ab', 'ba') is 'ba'. Of a
 // character that the list has twice, the first place counts.
-func translate(e *Env, expr expr, a []windows.Value) windows.Value {
+func translate(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	s, from, to, ok := e.texts3(expr, a)
 	if !ok {
 		return windows.Value{}
@@ -63,7 +64,7 @@ func translate(e *Env, expr expr, a []windows.Value) windows.Value {
 // stuff deletes a number of characters from a place on and inserts a text
 // there. A place before the first character is the first; beyond the last one
 // the result is empty.
-func stuff(e *Env, expr expr, a []windows.Value) windows.Value {
+func stuff(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	s, ok := e.text(expr, &a[0])
 	if !ok {
 		return windows.Value{}

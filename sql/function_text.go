@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"math"
 	"strings"
 	"unicode"
@@ -29,17 +30,17 @@ var textFunctions = []function{
 		r, _ := utf8.DecodeRuneInString(s)
 		return windows.BigintOf(int64(r))
 	})},
-	{name: "NCHAR", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "NCHAR", min: 1, max: 1, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		n, ok := e.whole(expr, &a[0])
 		if !ok || n < 0 || n > utf8.MaxRune || !utf8.ValidRune(rune(n)) {
 			return windows.Value{}
 		}
 		return windows.StringOf(string(rune(n)))
 	}},
-	{name: "CONCAT", min: 2, max: -1, nulls: true, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "CONCAT", min: 2, max: -1, nulls: true, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		return e.concat(expr, "", a)
 	}},
-	{name: "CONCAT_WS", min: 3, max: -1, nulls: true, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "CONCAT_WS", min: 3, max: -1, nulls: true, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		separator := ""
 		if !a[0].IsNull() {
 			var ok bool
@@ -49,14 +50,14 @@ var textFunctions = []function{
 		}
 		return e.concat(expr, separator, a[1:])
 	}},
-	{name: "LEFT", min: 2, max: 2, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "LEFT", min: 2, max: 2, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		s, n, ok := e.textAndCount(expr, a)
 		if !ok {
 			return windows.Value{}
 		}
 		return windows.StringOf(s[:runeIndex(s, n)])
 	}},
-	{name: "RIGHT", min: 2, max: 2, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "RIGHT", min: 2, max: 2, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		s, n, ok := e.textAndCount(expr, a)
 		if !ok {
 			return windows.Value{}
@@ -70,7 +71,7 @@ var textFunctions = []function{
 	{name: "REPLACE", min: 3, max: 3, eval: replace},
 	{name: "TRANSLATE", min: 3, max: 3, eval: translate},
 	{name: "STUFF", min: 4, max: 4, eval: stuff},
-	{name: "REPLICATE", min: 2, max: 2, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "REPLICATE", min: 2, max: 2, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		s, ok := e.text(expr, &a[0])
 		if !ok {
 			return windows.Value{}
@@ -81,7 +82,7 @@ var textFunctions = []function{
 		}
 		return e.repeat(expr, s, n)
 	}},
-	{name: "SPACE", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "SPACE", min: 1, max: 1, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		n, ok := e.whole(expr, &a[0])
 		if !ok || n < 0 {
 			return windows.Value{}
@@ -92,8 +93,8 @@ var textFunctions = []function{
 	{name: "SPLIT", min: 2, max: 2, since: windows.Rules5, eval: splitText},
 }
 
-func text1(f func(e *Env, s string) windows.Value) func(*Env, expr, []windows.Value) windows.Value {
-	return func(e *Env, expr expr, a []windows.Value) windows.Value {
+func text1(f func(e *Env, s string) windows.Value) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+	return func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		s, ok := e.text(expr, &a[0])
 		if !ok {
 			return windows.Value{}
@@ -102,8 +103,8 @@ func text1(f func(e *Env, s string) windows.Value) func(*Env, expr, []windows.Va
 	}
 }
 
-func mapText(f func(string) string) func(*Env, expr, []windows.Value) windows.Value {
-	return func(e *Env, expr expr, a []windows.Value) windows.Value {
+func mapText(f func(string) string) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+	return func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		s, ok := e.text(expr, &a[0])
 		if !ok {
 			return windows.Value{}
@@ -113,7 +114,7 @@ func mapText(f func(string) string) func(*Env, expr, []windows.Value) windows.Va
 }
 
 // made returns a text that a function has made, unless it is too long.
-func (e *Env) made(expr expr, s string) windows.Value {
+func (e *Env) made(expr fmt.Stringer, s string) windows.Value {
 	if len(s) > maxString {
 		return e.tooLong(expr)
 	}
@@ -131,7 +132,7 @@ func reverse(s string) string {
 }
 
 // concat joins the arguments that are not NULL.
-func (e *Env) concat(expr expr, separator string, a []windows.Value) windows.Value {
+func (e *Env) concat(expr fmt.Stringer, separator string, a []windows.Value) windows.Value {
 	var b []byte
 	first := true
 	for i := range a {
@@ -152,7 +153,7 @@ func (e *Env) concat(expr expr, separator string, a []windows.Value) windows.Val
 	return windows.StringOf(string(b))
 }
 
-func (e *Env) textAndCount(expr expr, a []windows.Value) (string, int64, bool) {
+func (e *Env) textAndCount(expr fmt.Stringer, a []windows.Value) (string, int64, bool) {
 	s, ok := e.text(expr, &a[0])
 	if !ok {
 		return "", 0, false
@@ -181,7 +182,7 @@ func runeIndex(s string, n int64) int {
 
 // substring counts places before the first character, too: SUBSTRING('abc',
 // 0, 2) is 'a'.
-func substring(e *Env, expr expr, a []windows.Value) windows.Value {
+func substring(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	s, ok := e.text(expr, &a[0])
 	if !ok {
 		return windows.Value{}
@@ -206,7 +207,7 @@ func substring(e *Env, expr expr, a []windows.Value) windows.Value {
 	return windows.StringOf(s[from : from+runeIndex(s[from:], n)])
 }
 
-func (e *Env) repeat(expr expr, s string, n int64) windows.Value {
+func (e *Env) repeat(expr fmt.Stringer, s string, n int64) windows.Value {
 	if s == "" || n == 0 {
 		return windows.StringOf("")
 	}
@@ -219,7 +220,7 @@ func (e *Env) repeat(expr expr, s string, n int64) windows.Value {
 	return windows.StringOf(strings.Repeat(s, int(n)))
 }
 
-func charindex(e *Env, expr expr, a []windows.Value) windows.Value {
+func charindex(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	what, ok := e.text(expr, &a[0])
 	if !ok {
 		return windows.Value{}
@@ -244,7 +245,7 @@ func charindex(e *Env, expr expr, a []windows.Value) windows.Value {
 }
 
 // splitText returns the parts between the separators, or the characters if the separator is empty.
-func splitText(e *Env, expr expr, a []windows.Value) windows.Value {
+func splitText(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	s, ok := e.text(expr, &a[0])
 	if !ok {
 		return windows.Value{}

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"strconv"
 
 	"github.com/gemello/gemello/windows"
@@ -13,8 +14,8 @@ var timeFunctions = []function{
 	{name: "DATETIMEFROMPARTS", min: 7, max: 7, eval: datetimeFromParts},
 }
 
-func part(u unit) func(*Env, expr, []windows.Value) windows.Value {
-	return func(e *Env, expr expr, a []windows.Value) windows.Value {
+func part(u unit) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+	return func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		t, ok := e.datetime(expr, &a[0])
 		if !ok {
 			return windows.Value{}
@@ -35,7 +36,7 @@ func partName(u unit, t windows.Tick) string {
 	return strconv.FormatInt(n, 10)
 }
 
-func datetimeFromParts(e *Env, expr expr, a []windows.Value) windows.Value {
+func datetimeFromParts(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 	var n [7]int64
 	for i := range a {
 		var ok bool

@@ -1,21 +1,23 @@
 package sql
 
 import (
+	"fmt"
+
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
 var valueFunctions = []function{
-	{name: "GetType", min: 1, max: 1, nulls: true, eval: func(_ *Env, _ expr, a []windows.Value) windows.Value {
+	{name: "GetType", min: 1, max: 1, nulls: true, eval: func(_ *Env, _ fmt.Stringer, a []windows.Value) windows.Value {
 		return windows.StringOf(a[0].Kind().String())
 	}},
-	{name: "GetArrayLength", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "GetArrayLength", min: 1, max: 1, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.Array {
 			return e.fail(expr, a[0], "expected an array, but the value has the type "+a[0].Kind().String())
 		}
 		return windows.BigintOf(int64(len(a[0].Array())))
 	}},
-	{name: "GetArrayElement", min: 2, max: 2, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "GetArrayElement", min: 2, max: 2, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.Array {
 			return e.fail(expr, a[0], "expected an array, but the value has the type "+a[0].Kind().String())
 		}
@@ -25,7 +27,7 @@ var valueFunctions = []function{
 		}
 		return a[0].Array()[i]
 	}},
-	{name: "GetRecordPropertyValue", min: 2, max: 2, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "GetRecordPropertyValue", min: 2, max: 2, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.Record {
 			return e.fail(expr, a[0], "expected a record, but the value has the type "+a[0].Kind().String())
 		}
@@ -35,7 +37,7 @@ var valueFunctions = []function{
 		}
 		return property(a[0].Record(), name)
 	}},
-	{name: "JSON_PARSE", min: 1, max: 1, eval: func(e *Env, expr expr, a []windows.Value) windows.Value {
+	{name: "JSON_PARSE", min: 1, max: 1, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		if a[0].Kind() != windows.String {
 			return e.noJSON(expr, &a[0], "expected a string, but the value has the type "+a[0].Kind().String())
 		}
@@ -54,7 +56,7 @@ var valueFunctions = []function{
 }
 
 // noJSON is what JSON_PARSE gives for a value that it can't read: NULL, and the row is kept.
-func (e *Env) noJSON(x expr, v *windows.Value, reason string) windows.Value {
+func (e *Env) noJSON(x fmt.Stringer, v *windows.Value, reason string) windows.Value {
 	if e.Legacy {
 		return e.fail(x, *v, reason)
 	}

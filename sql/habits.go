@@ -77,7 +77,7 @@ func (p *parser) warnOfAssignments(q *selectStmt, labels bool) {
 		}
 	}
 	for _, item := range suspects {
-		name, value := clip(pathText([]string{item.alias})), clip(printExpr(item.expr))
+		name, value := clip(PathText([]string{item.alias})), clip(printExpr(item.expr))
 		p.warn(item.pos, name+" = "+value+" in SELECT names a column and does not compare; write ("+name+" = "+value+") to compare, or "+value+" AS "+name+" to name the column")
 	}
 }

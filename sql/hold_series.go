@@ -142,5 +142,5 @@ func twoSteps(s *selectStmt) string {
 	}
 	p := &printer{}
 	p.query(&first)
-	return "WITH perDevice AS (" + p.b.String() + ") SELECT " + keys + "System.Timestamp() AS windowEnd" + totals + " FROM perDevice GROUP BY " + keys + "System.Timestamp()"
+	return "WITH perDevice AS (" + p.String() + ") SELECT " + keys + "System.Timestamp() AS windowEnd" + totals + " FROM perDevice GROUP BY " + keys + "System.Timestamp()"
 }

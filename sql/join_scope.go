@@ -251,7 +251,7 @@ func (s *joinScope) column(x *columnRef) expr {
 		choices = append(choices, &columnRef{Pos: x.Pos, path: append([]string{source.name}, x.path...)})
 	}
 	if len(choices) > 1 {
-		s.warnings = append(s.warnings, Warning{x.Pos, "the column " + clip(pathText(x.path)) +
+		s.warnings = append(s.warnings, Warning{x.Pos, "the column " + clip(PathText(x.path)) +
 			" can come from several sources of the JOIN, and the first value that is not NULL counts; name the source, as in " + clip(printExpr(choices[0]))})
 	}
 	return firstOfAll(choices...)

@@ -6,17 +6,21 @@ import (
 	"unicode/utf8"
 )
 
+// A lexer cuts a text into tokens.
 type lexer struct {
 	text   string
 	at     int
 	line   int
 	column int
-	// variables is nil if the text cannot have variables.
-	variables Variables
-	// postgres is nil unless the text is in PostgreSQL's dialect.
-	postgres *Postgres
+	o      *parseOptions
 }
 
+// newLexer returns a lexer at the start of a text.
+func newLexer(text string, o *parseOptions) *lexer {
+	return &lexer{text: text, line: 1, column: 1, o: o}
+}
+
+// pos returns the place after the last token.
 func (l *lexer) pos() Pos { return Pos{l.line, l.column} }
 
 // advance moves over n bytes of valid UTF-8.
@@ -110,7 +114,7 @@ func (l *lexer) next() token {
 		return t
 	case isDigit(byte(r)) && r < utf8.RuneSelf || r == '.' && len(rest) > 1 && isDigit(rest[1]):
 		return l.number(rest)
-	case r == '@' && l.variables != nil && nameLength(rest[1:]) > 0:
+	case r == '@' && l.o.Variables != nil && nameLength(rest[1:]) > 0:
 		return l.variable(rest)
 	case r == '$':
 		if name, ok := l.dollarName(rest); ok {
@@ -135,7 +139,7 @@ func (l *lexer) next() token {
 	if n == 1 && !strings.ContainsRune("()+-*/%&|^~=<>,.;", r) {
 		l.advance(size)
 		expected := "square brackets around a name that contains this character"
-		if l.postgres != nil {
+		if l.o.Postgres {
 			expected = "straight single quotes around a string, or straight double quotes around a name that contains this character"
 		} else if strings.ContainsRune("‘’“”´`", r) {
 			expected = "straight quotes around a string ('text'), or square brackets around a name ([name])"
@@ -244,14 +248,11 @@ func (l *lexer) number(rest string) token {
 
 // tokenize reads the whole text; its last token is tokEnd. An error says that
 // the text can't be read at all.
-func tokenize(text string) ([]token, *Error) { return tokenizeWith(text, &Options{}) }
-
-// tokenizeWith is tokenize for a text that may have variables or another dialect.
-func tokenizeWith(text string, o *Options) ([]token, *Error) {
+func tokenize(text string, o *parseOptions) ([]token, *Error) {
 	if len(text) > MaxText {
 		return nil, errorAt(Pos{1, 1}, "", "the script has %d bytes, and the limit is %d; split it into several pipelines", len(text), MaxText)
 	}
-	l := &lexer{text: text, line: 1, column: 1, variables: o.Variables, postgres: o.Postgres}
+	l := newLexer(text, o)
 	if !utf8.ValidString(text) {
 		for i, r := range text {
 			if r == utf8.RuneError && !strings.HasPrefix(text[i:], "\uFFFD") {

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"fmt"
 	"strconv"
 
 	"github.com/gemello/gemello/windows"
@@ -159,7 +160,7 @@ func (e *Env) copies(v *windows.Value) bool {
 }
 
 // tooLong is the result of a function whose text would be longer than maxString.
-func (e *Env) tooLong(x expr) windows.Value {
+func (e *Env) tooLong(x fmt.Stringer) windows.Value {
 	if e.Legacy {
 		return e.overflow()
 	}

@@ -63,9 +63,6 @@ const anyKey = -1
 
 // operation is an operator with its inputs, before they are compiled.
 type operation struct {
-	// plan makes the operator. Its compiler knows the operation's columns, so a join can compile
-	// its condition. Faults go to the compiler's list.
-	plan func(*compiler) Operator
 	// keys is the number of leading columns on each side whose values bring rows together.
 	keys  int
 	sides [][]*selectStmt
@@ -74,7 +71,8 @@ type operation struct {
 // operate makes the node of an operator. Its rows have the columns of all sides in their order, and
 // then the added columns, whose names come from carrier.name. Call operate after all lifting.
 func (u *compilation) operate(at Pos, keys int, sides []*carrier, added []string, plan func(*compiler) Operator) (*selectStmt, error) {
-	node := &selectStmt{pos: at, from: sides[0].query.from, resolved: true, operation: &operation{plan: plan, keys: keys}}
+	node := &selectStmt{pos: at, from: sides[0].query.from, resolved: true, operation: &operation{keys: keys}}
+	u.planners[node.operation] = plan
 	var names []string
 	for _, side := range sides {
 		if len(side.query.items) == 0 { // as for COUNT(*), but a SELECT needs a column
@@ -145,7 +143,7 @@ func (c *compiler) operation(s *selectStmt) {
 	q.inheritKinds()
 	q.Exchange = !q.inPlace(c.o.SinglePartition)
 	q.Input = q // for the expressions of the operator, which see its own columns
-	q.Operator = s.operation.plan(c)
+	q.Operator = c.planners[s.operation](c)
 	q.Input = nil
 }
 

@@ -99,7 +99,7 @@ func (s *selectStmt) identity(x expr) string {
 		return appliedName(r.apply, r.path)
 	}}
 	p.expr(x, levelOr)
-	return p.b.String()
+	return p.String()
 }
 
 // distinctCalls returns the analytic calls of a resolved query without repetitions.

@@ -67,10 +67,8 @@ func (u *compilation) lowerDedup(s *selectStmt, leaf *Query) *Query {
 	}
 	whole, column := c.lifting(replace)
 	lifted, _ := rewriteClauses(&rest, whole, column, column) // column returns no errors
-	node := &selectStmt{pos: s.pos, from: &from, resolved: true, operation: &operation{
-		keys: 1, sides: [][]*selectStmt{{c.query}},
-		plan: func(c *compiler) Operator { return Deduplicate{c.q.Inputs[0].Query.Dedup} },
-	}}
+	node := &selectStmt{pos: s.pos, from: &from, resolved: true, operation: &operation{keys: 1, sides: [][]*selectStmt{{c.query}}}}
+	u.planners[node.operation] = func(c *compiler) Operator { return Deduplicate{c.q.Inputs[0].Query.Dedup} }
 	for _, name := range c.columns() {
 		node.items = append(node.items, selectItem{pos: s.pos, alias: name, expr: rowColumn(s.pos, name)})
 	}

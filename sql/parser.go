@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/windows"
 )
 
 // Limits of a text, so that no text overflows a stack or holds a core up.
@@ -22,6 +25,29 @@ const (
 	maxErrors = 20
 )
 
+// parseOptions select the dialect, and give the values that stand in the tree as literals. The zero value
+// is for a pipeline.
+type parseOptions struct {
+	// Finite allows what needs a range of records with an end, such as ORDER BY and subqueries.
+	Finite bool
+	// Postgres selects PostgreSQL's dialect for a finite script.
+	Postgres bool
+	// HasReferences says that a join may be one with reference data.
+	HasReferences bool
+	// Variables gives the values of @name. If it is nil, the script cannot have variables.
+	Variables Variables
+	// Parameters are the values of $1, $2 and so on. Those that are missing are NULL.
+	Parameters []windows.Value
+	// Now is the value of now().
+	Now windows.Tick
+	// Session returns the value of a function such as version(), or false for any other function. The name
+	// is in lower case. Session may be nil.
+	Session func(name string, args []string) (string, bool)
+	// Interval returns the value of the x in RANGE x PRECEDING, or false unless x is a constant interval.
+	// If Interval is nil, x must be a number.
+	Interval func(x expr) (civil.Interval, bool)
+}
+
 // parser reads a text by recursive descent, one method a construct.
 //
 // A method that meets what it can't read returns an error, and the statement
@@ -34,7 +60,7 @@ type parser struct {
 	depth  int
 	nodes  int
 	errors []*Error
-	o      *Options
+	o      *parseOptions
 	// finite and postgres are those of the options.
 	finite, postgres bool
 	// inMatch is set within MEASURES and DEFINE.
@@ -45,27 +71,23 @@ type parser struct {
 	labels map[expr]string
 	// assignments are the places of the select items that have the form name = expression.
 	assignments map[Pos]bool
-	warnings    []Warning
 	// nullOrders counts NULLS FIRST and NULLS LAST.
 	nullOrders int
 	notes
 }
 
-func newParser(tokens []token, o *Options) *parser {
+func newParser(tokens []token, o *parseOptions) *parser {
 	return &parser{
-		tokens: tokens, o: o, finite: o.Finite, postgres: o.Postgres != nil, current: &finiteClauses{},
+		tokens: tokens, o: o, finite: o.Finite, postgres: o.Postgres, current: &finiteClauses{},
 		labels: map[expr]string{}, assignments: map[Pos]bool{}, notes: notes{parameters: map[*literal]int{}, exactNames: map[Pos]bool{}},
 	}
 }
 
 // parse reads a text of the whole dialect (semantics 13); what of it can run
-// is decided by compile. It returns the script, or all errors that it finds in
+// is decided by the compiler. It returns the script, or all errors that it finds in
 // their order.
-func parse(text string) (*script, []*Error) { return parseAs(text, &Options{}) }
-
-// parseAs is parse for a pipeline or for a finite script.
-func parseAs(text string, o *Options) (*script, []*Error) {
-	tokens, err := tokenizeWith(text, o)
+func parse(text string, o *parseOptions) (*script, []*Error) {
+	tokens, err := tokenize(text, o)
 	if err != nil {
 		return nil, []*Error{err}
 	}
@@ -93,8 +115,35 @@ func parseAs(text string, o *Options) (*script, []*Error) {
 		})
 		return nil, p.errors
 	}
-	s.warnings, s.notes = p.warnings, p.notes
+	s.notes = p.notes
 	return s, nil
+}
+
+// parseLone reads a text that must end after one expression. It returns the first error, and notes what it
+// has found even if more text follows the expression.
+func parseLone(text string) (expr, notes, *Error) {
+	o := &parseOptions{}
+	tokens, fault := tokenize(text, o)
+	if fault != nil {
+		return nil, notes{}, fault
+	}
+	if t := &tokens[0]; len(tokens) == 2 && t.kind == tokQuoted && strings.ContainsAny(t.text, "<=>") {
+		return nil, notes{}, errorAt(t.pos, "", "the double quotes make the whole expression the name of a field; remove them")
+	}
+	p := newParser(tokens, o)
+	x, err := p.expr()
+	p.report(err)
+	if len(p.errors) > 0 {
+		p.notes = notes{}
+	} else if p.peek().kind != tokEnd {
+		p.report(p.unexpected("an operator or the end of the expression"))
+	}
+	if len(p.errors) > 0 {
+		p.errors[0].Msg = strings.Replace(p.errors[0].Msg, "end of the query", "end of the expression", 1)
+		return nil, p.notes, p.errors[0]
+	}
+	p.warnings = powerWarnings(tokens)
+	return x, p.notes, nil
 }
 
 // errReported ends a statement whose mistake is reported already.

@@ -3,6 +3,7 @@ package sql
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
@@ -120,6 +121,9 @@ func (p *parser) cast(try bool) (expr, error) {
 	return y, p.needSymbol(")")
 }
 
+// convertedByCall are the types to which :: converts differently from a CAST to their kind.
+var convertedByCall = []Type{TypeInteger, TypeBigint, TypeDate, TypeTime, TypeJSON}
+
 // conversion returns the name of the call that converts to a type.
 func conversion(to Type) string { return "::" + to.String() }
 
@@ -132,7 +136,7 @@ func (p *parser) converted(at Pos, x expr, to castTarget) (y expr) {
 		return x
 	case to.Type == TypeText && !p.postgres && isDate(x):
 		y = callOf(at, "TO_CHAR", x, textAt(at, "YYYY-MM-DD"))
-	case to.Type != TypeUnknown && (p.postgres || functionOf(conversion(to.Type)) != nil):
+	case to.Type != TypeUnknown && (p.postgres || slices.Contains(convertedByCall, to.Type)):
 		y = callOf(at, conversion(to.Type), x)
 	default:
 		y = &castExpr{at, x, to.kind, false}

@@ -20,7 +20,7 @@ func (p *parser) noteEveryday(at Pos, construct string) {
 }
 
 // checkRules returns an error if the script has a construct that its version of the rules lacks.
-func (n *notes) checkRules(o *Options) error {
+func checkRules(n *notes, o *Options) error {
 	if n.everyday == nil {
 		return nil
 	}
@@ -148,7 +148,7 @@ func (p *parser) intervalLiteral() (expr, error) {
 		return callOf(at, intervalFunction, value), err
 	}
 	text := p.take().text
-	if _, isCount := parseNumber(text); isCount {
+	if _, isCount := windows.ParseNumber(text); isCount {
 		if _, isUnit := civil.Unit(p.peek().upper()); isUnit {
 			text += " " + strings.ToLower(p.take().text)
 		} else if t.kind == tokNumber {

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -168,7 +169,7 @@ func (p *parser) predicate() (expr, error) {
 }
 
 func isComparison(t *token) bool {
-	return t.kind == tokSymbol && comparisonOf(t.text) != 0
+	return t.kind == tokSymbol && slices.Contains([]string{"=", "<>", "<", "<=", ">", ">="}, t.text)
 }
 
 func (p *parser) inList() ([]expr, error) {

@@ -2,9 +2,12 @@ package sql
 
 import (
 	"cmp"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -138,14 +141,23 @@ func (p *parser) count() (*intLit, error) {
 			return nil, err
 		}
 	}
-	n, ok := (&Env{}).cast(value, windows.Bigint)
-	if !ok || n.Bigint() < 0 {
-		return nil, errorAt(t.pos, "an integer that is not negative", "%s is not a number of rows", clip(t.text))
-	}
-	if n.IsNull() {
+	if value.IsNull() {
 		return nil, nil
 	}
-	return &intLit{t.pos, n.Bigint()}, nil
+	n, ok := wholeNumber(value)
+	if !ok || n < 0 {
+		return nil, errorAt(t.pos, "an integer that is not negative", "%s is not a number of rows", clip(t.text))
+	}
+	return &intLit{t.pos, n}, nil
+}
+
+// wholeNumber reads a count in any type that a client can give to a parameter. A fraction is cut off.
+func wholeNumber(v windows.Value) (n int64, ok bool) {
+	if v.Kind() == windows.Float {
+		return int64(v.Float()), math.Abs(v.Float()) < 1<<63
+	}
+	n, err := strconv.ParseInt(strings.TrimSpace(string(jsontext.AppendText(nil, &v))), 10, 64)
+	return n, err == nil
 }
 
 func (p *parser) orderKey() (k orderKey, err error) {
@@ -200,7 +212,7 @@ func (p *parser) finish(q *selectStmt) error {
 		q.renameDuplicates()
 	}
 	q.writtenGroup = q.group
-	q.noteTraits(len(p.o.References) > 0)
+	q.noteTraits(p.o.HasReferences)
 	q.groupTotals()
 	return nil
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// This file has the syntax that only PostgreSQL's dialect has: see [Postgres].
+// This file has the syntax that only PostgreSQL's dialect has: see [Options.Postgres].
 
 // maxParameters bounds the n of $n.
 const maxParameters = maxNodes
 
 // postgresToken reads a token that only PostgreSQL's dialect has, and reports whether the text starts with one.
 func (l *lexer) postgresToken(rest string) (t token, ok bool) {
-	if l.postgres == nil {
+	if !l.o.Postgres {
 		return t, false
 	}
 	t = token{kind: tokSymbol, pos: l.pos()}
@@ -43,8 +43,8 @@ func (l *lexer) parameter(rest string) token {
 	if t.parameter, _ = strconv.Atoi(t.text[1:]); t.parameter < 1 || t.parameter > maxParameters {
 		return invalid(errorAt(t.pos, "$1 to $"+decimal(maxParameters), "there is no parameter %s", clip(t.text)))
 	}
-	if t.parameter <= len(l.postgres.Parameters) {
-		t.variable.Value = l.postgres.Parameters[t.parameter-1].Value
+	if t.parameter <= len(l.o.Parameters) {
+		t.variable.Value = l.o.Parameters[t.parameter-1]
 	}
 	return t
 }
@@ -189,7 +189,7 @@ func (p *parser) sessionValue(c *call) expr {
 		}
 		args = append(args, string(jsontext.AppendText(nil, &l.value)))
 	}
-	if session := p.o.Postgres.Session; session != nil {
+	if session := p.o.Session; session != nil {
 		if text, ok := session(strings.ToLower(c.name), args); ok {
 			return &castExpr{c.Pos, textAt(c.Pos, text), windows.String, false}
 		}

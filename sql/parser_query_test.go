@@ -12,7 +12,7 @@ func TestSelectLists(t *testing.T) {
 		{`SELECT a b, a AS "b c", a AS 'd', "e f" = a FROM s`, "SELECT a AS b, a AS [b c], a AS d, a AS [e f] FROM s"},
 		{"SELECT s.a * 2 FROM s", "SELECT s.a * 2 FROM s"},
 	} {
-		s, errs := parse(c.text)
+		s, errs := parse(c.text, &parseOptions{})
 		if errs != nil {
 			t.Errorf("%s: %v", c.text, errs)
 			continue

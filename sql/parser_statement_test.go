@@ -32,7 +32,7 @@ func TestScriptsSurviveThePrinter(t *testing.T) {
 
 func mustParse(t *testing.T, text string) *script {
 	t.Helper()
-	s, errs := parse(text)
+	s, errs := parse(text, &parseOptions{})
 	if errs != nil {
 		t.Fatalf("%s: %v", text, errs)
 	}

@@ -208,13 +208,7 @@ func (p *parser) frameBound(f *Frame) (distance float64, err error) {
 		if err != nil {
 			return 0, err
 		}
-		if l, ok := x.(*literal); ok && isNumber(&l.value) && (f.Range || l.value.Kind() == windows.Bigint) {
-			distance = asFloat(&l.value)
-		} else if i, ok := constantInterval(x); ok && f.Range && i.Months == 0 {
-			distance = civil.Seconds(i.Length())
-		} else {
-			distance = -1
-		}
+		distance = p.distanceOf(x, f)
 		if distance < 0 {
 			return 0, errorAt(at, "a number of ROWS, or a number or an interval without months for RANGE", "%s cannot be the bound of a frame", clip(printExpr(x)))
 		}
@@ -226,4 +220,19 @@ func (p *parser) frameBound(f *Frame) (distance float64, err error) {
 		return 0, p.unexpected("PRECEDING or FOLLOWING")
 	}
 	return distance, nil
+}
+
+// distanceOf returns the value of a frame's bound, which is negative if the frame cannot have that bound.
+func (p *parser) distanceOf(x expr, f *Frame) float64 {
+	switch l, isLiteral := x.(*literal); {
+	case isLiteral && l.value.Kind() == windows.Bigint:
+		return float64(l.value.Bigint())
+	case isLiteral && l.value.Kind() == windows.Float && f.Range:
+		return l.value.Float()
+	case f.Range && p.o.Interval != nil:
+		if i, ok := p.o.Interval(x); ok && i.Months == 0 {
+			return civil.Seconds(i.Length())
+		}
+	}
+	return -1
 }

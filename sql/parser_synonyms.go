@@ -20,6 +20,9 @@ var rewrittenCalls = map[string]int{
 	"MEDIAN": 1, "BOOL_AND": 1, "BOOL_OR": 1, "ARG_MIN": 2, "ARG_MAX": 2, "MOD": 2, "STRPOS": 2, "DATE": 1, "TO_DATE": 2, "TIMEZONE": 2,
 }
 
+// everydayCalls are the functions that came with [windows.Rules5] under their own names, besides timeCallNames.
+var everydayCalls = []string{"LENGTH", "SPLIT_PART", "LPAD", "RPAD", "GREATEST", "LEAST", "TRUNC", "WIDTH_BUCKET"}
+
 // orderedAggregates take OVER (ORDER BY …) as the order of their values, and are never window functions.
 var orderedAggregates = []string{"TOPONE", "COLLECTTOP", "PERCENTILE_CONT", "PERCENTILE_DISC"}
 
@@ -32,7 +35,7 @@ func (p *parser) everydayCall(c *call, filter expr) (x expr, err error) {
 	if c.name != written {
 		p.noteEveryday(c.Pos, clip(written))
 		p.labels[x] = strings.ToLower(written)
-	} else if isEverydayFunction(name) {
+	} else if slices.Contains(everydayCalls, name) || slices.Contains(timeCallNames, name) {
 		p.noteEveryday(c.Pos, name)
 	}
 	if filter != nil {

@@ -34,13 +34,13 @@ func TestExamplesSurviveThePrinter(t *testing.T) {
 
 func roundTrip(t *testing.T, name, text string) {
 	t.Helper()
-	s, errs := parse(text)
+	s, errs := parse(text, &parseOptions{})
 	if errs != nil {
 		t.Errorf("%s: %v", name, errs)
 		return
 	}
 	once := printScript(s)
-	s, errs = parse(once)
+	s, errs = parse(once, &parseOptions{})
 	if errs != nil {
 		t.Errorf("%s: printed text does not parse: %v\n%s", name, errs, once)
 		return
@@ -98,7 +98,7 @@ func TestExpressionsPrintInOneSpelling(t *testing.T) {
 		{"lag(x, 1, 0) over (partition by d, e order by a desc, b limit duration(hour, 1) when x > 0)",
 			"lag(x, 1, 0) OVER (PARTITION BY d, e ORDER BY a DESC, b LIMIT Duration(hour, 1) WHEN x > 0)"},
 	} {
-		s, errs := parse("SELECT (" + c.text + "\n) FROM s")
+		s, errs := parse("SELECT ("+c.text+"\n) FROM s", &parseOptions{})
 		if errs != nil {
 			t.Errorf("%s: %v", c.text, errs)
 			continue
@@ -157,7 +157,7 @@ func TestParseErrorsNameThePlaceAndWhatMayStandThere(t *testing.T) {
 // expectErrors parses a text that has exactly the errors.
 func expectErrors(t *testing.T, text string, want ...string) {
 	t.Helper()
-	s, errs := parse(text)
+	s, errs := parse(text, &parseOptions{})
 	if s != nil || len(errs) != len(want) {
 		t.Errorf("%.80q: errors %v, want %d", text, errs, len(want))
 		return
@@ -236,11 +236,11 @@ func TestOneMistakeGivesOneError(t *testing.T) {
 		"DROP TABLE s\nSELECT a FROM s",
 		"SELECT a FROM s WHERE " + strings.Repeat("(", 200) + "1\n;SELECT a FROM s",
 	} {
-		if _, errs := parse(text); len(errs) != 1 {
+		if _, errs := parse(text, &parseOptions{}); len(errs) != 1 {
 			t.Errorf("%.80q gives %v", text, errs)
 		}
 	}
-	if _, errs := parse(strings.Repeat("SELECT;", 100)); len(errs) != maxErrors {
+	if _, errs := parse(strings.Repeat("SELECT;", 100), &parseOptions{}); len(errs) != maxErrors {
 		t.Errorf("%d errors, want %d", len(errs), maxErrors)
 	}
 }
@@ -260,7 +260,7 @@ func FuzzParserRoundTrip(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		s, errs := parse(text)
+		s, errs := parse(text, &parseOptions{})
 		if (s == nil) != (len(errs) > 0) || len(errs) > maxErrors {
 			t.Fatalf("script %v with %d errors", s, len(errs))
 		}
@@ -273,7 +273,7 @@ func FuzzParserRoundTrip(f *testing.F) {
 			return
 		}
 		once := printScript(s)
-		s2, errs := parse(once)
+		s2, errs := parse(once, &parseOptions{})
 		if errs != nil {
 			// Spelling a short text out may pass the limits.
 			if len(once) > MaxText || strings.Contains(errs[0].Msg, "nested more") {
@@ -321,5 +321,5 @@ func printScript(s *script) string {
 		}
 		p.put(";\n")
 	}
-	return p.b.String()
+	return p.String()
 }

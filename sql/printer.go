@@ -26,8 +26,6 @@ type printer struct {
 	differ func(*corrected) bool
 	// limit, if set, is the length beyond which no more is written.
 	limit int
-	// long are the texts that are left out of b: see longText.
-	long []longPart
 }
 
 type side uint8
@@ -52,6 +50,21 @@ func printExpr(x expr) string {
 	return p.b.String()
 }
 
+// The nodes that can fail for a row are Stringers, so that the code that evaluates them needs no tree.
+
+func (x *unaryExpr) String() string  { return printExpr(x) }
+func (x *binaryExpr) String() string { return printExpr(x) }
+func (x *like) String() string       { return printExpr(x) }
+func (x *castExpr) String() string   { return printExpr(x) }
+func (x *call) String() string       { return printExpr(x) }
+
+// String returns what the printer has written.
+func (p *printer) String() string { return p.b.String() }
+
+// Len returns how many bytes the printer has written.
+func (p *printer) Len() int { return p.b.Len() }
+
+// put writes texts as they are.
 func (p *printer) put(parts ...string) {
 	for _, s := range parts {
 		if !p.full() {
@@ -100,6 +113,7 @@ func quoteName(s string) string {
 
 func quoteString(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 
+// query writes one SELECT.
 func (p *printer) query(q *selectStmt) {
 	p.put("SELECT ")
 	if q.top != nil {

@@ -133,8 +133,8 @@ func columnPath(x expr) []string {
 	return nil
 }
 
-// pathText writes the names of a path with dots between them.
-func pathText(path []string) string {
+// PathText writes the path of a field as a query has to, with brackets where a name needs them.
+func PathText(path []string) string {
 	names := make([]string, len(path))
 	for i, name := range path {
 		names[i] = quoteName(name)
@@ -155,11 +155,11 @@ func (p *printer) node(x expr) {
 		case p.column != nil:
 			p.put(p.column(x))
 		case p.tables[x.apply] != "":
-			p.put(pathText(append([]string{p.tables[x.apply]}, x.path...)))
+			p.put(PathText(append([]string{p.tables[x.apply]}, x.path...)))
 		case len(x.path) == 1 && isTruthName(x.path[0]):
 			p.put("[", x.path[0], "]")
 		default:
-			p.put(pathText(x.path))
+			p.put(PathText(x.path))
 		}
 	case *groupRef:
 		p.put("group ", strconv.Itoa(x.at+1))

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"regexp/syntax"
 	"strconv"
@@ -130,7 +131,7 @@ type recordRegex struct {
 }
 
 // regexOf compiles a pattern that is no literal. It returns nil for NULL and after a row error.
-func (e *Env) regexOf(x expr, v windows.Value) *regex {
+func (e *Env) regexOf(x fmt.Stringer, v windows.Value) *regex {
 	if v.IsNull() {
 		return nil
 	}

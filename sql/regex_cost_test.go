@@ -22,7 +22,7 @@ func TestAStoredScriptCompilesWhateverItsPatternsCost(t *testing.T) {
 
 func TestACostlyComputedPatternIsNotParsedDuringCompilation(t *testing.T) {
 	for text, folded := range map[string]bool{`REGEXMATCH('a', REPLICATE('a', 2))`: true, `REGEXMATCH('a', REPLICATE('\pL', 2))`: false} {
-		x, fault := parseExpression(text, 0)
+		x, _, fault := parseLone(text)
 		if fault != nil {
 			t.Fatal(fault)
 		}

@@ -62,11 +62,11 @@ func (c *compiler) planName(x *columnRef) string {
 		return appliedName(slices.Index(c.applies, x.apply), x.path)
 	}
 	if c.q.Input != nil {
-		return "row." + pathText(x.path)
+		return "row." + PathText(x.path)
 	}
 	f, err := c.resolve(x)
 	if err != nil {
-		return pathText(x.path)
+		return PathText(x.path)
 	}
 	switch {
 	case isTwin(f.path), f.builtin == builtinMeasured:

@@ -23,12 +23,12 @@ func (f *field) text() string {
 	if len(f.path) == 0 {
 		return "*"
 	}
-	return pathText(f.path)
+	return PathText(f.path)
 }
 
 // id tells fields apart across queries.
 func (f *field) id() string {
-	return strconv.Itoa(int(f.builtin)) + "\x00" + pathText(f.path)
+	return strconv.Itoa(int(f.builtin)) + "\x00" + PathText(f.path)
 }
 
 // A Scanner reads the payloads of one source for the queries on it: one pass

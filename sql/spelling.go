@@ -55,8 +55,8 @@ func (u *compilation) once(known map[expr]string, p *printer, x expr, shorten fu
 
 // written returns what a printer has written, and counts it as work.
 func (u *compilation) written(p *printer) string {
-	u.work += p.b.Len() / 64
-	return p.b.String()
+	u.work += p.Len() / 64
+	return p.String()
 }
 
 // text writes an expression for people.
@@ -96,7 +96,7 @@ func (c *compiler) hashed(known map[expr]string, p *printer, x expr) string {
 		}
 	}
 	p.expr(x, levelOr)
-	return p.b.String()
+	return p.String()
 }
 
 func hashOf(text string) string {
@@ -120,6 +120,7 @@ type longPart struct {
 // writtenOut returns the plan of an expression with all steps put in.
 func (c *compiler) writtenOut(x expr) *longText {
 	p := &printer{column: c.planName, function: functionName, side: oldSide}
+	leftOut := map[*printer][]longPart{}
 	p.operand = func(p *printer, x expr) {
 		if _, ofStep := c.stepColumns[x]; !ofStep {
 			p.node(x)
@@ -129,21 +130,21 @@ func (c *compiler) writtenOut(x expr) *longText {
 		if t == nil {
 			sub := p.like()
 			sub.node(x)
-			t = c.longTextOf(sub)
+			t = c.longTextOf(sub, leftOut[sub])
 			c.long[x] = t
 		}
 		if t.size <= maxSpelled {
 			p.put(t.text)
 		} else {
-			p.long = append(p.long, longPart{p.b.Len(), t})
+			leftOut[p] = append(leftOut[p], longPart{p.Len(), t})
 		}
 	}
 	p.expr(x, levelOr)
-	return c.longTextOf(p)
+	return c.longTextOf(p, leftOut[p])
 }
 
-func (u *compilation) longTextOf(p *printer) *longText {
-	t := &longText{text: u.written(p), parts: p.long, size: p.b.Len()}
+func (u *compilation) longTextOf(p *printer, parts []longPart) *longText {
+	t := &longText{text: u.written(p), parts: parts, size: p.Len()}
 	for _, part := range t.parts {
 		t.size = min(t.size+part.text.size, maxPlanText+1)
 	}
@@ -159,3 +160,8 @@ func (t *longText) writeTo(w *bufio.Writer) {
 	}
 	_, _ = w.WriteString(t.text[from:])
 }
+
+// printed makes any expression a fmt.Stringer, for Env.fail. The text is written only if a row fails.
+type printed struct{ x expr }
+
+func (p printed) String() string { return printExpr(p.x) }

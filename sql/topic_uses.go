@@ -13,7 +13,7 @@ type TopicUse struct {
 // topic that the caller refuses. The names of steps are in the list too. A query without INTO
 // names the default output at its SELECT. A script that can't be parsed has no uses.
 func TopicUses(text string, o Options) (uses []TopicUse) {
-	s, errs := parse(text)
+	s, errs := parse(text, &parseOptions{})
 	if len(errs) > 0 {
 		return nil
 	}

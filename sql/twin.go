@@ -58,7 +58,7 @@ func (c *compiler) twinField(x *columnRef, path []string) (field, error) {
 		path[i] = strings.ToLower(path[i])
 		return slices.Contains(names, path[i])
 	}
-	written := pathText(path)
+	written := PathText(path)
 	if !section(1, "tags", "properties") || len(path) > 1 && path[1] == "properties" && !section(2, "desired", "reported") {
 		return field{}, errorAt(x.Pos, "a member of "+twinSections, "the twin has no %s", clip(strings.TrimPrefix(written, twinText+".")))
 	}
@@ -74,7 +74,7 @@ func (c *compiler) hintAtTwin(x *columnRef, f field) {
 	}
 	first, second := strings.ToLower(f.path[0]), strings.ToLower(f.path[1])
 	if first == "tags" || first == "properties" && (second == "desired" || second == "reported") {
-		text := pathText(f.path)
+		text := PathText(f.path)
 		if !slices.ContainsFunc(f.path, func(name string) bool { return nameLength(name) < len(name) }) {
 			text = strings.Join(f.path, ".") // after a dot, a keyword needs no brackets
 		}

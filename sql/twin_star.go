@@ -48,7 +48,7 @@ func (t *starTwins) column(s *selectStmt, x *columnRef) (expr, error) {
 func (i selectItem) carriesTwin() bool { return len(i.twin) > 0 }
 
 func errNoTwin(x *columnRef) error {
-	return errorAt(x.Pos, "", "the rows of this step have no twin; select %s in the step that reads FROM devices", clip(pathText(x.path)))
+	return errorAt(x.Pos, "", "the rows of this step have no twin; select %s in the step that reads FROM devices", clip(PathText(x.path)))
 }
 
 // twinOfStar returns selectItem.twin for the * of a source, which is the step st unless st is nil.

@@ -35,7 +35,7 @@ func placed(s *selectStmt) (*selectStmt, error) {
 	spell := func(x expr) string {
 		p := &printer{}
 		p.expr(x, levelOr)
-		return strings.ToLower(p.b.String())
+		return strings.ToLower(p.String())
 	}
 	for _, g := range s.group {
 		if g.expr != nil && !s.isSnapshot(g.expr) {

@@ -23,7 +23,7 @@ func (l *lexer) variable(rest string) token {
 	t := token{kind: tokString, pos: l.pos()}
 	n := 1 + nameLength(rest[1:])
 	l.advance(n)
-	v, err := l.variables(rest[1:n])
+	v, err := l.o.Variables(rest[1:n])
 	if err != nil {
 		return invalid(errorAt(t.pos, "", "%s", err))
 	}
