@@ -12,7 +12,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // tryEvents posts a trial as who wants events does.
@@ -47,7 +47,7 @@ func TestATrialThatCantBeginIsAnError(t *testing.T) {
 	apitest.WantAdminError(t, b.tryEvents(`{"query":"SELECT 1"}`), 400, "ArgumentInvalid")
 	b.pipelines.err = fmt.Errorf("two run: %w", device.ErrBusy)
 	apitest.WantAdminError(t, b.tryEvents(`{"query":"SELECT 1","since":"2026-01-02T03:04:05Z"}`), 429, "ThrottlingException")
-	b.pipelines.err = fmt.Errorf("%w: %w", ErrSQL, fmt.Errorf("pipeline: %w", &sql.Error{Line: 3, Column: 8, Msg: "no", Expected: "FROM"}))
+	b.pipelines.err = fmt.Errorf("%w: %w", ErrSQL, fmt.Errorf("pipeline: %w", &syntax.Error{Line: 3, Column: 8, Msg: "no", Expected: "FROM"}))
 	w := b.tryEvents(`{"query":"SELECT 1","since":"2026-01-02T03:04:05Z"}`)
 	apitest.WantAdminError(t, w, 400, "ArgumentInvalid")
 	if !strings.Contains(w.Body.String(), `"line":3,"column":8,"expected":"FROM"}`) {

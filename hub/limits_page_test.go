@@ -15,9 +15,9 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/textfile"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 func TestThePageOfLimitsSaysWhatHolds(t *testing.T) {
@@ -48,7 +48,7 @@ func TestThePageOfLimitsSaysWhatHolds(t *testing.T) {
 		"Configuration ID":                                 fmt.Sprintf("%d characters", device.MaxConfigurationID),
 		"Configuration definition":                         size(device.MaxConfigurationBody),
 		"Text of a device query":                           size(query.MaxText),
-		"Text of a pipeline query":                         size(sql.MaxText),
+		"Text of a pipeline query":                         size(syntax.MaxText),
 		"Input record":                                     size(jsontext.MaxPayload),
 		"Input record after [decompression](payloads.md#compression)": size(payload.MaxDecompressed),
 		"Nesting depth of an input record":                            fmt.Sprint(jsontext.MaxDepth),

@@ -16,8 +16,8 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/duration"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -55,7 +55,7 @@ func (p pipelinesAdapter) Upgrade(ctx context.Context, name string, restart bool
 
 // answer converts the result of an apply. It returns at least one pipeline, or an error.
 func (p pipelinesAdapter) answer(ctx context.Context, applied []streams.Applied, err error) ([]api.Pipeline, error) {
-	var bad *sql.Error
+	var bad *syntax.Error
 	if errors.As(err, &bad) {
 		return nil, fmt.Errorf("%w: %w", api.ErrSQL, err)
 	}
@@ -99,7 +99,7 @@ const remarksWithin = 3 * time.Second
 
 func (p pipelinesAdapter) Try(ctx context.Context, d pipeline.Definition, since time.Time) (api.Trial, error) {
 	r, err := p.node.Try(ctx, d, since)
-	if bad := (*sql.Error)(nil); errors.As(err, &bad) {
+	if bad := (*syntax.Error)(nil); errors.As(err, &bad) {
 		return api.Trial{}, fmt.Errorf("%w: %w", api.ErrSQL, err)
 	}
 	if err != nil {

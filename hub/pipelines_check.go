@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 func (p pipelinesAdapter) Check(ctx context.Context, d pipeline.Definition) (api.PipelineCheck, error) {
@@ -22,7 +23,7 @@ func (p pipelinesAdapter) Check(ctx context.Context, d pipeline.Definition) (api
 	}
 	for _, e := range sql.SplitErrors(c.Err) {
 		m := api.PipelineMistake{Message: e.Error()}
-		if at, ok := e.(*sql.Error); ok { //nolint:errorlint // SplitErrors has unwrapped the error
+		if at, ok := e.(*syntax.Error); ok { //nolint:errorlint // SplitErrors has unwrapped the error
 			m = api.PipelineMistake{Line: at.Line, Column: at.Column, Message: at.Msg, Expected: at.Expected}
 		}
 		out.Errors = append(out.Errors, m)

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -27,7 +28,7 @@ func (p pipelinesAdapter) Fields(ctx context.Context, source string, format pipe
 }
 
 func apiField(path []string, records int, types ...windows.Kind) api.SourceField {
-	f := api.SourceField{Name: sql.PathText(path), Path: path, Records: records}
+	f := api.SourceField{Name: syntax.PathText(path), Path: path, Records: records}
 	for _, k := range types {
 		f.Types = append(f.Types, k.String())
 	}

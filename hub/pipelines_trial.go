@@ -12,8 +12,8 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // trialTimeEvery is how often a trial tells how far it has come.
@@ -49,7 +49,7 @@ func (p pipelinesAdapter) TryEvents(ctx context.Context, d pipeline.Definition, 
 		}
 		return times.tell(&d, now, tell)
 	})
-	if bad := (*sql.Error)(nil); errors.As(err, &bad) {
+	if bad := (*syntax.Error)(nil); errors.As(err, &bad) {
 		return api.TrialEnd{}, fmt.Errorf("%w: %w", api.ErrSQL, err)
 	}
 	out := api.TrialEnd{Records: end.Records, Rows: end.Rows, WarningDetails: api.WarningsOf(end.Warnings)}

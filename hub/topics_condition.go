@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -63,7 +64,7 @@ func (t topicsAdapter) Condition(topic, text string) (func(*api.TopicRecord) boo
 // placeInCondition returns the first fault with its place in the condition, which begins in the
 // second line of the query.
 func placeInCondition(err error, text string) error {
-	bad, ok := errors.AsType[*sql.Error](err)
+	bad, ok := errors.AsType[*syntax.Error](err)
 	if !ok {
 		return err
 	}

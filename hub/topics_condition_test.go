@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 func TestConditionsSeePayloadAndColumns(t *testing.T) {
@@ -71,7 +71,7 @@ func TestWrongConditionsNameTheirPlace(t *testing.T) {
 			}
 			continue
 		}
-		bad, ok := errors.AsType[*sql.Error](err)
+		bad, ok := errors.AsType[*syntax.Error](err)
 		if !errors.Is(err, api.ErrSQL) || !ok || bad.Line != c.line || bad.Column != c.column {
 			t.Errorf("%q: %v, want an error in line %d, column %d", c.condition, err, c.line, c.column)
 		}

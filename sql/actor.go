@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -42,7 +43,7 @@ func (*Actor) waiting() Waiting {
 }
 
 // describe leaves out the code, so that new code continues the same run.
-func (a *Actor) describe(line planLines) { line("actor 1 ", quoteName(a.ID())) }
+func (a *Actor) describe(line planLines) { line("actor 1 ", syntax.QuoteName(a.ID())) }
 
 // ID identifies the actor within its pipeline.
 func (a *Actor) ID() string { return strings.ToLower(a.Function.Name) }
@@ -102,7 +103,7 @@ func FindActor(queries []*Query, name string) (*Query, error) {
 	nodes := Actors(queries)
 	var names []string
 	for _, n := range nodes {
-		if names = append(names, n.Actor().Function.Name); equalNames(n.Actor().ID(), name) || name == "" && len(nodes) == 1 {
+		if names = append(names, n.Actor().Function.Name); syntax.EqualNames(n.Actor().ID(), name) || name == "" && len(nodes) == 1 {
 			return n, nil
 		}
 	}
@@ -112,7 +113,7 @@ func FindActor(queries []*Query, name string) (*Query, error) {
 	case name == "":
 		return nil, fmt.Errorf("the query has several actors; name one of %s", strings.Join(names, ", "))
 	}
-	return nil, fmt.Errorf("the query has no actor %s; name one of %s", clip(name), strings.Join(names, ", "))
+	return nil, fmt.Errorf("the query has no actor %s; name one of %s", syntax.Clip(name), strings.Join(names, ", "))
 }
 
 // followsActor reports whether the rows of an input come from an actor with no operator in between.

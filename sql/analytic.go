@@ -2,8 +2,6 @@ package sql
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/gemello/gemello/windows"
 )
@@ -123,17 +121,4 @@ func (a *Analytic) describe(line planLines) {
 		}
 		line(text)
 	}
-}
-
-// analyticFunctions are the functions that are analytic with or without OVER.
-var analyticFunctions = []string{"LAG", "LAST", "ISFIRST", "AnomalyDetection_SpikeAndDip", "AnomalyDetection_ChangePoint"}
-
-// isAnalytic reports whether a call looks at earlier rows. Such a call may still be invalid.
-func isAnalytic(x *call) bool {
-	if slices.ContainsFunc(analyticFunctions, func(name string) bool { return equalNames(name, x.name) }) {
-		return true
-	}
-	_, isAggregate := aggregateOf(x.name)
-	_, isList := valueAggregates[strings.ToUpper(x.name)]
-	return isAggregate && x.over != nil || isList && x.over.analytic()
 }

@@ -147,3 +147,5 @@ func (e *Env) finite(f float64) windows.Value {
 	}
 	return windows.FloatOf(f)
 }
+
+func isNumber(v *windows.Value) bool { return v.Kind() == windows.Bigint || v.Kind() == windows.Float }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows/timezone"
 )
 
@@ -25,7 +26,7 @@ import (
 //  1. link finds the step or table that each name after FROM means, and the [traits] of each SELECT.
 //  2. Each SELECT becomes a [relation]: a [block], which is an ordinary finite query, and its columns as
 //     expressions of that block. Binding an expression replaces each name with such an expression, and gives
-//     each node a [Type].
+//     each node a [syntax.Type].
 //  3. A query continues the block of its subquery as long as that block only filters and computes. Otherwise
 //     the block is closed, and exports the expressions that later blocks need.
 //  4. The blocks are compiled from the result down, each with only the columns that are used.
@@ -44,108 +45,108 @@ import (
 // the order of time, and on a bound for how long they keep a row. Here, every stage sees all rows of its input.
 type binder struct {
 	*compilation
-	parsed *script
+	parsed *syntax.Script
 	out    *Plan
 	// err is the first fault. After it, the binder's methods return at once, with values that mean nothing.
 	err error
 
-	traits       map[*selectStmt]traits
-	sourceTables map[*sourceItem]SourceTable // of the names that are not steps
-	types        map[expr]Type
-	columnTypes  map[string]Type        // of the columns that stages pass on, by their names in lower case
-	stepNames    map[*selectStmt]string // of the subqueries that are left to steps, by their first SELECT
+	traits       map[*syntax.Select]traits
+	sourceTables map[*syntax.SourceItem]SourceTable // of the names that are not steps
+	types        map[syntax.Expr]syntax.Type
+	columnTypes  map[string]syntax.Type    // of the columns that stages pass on, by their names in lower case
+	stepNames    map[*syntax.Select]string // of the subqueries that are left to steps, by their first SELECT
 	postgres     bool
 	zone         string // the session's time zone, or "" for UTC
 }
 
-// traits are those of a SELECT together with all that it reads: see [finiteClauses].
+// traits are those of a SELECT together with all that it reads: see [syntax.FiniteClauses].
 type traits struct{ planned, streams bool }
 
 func (t *traits) add(o traits) { t.planned, t.streams = t.planned || o.planned, t.streams || o.streams }
 
-func newBinder(u *compilation, s *script, out *Plan) *binder {
+func newBinder(u *compilation, s *syntax.Script, out *Plan) *binder {
 	return &binder{
-		compilation: u, parsed: s, out: out, postgres: u.o.Postgres != nil, sourceTables: map[*sourceItem]SourceTable{},
-		traits: map[*selectStmt]traits{}, types: map[expr]Type{}, columnTypes: map[string]Type{}, stepNames: map[*selectStmt]string{},
+		compilation: u, parsed: s, out: out, postgres: u.o.Postgres != nil, sourceTables: map[*syntax.SourceItem]SourceTable{},
+		traits: map[*syntax.Select]traits{}, types: map[syntax.Expr]syntax.Type{}, columnTypes: map[string]syntax.Type{}, stepNames: map[*syntax.Select]string{},
 	}
 }
 
 // fail notes a fault, and returns NULL.
-func (b *binder) fail(err error) expr {
+func (b *binder) fail(err error) syntax.Expr {
 	if b.err == nil {
 		b.err = err
 	}
-	return &literal{}
+	return &syntax.Literal{}
 }
 
 // charge counts work.
-func (b *binder) charge(at Pos, work int) {
+func (b *binder) charge(at syntax.Pos, work int) {
 	if err := b.spend(at, work); err != nil {
 		b.fail(err)
 	}
 }
 
 // shared charges one more use of an expression, and returns the expression.
-func (b *binder) shared(x expr) expr {
-	findExpr(x, func(y expr) bool {
+func (b *binder) shared(x syntax.Expr) syntax.Expr {
+	syntax.FindExpr(x, func(y syntax.Expr) bool {
 		work := 1
-		if l, ok := y.(*literal); ok {
-			work += len(l.value.Str()) / 64
+		if l, ok := y.(*syntax.Literal); ok {
+			work += len(l.Value.Str()) / 64
 		}
-		b.charge(x.position(), work)
+		b.charge(x.Position(), work)
 		return b.err != nil
 	})
 	return x
 }
 
 // fullText writes an expression, however long it is.
-func fullText(x expr) string {
-	p := &printer{}
-	p.expr(x, levelOr)
+func fullText(x syntax.Expr) string {
+	p := &syntax.Printer{}
+	p.Expr(x, syntax.LevelOr)
 	return p.String()
 }
 
 // isNeeded links the script, and reports whether the script needs the binder.
 func (b *binder) isNeeded() bool {
 	var all traits
-	var steps []*cte
-	for _, st := range b.parsed.statements {
-		steps = b.linkSteps(st.with, steps, &all)
+	var steps []*syntax.Step
+	for _, st := range b.parsed.Statements {
+		steps = b.linkSteps(st.With, steps, &all)
 	}
-	result := b.parsed.result()
+	result := resultOf(b.parsed)
 	all.add(b.link(result, steps))
 	for i, q := range result { // only the ordering of the whole result needs no binder
-		if len(result) > 1 && (q.top != nil || q.isOrdered() && (q.bracketed || i < len(result)-1)) {
+		if len(result) > 1 && (q.Top != nil || q.IsOrdered() && (q.Bracketed || i < len(result)-1)) {
 			all.planned = true
 		}
 	}
-	return b.err != nil || b.postgres || all.planned || b.parsed.everyday != nil && !all.streams
+	return b.err != nil || b.postgres || all.planned || b.parsed.Everyday != nil && !all.streams
 }
 
 // linkSteps links the steps of a WITH, each of which sees those before it, and returns all visible steps.
-func (b *binder) linkSteps(with []cte, steps []*cte, all *traits) []*cte {
+func (b *binder) linkSteps(with []syntax.Step, steps []*syntax.Step, all *traits) []*syntax.Step {
 	for i := range with {
 		c := &with[i]
-		if slices.ContainsFunc(with[:i], func(earlier cte) bool { return equalNames(earlier.name, c.name) }) {
-			b.fail(errorAt(c.pos, "a different name", "a step named %s already exists", clip(c.name)))
+		if slices.ContainsFunc(with[:i], func(earlier syntax.Step) bool { return syntax.EqualNames(earlier.Name, c.Name) }) {
+			b.fail(syntax.ErrorAt(c.Pos, "a different name", "a step named %s already exists", syntax.Clip(c.Name)))
 		}
-		all.add(b.link(c.queries, steps))
-		all.planned = all.planned || c.columns != nil
+		all.add(b.link(c.Queries, steps))
+		all.planned = all.planned || c.Columns != nil
 		steps = append(slices.Clip(steps), c)
 	}
 	return steps
 }
 
 // link resolves the names of the sources in some queries, and returns the traits of those queries.
-func (b *binder) link(list []*selectStmt, outer []*cte) (all traits) {
+func (b *binder) link(list []*syntax.Select, outer []*syntax.Step) (all traits) {
 	for _, q := range list {
-		t := traits{q.planned, q.streams || q.match != nil || q.actor != ""}
-		steps := b.linkSteps(q.with, outer, &t)
-		for _, item := range q.sources() {
+		t := traits{q.Planned, q.Streams || q.Match != nil || q.Actor != ""}
+		steps := b.linkSteps(q.With, outer, &t)
+		for _, item := range q.Sources() {
 			t.add(b.linkSource(item, steps))
 		}
-		for _, x := range q.subqueries {
-			b.link(x.sub, steps)
+		for _, x := range q.Subqueries {
+			b.link(x.Sub, steps)
 		}
 		b.traits[q] = t
 		all.add(t)
@@ -153,24 +154,24 @@ func (b *binder) link(list []*selectStmt, outer []*cte) (all traits) {
 	return all
 }
 
-func (b *binder) linkSource(item *sourceItem, steps []*cte) (t traits) {
-	t.planned = item.columns != nil
-	if t.add(b.link(item.sub, steps)); item.set != nil {
-		b.link(slices.Concat(item.set.sides[:]...), steps)
+func (b *binder) linkSource(item *syntax.SourceItem, steps []*syntax.Step) (t traits) {
+	t.planned = item.Columns != nil
+	if t.add(b.link(item.Sub, steps)); item.Set != nil {
+		b.link(slices.Concat(item.Set.Sides[:]...), steps)
 	}
-	if item.name == "" {
+	if item.Name == "" {
 		return t
 	}
 	for _, c := range slices.Backward(steps) {
-		if equalNames(c.name, item.name) {
-			item.step, t.planned = c, t.planned || c.columns != nil
-			t.add(b.traitsOf(c.queries))
+		if syntax.EqualNames(c.Name, item.Name) {
+			item.Step, t.planned = c, t.planned || c.Columns != nil
+			t.add(b.traitsOf(c.Queries))
 			return t
 		}
 	}
-	isCalled := func(name string) bool { return equalNames(name, item.name) }
-	t.streams = slices.ContainsFunc(b.o.References, isCalled) || len(b.parsed.tables) > 0
-	table := SourceTable{Source: item.name}
+	isCalled := func(name string) bool { return syntax.EqualNames(name, item.Name) }
+	t.streams = slices.ContainsFunc(b.o.References, isCalled) || len(b.parsed.Tables) > 0
+	table := SourceTable{Source: item.Name}
 	if isCalled(DevicesSource) {
 		table.Source = DevicesSource
 	}
@@ -183,11 +184,11 @@ func (b *binder) linkSource(item *sourceItem, steps []*cte) (t traits) {
 		table = NewSourceTable(table.Source, nil)
 	}
 	b.sourceTables[item] = table
-	t.planned = t.planned || table.Source == TwinsSource || table.Source == ""
+	t.planned = t.planned || table.Source == syntax.TwinsSource || table.Source == ""
 	return t
 }
 
-func (b *binder) traitsOf(list []*selectStmt) (all traits) {
+func (b *binder) traitsOf(list []*syntax.Select) (all traits) {
 	for _, q := range list {
 		all.add(b.traits[q])
 	}
@@ -196,8 +197,8 @@ func (b *binder) traitsOf(list []*selectStmt) (all traits) {
 
 // run fills in the plan.
 func (b *binder) run() error {
-	if tables := b.parsed.tables; len(tables) > 0 {
-		b.fail(errorAt(tables[0].pos, "", "CREATE TABLE cannot be combined with subqueries, joins without a time bound or window functions; use CAST in a WITH step"))
+	if tables := b.parsed.Tables; len(tables) > 0 {
+		b.fail(syntax.ErrorAt(tables[0].Pos, "", "CREATE TABLE cannot be combined with subqueries, joins without a time bound or window functions; use CAST in a WITH step"))
 	}
 	if b.postgres {
 		b.setUpSession(b.o.Postgres)
@@ -205,25 +206,25 @@ func (b *binder) run() error {
 	if b.err != nil {
 		return b.err
 	}
-	b.out.Result = b.result(b.query(b.parsed.result(), nil))
+	b.out.Result = b.result(b.query(resultOf(b.parsed), nil))
 	return b.err
 }
 
 func (b *binder) setUpSession(session *Postgres) {
 	b.out.FollowsRange = true
-	if session.Zone != "" && !equalNames(session.Zone, "UTC") && !equalNames(session.Zone, "Etc/UTC") && !equalNames(session.Zone, "GMT") {
+	if session.Zone != "" && !syntax.EqualNames(session.Zone, "UTC") && !syntax.EqualNames(session.Zone, "Etc/UTC") && !syntax.EqualNames(session.Zone, "GMT") {
 		if _, ok := timezone.Find(session.Zone); !ok {
-			b.fail(unknownZone(textAt(Pos{1, 1}, session.Zone), session.Zone))
+			b.fail(unknownZone(syntax.TextAt(syntax.Pos{Line: 1, Column: 1}, session.Zone), session.Zone))
 		}
 		b.zone = session.Zone
 	}
-	for _, n := range b.parsed.parameters {
+	for _, n := range b.parsed.Parameters {
 		b.parameterType(n)
 	}
-	for _, n := range b.parsed.counts {
-		b.parameterType(n).Type = TypeBigint
+	for _, n := range b.parsed.Counts {
+		b.parameterType(n).Type = syntax.TypeBigint
 	}
-	for _, n := range b.parsed.arrays {
+	for _, n := range b.parsed.Arrays {
 		b.parameterType(n).IsArray = true
 	}
 }
@@ -236,35 +237,35 @@ func (b *binder) parameterType(n int) *ParameterType {
 
 // result compiles the last stage, whose rows are JSON objects, so that its columns need different names.
 func (b *binder) result(r *relation) *Stage {
-	var items []selectItem
+	var items []syntax.SelectItem
 	taken := map[string]bool{}
 	for _, c := range r.visible() {
-		item := selectItem{pos: c.x.position(), expr: c.x, star: c.open != nil}
-		if record, ok := c.x.(*recordExpr); ok && item.star && record.items[0].star {
-			item.expr = nil // so that the types of the built-in columns are known
+		item := syntax.SelectItem{Pos: c.x.Position(), Expr: c.x, Star: c.open != nil}
+		if record, ok := c.x.(*syntax.RecordExpr); ok && item.Star && record.Items[0].Star {
+			item.Expr = nil // so that the types of the built-in columns are known
 		}
-		if !item.star {
-			item.alias = unusedName(c.name, taken)
+		if !item.Star {
+			item.Alias = syntax.UnusedName(c.name, taken)
 			b.out.Columns = append(b.out.Columns, Column{Name: c.name, Type: b.types[c.x]})
 		}
 		items = append(items, item)
 	}
 	if len(items) == 0 {
-		b.fail(errorAt(r.block.pos, "the names of some fields", "the table has no known columns for *"))
+		b.fail(syntax.ErrorAt(r.block.pos, "the names of some fields", "the table has no known columns for *"))
 	}
 	return b.project(r.block, items)
 }
 
 // nativeStep leaves some queries to [steps], and returns the name of their step.
-func (b *binder) nativeStep(name string, list []*selectStmt) string {
+func (b *binder) nativeStep(name string, list []*syntax.Select) string {
 	if known, ok := b.stepNames[list[0]]; ok {
 		return known
 	}
 	b.nameSteps(list)
-	at := list[0].pos
+	at := list[0].Pos
 	name = fmt.Sprintf("%s at %d:%d", name, at.Line, at.Column)
 	b.stepNames[list[0]] = name
-	if err := b.define(&cte{pos: at, name: name, queries: list}); err != nil {
+	if err := b.define(&syntax.Step{Pos: at, Name: name, Queries: list}); err != nil {
 		b.fail(err)
 	}
 	return name
@@ -272,16 +273,16 @@ func (b *binder) nativeStep(name string, list []*selectStmt) string {
 
 // nameSteps makes the sources of some queries name the steps that they read. The names in the text will not
 // do, because the same name can mean different steps in different brackets.
-func (b *binder) nameSteps(list []*selectStmt) {
+func (b *binder) nameSteps(list []*syntax.Select) {
 	for _, q := range list {
-		for _, item := range q.sources() {
-			if b.nameSteps(item.sub); item.step == nil {
+		for _, item := range q.Sources() {
+			if b.nameSteps(item.Sub); item.Step == nil {
 				continue
 			}
-			if item.alias == "" {
-				item.alias = item.name
+			if item.Alias == "" {
+				item.Alias = item.Name
 			}
-			item.name = b.nativeStep(item.step.name, item.step.queries)
+			item.Name = b.nativeStep(item.Step.Name, item.Step.Queries)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -13,78 +14,78 @@ import (
 // A total keeps all of its groups in memory until the end. If one key is a bucket of a time, such as
 // date_trunc('hour', time), that key becomes a tumbling window instead, whose groups end with the window. Without
 // such a key, the window is the whole range.
-func (b *binder) chooseWindow(s *selectStmt, k *block) {
-	isWindow := func(g groupItem) bool {
-		f, _ := g.expr.(*call)
-		return g.expr == nil || s.isSnapshot(g.expr) && !f.ofRecord
+func (b *binder) chooseWindow(s *syntax.Select, k *block) {
+	isWindow := func(g syntax.GroupItem) bool {
+		f, _ := g.Expr.(*syntax.Call)
+		return g.Expr == nil || s.IsSnapshot(g.Expr) && !f.OfRecord
 	}
-	if slices.ContainsFunc(s.group, isWindow) {
+	if slices.ContainsFunc(s.Group, isWindow) {
 		return
 	}
 	// A constant divides no rows, and as a key it would no longer count as a constant in SELECT.
-	varying := slices.DeleteFunc(slices.Clone(s.group), func(g groupItem) bool { return literalOf(g.expr) != nil })
+	varying := slices.DeleteFunc(slices.Clone(s.Group), func(g syntax.GroupItem) bool { return syntax.LiteralOf(g.Expr) != nil })
 	if len(varying) > 0 {
-		s.group = varying
+		s.Group = varying
 	}
-	for i := range s.group {
+	for i := range s.Group {
 		if k.scans && b.groupByWindow(s, i, k) {
 			return
 		}
 	}
-	s.groupWholeRange()
+	s.GroupWholeRange()
 }
 
 // groupByWindow replaces a key that is a bucket with a window, and reports whether that was possible.
-func (b *binder) groupByWindow(s *selectStmt, key int, k *block) bool {
-	f, w := b.windowIn(s.group[key].expr)
+func (b *binder) groupByWindow(s *syntax.Select, key int, k *block) bool {
+	f, w := b.windowIn(s.Group[key].Expr)
 	if w == nil {
 		return false
 	}
-	at, t := f.Pos, f.args[1]
-	var start expr = callOf(at, "System.WindowStart")
-	path, from := columnPath(t), *s.from
-	isArrival := len(path) == 1 && equalNames(path[0], builtinNames[builtinEnqueued])
-	isMeasured := slices.Equal(path, []string{measuredColumn})
-	switch ofDevices := from.name == DevicesSource; {
+	at, t := f.Pos, f.Args[1]
+	var start syntax.Expr = syntax.CallOf(at, "System.WindowStart")
+	path, from := syntax.ColumnPath(t), *s.From
+	isArrival := len(path) == 1 && syntax.EqualNames(path[0], builtinNames[builtinEnqueued])
+	isMeasured := slices.Equal(path, []string{syntax.MeasuredColumn})
+	switch ofDevices := from.Name == DevicesSource; {
 	case isRowTime(t):
-	case ofDevices && from.timestamp == nil && (isMeasured && b.o.Measured || isArrival && !b.o.Measured):
+	case ofDevices && from.Timestamp == nil && (isMeasured && b.o.Measured || isArrival && !b.o.Measured):
 		b.out.FollowsRange = true
 	case k.streams || usesTimestamp(s):
 		return false
 	case ofDevices && (isMeasured || isArrival):
-		from.timestamp = t
+		from.Timestamp = t
 	default: // the rows without a time form groups, too
-		missing := &isNull{at, b.shared(t), false}
-		from.timestamp = firstOfAll(&castExpr{at, b.shared(t), windows.Datetime, false}, &literal{at, windows.DatetimeOf(0)})
-		start = &caseExpr{Pos: at, whens: []when{{&unaryExpr{at, "NOT", missing}, start}}}
-		s.group = append(s.group, groupItem{pos: at, expr: missing})
+		missing := &syntax.IsNull{Pos: at, X: b.shared(t), Not: false}
+		from.Timestamp = firstOfAll(&syntax.CastExpr{Pos: at, X: b.shared(t), Kind: windows.Datetime, Try: false}, &syntax.Literal{Pos: at, Value: windows.DatetimeOf(0)})
+		start = &syntax.CaseExpr{Pos: at, Whens: []syntax.When{{Cond: &syntax.UnaryExpr{Pos: at, Op: "NOT", X: missing}, Then: start}}}
+		s.Group = append(s.Group, syntax.GroupItem{Pos: at, Expr: missing})
 	}
 	text := fullText(f)
-	replace := func(x expr) expr {
-		y, _ := rewriteWhole(x, func(y expr) (expr, bool) {
-			if isBucketCall(y) && strings.EqualFold(fullText(y), text) {
+	replace := func(x syntax.Expr) syntax.Expr {
+		y, _ := syntax.RewriteWhole(x, func(y syntax.Expr) (syntax.Expr, bool) {
+			if syntax.IsBucketCall(y) && strings.EqualFold(fullText(y), text) {
 				return start, true
 			}
-			return y, isAggregateCall(y)
-		}, keepColumn)
+			return y, syntax.IsAggregateCall(y)
+		}, syntax.KeepColumn)
 		return y
 	}
-	s.items = slices.Clone(s.items)
-	for i := range s.items {
-		s.items[i].expr = replace(s.items[i].expr)
+	s.Items = slices.Clone(s.Items)
+	for i := range s.Items {
+		s.Items[i].Expr = replace(s.Items[i].Expr)
 	}
-	s.group = slices.DeleteFunc(s.group, func(g groupItem) bool {
-		other, _ := b.windowIn(g.expr)
+	s.Group = slices.DeleteFunc(s.Group, func(g syntax.GroupItem) bool {
+		other, _ := b.windowIn(g.Expr)
 		return other != nil && strings.EqualFold(fullText(other), text)
 	})
-	s.from, s.having, s.bounds = &from, replace(s.having), &at
-	s.group = append(s.group, groupItem{pos: at, windows: []*windowDef{w}})
+	s.From, s.Having, s.Bounds = &from, replace(s.Having), &at
+	s.Group = append(s.Group, syntax.GroupItem{Pos: at, Windows: []*syntax.WindowDef{w}})
 	return true
 }
 
 // usesTimestamp reports whether a query reads System.Timestamp(), which TIMESTAMP BY would change.
-func usesTimestamp(s *selectStmt) (uses bool) {
-	visitQuery(s, func(x expr) bool {
+func usesTimestamp(s *syntax.Select) (uses bool) {
+	syntax.VisitQuery(s, func(x syntax.Expr) bool {
 		uses = uses || isRowTime(x)
 		return !uses
 	})
@@ -93,42 +94,42 @@ func usesTimestamp(s *selectStmt) (uses bool) {
 
 // windowIn returns the bucket call in a group key and the window with the same edges, or nil. The key may wrap
 // the call in functions that give different values for different buckets.
-func (b *binder) windowIn(key expr) (*call, *windowDef) {
+func (b *binder) windowIn(key syntax.Expr) (*syntax.Call, *syntax.WindowDef) {
 	local := false
 	for {
-		f, _ := key.(*call)
+		f, _ := key.(*syntax.Call)
 		switch {
 		case f == nil:
 			return nil, nil
-		case isBucketCall(f):
+		case syntax.IsBucketCall(f):
 			if k, err := constantCompiler().bucketOf(f); err == nil && (!local || k.Width.Ticks == 0) {
 				return f, b.windowOf(f.Pos, k)
 			}
 			return nil, nil
-		case equalNames(f.name, "TO_TIMESTAMP") && len(f.args) == 1:
-			key = f.args[0]
-		case f.name == atTimeZone && literalOf(f.args[1]) != nil: // an hour can occur twice, but a day cannot
-			key, local = f.args[0], true
+		case syntax.EqualNames(f.Name, "TO_TIMESTAMP") && len(f.Args) == 1:
+			key = f.Args[0]
+		case f.Name == syntax.AtTimeZone && syntax.LiteralOf(f.Args[1]) != nil: // an hour can occur twice, but a day cannot
+			key, local = f.Args[0], true
 		case isEpochCall(f):
-			key = f.args[1]
+			key = f.Args[1]
 		default:
 			return nil, nil
 		}
 	}
 }
 
-func isEpochCall(f *call) bool {
-	return equalNames(f.name, "DATE_PART") && len(f.args) == 2 && literalOf(f.args[0]) != nil && equalNames(literalOf(f.args[0]).value.Str(), "epoch")
+func isEpochCall(f *syntax.Call) bool {
+	return syntax.EqualNames(f.Name, "DATE_PART") && len(f.Args) == 2 && syntax.LiteralOf(f.Args[0]) != nil && syntax.EqualNames(syntax.LiteralOf(f.Args[0]).Value.Str(), "epoch")
 }
 
 // windowOf returns the tumbling window with the edges of a bucket, or nil if there is none.
-func (b *binder) windowOf(at Pos, k bucket) *windowDef {
-	w := &windowDef{pos: at, kind: tumbling}
+func (b *binder) windowOf(at syntax.Pos, k bucket) *syntax.WindowDef {
+	w := &syntax.WindowDef{Pos: at, Kind: syntax.Tumbling}
 	width := k.Width.Length()
 	switch {
 	case k.Zone == nil:
 	case width%windows.Day == 0:
-		w.zone = textAt(at, k.zoneName)
+		w.Zone = syntax.TextAt(at, k.zoneName)
 	case windows.Hour%width != 0 || !b.hasWholeHours(k.Zone):
 		return nil
 	}
@@ -137,14 +138,14 @@ func (b *binder) windowOf(at Pos, k bucket) *windowDef {
 		if offset != 0 || n > 12*maxYears {
 			return nil
 		}
-		w.size, w.offset = span{at, unitMonth, n}, &span{at, unitMonth, (month - 12) % n} // windows count from the year 1
+		w.Size, w.Offset = syntax.Span{Pos: at, Unit: syntax.UnitMonth, N: n}, &syntax.Span{Pos: at, Unit: syntax.UnitMonth, N: (month - 12) % n} // windows count from the year 1
 		return w
 	}
 	offset := (k.Origin - windows.Origin) % width
-	if width > maxSpan || width%windows.Microsecond != 0 || offset%windows.Microsecond != 0 || w.zone != nil && offset%windows.Day != 0 {
+	if width > maxSpan || width%windows.Microsecond != 0 || offset%windows.Microsecond != 0 || w.Zone != nil && offset%windows.Day != 0 {
 		return nil
 	}
-	w.size, w.offset = span{at, unitMicrosecond, int64(width / windows.Microsecond)}, &span{at, unitMicrosecond, int64(offset / windows.Microsecond)}
+	w.Size, w.Offset = syntax.Span{Pos: at, Unit: syntax.UnitMicrosecond, N: int64(width / windows.Microsecond)}, &syntax.Span{Pos: at, Unit: syntax.UnitMicrosecond, N: int64(offset / windows.Microsecond)}
 	return w
 }
 
@@ -162,24 +163,24 @@ func (b *binder) hasWholeHours(zone windows.Zone) bool {
 
 // asBucket recognizes floor(extract(epoch from t) / n) * n, by which Grafana groups, and returns it as the epoch
 // of a bucket. It returns nil for any other product.
-func (b *binder) asBucket(x *binaryExpr) expr {
-	floor, _ := x.x.(*call)
-	if floor == nil || !equalNames(floor.name, "FLOOR") || len(floor.args) != 1 {
+func (b *binder) asBucket(x *syntax.BinaryExpr) syntax.Expr {
+	floor, _ := x.X.(*syntax.Call)
+	if floor == nil || !syntax.EqualNames(floor.Name, "FLOOR") || len(floor.Args) != 1 {
 		return nil
 	}
-	quotient, _ := floor.args[0].(*binaryExpr)
-	if quotient == nil || quotient.op != "/" {
+	quotient, _ := floor.Args[0].(*syntax.BinaryExpr)
+	if quotient == nil || quotient.Op != "/" {
 		return nil
 	}
-	epoch, _ := quotient.x.(*call)
-	n, _ := quotient.y.(*literal)
-	factor, _ := x.y.(*literal)
-	if epoch == nil || n == nil || factor == nil || !isEpochCall(epoch) || !b.types[epoch.args[1]].isTime() || !isNumber(&n.value) || !Equal(&n.value, &factor.value) {
+	epoch, _ := quotient.X.(*syntax.Call)
+	n, _ := quotient.Y.(*syntax.Literal)
+	factor, _ := x.Y.(*syntax.Literal)
+	if epoch == nil || n == nil || factor == nil || !isEpochCall(epoch) || !b.types[epoch.Args[1]].IsTime() || !isNumber(&n.Value) || !Equal(&n.Value, &factor.Value) {
 		return nil
 	}
-	if width, ok := civil.FromSeconds(asFloat(&n.value)); !ok || !width.IsWidth() || civil.Seconds(width.Ticks) != asFloat(&n.value) {
+	if width, ok := civil.FromSeconds(asFloat(&n.Value)); !ok || !width.IsWidth() || civil.Seconds(width.Ticks) != asFloat(&n.Value) {
 		return nil
 	}
-	bin := callOf(x.Pos, "DATE_BIN", callOf(x.Pos, intervalFunction, n), epoch.args[1], &literal{x.Pos, windows.DatetimeOf(0)})
-	return b.typed(callOf(x.Pos, "DATE_PART", epoch.args[0], b.typed(bin, TypeTimestamp)), TypeNumeric)
+	bin := syntax.CallOf(x.Pos, "DATE_BIN", syntax.CallOf(x.Pos, syntax.IntervalFunction, n), epoch.Args[1], &syntax.Literal{Pos: x.Pos, Value: windows.DatetimeOf(0)})
+	return b.typed(syntax.CallOf(x.Pos, "DATE_PART", epoch.Args[0], b.typed(bin, syntax.TypeTimestamp)), syntax.TypeNumeric)
 }

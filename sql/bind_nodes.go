@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -11,7 +12,7 @@ import (
 type joinNode struct {
 	sides [2]*block
 	keeps [2]bool
-	on    expr
+	on    syntax.Expr
 }
 
 func (n *joinNode) provides(name string) bool {
@@ -21,65 +22,65 @@ func (n *joinNode) provides(name string) bool {
 func (n *joinNode) size() int { return max(n.sides[0].size(), n.sides[1].size()) }
 
 // sideOf returns the side that has all columns of an expression, or -1.
-func (n *joinNode) sideOf(x expr) int {
+func (n *joinNode) sideOf(x syntax.Expr) int {
 	refs := references(x)
 	return slices.IndexFunc(n.sides[:], func(side *block) bool {
-		return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref expr) bool { return !side.provides(columnPath(ref)[0]) })
+		return len(refs) > 0 && !slices.ContainsFunc(refs, func(ref syntax.Expr) bool { return !side.provides(syntax.ColumnPath(ref)[0]) })
 	})
 }
 
 // comparisons returns the comparisons of the join's condition that have the held side on their left, and the
 // other side on their right.
-func (n *joinNode) comparisons(held int) (list []*binaryExpr) {
-	add := func(op string, x, y expr) {
+func (n *joinNode) comparisons(held int) (list []*syntax.BinaryExpr) {
+	add := func(op string, x, y syntax.Expr) {
 		if n.sideOf(y) == held {
 			op, x, y = mirrored[op], y, x
 		}
 		if op != "" && n.sideOf(x) == held && n.sideOf(y) == 1-held {
-			list = append(list, &binaryExpr{x.position(), op, x, y})
+			list = append(list, &syntax.BinaryExpr{Pos: x.Position(), Op: op, X: x, Y: y})
 		}
 	}
-	for _, x := range conjuncts(nil, n.on, map[expr]bool{}) {
-		if c, ok := x.(*binaryExpr); ok && mirrored[c.op] != "" {
-			add(c.op, c.x, c.y)
-		} else if c, ok := x.(*between); ok && !c.not {
-			add(">=", c.x, c.lo)
-			add("<=", c.x, c.hi)
+	for _, x := range conjuncts(nil, n.on, map[syntax.Expr]bool{}) {
+		if c, ok := x.(*syntax.BinaryExpr); ok && mirrored[c.Op] != "" {
+			add(c.Op, c.X, c.Y)
+		} else if c, ok := x.(*syntax.Between); ok && !c.Not {
+			add(">=", c.X, c.Lo)
+			add("<=", c.X, c.Hi)
 		}
 	}
 	return list
 }
 
-func (n *joinNode) stage(b *binder, needed []expr) *Stage {
+func (n *joinNode) stage(b *binder, needed []syntax.Expr) *Stage {
 	at, held := n.sides[1].pos, 1
-	if n.on = and(n.on, alwaysTrue(at)); n.sides[0].size() < n.sides[1].size() {
+	if n.on = and(n.on, syntax.AlwaysTrue(at)); n.sides[0].size() < n.sides[1].size() {
 		held = 0
 	}
 	// The columns by which the join finds candidates, by side. One range in each direction is enough.
-	var keys, ascending, descending [2][]expr
+	var keys, ascending, descending [2][]syntax.Expr
 	for _, c := range n.comparisons(held) {
-		columns := map[byte]*[2][]expr{'=': &keys, '<': &ascending, '>': &descending}[c.op[0]]
+		columns := map[byte]*[2][]syntax.Expr{'=': &keys, '<': &ascending, '>': &descending}[c.Op[0]]
 		if columns != &keys && columns[held] != nil {
 			continue
 		}
-		for _, x := range [...]expr{c.x, c.y} {
+		for _, x := range [...]syntax.Expr{c.X, c.Y} {
 			side := n.sideOf(x)
-			if len(columnPath(x)) != 1 {
+			if len(syntax.ColumnPath(x)) != 1 {
 				x = b.export(n.sides[side], b.inside(n.sides[side], x))
 			}
 			columns[side], needed = append(columns[side], x), append(needed[:len(needed):len(needed)], x)
 		}
 	}
 	join := &TableJoin{Keeps: n.keeps, Held: held}
-	stage, all := &Stage{Join: join}, references(append([]expr{n.on}, needed...)...)
+	stage, all := &Stage{Join: join}, references(append([]syntax.Expr{n.on}, needed...)...)
 	for i, side := range n.sides {
-		input := side.stage(b, slices.DeleteFunc(slices.Clone(all), func(ref expr) bool { return n.sideOf(ref) != i }))
+		input := side.stage(b, slices.DeleteFunc(slices.Clone(all), func(ref syntax.Expr) bool { return n.sideOf(ref) != i }))
 		stage.Inputs, stage.columns, join.Keys[i] = append(stage.Inputs, input), append(stage.columns, input.columns...), input.places(keys[i])
 		join.Ascending[i], join.Descending[i] = append(input.places(ascending[i]), NoColumn)[0], append(input.places(descending[i]), NoColumn)[0]
 	}
-	from := &sourceItem{pos: at}
-	s := &selectStmt{pos: at, items: numbered([]expr{integerAt(at, 1)}), from: from, where: n.on, resolved: true}
-	s.input = &selectStmt{pos: at, from: from, feed: stage.feed()}
+	from := &syntax.SourceItem{Pos: at}
+	s := &syntax.Select{Pos: at, Items: numbered([]syntax.Expr{syntax.IntegerAt(at, 1)}), From: from, Where: n.on, Resolved: true}
+	s.Input = &syntax.Select{Pos: at, From: from, Feed: stage.feed()}
 	if b.clausesOf(s); b.err == nil {
 		join.Condition = b.compile(s, false)
 		b.warnings = append(b.warnings, join.Condition.Warnings...)
@@ -90,7 +91,7 @@ func (n *joinNode) stage(b *binder, needed []expr) *Stage {
 // overNode computes the window functions that have the same sort order. Its input sorts by its keys.
 type overNode struct {
 	input      *block
-	keys       []expr
+	keys       []syntax.Expr
 	partitions int // how many of the keys are those of PARTITION BY
 	descending bool
 	calls      []overCall
@@ -98,10 +99,12 @@ type overNode struct {
 
 type overCall struct {
 	OverCall
-	value, otherwise, result expr
+	value, otherwise, result syntax.Expr
 }
 
-func isColumn(ref expr, name string) bool { return ref != nil && columnPath(ref)[0] == name }
+func isColumn(ref syntax.Expr, name string) bool {
+	return ref != nil && syntax.ColumnPath(ref)[0] == name
+}
 
 func (n *overNode) computes(name string) bool {
 	return slices.ContainsFunc(n.calls, func(c overCall) bool { return isColumn(c.result, name) })
@@ -110,8 +113,8 @@ func (n *overNode) computes(name string) bool {
 func (n *overNode) provides(name string) bool { return n.computes(name) || n.input.provides(name) }
 func (n *overNode) size() int                 { return n.input.size() }
 
-func (n *overNode) stage(b *binder, needed []expr) *Stage {
-	needed = slices.DeleteFunc(references(needed...), func(ref expr) bool { return n.computes(columnPath(ref)[0]) })
+func (n *overNode) stage(b *binder, needed []syntax.Expr) *Stage {
+	needed = slices.DeleteFunc(references(needed...), func(ref syntax.Expr) bool { return n.computes(syntax.ColumnPath(ref)[0]) })
 	for _, c := range n.calls {
 		needed = append(needed, c.value, c.otherwise)
 	}
@@ -119,7 +122,7 @@ func (n *overNode) stage(b *binder, needed []expr) *Stage {
 	keys := input.places(n.keys)
 	stage := appending(input)
 	stage.Over = &Over{Partition: keys[:n.partitions], Order: keys[n.partitions:], Descending: n.descending}
-	place := func(x expr) int {
+	place := func(x syntax.Expr) int {
 		if x == nil {
 			return NoColumn
 		}
@@ -138,8 +141,8 @@ func appending(input *Stage) *Stage {
 	return &Stage{Inputs: []*Stage{input}, columns: slices.Clone(input.columns)}
 }
 
-func (b *binder) addColumn(s *Stage, ref expr) {
-	name := columnPath(ref)[0]
+func (b *binder) addColumn(s *Stage, ref syntax.Expr) {
+	name := syntax.ColumnPath(ref)[0]
 	s.columns = append(s.columns, Column{Name: name, Type: b.columnTypes[strings.ToLower(name)]})
 }
 
@@ -147,7 +150,7 @@ func (b *binder) addColumn(s *Stage, ref expr) {
 type seriesNode struct {
 	Series
 	input               *block
-	start, stop, result expr
+	start, stop, result syntax.Expr
 }
 
 func (n *seriesNode) provides(name string) bool {
@@ -156,11 +159,11 @@ func (n *seriesNode) provides(name string) bool {
 
 func (n *seriesNode) size() int { return max(n.input.size(), rowsOfGroups) }
 
-func (n *seriesNode) stage(b *binder, needed []expr) *Stage {
+func (n *seriesNode) stage(b *binder, needed []syntax.Expr) *Stage {
 	if b.err != nil {
 		return &Stage{}
 	}
-	needed = slices.DeleteFunc(references(needed...), func(ref expr) bool { return isColumn(n.result, columnPath(ref)[0]) })
+	needed = slices.DeleteFunc(references(needed...), func(ref syntax.Expr) bool { return isColumn(n.result, syntax.ColumnPath(ref)[0]) })
 	input := n.input.stage(b, append(needed, n.start, n.stop))
 	stage := appending(input)
 	n.Start, n.Stop, stage.Series = input.place(n.start), input.place(n.stop), &n.Series
@@ -171,12 +174,12 @@ func (n *seriesNode) stage(b *binder, needed []expr) *Stage {
 // unionNode has the rows of several blocks.
 type unionNode struct {
 	parts   []*block
-	columns []expr
-	values  [][]expr // by column and part
+	columns []syntax.Expr
+	values  [][]syntax.Expr // by column and part
 }
 
 func (n *unionNode) provides(name string) bool {
-	return slices.ContainsFunc(n.columns, func(ref expr) bool { return isColumn(ref, name) })
+	return slices.ContainsFunc(n.columns, func(ref syntax.Expr) bool { return isColumn(ref, name) })
 }
 
 func (n *unionNode) size() (largest int) {
@@ -186,10 +189,10 @@ func (n *unionNode) size() (largest int) {
 	return largest
 }
 
-func (n *unionNode) stage(b *binder, needed []expr) *Stage {
-	stage, values, refs := &Stage{}, make([][]expr, len(n.parts)), references(needed...)
+func (n *unionNode) stage(b *binder, needed []syntax.Expr) *Stage {
+	stage, values, refs := &Stage{}, make([][]syntax.Expr, len(n.parts)), references(needed...)
 	for i, column := range n.columns {
-		if i == 0 || slices.ContainsFunc(refs, func(ref expr) bool { return isColumn(column, columnPath(ref)[0]) }) {
+		if i == 0 || slices.ContainsFunc(refs, func(ref syntax.Expr) bool { return isColumn(column, syntax.ColumnPath(ref)[0]) }) {
 			b.addColumn(stage, column)
 			for part := range n.parts {
 				values[part] = append(values[part], n.values[i][part])
@@ -204,17 +207,17 @@ func (n *unionNode) stage(b *binder, needed []expr) *Stage {
 
 // valuesNode has rows that are known in advance.
 type valuesNode struct {
-	columns []expr
+	columns []syntax.Expr
 	rows    [][]windows.Value
 }
 
 func (n *valuesNode) provides(name string) bool {
-	return slices.ContainsFunc(n.columns, func(ref expr) bool { return isColumn(ref, name) })
+	return slices.ContainsFunc(n.columns, func(ref syntax.Expr) bool { return isColumn(ref, name) })
 }
 
 func (n *valuesNode) size() int { return fewRows }
 
-func (n *valuesNode) stage(b *binder, _ []expr) *Stage {
+func (n *valuesNode) stage(b *binder, _ []syntax.Expr) *Stage {
 	stage := &Stage{Rows: n.rows}
 	for _, ref := range n.columns {
 		b.addColumn(stage, ref)

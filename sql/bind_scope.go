@@ -3,6 +3,8 @@ package sql
 import (
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // relation is the rows of a block under some column names: a table, or a SELECT that is being bound.
@@ -13,36 +15,36 @@ type relation struct {
 	// keys are the conditions inner = outer by which a subquery refers to the query around it.
 	keys []correlation
 	// empty has the values of the columns for keys without rows, if the subquery aggregates all of its rows.
-	empty []expr
+	empty []syntax.Expr
 	// order and distinctOn are clauses that have been bound, and not yet applied.
-	order      []orderKey
-	distinctOn []expr
+	order      []syntax.OrderKey
+	distinctOn []syntax.Expr
 }
 
 // column is a column of a relation, or the fields of records that have no schema.
 type column struct {
 	name string
-	x    expr
+	x    syntax.Expr
 	// path is the member of the records that the column is, if the column has another name.
 	path []string
 	// hidden columns can be named, but are not in the result of *.
 	hidden bool
 	// open is set for the fields of records, and returns the field at a path. x is then the whole record, or
 	// nil if the column is hidden.
-	open func(at Pos, path []string) expr
+	open func(at syntax.Pos, path []string) syntax.Expr
 	// ofTwins marks the fields of twins, which an unknown name means only if no other table has fields.
 	ofTwins bool
 }
 
-type correlation struct{ inner, outer expr }
+type correlation struct{ inner, outer syntax.Expr }
 
 // outerRef is an expression of the query around a subquery.
 type outerRef struct {
-	Pos
-	x expr
+	syntax.Pos
+	x syntax.Expr
 }
 
-func isOuterRef(x expr) bool {
+func isOuterRef(x syntax.Expr) bool {
 	_, ok := x.(*outerRef)
 	return ok
 }
@@ -52,13 +54,13 @@ func (r *relation) visible() []column {
 }
 
 // move replaces each expression of a relation, including the fields that are named only later.
-func (b *binder) move(r *relation, to *block, f func(expr) expr) {
-	typed := func(x expr) expr {
+func (b *binder) move(r *relation, to *block, f func(syntax.Expr) syntax.Expr) {
+	typed := func(x syntax.Expr) syntax.Expr {
 		y := f(x)
 		b.types[y] = b.types[x]
 		return y
 	}
-	if b.charge(Pos{1, 1}, len(r.columns)/4); b.err != nil {
+	if b.charge(syntax.Pos{Line: 1, Column: 1}, len(r.columns)/4); b.err != nil {
 		r.block = to
 		return
 	}
@@ -69,14 +71,14 @@ func (b *binder) move(r *relation, to *block, f func(expr) expr) {
 			c.x = typed(c.x)
 		}
 		if open := c.open; open != nil {
-			c.open = func(at Pos, path []string) expr { return typed(open(at, path)) }
+			c.open = func(at syntax.Pos, path []string) syntax.Expr { return typed(open(at, path)) }
 		}
 	}
 	for i := range r.keys {
 		r.keys[i].inner = typed(r.keys[i].inner)
 	}
 	for i := range r.order {
-		r.order[i].x = typed(r.order[i].x)
+		r.order[i].X = typed(r.order[i].X)
 	}
 	for i := range r.distinctOn {
 		r.distinctOn[i] = typed(r.distinctOn[i])
@@ -86,12 +88,12 @@ func (b *binder) move(r *relation, to *block, f func(expr) expr) {
 // exportTo moves a relation to a block that reads the rows of the relation's block.
 func (b *binder) exportTo(r *relation, to *block) {
 	from := r.block
-	b.move(r, to, func(x expr) expr { return b.export(from, x) })
+	b.move(r, to, func(x syntax.Expr) syntax.Expr { return b.export(from, x) })
 }
 
 // plain gives a relation a block that only filters, so that a query can add its own clauses to that block.
 func (b *binder) plain(r *relation) *relation {
-	if k := r.block; k.grouped || k.streams || !k.ordering.isZero() {
+	if k := r.block; k.grouped || k.streams || !k.ordering.IsZero() {
 		b.exportTo(r, b.newBlock(k.pos, k))
 	}
 	return r
@@ -111,15 +113,15 @@ type scope struct {
 }
 
 // named returns the column of a name, or nil. The exact name comes first, and hidden columns last.
-func (b *binder) named(columns []column, at Pos, name string) (found *column) {
+func (b *binder) named(columns []column, at syntax.Pos, name string) (found *column) {
 	if b.charge(at, len(columns)/64); b.err != nil {
 		return nil
 	}
-	name = writtenAs(name)
+	name = syntax.WrittenAs(name)
 	for _, matches := range [...]func(c *column) bool{
 		func(c *column) bool { return !c.hidden && c.name == name },
-		func(c *column) bool { return !c.hidden && equalNames(c.name, name) },
-		func(c *column) bool { return found == nil && equalNames(c.name, name) },
+		func(c *column) bool { return !c.hidden && syntax.EqualNames(c.name, name) },
+		func(c *column) bool { return found == nil && syntax.EqualNames(c.name, name) },
 	} {
 		for i := range columns {
 			if c := &columns[i]; c.open == nil && matches(c) {
@@ -136,14 +138,14 @@ func (b *binder) named(columns []column, at Pos, name string) (found *column) {
 	return nil
 }
 
-func ambiguous(at Pos, name string) error {
-	return errorAt(at, "the alias of a table before the name, or different names with AS", "the column %s is ambiguous", clip(writtenAs(name)))
+func ambiguous(at syntax.Pos, name string) error {
+	return syntax.ErrorAt(at, "the alias of a table before the name, or different names with AS", "the column %s is ambiguous", syntax.Clip(syntax.WrittenAs(name)))
 }
 
 // listed returns the value at a path that begins with the name of one of some columns, or nil.
-func (b *binder) listed(columns []column, at Pos, path []string) expr {
+func (b *binder) listed(columns []column, at syntax.Pos, path []string) syntax.Expr {
 	for _, c := range columns { // so that a member has the type of its column
-		if len(path) > 1 && slices.EqualFunc(c.path, path, equalNames) {
+		if len(path) > 1 && slices.EqualFunc(c.path, path, syntax.EqualNames) {
 			return b.shared(c.x)
 		}
 	}
@@ -158,7 +160,7 @@ func (b *binder) listed(columns []column, at Pos, path []string) expr {
 			return b.retyped(x, b.types[c.x])
 		}
 	}
-	if r, ok := c.x.(*columnRef); ok { // errors and warnings then point at the name
+	if r, ok := c.x.(*syntax.ColumnRef); ok { // errors and warnings then point at the name
 		moved := *r
 		moved.Pos = at
 		return b.typed(&moved, b.types[r])
@@ -168,13 +170,13 @@ func (b *binder) listed(columns []column, at Pos, path []string) expr {
 
 // isOtherSpelling reports whether a name in double quotes differs in case from the listed field that it has
 // found. A table lists only one spelling of a name, but its records can have both.
-func (b *binder) isOtherSpelling(c *column, at Pos, name string) bool {
-	return b.parsed.exactNames[at] && c.name != name && len(c.path) == 1 && c.path[0] == c.name && !IsBuiltin(name) && !b.types[c.x].isTime()
+func (b *binder) isOtherSpelling(c *column, at syntax.Pos, name string) bool {
+	return b.parsed.ExactNames[at] && c.name != name && len(c.path) == 1 && c.path[0] == c.name && !IsBuiltin(name) && !b.types[c.x].IsTime()
 }
 
 // field returns the value at a path in the records of some columns, or nil if there are no such records.
-func (b *binder) field(columns []column, at Pos, path []string) expr {
-	var found []expr
+func (b *binder) field(columns []column, at syntax.Pos, path []string) syntax.Expr {
+	var found []syntax.Expr
 	for _, ofTwins := range [...]bool{false, true} {
 		for _, c := range columns {
 			if c.open != nil && c.ofTwins == ofTwins {
@@ -189,25 +191,25 @@ func (b *binder) field(columns []column, at Pos, path []string) expr {
 }
 
 // column binds a name. It looks for the alias of a table first, because records can have any field.
-func (b *binder) column(x *columnRef, sc *scope) expr {
-	if x.own || slices.ContainsFunc(sc.applies, func(name string) bool { return equalNames(name, x.path[0]) }) {
+func (b *binder) column(x *syntax.ColumnRef, sc *scope) syntax.Expr {
+	if x.Own || slices.ContainsFunc(sc.applies, func(name string) bool { return syntax.EqualNames(name, x.Path[0]) }) {
 		return x
 	}
-	if b.postgres && len(x.path) > 2 && equalNames(x.path[0], "public") && sc.table(x.path[1]) != nil {
-		x = &columnRef{Pos: x.Pos, path: x.path[1:]}
+	if b.postgres && len(x.Path) > 2 && syntax.EqualNames(x.Path[0], "public") && sc.table(x.Path[1]) != nil {
+		x = &syntax.ColumnRef{Pos: x.Pos, Path: x.Path[1:]}
 	}
-	listed := func(s *scope) expr { return b.listedIn(s, x) }
-	alias := func(s *scope) expr {
-		if s != sc || len(x.path) > 1 {
+	listed := func(s *scope) syntax.Expr { return b.listedIn(s, x) }
+	alias := func(s *scope) syntax.Expr {
+		if s != sc || len(x.Path) > 1 {
 			return nil
 		}
-		return b.listed(sc.aliases, x.Pos, x.path)
+		return b.listed(sc.aliases, x.Pos, x.Path)
 	}
-	passes := []func(*scope) expr{func(s *scope) expr { return b.qualified(s, x) }, alias}
+	passes := []func(*scope) syntax.Expr{func(s *scope) syntax.Expr { return b.qualified(s, x) }, alias}
 	if b.postgres { // the tables list their columns, which go before aliases
 		passes = slices.Insert(passes, 1, listed)
 	}
-	passes = append(passes, func(s *scope) expr {
+	passes = append(passes, func(s *scope) syntax.Expr {
 		if y := listed(s); y != nil {
 			return y
 		}
@@ -226,7 +228,7 @@ func (b *binder) column(x *columnRef, sc *scope) expr {
 	return b.fail(noColumn(x, sc.tables))
 }
 
-func noColumn(x *columnRef, tables []*relation) error {
+func noColumn(x *syntax.ColumnRef, tables []*relation) error {
 	var names []string
 	for _, t := range tables {
 		for _, c := range t.visible() {
@@ -234,25 +236,25 @@ func noColumn(x *columnRef, tables []*relation) error {
 		}
 	}
 	if len(names) == 0 {
-		return errorAt(x.Pos, "FROM with a table, or single quotes around a string", "the column %s does not exist", clip(printExpr(x)))
+		return syntax.ErrorAt(x.Pos, "FROM with a table, or single quotes around a string", "the column %s does not exist", syntax.Clip(syntax.PrintExpr(x)))
 	}
-	return errorAt(x.Pos, "one of "+clipTo(strings.Join(names, ", "), 200), "the column %s does not exist", clip(printExpr(x)))
+	return syntax.ErrorAt(x.Pos, "one of "+syntax.ClipTo(strings.Join(names, ", "), 200), "the column %s does not exist", syntax.Clip(syntax.PrintExpr(x)))
 }
 
 func (s *scope) table(alias string) *relation {
-	if i := slices.IndexFunc(s.tables, func(t *relation) bool { return equalNames(t.alias, alias) }); i >= 0 {
+	if i := slices.IndexFunc(s.tables, func(t *relation) bool { return syntax.EqualNames(t.alias, alias) }); i >= 0 {
 		return s.tables[i]
 	}
 	return nil
 }
 
 // qualified binds a name that begins with the alias of a table, and returns nil for any other name.
-func (b *binder) qualified(s *scope, x *columnRef) expr {
-	t := s.table(x.path[0])
-	if t == nil || len(x.path) == 1 {
+func (b *binder) qualified(s *scope, x *syntax.ColumnRef) syntax.Expr {
+	t := s.table(x.Path[0])
+	if t == nil || len(x.Path) == 1 {
 		return nil
 	}
-	path := b.afterAlias(x.path)
+	path := b.afterAlias(x.Path)
 	if y := b.listed(t.columns, x.Pos, path); y != nil {
 		return y
 	}
@@ -263,13 +265,13 @@ func (b *binder) qualified(s *scope, x *columnRef) expr {
 }
 
 // listedIn binds the name of a column that a table is known to have, and returns nil for any other name.
-func (b *binder) listedIn(s *scope, x *columnRef) (found expr) {
-	if y := b.listed(s.merged.columns, x.Pos, x.path); y != nil {
+func (b *binder) listedIn(s *scope, x *syntax.ColumnRef) (found syntax.Expr) {
+	if y := b.listed(s.merged.columns, x.Pos, x.Path); y != nil {
 		return y
 	}
 	for _, t := range s.tables {
-		if y := b.listed(t.columns, x.Pos, x.path); y != nil && found != nil {
-			return b.fail(ambiguous(x.Pos, x.path[0]))
+		if y := b.listed(t.columns, x.Pos, x.Path); y != nil && found != nil {
+			return b.fail(ambiguous(x.Pos, x.Path[0]))
 		} else if y != nil {
 			found = y
 		}
@@ -278,43 +280,43 @@ func (b *binder) listedIn(s *scope, x *columnRef) (found expr) {
 }
 
 // fieldIn binds a name as a field of the only table whose records can have it, or returns nil if there is none.
-func (b *binder) fieldIn(s *scope, x *columnRef) expr {
+func (b *binder) fieldIn(s *scope, x *syntax.ColumnRef) syntax.Expr {
 	for _, ofTwins := range [...]bool{false, true} {
 		open := slices.DeleteFunc(slices.Clone(s.tables), func(t *relation) bool {
 			return !slices.ContainsFunc(t.columns, func(c column) bool { return c.open != nil && c.ofTwins == ofTwins })
 		})
 		if len(open) > 1 {
-			return b.fail(ambiguous(x.Pos, x.path[0]))
+			return b.fail(ambiguous(x.Pos, x.Path[0]))
 		} else if len(open) == 1 {
-			return b.field(open[0].columns, x.Pos, x.path)
+			return b.field(open[0].columns, x.Pos, x.Path)
 		}
 	}
 	return nil
 }
 
 // star returns the columns of *, alias.* or column.*.
-func (b *binder) star(item selectItem, sc *scope) (columns []column) {
-	if len(item.qualifier) == 0 {
+func (b *binder) star(item syntax.SelectItem, sc *scope) (columns []column) {
+	if len(item.Qualifier) == 0 {
 		if len(sc.tables) == 0 {
-			b.fail(errorAt(item.pos, "FROM", "SELECT * has no table"))
+			b.fail(syntax.ErrorAt(item.Pos, "FROM", "SELECT * has no table"))
 		}
 		columns = slices.Clone(sc.merged.columns)
 		for _, t := range sc.tables {
 			for _, c := range t.columns {
-				if c.open != nil || b.named(sc.merged.columns, item.pos, c.name) == nil {
+				if c.open != nil || b.named(sc.merged.columns, item.Pos, c.name) == nil {
 					columns = append(columns, c)
 				}
 			}
 		}
-	} else if t := sc.table(item.qualifier[0]); t != nil && len(item.qualifier) == 1 {
+	} else if t := sc.table(item.Qualifier[0]); t != nil && len(item.Qualifier) == 1 {
 		columns = slices.Clone(t.columns)
 	} else if b.postgres {
-		b.fail(errorAt(item.pos, "the alias of a table, or the members by their names", "%s.* is not supported", clip(PathText(item.qualifier))))
+		b.fail(syntax.ErrorAt(item.Pos, "the alias of a table, or the members by their names", "%s.* is not supported", syntax.Clip(syntax.PathText(item.Qualifier))))
 	} else {
-		record := b.bind(&columnRef{Pos: item.pos, path: item.qualifier}, sc)
-		columns = []column{{x: record, open: func(at Pos, path []string) expr { return memberAt(b.shared(record), at, path) }}}
+		record := b.bind(&syntax.ColumnRef{Pos: item.Pos, Path: item.Qualifier}, sc)
+		columns = []column{{x: record, open: func(at syntax.Pos, path []string) syntax.Expr { return memberAt(b.shared(record), at, path) }}}
 	}
-	if b.charge(item.pos, len(columns)); b.err != nil {
+	if b.charge(item.Pos, len(columns)); b.err != nil {
 		return nil
 	}
 	for _, c := range columns {

@@ -5,17 +5,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
-// unnamedColumn is PostgreSQL's name for a column that is an expression.
-const unnamedColumn = "?column?"
-
 // query binds a SELECT, or several whose rows are all kept. outer is nil unless they are a subquery.
-func (b *binder) query(list []*selectStmt, outer *scope) *relation {
-	all, own := orderingOf(list)
+func (b *binder) query(list []*syntax.Select, outer *scope) *relation {
+	all, own := syntax.OrderingOf(list)
 	if t := b.traitsOf(list); t.streams && !t.planned && !b.postgres && outer != nil {
-		return b.overStep(&sourceItem{pos: list[0].pos}, "SELECT", list)
+		return b.overStep(&syntax.SourceItem{Pos: list[0].Pos}, "SELECT", list)
 	}
 	if len(list) == 1 {
 		return b.selection(list[0], all, outer)
@@ -24,7 +22,7 @@ func (b *binder) query(list []*selectStmt, outer *scope) *relation {
 	for i, q := range list {
 		o := own
 		if i < len(list)-1 {
-			o, _ = orderingOf(list[i : i+1])
+			o, _ = syntax.OrderingOf(list[i : i+1])
 		}
 		parts[i] = b.selection(q, o, outer)
 	}
@@ -35,24 +33,24 @@ func (b *binder) query(list []*selectStmt, outer *scope) *relation {
 }
 
 // selection binds the clauses of one SELECT in the order in which they are evaluated.
-func (b *binder) selection(q *selectStmt, o ordering, outer *scope) *relation {
+func (b *binder) selection(q *syntax.Select, o syntax.Ordering, outer *scope) *relation {
 	sc := b.from(q, outer)
 	r := &relation{block: sc.block}
-	if q.where != nil {
-		b.where(r, b.bind(q.where, sc))
+	if q.Where != nil {
+		b.where(r, b.bind(q.Where, sc))
 	}
 	b.items(r, q, sc)
 	b.orderBy(r, o, sc)
-	for _, x := range q.distinctOn {
+	for _, x := range q.DistinctOn {
 		r.distinctOn = append(r.distinctOn, b.resultKey(r, x, "DISTINCT ON", sc))
 	}
 	b.groupBy(r, q, sc)
 	b.computeWindows(r)
 	b.expandSeries(r)
-	if q.distinct {
+	if q.Distinct {
 		b.distinct(r)
 	}
-	if q.distinctOn != nil {
+	if q.DistinctOn != nil {
 		b.keepFirst(r)
 	}
 	b.limit(r, o)
@@ -60,21 +58,21 @@ func (b *binder) selection(q *selectStmt, o ordering, outer *scope) *relation {
 }
 
 // where gives a relation the parts of a condition, and takes out those that refer to the outer query.
-func (b *binder) where(r *relation, condition expr) {
-	isOuter := func(x expr) bool { return containsExpr(x, isOuterRef) && len(references(x)) == 0 }
-	for _, x := range conjuncts(nil, condition, map[expr]bool{}) {
-		if equal, ok := x.(*binaryExpr); ok && equal.op == "=" {
-			inner, outer := equal.x, equal.y
+func (b *binder) where(r *relation, condition syntax.Expr) {
+	isOuter := func(x syntax.Expr) bool { return syntax.ContainsExpr(x, isOuterRef) && len(references(x)) == 0 }
+	for _, x := range conjuncts(nil, condition, map[syntax.Expr]bool{}) {
+		if equal, ok := x.(*syntax.BinaryExpr); ok && equal.Op == "=" {
+			inner, outer := equal.X, equal.Y
 			if isOuter(inner) {
 				inner, outer = outer, inner
 			}
-			if isOuter(outer) && !containsExpr(inner, isOuterRef) {
-				outer, _ = rewriteWhole(outer, func(x expr) (expr, bool) {
+			if isOuter(outer) && !syntax.ContainsExpr(inner, isOuterRef) {
+				outer, _ = syntax.RewriteWhole(outer, func(x syntax.Expr) (syntax.Expr, bool) {
 					if ref, ok := x.(*outerRef); ok {
 						return ref.x, true
 					}
 					return nil, false
-				}, keepColumn)
+				}, syntax.KeepColumn)
 				r.keys = append(r.keys, correlation{inner, outer})
 				continue
 			}
@@ -84,21 +82,21 @@ func (b *binder) where(r *relation, condition expr) {
 }
 
 // items binds the list after SELECT.
-func (b *binder) items(r *relation, q *selectStmt, sc *scope) {
-	for i, item := range q.items {
+func (b *binder) items(r *relation, q *syntax.Select, sc *scope) {
+	for i, item := range q.Items {
 		if b.err != nil {
 			return
 		}
-		if item.star {
+		if item.Star {
 			r.columns = append(r.columns, b.star(item, sc)...)
 			continue
 		}
-		x := b.bind(item.expr, sc)
-		if l, ok := x.(*literal); ok && b.types[l] == TypeUnknown && (!l.value.IsNull() || b.parsed.parameters[l] > 0) {
-			x = b.coerce(x, TypeText)
+		x := b.bind(item.Expr, sc)
+		if l, ok := x.(*syntax.Literal); ok && b.types[l] == syntax.TypeUnknown && (!l.Value.IsNull() || b.parsed.Parameters[l] > 0) {
+			x = b.coerce(x, syntax.TypeText)
 		}
-		name := cmp.Or(item.alias, defaultName(item.expr, i))
-		if b.postgres && (item.alias == "" || item.implied) {
+		name := cmp.Or(item.Alias, syntax.DefaultName(item.Expr, i))
+		if b.postgres && (item.Alias == "" || item.Implied) {
 			name = b.postgresLabel(item, name, sc)
 		}
 		r.columns = append(r.columns, column{name: name, x: x})
@@ -106,15 +104,15 @@ func (b *binder) items(r *relation, q *selectStmt, sc *scope) {
 }
 
 // postgresLabel returns the name of a column without an alias. A table's column keeps its own spelling.
-func (b *binder) postgresLabel(item selectItem, name string, sc *scope) string {
-	if _, isCase := item.expr.(*caseExpr); isCase {
+func (b *binder) postgresLabel(item syntax.SelectItem, name string, sc *scope) string {
+	if _, isCase := item.Expr.(*syntax.CaseExpr); isCase {
 		return "case"
 	}
-	if _, isTruth := item.expr.(*corrected); isTruth || item.alias == "" && defaultName(item.expr, -1) == "col0" {
-		return unnamedColumn
+	if _, isTruth := item.Expr.(*syntax.Corrected); isTruth || item.Alias == "" && syntax.DefaultName(item.Expr, -1) == "col0" {
+		return syntax.UnnamedColumn
 	}
 	for _, t := range sc.tables {
-		if c := b.named(t.columns, item.pos, name); c != nil && columnPath(item.expr) != nil && !b.isOtherSpelling(c, item.expr.position(), name) {
+		if c := b.named(t.columns, item.Pos, name); c != nil && syntax.ColumnPath(item.Expr) != nil && !b.isOtherSpelling(c, item.Expr.Position(), name) {
 			return c.name
 		}
 	}
@@ -129,120 +127,120 @@ func withAliases(r *relation, sc *scope) *scope {
 }
 
 // position returns the column that a number stands for in a clause.
-func (b *binder) position(r *relation, l *literal, clause string) expr {
-	columns, n := r.visible(), l.value.Bigint()
+func (b *binder) position(r *relation, l *syntax.Literal, clause string) syntax.Expr {
+	columns, n := r.visible(), l.Value.Bigint()
 	switch {
-	case l.value.Kind() != windows.Bigint:
-		return b.fail(errorAt(l.Pos, "a column name without single quotes, or the column's position", "%s cannot take the constant %s", clause, clip(printExpr(l))))
+	case l.Value.Kind() != windows.Bigint:
+		return b.fail(syntax.ErrorAt(l.Pos, "a column name without single quotes, or the column's position", "%s cannot take the constant %s", clause, syntax.Clip(syntax.PrintExpr(l))))
 	case slices.ContainsFunc(columns[:min(max(n, 0), int64(len(columns)))], func(c column) bool { return c.open != nil }):
-		return b.fail(errorAt(l.Pos, "a column name", "%s cannot count columns after *", clause))
+		return b.fail(syntax.ErrorAt(l.Pos, "a column name", "%s cannot count columns after *", clause))
 	case n < 1 || n > int64(len(columns)):
-		return b.fail(errorAt(l.Pos, "a position from 1 to "+decimal(len(columns)), "the query has no column %d for %s", n, clause))
+		return b.fail(syntax.ErrorAt(l.Pos, "a position from 1 to "+decimal(len(columns)), "the query has no column %d for %s", n, clause))
 	}
 	return b.shared(columns[n-1].x)
 }
 
 // resultKey binds a key of ORDER BY or DISTINCT ON, where the columns of the result come first. A key that
 // equals a column is that column's expression.
-func (b *binder) resultKey(r *relation, x expr, clause string, sc *scope) expr {
-	if l, ok := x.(*literal); ok && b.parsed.parameters[l] == 0 {
+func (b *binder) resultKey(r *relation, x syntax.Expr, clause string, sc *scope) syntax.Expr {
+	if l, ok := x.(*syntax.Literal); ok && b.parsed.Parameters[l] == 0 {
 		return b.position(r, l, clause)
 	}
-	if path := columnPath(x); len(path) == 1 {
-		if c := b.named(r.visible(), x.position(), path[0]); c != nil {
+	if path := syntax.ColumnPath(x); len(path) == 1 {
+		if c := b.named(r.visible(), x.Position(), path[0]); c != nil {
 			return b.shared(c.x)
 		}
 	}
 	key := b.bind(x, withAliases(r, sc))
 	text := fullText(key)
 	for _, c := range r.visible() {
-		if b.charge(x.position(), 1); b.err == nil && !containsExpr(key, isWindowCall) && fullText(b.shared(c.x)) == text {
+		if b.charge(x.Position(), 1); b.err == nil && !syntax.ContainsExpr(key, syntax.IsWindowCall) && fullText(b.shared(c.x)) == text {
 			return c.x
 		}
 	}
 	return key
 }
 
-func (b *binder) orderBy(r *relation, o ordering, sc *scope) {
-	for _, k := range o.keys {
-		k.x = b.resultKey(r, k.x, "ORDER BY", sc)
-		k.exact = b.types[k.x] == TypeText
+func (b *binder) orderBy(r *relation, o syntax.Ordering, sc *scope) {
+	for _, k := range o.Keys {
+		k.X = b.resultKey(r, k.X, "ORDER BY", sc)
+		k.Exact = b.types[k.X] == syntax.TypeText
 		r.order = append(r.order, k)
 	}
 }
 
 // groupBy binds GROUP BY and HAVING. A subquery also groups by its keys, so that one run answers for all of them.
-func (b *binder) groupBy(r *relation, q *selectStmt, sc *scope) {
+func (b *binder) groupBy(r *relation, q *syntax.Select, sc *scope) {
 	k := r.block
-	for _, g := range q.writtenGroup {
-		if g.expr == nil {
+	for _, g := range q.WrittenGroup {
+		if g.Expr == nil {
 			k.group = append(k.group, g)
 			continue
 		}
-		keys := []expr{g.expr}
-		if row, ok := g.expr.(*call); ok && row.name == rowOfValues {
-			keys = row.args
+		keys := []syntax.Expr{g.Expr}
+		if row, ok := g.Expr.(*syntax.Call); ok && row.Name == syntax.RowOfValues {
+			keys = row.Args
 		}
 		for _, x := range keys {
-			k.group = append(k.group, groupItem{pos: g.pos, expr: b.groupKey(r, x, sc)})
+			k.group = append(k.group, syntax.GroupItem{Pos: g.Pos, Expr: b.groupKey(r, x, sc)})
 		}
 	}
-	having := b.bind(q.having, withAliases(r, sc))
-	clauses := slices.Concat([]expr{having}, r.distinctOn)
+	having := b.bind(q.Having, withAliases(r, sc))
+	clauses := slices.Concat([]syntax.Expr{having}, r.distinctOn)
 	for _, c := range r.columns {
 		clauses = append(clauses, c.x)
 	}
 	for _, key := range r.order {
-		clauses = append(clauses, key.x)
+		clauses = append(clauses, key.X)
 	}
-	if k.grouped = len(k.group) > 0 || slices.ContainsFunc(clauses, func(x expr) bool { return containsExpr(x, isAggregateCall) }); !k.grouped {
+	if k.grouped = len(k.group) > 0 || slices.ContainsFunc(clauses, func(x syntax.Expr) bool { return syntax.ContainsExpr(x, syntax.IsAggregateCall) }); !k.grouped {
 		if having != nil {
 			b.filter(k, having)
 		}
 		return
 	}
 	if k.having = having; slices.ContainsFunc(r.visible(), func(c column) bool { return c.open != nil }) {
-		b.fail(starWithGroups(q.pos))
+		b.fail(starWithGroups(q.Pos))
 	}
 	if r.columns = r.visible(); len(r.keys) > 0 && len(k.group) == 0 {
 		b.noteEmpty(r, q)
 	}
 	for _, key := range r.keys {
-		k.group = append(k.group, groupItem{pos: q.pos, expr: b.shared(key.inner)})
+		k.group = append(k.group, syntax.GroupItem{Pos: q.Pos, Expr: b.shared(key.inner)})
 	}
 }
 
 // groupKey binds an item of GROUP BY. Outside of PostgreSQL's dialect, the parser has resolved positions and aliases.
-func (b *binder) groupKey(r *relation, x expr, sc *scope) expr {
-	if l, ok := x.(*literal); ok && b.postgres {
+func (b *binder) groupKey(r *relation, x syntax.Expr, sc *scope) syntax.Expr {
+	if l, ok := x.(*syntax.Literal); ok && b.postgres {
 		key := b.position(r, l, "GROUP BY")
-		if containsExpr(key, isAggregateCall) {
-			return b.fail(errorAt(l.Pos, "", "column %s is an aggregate, so the query cannot group by it; remove it from GROUP BY", printExpr(l)))
+		if syntax.ContainsExpr(key, syntax.IsAggregateCall) {
+			return b.fail(syntax.ErrorAt(l.Pos, "", "column %s is an aggregate, so the query cannot group by it; remove it from GROUP BY", syntax.PrintExpr(l)))
 		}
 		return key
 	}
-	if b.postgres && len(columnPath(x)) == 1 {
+	if b.postgres && len(syntax.ColumnPath(x)) == 1 {
 		sc = withAliases(r, sc)
-		sc.aliases = slices.DeleteFunc(sc.aliases, func(c column) bool { return containsExpr(c.x, isAggregateCall) })
+		sc.aliases = slices.DeleteFunc(sc.aliases, func(c column) bool { return syntax.ContainsExpr(c.x, syntax.IsAggregateCall) })
 	}
 	return b.bind(x, sc)
 }
 
 // noteEmpty notes what the columns of a subquery that aggregates all of its rows are if it has no rows.
-func (b *binder) noteEmpty(r *relation, q *selectStmt) {
-	if q.having != nil {
-		b.fail(errorAt(q.having.position(), "", "HAVING without GROUP BY is not supported in a subquery that refers to the outer query; compare the subquery's value outside of it"))
+func (b *binder) noteEmpty(r *relation, q *syntax.Select) {
+	if q.Having != nil {
+		b.fail(syntax.ErrorAt(q.Having.Position(), "", "HAVING without GROUP BY is not supported in a subquery that refers to the outer query; compare the subquery's value outside of it"))
 	}
 	for _, c := range r.columns {
-		value, _ := rewriteWhole(b.shared(c.x), func(x expr) (expr, bool) {
-			if !isAggregateCall(x) {
+		value, _ := syntax.RewriteWhole(b.shared(c.x), func(x syntax.Expr) (syntax.Expr, bool) {
+			if !syntax.IsAggregateCall(x) {
 				return nil, false
 			}
-			if strings.Contains(strings.ToUpper(x.(*call).name), "COUNT") {
-				return integerAt(x.position(), 0), true
+			if strings.Contains(strings.ToUpper(x.(*syntax.Call).Name), "COUNT") {
+				return syntax.IntegerAt(x.Position(), 0), true
 			}
-			return &literal{Pos: x.position()}, true
-		}, keepColumn)
+			return &syntax.Literal{Pos: x.Position()}, true
+		}, syntax.KeepColumn)
 		r.empty = append(r.empty, value)
 	}
 }
@@ -254,12 +252,12 @@ func (b *binder) distinct(r *relation) {
 	k.grouped = true
 	for _, c := range r.columns {
 		if c.open != nil {
-			b.fail(errorAt(k.pos, "a list of columns", "SELECT DISTINCT cannot be used with * of records that have no schema"))
+			b.fail(syntax.ErrorAt(k.pos, "a list of columns", "SELECT DISTINCT cannot be used with * of records that have no schema"))
 		}
-		k.group = append(k.group, groupItem{pos: k.pos, expr: b.shared(c.x)})
+		k.group = append(k.group, syntax.GroupItem{Pos: k.pos, Expr: b.shared(c.x)})
 	}
 	for _, key := range r.keys {
-		k.group = append(k.group, groupItem{pos: k.pos, expr: b.shared(key.inner)})
+		k.group = append(k.group, syntax.GroupItem{Pos: k.pos, Expr: b.shared(key.inner)})
 	}
 }
 
@@ -272,84 +270,84 @@ func (b *binder) keepFirst(r *relation) {
 		r.distinctOn = append(r.distinctOn, key.inner)
 	}
 	for _, x := range r.distinctOn {
-		k.group = append(k.group, groupItem{pos: k.pos, expr: b.shared(x)})
+		k.group = append(k.group, syntax.GroupItem{Pos: k.pos, Expr: b.shared(x)})
 	}
-	over := &overClause{pos: k.pos, within: true}
+	over := &syntax.OverClause{Pos: k.pos, Within: true}
 	for _, key := range r.order {
-		if x := key.x; !slices.Contains(r.distinctOn, x) {
-			if key.exact {
-				x = &castExpr{k.pos, x, windows.String, false}
+		if x := key.X; !slices.Contains(r.distinctOn, x) {
+			if key.Exact {
+				x = &syntax.CastExpr{Pos: k.pos, X: x, Kind: windows.String, Try: false}
 			}
-			over.order = append(over.order, placingNulls(order{b.shared(b.shared(x)), key.desc}, key.nullsFirst)...)
+			over.Order = append(over.Order, syntax.PlacingNulls(syntax.Order{X: b.shared(b.shared(x)), Desc: key.Desc}, key.NullsFirst)...)
 		}
 	}
-	if len(over.order) == 0 {
-		over.order = []order{{x: integerAt(k.pos, 0)}}
+	if len(over.Order) == 0 {
+		over.Order = []syntax.Order{{X: syntax.IntegerAt(k.pos, 0)}}
 	}
-	record, members := &recordExpr{Pos: k.pos}, map[string]int{}
-	first := b.export(k, &call{Pos: k.pos, name: "TopOne", args: []expr{record}, over: over})
+	record, members := &syntax.RecordExpr{Pos: k.pos}, map[string]int{}
+	first := b.export(k, &syntax.Call{Pos: k.pos, Name: "TopOne", Args: []syntax.Expr{record}, Over: over})
 	r.distinctOn = nil
-	b.move(r, b.newBlock(k.pos, k), func(x expr) expr {
+	b.move(r, b.newBlock(k.pos, k), func(x syntax.Expr) syntax.Expr {
 		text := fullText(x)
 		if members[text] == 0 {
-			record.items = append(record.items, selectItem{pos: k.pos, expr: x, alias: decimal(len(members) + 1)})
-			members[text] = len(record.items)
+			record.Items = append(record.Items, syntax.SelectItem{Pos: k.pos, Expr: x, Alias: decimal(len(members) + 1)})
+			members[text] = len(record.Items)
 		}
-		return memberAt(first, x.position(), []string{decimal(members[text])})
+		return memberAt(first, x.Position(), []string{decimal(members[text])})
 	})
 }
 
 // limit applies ORDER BY, LIMIT and OFFSET. In a subquery with keys, they apply to the rows of each key.
-func (b *binder) limit(r *relation, o ordering) {
-	skipped, kept := o.rows()
+func (b *binder) limit(r *relation, o syntax.Ordering) {
+	skipped, kept := o.Rows()
 	at := r.block.pos
 	switch {
 	case len(r.keys) == 0:
-		o.keys = r.order
+		o.Keys = r.order
 		r.block.ordering = o
-	case o.limit == nil && skipped == 0:
+	case o.Limit == nil && skipped == 0:
 	case r.empty != nil:
 		if kept == 0 || skipped > 0 {
-			b.fail(errorAt(at, "", "the subquery has only one row, and its LIMIT or OFFSET drops that row; remove them"))
+			b.fail(syntax.ErrorAt(at, "", "the subquery has only one row, and its LIMIT or OFFSET drops that row; remove them"))
 		}
 	case kept == 1 && skipped == 0:
 		b.keepFirst(r)
 	default:
-		number := callOf(at, "ROW_NUMBER")
-		number.over = &overClause{pos: at, window: &windowClause{}}
+		number := syntax.CallOf(at, "ROW_NUMBER")
+		number.Over = &syntax.OverClause{Pos: at, Window: &syntax.WindowClause{}}
 		for _, key := range r.order {
-			number.over.order = append(number.over.order, order{key.x, key.desc})
-			number.over.window.nullsFirst = append(number.over.window.nullsFirst, key.nullsFirst)
+			number.Over.Order = append(number.Over.Order, syntax.Order{X: key.X, Desc: key.Desc})
+			number.Over.Window.NullsFirst = append(number.Over.Window.NullsFirst, key.NullsFirst)
 		}
 		last := len(r.columns)
 		r.columns = append(r.columns, column{x: number})
 		b.computeWindows(r)
-		b.filter(r.block, &between{at, &binaryExpr{at, "-", r.columns[last].x, integerAt(at, skipped)}, integerAt(at, 1), integerAt(at, kept), false})
+		b.filter(r.block, &syntax.Between{Pos: at, X: &syntax.BinaryExpr{Pos: at, Op: "-", X: r.columns[last].x, Y: syntax.IntegerAt(at, skipped)}, Lo: syntax.IntegerAt(at, 1), Hi: syntax.IntegerAt(at, kept), Not: false})
 		r.columns = r.columns[:last]
 	}
 	r.order = nil
 }
 
 // subquery binds a subquery in an expression, and adds its [Subquery] to the plan.
-func (b *binder) subquery(x *call, sc *scope) expr {
-	var operands []expr
-	for _, operand := range x.args {
+func (b *binder) subquery(x *syntax.Call, sc *scope) syntax.Expr {
+	var operands []syntax.Expr
+	for _, operand := range x.Args {
 		operands = append(operands, b.bind(operand, sc))
 	}
-	r := b.query(x.sub, sc)
-	l, result := &Subquery{Pos: x.Pos, Kind: SubqueryExists}, TypeBoolean
-	columns, last := r.visible(), expr(nil)
+	r := b.query(x.Sub, sc)
+	l, result := &Subquery{Pos: x.Pos, Kind: SubqueryExists}, syntax.TypeBoolean
+	columns, last := r.visible(), syntax.Expr(nil)
 	switch wanted := max(len(operands), 1); {
-	case x.name != scalarSubquery && r.empty != nil:
-		return b.fail(errorAt(x.Pos, "a comparison with the subquery's value", "a subquery that refers to the outer query and aggregates all of its rows cannot follow IN or EXISTS"))
-	case x.name == existsSubquery:
+	case x.Name != syntax.ScalarSubquery && r.empty != nil:
+		return b.fail(syntax.ErrorAt(x.Pos, "a comparison with the subquery's value", "a subquery that refers to the outer query and aggregates all of its rows cannot follow IN or EXISTS"))
+	case x.Name == syntax.ExistsSubquery:
 		if r.columns = nil; len(r.keys) > 0 {
 			b.distinct(r)
 		}
 	case len(columns) != wanted || slices.ContainsFunc(columns, func(c column) bool { return c.open != nil }):
-		return b.fail(errorAt(x.Pos, "", "the subquery must select exactly %s", plural(wanted, "column")))
-	case x.name == scalarSubquery:
-		if l.Kind, result, last = SubqueryValue, b.types[columns[0].x], (&literal{Pos: x.Pos}); r.empty != nil {
+		return b.fail(syntax.ErrorAt(x.Pos, "", "the subquery must select exactly %s", syntax.Plural(wanted, "column")))
+	case x.Name == syntax.ScalarSubquery:
+		if l.Kind, result, last = SubqueryValue, b.types[columns[0].x], (&syntax.Literal{Pos: x.Pos}); r.empty != nil {
 			last = r.empty[0]
 		}
 		r.columns = columns
@@ -363,17 +361,17 @@ func (b *binder) subquery(x *call, sc *scope) expr {
 		l.Kind, last, r.columns = SubqueryIn, operands[wanted-1], columns[wanted-1:]
 		b.distinct(r)
 	}
-	found := &call{Pos: x.Pos}
-	var outputs []expr
+	found := &syntax.Call{Pos: x.Pos}
+	var outputs []syntax.Expr
 	for _, key := range r.keys {
-		outputs, found.args = append(outputs, key.inner), append(found.args, key.outer)
+		outputs, found.Args = append(outputs, key.inner), append(found.Args, key.outer)
 	}
 	if l.Keys = len(outputs); last != nil {
-		outputs, found.args = append(outputs, r.columns[0].x), append(found.args, last)
+		outputs, found.Args = append(outputs, r.columns[0].x), append(found.Args, last)
 	}
 	l.Stage = b.project(r.block, numbered(outputs))
 	b.out.Subqueries = append(b.out.Subqueries, l)
-	found.planned = len(b.out.Subqueries)
-	found.name = "(subquery " + decimal(found.planned) + ")"
+	found.Planned = len(b.out.Subqueries)
+	found.Name = "(subquery " + decimal(found.Planned) + ")"
 	return b.typed(found, result)
 }

@@ -1,6 +1,9 @@
 package sql
 
-import "github.com/gemello/gemello/windows"
+import (
+	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows"
+)
 
 // A query can read the rows of another one: windows over windows, APPLY on what a window gives,
 // or the rest of a SELECT after an operator (see carrier):
@@ -11,29 +14,29 @@ import "github.com/gemello/gemello/windows"
 // Rows go from one to the next as typed values. The time of a row is the end of its window.
 
 // chain compiles the query whose rows this one reads.
-func (c *compiler) chain(s *selectStmt) {
-	input := *s.input
-	input.into = nil
+func (c *compiler) chain(s *syntax.Select) {
+	input := *s.Input
+	input.Into = nil
 	q := c.compile(&input, c.checking)
 	c.q.Input, c.meaning[q.meaning] = q, true
 	c.q.Source, c.q.FromDevices = q.Source, q.FromDevices
 }
 
 // inputColumn compiles a column of the input's rows.
-func (c *compiler) inputColumn(x *columnRef) (code, error) {
-	if len(x.path) == 0 {
+func (c *compiler) inputColumn(x *syntax.ColumnRef) (code, error) {
+	if len(x.Path) == 0 {
 		return c.recordOr(x)
 	}
-	at, name := -1, writtenAs(x.path[0])
+	at, name := -1, syntax.WrittenAs(x.Path[0])
 	var stars []int
 	for i, out := range c.q.Input.outputs {
 		if out.star {
 			stars = append(stars, i)
-		} else if out.name == name || at < 0 && equalNames(out.name, name) {
+		} else if out.name == name || at < 0 && syntax.EqualNames(out.name, name) {
 			at = i
 		}
 	}
-	path := x.path
+	path := x.Path
 	if at >= 0 && len(path) == 1 { // the usual case, which a join evaluates for every pair
 		return code{eval: func(e *Env) windows.Value { return e.row[at] }, input: at + 1}, nil
 	}
@@ -43,8 +46,8 @@ func (c *compiler) inputColumn(x *columnRef) (code, error) {
 	if isTwin(path) {
 		return code{}, errNoTwin(x)
 	}
-	if len(stars) == 0 || path[0] == measuredColumn { // * does not include $time
-		return code{}, errorAt(x.Pos, "a column that the step selects", "the step has no column %s", clip(name))
+	if len(stars) == 0 || path[0] == syntax.MeasuredColumn { // * does not include $time
+		return code{}, syntax.ErrorAt(x.Pos, "a column that the step selects", "the step has no column %s", syntax.Clip(name))
 	}
 	return varying(func(e *Env) (v windows.Value) {
 		for i := 0; i < len(stars) && v.IsNull(); i++ {

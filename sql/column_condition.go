@@ -3,6 +3,7 @@ package sql
 import (
 	"math"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -41,47 +42,47 @@ type Range struct {
 const maxRanges = 16
 
 // test returns the plan of a condition or of its negation, or nil if the condition has no plan.
-func (p *columnPlanner) test(x expr, negated bool) *Test {
+func (p *columnPlanner) test(x syntax.Expr, negated bool) *Test {
 	if p.tests++; p.tests > maxTests {
 		return nil
 	}
 	t := &Test{Not: negated, negated: negated}
-	subject, constants, op := x, []expr(nil), ""
+	subject, constants, op := x, []syntax.Expr(nil), ""
 	switch x := x.(type) {
-	case *unaryExpr:
-		if x.op == "NOT" {
-			return p.test(x.x, !negated)
+	case *syntax.UnaryExpr:
+		if x.Op == "NOT" {
+			return p.test(x.X, !negated)
 		}
-	case *binaryExpr:
-		if x.op == "AND" || x.op == "OR" {
-			t = &Test{Left: p.test(x.x, negated), Right: p.test(x.y, negated), Either: (x.op == "OR") != negated}
+	case *syntax.BinaryExpr:
+		if x.Op == "AND" || x.Op == "OR" {
+			t = &Test{Left: p.test(x.X, negated), Right: p.test(x.Y, negated), Either: (x.Op == "OR") != negated}
 			if t.Left == nil || t.Right == nil {
 				return nil
 			}
 			return t
 		}
-		if comparisonOf(x.op) == 0 {
+		if comparisonOf(x.Op) == 0 {
 			return nil
 		}
-		if subject, constants, op = x.x, []expr{x.y}, x.op; p.isConstant(x.x) {
-			subject, constants, op = x.y, []expr{x.x}, mirroredComparison(x.op)
+		if subject, constants, op = x.X, []syntax.Expr{x.Y}, x.Op; p.isConstant(x.X) {
+			subject, constants, op = x.Y, []syntax.Expr{x.X}, mirroredComparison(x.Op)
 		}
 		if op == "<>" {
 			op, t.Not = "=", !t.Not
 		}
-	case *between:
-		subject, constants, op, t.Not = x.x, []expr{x.lo, x.hi}, "BETWEEN", t.Not != x.not
-	case *inList:
-		subject, constants, op, t.Not = x.x, x.list, "=", t.Not != x.not
-	case *isNull:
-		subject, t.Null, t.Not = x.x, !p.isConstant(x.x), t.Not != x.not
-	case *like:
-		subject, constants = x.x, []expr{x.pattern}
+	case *syntax.Between:
+		subject, constants, op, t.Not = x.X, []syntax.Expr{x.Lo, x.Hi}, "BETWEEN", t.Not != x.Not
+	case *syntax.InList:
+		subject, constants, op, t.Not = x.X, x.List, "=", t.Not != x.Not
+	case *syntax.IsNull:
+		subject, t.Null, t.Not = x.X, !p.isConstant(x.X), t.Not != x.Not
+	case *syntax.Like:
+		subject, constants = x.X, []syntax.Expr{x.Pattern}
 	}
 	return p.simpleTest(t, x, subject, op, constants)
 }
 
-func (p *columnPlanner) isConstant(x expr) bool {
+func (p *columnPlanner) isConstant(x syntax.Expr) bool {
 	_, ok := p.constant(x)
 	return ok
 }
@@ -101,7 +102,7 @@ func mirroredComparison(op string) string {
 }
 
 // simpleTest completes the test t for the condition x, which compares a subject with some constants.
-func (p *columnPlanner) simpleTest(t *Test, x, subject expr, op string, constants []expr) *Test {
+func (p *columnPlanner) simpleTest(t *Test, x, subject syntax.Expr, op string, constants []syntax.Expr) *Test {
 	values := make([]windows.Value, len(constants))
 	var ok bool
 	for i, y := range constants {

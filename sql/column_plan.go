@@ -3,6 +3,7 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -101,8 +102,8 @@ func (c *compiler) planColumns() {
 }
 
 // operand returns what a column stands for.
-func (p *columnPlanner) operand(x expr) (o Term, ok bool) {
-	if _, isColumn := released(x).(*columnRef); !isColumn {
+func (p *columnPlanner) operand(x syntax.Expr) (o Term, ok bool) {
+	if _, isColumn := syntax.Released(x).(*syntax.ColumnRef); !isColumn {
 		return o, false
 	}
 	v, err := p.expr(x)
@@ -127,10 +128,10 @@ func (p *columnPlanner) operand(x expr) (o Term, ok bool) {
 }
 
 // constant returns the value of an expression that is the same for all records.
-func (p *columnPlanner) constant(x expr) (windows.Value, bool) {
-	if c, ok := x.(*corrected); ok { // true and false
-		if l, ok := c.now.(*literal); ok {
-			return l.value, true
+func (p *columnPlanner) constant(x syntax.Expr) (windows.Value, bool) {
+	if c, ok := x.(*syntax.Corrected); ok { // true and false
+		if l, ok := c.Now.(*syntax.Literal); ok {
+			return l.Value, true
 		}
 	}
 	if v, err := p.expr(x); err == nil && v.constant() {
@@ -174,25 +175,25 @@ func (p *columnPlanner) arguments(plan *ColumnPlan) bool {
 }
 
 // argument reads a column, a column as a float, or a bigint. Each may be the only branch of a CASE.
-func (p *columnPlanner) argument(x expr) (arg Argument, ok bool) {
-	if choice, isCase := x.(*caseExpr); isCase {
-		if choice.operand != nil || len(choice.whens) != 1 {
+func (p *columnPlanner) argument(x syntax.Expr) (arg Argument, ok bool) {
+	if choice, isCase := x.(*syntax.CaseExpr); isCase {
+		if choice.Operand != nil || len(choice.Whens) != 1 {
 			return arg, false
 		}
-		if choice.other != nil {
-			if arg.Else, ok = p.constant(choice.other); !ok {
+		if choice.Other != nil {
+			if arg.Else, ok = p.constant(choice.Other); !ok {
 				return arg, false
 			}
 		}
-		if x, arg.When = choice.whens[0].then, p.test(choice.whens[0].cond, false); arg.When == nil {
+		if x, arg.When = choice.Whens[0].Then, p.test(choice.Whens[0].Cond, false); arg.When == nil {
 			return arg, false
 		}
 	}
 	if arg.Then, ok = p.constant(x); ok {
 		return arg, arg.Then.Kind() == windows.Bigint && (arg.Else.IsNull() || arg.Else.Kind() == windows.Bigint)
 	}
-	if cast, isCast := x.(*castExpr); isCast && cast.typ == windows.Float {
-		x, arg.AsFloat = cast.x, true
+	if cast, isCast := x.(*syntax.CastExpr); isCast && cast.Kind == windows.Float {
+		x, arg.AsFloat = cast.X, true
 	}
 	arg.Term, ok = p.operand(x)
 	return arg, ok && arg.Else.IsNull()

@@ -2,7 +2,6 @@ package sql
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/gemello/gemello/windows"
 )
@@ -175,6 +174,3 @@ func truth(v *windows.Value) tri {
 	}
 	return unknown
 }
-
-// equalNames compares names as queries do.
-func equalNames(a, b string) bool { return strings.EqualFold(a, b) }

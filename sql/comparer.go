@@ -3,6 +3,7 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -21,13 +22,13 @@ type comparer struct {
 }
 
 // ranker returns the comparer of a condition that asks for the order of two values.
-func (c *compiler) ranker(x expr, asText bool, a, b code) *comparer {
+func (c *compiler) ranker(x syntax.Expr, asText bool, a, b code) *comparer {
 	return &comparer{text: lazyText(x), asText: asText, ranks: !asText, numeric: c.numericTexts, constant: [2]bool{a.constant(), b.constant()}}
 }
 
 // matcher returns the comparer of a condition that asks whether a equals one of some values, or with
 // not, whether it equals none.
-func (c *compiler) matcher(x expr, asText, not bool, a code, others ...code) *comparer {
+func (c *compiler) matcher(x syntax.Expr, asText, not bool, a code, others ...code) *comparer {
 	isWord := func(operand code) bool {
 		if !operand.constant() {
 			return false

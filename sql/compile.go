@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -60,7 +61,7 @@ type Options struct {
 	// and may use aggregates without a window, SELECT DISTINCT, ORDER BY, TOP and LIMIT.
 	Finite bool
 	// Variables gives the values of @name. If it is nil, the script cannot have variables.
-	Variables Variables
+	Variables syntax.Variables
 
 	// The following options are for finite scripts.
 
@@ -74,8 +75,8 @@ type Options struct {
 	Postgres *Postgres
 }
 
-func (o *Options) forParser() *parseOptions {
-	p := &parseOptions{Finite: o.Finite, HasReferences: len(o.References) > 0, Variables: o.Variables, Now: o.Now, Interval: constantInterval}
+func (o *Options) forParser() *syntax.Options {
+	p := &syntax.Options{Finite: o.Finite, HasReferences: len(o.References) > 0, Variables: o.Variables, Now: o.Now, Interval: constantInterval}
 	if o.Postgres != nil {
 		p.Postgres, p.Session = true, o.Postgres.Session
 		for _, parameter := range o.Postgres.Parameters {
@@ -109,18 +110,18 @@ func CompilePlan(text string, o Options) (*Plan, error) {
 
 // plan parses and compiles a script. A compilation can do that only once.
 func (u *compilation) plan(text string) (*Plan, error) {
-	s, errs := parse(text, u.o.forParser())
+	s, errs := syntax.Parse(text, u.o.forParser())
 	if len(errs) > 0 {
 		return nil, (&faults{list: errs}).err()
 	}
-	u.warnings = s.warnings
-	u.faults.add(checkRules(&s.notes, u.o))
-	plan, err := &Plan{ReadsClock: s.readsClock}, error(nil)
+	u.warnings = s.Warnings
+	u.faults.add(checkRules(&s.Notes, u.o))
+	plan, err := &Plan{ReadsClock: s.ReadsClock}, error(nil)
 	if b := newBinder(u, s, plan); u.o.Finite && b.isNeeded() {
 		err = b.run()
 	} else if plan.Result = (&Stage{}); !u.o.Finite {
 		plan.Result.Queries = u.script(s)
-	} else if plan.Result.ordering, err = selectOrdering(s.result()); err == nil {
+	} else if plan.Result.ordering, err = selectOrdering(resultOf(s)); err == nil {
 		plan.Result.Queries = u.script(s)
 	}
 	if u.tooComplex != nil {
@@ -143,23 +144,23 @@ func (u *compilation) plan(text string) (*Plan, error) {
 }
 
 // script compiles a script that needs only one stage.
-func (u *compilation) script(s *script) []*Query {
-	for _, t := range s.tables {
+func (u *compilation) script(s *syntax.Script) []*Query {
+	for _, t := range s.Tables {
 		u.faults.add(u.declare(t))
 	}
 	u.findReferences(s)
 	var queries []*Query
-	for _, st := range s.statements {
-		for i := range st.with {
-			u.faults.add(u.define(&st.with[i]))
-			u.check(u.find(st.with[i].name))
+	for _, st := range s.Statements {
+		for i := range st.With {
+			u.faults.add(u.define(&st.With[i]))
+			u.check(u.find(st.With[i].Name))
 		}
-		var into *nameRef
-		for _, sel := range st.queries {
-			if sel.union {
-				sel.into = into
+		var into *syntax.NameRef
+		for _, sel := range st.Queries {
+			if sel.Union {
+				sel.Into = into
 			}
-			into = sel.into
+			into = sel.Into
 			queries = append(queries, u.output(sel, len(queries))...)
 		}
 	}
@@ -184,10 +185,10 @@ type compilation struct {
 	spellings
 	faults     faults
 	patterns   map[string]scriptRegex
-	warnings   []Warning    // of the script as a whole
-	checked    map[use]bool // expressions whose faults are known
+	warnings   []syntax.Warning // of the script as a whole
+	checked    map[use]bool     // expressions whose faults are known
 	work       int
-	tooComplex *Error
+	tooComplex *syntax.Error
 	newFeature string // see Query.NewFeature
 
 	numericTexts bool     // see comparer.numeric
@@ -198,16 +199,16 @@ type compilation struct {
 
 	// planners make the operators. A planner's compiler knows the operation's columns, so a join can
 	// compile its condition. Faults go to the compiler's list.
-	planners map[*operation]func(*compiler) Operator
+	planners map[*syntax.Operation]func(*compiler) Operator
 
-	references   map[string]bool // names of reference data, in lower case
-	tableColumns map[expr]bool   // expressions of steps over reference data that have been checked
+	references   map[string]bool      // names of reference data, in lower case
+	tableColumns map[syntax.Expr]bool // expressions of steps over reference data that have been checked
 
-	callSites      map[Pos]callSite  // of user functions
-	lastSite       callSite          // that was noted
-	lastApply      Pos               // the last APPLY of the queries that have been prepared
-	actors         map[string]Pos    // where the script has each actor, by Actor.ID
-	functionHashes map[string]string // by name
+	callSites      map[syntax.Pos]callSite // of user functions
+	lastSite       callSite                // that was noted
+	lastApply      syntax.Pos              // the last APPLY of the queries that have been prepared
+	actors         map[string]syntax.Pos   // where the script has each actor, by Actor.ID
+	functionHashes map[string]string       // by name
 
 }
 
@@ -217,29 +218,29 @@ func (u *compilation) usesNew(feature string) { u.newFeature = cmp.Or(u.newFeatu
 func newCompilation(o *Options) *compilation {
 	return &compilation{
 		o:         o,
-		steps:     steps{byName: map[string]*step{}, tables: map[int]string{}, stepColumns: map[expr]string{}},
-		spellings: spellings{map[expr]string{}, map[expr]string{}, map[expr]string{}, map[expr]*longText{}, map[*corrected]bool{}},
+		steps:     steps{byName: map[string]*step{}, tables: map[int]string{}, stepColumns: map[syntax.Expr]string{}},
+		spellings: spellings{map[syntax.Expr]string{}, map[syntax.Expr]string{}, map[syntax.Expr]string{}, map[syntax.Expr]*longText{}, map[*syntax.Corrected]bool{}},
 		checked:   map[use]bool{},
 		patterns:  map[string]scriptRegex{},
-		planners:  map[*operation]func(*compiler) Operator{},
+		planners:  map[*syntax.Operation]func(*compiler) Operator{},
 
-		tableColumns: map[expr]bool{},
+		tableColumns: map[syntax.Expr]bool{},
 
-		callSites: map[Pos]callSite{}, functionHashes: map[string]string{}, actors: map[string]Pos{},
+		callSites: map[syntax.Pos]callSite{}, functionHashes: map[string]string{}, actors: map[string]syntax.Pos{},
 	}
 }
 
 // spend counts work at a place in the text, and returns an error once there has been too much.
-func (u *compilation) spend(at Pos, work int) error {
+func (u *compilation) spend(at syntax.Pos, work int) error {
 	if u.work += work; u.work <= maxCompileWork {
 		return nil
 	}
-	return u.giveUp(errorAt(at, "",
+	return u.giveUp(syntax.ErrorAt(at, "",
 		"the script is too large: it has more than %d operators and operands once its steps are expanded; split it into pipelines that read each other's output", maxCompileWork))
 }
 
 // giveUp ends the compilation; the first reason counts.
-func (u *compilation) giveUp(reason *Error) error {
+func (u *compilation) giveUp(reason *syntax.Error) error {
 	if u.tooComplex == nil {
 		u.tooComplex, u.work = reason, maxCompileWork+1
 	}
@@ -247,11 +248,11 @@ func (u *compilation) giveUp(reason *Error) error {
 }
 
 // manyQueries gives up if a step or the script has more than MaxQueries.
-func (u *compilation) manyQueries(at Pos, n int) error {
+func (u *compilation) manyQueries(at syntax.Pos, n int) error {
 	if n <= MaxQueries {
 		return nil
 	}
-	return u.giveUp(errorAt(at, "",
+	return u.giveUp(syntax.ErrorAt(at, "",
 		"the script has more than %d queries once each UNION is expanded; nest fewer UNION steps, or split the script into several pipelines", MaxQueries))
 }
 
@@ -269,10 +270,10 @@ func (u *compilation) check(st *step) {
 }
 
 // output compiles a SELECT into its queries, which follow the given number of others.
-func (u *compilation) output(s *selectStmt, before int) []*Query {
+func (u *compilation) output(s *syntax.Select, before int) []*Query {
 	parts, err := u.expand(s)
 	if err == nil {
-		err = u.manyQueries(s.pos, before+len(parts))
+		err = u.manyQueries(s.Pos, before+len(parts))
 	}
 	u.faults.add(err)
 	queries := u.compileParts(parts, false)
@@ -286,7 +287,7 @@ func (u *compilation) output(s *selectStmt, before int) []*Query {
 	for _, q := range queries {
 		switch n := len(q.Nodes()); {
 		case n > MaxNodes:
-			u.faults.add(errorAt(s.pos, "", "the query needs %d stages, and the limit is %d; split the script into pipelines that read each other's output", n, MaxNodes))
+			u.faults.add(syntax.ErrorAt(s.Pos, "", "the query needs %d stages, and the limit is %d; split the script into pipelines that read each other's output", n, MaxNodes))
 		case n > releasedNodes:
 			u.usesNew("more than " + decimal(releasedNodes) + " steps with windows")
 		}
@@ -295,7 +296,7 @@ func (u *compilation) output(s *selectStmt, before int) []*Query {
 }
 
 // compileParts compiles what one SELECT has been expanded to.
-func (u *compilation) compileParts(parts []*selectStmt, checking bool) (queries []*Query) {
+func (u *compilation) compileParts(parts []*syntax.Select, checking bool) (queries []*Query) {
 	for _, part := range parts {
 		if u.tooComplex != nil {
 			return nil
@@ -309,7 +310,7 @@ func (u *compilation) compileParts(parts []*selectStmt, checking bool) (queries 
 }
 
 // finish sets what depends on the script as a whole.
-func (u *compilation) finish(queries []*Query, o *ordering) {
+func (u *compilation) finish(queries []*Query, o *syntax.Ordering) {
 	planText := maxPlanText
 	for _, q := range queries {
 		if o != nil {
@@ -338,10 +339,3 @@ func (u *compilation) finish(queries []*Query, o *ordering) {
 }
 
 func decimal(n int) string { return strconv.Itoa(n) }
-
-func plural(n int, word string) string {
-	if n == 1 {
-		return "1 " + word
-	}
-	return decimal(n) + " " + word + "s"
-}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -13,7 +14,7 @@ import (
 // An APPLY gives a query several rows for one record: one for each element of an array, or
 // each member of a record. With several APPLYs there is one for each combination.
 type apply struct {
-	pos   Pos
+	pos   syntax.Pos
 	arg   *Expr
 	outer bool // without elements there is one row, whose element is NULL
 	array bool // GetArrayElements, else GetRecordProperties
@@ -29,24 +30,24 @@ const (
 )
 
 // applied compiles the APPLYs of a query, each of which sees those before it.
-func (c *compiler) applied(s *selectStmt) {
-	for _, a := range s.applies {
-		if a.reference != nil {
-			c.applies = append(c.applies, a.number) // ON sees the rows
+func (c *compiler) applied(s *syntax.Select) {
+	for _, a := range s.Applies {
+		if a.Reference != nil {
+			c.applies = append(c.applies, a.Number) // ON sees the rows
 			join := c.joinTable(s, a)
-			join.keys = c.tableKeys(join.table, a.arg)
+			join.keys = c.tableKeys(join.table, a.Arg)
 			c.q.applies = append(c.q.applies, join)
 			continue
 		}
-		c.q.applies = append(c.q.applies, apply{pos: a.pos, arg: c.compileExpr(a.arg), outer: a.outer, array: strings.EqualFold(a.function, "GetArrayElements")})
-		c.applies = append(c.applies, a.number)
+		c.q.applies = append(c.q.applies, apply{pos: a.Pos, arg: c.compileExpr(a.Arg), outer: a.Outer, array: strings.EqualFold(a.Function, "GetArrayElements")})
+		c.applies = append(c.applies, a.Number)
 	}
 }
 
 // describe describes the APPLY at a place in a plan.
 func (a *apply) describe(at int, line planLines) {
 	if j := a.table; j != nil {
-		line(appliedName(at, nil), " reference ", quoteName(strings.Join(j.references(), ",")), " ", j.plan, " on ", a.arg, fmt.Sprintf(" outer %t", a.outer))
+		line(appliedName(at, nil), " reference ", syntax.QuoteName(strings.Join(j.references(), ",")), " ", j.plan, " on ", a.arg, fmt.Sprintf(" outer %t", a.outer))
 		return
 	}
 	line(appliedName(at, nil), " ", a.arg, fmt.Sprintf(" outer %t array %t", a.outer, a.array))
@@ -56,15 +57,15 @@ func (a *apply) describe(at int, line planLines) {
 func appliedName(at int, path []string) string {
 	name := "apply" + decimal(at+1)
 	for _, p := range path {
-		name += "." + quoteName(p)
+		name += "." + syntax.QuoteName(p)
 	}
 	return name
 }
 
 // appliedColumn compiles a column of what an APPLY gives.
-func (c *compiler) appliedColumn(x *columnRef) code {
-	at, path := slices.Index(c.applies, x.apply), x.path
-	if i := slices.IndexFunc(c.tableJoins, func(j *tableJoin) bool { return j.number == x.apply }); i >= 0 && len(path) > 0 {
+func (c *compiler) appliedColumn(x *syntax.ColumnRef) code {
+	at, path := slices.Index(c.applies, x.Apply), x.Path
+	if i := slices.IndexFunc(c.tableJoins, func(j *tableJoin) bool { return j.number == x.Apply }); i >= 0 && len(path) > 0 {
 		c.withdrawUse(x.Pos)
 		return c.tableJoins[i].column(at, path)
 	}
@@ -72,12 +73,12 @@ func (c *compiler) appliedColumn(x *columnRef) code {
 }
 
 // member compiles a member of a record that is no column.
-func (c *compiler) member(x *memberExpr) (code, error) {
-	v, err := c.expr(x.x)
+func (c *compiler) member(x *syntax.MemberExpr) (code, error) {
+	v, err := c.expr(x.X)
 	if err != nil {
 		return code{}, err
 	}
-	f, path := v.eval, x.path
+	f, path := v.eval, x.Path
 	return fold(func(e *Env) windows.Value { return e.member(f(e), path) }, v), nil
 }
 

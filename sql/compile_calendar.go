@@ -6,15 +6,13 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/timezone"
 )
 
-// timeCallNames are PostgreSQL's functions of times. All their arguments but the time must be constants.
-var timeCallNames = []string{"DATE_TRUNC", "DATE_BIN", "TIME_BUCKET", "DATE_PART", "TO_CHAR", "TO_TIMESTAMP", intervalFunction}
-
 // timeCallOf returns the method that compiles such a function, or nil.
-func timeCallOf(name string) func(*compiler, *call) (code, error) {
+func timeCallOf(name string) func(*compiler, *syntax.Call) (code, error) {
 	switch name {
 	case "DATE_TRUNC", "DATE_BIN", "TIME_BUCKET":
 		return (*compiler).bucketCall
@@ -24,7 +22,7 @@ func timeCallOf(name string) func(*compiler, *call) (code, error) {
 		return (*compiler).toChar
 	case "TO_TIMESTAMP":
 		return (*compiler).toTimestamp
-	case intervalFunction:
+	case syntax.IntervalFunction:
 		return (*compiler).intervalCall
 	case addInZone:
 		return (*compiler).shiftInZone
@@ -44,13 +42,13 @@ func orNull(err error) (code, error) {
 }
 
 // constantArgument returns the value of an argument that must be a constant.
-func (c *compiler) constantArgument(x *call, i int, expected string) (windows.Value, error) {
-	v, err := c.expr(x.args[i])
+func (c *compiler) constantArgument(x *syntax.Call, i int, expected string) (windows.Value, error) {
+	v, err := c.expr(x.Args[i])
 	if err != nil {
 		return windows.Value{}, err
 	}
 	if !v.constant() {
-		return windows.Value{}, errorAt(x.args[i].position(), expected, "argument %d of %s is not a constant", i+1, strings.ToUpper(x.name))
+		return windows.Value{}, syntax.ErrorAt(x.Args[i].Position(), expected, "argument %d of %s is not a constant", i+1, strings.ToUpper(x.Name))
 	}
 	if value := v.value(); !value.IsNull() {
 		return value, nil
@@ -59,7 +57,7 @@ func (c *compiler) constantArgument(x *call, i int, expected string) (windows.Va
 }
 
 // ofTime compiles a function of the time that is an operand of a call.
-func (c *compiler) ofTime(x *call, operand expr, f func(windows.Tick) windows.Value) (code, error) {
+func (c *compiler) ofTime(x *syntax.Call, operand syntax.Expr, f func(windows.Tick) windows.Value) (code, error) {
 	t, err := c.dateOperand(operand)
 	if err != nil {
 		return code{}, err
@@ -89,22 +87,17 @@ type bucket struct {
 	zoneName string
 }
 
-func isBucketCall(x expr) bool {
-	f, ok := x.(*call)
-	return ok && len(f.args) > 1 && (equalNames(f.name, "DATE_TRUNC") || equalNames(f.name, "DATE_BIN") || equalNames(f.name, "TIME_BUCKET"))
-}
-
-func (c *compiler) bucketCall(x *call) (code, error) {
+func (c *compiler) bucketCall(x *syntax.Call) (code, error) {
 	b, err := c.bucketOf(x)
 	if err != nil {
 		return orNull(err)
 	}
-	return c.ofTime(x, x.args[1], func(t windows.Tick) windows.Value { return windows.DatetimeOf(b.Start(t)) })
+	return c.ofTime(x, x.Args[1], func(t windows.Tick) windows.Value { return windows.DatetimeOf(b.Start(t)) })
 }
 
 // bucketOf reads the constant arguments of a call. After the time, they are an origin, an offset or a time zone.
-func (c *compiler) bucketOf(x *call) (b bucket, err error) {
-	if err := checkArgs(x, strings.ToUpper(x.name), 2, 4); err != nil {
+func (c *compiler) bucketOf(x *syntax.Call) (b bucket, err error) {
+	if err := syntax.CheckArgs(x, strings.ToUpper(x.Name), 2, 4); err != nil {
 		return b, err
 	}
 	if b.Width, err = c.bucketWidth(x); err != nil {
@@ -112,14 +105,14 @@ func (c *compiler) bucketOf(x *call) (b bucket, err error) {
 	}
 	b.Origin = civil.DefaultOrigin(b.Width)
 	const expected = "a time zone, the time at which a bucket starts, or an interval by which all buckets are shifted"
-	for i := 2; i < len(x.args); i++ {
+	for i := 2; i < len(x.Args); i++ {
 		v, err := c.constantArgument(x, i, expected)
 		if err != nil {
 			return b, err
 		}
 		origin, isTime := timeIn(v)
 		zone, isZone := timezone.Find(v.Str())
-		offset, isOffset := constantInterval(x.args[i])
+		offset, isOffset := constantInterval(x.Args[i])
 		switch {
 		case isTime:
 			b.Origin = civil.Local(origin, b.Zone)
@@ -128,22 +121,22 @@ func (c *compiler) bucketOf(x *call) (b bucket, err error) {
 		case isOffset:
 			b.Origin, _ = offset.AddTo(b.Origin, nil) // any origin will do
 		case v.Kind() == windows.String:
-			return b, unknownZone(x.args[i], v.Str())
+			return b, unknownZone(x.Args[i], v.Str())
 		default:
-			return b, errorAt(x.args[i].position(), expected, "%s cannot take %s", strings.ToUpper(x.name), clip(printExpr(x.args[i])))
+			return b, syntax.ErrorAt(x.Args[i].Position(), expected, "%s cannot take %s", strings.ToUpper(x.Name), syntax.Clip(syntax.PrintExpr(x.Args[i])))
 		}
 	}
 	return b, nil
 }
 
-func (c *compiler) bucketWidth(x *call) (civil.Interval, error) {
-	arg := x.args[0]
-	if equalNames(x.name, "DATE_TRUNC") {
+func (c *compiler) bucketWidth(x *syntax.Call) (civil.Interval, error) {
+	arg := x.Args[0]
+	if syntax.EqualNames(x.Name, "DATE_TRUNC") {
 		const units = "'second', 'minute', 'hour', 'day', 'week', 'month', 'quarter' or 'year'"
 		v, err := c.constantArgument(x, 0, units)
 		width, ok := civil.Unit(v.Str())
 		if err == nil && !ok {
-			err = errorAt(arg.position(), units+", or TIME_BUCKET for other widths", "%s is not a unit of time", clip(printExpr(arg)))
+			err = syntax.ErrorAt(arg.Position(), units+", or TIME_BUCKET for other widths", "%s is not a unit of time", syntax.Clip(syntax.PrintExpr(arg)))
 		}
 		return width, err
 	}
@@ -152,44 +145,44 @@ func (c *compiler) bucketWidth(x *call) (civil.Interval, error) {
 		return civil.Interval{}, err
 	}
 	if i.on != onNothing {
-		return civil.Interval{}, errorAt(arg.position(), intervalExamples, "the width of %s is not a constant", strings.ToUpper(x.name))
+		return civil.Interval{}, syntax.ErrorAt(arg.Position(), intervalExamples, "the width of %s is not a constant", strings.ToUpper(x.Name))
 	}
 	width, ok := i.eval(&Env{})
 	if !ok {
 		return width, errNullArgument
 	}
 	if !width.IsWidth() {
-		return width, errorAt(arg.position(), "a positive interval of either months or shorter units", "%s cannot be the width of a bucket", clip(printExpr(arg)))
+		return width, syntax.ErrorAt(arg.Position(), "a positive interval of either months or shorter units", "%s cannot be the width of a bucket", syntax.Clip(syntax.PrintExpr(arg)))
 	}
 	return width, nil
 }
 
 // datePartCall compiles DATE_PART, which EXTRACT becomes.
-func (c *compiler) datePartCall(x *call) (code, error) {
-	if err := checkArgs(x, "DATE_PART", 2, 2); err != nil {
+func (c *compiler) datePartCall(x *syntax.Call) (code, error) {
+	if err := syntax.CheckArgs(x, "DATE_PART", 2, 2); err != nil {
 		return code{}, err
 	}
 	name, err := c.constantArgument(x, 0, civil.FieldNames)
 	if err != nil {
 		return orNull(err)
 	}
-	operand := x.args[1]
-	minus, subtracts := operand.(*binaryExpr)
-	if subtracts = subtracts && minus.op == "-" && !isInterval(minus.y); !subtracts && !isInterval(operand) {
+	operand := x.Args[1]
+	minus, subtracts := operand.(*syntax.BinaryExpr)
+	if subtracts = subtracts && minus.Op == "-" && !isInterval(minus.Y); !subtracts && !isInterval(operand) {
 		field := civil.Field(name.Str())
 		if field == nil {
-			return code{}, errorAt(x.args[0].position(), civil.FieldNames, "%s is not a part of a time", clip(printExpr(x.args[0])))
+			return code{}, syntax.ErrorAt(x.Args[0].Position(), civil.FieldNames, "%s is not a part of a time", syntax.Clip(syntax.PrintExpr(x.Args[0])))
 		}
 		return c.ofTime(x, operand, func(t windows.Tick) windows.Value { return windows.FloatOf(field(t)) })
 	}
 	field := civil.IntervalField(name.Str())
 	if field == nil {
-		return code{}, errorAt(x.args[0].position(), "epoch, day, hour, minute or second", "%s is not a part of an interval", clip(printExpr(x.args[0])))
+		return code{}, syntax.ErrorAt(x.Args[0].Position(), "epoch, day, hour, minute or second", "%s is not a part of an interval", syntax.Clip(syntax.PrintExpr(x.Args[0])))
 	}
 	seconds, err := c.expr(operand)
 	if err == nil && subtracts && !c.o.Finite { // elsewhere in a pipeline, times cannot be subtracted
 		var sides []code
-		if sides, err = c.exprs([]expr{minus.x, minus.y}); err == nil {
+		if sides, err = c.exprs([]syntax.Expr{minus.X, minus.Y}); err == nil {
 			seconds = difference(minus, sides[0], sides[1])
 		}
 	}
@@ -210,38 +203,38 @@ func (c *compiler) datePartCall(x *call) (code, error) {
 }
 
 // format reads the pattern that is the second argument of a call.
-func (c *compiler) format(x *call) (civil.Format, error) {
+func (c *compiler) format(x *syntax.Call) (civil.Format, error) {
 	pattern, err := c.constantArgument(x, 1, "a pattern such as 'YYYY-MM-DD HH24:MI'")
 	if err != nil {
 		return nil, err
 	}
 	f, err := civil.ParseFormat(pattern.Str())
-	if err == nil && equalNames(x.name, "TO_TIMESTAMP") {
+	if err == nil && syntax.EqualNames(x.Name, "TO_TIMESTAMP") {
 		err = f.CheckReadable()
 	}
 	if err == nil && len(pattern.Str()) > maxPattern {
 		err = errors.New("the pattern is longer than " + decimal(maxPattern) + " bytes")
 	}
 	if err != nil {
-		return nil, errorAt(x.args[1].position(), "", "%v", err)
+		return nil, syntax.ErrorAt(x.Args[1].Position(), "", "%v", err)
 	}
 	return f, nil
 }
 
-func (c *compiler) toChar(x *call) (code, error) {
-	if err := checkArgs(x, "TO_CHAR", 2, 2); err != nil {
+func (c *compiler) toChar(x *syntax.Call) (code, error) {
+	if err := syntax.CheckArgs(x, "TO_CHAR", 2, 2); err != nil {
 		return code{}, err
 	}
 	f, err := c.format(x)
 	if err != nil {
 		return orNull(err)
 	}
-	return c.ofTime(x, x.args[0], func(t windows.Tick) windows.Value { return windows.StringOf(string(f.Append(nil, t))) })
+	return c.ofTime(x, x.Args[0], func(t windows.Tick) windows.Value { return windows.StringOf(string(f.Append(nil, t))) })
 }
 
 // toTimestamp compiles TO_TIMESTAMP(seconds) and TO_TIMESTAMP(text, pattern).
-func (c *compiler) toTimestamp(x *call) (code, error) {
-	if err := checkArgs(x, "TO_TIMESTAMP", 1, 2); err != nil {
+func (c *compiler) toTimestamp(x *syntax.Call) (code, error) {
+	if err := syntax.CheckArgs(x, "TO_TIMESTAMP", 1, 2); err != nil {
 		return code{}, err
 	}
 	read := func(e *Env, v windows.Value) windows.Value {
@@ -255,7 +248,7 @@ func (c *compiler) toTimestamp(x *call) (code, error) {
 		}
 		return windows.DatetimeOf(civil.Ticks(seconds))
 	}
-	if len(x.args) == 2 {
+	if len(x.Args) == 2 {
 		f, err := c.format(x)
 		if err != nil {
 			return orNull(err)
@@ -268,7 +261,7 @@ func (c *compiler) toTimestamp(x *call) (code, error) {
 			return e.fail(x, v, "the value does not match the pattern")
 		}
 	}
-	operand, err := c.expr(x.args[0])
+	operand, err := c.expr(x.Args[0])
 	if err != nil {
 		return code{}, err
 	}

@@ -4,27 +4,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
-// aggregateOf returns the aggregate of a function name.
-func aggregateOf(name string) (windows.AggregateKind, bool) {
-	for k := windows.Count; k <= windows.Varp; k++ {
-		if strings.EqualFold(k.String(), name) {
-			return k, true
-		}
-	}
-	return 0, false
-}
-
 // givesRows reports whether a function can only follow APPLY.
 func givesRows(name string) bool {
-	return equalNames(name, "GetArrayElements") || equalNames(name, "GetRecordProperties")
+	return syntax.EqualNames(name, "GetArrayElements") || syntax.EqualNames(name, "GetRecordProperties")
 }
 
 // functionName gives the one spelling of a function's name.
 func functionName(name string) string {
-	if k, ok := aggregateOf(name); ok {
+	if k, ok := syntax.AggregateOf(name); ok {
 		return k.String()
 	}
 	if f := functionOf(name); f != nil {
@@ -36,34 +27,34 @@ func functionName(name string) string {
 	return strings.ToUpper(name)
 }
 
-func (c *compiler) call(x *call) (code, error) {
-	if isUserCall(x.name) {
+func (c *compiler) call(x *syntax.Call) (code, error) {
+	if syntax.IsUserCall(x.Name) {
 		return c.userCall(x)
 	}
-	if x.planned > 0 {
+	if x.Planned > 0 {
 		return c.subquery(x)
 	}
-	name := functionName(x.name)
-	if _, ok := valueAggregates[name]; ok && !x.over.analytic() {
+	name := functionName(x.Name)
+	if _, ok := syntax.ValueAggregates[name]; ok && !x.Over.Analytic() {
 		return c.valueAggregate(x, name)
 	}
-	if x.over != nil || isAnalytic(x) {
+	if x.Over != nil || syntax.IsAnalytic(x) {
 		return code{}, misplacedAnalytic(x)
 	}
-	if givesRows(x.name) {
-		return code{}, errorAt(x.Pos, "", "%s returns rows, so it cannot be used in an expression; write CROSS APPLY %[1]s(…) AS name after the source", x.name)
+	if givesRows(x.Name) {
+		return code{}, syntax.ErrorAt(x.Pos, "", "%s returns rows, so it cannot be used in an expression; write CROSS APPLY %[1]s(…) AS name after the source", x.Name)
 	}
-	if kind, ok := aggregateOf(name); ok {
+	if kind, ok := syntax.AggregateOf(name); ok {
 		return c.aggregate(x, kind)
 	}
-	if x.star || x.distinct {
-		return code{}, errorAt(x.Pos, "", "* and DISTINCT are allowed only as arguments of COUNT")
+	if x.Star || x.Distinct {
+		return code{}, syntax.ErrorAt(x.Pos, "", "* and DISTINCT are allowed only as arguments of COUNT")
 	}
 	switch name {
-	case atTimeZone:
+	case syntax.AtTimeZone:
 		return c.atTimeZone(x)
 	case "System.Timestamp":
-		if x.ofRecord && c.windowed {
+		if x.OfRecord && c.windowed {
 			return code{}, notGrouped(x.Pos, "time")
 		}
 		if !c.windowed {
@@ -72,7 +63,7 @@ func (c *compiler) call(x *call) (code, error) {
 		return code{eval: func(e *Env) windows.Value { return windows.DatetimeOf(e.Timestamp) }, on: c.onTime()}, nil
 	case "System.WindowStart", "System.WindowEnd":
 		if !c.windowed {
-			return code{}, errorAt(x.Pos, "", "%s() is allowed only in SELECT and HAVING of a query that groups by a window", name)
+			return code{}, syntax.ErrorAt(x.Pos, "", "%s() is allowed only in SELECT and HAVING of a query that groups by a window", name)
 		}
 		if name == "System.WindowStart" {
 			return code{eval: func(e *Env) windows.Value { return windows.DatetimeOf(e.Start) }, on: onWindow}, nil
@@ -81,7 +72,7 @@ func (c *compiler) call(x *call) (code, error) {
 	case "System.Window":
 		return c.windowID(x)
 	}
-	if strings.EqualFold(x.name, "GetMetadataPropertyValue") {
+	if strings.EqualFold(x.Name, "GetMetadataPropertyValue") {
 		return c.metadata(x)
 	}
 	if compile := timeCallOf(name); compile != nil {
@@ -97,7 +88,7 @@ func (c *compiler) call(x *call) (code, error) {
 	if f == nil {
 		return code{}, c.unknownCall(x)
 	}
-	if err := checkArgs(x, f.name, f.min, f.max); err != nil {
+	if err := syntax.CheckArgs(x, f.name, f.min, f.max); err != nil {
 		return code{}, err
 	}
 	if err := c.requires(f.since, x.Pos, f.name); err != nil {
@@ -108,7 +99,7 @@ func (c *compiler) call(x *call) (code, error) {
 			return c.relation(x, name)
 		}
 	}
-	args, err := c.exprs(x.args)
+	args, err := c.exprs(x.Args)
 	if err != nil {
 		return code{}, err
 	}
@@ -143,60 +134,47 @@ func (c *compiler) onTime() dependence {
 	return onRow
 }
 
-func checkArgs(x *call, name string, least, most int) error {
-	n := len(x.args)
-	switch {
-	case n >= least && (most < 0 || n <= most):
-		return nil
-	case least == most:
-		return errorAt(x.Pos, plural(least, "argument"), "%s is called with %s", name, plural(n, "argument"))
-	case most < 0:
-		return errorAt(x.Pos, "at least "+plural(least, "argument"), "%s is called with %s", name, plural(n, "argument"))
-	}
-	return errorAt(x.Pos, decimal(least)+" to "+plural(most, "argument"), "%s is called with %s", name, plural(n, "argument"))
-}
-
-func (c *compiler) aggregate(x *call, kind windows.AggregateKind) (code, error) {
+func (c *compiler) aggregate(x *syntax.Call, kind windows.AggregateKind) (code, error) {
 	if err := c.place(x, kind.String()); err != nil {
 		return code{}, err
 	}
 	switch {
-	case x.distinct && kind != windows.Count:
-		return code{}, errorAt(x.Pos, "", "%v(DISTINCT …) is not supported; only COUNT takes DISTINCT, so group by the value in an earlier step instead", kind)
-	case x.star && kind != windows.Count:
-		return code{}, errorAt(x.Pos, "a column or another expression", "%v cannot take * as its argument", kind)
-	case !x.star:
-		if err := checkArgs(x, kind.String(), 1, 1); err != nil {
+	case x.Distinct && kind != windows.Count:
+		return code{}, syntax.ErrorAt(x.Pos, "", "%v(DISTINCT …) is not supported; only COUNT takes DISTINCT, so group by the value in an earlier step instead", kind)
+	case x.Star && kind != windows.Count:
+		return code{}, syntax.ErrorAt(x.Pos, "a column or another expression", "%v cannot take * as its argument", kind)
+	case !x.Star:
+		if err := syntax.CheckArgs(x, kind.String(), 1, 1); err != nil {
 			return code{}, err
 		}
 	}
-	all := x.star
+	all := x.Star
 	if !all && kind == windows.Count {
-		r, ok := released(x.args[0]).(*columnRef)
-		all = ok && len(r.path) == 1 && c.isSource(r.path[0])
+		r, ok := syntax.Released(x.Args[0]).(*syntax.ColumnRef)
+		all = ok && len(r.Path) == 1 && c.isSource(r.Path[0])
 	}
-	if all && x.distinct {
-		x = &call{Pos: x.Pos, name: x.name, args: []expr{&columnRef{Pos: x.Pos, own: true}}, distinct: true}
+	if all && x.Distinct {
+		x = &syntax.Call{Pos: x.Pos, Name: x.Name, Args: []syntax.Expr{&syntax.ColumnRef{Pos: x.Pos, Own: true}}, Distinct: true}
 		all = false
 	}
 	a := windows.Aggregate{Kind: windows.CountAll, Overflow: c.o.Overflow}
 	if !all {
 		a.Kind = kind
-		arg, err := c.argument(x.args[0])
+		arg, err := c.argument(x.Args[0])
 		if err != nil {
 			return code{}, err
 		}
 		a.Arg = arg
 		if kind == windows.Min || kind == windows.Max {
-			a.Text, a.Unquotes = castsToText(x.args[0]), c.unquotesExtreme(x.args[0])
-			a.NumbersFirst = c.prefersNumbers(kind, x.args[0])
+			a.Text, a.Unquotes = castsToText(x.Args[0]), c.unquotesExtreme(x.Args[0])
+			a.NumbersFirst = c.prefersNumbers(kind, x.Args[0])
 			c.watchExtreme(x, a)
 		}
 	}
 	if a.Kind != windows.Sum {
 		a.Overflow = windows.OverflowNull
 	}
-	if x.distinct {
+	if x.Distinct {
 		a.Kind = windows.CountDistinct
 	}
 	at, err := c.add(x, a)
@@ -204,7 +182,7 @@ func (c *compiler) aggregate(x *call, kind windows.AggregateKind) (code, error) 
 }
 
 // add returns the index of an aggregate among those of the query.
-func (c *compiler) add(x *call, a windows.Aggregate) (int, error) {
+func (c *compiler) add(x *syntax.Call, a windows.Aggregate) (int, error) {
 	at := -1
 	for i := range c.q.Aggregates {
 		if c.q.Aggregates[i] == a {
@@ -214,7 +192,7 @@ func (c *compiler) add(x *call, a windows.Aggregate) (int, error) {
 	if at < 0 {
 		if at = len(c.q.Aggregates); at == windows.MaxAggregates {
 			c.manyAggregates = true
-			return 0, errorAt(x.Pos, "", "the query has more than %d aggregates; split it into several queries", windows.MaxAggregates)
+			return 0, syntax.ErrorAt(x.Pos, "", "the query has more than %d aggregates; split it into several queries", windows.MaxAggregates)
 		}
 		c.q.Aggregates = append(c.q.Aggregates, a)
 	}
@@ -222,15 +200,15 @@ func (c *compiler) add(x *call, a windows.Aggregate) (int, error) {
 }
 
 // castsToText reports whether the query itself makes text of one of the values.
-func castsToText(xs ...expr) bool {
-	return slices.ContainsFunc(xs, func(x expr) bool {
-		c, ok := released(x).(*castExpr)
-		return ok && c.typ == windows.String
+func castsToText(xs ...syntax.Expr) bool {
+	return slices.ContainsFunc(xs, func(x syntax.Expr) bool {
+		c, ok := syntax.Released(x).(*syntax.CastExpr)
+		return ok && c.Kind == windows.String
 	})
 }
 
 // argument returns the index of an aggregate's argument; equal ones share it.
-func (c *compiler) argument(x expr) (int, error) {
+func (c *compiler) argument(x syntax.Expr) (int, error) {
 	spelling := c.folded(x)
 	for i, a := range c.q.Args {
 		// A record can have both v and V. Stored pipelines keep treating the two as one argument.
@@ -250,7 +228,7 @@ func (c *compiler) argument(x expr) (int, error) {
 
 // special compiles functions that need more than the values of their
 // arguments.
-func (c *compiler) special(x *call, name string) (result code, known bool, err error) {
+func (c *compiler) special(x *syntax.Call, name string) (result code, known bool, err error) {
 	if !slices.Contains(specialFunctions, name) {
 		return code{}, false, nil
 	}
@@ -261,7 +239,7 @@ func (c *compiler) special(x *call, name string) (result code, known bool, err e
 	case "IIF", "DATEADD", "DATEDIFF":
 		least, most = 3, 3
 	}
-	if err := checkArgs(x, name, least, most); err != nil {
+	if err := syntax.CheckArgs(x, name, least, most); err != nil {
 		return code{}, true, err
 	}
 	switch name {
@@ -271,7 +249,7 @@ func (c *compiler) special(x *call, name string) (result code, known bool, err e
 		c.usesNew(name)
 		result, err = c.coalesce(x)
 	case "IIF":
-		result, err = c.caseExpr(&caseExpr{Pos: x.Pos, whens: []when{{x.args[0], x.args[1]}}, other: x.args[2]})
+		result, err = c.caseExpr(&syntax.CaseExpr{Pos: x.Pos, Whens: []syntax.When{{Cond: x.Args[0], Then: x.Args[1]}}, Other: x.Args[2]})
 	case "NULLIF":
 		result, err = c.nullif(x)
 	case "REGEXMATCH":
@@ -284,8 +262,8 @@ func (c *compiler) special(x *call, name string) (result code, known bool, err e
 	return result, true, err
 }
 
-func (c *compiler) coalesce(x *call) (code, error) {
-	args, err := c.exprs(x.args)
+func (c *compiler) coalesce(x *syntax.Call) (code, error) {
+	args, err := c.exprs(x.Args)
 	if err != nil {
 		return code{}, err
 	}
@@ -299,12 +277,12 @@ func (c *compiler) coalesce(x *call) (code, error) {
 	}, args...), nil
 }
 
-func (c *compiler) nullif(x *call) (code, error) {
-	args, err := c.exprs(x.args)
+func (c *compiler) nullif(x *syntax.Call) (code, error) {
+	args, err := c.exprs(x.Args)
 	if err != nil {
 		return code{}, err
 	}
-	f, g, asText := args[0].eval, args[1].eval, castsToText(x.args...)
+	f, g, asText := args[0].eval, args[1].eval, castsToText(x.Args...)
 	return fold(func(e *Env) windows.Value {
 		v, w := f(e), g(e)
 		if order, ok := e.compare(&v, &w, asText); ok && order == 0 {
@@ -314,12 +292,12 @@ func (c *compiler) nullif(x *call) (code, error) {
 	}, args...), nil
 }
 
-func (c *compiler) patindex(x *call) (code, error) {
-	pattern, on, err := c.pattern(x, x.args[0])
+func (c *compiler) patindex(x *syntax.Call) (code, error) {
+	pattern, on, err := c.pattern(x, x.Args[0])
 	if err != nil {
 		return code{}, err
 	}
-	v, err := c.expr(x.args[1])
+	v, err := c.expr(x.Args[1])
 	f := v.eval
 	return fold(func(e *Env) windows.Value {
 		p, v := pattern(e), f(e)

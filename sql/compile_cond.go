@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -23,27 +24,27 @@ func (c *condition) code() code {
 }
 
 // isCondition reports whether an expression has a truth value by its form.
-func isCondition(x expr) bool {
+func isCondition(x syntax.Expr) bool {
 	switch x := x.(type) {
-	case *unaryExpr:
-		return x.op == "NOT"
-	case *binaryExpr:
-		return x.op == "AND" || x.op == "OR" || comparisonOf(x.op) != 0
-	case *isNull, *between, *inList, *like:
+	case *syntax.UnaryExpr:
+		return x.Op == "NOT"
+	case *syntax.BinaryExpr:
+		return x.Op == "AND" || x.Op == "OR" || comparisonOf(x.Op) != 0
+	case *syntax.IsNull, *syntax.Between, *syntax.InList, *syntax.Like:
 		return true
 	}
 	return false
 }
 
 // condition compiles an expression for its truth value alone.
-func (c *compiler) condition(x expr) (condition, error) {
+func (c *compiler) condition(x syntax.Expr) (condition, error) {
 	_, grouped := c.grouped(x)
 	if _, ofStep := c.stepColumns[x]; isCondition(x) && !grouped && !ofStep && !c.checking {
 		c.work++
 		return c.predicate(x)
 	}
 	v, err := c.expr(x)
-	f, text := v.eval, sync.OnceValue(func() string { return printExpr(x) })
+	f, text := v.eval, sync.OnceValue(func() string { return syntax.PrintExpr(x) })
 	return condition{func(e *Env) tri {
 		v := f(e)
 		t := truth(&v)
@@ -55,45 +56,45 @@ func (c *compiler) condition(x expr) (condition, error) {
 }
 
 // predicate compiles an expression that is a condition by its form.
-func (c *compiler) predicate(x expr) (condition, error) {
+func (c *compiler) predicate(x syntax.Expr) (condition, error) {
 	switch x := x.(type) {
-	case *unaryExpr:
+	case *syntax.UnaryExpr:
 		c.negated = !c.negated
-		a, err := c.condition(x.x)
+		a, err := c.condition(x.X)
 		c.negated = !c.negated
 		f := a.eval
 		return condition{func(e *Env) tri { return f(e).not() }, a.on}, err
-	case *binaryExpr:
-		if x.op == "AND" || x.op == "OR" {
+	case *syntax.BinaryExpr:
+		if x.Op == "AND" || x.Op == "OR" {
 			return c.logic(x)
 		}
 		return c.comparison(x)
-	case *isNull:
-		v, err := c.expr(x.x)
-		f, not := v.eval, x.not
+	case *syntax.IsNull:
+		v, err := c.expr(x.X)
+		f, not := v.eval, x.Not
 		return condition{func(e *Env) tri {
 			v := f(e)
 			return triOf(v.IsNull() != not)
 		}, v.on}, err
-	case *between:
+	case *syntax.Between:
 		return c.between(x)
-	case *inList:
+	case *syntax.InList:
 		return c.inList(x)
-	case *like:
+	case *syntax.Like:
 		return c.like(x)
 	}
-	return condition{}, errorAt(x.position(), "", "unknown condition")
+	return condition{}, syntax.ErrorAt(x.Position(), "", "unknown condition")
 }
 
-func (c *compiler) logic(x *binaryExpr) (condition, error) {
-	a, err := c.condition(x.x)
+func (c *compiler) logic(x *syntax.BinaryExpr) (condition, error) {
+	a, err := c.condition(x.X)
 	if err != nil {
 		return a, err
 	}
-	b, err := c.condition(x.y)
+	b, err := c.condition(x.Y)
 	f, g := a.eval, b.eval
 	// The operand that decides: false for AND, true for OR.
-	decides := triOf(x.op == "OR")
+	decides := triOf(x.Op == "OR")
 	return condition{func(e *Env) tri {
 		t := f(e)
 		if t == decides {
@@ -107,18 +108,18 @@ func (c *compiler) logic(x *binaryExpr) (condition, error) {
 	}, min(a.on, b.on)}, err
 }
 
-func (c *compiler) comparison(x *binaryExpr) (condition, error) {
-	list, err := c.exprs([]expr{x.x, x.y})
+func (c *compiler) comparison(x *syntax.BinaryExpr) (condition, error) {
+	list, err := c.exprs([]syntax.Expr{x.X, x.Y})
 	if err != nil {
 		return condition{}, err
 	}
 	a, b := list[0], list[1]
-	cmp, asText := comparisonOf(x.op), castsToText(x.x, x.y)
+	cmp, asText := comparisonOf(x.Op), castsToText(x.X, x.Y)
 	k := c.ranker(x, asText, a, b)
-	if x.op == "=" || x.op == "<>" {
-		k = c.matcher(x, asText, x.op == "<>", a, b)
-		c.warnOfMatch(x.x, x.y)
-		c.warnOfMatch(x.y, x.x)
+	if x.Op == "=" || x.Op == "<>" {
+		k = c.matcher(x, asText, x.Op == "<>", a, b)
+		c.warnOfMatch(x.X, x.Y)
+		c.warnOfMatch(x.Y, x.X)
 	}
 	f, g := a.eval, b.eval
 	// A column beside a constant is the usual filter.
@@ -148,14 +149,14 @@ func (c *compiler) comparison(x *binaryExpr) (condition, error) {
 	}, min(a.on, b.on)}, nil
 }
 
-func (c *compiler) between(x *between) (condition, error) {
-	list, err := c.exprs([]expr{x.x, x.lo, x.hi})
+func (c *compiler) between(x *syntax.Between) (condition, error) {
+	list, err := c.exprs([]syntax.Expr{x.X, x.Lo, x.Hi})
 	if err != nil {
 		return condition{}, err
 	}
-	f, lo, hi, k := list[0].eval, list[1].eval, list[2].eval, c.ranker(x, castsToText(x.x), list[0], list[1])
+	f, lo, hi, k := list[0].eval, list[1].eval, list[2].eval, c.ranker(x, castsToText(x.X), list[0], list[1])
 	upper := c.ranker(x, k.asText, list[0], list[2])
-	no, yes := triOf(x.not), triOf(!x.not)
+	no, yes := triOf(x.Not), triOf(!x.Not)
 	return condition{func(e *Env) tri {
 		v, l, h := f(e), lo(e), hi(e)
 		below, ok1 := k.compare(e, &v, &l)
@@ -175,12 +176,12 @@ func (c *compiler) between(x *between) (condition, error) {
 	}, min(list[0].on, list[1].on, list[2].on)}, nil
 }
 
-func (c *compiler) inList(x *inList) (condition, error) {
-	v, err := c.expr(x.x)
+func (c *compiler) inList(x *syntax.InList) (condition, error) {
+	v, err := c.expr(x.X)
 	if err != nil {
 		return condition{}, err
 	}
-	list, err := c.exprs(x.list)
+	list, err := c.exprs(x.List)
 	if err != nil {
 		return condition{}, err
 	}
@@ -188,12 +189,12 @@ func (c *compiler) inList(x *inList) (condition, error) {
 	for i := range list {
 		on = min(on, list[i].on)
 	}
-	if len(x.list) == 1 {
-		c.warnOfMatch(x.x, x.list[0])
+	if len(x.List) == 1 {
+		c.warnOfMatch(x.X, x.List[0])
 	}
-	f, asText := v.eval, castsToText(x.x)
-	k, excludes := c.matcher(x, asText, x.not, v, list...), x.not != c.negated
-	no, yes := triOf(x.not), triOf(!x.not)
+	f, asText := v.eval, castsToText(x.X)
+	k, excludes := c.matcher(x, asText, x.Not, v, list...), x.Not != c.negated
+	no, yes := triOf(x.Not), triOf(!x.Not)
 	return condition{func(e *Env) tri {
 		v := f(e)
 		var odd windows.Value
@@ -218,14 +219,14 @@ func (c *compiler) inList(x *inList) (condition, error) {
 	}, on}, nil
 }
 
-func (c *compiler) like(x *like) (condition, error) {
-	v, err := c.expr(x.x)
+func (c *compiler) like(x *syntax.Like) (condition, error) {
+	v, err := c.expr(x.X)
 	if err != nil {
 		return condition{}, err
 	}
-	pattern, on, err := c.pattern(x, x.pattern)
+	pattern, on, err := c.pattern(x, x.Pattern)
 	f := v.eval
-	no, yes := triOf(x.not), triOf(!x.not)
+	no, yes := triOf(x.Not), triOf(!x.Not)
 	return condition{func(e *Env) tri {
 		v := f(e)
 		p := pattern(e)
@@ -249,7 +250,7 @@ const maxPattern = 256
 
 // pattern compiles the pattern of LIKE and PATINDEX, a literal once and for
 // all. It gives nil for NULL and for a failure, which is noted for in.
-func (c *compiler) pattern(in fmt.Stringer, x expr) (func(*Env) *pattern, dependence, error) {
+func (c *compiler) pattern(in fmt.Stringer, x syntax.Expr) (func(*Env) *pattern, dependence, error) {
 	v, err := c.expr(x)
 	if err != nil {
 		return nil, onRow, err
@@ -281,51 +282,51 @@ func (c *compiler) pattern(in fmt.Stringer, x expr) (func(*Env) *pattern, depend
 	}, v.on, nil
 }
 
-func (c *compiler) caseExpr(x *caseExpr) (code, error) {
+func (c *compiler) caseExpr(x *syntax.CaseExpr) (code, error) {
 	type branch struct {
 		cond func(*Env) tri
 		when func(*Env) windows.Value // of the form with an operand
 		then func(*Env) windows.Value
 	}
 	on := onNothing
-	add := func(x expr) (func(*Env) windows.Value, error) {
+	add := func(x syntax.Expr) (func(*Env) windows.Value, error) {
 		v, err := c.expr(x)
 		on = min(on, v.on)
 		return v.eval, err
 	}
 	var operand func(*Env) windows.Value
 	var err error
-	if x.operand != nil {
-		if operand, err = add(x.operand); err != nil {
+	if x.Operand != nil {
+		if operand, err = add(x.Operand); err != nil {
 			return code{}, err
 		}
 	}
-	asText := castsToText(x.operand)
-	branches := make([]branch, len(x.whens))
+	asText := castsToText(x.Operand)
+	branches := make([]branch, len(x.Whens))
 	var choices []code
-	for i, w := range x.whens {
+	for i, w := range x.Whens {
 		b := &branches[i]
 		if operand != nil {
 			var v code
-			v, err = c.expr(w.cond)
+			v, err = c.expr(w.Cond)
 			b.when, on, choices = v.eval, min(on, v.on), append(choices, v)
-			c.warnOfMatch(x.operand, w.cond)
+			c.warnOfMatch(x.Operand, w.Cond)
 		} else {
 			var cond condition
-			cond, err = c.condition(w.cond)
+			cond, err = c.condition(w.Cond)
 			b.cond = cond.eval
 			on = min(on, cond.on)
 		}
 		if err != nil {
 			return code{}, err
 		}
-		if b.then, err = add(w.then); err != nil {
+		if b.then, err = add(w.Then); err != nil {
 			return code{}, err
 		}
 	}
 	other := func(*Env) windows.Value { return windows.Value{} }
-	if x.other != nil {
-		if other, err = add(x.other); err != nil {
+	if x.Other != nil {
+		if other, err = add(x.Other); err != nil {
 			return code{}, err
 		}
 	}

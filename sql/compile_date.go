@@ -1,20 +1,23 @@
 package sql
 
-import "github.com/gemello/gemello/windows"
+import (
+	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows"
+)
 
 // datePart reads the first argument of a date function.
-func datePart(x *call) (unit, error) {
-	if r, ok := x.args[0].(*columnRef); ok && len(r.path) == 1 {
-		if u := unitOf(r.path[0]); u != noUnit {
+func datePart(x *syntax.Call) (syntax.Unit, error) {
+	if r, ok := x.Args[0].(*syntax.ColumnRef); ok && len(r.Path) == 1 {
+		if u := syntax.UnitOf(r.Path[0]); u != syntax.NoUnit {
 			return u, nil
 		}
 	}
-	return noUnit, errorAt(x.args[0].position(), "year, quarter, month, day, hour, minute, second, millisecond, …",
-		"%s is not a date part", printExpr(x.args[0]))
+	return syntax.NoUnit, syntax.ErrorAt(x.Args[0].Position(), "year, quarter, month, day, hour, minute, second, millisecond, …",
+		"%s is not a date part", syntax.PrintExpr(x.Args[0]))
 }
 
 // dateOperand compiles a datetime argument; a literal is read now.
-func (c *compiler) dateOperand(x expr) (code, error) {
+func (c *compiler) dateOperand(x syntax.Expr) (code, error) {
 	v, err := c.expr(x)
 	if err != nil || !v.constant() {
 		return v, err
@@ -22,31 +25,31 @@ func (c *compiler) dateOperand(x expr) (code, error) {
 	if s := v.value(); s.Kind() == windows.String {
 		t, ok := parseDatetime(s.Str())
 		if !ok {
-			return v, errorAt(x.position(), "a datetime such as '2024-05-01T12:00:00Z'", "%s is not a datetime", printExpr(x))
+			return v, syntax.ErrorAt(x.Position(), "a datetime such as '2024-05-01T12:00:00Z'", "%s is not a datetime", syntax.PrintExpr(x))
 		}
 		return constant(windows.DatetimeOf(t)), nil
 	}
 	return v, nil
 }
 
-func (c *compiler) dateFunction(x *call, name string) (code, error) {
+func (c *compiler) dateFunction(x *syntax.Call, name string) (code, error) {
 	u, err := datePart(x)
 	if err != nil {
 		return code{}, err
 	}
-	last, err := c.dateOperand(x.args[len(x.args)-1])
+	last, err := c.dateOperand(x.Args[len(x.Args)-1])
 	if err != nil {
 		return code{}, err
 	}
 	switch name {
 	case "DATEADD":
-		n, err := c.expr(x.args[1])
+		n, err := c.expr(x.Args[1])
 		if err != nil {
 			return code{}, err
 		}
 		return c.dateAdd(x, u, n, last), nil
 	case "DATEDIFF":
-		first, err := c.dateOperand(x.args[1])
+		first, err := c.dateOperand(x.Args[1])
 		if err != nil {
 			return code{}, err
 		}
@@ -89,11 +92,11 @@ func (c *compiler) dateFunction(x *call, name string) (code, error) {
 	}, last), nil
 }
 
-func (c *compiler) dateAdd(x *call, u unit, n, base code) code {
+func (c *compiler) dateAdd(x *syntax.Call, u syntax.Unit, n, base code) code {
 	f, g := n.eval, base.eval
 	// A number of fixed units since a fixed instant, as in epoch milliseconds,
 	// is one multiplication.
-	if step := u.fixed(); step != 0 && base.constant() && !n.constant() {
+	if step := u.Fixed(); step != 0 && base.constant() && !n.constant() {
 		if b := base.value(); b.Kind() == windows.Datetime {
 			from := b.Datetime()
 			least := (windows.MinTick - from) / step

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -26,9 +27,11 @@ type doubtState struct {
 }
 
 // lazyText returns the text of an expression on demand, because most expressions never get a remark.
-func lazyText(x expr) func() string { return sync.OnceValue(func() string { return printExpr(x) }) }
+func lazyText(x syntax.Expr) func() string {
+	return sync.OnceValue(func() string { return syntax.PrintExpr(x) })
+}
 
-func (c *compiler) doubt(kind remark.Kind, x expr) *doubtful {
+func (c *compiler) doubt(kind remark.Kind, x syntax.Expr) *doubtful {
 	c.doubts++
 	return &doubtful{kind, lazyText(x), c.doubts - 1, c.o.Finite}
 }
@@ -55,8 +58,8 @@ type watchedArg struct {
 }
 
 // watchExtreme makes the query report the text that a call of MIN or MAX leaves out.
-func (c *compiler) watchExtreme(x *call, a windows.Aggregate) {
-	if a.NumbersFirst && !a.Text && mayBeText(x.args[0]) && !slices.ContainsFunc(c.q.watched, func(w watchedArg) bool { return w.arg == a.Arg }) {
+func (c *compiler) watchExtreme(x *syntax.Call, a windows.Aggregate) {
+	if a.NumbersFirst && !a.Text && mayBeText(x.Args[0]) && !slices.ContainsFunc(c.q.watched, func(w watchedArg) bool { return w.arg == a.Arg }) {
 		c.q.watched = append(c.q.watched, watchedArg{a.Arg, c.doubt(remark.MixedText, x)})
 	}
 }
@@ -69,18 +72,18 @@ func (q *Query) unwatchNumeric() {
 }
 
 // noteRounding remembers the operand of FLOOR or of a cast to bigint, whose fraction is not wanted.
-func (c *compiler) noteRounding(x expr) {
-	if f, ok := x.(*call); ok && len(f.args) == 1 && equalNames(f.name, "FLOOR") {
-		c.rounded, c.floored = f.args[0], true
-	} else if cast, ok := x.(*castExpr); ok && cast.typ == windows.Bigint {
-		c.rounded, c.floored = cast.x, false
+func (c *compiler) noteRounding(x syntax.Expr) {
+	if f, ok := x.(*syntax.Call); ok && len(f.Args) == 1 && syntax.EqualNames(f.Name, "FLOOR") {
+		c.rounded, c.floored = f.Args[0], true
+	} else if cast, ok := x.(*syntax.CastExpr); ok && cast.Kind == windows.Bigint {
+		c.rounded, c.floored = cast.X, false
 	}
 }
 
 // division compiles a / b so that it reports dropped remainders. It returns false for a division
 // that treats all records alike. Below FLOOR, only a negative quotient is wrong without its remainder.
-func (c *compiler) division(x *binaryExpr, a, b code, floored bool) (code, bool) {
-	if c.o.Finite && c.o.Postgres == nil && !floored && isCount(x.x) && isCount(x.y) {
+func (c *compiler) division(x *syntax.BinaryExpr, a, b code, floored bool) (code, bool) {
+	if c.o.Finite && c.o.Postgres == nil && !floored && isCount(x.X) && isCount(x.Y) {
 		c.warn(x.Pos, "a division of two counts drops the remainder; multiply the first count by 1.0 to keep the fraction")
 	}
 	var v, w windows.Value
@@ -92,7 +95,7 @@ func (c *compiler) division(x *binaryExpr, a, b code, floored bool) (code, bool)
 	}
 	if v.Kind() == windows.Bigint && w.Kind() == windows.Bigint && w.Bigint() != 0 && v.Bigint()%w.Bigint() != 0 && !floored {
 		quotient := windows.BigintOf(v.Bigint() / w.Bigint())
-		c.warn(x.Pos, clip(printExpr(x))+" is "+numberText(&quotient)+", because a division of integers drops the remainder; write "+numberText(&w)+".0 as the divisor to keep the fraction")
+		c.warn(x.Pos, syntax.Clip(syntax.PrintExpr(x))+" is "+syntax.NumberText(&quotient)+", because a division of integers drops the remainder; write "+syntax.NumberText(&w)+".0 as the divisor to keep the fraction")
 	}
 	if v.Kind() == windows.Float || w.Kind() == windows.Float || a.constant() && b.constant() {
 		return code{}, false
@@ -111,9 +114,9 @@ func (c *compiler) division(x *binaryExpr, a, b code, floored bool) (code, bool)
 	}, a, b), true
 }
 
-func isCount(x expr) bool {
-	f, ok := x.(*call)
-	return ok && equalNames(f.name, "COUNT")
+func isCount(x syntax.Expr) bool {
+	f, ok := x.(*syntax.Call)
+	return ok && syntax.EqualNames(f.Name, "COUNT")
 }
 
 // integerOf returns a bigint that may be in quotes.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -38,7 +39,7 @@ func (c *code) constant() bool { return c.on == onNothing }
 type compiler struct {
 	*compilation
 	q       *Query
-	source  *sourceItem
+	source  *syntax.SourceItem
 	devices bool
 	// bound says that the options name the topic of the source.
 	bound  bool
@@ -46,7 +47,7 @@ type compiler struct {
 	// checking says that only the faults are wanted, of a step: see compilation.check.
 	checking bool
 	// branches are those of the statement.
-	branches callBranches
+	branches syntax.CallBranches
 	// applies are the numbers of the APPLYs, by place.
 	applies []int
 	// tableJoins are the joins with reference data among them.
@@ -65,17 +66,17 @@ type compiler struct {
 	// inside is set within the argument of an aggregate.
 	inside bool
 	// aliases are the select items that HAVING may name.
-	aliases map[string]expr
+	aliases map[string]syntax.Expr
 	busy    map[string]bool // aliases being resolved
 	// meaning collects what Query.Meaning is made of.
 	meaning map[string]bool
 	// kinds caches the results of kindOf.
-	kinds map[expr]windows.Kind
+	kinds map[syntax.Expr]windows.Kind
 	// negated is set within an odd number of NOT operators.
 	negated bool
-	rounded expr // see noteRounding
-	floored bool // rounded is the operand of FLOOR
-	doubts  int  // how many the query has so far
+	rounded syntax.Expr // see noteRounding
+	floored bool        // rounded is the operand of FLOOR
+	doubts  int         // how many the query has so far
 	sharing
 }
 
@@ -114,7 +115,7 @@ func sameValue(a, b *windows.Value) bool {
 	return a.Kind() == b.Kind() && bytes.Equal(jsontext.AppendValue(nil, a), jsontext.AppendValue(nil, b))
 }
 
-func (c *compiler) exprs(xs []expr) ([]code, error) {
+func (c *compiler) exprs(xs []syntax.Expr) ([]code, error) {
 	list := make([]code, len(xs))
 	for i, x := range xs {
 		var err error
@@ -127,7 +128,7 @@ func (c *compiler) exprs(xs []expr) ([]code, error) {
 
 // grouped returns the group key that an expression is, where only those are
 // known.
-func (c *compiler) grouped(x expr) (int, bool) {
+func (c *compiler) grouped(x syntax.Expr) (int, bool) {
 	if !c.windowed || c.united || len(c.groups) == 0 {
 		return 0, false
 	}
@@ -140,7 +141,7 @@ func keyCode(i int) code {
 }
 
 // node compiles an expression itself; compiler.expr knows when that is not needed.
-func (c *compiler) node(x expr) (code, error) {
+func (c *compiler) node(x syntax.Expr) (code, error) {
 	if isCondition(x) {
 		cond, err := c.predicate(x)
 		if err != nil {
@@ -150,37 +151,37 @@ func (c *compiler) node(x expr) (code, error) {
 	}
 	c.noteRounding(x)
 	switch x := x.(type) {
-	case *literal:
-		return constant(x.value), nil
-	case *groupRef:
-		return keyCode(x.at), nil
-	case *corrected:
+	case *syntax.Literal:
+		return constant(x.Value), nil
+	case *syntax.GroupRef:
+		return keyCode(x.At), nil
+	case *syntax.Corrected:
 		return c.corrected(x, c.expr)
-	case *columnRef:
+	case *syntax.ColumnRef:
 		return c.columnRef(x)
-	case *unaryExpr:
+	case *syntax.UnaryExpr:
 		return c.unary(x)
-	case *binaryExpr:
+	case *syntax.BinaryExpr:
 		return c.binary(x)
-	case *caseExpr:
+	case *syntax.CaseExpr:
 		return c.caseExpr(x)
-	case *castExpr:
+	case *syntax.CastExpr:
 		return c.cast(x)
-	case *call:
+	case *syntax.Call:
 		return c.call(x)
-	case *memberExpr:
+	case *syntax.MemberExpr:
 		return c.member(x)
-	case *recordExpr:
+	case *syntax.RecordExpr:
 		return c.record(x)
 	}
-	return code{}, errorAt(x.position(), "", "unknown expression")
+	return code{}, syntax.ErrorAt(x.Position(), "", "unknown expression")
 }
 
-func (c *compiler) columnRef(x *columnRef) (code, error) {
+func (c *compiler) columnRef(x *syntax.ColumnRef) (code, error) {
 	switch {
 	case c.windowed:
 		return c.resultColumn(x)
-	case x.apply > 0:
+	case x.Apply > 0:
 		return c.appliedColumn(x), nil
 	case c.q.Input != nil:
 		return c.inputColumn(x)
@@ -189,13 +190,13 @@ func (c *compiler) columnRef(x *columnRef) (code, error) {
 	if err != nil {
 		return code{}, err
 	}
-	if f.builtin == noBuiltin && len(f.path) > 0 && !x.orRecord && !isTwin(f.path) {
+	if f.builtin == noBuiltin && len(f.path) > 0 && !x.OrRecord && !isTwin(f.path) {
 		c.q.uses = append(c.q.uses, fieldUse{x.Pos, f.path})
 		c.hintAtTwin(x, f)
 	}
 	i := c.field(f)
 	column := code{eval: func(e *Env) windows.Value { return e.values[e.index[i]] }, column: i + 1}
-	if x.orRecord {
+	if x.OrRecord {
 		return c.columnOrRecord(x, column)
 	}
 	return column, nil
@@ -203,60 +204,60 @@ func (c *compiler) columnRef(x *columnRef) (code, error) {
 
 // resultColumn compiles a column that is no group key where there are groups. It can be an alias
 // of SELECT, or a member of a key.
-func (c *compiler) resultColumn(x *columnRef) (code, error) {
-	if len(x.path) == 1 {
-		name := strings.ToLower(x.path[0])
-		if item := correct(c.aliases[name], x.item); item != nil && !c.busy[name] {
+func (c *compiler) resultColumn(x *syntax.ColumnRef) (code, error) {
+	if len(x.Path) == 1 {
+		name := strings.ToLower(x.Path[0])
+		if item := syntax.Correct(c.aliases[name], x.Item); item != nil && !c.busy[name] {
 			c.busy[name] = true
 			defer delete(c.busy, name)
-			if x.item != nil {
-				c.meaning[name+" is "+c.folded(x.item)] = true
+			if x.Item != nil {
+				c.meaning[name+" is "+c.folded(x.Item)] = true
 			}
 			return c.expr(item)
 		}
 	}
 	for key, rest := range prefixes(x) {
 		if _, ok := c.grouped(key); ok {
-			return c.member(&memberExpr{x.Pos, key, rest})
+			return c.member(&syntax.MemberExpr{Pos: x.Pos, X: key, Path: rest})
 		}
 	}
-	if len(x.path) == 0 && x.apply > 0 && c.tables[x.apply] != "" { // reference.*
+	if len(x.Path) == 0 && x.Apply > 0 && c.tables[x.Apply] != "" { // reference.*
 		return code{}, starWithGroups(x.Pos)
 	}
-	name := printExpr(x)
-	if in := c.q.Input; in != nil && in.Inputs != nil && len(x.path) == 1 {
-		name = x.path[0] // the column of an operator is named by the user's own text
+	name := syntax.PrintExpr(x)
+	if in := c.q.Input; in != nil && in.Inputs != nil && len(x.Path) == 1 {
+		name = x.Path[0] // the column of an operator is named by the user's own text
 	}
 	return code{}, notGrouped(x.Pos, name)
 }
 
-func notGrouped(at Pos, column string) error {
-	return errorAt(at, "", "the column %s is neither in GROUP BY nor inside an aggregate; add it to GROUP BY, or use an aggregate such as MAX", column)
+func notGrouped(at syntax.Pos, column string) error {
+	return syntax.ErrorAt(at, "", "the column %s is neither in GROUP BY nor inside an aggregate; add it to GROUP BY, or use an aggregate such as MAX", column)
 }
 
 // prefixes yields the columns that a column is a member of, the longest first, each with the path
 // from there on.
-func prefixes(x expr) iter.Seq2[*columnRef, []string] {
-	return func(yield func(*columnRef, []string) bool) {
-		column, ok := x.(*columnRef)
-		if !ok || len(column.path) > jsontext.MaxDepth {
+func prefixes(x syntax.Expr) iter.Seq2[*syntax.ColumnRef, []string] {
+	return func(yield func(*syntax.ColumnRef, []string) bool) {
+		column, ok := x.(*syntax.ColumnRef)
+		if !ok || len(column.Path) > jsontext.MaxDepth {
 			return
 		}
-		for n := len(column.path) - 1; n > 0 || n == 0 && column.apply > 0; n-- {
-			if !yield(&columnRef{Pos: column.Pos, path: column.path[:n], own: column.own, apply: column.apply}, column.path[n:]) {
+		for n := len(column.Path) - 1; n > 0 || n == 0 && column.Apply > 0; n-- {
+			if !yield(&syntax.ColumnRef{Pos: column.Pos, Path: column.Path[:n], Own: column.Own, Apply: column.Apply}, column.Path[n:]) {
 				return
 			}
 		}
 	}
 }
 
-func (c *compiler) unary(x *unaryExpr) (code, error) {
-	v, err := c.expr(x.x)
+func (c *compiler) unary(x *syntax.UnaryExpr) (code, error) {
+	v, err := c.expr(x.X)
 	if err != nil {
 		return code{}, err
 	}
 	f := v.eval
-	op := x.op[0]
+	op := x.Op[0]
 	return fold(func(e *Env) windows.Value {
 		v := e.unquoted(f(e))
 		switch {
@@ -271,27 +272,27 @@ func (c *compiler) unary(x *unaryExpr) (code, error) {
 		case isNumber(&v) && op == '+':
 			return v
 		}
-		return e.fail(x, v, "the operator "+x.op+" cannot be applied to a value of the type "+v.Kind().String())
+		return e.fail(x, v, "the operator "+x.Op+" cannot be applied to a value of the type "+v.Kind().String())
 	}, v), nil
 }
 
-func (c *compiler) binary(x *binaryExpr) (code, error) {
+func (c *compiler) binary(x *syntax.BinaryExpr) (code, error) {
 	if t, interval, ok := shiftOf(x); ok {
 		return c.shift(x, t, interval, nil)
 	}
 	rounded, floored := c.rounded == x, c.rounded == x && c.floored && c.o.Finite
-	a, err := c.expr(x.x)
+	a, err := c.expr(x.X)
 	if err != nil {
 		return code{}, err
 	}
-	b, err := c.expr(x.y)
+	b, err := c.expr(x.Y)
 	if err != nil {
 		return code{}, err
 	}
-	if x.op == "-" && c.o.Finite {
+	if x.Op == "-" && c.o.Finite {
 		return difference(x, a, b), nil
 	}
-	if x.op == "+" && c.role == AsQuantity {
+	if x.Op == "+" && c.role == AsQuantity {
 		return fold(func(e *Env) windows.Value {
 			v, w := a.eval(e), b.eval(e)
 			if m, n := e.unquoted(v), e.unquoted(w); isNumber(&m) && isNumber(&n) {
@@ -300,28 +301,28 @@ func (c *compiler) binary(x *binaryExpr) (code, error) {
 			return e.arithmetic('+', &v, &w, x)
 		}, a, b), nil
 	}
-	if x.op == "/" && (c.role == AsReading || c.role == AsQuantity) {
+	if x.Op == "/" && (c.role == AsReading || c.role == AsQuantity) {
 		return fold(func(e *Env) windows.Value { return e.quotient(a.eval(e), b.eval(e), x) }, a, b), nil
 	}
-	if x.op == "/" && (!rounded || floored) {
+	if x.Op == "/" && (!rounded || floored) {
 		if v, ok := c.division(x, a, b, floored); ok {
 			return v, nil
 		}
 	}
 	f, g := a.eval, b.eval
-	op := x.op[0]
+	op := x.Op[0]
 	return fold(func(e *Env) windows.Value {
 		v, w := f(e), g(e)
 		return e.arithmetic(op, &v, &w, x)
 	}, a, b), nil
 }
 
-func (c *compiler) cast(x *castExpr) (code, error) {
-	v, err := c.expr(x.x)
+func (c *compiler) cast(x *syntax.CastExpr) (code, error) {
+	v, err := c.expr(x.X)
 	if err != nil {
 		return code{}, err
 	}
-	f, to, try := v.eval, x.typ, x.try
+	f, to, try := v.eval, x.Kind, x.Try
 	return fold(func(e *Env) windows.Value {
 		v := f(e)
 		if from := v.Kind(); from != to && (from == windows.String || to == windows.String) && !e.copies(&v) {

@@ -3,6 +3,7 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -14,55 +15,55 @@ const (
 )
 
 // group compiles GROUP BY: the window and the keys.
-func (c *compiler) group(s *selectStmt) error {
-	var window *windowDef
-	c.windowed, c.holds = false, s.hold != nil
-	for _, g := range s.group {
-		if g.expr == nil {
+func (c *compiler) group(s *syntax.Select) error {
+	var window *syntax.WindowDef
+	c.windowed, c.holds = false, s.Hold != nil
+	for _, g := range s.Group {
+		if g.Expr == nil {
 			if window != nil {
-				c.faults.add(errorAt(g.pos, "", "GROUP BY can have only one window; list several windows in Windows(…)"))
+				c.faults.add(syntax.ErrorAt(g.Pos, "", "GROUP BY can have only one window; list several windows in Windows(…)"))
 			}
-			window = g.windows[0]
+			window = g.Windows[0]
 			continue
 		}
-		if s.isSnapshot(g.expr) {
-			window = &windowDef{kind: snapshot}
+		if s.IsSnapshot(g.Expr) {
+			window = &syntax.WindowDef{Kind: syntax.Snapshot}
 			continue
 		}
-		if r, ok := g.expr.(*columnRef); ok && len(r.path) == 1 && r.apply == 0 && equalNames(s.from.alias, r.path[0]) {
-			c.warn(r.Pos, "in GROUP BY, "+clip(r.path[0])+" means the column of that name and not the whole record; list the columns that you want to group by")
+		if r, ok := g.Expr.(*syntax.ColumnRef); ok && len(r.Path) == 1 && r.Apply == 0 && syntax.EqualNames(s.From.Alias, r.Path[0]) {
+			c.warn(r.Pos, "in GROUP BY, "+syntax.Clip(r.Path[0])+" means the column of that name and not the whole record; list the columns that you want to group by")
 		}
-		k := c.compileExpr(g.expr)
+		k := c.compileExpr(g.Expr)
 		if at, known := c.groups[k.folded]; !known {
 			c.groups[k.folded] = len(c.q.Keys)
 		} else if !c.united {
 			if first := c.q.Keys[at]; c.o.Finite && !c.checking && first.plan != k.plan {
-				c.warn(g.pos, "GROUP BY ignores the case of names, so "+clip(k.text)+" is the same key as "+clip(first.text)+"; to keep the fields apart, give them different names in a subquery with OFFSET 0")
+				c.warn(g.Pos, "GROUP BY ignores the case of names, so "+syntax.Clip(k.text)+" is the same key as "+syntax.Clip(first.text)+"; to keep the fields apart, give them different names in a subquery with OFFSET 0")
 			}
 			continue
 		}
 		c.q.Keys = append(c.q.Keys, k)
 	}
-	c.windowed = len(s.group) > 0 // also where the window is wrong, or all columns would be, too
+	c.windowed = len(s.Group) > 0 // also where the window is wrong, or all columns would be, too
 	switch {
 	case window != nil:
-	case slices.ContainsFunc(s.group, func(g groupItem) bool { return isUnknown(g.expr) }):
+	case slices.ContainsFunc(s.Group, func(g syntax.GroupItem) bool { return isUnknown(g.Expr) }):
 		return nil // the call has its own error, and may be a misspelled window
-	case slices.ContainsFunc(s.group, func(g groupItem) bool { return isBucketCall(g.expr) }):
-		return errorAt(s.group[0].pos, bucketAdvice, "a pipeline cannot group by a function of the time alone")
-	case len(s.group) > 0:
-		return errorAt(s.group[0].pos, "", "GROUP BY has no window; add TumblingWindow(…) or HoppingWindow(…) to its items, "+orPast)
+	case slices.ContainsFunc(s.Group, func(g syntax.GroupItem) bool { return syntax.IsBucketCall(g.Expr) }):
+		return syntax.ErrorAt(s.Group[0].Pos, bucketAdvice, "a pipeline cannot group by a function of the time alone")
+	case len(s.Group) > 0:
+		return syntax.ErrorAt(s.Group[0].Pos, "", "GROUP BY has no window; add TumblingWindow(…) or HoppingWindow(…) to its items, "+syntax.OrPast)
 	default:
-		return s.needsWindow()
+		return needsWindow(s)
 	}
 	c.nameWindow(window)
 	var err error
 	switch {
-	case window.kind == wholeRange:
+	case window.Kind == syntax.WholeRange:
 		return c.total(s)
-	case window.isKeyed():
+	case isKeyed(window):
 		err = c.keyedWindow(s, window)
-	case window.kind == snapshot:
+	case window.Kind == syntax.Snapshot:
 		c.q.Window = &windows.Window{Size: 1, Hop: 1, Origin: windows.Origin}
 	default:
 		err = c.window(s, window)
@@ -75,39 +76,32 @@ func (c *compiler) group(s *selectStmt) error {
 	}
 	for i, o := range c.q.Over {
 		if _, ok := c.groups[o.folded]; !ok {
-			return missingOverKey(s.from.over[i])
+			return missingOverKey(s.From.Over[i])
 		}
 	}
 	return c.stages(s)
 }
 
-// isSnapshot reports whether an item of GROUP BY is the window of all records with the same time.
-// Beside another window, System.Timestamp() is a key.
-func (s *selectStmt) isSnapshot(x expr) bool {
-	t, ok := released(x).(*call)
-	return ok && t.name == "System.Timestamp" && !slices.ContainsFunc(s.group, func(g groupItem) bool { return g.expr == nil })
-}
-
-func missingOverKey(x expr) error {
-	return errorAt(x.position(), "", "the OVER key %s is missing from GROUP BY; add it there", printExpr(x))
+func missingOverKey(x syntax.Expr) error {
+	return syntax.ErrorAt(x.Position(), "", "the OVER key %s is missing from GROUP BY; add it there", syntax.PrintExpr(x))
 }
 
 // stages finds the partition key among the groups. Without it, and without PartitionId, the
 // records of a group lie in several partitions.
-func (c *compiler) stages(s *selectStmt) error {
+func (c *compiler) stages(s *syntax.Select) error {
 	if c.q.Input != nil {
 		c.q.TwoStages = c.q.Operator == nil && !c.o.SinglePartition && !c.q.together()
 		return nil
 	}
 	whole := c.o.SinglePartition
-	for _, g := range s.group {
-		if g.expr == nil {
+	for _, g := range s.Group {
+		if g.Expr == nil {
 			continue
 		}
-		if at, isKey := c.groups[c.folded(g.expr)]; isKey && c.isPartitionKey(g.expr) && c.q.partitionKeyAt < 0 {
+		if at, isKey := c.groups[c.folded(g.Expr)]; isKey && c.isPartitionKey(g.Expr) && c.q.partitionKeyAt < 0 {
 			c.q.partitionKeyAt = at
 		}
-		if x, ok := released(g.expr).(*columnRef); ok && x.apply == 0 {
+		if x, ok := syntax.Released(g.Expr).(*syntax.ColumnRef); ok && x.Apply == 0 {
 			f, err := c.resolve(x)
 			whole = whole || err == nil && f.builtin == builtinPartition
 		}
@@ -118,16 +112,16 @@ func (c *compiler) stages(s *selectStmt) error {
 
 // isPartitionKey reports whether records with different values of x lie where the partition
 // key puts them: it is the key, or its text.
-func (c *compiler) isPartitionKey(x expr) bool {
+func (c *compiler) isPartitionKey(x syntax.Expr) bool {
 	if c.q.Input != nil {
 		return false
 	}
-	x = released(x)
-	if t, ok := x.(*castExpr); ok && t.typ == windows.String {
-		return c.isPartitionKey(t.x)
+	x = syntax.Released(x)
+	if t, ok := x.(*syntax.CastExpr); ok && t.Kind == windows.String {
+		return c.isPartitionKey(t.X)
 	}
-	r, ok := x.(*columnRef)
-	if !ok || r.apply > 0 || c.q.partitionKey == NoKey {
+	r, ok := x.(*syntax.ColumnRef)
+	if !ok || r.Apply > 0 || c.q.partitionKey == NoKey {
 		return false
 	}
 	f, err := c.resolve(r)
@@ -137,25 +131,25 @@ func (c *compiler) isPartitionKey(x expr) bool {
 	case c.devices:
 		return f.builtin == builtinHubDevice || f.builtin == builtinDevice && len(f.path) == 0
 	}
-	return c.folded(r) == c.folded(&columnRef{Pos: r.Pos, path: []string{c.q.partitionKey}, own: true})
+	return c.folded(r) == c.folded(&syntax.ColumnRef{Pos: r.Pos, Path: []string{c.q.partitionKey}, Own: true})
 }
 
-func (c *compiler) window(s *selectStmt, w *windowDef) error {
+func (c *compiler) window(s *syntax.Select, w *syntax.WindowDef) error {
 	def, err := c.windowEdges(w)
 	if err != nil {
 		return err
 	}
-	def.StartInclusive = c.o.StartInclusive || s.bounds != nil
-	if w.kind != tumbling || !w.size.unit.ofCalendar() { // a month is long on purpose, and is only one slice
+	def.StartInclusive = c.o.StartInclusive || s.Bounds != nil
+	if w.Kind != syntax.Tumbling || !w.Size.Unit.OfCalendar() { // a month is long on purpose, and is only one slice
 		c.warnIfLong(w, def.Size)
 	}
 	if err := def.Validate(); err != nil {
-		return errorAt(w.pos, "", "%v", err)
+		return syntax.ErrorAt(w.Pos, "", "%v", err)
 	}
 	c.q.Window = def
-	c.q.limitWindow(w.pos)
-	if s.grace != nil {
-		if c.q.Grace, err = spanTicks(*s.grace, 0); err != nil {
+	c.q.limitWindow(w.Pos)
+	if s.Grace != nil {
+		if c.q.Grace, err = spanTicks(*s.Grace, 0); err != nil {
 			return err
 		}
 	}
@@ -170,22 +164,22 @@ func (c *compiler) origin() windows.Tick {
 	return windows.Origin
 }
 
-func (c *compiler) warnIfLong(w *windowDef, length windows.Tick) {
+func (c *compiler) warnIfLong(w *syntax.WindowDef, length windows.Tick) {
 	if length > recommendedSpan && !c.o.Finite {
-		c.warn(w.pos, "the window is longer than 7 days, and the hub has to keep its state for all of that time")
+		c.warn(w.Pos, "the window is longer than 7 days, and the hub has to keep its state for all of that time")
 	}
 }
 
 // spanTicks checks a span against its least value and maxSpan.
-func spanTicks(s span, least windows.Tick) (windows.Tick, error) {
-	t, ok := s.ticks()
+func spanTicks(s syntax.Span, least windows.Tick) (windows.Tick, error) {
+	t, ok := s.Ticks()
 	switch {
 	case !ok || t > maxSpan:
-		return 0, errorAt(s.pos, "at most "+decimal(int(maxSpan/windows.Day))+" days", "the duration %s is too long", s.text("Duration"))
+		return 0, syntax.ErrorAt(s.Pos, "at most "+decimal(int(maxSpan/windows.Day))+" days", "the duration %s is too long", s.Text("Duration"))
 	case t < least && least > 0:
-		return 0, errorAt(s.pos, "a positive number", "the duration %s is zero or negative", s.text("Duration"))
+		return 0, syntax.ErrorAt(s.Pos, "a positive number", "the duration %s is zero or negative", s.Text("Duration"))
 	case t < least:
-		return 0, errorAt(s.pos, "at most "+decimal(int(maxSpan/windows.Day))+" days in either direction", "the duration %s is out of range", s.text("Duration"))
+		return 0, syntax.ErrorAt(s.Pos, "at most "+decimal(int(maxSpan/windows.Day))+" days in either direction", "the duration %s is out of range", s.Text("Duration"))
 	}
 	return t, nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/timezone"
 )
@@ -14,45 +15,42 @@ import (
 //
 // Why not a new windows.Kind: every key, aggregate, stored format and sink would have to learn it.
 
-// intervalFunction is the name of the call that INTERVAL '1 hour' and x::interval become.
-const intervalFunction = "INTERVAL"
-
 // maxIntervalDepth bounds the operators above an INTERVAL that isInterval sees through. Steps share
 // expressions, so a search without a bound could take exponential time.
 const maxIntervalDepth = 4
 
 // isInterval reports whether an expression is an interval by its form.
-func isInterval(x expr) bool { return isIntervalWithin(x, maxIntervalDepth) }
+func isInterval(x syntax.Expr) bool { return isIntervalWithin(x, maxIntervalDepth) }
 
-func isIntervalWithin(x expr, depth int) bool {
+func isIntervalWithin(x syntax.Expr, depth int) bool {
 	switch x := x.(type) {
-	case *call:
-		return equalNames(x.name, intervalFunction) && len(x.args) == 1
-	case *unaryExpr:
-		return depth > 0 && x.op == "-" && isIntervalWithin(x.x, depth-1)
-	case *binaryExpr:
-		if depth == 0 || x.op != "+" && x.op != "-" && x.op != "*" && x.op != "/" {
+	case *syntax.Call:
+		return syntax.EqualNames(x.Name, syntax.IntervalFunction) && len(x.Args) == 1
+	case *syntax.UnaryExpr:
+		return depth > 0 && x.Op == "-" && isIntervalWithin(x.X, depth-1)
+	case *syntax.BinaryExpr:
+		if depth == 0 || x.Op != "+" && x.Op != "-" && x.Op != "*" && x.Op != "/" {
 			return false
 		}
-		left, right := isIntervalWithin(x.x, depth-1), isIntervalWithin(x.y, depth-1)
-		return x.op == "*" && left != right || x.op == "/" && left && !right || (x.op == "+" || x.op == "-") && left && right
+		left, right := isIntervalWithin(x.X, depth-1), isIntervalWithin(x.Y, depth-1)
+		return x.Op == "*" && left != right || x.Op == "/" && left && !right || (x.Op == "+" || x.Op == "-") && left && right
 	}
 	return false
 }
 
 // shiftOf recognizes time + interval, interval + time and time - interval.
-func shiftOf(x *binaryExpr) (t, interval expr, ok bool) {
-	if x.op != "+" && x.op != "-" {
+func shiftOf(x *syntax.BinaryExpr) (t, interval syntax.Expr, ok bool) {
+	if x.Op != "+" && x.Op != "-" {
 		return nil, nil, false
 	}
-	switch left, right := isInterval(x.x), isInterval(x.y); {
+	switch left, right := isInterval(x.X), isInterval(x.Y); {
 	case left == right:
 	case left:
-		return x.y, x.x, x.op == "+"
-	case x.op == "+":
-		return x.x, x.y, true
+		return x.Y, x.X, x.Op == "+"
+	case x.Op == "+":
+		return x.X, x.Y, true
 	default:
-		return x.x, &unaryExpr{x.Pos, "-", x.y}, true
+		return x.X, &syntax.UnaryExpr{Pos: x.Pos, Op: "-", X: x.Y}, true
 	}
 	return nil, nil, false
 }
@@ -64,33 +62,33 @@ type intervalCode struct {
 }
 
 // interval compiles an interval, a text that is an interval, or a number of seconds.
-func (c *compiler) interval(x expr) (intervalCode, error) {
+func (c *compiler) interval(x syntax.Expr) (intervalCode, error) {
 	if _, grouped := c.grouped(x); grouped || !isInterval(x) {
 		return c.intervalValue(x)
 	}
-	if err := c.spend(x.position(), 1); err != nil {
+	if err := c.spend(x.Position(), 1); err != nil {
 		return intervalCode{}, err
 	}
 	switch x := x.(type) {
-	case *unaryExpr:
-		return c.scaled(x, x.x, integerAt(x.Pos, -1), false)
-	case *binaryExpr:
+	case *syntax.UnaryExpr:
+		return c.scaled(x, x.X, syntax.IntegerAt(x.Pos, -1), false)
+	case *syntax.BinaryExpr:
 		switch {
-		case x.op == "+":
-			return c.intervalSum(x, x.y)
-		case x.op == "-":
-			return c.intervalSum(x, &unaryExpr{x.Pos, "-", x.y})
-		case isInterval(x.x):
-			return c.scaled(x, x.x, x.y, x.op == "/")
+		case x.Op == "+":
+			return c.intervalSum(x, x.Y)
+		case x.Op == "-":
+			return c.intervalSum(x, &syntax.UnaryExpr{Pos: x.Pos, Op: "-", X: x.Y})
+		case isInterval(x.X):
+			return c.scaled(x, x.X, x.Y, x.Op == "/")
 		}
-		return c.scaled(x, x.y, x.x, false)
+		return c.scaled(x, x.Y, x.X, false)
 	}
-	return c.interval(x.(*call).args[0])
+	return c.interval(x.(*syntax.Call).Args[0])
 }
 
 const intervalExamples = "an interval such as '15 minutes', '1 day' or '2 hours 30 minutes'"
 
-func (c *compiler) intervalValue(x expr) (intervalCode, error) {
+func (c *compiler) intervalValue(x syntax.Expr) (intervalCode, error) {
 	v, err := c.expr(x)
 	if err != nil {
 		return intervalCode{}, err
@@ -115,13 +113,13 @@ func (c *compiler) intervalValue(x expr) (intervalCode, error) {
 	e := &Env{}
 	i, ok := eval(e)
 	if len(e.Errors) > 0 {
-		return intervalCode{}, errorAt(x.position(), intervalExamples, "%s is not an interval", clip(printExpr(x)))
+		return intervalCode{}, syntax.ErrorAt(x.Position(), intervalExamples, "%s is not an interval", syntax.Clip(syntax.PrintExpr(x)))
 	}
 	return intervalCode{func(*Env) (civil.Interval, bool) { return i, ok }, onNothing}, nil
 }
 
 // scaled compiles an interval that is multiplied or divided by a number.
-func (c *compiler) scaled(x fmt.Stringer, interval, number expr, divides bool) (intervalCode, error) {
+func (c *compiler) scaled(x fmt.Stringer, interval, number syntax.Expr, divides bool) (intervalCode, error) {
 	a, err := c.interval(interval)
 	if err != nil {
 		return a, err
@@ -142,8 +140,8 @@ func (c *compiler) scaled(x fmt.Stringer, interval, number expr, divides bool) (
 	}, min(a.on, b.on)}, err
 }
 
-func (c *compiler) intervalSum(x *binaryExpr, right expr) (intervalCode, error) {
-	a, err := c.interval(x.x)
+func (c *compiler) intervalSum(x *syntax.BinaryExpr, right syntax.Expr) (intervalCode, error) {
+	a, err := c.interval(x.X)
 	if err != nil {
 		return a, err
 	}
@@ -165,17 +163,17 @@ func (e *Env) fits(ok bool) bool {
 }
 
 // intervalCall compiles an interval as a value.
-func (c *compiler) intervalCall(x *call) (code, error) {
-	if err := checkArgs(x, intervalFunction, 1, 1); err != nil {
+func (c *compiler) intervalCall(x *syntax.Call) (code, error) {
+	if err := syntax.CheckArgs(x, syntax.IntervalFunction, 1, 1); err != nil {
 		return code{}, err
 	}
-	i, err := c.interval(x.args[0])
+	i, err := c.interval(x.Args[0])
 	if err != nil {
 		return code{}, err
 	}
 	if i.on == onNothing {
 		if length, _ := i.eval(&Env{}); length.Months != 0 {
-			c.warn(x.Pos, clip(printExpr(x))+" counts each month as 30 days here; for calendar months, add the interval to a time, and compare the times")
+			c.warn(x.Pos, syntax.Clip(syntax.PrintExpr(x))+" counts each month as 30 days here; for calendar months, add the interval to a time, and compare the times")
 		}
 	}
 	return fold(func(e *Env) windows.Value {
@@ -188,7 +186,7 @@ func (c *compiler) intervalCall(x *call) (code, error) {
 }
 
 // shift compiles the sum of a time and an interval. Months and days are those of the zone.
-func (c *compiler) shift(x fmt.Stringer, t, interval expr, zone windows.Zone) (code, error) {
+func (c *compiler) shift(x fmt.Stringer, t, interval syntax.Expr, zone windows.Zone) (code, error) {
 	from, err := c.dateOperand(t)
 	if err != nil {
 		return code{}, err
@@ -215,13 +213,13 @@ func (c *compiler) shift(x fmt.Stringer, t, interval expr, zone windows.Zone) (c
 }
 
 // shiftInZone compiles the call addInZone, whose arguments are a time, an interval and the name of a zone.
-func (c *compiler) shiftInZone(x *call) (code, error) {
-	zone, _ := timezone.Find(x.args[2].(*literal).value.Str()) // the binder has checked the name
-	return c.shift(x, x.args[0], x.args[1], zone)
+func (c *compiler) shiftInZone(x *syntax.Call) (code, error) {
+	zone, _ := timezone.Find(x.Args[2].(*syntax.Literal).Value.Str()) // the binder has checked the name
+	return c.shift(x, x.Args[0], x.Args[1], zone)
 }
 
 // difference compiles a - b so that two times give the interval between them.
-func difference(x *binaryExpr, a, b code) code {
+func difference(x *syntax.BinaryExpr, a, b code) code {
 	f, g := a.eval, b.eval
 	return fold(func(e *Env) windows.Value {
 		v, w := f(e), g(e)
@@ -237,11 +235,11 @@ func difference(x *binaryExpr, a, b code) code {
 
 // constantCompiler returns a compiler that serves only to find the values of constants.
 func constantCompiler() *compiler {
-	return newCompilation(&Options{Finite: true}).newCompiler(&selectStmt{from: &sourceItem{}}, false)
+	return newCompilation(&Options{Finite: true}).newCompiler(&syntax.Select{From: &syntax.SourceItem{}}, false)
 }
 
 // valueOfConstant returns the value of an expression, or false if the expression is not a valid constant.
-func valueOfConstant(x expr) (windows.Value, bool) {
+func valueOfConstant(x syntax.Expr) (windows.Value, bool) {
 	v, err := constantCompiler().expr(x)
 	if err != nil || !v.constant() {
 		return windows.Value{}, false
@@ -250,7 +248,7 @@ func valueOfConstant(x expr) (windows.Value, bool) {
 }
 
 // constantInterval is valueOfConstant for an interval that is not NULL.
-func constantInterval(x expr) (civil.Interval, bool) {
+func constantInterval(x syntax.Expr) (civil.Interval, bool) {
 	i, err := constantCompiler().interval(x)
 	if err != nil || i.on != onNothing {
 		return civil.Interval{}, false

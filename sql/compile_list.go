@@ -5,40 +5,41 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
 // list compiles the functions that give some records of a group, or all.
-func (c *compiler) list(x *call, name string) (code, error) {
+func (c *compiler) list(x *syntax.Call, name string) (code, error) {
 	a := windows.Aggregate{Kind: windows.Lowest, Limit: 1}
-	value, separator := len(x.args)-1, ""
-	var order []order
-	if x.over != nil {
-		order = x.over.order
+	value, separator := len(x.Args)-1, ""
+	var order []syntax.Order
+	if x.Over != nil {
+		order = x.Over.Order
 	}
 	switch name {
 	case "COLLECT":
 		a = windows.Aggregate{Kind: windows.Collect}
 	case "STRING_AGG":
 		a = windows.Aggregate{Kind: windows.Collect}
-		l, ok := released(x.args[1]).(*literal)
-		if !ok || l.value.Kind() != windows.String {
-			return code{}, errorAt(x.args[1].position(), "a string such as ', '", "the separator of STRING_AGG is not a string literal")
+		l, ok := syntax.Released(x.Args[1]).(*syntax.Literal)
+		if !ok || l.Value.Kind() != windows.String {
+			return code{}, syntax.ErrorAt(x.Args[1].Position(), "a string such as ', '", "the separator of STRING_AGG is not a string literal")
 		}
-		value, separator = 0, l.value.Str()
+		value, separator = 0, l.Value.Str()
 	case "COLLECTTOP":
-		l, ok := released(x.args[0]).(*literal)
-		if !ok || l.value.Kind() != windows.Bigint || l.value.Bigint() < 1 || l.value.Bigint() > windows.MaxListed {
-			return code{}, errorAt(x.args[0].position(), "an integer from 1 to "+decimal(windows.MaxListed), "CollectTop cannot return %s records", printExpr(x.args[0]))
+		l, ok := syntax.Released(x.Args[0]).(*syntax.Literal)
+		if !ok || l.Value.Kind() != windows.Bigint || l.Value.Bigint() < 1 || l.Value.Bigint() > windows.MaxListed {
+			return code{}, syntax.ErrorAt(x.Args[0].Position(), "an integer from 1 to "+decimal(windows.MaxListed), "CollectTop cannot return %s records", syntax.PrintExpr(x.Args[0]))
 		}
-		a.Limit = int(l.value.Bigint())
+		a.Limit = int(l.Value.Bigint())
 		if value == 0 {
 			value = -1
 		}
 	}
-	of := expr(&columnRef{Pos: x.Pos, own: true})
+	of := syntax.Expr(&syntax.ColumnRef{Pos: x.Pos, Own: true})
 	if value >= 0 {
-		of = x.args[value]
+		of = x.Args[value]
 	}
 	arg, err := c.listArgument(x, name, of, order)
 	if err != nil {
@@ -60,7 +61,7 @@ func (c *compiler) list(x *call, name string) (code, error) {
 }
 
 // listArgument returns the index of the argument that orders the records of a list.
-func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int, error) {
+func (c *compiler) listArgument(x *syntax.Call, name string, of syntax.Expr, by []syntax.Order) (int, error) {
 	spelling := c.folded(x)
 	if at := slices.IndexFunc(c.q.Args, func(a *Expr) bool { return a.folded == spelling }); at >= 0 && !c.united {
 		return at, nil
@@ -73,7 +74,7 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 	}
 	keys := make([]code, len(by))
 	for i := range by {
-		if keys[i], err = c.expr(by[i].x); err != nil {
+		if keys[i], err = c.expr(by[i].X); err != nil {
 			return 0, err
 		}
 	}
@@ -84,7 +85,7 @@ func (c *compiler) listArgument(x *call, name string, of expr, by []order) (int,
 	applies := c.q.applies
 	orders := make([]listOrder, len(by))
 	for i := range by {
-		orders[i] = listOrder{desc: by[i].desc, asText: castsToText(by[i].x), numbersFirst: c.ranksNumbersFirst(by[i])}
+		orders[i] = listOrder{desc: by[i].Desc, asText: castsToText(by[i].X), numbersFirst: c.ranksNumbersFirst(by[i])}
 	}
 	if len(by) > 0 {
 		c.q.reorder = append(c.q.reorder, make([]func([]windows.Value) bool, len(c.q.Args)-len(c.q.reorder))...)

@@ -4,11 +4,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
 // compile compiles one query that reads a source, and adds what hinders it to the faults.
-func (u *compilation) compile(s *selectStmt, checking bool) *Query {
+func (u *compilation) compile(s *syntax.Select, checking bool) *Query {
 	c := u.newCompiler(s, checking)
 	c.repeats = c.united
 	if c.query(s); c.manyAggregates && c.repeats {
@@ -28,97 +29,97 @@ func (u *compilation) compile(s *selectStmt, checking bool) *Query {
 	return c.q
 }
 
-func (u *compilation) newCompiler(s *selectStmt, checking bool) *compiler {
+func (u *compilation) newCompiler(s *syntax.Select, checking bool) *compiler {
 	return &compiler{
 		compilation: u,
 		q: &Query{
-			Source: s.from.name, SourcePos: s.from.pos, Into: defaultOutput, partitionKey: u.o.PartitionKey, partitionKeyAt: -1,
+			Source: s.From.Name, SourcePos: s.From.Pos, Into: defaultOutput, partitionKey: u.o.PartitionKey, partitionKeyAt: -1,
 			limits: limits{shares: 1, key: maxKey, finite: u.o.Finite}, Rules: u.o.Rules.OrNewest(),
 		},
-		source: s.from, checking: checking, united: s.parts > 0, branches: s.branches,
+		source: s.From, checking: checking, united: s.Parts > 0, branches: s.Branches,
 		fields: map[string]int{}, groups: map[string]int{}, busy: map[string]bool{}, meaning: map[string]bool{},
 		sharing: sharing{compiled: map[use]sharedCode{}, failed: map[use]error{}, explored: map[use]bool{}},
 	}
 }
 
 // warn notes something that is legal and probably not meant.
-func (c *compiler) warn(at Pos, text string) {
-	if w := (Warning{at, text}); !slices.Contains(c.q.Warnings, w) {
+func (c *compiler) warn(at syntax.Pos, text string) {
+	if w := (syntax.Warning{Pos: at, Msg: text}); !slices.Contains(c.q.Warnings, w) {
 		c.q.Warnings = append(c.q.Warnings, w)
 	}
 }
 
 // query compiles the clauses of a query.
-func (c *compiler) query(s *selectStmt) {
+func (c *compiler) query(s *syntax.Select) {
 	q, o, before := c.q, c.o, c.work
 	defer func() { q.limits.row = (c.work - before + 1) * nodeWork }()
-	q.Source, c.bound = boundTo(o.Inputs, s.from.name)
-	if q.FromDevices = equalNames(q.Source, DevicesSource); q.FromDevices {
+	q.Source, c.bound = boundTo(o.Inputs, s.From.Name)
+	if q.FromDevices = syntax.EqualNames(q.Source, DevicesSource); q.FromDevices {
 		q.Source = DevicesSource
 	}
-	if o.Messages && equalNames(s.from.name, DevicesSource) {
+	if o.Messages && syntax.EqualNames(s.From.Name, DevicesSource) {
 		c.bound = false // an input of that name reads like the hub's own source
 	}
 	c.devices = o.holdsMessages(q.Source)
 	q.bound, q.messages = c.bound, c.devices
-	if s.into != nil {
-		q.Into, _ = boundTo(o.Outputs, s.into.name)
+	if s.Into != nil {
+		q.Into, _ = boundTo(o.Outputs, s.Into.Name)
 	} else {
 		q.Into, _ = boundTo(o.Outputs, defaultOutput)
 	}
-	if s.feed != nil {
-		c.feed(s.feed)
+	if s.Feed != nil {
+		c.feed(s.Feed)
 		return
 	}
-	if s.operation != nil {
+	if s.Operation != nil {
 		c.operation(s)
 		return
 	}
-	q.EmitFinal = s.emit != nil
+	q.EmitFinal = s.Emit != nil
 	if !c.checking {
 		p := c.showing()
-		p.query(s)
+		p.Query(s)
 		q.text = c.written(p)
 	}
 	c.refuse(s)
-	if s.input != nil {
+	if s.Input != nil {
 		c.chain(s)
 	}
 	c.applied(s)
-	for _, x := range s.fits {
+	for _, x := range s.Fits {
 		q.fits = append(q.fits, c.compileExpr(x))
 	}
-	if s.from.timestamp != nil {
-		q.Timestamp, q.TimeColumn = c.compileExpr(s.from.timestamp), c.timeColumn(s.from.timestamp)
-		if len(s.from.over) == 0 {
+	if s.From.Timestamp != nil {
+		q.Timestamp, q.TimeColumn = c.compileExpr(s.From.Timestamp), c.timeColumn(s.From.Timestamp)
+		if len(s.From.Over) == 0 {
 			c.follows(windows.Rules5, "an event time that is ahead of its arrival does not advance the watermark")
 		}
 	}
-	for _, x := range s.from.over {
+	for _, x := range s.From.Over {
 		q.Over = append(q.Over, c.compileExpr(x))
 	}
-	if s.from.dedup.keys != nil && s.input == nil {
-		c.dedup(s.from.dedup)
+	if s.From.Dedup.Keys != nil && s.Input == nil {
+		c.dedup(s.From.Dedup)
 	}
-	if s.where != nil {
-		q.Where = c.compileCondition(s.where)
-		q.equality = c.equality(s.where)
-		c.want(s.where)
+	if s.Where != nil {
+		q.Where = c.compileCondition(s.Where)
+		q.equality = c.equality(s.Where)
+		c.want(s.Where)
 		c.noteEarliest(s)
 	}
 	c.faults.add(c.group(s))
 	c.partitioned(s)
 	c.selectList(s)
 	c.noteKeyOutput(s)
-	if s.having != nil {
-		c.aliases = map[string]expr{}
-		for _, item := range s.items {
-			if item.alias != "" && !item.added {
-				c.aliases[strings.ToLower(item.alias)] = item.expr
+	if s.Having != nil {
+		c.aliases = map[string]syntax.Expr{}
+		for _, item := range s.Items {
+			if item.Alias != "" && !item.Added {
+				c.aliases[strings.ToLower(item.Alias)] = item.Expr
 			}
 		}
-		q.Having = c.compileCondition(s.having)
-		c.want(s.having)
+		q.Having = c.compileCondition(s.Having)
+		c.want(s.Having)
 	}
 	c.noteMentioned(s)
 	if c.holds {
@@ -128,7 +129,7 @@ func (c *compiler) query(s *selectStmt) {
 
 // holdsMessages reports whether the records of a source are the messages of devices.
 func (o *Options) holdsMessages(topic string) bool {
-	return o.Messages || equalNames(topic, DevicesSource)
+	return o.Messages || syntax.EqualNames(topic, DevicesSource)
 }
 
 // boundTo returns the topic of a name in the text, and whether the options say it.
@@ -137,7 +138,7 @@ func boundTo(names map[string]string, name string) (topic string, bound bool) {
 		return topic, true
 	}
 	for n, topic := range names {
-		if equalNames(n, name) {
+		if syntax.EqualNames(n, name) {
 			return topic, true
 		}
 	}
@@ -145,12 +146,12 @@ func boundTo(names map[string]string, name string) (topic string, bound bool) {
 }
 
 // refuse reports the clauses of a query that can't run yet.
-func (c *compiler) refuse(s *selectStmt) {
-	if s.top != nil {
-		c.faults.add(errorAt(s.top.pos, "", "TOP is not supported in a pipeline; rank the records of a window with CollectTop(n) OVER (ORDER BY …), "+orPast))
+func (c *compiler) refuse(s *syntax.Select) {
+	if s.Top != nil {
+		c.faults.add(syntax.ErrorAt(s.Top.Pos, "", "TOP is not supported in a pipeline; rank the records of a window with CollectTop(n) OVER (ORDER BY …), "+syntax.OrPast))
 	}
 	c.refuseTableAsStream(s)
-	if s.emit != nil && s.emit.early {
-		c.faults.add(unsupported(s.emit.pos, "EMIT EARLY", "for frequent results over a long period, use a HoppingWindow with a short hop"))
+	if s.Emit != nil && s.Emit.Early {
+		c.faults.add(syntax.Unsupported(s.Emit.Pos, "EMIT EARLY", "for frequent results over a long period, use a HoppingWindow with a short hop"))
 	}
 }

@@ -3,28 +3,23 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
-// recordExpr is the record that a step selects, for functions that are about whole records.
-type recordExpr struct {
-	Pos
-	items []selectItem
-}
-
 // recordOr compiles an expression; where it is the record of the source, that is what * gives.
-func (c *compiler) recordOr(x expr) (code, error) {
-	if y, ok := x.(*corrected); ok && isRecord(released(y)) {
+func (c *compiler) recordOr(x syntax.Expr) (code, error) {
+	if y, ok := x.(*syntax.Corrected); ok && syntax.IsRecord(syntax.Released(y)) {
 		return c.corrected(y, c.recordOr)
 	}
-	if !isRecord(x) || c.windowed {
+	if !syntax.IsRecord(x) || c.windowed {
 		return c.expr(x)
 	}
 	if in := c.q.Input; in != nil {
 		if slices.ContainsFunc(in.outputs, func(o output) bool { return o.star }) {
-			items, parts := make([]selectItem, len(in.outputs)), make([]code, len(in.outputs))
+			items, parts := make([]syntax.SelectItem, len(in.outputs)), make([]code, len(in.outputs))
 			for i, out := range in.outputs {
-				items[i] = selectItem{alias: out.name, star: out.star, added: out.added}
+				items[i] = syntax.SelectItem{Alias: out.name, Star: out.star, Added: out.added}
 				parts[i] = varying(func(e *Env) windows.Value { return e.row[i] })
 			}
 			return joinedRecord(items, parts), nil
@@ -72,8 +67,8 @@ func (e *Env) record(o *windows.Object) windows.Value {
 
 // columnOrRecord compiles a name that is also the alias of the source. A member of that name comes
 // first, as it always has.
-func (c *compiler) columnOrRecord(x *columnRef, column code) (code, error) {
-	record, err := c.recordOr(&columnRef{Pos: x.Pos, own: true})
+func (c *compiler) columnOrRecord(x *syntax.ColumnRef, column code) (code, error) {
+	record, err := c.recordOr(&syntax.ColumnRef{Pos: x.Pos, Own: true})
 	c.meaning[c.folded(x)+" or the record"] = true
 	return varying(func(e *Env) windows.Value {
 		if v := column.eval(e); e.Legacy || !v.IsNull() {
@@ -84,42 +79,42 @@ func (c *compiler) columnOrRecord(x *columnRef, column code) (code, error) {
 }
 
 // record compiles the record of a step.
-func (c *compiler) record(x *recordExpr) (code, error) {
-	parts := make([]code, len(x.items))
-	for i, item := range x.items {
-		of := item.expr
-		if item.star && of == nil {
-			of = &columnRef{Pos: item.pos, own: true}
+func (c *compiler) record(x *syntax.RecordExpr) (code, error) {
+	parts := make([]code, len(x.Items))
+	for i, item := range x.Items {
+		of := item.Expr
+		if item.Star && of == nil {
+			of = &syntax.ColumnRef{Pos: item.Pos, Own: true}
 		}
 		var err error
 		if parts[i], err = c.recordOr(of); err != nil {
 			return code{}, err
 		}
 	}
-	return joinedRecord(x.items, parts), nil
+	return joinedRecord(x.Items, parts), nil
 }
 
 // joinedRecord makes a record of the values of some items. The value of a star gives its members.
-func joinedRecord(items []selectItem, parts []code) code {
+func joinedRecord(items []syntax.SelectItem, parts []code) code {
 	named := map[string]bool{}
 	for _, item := range items {
-		named[item.alias] = named[item.alias] || !item.added
+		named[item.Alias] = named[item.Alias] || !item.Added
 	}
-	stars := slices.ContainsFunc(items, func(i selectItem) bool { return i.star })
+	stars := slices.ContainsFunc(items, func(i syntax.SelectItem) bool { return i.Star })
 	return varying(func(e *Env) windows.Value {
 		o := e.scratch.newObject(len(parts))
 		for i := range items {
 			item := &items[i]
-			if item.added && e.Legacy {
+			if item.Added && e.Legacy {
 				continue
 			}
 			v := parts[i].eval(e)
 			if !stars {
-				o.Fields = append(o.Fields, windows.Field{Name: item.alias, Value: v})
+				o.Fields = append(o.Fields, windows.Field{Name: item.Alias, Value: v})
 				continue
 			}
-			fields := []windows.Field{{Name: item.alias, Value: v}}
-			if item.star {
+			fields := []windows.Field{{Name: item.Alias, Value: v}}
+			if item.Star {
 				if fields = nil; v.Kind() == windows.Record {
 					fields = v.Record().Fields
 				}
@@ -129,7 +124,7 @@ func joinedRecord(items []selectItem, parts []code) code {
 				return windows.Value{}
 			}
 			for _, f := range fields { // as in a row, the leftmost column of a name counts
-				if e.Legacy && item.star && named[f.Name] || !e.Legacy && hasMember(&left, f.Name) {
+				if e.Legacy && item.Star && named[f.Name] || !e.Legacy && hasMember(&left, f.Name) {
 					continue
 				}
 				o.Fields = append(o.Fields, f)
@@ -139,20 +134,20 @@ func joinedRecord(items []selectItem, parts []code) code {
 	})
 }
 
-// whole is the record that a query selects, for the one that reads it.
-func (s *selectStmt) whole(x *columnRef) expr {
-	record := &recordExpr{x.Pos, s.items}
-	if !s.passesAll() {
+// wholeRecordOf is the record that a query selects, for the one that reads it.
+func wholeRecordOf(s *syntax.Select, x *syntax.ColumnRef) syntax.Expr {
+	record := &syntax.RecordExpr{Pos: x.Pos, Items: s.Items}
+	if !passesAll(s) {
 		return record
 	}
-	if len(s.items) > 1 {
-		return correct(x, record)
+	if len(s.Items) > 1 {
+		return syntax.Correct(x, record)
 	}
 	return x
 }
 
 // passesAll reports whether a query selects nothing but *.
-func (s *selectStmt) passesAll() bool {
-	first := s.items[0]
-	return first.star && first.expr == nil && !slices.ContainsFunc(s.items[1:], func(i selectItem) bool { return !i.added })
+func passesAll(s *syntax.Select) bool {
+	first := s.Items[0]
+	return first.Star && first.Expr == nil && !slices.ContainsFunc(s.Items[1:], func(i syntax.SelectItem) bool { return !i.Added })
 }

@@ -2,63 +2,63 @@ package sql
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // selectList compiles the items of SELECT and names their columns.
-func (c *compiler) selectList(s *selectStmt) {
+func (c *compiler) selectList(s *syntax.Select) {
 	q := c.q
 	taken := map[string]bool{}
-	for i, item := range s.items {
-		if item.star {
+	for i, item := range s.Items {
+		if item.Star {
 			c.star(&item)
 			continue
 		}
-		if item.added && slices.ContainsFunc(s.items, func(i selectItem) bool { return !i.added && equalNames(i.alias, item.alias) }) {
+		if item.Added && slices.ContainsFunc(s.Items, func(i syntax.SelectItem) bool { return !i.Added && syntax.EqualNames(i.Alias, item.Alias) }) {
 			continue
 		}
-		x := c.compileExpr(item.expr)
-		name := item.alias
+		x := c.compileExpr(item.Expr)
+		name := item.Alias
 		if name == "" {
-			name = defaultName(item.expr, i)
+			name = syntax.DefaultName(item.Expr, i)
 		}
-		if taken[name] && item.added {
+		if taken[name] && item.Added {
 			continue
 		}
 		if taken[name] {
-			c.faults.add(errorAt(item.pos, "", "the query has two columns named %s; rename one of them with AS", clip(name)))
+			c.faults.add(syntax.ErrorAt(item.Pos, "", "the query has two columns named %s; rename one of them with AS", syntax.Clip(name)))
 		}
 		taken[name] = true
-		if !item.added {
+		if !item.Added {
 			q.Columns = append(q.Columns, name)
 		}
-		q.stars = q.stars || item.added
-		out := output{name: name, expr: x, added: item.added, prefix: string(jsontext.AppendQuoted(nil, name)) + ":"}
+		q.stars = q.stars || item.Added
+		out := output{name: name, expr: x, added: item.Added, prefix: string(jsontext.AppendQuoted(nil, name)) + ":"}
 		if !c.checking {
-			out.kind = c.kindOf(item.expr)
+			out.kind = c.kindOf(item.Expr)
 		}
 		q.outputs = append(q.outputs, out)
 	}
 }
 
 // star compiles *, or all members of a record.
-func (c *compiler) star(item *selectItem) {
+func (c *compiler) star(item *syntax.SelectItem) {
 	q := c.q
 	q.stars = true
 	switch {
-	case item.expr != nil:
-		q.outputs = append(q.outputs, output{star: true, expr: c.compileExpr(item.expr)})
+	case item.Expr != nil:
+		q.outputs = append(q.outputs, output{star: true, expr: c.compileExpr(item.Expr)})
 	case c.windowed:
-		c.faults.add(starWithGroups(item.pos))
+		c.faults.add(starWithGroups(item.Pos))
 	default:
 		q.outputs = append(q.outputs, c.starOutput())
 	}
 }
 
-func starWithGroups(at Pos) error {
-	return errorAt(at, "grouping columns and aggregates", "SELECT * is not allowed in a query with GROUP BY")
+func starWithGroups(at syntax.Pos) error {
+	return syntax.ErrorAt(at, "grouping columns and aggregates", "SELECT * is not allowed in a query with GROUP BY")
 }
 
 // starOutput is what * means.
@@ -75,27 +75,4 @@ func (c *compiler) starOutput() output {
 		}
 	}
 	return out
-}
-
-// defaultName names a column without an alias: the last name of a column, a
-// function in lower case, else its place in the list from 1.
-func defaultName(x expr, i int) string {
-	switch x := released(x).(type) {
-	case *columnRef:
-		if x.path[len(x.path)-1] == twinColumn {
-			return "twin"
-		}
-		return writtenAs(x.path[len(x.path)-1])
-	case *call:
-		if x.name == "System.Window" {
-			return "Id"
-		}
-		if x.name == atTimeZone {
-			return defaultName(x.args[0], i)
-		}
-		if !isOperator(x.name) {
-			return strings.ToLower(x.name[strings.LastIndexByte(x.name, '.')+1:])
-		}
-	}
-	return "col" + decimal(i+1)
 }

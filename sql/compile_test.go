@@ -2,10 +2,12 @@ package sql
 
 import (
 	"errors"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -86,7 +88,7 @@ func TestCompileErrors(t *testing.T) {
 			t.Errorf("%s: no error", c.text)
 			continue
 		}
-		if _, ok := errors.AsType[*Error](err); !ok || err.Error() != c.want {
+		if _, ok := errors.AsType[*syntax.Error](err); !ok || err.Error() != c.want {
 			t.Errorf("%s:\n got %v\nwant %s", c.text, err, c.want)
 		}
 	}
@@ -292,7 +294,7 @@ func FuzzCompileNeverPanics(f *testing.F) {
 		}
 		queries, err := Compile(text, Options{SinglePartition: true})
 		if err != nil {
-			if _, ok := errors.AsType[*Error](err); !ok {
+			if _, ok := errors.AsType[*syntax.Error](err); !ok {
 				t.Fatalf("%T is no *Error", err)
 			}
 			return
@@ -352,4 +354,19 @@ func TestExtremesOfACastToText(t *testing.T) {
 			}
 		}
 	}
+}
+
+// examples are queries of the whole dialect by name.
+func examples(t testing.TB) map[string]string {
+	t.Helper()
+	b, err := os.ReadFile("testdata/examples.sql")
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := map[string]string{}
+	for _, part := range strings.Split(string(b), "-- Q")[1:] {
+		name, _, _ := strings.Cut(part, " ")
+		m["Q"+name] = "-- Q" + part
+	}
+	return m
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/internal/spelling"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -19,35 +20,26 @@ import (
 
 // callSite is a call of a user function in the script.
 type callSite struct {
-	number    int // counts the calls, so that reformatting a script changes no seed
-	query     Pos // of the SELECT
-	scope     int // calls of the same text and scope may stand for each other: see callMark
-	lastApply Pos // the APPLYs after this position belong to later steps
+	number    int        // counts the calls, so that reformatting a script changes no seed
+	query     syntax.Pos // of the SELECT
+	scope     int        // calls of the same text and scope may stand for each other: see callMark
+	lastApply syntax.Pos // the APPLYs after this position belong to later steps
 }
 
 // callWork is what a call counts for towards the work of a record, beside its values.
 const callWork = 2000
 
-// isUserCall reports whether a name begins with udf. or uda.
-func isUserCall(name string) bool {
-	return len(name) > 4 && (strings.EqualFold(name[:4], "udf.") || isUserAggregate(name))
-}
-
-func isUserAggregate(name string) bool { return len(name) > 4 && strings.EqualFold(name[:4], "uda.") }
-
-func (p Pos) after(o Pos) bool { return p.Line > o.Line || p.Line == o.Line && p.Column > o.Column }
-
 // noteUserCall prepares a call of a user function in a query as it was typed.
-func (u *compilation) noteUserCall(q *selectStmt, x *call) {
-	for _, arg := range x.args {
-		q.markRecord(arg)
+func (u *compilation) noteUserCall(q *syntax.Select, x *syntax.Call) {
+	for _, arg := range x.Args {
+		markRecord(q, arg)
 	}
 	if _, known := u.callSites[x.Pos]; known {
 		return
 	}
 	number := len(u.callSites) + 1
-	site := callSite{number: number, query: q.pos, scope: number, lastApply: u.lastApply}
-	if len(q.group) > 0 && u.lastSite.query == q.pos {
+	site := callSite{number: number, query: q.Pos, scope: number, lastApply: u.lastApply}
+	if len(q.Group) > 0 && u.lastSite.query == q.Pos {
 		site.scope = u.lastSite.scope
 	}
 	u.callSites[x.Pos], u.lastSite = site, site
@@ -56,9 +48,9 @@ func (u *compilation) noteUserCall(q *selectStmt, x *call) {
 // callMark returns what tells a call of a user function from others with the same text, and "" for
 // other expressions. Two columns udf.guid() are different group keys. Only within one SELECT with
 // GROUP BY does the text decide, because that is how an item names a key.
-func (u *compilation) callMark(x expr) string {
-	f, ok := x.(*call)
-	if !ok || !isUserCall(f.name) {
+func (u *compilation) callMark(x syntax.Expr) string {
+	f, ok := x.(*syntax.Call)
+	if !ok || !syntax.IsUserCall(f.Name) {
 		return ""
 	}
 	return "@" + decimal(u.callSites[f.Pos].scope)
@@ -66,46 +58,46 @@ func (u *compilation) callMark(x expr) string {
 
 // guarded returns the APPLYs of a query that reads a step with a condition. Conditions are checked
 // after all APPLYs, so an APPLY that calls a user function checks the step's condition itself.
-func guarded(applies []*applyClause, where expr) []*applyClause {
+func guarded(applies []*syntax.ApplyClause, where syntax.Expr) []*syntax.ApplyClause {
 	if where == nil {
 		return applies
 	}
 	applies = slices.Clone(applies)
 	for i, a := range applies {
-		if callsUserFunction(a.arg) {
+		if callsUserFunction(a.Arg) {
 			b := *a
-			b.arg = &caseExpr{Pos: a.arg.position(), whens: []when{{where, a.arg}}}
+			b.Arg = &syntax.CaseExpr{Pos: a.Arg.Position(), Whens: []syntax.When{{Cond: where, Then: a.Arg}}}
 			applies[i] = &b
 		}
 	}
 	return applies
 }
 
-func callsUserFunction(x expr) (found bool) {
-	seen := map[expr]bool{} // the columns of steps are shared
-	_, _ = rewriteWhole(x, func(x expr) (expr, bool) {
-		f, isCall := x.(*call)
-		found = found || isCall && isUserCall(f.name)
+func callsUserFunction(x syntax.Expr) (found bool) {
+	seen := map[syntax.Expr]bool{} // the columns of steps are shared
+	_, _ = syntax.RewriteWhole(x, func(x syntax.Expr) (syntax.Expr, bool) {
+		f, isCall := x.(*syntax.Call)
+		found = found || isCall && syntax.IsUserCall(f.Name)
 		known := seen[x]
 		seen[x] = true
 		return x, found || known
-	}, keepColumn)
+	}, syntax.KeepColumn)
 	return found
 }
 
 // userFunction finds the function of a call, and makes its code part of the plan.
-func (c *compiler) userFunction(x *call) (*UserFunction, error) {
-	_, name, _ := strings.Cut(x.name, ".")
+func (c *compiler) userFunction(x *syntax.Call) (*UserFunction, error) {
+	_, name, _ := strings.Cut(x.Name, ".")
 	names := slices.Sorted(maps.Keys(c.o.Functions))
-	f := &UserFunction{Name: name, Aggregate: isUserAggregate(x.name), Actor: strings.HasPrefix(x.name, actorPrefix), Rules: c.o.Rules.OrNewest()}
-	switch i := slices.IndexFunc(names, func(n string) bool { return equalNames(n, name) }); {
+	f := &UserFunction{Name: name, Aggregate: syntax.IsUserAggregate(x.Name), Actor: strings.HasPrefix(x.Name, syntax.ActorPrefix), Rules: c.o.Rules.OrNewest()}
+	switch i := slices.IndexFunc(names, func(n string) bool { return syntax.EqualNames(n, name) }); {
 	case i >= 0:
 		f.Name, f.Code = names[i], c.o.Functions[names[i]]
 	case !c.o.Assume:
-		return nil, errorAt(x.Pos, "", "the function %s is not defined%s; add its JavaScript file to the pipeline with functions: {%s: %[3]s.js} "+
-			"(Azure Machine Learning and WebAssembly functions are not supported)", clip(x.name), spelling.DidYouMean(name, names), clip(name))
-	case !slices.ContainsFunc(c.warnings, func(w Warning) bool { return w.Msg == assumedFunction(f) }):
-		c.warnings = append(c.warnings, Warning{x.Pos, assumedFunction(f)})
+		return nil, syntax.ErrorAt(x.Pos, "", "the function %s is not defined%s; add its JavaScript file to the pipeline with functions: {%s: %[3]s.js} "+
+			"(Azure Machine Learning and WebAssembly functions are not supported)", syntax.Clip(x.Name), spelling.DidYouMean(name, names), syntax.Clip(name))
+	case !slices.ContainsFunc(c.warnings, func(w syntax.Warning) bool { return w.Msg == assumedFunction(f) }):
+		c.warnings = append(c.warnings, syntax.Warning{Pos: x.Pos, Msg: assumedFunction(f)})
 	}
 	c.usesNew("user functions")
 	if c.functionHashes[f.Name] == "" {
@@ -127,20 +119,20 @@ func (c *compiler) userFunction(x *call) (*UserFunction, error) {
 }
 
 // unknownCall returns the error for a function that the language does not have.
-func (c *compiler) unknownCall(x *call) *Error {
+func (c *compiler) unknownCall(x *syntax.Call) *syntax.Error {
 	for name := range c.o.Functions {
-		if equalNames(name, x.name) {
-			return errorAt(x.Pos, "udf."+x.name+", or uda."+x.name+" for an aggregate", "unknown function %s", x.name)
+		if syntax.EqualNames(name, x.Name) {
+			return syntax.ErrorAt(x.Pos, "udf."+x.Name+", or uda."+x.Name+" for an aggregate", "unknown function %s", x.Name)
 		}
 	}
-	if instead := foreignToFinite(strings.ToUpper(x.name)); c.o.Finite && instead != "" {
-		return errorAt(x.Pos, instead, "unknown function %s", clip(x.name))
+	if instead := foreignToFinite(strings.ToUpper(x.Name)); c.o.Finite && instead != "" {
+		return syntax.ErrorAt(x.Pos, instead, "unknown function %s", syntax.Clip(x.Name))
 	}
 	return unknownFunction(x)
 }
 
 func assumedFunction(f *UserFunction) string {
-	return "assuming that the JavaScript function " + clip(f.String()) + " exists; to run the query, add functions: {" + clip(f.Name) + ": FILE.js} to the pipeline"
+	return "assuming that the JavaScript function " + syntax.Clip(f.String()) + " exists; to run the query, add functions: {" + syntax.Clip(f.Name) + ": FILE.js} to the pipeline"
 }
 
 // usedFunction is a function that a query calls at one site.
@@ -171,21 +163,21 @@ func (q *Query) UserFunctions() (list []UserFunction) {
 }
 
 // userCall compiles udf.NAME(…) or uda.NAME(…).
-func (c *compiler) userCall(x *call) (code, error) {
+func (c *compiler) userCall(x *syntax.Call) (code, error) {
 	f, err := c.userFunction(x)
 	switch {
 	case err != nil:
 		return code{}, err
-	case x.star || x.distinct:
-		return code{}, errorAt(x.Pos, "a column, or the name of the source for the whole record", "%s cannot take * or DISTINCT", f)
-	case x.over != nil:
-		return code{}, errorAt(x.over.pos, "", "%s does not take an OVER clause; group by a window instead", f)
+	case x.Star || x.Distinct:
+		return code{}, syntax.ErrorAt(x.Pos, "a column, or the name of the source for the whole record", "%s cannot take * or DISTINCT", f)
+	case x.Over != nil:
+		return code{}, syntax.ErrorAt(x.Over.Pos, "", "%s does not take an OVER clause; group by a window instead", f)
 	case f.Aggregate:
 		return c.userAggregate(x, f)
 	}
-	args := make([]code, len(x.args))
+	args := make([]code, len(x.Args))
 	for i := range args {
-		if args[i], err = c.recordOr(x.args[i]); err != nil {
+		if args[i], err = c.recordOr(x.Args[i]); err != nil {
 			return code{}, err
 		}
 	}
@@ -206,12 +198,12 @@ func (c *compiler) userCall(x *call) (code, error) {
 // userAggregate compiles uda.NAME(…) as a list of the group's values in time order, which the
 // function gets when the window closes. Azure's aggregates have no method that merges two states,
 // so a JavaScript state for each slice or partition would be of no use.
-func (c *compiler) userAggregate(x *call, f *UserFunction) (code, error) {
+func (c *compiler) userAggregate(x *syntax.Call, f *UserFunction) (code, error) {
 	if err := c.place(x, f.String()); err != nil {
 		return code{}, err
 	}
-	if len(x.args) != 1 {
-		return code{}, errorAt(x.Pos, "1 argument; to pass several values, select them in a step and pass the name of the step", "%s is called with %s", f, plural(len(x.args), "argument"))
+	if len(x.Args) != 1 {
+		return code{}, syntax.ErrorAt(x.Pos, "1 argument; to pass several values, select them in a step and pass the name of the step", "%s is called with %s", f, syntax.Plural(len(x.Args), "argument"))
 	}
 	arg, err := c.timedArgument(x)
 	if err != nil {
@@ -234,14 +226,14 @@ func (c *compiler) userAggregate(x *call, f *UserFunction) (code, error) {
 
 // timedArgument returns the index of the argument that gives the entries of a user aggregate's
 // list: time, partition, offset, event, the index of each APPLY's element, and the value.
-func (c *compiler) timedArgument(x *call) (int, error) {
+func (c *compiler) timedArgument(x *syntax.Call) (int, error) {
 	spelling := c.folded(x)
 	if at := slices.IndexFunc(c.q.Args, func(a *Expr) bool { return a.folded == spelling }); at >= 0 && !c.united {
 		return at, nil
 	}
 	defer func(windowed, inside bool) { c.windowed, c.inside = windowed, inside }(c.windowed, c.inside)
 	c.windowed, c.inside = false, true
-	value, err := c.recordOr(x.args[0])
+	value, err := c.recordOr(x.Args[0])
 	if err != nil {
 		return 0, err
 	}
@@ -278,12 +270,12 @@ func (e *Env) elementKey(apply int) windows.Value {
 }
 
 // caller returns the code that calls a function with evaluated arguments.
-func (c *compiler) caller(x *call, f *UserFunction) func(e *Env, args []windows.Value, times []windows.Tick) windows.Value {
+func (c *compiler) caller(x *syntax.Call, f *UserFunction) func(e *Env, args []windows.Value, times []windows.Tick) windows.Value {
 	site, windowed, ofRows := c.callSites[x.Pos], c.windowed, c.q.Input != nil
 	place := int64(c.branches[x.Pos])<<32 | int64(site.number)
 	var applies []int
 	for i, a := range c.q.applies {
-		if !windowed && !a.pos.after(site.lastApply) {
+		if !windowed && !a.pos.After(site.lastApply) {
 			applies = append(applies, i)
 		}
 	}
@@ -316,7 +308,7 @@ func (c *compiler) caller(x *call, f *UserFunction) func(e *Env, args []windows.
 		*call = UserCall{} // the arguments refer to the record
 		if err != nil {
 			// The record of a step is printed as its whole SELECT, which would bury the exception.
-			e.refuse(clipTo(printExpr(x), 80), err.Error())
+			e.refuse(syntax.ClipTo(syntax.PrintExpr(x), 80), err.Error())
 			return windows.Value{}
 		}
 		if !e.copies(&v) {
@@ -342,19 +334,19 @@ func hash64(b []byte) uint64 {
 // filter compiles the condition of WHERE or HAVING. In a script with user functions, a part of an
 // AND is evaluated only if the parts before it are true. The conditions of steps are joined by AND,
 // and a function must not see, and throw on, a record that an earlier step has filtered out.
-func (c *compiler) filter(x expr) (condition, error) {
-	and, ok := x.(*binaryExpr)
-	if !ok || and.op != "AND" || len(c.o.Functions) == 0 || c.checking || c.stepColumns[x] != "" {
+func (c *compiler) filter(x syntax.Expr) (condition, error) {
+	and, ok := x.(*syntax.BinaryExpr)
+	if !ok || and.Op != "AND" || len(c.o.Functions) == 0 || c.checking || c.stepColumns[x] != "" {
 		return c.condition(x)
 	}
 	if _, grouped := c.grouped(x); grouped {
 		return c.condition(x)
 	}
-	a, err := c.filter(and.x)
+	a, err := c.filter(and.X)
 	if err != nil {
 		return a, err
 	}
-	b, err := c.filter(and.y)
+	b, err := c.filter(and.Y)
 	f, g := a.eval, b.eval
 	return condition{func(e *Env) tri { return triOf(f(e) == isTrue && g(e) == isTrue) }, min(a.on, b.on)}, err
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/internal/regexcost"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // Estimates of the memory that compiling takes at its peak, in bytes.
@@ -20,16 +21,16 @@ const (
 // can expand to 100,000 instructions.
 func ConditionMemory(text string) int64 {
 	const largest = 2 * maxCompileWork * instructionMemory
-	tokens, _ := tokenize(text, &parseOptions{}) // Compile reports the error before it takes any memory.
+	tokens, _ := syntax.Tokenize(text, &syntax.Options{}) // Compile reports the error before it takes any memory.
 	size := int64(len(tokens)) * tokenMemory
 	var inMatch []bool // for each open parenthesis, whether it belongs to REGEXMATCH
 	for i := range tokens {
 		switch t := &tokens[i]; {
-		case size >= largest, t.upper() == "SELECT": // The text is a script, whose steps can multiply.
+		case size >= largest, t.Upper() == "SELECT": // The text is a script, whose steps can multiply.
 			return largest
-		case t.is("("):
-			inMatch = append(inMatch, i > 0 && strings.EqualFold(tokens[i-1].text, "REGEXMATCH"))
-		case t.is(")") && len(inMatch) > 0:
+		case t.Is("("):
+			inMatch = append(inMatch, i > 0 && strings.EqualFold(tokens[i-1].Text, "REGEXMATCH"))
+		case t.Is(")") && len(inMatch) > 0:
 			if inMatch[len(inMatch)-1] {
 				size += patternMemory(&tokens[i-2], &tokens[i-1])
 			}
@@ -40,12 +41,12 @@ func ConditionMemory(text string) int64 {
 }
 
 // patternMemory estimates the memory of a REGEXMATCH call whose arguments end with two tokens.
-func patternMemory(before, last *token) int64 {
-	classes := int64(strings.Count(strings.ToLower(last.text), `\p`))
+func patternMemory(before, last *syntax.Token) int64 {
+	classes := int64(strings.Count(strings.ToLower(last.Text), `\p`))
 	instructions := maxRegexSize // for a pattern that is computed, or read from a record
-	parsing := regexcost.Parsing(fromECMAScript(last.text))
-	if before.is(",") && last.kind == tokString && classes <= maxParsedClasses && parsing <= maxRegexSize {
-		r, _ := parseRegex(last.text)
+	parsing := regexcost.Parsing(fromECMAScript(last.Text))
+	if before.Is(",") && last.Kind == syntax.TokenString && classes <= maxParsedClasses && parsing <= maxRegexSize {
+		r, _ := parseRegex(last.Text)
 		instructions = max(r.size, parsing) // so that the caller stops before it has parsed many slow patterns
 	}
 	return int64(instructions)*instructionMemory + classes*classMemory

@@ -3,58 +3,22 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
-// corrected is an expression that the builds up to f558cfa9 misread, such as true, which they
-// took for a column. It has both readings.
-//
-// A pipeline's id is a hash of its plan, and its stored windows belong to that id. So the plan
-// always shows the old reading, and everything that decides the shape of the state or the number
-// of stages looks at the old reading, too (see released). Evaluation follows Env.Legacy. Where
-// only one of the readings is valid, that one counts under both rules.
-//
-// Why not compile the script twice, once for each set of rules: the two plans could differ in
-// their keys and aggregates, and open windows could not continue from one to the other.
-type corrected struct {
-	Pos
-	old, now expr
-}
-
-// released returns the reading of x that plans show.
-func released(x expr) expr {
-	for {
-		c, ok := x.(*corrected)
-		if !ok {
-			return x
-		}
-		x = c.old
-	}
-}
-
-// correct joins two readings, of which one may be missing.
-func correct(old, now expr) expr {
-	switch {
-	case old == nil:
-		return now
-	case now == nil || now == old:
-		return old
-	}
-	return &corrected{old.position(), old, now}
-}
-
 // firstOfAll is the first of some expressions that is not NULL.
-func firstOfAll(xs ...expr) expr {
+func firstOfAll(xs ...syntax.Expr) syntax.Expr {
 	if len(xs) == 1 {
 		return xs[0]
 	}
-	return &call{Pos: xs[0].position(), name: "COALESCE", args: xs}
+	return &syntax.Call{Pos: xs[0].Position(), Name: "COALESCE", Args: xs}
 }
 
 // corrected compiles both readings with the same function.
-func (c *compiler) corrected(x *corrected, compile func(expr) (code, error)) (code, error) {
+func (c *compiler) corrected(x *syntax.Corrected, compile func(syntax.Expr) (code, error)) (code, error) {
 	before := len(c.q.uses)
-	old, oldErr := compile(x.old)
+	old, oldErr := compile(x.Old)
 	after := len(c.q.uses)
 	if oldErr == nil && !c.differ(x) {
 		return old, nil
@@ -62,13 +26,13 @@ func (c *compiler) corrected(x *corrected, compile func(expr) (code, error)) (co
 	if oldErr == nil && c.legacy() {
 		// The new reading may need an aggregate that the stored windows lack.
 		if !c.checking {
-			c.follows(windows.Rules2, x.change())
+			c.follows(windows.Rules2, describeChange(x))
 		}
 		return old, nil
 	}
 	defer func(repeats bool) { c.repeats = repeats }(c.repeats)
 	c.repeats = c.repeats && oldErr != nil
-	now, err := compile(x.now)
+	now, err := compile(x.Now)
 	switch {
 	case oldErr != nil:
 		return now, err
@@ -79,9 +43,9 @@ func (c *compiler) corrected(x *corrected, compile func(expr) (code, error)) (co
 	return byRules(old, now), nil
 }
 
-// change describes the new reading for [Query.NewerRules].
-func (x *corrected) change() string {
-	if l, ok := x.now.(*literal); ok && l.value.Kind() == windows.Bit {
+// describeChange describes the new reading for [Query.NewerRules].
+func describeChange(x *syntax.Corrected) string {
+	if l, ok := x.Now.(*syntax.Literal); ok && l.Value.Kind() == windows.Bit {
 		return "true and false are Boolean values instead of column names"
 	}
 	return "a name that a step defines with * or with an alias can refer to another column"

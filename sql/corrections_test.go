@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -215,7 +216,7 @@ func TestWarnings(t *testing.T) {
 		"SELECT v * 10 AS v, * FROM s":                                                      "",
 	} {
 		got := compileOne(t, script).Warnings
-		if want == "" && len(got) > 0 || want != "" && !slices.ContainsFunc(got, func(w Warning) bool { return strings.HasPrefix(w.String(), want) }) {
+		if want == "" && len(got) > 0 || want != "" && !slices.ContainsFunc(got, func(w syntax.Warning) bool { return strings.HasPrefix(w.String(), want) }) {
 			t.Errorf("%s: warnings %q, want %q", script, got, want)
 		}
 	}

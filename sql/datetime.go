@@ -2,6 +2,7 @@ package sql
 
 import (
 	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -20,8 +21,8 @@ func (e *Env) parseDatetime(s string) (windows.Tick, bool) {
 
 // addUnits is DATEADD: months and longer keep the day, or take the last of
 // the month. It reports false outside the range of datetime.
-func addUnits(u unit, n int64, t windows.Tick) (windows.Tick, bool) {
-	if f := u.fixed(); f != 0 {
+func addUnits(u syntax.Unit, n int64, t windows.Tick) (windows.Tick, bool) {
+	if f := u.Fixed(); f != 0 {
 		const span = windows.MaxTick - windows.MinTick
 		if n > int64(span/f) || n < -int64(span/f) {
 			return 0, false
@@ -29,7 +30,7 @@ func addUnits(u unit, n int64, t windows.Tick) (windows.Tick, bool) {
 		t += windows.Tick(n) * f
 		return t, inRange(t)
 	}
-	if u == unitNanosecond {
+	if u == syntax.UnitNanosecond {
 		t += windows.Tick(civil.FloorDiv(n, 100))
 		return t, inRange(t)
 	}
@@ -38,9 +39,9 @@ func addUnits(u unit, n int64, t windows.Tick) (windows.Tick, bool) {
 		return 0, false
 	}
 	switch u {
-	case unitYear:
+	case syntax.UnitYear:
 		n *= 12
-	case unitQuarter:
+	case syntax.UnitQuarter:
 		n *= 3
 	}
 	days, within := civil.SplitDay(t)
@@ -56,31 +57,31 @@ func addUnits(u unit, n int64, t windows.Tick) (windows.Tick, bool) {
 
 // boundary numbers the unit that an instant lies in, so that the difference
 // of two is the number of boundaries crossed. Weeks begin on Sunday.
-func boundary(u unit, t windows.Tick) int64 {
+func boundary(u syntax.Unit, t windows.Tick) int64 {
 	days, _ := civil.SplitDay(t)
 	switch u {
-	case unitYear, unitQuarter, unitMonth:
+	case syntax.UnitYear, syntax.UnitQuarter, syntax.UnitMonth:
 		year, month, _ := civil.FromDays(days)
 		switch u {
-		case unitYear:
+		case syntax.UnitYear:
 			return year
-		case unitQuarter:
+		case syntax.UnitQuarter:
 			return year*4 + (month-1)/3
 		}
 		return year*12 + month - 1
-	case unitWeek:
+	case syntax.UnitWeek:
 		return civil.FloorDiv(days+4, 7)
-	case unitISOWeek:
+	case syntax.UnitISOWeek:
 		return civil.FloorDiv(days+3, 7)
-	case unitNanosecond:
+	case syntax.UnitNanosecond:
 		return int64(t) * 100
 	}
-	return civil.FloorDiv(int64(t), int64(u.fixed()))
+	return civil.FloorDiv(int64(t), int64(u.Fixed()))
 }
 
 // diffUnits is DATEDIFF: the boundaries of the unit crossed from a to b.
-func diffUnits(u unit, a, b windows.Tick) (int64, bool) {
-	if u == unitNanosecond {
+func diffUnits(u syntax.Unit, a, b windows.Tick) (int64, bool) {
+	if u == syntax.UnitNanosecond {
 		d := int64(b - a)
 		return d * 100, d <= (1<<63-1)/100 && d >= -(1<<63-1)/100
 	}
@@ -89,38 +90,38 @@ func diffUnits(u unit, a, b windows.Tick) (int64, bool) {
 
 // partOf is DATEPART. Weeks begin on Sunday, the week with January 1 is the
 // first; ISO weeks begin on Monday, the week with January 4 is the first.
-func partOf(u unit, t windows.Tick) int64 {
+func partOf(u syntax.Unit, t windows.Tick) int64 {
 	days, within := civil.SplitDay(t)
 	year, month, day := civil.FromDays(days)
 	switch u {
-	case unitYear:
+	case syntax.UnitYear:
 		return year
-	case unitQuarter:
+	case syntax.UnitQuarter:
 		return (month-1)/3 + 1
-	case unitMonth:
+	case syntax.UnitMonth:
 		return month
-	case unitDayOfYear:
+	case syntax.UnitDayOfYear:
 		return days - windows.DaysFromCivil(year, 1, 1) + 1
-	case unitDay:
+	case syntax.UnitDay:
 		return day
-	case unitWeek:
+	case syntax.UnitWeek:
 		first := windows.DaysFromCivil(year, 1, 1)
 		return civil.FloorDiv(days+4, 7) - civil.FloorDiv(first+4, 7) + 1
-	case unitISOWeek:
+	case syntax.UnitISOWeek:
 		thursday := civil.FloorDiv(days+3, 7)*7 - 3 + 3
 		y, _, _ := civil.FromDays(thursday)
 		return (thursday-windows.DaysFromCivil(y, 1, 1))/7 + 1
-	case unitWeekday:
+	case syntax.UnitWeekday:
 		return days + 4 - civil.FloorDiv(days+4, 7)*7 + 1
-	case unitHour:
+	case syntax.UnitHour:
 		return int64(within / windows.Hour)
-	case unitMinute:
+	case syntax.UnitMinute:
 		return int64(within / windows.Minute % 60)
-	case unitSecond:
+	case syntax.UnitSecond:
 		return int64(within / windows.Second % 60)
-	case unitMillisecond:
+	case syntax.UnitMillisecond:
 		return int64(within % windows.Second / windows.Millisecond)
-	case unitMicrosecond:
+	case syntax.UnitMicrosecond:
 		return int64(within % windows.Second / windows.Microsecond)
 	}
 	return int64(within%windows.Second) * 100

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -14,12 +15,12 @@ func TestPartsAndDifferencesAgreeWithTheClockLibrary(t *testing.T) {
 		year, week := want.ISOWeek()
 		_ = year
 		for _, c := range []struct {
-			u    unit
+			u    syntax.Unit
 			want int
 		}{
-			{unitYear, want.Year()}, {unitMonth, int(want.Month())}, {unitDay, want.Day()}, {unitDayOfYear, want.YearDay()},
-			{unitHour, want.Hour()}, {unitMinute, want.Minute()}, {unitSecond, want.Second()}, {unitNanosecond, want.Nanosecond()},
-			{unitISOWeek, week}, {unitWeekday, int(want.Weekday()) + 1},
+			{syntax.UnitYear, want.Year()}, {syntax.UnitMonth, int(want.Month())}, {syntax.UnitDay, want.Day()}, {syntax.UnitDayOfYear, want.YearDay()},
+			{syntax.UnitHour, want.Hour()}, {syntax.UnitMinute, want.Minute()}, {syntax.UnitSecond, want.Second()}, {syntax.UnitNanosecond, want.Nanosecond()},
+			{syntax.UnitISOWeek, week}, {syntax.UnitWeekday, int(want.Weekday()) + 1},
 		} {
 			if got := partOf(c.u, tick); got != int64(c.want) {
 				t.Fatalf("%v of %v is %d, want %d", c.u, tick, got, c.want)
@@ -32,13 +33,13 @@ func TestPartsAndDifferencesAgreeWithTheClockLibrary(t *testing.T) {
 		if back, ok := parseDatetime(text); !ok || back != tick {
 			t.Fatalf("%s is read as %v", text, back)
 		}
-		if later, ok := addUnits(unitMonth, 1, tick); !ok || diffMonths(tick, later) != 1 {
+		if later, ok := addUnits(syntax.UnitMonth, 1, tick); !ok || diffMonths(tick, later) != 1 {
 			t.Fatalf("a month after %v is %v", tick, later)
 		}
 	}
 }
 
-func diffMonths(a, b windows.Tick) int64 { n, _ := diffUnits(unitMonth, a, b); return n }
+func diffMonths(a, b windows.Tick) int64 { n, _ := diffUnits(syntax.UnitMonth, a, b); return n }
 
 func TestDatetimeTexts(t *testing.T) {
 	for _, c := range []struct{ text, want string }{

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -18,64 +19,43 @@ type Dedup struct {
 	Deferred bool
 }
 
-// dedupClause is DEDUPLICATE BY before it is compiled. A source without the clause has no keys.
-type dedupClause struct {
-	pos      Pos
-	keys     []expr
-	within   span
-	deferred bool
-}
-
-// dedup reads what follows the words DEDUPLICATE BY.
-func (p *parser) dedup(at Pos) (d dedupClause, err error) {
-	d.pos = at
-	if d.keys, err = p.exprs(); err != nil {
-		return d, err
-	}
-	if !p.word("WITHIN") {
-		return d, p.unexpected("WITHIN and a duration, as in WITHIN Duration(minute, 10)")
-	}
-	d.within, err = p.duration()
-	return d, err
-}
-
-// into returns the clause for the source of a step, given the clause of the query that reads the step.
-func (d dedupClause) into(inner *selectStmt, st *step) (dedupClause, error) {
+// dedupInto returns the clause for the source of a step, given the clause of the query that reads the step.
+func dedupInto(d syntax.DedupClause, inner *syntax.Select, st *step) (syntax.DedupClause, error) {
 	switch {
-	case d.keys == nil:
-		return inner.from.dedup, nil
-	case inner.from.dedup.keys != nil:
-		return d, errorAt(d.pos, "", "the step %s already has DEDUPLICATE BY; remove one of the two clauses", clip(st.name))
-	case len(st.queries) > 1 || inner.input != nil || len(inner.applies)+len(inner.group) > 0:
-		return d, errorAt(d.pos, "", "DEDUPLICATE BY cannot be applied to the step %s, which does more than select and filter records; move DEDUPLICATE BY into the step, after its source", clip(st.name))
-	case inner.where != nil: // the NULL keeps a record that the step filters out from counting as a first copy
-		passes := &caseExpr{Pos: d.pos, whens: []when{{inner.where, &literal{d.pos, windows.BigintOf(1)}}}}
-		d.keys = append([]expr{passes}, d.keys...)
+	case d.Keys == nil:
+		return inner.From.Dedup, nil
+	case inner.From.Dedup.Keys != nil:
+		return d, syntax.ErrorAt(d.Pos, "", "the step %s already has DEDUPLICATE BY; remove one of the two clauses", syntax.Clip(st.name))
+	case len(st.queries) > 1 || inner.Input != nil || len(inner.Applies)+len(inner.Group) > 0:
+		return d, syntax.ErrorAt(d.Pos, "", "DEDUPLICATE BY cannot be applied to the step %s, which does more than select and filter records; move DEDUPLICATE BY into the step, after its source", syntax.Clip(st.name))
+	case inner.Where != nil: // the NULL keeps a record that the step filters out from counting as a first copy
+		passes := &syntax.CaseExpr{Pos: d.Pos, Whens: []syntax.When{{Cond: inner.Where, Then: &syntax.Literal{Pos: d.Pos, Value: windows.BigintOf(1)}}}}
+		d.Keys = append([]syntax.Expr{passes}, d.Keys...)
 	}
 	return d, nil
 }
 
-func (d dedupClause) onReference(name string) error {
-	return errorAt(d.pos, "", "the reference data %s has no arrival time; remove its DEDUPLICATE BY", clip(name))
+func dedupOnReference(d syntax.DedupClause, name string) error {
+	return syntax.ErrorAt(d.Pos, "", "the reference data %s has no arrival time; remove its DEDUPLICATE BY", syntax.Clip(name))
 }
 
 // dedup compiles DEDUPLICATE BY.
-func (c *compiler) dedup(d dedupClause) {
-	within, err := spanTicks(d.within, 1)
+func (c *compiler) dedup(d syntax.DedupClause) {
+	within, err := spanTicks(d.Within, 1)
 	c.faults.add(err)
-	c.faults.add(c.requires(windows.Rules5, d.pos, "DEDUPLICATE BY"))
-	plan := &Dedup{Within: within, Deferred: d.deferred}
-	ofStep := func(x expr) (expr, bool) { return x, c.stepColumns[x] != "" }
-	for _, x := range d.keys {
-		_, err := rewriteWhole(x, ofStep, func(r *columnRef) (expr, error) {
-			if r.apply > 0 {
-				return nil, errorAt(r.Pos, "", "DEDUPLICATE BY comes before APPLY and JOIN, and cannot use their columns; use columns of the source")
+	c.faults.add(c.requires(windows.Rules5, d.Pos, "DEDUPLICATE BY"))
+	plan := &Dedup{Within: within, Deferred: d.Deferred}
+	ofStep := func(x syntax.Expr) (syntax.Expr, bool) { return x, c.stepColumns[x] != "" }
+	for _, x := range d.Keys {
+		_, err := syntax.RewriteWhole(x, ofStep, func(r *syntax.ColumnRef) (syntax.Expr, error) {
+			if r.Apply > 0 {
+				return nil, syntax.ErrorAt(r.Pos, "", "DEDUPLICATE BY comes before APPLY and JOIN, and cannot use their columns; use columns of the source")
 			}
 			return r, nil
 		})
 		c.faults.add(err)
 		if c.q.Timestamp != nil && callsTimestamp(x) {
-			c.faults.add(errorAt(d.pos, "", "DEDUPLICATE BY comes before the time policies, and cannot depend on System.Timestamp(); use %s instead", clip(c.q.Timestamp.text)))
+			c.faults.add(syntax.ErrorAt(d.Pos, "", "DEDUPLICATE BY comes before the time policies, and cannot depend on System.Timestamp(); use %s instead", syntax.Clip(c.q.Timestamp.text)))
 		}
 		key := c.compileExpr(x)
 		if plan.Keys = append(plan.Keys, key); c.isPartitionKey(x) {
@@ -86,16 +66,16 @@ func (c *compiler) dedup(d dedupClause) {
 }
 
 // callsTimestamp reports whether an expression contains System.Timestamp().
-func callsTimestamp(x expr) (found bool) {
-	seen := map[expr]bool{} // steps share expressions
-	_, _ = rewriteWhole(x, func(x expr) (expr, bool) {
-		if f, ok := x.(*call); ok && f.name == "System.Timestamp" {
+func callsTimestamp(x syntax.Expr) (found bool) {
+	seen := map[syntax.Expr]bool{} // steps share expressions
+	_, _ = syntax.RewriteWhole(x, func(x syntax.Expr) (syntax.Expr, bool) {
+		if f, ok := x.(*syntax.Call); ok && f.Name == "System.Timestamp" {
 			found = true
 		}
 		skip := seen[x]
 		seen[x] = true
 		return x, skip
-	}, func(r *columnRef) (expr, error) { return r, nil })
+	}, func(r *syntax.ColumnRef) (syntax.Expr, error) { return r, nil })
 	return found
 }
 

@@ -1,5 +1,5 @@
 // Package sql compiles queries in gemello's SQL dialect (semantics 13) into plans for package
-// windows, and evaluates the queries on records.
+// windows, and evaluates the queries on records. Package sql/syntax parses their text.
 //
 // Main types:
 //

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -90,7 +91,7 @@ var builtinNames = map[builtin]string{
 	builtinHubCorrelation: "CorrelationId",
 	builtinHubStream:      "StreamId",
 	builtinHubCreated:     "CreationTimeUtc",
-	builtinMeasured:       measuredText,
+	builtinMeasured:       syntax.MeasuredText,
 }
 
 // Builtin is a column that the hub supplies beside the fields of the payload.
@@ -117,7 +118,7 @@ func Builtins(devices bool) (list []Builtin) {
 
 // IsBuiltin reports whether a name, in any case, is that of a built-in column of the devices.
 func IsBuiltin(name string) bool {
-	return builtinOf(name, true) != noBuiltin || equalNames(name, "payload") || equalNames(name, measuredText) || equalNames(name, twinText)
+	return builtinOf(name, true) != noBuiltin || syntax.EqualNames(name, "payload") || syntax.EqualNames(name, syntax.MeasuredText) || syntax.EqualNames(name, syntax.TwinText)
 }
 
 // builtinOf finds the built-in column of a name in any case: those of every

@@ -4,6 +4,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -12,13 +13,13 @@ import (
 var epochUnits = []struct {
 	least float64
 	name  string
-	unit  unit
+	unit  syntax.Unit
 	div   string // what makes the unit of the number
 }{
-	{1e17, "nanoseconds", unitMicrosecond, " / 1000"},
-	{1e14, "microseconds", unitMicrosecond, ""},
-	{1e11, "milliseconds", unitMillisecond, ""},
-	{1e8, "seconds", unitSecond, ""},
+	{1e17, "nanoseconds", syntax.UnitMicrosecond, " / 1000"},
+	{1e14, "microseconds", syntax.UnitMicrosecond, ""},
+	{1e11, "milliseconds", syntax.UnitMillisecond, ""},
+	{1e8, "seconds", syntax.UnitSecond, ""},
 }
 
 // epochReason says why a number is no time, and what to write instead.
@@ -41,8 +42,8 @@ func epochReason(x *Expr, v *windows.Value) string {
 			continue
 		}
 		u, text := e.unit, text+e.div
-		if u == unitSecond && f != math.Trunc(f) { // as Python's time.time()
-			u, text = unitMicrosecond, text+" * 1000000"
+		if u == syntax.UnitSecond && f != math.Trunc(f) { // as Python's time.time()
+			u, text = syntax.UnitMicrosecond, text+" * 1000000"
 		}
 		return gives + "; it looks like " + e.name + " since 1970, so write DATEADD(" + u.String() + ", " + text + ", '1970-01-01T00:00:00Z')"
 	}

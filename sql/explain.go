@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -55,7 +56,7 @@ func (q *Query) Explain() string {
 			line("having       %s", plain(q.Having.text))
 		}
 	}
-	line("output       %s (%s)", quoteName(q.Into), q.outputNames())
+	line("output       %s (%s)", syntax.QuoteName(q.Into), q.outputNames())
 	for _, w := range q.Warnings {
 		line("warning      %s", w)
 	}
@@ -64,7 +65,7 @@ func (q *Query) Explain() string {
 
 // sourceLines are the lines of Explain about the records that a leaf reads.
 func (q *Query) sourceLines() string {
-	source := "topic " + quoteName(q.Source)
+	source := "topic " + syntax.QuoteName(q.Source)
 	if q.FromDevices {
 		source = "devices"
 	}
@@ -121,7 +122,7 @@ func (q *Query) windowText() (window, emit string) {
 		window += ", in the time zone " + zone
 	}
 	if id, named := q.WindowID(); named {
-		window += ", id " + quoteString(id)
+		window += ", id " + syntax.QuoteString(id)
 	}
 	if q.Grace > 0 {
 		emit += ", then updated rows for " + spanText(q.Grace)
@@ -149,7 +150,7 @@ func (q *Query) outputNames() string {
 	names := make([]string, len(q.outputs))
 	for i, out := range q.outputs {
 		if names[i] = "*"; !out.star {
-			names[i] = quoteName(out.name)
+			names[i] = syntax.QuoteName(out.name)
 		}
 	}
 	return strings.Join(names, ", ")
@@ -176,7 +177,7 @@ func describeWindow(w *windows.Window) string {
 		return "snapshot: all records with the same timestamp"
 	}
 	if w.MonthOffset != 0 {
-		kind += " offset " + plural(w.MonthOffset, "month")
+		kind += " offset " + syntax.Plural(w.MonthOffset, "month")
 	}
 	if w.Offset != 0 {
 		kind += " offset " + spanText(w.Offset)
@@ -193,16 +194,16 @@ func describeSlices(w *windows.Window) string {
 	case w.Hop > w.Size:
 		return "one slice of " + spanText(w.Size) + " every " + spanText(w.Hop) + "; records in the gaps belong to no window"
 	case r == 0:
-		return "records are aggregated in slices of " + spanText(w.Hop) + ", " + plural(int(w.Size/w.Hop), "slice") + " per window"
+		return "records are aggregated in slices of " + spanText(w.Hop) + ", " + syntax.Plural(int(w.Size/w.Hop), "slice") + " per window"
 	}
 	return "records are aggregated in alternating slices of " + spanText(r) + " and " + spanText(w.Hop-r)
 }
 
 // spanText writes a span in its largest whole unit.
 func spanText(t windows.Tick) string {
-	for _, u := range []unit{unitDay, unitHour, unitMinute, unitSecond, unitMillisecond, unitMicrosecond} {
-		if f := u.fixed(); t != 0 && t%f == 0 {
-			return plural(int(t/f), u.String())
+	for _, u := range []syntax.Unit{syntax.UnitDay, syntax.UnitHour, syntax.UnitMinute, syntax.UnitSecond, syntax.UnitMillisecond, syntax.UnitMicrosecond} {
+		if f := u.Fixed(); t != 0 && t%f == 0 {
+			return syntax.Plural(int(t/f), u.String())
 		}
 	}
 	return decimal(int(t)) + "00 nanoseconds"

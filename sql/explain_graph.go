@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/graph"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -29,7 +30,7 @@ func Graph(queries []*Query) *graph.Graph {
 				b.places[n] = graph.Place{Query: i + part, Node: at}
 			}
 		}
-		g.Add(graph.Stage{Kind: graph.Output, Title: "output " + quoteName(q.Into), Inputs: []int{b.rowsOf(q)}})
+		g.Add(graph.Stage{Kind: graph.Output, Title: "output " + syntax.QuoteName(q.Into), Inputs: []int{b.rowsOf(q)}})
 	}
 	return g
 }
@@ -93,7 +94,7 @@ func (b *graphBuilder) inputOf(q *Query) int {
 		}
 	}
 	d.add("twin", strings.Join(twin, ", "))
-	return b.add(q, graph.Reads, graph.Source, "source "+quoteName(q.Source), d)
+	return b.add(q, graph.Reads, graph.Source, "source "+syntax.QuoteName(q.Source), d)
 }
 
 // partials adds the stages that send the partial results of a window to other partitions.
@@ -108,7 +109,7 @@ func (b *graphBuilder) partials(q *Query) int {
 }
 
 func (b *graphBuilder) shuffle(what, keys string, input int) int {
-	title := "shuffle " + what + " by " + clipTo(keys, maxDetail)
+	title := "shuffle " + what + " by " + syntax.ClipTo(keys, maxDetail)
 	if keys == "" {
 		title = "shuffle " + what + " to one partition"
 	}
@@ -165,7 +166,7 @@ func detailsOf(q *Query) *details {
 	}
 	var pairs []string
 	for _, name := range q.Columns {
-		if quoted := quoteName(name); q.Inputs != nil && quoted != name {
+		if quoted := syntax.QuoteName(name); q.Inputs != nil && quoted != name {
 			pairs = append(pairs, quoted, name)
 		}
 	}
@@ -175,7 +176,7 @@ func detailsOf(q *Query) *details {
 // add appends a detail, unless its text is empty.
 func (d *details) add(name, text string) {
 	if text != "" {
-		d.list = append(d.list, graph.Detail{Name: name, Text: clipTo(d.plain(text), maxDetail)})
+		d.list = append(d.list, graph.Detail{Name: name, Text: syntax.ClipTo(d.plain(text), maxDetail)})
 	}
 }
 
@@ -313,7 +314,7 @@ func (q *Query) selectText() string {
 			continue
 		}
 		items[i] = plain(out.expr.text)
-		if name := quoteName(out.name); items[i] != name && items[i] != out.name {
+		if name := syntax.QuoteName(out.name); items[i] != name && items[i] != out.name {
 			items[i] += " AS " + name
 		}
 	}

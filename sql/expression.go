@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -28,14 +29,14 @@ type Expression struct {
 	// Query reads the expression's columns. Give it to a [Scanner] to get an environment.
 	Query *Query
 
-	parsed expr
+	parsed syntax.Expr
 }
 
 // CompileExpression compiles an expression over the records of a source, which is [DevicesSource]
 // or a topic. An error is an *Error.
 func CompileExpression(text, source string, role Role, rules windows.Rules) (*Expression, error) {
-	x, noted, fault := parseLone(text)
-	if tooNew, ok := errors.AsType[*Error](checkRules(&noted, &Options{Rules: rules})); ok {
+	x, noted, fault := syntax.ParseExpr(text)
+	if tooNew, ok := errors.AsType[*syntax.Error](checkRules(&noted, &Options{Rules: rules})); ok {
 		return nil, tooNew
 	}
 	if fault == nil {
@@ -44,44 +45,44 @@ func CompileExpression(text, source string, role Role, rules windows.Rules) (*Ex
 	if fault != nil {
 		return nil, fault
 	}
-	s := &selectStmt{pos: Pos{1, 1}, from: &sourceItem{pos: Pos{1, 1}, name: source}, items: []selectItem{{pos: x.position(), expr: x, alias: "value"}}}
+	s := &syntax.Select{Pos: syntax.Pos{Line: 1, Column: 1}, From: &syntax.SourceItem{Pos: syntax.Pos{Line: 1, Column: 1}, Name: source}, Items: []syntax.SelectItem{{Pos: x.Position(), Expr: x, Alias: "value"}}}
 	q, fault := compileAlone(*s, role, rules) // as a column, which has a type
 	if fault == nil {
 		fault = refuseType(x, q.outputs[0].kind, role)
 	}
 	if fault == nil && (role == AsCondition || role == AsTime) {
-		if s.items = nil; role == AsCondition {
-			s.where = x
+		if s.Items = nil; role == AsCondition {
+			s.Where = x
 		} else {
-			s.from.timestamp = x
+			s.From.Timestamp = x
 		}
 		q, fault = compileAlone(*s, role, rules)
 	}
 	if fault != nil {
 		return nil, fault
 	}
-	q.Warnings = append(q.Warnings, noted.warnings...)
+	q.Warnings = append(q.Warnings, noted.Warnings...)
 	return &Expression{q, x}, nil
 }
 
 // refuseState returns an error for the first call that needs more than the current record.
-func refuseState(x expr) (fault *Error) {
+func refuseState(x syntax.Expr) (fault *syntax.Error) {
 	const instead = "; compute the value in a pipeline, and read the pipeline's output topic"
-	findExpr(x, func(x expr) bool {
-		f, ok := x.(*call)
+	syntax.FindExpr(x, func(x syntax.Expr) bool {
+		f, ok := x.(*syntax.Call)
 		if !ok {
 			return false
 		}
-		_, window := windowWord(strings.ToUpper(f.name))
-		switch name := clip(f.name); {
-		case isUserCall(f.name):
-			fault = errorAt(f.Pos, "", "the JavaScript function %s cannot be called here"+instead, name)
-		case isAnalytic(f):
-			fault = errorAt(f.Pos, "", "the analytic function %s needs earlier records, but the expression sees only one"+instead, name)
-		case aggregates(f):
-			fault = errorAt(f.Pos, "", "the aggregate %s needs a window of records, but the expression sees only one"+instead, name)
-		case window || strings.HasPrefix(f.name, "System.Window"):
-			fault = errorAt(f.Pos, "", "%s needs a window of records, but the expression sees only one"+instead, name)
+		_, window := syntax.WindowWord(strings.ToUpper(f.Name))
+		switch name := syntax.Clip(f.Name); {
+		case syntax.IsUserCall(f.Name):
+			fault = syntax.ErrorAt(f.Pos, "", "the JavaScript function %s cannot be called here"+instead, name)
+		case syntax.IsAnalytic(f):
+			fault = syntax.ErrorAt(f.Pos, "", "the analytic function %s needs earlier records, but the expression sees only one"+instead, name)
+		case syntax.IsAggregate(f):
+			fault = syntax.ErrorAt(f.Pos, "", "the aggregate %s needs a window of records, but the expression sees only one"+instead, name)
+		case window || strings.HasPrefix(f.Name, "System.Window"):
+			fault = syntax.ErrorAt(f.Pos, "", "%s needs a window of records, but the expression sees only one"+instead, name)
 		}
 		return fault != nil
 	})
@@ -89,24 +90,24 @@ func refuseState(x expr) (fault *Error) {
 }
 
 // refuseType returns an error if an expression of a kind can never have a value that fits its role.
-func refuseType(x expr, kind windows.Kind, role Role) *Error {
-	start := Pos{1, 1}
+func refuseType(x syntax.Expr, kind windows.Kind, role Role) *syntax.Error {
+	start := syntax.Pos{Line: 1, Column: 1}
 	switch role {
 	case AsCondition:
 		const expected = "a condition such as temperature > 30"
 		if isArithmetic(x) || kind == windows.Float {
-			return errorAt(start, expected, "the expression computes a value, and is not true or false")
+			return syntax.ErrorAt(start, expected, "the expression computes a value, and is not true or false")
 		}
 		if kind != anyKind && kind != windows.Bit && kind != windows.Bigint { // some functions return 0 or 1
-			return errorAt(start, expected, "the expression has the type %s, and is not true or false", kind)
+			return syntax.ErrorAt(start, expected, "the expression has the type %s, and is not true or false", kind)
 		}
 	case AsKey:
 		if kind == windows.Record || kind == windows.Array {
-			return errorAt(start, "a string or a number", "the expression has the type %s", kind)
+			return syntax.ErrorAt(start, "a string or a number", "the expression has the type %s", kind)
 		}
 	case AsTime:
 		if kind != anyKind && kind != windows.Datetime && kind != windows.String {
-			return errorAt(start, "a datetime, or a string that holds a time", "the expression has the type %s", kind)
+			return syntax.ErrorAt(start, "a datetime, or a string that holds a time", "the expression has the type %s", kind)
 		}
 	}
 	return nil
@@ -114,18 +115,18 @@ func refuseType(x expr, kind windows.Kind, role Role) *Error {
 
 // isArithmetic reports whether an expression is a number by its form. The test of a bit, as in
 // flags & 4, is not.
-func isArithmetic(x expr) bool {
+func isArithmetic(x syntax.Expr) bool {
 	switch x := x.(type) {
-	case *binaryExpr:
-		return strings.Contains("+-*/%", x.op)
-	case *unaryExpr:
-		return x.op == "-" || x.op == "+"
+	case *syntax.BinaryExpr:
+		return strings.Contains("+-*/%", x.Op)
+	case *syntax.UnaryExpr:
+		return x.Op == "-" || x.Op == "+"
 	}
 	return isNumberLiteral(x)
 }
 
 // compileAlone compiles one SELECT without steps, and returns its first fault.
-func compileAlone(s selectStmt, role Role, rules windows.Rules) (*Query, *Error) {
+func compileAlone(s syntax.Select, role Role, rules windows.Rules) (*Query, *syntax.Error) {
 	u := newCompilation(&Options{PartitionKey: NoKey, Rules: rules})
 	u.numericTexts, u.role = rules.OrNewest() >= windows.Rules5, role
 	queries := u.output(&s, 0)
@@ -169,9 +170,9 @@ func (x *Expression) Operands() (list []Operand) {
 		default:
 			path := slices.Clone(f.path)
 			if isTwin(path) {
-				path[0] = twinText
+				path[0] = syntax.TwinText
 			}
-			list = append(list, Operand{defaultName(&columnRef{path: f.path}, 0), strings.Join(path, "."), i})
+			list = append(list, Operand{syntax.DefaultName(&syntax.ColumnRef{Path: f.path}, 0), strings.Join(path, "."), i})
 		}
 	}
 	return list

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -11,24 +12,24 @@ import (
 // column $time if that is the name. The empty name stands for any member.
 func (q *Query) ReadsMember(name string) bool {
 	return slices.ContainsFunc(q.fields, func(f field) bool {
-		if name == measuredText {
+		if name == syntax.MeasuredText {
 			return f.builtin == builtinMeasured
 		}
-		return f.builtin == noBuiltin && !isTwin(f.path) && (name == "" || len(f.path) == 0 || equalNames(f.path[0], name))
+		return f.builtin == noBuiltin && !isTwin(f.path) && (name == "" || len(f.path) == 0 || syntax.EqualNames(f.path[0], name))
 	})
 }
 
 // Member returns the name of the payload's member if the expression is nothing but that member, and otherwise "".
 func (x *Expression) Member() string { return memberName(x.parsed) }
 
-func memberName(x expr) string {
-	c, ok := released(x).(*columnRef)
+func memberName(x syntax.Expr) string {
+	c, ok := syntax.Released(x).(*syntax.ColumnRef)
 	switch {
 	case !ok:
-	case len(c.path) == 2 && equalNames(c.path[0], "payload"):
-		return c.path[1]
-	case len(c.path) == 1 && !IsBuiltin(c.path[0]) && c.path[0] != twinColumn && c.path[0] != measuredColumn:
-		return c.path[0]
+	case len(c.Path) == 2 && syntax.EqualNames(c.Path[0], "payload"):
+		return c.Path[1]
+	case len(c.Path) == 1 && !IsBuiltin(c.Path[0]) && c.Path[0] != syntax.TwinColumn && c.Path[0] != syntax.MeasuredColumn:
+		return c.Path[0]
 	}
 	return ""
 }
@@ -43,32 +44,32 @@ type Interval struct {
 // Intervals returns the ranges that the comparisons of a condition look for.
 func (x *Expression) Intervals() []Interval { return intervals(x.parsed, false) }
 
-func intervals(x expr, negated bool) []Interval {
-	switch x := released(x).(type) {
-	case *unaryExpr:
-		if x.op == "NOT" {
-			return intervals(x.x, !negated)
+func intervals(x syntax.Expr, negated bool) []Interval {
+	switch x := syntax.Released(x).(type) {
+	case *syntax.UnaryExpr:
+		if x.Op == "NOT" {
+			return intervals(x.X, !negated)
 		}
-	case *between:
-		name, low, high := memberName(x.x), constantOf(x.lo), constantOf(x.hi)
-		if name != "" && x.not != negated {
+	case *syntax.Between:
+		name, low, high := memberName(x.X), constantOf(x.Lo), constantOf(x.Hi)
+		if name != "" && x.Not != negated {
 			return []Interval{{name, math.Inf(-1), low}, {name, high, math.Inf(1)}}
 		} else if name != "" {
 			return []Interval{{name, low, high}}
 		}
-	case *binaryExpr:
-		if x.op == "AND" || x.op == "OR" {
-			return append(intervals(x.x, negated), intervals(x.y, negated)...)
+	case *syntax.BinaryExpr:
+		if x.Op == "AND" || x.Op == "OR" {
+			return append(intervals(x.X, negated), intervals(x.Y, negated)...)
 		}
-		name, bound, flipped := memberName(x.x), constantOf(x.y), negated
+		name, bound, flipped := memberName(x.X), constantOf(x.Y), negated
 		if name == "" {
-			name, bound, flipped = memberName(x.y), constantOf(x.x), !negated
+			name, bound, flipped = memberName(x.Y), constantOf(x.X), !negated
 		}
-		switch greater := x.op == ">" || x.op == ">="; {
+		switch greater := x.Op == ">" || x.Op == ">="; {
 		case name == "":
-		case x.op == "=" && !negated:
+		case x.Op == "=" && !negated:
 			return []Interval{{name, bound, bound}}
-		case !greater && x.op != "<" && x.op != "<=":
+		case !greater && x.Op != "<" && x.Op != "<=":
 		case greater != flipped:
 			return []Interval{{name, bound, math.Inf(1)}}
 		default:
@@ -79,15 +80,15 @@ func intervals(x expr, negated bool) []Interval {
 }
 
 // constantOf returns the value of a number literal with any sign, or NaN.
-func constantOf(x expr) float64 {
-	switch x := released(x).(type) {
-	case *literal:
-		if v := windows.Unquoted(x.value); isNumber(&v) {
+func constantOf(x syntax.Expr) float64 {
+	switch x := syntax.Released(x).(type) {
+	case *syntax.Literal:
+		if v := windows.Unquoted(x.Value); isNumber(&v) {
 			return asFloat(&v)
 		}
-	case *unaryExpr:
-		if x.op == "-" {
-			return -constantOf(x.x)
+	case *syntax.UnaryExpr:
+		if x.Op == "-" {
+			return -constantOf(x.X)
 		}
 	}
 	return math.NaN()

@@ -4,10 +4,12 @@ import (
 	"errors"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // Errors are all faults of a text, in their order there.
-type Errors []*Error
+type Errors []*syntax.Error
 
 // Error formats as one line for each.
 func (e Errors) Error() string {
@@ -30,13 +32,13 @@ func (e Errors) Unwrap() []error {
 // faults collects what is wrong with a text, each place once.
 type faults struct {
 	list Errors
-	seen map[Error]bool
+	seen map[syntax.Error]bool
 }
 
 func (f *faults) add(err error) {
-	if e, ok := errors.AsType[*Error](err); ok && !f.seen[*e] {
+	if e, ok := errors.AsType[*syntax.Error](err); ok && !f.seen[*e] {
 		if f.seen == nil {
-			f.seen = map[Error]bool{}
+			f.seen = map[syntax.Error]bool{}
 		}
 		f.list, f.seen[*e] = append(f.list, e), true
 	}
@@ -56,7 +58,7 @@ func (f *faults) err() error {
 	case 1:
 		return f.list[0]
 	}
-	slices.SortStableFunc(f.list, func(a, b *Error) int {
+	slices.SortStableFunc(f.list, func(a, b *syntax.Error) int {
 		if a.Line != b.Line {
 			return a.Line - b.Line
 		}
@@ -67,15 +69,15 @@ func (f *faults) err() error {
 
 // explore notes everything that hinders an expression, of which compiling has met the first:
 // a user who asks whether a script runs wants to hear it all.
-func (c *compiler) explore(x expr, first error) {
+func (c *compiler) explore(x syntax.Expr, first error) {
 	u := use{x, c.windowed, c.inside}
 	if c.explored[u] || c.work > maxCompileWork {
 		c.faults.add(first)
 		return
 	}
 	c.explored[u] = true
-	f, isCall := x.(*call)
-	if isCall && c.windowed && (f.over.analytic() || givesRows(f.name) || isUnknown(f)) {
+	f, isCall := x.(*syntax.Call)
+	if isCall && c.windowed && (f.Over.Analytic() || givesRows(f.Name) || isUnknown(f)) {
 		c.faults.add(first) // its arguments may be columns that no group has
 		return
 	}
@@ -83,7 +85,7 @@ func (c *compiler) explore(x expr, first error) {
 	func() {
 		defer func(windowed, inside bool) { c.windowed, c.inside = windowed, inside }(c.windowed, c.inside)
 		if isCall && c.windowed {
-			if aggregates(f) {
+			if syntax.IsAggregate(f) {
 				c.windowed, c.inside = false, true
 			}
 		}
@@ -93,48 +95,48 @@ func (c *compiler) explore(x expr, first error) {
 			}
 		}
 	}()
-	e, ok := errors.AsType[*Error](first)
-	if own := ok && (Pos{e.Line, e.Column}) == x.position(); own || len(c.faults.list) == before {
+	e, ok := errors.AsType[*syntax.Error](first)
+	if own := ok && (syntax.Pos{Line: e.Line, Column: e.Column}) == x.Position(); own || len(c.faults.list) == before {
 		c.faults.add(first)
 	}
 }
 
 // operands are the expressions directly within x.
-func operands(x expr) []expr {
-	var list []expr
+func operands(x syntax.Expr) []syntax.Expr {
+	var list []syntax.Expr
 	switch x := x.(type) {
-	case *corrected:
-		list = []expr{x.now}
-	case *memberExpr:
-		list = []expr{x.x}
-	case *recordExpr:
-		for _, item := range x.items {
-			list = append(list, item.expr)
+	case *syntax.Corrected:
+		list = []syntax.Expr{x.Now}
+	case *syntax.MemberExpr:
+		list = []syntax.Expr{x.X}
+	case *syntax.RecordExpr:
+		for _, item := range x.Items {
+			list = append(list, item.Expr)
 		}
-	case *unaryExpr:
-		list = []expr{x.x}
-	case *binaryExpr:
-		list = []expr{x.x, x.y}
-	case *isNull:
-		list = []expr{x.x}
-	case *between:
-		list = []expr{x.x, x.lo, x.hi}
-	case *inList:
-		list = append([]expr{x.x}, x.list...)
-	case *like:
-		list = []expr{x.x, x.pattern}
-	case *caseExpr:
-		list = []expr{x.operand, x.other}
-		for _, w := range x.whens {
-			list = append(list, w.cond, w.then)
+	case *syntax.UnaryExpr:
+		list = []syntax.Expr{x.X}
+	case *syntax.BinaryExpr:
+		list = []syntax.Expr{x.X, x.Y}
+	case *syntax.IsNull:
+		list = []syntax.Expr{x.X}
+	case *syntax.Between:
+		list = []syntax.Expr{x.X, x.Lo, x.Hi}
+	case *syntax.InList:
+		list = append([]syntax.Expr{x.X}, x.List...)
+	case *syntax.Like:
+		list = []syntax.Expr{x.X, x.Pattern}
+	case *syntax.CaseExpr:
+		list = []syntax.Expr{x.Operand, x.Other}
+		for _, w := range x.Whens {
+			list = append(list, w.Cond, w.Then)
 		}
-	case *castExpr:
-		list = []expr{x.x}
-	case *call:
-		list = x.args
-		if len(list) > 0 && takesName(x.name) {
+	case *syntax.CastExpr:
+		list = []syntax.Expr{x.X}
+	case *syntax.Call:
+		list = x.Args
+		if len(list) > 0 && syntax.TakesName(x.Name) {
 			list = list[1:]
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(x expr) bool { return x == nil })
+	return slices.DeleteFunc(slices.Clone(list), func(x syntax.Expr) bool { return x == nil })
 }

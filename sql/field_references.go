@@ -4,17 +4,19 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // fieldUse is a place in the text where a query reads a member of the payload.
 type fieldUse struct {
-	at   Pos
+	at   syntax.Pos
 	path []string
 }
 
 // PayloadField is a column in the text with which a query reads a member of its records' payloads.
 type PayloadField struct {
-	Pos
+	syntax.Pos
 	Path  []string
 	index int // in Query.fields
 }
@@ -43,7 +45,7 @@ type SourceField struct {
 // FieldReference is a column in the text of a script that reads from the payload. Built-in columns
 // and the columns that steps or APPLY define are no such references.
 type FieldReference struct {
-	Pos
+	syntax.Pos
 	// Fields are the members that the column stands for: one, or several behind a UNION or *.
 	Fields []SourceField
 
@@ -53,13 +55,13 @@ type FieldReference struct {
 // writtenName is a name in the text. end is the position after it.
 type writtenName struct {
 	name       string
-	start, end Pos
+	start, end syntax.Pos
 }
 
 // FieldReferences returns the references of the queries that were compiled from a script, in the
 // order of the text.
 func FieldReferences(script string, queries []*Query) []FieldReference {
-	refs := map[Pos]*FieldReference{}
+	refs := map[syntax.Pos]*FieldReference{}
 	for _, q := range Leaves(queries) {
 		for _, use := range q.uses {
 			if use.path == nil {
@@ -76,17 +78,17 @@ func FieldReferences(script string, queries []*Query) []FieldReference {
 	}
 	var open *FieldReference // whose path is being read
 	dotted := false
-	l := newLexer(script, &parseOptions{})
-	for t := l.next(); t.kind != tokEnd; t = l.next() {
-		if !dotted && !t.is(".") {
-			open = refs[t.pos]
+	l := syntax.NewLexer(script, &syntax.Options{})
+	for t := l.Next(); t.Kind != syntax.TokenEnd; t = l.Next() {
+		if !dotted && !t.Is(".") {
+			open = refs[t.Pos]
 		}
-		if dotted = t.is("."); open != nil && !dotted {
-			open.names = append(open.names, writtenName{t.text, t.pos, l.pos()})
+		if dotted = t.Is("."); open != nil && !dotted {
+			open.names = append(open.names, writtenName{t.Text, t.Pos, l.Pos()})
 		}
 	}
 	list := make([]FieldReference, 0, len(refs))
-	for _, at := range slices.SortedFunc(maps.Keys(refs), func(a, b Pos) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) }) {
+	for _, at := range slices.SortedFunc(maps.Keys(refs), func(a, b syntax.Pos) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) }) {
 		list = append(list, *refs[at])
 	}
 	return list
@@ -95,10 +97,10 @@ func FieldReferences(script string, queries []*Query) []FieldReference {
 // Span returns where the text has the names path[from:to] of one of the reference's fields, with
 // their length in characters. It reports false if they are not written there on one line, as when
 // a step has renamed them.
-func (r *FieldReference) Span(path []string, from, to int) (at Pos, length int, ok bool) {
+func (r *FieldReference) Span(path []string, from, to int) (at syntax.Pos, length int, ok bool) {
 	shift := len(r.names) - len(path) // the paths end alike, but may start with an alias
-	if from+shift < 0 || !slices.EqualFunc(r.names[from+shift:to+shift], path[from:to], func(w writtenName, name string) bool { return equalNames(w.name, name) }) {
-		return Pos{}, 0, false
+	if from+shift < 0 || !slices.EqualFunc(r.names[from+shift:to+shift], path[from:to], func(w writtenName, name string) bool { return syntax.EqualNames(w.name, name) }) {
+		return syntax.Pos{}, 0, false
 	}
 	start, end := r.names[from+shift].start, r.names[to+shift-1].end
 	return start, end.Column - start.Column, start.Line == end.Line

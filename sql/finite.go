@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -28,16 +29,16 @@ type sortKey struct {
 	desc, nullsFirst, asText bool
 }
 
-// result returns the queries that give the rows of a finite script.
-func (s *script) result() []*selectStmt { return s.statements[len(s.statements)-1].queries }
+// resultOf returns the queries that give the rows of a finite script.
+func resultOf(s *syntax.Script) []*syntax.Select { return s.Statements[len(s.Statements)-1].Queries }
 
 // selectOrdering takes ORDER BY, TOP, LIMIT and OFFSET out of the queries that give the result. Those clauses
 // then apply to the rows of all parts of a UNION.
-func selectOrdering(parts []*selectStmt) (*ordering, error) {
-	o, _ := orderingOf(parts)
+func selectOrdering(parts []*syntax.Select) (*syntax.Ordering, error) {
+	o, _ := syntax.OrderingOf(parts)
 	for _, q := range parts {
-		q.top, q.ordering = nil, ordering{}
-		if err := q.selectSortKeys(o.keys); err != nil {
+		q.Top, q.Ordering = nil, syntax.Ordering{}
+		if err := selectSortKeys(q, o.Keys); err != nil {
 			return nil, err
 		}
 	}
@@ -45,41 +46,41 @@ func selectOrdering(parts []*selectStmt) (*ordering, error) {
 }
 
 // selectSortKeys appends an item for each key of ORDER BY.
-func (s *selectStmt) selectSortKeys(keys []orderKey) error {
+func selectSortKeys(s *syntax.Select, keys []syntax.OrderKey) error {
 	typed := *s
 	for i, k := range keys {
-		x, err := typed.sortExpr(k.x)
+		x, err := sortExpr(&typed, k.X)
 		if err != nil {
 			return err
 		}
-		s.items = append(s.items, selectItem{pos: k.x.position(), expr: x, alias: sortKeyAlias + decimal(i)})
+		s.Items = append(s.Items, syntax.SelectItem{Pos: k.X.Position(), Expr: x, Alias: sortKeyAlias + decimal(i)})
 	}
 	return nil
 }
 
 // sortExpr resolves a key of ORDER BY. A number is the position of an item. Outside of aggregates, the
 // name of an item goes before a column of the input.
-func (s *selectStmt) sortExpr(x expr) (expr, error) {
-	if l, ok := x.(*literal); ok {
-		n := l.value.Bigint()
-		if l.value.Kind() != windows.Bigint {
-			return nil, errorAt(l.Pos, "a column name without quotes, or the column's position", "ORDER BY cannot sort by the constant %s", printExpr(x))
+func sortExpr(s *syntax.Select, x syntax.Expr) (syntax.Expr, error) {
+	if l, ok := x.(*syntax.Literal); ok {
+		n := l.Value.Bigint()
+		if l.Value.Kind() != windows.Bigint {
+			return nil, syntax.ErrorAt(l.Pos, "a column name without quotes, or the column's position", "ORDER BY cannot sort by the constant %s", syntax.PrintExpr(x))
 		}
-		if slices.ContainsFunc(s.items[:min(max(n, 0), int64(len(s.items)))], func(i selectItem) bool { return i.star }) {
-			return nil, errorAt(l.Pos, "a column name", "ORDER BY cannot count columns after *")
+		if slices.ContainsFunc(s.Items[:min(max(n, 0), int64(len(s.Items)))], func(i syntax.SelectItem) bool { return i.Star }) {
+			return nil, syntax.ErrorAt(l.Pos, "a column name", "ORDER BY cannot count columns after *")
 		}
-		if n < 1 || n > int64(len(s.items)) {
-			return nil, errorAt(l.Pos, "a position from 1 to "+decimal(len(s.items)), "the query has no column %d to sort by", n)
+		if n < 1 || n > int64(len(s.Items)) {
+			return nil, syntax.ErrorAt(l.Pos, "a position from 1 to "+decimal(len(s.Items)), "the query has no column %d to sort by", n)
 		}
-		return s.items[n-1].expr, nil
+		return s.Items[n-1].Expr, nil
 	}
-	return rewriteWhole(x, func(x expr) (expr, bool) { return x, isAggregateCall(x) }, func(r *columnRef) (expr, error) {
-		if item := s.aliased(r); item != nil {
+	return syntax.RewriteWhole(x, func(x syntax.Expr) (syntax.Expr, bool) { return x, syntax.IsAggregateCall(x) }, func(r *syntax.ColumnRef) (syntax.Expr, error) {
+		if item := s.Aliased(r); item != nil {
 			return item, nil
 		}
-		for i, item := range s.items {
-			if !item.star && item.alias == "" && len(r.path) == 1 && equalNames(defaultName(item.expr, i), r.path[0]) {
-				return item.expr, nil
+		for i, item := range s.Items {
+			if !item.Star && item.Alias == "" && len(r.Path) == 1 && syntax.EqualNames(syntax.DefaultName(item.Expr, i), r.Path[0]) {
+				return item.Expr, nil
 			}
 		}
 		return r, nil
@@ -87,31 +88,31 @@ func (s *selectStmt) sortExpr(x expr) (expr, error) {
 }
 
 // order gives a query of the script's result its sort keys and its limit.
-func (q *Query) order(o *ordering) {
-	q.Skip, q.Top = o.rows()
-	first := len(q.outputs) - len(o.keys)
+func (q *Query) order(o *syntax.Ordering) {
+	q.Skip, q.Top = o.Rows()
+	first := len(q.outputs) - len(o.Keys)
 	for i, out := range q.outputs[first:] {
-		q.sortKeys = append(q.sortKeys, sortKey{out.expr, o.keys[i].desc, o.keys[i].nullsFirst, out.kind == windows.String || o.keys[i].exact})
+		q.sortKeys = append(q.sortKeys, sortKey{out.expr, o.Keys[i].Desc, o.Keys[i].NullsFirst, out.kind == windows.String || o.Keys[i].Exact})
 	}
 	q.outputs = q.outputs[:first]
 	q.Columns = slices.DeleteFunc(q.Columns, func(name string) bool { return strings.HasPrefix(name, sortKeyAlias) })
 }
 
 // total compiles the window that holds all records.
-func (c *compiler) total(s *selectStmt) error {
+func (c *compiler) total(s *syntax.Select) error {
 	c.q.Total, c.q.Window = true, &windows.Window{Size: 1, Hop: 1}
-	return s.needsWindow()
+	return needsWindow(s)
 }
 
 // needsWindow returns an error if the query has a clause that only a window can have.
-func (s *selectStmt) needsWindow() error {
+func needsWindow(s *syntax.Select) error {
 	switch {
-	case s.hold != nil:
-		return errorAt(s.hold.pos, "", "HOLD requires GROUP BY with TumblingWindow or HoppingWindow")
-	case s.grace != nil:
-		return errorAt(s.grace.pos, "", "GRACE requires GROUP BY with a window")
-	case s.bounds != nil:
-		return errorAt(*s.bounds, "", "WINDOW BOUNDS requires GROUP BY with a window")
+	case s.Hold != nil:
+		return syntax.ErrorAt(s.Hold.Pos, "", "HOLD requires GROUP BY with TumblingWindow or HoppingWindow")
+	case s.Grace != nil:
+		return syntax.ErrorAt(s.Grace.Pos, "", "GRACE requires GROUP BY with a window")
+	case s.Bounds != nil:
+		return syntax.ErrorAt(*s.Bounds, "", "WINDOW BOUNDS requires GROUP BY with a window")
 	}
 	return nil
 }
@@ -193,4 +194,20 @@ func (q *Query) Needs() Needs {
 		needs |= NeedsArrival | NeedsPosition
 	}
 	return needs
+}
+
+// warnOfTimelessRows warns if a window or an analytic function reads the rows of a total, which all
+// have the same time.
+func (u *compilation) warnOfTimelessRows(q *Query) {
+	_, analytic := q.Operator.(*Analytic)
+	_, matches := q.Operator.(*Match)
+	if windowed := q.Window != nil && (q.Window.Size > 1 || q.Operator != nil); !u.o.Finite || !windowed && !analytic && !matches {
+		return
+	}
+	for _, in := range q.Nodes() {
+		if in.Total && len(in.Keys) > 0 {
+			u.warnings = append(u.warnings, syntax.Warning{Pos: in.SourcePos, Msg: "the rows of a step with SELECT DISTINCT, or with GROUP BY and no window, all have the time at which the range ends, " +
+				"so a later window or analytic function sees one instant; to keep the times, group the step by its columns and System.Timestamp()"})
+		}
+	}
 }

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -50,25 +51,25 @@ func Bounds(leaves []*Query, measured bool) (arrival, measurement Period) {
 }
 
 // boundsOf returns the bounds of a condition. Steps share expressions, so it remembers its results in known.
-func (t *timeConditions) boundsOf(x expr, known map[expr]bounds) bounds {
+func (t *timeConditions) boundsOf(x syntax.Expr, known map[syntax.Expr]bounds) bounds {
 	b, ok := known[x]
 	if ok {
 		return b
 	}
 	b = unboundedTimes
 	switch x := x.(type) {
-	case *between:
-		if !x.not {
-			b = t.bounded(x.x, ">=", x.lo).combine(t.bounded(x.x, "<=", x.hi), Period.and)
+	case *syntax.Between:
+		if !x.Not {
+			b = t.bounded(x.X, ">=", x.Lo).combine(t.bounded(x.X, "<=", x.Hi), Period.and)
 		}
-	case *binaryExpr:
-		switch x.op {
+	case *syntax.BinaryExpr:
+		switch x.Op {
 		case "AND":
-			b = t.boundsOf(x.x, known).combine(t.boundsOf(x.y, known), Period.and)
+			b = t.boundsOf(x.X, known).combine(t.boundsOf(x.Y, known), Period.and)
 		case "OR":
-			b = t.boundsOf(x.x, known).combine(t.boundsOf(x.y, known), Period.or)
+			b = t.boundsOf(x.X, known).combine(t.boundsOf(x.Y, known), Period.or)
 		case "=", "<", "<=", ">", ">=":
-			b = t.bounded(x.x, x.op, x.y).combine(t.bounded(x.y, mirrored[x.op], x.x), Period.and)
+			b = t.bounded(x.X, x.Op, x.Y).combine(t.bounded(x.Y, mirrored[x.Op], x.X), Period.and)
 		}
 	}
 	known[x] = b
@@ -76,7 +77,7 @@ func (t *timeConditions) boundsOf(x expr, known map[expr]bounds) bounds {
 }
 
 // bounded returns the bounds of a comparison of a time with a constant.
-func (t *timeConditions) bounded(subject expr, op string, bound expr) bounds {
+func (t *timeConditions) bounded(subject syntax.Expr, op string, bound syntax.Expr) bounds {
 	b := unboundedTimes
 	source, early, late := t.unrounded(subject)
 	clock := t.clockOf(source)
@@ -97,23 +98,23 @@ func (t *timeConditions) bounded(subject expr, op string, bound expr) bounds {
 
 // unrounded returns the time that an expression rounds or shifts, and by how much the expression can be
 // earlier and later than that time.
-func (t *timeConditions) unrounded(x expr) (source expr, early, late windows.Tick) {
+func (t *timeConditions) unrounded(x syntax.Expr) (source syntax.Expr, early, late windows.Tick) {
 	for range maxIntervalDepth {
-		f, _ := x.(*call)
+		f, _ := x.(*syntax.Call)
 		switch {
 		case f == nil:
 			return x, early, late
-		case f.name == atTimeZone:
-			x, early, late = f.args[0], early+2*windows.Day, late+2*windows.Day
-		case f.name == conversion(TypeDate):
-			x, early = f.args[0], early+windows.Day
-		case isBucketCall(f):
+		case f.Name == syntax.AtTimeZone:
+			x, early, late = f.Args[0], early+2*windows.Day, late+2*windows.Day
+		case f.Name == syntax.Conversion(syntax.TypeDate):
+			x, early = f.Args[0], early+windows.Day
+		case syntax.IsBucketCall(f):
 			b, err := constantCompiler().bucketOf(f)
 			if err != nil {
 				return x, early, late
 			}
 			longest := civil.Interval{Days: b.Width.Months*31 + b.Width.Days, Ticks: b.Width.Ticks}
-			if x, early = f.args[1], early+longest.Length(); b.Zone != nil {
+			if x, early = f.Args[1], early+longest.Length(); b.Zone != nil {
 				early, late = early+windows.Day, late+windows.Day
 			}
 		default:

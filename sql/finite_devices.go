@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -58,32 +59,32 @@ func (q *Query) inputOf(v *code) (input int, ok bool) {
 }
 
 // want notes what a condition requires of the query's inputs, for [Senders] and Query.mixesDevices.
-func (c *compiler) want(condition expr) {
+func (c *compiler) want(condition syntax.Expr) {
 	if (c.o.Finite || c.hasHold) && !c.checking && len(c.faults.list) == 0 {
-		c.q.wanted = c.q.wanted.and(c.wantedBy(condition, map[expr]wanted{}))
+		c.q.wanted = c.q.wanted.and(c.wantedBy(condition, map[syntax.Expr]wanted{}))
 	}
 }
 
 // wantedBy returns what must hold for a condition to be true. Steps share expressions, so it remembers
 // its results in known.
-func (c *compiler) wantedBy(x expr, known map[expr]wanted) wanted {
+func (c *compiler) wantedBy(x syntax.Expr, known map[syntax.Expr]wanted) wanted {
 	w, ok := known[x]
 	if ok {
 		return w
 	}
 	switch x := x.(type) {
-	case *inList:
-		if !x.not {
-			w = c.wantedOf(x.x, x.list...)
+	case *syntax.InList:
+		if !x.Not {
+			w = c.wantedOf(x.X, x.List...)
 		}
-	case *binaryExpr:
-		switch x.op {
+	case *syntax.BinaryExpr:
+		switch x.Op {
 		case "AND":
-			w = c.wantedBy(x.x, known).and(c.wantedBy(x.y, known))
+			w = c.wantedBy(x.X, known).and(c.wantedBy(x.Y, known))
 		case "OR":
-			w = c.wantedBy(x.x, known).or(c.wantedBy(x.y, known))
+			w = c.wantedBy(x.X, known).or(c.wantedBy(x.Y, known))
 		case "=":
-			w = c.wantedOf(x.x, x.y).and(c.wantedOf(x.y, x.x))
+			w = c.wantedOf(x.X, x.Y).and(c.wantedOf(x.Y, x.X))
 		}
 	}
 	known[x] = w
@@ -91,20 +92,20 @@ func (c *compiler) wantedBy(x expr, known map[expr]wanted) wanted {
 }
 
 // wantedOf returns what must hold for x to be equal to one of a list of expressions.
-func (c *compiler) wantedOf(x expr, list ...expr) wanted {
+func (c *compiler) wantedOf(x syntax.Expr, list ...syntax.Expr) wanted {
 	var values []string
 	for _, y := range list {
-		l, ok := y.(*literal)
-		if !ok || l.value.Kind() != windows.String {
+		l, ok := y.(*syntax.Literal)
+		if !ok || l.Value.Kind() != windows.String {
 			return nil // the number 7 is equal to '7' and to '07'
 		}
-		if _, isTime := windows.RecognizeTime(l.value.Str()); isTime {
+		if _, isTime := windows.RecognizeTime(l.Value.Str()); isTime {
 			return nil // a time has several spellings, too
 		}
-		values = append(values, l.value.Str())
+		values = append(values, l.Value.Str())
 	}
 	switch x.(type) {
-	case *columnRef, *groupRef:
+	case *syntax.ColumnRef, *syntax.GroupRef:
 		if v, err := c.expr(x); err == nil {
 			if input, ok := c.q.inputOf(&v); ok {
 				slices.Sort(values)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -37,7 +38,7 @@ type Stage struct {
 	Rows    [][]windows.Value
 
 	columns  []Column // of the rows
-	ordering *ordering
+	ordering *syntax.Ordering
 }
 
 // Stages returns all stages of the plan.
@@ -56,11 +57,11 @@ func (p *Plan) Stages() (stages []*Stage) {
 func (s *Stage) Width() int { return len(s.columns) }
 
 // place returns the index of the column that a reference to another stage names.
-func (s *Stage) place(x expr) int {
-	return slices.IndexFunc(s.columns, func(c Column) bool { return c.Name == columnPath(x)[0] })
+func (s *Stage) place(x syntax.Expr) int {
+	return slices.IndexFunc(s.columns, func(c Column) bool { return c.Name == syntax.ColumnPath(x)[0] })
 }
 
-func (s *Stage) places(xs []expr) (places []int) {
+func (s *Stage) places(xs []syntax.Expr) (places []int) {
 	for _, x := range xs {
 		places = append(places, s.place(x))
 	}
@@ -114,21 +115,13 @@ type OverCall struct {
 	// Value and Default are columns of the input, or NoColumn.
 	Value, Default int
 	Tiles          int64
-	Frame          Frame
-}
-
-// Frame is the rows that a window function sees. Start and End are distances from the current row, which
-// are negative before it and may be infinite.
-type Frame struct {
-	// Range makes the distances differences of the ORDER BY value, in seconds for times, instead of rows.
-	Range      bool
-	Start, End float64
+	Frame          syntax.Frame
 }
 
 // The frames of a window without ROWS or RANGE, and of a whole partition.
 var (
-	defaultFrame = Frame{Range: true, Start: math.Inf(-1)}
-	wholeFrame   = Frame{Start: math.Inf(-1), End: math.Inf(1)}
+	defaultFrame = syntax.Frame{Range: true, Start: math.Inf(-1)}
+	wholeFrame   = syntax.Frame{Start: math.Inf(-1), End: math.Inf(1)}
 )
 
 // Series repeats each row of its input for the numbers or times from one of its columns to another, and
@@ -160,7 +153,7 @@ type Subquery struct {
 	Stage *Stage
 	Kind  SubqueryKind
 	Keys  int
-	Pos   Pos
+	Pos   syntax.Pos
 }
 
 // SubqueryRows has the rows of a [Subquery]. Any number of goroutines may use it at once.
@@ -180,9 +173,9 @@ func Equal(a, b *windows.Value) bool {
 }
 
 // subquery compiles the call that stands for a [Subquery].
-func (c *compiler) subquery(x *call) (code, error) {
-	args, err := c.exprs(x.args)
-	number := x.planned - 1
+func (c *compiler) subquery(x *syntax.Call) (code, error) {
+	args, err := c.exprs(x.Args)
+	number := x.Planned - 1
 	return varying(func(e *Env) windows.Value {
 		base := len(e.stack)
 		for i := range args {
@@ -198,20 +191,20 @@ func (c *compiler) subquery(x *call) (code, error) {
 }
 
 // feed compiles the node that stands for the rows of another stage.
-func (c *compiler) feed(columns []feedColumn) {
+func (c *compiler) feed(columns []syntax.FeedColumn) {
 	q := c.q
 	q.Operator, q.Inputs, q.KeyColumns = Gather{}, []Input{}, anyKey
 	for i, column := range columns {
-		x := c.expression(rowColumn(c.source.pos, column.name), varying(func(e *Env) windows.Value { return e.row[i] }))
-		q.outputs, q.Columns = append(q.outputs, output{name: column.name, expr: x, kind: column.typ.kind()}), append(q.Columns, column.name)
+		x := c.expression(rowColumn(c.source.Pos, column.Name), varying(func(e *Env) windows.Value { return e.row[i] }))
+		q.outputs, q.Columns = append(q.outputs, output{name: column.Name, expr: x, kind: column.Type.Kind()}), append(q.Columns, column.Name)
 	}
 }
 
 // feed returns the stage's columns for the node that stands for its rows. The result is never nil.
-func (s *Stage) feed() []feedColumn {
-	columns := make([]feedColumn, len(s.columns))
+func (s *Stage) feed() []syntax.FeedColumn {
+	columns := make([]syntax.FeedColumn, len(s.columns))
 	for i, c := range s.columns {
-		columns[i] = feedColumn{c.Name, c.Type}
+		columns[i] = syntax.FeedColumn{Name: c.Name, Type: c.Type}
 	}
 	return columns
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -56,7 +57,7 @@ func EarliestOf(queries []*Query) Earliest {
 			}
 		}
 		lower(&all.Measured, e.Measured)
-		if lower(&all.Arrival, e.Arrival); (q.IsLeaf() && q.Source != TwinsSource || q.IsFeed()) && e.Arrival == windows.Unset {
+		if lower(&all.Arrival, e.Arrival); (q.IsLeaf() && q.Source != syntax.TwinsSource || q.IsFeed()) && e.Arrival == windows.Unset {
 			lower(&all.Other, e.Other)
 		}
 	}
@@ -77,44 +78,44 @@ func Mentioned(queries []*Query) (earliest windows.Tick, open bool) {
 				earliest = *n.mentioned
 			}
 		}
-		reads := slices.ContainsFunc(Leaves([]*Query{q}), func(l *Query) bool { return l.Source != TwinsSource })
+		reads := slices.ContainsFunc(Leaves([]*Query{q}), func(l *Query) bool { return l.Source != syntax.TwinsSource })
 		open = open || reads && EarliestOf([]*Query{q}).Arrival == windows.Unset
 	}
 	return earliest, open
 }
 
 // noteMentioned notes the earliest time for [Mentioned]. The bounds of a series are columns of the stage before it.
-func (c *compiler) noteMentioned(s *selectStmt) {
+func (c *compiler) noteMentioned(s *syntax.Select) {
 	if !c.o.Finite || c.checking || len(c.faults.list) > 0 {
 		return
 	}
-	t := timeConditions{c: c, uses: map[expr]timeUse{}}
-	note := func(xs ...expr) {
+	t := timeConditions{c: c, uses: map[syntax.Expr]timeUse{}}
+	note := func(xs ...syntax.Expr) {
 		for _, x := range xs {
 			if at, ok := t.constantTime(x); ok && (c.q.mentioned == nil || at < *c.q.mentioned) {
 				c.q.mentioned = &at
 			}
 		}
 	}
-	seen := map[expr]bool{}
-	visit := func(x expr) (expr, bool) {
+	seen := map[syntax.Expr]bool{}
+	visit := func(x syntax.Expr) (syntax.Expr, bool) {
 		if seen[x] { // steps share expressions
 			return x, true
 		}
 		switch seen[x] = true; x := x.(type) {
-		case *between:
-			note(x.lo)
-		case *binaryExpr:
-			if comparisonOf(x.op) != 0 {
-				note(x.x, x.y)
+		case *syntax.Between:
+			note(x.Lo)
+		case *syntax.BinaryExpr:
+			if comparisonOf(x.Op) != 0 {
+				note(x.X, x.Y)
 			}
 		}
 		return nil, false
 	}
-	_, _ = rewriteWhole(s.having, visit, keepColumn)
-	for _, item := range s.items {
-		if _, _ = rewriteWhole(item.expr, visit, keepColumn); c.q.Input != nil && c.q.Input.IsFeed() && item.expr != nil {
-			note(item.expr)
+	_, _ = syntax.RewriteWhole(s.Having, visit, syntax.KeepColumn)
+	for _, item := range s.Items {
+		if _, _ = syntax.RewriteWhole(item.Expr, visit, syntax.KeepColumn); c.q.Input != nil && c.q.Input.IsFeed() && item.Expr != nil {
+			note(item.Expr)
 		}
 	}
 }
@@ -124,12 +125,12 @@ func (c *compiler) noteMentioned(s *selectStmt) {
 type timeConditions struct {
 	c       *compiler
 	known   map[signedCondition]Earliest
-	uses    map[expr]timeUse
+	uses    map[syntax.Expr]timeUse
 	stamped []int // the fields that TIMESTAMP BY reads, as in code.column
 }
 
 type signedCondition struct {
-	x       expr
+	x       syntax.Expr
 	negated bool
 }
 
@@ -137,25 +138,25 @@ type signedCondition struct {
 type timeUse struct{ varies, timed bool }
 
 // noteEarliest notes how far back the WHERE of a finite query asks for records.
-func (c *compiler) noteEarliest(s *selectStmt) {
+func (c *compiler) noteEarliest(s *syntax.Select) {
 	if !c.o.Finite || c.checking || len(c.faults.list) > 0 {
 		return
 	}
-	t := timeConditions{c: c, known: map[signedCondition]Earliest{}, uses: map[expr]timeUse{}}
-	_, _ = rewrite(s.from.timestamp, func(r *columnRef) (expr, error) {
+	t := timeConditions{c: c, known: map[signedCondition]Earliest{}, uses: map[syntax.Expr]timeUse{}}
+	_, _ = syntax.Rewrite(s.From.Timestamp, func(r *syntax.ColumnRef) (syntax.Expr, error) {
 		if v, err := c.expr(r); err == nil && v.column > 0 {
 			t.stamped = append(t.stamped, v.column)
 		}
 		return r, nil
 	})
-	c.q.earliest = new(t.of(s.where, false))
-	if c.q.IsLeaf() && s.from.dedup.keys == nil { // a duplicate counts even if WHERE rejects its first copy
-		c.q.bounds = new(t.boundsOf(s.where, map[expr]bounds{}))
+	c.q.earliest = new(t.of(s.Where, false))
+	if c.q.IsLeaf() && s.From.Dedup.Keys == nil { // a duplicate counts even if WHERE rejects its first copy
+		c.q.bounds = new(t.boundsOf(s.Where, map[syntax.Expr]bounds{}))
 	}
 }
 
 // of returns the Earliest of a condition, or of its negation.
-func (t *timeConditions) of(x expr, negated bool) Earliest {
+func (t *timeConditions) of(x syntax.Expr, negated bool) Earliest {
 	e, ok := t.known[signedCondition{x, negated}]
 	if !ok {
 		e = t.derive(x, negated)
@@ -164,35 +165,35 @@ func (t *timeConditions) of(x expr, negated bool) Earliest {
 	return e
 }
 
-func (t *timeConditions) derive(x expr, negated bool) Earliest {
+func (t *timeConditions) derive(x syntax.Expr, negated bool) Earliest {
 	switch x := x.(type) {
-	case *corrected:
-		return t.of(x.now, negated)
-	case *isNull:
+	case *syntax.Corrected:
+		return t.of(x.Now, negated)
+	case *syntax.IsNull:
 		return noTimeCondition()
-	case *unaryExpr:
-		if x.op == "NOT" {
-			return t.of(x.x, !negated)
+	case *syntax.UnaryExpr:
+		if x.Op == "NOT" {
+			return t.of(x.X, !negated)
 		}
-	case *between:
-		return t.compared(x.x, x.lo, x.not == negated)
-	case *inList:
-		e := t.compared(x.x, x.list[0], x.not == negated)
-		for _, y := range x.list[1:] {
-			e = e.or(t.compared(x.x, y, x.not == negated))
+	case *syntax.Between:
+		return t.compared(x.X, x.Lo, x.Not == negated)
+	case *syntax.InList:
+		e := t.compared(x.X, x.List[0], x.Not == negated)
+		for _, y := range x.List[1:] {
+			e = e.or(t.compared(x.X, y, x.Not == negated))
 		}
 		return e
-	case *binaryExpr:
-		subject, bound, flipped := x.x, x.y, !t.use(x.x).varies
+	case *syntax.BinaryExpr:
+		subject, bound, flipped := x.X, x.Y, !t.use(x.X).varies
 		if flipped {
 			subject, bound = bound, subject
 		}
-		switch x.op {
+		switch x.Op {
 		case "AND", "OR":
-			if (x.op == "AND") != negated {
-				return t.of(x.x, negated).and(t.of(x.y, negated))
+			if (x.Op == "AND") != negated {
+				return t.of(x.X, negated).and(t.of(x.Y, negated))
 			}
-			return t.of(x.x, negated).or(t.of(x.y, negated))
+			return t.of(x.X, negated).or(t.of(x.Y, negated))
 		case "=":
 			return t.compared(subject, bound, !negated)
 		case ">", ">=":
@@ -205,7 +206,7 @@ func (t *timeConditions) derive(x expr, negated bool) Earliest {
 }
 
 // compared returns the Earliest of a comparison. lower says that the subject must be at least the bound.
-func (t *timeConditions) compared(subject, bound expr, lower bool) Earliest {
+func (t *timeConditions) compared(subject, bound syntax.Expr, lower bool) Earliest {
 	at, ok := t.constantTime(bound)
 	if !ok {
 		return t.unbounded(subject).and(t.unbounded(bound))
@@ -222,21 +223,21 @@ func (t *timeConditions) compared(subject, bound expr, lower bool) Earliest {
 	case rangeClock:
 		return Earliest{at, at, windows.Unset}
 	}
-	if f, ok := subject.(*call); ok && len(f.args) > 0 { // the function may shift the time
+	if f, ok := subject.(*syntax.Call); ok && len(f.Args) > 0 { // the function may shift the time
 		at = windows.MinTick
 	}
 	return Earliest{windows.Unset, windows.Unset, at}
 }
 
 // unbounded returns the Earliest of an expression from which no bound follows.
-func (t *timeConditions) unbounded(x expr) Earliest {
+func (t *timeConditions) unbounded(x syntax.Expr) Earliest {
 	if t.use(x).timed {
 		return Earliest{windows.Unset, windows.Unset, windows.MinTick}
 	}
 	return noTimeCondition()
 }
 
-func (t *timeConditions) constantTime(x expr) (windows.Tick, bool) {
+func (t *timeConditions) constantTime(x syntax.Expr) (windows.Tick, bool) {
 	if t.use(x).varies {
 		return 0, false
 	}
@@ -255,32 +256,32 @@ func timeIn(v windows.Value) (windows.Tick, bool) {
 	return windows.RecognizeTime(v.Str())
 }
 
-func (t *timeConditions) use(x expr) timeUse {
+func (t *timeConditions) use(x syntax.Expr) timeUse {
 	u, ok := t.uses[x]
 	if ok {
 		return u
 	}
 	switch x := x.(type) {
-	case *corrected: // compiling its old reading would make true a field
-		u = t.use(x.now)
+	case *syntax.Corrected: // compiling its old reading would make true a field
+		u = t.use(x.Now)
 		t.uses[x] = u
 		return u
-	case *literal:
-		_, u.timed = timeIn(x.value)
-	case *columnRef:
+	case *syntax.Literal:
+		_, u.timed = timeIn(x.Value)
+	case *syntax.ColumnRef:
 		v, err := t.c.expr(x)
 		u = timeUse{true, err == nil && (t.c.q.clockOf(&v) != noClock || slices.Contains(t.stamped, v.column))}
-	case *call:
-		u.varies = strings.Contains(x.name, ".") // a user function, or one of System
-		u.timed = slices.Contains([]string{"SYSTEM.TIMESTAMP", "DATEPART", "DATENAME", "YEAR", "MONTH", "DAY", "DATE_PART"}, strings.ToUpper(x.name))
+	case *syntax.Call:
+		u.varies = strings.Contains(x.Name, ".") // a user function, or one of System
+		u.timed = slices.Contains([]string{"SYSTEM.TIMESTAMP", "DATEPART", "DATENAME", "YEAR", "MONTH", "DAY", "DATE_PART"}, strings.ToUpper(x.Name))
 	}
-	_, _ = rewriteWhole(x, func(operand expr) (expr, bool) {
+	_, _ = syntax.RewriteWhole(x, func(operand syntax.Expr) (syntax.Expr, bool) {
 		if operand != x {
 			inner := t.use(operand)
 			u = timeUse{u.varies || inner.varies, u.timed || inner.timed}
 		}
 		return operand, operand != x
-	}, keepColumn)
+	}, syntax.KeepColumn)
 	t.uses[x] = u
 	return u
 }
@@ -296,21 +297,21 @@ const (
 	payloadClock // $time in a topic, where a member of the payload can have any time
 )
 
-func (t *timeConditions) clockOf(x expr) clock {
+func (t *timeConditions) clockOf(x syntax.Expr) clock {
 	switch q := t.c.q; x := x.(type) {
-	case *castExpr:
-		if x.typ == windows.Datetime {
-			return t.clockOf(x.x)
+	case *syntax.CastExpr:
+		if x.Kind == windows.Datetime {
+			return t.clockOf(x.X)
 		}
-	case *call:
+	case *syntax.Call:
 		switch {
-		case !equalNames(x.name, "System.Timestamp") || !q.IsLeaf():
+		case !syntax.EqualNames(x.Name, "System.Timestamp") || !q.IsLeaf():
 		case q.Timestamp == nil:
 			return rangeClock
 		default:
 			return q.clockOf(&q.Timestamp.code)
 		}
-	case *columnRef:
+	case *syntax.ColumnRef:
 		if v, err := t.c.expr(x); err == nil {
 			return q.clockOf(&v)
 		}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // finiteSeeds are valid as finite scripts, and refused in pipelines.
@@ -68,7 +70,7 @@ func FuzzFiniteScripts(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		queries, err := Compile(text, Options{Finite: true, SinglePartition: true})
-		if _, ok := errors.AsType[*Error](err); err != nil && !ok {
+		if _, ok := errors.AsType[*syntax.Error](err); err != nil && !ok {
 			t.Fatalf("%T is no *Error", err)
 		}
 		Senders(queries)

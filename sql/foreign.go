@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/internal/spelling"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // bucketAdvice replaces the time buckets of other dialects, which include their start and not their end.
@@ -32,12 +33,6 @@ var foreignFunctions = map[string]string{
 	"REGEXP_REPLACE": "REPLACE, TRANSLATE or SPLIT_PART", "APPROX_PERCENTILE": "PERCENTILE_CONT(fraction) WITHIN GROUP (ORDER BY x)",
 }
 
-// foreignWords are words that begin a clause or an operator of other dialects, with what stands for them here.
-var foreignWords = map[string]string{
-	"QUALIFY": "the window function in a subquery, and the condition in the outer WHERE", "SIMILAR": "LIKE or REGEXMATCH",
-	"ASOF": "a subquery with DISTINCT ON, or LAG", "PIVOT": "one aggregate with FILTER (WHERE …) for each column",
-}
-
 const timeOfRow = "System.Timestamp()"
 
 // foreignToFinite is foreignFunctions where a finite query has a better answer. It returns "" if there is none.
@@ -55,16 +50,16 @@ func foreignToFinite(name string) string {
 }
 
 // unknownFunction returns the error of a call of an unknown function, with what to write instead.
-func unknownFunction(x *call) *Error {
-	name := clip(x.name)
-	if instead := foreignFunctions[strings.ToUpper(x.name)]; instead != "" {
-		return errorAt(x.Pos, instead, "unknown function %s", name)
+func unknownFunction(x *syntax.Call) *syntax.Error {
+	name := syntax.Clip(x.Name)
+	if instead := foreignFunctions[strings.ToUpper(x.Name)]; instead != "" {
+		return syntax.ErrorAt(x.Pos, instead, "unknown function %s", name)
 	}
-	if _, ok := windowWord(strings.ToUpper(x.name)); ok {
-		return errorAt(x.Pos, "", "the window %s is allowed only as an item of GROUP BY", name)
+	if _, ok := syntax.WindowWord(strings.ToUpper(x.Name)); ok {
+		return syntax.ErrorAt(x.Pos, "", "the window %s is allowed only as an item of GROUP BY", name)
 	}
-	if meant := spelling.DidYouMean(name, append(FunctionNames(), tumbling.String(), hopping.String())); meant != "" {
-		return errorAt(x.Pos, "", "unknown function %s%s", name, meant)
+	if meant := spelling.DidYouMean(name, append(FunctionNames(), syntax.Tumbling.String(), syntax.Hopping.String())); meant != "" {
+		return syntax.ErrorAt(x.Pos, "", "unknown function %s%s", name, meant)
 	}
-	return errorAt(x.Pos, "", "unknown function %s; docs/reference/sql-functions.md lists all functions (Azure Machine Learning functions are not supported)", name)
+	return syntax.ErrorAt(x.Pos, "", "unknown function %s; docs/reference/sql-functions.md lists all functions (Azure Machine Learning functions are not supported)", name)
 }

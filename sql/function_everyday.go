@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -26,13 +27,6 @@ var everydayFunctions = []function{
 	{name: "WIDTH_BUCKET", min: 4, max: 4, numeric: true, since: windows.Rules5, eval: widthBucket},
 }
 
-// The names of the calls that stand for operators, and for a cast to a numeric with decimals.
-const (
-	concatOperator   = "||"
-	distinctOperator = "IS DISTINCT FROM"
-	roundDecimal     = "ROUND TO DECIMALS"
-)
-
 // The names of the calls that a binder puts in for PostgreSQL's dialect.
 const (
 	roundHalfEven   = "ROUND TO EVEN"
@@ -43,12 +37,9 @@ const (
 	addInZone       = "ADD IN ZONE"
 )
 
-// isOperator reports whether the name of a call is none that a text can have.
-func isOperator(name string) bool { return strings.ContainsAny(name, " :|(") }
-
 var operatorFunctions = []function{
-	{name: concatOperator, min: 2, max: 2, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value { return e.concat(expr, "", a) }},
-	{name: distinctOperator, min: 2, max: 2, nulls: true, eval: func(e *Env, _ fmt.Stringer, a []windows.Value) windows.Value {
+	{name: syntax.ConcatOperator, min: 2, max: 2, eval: func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value { return e.concat(expr, "", a) }},
+	{name: syntax.DistinctOperator, min: 2, max: 2, nulls: true, eval: func(e *Env, _ fmt.Stringer, a []windows.Value) windows.Value {
 		order, ok := e.compare(&a[0], &a[1], false)
 		return windows.BitOf((!ok || order != 0) && !(a[0].IsNull() && a[1].IsNull()))
 	}},
@@ -72,7 +63,7 @@ var operatorFunctions = []function{
 		return e.fail(expr, a[0], "the string is not valid JSON")
 	}},
 	{name: roundHalfEven, min: 1, max: 1, numeric: true, eval: wholeOr(math.RoundToEven)},
-	{name: roundDecimal, min: 1, max: 2, numeric: true, eval: decimals(math.Round)},
+	{name: syntax.RoundDecimal, min: 1, max: 2, numeric: true, eval: decimals(math.Round)},
 	{name: postgresPattern, min: 1, max: 1, eval: mapText(fromPostgresPattern)},
 	{name: timeOrSelf, min: 1, max: 1, eval: func(_ *Env, _ fmt.Stringer, a []windows.Value) windows.Value {
 		if t, ok := timeIn(a[0]); ok {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -77,14 +78,14 @@ func TestTheParserKnowsEachEverydayFunction(t *testing.T) {
 		text := f.name + "(a)"
 		if strings.HasPrefix(f.name, "::") {
 			text = "a" + f.name
-		} else if isOperator(f.name) {
+		} else if syntax.IsOperator(f.name) {
 			continue
 		}
-		s, errs := parse("SELECT "+text, &parseOptions{Finite: true})
+		s, errs := syntax.Parse("SELECT "+text, &syntax.Options{Finite: true})
 		if errs != nil {
 			t.Fatalf("%s: %v", text, errs)
 		}
-		if c, ok := s.statements[0].queries[0].items[0].expr.(*call); !ok || c.name != f.name || s.everyday == nil {
+		if c, ok := s.Statements[0].Queries[0].Items[0].Expr.(*syntax.Call); !ok || c.Name != f.name || s.Everyday == nil {
 			t.Errorf("%s is not read as a call that needs version 5 of the rules", text)
 		}
 	}

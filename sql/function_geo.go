@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/sql/geo"
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -72,10 +73,10 @@ const (
 )
 
 // shapeForms returns the spellings that a geospatial function of two shapes reads.
-func (c *compiler) shapeForms(x *call, args []code) shapeForms {
+func (c *compiler) shapeForms(x *syntax.Call, args []code) shapeForms {
 	for i, arg := range args {
-		f, isCall := x.args[i].(*call)
-		plain := isCall && isGeoFunction(functionName(f.name)) || constantShape(arg, plainShapes) != nil
+		f, isCall := x.Args[i].(*syntax.Call)
+		plain := isCall && isGeoFunction(functionName(f.Name)) || constantShape(arg, plainShapes) != nil
 		if !plain && !c.follows(windows.Rules4, "geospatial functions read shapes with Z or M values, an SRID or a single ring") {
 			return plainShapes
 		}
@@ -132,8 +133,8 @@ func (e *Env) readShape(v windows.Value, forms shapeForms) (s *geo.Shape, reason
 }
 
 // relation compiles a geospatial function of two shapes.
-func (c *compiler) relation(x *call, name string) (code, error) {
-	args, err := c.exprs(x.args)
+func (c *compiler) relation(x *syntax.Call, name string) (code, error) {
+	args, err := c.exprs(x.Args)
 	if err != nil {
 		return code{}, err
 	}
@@ -163,17 +164,17 @@ func (c *compiler) relation(x *call, name string) (code, error) {
 
 // shapeOf returns the function that reads an argument of a call as a shape. A constant is read only
 // once, and a column of reference data once for each version.
-func (c *compiler) shapeOf(x *call, i int, arg code, forms shapeForms) func(*Env) *geo.Shape {
+func (c *compiler) shapeOf(x *syntax.Call, i int, arg code, forms shapeForms) func(*Env) *geo.Shape {
 	read := func(e *Env) *geo.Shape { return e.shape(x, arg.eval(e), forms) }
 	if s := constantShape(arg, forms); s != nil {
 		return func(*Env) *geo.Shape { return s }
 	}
 	for _, j := range c.tableJoins {
-		if c.windowed || !usesOf(x.args[i], j.number).rowAlone() {
+		if c.windowed || !usesOf(x.Args[i], j.number).rowAlone() {
 			continue
 		}
 		at, slot := slices.Index(c.applies, j.number), len(j.shapes)
-		j.shapes, j.forms = append(j.shapes, c.expression(x.args[i], arg)), forms
+		j.shapes, j.forms = append(j.shapes, c.expression(x.Args[i], arg)), forms
 		return func(e *Env) *geo.Shape {
 			if at < len(e.joins) { // not while a table is being indexed
 				if s := &e.joins[at]; s.row >= 0 && s.shapes[slot][s.row] != nil {
@@ -207,19 +208,19 @@ func (e *Env) nearRows(scratch []int32, tree *geo.Index, x *Expr, forms shapeFor
 }
 
 // operandsOfRelation returns the arguments of a condition such as ST_WITHIN(a, b) = 1, or nil.
-func operandsOfRelation(x expr) (a, b expr) {
+func operandsOfRelation(x syntax.Expr) (a, b syntax.Expr) {
 	if f, g := operandsOfEquality(x); isOne(f) {
 		x = g
 	} else if isOne(g) {
 		x = f
 	}
-	if f, ok := x.(*call); ok && len(f.args) == 2 && relations[functionName(f.name)] != nil {
-		return f.args[0], f.args[1]
+	if f, ok := x.(*syntax.Call); ok && len(f.Args) == 2 && relations[functionName(f.Name)] != nil {
+		return f.Args[0], f.Args[1]
 	}
 	return nil, nil
 }
 
-func isOne(x expr) bool {
-	l, ok := x.(*literal)
-	return ok && l.value.Kind() == windows.Bigint && l.value.Bigint() == 1
+func isOne(x syntax.Expr) bool {
+	l, ok := x.(*syntax.Literal)
+	return ok && l.Value.Kind() == windows.Bigint && l.Value.Bigint() == 1
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -12,16 +13,16 @@ import (
 var specialFunctions = []string{"COALESCE", "ISNULL", "IIF", "NULLIF", "REGEXMATCH", "PATINDEX", "DATEADD", "DATEDIFF", "DATEPART", "DATENAME"}
 
 // isUnknown reports whether x calls a function that the language does not have.
-func isUnknown(x expr) bool {
-	f, ok := x.(*call)
-	return ok && !isOperator(f.name) && !givesRows(f.name) && !isUserCall(f.name) && !slices.ContainsFunc(functionNames(), func(name string) bool { return equalNames(name, f.name) })
+func isUnknown(x syntax.Expr) bool {
+	f, ok := x.(*syntax.Call)
+	return ok && !syntax.IsOperator(f.Name) && !givesRows(f.Name) && !syntax.IsUserCall(f.Name) && !slices.ContainsFunc(functionNames(), func(name string) bool { return syntax.EqualNames(name, f.Name) })
 }
 
 // FunctionNames returns the sorted names of all functions and aggregates that a query can call.
 func FunctionNames() []string { return slices.Clone(functionNames()) }
 
 var functionNames = sync.OnceValue(func() []string {
-	names := slices.Concat(specialFunctions, timeCallNames, analyticFunctions, slices.Collect(maps.Keys(valueAggregates)), []string{
+	names := slices.Concat(specialFunctions, syntax.TimeCallNames, syntax.AnalyticFunctions, slices.Collect(maps.Keys(syntax.ValueAggregates)), []string{
 		"CAST", "TRY_CAST", "GetMetadataPropertyValue", "GetArrayElements", "GetRecordProperties",
 		"System.Timestamp", "System.WindowStart", "System.WindowEnd",
 	})
@@ -30,7 +31,7 @@ var functionNames = sync.OnceValue(func() []string {
 	}
 	for _, list := range scalarFunctions() {
 		for i := range list {
-			if !isOperator(list[i].name) {
+			if !syntax.IsOperator(list[i].name) {
 				names = append(names, list[i].name)
 			}
 		}

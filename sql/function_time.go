@@ -4,17 +4,18 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
 var timeFunctions = []function{
-	{name: "DAY", min: 1, max: 1, eval: part(unitDay)},
-	{name: "MONTH", min: 1, max: 1, eval: part(unitMonth)},
-	{name: "YEAR", min: 1, max: 1, eval: part(unitYear)},
+	{name: "DAY", min: 1, max: 1, eval: part(syntax.UnitDay)},
+	{name: "MONTH", min: 1, max: 1, eval: part(syntax.UnitMonth)},
+	{name: "YEAR", min: 1, max: 1, eval: part(syntax.UnitYear)},
 	{name: "DATETIMEFROMPARTS", min: 7, max: 7, eval: datetimeFromParts},
 }
 
-func part(u unit) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
+func part(u syntax.Unit) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
 	return func(e *Env, expr fmt.Stringer, a []windows.Value) windows.Value {
 		t, ok := e.datetime(expr, &a[0])
 		if !ok {
@@ -25,12 +26,12 @@ func part(u unit) func(*Env, fmt.Stringer, []windows.Value) windows.Value {
 }
 
 // partName is DATENAME: months and weekdays by their English names.
-func partName(u unit, t windows.Tick) string {
+func partName(u syntax.Unit, t windows.Tick) string {
 	n := partOf(u, t)
 	switch u {
-	case unitMonth:
+	case syntax.UnitMonth:
 		return monthNames[n-1]
-	case unitWeekday:
+	case syntax.UnitWeekday:
 		return dayNames[n-1]
 	}
 	return strconv.FormatInt(n, 10)

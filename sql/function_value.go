@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -72,7 +73,7 @@ func property(o *windows.Object, name string) windows.Value {
 		}
 	}
 	for i := len(o.Fields) - 1; i >= 0; i-- {
-		if equalNames(o.Fields[i].Name, name) {
+		if syntax.EqualNames(o.Fields[i].Name, name) {
 			return o.Fields[i].Value
 		}
 	}

@@ -3,6 +3,7 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -43,13 +44,6 @@ func (q *Query) FixedWindow() *windows.Window {
 // maxHeldHops bounds the rows that HOLD can make of one record.
 const maxHeldHops = 10_000
 
-// holdClause is HOLD with its duration.
-type holdClause struct {
-	span
-	// written is the query before steps and operators have changed it, for the advice in an error.
-	written *selectStmt
-}
-
 // heldAggregates are the aggregates that hold their argument in a query with HOLD.
 var heldAggregates = map[string]windows.AggregateKind{
 	"TIME_AVG": windows.TimeAvg, "TIME_WHEN": windows.TimeWhen, "INCREASE": windows.Increase, "LASTVALUE": windows.LastValue,
@@ -58,33 +52,23 @@ var heldAggregates = map[string]windows.AggregateKind{
 // needsHold reports whether an aggregate treats the rows of a group as the readings of one device.
 func needsHold(kind windows.AggregateKind) bool { return kind.Held() && kind != windows.LastValue }
 
-// hold reads HOLD, if the query has none yet and the clause comes next.
-func (p *parser) hold(q *selectStmt) error {
-	if q.hold != nil || !p.word("HOLD") {
-		return nil
-	}
-	d, err := p.duration()
-	q.hold = &holdClause{span: d}
-	return err
-}
-
 // hold compiles HOLD, after the query's window.
-func (c *compiler) hold(s *selectStmt, w *windowDef) error {
-	q, at := c.q, s.hold.pos
+func (c *compiler) hold(s *syntax.Select, w *syntax.WindowDef) error {
+	q, at := c.q, s.Hold.Pos
 	if err := c.requires(windows.Rules5, at, "HOLD"); err != nil {
 		return err
 	}
-	valid, err := spanTicks(s.hold.span, 1)
+	valid, err := spanTicks(s.Hold.Span, 1)
 	hops := (valid + q.Window.Hop - 1) / q.Window.Hop
 	switch {
 	case err != nil:
 		return err
-	case w.kind != tumbling && w.kind != hopping:
-		return errorAt(at, "", "HOLD cannot be used with %v; use TumblingWindow or HoppingWindow", w.kind)
-	case s.grace != nil:
-		return errorAt(s.grace.pos, "", "GRACE cannot be used with HOLD, whose rows are never revised; remove GRACE, and raise the settings late and out_of_order to wait for late records")
+	case w.Kind != syntax.Tumbling && w.Kind != syntax.Hopping:
+		return syntax.ErrorAt(at, "", "HOLD cannot be used with %v; use TumblingWindow or HoppingWindow", w.Kind)
+	case s.Grace != nil:
+		return syntax.ErrorAt(s.Grace.Pos, "", "GRACE cannot be used with HOLD, whose rows are never revised; remove GRACE, and raise the settings late and out_of_order to wait for late records")
 	case hops > maxHeldHops:
-		return errorAt(at, "", "HOLD lasts for %d hops of the window, and the limit is 10,000; shorten HOLD, or use a longer window or hop", hops)
+		return syntax.ErrorAt(at, "", "HOLD lasts for %d hops of the window, and the limit is 10,000; shorten HOLD, or use a longer window or hop", hops)
 	}
 	q.Operator = Hold{valid, q.Window.Longest()}
 	q.limits.windows = min(q.limits.windows+int(hops), MaxOverlap)
@@ -93,15 +77,15 @@ func (c *compiler) hold(s *selectStmt, w *windowDef) error {
 }
 
 // heldAggregate compiles one of heldAggregates.
-func (c *compiler) heldAggregate(x *call, kind windows.AggregateKind) (code, error) {
+func (c *compiler) heldAggregate(x *syntax.Call, kind windows.AggregateKind) (code, error) {
 	if !c.holds {
-		return code{}, errorAt(x.Pos, "", "%v needs HOLD, which says how long a reading stays valid; add a clause such as HOLD Duration(hour, 1) after GROUP BY with a tumbling or hopping window", kind)
+		return code{}, syntax.ErrorAt(x.Pos, "", "%v needs HOLD, which says how long a reading stays valid; add a clause such as HOLD Duration(hour, 1) after GROUP BY with a tumbling or hopping window", kind)
 	}
-	return c.single(x, x.args[0], windows.Aggregate{Kind: kind})
+	return c.single(x, x.Args[0], windows.Aggregate{Kind: kind})
 }
 
 // checkHeld checks the aggregates of a query with HOLD.
-func (c *compiler) checkHeld(s *selectStmt) error {
+func (c *compiler) checkHeld(s *syntax.Select) error {
 	q := c.q
 	if c.checking || len(c.faults.list)+len(c.compilation.faults.list) > 0 || c.tooComplex != nil {
 		return nil // the inputs may be incomplete
@@ -113,7 +97,7 @@ func (c *compiler) checkHeld(s *selectStmt) error {
 		}
 	}
 	if count >= windows.MaxAggregates { // the stage adds the number of records
-		return errorAt(s.hold.pos, "", "a query with HOLD can have %d aggregates, and TIME_AVG counts as two; split it into several queries", windows.MaxAggregates-1)
+		return syntax.ErrorAt(s.Hold.Pos, "", "a query with HOLD can have %d aggregates, and TIME_AVG counts as two; split it into several queries", windows.MaxAggregates-1)
 	}
 	first := slices.IndexFunc(q.Aggregates, func(a windows.Aggregate) bool { return needsHold(a.Kind) })
 	if first < 0 {
@@ -121,11 +105,11 @@ func (c *compiler) checkHeld(s *selectStmt) error {
 	}
 	name := q.Aggregates[first].Kind.String()
 	if q.mixesDevices(q.Keys) {
-		return errorAt(s.hold.pos, "", "%s would mix the readings of several devices into one series; add deviceId to GROUP BY, or compute each device first and combine the results in a second step: %s",
-			name, twoSteps(s.hold.written))
+		return syntax.ErrorAt(s.Hold.Pos, "", "%s would mix the readings of several devices into one series; add deviceId to GROUP BY, or compute each device first and combine the results in a second step: %s",
+			name, twoSteps(s.Hold.Written))
 	}
 	if slices.ContainsFunc(q.Input.Inputs, func(in Input) bool { return in.Query.unpacksSeries(q.Input.KeyColumns) }) {
-		c.warn(s.hold.pos, "all elements of an array get the time of their record, so "+name+" treats them as readings of one instant; "+
+		c.warn(s.Hold.Pos, "all elements of an array get the time of their record, so "+name+" treats them as readings of one instant; "+
 			"if they have times of their own, write them to a topic with another pipeline, and read that topic with TIMESTAMP BY")
 	}
 	return nil

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // mixesDevices reports whether the records or rows that a query reads can come from several
@@ -100,47 +102,47 @@ func (q *Query) unpacksSeries(keys int) bool {
 // twoSteps returns a script that computes a query's aggregates over time for each device, and then
 // combines the devices of each group. The second step groups by the time of the rows, which is right
 // for every kind of window.
-func twoSteps(s *selectStmt) string {
-	device := &columnRef{path: []string{"deviceId"}}
-	if len(s.joins) > 0 {
-		device.path = []string{cmp.Or(s.from.alias, s.from.name), "deviceId"}
+func twoSteps(s *syntax.Select) string {
+	device := &syntax.ColumnRef{Path: []string{"deviceId"}}
+	if len(s.Joins) > 0 {
+		device.Path = []string{cmp.Or(s.From.Alias, s.From.Name), "deviceId"}
 	}
 	first := *s
-	first.into, first.having, first.top, first.union, first.ordering = nil, nil, nil, false, ordering{}
-	first.items, first.group = []selectItem{{expr: device}}, append([]groupItem{{expr: device}}, s.group...)
-	column := func(x expr, name string) string {
-		if i := slices.IndexFunc(s.items, func(i selectItem) bool { return !i.star && printExpr(i.expr) == printExpr(x) }); i >= 0 && !strings.HasPrefix(s.items[i].alias, sortKeyAlias) {
-			name = cmp.Or(s.items[i].alias, name)
+	first.Into, first.Having, first.Top, first.Union, first.Ordering = nil, nil, nil, false, syntax.Ordering{}
+	first.Items, first.Group = []syntax.SelectItem{{Expr: device}}, append([]syntax.GroupItem{{Expr: device}}, s.Group...)
+	column := func(x syntax.Expr, name string) string {
+		if i := slices.IndexFunc(s.Items, func(i syntax.SelectItem) bool { return !i.Star && syntax.PrintExpr(i.Expr) == syntax.PrintExpr(x) }); i >= 0 && !strings.HasPrefix(s.Items[i].Alias, sortKeyAlias) {
+			name = cmp.Or(s.Items[i].Alias, name)
 		}
-		if slices.ContainsFunc(first.items, func(i selectItem) bool { return equalNames(cmp.Or(i.alias, "deviceId"), name) }) {
-			name += decimal(len(first.items))
+		if slices.ContainsFunc(first.Items, func(i syntax.SelectItem) bool { return syntax.EqualNames(cmp.Or(i.Alias, "deviceId"), name) }) {
+			name += decimal(len(first.Items))
 		}
-		first.items = append(first.items, selectItem{expr: x, alias: name})
-		return quoteName(name)
+		first.Items = append(first.Items, syntax.SelectItem{Expr: x, Alias: name})
+		return syntax.QuoteName(name)
 	}
 	var keys, totals string
-	for i, g := range s.group {
-		if g.expr != nil {
-			keys += column(g.expr, defaultName(g.expr, i)) + ", "
+	for i, g := range s.Group {
+		if g.Expr != nil {
+			keys += column(g.Expr, syntax.DefaultName(g.Expr, i)) + ", "
 		}
 	}
-	for _, item := range append(slices.Clone(s.items), selectItem{expr: s.having}) {
-		_, _ = rewriteWhole(item.expr, func(x expr) (expr, bool) { // keepColumn returns no errors
-			f, ok := x.(*call)
-			if ok = ok && needsHold(heldAggregates[strings.ToUpper(f.name)]); ok {
-				name, combine := column(x, strings.ToLower(f.name)), "SUM"
-				if equalNames(f.name, "TIME_AVG") {
+	for _, item := range append(slices.Clone(s.Items), syntax.SelectItem{Expr: s.Having}) {
+		_, _ = syntax.RewriteWhole(item.Expr, func(x syntax.Expr) (syntax.Expr, bool) { // syntax.KeepColumn returns no errors
+			f, ok := x.(*syntax.Call)
+			if ok = ok && needsHold(heldAggregates[strings.ToUpper(f.Name)]); ok {
+				name, combine := column(x, strings.ToLower(f.Name)), "SUM"
+				if syntax.EqualNames(f.Name, "TIME_AVG") {
 					combine = "AVG"
 				}
 				totals += ", " + combine + "(" + name + ") AS " + name
 			}
 			return x, ok
-		}, keepColumn)
+		}, syntax.KeepColumn)
 	}
-	if s.into != nil {
-		totals += " INTO " + quoteName(s.into.name)
+	if s.Into != nil {
+		totals += " INTO " + syntax.QuoteName(s.Into.Name)
 	}
-	p := &printer{}
-	p.query(&first)
+	p := &syntax.Printer{}
+	p.Query(&first)
 	return "WITH perDevice AS (" + p.String() + ") SELECT " + keys + "System.Timestamp() AS windowEnd" + totals + " FROM perDevice GROUP BY " + keys + "System.Timestamp()"
 }

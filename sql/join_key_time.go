@@ -3,6 +3,7 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -12,10 +13,10 @@ import (
 
 // matchesTimes reports whether an equality in ON compares strings that are times as times. The
 // operands are the expressions of both sides.
-func (u *compilation) matchesTimes(operands ...expr) bool {
-	isDeviceID := func(x expr) bool {
-		path := columnPath(x)
-		return len(path) > 0 && equalNames(path[len(path)-1], builtinNames[builtinDevice])
+func (u *compilation) matchesTimes(operands ...syntax.Expr) bool {
+	isDeviceID := func(x syntax.Expr) bool {
+		path := syntax.ColumnPath(x)
+		return len(path) > 0 && syntax.EqualNames(path[len(path)-1], builtinNames[builtinDevice])
 	}
 	// Two IDs are two devices, whatever the IDs look like.
 	if castsToText(operands...) || slices.ContainsFunc(operands, isDeviceID) || !slices.ContainsFunc(operands, mayBeTimeText) {
@@ -25,11 +26,11 @@ func (u *compilation) matchesTimes(operands ...expr) bool {
 }
 
 // timeKeys returns [Join.TimeKeys] for the node of a join.
-func (u *compilation) timeKeys(join *operation) (keys []int) {
-	for i := range join.keys {
-		var operands []expr
-		for _, part := range slices.Concat(join.sides...) {
-			operands = append(operands, part.items[i].expr)
+func (u *compilation) timeKeys(join *syntax.Operation) (keys []int) {
+	for i := range join.Keys {
+		var operands []syntax.Expr
+		for _, part := range slices.Concat(join.Sides...) {
+			operands = append(operands, part.Items[i].Expr)
 		}
 		if u.matchesTimes(operands...) {
 			keys = append(keys, i)
@@ -68,7 +69,7 @@ func (q *Query) AppendOperatorKey(dst []byte, keys []windows.Value) []byte {
 }
 
 // addTableKey adds an equality to the keys of a join with reference data.
-func (c *compiler) addTableKey(j *tableJoin, probe, key expr) {
+func (c *compiler) addTableKey(j *tableJoin, probe, key syntax.Expr) {
 	sides := [2]*Expr{c.compileExpr(probe), c.compileExpr(key)}
 	if c.matchesTimes(probe, key) {
 		j.timeKeys = true

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -18,36 +19,36 @@ const (
 )
 
 // timeOf is the time of a source's row. Users cannot write it.
-func timeOf(at Pos, source string) expr {
-	return &call{Pos: at, name: "System.Timestamp", args: []expr{&columnRef{Pos: at, path: []string{source}}}}
+func timeOf(at syntax.Pos, source string) syntax.Expr {
+	return &syntax.Call{Pos: at, Name: "System.Timestamp", Args: []syntax.Expr{&syntax.ColumnRef{Pos: at, Path: []string{source}}}}
 }
 
 // elapsed is a DATEDIFF of two sources.
 type elapsed struct {
-	pos      Pos
+	pos      syntax.Pos
 	unit     windows.Tick
 	from, to *joinSource
 	absolute bool // within ABS
 }
 
 // elapsed recognizes a DATEDIFF of two sources, with or without ABS around it.
-func (s *joinScope) elapsed(x expr) (elapsed, bool) {
-	f, ok := x.(*call)
-	if ok && equalNames(f.name, "ABS") && len(f.args) == 1 {
-		e, ok := s.elapsed(f.args[0])
+func (s *joinScope) elapsed(x syntax.Expr) (elapsed, bool) {
+	f, ok := x.(*syntax.Call)
+	if ok && syntax.EqualNames(f.Name, "ABS") && len(f.Args) == 1 {
+		e, ok := s.elapsed(f.Args[0])
 		e.absolute = true
 		return e, ok
 	}
-	if !ok || !equalNames(f.name, "DATEDIFF") || len(f.args) != 3 {
+	if !ok || !syntax.EqualNames(f.Name, "DATEDIFF") || len(f.Args) != 3 {
 		return elapsed{}, false
 	}
-	e := elapsed{pos: f.Pos, from: s.stream(f.args[1]), to: s.stream(f.args[2])}
+	e := elapsed{pos: f.Pos, from: s.stream(f.Args[1]), to: s.stream(f.Args[2])}
 	if e.from == nil || e.to == nil {
 		return elapsed{}, false
 	}
 	part, err := datePart(f)
-	if e.unit = part.fixed(); err == nil && e.unit == 0 {
-		err = errorAt(f.args[0].position(), "day, hour, minute, second, millisecond or microsecond",
+	if e.unit = part.Fixed(); err == nil && e.unit == 0 {
+		err = syntax.ErrorAt(f.Args[0].Position(), "day, hour, minute, second, millisecond or microsecond",
 			"the time between two joined rows cannot be measured in the unit %s", part)
 	}
 	if err != nil {
@@ -59,10 +60,12 @@ func (s *joinScope) elapsed(x expr) (elapsed, bool) {
 
 // value returns the elapsed time in its unit. That is a whole number, rounded towards zero, unless
 // exact is set. Comparisons use the exact number, so that they mean the same in ON and in WHERE.
-func (e elapsed) value(exact bool) expr {
-	divided := func(x expr, by windows.Value) expr { return &binaryExpr{e.pos, "/", x, &literal{e.pos, by}} }
-	var x expr = &call{Pos: e.pos, name: "DATEDIFF", args: []expr{
-		&columnRef{Pos: e.pos, path: []string{unitNanosecond.String()}}, timeOf(e.pos, e.from.name), timeOf(e.pos, e.to.name),
+func (e elapsed) value(exact bool) syntax.Expr {
+	divided := func(x syntax.Expr, by windows.Value) syntax.Expr {
+		return &syntax.BinaryExpr{Pos: e.pos, Op: "/", X: x, Y: &syntax.Literal{Pos: e.pos, Value: by}}
+	}
+	var x syntax.Expr = &syntax.Call{Pos: e.pos, Name: "DATEDIFF", Args: []syntax.Expr{
+		&syntax.ColumnRef{Pos: e.pos, Path: []string{syntax.UnitNanosecond.String()}}, timeOf(e.pos, e.from.name), timeOf(e.pos, e.to.name),
 	}}
 	if exact {
 		x = divided(x, windows.FloatOf(float64(e.unit*100)))
@@ -70,18 +73,18 @@ func (e elapsed) value(exact bool) expr {
 		x = divided(x, windows.BigintOf(int64(e.unit*100)))
 	}
 	if e.absolute {
-		x = &call{Pos: e.pos, name: "ABS", args: []expr{x}}
+		x = &syntax.Call{Pos: e.pos, Name: "ABS", Args: []syntax.Expr{x}}
 	}
 	return x
 }
 
 // timeBound limits the time of a joined source minus the time of an earlier source, inclusively.
 type timeBound struct {
-	pos     Pos
+	pos     syntax.Pos
 	earlier *joinSource
 	lo, hi  windows.Tick
 	// time is the time of the earlier source. It is lifted with the rest of the query.
-	time expr
+	time syntax.Expr
 }
 
 // mirrored has the operator that compares the same with its operands exchanged.
@@ -89,9 +92,9 @@ var mirrored = map[string]string{"=": "=", "<": ">", "<=": ">=", ">": "<", ">=":
 
 // comparedTime recognizes a condition that compares a DATEDIFF of two sources with constants, and
 // returns the range of the DATEDIFF.
-func (s *joinScope) comparedTime(x expr) (e elapsed, lo, hi windows.Tick, ok bool) {
+func (s *joinScope) comparedTime(x syntax.Expr) (e elapsed, lo, hi windows.Tick, ok bool) {
 	lo, hi = -unbounded, unbounded
-	limit := func(op string, x expr) bool {
+	limit := func(op string, x syntax.Expr) bool {
 		n, ok := s.number(x)
 		t := max(min(n*float64(e.unit), float64(unbounded)), -float64(unbounded))
 		if whole := math.Round(t); math.Abs(t-whole) < 1e-3 { // 0.1 seconds is not exact as a float
@@ -114,22 +117,22 @@ func (s *joinScope) comparedTime(x expr) (e elapsed, lo, hi windows.Tick, ok boo
 		return ok
 	}
 	switch x := x.(type) {
-	case *between:
-		e, ok = s.elapsed(x.x)
-		ok = ok && !x.not && limit(">=", x.lo) && limit("<=", x.hi)
-	case *binaryExpr:
-		if e, ok = s.elapsed(x.x); ok {
-			ok = limit(x.op, x.y)
-		} else if e, ok = s.elapsed(x.y); ok {
-			ok = limit(mirrored[x.op], x.x)
+	case *syntax.Between:
+		e, ok = s.elapsed(x.X)
+		ok = ok && !x.Not && limit(">=", x.Lo) && limit("<=", x.Hi)
+	case *syntax.BinaryExpr:
+		if e, ok = s.elapsed(x.X); ok {
+			ok = limit(x.Op, x.Y)
+		} else if e, ok = s.elapsed(x.Y); ok {
+			ok = limit(mirrored[x.Op], x.X)
 		}
 	}
 	return e, lo, hi, ok
 }
 
 // number evaluates a constant expression that is a number.
-func (s *joinScope) number(x expr) (float64, bool) {
-	code, err := s.newCompiler(&selectStmt{from: &sourceItem{}}, true).expr(x)
+func (s *joinScope) number(x syntax.Expr) (float64, bool) {
+	code, err := s.newCompiler(&syntax.Select{From: &syntax.SourceItem{}}, true).expr(x)
 	if err != nil || !code.constant() {
 		return 0, false
 	}
@@ -142,7 +145,7 @@ func (s *joinScope) number(x expr) (float64, bool) {
 
 // takeBounds moves the time bounds of a join from its condition to its source, and returns the rest
 // of the condition.
-func (s *joinScope) takeBounds(source *joinSource, on expr) (rest expr) {
+func (s *joinScope) takeBounds(source *joinSource, on syntax.Expr) (rest syntax.Expr) {
 	for _, x := range conditions(on) {
 		e, lo, hi, ok := s.comparedTime(x)
 		if !ok || (e.from == source) == (e.to == source) {
@@ -172,7 +175,7 @@ func (s *joinScope) takeBounds(source *joinSource, on expr) (rest expr) {
 // settleRange sets the range of a source's time relative to the rows that it is joined with, and
 // reports a range that is missing, empty or too long. It then updates how far the time of each
 // source can lag behind the time of a joined row, which is that of its latest part.
-func (s *joinScope) settleRange(source *joinSource, j *join) {
+func (s *joinScope) settleRange(source *joinSource, j *syntax.Join) {
 	lo, hi := -unbounded, unbounded
 	for _, b := range source.bounds {
 		lo, hi = max(lo, b.lo-b.earlier.lag), min(hi, b.hi)
@@ -187,7 +190,7 @@ func (s *joinScope) settleRange(source *joinSource, j *join) {
 	source.lo, source.hi, source.lag = lo, hi, max(-lo, 0)
 }
 
-func (s *joinScope) checkRange(source *joinSource, j *join, lo, hi windows.Tick) error {
+func (s *joinScope) checkRange(source *joinSource, j *syntax.Join, lo, hi windows.Tick) error {
 	earlier := s.sources[0]
 	if len(source.bounds) > 0 {
 		earlier = source.bounds[0].earlier
@@ -195,46 +198,46 @@ func (s *joinScope) checkRange(source *joinSource, j *join, lo, hi windows.Tick)
 	example := "DATEDIFF(second, " + earlier.spelled() + ", " + source.spelled() + ") BETWEEN 0 AND 60"
 	declare := ""
 	if source.step == nil {
-		declare = ", or declare " + clip(j.item.name) + " under references"
+		declare = ", or declare " + syntax.Clip(j.Item.Name) + " under references"
 	}
 	switch {
-	case j.kind == "CROSS":
-		return errorAt(j.pos, "", "CROSS JOIN of two streams is not supported; write JOIN … ON %s%s", example, declare)
-	case len(source.bounds) == 0 && hasDateDiff(j.on):
-		return errorAt(j.pos, "", "the JOIN has no time bound, because DATEDIFF bounds a join only if it has the names of the two sources, is compared with constants, and is connected to the rest of ON by AND; write AND %s", example)
+	case j.Kind == "CROSS":
+		return syntax.ErrorAt(j.Pos, "", "CROSS JOIN of two streams is not supported; write JOIN … ON %s%s", example, declare)
+	case len(source.bounds) == 0 && hasDateDiff(j.On):
+		return syntax.ErrorAt(j.Pos, "", "the JOIN has no time bound, because DATEDIFF bounds a join only if it has the names of the two sources, is compared with constants, and is connected to the rest of ON by AND; write AND %s", example)
 	case len(source.bounds) == 0:
-		return errorAt(j.pos, "", "the JOIN has no time bound; add AND %s to its ON%s", example, declare)
+		return syntax.ErrorAt(j.Pos, "", "the JOIN has no time bound; add AND %s to its ON%s", example, declare)
 	}
 	at := source.bounds[0].pos
 	if lo < -unbounded/2 || hi > unbounded/2 {
-		return errorAt(at, "", "the time bound of the JOIN is open at one end; give both ends, as in %s", example)
+		return syntax.ErrorAt(at, "", "the time bound of the JOIN is open at one end; give both ends, as in %s", example)
 	}
 	for _, b := range source.bounds {
 		if b.lo > b.hi || lo > hi {
-			return errorAt(b.pos, "", "no rows can satisfy the time bound of the JOIN; write the smaller number first, as in %s", example)
+			return syntax.ErrorAt(b.pos, "", "no rows can satisfy the time bound of the JOIN; write the smaller number first, as in %s", example)
 		}
 		for _, end := range [...]windows.Tick{max(b.lo, -b.lo), max(b.hi, -b.hi)} {
 			if end > maxJoinBound && end < unbounded/2 {
-				return errorAt(b.pos, "at most 7 days in either direction", "the time bound of the JOIN is too long")
+				return syntax.ErrorAt(b.pos, "at most 7 days in either direction", "the time bound of the JOIN is too long")
 			}
 		}
 	}
 	return nil
 }
 
-func hasDateDiff(x expr) (found bool) {
-	_, _ = rewriteWhole(x, func(x expr) (expr, bool) {
-		f, ok := x.(*call)
-		found = found || ok && equalNames(f.name, "DATEDIFF")
+func hasDateDiff(x syntax.Expr) (found bool) {
+	_, _ = syntax.RewriteWhole(x, func(x syntax.Expr) (syntax.Expr, bool) {
+		f, ok := x.(*syntax.Call)
+		found = found || ok && syntax.EqualNames(f.Name, "DATEDIFF")
 		return x, found
-	}, keepColumn)
+	}, syntax.KeepColumn)
 	return found
 }
 
 // conditions returns the conditions that AND connects in a clause, which may be nil.
-func conditions(x expr) []expr {
+func conditions(x syntax.Expr) []syntax.Expr {
 	if x == nil {
 		return nil
 	}
-	return conjuncts(nil, x, map[expr]bool{})
+	return conjuncts(nil, x, map[syntax.Expr]bool{})
 }

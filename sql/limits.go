@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -48,12 +49,12 @@ const (
 
 // limits are those of one query.
 type limits struct {
-	shares  int    // MaxWork and MaxOutput are divided by it
-	row     int    // work of a row of an APPLY
-	key     int    // bytes of a group key; negative: no record is taken
-	windows int    // that hold one record
-	overlap *Error // the window has more than MaxOverlap
-	finite  bool   // maxCopied applies
+	shares  int           // MaxWork and MaxOutput are divided by it
+	row     int           // work of a row of an APPLY
+	key     int           // bytes of a group key; negative: no record is taken
+	windows int           // that hold one record
+	overlap *syntax.Error // the window has more than MaxOverlap
+	finite  bool          // maxCopied applies
 }
 
 // MaxOutput returns how many bytes of rows one record may give in this query.
@@ -75,12 +76,12 @@ func (q *Query) CheckLimits() error {
 }
 
 // limitWindow sets the limits that follow from the number of windows that hold a record.
-func (q *Query) limitWindow(at Pos) {
+func (q *Query) limitWindow(at syntax.Pos) {
 	overlap := int64((q.Window.Size + q.Window.Hop - 1) / q.Window.Hop)
 	q.limits.key, q.limits.windows = int(min(maxKey, maxKeyRows/overlap)), int(min(overlap, MaxOverlap))
 	if overlap > MaxOverlap {
 		q.limits.key = -1
-		q.limits.overlap = errorAt(at, "a longer hop or a shorter window",
+		q.limits.overlap = syntax.ErrorAt(at, "a longer hop or a shorter window",
 			"each record would belong to %d windows, and the limit is %d", overlap, MaxOverlap)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -148,11 +149,11 @@ func (l *Lookup) Find(yield func(query int, accepts bool)) {
 }
 
 // equality finds what WHERE needs to be true.
-func (c *compiler) equality(where expr) (e equality) {
+func (c *compiler) equality(where syntax.Expr) (e equality) {
 	if len(c.q.applies)+len(c.q.fits) > 0 || len(c.faults.list) > 0 || c.checking {
 		return e // rows are made, or checked, before WHERE
 	}
-	list := conjuncts(nil, where, map[expr]bool{})
+	list := conjuncts(nil, where, map[syntax.Expr]bool{})
 	for _, x := range list {
 		field, values, safe := c.asks(x)
 		switch {
@@ -168,34 +169,34 @@ func (c *compiler) equality(where expr) (e equality) {
 }
 
 // conjuncts appends the operands of AND in the order in which they are evaluated, each once.
-func conjuncts(dst []expr, x expr, seen map[expr]bool) []expr {
+func conjuncts(dst []syntax.Expr, x syntax.Expr, seen map[syntax.Expr]bool) []syntax.Expr {
 	if seen[x] {
 		return dst
 	}
 	seen[x] = true
-	if and, ok := x.(*binaryExpr); ok && and.op == "AND" {
-		return conjuncts(conjuncts(dst, and.x, seen), and.y, seen)
+	if and, ok := x.(*syntax.BinaryExpr); ok && and.Op == "AND" {
+		return conjuncts(conjuncts(dst, and.X, seen), and.Y, seen)
 	}
 	return append(dst, x)
 }
 
 // asks takes apart a condition that compares a column with constants, which is safe: it can't
 // fail. If it asks for equality, it gives the field plus one and the values.
-func (c *compiler) asks(x expr) (field int, values []windows.Value, safe bool) {
-	var operands []expr
+func (c *compiler) asks(x syntax.Expr) (field int, values []windows.Value, safe bool) {
+	var operands []syntax.Expr
 	equal := false
 	switch x := x.(type) {
-	case *binaryExpr:
-		if comparisonOf(x.op) == 0 {
+	case *syntax.BinaryExpr:
+		if comparisonOf(x.Op) == 0 {
 			return 0, nil, false
 		}
-		operands, equal = []expr{x.x, x.y}, x.op == "="
-	case *inList:
-		operands, equal = append([]expr{x.x}, x.list...), !x.not
-	case *between:
-		operands = []expr{x.x, x.lo, x.hi}
-	case *isNull:
-		operands = []expr{x.x}
+		operands, equal = []syntax.Expr{x.X, x.Y}, x.Op == "="
+	case *syntax.InList:
+		operands, equal = append([]syntax.Expr{x.X}, x.List...), !x.Not
+	case *syntax.Between:
+		operands = []syntax.Expr{x.X, x.Lo, x.Hi}
+	case *syntax.IsNull:
+		operands = []syntax.Expr{x.X}
 	default:
 		return 0, nil, false
 	}

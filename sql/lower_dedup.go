@@ -3,6 +3,7 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -45,44 +46,44 @@ func (c *compiler) defersDedup() bool {
 //
 // Unlike other lowerings, this one comes after all steps are put in, because it depends on the number
 // of partitions. A script must compile and mean the same for any such number.
-func (u *compilation) lowerDedup(s *selectStmt, leaf *Query) *Query {
+func (u *compilation) lowerDedup(s *syntax.Select, leaf *Query) *Query {
 	s, err := u.resolve(s)
 	if u.faults.add(err); err != nil {
 		return leaf
 	}
-	from, rest := *s.from, *s
-	from.dedup.deferred, from.partition = true, nil
-	c := u.carrier(&selectStmt{pos: s.pos, from: &from, group: s.group}, "")
-	c.query.fits, c.query.branches = s.fits, s.branches
+	from, rest := *s.From, *s
+	from.Dedup.Deferred, from.Partition = true, nil
+	c := u.carrier(&syntax.Select{Pos: s.Pos, From: &from, Group: s.Group}, "")
+	c.query.Fits, c.query.Branches = s.Fits, s.Branches
 	for _, name := range [...]string{"duplicate key", "event time", "report"} {
-		c.query.items = append(c.query.items, selectItem{pos: s.pos, alias: c.name(name), expr: &literal{Pos: s.pos}})
+		c.query.Items = append(c.query.Items, syntax.SelectItem{Pos: s.Pos, Alias: c.name(name), Expr: &syntax.Literal{Pos: s.Pos}})
 	}
-	rest.from, rest.fits, rest.items = &sourceItem{pos: from.pos, name: from.name}, nil, explicitStars(s.items)
+	rest.From, rest.Fits, rest.Items = &syntax.SourceItem{Pos: from.Pos, Name: from.Name}, nil, explicitStars(s.Items)
 	if len(leaf.rowKeys) > 0 {
-		rest.from.partition = s.from.partition
+		rest.From.Partition = s.From.Partition
 	}
 	replace := u.liftingSteps(c)
-	for _, g := range s.group { // first, so that the members of a key find it
-		c.lift(g.expr, replace)
+	for _, g := range s.Group { // first, so that the members of a key find it
+		c.lift(g.Expr, replace)
 	}
 	whole, column := c.lifting(replace)
-	lifted, _ := rewriteClauses(&rest, whole, column, column) // column returns no errors
-	node := &selectStmt{pos: s.pos, from: &from, resolved: true, operation: &operation{keys: 1, sides: [][]*selectStmt{{c.query}}}}
-	u.planners[node.operation] = func(c *compiler) Operator { return Deduplicate{c.q.Inputs[0].Query.Dedup} }
+	lifted, _ := syntax.RewriteClauses(&rest, whole, column, column) // column returns no errors
+	node := &syntax.Select{Pos: s.Pos, From: &from, Resolved: true, Operation: &syntax.Operation{Keys: 1, Sides: [][]*syntax.Select{{c.query}}}}
+	u.planners[node.Operation] = func(c *compiler) Operator { return Deduplicate{c.q.Inputs[0].Query.Dedup} }
 	for _, name := range c.columns() {
-		node.items = append(node.items, selectItem{pos: s.pos, alias: name, expr: rowColumn(s.pos, name)})
+		node.Items = append(node.Items, syntax.SelectItem{Pos: s.Pos, Alias: name, Expr: rowColumn(s.Pos, name)})
 	}
-	q := u.compile(lifted.reading(node), false)
+	q := u.compile(readingFrom(lifted, node), false)
 	q.Warnings, q.earliest = leaf.Warnings, leaf.earliest
 	return q
 }
 
 // explicitStars returns a copy of items in which * names the record of the source, so that it is carried.
-func explicitStars(items []selectItem) []selectItem {
+func explicitStars(items []syntax.SelectItem) []syntax.SelectItem {
 	items = slices.Clone(items)
 	for i := range items {
-		if item := &items[i]; item.star && item.expr == nil {
-			item.expr = &columnRef{Pos: item.pos, own: true}
+		if item := &items[i]; item.Star && item.Expr == nil {
+			item.Expr = &syntax.ColumnRef{Pos: item.Pos, Own: true}
 		}
 	}
 	return items
@@ -91,30 +92,30 @@ func explicitStars(items []selectItem) []selectItem {
 // liftingSteps returns the replacer for a query whose steps are put in. The column of a step is lifted
 // once and remains shared.
 func (u *compilation) liftingSteps(c *carrier) (replace replacer) {
-	lifted := map[expr]expr{}
-	return func(x expr) (expr, bool) {
+	lifted := map[syntax.Expr]syntax.Expr{}
+	return func(x syntax.Expr) (syntax.Expr, bool) {
 		if y, begun := lifted[x]; y != nil {
 			return y, true
 		} else if name := u.stepColumns[x]; name != "" && !begun {
 			lifted[x] = nil
 			y = c.lift(x, replace)
-			if lifted[x] = y; !isLeaf(y) {
+			if lifted[x] = y; !syntax.IsLeaf(y) {
 				u.stepColumns[y] = name
 			}
 			return y, true
 		}
 		switch x := x.(type) {
-		case *columnRef:
-			if x.item != nil {
-				return &columnRef{Pos: x.Pos, path: x.path, item: c.lift(x.item, replace)}, true
+		case *syntax.ColumnRef:
+			if x.Item != nil {
+				return &syntax.ColumnRef{Pos: x.Pos, Path: x.Path, Item: c.lift(x.Item, replace)}, true
 			}
-			return x, x.apply > 0
-		case *recordExpr:
-			items := explicitStars(x.items)
+			return x, x.Apply > 0
+		case *syntax.RecordExpr:
+			items := explicitStars(x.Items)
 			for i := range items {
-				items[i].expr = c.lift(items[i].expr, replace)
+				items[i].Expr = c.lift(items[i].Expr, replace)
 			}
-			return &recordExpr{x.Pos, items}, true
+			return &syntax.RecordExpr{Pos: x.Pos, Items: items}, true
 		}
 		return nil, false
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -27,119 +28,119 @@ const maxRegisters = 128
 // may fail on the rows of other variables, and the pattern would then never see those rows.
 type matchLowering struct {
 	*compilation
-	clause  *matchClause
-	query   *selectStmt // reads the source, and selects the keys
+	clause  *syntax.MatchClause
+	query   *syntax.Select // reads the source, and selects the keys
 	carrier *carrier
 	plan    Match
 
-	conditions map[int]expr   // by variable
-	arguments  []expr         // by register
-	names      []string       // of the registers' columns
-	registers  map[string]int // by what they compute
-	defining   int            // the variable whose condition is being lowered; AnyVariable in MEASURES
+	conditions map[int]syntax.Expr // by variable
+	arguments  []syntax.Expr       // by register
+	names      []string            // of the registers' columns
+	registers  map[string]int      // by what they compute
+	defining   int                 // the variable whose condition is being lowered; AnyVariable in MEASURES
 }
 
 // lowerMatch expands the query that parser.matchRecognize has made.
-func (u *compilation) lowerMatch(typed *selectStmt) ([]*selectStmt, error) {
+func (u *compilation) lowerMatch(typed *syntax.Select) ([]*syntax.Select, error) {
 	u.usesNew("MATCH_RECOGNIZE")
-	if err := u.requires(windows.Rules5, typed.pos, "MATCH_RECOGNIZE"); err != nil {
+	if err := u.requires(windows.Rules5, typed.Pos, "MATCH_RECOGNIZE"); err != nil {
 		return nil, err
 	}
-	l := &matchLowering{compilation: u, clause: typed.match, conditions: map[int]expr{}, registers: map[string]int{}}
+	l := &matchLowering{compilation: u, clause: typed.Match, conditions: map[int]syntax.Expr{}, registers: map[string]int{}}
 	var err error
-	if l.plan.Duration, err = spanTicks(l.clause.limit, 1); err != nil {
+	if l.plan.Duration, err = spanTicks(l.clause.Limit, 1); err != nil {
 		return nil, err
 	}
-	if err := u.buildPlaces(&l.plan, l.clause.pattern); err != nil {
+	if err := u.buildPlaces(&l.plan, l.clause.Pattern); err != nil {
 		return nil, err
 	}
 	if err := l.readSource(typed); err != nil {
 		return nil, err
 	}
 	l.lowerConditions()
-	rest := &selectStmt{pos: typed.pos, from: &sourceItem{pos: l.query.from.pos, name: l.query.from.name}, items: l.lowerMeasures()}
+	rest := &syntax.Select{Pos: typed.Pos, From: &syntax.SourceItem{Pos: l.query.From.Pos, Name: l.query.From.Name}, Items: l.lowerMeasures()}
 	if len(l.names) > maxRegisters {
-		return nil, errorAt(typed.pos, "", "MATCH_RECOGNIZE remembers more than %d different values of a match; use fewer columns and aggregates", maxRegisters)
+		return nil, syntax.ErrorAt(typed.Pos, "", "MATCH_RECOGNIZE remembers more than %d different values of a match; use fewer columns and aggregates", maxRegisters)
 	}
-	node, err := u.operate(typed.pos, l.plan.Keys, []*carrier{l.carrier}, l.names, l.operator)
+	node, err := u.operate(typed.Pos, l.plan.Keys, []*carrier{l.carrier}, l.names, l.operator)
 	if err != nil {
 		return nil, err
 	}
-	return u.expand(rest.reading(node))
+	return u.expand(readingFrom(rest, node))
 }
 
 // readSource starts the carrier with the keys.
-func (l *matchLowering) readSource(typed *selectStmt) error {
-	if l.isTable(typed.from) {
-		return errorAt(typed.pos, "", "reference data has no time, so MATCH_RECOGNIZE cannot read it; join it with a stream in an earlier step")
+func (l *matchLowering) readSource(typed *syntax.Select) error {
+	if l.isTable(typed.From) {
+		return syntax.ErrorAt(typed.Pos, "", "reference data has no time, so MATCH_RECOGNIZE cannot read it; join it with a stream in an earlier step")
 	}
-	from, err := l.named(typed.from)
+	from, err := l.named(typed.From)
 	if err != nil {
 		return err
 	}
-	q := &selectStmt{pos: typed.pos, from: from}
-	for _, key := range l.clause.partition {
-		q.items = append(q.items, selectItem{pos: key.position(), expr: key})
+	q := &syntax.Select{Pos: typed.Pos, From: from}
+	for _, key := range l.clause.Partition {
+		q.Items = append(q.Items, syntax.SelectItem{Pos: key.Position(), Expr: key})
 	}
 	all := *q // prepare numbers the calls of user functions
-	all.items = slices.Concat(q.items, l.clause.measures, l.clause.defines)
+	all.Items = slices.Concat(q.Items, l.clause.Measures, l.clause.Defines)
 	if _, err := l.prepare(&all, l.stepOf(q)); err != nil {
 		return err
 	}
 	if l.query, err = l.resolve(q); err != nil {
 		return err
 	}
-	l.carrier, l.plan.Keys = l.compilation.carrier(l.query, ""), len(q.items)
-	for _, key := range l.query.items {
-		l.carrier.key(key.expr)
+	l.carrier, l.plan.Keys = l.compilation.carrier(l.query, ""), len(q.Items)
+	for _, key := range l.query.Items {
+		l.carrier.key(key.Expr)
 	}
 	return nil
 }
 
 // lowerConditions lowers DEFINE. It comes first, so that the deciding registers do.
 func (l *matchLowering) lowerConditions() {
-	for _, d := range l.clause.defines {
-		switch l.defining = l.plan.variable(d.alias); {
+	for _, d := range l.clause.Defines {
+		switch l.defining = l.plan.variable(d.Alias); {
 		case l.defining == AnyVariable:
-			l.refuse(d.pos, "DEFINE has the variable %s, which is not in PATTERN; correct the name, or remove the definition", clip(d.alias))
+			l.refuse(d.Pos, "DEFINE has the variable %s, which is not in PATTERN; correct the name, or remove the definition", syntax.Clip(d.Alias))
 		case l.conditions[l.defining] != nil:
-			l.refuse(d.pos, "the variable %s is defined twice; combine the conditions with AND or OR", clip(d.alias))
+			l.refuse(d.Pos, "the variable %s is defined twice; combine the conditions with AND or OR", syntax.Clip(d.Alias))
 		default:
-			l.conditions[l.defining], l.plan.Variables[l.defining].text = l.ofMatch(d.expr), printExpr(d.expr)
+			l.conditions[l.defining], l.plan.Variables[l.defining].text = l.ofMatch(d.Expr), syntax.PrintExpr(d.Expr)
 		}
 	}
 	l.defining, l.plan.Deciding = AnyVariable, len(l.names)
 }
 
 // lowerMeasures returns the columns of a match.
-func (l *matchLowering) lowerMeasures() (items []selectItem) {
+func (l *matchLowering) lowerMeasures() (items []syntax.SelectItem) {
 	taken := func(name string) bool {
-		return slices.ContainsFunc(items, func(i selectItem) bool { return equalNames(i.alias, name) })
+		return slices.ContainsFunc(items, func(i syntax.SelectItem) bool { return syntax.EqualNames(i.Alias, name) })
 	}
-	for _, m := range l.clause.measures {
-		if taken(m.alias) {
-			l.refuse(m.pos, "two measures are named %s; rename one of them", clip(m.alias))
+	for _, m := range l.clause.Measures {
+		if taken(m.Alias) {
+			l.refuse(m.Pos, "two measures are named %s; rename one of them", syntax.Clip(m.Alias))
 			continue
 		}
-		items = append(items, selectItem{pos: m.pos, alias: m.alias, expr: l.ofMatch(m.expr)})
+		items = append(items, syntax.SelectItem{Pos: m.Pos, Alias: m.Alias, Expr: l.ofMatch(m.Expr)})
 	}
-	for _, key := range l.query.items {
-		if _, isColumn := key.expr.(*columnRef); isColumn && l.clause.showsKeys && !taken(key.alias) {
-			items = append(items, selectItem{pos: key.pos, alias: key.alias, expr: l.carrier.carried(key.expr)})
+	for _, key := range l.query.Items {
+		if _, isColumn := key.Expr.(*syntax.ColumnRef); isColumn && l.clause.ShowsKeys && !taken(key.Alias) {
+			items = append(items, syntax.SelectItem{Pos: key.Pos, Alias: key.Alias, Expr: l.carrier.carried(key.Expr)})
 		}
 	}
 	return items
 }
 
 // refuse reports a fault. It returns NULL, with which the rest of the clause can still be checked.
-func (l *matchLowering) refuse(at Pos, format string, args ...any) expr {
-	l.faults.add(errorAt(at, "", format, args...))
-	return &literal{Pos: at}
+func (l *matchLowering) refuse(at syntax.Pos, format string, args ...any) syntax.Expr {
+	l.faults.add(syntax.ErrorAt(at, "", format, args...))
+	return &syntax.Literal{Pos: at}
 }
 
 // registerKind returns the kind of register that a call asks for, or "".
-func registerKind(f *call) RegisterKind {
-	switch kind := RegisterKind(strings.ToUpper(f.name)); kind {
+func registerKind(f *syntax.Call) RegisterKind {
+	switch kind := RegisterKind(strings.ToUpper(f.Name)); kind {
 	case RegisterFirst, RegisterLast, RegisterMin, RegisterMax, RegisterCount, RegisterSum, RegisterAvg, RegisterClassifier:
 		return kind
 	}
@@ -147,47 +148,47 @@ func registerKind(f *call) RegisterKind {
 }
 
 // ofMatch rewrites a condition or a measure into an expression over the operator's rows.
-func (l *matchLowering) ofMatch(x expr) expr {
-	y, _ := rewriteWhole(x, func(x expr) (expr, bool) {
+func (l *matchLowering) ofMatch(x syntax.Expr) syntax.Expr {
+	y, _ := syntax.RewriteWhole(x, func(x syntax.Expr) (syntax.Expr, bool) {
 		switch x := x.(type) {
-		case *corrected:
-			return l.ofMatch(x.now), true
-		case *columnRef:
+		case *syntax.Corrected:
+			return l.ofMatch(x.Now), true
+		case *syntax.ColumnRef:
 			return l.register(x, RegisterLast, x), true
-		case *call:
+		case *syntax.Call:
 			switch {
-			case equalNames(x.name, "PREV"), equalNames(x.name, "GetMetadataPropertyValue"):
+			case syntax.EqualNames(x.Name, "PREV"), syntax.EqualNames(x.Name, "GetMetadataPropertyValue"):
 				return l.register(x, RegisterLast, x), true
-			case registerKind(x) != "" || isAnalytic(x) || aggregates(x):
+			case registerKind(x) != "" || syntax.IsAnalytic(x) || syntax.IsAggregate(x):
 				return l.aggregate(x), true
 			}
 		}
 		return nil, false
-	}, keepColumn)
+	}, syntax.KeepColumn)
 	return y
 }
 
 // aggregate returns what stands for a call that looks at several rows.
-func (l *matchLowering) aggregate(f *call) expr {
+func (l *matchLowering) aggregate(f *syntax.Call) syntax.Expr {
 	switch kind := registerKind(f); {
-	case f.over != nil || f.distinct:
+	case f.Over != nil || f.Distinct:
 		return l.refuse(f.Pos, "OVER and DISTINCT cannot be used inside MATCH_RECOGNIZE; compute %s in an earlier step", analyticName(f))
 	case kind == "":
 		return l.refuse(f.Pos, "%s cannot be used inside MATCH_RECOGNIZE; use FIRST, LAST, MIN, MAX, COUNT, SUM, AVG or PREV", analyticName(f))
-	case kind == RegisterClassifier && (f.star || len(f.args) > 0 || l.defining != AnyVariable):
+	case kind == RegisterClassifier && (f.Star || len(f.Args) > 0 || l.defining != AnyVariable):
 		return l.refuse(f.Pos, "Classifier() takes no arguments, and can be used only in MEASURES")
-	case kind == RegisterClassifier, kind == RegisterCount && f.star:
-		return l.register(f, kind, &literal{f.Pos, windows.BigintOf(1)})
-	case f.star || len(f.args) != 1:
+	case kind == RegisterClassifier, kind == RegisterCount && f.Star:
+		return l.register(f, kind, &syntax.Literal{Pos: f.Pos, Value: windows.BigintOf(1)})
+	case f.Star || len(f.Args) != 1:
 		return l.refuse(f.Pos, "%s takes one argument inside MATCH_RECOGNIZE, as in %[1]s(A.temp); for the previous row, write PREV(A.temp)", kind)
 	default:
-		return l.register(f, kind, f.args[0])
+		return l.register(f, kind, f.Args[0])
 	}
 }
 
 // register returns what stands for an aggregate of an argument, and adds a register if that is needed.
-func (l *matchLowering) register(typed expr, kind RegisterKind, argument expr) expr {
-	at, text := typed.position(), clip(printExpr(typed))
+func (l *matchLowering) register(typed syntax.Expr, kind RegisterKind, argument syntax.Expr) syntax.Expr {
+	at, text := typed.Position(), syntax.Clip(syntax.PrintExpr(typed))
 	var variables []int
 	ofSource := l.ofRow(argument, &variables)
 	variable := AnyVariable
@@ -199,7 +200,7 @@ func (l *matchLowering) register(typed expr, kind RegisterKind, argument expr) e
 	if l.defining == AnyVariable && (kind == RegisterFirst || kind == RegisterLast) && l.isKey(ofSource, variable) {
 		return l.carrier.carried(ofSource) // a later step that groups by this measure needs no shuffle
 	}
-	lifted := l.carrier.lift(ofSource, func(x expr) (expr, bool) {
+	lifted := l.carrier.lift(ofSource, func(x syntax.Expr) (syntax.Expr, bool) {
 		if isAnalyticExpr(x) {
 			return l.carrier.carried(x), true
 		}
@@ -211,14 +212,14 @@ func (l *matchLowering) register(typed expr, kind RegisterKind, argument expr) e
 		}
 		l.plan.Variables[l.defining].Remembers = true
 		if variable != AnyVariable && variable != l.defining && !l.plan.precedes(variable, l.defining) {
-			l.warnings = append(l.warnings, Warning{at, fmt.Sprintf("%s sees no rows, because %s never comes before %s in PATTERN; move the comparison into the condition of the later variable",
-				text, clip(l.plan.Variables[variable].Name), clip(l.plan.Variables[l.defining].Name))})
+			l.warnings = append(l.warnings, syntax.Warning{Pos: at, Msg: fmt.Sprintf("%s sees no rows, because %s never comes before %s in PATTERN; move the comparison into the condition of the later variable",
+				text, syntax.Clip(l.plan.Variables[variable].Name), syntax.Clip(l.plan.Variables[l.defining].Name))})
 		}
 	}
-	if len(columnPath(typed)) > 0 && variable == AnyVariable {
+	if len(syntax.ColumnPath(typed)) > 0 && variable == AnyVariable {
 		text = "LAST(" + text + ")" // the carrier's column has the plain name
 	}
-	identity := fmt.Sprint(kind, " ", variable, " ", l.query.identity(lifted))
+	identity := fmt.Sprint(kind, " ", variable, " ", identityIn(l.query, lifted))
 	if _, known := l.registers[identity]; !known {
 		l.registers[identity] = len(l.names)
 		l.names, l.arguments = append(l.names, l.carrier.name(text)), append(l.arguments, lifted)
@@ -228,67 +229,67 @@ func (l *matchLowering) register(typed expr, kind RegisterKind, argument expr) e
 }
 
 // isKey reports whether an expression is a key, and every match has a row of the variable.
-func (l *matchLowering) isKey(x expr, variable int) bool {
+func (l *matchLowering) isKey(x syntax.Expr, variable int) bool {
 	at, known := l.carrier.byText[l.carrier.identity(x)]
-	return known && at < l.plan.Keys && (variable == AnyVariable || !l.clause.pattern.canOmit(l.plan.Variables[variable].Name))
+	return known && at < l.plan.Keys && (variable == AnyVariable || !l.clause.Pattern.CanOmit(l.plan.Variables[variable].Name))
 }
 
 // ofRow rewrites an expression over one row of a match into an expression over the source. It appends
 // the variable of each column to variables.
-func (l *matchLowering) ofRow(x expr, variables *[]int) expr {
-	y, _ := rewriteWhole(x, func(x expr) (expr, bool) {
+func (l *matchLowering) ofRow(x syntax.Expr, variables *[]int) syntax.Expr {
+	y, _ := syntax.RewriteWhole(x, func(x syntax.Expr) (syntax.Expr, bool) {
 		switch x := x.(type) {
-		case *corrected:
-			return l.ofRow(x.now, variables), true
-		case *columnRef:
+		case *syntax.Corrected:
+			return l.ofRow(x.Now, variables), true
+		case *syntax.ColumnRef:
 			column, variable := l.column(x)
 			*variables = append(*variables, variable)
 			return column, true
-		case *call:
+		case *syntax.Call:
 			switch {
-			case equalNames(x.name, "PREV"):
+			case syntax.EqualNames(x.Name, "PREV"):
 				return l.previous(x, variables), true
-			case registerKind(x) != "" || isAnalytic(x) || aggregates(x):
+			case registerKind(x) != "" || syntax.IsAnalytic(x) || syntax.IsAggregate(x):
 				return l.refuse(x.Pos, "%s cannot be used inside another aggregate or PREV; pass a column such as A.temp instead", analyticName(x)), true
-			case equalNames(x.name, "GetMetadataPropertyValue") && len(x.args) > 0:
-				if path := columnPath(x.args[0]); len(path) == 1 {
+			case syntax.EqualNames(x.Name, "GetMetadataPropertyValue") && len(x.Args) > 0:
+				if path := syntax.ColumnPath(x.Args[0]); len(path) == 1 {
 					*variables = append(*variables, l.plan.variable(path[0]))
 				}
 			}
 		}
 		return nil, false
-	}, keepColumn)
+	}, syntax.KeepColumn)
 	return y
 }
 
 // column splits a name such as A.temp into the column of the source and the variable.
-func (l *matchLowering) column(x *columnRef) (expr, int) {
-	path, variable := x.path, AnyVariable
+func (l *matchLowering) column(x *syntax.ColumnRef) (syntax.Expr, int) {
+	path, variable := x.Path, AnyVariable
 	if len(path) > 1 {
 		switch variable = l.plan.variable(path[0]); {
-		case variable != AnyVariable && path[1] == wholeRow:
-			return &literal{x.Pos, windows.BigintOf(1)}, variable
-		case path[1] == wholeRow:
-			return l.refuse(x.Pos, "the variable %s is not in PATTERN; correct the name, or write COUNT(*)", clip(path[0])), variable
-		case variable != AnyVariable, l.query.from.isCalled(path[0]):
+		case variable != AnyVariable && path[1] == syntax.WholeRow:
+			return &syntax.Literal{Pos: x.Pos, Value: windows.BigintOf(1)}, variable
+		case path[1] == syntax.WholeRow:
+			return l.refuse(x.Pos, "the variable %s is not in PATTERN; correct the name, or write COUNT(*)", syntax.Clip(path[0])), variable
+		case variable != AnyVariable, l.query.From.IsCalled(path[0]):
 			path = l.afterAlias(path)
 		case !isTwin(path):
-			l.warnings = append(l.warnings, Warning{x.Pos, clip(path[0]) + " is not a variable of PATTERN, so it is read as a column; correct the name, or write a variable before it"})
+			l.warnings = append(l.warnings, syntax.Warning{Pos: x.Pos, Msg: syntax.Clip(path[0]) + " is not a variable of PATTERN, so it is read as a column; correct the name, or write a variable before it"})
 		}
 	}
-	return &columnRef{Pos: x.Pos, path: path, own: true}, variable
+	return &syntax.ColumnRef{Pos: x.Pos, Path: path, Own: true}, variable
 }
 
 // previous returns the LAG that stands for PREV.
-func (l *matchLowering) previous(f *call, variables *[]int) expr {
-	if n := len(f.args); n == 0 || n > 2 || f.over != nil || f.distinct || len(columnPath(f.args[0])) == 0 {
+func (l *matchLowering) previous(f *syntax.Call, variables *[]int) syntax.Expr {
+	if n := len(f.Args); n == 0 || n > 2 || f.Over != nil || f.Distinct || len(syntax.ColumnPath(f.Args[0])) == 0 {
 		return l.refuse(f.Pos, "PREV takes a column and an optional number of rows, as in PREV(A.temp) or PREV(A.temp, 2)")
 	}
-	over := &overClause{pos: f.Pos, limit: &l.clause.limit}
-	for _, key := range l.query.items {
-		over.partition = append(over.partition, key.expr)
+	over := &syntax.OverClause{Pos: f.Pos, Limit: &l.clause.Limit}
+	for _, key := range l.query.Items {
+		over.Partition = append(over.Partition, key.Expr)
 	}
-	return &call{Pos: f.Pos, name: "LAG", args: append([]expr{l.ofRow(f.args[0], variables)}, f.args[1:]...), over: over}
+	return &syntax.Call{Pos: f.Pos, Name: "LAG", Args: append([]syntax.Expr{l.ofRow(f.Args[0], variables)}, f.Args[1:]...), Over: over}
 }
 
 // operator compiles the plan. It is called once for each query that reads the matches.

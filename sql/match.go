@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -127,7 +128,7 @@ func (m *Match) KeyText(row []windows.Value) string {
 	if m.Keys > 1 {
 		key = windows.ArrayOf(row[:m.Keys])
 	}
-	return "the key " + clipTo(string(jsontext.AppendValue(nil, &key)), maxShownKey)
+	return "the key " + syntax.ClipTo(string(jsontext.AppendValue(nil, &key)), maxShownKey)
 }
 
 // maxShownKey has room for the longest device ID in quotes.
@@ -153,9 +154,9 @@ func (d *details) match(q *Query, m *Match) {
 	d.add("pattern", m.pattern)
 	for _, v := range m.Variables {
 		if v.Condition != nil {
-			d.add("define", quoteName(v.Name)+" AS "+v.text)
-		} else if v.Name != wildcard {
-			d.add("define", quoteName(v.Name)+" has no condition and matches every row")
+			d.add("define", syntax.QuoteName(v.Name)+" AS "+v.text)
+		} else if v.Name != syntax.Wildcard {
+			d.add("define", syntax.QuoteName(v.Name)+" has no condition and matches every row")
 		}
 	}
 	d.add("partition", strings.Join(q.Columns[:q.KeyColumns], ", "))

@@ -1,9 +1,10 @@
 package sql
 
-import "slices"
+import (
+	"slices"
 
-// maxPlaces bounds the variables of a pattern whose repetitions are written out.
-const maxPlaces = 1000
+	"github.com/gemello/gemello/sql/syntax"
+)
 
 // exit stands in a list of places for whatever follows the part of the pattern that is being built.
 const exit = 0
@@ -24,7 +25,7 @@ type placeBuilder struct {
 }
 
 // buildPlaces sets the variables and places of a plan.
-func (u *compilation) buildPlaces(plan *Match, pattern *patternNode) error {
+func (u *compilation) buildPlaces(plan *Match, pattern *syntax.PatternNode) error {
 	plan.Places, plan.pattern = []MatchPlace{{Variable: AnyVariable}}, pattern.String()
 	plan.addVariables(pattern)
 	b := &placeBuilder{compilation: u, plan: plan}
@@ -39,32 +40,32 @@ func (u *compilation) buildPlaces(plan *Match, pattern *patternNode) error {
 	return b.err
 }
 
-func (m *Match) addVariables(n *patternNode) {
-	if n.variable != "" && m.variable(n.variable) == AnyVariable {
-		m.Variables = append(m.Variables, MatchVariable{Name: n.variable})
+func (m *Match) addVariables(n *syntax.PatternNode) {
+	if n.Variable != "" && m.variable(n.Variable) == AnyVariable {
+		m.Variables = append(m.Variables, MatchVariable{Name: n.Variable})
 	}
-	for _, part := range n.parts {
+	for _, part := range n.Parts {
 		m.addVariables(part)
 	}
 }
 
 // variable returns the number of the variable with a name, or AnyVariable if there is none.
 func (m *Match) variable(name string) int {
-	return slices.IndexFunc(m.Variables, func(v MatchVariable) bool { return equalNames(v.Name, name) })
+	return slices.IndexFunc(m.Variables, func(v MatchVariable) bool { return syntax.EqualNames(v.Name, name) })
 }
 
 // repeated adds the places of a node with its quantifier, from the last round to the first. It returns
 // the places for the first row.
-func (b *placeBuilder) repeated(n *patternNode) []int {
-	rounds, next := max(n.least, n.most, 1), []int{exit}
+func (b *placeBuilder) repeated(n *syntax.PatternNode) []int {
+	rounds, next := max(n.Least, n.Most, 1), []int{exit}
 	for round := rounds; round > 0 && b.err == nil; round-- {
 		from := len(b.plan.Places)
 		first := b.once(n)
 		optional := append(withoutExit(first), exit)
-		if round == rounds && n.most == noMaximum {
+		if round == rounds && n.Most == syntax.NoMaximum {
 			next = optional
 		}
-		if next = b.connect(n.pos, from, first, next); round > n.least {
+		if next = b.connect(n.Pos, from, first, next); round > n.Least {
 			next = optional
 		}
 	}
@@ -72,30 +73,30 @@ func (b *placeBuilder) repeated(n *patternNode) []int {
 }
 
 // once is like repeated, but ignores the node's quantifier.
-func (b *placeBuilder) once(n *patternNode) (first []int) {
+func (b *placeBuilder) once(n *syntax.PatternNode) (first []int) {
 	switch {
-	case n.choice:
-		for _, part := range n.parts {
+	case n.Choice:
+		for _, part := range n.Parts {
 			first = append(first, b.repeated(part)...)
 		}
-	case n.parts != nil:
+	case n.Parts != nil:
 		first = []int{exit}
-		for _, part := range slices.Backward(n.parts) {
+		for _, part := range slices.Backward(n.Parts) {
 			from := len(b.plan.Places)
-			first = b.connect(n.pos, from, b.repeated(part), first)
+			first = b.connect(n.Pos, from, b.repeated(part), first)
 		}
-	case len(b.plan.Places) > maxPlaces:
-		b.err = errorAt(n.pos, "", "the pattern has more than %d variables once its repetitions are written out; use + instead of a large count, and compare COUNT in a condition", maxPlaces)
+	case len(b.plan.Places) > syntax.MaxPlaces:
+		b.err = syntax.ErrorAt(n.Pos, "", "the pattern has more than %d variables once its repetitions are written out; use + instead of a large count, and compare COUNT in a condition", syntax.MaxPlaces)
 	default:
 		first = []int{len(b.plan.Places)}
-		b.plan.Places = append(b.plan.Places, MatchPlace{Variable: b.plan.variable(n.variable), Next: []int{exit}})
+		b.plan.Places = append(b.plan.Places, MatchPlace{Variable: b.plan.variable(n.Variable), Next: []int{exit}})
 	}
 	return first
 }
 
 // connect puts next after the part that has the places from an index on, and that begins with first.
 // It returns the places for the first row of both together.
-func (b *placeBuilder) connect(at Pos, from int, first, next []int) []int {
+func (b *placeBuilder) connect(at syntax.Pos, from int, first, next []int) []int {
 	for i := from; i < len(b.plan.Places) && b.err == nil; i++ {
 		p := &b.plan.Places[i]
 		p.Next = replaceExit(p.Next, next)
@@ -110,7 +111,7 @@ func replaceExit(list, next []int) []int {
 	if at < 0 {
 		return list
 	}
-	var seen [maxPlaces + 1]bool
+	var seen [syntax.MaxPlaces + 1]bool
 	var distinct []int
 	for _, place := range slices.Concat(list[:at], next, withoutExit(list[at:])) {
 		if !seen[place] {
@@ -122,15 +123,4 @@ func replaceExit(list, next []int) []int {
 
 func withoutExit(list []int) []int {
 	return slices.DeleteFunc(slices.Clone(list), func(place int) bool { return place == exit })
-}
-
-// canOmit reports whether the node can match without giving a row to a variable.
-func (n *patternNode) canOmit(variable string) bool {
-	omitting := 0
-	for _, part := range n.parts {
-		if part.canOmit(variable) {
-			omitting++
-		}
-	}
-	return n.least == 0 || n.choice && omitting > 0 || omitting == len(n.parts) && !equalNames(n.variable, variable)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -98,11 +99,11 @@ func TestEachPartOfAPatternBelongsToItsPlan(t *testing.T) {
 
 func TestAConditionThatReadsALaterVariableGetsAWarning(t *testing.T) {
 	for pattern, warns := range map[string]bool{"A B": true, "A | B": true, "B A": false, "(A B)+": false, "B? C A": false} {
-		var warnings []Warning
+		var warnings []syntax.Warning
 		for _, n := range compileMatch(t, matching("MEASURES A.v AS v PATTERN ("+pattern+") DEFINE A AS A.v < B.v")).Nodes() {
 			warnings = append(warnings, n.Warnings...)
 		}
-		if slices.ContainsFunc(warnings, func(w Warning) bool { return strings.Contains(w.Msg, "B never comes before A") }) != warns {
+		if slices.ContainsFunc(warnings, func(w syntax.Warning) bool { return strings.Contains(w.Msg, "B never comes before A") }) != warns {
 			t.Errorf("%s: %v", pattern, warnings)
 		}
 	}

@@ -3,15 +3,9 @@ package sql
 import (
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
-
-// measuredColumn is the name of the column $time in a path. Like twinColumn, it ends in an invisible
-// character, because [$time] in brackets is a field of the payload.
-const measuredColumn = measuredText + "\u2060"
-
-// measuredText is how a script writes measuredColumn.
-const measuredText = "$time"
 
 // The bounds of a plausible time of measurement. A clock that was never set shows a time before 2000.
 const (
@@ -53,32 +47,24 @@ func (e *Envelope) Created() (windows.Tick, bool) {
 
 // measuredField resolves $time. In a topic, a member of that name comes first, so that the column
 // passes through a chain of pipelines.
-func (c *compiler) measuredField(x *columnRef, path []string) (field, error) {
+func (c *compiler) measuredField(x *syntax.ColumnRef, path []string) (field, error) {
 	if len(path) > 1 {
-		return field{}, errorAt(x.Pos, "", "the built-in column $time has no fields; to read the payload field of that name, write [$time]")
+		return field{}, syntax.ErrorAt(x.Pos, "", "the built-in column $time has no fields; to read the payload field of that name, write [$time]")
 	}
-	if err := c.requires(windows.Rules5, x.Pos, measuredText); err != nil {
+	if err := c.requires(windows.Rules5, x.Pos, syntax.MeasuredText); err != nil {
 		return field{}, err
 	}
 	if c.devices {
 		return field{builtin: builtinMeasured}, nil
 	}
-	return field{path: []string{measuredText}, builtin: builtinMeasured}, nil
+	return field{path: []string{syntax.MeasuredText}, builtin: builtinMeasured}, nil
 }
 
 // afterAlias returns the path that follows the name of a source. There, $time is the built-in column,
 // although the lexer has taken it for a member. Under earlier rules, it stays a member.
 func (u *compilation) afterAlias(path []string) []string {
-	if len(path) == 2 && strings.EqualFold(path[1], measuredText) && u.follows(windows.Rules5, "$time after the name of a source is the time of measurement") {
-		return []string{measuredColumn}
+	if len(path) == 2 && strings.EqualFold(path[1], syntax.MeasuredText) && u.follows(windows.Rules5, "$time after the name of a source is the time of measurement") {
+		return []string{syntax.MeasuredColumn}
 	}
 	return path[1:]
-}
-
-// writtenAs returns the name that a step's column has if it selects name without an alias.
-func writtenAs(name string) string {
-	if name == measuredColumn {
-		return measuredText
-	}
-	return name
 }

@@ -5,54 +5,55 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
 // sourceRecord returns what GetRecordPropertyValue(source, name) means, where the name of the
 // source stands for its record; nil for all other calls.
-func (c *compiler) sourceRecord(x *call) expr {
-	if !strings.EqualFold(x.name, "GetRecordPropertyValue") || len(x.args) != 2 {
+func (c *compiler) sourceRecord(x *syntax.Call) syntax.Expr {
+	if !strings.EqualFold(x.Name, "GetRecordPropertyValue") || len(x.Args) != 2 {
 		return nil
 	}
-	r, ok := x.args[0].(*columnRef)
-	if !ok || r.own || len(r.path) != 1 || !c.isSource(r.path[0]) {
+	r, ok := x.Args[0].(*syntax.ColumnRef)
+	if !ok || r.Own || len(r.Path) != 1 || !c.isSource(r.Path[0]) {
 		return nil
 	}
-	if name, ok := released(x.args[1]).(*literal); ok && name.value.Kind() == windows.String && name.value.Str() != "" {
-		return &columnRef{Pos: x.Pos, path: []string{name.value.Str()}, own: true}
+	if name, ok := syntax.Released(x.Args[1]).(*syntax.Literal); ok && name.Value.Kind() == windows.String && name.Value.Str() != "" {
+		return &syntax.ColumnRef{Pos: x.Pos, Path: []string{name.Value.Str()}, Own: true}
 	}
-	return &call{Pos: x.Pos, name: x.name, args: []expr{&columnRef{Pos: r.Pos, own: true}, x.args[1]}}
+	return &syntax.Call{Pos: x.Pos, Name: x.Name, Args: []syntax.Expr{&syntax.ColumnRef{Pos: r.Pos, Own: true}, x.Args[1]}}
 }
 
 // metadata compiles GetMetadataPropertyValue(source, 'name'): what is known of a record besides
 // its payload.
-func (c *compiler) metadata(x *call) (code, error) {
+func (c *compiler) metadata(x *syntax.Call) (code, error) {
 	const allowed = "'EventId', 'IoTHub.…', 'EventHub.…', a built-in column, or '[User].[…]' for an application property"
-	if err := checkArgs(x, "GetMetadataPropertyValue", 2, 2); err != nil {
+	if err := syntax.CheckArgs(x, "GetMetadataPropertyValue", 2, 2); err != nil {
 		return code{}, err
 	}
-	lit, ok := released(x.args[1]).(*literal)
-	if !ok || lit.value.Kind() != windows.String {
-		return code{}, errorAt(x.args[1].position(), allowed, "the property name of GetMetadataPropertyValue is not a string literal")
+	lit, ok := syntax.Released(x.Args[1]).(*syntax.Literal)
+	if !ok || lit.Value.Kind() != windows.String {
+		return code{}, syntax.ErrorAt(x.Args[1].Position(), allowed, "the property name of GetMetadataPropertyValue is not a string literal")
 	}
 	if c.windowed {
-		return code{}, errorAt(x.Pos, "", "GetMetadataPropertyValue is neither in GROUP BY nor inside an aggregate; add the same call to GROUP BY")
+		return code{}, syntax.ErrorAt(x.Pos, "", "GetMetadataPropertyValue is neither in GROUP BY nor inside an aggregate; add the same call to GROUP BY")
 	}
 	if c.q.Input != nil {
-		return code{}, errorAt(x.Pos, "", "the result rows of a window have no metadata; call GetMetadataPropertyValue in the step that reads the source")
+		return code{}, syntax.ErrorAt(x.Pos, "", "the result rows of a window have no metadata; call GetMetadataPropertyValue in the step that reads the source")
 	}
 	c.q.needs = needsAll
-	name := strings.NewReplacer("[", "", "]", "").Replace(lit.value.Str())
+	name := strings.NewReplacer("[", "", "]", "").Replace(lit.Value.Str())
 	first, rest, dotted := strings.Cut(name, ".")
-	enriched := equalNames(first, "User") &&
+	enriched := syntax.EqualNames(first, "User") &&
 		(!c.q.FromDevices || rest == "" || c.follows(windows.Rules2, "the metadata under [User] includes message enrichments"))
 	c.q.readsProperties = c.q.readsProperties || enriched
 	switch {
-	case equalNames(name, "EventId"):
+	case syntax.EqualNames(name, "EventId"):
 		return varying(func(e *Env) windows.Value {
 			return windows.StringOf(decimal(int(e.envelope.Partition)) + "-" + decimal(int(e.envelope.Offset)))
 		}), nil
-	case equalNames(first, "User") && rest != "":
+	case syntax.EqualNames(first, "User") && rest != "":
 		return varying(func(e *Env) windows.Value {
 			property := e.envelope.Property
 			if !enriched && e.envelope.SentProperty != nil {
@@ -68,31 +69,31 @@ func (c *compiler) metadata(x *call) (code, error) {
 	}
 	b := noBuiltin
 	switch {
-	case equalNames(name, "User"):
+	case syntax.EqualNames(name, "User"):
 		return varying(userProperties), nil
-	case equalNames(name, "EventHub"):
+	case syntax.EqualNames(name, "EventHub"):
 		return varying(eventHubRecord), nil
-	case equalNames(first, "EventHub"):
-		if i := slices.IndexFunc(eventHubMetadata, func(m metadatum) bool { return equalNames(m.name, rest) }); i >= 0 {
+	case syntax.EqualNames(first, "EventHub"):
+		if i := slices.IndexFunc(eventHubMetadata, func(m metadatum) bool { return syntax.EqualNames(m.name, rest) }); i >= 0 {
 			return varying(func(e *Env) windows.Value { return eventHubMetadata[i].value(e.envelope) }), nil
 		}
 		if ofHub, routed := strings.CutPrefix(strings.ToLower(rest), "iot"); routed { // as on an endpoint of a hub's route
-			c.usesNew("the metadata property EventHub." + clip(rest))
-			if i := slices.IndexFunc(hubMetadata, func(m hubMetadatum) bool { return equalNames(m.name, ofHub) }); i >= 0 {
+			c.usesNew("the metadata property EventHub." + syntax.Clip(rest))
+			if i := slices.IndexFunc(hubMetadata, func(m hubMetadatum) bool { return syntax.EqualNames(m.name, ofHub) }); i >= 0 {
 				return varying(hubMetadata[i].value), nil
 			}
 			if ofHub == "enqueuetime" {
 				b = builtinEnqueued
 			}
 		}
-	case equalNames(name, "BlobName"), equalNames(name, "BlobLastModifiedUtcTime"):
+	case syntax.EqualNames(name, "BlobName"), syntax.EqualNames(name, "BlobLastModifiedUtcTime"):
 		c.usesNew("the metadata of a blob")
 		c.warn(lit.Pos, "the metadata property "+name+" is always NULL, because a pipeline does not read blobs")
 		return varying(func(*Env) windows.Value { return windows.Value{} }), nil
-	case equalNames(name, "IoTHub.EnqueueTime"):
+	case syntax.EqualNames(name, "IoTHub.EnqueueTime"):
 		b = builtinHubEnqueued
-	case equalNames(first, "IoTHub") && dotted:
-		if i := slices.IndexFunc(hubMetadata, func(m hubMetadatum) bool { return equalNames(m.name, rest) }); i >= 0 {
+	case syntax.EqualNames(first, "IoTHub") && dotted:
+		if i := slices.IndexFunc(hubMetadata, func(m hubMetadatum) bool { return syntax.EqualNames(m.name, rest) }); i >= 0 {
 			if !c.devices {
 				c.follows(windows.Rules2, "the metadata under IoTHub has values in the hub's events topic")
 			}
@@ -104,7 +105,7 @@ func (c *compiler) metadata(x *call) (code, error) {
 		b = builtinOf(name, true)
 	}
 	if b == noBuiltin {
-		return code{}, errorAt(lit.Pos, allowed, "unknown metadata property %s", clip(name))
+		return code{}, syntax.ErrorAt(lit.Pos, allowed, "unknown metadata property %s", syntax.Clip(name))
 	}
 	return varying(func(e *Env) windows.Value { return e.envelope.column(b) }), nil
 }

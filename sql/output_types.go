@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -82,66 +83,66 @@ const anyKind = windows.Null
 // kindOf infers the type of an expression. Types belong to values in this dialect, so the result
 // has no effect on evaluation. It tells a sink which column to create, which the rows alone cannot
 // tell because JSON writes 20.0 as 20.
-func (c *compiler) kindOf(x expr) windows.Kind {
+func (c *compiler) kindOf(x syntax.Expr) windows.Kind {
 	// The column of a step is one node that all of its uses share, so a walk without a cache
 	// could take exponential time.
 	kind, ok := c.kinds[x]
 	if !ok {
 		kind = c.inferKind(x)
 		if c.kinds == nil {
-			c.kinds = map[expr]windows.Kind{}
+			c.kinds = map[syntax.Expr]windows.Kind{}
 		}
 		c.kinds[x] = kind
 	}
 	return kind
 }
 
-func (c *compiler) inferKind(x expr) windows.Kind {
+func (c *compiler) inferKind(x syntax.Expr) windows.Kind {
 	if isCondition(x) {
 		return windows.Bit
 	}
 	switch x := x.(type) {
-	case *literal:
-		return x.value.Kind()
-	case *corrected:
+	case *syntax.Literal:
+		return x.Value.Kind()
+	case *syntax.Corrected:
 		if c.legacy() {
-			return c.kindOf(x.old)
+			return c.kindOf(x.Old)
 		}
-		return c.kindOf(x.now)
-	case *castExpr:
-		return x.typ
-	case *recordExpr:
+		return c.kindOf(x.Now)
+	case *syntax.CastExpr:
+		return x.Kind
+	case *syntax.RecordExpr:
 		return windows.Record
-	case *columnRef:
+	case *syntax.ColumnRef:
 		return c.kindOfColumn(x)
-	case *unaryExpr:
-		return numberKind(c.kindOf(x.x))
-	case *binaryExpr:
+	case *syntax.UnaryExpr:
+		return numberKind(c.kindOf(x.X))
+	case *syntax.BinaryExpr:
 		if _, _, ok := shiftOf(x); ok {
 			return windows.Datetime
 		}
-		return kindOfOperation(x.op, c.kindOf(x.x), c.kindOf(x.y))
-	case *caseExpr:
-		results := []expr{x.other}
-		for _, w := range x.whens {
-			results = append(results, w.then)
+		return kindOfOperation(x.Op, c.kindOf(x.X), c.kindOf(x.Y))
+	case *syntax.CaseExpr:
+		results := []syntax.Expr{x.Other}
+		for _, w := range x.Whens {
+			results = append(results, w.Then)
 		}
 		return c.commonKind(results...)
-	case *call:
+	case *syntax.Call:
 		return c.kindOfCall(x)
 	}
 	return anyKind
 }
 
-func (c *compiler) kindOfColumn(x *columnRef) windows.Kind {
-	if x.apply > 0 || c.united { // the other parts of a union have columns of their own
+func (c *compiler) kindOfColumn(x *syntax.ColumnRef) windows.Kind {
+	if x.Apply > 0 || c.united { // the other parts of a union have columns of their own
 		return anyKind
 	}
 	if c.q.Input != nil {
 		kind := anyKind
 		for _, column := range slices.Backward(c.q.Input.OutputColumns()) {
-			if len(x.path) == 1 && equalNames(column.Name, x.path[0]) {
-				if kind = column.Kind; column.Name == x.path[0] {
+			if len(x.Path) == 1 && syntax.EqualNames(column.Name, x.Path[0]) {
+				if kind = column.Kind; column.Name == x.Path[0] {
 					break
 				}
 			}
@@ -172,10 +173,10 @@ func kindOfOperation(op string, a, b windows.Kind) windows.Kind {
 }
 
 // commonKind returns the type of an expression that has the value of one of xs.
-func (c *compiler) commonKind(xs ...expr) windows.Kind {
+func (c *compiler) commonKind(xs ...syntax.Expr) windows.Kind {
 	common := anyKind
 	for _, x := range xs {
-		if l, ok := x.(*literal); x == nil || ok && l.value.IsNull() {
+		if l, ok := x.(*syntax.Literal); x == nil || ok && l.Value.IsNull() {
 			continue
 		}
 		switch kind := c.kindOf(x); {
@@ -201,26 +202,26 @@ func numberKind(kind windows.Kind) windows.Kind {
 	return anyKind
 }
 
-func (c *compiler) kindOfCall(x *call) windows.Kind {
+func (c *compiler) kindOfCall(x *syntax.Call) windows.Kind {
 	argument := func(i int) windows.Kind {
-		if i >= len(x.args) || c.united && aggregates(x) {
+		if i >= len(x.Args) || c.united && syntax.IsAggregate(x) {
 			return anyKind
 		}
-		return c.kindOf(x.args[i])
+		return c.kindOf(x.Args[i])
 	}
-	if x.name == atTimeZone {
+	if x.Name == syntax.AtTimeZone {
 		return windows.Datetime
 	}
-	switch strings.ToUpper(x.name) {
+	switch strings.ToUpper(x.Name) {
 	case "LENGTH", "WIDTH_BUCKET", "::INTEGER", "::BIGINT":
 		return windows.Bigint
-	case "DATE_PART", intervalFunction, "::TIME", roundDecimal, roundHalfEven:
+	case "DATE_PART", syntax.IntervalFunction, "::TIME", syntax.RoundDecimal, roundHalfEven:
 		return windows.Float
-	case "SPLIT_PART", "LPAD", "RPAD", "TO_CHAR", concatOperator, timestampText, intervalText:
+	case "SPLIT_PART", "LPAD", "RPAD", "TO_CHAR", syntax.ConcatOperator, timestampText, intervalText:
 		return windows.String
 	case "DATE_TRUNC", "DATE_BIN", "TIME_BUCKET", "TO_TIMESTAMP", "::DATE", addInZone:
 		return windows.Datetime
-	case distinctOperator:
+	case syntax.DistinctOperator:
 		return windows.Bit
 	case "COUNT", "APPROX_COUNT_DISTINCT", "LEN", "UNICODE", "CHARINDEX", "PATINDEX", "REGEXMATCH",
 		"DATEDIFF", "DATEPART", "YEAR", "MONTH", "DAY", "GETARRAYLENGTH", "ST_WITHIN", "ST_INTERSECTS", "ST_OVERLAPS":
@@ -245,9 +246,9 @@ func (c *compiler) kindOfCall(x *call) windows.Kind {
 	case "CREATEPOINT", "CREATELINESTRING", "CREATEPOLYGON":
 		return windows.Record
 	case "COALESCE", "ISNULL", "GREATEST", "LEAST":
-		return c.commonKind(x.args...)
+		return c.commonKind(x.Args...)
 	case "IIF":
-		return c.commonKind(x.args[min(1, len(x.args)):]...)
+		return c.commonKind(x.Args[min(1, len(x.Args)):]...)
 	}
 	return anyKind
 }

@@ -1,18 +1,22 @@
 package sql
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/gemello/gemello/sql/syntax"
+)
 
 // Placement decides where a query needs the shuffle topic. Each node knows the columns whose values
 // determine the partition on which its rows are computed. If those columns are among the keys of
 // the node that reads the rows, then rows with equal keys are on one partition already.
 
 // noteKeyOutput finds the column of a projection that has the partition key of its records.
-func (c *compiler) noteKeyOutput(s *selectStmt) {
-	if s.input != nil || len(s.group) > 0 || c.regroups() {
+func (c *compiler) noteKeyOutput(s *syntax.Select) {
+	if s.Input != nil || len(s.Group) > 0 || c.regroups() {
 		return
 	}
-	if i := slices.IndexFunc(s.items, func(i selectItem) bool { return !i.star && c.isPartitionKey(i.expr) }); i >= 0 {
-		c.q.keyOutput = s.items[i].alias
+	if i := slices.IndexFunc(s.Items, func(i syntax.SelectItem) bool { return !i.Star && c.isPartitionKey(i.Expr) }); i >= 0 {
+		c.q.keyOutput = s.Items[i].Alias
 	}
 }
 
@@ -37,7 +41,7 @@ func (q *Query) keyOf(column string) *Expr {
 }
 
 // rowPlan is the plan of a column of the input's rows.
-func rowPlan(column string) string { return "row." + quoteName(column) }
+func rowPlan(column string) string { return "row." + syntax.QuoteName(column) }
 
 // inPlace reports whether an operator can run on the partitions that compute its inputs.
 func (q *Query) inPlace(singlePartition bool) bool {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -41,9 +42,9 @@ func (q *Query) describeState(line planLines) {
 	if q.FromDevices {
 		line("devices")
 	} else {
-		line("topic ", quoteName(q.Source))
+		line("topic ", syntax.QuoteName(q.Source))
 	}
-	line("partition by ", quoteName(q.partitionKey))
+	line("partition by ", syntax.QuoteName(q.partitionKey))
 	for _, f := range q.functions {
 		line(f.planLine())
 	}
@@ -117,7 +118,7 @@ func (q *Query) describe(line planLines) {
 	if q.describeState(line); q.Inputs != nil {
 		return
 	}
-	line("into ", quoteName(q.Into))
+	line("into ", syntax.QuoteName(q.Into))
 	for _, x := range q.rowKeys {
 		line("row key ", x)
 	}
@@ -125,7 +126,7 @@ func (q *Query) describe(line planLines) {
 		switch {
 		case out.added:
 		case !out.star:
-			line("select ", quoteName(out.name), " = ", out.expr)
+			line("select ", syntax.QuoteName(out.name), " = ", out.expr)
 		case out.expr != nil:
 			line("select ", out.expr, ".*")
 		case q.bound && q.FromDevices:

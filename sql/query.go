@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -18,7 +19,7 @@ type Expr struct {
 	code
 	cond    func(*Env) tri // of WHERE and HAVING
 	rowTime bool           // it is System.Timestamp()
-	syntax  expr           // from which planColumns reads its form
+	syntax  syntax.Expr    // from which planColumns reads its form
 }
 
 // Eval gives the value of the expression. What went wrong is in env.Errors
@@ -39,7 +40,7 @@ type Query struct {
 	Source      string
 	FromDevices bool
 	// SourcePos is where the text names the source.
-	SourcePos Pos
+	SourcePos syntax.Pos
 	// Into names the output, "output" if the text names none.
 	Into string
 
@@ -86,7 +87,7 @@ type Query struct {
 	// EmitFinal is set by EMIT FINAL, which is also what happens without it.
 	EmitFinal bool
 	// Warnings are remarks about what is legal and probably not meant.
-	Warnings []Warning
+	Warnings []syntax.Warning
 
 	// TwoStages is set where the records of a group lie in several partitions of the
 	// source: each gives partials, which are merged elsewhere (semantics 11).

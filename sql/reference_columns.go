@@ -3,6 +3,8 @@ package sql
 import (
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // owners decides whose column a name without an alias is, in a query that joins reference data.
@@ -16,72 +18,72 @@ import (
 //  5. Otherwise the value is the first that is not NULL, of the stream and then of each reference.
 type owners struct {
 	u       *compilation
-	q       *selectStmt
+	q       *syntax.Select
 	columns map[string]map[string]bool // that the query writes with each alias
 }
 
 // An owner of columns is the stream, if apply is nil, or a reference that is joined.
-type owner struct{ apply *applyClause }
+type owner struct{ apply *syntax.ApplyClause }
 
 // qualified returns q with an alias before each column of reference data, and with the columns of
 // reference data after each *.
-func (u *compilation) qualified(q *selectStmt) *selectStmt {
+func (u *compilation) qualified(q *syntax.Select) *syntax.Select {
 	o := &owners{u: u, q: q, columns: map[string]map[string]bool{}}
-	visitQuery(q, func(x expr) bool {
-		if r, ok := x.(*columnRef); ok && !r.own && len(r.path) > 1 {
-			alias := strings.ToLower(r.path[0])
+	syntax.VisitQuery(q, func(x syntax.Expr) bool {
+		if r, ok := x.(*syntax.ColumnRef); ok && !r.Own && len(r.Path) > 1 {
+			alias := strings.ToLower(r.Path[0])
 			if o.columns[alias] == nil {
 				o.columns[alias] = map[string]bool{}
 			}
-			o.columns[alias][strings.ToLower(r.path[1])] = true
+			o.columns[alias][strings.ToLower(r.Path[1])] = true
 		}
 		return true
 	})
 	named := *q
-	named.items = o.items()
-	all := o.sides(len(q.applies))
-	column := func(x *columnRef) (expr, error) { return o.column(x, all), nil }
-	whole := func(x expr) (expr, bool) {
-		f, ok := x.(*call)
-		if ok && f.over.analytic() && !slices.ContainsFunc(o.references(f), func(s owner) bool { return s.apply != nil }) {
+	named.Items = o.items()
+	all := o.sides(len(q.Applies))
+	column := func(x *syntax.ColumnRef) (syntax.Expr, error) { return o.column(x, all), nil }
+	whole := func(x syntax.Expr) (syntax.Expr, bool) {
+		f, ok := x.(*syntax.Call)
+		if ok && f.Over.Analytic() && !slices.ContainsFunc(o.references(f), func(s owner) bool { return s.apply != nil }) {
 			return x, true // it looks at the stream before the join
 		}
-		if ok && aggregates(f) { // inside it, no name is an alias of SELECT
-			y, _ := rewrite(x, column)
-			return y, !impliesRecord(f)
+		if ok && syntax.IsAggregate(f) { // inside it, no name is an alias of SELECT
+			y, _ := syntax.Rewrite(x, column)
+			return y, !syntax.ImpliesRecord(f)
 		}
 		return nil, false
 	}
-	c, _ := rewriteClauses(&named, whole, column, func(x *columnRef) (expr, error) {
-		if named.aliased(x) != nil {
+	c, _ := syntax.RewriteClauses(&named, whole, column, func(x *syntax.ColumnRef) (syntax.Expr, error) {
+		if named.Aliased(x) != nil {
 			return x, nil
 		}
 		return column(x)
 	})
-	c.from = q.from // TIMESTAMP BY and PARTITION BY are about the stream
-	for i, a := range q.applies {
-		if a.reference != nil {
-			c.applies[i].arg = o.condition(a.arg, o.sides(i), owner{a})
+	c.From = q.From // TIMESTAMP BY and PARTITION BY are about the stream
+	for i, a := range q.Applies {
+		if a.Reference != nil {
+			c.Applies[i].Arg = o.condition(a.Arg, o.sides(i), owner{a})
 		} else {
-			c.applies[i].arg, _ = rewrite(a.arg, func(x *columnRef) (expr, error) { return o.column(x, o.sides(i)), nil })
+			c.Applies[i].Arg, _ = syntax.Rewrite(a.Arg, func(x *syntax.ColumnRef) (syntax.Expr, error) { return o.column(x, o.sides(i)), nil })
 		}
 	}
 	return c
 }
 
 // items returns the items of SELECT with their names fixed and with * extended to the references.
-func (o *owners) items() (items []selectItem) {
-	for i, item := range o.q.items {
-		if !item.star && item.alias == "" {
-			item.alias = defaultName(item.expr, i)
+func (o *owners) items() (items []syntax.SelectItem) {
+	for i, item := range o.q.Items {
+		if !item.Star && item.Alias == "" {
+			item.Alias = syntax.DefaultName(item.Expr, i)
 		}
-		if !item.star || item.expr != nil || len(item.qualifier) > 0 {
+		if !item.Star || item.Expr != nil || len(item.Qualifier) > 0 {
 			items = append(items, item)
 			continue
 		}
-		for _, s := range o.sides(len(o.q.applies)) {
+		for _, s := range o.sides(len(o.q.Applies)) {
 			if s.apply != nil {
-				item.qualifier = []string{s.apply.alias}
+				item.Qualifier = []string{s.apply.Alias}
 			}
 			items = append(items, item)
 		}
@@ -91,11 +93,11 @@ func (o *owners) items() (items []selectItem) {
 
 // sides returns the stream, and the references among the first n APPLYs.
 func (o *owners) sides(n int) (list []owner) {
-	if o.q.from.reference == "" {
+	if o.q.From.Reference == "" {
 		list = append(list, owner{})
 	}
-	for _, a := range o.q.applies[:n] {
-		if a.reference != nil {
+	for _, a := range o.q.Applies[:n] {
+		if a.Reference != nil {
 			list = append(list, owner{a})
 		}
 	}
@@ -103,25 +105,25 @@ func (o *owners) sides(n int) (list []owner) {
 }
 
 // explicit returns the side that a column names by itself, as with an alias.
-func (o *owners) explicit(x *columnRef) (owner, bool) {
-	if x.own {
+func (o *owners) explicit(x *syntax.ColumnRef) (owner, bool) {
+	if x.Own {
 		return owner{}, true
 	}
-	for _, a := range o.q.applies {
-		if equalNames(a.alias, x.path[0]) && a.reference != nil {
+	for _, a := range o.q.Applies {
+		if syntax.EqualNames(a.Alias, x.Path[0]) && a.Reference != nil {
 			return owner{a}, true
-		} else if equalNames(a.alias, x.path[0]) {
+		} else if syntax.EqualNames(a.Alias, x.Path[0]) {
 			return owner{}, true
 		}
 	}
-	return owner{}, o.q.from.isCalled(x.path[0]) || strings.HasPrefix(x.path[0], "$") ||
-		slices.ContainsFunc(o.q.joins, func(j *join) bool { return j.item.isCalled(x.path[0]) })
+	return owner{}, o.q.From.IsCalled(x.Path[0]) || strings.HasPrefix(x.Path[0], "$") ||
+		slices.ContainsFunc(o.q.Joins, func(j *syntax.Join) bool { return j.Item.IsCalled(x.Path[0]) })
 }
 
 // references returns the sides that the columns of an expression name by themselves.
-func (o *owners) references(x expr) (list []owner) {
-	walk(x, func(x expr) {
-		if r, ok := x.(*columnRef); ok {
+func (o *owners) references(x syntax.Expr) (list []owner) {
+	walk(x, func(x syntax.Expr) {
+		if r, ok := x.(*syntax.ColumnRef); ok {
 			if s, ok := o.explicit(r); ok {
 				list = append(list, s)
 			}
@@ -131,11 +133,11 @@ func (o *owners) references(x expr) (list []owner) {
 }
 
 // candidates returns the sides that a column may belong to, by rules 1 to 3.
-func (o *owners) candidates(x *columnRef, among []owner) []owner {
+func (o *owners) candidates(x *syntax.ColumnRef, among []owner) []owner {
 	if s, ok := o.explicit(x); ok {
 		return []owner{s}
 	}
-	name := x.path[0]
+	name := x.Path[0]
 	var open []owner
 	for _, s := range among {
 		switch has, known := o.selects(s, name); {
@@ -149,14 +151,14 @@ func (o *owners) candidates(x *columnRef, among []owner) []owner {
 		return among[:min(1, len(among))] // for the error that the step has no such column
 	}
 	for _, s := range open {
-		alias := o.q.from.alias
+		alias := o.q.From.Alias
 		if s.apply != nil {
-			alias = s.apply.alias
+			alias = s.apply.Alias
 		} else if alias == "" {
-			alias = o.q.from.name
+			alias = o.q.From.Name
 		}
-		topic, _ := boundTo(o.u.o.Inputs, o.q.from.name)
-		ofStream := equalNames(name, o.u.o.PartitionKey) || builtinOf(name, o.u.o.holdsMessages(topic)) != noBuiltin
+		topic, _ := boundTo(o.u.o.Inputs, o.q.From.Name)
+		ofStream := syntax.EqualNames(name, o.u.o.PartitionKey) || builtinOf(name, o.u.o.holdsMessages(topic)) != noBuiltin
 		if s.apply == nil && ofStream || o.columns[strings.ToLower(alias)][strings.ToLower(name)] {
 			return []owner{s}
 		}
@@ -166,34 +168,34 @@ func (o *owners) candidates(x *columnRef, among []owner) []owner {
 
 // selects reports whether a side is a step with a column, and whether all its columns are known.
 func (o *owners) selects(s owner, name string) (has, known bool) {
-	var queries []*selectStmt
+	var queries []*syntax.Select
 	if s.apply != nil {
-		queries = s.apply.reference.steps
+		queries = s.apply.Reference.Steps
 	} else if st := o.u.stepOf(o.q); st != nil {
 		queries = st.queries
-	} else if o.q.input != nil {
-		queries = []*selectStmt{o.q.input}
+	} else if o.q.Input != nil {
+		queries = []*syntax.Select{o.q.Input}
 	}
 	known = queries != nil
 	for _, q := range queries {
-		for _, item := range q.items {
-			has, known = has || equalNames(item.alias, name), known && !item.star
+		for _, item := range q.Items {
+			has, known = has || syntax.EqualNames(item.Alias, name), known && !item.Star
 		}
 	}
 	return has, known
 }
 
 // column returns the value of a column among some sides.
-func (o *owners) column(x *columnRef, among []owner) expr {
+func (o *owners) column(x *syntax.ColumnRef, among []owner) syntax.Expr {
 	if _, ok := o.explicit(x); ok {
 		return x
 	}
-	var values []expr
+	var values []syntax.Expr
 	for _, s := range o.candidates(x, among) {
 		if s.apply == nil {
 			values = append(values, x)
 		} else {
-			values = append(values, &columnRef{Pos: x.Pos, path: append([]string{s.apply.alias}, x.path...)})
+			values = append(values, &syntax.ColumnRef{Pos: x.Pos, Path: append([]string{s.apply.Alias}, x.Path...)})
 		}
 	}
 	if len(values) == 0 {
@@ -203,16 +205,16 @@ func (o *owners) column(x *columnRef, among []owner) expr {
 }
 
 // condition qualifies the ON condition that joins a reference to the sides before it.
-func (o *owners) condition(on expr, before []owner, joined owner) expr {
+func (o *owners) condition(on syntax.Expr, before []owner, joined owner) syntax.Expr {
 	all, right := append(slices.Clone(before), joined), []owner{joined}
-	among := func(x expr, sides []owner) expr {
-		y, _ := rewrite(x, func(x *columnRef) (expr, error) { return o.column(x, sides), nil })
+	among := func(x syntax.Expr, sides []owner) syntax.Expr {
+		y, _ := syntax.Rewrite(x, func(x *syntax.ColumnRef) (syntax.Expr, error) { return o.column(x, sides), nil })
 		return y
 	}
 	// lean is negative if the columns of x are on the left, and positive if they are on the right.
-	lean := func(x expr) (sum int, open bool) {
-		walk(x, func(x expr) {
-			if r, ok := x.(*columnRef); ok {
+	lean := func(x syntax.Expr) (sum int, open bool) {
+		walk(x, func(x syntax.Expr) {
+			if r, ok := x.(*syntax.ColumnRef); ok {
 				switch list := o.candidates(r, all); {
 				case !slices.Contains(list, joined):
 					sum--
@@ -226,7 +228,7 @@ func (o *owners) condition(on expr, before []owner, joined owner) expr {
 		return sum, open && sum == 0
 	}
 	// opposite returns the sides of y and of x, if the side of x decides that of y.
-	opposite := func(x, y expr) (ofX, ofY []owner) {
+	opposite := func(x, y syntax.Expr) (ofX, ofY []owner) {
 		known, _ := lean(x)
 		_, open := lean(y)
 		twin := sameName(x, y) && len(o.references(y)) == 0 // nobody compares a column with itself
@@ -238,25 +240,25 @@ func (o *owners) condition(on expr, before []owner, joined owner) expr {
 		}
 		return nil, nil
 	}
-	y, _ := rewriteWhole(on, func(x expr) (expr, bool) {
-		eq, ok := x.(*binaryExpr)
-		if !ok || eq.op != "=" {
+	y, _ := syntax.RewriteWhole(on, func(x syntax.Expr) (syntax.Expr, bool) {
+		eq, ok := x.(*syntax.BinaryExpr)
+		if !ok || eq.Op != "=" {
 			return nil, false
 		}
-		ofX, ofY := opposite(eq.x, eq.y)
+		ofX, ofY := opposite(eq.X, eq.Y)
 		if ofX == nil {
-			ofY, ofX = opposite(eq.y, eq.x)
+			ofY, ofX = opposite(eq.Y, eq.X)
 		}
 		if ofX == nil {
 			return nil, false
 		}
-		return &binaryExpr{eq.Pos, "=", among(eq.x, ofX), among(eq.y, ofY)}, true
-	}, func(x *columnRef) (expr, error) { return o.column(x, all), nil })
+		return &syntax.BinaryExpr{Pos: eq.Pos, Op: "=", X: among(eq.X, ofX), Y: among(eq.Y, ofY)}, true
+	}, func(x *syntax.ColumnRef) (syntax.Expr, error) { return o.column(x, all), nil })
 	return y
 }
 
 // sameName reports whether two expressions are columns of one name, as in ON s.id = id.
-func sameName(x, y expr) bool {
-	a, b := columnPath(x), columnPath(y)
-	return len(a) > 0 && len(b) > 0 && equalNames(a[len(a)-1], b[len(b)-1])
+func sameName(x, y syntax.Expr) bool {
+	a, b := syntax.ColumnPath(x), syntax.ColumnPath(y)
+	return len(a) > 0 && len(b) > 0 && syntax.EqualNames(a[len(a)-1], b[len(b)-1])
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // tableJoin is the plan of a join with reference data. ON is divided into the equalities that an
@@ -39,15 +41,15 @@ type tableStep struct {
 }
 
 // joinTable compiles a join with reference data. The compiler must know the join's own APPLY.
-func (c *compiler) joinTable(s *selectStmt, a *applyClause) apply {
-	j := &tableJoin{name: a.reference.name, number: a.number}
+func (c *compiler) joinTable(s *syntax.Select, a *syntax.ApplyClause) apply {
+	j := &tableJoin{name: a.Reference.Name, number: a.Number}
 	c.tableJoins = append(c.tableJoins, j)
-	c.tableSteps(j, a.reference.steps)
-	if a.arg == nil { // all rows, for a step
-		return apply{pos: a.pos, arg: c.compileExpr(&literal{Pos: a.pos}), table: j}
+	c.tableSteps(j, a.Reference.Steps)
+	if a.Arg == nil { // all rows, for a step
+		return apply{pos: a.Pos, arg: c.compileExpr(&syntax.Literal{Pos: a.Pos}), table: j}
 	}
-	var rest, filter expr
-	for _, x := range conjuncts(nil, a.arg, map[expr]bool{}) {
+	var rest, filter syntax.Expr
+	for _, x := range conjuncts(nil, a.Arg, map[syntax.Expr]bool{}) {
 		if probe, key := j.sides(operandsOfEquality(x)); key != nil {
 			c.addTableKey(j, probe, key)
 			continue
@@ -62,9 +64,9 @@ func (c *compiler) joinTable(s *selectStmt, a *applyClause) apply {
 		j.rest = c.compileCondition(rest)
 	}
 	j.rowWork = (c.work - before + 1) * nodeWork
-	if s.where != nil {
-		for _, x := range conjuncts(nil, s.where, map[expr]bool{}) {
-			if u := usesOf(x, a.number); !u.row && !u.applies && !u.impure {
+	if s.Where != nil {
+		for _, x := range conjuncts(nil, s.Where, map[syntax.Expr]bool{}) {
+			if u := usesOf(x, a.Number); !u.row && !u.applies && !u.impure {
 				filter = and(filter, x)
 			}
 		}
@@ -72,7 +74,7 @@ func (c *compiler) joinTable(s *selectStmt, a *applyClause) apply {
 	if filter != nil {
 		j.filter = c.compileCondition(filter)
 	}
-	return apply{pos: a.pos, arg: c.expression(a.arg, code{}), outer: a.outer, table: j}
+	return apply{pos: a.Pos, arg: c.expression(a.Arg, code{}), outer: a.Outer, table: j}
 }
 
 // tableSteps compiles the queries of a step over reference data.
@@ -80,16 +82,16 @@ func (c *compiler) joinTable(s *selectStmt, a *applyClause) apply {
 // Unlike other queries, these leave limits.row at zero, so the length of WHERE and SELECT does not
 // count toward maxStepWork. Counting it needs a new version of windows.Rules: a step of a stored
 // pipeline could exceed the limit, and a replay would refuse records that the first run had joined.
-func (c *compiler) tableSteps(j *tableJoin, steps []*selectStmt) {
+func (c *compiler) tableSteps(j *tableJoin, steps []*syntax.Select) {
 	var plan strings.Builder
 	for _, s := range steps {
-		if c.spend(s.pos, len(s.items)) != nil {
+		if c.spend(s.Pos, len(s.Items)) != nil {
 			return
 		}
-		visitQuery(s, func(x expr) bool {
+		syntax.VisitQuery(s, func(x syntax.Expr) bool {
 			_, ofStep := c.stepColumns[x]
-			if f, ok := x.(*call); ok && !isPure(f) {
-				c.faults.add(errorAt(f.Pos, "", "%s cannot be used in a step that reads only reference data; move the call to the query that joins the step", clip(f.name)))
+			if f, ok := x.(*syntax.Call); ok && !isPure(f) {
+				c.faults.add(syntax.ErrorAt(f.Pos, "", "%s cannot be used in a step that reads only reference data; move the call to the query that joins the step", syntax.Clip(f.Name)))
 			}
 			if ofStep && c.tableColumns[x] {
 				return false
@@ -99,10 +101,10 @@ func (c *compiler) tableSteps(j *tableJoin, steps []*selectStmt) {
 		})
 		sub := c.newCompiler(s, c.checking)
 		sub.applied(s)
-		if s.where != nil {
-			sub.q.Where = sub.compileCondition(s.where)
+		if s.Where != nil {
+			sub.q.Where = sub.compileCondition(s.Where)
 		}
-		record := sub.compileExpr(&recordExpr{s.pos, s.items})
+		record := sub.compileExpr(&syntax.RecordExpr{Pos: s.Pos, Items: s.Items})
 		c.faults.join(sub.faults)
 		j.steps = append(j.steps, tableStep{sub.q, record})
 		for i, a := range sub.q.applies {
@@ -144,7 +146,7 @@ func (j *tableJoin) references() []string {
 
 // sides sorts two operands into the one over the record and the one over the row. It returns nil
 // if they are not one of each.
-func (j *tableJoin) sides(x, y expr) (ofRecord, ofRow expr) {
+func (j *tableJoin) sides(x, y syntax.Expr) (ofRecord, ofRow syntax.Expr) {
 	if x == nil {
 		return nil, nil
 	}
@@ -158,9 +160,9 @@ func (j *tableJoin) sides(x, y expr) (ofRecord, ofRow expr) {
 	return nil, nil
 }
 
-func operandsOfEquality(x expr) (a, b expr) {
-	if eq, ok := x.(*binaryExpr); ok && eq.op == "=" {
-		return eq.x, eq.y
+func operandsOfEquality(x syntax.Expr) (a, b syntax.Expr) {
+	if eq, ok := x.(*syntax.BinaryExpr); ok && eq.Op == "=" {
+		return eq.X, eq.Y
 	}
 	return nil, nil
 }
@@ -175,35 +177,35 @@ type uses struct {
 
 func (u uses) rowAlone() bool { return u == uses{row: true} }
 
-func usesOf(x expr, apply int) (u uses) {
-	walk(x, func(x expr) {
+func usesOf(x syntax.Expr, apply int) (u uses) {
+	walk(x, func(x syntax.Expr) {
 		switch x := x.(type) {
-		case *columnRef:
-			u.row, u.record = u.row || x.apply == apply, u.record || x.apply == 0
-			u.applies = u.applies || x.apply != apply && x.apply != 0
-		case *recordExpr:
-			u.record = u.record || slices.ContainsFunc(x.items, func(i selectItem) bool { return i.expr == nil })
-		case *call:
+		case *syntax.ColumnRef:
+			u.row, u.record = u.row || x.Apply == apply, u.record || x.Apply == 0
+			u.applies = u.applies || x.Apply != apply && x.Apply != 0
+		case *syntax.RecordExpr:
+			u.record = u.record || slices.ContainsFunc(x.Items, func(i syntax.SelectItem) bool { return i.Expr == nil })
+		case *syntax.Call:
 			u.impure = u.impure || !isPure(x)
-		case *literal:
+		case *syntax.Literal:
 		default:
-			u.impure = u.impure || isLeaf(x)
+			u.impure = u.impure || syntax.IsLeaf(x)
 		}
 	})
 	return u
 }
 
 // isPure reports whether the result of a call depends on its arguments alone.
-func isPure(f *call) bool {
-	name := functionName(f.name)
-	return f.over == nil && (f.name == atTimeZone || functionOf(name) != nil || slices.Contains(specialFunctions, name) || isUnknown(f) && !strings.Contains(name, "."))
+func isPure(f *syntax.Call) bool {
+	name := functionName(f.Name)
+	return f.Over == nil && (f.Name == syntax.AtTimeZone || functionOf(name) != nil || slices.Contains(specialFunctions, name) || isUnknown(f) && !strings.Contains(name, "."))
 }
 
 // refuseTableAsStream reports a query that reads reference data in place of a stream.
-func (c *compiler) refuseTableAsStream(s *selectStmt) {
-	if name := s.from.reference; name != "" && !c.checking {
-		c.faults.add(errorAt(s.from.pos, "FROM stream JOIN "+quoteName(clip(name))+" ON …",
-			"%s is reference data, which can only be on the right side of a JOIN, without windows or analytic functions of its own", clip(name)))
+func (c *compiler) refuseTableAsStream(s *syntax.Select) {
+	if name := s.From.Reference; name != "" && !c.checking {
+		c.faults.add(syntax.ErrorAt(s.From.Pos, "FROM stream JOIN "+syntax.QuoteName(syntax.Clip(name))+" ON …",
+			"%s is reference data, which can only be on the right side of a JOIN, without windows or analytic functions of its own", syntax.Clip(name)))
 	}
 }
 
@@ -234,5 +236,5 @@ func (a *apply) referenceText() string {
 	} else if j.near != nil {
 		method = "spatial index on " + j.shape.text
 	}
-	return fmt.Sprintf("%s join with %s on %s; %s", kind, quoteName(j.name), a.arg, method)
+	return fmt.Sprintf("%s join with %s on %s; %s", kind, syntax.QuoteName(j.name), a.arg, method)
 }

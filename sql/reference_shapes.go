@@ -4,12 +4,13 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
 // ShapeFault describes the rows of reference data in which a geospatial function finds no valid shape.
 type ShapeFault struct {
-	Pos
+	syntax.Pos
 	Reference string // its name in lower case
 
 	expression, step string
@@ -31,7 +32,7 @@ func (f *ShapeFault) Message(details bool) string {
 	if f.count > 1 {
 		rest += fmt.Sprintf("; %d rows have no valid shape", f.count)
 	}
-	return fmt.Sprintf("%s of %sthe reference data %s matches nothing, because %s is not a valid shape%s", row, f.step, clip(f.Reference), clip(f.expression), rest)
+	return fmt.Sprintf("%s of %sthe reference data %s matches nothing, because %s is not a valid shape%s", row, f.step, syntax.Clip(f.Reference), syntax.Clip(f.expression), rest)
 }
 
 // ShapeFaults returns the faults in the current reference data of queries. table returns the data of a
@@ -65,7 +66,7 @@ func (a *apply) shapeFaults(at int, table func(name string) *Table) (faults []Sh
 		return nil
 	}
 	if j.steps != nil {
-		step = "the step " + clip(j.name) + " over "
+		step = "the step " + syntax.Clip(j.name) + " over "
 	}
 	for _, x := range j.shapes {
 		plan := fmt.Sprintf("unreadable %d %q%q", j.forms, x.plan, x.folded)
@@ -89,17 +90,17 @@ func (t *Table) unreadableShapes(at int, x *Expr, forms shapeForms) (u unreadabl
 	})
 	if u.count > 0 && len(t.rows[u.row].Fields) > 0 {
 		if first := &t.rows[u.row].Fields[0]; first.Value.Kind() == windows.String {
-			u.label = fmt.Sprintf(" (%s %.40q)", clip(first.Name), first.Value.Str())
+			u.label = fmt.Sprintf(" (%s %.40q)", syntax.Clip(first.Name), first.Value.Str())
 		}
 	}
 	return u
 }
 
 // ReferenceWarnings returns the [KeyWarnings] and the [ShapeFaults] of queries.
-func ReferenceWarnings(queries []*Query, table func(name string) *Table) []Warning {
+func ReferenceWarnings(queries []*Query, table func(name string) *Table) []syntax.Warning {
 	warnings := KeyWarnings(queries, table)
 	for _, f := range ShapeFaults(queries, table) {
-		warnings = append(warnings, Warning{f.Pos, f.Message(true)})
+		warnings = append(warnings, syntax.Warning{Pos: f.Pos, Msg: f.Message(true)})
 	}
 	return warnings
 }

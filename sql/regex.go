@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"regexp/syntax"
+	resyntax "regexp/syntax"
 	"strconv"
 	"strings"
 	"sync"
@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/internal/regexcost"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -38,8 +39,8 @@ const (
 // parseRegex reads a pattern. compile must follow, once its size is known to be affordable.
 func parseRegex(pattern string) (r regex, source string) {
 	source = "(?is)" + fromECMAScript(pattern)
-	tree, err := syntax.Parse(source, syntax.Perl)
-	if bad, ok := errors.AsType[*syntax.Error](err); ok {
+	tree, err := resyntax.Parse(source, resyntax.Perl)
+	if bad, ok := errors.AsType[*resyntax.Error](err); ok {
 		r.classify(bad)
 	} else if r.size = regexcost.Size(tree, maxRegexSize); r.size > maxRegexSize {
 		r.size, r.unsupported = 0, "a pattern whose repetitions expand to more than "+decimal(maxRegexSize)+" characters"
@@ -58,20 +59,20 @@ func (r *regex) compile(source string) {
 }
 
 // classify tells patterns that Stream Analytics can run from those that are malformed there, too.
-func (r *regex) classify(err *syntax.Error) {
+func (r *regex) classify(err *resyntax.Error) {
 	part := strings.TrimPrefix(err.Expr, "(?is)")
 	switch {
 	case strings.HasPrefix(part, "(?=") || strings.HasPrefix(part, "(?!"):
 		r.unsupported = "look-ahead " + part[:3] + "…)"
 	case strings.HasPrefix(part, "(?<=") || strings.HasPrefix(part, "(?<!"):
 		r.unsupported = "look-behind " + part[:4] + "…)"
-	case err.Code == syntax.ErrInvalidEscape && len(part) >= 2 && (isDigit(part[1]) || part[1] == 'k'):
+	case err.Code == resyntax.ErrInvalidEscape && len(part) >= 2 && (isDigit(part[1]) || part[1] == 'k'):
 		r.unsupported = "the back-reference " + part
 	default:
-		text := string(err.Code) + " " + clip(part)
+		text := string(err.Code) + " " + syntax.Clip(part)
 		switch err.Code {
-		case syntax.ErrMissingBracket, syntax.ErrMissingParen, syntax.ErrUnexpectedParen, syntax.ErrInvalidCharRange,
-			syntax.ErrMissingRepeatArgument, syntax.ErrInvalidRepeatOp, syntax.ErrTrailingBackslash:
+		case resyntax.ErrMissingBracket, resyntax.ErrMissingParen, resyntax.ErrUnexpectedParen, resyntax.ErrInvalidCharRange,
+			resyntax.ErrMissingRepeatArgument, resyntax.ErrInvalidRepeatOp, resyntax.ErrTrailingBackslash:
 			r.malformed = text
 		default:
 			r.unsupported = text
@@ -168,15 +169,15 @@ func (e *Env) regexOf(x fmt.Stringer, v windows.Value) *regex {
 }
 
 // regexmatch compiles REGEXMATCH(text, pattern).
-func (c *compiler) regexmatch(x *call) (code, error) {
-	args, err := c.exprs(x.args)
+func (c *compiler) regexmatch(x *syntax.Call) (code, error) {
+	args, err := c.exprs(x.Args)
 	if err != nil {
 		return code{}, err
 	}
 	text, given := args[0].eval, args[1].eval
 	pattern := func(e *Env) *regex { return e.regexOf(x, given(e)) }
 	var legacy *regex
-	if lit, ok := released(x.args[1]).(*literal); ok && lit.value.Kind() == windows.String {
+	if lit, ok := syntax.Released(x.Args[1]).(*syntax.Literal); ok && lit.Value.Kind() == windows.String {
 		var r *regex
 		if r, legacy, err = c.literalRegex(lit); err != nil {
 			return code{}, err
@@ -208,11 +209,11 @@ func (c *compiler) regexmatch(x *call) (code, error) {
 
 // literalRegex compiles a pattern of the script. legacy is the same pattern without flags, for
 // Env.Legacy, if the old rules accepted it.
-func (c *compiler) literalRegex(lit *literal) (r, legacy *regex, err error) {
-	both := c.scriptRegex(lit.value.Str())
+func (c *compiler) literalRegex(lit *syntax.Literal) (r, legacy *regex, err error) {
+	both := c.scriptRegex(lit.Value.Str())
 	parsed := both.current
 	if parsed.unsupported != "" {
-		return nil, nil, errorAt(lit.Pos, "a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND", "REGEXMATCH does not support %s", parsed.unsupported)
+		return nil, nil, syntax.ErrorAt(lit.Pos, "a pattern in RE2 syntax, or several REGEXMATCH calls joined by AND", "REGEXMATCH does not support %s", parsed.unsupported)
 	}
 	if parsed.malformed != "" {
 		c.warn(lit.Pos, "the pattern of REGEXMATCH is malformed ("+parsed.malformed+"), so the call always returns 0")
@@ -235,7 +236,7 @@ func (u *compilation) scriptRegex(pattern string) scriptRegex {
 	parsed, source := parseRegex(pattern)
 	parsed.compile(source)
 	both.current = &parsed
-	if _, err := syntax.Parse(pattern, syntax.Perl); err == nil {
+	if _, err := resyntax.Parse(pattern, resyntax.Perl); err == nil {
 		both.legacy = &regex{size: parsed.size}
 		both.legacy.compile(pattern)
 	}
@@ -260,17 +261,19 @@ func CheckPatterns(scripts ...string) error {
 }
 
 // warnOfMatch warns if REGEXMATCH is compared with 1, as if it gave 1 for every match.
-func (c *compiler) warnOfMatch(x, with expr) {
-	f, isCall := released(x).(*call)
-	one, isLiteral := with.(*literal)
-	if with, ok := with.(*corrected); ok {
-		one, isLiteral = with.now.(*literal)
+func (c *compiler) warnOfMatch(x, with syntax.Expr) {
+	f, isCall := syntax.Released(x).(*syntax.Call)
+	one, isLiteral := with.(*syntax.Literal)
+	if with, ok := with.(*syntax.Corrected); ok {
+		one, isLiteral = with.Now.(*syntax.Literal)
 	}
-	if !isCall || !isLiteral || !equalNames(f.name, "REGEXMATCH") || c.legacy() {
+	if !isCall || !isLiteral || !syntax.EqualNames(f.Name, "REGEXMATCH") || c.legacy() {
 		return
 	}
 	first := windows.BigintOf(1)
-	if order, ok := (&Env{}).order(&one.value, &first); ok && order == 0 {
+	if order, ok := (&Env{}).order(&one.Value, &first); ok && order == 0 {
 		c.warn(f.Pos, "REGEXMATCH(…) = 1 is true only for a match at the first character, because REGEXMATCH returns the position of the match; write REGEXMATCH(…) > 0 to find a match anywhere")
 	}
 }
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }

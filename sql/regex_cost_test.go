@@ -3,6 +3,8 @@ package sql
 import (
 	"strings"
 	"testing"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 func TestCheckPatternsAddsUpTheScriptsOfARequest(t *testing.T) {
@@ -22,7 +24,7 @@ func TestAStoredScriptCompilesWhateverItsPatternsCost(t *testing.T) {
 
 func TestACostlyComputedPatternIsNotParsedDuringCompilation(t *testing.T) {
 	for text, folded := range map[string]bool{`REGEXMATCH('a', REPLICATE('a', 2))`: true, `REGEXMATCH('a', REPLICATE('\pL', 2))`: false} {
-		x, _, fault := parseLone(text)
+		x, _, fault := syntax.ParseExpr(text)
 		if fault != nil {
 			t.Fatal(fault)
 		}

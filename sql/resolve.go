@@ -4,30 +4,31 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // isSource reports whether a name before a dot means the source.
-func (c *compiler) isSource(name string) bool { return c.source.isCalled(name) }
+func (c *compiler) isSource(name string) bool { return c.source.IsCalled(name) }
 
 // resolve says which input a column means.
-func (c *compiler) resolve(x *columnRef) (field, error) {
-	path := x.path
-	if !x.own && len(path) > 1 && c.isSource(path[0]) {
+func (c *compiler) resolve(x *syntax.ColumnRef) (field, error) {
+	path := x.Path
+	if !x.Own && len(path) > 1 && c.isSource(path[0]) {
 		path = c.afterAlias(path)
 	}
 	if len(path) == 0 {
 		return field{}, nil // the whole record
 	}
 	if len(path) > jsontext.MaxDepth {
-		return field{}, errorAt(x.Pos, "", "the column is nested more than %d levels deep", jsontext.MaxDepth)
+		return field{}, syntax.ErrorAt(x.Pos, "", "the column is nested more than %d levels deep", jsontext.MaxDepth)
 	}
 	if isTwin(path) {
 		return c.twinField(x, path)
 	}
-	if path[0] == measuredColumn {
+	if path[0] == syntax.MeasuredColumn {
 		return c.measuredField(x, path)
 	}
-	if c.devices && !c.bound && equalNames(path[0], "payload") {
+	if c.devices && !c.bound && syntax.EqualNames(path[0], "payload") {
 		return field{path: path[1:]}, nil
 	}
 	b := builtinOf(path[0], c.devices)
@@ -48,25 +49,25 @@ func (c *compiler) resolve(x *columnRef) (field, error) {
 			c.creationTime = c.creationTime || m == builtinHubCreated
 			return field{builtin: m}, nil
 		}
-		return field{}, errorAt(x.Pos, "MessageId, CorrelationId, ConnectionDeviceId, ConnectionDeviceGenerationId, CreationTimeUtc, EnqueuedTime or StreamId",
-			"IoTHub has no field %s", clip(path[1]))
+		return field{}, syntax.ErrorAt(x.Pos, "MessageId, CorrelationId, ConnectionDeviceId, ConnectionDeviceGenerationId, CreationTimeUtc, EnqueuedTime or StreamId",
+			"IoTHub has no field %s", syntax.Clip(path[1]))
 	case c.devices:
-		return field{}, errorAt(x.Pos, "", "the built-in column %s has no fields; to read the payload field of that name, write payload.%s", builtinNames[b], path[0])
+		return field{}, syntax.ErrorAt(x.Pos, "", "the built-in column %s has no fields; to read the payload field of that name, write payload.%s", builtinNames[b], path[0])
 	}
 	return field{path: path}, nil
 }
 
 // planName is a column in a plan: unmistakable, whatever alias was used.
-func (c *compiler) planName(x *columnRef) string {
-	if x.apply > 0 {
-		return appliedName(slices.Index(c.applies, x.apply), x.path)
+func (c *compiler) planName(x *syntax.ColumnRef) string {
+	if x.Apply > 0 {
+		return appliedName(slices.Index(c.applies, x.Apply), x.Path)
 	}
 	if c.q.Input != nil {
-		return "row." + PathText(x.path)
+		return "row." + syntax.PathText(x.Path)
 	}
 	f, err := c.resolve(x)
 	if err != nil {
-		return PathText(x.path)
+		return syntax.PathText(x.Path)
 	}
 	switch {
 	case isTwin(f.path), f.builtin == builtinMeasured:
@@ -80,7 +81,7 @@ func (c *compiler) planName(x *columnRef) string {
 	return f.text()
 }
 
-func (c *compiler) expression(x expr, v code) *Expr {
+func (c *compiler) expression(x syntax.Expr, v code) *Expr {
 	e := &Expr{plan: c.planText(x), folded: c.folded(x), code: v, rowTime: isRowTime(x), syntax: x}
 	if !c.checking {
 		e.text, e.long = c.text(x), c.writtenOut(x)
@@ -90,7 +91,7 @@ func (c *compiler) expression(x expr, v code) *Expr {
 }
 
 // compileExpr compiles an expression; what hinders it is among the faults.
-func (c *compiler) compileExpr(x expr) *Expr {
+func (c *compiler) compileExpr(x syntax.Expr) *Expr {
 	v, err := c.expr(x)
 	if err != nil {
 		c.explore(x, err)
@@ -98,7 +99,7 @@ func (c *compiler) compileExpr(x expr) *Expr {
 	return c.expression(x, v)
 }
 
-func (c *compiler) compileCondition(x expr) *Expr {
+func (c *compiler) compileCondition(x syntax.Expr) *Expr {
 	cond, err := c.filter(x)
 	if err != nil {
 		c.explore(x, err)

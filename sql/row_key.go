@@ -3,6 +3,8 @@ package sql
 import (
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // RowKey returns the output columns that identify a row of a query with a window: the GROUP BY
@@ -20,7 +22,7 @@ func (q *Query) RowKey() []string {
 		if q.windowNames.id.IsNull() {
 			return nil
 		}
-		texts = append(texts, windowIDText)
+		texts = append(texts, syntax.WindowIDText)
 	}
 	for _, text := range append(texts, "System.Timestamp()") {
 		i := slices.IndexFunc(q.outputs, func(out output) bool { return !out.star && strings.EqualFold(out.expr.text, text) })

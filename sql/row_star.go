@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -66,7 +67,7 @@ func (q *Query) taken(env *Env, at int, name string) bool {
 		return slices.Contains(q.Columns, name)
 	}
 	for i := range q.outputs {
-		if out := &q.outputs[i]; !out.star && (i < at || out.added) && equalNames(out.name, name) {
+		if out := &q.outputs[i]; !out.star && (i < at || out.added) && syntax.EqualNames(out.name, name) {
 			return true
 		}
 	}
@@ -89,7 +90,7 @@ func (q *Query) starred(env *Env, name string) bool {
 			return true
 		}
 		for _, h := range s.out.hidden {
-			if v := env.column(h); !v.IsNull() && equalNames(builtinNames[q.fields[h].builtin], name) {
+			if v := env.column(h); !v.IsNull() && syntax.EqualNames(builtinNames[q.fields[h].builtin], name) {
 				return true
 			}
 		}
@@ -103,5 +104,5 @@ func (q *Query) hides(member string) bool {
 }
 
 func hasMember(v *windows.Value, name string) bool {
-	return v.Kind() == windows.Record && slices.ContainsFunc(v.Record().Fields, func(f windows.Field) bool { return equalNames(f.Name, name) })
+	return v.Kind() == windows.Record && slices.ContainsFunc(v.Record().Fields, func(f windows.Field) bool { return syntax.EqualNames(f.Name, name) })
 }

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -23,12 +24,12 @@ func (f *field) text() string {
 	if len(f.path) == 0 {
 		return "*"
 	}
-	return PathText(f.path)
+	return syntax.PathText(f.path)
 }
 
 // id tells fields apart across queries.
 func (f *field) id() string {
-	return strconv.Itoa(int(f.builtin)) + "\x00" + PathText(f.path)
+	return strconv.Itoa(int(f.builtin)) + "\x00" + syntax.PathText(f.path)
 }
 
 // A Scanner reads the payloads of one source for the queries on it: one pass

@@ -1,6 +1,9 @@
 package sql
 
-import "github.com/gemello/gemello/windows"
+import (
+	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows"
+)
 
 // sharing keeps the work of a compiler and of its code in proportion to the script, although the
 // column of a step is one node that all of its uses share (see steps). Such a node is compiled
@@ -22,7 +25,7 @@ type sharing struct {
 
 // use is an expression in a place: over records, or over the results of windows.
 type use struct {
-	x                expr
+	x                syntax.Expr
 	windowed, inside bool
 }
 
@@ -41,14 +44,14 @@ type memo struct {
 func (e *Env) forget() { e.turn++ }
 
 // expr compiles an expression.
-func (c *compiler) expr(x expr) (code, error) {
-	if err := c.spend(x.position(), 1); err != nil {
+func (c *compiler) expr(x syntax.Expr) (code, error) {
+	if err := c.spend(x.Position(), 1); err != nil {
 		return code{}, err
 	}
 	if i, ok := c.grouped(x); ok {
 		return keyCode(i), nil
 	}
-	if isLeaf(x) {
+	if syntax.IsLeaf(x) {
 		return c.node(x)
 	}
 	u := use{x, c.windowed, c.inside}

@@ -5,6 +5,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"strings"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // spellings are the texts of a script's expressions.
@@ -19,32 +21,32 @@ import (
 //   - The hash of a plan needs the written-out form itself, because the ids of existing pipelines
 //     are made of it. A longText has it in pieces that refer to each other.
 type spellings struct {
-	shown, exact, folded map[expr]string
-	long                 map[expr]*longText
-	differs              map[*corrected]bool
+	shown, exact, folded map[syntax.Expr]string
+	long                 map[syntax.Expr]*longText
+	differs              map[*syntax.Corrected]bool
 }
 
 // maxSpelled is the length beyond which a text is replaced by a name, a hash or a reference.
 const maxSpelled = 256
 
 // showing returns a printer of texts for people.
-func (u *compilation) showing() *printer {
-	return &printer{tables: u.tables, operand: func(p *printer, x expr) {
+func (u *compilation) showing() *syntax.Printer {
+	return &syntax.Printer{Tables: u.tables, Operand: func(p *syntax.Printer, x syntax.Expr) {
 		name, ofStep := u.stepColumns[x]
 		if !ofStep {
-			p.node(x)
+			p.Node(x)
 			return
 		}
-		p.put(u.once(u.shown, p, x, func(string) string { return name }))
+		p.Put(u.once(u.shown, p, x, func(string) string { return name }))
 	}}
 }
 
 // once returns the text of a node from known, or makes it. shorten replaces a long text.
-func (u *compilation) once(known map[expr]string, p *printer, x expr, shorten func(string) string) string {
+func (u *compilation) once(known map[syntax.Expr]string, p *syntax.Printer, x syntax.Expr, shorten func(string) string) string {
 	text, ok := known[x]
 	if !ok {
-		sub := p.like()
-		sub.node(x)
+		sub := p.Blank()
+		sub.Node(x)
 		if text = u.written(sub); len(text) > maxSpelled {
 			text = shorten(text)
 		}
@@ -54,48 +56,48 @@ func (u *compilation) once(known map[expr]string, p *printer, x expr, shorten fu
 }
 
 // written returns what a printer has written, and counts it as work.
-func (u *compilation) written(p *printer) string {
+func (u *compilation) written(p *syntax.Printer) string {
 	u.work += p.Len() / 64
 	return p.String()
 }
 
 // text writes an expression for people.
-func (c *compiler) text(x expr) string {
+func (c *compiler) text(x syntax.Expr) string {
 	p := c.showing()
-	p.expr(x, levelOr)
+	p.Expr(x, syntax.LevelOr)
 	return c.written(p)
 }
 
 // planText writes an expression with its names resolved, for comparisons.
-func (c *compiler) planText(x expr) string {
-	return c.hashed(c.exact, &printer{column: c.planName, side: oldSide}, x)
+func (c *compiler) planText(x syntax.Expr) string {
+	return c.hashed(c.exact, &syntax.Printer{Column: c.planName, Side: syntax.OldSide}, x)
 }
 
 // folded writes an expression so that two of the same meaning, up to the case of names, are equal.
-func (c *compiler) folded(x expr) string {
-	column := func(x *columnRef) string { return strings.ToLower(c.planName(x)) }
-	return c.hashed(c.spellings.folded, &printer{column: column, side: bothSides, differ: c.differ}, x)
+func (c *compiler) folded(x syntax.Expr) string {
+	column := func(x *syntax.ColumnRef) string { return strings.ToLower(c.planName(x)) }
+	return c.hashed(c.spellings.folded, &syntax.Printer{Column: column, Side: syntax.BothSides, Differ: c.differ}, x)
 }
 
 // differ reports whether the two readings of an expression mean different things.
-func (c *compiler) differ(x *corrected) bool {
+func (c *compiler) differ(x *syntax.Corrected) bool {
 	differ, known := c.differs[x]
 	if !known {
-		differ = c.folded(x.old) != c.folded(x.now)
+		differ = c.folded(x.Old) != c.folded(x.Now)
 		c.differs[x] = differ
 	}
 	return differ
 }
 
-func (c *compiler) hashed(known map[expr]string, p *printer, x expr) string {
-	p.function = functionName
-	p.operand = func(p *printer, x expr) {
-		p.put(c.once(known, p, x, func(text string) string { return "#" + hashOf(text) }))
-		if p.side == bothSides {
-			p.put(c.callMark(x))
+func (c *compiler) hashed(known map[syntax.Expr]string, p *syntax.Printer, x syntax.Expr) string {
+	p.Function = functionName
+	p.Operand = func(p *syntax.Printer, x syntax.Expr) {
+		p.Put(c.once(known, p, x, func(text string) string { return "#" + hashOf(text) }))
+		if p.Side == syntax.BothSides {
+			p.Put(c.callMark(x))
 		}
 	}
-	p.expr(x, levelOr)
+	p.Expr(x, syntax.LevelOr)
 	return p.String()
 }
 
@@ -118,32 +120,32 @@ type longPart struct {
 }
 
 // writtenOut returns the plan of an expression with all steps put in.
-func (c *compiler) writtenOut(x expr) *longText {
-	p := &printer{column: c.planName, function: functionName, side: oldSide}
-	leftOut := map[*printer][]longPart{}
-	p.operand = func(p *printer, x expr) {
+func (c *compiler) writtenOut(x syntax.Expr) *longText {
+	p := &syntax.Printer{Column: c.planName, Function: functionName, Side: syntax.OldSide}
+	leftOut := map[*syntax.Printer][]longPart{}
+	p.Operand = func(p *syntax.Printer, x syntax.Expr) {
 		if _, ofStep := c.stepColumns[x]; !ofStep {
-			p.node(x)
+			p.Node(x)
 			return
 		}
 		t := c.long[x]
 		if t == nil {
-			sub := p.like()
-			sub.node(x)
+			sub := p.Blank()
+			sub.Node(x)
 			t = c.longTextOf(sub, leftOut[sub])
 			c.long[x] = t
 		}
 		if t.size <= maxSpelled {
-			p.put(t.text)
+			p.Put(t.text)
 		} else {
 			leftOut[p] = append(leftOut[p], longPart{p.Len(), t})
 		}
 	}
-	p.expr(x, levelOr)
+	p.Expr(x, syntax.LevelOr)
 	return c.longTextOf(p, leftOut[p])
 }
 
-func (u *compilation) longTextOf(p *printer, parts []longPart) *longText {
+func (u *compilation) longTextOf(p *syntax.Printer, parts []longPart) *longText {
 	t := &longText{text: u.written(p), parts: parts, size: p.Len()}
 	for _, part := range t.parts {
 		t.size = min(t.size+part.text.size, maxPlanText+1)
@@ -162,6 +164,6 @@ func (t *longText) writeTo(w *bufio.Writer) {
 }
 
 // printed makes any expression a fmt.Stringer, for Env.fail. The text is written only if a row fails.
-type printed struct{ x expr }
+type printed struct{ x syntax.Expr }
 
-func (p printed) String() string { return printExpr(p.x) }
+func (p printed) String() string { return syntax.PrintExpr(p.x) }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // steps puts the named steps of a script (WITH) into the queries that read them, so that no
@@ -45,23 +47,23 @@ type steps struct {
 	// tables has the aliases of the APPLYs that join reference data, by their numbers.
 	tables map[int]string
 	// stepColumns are the expressions with operands that steps select, with names such as step.column.
-	stepColumns map[expr]string
+	stepColumns map[syntax.Expr]string
 	starTwins   starTwins
 }
 
 type step struct {
 	name    string
 	table   bool // of CREATE TABLE: the source of that name with its types
-	queries []*selectStmt
+	queries []*syntax.Select
 	twins   *starTwins // of the script
 }
 
 // columns are the names that a step selects, for error messages.
 func (st *step) columns() string {
 	var names []string
-	for _, item := range st.queries[0].items {
-		if !item.star {
-			names = append(names, item.alias)
+	for _, item := range st.queries[0].Items {
+		if !item.Star {
+			names = append(names, item.Alias)
 		}
 	}
 	return strings.Join(names, ", ")
@@ -70,35 +72,35 @@ func (st *step) columns() string {
 func (ss *steps) find(name string) *step { return ss.byName[strings.ToLower(name)] }
 
 // stepOf returns the step that a query reads by name, or nil.
-func (ss *steps) stepOf(q *selectStmt) *step {
-	if q.input != nil {
+func (ss *steps) stepOf(q *syntax.Select) *step {
+	if q.Input != nil {
 		return nil
 	}
-	return ss.find(q.from.name)
+	return ss.find(q.From.Name)
 }
 
 // define adds a step of WITH. Its queries may read those before it.
-func (u *compilation) define(c *cte) error {
-	if old := u.find(c.name); old != nil && !old.table {
-		return errorAt(c.pos, "a different name", "a step named %s already exists", clip(c.name))
+func (u *compilation) define(c *syntax.Step) error {
+	if old := u.find(c.Name); old != nil && !old.table {
+		return syntax.ErrorAt(c.Pos, "a different name", "a step named %s already exists", syntax.Clip(c.Name))
 	}
-	st := &step{name: c.name}
-	for _, q := range c.queries {
-		if q.into != nil {
-			return errorAt(q.into.pos, "", "INTO is not allowed inside the step %s; move INTO to the query that reads the step", clip(c.name))
+	st := &step{name: c.Name}
+	for _, q := range c.Queries {
+		if q.Into != nil {
+			return syntax.ErrorAt(q.Into.Pos, "", "INTO is not allowed inside the step %s; move INTO to the query that reads the step", syntax.Clip(c.Name))
 		}
 		expanded, err := u.expand(q)
 		if err != nil {
 			return err
 		}
-		if err := u.manyQueries(q.pos, len(st.queries)+len(expanded)); err != nil {
+		if err := u.manyQueries(q.Pos, len(st.queries)+len(expanded)); err != nil {
 			return err
 		}
 		for _, part := range expanded {
 			if part, err = u.resolve(part); err != nil {
 				return err
 			}
-			if len(q.group) > 0 {
+			if len(q.Group) > 0 {
 				u.bindAliases(part)
 			}
 			st.queries = append(st.queries, part)
@@ -112,10 +114,10 @@ func (u *compilation) define(c *cte) error {
 func (ss *steps) add(st *step) {
 	ss.byName[strings.ToLower(st.name)], st.twins = st, &ss.starTwins
 	for _, q := range st.queries {
-		for _, item := range q.items {
-			for _, x := range [...]expr{item.expr, released(item.expr)} {
-				if _, known := ss.stepColumns[x]; !known && x != nil && !isLeaf(x) {
-					ss.stepColumns[x] = quoteName(clip(st.name)) + "." + quoteName(clip(cmp.Or(item.alias, "*")))
+		for _, item := range q.Items {
+			for _, x := range [...]syntax.Expr{item.Expr, syntax.Released(item.Expr)} {
+				if _, known := ss.stepColumns[x]; !known && x != nil && !syntax.IsLeaf(x) {
+					ss.stepColumns[x] = syntax.QuoteName(syntax.Clip(st.name)) + "." + syntax.QuoteName(syntax.Clip(cmp.Or(item.Alias, "*")))
 				}
 			}
 		}
@@ -124,80 +126,70 @@ func (ss *steps) add(st *step) {
 
 // bindAliases ties the aliases in the HAVING of a step to its own items. The query that reads the
 // step brings other items, which may lack these names or use them for something else.
-func (ss *steps) bindAliases(q *selectStmt) {
-	settled := func(x expr) (expr, bool) {
-		f, isCall := x.(*call)
+func (ss *steps) bindAliases(q *syntax.Select) {
+	settled := func(x syntax.Expr) (syntax.Expr, bool) {
+		f, isCall := x.(*syntax.Call)
 		_, ofStep := ss.stepColumns[x]
-		return x, ofStep || isCall && aggregates(f)
+		return x, ofStep || isCall && syntax.IsAggregate(f)
 	}
-	q.having, _ = rewriteWhole(q.having, settled, func(x *columnRef) (expr, error) {
-		if item := q.aliased(x); item != nil && !x.own {
-			return &columnRef{Pos: x.Pos, path: x.path, item: item}, nil
+	q.Having, _ = syntax.RewriteWhole(q.Having, settled, func(x *syntax.ColumnRef) (syntax.Expr, error) {
+		if item := q.Aliased(x); item != nil && !x.Own {
+			return &syntax.ColumnRef{Pos: x.Pos, Path: x.Path, Item: item}, nil
 		}
 		return x, nil
 	})
 }
 
-// aliased returns the expression of the item that a column names by its alias, or nil.
-func (s *selectStmt) aliased(x *columnRef) expr {
-	for _, item := range slices.Backward(s.items) {
-		if len(x.path) == 1 && !item.star && !item.added && equalNames(item.alias, x.path[0]) {
-			return item.expr
-		}
-	}
-	return nil
-}
-
 // declare adds a table.
-func (ss *steps) declare(t *createTable) error {
-	if ss.find(t.name) != nil {
-		return errorAt(t.pos, "one CREATE TABLE per input", "a table named %s already exists", clip(t.name))
+func (ss *steps) declare(t *syntax.CreateTable) error {
+	if ss.find(t.Name) != nil {
+		return syntax.ErrorAt(t.Pos, "one CREATE TABLE per input", "a table named %s already exists", syntax.Clip(t.Name))
 	}
-	q := &selectStmt{pos: t.pos, from: &sourceItem{pos: t.pos, name: t.name}}
-	for _, c := range t.columns {
-		x := &castExpr{Pos: t.pos, x: &columnRef{Pos: t.pos, path: []string{c.name}, own: true}, typ: c.typ}
-		if slices.ContainsFunc(q.items, func(i selectItem) bool { return equalNames(i.alias, c.name) }) {
-			return errorAt(t.pos, "", "the table %s has two columns named %s; rename or remove one of them", clip(t.name), clip(c.name))
+	q := &syntax.Select{Pos: t.Pos, From: &syntax.SourceItem{Pos: t.Pos, Name: t.Name}}
+	for _, c := range t.Columns {
+		x := &syntax.CastExpr{Pos: t.Pos, X: &syntax.ColumnRef{Pos: t.Pos, Path: []string{c.Name}, Own: true}, Kind: c.Kind}
+		if slices.ContainsFunc(q.Items, func(i syntax.SelectItem) bool { return syntax.EqualNames(i.Alias, c.Name) }) {
+			return syntax.ErrorAt(t.Pos, "", "the table %s has two columns named %s; rename or remove one of them", syntax.Clip(t.Name), syntax.Clip(c.Name))
 		}
-		q.items = append(q.items, selectItem{pos: t.pos, expr: x, alias: c.name})
-		q.fits = append(q.fits, x)
+		q.Items = append(q.Items, syntax.SelectItem{Pos: t.Pos, Expr: x, Alias: c.Name})
+		q.Fits = append(q.Fits, x)
 	}
-	ss.add(&step{name: t.name, table: true, queries: []*selectStmt{q}})
+	ss.add(&step{name: t.Name, table: true, queries: []*syntax.Select{q}})
 	return nil
 }
 
 // named makes a step of a SELECT in brackets, and returns a source that names the step.
-func (u *compilation) named(item *sourceItem) (*sourceItem, error) {
-	if item.sub == nil {
+func (u *compilation) named(item *syntax.SourceItem) (*syntax.SourceItem, error) {
+	if item.Sub == nil {
 		return item, nil
 	}
-	c := cte{pos: item.pos, name: fmt.Sprintf("(SELECT at %d:%d)", item.pos.Line, item.pos.Column), queries: item.sub}
-	if item.match() != nil {
-		c.name = strings.Replace(c.name, "SELECT", "MATCH_RECOGNIZE", 1)
+	c := syntax.Step{Pos: item.Pos, Name: fmt.Sprintf("(SELECT at %d:%d)", item.Pos.Line, item.Pos.Column), Queries: item.Sub}
+	if item.Match() != nil {
+		c.Name = strings.Replace(c.Name, "SELECT", "MATCH_RECOGNIZE", 1)
 	}
 	from := *item
-	from.name, from.sub = c.name, nil
+	from.Name, from.Sub = c.Name, nil
 	return &from, u.define(&c)
 }
 
 // expand returns queries that read sources and together are what q is.
-func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
-	if q.hold != nil && q.hold.written == nil {
-		q.hold.written, u.hasHold = q, true
+func (u *compilation) expand(q *syntax.Select) ([]*syntax.Select, error) {
+	if q.Hold != nil && q.Hold.Written == nil {
+		q.Hold.Written, u.hasHold = q, true
 	}
-	if q.match != nil {
+	if q.Match != nil {
 		return u.lowerMatch(q)
 	}
 	if u.joinsStreams(q) {
 		return u.lowerJoins(q)
 	}
-	if q.from.sub != nil {
-		from, err := u.named(q.from)
+	if q.From.Sub != nil {
+		from, err := u.named(q.From)
 		if err != nil {
 			return nil, err
 		}
 		named := *q
-		named.from = from
+		named.From = from
 		q = &named
 	}
 	q, err := u.joinReferences(q)
@@ -218,37 +210,37 @@ func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
 		return u.expand(rest)
 	}
 	if st == nil {
-		if len(q.applies) > 0 || slices.ContainsFunc(q.items, q.membersOfColumn) {
+		if len(q.Applies) > 0 || slices.ContainsFunc(q.Items, func(i syntax.SelectItem) bool { return membersOfColumn(q, i) }) {
 			r, err := u.resolve(q)
-			return []*selectStmt{r}, err
+			return []*syntax.Select{r}, err
 		}
-		return []*selectStmt{q}, nil
+		return []*syntax.Select{q}, nil
 	}
-	if t := q.from.timestamp; t != nil && !st.table && slices.ContainsFunc(st.queries, (*selectStmt).needsTime) {
-		return nil, errorAt(t.position(), "", "TIMESTAMP BY cannot be applied to the step %s; move TIMESTAMP BY into the step, after its source", clip(st.name))
+	if t := q.From.Timestamp; t != nil && !st.table && slices.ContainsFunc(st.queries, needsTime) {
+		return nil, syntax.ErrorAt(t.Position(), "", "TIMESTAMP BY cannot be applied to the step %s; move TIMESTAMP BY into the step, after its source", syntax.Clip(st.name))
 	}
 	outer, err := u.resolve(q)
 	if err != nil {
 		return nil, err
 	}
-	windows := len(q.group) > 0 && len(st.queries) > 1
+	windows := len(q.Group) > 0 && len(st.queries) > 1
 	if windows {
 		if outer, err = placed(outer); err != nil {
 			return nil, err
 		}
 	}
-	var all []*selectStmt
+	var all []*syntax.Select
 	for i, inner := range st.queries {
-		if err := u.spend(q.pos, size+len(inner.items)*(1+size/64)/8); err != nil {
+		if err := u.spend(q.Pos, size+len(inner.Items)*(1+size/64)/8); err != nil {
 			return nil, err
 		}
 		m, err := merge(u.withoutMissingKeys(outer, inner, st), inner, st)
 		if err != nil {
 			return nil, err
 		}
-		m.union, m.branches = m.union || i > 0, u.branchesOf(outer, inner, i)
+		m.Union, m.Branches = m.Union || i > 0, u.branchesOf(outer, inner, i)
 		if windows {
-			m.parts = len(st.queries)
+			m.Parts = len(st.queries)
 		}
 		all = append(all, m)
 	}
@@ -257,7 +249,7 @@ func (u *compilation) expand(q *selectStmt) ([]*selectStmt, error) {
 
 // needsTime reports whether a step does more than hand on or repartition its records, so that
 // their time must be known before it.
-func (s *selectStmt) needsTime() bool {
-	return s.where != nil || len(s.applies)+len(s.group)+len(s.joins) > 0 || s.input != nil || s.from.timestamp != nil ||
-		!s.passesAll() && len(s.from.partition) == 0
+func needsTime(s *syntax.Select) bool {
+	return s.Where != nil || len(s.Applies)+len(s.Group)+len(s.Joins) > 0 || s.Input != nil || s.From.Timestamp != nil ||
+		!passesAll(s) && len(s.From.Partition) == 0
 }

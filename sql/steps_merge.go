@@ -3,21 +3,23 @@ package sql
 import (
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // merge puts a step into the query that reads it; both are resolved.
-func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
-	if windowed := len(inner.group) > 0 || inner.input != nil; windowed && (len(outer.group) > 0 || len(outer.applies) > 0) {
+func merge(outer, inner *syntax.Select, st *step) (*syntax.Select, error) {
+	if windowed := len(inner.Group) > 0 || inner.Input != nil; windowed && (len(outer.Group) > 0 || len(outer.Applies) > 0) {
 		return over(outer, inner, st)
 	}
-	column := func(x *columnRef) (expr, error) {
-		if x.apply > 0 {
+	column := func(x *syntax.ColumnRef) (syntax.Expr, error) {
+		if x.Apply > 0 {
 			return x, nil
 		}
-		return inner.column(x, st)
+		return selectedColumn(inner, x, st)
 	}
-	m, err := rewriteQuery(outer, column, func(x *columnRef) (expr, error) {
-		if !x.own {
+	m, err := syntax.RewriteQuery(outer, column, func(x *syntax.ColumnRef) (syntax.Expr, error) {
+		if !x.Own {
 			return x, nil // an alias of outer
 		}
 		return column(x)
@@ -25,189 +27,189 @@ func merge(outer, inner *selectStmt, st *step) (*selectStmt, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.items = starred(m.items, inner)
-	from := *inner.from
-	if len(m.from.partition) > 0 {
-		from.partition, from.partPos, from.partCount = m.from.partition, m.from.partPos, m.from.partCount
+	m.Items = starred(m.Items, inner)
+	from := *inner.From
+	if len(m.From.Partition) > 0 {
+		from.Partition, from.PartPos, from.PartCount = m.From.Partition, m.From.PartPos, m.From.PartCount
 	}
-	if m.from.timestamp != nil {
-		from.timestamp, from.over, from.overPos = m.from.timestamp, m.from.over, m.from.overPos
+	if m.From.Timestamp != nil {
+		from.Timestamp, from.Over, from.OverPos = m.From.Timestamp, m.From.Over, m.From.OverPos
 	}
-	if from.dedup, err = m.from.dedup.into(inner, st); err != nil {
+	if from.Dedup, err = dedupInto(m.From.Dedup, inner, st); err != nil {
 		return nil, err
 	}
-	m.from, m.joins, m.fits = &from, inner.joins, inner.fits
-	if inner.top != nil {
-		m.top = inner.top
+	m.From, m.Joins, m.Fits = &from, inner.Joins, inner.Fits
+	if inner.Top != nil {
+		m.Top = inner.Top
 	}
-	if len(inner.group) == 0 && inner.input == nil {
-		m.applies = append(slices.Clone(inner.applies), guarded(m.applies, inner.where)...)
-		m.where = and(inner.where, m.where)
+	if len(inner.Group) == 0 && inner.Input == nil {
+		m.Applies = append(slices.Clone(inner.Applies), guarded(m.Applies, inner.Where)...)
+		m.Where = and(inner.Where, m.Where)
 		return m, nil
 	}
-	m.input, m.group, m.parts, m.applies = inner.input, inner.group, inner.parts, inner.applies
-	if len(inner.group) > 0 {
-		m.having, m.where = and(inner.having, m.where), inner.where
+	m.Input, m.Group, m.Parts, m.Applies = inner.Input, inner.Group, inner.Parts, inner.Applies
+	if len(inner.Group) > 0 {
+		m.Having, m.Where = and(inner.Having, m.Where), inner.Where
 	} else {
-		m.where = and(inner.where, m.where)
+		m.Where = and(inner.Where, m.Where)
 	}
-	if m.hold != nil {
-		return nil, m.needsWindow()
+	if m.Hold != nil {
+		return nil, needsWindow(m)
 	}
-	m.emit, m.grace, m.bounds, m.hold = inner.emit, inner.grace, inner.bounds, inner.hold
+	m.Emit, m.Grace, m.Bounds, m.Hold = inner.Emit, inner.Grace, inner.Bounds, inner.Hold
 	return m, nil
 }
 
 // over has a query read the rows of a step with windows, since it has windows of its own or
 // multiplies the rows. Its columns are those of the step.
-func over(outer, inner *selectStmt, st *step) (*selectStmt, error) {
-	if _, err := outer.from.dedup.into(inner, st); err != nil {
+func over(outer, inner *syntax.Select, st *step) (*syntax.Select, error) {
+	if _, err := dedupInto(outer.From.Dedup, inner, st); err != nil {
 		return nil, err
 	}
-	check := func(x *columnRef) (expr, error) {
-		if x.apply == 0 && x.own && len(x.path) > 0 {
-			if isTwin(x.path) && slices.ContainsFunc(inner.items, func(i selectItem) bool { return i.star }) {
+	check := func(x *syntax.ColumnRef) (syntax.Expr, error) {
+		if x.Apply == 0 && x.Own && len(x.Path) > 0 {
+			if isTwin(x.Path) && slices.ContainsFunc(inner.Items, func(i syntax.SelectItem) bool { return i.Star }) {
 				return x, nil // compiler.inputColumn refuses it with its whole path
 			}
-			_, err := inner.column(&columnRef{Pos: x.Pos, path: x.path[:1], own: true}, st)
-			if err != nil && x.namesSource {
-				return &columnRef{Pos: x.Pos, own: true}, nil
+			_, err := selectedColumn(inner, &syntax.ColumnRef{Pos: x.Pos, Path: x.Path[:1], Own: true}, st)
+			if err != nil && x.NamesSource {
+				return &syntax.ColumnRef{Pos: x.Pos, Own: true}, nil
 			} else if err != nil {
 				return nil, err
 			}
 		}
 		return x, nil
 	}
-	m, err := rewriteQuery(outer, check, check)
+	m, err := syntax.RewriteQuery(outer, check, check)
 	if err != nil {
 		return nil, err
 	}
-	m.input = inner
+	m.Input = inner
 	return m, nil
 }
 
 // starred replaces * by the items of the step. A name that is also selected beside * appears once,
 // in that place, and with the value of the leftmost of the two.
-func starred(items []selectItem, inner *selectStmt) []selectItem {
+func starred(items []syntax.SelectItem, inner *syntax.Select) []syntax.SelectItem {
 	items = slices.Clone(items)
 	named := map[string]int{}
 	for i, item := range items {
-		if !item.star && !item.added {
-			named[strings.ToLower(item.alias)] = i
+		if !item.Star && !item.Added {
+			named[strings.ToLower(item.Alias)] = i
 		}
 	}
-	var all []selectItem
+	var all []syntax.SelectItem
 	for at := range items {
-		if item := items[at]; !item.star || item.expr != nil {
+		if item := items[at]; !item.Star || item.Expr != nil {
 			all = append(all, item)
 			continue
 		}
-		for _, of := range inner.items {
-			i, twice := named[strings.ToLower(of.alias)]
+		for _, of := range inner.Items {
+			i, twice := named[strings.ToLower(of.Alias)]
 			switch {
-			case !twice || of.star:
+			case !twice || of.Star:
 				all = append(all, of)
-			case i > at && (items[i].hidden || len(inner.group) == 0):
+			case i > at && (items[i].Hidden || len(inner.Group) == 0):
 				// An aggregate that no item uses is not in the plan, and stored windows don't have it.
-				items[i].expr, items[i].hidden = correct(items[i].expr, of.expr), false
+				items[i].Expr, items[i].Hidden = syntax.Correct(items[i].Expr, of.Expr), false
 			}
 		}
 	}
 	return all
 }
 
-// column is what a step selects under the name that x begins with.
-func (s *selectStmt) column(x *columnRef, st *step) (expr, error) {
-	if len(x.path) == 0 {
-		return s.whole(x), nil
+// selectedColumn is what a step selects under the name that x begins with.
+func selectedColumn(s *syntax.Select, x *syntax.ColumnRef, st *step) (syntax.Expr, error) {
+	if len(x.Path) == 0 {
+		return wholeRecordOf(s, x), nil
 	}
-	name, rest := writtenAs(x.path[0]), x.path[1:]
-	var named, added *selectItem
-	var stars []expr // what each star would give
-	var first expr   // the one star that the old rules looked at
-	for i := range s.items {
-		item := &s.items[i]
+	name, rest := syntax.WrittenAs(x.Path[0]), x.Path[1:]
+	var named, added *syntax.SelectItem
+	var stars []syntax.Expr // what each star would give
+	var first syntax.Expr   // the one star that the old rules looked at
+	for i := range s.Items {
+		item := &s.Items[i]
 		switch {
-		case item.star:
+		case item.Star:
 			stars = append(stars, starMember(item, x))
-			if _, isColumn := released(item.expr).(*columnRef); first == nil && (item.expr == nil || isColumn) {
+			if _, isColumn := syntax.Released(item.Expr).(*syntax.ColumnRef); first == nil && (item.Expr == nil || isColumn) {
 				first = stars[len(stars)-1]
 			}
-		case !equalNames(item.alias, name):
-		case item.added:
+		case !syntax.EqualNames(item.Alias, name):
+		case item.Added:
 			added = item
-		case named == nil || item.alias == name:
+		case named == nil || item.Alias == name:
 			named = item
 		}
 	}
-	if isTwin(x.path) && len(stars) > 0 && !slices.Contains(stars, expr(x)) {
+	if isTwin(x.Path) && len(stars) > 0 && !slices.Contains(stars, syntax.Expr(x)) {
 		if y, err := st.twins.column(s, x); y != nil || err != nil {
 			return y, err
 		}
 	}
 	switch {
-	case named != nil && named.hidden && len(stars) > 0:
-		y := memberAt(named.expr, x.Pos, rest)
-		return correct(y, firstOfAll(stars[0], y)), nil
+	case named != nil && named.Hidden && len(stars) > 0:
+		y := memberAt(named.Expr, x.Pos, rest)
+		return syntax.Correct(y, firstOfAll(stars[0], y)), nil
 	case named != nil:
-		return memberAt(named.expr, x.Pos, rest), nil
+		return memberAt(named.Expr, x.Pos, rest), nil
 	case added != nil:
-		return correct(first, memberAt(added.expr, x.Pos, rest)), nil
-	case x.orRecord && len(stars) > 0 && (len(s.items) > 1 || !s.passesAll()):
+		return syntax.Correct(first, memberAt(added.Expr, x.Pos, rest)), nil
+	case x.OrRecord && len(stars) > 0 && (len(s.Items) > 1 || !passesAll(s)):
 		member := *x
-		member.orRecord = false
-		y, err := s.column(&member, st)
-		return correct(released(y), firstOfAll(y, s.whole(&columnRef{Pos: x.Pos, own: true}))), err
+		member.OrRecord = false
+		y, err := selectedColumn(s, &member, st)
+		return syntax.Correct(syntax.Released(y), firstOfAll(y, wholeRecordOf(s, &syntax.ColumnRef{Pos: x.Pos, Own: true}))), err
 	case len(stars) > 0:
-		return correct(first, firstOfAll(stars...)), nil
+		return syntax.Correct(first, firstOfAll(stars...)), nil
 	}
-	if b := builtinOf(name, st.table); b == builtinPartition || st.table && b != noBuiltin || (name == twinColumn || x.path[0] == measuredColumn) && len(s.group) == 0 && s.input == nil {
+	if b := builtinOf(name, st.table); b == builtinPartition || st.table && b != noBuiltin || (name == syntax.TwinColumn || x.Path[0] == syntax.MeasuredColumn) && len(s.Group) == 0 && s.Input == nil {
 		return x, nil
 	}
-	if x.namesSource {
-		return s.whole(&columnRef{Pos: x.Pos, own: true}), nil
+	if x.NamesSource {
+		return wholeRecordOf(s, &syntax.ColumnRef{Pos: x.Pos, Own: true}), nil
 	}
 	what := "step"
 	if st.table {
 		what = "table"
 	}
-	return nil, errorAt(x.Pos, "one of "+clip(st.columns()), "the %s %s has no column %s", what, clip(st.name), clip(name))
+	return nil, syntax.ErrorAt(x.Pos, "one of "+syntax.Clip(st.columns()), "the %s %s has no column %s", what, syntax.Clip(st.name), syntax.Clip(name))
 }
 
 // starMember is the column x among those that a star gives.
-func starMember(star *selectItem, x *columnRef) expr {
-	if star.expr != nil {
-		return memberAt(star.expr, x.Pos, x.path)
+func starMember(star *syntax.SelectItem, x *syntax.ColumnRef) syntax.Expr {
+	if star.Expr != nil {
+		return memberAt(star.Expr, x.Pos, x.Path)
 	}
 	return x
 }
 
 // memberAt is the member of y at the end of a path, which may be empty.
-func memberAt(y expr, at Pos, path []string) expr {
+func memberAt(y syntax.Expr, at syntax.Pos, path []string) syntax.Expr {
 	if len(path) == 0 {
 		return y
 	}
 	switch y := y.(type) {
-	case *columnRef:
-		member := &columnRef{Pos: at, path: append(slices.Clone(y.path), path...), own: true, apply: y.apply}
-		if y.orRecord {
-			return correct(member, &memberExpr{at, y, path})
+	case *syntax.ColumnRef:
+		member := &syntax.ColumnRef{Pos: at, Path: append(slices.Clone(y.Path), path...), Own: true, Apply: y.Apply}
+		if y.OrRecord {
+			return syntax.Correct(member, &syntax.MemberExpr{Pos: at, X: y, Path: path})
 		}
 		return member
-	case *corrected:
-		if old, ok := released(y).(*columnRef); ok {
-			return correct(released(memberAt(old, at, path)), &memberExpr{at, y, path})
+	case *syntax.Corrected:
+		if old, ok := syntax.Released(y).(*syntax.ColumnRef); ok {
+			return syntax.Correct(syntax.Released(memberAt(old, at, path)), &syntax.MemberExpr{Pos: at, X: y, Path: path})
 		}
 	}
-	return &memberExpr{at, y, path}
+	return &syntax.MemberExpr{Pos: at, X: y, Path: path}
 }
 
-func and(a, b expr) expr {
+func and(a, b syntax.Expr) syntax.Expr {
 	switch {
 	case a == nil:
 		return b
 	case b == nil:
 		return a
 	}
-	return &binaryExpr{Pos: b.position(), op: "AND", x: a, y: b}
+	return &syntax.BinaryExpr{Pos: b.Position(), Op: "AND", X: a, Y: b}
 }

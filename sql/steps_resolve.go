@@ -4,189 +4,182 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
-// isCalled reports whether a name means the source: its alias, or without one its name.
-func (s *sourceItem) isCalled(name string) bool {
-	if s.alias != "" {
-		return equalNames(name, s.alias)
-	}
-	return equalNames(name, s.name)
-}
-
 // membersOfColumn reports whether an item is column.*, rather than * or source.*.
-func (s *selectStmt) membersOfColumn(item selectItem) bool {
-	return len(item.qualifier) > 1 || len(item.qualifier) == 1 && !s.from.isCalled(item.qualifier[0])
+func membersOfColumn(s *syntax.Select, item syntax.SelectItem) bool {
+	return len(item.Qualifier) > 1 || len(item.Qualifier) == 1 && !s.From.IsCalled(item.Qualifier[0])
 }
 
 // prepare settles what a query means as it was typed, before its step st, if it has one, is put
 // in. It returns the number of the query's expression nodes.
-func (u *compilation) prepare(q *selectStmt, st *step) (size int, err error) {
-	if q.resolved { // a lowering has made it
-		return len(q.items), u.spend(q.pos, len(q.items))
+func (u *compilation) prepare(q *syntax.Select, st *step) (size int, err error) {
+	if q.Resolved { // a lowering has made it
+		return len(q.Items), u.spend(q.Pos, len(q.Items))
 	}
-	if q.having != nil && len(q.group) == 0 { // a filter that may use aliases
-		filter, _ := rewrite(q.having, func(x *columnRef) (expr, error) {
-			if item := q.aliased(x); item != nil {
+	if q.Having != nil && len(q.Group) == 0 { // a filter that may use aliases
+		filter, _ := syntax.Rewrite(q.Having, func(x *syntax.ColumnRef) (syntax.Expr, error) {
+			if item := q.Aliased(x); item != nil {
 				return item, nil
 			}
 			return x, nil
 		})
-		q.where, q.having = and(q.where, filter), nil
+		q.Where, q.Having = and(q.Where, filter), nil
 	}
-	for _, item := range q.items {
-		if q.membersOfColumn(item) && len(item.qualifier) == 1 && equalNames(item.qualifier[0], q.from.name) {
-			return 0, errorAt(item.pos, "the alias of the source before .*", "the source %s has an alias, so its name cannot be used here", clip(item.qualifier[0]))
+	for _, item := range q.Items {
+		if membersOfColumn(q, item) && len(item.Qualifier) == 1 && syntax.EqualNames(item.Qualifier[0], q.From.Name) {
+			return 0, syntax.ErrorAt(item.Pos, "the alias of the source before .*", "the source %s has an alias, so its name cannot be used here", syntax.Clip(item.Qualifier[0]))
 		}
 	}
 	u.markHidden(q)
-	for _, a := range q.applies {
-		if a.pos.after(u.lastApply) {
-			u.lastApply = a.pos
+	for _, a := range q.Applies {
+		if a.Pos.After(u.lastApply) {
+			u.lastApply = a.Pos
 		}
-		if a.formerName {
+		if a.FormerName {
 			u.usesNew("GetElements")
 		}
-		if a.function == "GetRecordProperties" {
-			q.markRecord(a.arg)
+		if a.Function == "GetRecordProperties" {
+			markRecord(q, a.Arg)
 		}
 	}
 	// A topic may well be named after a column of its records, which some of them lack. So its
 	// name, unlike an alias, is not taken for the record wherever that would be possible.
-	topic, bound := boundTo(u.o.Inputs, q.from.name)
-	aliased := q.from.alias != "" || st == nil && (bound || equalNames(topic, DevicesSource) || equalNames(topic, "input"))
-	for _, item := range q.items {
+	topic, bound := boundTo(u.o.Inputs, q.From.Name)
+	aliased := q.From.Alias != "" || st == nil && (bound || syntax.EqualNames(topic, DevicesSource) || syntax.EqualNames(topic, "input"))
+	for _, item := range q.Items {
 		if aliased {
-			q.markRecord(item.expr)
+			markRecord(q, item.Expr)
 		}
 	}
-	visitQuery(q, func(x expr) bool {
+	syntax.VisitQuery(q, func(x syntax.Expr) bool {
 		size++
-		if f, ok := x.(*call); ok && isUserCall(f.name) {
+		if f, ok := x.(*syntax.Call); ok && syntax.IsUserCall(f.Name) {
 			u.noteUserCall(q, f)
 		}
-		if f, ok := x.(*call); ok && len(f.args) > 0 {
-			switch name := strings.ToUpper(f.name); {
-			case name == "GETRECORDPROPERTYVALUE", aliased && (name == "LAG" || name == "LAST") && !f.star:
-				q.markRecord(f.args[0])
+		if f, ok := x.(*syntax.Call); ok && len(f.Args) > 0 {
+			switch name := strings.ToUpper(f.Name); {
+			case name == "GETRECORDPROPERTYVALUE", aliased && (name == "LAG" || name == "LAST") && !f.Star:
+				markRecord(q, f.Args[0])
 			case aliased && slices.Contains(takeRecords, name):
-				q.markRecord(f.args[len(f.args)-1])
+				markRecord(q, f.Args[len(f.Args)-1])
 			}
 		}
-		if c, ok := x.(*castExpr); ok && aliased && (c.typ == windows.Record || c.typ == windows.String) {
-			q.markRecord(c.x)
+		if c, ok := x.(*syntax.CastExpr); ok && aliased && (c.Kind == windows.Record || c.Kind == windows.String) {
+			markRecord(q, c.X)
 		}
 		return size <= maxCompileWork
 	})
-	return size, u.spend(q.pos, size)
+	return size, u.spend(q.Pos, size)
 }
 
 // takeRecords are the functions whose last argument may be the whole record.
 var takeRecords = []string{"GETTYPE", "COLLECT", "COLLECTTOP", "TOPONE", "FIRST", "LASTVALUE"}
 
 // markRecord notes that x, if it is the name of the source, may mean the record.
-func (s *selectStmt) markRecord(x expr) {
-	if c, ok := x.(*columnRef); ok && len(c.path) == 1 && s.from.isCalled(c.path[0]) {
-		c.orRecord = true
+func markRecord(s *syntax.Select, x syntax.Expr) {
+	if c, ok := x.(*syntax.ColumnRef); ok && len(c.Path) == 1 && s.From.IsCalled(c.Path[0]) {
+		c.OrRecord = true
 	}
 }
 
 // markHidden finds the items that a * to their left is sure to hide, and warns about them.
-func (u *compilation) markHidden(q *selectStmt) {
+func (u *compilation) markHidden(q *syntax.Select) {
 	star := false
-	for i := range q.items {
-		item := &q.items[i]
-		if star = star || item.star && !q.membersOfColumn(*item); !star || item.alias == "" {
+	for i := range q.Items {
+		item := &q.Items[i]
+		if star = star || item.Star && !membersOfColumn(q, *item); !star || item.Alias == "" {
 			continue
 		}
-		_, _ = rewrite(item.expr, func(x *columnRef) (expr, error) {
-			named := len(x.path) == 1 || len(x.path) == 2 && q.from.isCalled(x.path[0])
-			item.hidden = item.hidden || named && equalNames(x.path[len(x.path)-1], item.alias) && expr(x) != item.expr
+		_, _ = syntax.Rewrite(item.Expr, func(x *syntax.ColumnRef) (syntax.Expr, error) {
+			named := len(x.Path) == 1 || len(x.Path) == 2 && q.From.IsCalled(x.Path[0])
+			item.Hidden = item.Hidden || named && syntax.EqualNames(x.Path[len(x.Path)-1], item.Alias) && syntax.Expr(x) != item.Expr
 			return x, nil
 		})
-		if item.hidden && !u.legacy() {
-			u.warnings = append(u.warnings, Warning{item.pos, "the column " + clip(item.alias) + " of * comes first and hides this expression; to replace that column, write the expression before *"})
+		if item.Hidden && !u.legacy() {
+			u.warnings = append(u.warnings, syntax.Warning{Pos: item.Pos, Msg: "the column " + syntax.Clip(item.Alias) + " of * comes first and hides this expression; to replace that column, write the expression before *"})
 		}
 	}
 }
 
 // resolve returns a query whose columns need no alias, with a name for each item.
-func (u *compilation) resolve(q *selectStmt) (*selectStmt, error) {
-	if q.resolved {
+func (u *compilation) resolve(q *syntax.Select) (*syntax.Select, error) {
+	if q.Resolved {
 		return q, nil
 	}
 	c := *q
-	c.applies, c.resolved = nil, true
+	c.Applies, c.Resolved = nil, true
 	numbers := map[string]int{} // of the applies by alias
-	for _, a := range q.applies {
+	for _, a := range q.Applies {
 		b := *a
-		if b.number == 0 {
+		if b.Number == 0 {
 			u.applies++
-			b.number = u.applies
+			b.Number = u.applies
 		}
-		if b.reference != nil {
-			u.tables[b.number] = b.alias
+		if b.Reference != nil {
+			u.tables[b.Number] = b.Alias
 		}
-		numbers[strings.ToLower(b.alias)] = b.number
-		c.applies = append(c.applies, &b)
+		numbers[strings.ToLower(b.Alias)] = b.Number
+		c.Applies = append(c.Applies, &b)
 	}
-	isSource := q.from.isCalled
-	column := func(x *columnRef) (expr, error) {
-		if x.own {
+	isSource := q.From.IsCalled
+	column := func(x *syntax.ColumnRef) (syntax.Expr, error) {
+		if x.Own {
 			return x, nil
 		}
-		y := &columnRef{Pos: x.Pos, path: x.path, own: true}
-		if n := numbers[strings.ToLower(x.path[0])]; n > 0 {
-			y.path, y.apply = x.path[1:], n
-		} else if len(x.path) > 1 && isSource(x.path[0]) {
-			y.path = u.afterAlias(x.path)
-		} else if isSource(x.path[0]) {
-			y.namesSource, y.orRecord = true, x.orRecord
+		y := &syntax.ColumnRef{Pos: x.Pos, Path: x.Path, Own: true}
+		if n := numbers[strings.ToLower(x.Path[0])]; n > 0 {
+			y.Path, y.Apply = x.Path[1:], n
+		} else if len(x.Path) > 1 && isSource(x.Path[0]) {
+			y.Path = u.afterAlias(x.Path)
+		} else if isSource(x.Path[0]) {
+			y.NamesSource, y.OrRecord = true, x.OrRecord
 		}
 		return y, nil
 	}
-	c.items = nil
-	for i, item := range q.items {
+	c.Items = nil
+	for i, item := range q.Items {
 		switch {
-		case !item.star && item.alias == "":
-			item.alias = defaultName(item.expr, i)
-		case item.star && len(item.qualifier) == 1 && isSource(item.qualifier[0]):
-			item.qualifier = nil
-		case item.star && len(item.qualifier) > 0:
-			item.expr, item.qualifier = &columnRef{Pos: item.pos, path: item.qualifier}, nil
+		case !item.Star && item.Alias == "":
+			item.Alias = syntax.DefaultName(item.Expr, i)
+		case item.Star && len(item.Qualifier) == 1 && isSource(item.Qualifier[0]):
+			item.Qualifier = nil
+		case item.Star && len(item.Qualifier) > 0:
+			item.Expr, item.Qualifier = &syntax.ColumnRef{Pos: item.Pos, Path: item.Qualifier}, nil
 		}
-		c.items = append(c.items, item)
-		if item.star && q.items[i].expr == nil && len(q.items[i].qualifier) == 0 && len(q.group) == 0 {
-			for _, a := range c.applies {
-				if a.reference != nil {
+		c.Items = append(c.Items, item)
+		if item.Star && q.Items[i].Expr == nil && len(q.Items[i].Qualifier) == 0 && len(q.Group) == 0 {
+			for _, a := range c.Applies {
+				if a.Reference != nil {
 					continue // its columns have a star of their own
 				}
-				c.items = append(c.items, selectItem{pos: item.pos, alias: a.alias, added: true, expr: &columnRef{Pos: item.pos, own: true, apply: a.number}})
+				c.Items = append(c.Items, syntax.SelectItem{Pos: item.Pos, Alias: a.Alias, Added: true, Expr: &syntax.ColumnRef{Pos: item.Pos, Own: true, Apply: a.Number}})
 			}
 		}
 	}
-	isAlias := func(x *columnRef) bool { return !x.own && c.aliased(x) != nil }
+	isAlias := func(x *syntax.ColumnRef) bool { return !x.Own && c.Aliased(x) != nil }
 	// Within an aggregate, a name is a column of the input even if an item has it as its alias.
-	aggregate := func(x expr) (expr, bool) {
-		if f, ok := x.(*call); !ok || !aggregates(f) {
+	aggregate := func(x syntax.Expr) (syntax.Expr, bool) {
+		if f, ok := x.(*syntax.Call); !ok || !syntax.IsAggregate(f) {
 			return nil, false
 		}
-		y, _ := rewrite(x, func(x *columnRef) (expr, error) {
+		y, _ := syntax.Rewrite(x, func(x *syntax.ColumnRef) (syntax.Expr, error) {
 			y, _ := column(x)
 			if isAlias(x) {
-				return correct(x, y), nil
+				return syntax.Correct(x, y), nil
 			}
 			return y, nil
 		})
 		return y, true
 	}
-	c.having = nil
-	r, err := rewriteQuery(&c, column, column)
+	c.Having = nil
+	r, err := syntax.RewriteQuery(&c, column, column)
 	if err != nil {
 		return nil, err
 	}
-	r.having, err = rewriteWhole(q.having, aggregate, func(x *columnRef) (expr, error) {
+	r.Having, err = syntax.RewriteWhole(q.Having, aggregate, func(x *syntax.ColumnRef) (syntax.Expr, error) {
 		if isAlias(x) {
 			return x, nil
 		}

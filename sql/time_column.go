@@ -3,19 +3,20 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
 // timeColumn returns the top-level payload field that an expression reads as a time, or "" if the
 // expression does anything else.
-func (c *compiler) timeColumn(x expr) string {
-	switch x := released(x).(type) {
-	case *castExpr:
-		if x.typ == windows.Datetime {
-			return c.timeColumn(x.x)
+func (c *compiler) timeColumn(x syntax.Expr) string {
+	switch x := syntax.Released(x).(type) {
+	case *syntax.CastExpr:
+		if x.Kind == windows.Datetime {
+			return c.timeColumn(x.X)
 		}
-	case *columnRef:
-		if f, err := c.resolve(x); err == nil && x.apply == 0 && len(f.path) == 1 {
+	case *syntax.ColumnRef:
+		if f, err := c.resolve(x); err == nil && x.Apply == 0 && len(f.path) == 1 {
 			return f.path[0]
 		}
 	}
@@ -27,13 +28,13 @@ func (c *compiler) timeColumn(x expr) string {
 func (q *Query) HasWindowEnd(column string, chained func(leaf *Query) bool) bool {
 	at := slices.IndexFunc(q.outputs, func(o output) bool { return o.name == column })
 	if at < 0 {
-		at = slices.IndexFunc(q.outputs, func(o output) bool { return equalNames(o.name, column) })
+		at = slices.IndexFunc(q.outputs, func(o output) bool { return syntax.EqualNames(o.name, column) })
 	}
 	if at >= 0 {
 		return q.isWindowEnd(at, chained)
 	}
 	copies := slices.ContainsFunc(q.outputs, func(o output) bool { return o.star && o.expr == nil })
-	return copies && q.IsLeaf() && equalNames(q.TimeColumn, column) && chained(q)
+	return copies && q.IsLeaf() && syntax.EqualNames(q.TimeColumn, column) && chained(q)
 }
 
 func (q *Query) isWindowEnd(at int, chained func(leaf *Query) bool) bool {
@@ -53,17 +54,17 @@ func (q *Query) isWindowEnd(at int, chained func(leaf *Query) bool) bool {
 	case q.Input != nil:
 		return x.input > 0 && q.Input.isWindowEnd(x.input-1, chained)
 	default:
-		return x.column > 0 && slices.EqualFunc(q.fields[x.column-1].path, []string{q.TimeColumn}, equalNames) && chained(q)
+		return x.column > 0 && slices.EqualFunc(q.fields[x.column-1].path, []string{q.TimeColumn}, syntax.EqualNames) && chained(q)
 	}
 }
 
 // isRowTime reports whether an expression is the time of its row.
-func isRowTime(x expr) bool {
-	switch x := released(x).(type) {
-	case *castExpr:
-		return x.typ == windows.Datetime && isRowTime(x.x)
-	case *call:
-		return x.name == "System.Timestamp" || x.name == "System.WindowEnd"
+func isRowTime(x syntax.Expr) bool {
+	switch x := syntax.Released(x).(type) {
+	case *syntax.CastExpr:
+		return x.Kind == windows.Datetime && isRowTime(x.X)
+	case *syntax.Call:
+		return x.Name == "System.Timestamp" || x.Name == "System.WindowEnd"
 	}
 	return false
 }

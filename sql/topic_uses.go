@@ -1,8 +1,10 @@
 package sql
 
+import "github.com/gemello/gemello/sql/syntax"
+
 // TopicUse is a place where a script names a topic that it reads or writes.
 type TopicUse struct {
-	Pos
+	syntax.Pos
 	Name   string // as the script has it
 	Topic  string // that the name stands for
 	Bound  bool   // Options.Inputs or Options.Outputs binds the name
@@ -13,42 +15,42 @@ type TopicUse struct {
 // topic that the caller refuses. The names of steps are in the list too. A query without INTO
 // names the default output at its SELECT. A script that can't be parsed has no uses.
 func TopicUses(text string, o Options) (uses []TopicUse) {
-	s, errs := parse(text, &parseOptions{})
+	s, errs := syntax.Parse(text, &syntax.Options{})
 	if len(errs) > 0 {
 		return nil
 	}
-	add := func(pos Pos, name string, names map[string]string, output bool) {
+	add := func(pos syntax.Pos, name string, names map[string]string, output bool) {
 		topic, bound := boundTo(names, name)
 		uses = append(uses, TopicUse{pos, name, topic, bound, output})
 	}
-	var addSources func(queries []*selectStmt)
-	addSources = func(queries []*selectStmt) {
+	var addSources func(queries []*syntax.Select)
+	addSources = func(queries []*syntax.Select) {
 		for _, q := range queries {
-			sources := []*sourceItem{q.from}
-			for _, j := range q.joins {
-				sources = append(sources, j.item)
+			sources := []*syntax.SourceItem{q.From}
+			for _, j := range q.Joins {
+				sources = append(sources, j.Item)
 			}
 			for _, from := range sources {
-				if len(from.sub) > 0 {
-					addSources(from.sub)
+				if len(from.Sub) > 0 {
+					addSources(from.Sub)
 				} else {
-					add(from.pos, from.name, o.Inputs, false)
+					add(from.Pos, from.Name, o.Inputs, false)
 				}
 			}
 		}
 	}
-	for _, st := range s.statements {
-		for i := range st.with {
-			addSources(st.with[i].queries)
+	for _, st := range s.Statements {
+		for i := range st.With {
+			addSources(st.With[i].Queries)
 		}
-		for _, q := range st.queries {
-			if q.into != nil {
-				add(q.into.pos, q.into.name, o.Outputs, true)
-			} else if !q.union {
-				add(q.pos, defaultOutput, o.Outputs, true)
+		for _, q := range st.Queries {
+			if q.Into != nil {
+				add(q.Into.Pos, q.Into.Name, o.Outputs, true)
+			} else if !q.Union {
+				add(q.Pos, defaultOutput, o.Outputs, true)
 			}
 		}
-		addSources(st.queries)
+		addSources(st.Queries)
 	}
 	return uses
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -12,43 +13,17 @@ import (
 // of the payload, so they pass through steps and have slots in the Scanner. Only their values come
 // from elsewhere: the caller looks up the Scanner's TwinPaths and puts them into the Envelope.
 
-// twinColumn is the first name in the path of a twin column. It ends in an invisible character,
-// because [$twin] in brackets is a field of the payload.
-const twinColumn = twinText + "\u2060"
-
-// twinText is how a script writes twinColumn.
-const twinText = "$twin"
-
 const twinSections = "$twin.tags, $twin.properties.desired or $twin.properties.reported"
 
-func isTwin(path []string) bool { return len(path) > 0 && path[0] == twinColumn }
-
-// dollarName reads $twin, $twins, $time, or a member such as $version after a dot. It reports false if the text
-// starts with none of them.
-func (l *lexer) dollarName(rest string) (token, bool) {
-	n := 1 + nameLength(rest[1:])
-	t := token{kind: tokName, pos: l.pos(), text: rest[:n]}
-	switch member := strings.HasSuffix(l.text[:l.at], "."); {
-	case strings.EqualFold(t.text, twinText):
-		t.text = twinColumn
-	case !member && strings.EqualFold(t.text, measuredText):
-		t.text = measuredColumn
-	case !member && strings.EqualFold(t.text, TwinsSource):
-		t.text = TwinsSource
-	case n == 1 || !member:
-		return token{}, false
-	}
-	l.advance(n)
-	return t, true
-}
+func isTwin(path []string) bool { return len(path) > 0 && path[0] == syntax.TwinColumn }
 
 // twinField checks a twin column, and spells its section in lower case.
-func (c *compiler) twinField(x *columnRef, path []string) (field, error) {
+func (c *compiler) twinField(x *syntax.ColumnRef, path []string) (field, error) {
 	if !c.devices {
-		return field{}, errorAt(x.Pos, "", "$twin is only available in a query that reads FROM devices; to read a payload field of that name, write [$twin]")
+		return field{}, syntax.ErrorAt(x.Pos, "", "$twin is only available in a query that reads FROM devices; to read a payload field of that name, write [$twin]")
 	}
 	if c.o.Messages {
-		return field{}, errorAt(x.Pos, "", "$twin is not available in a pipeline module; join reference data instead")
+		return field{}, syntax.ErrorAt(x.Pos, "", "$twin is not available in a pipeline module; join reference data instead")
 	}
 	path = slices.Clone(path)
 	section := func(i int, names ...string) bool {
@@ -58,27 +33,27 @@ func (c *compiler) twinField(x *columnRef, path []string) (field, error) {
 		path[i] = strings.ToLower(path[i])
 		return slices.Contains(names, path[i])
 	}
-	written := PathText(path)
+	written := syntax.PathText(path)
 	if !section(1, "tags", "properties") || len(path) > 1 && path[1] == "properties" && !section(2, "desired", "reported") {
-		return field{}, errorAt(x.Pos, "a member of "+twinSections, "the twin has no %s", clip(strings.TrimPrefix(written, twinText+".")))
+		return field{}, syntax.ErrorAt(x.Pos, "a member of "+twinSections, "the twin has no %s", syntax.Clip(strings.TrimPrefix(written, syntax.TwinText+".")))
 	}
-	c.usesNew(twinText)
+	c.usesNew(syntax.TwinText)
 	return field{path: path}, nil
 }
 
 // hintAtTwin warns about a payload field that is named like a part of the twin, because device
 // queries write twin paths without $twin.
-func (c *compiler) hintAtTwin(x *columnRef, f field) {
-	if !c.devices || c.bound || len(f.path) < 2 || equalNames(x.path[0], "payload") || len(x.path) > 1 && equalNames(x.path[1], "payload") {
+func (c *compiler) hintAtTwin(x *syntax.ColumnRef, f field) {
+	if !c.devices || c.bound || len(f.path) < 2 || syntax.EqualNames(x.Path[0], "payload") || len(x.Path) > 1 && syntax.EqualNames(x.Path[1], "payload") {
 		return
 	}
 	first, second := strings.ToLower(f.path[0]), strings.ToLower(f.path[1])
 	if first == "tags" || first == "properties" && (second == "desired" || second == "reported") {
-		text := PathText(f.path)
-		if !slices.ContainsFunc(f.path, func(name string) bool { return nameLength(name) < len(name) }) {
+		text := syntax.PathText(f.path)
+		if !slices.ContainsFunc(f.path, func(name string) bool { return syntax.NameLength(name) < len(name) }) {
 			text = strings.Join(f.path, ".") // after a dot, a keyword needs no brackets
 		}
-		text = clipTo(text, 80)
+		text = syntax.ClipTo(text, 80)
 		c.warn(x.Pos, text+" reads the message's payload, not the device twin; write $twin."+text+" for the twin, or payload."+text+" if you mean the payload")
 	}
 }
@@ -99,11 +74,11 @@ func Tags(queries ...*Query) (tags [][]string) {
 			case isTwin(path):
 				path = path[1:]
 			case len(path) > 0 && CarriesTwins(leaf.Source):
-			case f.builtin == noBuiltin && (strings.HasSuffix(leaf.Source, ".twins") || leaf.Source == TwinsSource):
+			case f.builtin == noBuiltin && (strings.HasSuffix(leaf.Source, ".twins") || leaf.Source == syntax.TwinsSource):
 			default:
 				continue
 			}
-			if len(path) == 0 || equalNames(path[0], "tags") {
+			if len(path) == 0 || syntax.EqualNames(path[0], "tags") {
 				tags = append(tags, path[min(1, len(path)):])
 			}
 		}
@@ -123,7 +98,7 @@ func (q *Query) ReadsEnrichments() bool { return q.FromDevices && q.readsPropert
 // twinSlot is a twin column of a Scanner.
 type twinSlot struct {
 	slot int32
-	path []string // without twinColumn
+	path []string // without syntax.TwinColumn
 }
 
 // TwinPaths returns the paths of the twin columns that the scanner's queries read, such as tags and

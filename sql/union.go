@@ -3,6 +3,8 @@ package sql
 import (
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // Windows over a UNION: each part of the union is a query of its own, with its source, its
@@ -21,61 +23,52 @@ import (
 // named by their place, and each aggregate has an argument of its own, also where two are the
 // same column in one part.
 
-// groupRef is a group key by its place, in SELECT and HAVING of a part of a union.
-type groupRef struct {
-	Pos
-	at int  // among the keys
-	of expr // as the query says it
-}
-
 // placed returns a query with windows whose group keys are named by their place.
-func placed(s *selectStmt) (*selectStmt, error) {
-	var keys []expr
+func placed(s *syntax.Select) (*syntax.Select, error) {
+	var keys []syntax.Expr
 	var texts []string
-	spell := func(x expr) string {
-		p := &printer{}
-		p.expr(x, levelOr)
+	spell := func(x syntax.Expr) string {
+		p := &syntax.Printer{}
+		p.Expr(x, syntax.LevelOr)
 		return strings.ToLower(p.String())
 	}
-	for _, g := range s.group {
-		if g.expr != nil && !s.isSnapshot(g.expr) {
-			keys, texts = append(keys, g.expr), append(texts, spell(g.expr))
+	for _, g := range s.Group {
+		if g.Expr != nil && !s.IsSnapshot(g.Expr) {
+			keys, texts = append(keys, g.Expr), append(texts, spell(g.Expr))
 		}
 	}
-	whole := func(x expr) (expr, bool) {
-		if f, ok := x.(*call); ok {
-			if aggregates(f) {
+	whole := func(x syntax.Expr) (syntax.Expr, bool) {
+		if f, ok := x.(*syntax.Call); ok {
+			if syntax.IsAggregate(f) {
 				return x, true // its argument is of the records
 			}
 		}
 		if i := slices.Index(texts, spell(x)); i >= 0 {
-			return &groupRef{x.position(), i, keys[i]}, true
+			return &syntax.GroupRef{Pos: x.Position(), At: i, Of: keys[i]}, true
 		}
 		for key, rest := range prefixes(x) {
-			if i := slices.Index(texts, spell(key)); i >= 0 && key.own {
-				return &memberExpr{key.Pos, &groupRef{key.Pos, i, keys[i]}, rest}, true
+			if i := slices.Index(texts, spell(key)); i >= 0 && key.Own {
+				return &syntax.MemberExpr{Pos: key.Pos, X: &syntax.GroupRef{Pos: key.Pos, At: i, Of: keys[i]}, Path: rest}, true
 			}
 		}
 		return nil, false
 	}
 	c := *s
 	var err error
-	c.items = slices.Clone(s.items)
-	for i := range c.items {
-		if c.items[i].expr, err = rewriteWhole(c.items[i].expr, whole, keepColumn); err != nil {
+	c.Items = slices.Clone(s.Items)
+	for i := range c.Items {
+		if c.Items[i].Expr, err = syntax.RewriteWhole(c.Items[i].Expr, whole, syntax.KeepColumn); err != nil {
 			return nil, err
 		}
 	}
-	c.having, err = rewriteWhole(s.having, whole, keepColumn)
+	c.Having, err = syntax.RewriteWhole(s.Having, whole, syntax.KeepColumn)
 	return &c, err
 }
 
-func keepColumn(x *columnRef) (expr, error) { return x, nil }
-
 // unite links the queries of the parts of each union over which there are windows.
-func (c *faults) unite(parts []*selectStmt, queries []*Query) {
+func (c *faults) unite(parts []*syntax.Select, queries []*Query) {
 	for i := 0; i < len(parts); i++ {
-		n := parts[i].parts
+		n := parts[i].Parts
 		if n == 0 {
 			continue
 		}
@@ -83,7 +76,7 @@ func (c *faults) unite(parts []*selectStmt, queries []*Query) {
 		for at, q := range union {
 			q.Union, q.TwoStages = union, true
 			if !slices.Equal(q.Aggregates, union[0].Aggregates) {
-				c.add(errorAt(parts[i+at].pos, "the same CAST in all parts", "only some parts of the UNION cast the aggregated column to nvarchar(max)"))
+				c.add(syntax.ErrorAt(parts[i+at].Pos, "the same CAST in all parts", "only some parts of the UNION cast the aggregated column to nvarchar(max)"))
 			}
 		}
 		i += n - 1

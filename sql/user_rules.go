@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -74,25 +75,21 @@ func (u *compilation) seedsByBranch() bool {
 	return false
 }
 
-// callBranches says, by the position of a call of a user function, which part of a UNION the call's
-// SELECT reads. A call before the UNION has no entry, so that its value is the same in all parts.
-type callBranches map[Pos]int
-
 // branchesOf returns the branches of a query that reads inner, the given part of a step.
-func (u *compilation) branchesOf(outer, inner *selectStmt, part int) callBranches {
+func (u *compilation) branchesOf(outer, inner *syntax.Select, part int) syntax.CallBranches {
 	if part == 0 || len(u.o.Functions) == 0 {
-		return inner.branches
+		return inner.Branches
 	}
-	branches := callBranches{}
-	visitQuery(outer, func(x expr) bool {
-		if f, ok := x.(*call); ok && isUserCall(f.name) {
+	branches := syntax.CallBranches{}
+	syntax.VisitQuery(outer, func(x syntax.Expr) bool {
+		if f, ok := x.(*syntax.Call); ok && syntax.IsUserCall(f.Name) {
 			branches[f.Pos] = part
 		}
 		return true
 	})
 	if len(branches) == 0 || !u.seedsByBranch() {
-		return inner.branches
+		return inner.Branches
 	}
-	maps.Copy(branches, inner.branches)
+	maps.Copy(branches, inner.Branches)
 	return branches
 }

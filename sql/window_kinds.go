@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -63,73 +64,75 @@ func (s Session) describe(line planLines) {
 const slidingOverlap = 4096
 
 // isKeyed reports whether the edges of the window depend on the rows of each key.
-func (w *windowDef) isKeyed() bool { return w.kind == sliding || w.kind == session }
+func isKeyed(w *syntax.WindowDef) bool { return w.Kind == syntax.Sliding || w.Kind == syntax.Session }
 
 // windowAt returns the place in GROUP BY of the only item with windows, or -1.
-func (s *selectStmt) windowAt() int {
-	isWindow := func(g groupItem) bool { return g.expr == nil }
-	at := slices.IndexFunc(s.group, isWindow)
-	if slices.ContainsFunc(s.group[at+1:], isWindow) {
+func windowAt(s *syntax.Select) int {
+	isWindow := func(g syntax.GroupItem) bool { return g.Expr == nil }
+	at := slices.IndexFunc(s.Group, isWindow)
+	if slices.ContainsFunc(s.Group[at+1:], isWindow) {
 		return -1 // compiler.group reports it
 	}
 	return at
 }
 
 // withWindow returns a copy of a query that has w as its only window.
-func (s *selectStmt) withWindow(w windowDef) *selectStmt {
-	c, at := *s, s.windowAt()
-	c.group = slices.Clone(s.group)
-	c.group[at].windows, c.group[at].multi = []*windowDef{&w}, false
+func withWindow(s *syntax.Select, w syntax.WindowDef) *syntax.Select {
+	c, at := *s, windowAt(s)
+	c.Group = slices.Clone(s.Group)
+	c.Group[at].Windows, c.Group[at].Multi = []*syntax.WindowDef{&w}, false
 	return &c
 }
 
 // lowerKeyedWindow brings the rows of each key to one partition, for a sliding or session window or
 // a window with HOLD.
-func (u *compilation) lowerKeyedWindow(q *selectStmt, _ *step) (*selectStmt, error) {
-	at := q.windowAt()
-	if at < 0 || len(q.joins) > 0 || !q.group[at].windows[0].isKeyed() && q.hold == nil || q.group[at].windows[0].gathered {
+func (u *compilation) lowerKeyedWindow(q *syntax.Select, _ *step) (*syntax.Select, error) {
+	at := windowAt(q)
+	if at < 0 || len(q.Joins) > 0 || !isKeyed(q.Group[at].Windows[0]) && q.Hold == nil || q.Group[at].Windows[0].Gathered {
 		return nil, nil
 	}
 	q, err := u.resolve(q)
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(q.items, func(i selectItem) bool { return i.star && i.expr == nil }); i >= 0 {
-		return nil, starWithGroups(q.items[i].pos)
+	if i := slices.IndexFunc(q.Items, func(i syntax.SelectItem) bool { return i.Star && i.Expr == nil }); i >= 0 {
+		return nil, starWithGroups(q.Items[i].Pos)
 	}
-	w := *q.group[at].windows[0]
-	u.usesNew(w.kind.String())
-	keys := w.by
+	w := *q.Group[at].Windows[0]
+	u.usesNew(w.Kind.String())
+	keys := w.By
 	if keys == nil {
-		for _, g := range q.group {
-			if g.expr != nil {
-				keys = append(keys, g.expr)
+		for _, g := range q.Group {
+			if g.Expr != nil {
+				keys = append(keys, g.Expr)
 			}
 		}
 	}
 	// After lowering, compiler.group no longer sees TIMESTAMP BY.
-	for _, x := range q.from.over {
-		same := func(key expr) bool { return key != nil && strings.EqualFold(printExpr(key), printExpr(x)) }
-		if !slices.ContainsFunc(keys, same) && !slices.ContainsFunc(q.group, func(g groupItem) bool { return same(g.expr) }) {
+	for _, x := range q.From.Over {
+		same := func(key syntax.Expr) bool {
+			return key != nil && strings.EqualFold(syntax.PrintExpr(key), syntax.PrintExpr(x))
+		}
+		if !slices.ContainsFunc(keys, same) && !slices.ContainsFunc(q.Group, func(g syntax.GroupItem) bool { return same(g.Expr) }) {
 			u.faults.add(missingOverKey(x))
 		}
 	}
-	w.gathered = true
-	return u.gather(q.withWindow(w), keys)
+	w.Gathered = true
+	return u.gather(withWindow(q, w), keys)
 }
 
 // keyedWindow compiles a sliding or session window.
-func (c *compiler) keyedWindow(s *selectStmt, w *windowDef) error {
-	size, err := spanTicks(w.size, 1)
+func (c *compiler) keyedWindow(s *syntax.Select, w *syntax.WindowDef) error {
+	size, err := spanTicks(w.Size, 1)
 	if err != nil {
 		return err
 	}
 	longest := size
-	if w.kind == sliding {
+	if w.Kind == syntax.Sliding {
 		c.q.Operator = Sliding{size}
 		c.q.limits.key, c.q.limits.windows = maxKeyRows/slidingOverlap, slidingOverlap
 	} else {
-		if longest, err = spanTicks(w.hop, 1); err != nil {
+		if longest, err = spanTicks(w.Hop, 1); err != nil {
 			return err
 		}
 		c.q.Operator = Session{Timeout: size, MaxDuration: longest, Origin: c.origin(), By: c.sessionKeys(w)}
@@ -137,20 +140,20 @@ func (c *compiler) keyedWindow(s *selectStmt, w *windowDef) error {
 	c.q.Window = &windows.Window{Size: size, Hop: size, Origin: c.origin()}
 	c.warnIfLong(w, longest)
 	switch {
-	case s.grace != nil:
-		return errorAt(s.grace.pos, "", "GRACE cannot be used with %v, whose rows are never revised; remove GRACE and raise out_of_order to wait for late records", w.kind)
-	case s.bounds != nil:
-		return errorAt(*s.bounds, "", "WINDOW BOUNDS cannot be used with %v, which always includes its end; remove the clause", w.kind)
+	case s.Grace != nil:
+		return syntax.ErrorAt(s.Grace.Pos, "", "GRACE cannot be used with %v, whose rows are never revised; remove GRACE and raise out_of_order to wait for late records", w.Kind)
+	case s.Bounds != nil:
+		return syntax.ErrorAt(*s.Bounds, "", "WINDOW BOUNDS cannot be used with %v, which always includes its end; remove the clause", w.Kind)
 	}
 	return nil
 }
 
 // sessionKeys returns Session.By. A key of PARTITION BY that GROUP BY lacks is added to the keys,
 // because rows of different sessions are never aggregated together.
-func (c *compiler) sessionKeys(w *windowDef) (by []int) {
+func (c *compiler) sessionKeys(w *syntax.WindowDef) (by []int) {
 	c.windowed = false
 	defer func() { c.windowed = true }()
-	for _, x := range w.by {
+	for _, x := range w.By {
 		k := c.compileExpr(x)
 		at, known := c.groups[k.folded]
 		if !known {

@@ -3,11 +3,9 @@ package sql
 import (
 	"slices"
 
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
-
-// windowIDText is how System.Window().Id is printed.
-const windowIDText = "System.Window().Id"
 
 // maxListedWindows bounds the windows in Windows(…).
 const maxListedWindows = 64
@@ -21,10 +19,10 @@ type windowNames struct {
 
 func (n *windowNames) describe(line planLines) {
 	if n.zone != "" {
-		line("time zone ", quoteString(n.zone))
+		line("time zone ", syntax.QuoteString(n.zone))
 	}
 	if !n.id.IsNull() {
-		line("window id ", quoteString(n.id.Str()))
+		line("window id ", syntax.QuoteString(n.id.Str()))
 	}
 }
 
@@ -35,30 +33,30 @@ func (n *windowNames) describe(line planLines) {
 // results and GRACE, and each session window is partitioned by its own keys. The parts still share
 // the parsing of a record. One operator with the edges of all windows would save a lookup for each
 // window and record, but could hold neither sliding nor session windows.
-func (u *compilation) expandWindows(q *selectStmt) (all []*selectStmt, err error) {
-	at := q.windowAt()
-	if at < 0 || !q.group[at].multi {
+func (u *compilation) expandWindows(q *syntax.Select) (all []*syntax.Select, err error) {
+	at := windowAt(q)
+	if at < 0 || !q.Group[at].Multi {
 		return nil, nil
 	}
 	u.usesNew("Windows(…)")
-	list := q.group[at].windows
+	list := q.Group[at].Windows
 	if len(list) > maxListedWindows {
-		return nil, errorAt(list[maxListedWindows].pos, "", "Windows(…) has more than %d windows; split the query", maxListedWindows)
+		return nil, syntax.ErrorAt(list[maxListedWindows].Pos, "", "Windows(…) has more than %d windows; split the query", maxListedWindows)
 	}
 	for i, w := range list {
 		switch {
-		case w.named != list[0].named:
-			u.faults.add(errorAt(w.pos, "Window('id', …) around all of them or none", "only some windows in Windows(…) have an id"))
-		case w.named && slices.ContainsFunc(list[:i], func(o *windowDef) bool { return o.named && equalNames(o.id, w.id) }):
-			u.faults.add(errorAt(w.pos, "a different id", "two windows have the id %s", quoteString(clip(w.id))))
+		case w.Named != list[0].Named:
+			u.faults.add(syntax.ErrorAt(w.Pos, "Window('id', …) around all of them or none", "only some windows in Windows(…) have an id"))
+		case w.Named && slices.ContainsFunc(list[:i], func(o *syntax.WindowDef) bool { return o.Named && syntax.EqualNames(o.ID, w.ID) }):
+			u.faults.add(syntax.ErrorAt(w.Pos, "a different id", "two windows have the id %s", syntax.QuoteString(syntax.Clip(w.ID))))
 		}
 		one := *w
-		one.listed = len(list) > 1
-		part := q.withWindow(one)
-		part.union = part.union || i > 0
+		one.Listed = len(list) > 1
+		part := withWindow(q, one)
+		part.Union = part.Union || i > 0
 		parts, err := u.expand(part)
 		if err == nil {
-			err = u.manyQueries(q.pos, len(all)+len(parts))
+			err = u.manyQueries(q.Pos, len(all)+len(parts))
 		}
 		if err != nil {
 			return nil, err
@@ -69,18 +67,18 @@ func (u *compilation) expandWindows(q *selectStmt) (all []*selectStmt, err error
 }
 
 // nameWindow notes the id of the query's window.
-func (c *compiler) nameWindow(w *windowDef) {
-	if c.q.windowNames.listed = w.listed; w.named {
-		c.q.windowNames.id = windows.StringOf(w.id)
+func (c *compiler) nameWindow(w *syntax.WindowDef) {
+	if c.q.windowNames.listed = w.Listed; w.Named {
+		c.q.windowNames.id = windows.StringOf(w.ID)
 	}
 }
 
 // windowID compiles System.Window().Id.
-func (c *compiler) windowID(x *call) (code, error) {
+func (c *compiler) windowID(x *syntax.Call) (code, error) {
 	if !c.windowed {
-		return code{}, errorAt(x.Pos, "", "%s is allowed only in SELECT and HAVING of a query that groups by a window", windowIDText)
+		return code{}, syntax.ErrorAt(x.Pos, "", "%s is allowed only in SELECT and HAVING of a query that groups by a window", syntax.WindowIDText)
 	}
-	c.usesNew(windowIDText)
+	c.usesNew(syntax.WindowIDText)
 	id := c.q.windowNames.id
 	return code{eval: func(*Env) windows.Value { return id }, on: onWindow}, nil
 }
@@ -92,4 +90,4 @@ func (q *Query) WindowID() (string, bool) { return q.windowNames.id.Str(), !q.wi
 func (q *Query) InWindowList() bool { return q.windowNames.listed }
 
 // WindowIDColumn returns the name of the output's column that has System.Window().Id, or "".
-func (q *Query) WindowIDColumn() string { return q.Column(windowIDText) }
+func (q *Query) WindowIDColumn() string { return q.Column(syntax.WindowIDText) }

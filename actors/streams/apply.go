@@ -20,7 +20,7 @@ import (
 // ErrNoPipeline: there is no pipeline of that name.
 var ErrNoPipeline = fmt.Errorf("%w: the pipeline does not exist", device.ErrNoObject)
 
-// ApplyPipelines creates or changes pipelines, all or none. The error is a *sql.Error or
+// ApplyPipelines creates or changes pipelines, all or none. The error is a *syntax.Error or
 // wraps pipelines.ErrDefinition when a definition is wrong. The audit records of the
 // changes are durable before they are made.
 func (rn *Runner) ApplyPipelines(ctx context.Context, a device.Audit, defs ...pipelines.Definition) error {

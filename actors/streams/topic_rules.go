@@ -28,7 +28,7 @@ func (ownTopicError) Is(target error) bool {
 }
 
 // refuseTopics returns why a pipeline can't run with the topics that its queries name, or nil.
-// The error wraps an sql.Error for each place in the script.
+// The error wraps an syntax.Error for each place in the script.
 func (rn *Runner) refuseTopics(d *pipelines.Definition, queries []*sql.Query) error {
 	if err := cmp.Or(pipelines.CheckLimits(d, queries), pipelines.CheckTopicNames(d, queries)); err != nil {
 		return err

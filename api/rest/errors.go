@@ -16,8 +16,8 @@ import (
 	"github.com/gemello/gemello/device/throttle"
 	"github.com/gemello/gemello/internal/outage"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // Failure is one row of the table of errors (azure-iot-wire 12).
@@ -42,7 +42,7 @@ type Place struct {
 
 // PlaceOf finds the first mistake that an error tells of.
 func PlaceOf(err error) Place {
-	var script *sql.Error
+	var script *syntax.Error
 	if errors.As(err, &script) {
 		return Place{script.Line, script.Column, script.Expected}
 	}

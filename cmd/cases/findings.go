@@ -2,6 +2,7 @@ package cases
 
 import (
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // Finding is one thing that keeps a query from running.
@@ -15,7 +16,7 @@ type Finding struct {
 // several.
 func Findings(err error) (all []Finding) {
 	for _, e := range sql.SplitErrors(err) {
-		at, ok := e.(*sql.Error) //nolint:errorlint // SplitErrors has unwrapped the error
+		at, ok := e.(*syntax.Error) //nolint:errorlint // SplitErrors has unwrapped the error
 		if !ok {
 			all = append(all, Finding{Message: e.Error()})
 			continue

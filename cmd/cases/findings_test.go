@@ -6,11 +6,11 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 func TestEachErrorOfAQueryIsAFinding(t *testing.T) {
-	join, top := &sql.Error{Line: 2, Column: 3, Msg: "not supported yet: JOIN"}, &sql.Error{Line: 1, Column: 8, Msg: "x", Expected: "y"}
+	join, top := &syntax.Error{Line: 2, Column: 3, Msg: "not supported yet: JOIN"}, &syntax.Error{Line: 1, Column: 8, Msg: "x", Expected: "y"}
 	for _, c := range []struct {
 		err  error
 		want []Finding

@@ -21,8 +21,8 @@ import (
 	"github.com/gemello/gemello/edge/agent/driver"
 	"github.com/gemello/gemello/edge/inputs"
 	"github.com/gemello/gemello/persistence/eventlog"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // Options configure a Driver.
@@ -94,7 +94,7 @@ func (d *Driver) Prepare(ctx context.Context, m manifest.Module, _ manifest.Regi
 		return err
 	}
 	checked, err := d.o.Runner.Check(ctx, def)
-	if _, inQuery := errors.AsType[*sql.Error](checked.Err); inQuery || errors.Is(checked.Err, pipeline.ErrDefinition) {
+	if _, inQuery := errors.AsType[*syntax.Error](checked.Err); inQuery || errors.Is(checked.Err, pipeline.ErrDefinition) {
 		return unreadable(&def, checked.Err)
 	}
 	return cmp.Or(err, checked.Err)

@@ -10,12 +10,13 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
 // Twins is the name of the source that has one record for each device, whatever the time range is. The
 // record has the members that a device query can select, including the latest values.
-const Twins = sql.TwinsSource
+const Twins = syntax.TwinsSource
 
 // Tables returns [past.CompileOptions.Tables] for a user. The name twins means [Twins], unless the user has
 // a topic of that name.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 func sampleOf(payloads ...string) *Sample {
@@ -21,7 +22,7 @@ func TestASampleListsPathsAndTypes(t *testing.T) {
 	s := sampleOf(`{"v":1,"gps":{"lat":1.5},"":0}`, "\xef\xbb\xbf"+`[{"v":"x"},{"v":null,"my list":[{"a":1}]}]`, "{\"on\":true}\n{\"v\":2}", `not JSON`, ``, `7`)
 	var got []string
 	for _, f := range s.Fields() {
-		got = append(got, fmt.Sprint(sql.PathText(f.Path), f.Types, f.Records))
+		got = append(got, fmt.Sprint(syntax.PathText(f.Path), f.Types, f.Records))
 	}
 	const want = "gps[record] 1|gps.lat[float] 1|[my list][array] 1|[on][bit] 1|v[null bigint nvarchar(max)] 4"
 	if strings.Join(got, "|") != want || s.Records() != 5 || s.Truncated() {

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // maxWarnings limits the warnings about one script.
@@ -46,7 +47,7 @@ func Unknown(script string, queries []*sql.Query, samples map[string]*Sample) (l
 // warn describes the first field of a reference, which the sample lacks.
 func warn(ref *sql.FieldReference, s *Sample) pipeline.Warning {
 	f := &ref.Fields[0]
-	w := pipeline.Warning{Kind: pipeline.UnknownField, Line: ref.Line, Column: ref.Column, Field: sql.PathText(f.Path)}
+	w := pipeline.Warning{Kind: pipeline.UnknownField, Line: ref.Line, Column: ref.Column, Field: syntax.PathText(f.Path)}
 	w.Message = fmt.Sprintf("none of the %d recent records of %s has the field %.200s, so its value is NULL", s.Records(), f.Source, w.Field)
 	switch s.Records() {
 	case 0:
@@ -71,8 +72,8 @@ func warn(ref *sql.FieldReference, s *Sample) pipeline.Warning {
 	near, elsewhere := nearest(f.Path[found], others), s.pathEndingIn(f.Path[len(f.Path)-1])
 	switch {
 	case near != "" && !twin:
-		w.Message += "; did you mean " + sql.PathText(slices.Concat(f.Path[:found], []string{near}, f.Path[found+1:])) + "?"
-		mark(found, found+1, sql.PathText([]string{near}))
+		w.Message += "; did you mean " + syntax.PathText(slices.Concat(f.Path[:found], []string{near}, f.Path[found+1:])) + "?"
+		mark(found, found+1, syntax.PathText([]string{near}))
 	case elsewhere != "":
 		w.Message += "; did you mean " + elsewhere + "?"
 		mark(0, len(f.Path), elsewhere)
@@ -88,7 +89,7 @@ func warn(ref *sql.FieldReference, s *Sample) pipeline.Warning {
 		if strings.HasSuffix(w.Message, "?") {
 			separator = " If"
 		}
-		w.Message += fmt.Sprintf("%s a route writes to the topic, use GetMetadataPropertyValue(%s, 'IoTHub.%s')", separator, sql.PathText([]string{f.Source}), name)
+		w.Message += fmt.Sprintf("%s a route writes to the topic, use GetMetadataPropertyValue(%s, 'IoTHub.%s')", separator, syntax.PathText([]string{f.Source}), name)
 	}
 	return w
 }
@@ -133,7 +134,7 @@ func twinColumn(path []string) string {
 	case "desired", "reported":
 		path = slices.Concat([]string{"properties"}, path)
 	}
-	return fmt.Sprintf("$twin.%.200s", sql.PathText(path))
+	return fmt.Sprintf("$twin.%.200s", syntax.PathText(path))
 }
 
 func builtinNames(devices bool) (names []string) {
@@ -153,5 +154,5 @@ func (s *Sample) pathEndingIn(name string) string {
 			best = f.Path
 		}
 	}
-	return sql.PathText(best)
+	return syntax.PathText(best)
 }

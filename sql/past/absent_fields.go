@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // maxAbsentFields bounds the warnings about fields without a value.
@@ -20,7 +21,7 @@ type seenFields struct {
 	mu sync.Mutex
 	// at has the columns for which a record was read. A column behind a UNION stands for several fields,
 	// and counts as seen if any of them had a value.
-	at map[sql.Pos]bool
+	at map[syntax.Pos]bool
 }
 
 // note returns those of the fields that have no value in the record that env shows.
@@ -31,7 +32,7 @@ func (s *seenFields) note(fields []sql.PayloadField, env *sql.Env, first bool) [
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.at == nil {
-		s.at = map[sql.Pos]bool{}
+		s.at = map[syntax.Pos]bool{}
 	}
 	for _, f := range fields {
 		s.at[f.Pos] = s.at[f.Pos] || env.Has(f)
@@ -47,7 +48,7 @@ func (s *seenFields) warnings(leaves []*sql.Query) (warnings []history.Warning) 
 	for _, leaf := range leaves {
 		for _, f := range leaf.PayloadFields() {
 			if seen, read := s.at[f.Pos]; read && !seen {
-				texts = appendNew(texts, fmt.Sprintf("the field %.100s is missing or null in all records that the query read; %s", sql.PathText(f.Path), adviceFor(f.Path, leaf)))
+				texts = appendNew(texts, fmt.Sprintf("the field %.100s is missing or null in all records that the query read; %s", syntax.PathText(f.Path), adviceFor(f.Path, leaf)))
 			}
 		}
 	}
@@ -60,7 +61,7 @@ func (s *seenFields) warnings(leaves []*sql.Query) (warnings []history.Warning) 
 // adviceFor says what a field without a value was probably meant to be.
 func adviceFor(path []string, leaf *sql.Query) string {
 	switch name, fromDevices := strings.ToLower(path[0]), leaf.FromDevices; {
-	case leaf.Source == sql.TwinsSource:
+	case leaf.Source == syntax.TwinsSource:
 		return "a twin's values are below tags, properties and latest, as in tags.site or latest.temperature"
 	case name == "time" || name == "timestamp" || name == "ts":
 		return "the arrival time is the column EventEnqueuedUtcTime, and the time of measurement is $time"

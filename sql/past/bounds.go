@@ -6,6 +6,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -13,7 +14,7 @@ import (
 // selects the files.
 func (q *Query) narrowFilter(source string, o *Options) history.Filter {
 	// HOLD and DEDUPLICATE BY need the records before the range, and Sparkplug needs the births.
-	if q.readsBefore(source) > 0 || q.payload.Format == pipeline.Sparkplug || source == sql.TwinsSource {
+	if q.readsBefore(source) > 0 || q.payload.Format == pipeline.Sparkplug || source == syntax.TwinsSource {
 		return q.filter(source, o)
 	}
 	leaves := slices.DeleteFunc(slices.Clone(q.leaves), func(l *sql.Query) bool { return l.Source != source })

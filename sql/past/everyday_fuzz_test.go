@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // everydaySeeds returns valid queries, and a few messages for them.
@@ -44,7 +45,7 @@ func checkAnyText(t *testing.T, reader *memoryReader, text string, postgres bool
 		o.Postgres = &sql.Postgres{Zone: "Europe/Rome"}
 	}
 	q, err := Compile(text, o)
-	if _, ok := errors.AsType[*sql.Error](err); err != nil && (!ok || strings.Contains(err.Error(), "unknown expression")) {
+	if _, ok := errors.AsType[*syntax.Error](err); err != nil && (!ok || strings.Contains(err.Error(), "unknown expression")) {
 		t.Errorf("%s: the error is a %T: %v", text, err, err)
 	}
 	if err != nil {

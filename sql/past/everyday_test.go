@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -20,7 +21,7 @@ import (
 func runEveryday(t *testing.T, text string, o Options) outcome {
 	t.Helper()
 	q, err := Compile(text, CompileOptions{Now: time.UnixMilli(t0 + 120_000), Tables: func(name string) (sql.SourceTable, error) {
-		return sql.SourceTable{Source: cmp.Or(map[string]string{"twins": sql.TwinsSource}[name], name)}, nil
+		return sql.SourceTable{Source: cmp.Or(map[string]string{"twins": syntax.TwinsSource}[name], name)}, nil
 	}})
 	if err != nil {
 		return outcome{err: err}
@@ -34,7 +35,7 @@ func runEveryday(t *testing.T, text string, o Options) outcome {
 func withTwins(reader *memoryReader) *memoryReader {
 	for i, id := range "abcd" {
 		twin := message(string(id), 0, fmt.Sprintf(`{"deviceId":"%c","tags":{"floor":%d}}`, id, i/2))
-		reader.sources[sql.TwinsSource] = append(reader.sources[sql.TwinsSource], []history.Row{twin})
+		reader.sources[syntax.TwinsSource] = append(reader.sources[syntax.TwinsSource], []history.Row{twin})
 	}
 	return reader
 }
@@ -110,7 +111,7 @@ func TestFieldsThatDifferInCaseStayApartBetweenStages(t *testing.T) {
 func listing(names ...string) func(string) (sql.SourceTable, error) {
 	var columns []sql.Column
 	for _, name := range names {
-		columns = append(columns, sql.Column{Name: name, Type: sql.TypeDouble})
+		columns = append(columns, sql.Column{Name: name, Type: syntax.TypeDouble})
 	}
 	return func(source string) (sql.SourceTable, error) { return sql.NewSourceTable(source, columns), nil }
 }
@@ -268,7 +269,7 @@ func TestGroupingByABucketGivesTheValuesOfTheFunction(t *testing.T) {
 
 func TestAMemberHasTheTypeOfItsListedColumn(t *testing.T) {
 	q, rows, err := runPostgresDialect(t, newSameData(1), "SELECT t.tags.site, tags.floor FROM twins t", &sql.Postgres{})
-	if err != nil || len(rows) != 6 || q.Result[0].Type != sql.TypeText || q.Result[1].Type != sql.TypeUnknown {
+	if err != nil || len(rows) != 6 || q.Result[0].Type != syntax.TypeText || q.Result[1].Type != syntax.TypeUnknown {
 		t.Errorf("%+v, %v", q, err)
 	}
 }

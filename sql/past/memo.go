@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // shortRange is the longest range for which a memo is not worth its additional snapshots.
@@ -47,8 +48,8 @@ type Memo struct {
 	Settled int64
 
 	periods  []*period
-	warnings []history.Warning // of the previous run's snapshot
-	seen     map[sql.Pos]bool  // seenFields.at, of all runs that have added to the periods
+	warnings []history.Warning   // of the previous run's snapshot
+	seen     map[syntax.Pos]bool // seenFields.at, of all runs that have added to the periods
 	doubted  bool
 	complete bool
 }

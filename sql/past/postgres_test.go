@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/civil"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -59,17 +60,17 @@ func newSameData(seed uint64) sameData {
 		load += fmt.Sprintf("INSERT INTO twins VALUES ('d-%d', '%s');", i+1, site)
 	}
 	f := sameData{readerOf(messages, 64), load}
-	f.reader.sources[sql.TwinsSource] = [][]history.Row{twins}
+	f.reader.sources[syntax.TwinsSource] = [][]history.Row{twins}
 	return f
 }
 
 func fleetTable(name string) (sql.SourceTable, error) {
 	if strings.EqualFold(name, "twins") {
-		return sql.NewSourceTable(sql.TwinsSource, []sql.Column{{Name: "deviceId", Type: sql.TypeText}, {Name: "site", Type: sql.TypeText, Path: []string{"tags", "site"}}}), nil
+		return sql.NewSourceTable(syntax.TwinsSource, []sql.Column{{Name: "deviceId", Type: syntax.TypeText}, {Name: "site", Type: syntax.TypeText, Path: []string{"tags", "site"}}}), nil
 	}
 	return sql.NewSourceTable(name, []sql.Column{
-		{Name: "temperature", Type: sql.TypeDouble}, {Name: "humidity", Type: sql.TypeDouble}, {Name: "state", Type: sql.TypeText},
-		{Name: "door", Type: sql.TypeBoolean}, {Name: "sampled", Type: sql.TypeTimestamp},
+		{Name: "temperature", Type: syntax.TypeDouble}, {Name: "humidity", Type: syntax.TypeDouble}, {Name: "state", Type: syntax.TypeText},
+		{Name: "door", Type: syntax.TypeBoolean}, {Name: "sampled", Type: syntax.TypeTimestamp},
 	}), nil
 }
 
@@ -96,22 +97,22 @@ func cellOf(v windows.Value) cell {
 }
 
 // typesByOID are the types of PostgreSQL's columns.
-var typesByOID = map[uint32]sql.Type{
-	16: sql.TypeBoolean, 20: sql.TypeBigint, 23: sql.TypeInteger, 25: sql.TypeText, 701: sql.TypeDouble, 1700: sql.TypeNumeric,
-	1082: sql.TypeDate, 1083: sql.TypeTime, 1114: sql.TypeLocalTimestamp, 1184: sql.TypeTimestamp, 1186: sql.TypeInterval,
+var typesByOID = map[uint32]syntax.Type{
+	16: syntax.TypeBoolean, 20: syntax.TypeBigint, 23: syntax.TypeInteger, 25: syntax.TypeText, 701: syntax.TypeDouble, 1700: syntax.TypeNumeric,
+	1082: syntax.TypeDate, 1083: syntax.TypeTime, 1114: syntax.TypeLocalTimestamp, 1184: syntax.TypeTimestamp, 1186: syntax.TypeInterval,
 }
 
-func parseCell(text []byte, t sql.Type) cell {
+func parseCell(text []byte, t syntax.Type) cell {
 	switch s := string(text); {
 	case text == nil:
 		return cell{text: "NULL"}
-	case t >= sql.TypeInteger && t <= sql.TypeDouble:
+	case t >= syntax.TypeInteger && t <= syntax.TypeDouble:
 		n, _ := strconv.ParseFloat(s, 64)
 		return cell{number: n}
-	case t >= sql.TypeDate && t <= sql.TypeTimestamp:
+	case t >= syntax.TypeDate && t <= syntax.TypeTimestamp:
 		at, _ := windows.ParseTime(s)
 		return cell{text: at.String()}
-	case t == sql.TypeTime || t == sql.TypeInterval:
+	case t == syntax.TypeTime || t == syntax.TypeInterval:
 		i, _ := civil.ParseInterval(s)
 		return cell{number: civil.Seconds(i.Length())}
 	}
@@ -193,7 +194,7 @@ func TestQueriesGiveTheRowsOfPostgreSQL(t *testing.T) {
 			want := make([][]cell, len(theirs.Rows))
 			for c, field := range theirs.FieldDescriptions {
 				ours, kind := q.Result[c], typesByOID[field.DataTypeOID]
-				sameType := ours.Type == kind || ours.Type == sql.TypeUnknown && kind == sql.TypeText || min(ours.Type, kind) >= sql.TypeInteger && max(ours.Type, kind) <= sql.TypeDouble
+				sameType := ours.Type == kind || ours.Type == syntax.TypeUnknown && kind == syntax.TypeText || min(ours.Type, kind) >= syntax.TypeInteger && max(ours.Type, kind) <= syntax.TypeDouble
 				if !strings.EqualFold(ours.Name, field.Name) || !sameType {
 					t.Errorf("%s: column %d is %s %v, want %s %v", text, c+1, ours.Name, ours.Type, field.Name, kind)
 				}

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -20,7 +21,7 @@ type CompileOptions struct {
 	// References has the reference data by name.
 	References map[string]*sql.Table
 	// Variables gives the values of @name. It may be nil.
-	Variables sql.Variables
+	Variables syntax.Variables
 	// Payload says how the payloads of all sources are read. The zero value is JSON.
 	Payload pipeline.Payload
 	// Schemas has the schemas of the payloads' registry. An error of it ends the query.
@@ -38,7 +39,7 @@ type CompileOptions struct {
 
 // Query is a compiled query. It is immutable, and may run several times at once.
 type Query struct {
-	// Sources are [history.Devices], [sql.TwinsSource] and the topics that the query reads, each once.
+	// Sources are [history.Devices], [syntax.TwinsSource] and the topics that the query reads, each once.
 	Sources []string
 	// ReadsTwin says that the query has a $twin column.
 	ReadsTwin bool
@@ -76,7 +77,7 @@ type Query struct {
 	sorted     bool // the query has ORDER BY
 }
 
-// Compile compiles the text of a query. An error is a [*sql.Error] or [sql.Errors], unless it is about the
+// Compile compiles the text of a query. An error is a [*syntax.Error] or [sql.Errors], unless it is about the
 // payload settings, in which case it wraps [device.ErrArgument].
 func Compile(text string, o CompileOptions) (*Query, error) {
 	if wrong := o.Payload.Validate(); wrong != nil {
@@ -119,14 +120,14 @@ func Compile(text string, o CompileOptions) (*Query, error) {
 			q.ReadsTwin, q.Windowed = q.ReadsTwin || part.ReadsTwin, q.Windowed || part.Windowed
 		}
 	}
-	q.IsPipeline = q.IsPipeline && !slices.Contains(q.Sources, sql.TwinsSource)
+	q.IsPipeline = q.IsPipeline && !slices.Contains(q.Sources, syntax.TwinsSource)
 	return &q, nil
 }
 
 // setOutputs makes q the query of one stage.
 func (q *Query) setOutputs(outputs []*sql.Query) error {
 	q.Outputs, q.IsPipeline, q.leaves, q.sorted, q.lookback = outputs, true, sql.Leaves(outputs), outputs[0].Sorted(), map[*sql.Query]windows.Tick{}
-	if len(q.leaves) > 0 && q.leaves[0].Source == sql.TwinsSource { // the twins are JSON, whatever the messages are
+	if len(q.leaves) > 0 && q.leaves[0].Source == syntax.TwinsSource { // the twins are JSON, whatever the messages are
 		q.payload, q.format = pipeline.Payload{}, payload.NewFormat(pipeline.Payload{})
 	}
 	payload.DropTagHints(q.payload.Format, outputs)

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowstore"
 )
@@ -112,7 +113,7 @@ func (q *Query) runWith(ctx context.Context, o Options, refresh *refresh) (Stats
 // runStage runs the query of one stage.
 func (q *Query) runStage(ctx context.Context, options Options, input stageInput, refresh *refresh) (Stats, error) {
 	o, out := &options, q.Outputs[0]
-	if slices.Contains(q.Sources, sql.TwinsSource) { // the twins are those of now, whatever the range
+	if slices.Contains(q.Sources, syntax.TwinsSource) { // the twins are those of now, whatever the range
 		o.Measured = false
 	}
 	r := &run{q: q, o: o, shares: sharesOf(o), wanted: out.Top, skip: out.Skip, stageInput: input, skipped: map[string]bool{}}

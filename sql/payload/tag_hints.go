@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // DropTagHints removes the warnings that tags.NAME does not read the twin, if the format's events have
@@ -16,7 +17,7 @@ func DropTagHints(format pipeline.Format, queries []*sql.Query) {
 	}
 	for _, q := range queries {
 		for _, node := range q.Nodes() {
-			node.Warnings = slices.DeleteFunc(slices.Clone(node.Warnings), func(w sql.Warning) bool {
+			node.Warnings = slices.DeleteFunc(slices.Clone(node.Warnings), func(w syntax.Warning) bool {
 				return strings.Contains(strings.ToLower(w.Msg), "write $twin.tags.")
 			})
 		}

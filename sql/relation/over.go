@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -150,7 +151,7 @@ func (o *Over) emit(ended bool) error {
 }
 
 // compare compares the row j with the place at a distance from the row to emit.
-func (o *Over) compare(j int, f *sql.Frame, distance float64) int {
+func (o *Over) compare(j int, f *syntax.Frame, distance float64) int {
 	if !f.Range || math.IsInf(distance, 0) {
 		return cmp.Compare(float64(j-o.next), distance)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/internal/topicname"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // CheckTopicNames refuses the inputs and outputs of a definition's queries that are not valid
@@ -70,8 +71,8 @@ func RefuseTopics(d *Definition, queries []*sql.Query, rule TopicRule) error {
 			subject += fmt.Sprintf(" is mapped to %.80q, which", u.Topic)
 		}
 		cause, expected := rule(u.Topic, u.Output)
-		faults = append(faults, &sql.Error{Line: u.Line, Column: u.Column, Msg: subject + " " + cause, Expected: expected})
+		faults = append(faults, &syntax.Error{Line: u.Line, Column: u.Column, Msg: subject + " " + cause, Expected: expected})
 	}
-	slices.SortStableFunc(faults, func(a, b *sql.Error) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) })
+	slices.SortStableFunc(faults, func(a, b *syntax.Error) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) })
 	return fmt.Errorf("pipeline %q: %w", d.Name, faults)
 }

@@ -6,12 +6,13 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	spec "github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // Warnings returns the warnings that follow from a definition and its compiled queries alone,
 // without a look at any record. Each warning appears once.
 func Warnings(d *Definition, queries []*sql.Query) (list []spec.Warning) {
-	seen := map[sql.Warning]bool{}
+	seen := map[syntax.Warning]bool{}
 	for _, q := range queries {
 		for _, q := range q.Nodes() {
 			for _, w := range q.Warnings {

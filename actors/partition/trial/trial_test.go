@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -186,7 +186,7 @@ func TestOptionsThatDoNotFitAreRefused(t *testing.T) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
-	var wrong *sql.Error
+	var wrong *syntax.Error
 	if _, err := Run(Options{Definition: definition("SELECT")}); !errors.As(err, &wrong) {
 		t.Errorf("a query with a mistake: %v", err)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -114,7 +115,7 @@ func ParseDevices(text string) (*query.Query, error) {
 // ruleError turns an error of one of the two compilers into an error about a setting.
 func ruleError(flag string, err error) error {
 	r := &alarm.RuleError{Flag: flag, Msg: err.Error()}
-	if e, ok := errors.AsType[*sql.Error](err); ok {
+	if e, ok := errors.AsType[*syntax.Error](err); ok {
 		if r.Line, r.Column, r.Msg = e.Line, e.Column, e.Msg; e.Expected != "" {
 			r.Msg += "; expected " + e.Expected
 		}

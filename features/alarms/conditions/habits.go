@@ -8,8 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/fields"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -19,7 +19,7 @@ var oddName = regexp.MustCompile(`^\pL[\pL\d_]*(?:[-.]\d[\pL\d_]*| \pL[\pL\d_]*)
 // suggestBrackets returns the error of a text. If the error is inside a name, and square brackets around
 // that name make the text compile, the error says so.
 func suggestBrackets(err error, text string, compile func(string) error) error {
-	e, ok := errors.AsType[*sql.Error](err)
+	e, ok := errors.AsType[*syntax.Error](err)
 	if !ok || e.Line != 1 {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
@@ -54,7 +55,7 @@ func (e *Evaluator) planMemories() {
 		for _, c := range []*condition{&r.when, &r.clear} {
 			for i := 0; i < len(c.operands) && r.remember > 0; i++ {
 				if path := c.pathOf(&c.operands[i]); path != nil {
-					name := sql.PathText(path)
+					name := syntax.PathText(path)
 					names[r.tracked], columns[name] = append(names[r.tracked], name), c.env.Operand(&c.operands[i])
 				}
 			}

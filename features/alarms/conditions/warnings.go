@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/fields"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -36,14 +37,14 @@ func Warnings(rule alarm.Rule, sample *fields.Sample) []string {
 		if x == c.time && namesNumber(x, sample) {
 			add(x, fmt.Sprintf("%.100s is a number in the recent records, so the rule skips them; for a Unix time, write DATEADD(second, %.100[1]s, '1970-01-01T00:00:00Z'), or the same with millisecond", x.text))
 		}
-		var marked []sql.Pos
+		var marked []syntax.Pos
 		for _, w := range x.Query.Warnings {
 			add(x, w.Msg)
 			marked = append(marked, w.Pos)
 		}
 		for _, w := range fields.Unknown(x.text, []*sql.Query{x.Query}, map[string]*fields.Sample{Source(rule): sample}) {
 			field := strings.ToLower(w.Field)
-			if slices.Contains(named, field) || slices.Contains(marked, sql.Pos{Line: w.Line, Column: w.Column}) {
+			if slices.Contains(named, field) || slices.Contains(marked, syntax.Pos{Line: w.Line, Column: w.Column}) {
 				continue
 			}
 			named = append(named, field)
@@ -59,7 +60,7 @@ func Warnings(rule alarm.Rule, sample *fields.Sample) []string {
 		if paths := condition.paths(); rule.Remember == "" && sample != nil && sample.Apart(paths) {
 			var names []string
 			for _, path := range paths {
-				names = append(names, sql.PathText(path))
+				names = append(names, syntax.PathText(path))
 			}
 			add(x, fmt.Sprintf("no recent message has all of the fields %.200s, and a missing field is NULL; "+
 				"to use the last value of each field, set remember, such as 1h", strings.Join(names, ", ")))
@@ -85,7 +86,7 @@ func MemoryWarnings(rule alarm.Rule, others []alarm.Stored, devices, maxBytes in
 		for _, r := range append(slices.Clip(others), alarm.Stored{Rule: rule}) {
 			if r.Remember != "" && r.ReadsDevices() && r.PerDevice() {
 				for _, f := range Fields(r.Rule) {
-					shared[sql.PathText(f.Path)] = true
+					shared[syntax.PathText(f.Path)] = true
 				}
 			}
 		}

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/internal/spelling"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // Plan says what the queries of a dashboard use. Its lists are parallel to those of the dashboard.
@@ -135,8 +135,8 @@ func (q *Query) check(p *Panel, lookup Lookup) (*past.Query, error) {
 	// Viewers share results, so each needs the right to a topic that the name twins could mean. The run itself
 	// checks the right to the table.
 	sources := compiled.Sources
-	if twins != nil && !strings.Contains(strings.ToLower(q.SQL), sql.TwinsSource) {
-		sources = slices.DeleteFunc(sources, func(name string) bool { return name == sql.TwinsSource })
+	if twins != nil && !strings.Contains(strings.ToLower(q.SQL), syntax.TwinsSource) {
+		sources = slices.DeleteFunc(sources, func(name string) bool { return name == syntax.TwinsSource })
 	}
 	return &past.Query{Sources: append(sources, twins...), ReadsTwin: compiled.ReadsTwin}, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -59,7 +60,7 @@ func (v Values) Lookup(name string) (any, error) {
 
 // CompileSQL compiles the field SQL, with lookup for the variables of the options.
 func (q *Query) CompileSQL(lookup Lookup, o past.CompileOptions) (*past.Query, error) {
-	o.Variables = func(name string) (sql.Variable, error) {
+	o.Variables = func(name string) (syntax.Variable, error) {
 		value, err := lookup(name)
 		return sqlVariable(value), err
 	}
@@ -71,7 +72,7 @@ func (q *Query) CompileSQL(lookup Lookup, o past.CompileOptions) (*past.Query, e
 func (q *Query) inspectSQL(lookup Lookup) (compiled *past.Query, twins []string, err error) {
 	compiled, err = q.CompileSQL(lookup, past.CompileOptions{Tables: func(name string) (sql.SourceTable, error) {
 		if strings.EqualFold(name, "twins") {
-			name, twins = sql.TwinsSource, append(twins, name)
+			name, twins = syntax.TwinsSource, append(twins, name)
 		}
 		return sql.SourceTable{Source: name}, nil
 	}})

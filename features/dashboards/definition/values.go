@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -60,19 +60,19 @@ func Retyped(value any) (any, bool) {
 	return number, err == nil && math.Abs(number) < 1<<53
 }
 
-func sqlVariable(value any) sql.Variable {
+func sqlVariable(value any) syntax.Variable {
 	switch v := value.(type) {
 	case string:
-		return sql.Variable{Value: windows.StringOf(v)}
+		return syntax.Variable{Value: windows.StringOf(v)}
 	case bool:
-		return sql.Variable{Value: windows.BitOf(v)}
+		return syntax.Variable{Value: windows.BitOf(v)}
 	case float64:
 		if v == math.Trunc(v) {
-			return sql.Variable{Value: windows.BigintOf(int64(v))}
+			return syntax.Variable{Value: windows.BigintOf(int64(v))}
 		}
-		return sql.Variable{Value: windows.FloatOf(v)}
+		return syntax.Variable{Value: windows.FloatOf(v)}
 	}
-	return sql.Variable{All: true}
+	return syntax.Variable{All: true}
 }
 
 func deviceVariable(value any) query.Variable {

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/timezone"
 )
@@ -179,7 +180,7 @@ func (t *Type) takeExpression(c *compiled, source int, text string, path []strin
 
 func (t *Type) compile(text string, role sql.Role, path []string) (*sql.Expression, error) {
 	x, err := sql.CompileExpression(text, sql.DevicesSource, role, t.rules)
-	if e, ok := errors.AsType[*sql.Error](err); ok && e.Expected != "" {
+	if e, ok := errors.AsType[*syntax.Error](err); ok && e.Expected != "" {
 		return nil, definition.Invalid(path, "%s; expected %s", e.Msg, e.Expected)
 	} else if ok {
 		return nil, definition.Invalid(path, "%s", e.Msg)

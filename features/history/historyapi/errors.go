@@ -15,15 +15,15 @@ import (
 	"github.com/gemello/gemello/persistence/disk"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // explain gives an error of a read the status and the advice that the client needs. ctx is the context
 // of the read. It returns nil for nil.
 func explain(ctx context.Context, err error) error {
 	_, unreadable := errors.AsType[*history.FileError](err)
-	_, invalid := errors.AsType[*sql.Error](err)
+	_, invalid := errors.AsType[*syntax.Error](err)
 	_, overMemory := errors.AsType[*past.MemoryError](err)
 	_, overDisk := errors.AsType[*past.DiskError](err)
 	down := outage.Current(ctx)

@@ -20,10 +20,11 @@ import (
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/payload/protoschema"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // maxSQLBody has room for the longest query and decoder, even if a client escapes each of their bytes.
-const maxSQLBody = 8 * (sql.MaxText + pipeline.MaxSourceBytes)
+const maxSQLBody = 8 * (syntax.MaxText + pipeline.MaxSourceBytes)
 
 // farewell is how long the client of a stopped query has to accept the error. A client that has stopped
 // reading would otherwise keep the query's place.

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // ServerVersion is the version of PostgreSQL whose catalog the clients should expect.
@@ -53,7 +54,7 @@ func (c *Catalog) list(ctx context.Context, user users.User) ([]table, error) {
 	var tables []table
 	for _, source := range sources {
 		t := table{source, source}
-		if source == sql.TwinsSource && !slices.Contains(sources, "twins") {
+		if source == syntax.TwinsSource && !slices.Contains(sources, "twins") {
 			t.name = "twins"
 		}
 		tables = append(tables, t)
@@ -78,7 +79,7 @@ func (c *Catalog) Tables(ctx context.Context, s Session) func(name string) (sql.
 }
 
 func (c *Catalog) find(ctx context.Context, s Session, name string) (sql.SourceTable, error) {
-	if (name == sql.DevicesSource || name == sql.TwinsSource) && s.User.MayInGroup(users.ReadHub) {
+	if (name == sql.DevicesSource || name == syntax.TwinsSource) && s.User.MayInGroup(users.ReadHub) {
 		return c.describe(ctx, s.User, name)
 	}
 	tables, err := c.list(ctx, s.User)

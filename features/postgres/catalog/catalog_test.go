@@ -20,6 +20,7 @@ import (
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -45,7 +46,7 @@ type memoryHub struct {
 }
 
 func newHub(topics ...string) (*memoryHub, *Catalog) {
-	h := &memoryHub{now: time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC), sources: map[string][]history.Row{sql.DevicesSource: nil, sql.TwinsSource: nil}}
+	h := &memoryHub{now: time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC), sources: map[string][]history.Row{sql.DevicesSource: nil, syntax.TwinsSource: nil}}
 	for _, topic := range topics {
 		h.sources[topic] = nil
 	}
@@ -69,7 +70,7 @@ func (h *memoryHub) PastEdition(context.Context, users.User, string) (string, er
 
 func (h *memoryHub) Sources(_ context.Context, user users.User) (names []string, _ error) {
 	for name := range h.sources {
-		if name == sql.DevicesSource || name == sql.TwinsSource || user.MayRead("hub", name) {
+		if name == sql.DevicesSource || name == syntax.TwinsSource || user.MayRead("hub", name) {
 			names = append(names, name)
 		}
 	}
@@ -94,7 +95,7 @@ func (r memoryReader) Open(ctx context.Context, source string, f history.Filter)
 	}
 	part := &sample{}
 	for _, row := range r.sources[source] {
-		if (source == sql.TwinsSource || row.Time >= f.From && row.Time < f.To) && (r.group == "" || r.group == string(row.Key)) {
+		if (source == syntax.TwinsSource || row.Time >= f.From && row.Time < f.To) && (r.group == "" || r.group == string(row.Key)) {
 			part.rows.Append(&row)
 		}
 	}
@@ -166,7 +167,7 @@ func TestNamesOfTables(t *testing.T) {
 		t.Errorf("an ambiguous name gives %v", err)
 	}
 	find := c.Tables(t.Context(), mia)
-	if table, _ := find("twins"); table.Source != sql.TwinsSource {
+	if table, _ := find("twins"); table.Source != syntax.TwinsSource {
 		t.Errorf("a topic that the user may not read hides the twins")
 	}
 	_, closed := find("closed")

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // maxColumns limits the fields that a table lists, because devices choose the names in their payloads.
@@ -15,14 +16,14 @@ const maxColumns = 250
 
 // twinColumns are the listed members that every twin has.
 var twinColumns = []sql.Column{
-	{Name: "deviceId", Type: sql.TypeText}, {Name: "status", Type: sql.TypeText}, {Name: "connectionState", Type: sql.TypeText},
-	{Name: "lastActivityTime", Type: sql.TypeTimestamp}, {Name: "modelId", Type: sql.TypeText},
-	{Name: "tags", Type: sql.TypeJSON}, {Name: "properties", Type: sql.TypeJSON}, {Name: "latest", Type: sql.TypeJSON},
+	{Name: "deviceId", Type: syntax.TypeText}, {Name: "status", Type: syntax.TypeText}, {Name: "connectionState", Type: syntax.TypeText},
+	{Name: "lastActivityTime", Type: syntax.TypeTimestamp}, {Name: "modelId", Type: syntax.TypeText},
+	{Name: "tags", Type: syntax.TypeJSON}, {Name: "properties", Type: syntax.TypeJSON}, {Name: "latest", Type: syntax.TypeJSON},
 }
 
-var typeOfResult = map[rows.Type]sql.Type{
-	rows.Bigint: sql.TypeBigint, rows.Double: sql.TypeDouble, rows.Boolean: sql.TypeBoolean,
-	rows.Text: sql.TypeText, rows.Timestamp: sql.TypeTimestamp, rows.JSON: sql.TypeJSON,
+var typeOfResult = map[rows.Type]syntax.Type{
+	rows.Bigint: syntax.TypeBigint, rows.Double: syntax.TypeDouble, rows.Boolean: syntax.TypeBoolean,
+	rows.Text: syntax.TypeText, rows.Timestamp: syntax.TypeTimestamp, rows.JSON: syntax.TypeJSON,
 }
 
 // describe returns the table of a source that the user may read. The declared columns come first, in their
@@ -45,7 +46,7 @@ func (c *Catalog) describe(ctx context.Context, user users.User, source string) 
 	}
 	for _, column := range c.declared(source) {
 		f, isSeen := seen[pathKey(column.Path, column.Name)]
-		if column.Type == sql.TypeUnknown && isSeen || column.Type == sql.TypeBigint && f.fractional {
+		if column.Type == syntax.TypeUnknown && isSeen || column.Type == syntax.TypeBigint && f.fractional {
 			column.Type = f.commonType()
 		}
 		// A type may describe only other users' devices.
@@ -66,16 +67,16 @@ func (c *Catalog) describe(ctx context.Context, user users.User, source string) 
 // declared returns the columns that are known without reading a record.
 func (c *Catalog) declared(source string) (columns []sql.Column) {
 	switch source {
-	case sql.TwinsSource:
+	case syntax.TwinsSource:
 		return twinColumns
 	case sql.DevicesSource:
 		at := map[string]int{}
 		for _, f := range c.parts.TypeFields() {
 			if i, ok := at[strings.ToLower(f.Name)]; !ok {
 				at[strings.ToLower(f.Name)] = len(columns)
-				columns = append(columns, sql.Column{Name: f.Name, Type: sql.TypeOf(f.Kind)})
-			} else if columns[i].Type != sql.TypeOf(f.Kind) {
-				columns[i].Type = sql.TypeUnknown // the types disagree, so the data decides
+				columns = append(columns, sql.Column{Name: f.Name, Type: syntax.TypeOf(f.Kind)})
+			} else if columns[i].Type != syntax.TypeOf(f.Kind) {
+				columns[i].Type = syntax.TypeUnknown // the types disagree, so the data decides
 			}
 		}
 	default:
@@ -91,9 +92,9 @@ func (c *Catalog) declared(source string) (columns []sql.Column) {
 // every join of twins and devices.
 func columnName(source string, f field) string {
 	switch {
-	case len(f.path) > 1 && f.commonType() == sql.TypeJSON, source == sql.DevicesSource && sql.IsBuiltin(f.path[0]):
+	case len(f.path) > 1 && f.commonType() == syntax.TypeJSON, source == sql.DevicesSource && sql.IsBuiltin(f.path[0]):
 		return ""
-	case source != sql.TwinsSource:
+	case source != syntax.TwinsSource:
 		return strings.Join(f.path, ".")
 	case f.path[0] == "tags" && !slices.ContainsFunc(twinColumns, func(c sql.Column) bool { return len(f.path) == 2 && strings.EqualFold(c.Name, f.path[1]) }):
 		return strings.Join(f.path[1:], "_")

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -75,7 +76,7 @@ var plainName = regexp.MustCompile(`^[a-z_][a-z0-9_]*$`)
 
 // quoteName is PostgreSQL's quote_ident, for the keywords of the SQL engine.
 func quoteName(name string) string {
-	if plainName.MatchString(name) && sql.PathText([]string{name}) == name && !slices.Contains([]string{"time", "user", "table"}, name) {
+	if plainName.MatchString(name) && syntax.PathText([]string{name}) == name && !slices.Contains([]string{"time", "user", "table"}, name) {
 		return name
 	}
 	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
@@ -111,11 +112,11 @@ func (o objects) rows(ctx context.Context, r request, keys []string) (rows [][]w
 }
 
 // typeOf returns the type of a fact.
-func (o objects) typeOf(key string) sql.Type {
+func (o objects) typeOf(key string) syntax.Type {
 	if v, ok := o.example[key]; ok {
-		return sql.TypeOf(v.Kind())
+		return syntax.TypeOf(v.Kind())
 	}
-	return sql.TypeText
+	return syntax.TypeText
 }
 
 // constant returns objects that depend only on the session.
@@ -177,8 +178,8 @@ var (
 	})
 	// allCharts has the tables that Grafana can chart, each with a time and a number.
 	allCharts = described(facts{}.set("table_name, time_column, value_column", ""), func(table facts, columns []sql.Column, visit func(facts)) {
-		at := slices.IndexFunc(columns, func(c sql.Column) bool { return c.Type == sql.TypeTimestamp })
-		value := slices.IndexFunc(columns, func(c sql.Column) bool { return c.Type == sql.TypeDouble })
+		at := slices.IndexFunc(columns, func(c sql.Column) bool { return c.Type == syntax.TypeTimestamp })
+		value := slices.IndexFunc(columns, func(c sql.Column) bool { return c.Type == syntax.TypeDouble })
 		if at >= 0 && value >= 0 {
 			visit(facts{"table_name": table["table"]}.set("time_column", quoteName(columns[at].Name)).set("value_column", quoteName(columns[value].Name)))
 		}

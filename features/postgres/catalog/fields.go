@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -25,9 +25,9 @@ type fields map[string]field
 
 type field struct {
 	path       []string
-	values     [sql.TypeJSON + 1]int // by type
-	votes      float64               // decides which fields are kept; see addRecord
-	fractional bool                  // a number was not whole
+	values     [syntax.TypeJSON + 1]int // by type
+	votes      float64                  // decides which fields are kept; see addRecord
+	fractional bool                     // a number was not whole
 }
 
 // pathKey returns the key of a path, or of a name if the path is nil.
@@ -90,19 +90,19 @@ func (fs fields) add(parent []string, object map[string]any, weight int, votes f
 		}
 		switch v := object[name].(type) {
 		case bool:
-			f.values[sql.TypeBoolean] += weight
+			f.values[syntax.TypeBoolean] += weight
 		case json.Number:
-			f.values[sql.TypeDouble] += weight
+			f.values[syntax.TypeDouble] += weight
 			_, decimals, _ := strings.Cut(string(v), ".")
 			f.fractional = f.fractional || strings.Trim(decimals, "0") != ""
 		case string:
 			if _, isTime := windows.RecognizeTime(v); isTime {
-				f.values[sql.TypeTimestamp] += weight
+				f.values[syntax.TypeTimestamp] += weight
 			} else {
-				f.values[sql.TypeText] += weight
+				f.values[syntax.TypeText] += weight
 			}
 		case []any, map[string]any:
-			f.values[sql.TypeJSON] += weight
+			f.values[syntax.TypeJSON] += weight
 		}
 		f.votes += votes
 		fs[key] = f
@@ -122,12 +122,12 @@ func (f field) count() (n int) {
 // commonType returns the type of most values, except that a tenth of the values is enough for numbers. A text
 // in a column of numbers causes a notice, but numbers in a column of text would silently be sorted as text.
 // The type is unknown if all values are null.
-func (f field) commonType() sql.Type {
-	if numbers := f.values[sql.TypeDouble]; numbers > 0 && 10*numbers >= f.count() {
-		return sql.TypeDouble
+func (f field) commonType() syntax.Type {
+	if numbers := f.values[syntax.TypeDouble]; numbers > 0 && 10*numbers >= f.count() {
+		return syntax.TypeDouble
 	}
-	common := sql.TypeUnknown
-	for _, t := range []sql.Type{sql.TypeDouble, sql.TypeTimestamp, sql.TypeBoolean, sql.TypeText, sql.TypeJSON} {
+	common := syntax.TypeUnknown
+	for _, t := range []syntax.Type{syntax.TypeDouble, syntax.TypeTimestamp, syntax.TypeBoolean, syntax.TypeText, syntax.TypeJSON} {
 		if f.values[t] > f.values[common] {
 			common = t
 		}

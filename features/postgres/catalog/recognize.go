@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -62,7 +63,7 @@ func (c *Catalog) Recognize(s Session, text string) *Query {
 	if r.columns != "" {
 		items, _ = outline("select " + r.columns + " from").split()
 	}
-	q := &Query{Parameters: slices.Repeat([]uint32{TypeOID(sql.TypeText)}, o.parameters())}
+	q := &Query{Parameters: slices.Repeat([]uint32{TypeOID(syntax.TypeText)}, o.parameters())}
 	keys := make([]string, len(items))
 	for i, item := range items {
 		keys[i] = r.keyOf(item)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -101,7 +102,7 @@ func FuzzRecognize(f *testing.F) {
 			rows, _ := q.Run(t.Context(), []sql.Parameter{{Value: windows.StringOf(parameter)}})
 			for _, row := range rows {
 				for i, column := range q.Columns {
-					if !row[i].IsNull() && TypeOID(sql.TypeOf(row[i].Kind())) != column.OID {
+					if !row[i].IsNull() && TypeOID(syntax.TypeOf(row[i].Kind())) != column.OID {
 						t.Errorf("the column %s has the OID %d and a %v", column.Name, column.OID, row[i].Kind())
 					}
 				}

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // Limits of a sample.
@@ -75,7 +76,7 @@ func (s *sample) collect(ctx context.Context, r history.Reader, source string, n
 		for i, n := 0, min(all, partsPerAge); i < n && s.bytes < sampleBytes && limit().Err() == nil; i++ {
 			failed = cmp.Or(failed, s.addPart(limit(), snapshot.Parts[all-1-i*(all-1)/max(n-1, 1)]))
 		}
-		if snapshot.Close(); source == sql.TwinsSource { // every range has all twins
+		if snapshot.Close(); source == syntax.TwinsSource { // every range has all twins
 			break
 		}
 	}
@@ -154,7 +155,7 @@ func (s *sample) addFields(ctx context.Context, source string, to fields) error 
 	switch source {
 	case sql.DevicesSource:
 		text = "SELECT * FROM devices"
-	case sql.TwinsSource:
+	case syntax.TwinsSource:
 		text = "SELECT tags, latest FROM sample"
 	}
 	q, err := past.Compile(text, past.CompileOptions{})

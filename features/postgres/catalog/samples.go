@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 const (
@@ -51,7 +52,7 @@ func newSamples(past pastsql.Peeker) *samples {
 // get returns the fields of a source that the user may read. The result must not be changed.
 func (c *samples) get(ctx context.Context, user users.User, source, edition string) (fields, error) {
 	key := sampleKey{source: source}
-	if source == sql.DevicesSource || source == sql.TwinsSource {
+	if source == sql.DevicesSource || source == syntax.TwinsSource {
 		key.group = user.Devices
 	}
 	for {
@@ -91,7 +92,7 @@ func (c *samples) refresh(ctx context.Context, user users.User, key sampleKey, o
 	reader, release := c.past.Peek(user)
 	defer release()
 	start, s, found := c.past.Now(), sample{shapes: map[uint64]int{}}, fields{}
-	if key.source != sql.TwinsSource { // twins have no past, so a field that is gone was deleted
+	if key.source != syntax.TwinsSource { // twins have no past, so a field that is gone was deleted
 		found = old.fields.aged()
 	}
 	err := cmp.Or(s.collect(ctx, reader, key.source, start, len(found) > 0), s.addFields(ctx, key.source, found))

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/features/postgres/wire"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // Kind is what a statement does.
@@ -70,8 +70,8 @@ type parser struct {
 
 // Parse recognizes one statement of [Split]. An error is a [*wire.Error].
 func Parse(text string) (Command, error) {
-	if len(text) > sql.MaxText {
-		return Command{}, wire.Errorf(wire.LimitExceeded, "the statement has %d bytes, and the limit is %d; send a shorter statement", len(text), sql.MaxText)
+	if len(text) > syntax.MaxText {
+		return Command{}, wire.Errorf(wire.LimitExceeded, "the statement has %d bytes, and the limit is %d; send a shorter statement", len(text), syntax.MaxText)
 	}
 	p := &parser{text: text, rest: slices.Collect(tokens(text))}
 	if len(p.rest) == 0 {

@@ -28,6 +28,7 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -158,7 +159,7 @@ func (r *rig) Tables(context.Context, catalog.Session) func(string) (sql.SourceT
 		if name != "readings" {
 			return t, fmt.Errorf("no table %s%.0w", name, device.ErrNoObject)
 		}
-		t.Columns = []sql.Column{{Name: "id", Type: sql.TypeText}, {Name: "t", Type: sql.TypeDouble}, {Name: "rare"}}
+		t.Columns = []sql.Column{{Name: "id", Type: syntax.TypeText}, {Name: "t", Type: syntax.TypeDouble}, {Name: "rare"}}
 		for i, v := range []windows.Value{windows.BigintOf(20), windows.StringOf("n/a"), windows.StringOf("21.5"), windows.BitOf(true)} {
 			t.Rows = append(t.Rows, []windows.Value{windows.StringOf("abcd"[i : i+1]), v, windows.BigintOf(int64(i))})
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/internal/outage"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // explain gives an error its SQLSTATE.
@@ -65,7 +65,7 @@ var mistakes = []struct{ phrase, code string }{
 // locate gives a mistake in the statement's query its position in the client's text. It returns any other error
 // as it is.
 func (st *statement) locate(err error) error {
-	mistake, ok := errors.AsType[*sql.Error](err)
+	mistake, ok := errors.AsType[*syntax.Error](err)
 	if !ok {
 		return err
 	}

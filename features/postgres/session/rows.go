@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/timezone"
 )
@@ -24,7 +25,7 @@ const sampleBytes = 96 << 10
 func columnsOf(result []sql.Column, sample [][]windows.Value) []catalog.Column {
 	columns := make([]catalog.Column, len(result))
 	for i, c := range result {
-		if c.Type == sql.TypeUnknown {
+		if c.Type == syntax.TypeUnknown {
 			c.Type = values.Guess(sample, i)
 		}
 		columns[i] = catalog.Column{Name: c.Name, OID: catalog.TypeOID(c.Type)}
@@ -42,7 +43,7 @@ func itemBytes(item spool.Item) int {
 
 // sample returns the first rows of the result if any column has no type. The portal keeps those rows.
 func (p *portal) sample(result []sql.Column) (rows [][]windows.Value, err error) {
-	if !slices.ContainsFunc(result, func(c sql.Column) bool { return c.Type == sql.TypeUnknown }) {
+	if !slices.ContainsFunc(result, func(c sql.Column) bool { return c.Type == syntax.TypeUnknown }) {
 		return nil, nil
 	}
 	for size := 0; p.spool != nil && size < sampleBytes; {

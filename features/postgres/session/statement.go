@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 const (
@@ -211,9 +212,9 @@ func (s *Session) analyze(st *statement) (columns []catalog.Column, err error) {
 // parameterOID returns the type that a client is asked for. With 0, drivers send a value of any type as text.
 func parameterOID(p sql.ParameterType) uint32 {
 	switch {
-	case p.IsArray || p.Type == sql.TypeUnknown:
+	case p.IsArray || p.Type == syntax.TypeUnknown:
 		return 0
-	case p.Type == sql.TypeInteger:
+	case p.Type == syntax.TypeInteger:
 		return pgtype.Int8OID
 	}
 	return catalog.TypeOID(p.Type)

@@ -9,9 +9,9 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/gemello/gemello/features/postgres/wire"
-	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -215,21 +215,21 @@ func Size(oid uint32) int16 {
 }
 
 // Guess returns the type of a column from some rows. The type is text unless all values have another type.
-func Guess(rows [][]windows.Value, column int) sql.Type {
-	guess := sql.TypeUnknown
+func Guess(rows [][]windows.Value, column int) syntax.Type {
+	guess := syntax.TypeUnknown
 	for _, row := range rows {
-		t := sql.TypeOf(row[column].Kind())
-		if t == sql.TypeBigint { // the next reading may have a fraction
-			t = sql.TypeDouble
+		t := syntax.TypeOf(row[column].Kind())
+		if t == syntax.TypeBigint { // the next reading may have a fraction
+			t = syntax.TypeDouble
 		}
-		if guess == sql.TypeUnknown {
+		if guess == syntax.TypeUnknown {
 			guess = t
-		} else if t != sql.TypeUnknown && t != guess {
-			return sql.TypeText
+		} else if t != syntax.TypeUnknown && t != guess {
+			return syntax.TypeText
 		}
 	}
-	if guess == sql.TypeUnknown {
-		return sql.TypeText
+	if guess == syntax.TypeUnknown {
+		return syntax.TypeText
 	}
 	return guess
 }

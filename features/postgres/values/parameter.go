@@ -11,36 +11,36 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/gemello/gemello/features/postgres/wire"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
 // TypeOf returns the engine's type for a parameter that a client has declared. Texts have no type, because
 // some clients declare every string as a text, even if it is a time.
-func TypeOf(oid uint32) sql.Type {
+func TypeOf(oid uint32) syntax.Type {
 	switch oid {
 	case pgtype.BoolOID:
-		return sql.TypeBoolean
+		return syntax.TypeBoolean
 	case pgtype.Int2OID, pgtype.Int4OID:
-		return sql.TypeInteger
+		return syntax.TypeInteger
 	case pgtype.Int8OID, pgtype.OIDOID:
-		return sql.TypeBigint
+		return syntax.TypeBigint
 	case pgtype.NumericOID:
-		return sql.TypeNumeric
+		return syntax.TypeNumeric
 	case pgtype.Float4OID, pgtype.Float8OID:
-		return sql.TypeDouble
+		return syntax.TypeDouble
 	case pgtype.DateOID:
-		return sql.TypeDate
+		return syntax.TypeDate
 	case pgtype.TimestampOID:
-		return sql.TypeLocalTimestamp
+		return syntax.TypeLocalTimestamp
 	case pgtype.TimestamptzOID:
-		return sql.TypeTimestamp
+		return syntax.TypeTimestamp
 	case pgtype.TimeOID:
-		return sql.TypeTime
+		return syntax.TypeTime
 	case pgtype.IntervalOID:
-		return sql.TypeInterval
+		return syntax.TypeInterval
 	}
-	return sql.TypeUnknown
+	return syntax.TypeUnknown
 }
 
 // Parameter returns the value of a parameter: NULL if data is nil, and otherwise its text, or an array of texts.

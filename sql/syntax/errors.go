@@ -1,0 +1,69 @@
+package syntax
+
+import (
+	"fmt"
+	"strconv"
+)
+
+// Pos is a place in the text of a query. Line and Column count from 1; Column
+// counts characters.
+type Pos struct{ Line, Column int }
+
+// Before reports whether a place comes earlier in the text than another.
+func (p Pos) Before(o Pos) bool { return p.Line < o.Line || p.Line == o.Line && p.Column < o.Column }
+
+func (p Pos) After(o Pos) bool { return p.Line > o.Line || p.Line == o.Line && p.Column > o.Column }
+
+// Error says where a text is not a query that can run, and why.
+type Error struct {
+	Line, Column int
+	Msg          string
+	// Expected says what may stand there or what to do; it may be empty.
+	Expected string
+}
+
+// Error formats as one line: "line L, column C: …; expected …".
+func (e *Error) Error() string {
+	if e.Expected == "" {
+		return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Msg)
+	}
+	return fmt.Sprintf("line %d, column %d: %s; expected %s", e.Line, e.Column, e.Msg, e.Expected)
+}
+
+// Warning describes something in a script that is valid but probably a mistake.
+type Warning struct {
+	Pos
+	Msg string
+}
+
+// String formats the warning as Error formats an error.
+func (w Warning) String() string { return ErrorAt(w.Pos, "", "%s", w.Msg).Error() }
+
+func ErrorAt(p Pos, expected, format string, args ...any) *Error {
+	return &Error{Line: p.Line, Column: p.Column, Msg: fmt.Sprintf(format, args...), Expected: expected}
+}
+
+// Unsupported refuses a construct of the dialect by its name, and says what to write instead.
+func Unsupported(p Pos, what, instead string) *Error {
+	return ErrorAt(p, "", "not supported yet: %s; %s", what, instead)
+}
+
+func CheckArgs(x *Call, name string, least, most int) error {
+	n := len(x.Args)
+	switch {
+	case n >= least && (most < 0 || n <= most):
+		return nil
+	case least == most:
+		return ErrorAt(x.Pos, Plural(least, "argument"), "%s is called with %s", name, Plural(n, "argument"))
+	case most < 0:
+		return ErrorAt(x.Pos, "at least "+Plural(least, "argument"), "%s is called with %s", name, Plural(n, "argument"))
+	}
+	return ErrorAt(x.Pos, strconv.Itoa(least)+" to "+Plural(most, "argument"), "%s is called with %s", name, Plural(n, "argument"))
+}
+
+func Plural(n int, word string) string {
+	if n == 1 {
+		return "1 " + word
+	}
+	return strconv.Itoa(n) + " " + word + "s"
+}

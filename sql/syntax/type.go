@@ -1,0 +1,60 @@
+package syntax
+
+import "github.com/gemello/gemello/windows"
+
+// Type is the type of a column or an expression of a finite script, as far as it is known before the script
+// runs. Several types share a windows.Kind. A field of a payload can still have values of any kind.
+type Type uint8
+
+// The types. Among the numbers and among the times, an expression with several types has the greatest.
+const (
+	TypeUnknown Type = iota
+	TypeBoolean
+	TypeInteger // a bigint that PostgreSQL would call an integer
+	TypeBigint
+	TypeNumeric // a float or a bigint that PostgreSQL would call a numeric
+	TypeDouble  // a float or a bigint
+	TypeText
+	TypeDate           // a datetime at midnight
+	TypeLocalTimestamp // a datetime with the clock reading of some zone
+	TypeTimestamp      // a point in time
+	TypeTime           // a float of seconds since midnight
+	TypeInterval       // a float of seconds
+	TypeJSON           // a record or an array
+)
+
+var typeInfos = [...]struct {
+	name, label string
+	kind        windows.Kind
+}{
+	{"unknown", "", windows.Null}, {"boolean", "bool", windows.Bit}, {"integer", "int4", windows.Bigint}, {"bigint", "int8", windows.Bigint},
+	{"numeric", "numeric", windows.Float}, {"double precision", "float8", windows.Float}, {"text", "text", windows.String},
+	{"date", "date", windows.Datetime}, {"timestamp", "timestamp", windows.Datetime}, {"timestamptz", "timestamptz", windows.Datetime},
+	{"time", "time", windows.Float}, {"interval", "interval", windows.Float}, {"json", "json", windows.Record},
+}
+
+// TypeOf returns the type that has all values of a kind.
+func TypeOf(k windows.Kind) Type {
+	return [...]Type{
+		windows.Null: TypeUnknown, windows.Bigint: TypeBigint, windows.Float: TypeDouble, windows.String: TypeText,
+		windows.Datetime: TypeTimestamp, windows.Bit: TypeBoolean, windows.Record: TypeJSON, windows.Array: TypeJSON,
+	}[k]
+}
+
+// String returns the type's name in PostgreSQL.
+func (t Type) String() string { return typeInfos[t].name }
+
+// label is the name that PostgreSQL gives to the column of a constant that is cast to the type.
+func (t Type) label() string { return typeInfos[t].label }
+
+func (t Type) Kind() windows.Kind { return typeInfos[t].kind }
+
+func (t Type) IsInteger() bool { return t == TypeInteger || t == TypeBigint }
+
+func (t Type) IsNumber() bool { return TypeInteger <= t && t <= TypeDouble }
+
+func (t Type) IsTime() bool { return TypeDate <= t && t <= TypeTimestamp }
+
+func (t Type) IsLocal() bool { return t == TypeDate || t == TypeLocalTimestamp }
+
+func (t Type) IsLength() bool { return t == TypeTime || t == TypeInterval }
