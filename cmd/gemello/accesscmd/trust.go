@@ -83,6 +83,8 @@ func trustSteps(ca string) []trustStep {
 		}},
 		{"C (azure-iot-sdk-c, mbedTLS and others)", []string{
 			"IoTHubDeviceClient_SetOption(client, OPTION_TRUSTED_CERT, pem)   // pem is the content of the CA file",
+			"Mbed TLS (ESP32) rejects the CA file of earlier gemello versions with -0x2562, so install the current file",
+			"Mbed TLS 2.28 cannot verify an IP address, so connect to a DNS name that is listed in hostnames",
 		}},
 		{"Go, curl, openssl, mosquitto", []string{
 			"export SSL_CERT_FILE=" + q,
@@ -109,7 +111,7 @@ func trustSteps(ca string) []trustStep {
 }
 
 func printTrust(w io.Writer, ca string, steps []trustStep) error {
-	if _, err := fmt.Fprintf(w, "The hub's CA certificate is %s\nThis CA can only sign certificates for the hub's own host names and loopback addresses.\n", ca); err != nil {
+	if _, err := fmt.Fprintf(w, "The hub's CA certificate is %s\nA CA that the hub has generated is limited to the hub's host names and loopback addresses.\nMbed TLS does not enforce that limit.\n", ca); err != nil {
 		return err
 	}
 	for _, s := range steps {
