@@ -16,6 +16,7 @@ import (
 )
 
 func TestChangesOfPipelinesAreInTheAuditTrail(t *testing.T) {
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
 	n := cmdtest.StartNode(t, data)
 	n.Must(t, "pipeline", "apply", "p", "--query", "SELECT deviceId INTO rows FROM devices")
@@ -69,6 +70,7 @@ func TestChangesOfPipelinesAreInTheAuditTrail(t *testing.T) {
 
 // Whoever reads the trail sees who did what, also of what the hub does by itself.
 func TestEachLineOfTheAuditTrailNamesAnActor(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "device", "create", "d")
 	n.Must(t, "twin", "patch", "d", "--tags", `{"a":1}`)
@@ -82,6 +84,7 @@ func TestEachLineOfTheAuditTrailNamesAnActor(t *testing.T) {
 
 // The trail goes on from page to page, and begins where it is asked to.
 func TestTheAuditTrailBeginsByTimeAndGoesOnByPage(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	const devices = 12
 	for i := range devices {
@@ -154,6 +157,7 @@ func TestTheAuditTrailBeginsByTimeAndGoesOnByPage(t *testing.T) {
 }
 
 func TestTheAuditTrailHasOutcomesInTheOrderOfTime(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	for i := range 6 {
 		id := fmt.Sprint("d", i)

@@ -13,7 +13,7 @@ import (
 )
 
 func TestConsolePrintsALinkThatSignsIn(t *testing.T) {
-	defer http.DefaultClient.CloseIdleConnections()
+	t.Parallel()
 	admin, _ := cmdtest.FreeAddresses(t)
 	n := cmdtest.StartNode(t, t.TempDir(), "--listeners.admin", admin)
 	p := cmdtest.OpenLink(t, strings.TrimSpace(n.Must(t, "console")))
@@ -51,7 +51,6 @@ func TestConsolePrintsALinkThatSignsIn(t *testing.T) {
 	n.Stop()
 	code, stdout, stderr := n.Run(t, "", "console")
 	cmdtest.WantOneLine(t, code, cli.ExitUsage, stdout, stderr, "no node is running", "gemello serve")
-	http.DefaultClient.CloseIdleConnections()
 	cmdtest.StartNode(t, n.Data, "--listeners.admin", admin)
 	if status, answer := p.Ask("GET", "/api/v1/session", ""); status != 200 || !strings.Contains(answer, `"actor":"admin"`) {
 		t.Errorf("after a restart: %d %s", status, answer)

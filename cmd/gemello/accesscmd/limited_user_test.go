@@ -13,6 +13,7 @@ func TestALimitedUserGetsTheStatusOfTheGroup(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	n := cmdtest.StartNode(t, t.TempDir())
 	n.Must(t, "device", "create", "own")
 	n.Must(t, "device", "create", "other")

@@ -1,7 +1,6 @@
 package accesscmd_test
 
 import (
-	"net/http"
 	"strings"
 	"testing"
 
@@ -13,7 +12,7 @@ func TestALimitedUserIsUpdatedAndRestored(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	defer http.DefaultClient.CloseIdleConnections()
+	t.Parallel()
 	n := cmdtest.StartNode(t, t.TempDir())
 	for _, id := range []string{"a", "b"} {
 		n.Must(t, "device", "create", id)
@@ -61,7 +60,7 @@ func TestANewReaderWarnsOfTagsThatALimitedOperatorCouldSet(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	defer http.DefaultClient.CloseIdleConnections()
+	t.Parallel()
 	n := cmdtest.StartNode(t, t.TempDir())
 	apply := func(tag string, warns bool) {
 		t.Helper()

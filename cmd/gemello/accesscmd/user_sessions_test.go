@@ -36,7 +36,7 @@ func testSignOutInACluster(t *testing.T, nodes []*cmdtest.Node) {
 		r.Host = strings.TrimPrefix(p.At, "http://")
 		r.AddCookie(p.Cookie)
 		r.Header.Set("x-gemello-session", p.Key)
-		resp, err := http.DefaultClient.Do(r)
+		resp, err := cmdtest.HTTPClient().Do(r)
 		if err != nil || resp.StatusCode != http.StatusOK {
 			t.Fatalf("cannot open a stream: %v, %v", resp, err)
 		}

@@ -3,7 +3,6 @@ package accesscmd_test
 import (
 	"encoding/json"
 	"io"
-	"net/http"
 	"regexp"
 	"strings"
 	"testing"
@@ -20,7 +19,7 @@ func TestUsersOfANode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	defer http.DefaultClient.CloseIdleConnections()
+	t.Parallel()
 	logUsers := configtest.File(t, "users", "reader:password read:*\n")
 	n := cmdtest.StartNode(t, t.TempDir(), "--log.auth_file", logUsers)
 	viewer, viewerFile := n.CreateUser(t, "vic", "--role", "viewer")
@@ -103,7 +102,7 @@ func TestUsersAndSignInsOfACluster(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	defer http.DefaultClient.CloseIdleConnections()
+	t.Parallel()
 	seed, _ := cmdtest.StartSharedLog(t)
 	key := configtest.File(t, "hub.key", strings.Repeat("k", 32))
 	var nodes []*cmdtest.Node

@@ -8,6 +8,7 @@ import (
 )
 
 func TestAQueryOverAlarmEventsFeedsAnAction(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartAlarmNode(t, t.TempDir())
 	n.Must(t, "device", "create", "d")
 	n.Must(t, "twin", "patch", "d", `{"tags":{"site":"milan","limit":30}}`)

@@ -50,6 +50,7 @@ func TestAlarmsAreShownAsText(t *testing.T) {
 }
 
 func TestAlarmCommands(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartAlarmNode(t, t.TempDir())
 	n.Want("alarm list --json", `^$`)
 	n.Want("alarm topic", `^alarm-events\n$`)
@@ -113,6 +114,7 @@ func TestAlarmCommands(t *testing.T) {
 }
 
 func TestConfiguredRulesWaitForAFreeTopicName(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	n := cmdtest.StartAlarmNode(t, data)
 	n.Must(t, "topic", "create", "alarm-events")

@@ -8,6 +8,7 @@ import (
 )
 
 func TestMistypedNamesInAlarmCommandsAreReported(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartAlarmNode(t, t.TempDir())
 	n.Must(t, "device", "create", "boiler")
 	for _, c := range [][2]string{

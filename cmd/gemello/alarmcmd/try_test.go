@@ -23,6 +23,7 @@ func TestAlarmTryChecksItsFlagsWithoutANode(t *testing.T) {
 }
 
 func TestAlarmTry(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartAlarmNode(t, t.TempDir())
 	stop := n.Simulate(t, "--devices", "3", "--rate", "30")
 	cmdtest.Poll(t, "three alarms in the past", func() bool {

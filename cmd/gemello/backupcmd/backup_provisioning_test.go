@@ -40,6 +40,7 @@ func TestTheSameDevicesRegisterAfterARestore(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
 	from := cmdtest.StartNode(t, filepath.Join(dir, "from"))
 	key, err := credential.ParseKey(cmdtest.MovedKey)

@@ -36,6 +36,7 @@ func TestABackupUnderLoadRestoresWhatWasAcknowledged(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
 	from := cmdtest.StartNode(t, filepath.Join(dir, "from"))
 	const devices = 6
@@ -133,6 +134,7 @@ func TestABackupUnderLoadRestoresWhatWasAcknowledged(t *testing.T) {
 }
 
 func TestABackupThatWasCutShortIsRefused(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := cmdtest.StartNode(t, filepath.Join(dir, "from"))
 	n.Must(t, "device", "create", "d1")

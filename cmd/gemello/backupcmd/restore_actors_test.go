@@ -55,6 +55,7 @@ func backUpAndStop(n cmdtest.AlarmNode, pattern string) (file, data string) {
 }
 
 func TestABackupWaitsForTheRowsOfActors(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartAlarmNode(t, filepath.Join(t.TempDir(), "data"))
 	send := func() {
 		n.Request(t, []string{"--device", "a"}, "POST", "/devices/a/messages/events", fmt.Sprintf(`{"time":%q}`, time.Now().Format(time.RFC3339Nano)))
@@ -70,6 +71,7 @@ func TestABackupWaitsForTheRowsOfActors(t *testing.T) {
 }
 
 func TestNoDeviceGetsTheStateOfADeletionThatAnActorHasNotRead(t *testing.T) {
+	t.Parallel()
 	n, dir := cmdtest.StartAlarmNode(t, filepath.Join(t.TempDir(), "data")), t.TempDir()
 	for name, text := range map[string]string{
 		"c.js":   "function onMessage(self, row) { self.state.seen = true; if (row.spin) (function f() { return 1 + f() })() }",
@@ -108,6 +110,7 @@ func TestNoDeviceGetsTheStateOfADeletionThatAnActorHasNotRead(t *testing.T) {
 }
 
 func TestRestoredActorsReadATopicAgainButGetNoRowTwice(t *testing.T) {
+	t.Parallel()
 	began := time.Now().Add(-time.Minute).UnixMilli()
 	// Each log has the records of the log before, and more.
 	logWith := func(devices string) (string, *eventlog.Log) {

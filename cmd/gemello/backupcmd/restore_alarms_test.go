@@ -28,6 +28,7 @@ func eventLines(n cmdtest.AlarmNode) (lines []string) {
 }
 
 func TestAlarmsOutlastARestoreWithAnyPartitionCount(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartAlarmNode(t, filepath.Join(t.TempDir(), "data"), "--log.partitions", "3")
 	kafka, _ := cmdtest.StartSharedLog(t)
 	backUp := func(version string) string {

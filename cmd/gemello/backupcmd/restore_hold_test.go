@@ -15,6 +15,7 @@ func TestARestoreListsAndHoldsWhatActsOnDevices(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
 	file, image := filepath.Join(dir, "hub.backup"), configtest.File(t, "fw.bin", "firmware")
 	n := cmdtest.StartNode(t, filepath.Join(dir, "from"))

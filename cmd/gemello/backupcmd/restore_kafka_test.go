@@ -35,6 +35,7 @@ func TestAHubMovesToAKafka(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	kafka, log := cmdtest.StartSharedLog(t)
 	dir := t.TempDir()
 	n := cmdtest.StartNode(t, filepath.Join(dir, "alone"))
@@ -162,6 +163,7 @@ func interruptRestore(t *testing.T, file, kafka string, log *eventlog.Log) {
 }
 
 func TestARestoreIntoAKafkaIsWholeOrNothing(t *testing.T) {
+	t.Parallel()
 	kafka, log := cmdtest.StartSharedLog(t)
 	dir := t.TempDir()
 	n := cmdtest.StartNode(t, filepath.Join(dir, "alone"))

@@ -37,6 +37,7 @@ func TestEventOffsetsContinueAboveThoseBeforeARestore(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	kafka, log := cmdtest.StartSharedLog(t)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "hub.backup")

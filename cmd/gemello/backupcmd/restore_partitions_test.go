@@ -103,6 +103,7 @@ func TestAHubGoesFrom8To64PartitionsAndBack(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	const scope, devices = "0ne00A1B2C3", 12
 	key, err := credential.ParseKey(cmdtest.MovedKey)
 	if err != nil {
@@ -201,6 +202,7 @@ func TestBackupsOfReleasesTakeAnotherPartitionCount(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	for _, release := range []string{"8f530b4f", "f558cfa9"} {
 		file := finishedBackup(t, release, nil)
 		stateWith := func(partitions string) string {
@@ -224,6 +226,7 @@ func TestBackupsOfReleasesTakeAnotherPartitionCount(t *testing.T) {
 }
 
 func TestADryRunAndARefusedRestoreWriteNothing(t *testing.T) {
+	t.Parallel()
 	unfinished, finished := filepath.Join("..", "testdata", "released", "8f530b4f.backup"), finishedBackup(t, "8f530b4f", nil)
 	kafka, log := cmdtest.StartSharedLog(t)
 	if err := log.EnsureTopics(t.Context(), eventlog.TwinHistoryTopic("gemello", 2, eventlog.HubTopicOptions{})); err != nil {

@@ -13,6 +13,7 @@ import (
 )
 
 func TestARestoreGivesUpOnAStalledLog(t *testing.T) {
+	t.Parallel()
 	_, log := cmdtest.StartSharedLog(t)
 	file := filepath.Join("..", "testdata", "released", "8f530b4f.backup")
 	in, err := backup.NewReader(openBackup(t, file))

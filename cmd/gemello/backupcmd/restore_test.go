@@ -65,6 +65,7 @@ func TestARestoreWritesOnlyTheFilesThatBackupsHave(t *testing.T) {
 
 // A hub's key tells a backup of that hub from one that somebody else made.
 func TestABackupIsCheckedAgainstTheHubsKey(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := cmdtest.StartNode(t, filepath.Join(dir, "from"))
 	own, with := filepath.Join(dir, "own"), filepath.Join(dir, "with")
@@ -118,6 +119,7 @@ func firstVersion(t *testing.T, b []byte) []byte {
 
 // All that the hub keeps of its devices comes back, not their twins alone.
 func TestARestoredHubHasItsQueuesAndJobs(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "device", "create", "d1")
 	n.Must(t, "device", "create", "d1", "--module", "m1")
@@ -154,6 +156,7 @@ func TestARestoredHubHasItsQueuesAndJobs(t *testing.T) {
 // The history of a restored device begins with what the backup had, at the time of
 // the backup. What was before it is gone, and said to be.
 func TestTheHistoryOfARestoredDeviceBeginsWithItsBackup(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "device", "create", "d1")
 	n.Must(t, "device", "create", "d1", "--module", "m1")

@@ -12,6 +12,7 @@ func TestBenchAlarmsMeasuresAWindowAndRules(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	code, stdout, stderr := cmdtest.Shell{}.Run(t, "bench", "alarms", "--host", "127.69.0.1", "--dir", t.TempDir(), "--devices", "200", "--interval", "2s",
 		"--remember", "1h", "--rules", "12", "--silent-rules", "1", "--alarms", "5", "--rounds", "1", "--warm", "0", "--serve-arg=--log.partitions=2")
 	if code != cli.ExitDone {

@@ -15,6 +15,7 @@ func TestBenchEverydayMeasuresANodeAndMosquitto(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skip("bench everyday runs on Linux only")
 	}

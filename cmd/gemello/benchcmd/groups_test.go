@@ -12,6 +12,7 @@ func TestBenchGroupsChecksTheAnswersOfBothUsers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	code, stdout, stderr := cmdtest.Shell{}.Run(t, "bench", "groups", "--host", "127.76.0.2", "--dir", t.TempDir(),
 		"--readings", "3000", "--devices", "30", "--sites", "3", "--rounds", "2", "--requests", "1", "--serve-arg=--log.partitions=2")
 	if code != cli.ExitDone {

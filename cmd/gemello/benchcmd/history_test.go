@@ -12,6 +12,7 @@ func TestBenchHistoryChecksTheAnswersOfANode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	code, stdout, stderr := cmdtest.Shell{}.Run(t, "bench", "history", "--host", "127.63.0.2", "--dir", t.TempDir(), "--peer=false",
 		"--readings", "3000", "--devices", "30", "--days", "2", "--rounds", "1", "--serve-arg=--log.partitions=2")
 	if code != cli.ExitDone {

@@ -13,6 +13,7 @@ func TestBenchPubSubMeasuresANodeAndMosquitto(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skip("bench pubsub runs on Linux only")
 	}

@@ -14,8 +14,9 @@ func TestBenchScaleMeasuresAClusterAndKillsANode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
-	args := strings.Fields("bench scale --host 127.63.0.2 --devices 60 --per-connection 10 --nodes 2 --partitions 4 --kill --scatter --interval 200ms --warm 0 --duration 1s --requests 200ms")
+	args := strings.Fields("bench scale --host 127.63.0.3 --devices 60 --per-connection 10 --nodes 2 --partitions 4 --kill --scatter --interval 200ms --warm 0 --duration 1s --requests 200ms")
 	code, stdout, stderr := cmdtest.Shell{}.Run(t, append(args, "--dir", dir)...)
 	if code != cli.ExitDone {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
@@ -34,8 +35,9 @@ func TestBenchScaleProfilesAnIdleHub(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
-	args := strings.Fields("bench scale --host 127.63.0.2 --devices 0 --partitions 2 --pipeline --warm 0 --duration 100ms")
+	args := strings.Fields("bench scale --host 127.63.0.4 --devices 0 --partitions 2 --pipeline --warm 0 --duration 100ms")
 	code, stdout, stderr := cmdtest.Shell{}.Run(t, append(args, "--dir", dir, "--profile", filepath.Join(dir, "p"))...)
 	if code != cli.ExitDone || !strings.Contains(stdout, " log-records/s") || !strings.Contains(stdout, "use --separate-log") {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)

@@ -77,6 +77,7 @@ func TestEveryFlagOfASecretTakesAFile(t *testing.T) {
 }
 
 func TestKeysFromFilesAreThoseOfTheDevice(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	key := "@" + configtest.File(t, "key", cmdtest.MovedKey+"\n")
 	n.Must(t, "device", "create", "d1", "--primary-key", key, "--secondary-key", key)

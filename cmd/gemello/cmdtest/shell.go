@@ -39,6 +39,20 @@ func (s Shell) RunContext(ctx context.Context, args ...string) (code int, stdout
 	return code, out.String(), err.String()
 }
 
+// RunProcess is like Run, but runs the command as a child process. Parallel runs of gemello verify need
+// that, because each run derives its loopback addresses from its process ID.
+func (s Shell) RunProcess(t *testing.T, args ...string) (code int, stdout, stderr string) {
+	t.Helper()
+	var out, complaints bytes.Buffer
+	cmd := s.Command(testbuild.Program(t), args...)
+	cmd.Stdin = strings.NewReader(s.Stdin)
+	cmd.Stdout, cmd.Stderr = &out, &complaints
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return cmd.ProcessState.ExitCode(), out.String(), complaints.String()
+}
+
 // Stream runs a command whose output the test reads while the command is running.
 func (s Shell) Stream(ctx context.Context, stdout, stderr io.Writer, args ...string) (code int) {
 	return root.Run(ctx, s.app(stdout, stderr), args)

@@ -30,7 +30,7 @@ func (n *Node) Bearer(t *testing.T, secret, method, path, body string) *http.Res
 		t.Fatal(err)
 	}
 	r.Header.Set("Authorization", "Bearer "+secret)
-	resp, err := http.DefaultClient.Do(r)
+	resp, err := HTTPClient().Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func (p *Page) Ask(method, path, body string, headers ...string) (status int, an
 			r.Host = headers[i+1]
 		}
 	}
-	resp, err := http.DefaultClient.Do(r)
+	resp, err := HTTPClient().Do(r)
 	if err != nil {
 		p.T.Fatal(err)
 	}
@@ -102,4 +102,9 @@ func (p *Page) Ask(method, path, body string, headers ...string) (status int, an
 		p.T.Fatal(err)
 	}
 	return resp.StatusCode, string(b)
+}
+
+// HTTPClient returns a client that leaves no connection open, and shares none with parallel tests.
+func HTTPClient() *http.Client {
+	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 }

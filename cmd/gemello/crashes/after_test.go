@@ -36,6 +36,7 @@ func TestReadThatNamesAWriteIsNeverOlder(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h := cmdtest.StartKilledHub(t)
 	var devices []*counted
 	for i := range 8 {

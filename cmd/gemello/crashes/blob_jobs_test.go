@@ -184,6 +184,7 @@ func (u *blobUser) run(gate *blobGate, job map[string]any, somewhere func(blobJo
 
 // TestJobsReachNoOtherServers: a container that the operator has not named is not even asked.
 func TestJobsReachNoOtherServers(t *testing.T) {
+	t.Parallel()
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.63.0.1:0") // no name of the hub's
 	if err != nil {
 		t.Skipf("this system has one loopback address: %v", err)
@@ -244,6 +245,7 @@ func TestDevicesMoveThroughBlobsWhileTheNodeIsKilled(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	gate := startBlobGate(t)
 	one := newBlobUser(cmdtest.StartKilledHubWith(t, gate.env))
 	var text bytes.Buffer

@@ -111,6 +111,7 @@ func TestThreeNodesBridgeEachMessageOnceAndSurviveAKill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	const messages = 10_000
 	broker, dir := startMosquitto(t), t.TempDir()
 	key := configtest.File(t, "hub.key", strings.Repeat("k", 32))

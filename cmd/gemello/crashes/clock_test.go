@@ -19,6 +19,7 @@ import (
 // TestAHubGoesOnWhileItsClockIsSet sets the clock of a node that runs: a connected device
 // is acknowledged at any time, and its telemetry and twin get through the cores.
 func TestAHubGoesOnWhileItsClockIsSet(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	set := filepath.Join(dir, "set")
 	hub := verify.HubPrefix + "clock"

@@ -28,6 +28,7 @@ import (
 
 // 15: a query lags behind the twin; a new device is missing from it.
 func TestQueryRightAfterAWriteHoldsIt(t *testing.T) {
+	t.Parallel()
 	h := cmdtest.StartKilledHub(t)
 	key := h.Make(device.Ref{Device: "first"})
 	c := h.Connect(device.Ref{Device: "first"}, key)
@@ -61,6 +62,7 @@ func TestQueryRightAfterAWriteHoldsIt(t *testing.T) {
 
 // 16: enrichment from twin tags is missing on a few messages.
 func TestMessageIsEnrichedFromATagSetOneMessageEarlier(t *testing.T) {
+	t.Parallel()
 	h := cmdtest.StartKilledHub(t)
 	ref := device.Ref{Device: "d1"}
 	key := h.Make(ref)
@@ -124,6 +126,7 @@ func TestIndexAndTwinsDoNotDriftApart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h := cmdtest.StartKilledHub(t)
 	g := rand.New(rand.NewPCG(17, 1))
 	const devices = 12
@@ -204,6 +207,7 @@ func compareIndex(h *cmdtest.KilledHub, devices int) {
 // for ever; calls hang. A store that is lost stands for one that an upgrade can't
 // read, which is rebuilt in the same way.
 func TestTwinSyncGoesOnAfterAnOutageAndALostStore(t *testing.T) {
+	t.Parallel()
 	h := cmdtest.StartKilledHub(t)
 	ref := device.Ref{Device: "d1"}
 	key := h.Make(ref)
@@ -276,6 +280,7 @@ func desire(name string, value any) map[string]any {
 
 // 19: a module is told of a change of its twin an hour late.
 func TestModuleIsToldOfItsTwinAtOnce(t *testing.T) {
+	t.Parallel()
 	h := cmdtest.StartKilledHub(t)
 	h.Make(device.Ref{Device: "d1"})
 	keys := map[device.Ref]credential.Key{}

@@ -14,6 +14,7 @@ import (
 
 // This is the run from device to result row that make test must keep: it is never skipped with -short.
 func TestEachAcknowledgedMessageIsInOneRowAfterAKill(t *testing.T) {
+	t.Parallel()
 	const lives, perLife = 2, 20
 	h := cmdtest.StartKilledHub(t)
 	ref := device.Ref{Device: "meter"}

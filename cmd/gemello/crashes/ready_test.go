@@ -21,6 +21,7 @@ func TestReadyMeansThatCallsAreAnswered(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h := cmdtest.StartKilledHub(t)
 	const devices = 8 // they lie in both partitions
 	refs, keys := make([]device.Ref, devices), make([]credential.Key, devices)

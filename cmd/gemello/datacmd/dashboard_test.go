@@ -33,6 +33,7 @@ func TestApplyingAnExportedDashboardChangesNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	n := cmdtest.StartNode(t, t.TempDir())
 	want := func(output string, args ...string) {
 		t.Helper()

@@ -16,6 +16,7 @@ func TestCommandsAboutTheDataOfDevices(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "route", "apply", "away", "--endpoint", "topic:away")
 	for _, id := range []string{"d1", "d2"} {

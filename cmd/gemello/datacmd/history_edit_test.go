@@ -36,6 +36,7 @@ func TestHistoryImportAndDeleteOnOneNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
 	n := cmdtest.StartNode(t, filepath.Join(dir, "data"), "--files.keep_free", "1MiB")
 	write := func(name, text string) string {

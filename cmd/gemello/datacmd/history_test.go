@@ -45,6 +45,7 @@ func TestHistoryAndSQLOnOneNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"), "--files.keep_free", "1MiB")
 	send := func(id, body string) {
 		n.Request(t, []string{"--device", id}, "POST", "/devices/"+id+"/messages/events", body, "iothub-app-unit", "C")

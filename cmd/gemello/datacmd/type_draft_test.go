@@ -32,6 +32,7 @@ func TestASuggestedTypeAppliesAsPrinted(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	n := cmdtest.StartNode(t, t.TempDir())
 	suggest := []string{"type", "suggest", "--devices", "deviceId IN ['old', 'new']", "--name", "meter"}
 	if code, _, stderr := n.Run(t, "", suggest...); code == 0 || !strings.Contains(stderr, "let a device send a message") {

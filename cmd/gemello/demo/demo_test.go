@@ -2,7 +2,6 @@ package demo_test
 
 import (
 	"context"
-	"net/http"
 	"testing"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
@@ -11,6 +10,7 @@ import (
 )
 
 func TestADemoRefusesPublicAddresses(t *testing.T) {
+	t.Parallel()
 	for name, args := range map[string][]string{
 		"hostnames":       {"--hostname", "hub.example.com"},
 		"listeners.mqtts": {"--listeners.mqtts", "0.0.0.0:8883"},
@@ -21,7 +21,7 @@ func TestADemoRefusesPublicAddresses(t *testing.T) {
 }
 
 func TestADemoBeginsWithALink(t *testing.T) {
-	defer http.DefaultClient.CloseIdleConnections()
+	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	out, complaints := &cmdtest.Screen{}, &cmdtest.Screen{}
 	done := make(chan int, 1)

@@ -26,6 +26,7 @@ func TestADemoGoesOnWithoutANode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	binary := testbuild.Program(t)
 	out := &cmdtest.Screen{}
 	d := &demo.Hub{
@@ -85,6 +86,7 @@ func TestADemoGoesOnWithoutANode(t *testing.T) {
 }
 
 func TestADemoWithNodesChoosesItsAddresses(t *testing.T) {
+	t.Parallel()
 	of, strange := t.TempDir(), t.TempDir()
 	for dir, name := range map[string]string{of: datadir.FormatFile, strange: "x"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("1\n"), 0o600); err != nil {
@@ -110,6 +112,7 @@ func TestADemoWithNodesChoosesItsAddresses(t *testing.T) {
 
 // What is in these files is looked at by the nodes alone.
 func TestADemoWhoseNodesCannotStartSaysWhy(t *testing.T) {
+	t.Parallel()
 	bad := configtest.File(t, "cert.pem", "x")
 	code, stdout, stderr := cmdtest.Shell{}.Run(t, "serve", "--demo", "--nodes", "2", "--data", t.TempDir(), "--tls.cert", bad, "--tls.key", bad)
 	cmdtest.WantOneLine(t, code, cli.ExitFailed, stdout, stderr, "demo: the process 'node ", bad)

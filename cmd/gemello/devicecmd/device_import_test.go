@@ -24,6 +24,7 @@ const (
 )
 
 func TestExportAndImportKeepDevicesWithKeysAndTwins(t *testing.T) {
+	t.Parallel()
 	from := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "from"))
 	code, stdout, stderr := from.Run(t, cloudExport, "device", "import")
 	if code != cli.ExitDone || stdout != "imported 4 devices, 0 unchanged, 0 failed\n" {
@@ -112,6 +113,7 @@ func sortedWithoutTags(t *testing.T, lines string) string {
 // A child may stand before its parent, and its parent before that one's; one
 // whose parent is in no line is refused, and goes in once the parent is there.
 func TestImportFindsParentsInLaterLines(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	const top = "ms-azure-iot-edge://e2-637000000000000002"
 	lines := `{"id":"c1","deviceScope":"` + movedScope + `"}` + "\n" +
@@ -130,6 +132,7 @@ func TestImportFindsParentsInLaterLines(t *testing.T) {
 }
 
 func TestImportTellsWhichLinesWereRefused(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "device", "create", "old")
 	lines := `{"id":"old"}` + "\nnonsense\n" + `{"status":"enabled"}` + "\n" + `{"id":"new"}` + "\n" +
@@ -161,6 +164,7 @@ func TestImportTellsWhichLinesWereRefused(t *testing.T) {
 
 // A file that nothing was refused for is not left: the same line works again.
 func TestImportLeavesNoEmptyFile(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	refused := filepath.Join(t.TempDir(), "refused")
 	for _, want := range []string{"imported 1 devices, 0 unchanged", "imported 0 devices, 1 unchanged"} {
@@ -226,6 +230,7 @@ func TestModulesMoveBetweenHubs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	from := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "from"))
 	const line = `{"id":"d%d","moduleId":"m%d","importMode":"create","managedBy":"fleet","authentication":{"type":"sas","symmetricKey":{"primaryKey":"` + cmdtest.MovedKey + `","secondaryKey":"` + cmdtest.MovedKey + `"}},` +
 		`"tags":{"n":%d},"properties":{"desired":{"rate":5},"reported":{"fw":"1"}}}` + "\n"
@@ -283,6 +288,7 @@ func TestModulesMoveBetweenHubs(t *testing.T) {
 // A line that can't be sent is refused under its own number, and those behind it keep
 // theirs.
 func TestImportGoesOnBehindALineThatIsNoText(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	lines := `{"id":"d1"}` + "\n" + `{"id":"d2","statusReason":"` + strings.Repeat("x", 1<<20) + `"}` + "\n" +
 		"{\"id\":\"d3\",\"statusReason\":\"B\xfcro\"}\n" + `{"id":"d!"` + "\n" + `{"id":"d5"}`

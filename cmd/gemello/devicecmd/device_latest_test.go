@@ -16,6 +16,7 @@ func TestLatestValuesAreShownRestoredAndTurnedOff(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"), "--log.partitions", "2")
 	await := func(pattern string, args ...string) {
 		t.Helper()

@@ -55,6 +55,7 @@ func TestARotatedStorageKeySurvivesRestartAndRestore(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
 	n := cmdtest.StartNode(t, filepath.Join(dir, "from"))
 	oldKey, oldURL := storageKey(t, n), n.Must(t, "file", "url", "d1/f")

@@ -124,6 +124,7 @@ func TestQueryLiveFollowsANodeOverItsRestart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
 	type ended struct {
 		code   int
@@ -196,6 +197,7 @@ func TestQueryLiveAddsUpToTheQueryOverKills(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	h := cmdtest.StartKilledHub(t)
 	const devices = 10
 	for i := range devices {
@@ -255,6 +257,7 @@ func TestQueryLiveAddsUpToTheQueryOverKills(t *testing.T) {
 
 // The port that devices and services share passes events on as they come.
 func TestLiveQueryOverTheServiceInterface(t *testing.T) {
+	t.Parallel()
 	h := cmdtest.StartKilledHub(t)
 	h.Make(device.Ref{Device: "d1"})
 	code, stdout, stderr := cmdtest.Shell{}.Run(t, "connection-string", "--policy", "service", "--data", h.Data)

@@ -32,6 +32,7 @@ func explain(t *testing.T, n *cmdtest.Node, text string) (way string, read, retu
 }
 
 func TestQueryAndIndexCommands(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	for id, site := range map[string]string{"d1": "a", "d2": "b", "d3": "a", "d4": "a"} {
 		n.Must(t, "device", "create", id)

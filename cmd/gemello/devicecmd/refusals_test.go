@@ -19,6 +19,7 @@ import (
 )
 
 func TestRefusalsAndFiguresArePrinted(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	if got := n.Must(t, "refusals"); got != "this node has no rejected connections to show\n" {
 		t.Errorf("refusals printed %q", got)
@@ -62,6 +63,7 @@ func TestRefusalsAndFiguresArePrinted(t *testing.T) {
 }
 
 func TestRefusalsShowsAPublishToAWrongTopic(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "device", "create", "d1")
 	var token printedToken

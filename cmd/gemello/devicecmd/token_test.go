@@ -22,6 +22,7 @@ import (
 // TestAHubWithoutHTTPSIsUsedFromAShell types what the first hour with a hub has, as a user
 // who may not open port 443.
 func TestAHubWithoutHTTPSIsUsedFromAShell(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"), "--listeners.https=")
 	stop := n.Simulate(t, "--devices", "2", "--rate", "50")
 	var line string
@@ -51,6 +52,7 @@ func TestAHubWithoutHTTPSIsUsedFromAShell(t *testing.T) {
 }
 
 func TestTokenAdmitsAnyMQTTClient(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "device", "create", "d$1")
 	var told printedToken
@@ -107,6 +109,7 @@ func TestTokenAdmitsAnyMQTTClient(t *testing.T) {
 
 // What a command proposes next works as it is printed, wherever the data directory lies.
 func TestHintsCanBePasted(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "le hub"))
 	said := n.Must(t, "device", "create", "sensor($1)")
 	_, hint, ok := strings.Cut(strings.TrimSpace(said), "its connection string, run: ")

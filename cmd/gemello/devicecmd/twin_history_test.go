@@ -11,6 +11,7 @@ import (
 )
 
 func TestTwinsAreToldAsTheyWere(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "device", "create", "d1")
 	n.Must(t, "twin", "patch", "d1", `{"tags":{"site":"a"},"properties":{"desired":{"rate":5,"a/b":{"c":1}}}}`)

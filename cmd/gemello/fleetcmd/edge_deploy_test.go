@@ -14,6 +14,7 @@ import (
 )
 
 func TestEdgeDeployTakesAManifestAsAnEditorSavedIt(t *testing.T) {
+	t.Parallel()
 	n, dir := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data")), t.TempDir()
 	save := func(name string, content []byte) string {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {

@@ -16,6 +16,7 @@ func TestUpdateImagesAreManagedFromTheCommandLine(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	const keys = "../../../internal/signers/testdata/" // OpenSSL's signatures of the text "firmware"
 	dir := t.TempDir()
 	file, other := filepath.Join(dir, "board.swu"), filepath.Join(dir, "other.swu")

@@ -20,6 +20,7 @@ func TestStatusShowsADeadNodeAndALostLog(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
 	key := configtest.File(t, "hub.key", strings.Repeat("k", 32))
 	log, seed := cmdtest.StartLogProgram(t, dir)

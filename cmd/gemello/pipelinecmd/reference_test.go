@@ -15,6 +15,7 @@ func TestReferenceDataIsUploadedReplacedAndShown(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {

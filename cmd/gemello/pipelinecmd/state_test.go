@@ -16,6 +16,7 @@ func TestTheStateOfActorsIsListedAndReset(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "a.js")
 	const code = `function onMessage(self, row) { self.state.i = row.i; self.setTimer('t', 1e9); console.log('got', row.i); } function onTimer() {}`
 	if err := os.WriteFile(file, []byte(code), 0o600); err != nil {
@@ -64,6 +65,7 @@ func TestARenamedActorGetsItsStateBack(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "a.js")
 	const code = `function onMessage(self) { self.state.hours++ } function onTimer(self, name) { self.state.fired = name }`
 	if err := os.WriteFile(file, []byte(code), 0o600); err != nil {

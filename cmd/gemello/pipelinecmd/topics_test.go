@@ -12,6 +12,7 @@ import (
 )
 
 func TestTopicsThatAPipelineCannotUseAreRefusedWithTheirPosition(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, t.TempDir())
 	n.Must(t, "pipeline", "list")
 	for _, c := range []struct {
@@ -61,6 +62,7 @@ func TestAConfiguredOutputThatCannotBeATopicIsRefusedWithItsPosition(t *testing.
 }
 
 func TestCheckApplyAndListShowWarnings(t *testing.T) {
+	t.Parallel()
 	const query = "WITH w AS (SELECT COUNT(*) AS n FROM devices WHERE REGEXMATCH(s, 'x') = 1 GROUP BY TumblingWindow(hour, 1)) SELECT SUM(n) AS n INTO o FROM w GROUP BY TumblingWindow(day, 1)"
 	const warning = "REGEXMATCH(…) = 1 is true only"
 	for _, args := range [][]string{{"pipeline", "check", "-"}, {"pipeline", "check", "-", "--json"}} {

@@ -10,6 +10,7 @@ import (
 )
 
 func TestApplyAndTryWarnAboutUnknownFieldsAndUnusedTimePolicies(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, t.TempDir())
 	n.Must(t, "device", "create", "d1")
 	stderrOf := func(args ...string) string {

@@ -38,6 +38,7 @@ func TestTheCAIssuesAndRevokesAfterARestore(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
 	n := cmdtest.StartNode(t, filepath.Join(dir, "from"))
 	if code, _, stderr := n.Run(t, "", "enrollment-group", "create", "early", "--issue-certificates"); code != cli.ExitDone || !strings.Contains(stderr, "gemello ca create") {

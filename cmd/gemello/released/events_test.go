@@ -129,6 +129,7 @@ func TestEventsOfReleasesKeepTheirSequenceNumbers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	for _, release := range []string{firstRelease, "f558cfa9"} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

@@ -39,6 +39,7 @@ const (
 // versions must open: those of a hub which a release ran and which was killed. It is
 // run by hand when there is a new release.
 func TestWriteReleasedData(t *testing.T) {
+	t.Parallel()
 	exe, commit := os.Getenv(releaseEnv), os.Getenv(releaseCommitEnv)
 	if exe == "" || commit == "" {
 		t.Skip(releaseEnv + " and " + releaseCommitEnv + " name no release to write with")

@@ -40,6 +40,8 @@ func TestHelpFitsATerminal(t *testing.T) {
 
 // Examples are typed as they are printed.
 func TestEachCommandHasExamplesThatParse(t *testing.T) {
+	// Parsing changes the flags of a command, so each of its examples gets another tree of commands.
+	var roots []*cobra.Command
 	cli.EachCommand(cmdtest.Root(t), func(cmd *cobra.Command) {
 		path := strings.TrimPrefix(cmd.CommandPath(), "gemello ")
 		switch area, _, _ := strings.Cut(path, " "); {
@@ -49,8 +51,11 @@ func TestEachCommandHasExamplesThatParse(t *testing.T) {
 			t.Errorf("%s has no example", path)
 			return
 		}
-		for _, line := range commandLines(cmd.Example) {
-			if err := parses(cmdtest.Root(t), line, cmd.CommandPath()); err != nil {
+		for i, line := range commandLines(cmd.Example) {
+			if i == len(roots) {
+				roots = append(roots, cmdtest.Root(t))
+			}
+			if err := parses(roots[i], line, cmd.CommandPath()); err != nil {
 				t.Errorf("%s: %s: %v", path, line, err)
 			}
 		}

@@ -1,7 +1,6 @@
 package root_test
 
 import (
-	"net/http"
 	"regexp"
 	"strings"
 	"testing"
@@ -14,7 +13,7 @@ func TestAnEmptyValueIsRefusedOnlyWhereItWouldWidenAChange(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	defer http.DefaultClient.CloseIdleConnections()
+	t.Parallel()
 	n := cmdtest.StartNode(t, t.TempDir())
 	n.Must(t, "tail", "gemello.events", "--where", "", "--follow=false")
 	n.Must(t, "route", "apply", "all", "--endpoint", "events", "--condition", "")
@@ -32,7 +31,7 @@ func TestARegistryPasswordWithoutAnAddressIsLimitedToTheAddressInTheTwin(t *test
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	defer http.DefaultClient.CloseIdleConnections()
+	t.Parallel()
 	n := cmdtest.StartNode(t, t.TempDir())
 	n.Must(t, "device", "create", "gw", "--edge")
 	patch := func(account string, want int) (sealed string) {

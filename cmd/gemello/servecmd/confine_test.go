@@ -18,6 +18,7 @@ import (
 // TestANodeIsConfined starts a node where everybody may read new files and core
 // files have no limit.
 func TestANodeIsConfined(t *testing.T) {
+	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skip("the limits of a process are read from /proc")
 	}

@@ -12,6 +12,7 @@ func TestMQTTRulesAreAddedListedAndRevoked(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"), "--mqtt.broker")
 	expect := func(code int, want string, args ...string) string {
 		t.Helper()

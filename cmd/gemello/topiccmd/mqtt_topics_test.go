@@ -35,6 +35,7 @@ func TestMQTTTopicsArePublishedFollowedAndCleared(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	n := cmdtest.StartNode(t, t.TempDir(), "--mqtt.broker")
 	cmdtest.Poll(t, "the broker runs", func() bool { return strings.Contains(n.Must(t, "mqtt", "status"), "is running") })
 	prints := func(pattern, stdin string, args ...string) {

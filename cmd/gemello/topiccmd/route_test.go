@@ -14,6 +14,7 @@ import (
 )
 
 func TestRoutesAreAppliedShownTriedAndDeleted(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "device", "create", "d1")
 	routes := configtest.File(t, "routes.yaml", `
@@ -74,6 +75,7 @@ enrichments:
 }
 
 func TestTwinActivityIsOffInANewHubAndCanBeSwitched(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	want := func(state string) {
 		t.Helper()
@@ -90,6 +92,7 @@ func TestTwinActivityIsOffInANewHubAndCanBeSwitched(t *testing.T) {
 }
 
 func TestRoutesThatAreRefusedChangeNothing(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	before := n.Must(t, "route", "list", "--json")
 	for name, c := range map[string]struct {
@@ -126,6 +129,7 @@ func TestRoutesThatAreRefusedChangeNothing(t *testing.T) {
 }
 
 func TestRouteTestWarnsWhenAMatchNeedsItsContentType(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "device", "create", "d1")
 	n.Must(t, "route", "apply", "hot", "--endpoint", "events", "--condition", "$body.t > 30")

@@ -19,6 +19,7 @@ func TestAlarmSinksAreTestedAndDeliverTheRulesThatNameThem(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	server, posts := emailtest.Start(t, nil), make(chan string, 1000)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -83,6 +84,7 @@ func TestAConfiguredAlarmSinkWaitsForTheAlarmTopic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	server, file := emailtest.Start(t, nil), filepath.Join(t.TempDir(), "gemello.yaml")
 	server.Refuse("CONNECT", "421 down")
 	text := "sinks:\n  - name: ops\n    alarms: true\n    email: [ops@example.com]\n    smtp: smtp://" + server.Address + "\n"

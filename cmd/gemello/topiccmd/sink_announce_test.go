@@ -21,6 +21,7 @@ func TestAnAlarmSinkCatchesUpAndHearsTheEnd(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	var mu sync.Mutex
 	var heard []string
 	var status atomic.Int64

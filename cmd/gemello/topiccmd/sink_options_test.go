@@ -15,6 +15,7 @@ func TestApplyWarnsOfAWebhooksBacklogAndPlaceholders(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer receiver.Close()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"), "--routing.private_webhooks")

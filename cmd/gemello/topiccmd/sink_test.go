@@ -242,6 +242,7 @@ func TestAConfiguredSinkNeitherBlocksTheStartNorRepeatsRows(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	archive, data := t.TempDir(), filepath.Join(t.TempDir(), "data")
 	closed := refusingAddress(t)
 	file := configtest.File(t, "hub.yaml", fmt.Sprintf(`
@@ -269,6 +270,7 @@ func TestASinksWorkerMovesWhenItsNodeDies(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	dir := t.TempDir()
 	key := configtest.File(t, "hub.key", strings.Repeat("k", 32))
 	_, seed := cmdtest.StartLogProgram(t, dir)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestTailPrintsOnlyTelemetryAndOnlyValues(t *testing.T) {
+	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	n.Must(t, "route", "apply", "twins", "--source", "TwinChangeEvents", "--endpoint", "events")
 	n.Must(t, "device", "create", "d1")

@@ -13,13 +13,15 @@ func TestVerifyActors(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	runs := map[string]int{"--rounds 1": cli.ExitDone}
 	if soak.On() {
 		runs["--break actor-state"] = cli.ExitFailed
 	}
 	for args, want := range runs {
 		t.Run(args, func(t *testing.T) {
-			code, stdout, stderr := cmdtest.Shell{}.Run(t, append([]string{"verify", "--actors", "--nodes", "1", "--data", t.TempDir()}, strings.Fields(args)...)...)
+			t.Parallel()
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, append([]string{"verify", "--actors", "--nodes", "1", "--data", t.TempDir()}, strings.Fields(args)...)...)
 			if code != want || !strings.Contains(stdout, " timers: ") || strings.Contains(stdout, " 0 lost, 0 repeated, 0 wrong") != (code == cli.ExitDone) {
 				t.Errorf("exit code %d, want %d:\n%s%s", code, want, stdout, stderr)
 			}

@@ -13,6 +13,7 @@ func TestVerifyAged(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	runs := map[string]int{"--rounds 2": cli.ExitDone}
 	if soak.On() {
 		runs["--nodes 3"] = cli.ExitDone
@@ -21,7 +22,8 @@ func TestVerifyAged(t *testing.T) {
 	summaries := map[int]string{cli.ExitDone: "PASSED: ", cli.ExitFailed: "FAILED: "}
 	for args, want := range runs {
 		t.Run(args, func(t *testing.T) {
-			code, stdout, stderr := cmdtest.Shell{}.Run(t, append([]string{"verify", "--aged", "--data", t.TempDir()}, strings.Fields(args)...)...)
+			t.Parallel()
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, append([]string{"verify", "--aged", "--data", t.TempDir()}, strings.Fields(args)...)...)
 			if code != want || !strings.Contains(stdout, summaries[want]) {
 				t.Errorf("exit code %d, want %d:\n%s%s", code, want, stdout, stderr)
 			}

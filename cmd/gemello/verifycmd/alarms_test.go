@@ -12,6 +12,7 @@ func TestVerifyAlarms(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	const clean = "0 lost, 0 repeated, 0 wrong, 0 wrong in the list"
 	for _, c := range []struct {
 		args string
@@ -22,7 +23,8 @@ func TestVerifyAlarms(t *testing.T) {
 		{"--nodes 1 --break alarm-repeat", cli.ExitFailed},
 	} {
 		t.Run(c.args, func(t *testing.T) {
-			code, stdout, stderr := cmdtest.Shell{}.Run(t, append([]string{"verify", "--alarms", "--data", t.TempDir()}, strings.Fields(c.args)...)...)
+			t.Parallel()
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, append([]string{"verify", "--alarms", "--data", t.TempDir()}, strings.Fields(c.args)...)...)
 			if code != c.code || !strings.Contains(stdout, " events") || strings.Contains(stdout, clean) != (code == cli.ExitDone) {
 				t.Errorf("exit code %d: %s%s", code, stdout, stderr)
 			}

@@ -14,7 +14,8 @@ func TestVerifyCampaignPassesAKill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts a hub, and kills it during a campaign")
 	}
-	code, stdout, stderr := cmdtest.Shell{}.Run(t, "verify", "--campaign", "--nodes", "1", "--rounds", "1", "--devices", "6", "--data", t.TempDir())
+	t.Parallel()
+	code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, "verify", "--campaign", "--nodes", "1", "--rounds", "1", "--devices", "6", "--data", t.TempDir())
 	if code != cli.ExitDone || !strings.Contains(stdout, "PASSED: 6 devices in 2 stages") {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
 	}

@@ -13,6 +13,7 @@ func TestVerifyCertificates(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	for _, c := range []struct {
 		args string
 		code int
@@ -25,8 +26,9 @@ func TestVerifyCertificates(t *testing.T) {
 		{"--nodes 1 --break certificate-linger", cli.ExitFailed, "is still open"},
 	} {
 		t.Run(c.args, func(t *testing.T) {
+			t.Parallel()
 			args := append([]string{"verify", "--certificates", "--devices", "30", "--rounds", "2", "--data", t.TempDir()}, strings.Fields(c.args)...)
-			code, stdout, stderr := cmdtest.Shell{}.Run(t, args...)
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, args...)
 			if code != c.code || !regexp.MustCompile(c.want).MatchString(stdout) {
 				t.Errorf("exit code %d: %s%s", code, stdout, stderr)
 			}

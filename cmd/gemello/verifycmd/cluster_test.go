@@ -12,6 +12,7 @@ func TestVerifyPassesAClusterAndFindsAPlantedFault(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts and kills nodes for a minute; run without -short")
 	}
+	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		args  []string
@@ -22,8 +23,9 @@ func TestVerifyPassesAClusterAndFindsAPlantedFault(t *testing.T) {
 		{"asks twice", []string{"--break", "route"}, cli.ExitFailed, []string{"FAILED: 2 rounds with 3 nodes", "was run 2 times", "is killed"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			args := append([]string{"verify", "--nodes", "3", "--rounds", "2", "--seed", "1", "--only", "kill", "--data", t.TempDir()}, c.args...)
-			code, stdout, stderr := cmdtest.Shell{}.Run(t, args...)
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, args...)
 			if code != c.code {
 				t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
 			}
@@ -40,6 +42,7 @@ func TestVerifyPassesACutAndFindsNodesThatDoNotStepAside(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	for _, c := range []struct {
 		fault string
 		code  int
@@ -48,10 +51,13 @@ func TestVerifyPassesACutAndFindsNodesThatDoNotStepAside(t *testing.T) {
 		{"", cli.ExitDone, "device connections with a direct method during network partitions"},
 		{"cut", cli.ExitFailed, "node is ready: "},
 	} {
-		code, stdout, stderr := cmdtest.Shell{}.Run(t, "verify", "--nodes", "3", "--rounds", "1", "--only", "cut", "--cut-lasts", "26s", "--break", c.fault, "--data", t.TempDir())
-		if code != c.code || !strings.Contains(stdout, c.words) {
-			t.Errorf("--break %q: exit code %d, want %d and %q: %s%s", c.fault, code, c.code, c.words, stdout, stderr)
-		}
+		t.Run("--break="+c.fault, func(t *testing.T) {
+			t.Parallel()
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, "verify", "--nodes", "3", "--rounds", "1", "--only", "cut", "--cut-lasts", "26s", "--break", c.fault, "--data", t.TempDir())
+			if code != c.code || !strings.Contains(stdout, c.words) {
+				t.Errorf("--break %q: exit code %d, want %d and %q: %s%s", c.fault, code, c.code, c.words, stdout, stderr)
+			}
+		})
 	}
 }
 

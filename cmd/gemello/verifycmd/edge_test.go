@@ -14,7 +14,8 @@ func TestVerifyEdgePassesFailures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts a hub and a gateway, and makes them fail")
 	}
-	code, stdout, stderr := cmdtest.Shell{}.Run(t, "verify", "--edge", "--nodes", "1", "--rounds", "1", "--data", t.TempDir())
+	t.Parallel()
+	code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, "verify", "--edge", "--nodes", "1", "--rounds", "1", "--data", t.TempDir())
 	if code != cli.ExitDone || !strings.Contains(stdout, "PASSED") {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
 	}

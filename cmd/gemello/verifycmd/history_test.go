@@ -12,6 +12,7 @@ func TestVerifyHistoryPassesAHubAndFindsPlantedFaults(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts and kills nodes")
 	}
+	t.Parallel()
 	const clean = "0 lost, 0 doubled, 0 wrong, 0 wrong latest values"
 	// A run ends at its first finding, so the planted faults do not take all of their rounds.
 	for _, c := range []struct {
@@ -26,7 +27,8 @@ func TestVerifyHistoryPassesAHubAndFindsPlantedFaults(t *testing.T) {
 		{"--break latest", cli.ExitFailed, []string{"FAILED", "latest values", "0 lost, 0 doubled, 0 wrong,"}},
 	} {
 		t.Run(c.args, func(t *testing.T) {
-			code, stdout, stderr := cmdtest.Shell{}.Run(t, append([]string{"verify", "--history", "--data", t.TempDir()}, strings.Fields(c.args)...)...)
+			t.Parallel()
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, append([]string{"verify", "--history", "--data", t.TempDir()}, strings.Fields(c.args)...)...)
 			if code != c.code {
 				t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
 			}

@@ -14,7 +14,8 @@ func TestVerifyLinkedHubsPassesMoves(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts three hubs and kills one")
 	}
-	code, stdout, stderr := cmdtest.Shell{}.Run(t, "verify", "--linked-hubs", "--devices", "20", "--rounds", "1", "--data", t.TempDir())
+	t.Parallel()
+	code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, "verify", "--linked-hubs", "--devices", "20", "--rounds", "1", "--data", t.TempDir())
 	if code != cli.ExitDone || !strings.Contains(stdout, "PASSED: 20 devices") || !strings.Contains(stdout, "20 moves") || strings.Contains(stdout, " 0 kills") {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
 	}

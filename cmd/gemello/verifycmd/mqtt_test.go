@@ -13,6 +13,7 @@ func TestVerifyMQTT(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
+	t.Parallel()
 	// The fault mqtt-will is left out, because only a minute of waiting shows that a will is lost.
 	for _, c := range []struct {
 		args string
@@ -25,7 +26,8 @@ func TestVerifyMQTT(t *testing.T) {
 		{"--nodes 1 --break mqtt-retain", cli.ExitFailed, "but should retain message"},
 	} {
 		t.Run(c.args, func(t *testing.T) {
-			code, stdout, stderr := cmdtest.Shell{}.Run(t, append([]string{"verify", "--mqtt", "--data", t.TempDir()}, strings.Fields(c.args)...)...)
+			t.Parallel()
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, append([]string{"verify", "--mqtt", "--data", t.TempDir()}, strings.Fields(c.args)...)...)
 			if code != c.code || !regexp.MustCompile(c.want).MatchString(stdout) {
 				t.Errorf("exit code %d: %s%s", code, stdout, stderr)
 			}

@@ -12,7 +12,8 @@ func TestVerifyProvisioningPassesACluster(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts three nodes and kills one")
 	}
-	code, stdout, stderr := cmdtest.Shell{}.Run(t, "verify", "--provisioning", "--devices", "60", "--rounds", "1", "--data", t.TempDir())
+	t.Parallel()
+	code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, "verify", "--provisioning", "--devices", "60", "--rounds", "1", "--data", t.TempDir())
 	if code != cli.ExitDone {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
 	}

@@ -13,6 +13,7 @@ func TestVerifySetBackPassesAClusterAndFindsAPlantedFault(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts nodes and PostgreSQL")
 	}
+	t.Parallel()
 	for _, c := range []struct {
 		args string
 		code int
@@ -22,7 +23,8 @@ func TestVerifySetBackPassesAClusterAndFindsAPlantedFault(t *testing.T) {
 		{"--break webhook-id", cli.ExitFailed, "with the webhook-id of message"},
 	} {
 		t.Run(c.args, func(t *testing.T) {
-			code, stdout, stderr := cmdtest.Shell{}.Run(t, append([]string{"verify", "--set-back", "--rounds", "1", "--seed", "1", "--data", t.TempDir()}, strings.Fields(c.args)...)...)
+			t.Parallel()
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, append([]string{"verify", "--set-back", "--rounds", "1", "--seed", "1", "--data", t.TempDir()}, strings.Fields(c.args)...)...)
 			if strings.Contains(stderr, pgserver.ErrNotInstalled.Error()) {
 				t.Skip(pgserver.ErrNotInstalled)
 			}

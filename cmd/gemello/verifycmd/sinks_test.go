@@ -13,6 +13,7 @@ func TestVerifySinksPassesAHubAndFindsAPlantedFault(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts and kills nodes and PostgreSQL")
 	}
+	t.Parallel()
 	// With this seed, a node is frozen, PostgreSQL crashes, and a node is frozen and then killed.
 	// Only the kill is certain to make a writer resume, so the planted fault needs all four rounds.
 	for _, c := range []struct {
@@ -25,7 +26,8 @@ func TestVerifySinksPassesAHubAndFindsAPlantedFault(t *testing.T) {
 		{"resumes too early", []string{"--rounds", "4", "--break", "position"}, cli.ExitFailed, []string{"FAILED: 4 rounds", "table all_rows: the row", "Kafka topic copy: the row", "times instead of 1"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			code, stdout, stderr := cmdtest.Shell{}.Run(t, append([]string{"verify", "--sinks", "--seed", "1", "--data", t.TempDir()}, c.args...)...)
+			t.Parallel()
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, append([]string{"verify", "--sinks", "--seed", "1", "--data", t.TempDir()}, c.args...)...)
 			if strings.Contains(stderr, pgserver.ErrNotInstalled.Error()) {
 				t.Skip(pgserver.ErrNotInstalled)
 			}

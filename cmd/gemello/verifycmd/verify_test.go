@@ -12,6 +12,7 @@ func TestVerifyPassesAHubAndFindsAPlantedFault(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts and kills processes for a quarter of a minute; run without -short")
 	}
+	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		args  []string
@@ -28,7 +29,8 @@ func TestVerifyPassesAHubAndFindsAPlantedFault(t *testing.T) {
 		{"tells of changes twice", []string{"--twins", "--devices", "40", "--patches", "1200", "--rounds", "2", "--seed", "7", "--break", "notice"}, cli.ExitFailed, []string{"FAILED: 40 twins", "came after"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			code, stdout, stderr := cmdtest.Shell{}.Run(t, append([]string{"verify", "--data", t.TempDir()}, c.args...)...)
+			t.Parallel()
+			code, stdout, stderr := cmdtest.Shell{}.RunProcess(t, append([]string{"verify", "--data", t.TempDir()}, c.args...)...)
 			if code != c.code {
 				t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
 			}
