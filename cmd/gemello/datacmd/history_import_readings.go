@@ -20,7 +20,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/importfile"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -156,16 +156,16 @@ func (b *importBatch) body(r *importfile.Reading, fields []definition.Field) []b
 		}
 		at := slices.IndexFunc(fields, func(field definition.Field) bool { return strings.EqualFold(field.Name, f.Name) })
 		if at < 0 || string(f.JSON) == "null" {
-			body = append(append(sql.AppendString(body, []byte(f.Name)), ':'), f.JSON...)
+			body = append(append(jsontext.AppendString(body, []byte(f.Name)), ':'), f.JSON...)
 			continue
 		}
 		field := &fields[at]
-		value, _ := sql.ParseJSON(f.JSON) // a value that SQL cannot hold is NULL, which fits no field
+		value, _ := jsontext.Parse(f.JSON) // a value that SQL cannot hold is NULL, which fits no field
 		if f.Cell != "" && field.Kind == definition.Text && f.JSON[0] != '"' {
 			value = windows.StringOf(f.Cell)
 		}
 		var problem driver.ProblemKind
-		if body, problem = driver.AppendValue(append(sql.AppendString(body, []byte(field.Name)), ':'), field, value); problem == "" {
+		if body, problem = driver.AppendValue(append(jsontext.AppendString(body, []byte(field.Name)), ':'), field, value); problem == "" {
 			continue
 		}
 		body = append(body, "null"...)
