@@ -69,7 +69,7 @@ func followLive(f *cli.AdminFlags, cmd *cobra.Command, text string) error {
 }
 
 func (l *liveFollower) run(ctx context.Context) error {
-	wait := liveFirstTry
+	retry := pause.Backoff{First: liveFirstTry, Max: liveLastTry}
 	since := time.Now()
 	for began := false; ; {
 		heard, err := l.once(ctx)
@@ -77,7 +77,8 @@ func (l *liveFollower) run(ctx context.Context) error {
 			return ctx.Err()
 		}
 		if heard {
-			began, since, wait = true, time.Now(), liveFirstTry
+			began, since = true, time.Now()
+			retry.Reset()
 		}
 		var end *liveEnd
 		var answer *client.Error
@@ -89,10 +90,9 @@ func (l *liveFollower) run(ctx context.Context) error {
 		case !began && end == nil, time.Since(since) > livePatience:
 			return err // it never worked, or not for long
 		}
-		if !pause.For(ctx, wait) {
+		if !retry.Wait(ctx) {
 			return ctx.Err()
 		}
-		wait = min(2*wait, liveLastTry)
 	}
 }
 
