@@ -27,8 +27,12 @@ func Loopback(n int) string {
 	if runtime.GOOS != "linux" {
 		return "127.0.0.1"
 	}
-	pid := os.Getpid()
-	return fmt.Sprintf("127.%d.%d.%d", 64+pid>>14&63, pid>>7&127, 1+(pid&63)*4+n)
+	return loopbackOf(os.Getpid(), n)
+}
+
+// loopbackOf returns address 0, 1, 2 or 3 of a process.
+func loopbackOf(pid, n int) string {
+	return fmt.Sprintf("127.%d.%d.%d", 64+pid>>13&63, pid>>5&255, 1+(pid&31)*4+n)
 }
 
 // freePort returns an address whose port is free now; nobody but this run uses
