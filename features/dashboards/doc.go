@@ -6,5 +6,5 @@
 //   - dashboardapi has the admin routes, and decides what each user sees.
 //
 // Each node runs the panels for its own viewers, through the query service of package pastsql. The
-// command is in cmd/gemello/dashboard.go, the configuration key in hub/config, and the page in the console.
+// command is in cmd/gemello/datacmd, the configuration key in hub/config, and the page in the console.
 package dashboards

@@ -143,7 +143,7 @@ func (f *File) isState(v *ast.ValueSpec) bool {
 		case *ast.SelectorExpr:
 			if x, ok := n.X.(*ast.Ident); ok {
 				p := f.Imports[x.Name]
-				found = found || p == "sync" && n.Sel.Name != "OnceFunc" && n.Sel.Name != "OnceValue" || p == "sync/atomic"
+				found = found || p == "sync" && n.Sel.Name != "OnceFunc" && !strings.HasPrefix(n.Sel.Name, "OnceValue") || p == "sync/atomic"
 			}
 		}
 		return true
