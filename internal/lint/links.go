@@ -64,6 +64,9 @@ func Mentions(t *Tree) []string {
 		if path.Base(p) == ".gitignore" {
 			continue // names files that exist only after an example has run
 		}
+		if !containsAny(texts[p], "docs/", "examples/") {
+			continue
+		}
 		for n, line := range bytes.Split(texts[p], []byte("\n")) {
 			if !containsAny(line, "docs/", "examples/") {
 				continue

@@ -11,6 +11,10 @@ import (
 func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 	ours := func(pkg string) string { return `import _ "` + Module + `/` + pkg + `"` }
 	const pebble = "package a\nimport \"github.com/cockroachdb/pebble/v2\"\n"
+	const unclear = "package a\nvar x = a || b && c"
+	inTest := func(body string) map[string]string {
+		return map[string]string{"a/a_test.go": "package a\nimport \"testing\"\nfunc f() { " + body + " }"}
+	}
 	for _, c := range []struct {
 		name  string
 		rule  Rule
@@ -66,6 +70,36 @@ func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 		{"sleeping test", Tests, map[string]string{"a/a_test.go": "package a\nimport \"time\"\nfunc f() { time.Sleep(1) }"}, "a test sleeps"},
 		{"skip without reason", Tests, map[string]string{"a/a_test.go": "package a\nimport \"testing\"\nfunc f(t *testing.T) { t.Skip() }"}, "without a reason"},
 		{"skip with reason", Tests, map[string]string{"a/a_test.go": "package a\nimport \"testing\"\nfunc f(t *testing.T) { t.Skip(\"needs node\") }"}, ""},
+
+		{"bare call in a header", Clarity, inTest("if t.set(); t.full {}"), "the if header hides a call"},
+		{"discarded result in a header", Clarity, inTest("if _ = t.set(); t.full {}"), "hides a call"},
+		{"receive in an else-if header", Clarity, inTest("if a {} else if <-c; b {}"), "hides a call or receive"},
+		{"send in a header", Clarity, inTest("if c <- 1; a {}"), "hides a send"},
+		{"increment in a header", Clarity, inTest("if n++; n > 1 {}"), "a change with ++"},
+		{"addition in a header", Clarity, inTest("if n += 2; n > 1 {}"), "a change with +="},
+		{"field changed in a header", Clarity, inTest("if t.a, err = g(); err != nil {}"), "a change of a field"},
+		{"element changed in a switch header", Clarity, inTest("switch m[k] = 1; k {}"), "the switch header hides a change"},
+		{"call in a type switch header", Clarity, inTest("switch g(); v.(type) {}"), "the switch header hides a call"},
+		{"variables in a header", Clarity, inTest("if err := g(); err != nil {} else if _, err = h(); err != nil {}"), ""},
+		{"increment in a loop header", Clarity, inTest("for t.n = 0; t.n < 2; t.n++ {}"), ""},
+		{"and before or", Clarity, inTest("x = a && b || c"), "no parentheses"},
+		{"and twice after or", Clarity, inTest("x = a || b && c || d && e"), "no parentheses"},
+		{"and within or in parentheses", Clarity, inTest("x = (a && b) || (c && (d || e))"), ""},
+		{"older file", Clarity, map[string]string{"a/a.go": unclear, olderFiles: "# comment\r\na/a.go\r\n"}, ""},
+		{"new file beside an older file", Clarity, map[string]string{"a/a.go": unclear, "a/b.go": unclear, olderFiles: "a/a.go"}, "a/b.go:2"},
+		{"older file that is clear now", Clarity, map[string]string{"a/a.go": "package a", olderFiles: "a/a.go"}, "no longer needs an exemption"},
+		{"older file that is gone", Clarity, map[string]string{olderFiles: "\na/a.go"}, ":2: a/a.go does not exist"},
+
+		{"short run skips", Short, inTest("if testing.Short() { t.Skip(why) }"), ""},
+		{"short run skips a large case", Short, inTest("if large && (busy || testing.Short()) { r.t.Skipf(why) }"), ""},
+		{"short run shrinks", Short, inTest("if testing.Short() { seeds = 2 }"), "more than skip"},
+		{"short run returns", Short, inTest("if testing.Short() { return }"), "more than skip"},
+		{"short run only logs", Short, inTest("if testing.Short() { t.Log(why) }"), "more than skip"},
+		{"short run does more before it skips", Short, inTest("if testing.Short() { seeds = 2; t.Skip(why) }"), "more than skip"},
+		{"full run skips", Short, inTest("if !testing.Short() { t.Skip(why) }"), "more than skip"},
+		{"short run as an argument", Short, inTest("if run(testing.Short()) { t.Skip(why) }"), "more than skip"},
+		{"short run shrinks in TestMain", Short, map[string]string{"a/a_test.go": "package a\nimport \"testing\"\nfunc TestMain() { small = testing.Short() }"}, "more than skip"},
+		{"short run in a variable", Short, inTest("short := testing.Short"), "more than skip"},
 
 		{"printing package", Output, map[string]string{"a/a.go": "package a\nimport \"fmt\"\nfunc f() { fmt.Println() }"}, "fmt.Println"},
 		{"global logger", Output, map[string]string{"a/a.go": "package a\nimport \"log/slog\"\nfunc f() { slog.Info(\"x\") }"}, "slog.Logger of Options"},

@@ -82,7 +82,7 @@ func Load(root fs.FS) (*Tree, error) {
 }
 
 func (t *Tree) add(p string, src []byte) error {
-	f, err := parser.ParseFile(t.fset, p, src, parser.ParseComments)
+	f, err := parser.ParseFile(t.fset, p, src, parser.ParseComments|parser.SkipObjectResolution)
 	if err != nil {
 		return err
 	}
