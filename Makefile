@@ -3,7 +3,6 @@
 GO      ?= go
 VERSION ?=
 TIME    ?= 20s
-TAGS    ?= invariants
 LIMIT   ?= 25m
 ROUNDS  ?= 500
 SEED    ?= 1
@@ -13,6 +12,9 @@ PGO     ?= deploy/packaging/gemello.pgo
 SYSTEMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 
 LDFLAGS = -s -w $(if $(VERSION),-X main.version=$(VERSION))
+
+# Test binaries check invariants, unless they are linked with this flag.
+NO_INVARIANTS = -ldflags '-X github.com/gemello/gemello/internal/invariants.mode=off'
 
 # Go's own installer puts it here, and leaves PATH to the user.
 export PATH := $(PATH):/usr/local/go/bin
@@ -29,19 +31,21 @@ help: ## list the targets
 
 # By default, the compiler spends a quarter of its time on garbage collection. Most packages compile
 # within this memory limit without a single collection.
+BUILD = GOGC=off GOMEMLIMIT=768MiB CGO_ENABLED=0 internal/buildscripts/progress.sh $(GO) ./cmd/gemello bin/gemello -trimpath -ldflags '$(LDFLAGS)'
+
 build: ## bin/gemello, static
-	GOGC=off GOMEMLIMIT=768MiB CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/gemello ./cmd/gemello
+	$(BUILD)
 
 # The profile makes the compiler optimize all packages again, which takes several minutes. So the
 # profile is not cmd/gemello/default.pgo, which every build would use.
 release: ## bin/gemello, optimized with the CPU profile PGO; PGO=off for none
-	CGO_ENABLED=0 $(GO) build -trimpath -pgo '$(PGO)' -ldflags '$(LDFLAGS)' -o bin/gemello ./cmd/gemello
+	$(BUILD) -pgo '$(PGO)'
 
 run: build ## build, then a demonstration node on loopback
 	bin/gemello serve --demo
 
 test: ## the quick suite, which needs only Go: every package, without the slow tests
-	CGO_ENABLED=0 $(GO) run -trimpath ./internal/suite -quick -tags '$(TAGS)' -timeout $(LIMIT) $(PACKAGES)
+	CGO_ENABLED=0 $(GO) run -trimpath ./internal/suite -quick -timeout $(LIMIT) $(PACKAGES)
 
 # One part at a time, also with -j, because they need the same ports and the same cores. A part
 # that fails does not hide what the next one finds. The tests append their failures to
@@ -79,8 +83,10 @@ test-modules: build ## run an edge gateway's modules in containers with Podman a
 test-swupdate: build ## update devices that run the real SWUpdate and the example program (needs swupdate, cpio, jq and Python); CASES=resume for some
 	test/swupdate/run.sh $(CASES)
 
-test-release: ## the tests as the released binary is built: no tags, no race detector
-	CGO_ENABLED=0 $(GO) test ./...
+test-release: release ## the Go tests, SDKs and manual on the optimized build, without invariant checks and race detector
+	PROGRAM_UNDER_TEST='$(CURDIR)/bin/gemello' CGO_ENABLED=0 $(GO) test -trimpath -vet=off -pgo '$(PGO)' $(NO_INVARIANTS) -timeout $(LIMIT) $(or $(PACKAGES),./...)
+	test/sdk/run.sh
+	test/docs/run.sh
 
 soak: ## like test-go, but randomized tests try all of their seeds; PACKAGES=./windows/... for some
 	SOAK=1 test/go.sh -timeout 2h $(PACKAGES)
@@ -102,7 +108,7 @@ fuzz: ## every fuzz target for TIME (20s)
 	done
 
 bench: ## all Go benchmarks, lines for benchstat
-	$(GO) test -run '^$$' -bench . -benchmem ./...
+	$(GO) test -run '^$$' $(NO_INVARIANTS) -bench . -benchmem ./...
 
 report: release ## measure the tables of docs/performance.md, in about an hour (needs mosquitto, a JDK, Maven and Python's duckdb); ONLY=mqtt for some
 	CGO_ENABLED=0 $(GO) run -trimpath ./bench/report $(ONLY)
@@ -115,7 +121,7 @@ console-bench: build ## what the console promises, in Chromium: ONLY=tail,list f
 
 kafka: ## log tests against a real Kafka: GEMELLO_KAFKA=host:port
 	@test -n "$(GEMELLO_KAFKA)" || { echo "set GEMELLO_KAFKA=host:port"; exit 2; }
-	GEMELLO_KAFKA=$(GEMELLO_KAFKA) $(GO) test -count=1 -tags $(TAGS) ./persistence/eventlog/... ./actors/... ./test/conformance
+	GEMELLO_KAFKA=$(GEMELLO_KAFKA) $(GO) test -count=1 ./persistence/eventlog/... ./actors/... ./test/conformance
 
 lint: lint-go lint-js lint-workflows ## all linters, and the layout rules that make test also checks
 	CGO_ENABLED=0 $(GO) test -trimpath -vet=off ./internal/lint
@@ -123,7 +129,7 @@ lint: lint-go lint-js lint-workflows ## all linters, and the layout rules that m
 lint-go: ## gofmt, go mod tidy, golangci-lint with vet (the first run builds it)
 	@out=$$(gofmt -l $$($(GO) list -f '{{.Dir}}/*.go' ./...)); test -z "$$out" || { echo "gofmt:"; echo "$$out"; exit 1; }
 	$(GO) mod tidy -diff
-	CGO_ENABLED=0 GOFLAGS="$$($(GO) env GOFLAGS) -trimpath" $(GO) tool -modfile=.ci/lint/go.mod golangci-lint run
+	CGO_ENABLED=0 GOFLAGS="$$($(GO) env GOFLAGS) -trimpath '-toolexec=\"$(CURDIR)/internal/buildscripts/toolexec.sh\"'" $(GO) tool -modfile=.ci/lint/go.mod golangci-lint run
 
 lint-js: ## tsc on the console's source; ESLint and Prettier on the files that .prettierignore does not list
 	.ci/lint/javascript.sh
@@ -138,7 +144,7 @@ format: ## rewrite Go and JavaScript files as the linters want them
 	.ci/lint/javascript.sh --write
 
 docs: ## regenerate the reference pages for commands, configuration, metrics and admin routes, and the console's API types
-	CGO_ENABLED=0 $(GO) test -count=1 -trimpath -vet=off -tags $(TAGS) -run '^TestReferencePage' ./internal/refdocs ./hub/config ./cmd/gemello -update
+	CGO_ENABLED=0 $(GO) test -count=1 -trimpath -vet=off -run '^TestReferencePage' ./internal/refdocs ./hub/config ./cmd/gemello/root -update
 	.ci/lint/javascript.sh --api-types
 
 cross: ## compile for each supported system without cgo
@@ -153,7 +159,7 @@ package: ## archives, .deb, .rpm, checksums and module lists in bin/packages; SY
 CA_BUNDLE ?= $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/cert.pem))
 
 image: export GOOS = linux
-image: build ## the container image IMAGE (gemello) from bin/gemello, without a base image; ENGINE=docker for Docker, GOARCH=arm64 for another architecture
+image: release ## the container image IMAGE (gemello) from the optimized build, without a base image; ENGINE=docker for Docker, GOARCH=arm64 for another architecture
 	@test -n '$(CA_BUNDLE)' || { echo "cannot find the public CA certificates; set CA_BUNDLE to a PEM file"; exit 2; }
 	install -m 644 '$(CA_BUNDLE)' bin/ca-certificates.crt
 	$(ENGINE) build -f Containerfile --target local $(if $(GOARCH),--platform linux/$(GOARCH)) -t '$(IMAGE)' .

@@ -3,11 +3,11 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -18,31 +18,63 @@ type build struct {
 	env, flags []string
 }
 
-// plainBuild has the flags of make build, so that the two share compiled packages. With the default
-// GOGC, the compiler and the property tests spend up to a third of their time on garbage collection.
-func plainBuild(tags string) build {
-	return build{name: "go test", env: []string{"CGO_ENABLED=0", "GOGC=400"}, flags: []string{"-trimpath", "-tags", tags}}
+// with returns the build with further flags for go test.
+func (b build) with(flags ...string) build {
+	b.flags = slices.Concat(b.flags, flags)
+	return b
 }
 
-// raceBuild has the race detector on. It checks unsafe pointers only in this module. It does not
-// instrument the JavaScript interpreter and the compressors, which only compute, and which would
-// be many times slower.
-func raceBuild(tags string) (build, error) {
+// withJobs limits the packages that are built or tested at once, and the parallel tests of each package.
+func (b build) withJobs(packages, tests int) build {
+	return b.with("-p", strconv.Itoa(packages), "-parallel", strconv.Itoa(tests))
+}
+
+// plainBuild has the flags of make build, so that the two share compiled packages. With the default
+// GOGC, the property tests spend up to a third of their time on garbage collection.
+func plainBuild() build {
+	return build{name: "go test", env: []string{"CGO_ENABLED=0", "GOGC=400"}, flags: []string{"-trimpath"}}
+}
+
+// uninstrumented are libraries that only compute, and that the race detector would make many times
+// slower. A library that synchronizes with atomics must not be listed: the detector would not see the
+// atomics, and would report races that do not exist.
+var uninstrumented = []string{
+	"compress/flate",
+	"crypto/internal/fips140/bigmod",
+	"crypto/internal/fips140/edwards25519/...",
+	"crypto/internal/fips140/mlkem",
+	"crypto/internal/fips140/nistec/...",
+	"crypto/internal/fips140/pbkdf2",
+	"regexp/...",
+	"github.com/golang/snappy",
+	"github.com/klauspost/compress/...",
+	"github.com/parquet-go/parquet-go/encoding/...",
+	"github.com/yuin/goldmark/...",
+	"modernc.org/libquickjs",
+	// In a build with the detector, these two overwrite every buffer byte by byte after its use.
+	"github.com/cockroachdb/pebble/v2/internal/invalidating",
+	"github.com/cockroachdb/pebble/v2/vfs",
+}
+
+// raceBuild has the race detector on. It checks unsafe pointers only in this module.
+func raceBuild() (build, error) {
 	suppressions, err := filepath.Abs(suppressionsFile)
-	return build{
+	b := build{
 		name: "go test -race",
 		// A process that the race detector watches sleeps for a second at exit unless told not to.
 		env: []string{"CGO_ENABLED=1", fmt.Sprintf("GORACE=atexit_sleep_ms=0 suppressions=%q", suppressions)},
 		flags: []string{
-			"-trimpath", "-tags", tags, "-race",
+			"-trimpath", "-race",
 			"-gcflags=all=-dwarf=false -d=checkptr=0",
 			"-gcflags=" + module + "/...=-dwarf=false",
 			// Its generic code is compiled into our packages, and must keep its exemptions from the check.
 			"-gcflags=github.com/cockroachdb/swiss=-dwarf=false",
-			"-gcflags=modernc.org/libquickjs=-dwarf=false -race=false",
-			"-gcflags=github.com/klauspost/compress/...=-dwarf=false -race=false",
 		},
-	}, err
+	}
+	for _, pattern := range uninstrumented {
+		b = b.with("-gcflags=" + pattern + "=-dwarf=false -race=false")
+	}
+	return b, err
 }
 
 // haveCCompiler reports whether the compiler that cgo would use is installed.
@@ -57,19 +89,22 @@ func haveCCompiler() bool {
 }
 
 // test runs go test on the packages, if there are any, and adds the results to r.
-func (b build) test(r *report, stderr io.Writer, flags, packages []string) error {
+func (s suite) test(r *report, b build, packages []string) error {
 	if len(packages) == 0 {
 		return nil
 	}
-	fmt.Fprintf(r.out, "%s (%d packages)\n", b.name, len(packages))
+	r.printf("%s (%d packages)\n", b.name, len(packages))
+	if s.toolexec != "" {
+		b = b.with(`-toolexec="` + s.toolexec + `"`)
+	}
 	dir, err := os.MkdirTemp("", "suite")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
 	graphFile, began := filepath.Join(dir, "actions.json"), time.Now()
-	cmd := exec.Command("go", slices.Concat([]string{"test", "-json", "-vet=off", "-debug-actiongraph=" + graphFile}, flags, b.flags, packages)...)
-	cmd.Env, cmd.Stderr = append(os.Environ(), b.env...), stderr
+	cmd := exec.Command("go", slices.Concat([]string{"test", "-json", "-vet=off", "-timeout", s.timeout, "-debug-actiongraph=" + graphFile}, b.flags, packages)...)
+	cmd.Env, cmd.Stderr = append(os.Environ(), b.env...), s.stderr
 	events, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
@@ -79,7 +114,7 @@ func (b build) test(r *report, stderr io.Writer, flags, packages []string) error
 	}
 	err = errors.Join(r.read(events), cmd.Wait())
 	graph, _ := os.ReadFile(graphFile) // describeTimes copes with a missing graph
-	fmt.Fprintln(r.out, describeTimes(graph, time.Since(began), cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()))
+	r.printf("%s, %s\n", b.name, describeTimes(graph, time.Since(began), cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()))
 	if err != nil {
 		return fmt.Errorf("%s: %w", b.name, err)
 	}

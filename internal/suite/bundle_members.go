@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -13,58 +14,81 @@ import (
 	"unicode/utf8"
 )
 
-// member is a package whose tests can share a binary with the tests of other packages.
+// member is the internal or the external tests of a package, which can share a binary with other tests.
 type member struct {
 	goPackage
-	files              []string // the files that go test would compile together with the tests
+	dir                string   // the subfolder of the copy
+	files              []string // the files that go test would compile or embed together with the tests
 	tests, fuzzTargets []string
+	exports            bool // the test files have exported names besides the tests
+	needsProcess       bool
 }
 
-// readMember lists the tests of a package. It returns nil if the package needs a separate binary,
+// readMembers lists the tests of a package. It returns nil if the package needs a separate binary,
 // because a bundle would leave out a part of its tests or could not compile them. A package can ask for
 // a separate binary by declaring a TestMain that calls m.Run.
-func readMember(p goPackage) (*member, error) {
+func readMembers(p goPackage) ([]*member, error) {
 	_, err := os.Stat(filepath.Join(p.Dir, "testdata", "fuzz"))
 	switch hasCorpus := err == nil; {
 	case p.Name == "main", // cannot be imported
 		hasCorpus, // is found by the name of the fuzz target
-		len(p.TestGoFiles) > 0 && len(p.XTestGoFiles) > 0,                                            // may share code through an export_test.go
-		len(slices.Concat(p.EmbedPatterns, p.TestEmbedPatterns, p.XTestEmbedPatterns, p.SFiles)) > 0, // are not copied
-		slices.Contains(slices.Concat(p.TestImports, p.XTestImports), "flag"):                        // names could clash
+		slices.Contains(p.TestGoFiles, "export_test.go"),                            // the external tests would not see it
+		len(slices.Concat(p.TestEmbedPatterns, p.XTestEmbedPatterns, p.SFiles)) > 0, // are not copied
+		slices.Contains(slices.Concat(p.TestImports, p.XTestImports), "flag"):       // names could clash
 		return nil, nil
 	}
-	m := &member{goPackage: p, files: p.XTestGoFiles}
-	if len(p.TestGoFiles) > 0 {
-		m.files = slices.Concat(p.GoFiles, p.TestGoFiles)
+	internal := &member{goPackage: p, dir: copyDir, files: slices.Concat(p.GoFiles, p.EmbedFiles)}
+	external := &member{goPackage: p, dir: externalCopyDir}
+	if err := errors.Join(internal.addTests(p.TestGoFiles), external.addTests(p.XTestGoFiles)); err != nil {
+		return nil, err
 	}
-	for _, name := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
-		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
+	mayShareCode := internal.exports && len(p.XTestGoFiles) > 0
+	if internal.needsProcess || external.needsProcess || mayShareCode {
+		return nil, nil
+	}
+	return []*member{internal, external}, nil
+}
+
+func (m *member) addTests(files []string) error {
+	m.files = append(m.files, files...)
+	for _, name := range files {
+		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(m.Dir, name), nil, parser.SkipObjectResolution)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if inspectsItself(file) {
-			return nil, nil
-		}
+		m.needsProcess = m.needsProcess || inspectsItself(file)
 		for _, d := range file.Decls {
-			f, ok := d.(*ast.FuncDecl)
-			if !ok || f.Recv != nil {
-				continue
-			}
-			switch name := f.Name.Name; {
-			case name == "TestMain" && onlyChecksLeaks(f): // the bundle does that for every member
-			case name == "TestMain", name == "init", hasKind(name, "Example"):
-				return nil, nil
-			case hasKind(name, "Test"):
-				m.tests = append(m.tests, name)
-			case hasKind(name, "Fuzz"):
-				m.fuzzTargets = append(m.fuzzTargets, name)
+			switch d := d.(type) {
+			case *ast.GenDecl:
+				m.exports = m.exports || ast.FilterDecl(d, ast.IsExported)
+			case *ast.FuncDecl:
+				m.addFunction(d)
 			}
 		}
 	}
-	if len(m.tests)+len(m.fuzzTargets) == 0 {
-		return nil, nil
+	return nil
+}
+
+func (m *member) addFunction(f *ast.FuncDecl) {
+	switch name := f.Name.Name; {
+	case f.Recv != nil, hasKind(name, "Benchmark"):
+	case name == "TestMain" && onlyChecksLeaks(f): // the bundle does that for every member
+	case name == "TestMain", name == "init", hasKind(name, "Example"):
+		m.needsProcess = true
+	case hasKind(name, "Test"):
+		m.tests = append(m.tests, name)
+	case hasKind(name, "Fuzz"):
+		m.fuzzTargets = append(m.fuzzTargets, name)
+	case ast.IsExported(name):
+		m.exports = true
 	}
-	return m, nil
+}
+
+// leaveOut removes the tests that are done.
+func (m *member) leaveOut(done map[string]bool) {
+	isDone := func(name string) bool { return done[name] }
+	m.tests = slices.DeleteFunc(m.tests, isDone)
+	m.fuzzTargets = slices.DeleteFunc(m.fuzzTargets, isDone)
 }
 
 // selfInspection has the ways in which a test runs its own binary, or reads the names of its functions.

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// bundles links the quick tests of each top-level folder into one binary.
+// bundles links the tests of each top-level folder into one binary.
 //
 // go test links a binary for each package, and most of the binaries contain the same large libraries.
 // Linking them all takes longer than running the tests. Moving the tests into fewer packages would
@@ -21,12 +21,13 @@ import (
 //  1. The files of each member, including its tests, appear again in a subfolder, under names that do
 //     not end in _test.go. This copy can be imported. Other packages still import the original. The
 //     two never meet, because a test inside a package cannot import anything that imports the package.
+//     External tests are a member of their own, and import the original.
 //  2. A generated test for each member changes to the member's folder, and runs the member's tests as
 //     subtests. Members run one after the other, so their working directories do not conflict. A member
 //     fails if it leaves a goroutine running, which could disturb the next member.
 //  3. The report translates the names back.
 //
-// A package whose tests need a separate process keeps its binary; see [readMember]. Go still caches
+// A package whose tests need a separate process keeps its binary; see [readMembers]. Go still caches
 // the results, and go test works on each package as usual.
 type bundles struct {
 	packages []string          // what go test must run: the bundles and the remaining packages
@@ -36,9 +37,10 @@ type bundles struct {
 }
 
 const (
-	bundlesDir = "bin/bundles" // has an empty folder for each bundle, in which its binary starts
-	copyDir    = "bundled"
-	copySuffix = ".bundled.go"
+	bundlesDir      = "bin/bundles" // has an empty folder for each bundle, in which its binary starts
+	copyDir         = "bundled"
+	externalCopyDir = "bundled_external"
+	copySuffix      = ".bundled.go"
 )
 
 // driverHelper is the part of a bundle's source that is the same for all bundles.
@@ -52,26 +54,32 @@ func enter(t testing.TB, dir string) {
 }
 `
 
-// planBundles groups the packages. A bundle takes the place of its first member in their order.
-func planBundles(paths []string, byPath map[string]goPackage) (*bundles, error) {
+// planBundles groups the packages, and leaves the tests that are done out of the bundles. A bundle takes
+// the place of its first member in the order of the packages.
+func planBundles(packages []goPackage, done results) (*bundles, error) {
 	b := &bundles{drivers: map[string]string{}, overlay: map[string]string{}, origins: origins{}}
 	members := map[string][]*member{}
-	for _, importPath := range paths {
-		p := byPath[importPath]
-		m, err := readMember(p)
+	for _, p := range packages {
+		parts, err := readMembers(p)
 		if err != nil {
 			return nil, err
 		}
-		if m == nil || slices.Contains(nodePackages, p.ImportPath) {
+		if parts == nil || slices.Contains(nodePackages, p.ImportPath) {
 			b.packages = append(b.packages, p.ImportPath)
 			continue
 		}
 		top, _, _ := strings.Cut(strings.TrimPrefix(p.ImportPath, module+"/"), "/")
 		dir := path.Join(bundlesDir, top)
-		if members[dir] == nil {
-			b.packages = append(b.packages, path.Join(module, dir))
+		for _, m := range parts {
+			m.leaveOut(done[p.ImportPath])
+			if len(m.tests)+len(m.fuzzTargets) == 0 {
+				continue
+			}
+			if members[dir] == nil {
+				b.packages = append(b.packages, path.Join(module, dir))
+			}
+			members[dir] = append(members[dir], m)
 		}
-		members[dir] = append(members[dir], m)
 	}
 	for dir, list := range members {
 		b.add(dir, list)
@@ -83,11 +91,11 @@ func (b *bundles) add(dir string, members []*member) {
 	var imports, tests strings.Builder
 	for _, m := range members {
 		for _, file := range m.files {
-			b.overlay[filepath.Join(m.Dir, copyDir, strings.TrimSuffix(file, ".go")+copySuffix)] = filepath.Join(m.Dir, file)
+			b.overlay[filepath.Join(m.Dir, m.dir, nameOfCopy(file))] = filepath.Join(m.Dir, file)
 		}
-		name := strings.NewReplacer(module, "", "/", "_", "-", "_").Replace(m.ImportPath)
+		name := strings.NewReplacer(module, "", "/", "_", "-", "_").Replace(m.ImportPath) + strings.TrimPrefix(m.dir, copyDir)
 		enter := fmt.Sprintf("enter(t, %q)", m.Dir)
-		fmt.Fprintf(&imports, "import %s %q\n", name, path.Join(m.ImportPath, copyDir))
+		fmt.Fprintf(&imports, "import %s %q\n", name, path.Join(m.ImportPath, m.dir))
 
 		b.origins["Test"+name] = origin{pkg: m.ImportPath}
 		fmt.Fprintf(&tests, "func Test%s(t *testing.T) {\n%s\n", name, enter)
@@ -103,6 +111,13 @@ func (b *bundles) add(dir string, members []*member) {
 		}
 	}
 	b.drivers[dir] = "package bundle\n" + `import ("os"; "testing"; "go.uber.org/goleak")` + "\n" + imports.String() + driverHelper + tests.String()
+}
+
+func nameOfCopy(file string) string {
+	if name, ok := strings.CutSuffix(file, ".go"); ok {
+		return name + copySuffix
+	}
+	return file // an embedded file
 }
 
 // write stores the generated files in a temporary folder, and returns the flag for go test.
@@ -145,5 +160,5 @@ func originalFiles(output string) string {
 	if !strings.Contains(output, copySuffix) {
 		return output
 	}
-	return strings.NewReplacer("/"+copyDir+"/", "/", copySuffix, ".go").Replace(output)
+	return strings.NewReplacer("/"+copyDir+"/", "/", "/"+externalCopyDir+"/", "/", copySuffix, ".go").Replace(output)
 }

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // These paths are relative to the top of the checkout, where the command runs.
@@ -17,13 +19,15 @@ const (
 	module           = "github.com/gemello/gemello"
 	allowedSkipsFile = "test/allowed-skips.txt"
 	suppressionsFile = "cluster/peers/testdata/race-suppressions"
+	toolexecFile     = "internal/buildscripts/toolexec.sh"
 )
 
 // suite is one call of the command.
 type suite struct {
 	stdout, stderr io.Writer
 	strict         bool
-	tags, timeout  string
+	timeout        string
+	toolexec       string // the script that runs the compiler and the linker; empty for none
 	passedFile     string
 	patterns       []string
 }
@@ -32,10 +36,12 @@ func main() {
 	s := suite{stdout: os.Stdout, stderr: os.Stderr, passedFile: os.Getenv("PASSED_FILE")}
 	quick := flag.Bool("quick", false, "leave out the slow tests and the race detector")
 	flag.BoolVar(&s.strict, "strict", false, "fail on an unlisted skip, and if the race detector is not available")
-	flag.StringVar(&s.tags, "tags", "invariants", "build tags")
 	flag.StringVar(&s.timeout, "timeout", "25m", "time limit of each package")
 	flag.Parse()
 	s.patterns = flag.Args()
+	if script, err := filepath.Abs(toolexecFile); err == nil && runtime.GOOS != "windows" {
+		s.toolexec = script
+	}
 	run := s.runFull
 	if *quick {
 		run = s.runQuick
@@ -47,32 +53,15 @@ func main() {
 }
 
 func (s suite) runQuick() error {
-	p, err := selectPackages(s.stderr, s.tags, s.patterns)
+	p, err := selectPackages(s.stderr, s.patterns)
 	if err != nil {
 		return err
 	}
-	r := &report{out: s.stdout}
-	packages := slices.Concat(p.raced, p.plain)
+	r := newReport(s.stdout)
 	// Many tests wait for their nodes, so a small machine needs more jobs than cores to stay busy.
-	jobs := strconv.Itoa(runtime.GOMAXPROCS(0) + 2)
-	flags := []string{"-short", "-timeout", s.timeout, "-p", jobs, "-parallel", jobs}
-	if len(s.patterns) == 0 {
-		temp, err := os.MkdirTemp("", "bundles")
-		if err != nil {
-			return err
-		}
-		defer os.RemoveAll(temp)
-		b, err := planBundles(packages, p.byPath)
-		if err != nil {
-			return err
-		}
-		overlay, err := b.write(temp)
-		if err != nil {
-			return err
-		}
-		packages, flags, r.origins = b.packages, append(flags, overlay), b.origins
-	}
-	err = plainBuild(s.tags).test(r, s.stderr, flags, packages)
+	jobs := runtime.GOMAXPROCS(0) + 2
+	b := plainBuild().with("-short").withJobs(jobs, jobs)
+	err = s.testInBundles(r, b, p.inOrder(slices.Concat(p.raced, p.plain)), nil)
 	if s.passedFile != "" {
 		err = errors.Join(err, r.results().write(s.passedFile))
 	}
@@ -92,7 +81,7 @@ func (s suite) runFull() error {
 	if err != nil {
 		return fmt.Errorf("cannot read the results of make test: %w", err)
 	}
-	p, err := selectPackages(s.stderr, s.tags, s.patterns)
+	p, err := selectPackages(s.stderr, s.patterns)
 	if err != nil {
 		return err
 	}
@@ -103,20 +92,65 @@ func (s suite) runFull() error {
 		fmt.Fprintln(s.stdout, "Race detector skipped: it needs a C compiler")
 		p.plain, p.raced = append(p.plain, p.raced...), nil
 	}
-	race, err := raceBuild(s.tags)
+	if len(earlier) > 0 {
+		p.spareDrivers()
+	}
+	race, err := raceBuild()
 	if err != nil {
 		return err
 	}
-	racedLeft, racedFlags := earlier.remaining(p.raced, p.repeat)
-	plainLeft, plainFlags := earlier.remaining(p.plain, map[string]bool{withVariants: true})
+	if len(s.patterns) == 0 {
+		if err := shareProgram(); err != nil {
+			return err
+		}
+	}
+	done := earlier.without(p.repeat)
+	cores := runtime.GOMAXPROCS(0)
 
-	// The second command runs even if the first fails, so that one run shows all failures.
-	r := &report{out: s.stdout}
-	flags := []string{"-count=1", "-timeout", s.timeout}
-	err = errors.Join(
-		plainBuild(s.tags).test(r, s.stderr, append(plainFlags, flags...), plainLeft),
-		race.test(r, s.stderr, append(racedFlags, flags...), racedLeft))
+	// The two builds run side by side, because most tests without the detector wait for other processes.
+	r := newReport(s.stdout)
+	plainErr := make(chan error)
+	go func() {
+		b := plainBuild().with("-count=1").withJobs(max(1, cores/2), cores)
+		left, skip := done.remaining(importPaths(p.inOrder(p.plain)))
+		plainErr <- s.test(r, b.with(skip...), left)
+	}()
+	err = s.testInBundles(r, race.with("-count=1").withJobs(cores, cores), p.inOrder(p.raced), done)
+	err = errors.Join(err, <-plainErr)
 	return errors.Join(err, s.summarize(r, allowed.unlisted(r.skips)))
+}
+
+// shareProgram builds the binary that tests start, so that no package has to link a copy.
+func shareProgram() error {
+	path, err := testbuild.SharedProgram()
+	if err != nil {
+		return err
+	}
+	return os.Setenv(testbuild.ProgramVariable, path)
+}
+
+// testInBundles runs the tests that are not done. Packages that the user has named keep their own binaries.
+func (s suite) testInBundles(r *report, b build, packages []goPackage, done results) error {
+	paths := importPaths(packages)
+	if len(s.patterns) == 0 {
+		temp, err := os.MkdirTemp("", "bundles")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(temp)
+		plan, err := planBundles(packages, done)
+		if err != nil {
+			return err
+		}
+		overlay, err := plan.write(temp)
+		if err != nil {
+			return err
+		}
+		r.addOrigins(plan.origins)
+		paths, b = plan.packages, b.with(overlay)
+	}
+	left, skip := done.remaining(paths)
+	return s.test(r, b.with(skip...), left)
 }
 
 // summarize prints the end of the report. In a strict run, it returns an error for unlisted skips.

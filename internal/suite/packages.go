@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // goPackage is the part of the output of go list that is used here.
@@ -19,12 +20,12 @@ type goPackage struct {
 	GoFiles, TestGoFiles, XTestGoFiles []string
 	Imports, TestImports, XTestImports []string
 
-	EmbedPatterns, TestEmbedPatterns, XTestEmbedPatterns, SFiles []string
+	EmbedFiles, TestEmbedPatterns, XTestEmbedPatterns, SFiles []string
 }
 
 // listPackages returns the packages that match the patterns.
-func listPackages(stderr io.Writer, tags string, patterns ...string) ([]goPackage, error) {
-	list := exec.Command("go", append([]string{"list", "-tags", tags, "-json"}, patterns...)...)
+func listPackages(stderr io.Writer, patterns ...string) ([]goPackage, error) {
+	list := exec.Command("go", append([]string{"list", "-json"}, patterns...)...)
 	list.Stderr = stderr
 	out, err := list.Output()
 	if err != nil {
@@ -41,13 +42,25 @@ func listPackages(stderr io.Writer, tags string, patterns ...string) ([]goPackag
 	return packages, nil
 }
 
-// nodePackages are the packages whose tests start whole nodes, slowest first. They start before
-// the other packages, so that a run does not end with one long package on an idle machine.
-var nodePackages = []string{module + "/cmd/gemello", module + "/actors", module + "/hub", module + "/edge", module + "/features"}
+// nodePackages are the packages whose tests start whole nodes, slowest first, after the [commands]. They
+// start before the other packages, so that a run does not end with one long package on an idle machine.
+var nodePackages = []string{module + "/actors", module + "/features", module + "/edge", module + "/hub"}
 
-// withVariants is the package whose randomized tests derive variants, such as the number of
-// partitions, from their seeds. A quick run has too few seeds to reach all variants.
-const withVariants = module + "/actors/partition/pipelines"
+// commands is the prefix of the packages of the command line, whose tests also start whole nodes.
+const commands = module + "/cmd/gemello/"
+
+// drivers are the packages whose slow tests run all of their nodes as child processes, which the race
+// detector does not watch.
+var drivers = []string{
+	commands + "verifycmd", commands + "benchcmd", commands + "crashes", module + "/bench/verify/torture",
+	module + "/test/deploy", module + "/test/monitoring", module + "/test/surface",
+}
+
+const pipelinesCore = module + "/actors/partition/pipelines"
+
+func startsNodes(importPath string) bool {
+	return strings.HasPrefix(importPath, commands) || slices.Contains(nodePackages, importPath)
+}
 
 // selection divides packages by how their tests run.
 type selection struct {
@@ -61,9 +74,9 @@ type selection struct {
 
 // selectPackages divides the packages that match the patterns, or all packages. It leaves out
 // packages without tests.
-func selectPackages(stderr io.Writer, tags string, patterns []string) (selection, error) {
+func selectPackages(stderr io.Writer, patterns []string) (selection, error) {
 	s := selection{repeat: map[string]bool{}, byPath: map[string]goPackage{}}
-	packages, err := listPackages(stderr, tags, "./...")
+	packages, err := listPackages(stderr, "./...")
 	if err != nil {
 		return s, err
 	}
@@ -72,7 +85,7 @@ func selectPackages(stderr io.Writer, tags string, patterns []string) (selection
 		return s, err
 	}
 	if len(patterns) > 0 {
-		if packages, err = listPackages(stderr, tags, patterns...); err != nil {
+		if packages, err = listPackages(stderr, patterns...); err != nil {
 			return s, err
 		}
 	}
@@ -91,11 +104,39 @@ func selectPackages(stderr io.Writer, tags string, patterns []string) (selection
 		if err != nil {
 			return s, err
 		}
-		s.repeat[p.ImportPath] = (starts || slices.Contains(p.Imports, "sync")) && !slices.Contains(nodePackages, p.ImportPath)
+		s.repeat[p.ImportPath] = (starts || slices.Contains(p.Imports, "sync")) && !startsNodes(p.ImportPath)
 	}
-	order := slices.Concat(nodePackages, s.raced)
-	slices.SortFunc(s.raced, func(a, b string) int { return slices.Index(order, a) - slices.Index(order, b) })
 	return s, nil
+}
+
+// spareDrivers takes the [drivers] out of the race detector.
+func (s *selection) spareDrivers() {
+	for _, p := range drivers {
+		if i := slices.Index(s.raced, p); i >= 0 {
+			s.raced = slices.Delete(s.raced, i, i+1)
+			s.plain = append(s.plain, p)
+			delete(s.repeat, p)
+		}
+	}
+}
+
+// inOrder returns the packages in the order in which their tests should start.
+func (s *selection) inOrder(paths []string) []goPackage {
+	ofCommands := slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return !strings.HasPrefix(p, commands) })
+	order := slices.Concat(ofCommands, nodePackages, paths)
+	var packages []goPackage
+	for _, p := range paths {
+		packages = append(packages, s.byPath[p])
+	}
+	slices.SortFunc(packages, func(a, b goPackage) int { return slices.Index(order, a.ImportPath) - slices.Index(order, b.ImportPath) })
+	return packages
+}
+
+func importPaths(packages []goPackage) (paths []string) {
+	for _, p := range packages {
+		paths = append(paths, p.ImportPath)
+	}
+	return paths
 }
 
 // concurrentImports are the packages whose use shows that code is called from several
@@ -129,7 +170,7 @@ func withGoroutines(packages []goPackage) (map[string]bool, error) {
 	}
 	concurrent := map[string]bool{}
 	for _, p := range packages {
-		if p.ImportPath == withVariants {
+		if p.ImportPath == pipelinesCore {
 			// Its external tests compare the core with queries over the past, whose goroutines
 			// never touch the core and run under the detector in their own package.
 			p.XTestImports = nil

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // event is a line of go test -json; see go doc test2json.
@@ -27,6 +29,7 @@ type skip struct {
 // report turns the events of go test -json into the ordinary output of go test: a result
 // line for each package, preceded by the output of the tests that failed.
 type report struct {
+	mu             sync.Mutex // guards the fields while go test commands run
 	out            io.Writer
 	origins        origins // of the tests in bundles
 	passed, failed int
@@ -40,15 +43,30 @@ type report struct {
 	pending map[string][]event
 }
 
-// read reports the events of one go test command.
+func newReport(out io.Writer) *report {
+	return &report{out: out, origins: origins{}, pending: map[string][]event{}}
+}
+
+func (r *report) addOrigins(o origins) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.Copy(r.origins, o)
+}
+
+func (r *report) printf(format string, args ...any) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	fmt.Fprintf(r.out, format, args...)
+}
+
+// read reports the events of a go test command. Commands for different packages may be read at once.
 func (r *report) read(events io.Reader) error {
-	r.pending = map[string][]event{}
 	for lines := bufio.NewReader(events); ; {
 		line, err := lines.ReadBytes('\n')
 		if e := (event{}); json.Unmarshal(line, &e) == nil {
 			r.add(e)
 		} else {
-			fmt.Fprintf(r.out, "%s", line)
+			r.printf("%s", line)
 		}
 		if errors.Is(err, io.EOF) {
 			return nil
@@ -59,6 +77,8 @@ func (r *report) read(events io.Reader) error {
 }
 
 func (r *report) add(e event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	e.Output = originalFiles(e.Output)
 	switch e.Action {
 	case "build-output":

@@ -9,7 +9,8 @@ import (
 )
 
 // results says, for each package and each of its top-level tests, whether the test is done. A
-// test is done if it has passed and none of its subtests was skipped.
+// test is done if it has passed and none of its subtests was skipped. A test cannot have run in a
+// smaller form, because internal/lint lets testing.Short do nothing but skip.
 type results map[string]map[string]bool
 
 // results returns the outcome of the tests that have ended.
@@ -51,19 +52,31 @@ func readResults(name string) (results, error) {
 	return r, err
 }
 
+// without returns the results with all tests of the packages in repeat marked as not done.
+func (r results) without(repeat map[string]bool) results {
+	left := results{}
+	for p, tests := range r {
+		left[p] = map[string]bool{}
+		for name, done := range tests {
+			left[p][name] = done && !repeat[p]
+		}
+	}
+	return left
+}
+
 // remaining returns the packages that still have tests to run, and the flags that make go test
-// leave out the tests that are done. All tests of the packages in repeat run again. The flags apply
-// to every package, so they leave out a name only if no package needs a test of that name.
-func (r results) remaining(packages []string, repeat map[string]bool) (left, flags []string) {
+// leave out the tests that are done. The flags apply to every package, so they leave out a name only
+// if no package needs a test of that name.
+func (r results) remaining(packages []string) (left, flags []string) {
 	needed := map[string]bool{}
 	for _, p := range packages {
 		tests, known := r[p]
-		if known && !repeat[p] && !slices.Contains(slices.Collect(maps.Values(tests)), false) {
+		if known && !slices.Contains(slices.Collect(maps.Values(tests)), false) {
 			continue
 		}
 		left = append(left, p)
 		for name, done := range tests {
-			needed[name] = needed[name] || !done || repeat[p]
+			needed[name] = needed[name] || !done
 		}
 	}
 	maps.DeleteFunc(needed, func(_ string, needed bool) bool { return needed })

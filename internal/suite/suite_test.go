@@ -64,7 +64,7 @@ func TestTheReportShowsResultsAndFailuresAndFindsUnlistedSkips(t *testing.T) {
 {"Action":"skip","Package":"m/d"}
 not an event`
 	var out strings.Builder
-	r := &report{out: &out}
+	r := newReport(&out)
 	if err := r.read(strings.NewReader(events)); err != nil {
 		t.Fatal(err)
 	}
@@ -97,8 +97,7 @@ func TestAnAllowedSkipNeedsAReason(t *testing.T) {
 }
 
 func TestAFullRunLeavesOutOnlyTheTestsThatAreDone(t *testing.T) {
-	r := &report{}
-	r.pending = map[string][]event{}
+	r := newReport(nil)
 	for _, line := range []string{
 		"pass done TestA", "pass slow TestB", "skip slow TestSlow", "pass slow TestSameName", "fail slow TestFails",
 		"skip partly TestC/sub", "pass partly TestC", "pass partly TestD", "pass raced TestSameName",
@@ -115,11 +114,11 @@ func TestAFullRunLeavesOutOnlyTheTestsThatAreDone(t *testing.T) {
 		t.Fatal(err)
 	}
 	packages := []string{"done", "slow", "partly", "raced", "unknown"}
-	left, flags := earlier.remaining(packages, map[string]bool{"raced": true})
+	left, flags := earlier.without(map[string]bool{"raced": true}).remaining(packages)
 	if !slices.Equal(left, packages[1:]) || !slices.Equal(flags, []string{"-skip", "^(TestB|TestD)$"}) {
 		t.Errorf("the packages %v run with the flags %v", left, flags)
 	}
-	if left, flags := results(nil).remaining(packages, nil); !slices.Equal(left, packages) || flags != nil {
+	if left, flags := results(nil).remaining(packages); !slices.Equal(left, packages) || flags != nil {
 		t.Errorf("without results, the packages %v run with the flags %v", left, flags)
 	}
 }
