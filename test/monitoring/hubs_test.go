@@ -21,11 +21,7 @@ type program struct {
 
 func build(t *testing.T) *program {
 	t.Helper()
-	p := &program{path: filepath.Join(t.TempDir(), "gemello"), env: append(os.Environ(), nodelist.DirVariable+"="+t.TempDir())}
-	if err := testbuild.Gemello(t.Context(), p.path, testbuild.Invariants); err != nil {
-		t.Fatal(err)
-	}
-	return p
+	return &program{path: testbuild.Program(t), env: append(os.Environ(), nodelist.DirVariable+"="+t.TempDir())}
 }
 
 // options make a child process exit with the test, however the test ends.

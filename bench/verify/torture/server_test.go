@@ -19,18 +19,6 @@ import (
 	"github.com/gemello/gemello/internal/testbuild"
 )
 
-// binaryDir is where the tests build gemello. They share it, so that the binary is linked only once.
-var binaryDir string
-
-func TestMain(m *testing.M) {
-	var err error
-	if binaryDir, err = os.MkdirTemp("", "gemello-torture-"); err != nil {
-		panic(err)
-	}
-	defer os.RemoveAll(binaryDir)
-	m.Run()
-}
-
 // server is the log that is killed.
 type server interface {
 	addr() string
@@ -56,10 +44,7 @@ func newGemelloLog(t *testing.T, dir string, extra []string) *gemelloLog {
 	t.Helper()
 	b := &gemelloLog{binary: *binary, dir: dir, extra: extra}
 	if b.binary == "" {
-		b.binary = filepath.Join(binaryDir, "gemello")
-		if err := testbuild.Gemello(t.Context(), b.binary); err != nil {
-			t.Fatal(err)
-		}
+		b.binary = testbuild.Program(t)
 	}
 	// A port that is free now; nobody else binds a port of this address.
 	l, err := net.Listen("tcp", loopback()+":0")
