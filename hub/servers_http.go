@@ -20,6 +20,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/monitor"
+	"github.com/gemello/gemello/hub/pipelineadmin"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/ingest/websocket"
 	"github.com/gemello/gemello/internal/outage"
@@ -78,8 +79,8 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Token: n.Env.AdminToken, Hosts: adminHosts(n.cfg), Hostnames: n.cfg.Hostnames, HubName: n.cfg.Hub,
 		Hub: n.node, Methods: n.node, Commands: n.node, Jobs: n.node, GroupJobs: n.node, Configurations: n.node,
 		Queries: n.node, Live: liveQueries{n.node}, Latest: n.node, Indexes: n.node, Moves: n.node, Histories: n.node, Verdicts: n.node,
-		Backups: backupAdapter{n}, Pipelines: pipelinesAdapter{n.node}, Schemas: n.node.Schemas, ActorStates: actorStatesAdapter{n.node},
-		References: referencesAdapter{n.node}, TopicManager: n.topicManager(),
+		Backups: backupAdapter{n}, Pipelines: pipelineadmin.Pipelines{Node: n.node}, Schemas: n.node.Schemas, ActorStates: pipelineadmin.ActorStates{Node: n.node},
+		References: pipelineadmin.References{Node: n.node}, TopicManager: n.topicManager(),
 		Groups: n.groups, GroupDevices: n.node, Tags: n.groupTags, UserWarnings: n.userWarnings,
 		Routes: n.features.adminRoutes, KeySource: n.features.keySource, Revoked: n.node.Revoked, IsGateway: n.Env.IsGateway(),
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},

@@ -1,4 +1,4 @@
-package hub
+package pipelineadmin
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -21,14 +22,14 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// pipelinesAdapter is the stream processor as the admin API sees it: definitions and
+// Pipelines is the stream processor as the admin API sees it: definitions and
 // figures of several packages become one document, with a text for people.
-type pipelinesAdapter struct{ node *actors.Node }
+type Pipelines struct{ Node *actors.Node }
 
-var _ api.Pipelines = pipelinesAdapter{}
+var _ api.Pipelines = Pipelines{}
 
-func (p pipelinesAdapter) List(ctx context.Context) ([]api.Pipeline, error) {
-	list, err := p.node.Pipelines(ctx)
+func (p Pipelines) List(ctx context.Context) ([]api.Pipeline, error) {
+	list, err := p.Node.Pipelines(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -39,13 +40,13 @@ func (p pipelinesAdapter) List(ctx context.Context) ([]api.Pipeline, error) {
 	return out, nil
 }
 
-func (p pipelinesAdapter) Apply(ctx context.Context, defs []pipeline.Definition, o api.ApplyOptions, a device.Audit) ([]api.Pipeline, error) {
-	applied, err := p.node.ApplyAs(ctx, a, streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules}, defs...)
+func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o api.ApplyOptions, a device.Audit) ([]api.Pipeline, error) {
+	applied, err := p.Node.ApplyAs(ctx, a, streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules}, defs...)
 	return p.answer(ctx, applied, err)
 }
 
-func (p pipelinesAdapter) Upgrade(ctx context.Context, name string, restart bool, a device.Audit) (api.Pipeline, error) {
-	applied, err := p.node.UpgradePipeline(ctx, name, restart, a)
+func (p Pipelines) Upgrade(ctx context.Context, name string, restart bool, a device.Audit) (api.Pipeline, error) {
+	applied, err := p.Node.UpgradePipeline(ctx, name, restart, a)
 	list, err := p.answer(ctx, applied, err)
 	if err != nil {
 		return api.Pipeline{}, err
@@ -54,10 +55,10 @@ func (p pipelinesAdapter) Upgrade(ctx context.Context, name string, restart bool
 }
 
 // answer converts the result of an apply. It returns at least one pipeline, or an error.
-func (p pipelinesAdapter) answer(ctx context.Context, applied []streams.Applied, err error) ([]api.Pipeline, error) {
+func (p Pipelines) answer(ctx context.Context, applied []streams.Applied, err error) ([]api.Pipeline, error) {
 	var bad *syntax.Error
 	if errors.As(err, &bad) {
-		return nil, fmt.Errorf("%w: %w", api.ErrSQL, err)
+		return nil, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
 	if err != nil {
 		return nil, err
@@ -70,9 +71,9 @@ func (p pipelinesAdapter) answer(ctx context.Context, applied []streams.Applied,
 		s := &applied[i]
 		one := apiPipeline(&s.Status)
 		one.Changes = s.Changes
-		found := p.node.UnknownFields(look, s.Definition, samples)
+		found := p.Node.UnknownFields(look, s.Definition, samples)
 		if len(s.RecordRemarks()) == 0 {
-			found = append(found, streams.SourceWarnings(p.node.Remarks(look, s.Definition))...)
+			found = append(found, streams.SourceWarnings(p.Node.Remarks(look, s.Definition))...)
 		}
 		one.Remarks, one.WarningDetails = append(one.Remarks, pipeline.Texts(found)...), api.WarningsOf(slices.Concat(s.Warnings, found))
 		for _, start := range s.Starts {
@@ -86,8 +87,8 @@ func (p pipelinesAdapter) answer(ctx context.Context, applied []streams.Applied,
 	return out, nil
 }
 
-func (p pipelinesAdapter) Resume(ctx context.Context, name string, a device.Audit) (api.Pipeline, error) {
-	s, err := p.node.ResumePipeline(ctx, name, a)
+func (p Pipelines) Resume(ctx context.Context, name string, a device.Audit) (api.Pipeline, error) {
+	s, err := p.Node.ResumePipeline(ctx, name, a)
 	if err != nil {
 		return api.Pipeline{}, err
 	}
@@ -97,10 +98,10 @@ func (p pipelinesAdapter) Resume(ctx context.Context, name string, a device.Audi
 // remarksWithin bounds the look at what pipelines will read, for all of a change.
 const remarksWithin = 3 * time.Second
 
-func (p pipelinesAdapter) Try(ctx context.Context, d pipeline.Definition, since time.Time) (api.Trial, error) {
-	r, err := p.node.Try(ctx, d, since)
+func (p Pipelines) Try(ctx context.Context, d pipeline.Definition, since time.Time) (api.Trial, error) {
+	r, err := p.Node.Try(ctx, d, since)
 	if bad := (*syntax.Error)(nil); errors.As(err, &bad) {
-		return api.Trial{}, fmt.Errorf("%w: %w", api.ErrSQL, err)
+		return api.Trial{}, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
 	if err != nil {
 		return api.Trial{}, err
@@ -130,12 +131,12 @@ func refusals(list []trial.Refusal) []api.Refusal {
 	return out
 }
 
-func (p pipelinesAdapter) Delete(ctx context.Context, name string, a device.Audit) error {
-	return p.node.DeletePipeline(ctx, name, a)
+func (p Pipelines) Delete(ctx context.Context, name string, a device.Audit) error {
+	return p.Node.DeletePipeline(ctx, name, a)
 }
 
-func (p pipelinesAdapter) Explain(ctx context.Context, name string) (api.Explanation, error) {
-	st, queries, err := p.node.Pipeline(ctx, name)
+func (p Pipelines) Explain(ctx context.Context, name string) (api.Explanation, error) {
+	st, queries, err := p.Node.Pipeline(ctx, name)
 	if err != nil {
 		return api.Explanation{}, err
 	}
@@ -150,7 +151,7 @@ func (p pipelinesAdapter) Explain(ctx context.Context, name string) (api.Explana
 		}
 		b.WriteString(q.Explain())
 	}
-	stages := p.node.Graph(ctx, &st.Definition, queries)
+	stages := p.Node.Graph(ctx, &st.Definition, queries)
 	fmt.Fprintf(&b, "\ngraph\n%s", stages.Draw())
 	fmt.Fprintf(&b, "\nstate %s", st.State)
 	if st.Cause != "" {
@@ -189,8 +190,8 @@ func (p pipelinesAdapter) Explain(ctx context.Context, name string) (api.Explana
 	return api.Explanation{Text: b.String(), Detail: detail, Graph: stages}, nil
 }
 
-func (p pipelinesAdapter) Why(ctx context.Context, name, key string, end time.Time) (api.Explanation, error) {
-	w, err := p.node.Why(ctx, name, key, end)
+func (p Pipelines) Why(ctx context.Context, name, key string, end time.Time) (api.Explanation, error) {
+	w, err := p.Node.Why(ctx, name, key, end)
 	if err != nil {
 		return api.Explanation{}, err
 	}

@@ -1,4 +1,4 @@
-package hub
+package pipelineadmin
 
 import (
 	"context"
@@ -19,8 +19,8 @@ import (
 // maxShownReference bounds the bytes of the rows in one answer.
 const maxShownReference = 4 << 20
 
-// referencesAdapter is the reference data of pipelines as the admin API sees it.
-type referencesAdapter struct{ node *actors.Node }
+// References is the reference data of pipelines as the admin API sees it.
+type References struct{ Node *actors.Node }
 
 func apiReference(s *streams.ReferenceStatus) api.Reference {
 	r := api.Reference{Name: s.Name, File: s.File, Topic: s.Topic, Types: s.Types, KeptVersions: len(s.Versions), Problem: s.Problem}
@@ -31,21 +31,21 @@ func apiReference(s *streams.ReferenceStatus) api.Reference {
 	return r
 }
 
-func (r referencesAdapter) List(name string) (list []api.Reference, err error) {
-	all, err := r.node.References(name)
+func (r References) List(name string) (list []api.Reference, err error) {
+	all, err := r.Node.References(name)
 	for i := range all {
 		list = append(list, apiReference(&all[i]))
 	}
 	return list, err
 }
 
-func (r referencesAdapter) Get(name, reference string, limit int) (api.Reference, error) {
-	s, err := r.node.Reference(name, reference)
+func (r References) Get(name, reference string, limit int) (api.Reference, error) {
+	s, err := r.Node.Reference(name, reference)
 	out := apiReference(&s)
 	if err != nil || len(s.Versions) == 0 {
 		return out, err
 	}
-	rows, columns, err := r.node.ReferenceData(s.Versions[len(s.Versions)-1])
+	rows, columns, err := r.Node.ReferenceData(s.Versions[len(s.Versions)-1])
 	for _, c := range columns {
 		column := api.ReferenceColumn{Name: c.Name, Types: []string{}}
 		for _, kind := range c.Kinds {
@@ -63,8 +63,8 @@ func (r referencesAdapter) Get(name, reference string, limit int) (api.Reference
 	return out, err
 }
 
-func (r referencesAdapter) Set(ctx context.Context, name, reference, file string, content io.Reader, a device.Audit) (api.Reference, error) {
-	types, err := r.node.ReferenceTypes(ctx, name, reference)
+func (r References) Set(ctx context.Context, name, reference, file string, content io.Reader, a device.Audit) (api.Reference, error) {
+	types, err := r.Node.ReferenceTypes(ctx, name, reference)
 	if err != nil {
 		return api.Reference{}, err
 	}
@@ -72,12 +72,12 @@ func (r referencesAdapter) Set(ctx context.Context, name, reference, file string
 	if err != nil {
 		return api.Reference{}, fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
-	confirmed, err := r.node.SetReference(ctx, a, name, reference, file, data.Rows)
+	confirmed, err := r.Node.SetReference(ctx, a, name, reference, file, data.Rows)
 	if err != nil {
 		return api.Reference{}, err
 	}
-	s, err := r.node.Reference(name, reference)
+	s, err := r.Node.Reference(name, reference)
 	out := apiReference(&s)
-	out.Pending, out.Warnings = !confirmed, slices.Concat(data.Warnings, pipeline.Texts(r.node.ReferenceWarnings(name)))
+	out.Pending, out.Warnings = !confirmed, slices.Concat(data.Warnings, pipeline.Texts(r.Node.ReferenceWarnings(name)))
 	return out, err
 }

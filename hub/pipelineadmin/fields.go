@@ -1,4 +1,4 @@
-package hub
+package pipelineadmin
 
 import (
 	"context"
@@ -12,8 +12,8 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-func (p pipelinesAdapter) Fields(ctx context.Context, source string, format pipeline.Payload, senders func(string, time.Time) bool) (api.SourceFields, error) {
-	sample, err := p.node.FieldsOf(ctx, source, format, senders)
+func (p Pipelines) Fields(ctx context.Context, source string, format pipeline.Payload, senders func(string, time.Time) bool) (api.SourceFields, error) {
+	sample, err := p.Node.FieldsOf(ctx, source, format, senders)
 	if err != nil {
 		return api.SourceFields{}, err
 	}

@@ -1,4 +1,4 @@
-package hub
+package pipelineadmin
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
 )
@@ -20,9 +21,9 @@ import (
 const trialTimeEvery = 250 * time.Millisecond
 
 // TryEvents hands on what a trial writes as it comes.
-func (p pipelinesAdapter) TryEvents(ctx context.Context, d pipeline.Definition, since time.Time, tell func(api.TrialEvent) error) (api.TrialEnd, error) {
+func (p Pipelines) TryEvents(ctx context.Context, d pipeline.Definition, since time.Time, tell func(api.TrialEvent) error) (api.TrialEnd, error) {
 	var times trialTimes
-	end, err := p.node.TryWatched(ctx, d, since, func(now *trial.Progress) error {
+	end, err := p.Node.TryWatched(ctx, d, since, func(now *trial.Progress) error {
 		r := now.Result
 		for _, topic := range slices.Sorted(maps.Keys(r.Outputs)) {
 			for i := range r.Outputs[topic] {
@@ -50,7 +51,7 @@ func (p pipelinesAdapter) TryEvents(ctx context.Context, d pipeline.Definition, 
 		return times.tell(&d, now, tell)
 	})
 	if bad := (*syntax.Error)(nil); errors.As(err, &bad) {
-		return api.TrialEnd{}, fmt.Errorf("%w: %w", api.ErrSQL, err)
+		return api.TrialEnd{}, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
 	out := api.TrialEnd{Records: end.Records, Rows: end.Rows, WarningDetails: api.WarningsOf(end.Warnings)}
 	if end.Cut != "" {

@@ -1,4 +1,4 @@
-package hub
+package pipelineadmin
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-func (p pipelinesAdapter) Get(ctx context.Context, name string) (api.Pipeline, error) {
-	list, err := p.node.Pipelines(ctx, name)
+func (p Pipelines) Get(ctx context.Context, name string) (api.Pipeline, error) {
+	list, err := p.Node.Pipelines(ctx, name)
 	if err != nil {
 		return api.Pipeline{}, err
 	}
@@ -24,8 +24,8 @@ func (p pipelinesAdapter) Get(ctx context.Context, name string) (api.Pipeline, e
 	return apiPipeline(&list[0]), nil
 }
 
-func (p pipelinesAdapter) Time(ctx context.Context, name string) (api.PipelineTime, error) {
-	t, err := p.node.Time(ctx, name)
+func (p Pipelines) Time(ctx context.Context, name string) (api.PipelineTime, error) {
+	t, err := p.Node.Time(ctx, name)
 	if err != nil {
 		return api.PipelineTime{}, err
 	}

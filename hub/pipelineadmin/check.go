@@ -1,4 +1,4 @@
-package hub
+package pipelineadmin
 
 import (
 	"context"
@@ -9,8 +9,8 @@ import (
 	"github.com/gemello/gemello/sql/syntax"
 )
 
-func (p pipelinesAdapter) Check(ctx context.Context, d pipeline.Definition) (api.PipelineCheck, error) {
-	c, err := p.node.Check(ctx, d)
+func (p Pipelines) Check(ctx context.Context, d pipeline.Definition) (api.PipelineCheck, error) {
+	c, err := p.Node.Check(ctx, d)
 	if err != nil {
 		return api.PipelineCheck{}, err
 	}
