@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/hub/monitor"
+	"github.com/gemello/gemello/hub/refusals"
 	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/hub/transfer"
@@ -42,7 +43,7 @@ type nodeServers struct {
 	watch    *clusterWatch
 	pressure *topicadmin.PressureWatch
 	setbacks *setback.Watch
-	refusals *refusedSignIns
+	refusals *refusals.Recent
 	figures  *figures.Recorder
 	files    *files.Files
 	blobJobs *transfer.Jobs

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device/ipfilter"
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/refusals"
 	"github.com/gemello/gemello/ingest/amqp"
 	"github.com/gemello/gemello/ingest/amqp/peer"
 	"github.com/gemello/gemello/ingest/mqtt"
@@ -65,7 +66,7 @@ func (n *nodeServers) openAccess(ctx context.Context) (*intake, error) {
 	if err := n.registry.Register(n.Env.Listeners.Gate); err != nil {
 		return nil, err
 	}
-	n.refusals = newRefusedSignIns(n.Env.Clock.Now)
+	n.refusals = refusals.New(n.Env.Clock.Now)
 	return &intake{limiter: limiter, filters: filters, access: access}, nil
 }
 
@@ -76,7 +77,7 @@ func (n *nodeServers) openProtocols(in *intake) {
 	handshakes := min(n.cfg.Limits.Handshakes, max(n.cfg.Limits.Connections/4, 1))
 	in.mqtt = mqtt.New(mqtt.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData, Gate: n.Env.Listeners.Gate,
-		Limits: mqtt.Limits{Handshakes: handshakes, BufferBytes: int(n.memory.Shares.MQTTRouter)}, Refused: n.refusals.note, HeldUntil: n.node.HeldUntil,
+		Limits: mqtt.Limits{Handshakes: handshakes, BufferBytes: int(n.memory.Shares.MQTTRouter)}, Refused: n.refusals.Note, HeldUntil: n.node.HeldUntil,
 		Generic: n.cfg.MQTT.AcceptsGeneric(), PasswordsWithoutTLS: n.cfg.MQTT.PasswordsWithoutTLS, WrapValues: n.cfg.MQTT.WrapValues,
 		Broker: n.features.broker(), MaxMessage: MQTTLimit(n.cfg, n.node), AcceptsUser: in.filters.Accepts(ipfilter.Service)})
 	o := amqp.Options{Hub: n.role.Devices, Registrar: n.role.Registrar, Verify: n.role.Verify, VerifyShared: in.access.VerifyShared,
@@ -84,7 +85,7 @@ func (n *nodeServers) openProtocols(in *intake) {
 		IsEdge: in.access.IsEdge, Queued: in.access.QueuedCommands, Hostname: n.cfg.Hostnames[0],
 		Name: n.cfg.Hub, Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now,
 		Pools: n.Env.Pools, HandshakeData: n.Env.Listeners.HandshakeData, Gate: n.Env.Listeners.Gate,
-		Limits: peer.Limits{Connections: n.cfg.Limits.Connections, Handshakes: handshakes}, Refused: n.refusals.note}
+		Limits: peer.Limits{Connections: n.cfg.Limits.Connections, Handshakes: handshakes}, Refused: n.refusals.Note}
 	o.AdmitLink = func() error { return n.memory.AdmitLink(n.node.DeviceLoad) }
 	n.features.changeAMQP(&o)
 	if n.role.AMQP != nil {

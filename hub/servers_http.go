@@ -34,7 +34,7 @@ func (n *nodeServers) sharedPort(in *intake, health api.Health) (http.Handler, e
 		return nil, err
 	}
 	devices := https.New(https.Options{Hub: n.role.Requests, Registrar: n.role.Registrar, Pools: n.Env.Pools,
-		Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now, Refused: n.refusals.note})
+		Logger: n.Env.Logger, Registerer: n.registry, Clock: n.Env.Clock.Now, Refused: n.refusals.Note})
 	sockets := &websocket.Handler{
 		Protocols: map[string]func(net.Conn){
 			"mqtt":      func(c net.Conn) { in.mqtt.ServeConn(c, "mqttws") },
@@ -42,7 +42,7 @@ func (n *nodeServers) sharedPort(in *intake, health api.Health) (http.Handler, e
 			"AMQPWSB10": func(c net.Conn) { in.amqp.ServeConn(c, "amqpws") },
 		},
 		Reserve: n.Env.Listeners.Devices.Reserve,
-		Refused: n.refusals.noteSocket,
+		Refused: n.refusals.NoteSocket,
 	}
 	p := sharedPort{devices: devices, service: service, sockets: sockets, features: n.features.mounts(),
 		ready: &readiness{ready: api.Probes{Health: health}.Ready, now: n.Env.Clock.Elapsed}}
@@ -116,7 +116,7 @@ func (n *nodeServers) addHTTP(g *actor.Group, s *service, name string, h http.Ha
 		return
 	}
 	t := n.tlsOf(name)
-	refused := n.refusals.noteHandshake
+	refused := n.refusals.NoteHandshake
 	if name == "admin" {
 		refused = nil
 	} else {

@@ -1,4 +1,4 @@
-package hub
+package refusals
 
 import (
 	"container/list"
@@ -24,14 +24,14 @@ const (
 	maxRefusalReason = 2 << 10
 )
 
-// refusedSignIns are the newest refused sign-ins of this node.
+// Recent holds the newest refused sign-ins of this node.
 //
 // Devices try again for ever, so what is equal but for its time is one entry with a
 // count. When there are maxRefusals, the oldest goes; but while one address has more than
 // half of them, the oldest of that one. So a stranger who tries a thousand ids from one
 // place drives out his own entries, and a device with a wrong key is still found. Likewise,
 // while more than half of the entries are about clients that stayed connected, the oldest of those goes.
-type refusedSignIns struct {
+type Recent struct {
 	now func() time.Time
 
 	mu        sync.Mutex // guards the following
@@ -66,14 +66,15 @@ type refusalEntry struct {
 	disconnected, certificate, namesOther bool
 }
 
-var _ api.Refusals = (*refusedSignIns)(nil)
+var _ api.Refusals = (*Recent)(nil)
 
-func newRefusedSignIns(now func() time.Time) *refusedSignIns {
-	return &refusedSignIns{now: now, entries: list.New(), by: map[refusalKey]*list.Element{}, addresses: map[netip.Addr]int{}}
+// New returns an empty list, which reads the time of each refusal from now.
+func New(now func() time.Time) *Recent {
+	return &Recent{now: now, entries: list.New(), by: map[refusalKey]*list.Element{}, addresses: map[netip.Addr]int{}}
 }
 
-// note remembers a refusal.
-func (f *refusedSignIns) note(r ingest.Refusal) {
+// Note remembers a refusal.
+func (f *Recent) Note(r ingest.Refusal) {
 	reason, next := admission.Explain(&r)
 	if len(reason) > maxRefusalReason {
 		reason = strings.ToValidUTF8(reason[:maxRefusalReason], "") + "…"
@@ -112,7 +113,7 @@ func (f *refusedSignIns) note(r ingest.Refusal) {
 }
 
 // dropLocked makes room for an entry.
-func (f *refusedSignIns) dropLocked() {
+func (f *Recent) dropLocked() {
 	at := f.entries.Back()
 	if f.addresses[f.crowd] > maxRefusals/2 {
 		for at.Value.(*refusalEntry).address != f.crowd {
@@ -134,7 +135,7 @@ func (f *refusedSignIns) dropLocked() {
 }
 
 // Refusals returns the newest first.
-func (f *refusedSignIns) Refusals(device string, limit int) []api.RefusedSignIn {
+func (f *Recent) Refusals(device string, limit int) []api.RefusedSignIn {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	list := []api.RefusedSignIn{}
@@ -161,16 +162,16 @@ func isClientOf(client, id string) bool {
 	return client == id || strings.HasPrefix(client, id+"/") || strings.EqualFold(client, "registrations/"+strings.TrimPrefix(id, "registrations/"))
 }
 
-// noteSocket remembers a request for a WebSocket that was refused, before any device said
+// NoteSocket remembers a request for a WebSocket that was refused, before any device said
 // who it is.
-func (f *refusedSignIns) noteSocket(r *http.Request, why error) {
+func (f *Recent) NoteSocket(r *http.Request, why error) {
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr) // one that can't be read is left out
-	f.note(ingest.Refusal{Listener: "https", Remote: remote, Cause: why.Error(), Err: why})
+	f.Note(ingest.Refusal{Listener: "https", Remote: remote, Cause: why.Error(), Err: why})
 }
 
-// noteHandshake remembers a TLS handshake of the HTTPS listener that failed, unless the
+// NoteHandshake remembers a TLS handshake of the HTTPS listener that failed, unless the
 // client only went away or fell silent, as those do that look for open ports.
-func (f *refusedSignIns) noteHandshake(remote net.Addr, err error) {
+func (f *Recent) NoteHandshake(remote net.Addr, err error) {
 	var said *net.OpError
 	var passing net.Error
 	alert := errors.As(err, &said) && said.Op == "remote error"
@@ -179,5 +180,5 @@ func (f *refusedSignIns) noteHandshake(remote net.Addr, err error) {
 	}
 	r := ingest.Refusal{Listener: "https", Cause: "tls", Err: fmt.Errorf("TLS handshake: %w", err)}
 	r.Remote, _ = netip.ParseAddrPort(remote.String()) // one that can't be read is left out
-	f.note(r)
+	f.Note(r)
 }
