@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/loglimit"
 )
 
 // NewLogger writes what the configuration asks for, lines that repeat less often.
@@ -14,7 +15,7 @@ func NewLogger(c config.LoggingConfig, w io.Writer) *slog.Logger {
 	_ = level.UnmarshalText([]byte(c.Level))
 	o := &slog.HandlerOptions{Level: level}
 	if c.Format == "json" {
-		return slog.New(newRepeats(slog.NewJSONHandler(w, o)))
+		return slog.New(loglimit.NewHandler(slog.NewJSONHandler(w, o)))
 	}
-	return slog.New(newRepeats(slog.NewTextHandler(w, o)))
+	return slog.New(loglimit.NewHandler(slog.NewTextHandler(w, o)))
 }

@@ -1,12 +1,10 @@
-package hub
+package loglimit
 
 import (
 	"context"
 	"log/slog"
 	"sync"
 	"time"
-
-	"github.com/gemello/gemello/internal/loglimit"
 )
 
 const (
@@ -17,27 +15,28 @@ const (
 	repeatsTexts = 1024
 )
 
-// repeats keeps a trouble that lasts from filling the disk with lines that say the
+// Handler keeps a trouble that lasts from filling the disk with lines that say the
 // same. What is below a warning, such as the trail of who did what, is not touched.
-type repeats struct {
+type Handler struct {
 	slog.Handler
-	Counts *repeatCounts // of all handlers that come from one
+	counts *repeatCounts // of all handlers that come from one
 }
 
 type repeatCounts struct {
-	Now  func() time.Time
+	now  func() time.Time
 	mu   sync.Mutex // guards the following
-	text map[string]*loglimit.Limiter
+	text map[string]*Limiter
 }
 
-func newRepeats(h slog.Handler) *repeats {
-	return &repeats{h, &repeatCounts{Now: time.Now, text: map[string]*loglimit.Limiter{}}}
+// NewHandler returns a Handler that passes records on to h.
+func NewHandler(h slog.Handler) *Handler {
+	return &Handler{h, &repeatCounts{now: time.Now, text: map[string]*Limiter{}}}
 }
 
 // Handle implements slog.Handler.
-func (r *repeats) Handle(ctx context.Context, record slog.Record) error {
+func (r *Handler) Handle(ctx context.Context, record slog.Record) error {
 	if record.Level >= slog.LevelWarn {
-		write, leftOut := r.Counts.take(record.Message)
+		write, leftOut := r.counts.take(record.Message)
 		if !write {
 			return nil
 		}
@@ -56,17 +55,17 @@ func (c *repeatCounts) take(text string) (write bool, leftOut int) {
 		if len(c.text) >= repeatsTexts {
 			clear(c.text)
 		}
-		c.text[text] = new(loglimit.Limiter)
+		c.text[text] = new(Limiter)
 	}
-	return c.text[text].Allow(c.Now, repeatsMost)
+	return c.text[text].Allow(c.now, repeatsMost)
 }
 
 // WithAttrs implements slog.Handler.
-func (r *repeats) WithAttrs(a []slog.Attr) slog.Handler {
-	return &repeats{r.Handler.WithAttrs(a), r.Counts}
+func (r *Handler) WithAttrs(a []slog.Attr) slog.Handler {
+	return &Handler{r.Handler.WithAttrs(a), r.counts}
 }
 
 // WithGroup implements slog.Handler.
-func (r *repeats) WithGroup(name string) slog.Handler {
-	return &repeats{r.Handler.WithGroup(name), r.Counts}
+func (r *Handler) WithGroup(name string) slog.Handler {
+	return &Handler{r.Handler.WithGroup(name), r.counts}
 }

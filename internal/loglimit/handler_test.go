@@ -1,30 +1,19 @@
-package hub
+package loglimit
 
 import (
 	"bytes"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/gemello/gemello/hub/config"
 )
 
 func TestATroubleThatLastsFillsNoDisk(t *testing.T) {
-	for _, format := range []string{"text", "json"} {
-		t.Run(format, func(t *testing.T) { checkRepeats(t, format) })
-	}
-}
-
-func checkRepeats(t *testing.T, format string) {
-	t.Helper()
 	var out bytes.Buffer
-	log := NewLogger(config.LoggingConfig{Level: "info", Format: format}, &out)
-	h, ok := log.Handler().(*repeats)
-	if !ok {
-		t.Fatal("nothing counts what is repeated")
-	}
+	h := NewHandler(slog.NewTextHandler(&out, nil))
+	log := slog.New(h)
 	now := time.Unix(0, 0)
-	h.Counts.Now = func() time.Time { return now }
+	h.counts.now = func() time.Time { return now }
 	for i := range 1000 {
 		log.With("core", i).Error("again", "i", i)
 		log.Info("shown", "i", i)
