@@ -15,8 +15,10 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/hub/topicread"
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 // livePage is a stream of POST /live from a node.
@@ -146,7 +148,7 @@ func TestAPageResumesWithoutLossOrRepetition(t *testing.T) {
 func rigPage(t *testing.T, r *topicsRig, follow string) (*livePage, *api.Admin) {
 	t.Helper()
 	const secret = "0123456789abcdef"
-	admin, err := api.NewAdmin(api.AdminOptions{Token: secret, Hosts: []string{"127.0.0.1"}, Topics: r.topicsAdapter})
+	admin, err := api.NewAdmin(api.AdminOptions{Token: secret, Hosts: []string{"127.0.0.1"}, Topics: r.Reader})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,7 +170,7 @@ func TestATopicThatIsDeletedIsFollowedWhenItIsMadeAgain(t *testing.T) {
 	p, _ := rigPage(t, r, `{"gone":{"topic":"gone"},"stays":{"topic":"stays"}}`)
 	for !p.next("gone").End {
 	}
-	if err := r.log.DeleteTopics(t.Context(), "gone"); err != nil {
+	if err := r.Log.DeleteTopics(t.Context(), "gone"); err != nil {
 		t.Fatal(err)
 	}
 	if d := p.next("gone"); d.Error == nil || d.Error.Code != "NotFound" || !strings.Contains(d.Error.Message, "deleted") {
@@ -224,5 +226,44 @@ func TestASlowPageMissesRecordsAndNoCount(t *testing.T) {
 	r.append(eventlog.Record{Topic: "t", Value: []byte("1")})
 	if d := p.next("a"); d.Offset == nil || *d.Offset != sent {
 		t.Errorf("then comes %+v, want the record at %d", d, sent)
+	}
+}
+
+// topicsRig reads topics of a log without a node.
+type topicsRig struct {
+	topicread.Reader
+	t        *testing.T
+	appender *eventlog.Appender
+}
+
+func newTopicsRig(t *testing.T) *topicsRig {
+	t.Helper()
+	log, _ := logtest.Start(t, logtest.Options{Remote: true})
+	r := &topicsRig{Reader: topicread.Reader{Log: log, Hub: "h", Commits: time.Millisecond}, t: t}
+	r.topic("h.device-log", 1)
+	var err error
+	if r.appender, err = log.NewAppender(eventlog.AppenderOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(r.appender.Close)
+	return r
+}
+
+func (r *topicsRig) topic(name string, partitions int32) {
+	r.t.Helper()
+	if err := r.Log.EnsureTopics(r.t.Context(), eventlog.TopicSpec{Name: name, Partitions: partitions}); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// append writes records, each once the one before is there.
+func (r *topicsRig) append(records ...eventlog.Record) {
+	r.t.Helper()
+	for i := range records {
+		done := make(chan error, 1)
+		r.appender.Append(r.t.Context(), &records[i], func(_ *eventlog.Record, err error) { done <- err })
+		if err := <-done; err != nil {
+			r.t.Fatal(err)
+		}
 	}
 }

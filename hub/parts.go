@@ -20,6 +20,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/hub/topicread"
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 	"github.com/gemello/gemello/internal/outage"
@@ -102,12 +103,12 @@ func (p *Parts) AdminURL() string { return adminURL(p.Config, p.Listeners) }
 
 // FindTopic returns an error that helps the user if a topic does not exist.
 func (p *Parts) FindTopic(ctx context.Context, topic string) error {
-	return topicsAdapter{log: p.Log, hub: p.Config.Hub}.Find(ctx, topic)
+	return topicread.Reader{Log: p.Log, Hub: p.Config.Hub}.Find(ctx, topic)
 }
 
 // DeclaredColumns returns the columns of a topic that are known without reading a record.
 func (p *Parts) DeclaredColumns(topic string) []rows.Column {
-	return declaredColumns(p.Actors, p.Config.Hub, topic)
+	return topicread.DeclaredColumns(p.Actors, p.Config.Hub, topic)
 }
 
 // DeclaredFields returns the fields of all device types, apart from points. A name may occur in several types.

@@ -85,7 +85,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		Routes: n.features.adminRoutes, KeySource: n.features.keySource, Revoked: n.node.Revoked, IsGateway: n.Env.IsGateway(),
 		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
 		Topics:     n.settledTopics(),
-		Exports:    n.exportAdapter(),
+		Exports:    n.exporter(),
 		AlarmTopic: func() string { name, _ := n.node.SharedSettings().AlarmTopic(); return name },
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,

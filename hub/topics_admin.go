@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/topicadmin"
+	"github.com/gemello/gemello/hub/topicread"
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/logserver/access"
@@ -23,7 +25,7 @@ func (n *nodeServers) topicManager() *topicadmin.Manager {
 		// The sample of a topic's records need not wait for commits that are in flight.
 		Config: n.cfg, Log: n.log, Node: n.node, Topics: n.topicsAsTheyAre(),
 		Readers: n.features.topicReaders, Histories: n.features.histories(), Users: n.accounts().Users,
-		Declared:  func(topic string) []rows.Column { return declaredColumns(n.node, n.cfg.Hub, topic) },
+		Declared:  func(topic string) []rows.Column { return topicread.DeclaredColumns(n.node, n.cfg.Hub, topic) },
 		KafkaPort: func() (topicapi.Port, error) { return kafkaPort(n.cfg, n.Env) },
 	}
 }
@@ -84,4 +86,24 @@ func remoteKafkaPort(log *config.LogConfig) (topicapi.Port, error) {
 func isLoopbackAddress(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
 	return config.IsLoopbackName(host)
+}
+
+// settledTopics returns an adapter that waits for what devices have sent before it reads a topic to its end.
+func (n *nodeServers) settledTopics() topicread.Reader {
+	t := n.topicsAsTheyAre()
+	t.Commits, t.Cores = 2*time.Duration(n.cfg.Commit.Interval), n.node.Statuses
+	return t
+}
+
+// topicsAsTheyAre returns an adapter that waits for nothing.
+func (n *nodeServers) topicsAsTheyAre() topicread.Reader {
+	return topicread.Reader{Log: n.log, Hub: n.cfg.Hub, Histories: n.features.histories(), HasAlarms: n.node.SharedSettings().IsAlarmTopic}
+}
+
+// exporter returns what the admin API exports topics with.
+func (n *nodeServers) exporter() topicread.Exporter {
+	return topicread.Exporter{
+		Topics:  n.settledTopics(),
+		Columns: func(topic string) []rows.Column { return topicread.DeclaredColumns(n.node, n.cfg.Hub, topic) },
+	}
 }

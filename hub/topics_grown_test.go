@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/hub/topicread"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -23,7 +24,7 @@ func TestNewPartitionsAreFollowed(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	adapter := topicsAdapter{log: log, hub: "h", commits: time.Millisecond}
+	adapter := topicread.Reader{Log: log, Hub: "h", Commits: time.Millisecond}
 	ctx, cancel := context.WithTimeout(t.Context(), hubtest.Patience)
 	defer cancel()
 	found := errors.New("a record of the new partition")

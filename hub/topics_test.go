@@ -6,10 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/actors/host"
-	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // Who reads a topic to its end right after a device has sent finds all that was sent.
@@ -30,22 +27,6 @@ func TestTailToTheEndHoldsWhatWasSentBefore(t *testing.T) {
 	if want := each * len(devices); got < want {
 		t.Errorf("%d of %d messages", got, want)
 	}
-}
-
-func TestTailToTheEndWaitsForALateCommit(t *testing.T) {
-	t.Parallel()
-	r := newTopicsRig(t)
-	r.topic("h.events", 1)
-	r.append(eventlog.Record{Topic: "h.device-log"}, eventlog.Record{Topic: "h.device-log"})
-	core, looks := host.Status{Kind: host.KindDevices, State: "running", Committed: 1}, 0
-	r.cores = func() []host.Status {
-		if looks++; looks == 3 {
-			r.append(eventlog.Record{Topic: "h.events", Value: []byte("late")})
-			core.Committed = 2
-		}
-		return []host.Status{core}
-	}
-	r.want(api.TailRequest{Topic: "h.events", Partition: -1, FromStart: true}, "0:0 late")
 }
 
 func TestAMissingTopicIsNotFoundAndTheOneMeantIsNamed(t *testing.T) {

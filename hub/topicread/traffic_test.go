@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"slices"
@@ -33,8 +33,8 @@ func TestTrafficEqualsACountOfTheRecords(t *testing.T) {
 		{"one-step", []ages{{2 * day, minute}}, 0, 1, day, 0},
 		{"empty", []ages{{}, {}}, 0, 24, 10 * time.Second, 0},
 	} {
-		r.hub = c.name
-		topic, n := eventlog.NamesOf(r.hub).DeviceLog, int32(len(c.partitions))
+		r.Hub = c.name
+		topic, n := eventlog.NamesOf(r.Hub).DeviceLog, int32(len(c.partitions))
 		r.topic(topic, n)
 		var kept ages
 		for p := range n {
@@ -46,7 +46,7 @@ func TestTrafficEqualsACountOfTheRecords(t *testing.T) {
 				r.append(eventlog.Record{Topic: topic, Key: key, Timestamp: now.Add(-age)})
 			}
 			if c.deleted > 0 && p < n-1 {
-				if err := r.log.DeleteRecords(t.Context(), topic, p, int64(c.deleted)); err != nil {
+				if err := r.Log.DeleteRecords(t.Context(), topic, p, int64(c.deleted)); err != nil {
 					t.Fatal(err)
 				}
 				all = all[c.deleted:]

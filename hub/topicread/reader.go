@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"context"
@@ -16,45 +16,33 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
-// topicsAdapter reads topics for gemello tail; the hub's own topics that hold
+// Reader reads topics for gemello tail; the hub's own topics that hold
 // sealed secrets or internal state stay closed.
-type topicsAdapter struct {
-	log     *eventlog.Log
-	hub     string
-	commits time.Duration // within which what a core has read is on its topics, unless the node is overloaded
-	// cores returns the cores of this node; nil: nothing waits for them.
-	cores func() []host.Status
-	// histories may be nil.
-	histories topicadmin.Histories
-	// hasAlarms reports whether a topic is that of alarm events; nil: none is.
-	hasAlarms func(topic string) bool
+type Reader struct {
+	Log     *eventlog.Log
+	Hub     string
+	Commits time.Duration // within which what a core has read is on its topics, unless the node is overloaded
+	// Cores returns the cores of this node; nil: nothing waits for them.
+	Cores func() []host.Status
+	// Histories may be nil.
+	Histories topicadmin.Histories
+	// HasAlarms reports whether a topic is that of alarm events; nil: none is.
+	HasAlarms func(topic string) bool
 }
 
-// settledTopics returns an adapter that waits for what devices have sent before it reads a topic to its end.
-func (n *nodeServers) settledTopics() topicsAdapter {
-	t := n.topicsAsTheyAre()
-	t.commits, t.cores = 2*time.Duration(n.cfg.Commit.Interval), n.node.Statuses
-	return t
-}
+var _ api.Topics = Reader{}
 
-// topicsAsTheyAre returns an adapter that waits for nothing.
-func (n *nodeServers) topicsAsTheyAre() topicsAdapter {
-	return topicsAdapter{log: n.log, hub: n.cfg.Hub, histories: n.features.histories(), hasAlarms: n.node.SharedSettings().IsAlarmTopic}
-}
-
-var _ api.Topics = topicsAdapter{}
-
-func (t topicsAdapter) Find(ctx context.Context, topic string) error {
+func (t Reader) Find(ctx context.Context, topic string) error {
 	_, err := t.offsets(ctx, topic)
 	return err
 }
 
 // offsets are those of a topic that may be read.
-func (t topicsAdapter) offsets(ctx context.Context, topic string) (map[int32]eventlog.Range, error) {
-	if t.log.Closed(t.hub, topic) {
+func (t Reader) offsets(ctx context.Context, topic string) (map[int32]eventlog.Range, error) {
+	if t.Log.Closed(t.Hub, topic) {
 		return nil, fmt.Errorf("topic %q contains internal state and cannot be read%.0w", topic, device.ErrNoObject)
 	}
-	offsets, err := t.log.Offsets(ctx, topic)
+	offsets, err := t.Log.Offsets(ctx, topic)
 	// A topic that has just been deleted may still be described, but its offsets cannot be listed.
 	deleted := (&eventlog.SinkError{Topic: topic, Err: err}).Gone()
 	if deleted || errors.Is(err, eventlog.ErrNoTopic) {
@@ -65,22 +53,22 @@ func (t topicsAdapter) offsets(ctx context.Context, topic string) (map[int32]eve
 
 // settle waits until what devices sent before the call is on the topics that are made of
 // it: who sends a message and then reads a topic to its end looks for that message.
-func (t topicsAdapter) settle(ctx context.Context, topic string) error {
-	source := eventlog.HubTopic(t.hub, eventlog.TopicDeviceLog)
+func (t Reader) settle(ctx context.Context, topic string) error {
+	source := eventlog.HubTopic(t.Hub, eventlog.TopicDeviceLog)
 	if topic == source {
 		return nil // the acknowledgement said that it is there
 	}
-	recent, err := t.log.OffsetsSince(ctx, source, time.Now().Add(-t.commits))
+	recent, err := t.Log.OffsetsSince(ctx, source, time.Now().Add(-t.Commits))
 	if err != nil {
 		return err
 	}
-	ends, err := t.log.Offsets(ctx, source)
+	ends, err := t.Log.Offsets(ctx, source)
 	if err != nil {
 		return err
 	}
 	for p, from := range recent {
 		if from < ends[p].High {
-			if !pause.For(ctx, t.commits) {
+			if !pause.For(ctx, t.Commits) {
 				return ctx.Err()
 			}
 			break
@@ -99,8 +87,8 @@ const (
 // awaitCommits waits until the devices cores that run on this node have committed the device log up
 // to the given ends. It passes over a core that has not committed since the node started, because
 // the status of such a core does not say how far earlier commits went.
-func (t topicsAdapter) awaitCommits(ctx context.Context, ends map[int32]eventlog.Range) error {
-	if t.cores == nil {
+func (t Reader) awaitCommits(ctx context.Context, ends map[int32]eventlog.Range) error {
+	if t.Cores == nil {
 		return nil
 	}
 	late := func(s host.Status) bool {
@@ -108,7 +96,7 @@ func (t topicsAdapter) awaitCommits(ctx context.Context, ends map[int32]eventlog
 	}
 	within, cancel := context.WithTimeout(ctx, lateCommitWithin)
 	defer cancel()
-	for slices.ContainsFunc(t.cores(), late) {
+	for slices.ContainsFunc(t.Cores(), late) {
 		if !pause.For(within, lateCommitEvery) {
 			return ctx.Err()
 		}
@@ -118,14 +106,14 @@ func (t topicsAdapter) awaitCommits(ctx context.Context, ends map[int32]eventlog
 
 // meant proposes a topic that can be read in place of one that is not there: the hub's
 // own are often named without the hub.
-func (t topicsAdapter) meant(ctx context.Context, topic string) string {
-	names, err := t.log.TopicNames(ctx)
+func (t Reader) meant(ctx context.Context, topic string) string {
+	names, err := t.Log.TopicNames(ctx)
 	if err != nil {
 		return ""
 	}
-	closed := EmbeddedAccess(t.hub).Private
-	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(closed, name) || t.log.Closed(t.hub, name) })
-	if own := eventlog.HubTopic(t.hub, topic); slices.Contains(names, own) {
+	deviceLog := eventlog.NamesOf(t.Hub).DeviceLog
+	names = slices.DeleteFunc(names, func(name string) bool { return name == deviceLog || t.Log.Closed(t.Hub, name) })
+	if own := eventlog.HubTopic(t.Hub, topic); slices.Contains(names, own) {
 		return "; did you mean " + own + "?"
 	}
 	return spelling.DidYouMean(topic, names)

@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
@@ -46,7 +47,7 @@ func TestRecordsOfAKey(t *testing.T) {
 	r := newTopicsRig(t)
 	at := eventlog.Partition([]byte("d1"), 4)
 	other := (at + 1) % 4
-	term, err := r.log.NewTerm(t.Context(), "foreign", eventlog.TermOptions{})
+	term, err := r.Log.NewTerm(t.Context(), "foreign", eventlog.TermOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +86,7 @@ func TestATopicThatIsDeletedWhileItIsReadIsSaid(t *testing.T) {
 			return nil
 		}
 		deleted = true
-		return r.log.DeleteTopics(ctx, "t")
+		return r.Log.DeleteTopics(ctx, "t")
 	}}, func(*api.TopicRecord) error { return nil })
 	if !errors.Is(err, device.ErrNoObject) {
 		t.Errorf("got %v, want that the topic is gone", err)
@@ -174,4 +175,20 @@ func TestReadingRestsWhileNothingIsWanted(t *testing.T) {
 	if err != nil || skipped != 7 || len(got) != 4 || got[3] != "10" {
 		t.Errorf("read %q, %d skipped, %v", got, skipped, err)
 	}
+}
+
+func TestTailToTheEndWaitsForALateCommit(t *testing.T) {
+	t.Parallel()
+	r := newTopicsRig(t)
+	r.topic("h.events", 1)
+	r.append(eventlog.Record{Topic: "h.device-log"}, eventlog.Record{Topic: "h.device-log"})
+	core, looks := host.Status{Kind: host.KindDevices, State: "running", Committed: 1}, 0
+	r.Cores = func() []host.Status {
+		if looks++; looks == 3 {
+			r.append(eventlog.Record{Topic: "h.events", Value: []byte("late")})
+			core.Committed = 2
+		}
+		return []host.Status{core}
+	}
+	r.want(api.TailRequest{Topic: "h.events", Partition: -1, FromStart: true}, "0:0 late")
 }

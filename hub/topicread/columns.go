@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"slices"
@@ -8,10 +8,10 @@ import (
 	"github.com/gemello/gemello/sinks/rows"
 )
 
-// declaredColumns returns the columns of a topic that are known without reading a record: those
+// DeclaredColumns returns the columns of a topic that are known without reading a record: those
 // of the queries that write to the topic, and those that the hub itself writes. Records may have
 // further members.
-func declaredColumns(node *actors.Node, hub, topic string) []rows.Column {
+func DeclaredColumns(node *actors.Node, hub, topic string) []rows.Column {
 	switch names := eventlog.NamesOf(hub); {
 	case topic == names.DeadLetter || topic == names.Late:
 		return rows.RejectionColumns(topic == names.Late)

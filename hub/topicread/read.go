@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ import (
 
 // topicReading is one reading of a topic.
 type topicReading struct {
-	t       topicsAdapter
+	t       Reader
 	r       *api.TailRequest
 	reader  *eventlog.Reader
 	visit   func(*api.TopicRecord) error
@@ -36,7 +36,7 @@ type topicReading struct {
 // errLimit ends a reading that has handed out enough.
 var errLimit = errors.New("limit reached")
 
-func (t topicsAdapter) Tail(ctx context.Context, r api.TailRequest, visit func(*api.TopicRecord) error) error {
+func (t Reader) Tail(ctx context.Context, r api.TailRequest, visit func(*api.TopicRecord) error) error {
 	if !r.Follow {
 		if err := t.settle(ctx, r.Topic); err != nil {
 			return err
@@ -53,12 +53,12 @@ func (t topicsAdapter) Tail(ctx context.Context, r api.TailRequest, visit func(*
 	if r.Follow { // a stream that has begun goes on after an outage
 		ctx = outage.Watch(ctx, nil)
 	}
-	reader, err := t.log.NewReader(eventlog.ReaderOptions{Budgeted: true, MaxBytes: 256 << 10})
+	reader, err := t.Log.NewReader(eventlog.ReaderOptions{Budgeted: true, MaxBytes: 256 << 10})
 	if err != nil {
 		return err
 	}
 	defer reader.Close()
-	g := &topicReading{t: t, r: &r, reader: reader, visit: visit, next: first, deviceLog: r.Topic == eventlog.NamesOf(t.hub).DeviceLog}
+	g := &topicReading{t: t, r: &r, reader: reader, visit: visit, next: first, deviceLog: r.Topic == eventlog.NamesOf(t.Hub).DeviceLog}
 	if r.Last > 0 {
 		if err = g.readNewest(ctx, first, offsets); err == nil {
 			for p := range first {
@@ -82,11 +82,11 @@ func (t topicsAdapter) Tail(ctx context.Context, r api.TailRequest, visit func(*
 
 // firstOffsets returns where the reading begins in each partition that it reads; with Last,
 // how far back the newest records may lie.
-func (t topicsAdapter) firstOffsets(ctx context.Context, r *api.TailRequest, offsets map[int32]eventlog.Range) (map[int32]int64, error) {
+func (t Reader) firstOffsets(ctx context.Context, r *api.TailRequest, offsets map[int32]eventlog.Range) (map[int32]int64, error) {
 	var since map[int32]int64
 	if !r.Since.IsZero() {
 		var err error
-		if since, err = t.log.OffsetsSince(ctx, r.Topic, r.Since); err != nil {
+		if since, err = t.Log.OffsetsSince(ctx, r.Topic, r.Since); err != nil {
 			return nil, err
 		}
 	}
@@ -119,8 +119,8 @@ func (t topicsAdapter) firstOffsets(ctx context.Context, r *api.TailRequest, off
 // keyed reports whether all records of a topic are in the partition that the log's partition
 // function gives to their key. That holds where the hub alone writes: other programs may place
 // records as they like, and topics can get more partitions.
-func (t topicsAdapter) keyed(topic string) bool {
-	names := eventlog.NamesOf(t.hub)
+func (t Reader) keyed(topic string) bool {
+	names := eventlog.NamesOf(t.Hub)
 	switch topic {
 	case names.DeviceLog, names.Events, names.DeadLetter, names.Late:
 		return true

@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"cmp"
@@ -32,7 +32,7 @@ func (g *topicReading) readByTime(ctx context.Context, offsets map[int32]eventlo
 		return nil
 	}
 	for p, from := range g.next {
-		cursor := g.t.log.NewCursor(g.r.Topic, p, from)
+		cursor := g.t.Log.NewCursor(g.r.Topic, p, from)
 		defer cursor.Close()
 		if err := advance(partitionHead{partition: p, cursor: cursor}); err != nil {
 			return err

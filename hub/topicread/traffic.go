@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"context"
@@ -15,13 +15,13 @@ import (
 // device log is durable, and all nodes share it. Its timestamps are set on append, and it has no
 // transaction markers. So the number of records between two times is the difference between the
 // offsets of the first records at those times.
-func (t topicsAdapter) Traffic(ctx context.Context, r api.TrafficRequest) (api.Traffic, error) {
-	_, now := t.log.Now()
+func (t Reader) Traffic(ctx context.Context, r api.TrafficRequest) (api.Traffic, error) {
+	_, now := t.Log.Now()
 	return t.trafficAt(ctx, r, now)
 }
 
-func (t topicsAdapter) trafficAt(ctx context.Context, r api.TrafficRequest, now time.Time) (api.Traffic, error) {
-	topic := eventlog.NamesOf(t.hub).DeviceLog
+func (t Reader) trafficAt(ctx context.Context, r api.TrafficRequest, now time.Time) (api.Traffic, error) {
+	topic := eventlog.NamesOf(t.Hub).DeviceLog
 	uncounted, err := t.offsets(ctx, topic)
 	if err != nil {
 		return api.Traffic{}, err
@@ -42,7 +42,7 @@ func (t topicsAdapter) trafficAt(ctx context.Context, r api.TrafficRequest, now 
 		if before == 0 || !start.After(oldest) {
 			continue
 		}
-		since, err := t.log.OffsetsSince(ctx, topic, start)
+		since, err := t.Log.OffsetsSince(ctx, topic, start)
 		if err != nil {
 			return api.Traffic{}, err
 		}
@@ -67,10 +67,10 @@ func recordsIn(ranges map[int32]eventlog.Range) (n int64) {
 
 // retainedSince reads the first record of each partition. It returns the time of the oldest record,
 // and the time from which no partition lacks records, which is zero if no record was deleted.
-func (t topicsAdapter) retainedSince(ctx context.Context, topic string, ranges map[int32]eventlog.Range) (oldest, completeFrom time.Time, err error) {
+func (t Reader) retainedSince(ctx context.Context, topic string, ranges map[int32]eventlog.Range) (oldest, completeFrom time.Time, err error) {
 	trimmed := false
 	for p, o := range ranges {
-		first, err := t.log.FirstMatch(ctx, topic, p, o.Start, o.Stable, func(*eventlog.Record) bool { return true })
+		first, err := t.Log.FirstMatch(ctx, topic, p, o.Start, o.Stable, func(*eventlog.Record) bool { return true })
 		if err != nil {
 			return oldest, completeFrom, fmt.Errorf("cannot read the oldest record in partition %d of topic %s: %w", p, topic, err)
 		}

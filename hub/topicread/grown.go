@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"context"
@@ -34,7 +34,7 @@ func (g *topicReading) poll(ctx context.Context) ([]eventlog.Batch, error) {
 
 // widen reads partitions that were made meanwhile, from their start.
 func (g *topicReading) widen(ctx context.Context) error {
-	info, err := g.t.log.Topic(ctx, g.r.Topic)
+	info, err := g.t.Log.Topic(ctx, g.r.Topic)
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		return nil // the reader says so, too
 	}

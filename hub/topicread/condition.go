@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"errors"
@@ -37,14 +37,14 @@ type topicCondition struct {
 
 // Condition compiles the text twice: as it is, for the places in errors, and in brackets, which
 // refuse what is more than a condition.
-func (t topicsAdapter) Condition(topic, text string) (func(*api.TopicRecord) bool, error) {
+func (t Reader) Condition(topic, text string) (func(*api.TopicRecord) bool, error) {
 	if len(text) > maxCondition {
 		return nil, fmt.Errorf("%w: the filter condition has %d bytes, at most %d are allowed", api.ErrSQL, len(text), maxCondition)
 	}
 	if err := sql.CheckPatterns(text); err != nil {
 		return nil, fmt.Errorf("%w: %w", api.ErrSQL, err)
 	}
-	c := &topicCondition{deviceLog: topic == eventlog.HubTopic(t.hub, eventlog.TopicDeviceLog)}
+	c := &topicCondition{deviceLog: topic == eventlog.HubTopic(t.Hub, eventlog.TopicDeviceLog)}
 	source, options := "input", sql.Options{Inputs: map[string]string{"input": sql.DevicesSource}}
 	if c.deviceLog {
 		source, options = sql.DevicesSource, sql.Options{}

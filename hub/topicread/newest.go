@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"bytes"

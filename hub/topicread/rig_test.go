@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 
 // topicsRig reads topics of a log without a node.
 type topicsRig struct {
-	topicsAdapter
+	Reader
 	t        *testing.T
 	appender *eventlog.Appender
 }
@@ -23,7 +23,7 @@ type topicsRig struct {
 func newTopicsRig(t *testing.T) *topicsRig {
 	t.Helper()
 	log, _ := logtest.Start(t, logtest.Options{Remote: true})
-	r := &topicsRig{topicsAdapter: topicsAdapter{log: log, hub: "h", commits: time.Millisecond}, t: t}
+	r := &topicsRig{Reader: Reader{Log: log, Hub: "h", Commits: time.Millisecond}, t: t}
 	r.topic("h.device-log", 1)
 	var err error
 	if r.appender, err = log.NewAppender(eventlog.AppenderOptions{}); err != nil {
@@ -35,7 +35,7 @@ func newTopicsRig(t *testing.T) *topicsRig {
 
 func (r *topicsRig) topic(name string, partitions int32) {
 	r.t.Helper()
-	if err := r.log.EnsureTopics(r.t.Context(), eventlog.TopicSpec{Name: name, Partitions: partitions}); err != nil {
+	if err := r.Log.EnsureTopics(r.t.Context(), eventlog.TopicSpec{Name: name, Partitions: partitions}); err != nil {
 		r.t.Fatal(err)
 	}
 }

@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"bytes"
@@ -21,7 +21,7 @@ func TestNewestRecordsAgreeWithSorting(t *testing.T) {
 	r.topic("t", partitions)
 	random := rand.New(rand.NewPCG(1, 2))
 	start := time.Now().Add(-time.Hour).Truncate(time.Second)
-	term, err := r.log.NewTerm(t.Context(), "writer", eventlog.TermOptions{})
+	term, err := r.Log.NewTerm(t.Context(), "writer", eventlog.TermOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

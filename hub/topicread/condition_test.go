@@ -1,4 +1,4 @@
-package hub
+package topicread
 
 import (
 	"errors"
@@ -10,7 +10,7 @@ import (
 )
 
 func TestConditionsSeePayloadAndColumns(t *testing.T) {
-	topics := topicsAdapter{hub: "h"}
+	topics := Reader{Hub: "h"}
 	message := &api.TopicRecord{Partition: 3, Key: []byte("d1"), Value: []byte(`{"temperature":31,"room":{"name":"b"},"__proto__":{"x":1}}`),
 		Headers: []api.RecordHeader{{Key: "iothub-connection-device-id", Value: []byte("d1")}, {Key: "site", Value: []byte("north")}}}
 	logged := &api.TopicRecord{Key: []byte("d1"), Value: message.Value, Headers: []api.RecordHeader{{Key: "kind", Value: []byte("telemetry")}, {Key: "props", Value: []byte("site=north&%24.mid=m7")}}}
@@ -64,7 +64,7 @@ func TestWrongConditionsNameTheirPlace(t *testing.T) {
 		{" ", 1, 2},
 		{"a = 1 -- remark", 0, 0},
 	} {
-		_, err := topicsAdapter{hub: "h"}.Condition("t", c.condition)
+		_, err := Reader{Hub: "h"}.Condition("t", c.condition)
 		if c.line == 0 {
 			if err != nil {
 				t.Errorf("%q: %v", c.condition, err)
@@ -76,14 +76,14 @@ func TestWrongConditionsNameTheirPlace(t *testing.T) {
 			t.Errorf("%q: %v, want an error in line %d, column %d", c.condition, err, c.line, c.column)
 		}
 	}
-	if _, err := (topicsAdapter{hub: "h"}).Condition("t", strings.Repeat("(", 10_000)); !errors.Is(err, api.ErrSQL) {
+	if _, err := (Reader{Hub: "h"}).Condition("t", strings.Repeat("(", 10_000)); !errors.Is(err, api.ErrSQL) {
 		t.Errorf("deep brackets: %v", err)
 	}
 }
 
 func TestAConditionWithCostlyPatternsIsRefused(t *testing.T) {
 	for classes, want := range map[int]error{1: nil, 1001: api.ErrSQL} {
-		_, err := topicsAdapter{hub: "h"}.Condition("t", "REGEXMATCH(s, '"+strings.Repeat(`\pZ`, classes)+"') > 0")
+		_, err := Reader{Hub: "h"}.Condition("t", "REGEXMATCH(s, '"+strings.Repeat(`\pZ`, classes)+"') > 0")
 		if !errors.Is(err, want) {
 			t.Errorf("%d classes: got %v, want %v", classes, err, want)
 		}
