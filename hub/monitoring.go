@@ -44,17 +44,17 @@ func (n *nodeServers) webhookNames() (names []string) {
 }
 
 func (n *nodeServers) countDevices(ctx context.Context) (*api.DeviceCounts, error) {
-	return statusAdapter{n}.devices(ctx, n.watch.report())
+	return statusAdapter{n}.devices(ctx, n.watch.Report())
 }
 
 // partitionsWithoutCopy counts the partitions that should have a standby copy and have none. A node
 // that was drained is no longer expected, so the last node of a hub misses no copies.
 func (n *nodeServers) partitionsWithoutCopy(ctx context.Context) (count int, err error) {
-	report := n.watch.report()
+	report := n.watch.Report()
 	switch {
-	case n.cfg.Cluster.Standbys == 0 || report.expected == 1:
+	case n.cfg.Cluster.Standbys == 0 || report.Expected == 1:
 		return 0, nil
-	case report.noLog():
+	case report.NoLog():
 		return 0, errNoLog
 	}
 	for _, p := range n.node.ClusterStatus(ctx).Partitions {

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device/ipfilter"
 	"github.com/gemello/gemello/hub/admission"
 	"github.com/gemello/gemello/hub/bridges"
+	"github.com/gemello/gemello/hub/clusterwatch"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/groups"
@@ -40,7 +41,7 @@ type nodeServers struct {
 	memory   *memory.Guard
 	cas      *admission.DeviceCAs
 	started  time.Time
-	watch    *clusterWatch
+	watch    *clusterwatch.Watch
 	pressure *topicadmin.PressureWatch
 	setbacks *setback.Watch
 	refusals *refusals.Recent
@@ -95,7 +96,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	if err := n.openBackground(ctx); err != nil {
 		return err
 	}
-	health := cutHealth{diskHealth{healthAdapter{n}, n.disk, n.pressure, n.node.HasOthers}, n.node.SteppedAside}
+	health := clusterwatch.CutHealth{Health: diskHealth{healthAdapter{n}, n.disk, n.pressure, n.node.HasOthers}, Aside: n.node.SteppedAside}
 	shared, err := n.sharedPort(in, health)
 	if err != nil {
 		return err
@@ -123,4 +124,16 @@ func (n *nodeServers) serve(ctx context.Context) error {
 		n.leading.AwaitAll(ctx)
 	}
 	return nil
+}
+
+// resignWithin bounds how long a stop waits for the log to record that it is a clean one.
+const resignWithin = 4 * time.Second
+
+// resign tells the other nodes that this one stops cleanly.
+func (n *nodeServers) resign(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), resignWithin)
+	defer cancel()
+	if err := n.node.Resign(ctx); err != nil {
+		n.Env.Logger.Warn("cannot record that this node is shutting down cleanly; other nodes will report it as gone", "err", err, "next", clusterwatch.ForgetAdvice(n.Env.Node))
+	}
 }

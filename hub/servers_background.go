@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/bridges"
+	"github.com/gemello/gemello/hub/clusterwatch"
 	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/internal/pause"
@@ -26,8 +27,8 @@ func (n *nodeServers) openBackground(ctx context.Context) (err error) {
 	if err := n.features.configure(ctx, n.writes); err != nil {
 		return err
 	}
-	n.watch = newClusterWatch(n.Env.Logger)
-	n.watch.register(n.registry)
+	n.watch = clusterwatch.New(n.Env.Logger)
+	n.watch.Register(n.registry)
 	n.pressure = &topicadmin.PressureWatch{Log: n.log, Node: n.node, Hub: n.cfg.Hub}
 	n.registry.MustRegister(n.setbacks.Collector(n.node.SharedSettings()))
 	n.figures = n.newFigures()
@@ -75,4 +76,9 @@ func (n *nodeServers) watchSetbacks(ctx context.Context) error {
 		}
 		return inputs
 	})
+}
+
+// watchCluster runs the node's [clusterwatch.Watch].
+func (n *nodeServers) watchCluster(ctx context.Context) {
+	n.watch.Run(ctx, n.cfg, n.node, n.log, n.Env.Clock.Now)
 }

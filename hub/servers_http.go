@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/device/ipfilter"
 	"github.com/gemello/gemello/docs"
 	"github.com/gemello/gemello/hub/admission"
+	"github.com/gemello/gemello/hub/clusterwatch"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/monitor"
@@ -72,6 +73,7 @@ func (n *nodeServers) service(limiter *admission.Limiter, filters *ipFilters) (*
 
 // admin is the node's own interface.
 func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.Health) (*api.Admin, error) {
+	cluster := clusterwatch.View{Node: n.node, Watch: n.watch}
 	o := api.AdminOptions{
 		Stopping:  ctx.Done(),
 		SignOn:    n.features.signOn(),
@@ -89,7 +91,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		AlarmTopic: func() string { name, _ := n.node.SharedSettings().AlarmTopic(); return name },
 		AuditTopic: eventlog.HubTopic(n.cfg.Hub, eventlog.TopicDeviceLog),
 		Policies:   n.policies, PolicyStore: n.policies, IPFilters: filters, Files: filesAdapter{n}, Sealer: n.sealer, Figures: n.figures, Refusals: n.refusals, Peers: n.node,
-		Health: &monitor.SharedHealth{Health: health}, Status: statusAdapter{n}, Cluster: clusterAdapter{n.node, n.watch}, Roster: clusterAdapter{n.node, n.watch}, Drain: n.Env.Drain.Begin,
+		Health: &monitor.SharedHealth{Health: health}, Status: statusAdapter{n}, Cluster: cluster, Roster: cluster, Drain: n.Env.Drain.Begin,
 		Metrics: listen.LimitScrapes(n.Env.Listeners.Scrapes, n.Env.AdminToken, promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{})), Console: console.Handler(docs.Files, n.cfg.Map.TileOrigin()),
 		Logger: n.Env.Logger, Registerer: n.registry, Now: n.Env.Clock.Now, Trouble: n.disk.Trouble,
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/clusterwatch"
 	"github.com/gemello/gemello/internal/outage"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -32,8 +34,8 @@ func (h healthAdapter) Components() []api.Component {
 			Impact: "device messages are not acknowledged", Next: "check the log's disk space, its brokers and the node's permissions",
 		})
 	}
-	report := h.n.watch.report()
-	list = append(list, report.components()...)
+	report := h.n.watch.Report()
+	list = append(list, report.Components()...)
 	list = append(list, h.n.Env.Listeners.Devices.Files.Component(time.Now()), h.n.memory.Component(h.n.started))
 	list = append(list, h.n.memory.DeviceComponents(h.n.node.DeviceLoad(), h.n.Env.Clock.Now())...)
 	list = append(list, h.cores(report)...)
@@ -55,21 +57,21 @@ func (h healthAdapter) Components() []api.Component {
 }
 
 // cores returns a component for each core that this node runs.
-func (h healthAdapter) cores(report *clusterReport) []api.Component {
+func (h healthAdapter) cores(report *clusterwatch.Report) []api.Component {
 	var answering []bool
 	others := h.n.node.HasOthers()
-	if !report.noLog() { // without the log no core answers, and asking would only take time
+	if !report.NoLog() { // without the log no core answers, and asking would only take time
 		answering = h.n.coreProbe.Answers(h.n.node.Answering, others)
 	}
 	var list []api.Component
 	for _, s := range h.n.node.Statuses() {
 		switch {
-		case report.noLog():
-			s.State, s.Cause = "waiting", noLogCause
+		case report.NoLog():
+			s.State, s.Cause = "waiting", clusterwatch.NoLogCause
 		case s.State == "running" && s.Kind == host.KindDevices && !answering[s.Partition]:
 			s.State = "catching up"
 		}
-		list = append(list, coreComponent(&s, others, report.hadOthers))
+		list = append(list, coreComponent(&s, others, report.HadOthers))
 	}
 	return list
 }
@@ -89,8 +91,8 @@ func coreComponent(s *host.Status, others, hadOthers bool) api.Component {
 		c.Impact = fmt.Sprintf("partition %d is not serving requests yet", s.Partition)
 	default:
 		c.State, c.Cause = api.Unavailable, s.State
-		if s.Cause == noLogCause {
-			c.Cause += ": " + noLogCause
+		if s.Cause == clusterwatch.NoLogCause {
+			c.Cause += ": " + clusterwatch.NoLogCause
 		} else if s.Cause != "" {
 			c.Cause, c.Detail = s.State+seeStatus, s.State+": "+s.Cause
 		}
@@ -106,10 +108,10 @@ type statusAdapter struct{ n *nodeServers }
 var _ api.NodeStatus = statusAdapter{}
 
 func (a statusAdapter) Status(ctx context.Context) (api.Status, error) {
-	n, report := a.n, a.n.watch.report()
+	n, report := a.n, a.n.watch.Report()
 	s := api.Status{
 		Version: n.Env.Version, Node: n.Env.Node, Hub: n.cfg.Hub, Started: n.started.UTC(), Hostnames: n.cfg.Hostnames,
-		Listeners: map[string]string{}, Members: statusMembers(n.node), Absent: report.absent(),
+		Listeners: map[string]string{}, Members: clusterwatch.Members(n.node), Absent: report.Absent(),
 		Bridges: n.bridges.Status(), Program: program(), Data: n.Env.Data.Path, Edge: n.Env.IsGateway(),
 		GenericMQTT: n.cfg.MQTT.AcceptsGeneric(),
 	}
@@ -149,30 +151,21 @@ const statusWithin = 5 * time.Second
 var errNoLog = outage.ErrUnreachable
 
 // devices counts the devices of all partitions, or says why it cannot.
-func (a statusAdapter) devices(ctx context.Context, report *clusterReport) (*api.DeviceCounts, error) {
-	why := func(r *clusterReport) error {
-		switch {
-		case r.noLog():
-			return errNoLog
-		case len(r.partitions) > 0:
-			return errors.New(r.partitionsCause())
-		}
-		return nil
-	}
-	if err := why(report); err != nil {
+func (a statusAdapter) devices(ctx context.Context, report *clusterwatch.Report) (*api.DeviceCounts, error) {
+	if err := report.Err(); err != nil {
 		return nil, err
 	}
 	d, err := a.n.node.Statistics(ctx)
 	if err != nil {
 		// The watch may have found the cause meanwhile.
-		return nil, cmp.Or(why(a.n.watch.report()), errors.New("a partition did not respond because it is recovering or moving to another node; try again shortly"))
+		return nil, cmp.Or(a.n.watch.Report().Err(), errors.New("a partition did not respond because it is recovering or moving to another node; try again shortly"))
 	}
 	return &api.DeviceCounts{Total: d.Total, Disabled: d.Disabled, Connected: d.Connected}, nil
 }
 
 // topics returns the sizes of the hub's topics, or says why it cannot.
-func (a statusAdapter) topics(ctx context.Context, report *clusterReport) ([]api.TopicStatus, error) {
-	if report.noLog() {
+func (a statusAdapter) topics(ctx context.Context, report *clusterwatch.Report) ([]api.TopicStatus, error) {
+	if report.NoLog() {
 		return nil, errNoLog
 	}
 	var list []api.TopicStatus
@@ -192,4 +185,20 @@ func (a statusAdapter) topics(ctx context.Context, report *clusterReport) ([]api
 		list = append(list, ts)
 	}
 	return list, nil
+}
+
+var errLogOutage = fmt.Errorf("%w; check that the brokers in log.kafka are running and that the node can reach them%.0w", errNoLog, device.ErrUnavailable)
+
+// logOutage returns the check by which requests learn what the status says about the log. It returns
+// nil for the embedded log.
+func (n *nodeServers) logOutage() outage.Check {
+	if len(n.cfg.Log.Kafka) == 0 {
+		return nil
+	}
+	return func() error {
+		if n.watch.Report().NoLog() {
+			return errLogOutage
+		}
+		return nil
+	}
 }

@@ -1,4 +1,4 @@
-package hub
+package clusterwatch
 
 import (
 	"slices"
@@ -7,17 +7,17 @@ import (
 	"github.com/gemello/gemello/api"
 )
 
-// cutHealth adds the component "network" while the node has stepped aside because of a cut. The
+// CutHealth adds the component "network" while the node has stepped aside because of a cut. The
 // component is critical, so load balancers send clients to other nodes.
-type cutHealth struct {
+type CutHealth struct {
 	api.Health
-	aside func() (actors.Aside, bool)
+	Aside func() (actors.Aside, bool)
 }
 
 // Components implements api.Health.
-func (h cutHealth) Components() []api.Component {
+func (h CutHealth) Components() []api.Component {
 	list := h.Health.Components()
-	why, aside := h.aside()
+	why, aside := h.Aside()
 	if !aside {
 		return list
 	}

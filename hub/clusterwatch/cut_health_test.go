@@ -1,4 +1,4 @@
-package hub
+package clusterwatch
 
 import (
 	"strings"
@@ -16,7 +16,7 @@ func (healthyProcess) Components() []api.Component {
 
 func TestANodeThatHasSteppedAsideIsNotReadyAndSaysWhy(t *testing.T) {
 	why, aside := actors.Aside{Cause: "this node cannot reach b"}, false
-	h := cutHealth{healthyProcess{}, func() (actors.Aside, bool) { return why, aside }}
+	h := CutHealth{healthyProcess{}, func() (actors.Aside, bool) { return why, aside }}
 	if list := h.Components(); len(list) != 1 {
 		t.Errorf("without a cut: %+v", list)
 	}

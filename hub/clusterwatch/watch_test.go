@@ -1,4 +1,4 @@
-package hub
+package clusterwatch
 
 import (
 	"bytes"
@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors"
-	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 )
@@ -18,7 +17,7 @@ import (
 type watched struct {
 	t *testing.T
 	actors.Outlook
-	watch *clusterWatch
+	watch *Watch
 	now   time.Time
 	log   bytes.Buffer
 }
@@ -30,7 +29,7 @@ func newWatched(t *testing.T) *watched {
 		Expected:   []settings.Process{{Name: "a-1", Node: "a"}, {Name: "b-1", Node: "b", Address: "10.0.0.2:7946"}},
 		Partitions: []actors.PartitionOutlook{{Owner: "a-1"}, {Owner: "b-1"}, {Owner: "b-1"}},
 	}}
-	w.watch = newClusterWatch(slog.New(slog.NewTextHandler(&w.log, nil)))
+	w.watch = New(slog.New(slog.NewTextHandler(&w.log, nil)))
 	return w
 }
 
@@ -41,7 +40,7 @@ func (w *watched) after(d time.Duration, components, logged string) {
 		w.watch.observe(&w.Outlook, w.now)
 	}
 	var got []string
-	for _, c := range w.watch.report().components() {
+	for _, c := range w.watch.Report().Components() {
 		got = append(got, fmt.Sprintf("%s: %s", c.Name, c.Cause))
 		if c.Critical != (c.Name == "log") || c.State == api.Available || c.Since.IsZero() {
 			w.t.Errorf("component %+v", c)
@@ -63,7 +62,7 @@ func TestADeadNodeIsGoneUntilItReturns(t *testing.T) {
 	w.after(3*time.Second, "", "")
 	w.Live = w.Live[:1]
 	w.after(time.Hour, "node b: the node went down without being drained", "gemello node forget b")
-	if absent := w.watch.report().absent(); len(absent) != 1 || absent[0].State != api.NodeGone || absent[0].Address != "10.0.0.2:7946" {
+	if absent := w.watch.Report().Absent(); len(absent) != 1 || absent[0].State != api.NodeGone || absent[0].Address != "10.0.0.2:7946" {
 		t.Errorf("absent: %+v", absent)
 	}
 	w.Live = append(w.Live, actors.Reach{Process: "b-2", Node: "b", Member: true})
@@ -77,7 +76,7 @@ func TestACleanStopIsNoAlarm(t *testing.T) {
 	w.after(goneAfter/2, "", "")
 	w.Expected = w.Expected[:1]
 	w.after(time.Minute, "", "node left the hub")
-	if !w.watch.report().hadOthers {
+	if !w.watch.Report().HadOthers {
 		t.Error("the node has forgotten that it had others")
 	}
 }
@@ -121,24 +120,4 @@ func TestTheWatchBlamesThePartThatIsBroken(t *testing.T) {
 	w.LogSilent = false
 	trouble("a-1", "")
 	w.after(time.Second, "node b: the node cannot reach the log", "the log is responding again")
-}
-
-func TestTheLastNodeStaysReadyWhileItTakesOver(t *testing.T) {
-	for _, c := range []struct {
-		state                      string
-		others, hadOthers, unready bool
-	}{
-		{"recovering", false, false, true}, // it starts alone
-		{"recovering", true, true, false},
-		{"starting", false, true, false},
-		{"recovering", false, true, false},
-		{"catching up", false, true, false},
-		{"waiting", false, true, true},
-		{"waiting", true, true, false},
-	} {
-		got := coreComponent(&host.Status{Kind: host.KindDevices, State: c.state}, c.others, c.hadOthers)
-		if got.Critical != c.unready || got.State == api.Available {
-			t.Errorf("%+v: %+v", c, got)
-		}
-	}
 }

@@ -1,4 +1,4 @@
-package hub
+package clusterwatch
 
 import (
 	"context"
@@ -10,42 +10,43 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/outage"
 )
 
-// clusterAdapter shows the nodes of the hub in the form of the admin API.
-type clusterAdapter struct {
-	node  *actors.Node
-	watch *clusterWatch
+// View shows the nodes of the hub in the form of the admin API.
+type View struct {
+	Node  *actors.Node
+	Watch *Watch
 }
 
 var (
-	_ api.Cluster = clusterAdapter{}
-	_ api.Roster  = clusterAdapter{}
+	_ api.Cluster = View{}
+	_ api.Roster  = View{}
 )
 
-func (a clusterAdapter) ForgetNode(ctx context.Context, node string, audit device.Audit) error {
-	if a.watch.report().noLog() {
-		return fmt.Errorf("%w; retry when the log is available, or send the request to another node%.0w", errNoLog, device.ErrUnavailable)
+func (a View) ForgetNode(ctx context.Context, node string, audit device.Audit) error {
+	if a.Watch.Report().NoLog() {
+		return fmt.Errorf("%w; retry when the log is available, or send the request to another node%.0w", outage.ErrUnreachable, device.ErrUnavailable)
 	}
-	err := a.node.ForgetNode(ctx, node, audit)
+	err := a.Node.ForgetNode(ctx, node, audit)
 	if errors.Is(err, actors.ErrNodeRuns) {
 		return fmt.Errorf("%w: %w", api.ErrConflict, err)
 	}
 	if err == nil {
-		a.watch.forget(node)
+		a.Watch.forget(node)
 	}
 	return err
 }
 
-func (a clusterAdapter) Cluster(ctx context.Context) (api.ClusterStatus, error) {
-	s, report := a.node.ClusterStatus(ctx), a.watch.report()
-	out := api.ClusterStatus{Absent: report.absent()}
+func (a View) Cluster(ctx context.Context) (api.ClusterStatus, error) {
+	s, report := a.Node.ClusterStatus(ctx), a.Watch.Report()
+	out := api.ClusterStatus{Absent: report.Absent()}
 	for i := range s.Members {
 		m := &s.Members[i]
 		out.Members = append(out.Members, api.ClusterMember{
 			Node: m.Node, Process: m.Process, Address: m.Gossip, Zone: m.Zone, Weight: m.Weight,
 			Asked: m.Self, Leaving: m.Leaving, Full: m.Full, NoAnswer: m.Silent,
-			NoLog: m.NoLog || m.Self && report.noLog(), Aside: m.Aside,
+			NoLog: m.NoLog || m.Self && report.NoLog(), Aside: m.Aside,
 			Partitions: listOf(m.Owns), Copies: listOf(m.Copies), Links: m.Reaches, Connections: m.Connections,
 		})
 	}
@@ -89,8 +90,8 @@ func listOf(l []int32) []int32 {
 	return l
 }
 
-// statusMembers are the nodes in the status of one that has others.
-func statusMembers(node *actors.Node) []api.MemberStatus {
+// Members are the nodes in the status of one that has others.
+func Members(node *actors.Node) []api.MemberStatus {
 	all := node.Members()
 	if len(all) < 2 {
 		return nil

@@ -1,6 +1,7 @@
-package hub
+package clusterwatch
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,25 +11,38 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/internal/outage"
 )
 
-// noLogCause is given wherever something is missing because of the log.
-const noLogCause = "the log is not responding"
+// NoLogCause is given wherever something is missing because of the log.
+const NoLogCause = "the log is not responding"
 
-func (r *clusterReport) noLog() bool { return !r.noLogSince.IsZero() }
+// NoLog reports whether the log has stopped responding.
+func (r *Report) NoLog() bool { return !r.noLogSince.IsZero() }
 
-// absent returns the nodes that are not members.
-func (r *clusterReport) absent() []api.AbsentNode {
+// Err returns why a request cannot reach every partition, or nil if no reason is known.
+func (r *Report) Err() error {
+	switch {
+	case r.NoLog():
+		return outage.ErrUnreachable
+	case len(r.partitions) > 0:
+		return errors.New(r.partitionsCause())
+	}
+	return nil
+}
+
+// Absent returns the nodes that are not members.
+func (r *Report) Absent() []api.AbsentNode {
 	return slices.DeleteFunc(slices.Clone(r.nodes), func(n api.AbsentNode) bool { return n.State != api.NodeGone && n.State != api.NodeCutOff })
 }
 
-// components returns what is wrong with the log, other nodes and their partitions. Only the
+// Components returns what is wrong with the log, other nodes and their partitions. Only the
 // log is critical: a node that is well must get traffic all the more while others are not.
-func (r *clusterReport) components() []api.Component {
+func (r *Report) Components() []api.Component {
 	var list []api.Component
-	if r.noLog() {
+	if r.NoLog() {
 		list = append(list, api.Component{
-			Name: "log", State: api.Unavailable, Critical: true, Since: r.noLogSince, Cause: noLogCause,
+			Name: "log", State: api.Unavailable, Critical: true, Since: r.noLogSince, Cause: NoLogCause,
 			Impact: "this node cannot acknowledge messages, and nodes that can reach the log take over its partitions",
 			Next:   "check that the brokers in log.kafka are running and that this node can reach them",
 		})
@@ -52,19 +66,19 @@ func (r *clusterReport) components() []api.Component {
 	return append(list, c)
 }
 
-func (r *clusterReport) nodeComponent(n *api.AbsentNode) api.Component {
+func (r *Report) nodeComponent(n *api.AbsentNode) api.Component {
 	c := api.Component{Name: "node " + n.Node, State: api.Unavailable, Since: n.Since, Impact: "the other nodes take over this node's work"}
 	const openPorts = "open both ports of cluster.listen between the nodes, in both directions"
 	switch {
-	case n.State == api.NodeGone && r.noLog():
+	case n.State == api.NodeGone && r.NoLog():
 		c.State, c.Cause, c.Impact = api.Unknown, "the node is down or unreachable; this node cannot determine which while the log is unavailable", ""
 	case n.State == api.NodeGone:
-		c.Cause, c.Next = "the node went down without being drained", forgetAdvice(n.Node)
+		c.Cause, c.Next = "the node went down without being drained", ForgetAdvice(n.Node)
 	case n.State == api.NodeCutOff:
 		c.Cause, c.Impact, c.Next = "the node is running, but this node cannot reach it", "the nodes on one side of the network split stop serving devices", openPorts
 	case n.State == nodeAside:
 		c.Cause, c.Next = "the node has stopped serving devices because of a network split", openPorts
-	case r.noLog():
+	case r.NoLog():
 		c.Cause, c.Impact = "that node cannot reach the log either", "the node cannot acknowledge messages"
 	default:
 		c.Cause, c.Next = "the node cannot reach the log", "check that the node can reach the brokers in log.kafka"
@@ -73,7 +87,7 @@ func (r *clusterReport) nodeComponent(n *api.AbsentNode) api.Component {
 }
 
 // partitionsCause names the unavailable partitions, grouped by what is wrong with them.
-func (r *clusterReport) partitionsCause() string {
+func (r *Report) partitionsCause() string {
 	groups := map[actors.PartitionOutlook][]int32{}
 	var order []actors.PartitionOutlook
 	for _, number := range slices.Sorted(maps.Keys(r.partitions)) {

@@ -1,4 +1,4 @@
-package hub
+package clusterwatch
 
 import (
 	"cmp"
@@ -31,13 +31,13 @@ const (
 	nodeAside = "stepped aside"
 )
 
-// clusterWatch follows the state of the log, the other nodes and the partitions.
+// Watch follows the state of the log, the other nodes and the partitions.
 //
 // It is given the node's Outlook a few times a second. A bad condition is reported once it has
 // lasted long enough, and each change is logged. Health, status, the cluster view and the
 // metrics all read the result, so they agree with each other and with the log, and none of them
 // has to wait for the part that is broken.
-type clusterWatch struct {
+type Watch struct {
 	logger *slog.Logger
 
 	mu         sync.Mutex // guards the following
@@ -61,12 +61,13 @@ type watchedPartition struct {
 	reported bool
 }
 
-func newClusterWatch(logger *slog.Logger) *clusterWatch {
-	return &clusterWatch{logger: logger, nodes: map[string]*watchedNode{}, partitions: map[int32]*watchedPartition{}}
+// New returns a Watch that has nothing to report until it runs.
+func New(logger *slog.Logger) *Watch {
+	return &Watch{logger: logger, nodes: map[string]*watchedNode{}, partitions: map[int32]*watchedPartition{}}
 }
 
 // observe takes what the node knows at a moment.
-func (w *clusterWatch) observe(o *actors.Outlook, now time.Time) {
+func (w *Watch) observe(o *actors.Outlook, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch lost := !w.noLogSince.IsZero(); {
@@ -81,7 +82,7 @@ func (w *clusterWatch) observe(o *actors.Outlook, now time.Time) {
 	w.observePartitions(o, now)
 }
 
-func (w *clusterWatch) observeNodes(o *actors.Outlook, now time.Time) {
+func (w *Watch) observeNodes(o *actors.Outlook, now time.Time) {
 	// A node has two processes for a moment when it restarts. A member counts before one that is
 	// only heard, and a newer process before an older one: Live is sorted by start.
 	live := map[string]actors.Reach{}
@@ -155,11 +156,11 @@ func memberState(noLog, aside bool) string {
 }
 
 // logChange logs that a node gets a new state.
-func (w *clusterWatch) logChange(n *watchedNode, state string, restarted bool) {
+func (w *Watch) logChange(n *watchedNode, state string, restarted bool) {
 	logger := w.logger.With("node", n.Node, "process", n.Process)
 	switch {
 	case state == api.NodeGone:
-		logger.Warn("node went down without being drained; the remaining nodes take over its partitions", "address", n.Address, "next", forgetAdvice(n.Node))
+		logger.Warn("node went down without being drained; the remaining nodes take over its partitions", "address", n.Address, "next", ForgetAdvice(n.Node))
 	case state == api.NodeCutOff:
 		logger.Warn("node is running, but this node cannot reach it; check the network and the firewall between the nodes", "address", n.Address)
 	case state == nodeNoLog:
@@ -175,11 +176,12 @@ func (w *clusterWatch) logChange(n *watchedNode, state string, restarted bool) {
 	}
 }
 
-func forgetAdvice(node string) string {
+// ForgetAdvice tells an operator what to do about a node that is gone.
+func ForgetAdvice(node string) string {
 	return fmt.Sprintf("start the node again, or if it is permanently gone, run: gemello node forget %s", node)
 }
 
-func (w *clusterWatch) observePartitions(o *actors.Outlook, now time.Time) {
+func (w *Watch) observePartitions(o *actors.Outlook, now time.Time) {
 	if o.LogSilent {
 		// Owners are learned from the log, so what this node knows of them is out of date.
 		clear(w.partitions)
@@ -215,7 +217,7 @@ func (w *clusterWatch) observePartitions(o *actors.Outlook, now time.Time) {
 }
 
 // forget drops a node that was taken off the roster, so that the next report is without it.
-func (w *clusterWatch) forget(node string) {
+func (w *Watch) forget(node string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.nodes[node] != nil {
@@ -224,22 +226,23 @@ func (w *clusterWatch) forget(node string) {
 	}
 }
 
-// clusterReport is what a clusterWatch has to report at one moment.
-type clusterReport struct {
+// Report is what a Watch has to report at one moment.
+type Report struct {
 	noLogSince time.Time // zero: the log answers
-	hadOthers  bool
-	// expected counts the nodes that run or should run, and live those that are members. Both
+	HadOthers  bool      // another node has been seen since this node started
+	// Expected counts the nodes that run or should run, and live those that are members. Both
 	// include this node.
-	expected, live int
+	Expected, live int
 	nodes          []api.AbsentNode // other nodes that are not up, members among them; sorted by name
 	partitions     map[int32]watchedPartition
 }
 
-func (w *clusterWatch) report() *clusterReport {
+// Report returns a copy of the current findings.
+func (w *Watch) Report() *Report {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	r := &clusterReport{noLogSince: w.noLogSince, hadOthers: w.hadOthers, partitions: map[int32]watchedPartition{}}
-	r.expected, r.live = 1+len(w.nodes), 1
+	r := &Report{noLogSince: w.noLogSince, HadOthers: w.hadOthers, partitions: map[int32]watchedPartition{}}
+	r.Expected, r.live = 1+len(w.nodes), 1
 	for _, name := range slices.Sorted(maps.Keys(w.nodes)) {
 		n := w.nodes[name]
 		if n.missed.IsZero() {
