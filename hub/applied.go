@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/hub/routeadmin"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -70,7 +71,7 @@ func applySections(ctx context.Context, cfg *config.Config, env *Env, node *acto
 	if err := s.latestValues(ctx, node, cfg.LatestValues); err != nil {
 		return err
 	}
-	return s.routing(ctx, routingAdapter{node: node, sealer: sealer, private: cfg.Routing.PrivateWebhooks}, cfg)
+	return s.routing(ctx, routeadmin.Routing{Node: node, Sealer: sealer, Private: cfg.Routing.PrivateWebhooks}, cfg)
 }
 
 // apply calls f, which applies a section as a whole or only what is missing, and notes that
@@ -124,8 +125,8 @@ func (s *sections) latestValues(ctx context.Context, node *actors.Node, value st
 }
 
 // routing does the same as pipelines for routes, enrichments, webhooks, the fallback and system events.
-func (s *sections) routing(ctx context.Context, a routingAdapter, cfg *config.Config) error {
-	if err := a.sealStored(ctx); err != nil {
+func (s *sections) routing(ctx context.Context, a routeadmin.Routing, cfg *config.Config) error {
+	if err := a.SealStored(ctx); err != nil {
 		return err
 	}
 	change, err := ConfiguredRouting(cfg)
@@ -134,7 +135,7 @@ func (s *sections) routing(ctx context.Context, a routingAdapter, cfg *config.Co
 	}
 	return s.apply("routing", &change, func(whole bool) error {
 		if !whole {
-			now, err := a.node.Routing()
+			now, err := a.Node.Routing()
 			if err != nil {
 				return err
 			}

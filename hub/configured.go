@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/routeadmin"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -61,7 +62,7 @@ func apiEnrichment(e config.EnrichmentConfig) api.Enrichment {
 }
 
 // applyRouting applies configured routing at a start; what was applied by hand stays.
-func applyRouting(ctx context.Context, a routingAdapter, change api.RoutingChange) error {
+func applyRouting(ctx context.Context, a routeadmin.Routing, change api.RoutingChange) error {
 	if change.Fallback == nil && change.SystemEvents == nil && change.TwinActivity == nil && len(change.Routes)+len(change.Enrichments)+len(change.Webhooks) == 0 {
 		return nil
 	}

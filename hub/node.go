@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/figures"
 	"github.com/gemello/gemello/hub/memory"
+	"github.com/gemello/gemello/hub/routeadmin"
 	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/webhook"
@@ -86,7 +87,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		CommitEvery: time.Duration(cfg.Commit.Interval),
 		Heartbeat:   heartbeat(cfg), Compress: cfg.Log.Compression == config.CompressionLZ4,
 		Topics: TopicOptions(cfg), OwnedTopics: owned,
-		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: webhookSender{poster, sealer}},
+		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: routeadmin.WebhookSender{Poster: poster, Sealer: sealer}},
 		GenericMQTT: cfg.MQTT.AcceptsGeneric() && !env.IsGateway(),
 		Network:     webhook.Network{Private: cfg.Routing.PrivateWebhooks}, SchemasLevel: claims.SchemasLevel,
 		Sealer: sealer, Logger: env.Logger, Registerer: registry,

@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/hub/pipelineadmin"
+	"github.com/gemello/gemello/hub/routeadmin"
 	"github.com/gemello/gemello/ingest/https"
 	"github.com/gemello/gemello/ingest/websocket"
 	"github.com/gemello/gemello/internal/outage"
@@ -85,7 +86,7 @@ func (n *nodeServers) admin(ctx context.Context, filters *ipFilters, health api.
 		References: pipelineadmin.References{Node: n.node}, TopicManager: n.topicManager(),
 		Groups: n.groups, GroupDevices: n.node, Tags: n.groupTags, UserWarnings: n.userWarnings,
 		Routes: n.features.adminRoutes, KeySource: n.features.keySource, Revoked: n.node.Revoked, IsGateway: n.Env.IsGateway(),
-		Routing:    routingAdapter{n.node, n.log, n.cfg.Hub, n.sealer, n.cfg.Routing.PrivateWebhooks},
+		Routing:    routeadmin.Routing{Node: n.node, Log: n.log, Hub: n.cfg.Hub, Sealer: n.sealer, Private: n.cfg.Routing.PrivateWebhooks},
 		Topics:     n.settledTopics(),
 		Exports:    n.exporter(),
 		AlarmTopic: func() string { name, _ := n.node.SharedSettings().AlarmTopic(); return name },

@@ -20,6 +20,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/routeadmin"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -79,7 +80,7 @@ func newRouteApplyCmd(a *cli.App) *cobra.Command {
 			if f.JSON {
 				return f.PrintRaw(raw)
 			}
-			_, err := fmt.Fprintf(a.Stdout, "applied %s\n", strings.ReplaceAll(hub.ObjectsOf(&change), " ", ", "))
+			_, err := fmt.Fprintf(a.Stdout, "applied %s\n", strings.ReplaceAll(routeadmin.ObjectsOf(&change), " ", ", "))
 			return err
 		})
 	}

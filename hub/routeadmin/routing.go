@@ -1,4 +1,4 @@
-package hub
+package routeadmin
 
 import (
 	"context"
@@ -21,16 +21,16 @@ import (
 	"github.com/gemello/gemello/sinks/webhook"
 )
 
-// routingAdapter is the hub's routing as the admin API needs it.
-type routingAdapter struct {
-	node    *actors.Node
-	log     *eventlog.Log // this and the following are for Status alone
-	hub     string
-	sealer  *credential.Sealer
-	private bool // webhooks may lie on private addresses
+// Routing is the hub's routing as the admin API needs it.
+type Routing struct {
+	Node    *actors.Node
+	Log     *eventlog.Log // this and the following are for Status alone
+	Hub     string
+	Sealer  *credential.Sealer
+	Private bool // webhooks may lie on private addresses
 }
 
-var _ api.Routing = routingAdapter{}
+var _ api.Routing = Routing{}
 
 func routingError(err error) error {
 	if errors.Is(err, devices.ErrRouting) {
@@ -40,8 +40,8 @@ func routingError(err error) error {
 }
 
 // Apply makes one change of all that c holds.
-func (a routingAdapter) Apply(ctx context.Context, c api.RoutingChange, by device.Audit) error {
-	return routingError(a.node.ChangeRouting(ctx, "put", ObjectsOf(&c), by, func(r *devices.Routing) error {
+func (a Routing) Apply(ctx context.Context, c api.RoutingChange, by device.Audit) error {
+	return routingError(a.Node.ChangeRouting(ctx, "put", ObjectsOf(&c), by, func(r *devices.Routing) error {
 		if c.Fallback != nil {
 			r.NoFallback = !*c.Fallback
 		}
@@ -114,7 +114,7 @@ func routeOf(r *api.Route) devices.Route {
 
 // putWebhook keeps the authorization of a webhook whose URL stays: it must not be
 // sent to another address because somebody changed that.
-func (a routingAdapter) putWebhook(r *devices.Routing, w *api.Webhook) error {
+func (a Routing) putWebhook(r *devices.Routing, w *api.Webhook) error {
 	i := slices.IndexFunc(r.Webhooks, func(o devices.Webhook) bool { return o.Name == w.Name })
 	x, same, err := a.webhookAt(r, i, w)
 	if err != nil {
@@ -132,7 +132,7 @@ func (a routingAdapter) putWebhook(r *devices.Routing, w *api.Webhook) error {
 			x.Authorization = r.Webhooks[i].Authorization // sealing again would be another setting
 			break
 		}
-		if x.Authorization, err = a.sealer.Seal([]byte(*w.Authorization), webhookScope(w.Name)); err != nil {
+		if x.Authorization, err = a.Sealer.Seal([]byte(*w.Authorization), webhookScope(w.Name)); err != nil {
 			return err
 		}
 	}
@@ -140,19 +140,19 @@ func (a routingAdapter) putWebhook(r *devices.Routing, w *api.Webhook) error {
 	return nil
 }
 
-func (a routingAdapter) authorization(r *devices.Routing, i int) (string, error) {
+func (a Routing) authorization(r *devices.Routing, i int) (string, error) {
 	if i < 0 || r.Webhooks[i].Authorization == nil {
 		return "", nil
 	}
-	b, err := a.sealer.Open(r.Webhooks[i].Authorization, webhookScope(r.Webhooks[i].Name))
+	b, err := a.Sealer.Open(r.Webhooks[i].Authorization, webhookScope(r.Webhooks[i].Name))
 	return string(b), err
 }
 
 func webhookScope(name string) string { return "webhooks/" + name + "/authorization" }
 
 // Delete removes a route, enrichment or webhook.
-func (a routingAdapter) Delete(ctx context.Context, kind, name string, by device.Audit) error {
-	return routingError(a.node.ChangeRouting(ctx, "delete", kind+"/"+name, by, func(r *devices.Routing) error {
+func (a Routing) Delete(ctx context.Context, kind, name string, by device.Audit) error {
+	return routingError(a.Node.ChangeRouting(ctx, "delete", kind+"/"+name, by, func(r *devices.Routing) error {
 		n := len(r.Routes) + len(r.Enrichments) + len(r.Webhooks)
 		switch kind {
 		case "routes":
@@ -170,8 +170,8 @@ func (a routingAdapter) Delete(ctx context.Context, kind, name string, by device
 }
 
 // Status returns the routing with its figures.
-func (a routingAdapter) Status(ctx context.Context) (api.RoutingStatus, error) {
-	s, err := a.node.RoutingStatus(ctx)
+func (a Routing) Status(ctx context.Context) (api.RoutingStatus, error) {
+	s, err := a.Node.RoutingStatus(ctx)
 	if err != nil {
 		return api.RoutingStatus{}, err
 	}
@@ -225,12 +225,12 @@ const backlogWithin = 2 * time.Second
 
 // backlogs says what waits at webhooks, by their endpoints. While the log does not answer,
 // it is what the webhooks knew last.
-func (a routingAdapter) backlogs(ctx context.Context, s *routing.Status) map[string]eventlog.Backlog {
+func (a Routing) backlogs(ctx context.Context, s *routing.Status) map[string]eventlog.Backlog {
 	ctx, cancel := context.WithTimeout(ctx, backlogWithin)
 	defer cancel()
-	all, meter := map[string]eventlog.Backlog{}, &eventlog.BacklogMeter{Log: a.log}
+	all, meter := map[string]eventlog.Backlog{}, &eventlog.BacklogMeter{Log: a.Log}
 	for _, w := range s.Routing.Webhooks {
-		b, err := meter.Queue(ctx, eventlog.WebhookPrefix(a.hub)+w.Name)
+		b, err := meter.Queue(ctx, eventlog.WebhookPrefix(a.Hub)+w.Name)
 		if i := slices.IndexFunc(s.Webhooks, func(st routing.WebhookStatus) bool { return st.Name == w.Name }); err != nil && i >= 0 {
 			b = eventlog.Backlog{Records: s.Webhooks[i].Lag}
 		}
@@ -249,7 +249,7 @@ func countOf(list []partition.EndpointFigures, name string) int64 {
 }
 
 // Test says where a message would go.
-func (a routingAdapter) Test(ctx context.Context, t api.RoutingTest) (api.RoutingVerdict, error) {
+func (a Routing) Test(ctx context.Context, t api.RoutingTest) (api.RoutingVerdict, error) {
 	m := &devices.TrialMessage{Source: t.Source, DeviceID: t.DeviceID, ModuleID: t.ModuleID, Body: []byte(t.Body)}
 	for _, p := range []struct {
 		values map[string]string
@@ -261,14 +261,14 @@ func (a routingAdapter) Test(ctx context.Context, t api.RoutingTest) (api.Routin
 	}
 	var with *devices.Routing
 	if t.Route != nil {
-		now, err := a.node.Routing()
+		now, err := a.Node.Routing()
 		if err != nil {
 			return api.RoutingVerdict{}, err
 		}
 		with = &now
 		with.Routes = []devices.Route{routeOf(t.Route)}
 	}
-	got, err := a.node.TryRouting(ctx, with, m)
+	got, err := a.Node.TryRouting(ctx, with, m)
 	if err != nil {
 		return api.RoutingVerdict{}, routingError(err)
 	}

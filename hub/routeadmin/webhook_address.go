@@ -1,4 +1,4 @@
-package hub
+package routeadmin
 
 import (
 	"context"
@@ -35,33 +35,33 @@ func sealAddress(s *credential.Sealer, w *devices.Webhook, address string) (err 
 // webhookAt returns the webhook that a change asks for, without authorization,
 // and whether its URL is that of the i-th one of the routing. A URL as it is shown
 // stands for the one that is there.
-func (a routingAdapter) webhookAt(r *devices.Routing, i int, w *api.Webhook) (x devices.Webhook, same bool, err error) {
+func (a Routing) webhookAt(r *devices.Routing, i int, w *api.Webhook) (x devices.Webhook, same bool, err error) {
 	x = devices.Webhook{Name: w.Name}
 	address := w.URL
 	if i >= 0 {
 		// One that does not open is another.
-		old, err := webhookAddress(a.sealer, &r.Webhooks[i])
+		old, err := webhookAddress(a.Sealer, &r.Webhooks[i])
 		shown := strings.HasSuffix(address, webhook.Rest) && address == r.Webhooks[i].URL
 		if err == nil && (shown || address == old) {
 			same, address = true, old
 		}
 	}
-	if err := webhook.CheckURL(address, a.private); err != nil {
+	if err := webhook.CheckURL(address, a.Private); err != nil {
 		return x, false, err
 	}
 	if same && r.Webhooks[i].Address != nil { // sealing again would be another setting
 		x.URL, x.Address = r.Webhooks[i].URL, r.Webhooks[i].Address
 		return x, true, nil
 	}
-	return x, same, sealAddress(a.sealer, &x, address)
+	return x, same, sealAddress(a.Sealer, &x, address)
 }
 
 // sealAddresses seals the URLs of a routing that was written when they were not.
 // Every change does so, and a start.
-func (a routingAdapter) sealAddresses(r *devices.Routing) error {
+func (a Routing) sealAddresses(r *devices.Routing) error {
 	for i := range r.Webhooks {
 		if w := &r.Webhooks[i]; w.Address == nil {
-			if err := sealAddress(a.sealer, w, w.URL); err != nil {
+			if err := sealAddress(a.Sealer, w, w.URL); err != nil {
 				return err
 			}
 		}
@@ -69,13 +69,14 @@ func (a routingAdapter) sealAddresses(r *devices.Routing) error {
 	return nil
 }
 
-func (a routingAdapter) sealStored(ctx context.Context) error {
-	r, err := a.node.Routing()
+// SealStored seals the URLs that an earlier release has stored as plain text.
+func (a Routing) SealStored(ctx context.Context) error {
+	r, err := a.Node.Routing()
 	if err != nil || !slices.ContainsFunc(r.Webhooks, func(w devices.Webhook) bool { return w.Address == nil }) {
 		return err
 	}
 	by := device.Audit{Actor: "node", Credential: "hub key", Address: "local", RequestID: "start"}
-	err = a.node.ChangeRouting(ctx, "put", "webhooks", by, a.sealAddresses)
+	err = a.Node.ChangeRouting(ctx, "put", "webhooks", by, a.sealAddresses)
 	if errors.Is(err, devices.ErrRouting) {
 		return nil // limits that were lowered since are no reason not to start
 	}

@@ -1,4 +1,4 @@
-package hub
+package routeadmin
 
 import (
 	"context"
@@ -15,23 +15,23 @@ import (
 	"github.com/gemello/gemello/sinks/webhook"
 )
 
-// webhookSender opens sealed authorizations and gives messages the form that
+// WebhookSender opens sealed authorizations and gives messages the form that
 // webhooks get.
-type webhookSender struct {
-	poster *webhook.Poster
-	sealer *credential.Sealer
+type WebhookSender struct {
+	Poster *webhook.Poster
+	Sealer *credential.Sealer
 }
 
-var _ routing.WebhookSender = webhookSender{}
+var _ routing.WebhookSender = WebhookSender{}
 
-func (s webhookSender) Post(ctx context.Context, w devices.Webhook, batch []routing.Message) error {
-	address, err := webhookAddress(s.sealer, &w)
+func (s WebhookSender) Post(ctx context.Context, w devices.Webhook, batch []routing.Message) error {
+	address, err := webhookAddress(s.Sealer, &w)
 	if err != nil {
 		return fmt.Errorf("cannot read the webhook's URL: %w", err)
 	}
 	authorization := ""
 	if w.Authorization != nil {
-		b, err := s.sealer.Open(w.Authorization, webhookScope(w.Name))
+		b, err := s.Sealer.Open(w.Authorization, webhookScope(w.Name))
 		if err != nil {
 			return fmt.Errorf("cannot read the webhook's authorization value: %w", err)
 		}
@@ -41,7 +41,7 @@ func (s webhookSender) Post(ctx context.Context, w devices.Webhook, batch []rout
 	for i := range batch {
 		items[i] = webhookItem(&batch[i])
 	}
-	err = s.poster.Post(ctx, address, authorization, webhook.AppendBatch(nil, items))
+	err = s.Poster.Post(ctx, address, authorization, webhook.AppendBatch(nil, items))
 	if errors.Is(err, webhook.ErrRefused) {
 		return sinks.Refused(err)
 	}
