@@ -141,9 +141,9 @@ func (a *Admin) whyPipeline(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	q := c.R.URL.Query()
-	parse := requiredTimeOf
+	parse := rest.RequiredTimeOf
 	if q.Has("key") { // nobody knows in advance when a session ends
-		parse = timeOf
+		parse = rest.TimeOf
 	}
 	end, err := parse(q, "end")
 	if err != nil {

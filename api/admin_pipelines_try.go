@@ -65,15 +65,15 @@ func (a *Admin) tryPipeline(ctx context.Context, c *rest.Call) error {
 	if body.Since != "" && !q.Has("since") {
 		q.Set("since", body.Since)
 	}
-	since, err := requiredTimeOf(q, "since")
+	since, err := rest.RequiredTimeOf(q, "since")
 	if err != nil {
 		return err
 	}
 	if err := a.nameRegistries(ctx, c, defs); err != nil {
 		return err
 	}
-	if wantsEvents(c.R) {
-		w := &trialWriter{eventWriter: eventWriter{c: c, control: http.NewResponseController(c.W)}}
+	if rest.WantsEvents(c.R) {
+		w := &trialWriter{EventWriter: rest.EventWriter{Call: c}}
 		end, err := a.o.Pipelines.TryEvents(ctx, defs[0], since.UTC(), w.tell)
 		return w.end(end, err)
 	}
@@ -100,7 +100,7 @@ func (a *Admin) tryPipeline(ctx context.Context, c *rest.Call) error {
 
 // trialWriter writes the events of a trial. An error before the first one becomes the answer.
 type trialWriter struct {
-	eventWriter
+	rest.EventWriter
 	sent time.Time
 }
 
@@ -112,38 +112,33 @@ const (
 
 func (w *trialWriter) tell(e TrialEvent) error {
 	w.append(e.Name, e.Data)
-	if now := time.Now(); len(w.buf) >= trialBuffer || now.Sub(w.sent) >= trialFlush {
+	if now := time.Now(); len(w.Buf) >= trialBuffer || now.Sub(w.sent) >= trialFlush {
 		w.sent = now
-		return w.flush()
+		return w.Flush()
 	}
 	return nil
 }
 
 func (w *trialWriter) append(name string, data any) {
-	if w.c.Status == 0 {
-		h := w.c.W.Header()
-		h.Set("Content-Type", eventStream)
-		h.Set("Cache-Control", "no-store")
-		h.Set("X-Accel-Buffering", "no") // nginx keeps events back otherwise
-		w.c.Status = http.StatusOK
-		w.c.W.WriteHeader(http.StatusOK)
+	if w.Call.Status == 0 {
+		w.Begin()
 	}
-	w.buf = append(append(append(w.buf, "event: "...), name...), "\ndata: "...)
-	w.buf = append(append(w.buf, rest.Marshal(data)...), "\n\n"...)
+	w.Buf = append(append(append(w.Buf, "event: "...), name...), "\ndata: "...)
+	w.Buf = append(append(w.Buf, rest.Marshal(data)...), "\n\n"...)
 }
 
 func (w *trialWriter) end(end TrialEnd, err error) error {
 	switch {
-	case err != nil && w.c.Status == 0:
+	case err != nil && w.Call.Status == 0:
 		return err
 	case err != nil:
-		f := w.c.Classify(err)
+		f := w.Call.Classify(err)
 		w.append("error", struct {
 			Error rest.AdminFault `json:"error"`
-		}{f.Fault(f.Message(err), w.c.RequestID)})
+		}{f.Fault(f.Message(err), w.Call.RequestID)})
 	default:
 		w.append("end", end)
 	}
-	_ = w.flush() // a client that has gone needs no end
+	_ = w.Flush() // a client that has gone needs no end
 	return nil
 }

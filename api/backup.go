@@ -54,7 +54,7 @@ func (s *binaryStream) Write(p []byte) (int, error) {
 		s.c.W.WriteHeader(http.StatusOK)
 	}
 	if err := s.control.SetWriteDeadline(time.Now().Add(tailWrite)); err != nil && !errors.Is(err, http.ErrNotSupported) {
-		return 0, errGone
+		return 0, rest.ErrGone
 	}
 	return s.c.W.Write(p)
 }

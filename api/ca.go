@@ -38,7 +38,7 @@ func (a *Admin) getCA(_ context.Context, c *rest.Call) error {
 	h.Set("Content-Disposition", `attachment; filename="ca.pem"`)
 	c.Status = http.StatusOK
 	if _, err := c.W.Write(body); err != nil {
-		return errGone
+		return rest.ErrGone
 	}
 	return nil
 }

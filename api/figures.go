@@ -153,7 +153,7 @@ func (a *Admin) figuresRequest(q url.Values) (r FiguresRequest, err error) {
 	if err = checkFigureNames(r.Names); err != nil {
 		return r, err
 	}
-	if r.Since, err = timeOf(q, "since"); err != nil {
+	if r.Since, err = rest.TimeOf(q, "since"); err != nil {
 		return r, err
 	}
 	if r.Since.IsZero() {

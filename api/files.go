@@ -97,7 +97,7 @@ func (a *Admin) getFile(_ context.Context, c *rest.Call) error {
 	if _, err := w.Write(nil); err != nil {
 		return err
 	}
-	if _, err := io.Copy(w, f); err != nil && !errors.Is(err, errGone) {
+	if _, err := io.Copy(w, f); err != nil && !errors.Is(err, rest.ErrGone) {
 		a.Log.Error("a file download was interrupted, so the client received only part of the file; download the file again", "request", c.RequestID, "err", err)
 		panic(http.ErrAbortHandler)
 	}

@@ -66,28 +66,11 @@ func spanOf(q url.Values) (s span, err error) {
 		name string
 		to   *time.Time
 	}{{"from", &s.from}, {"to", &s.to}} {
-		if *f.to, err = timeOf(q, f.name); err != nil {
+		if *f.to, err = rest.TimeOf(q, f.name); err != nil {
 			return s, err
 		}
 	}
 	return s, nil
-}
-
-// timeOf is zero where the query does not name the time.
-func timeOf(q url.Values, name string) (time.Time, error) {
-	if q.Get(name) == "" {
-		return time.Time{}, nil
-	}
-	return requiredTimeOf(q, name)
-}
-
-func requiredTimeOf(q url.Values, name string) (time.Time, error) {
-	v := q.Get(name)
-	t, err := time.Parse(time.RFC3339Nano, v)
-	if err != nil {
-		return t, fmt.Errorf("%w: %s must be a time such as 2026-01-02T03:04:05Z, not %.40q", device.ErrArgument, name, v)
-	}
-	return t, nil
 }
 
 // twinHistory streams the changes of a device.
@@ -159,7 +142,7 @@ func (a *Admin) pastTwin(c *rest.Call, ref device.Ref) error {
 		}
 		condition = func(s *device.TwinStep) bool { return s.Document != nil && s.Document.Twin.Version == n }
 	} else {
-		at, err := timeOf(q, "at")
+		at, err := rest.TimeOf(q, "at")
 		if err != nil {
 			return err
 		}

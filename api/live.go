@@ -3,12 +3,8 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"mime"
 	"net/http"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
@@ -35,31 +31,10 @@ type LiveQuery interface {
 	Close()
 }
 
-const (
-	eventStream  = "text/event-stream"
-	headerLastID = "Last-Event-ID"
-	// liveWrite is how long a client may take to accept what is sent.
-	liveWrite = 30 * time.Second
-)
+const headerLastID = "Last-Event-ID"
 
 // Reasons for which the API itself ends a stream.
 const cutUnauthorized = "unauthorized"
-
-// wantsEvents reports whether the client asks for a stream of events.
-func wantsEvents(r *http.Request) bool {
-	for _, accept := range r.Header.Values("Accept") {
-		for part := range strings.SplitSeq(accept, ",") {
-			kind, parameters, err := mime.ParseMediaType(part)
-			if err != nil || kind != eventStream {
-				continue
-			}
-			if q, err := strconv.ParseFloat(parameters["q"], 64); err != nil || q > 0 {
-				return true
-			}
-		}
-	}
-	return false
-}
 
 // followQuery answers a query with server-sent events for as long as the client
 // listens and allowed says that it may.
@@ -69,7 +44,7 @@ func followQuery(ctx context.Context, c *rest.Call, live LiveQueries, heartbeat 
 		return fmt.Errorf("%w: this node does not serve live queries", rest.ErrNotYet)
 	}
 	if c.R.Header.Get(rest.HeaderContinuation) != "" {
-		return fmt.Errorf("%w: a live query cannot be paged; omit either the %s header or Accept: %s", device.ErrArgument, rest.HeaderContinuation, eventStream)
+		return fmt.Errorf("%w: a live query cannot be paged; omit either the %s header or Accept: %s", device.ErrArgument, rest.HeaderContinuation, rest.EventStream)
 	}
 	after, err := device.ParsePositions(c.R.Header.Get(headerLastID))
 	if err != nil {
@@ -80,18 +55,13 @@ func followQuery(ctx context.Context, c *rest.Call, live LiveQueries, heartbeat 
 		return err
 	}
 	defer l.Close()
-	w := &eventWriter{c: c, control: http.NewResponseController(c.W)}
-	h := c.W.Header()
-	h.Set("Content-Type", eventStream)
-	h.Set("Cache-Control", "no-store")
-	h.Set("X-Accel-Buffering", "no") // nginx keeps events back otherwise
-	h.Set(rest.HeaderItemType, itemType(q))
-	c.Status = http.StatusOK
-	c.W.WriteHeader(http.StatusOK)
+	w := &eventWriter{EventWriter: rest.EventWriter{Call: c}}
+	c.W.Header().Set(rest.HeaderItemType, itemType(q))
+	w.Begin()
 	beat := time.NewTicker(heartbeat)
 	defer beat.Stop()
 	w.comment("live")
-	for err := w.flush(); err == nil; err = w.flush() {
+	for err := w.Flush(); err == nil; err = w.Flush() {
 		alive := false
 		select {
 		case <-c.R.Context().Done(): // of the client or of its session
@@ -124,18 +94,16 @@ func followQuery(ctx context.Context, c *rest.Call, live LiveQueries, heartbeat 
 
 // eventWriter writes the events of one answer.
 type eventWriter struct {
-	c       *rest.Call
-	control *http.ResponseController
-	buf     []byte
-	last    string // position sent last
+	rest.EventWriter
+	last string // position sent last
 }
 
 // event appends an event without its id.
 func (w *eventWriter) event(e *query.Event) {
-	w.buf = append(append(w.buf, "event: "...), e.Kind.String()...)
-	w.buf = append(w.buf, "\ndata: "...)
-	w.buf = append(w.buf, liveData(e)...)
-	w.buf = append(w.buf, "\n\n"...)
+	w.Buf = append(append(w.Buf, "event: "...), e.Kind.String()...)
+	w.Buf = append(w.Buf, "\ndata: "...)
+	w.Buf = append(w.Buf, liveData(e)...)
+	w.Buf = append(w.Buf, "\n\n"...)
 }
 
 // liveData is the data of an event: one line of JSON.
@@ -185,39 +153,19 @@ func (w *eventWriter) id(position string) {
 		return
 	}
 	w.last = position
-	w.buf = append(append(append(w.buf, "id: "...), position...), "\n\n"...)
+	w.Buf = append(append(append(w.Buf, "id: "...), position...), "\n\n"...)
 }
 
 func (w *eventWriter) comment(text string) {
-	w.buf = append(append(append(w.buf, ": "...), text...), "\n\n"...)
-}
-
-func (w *eventWriter) flush() error {
-	if len(w.buf) == 0 {
-		return nil
-	}
-	// A server without deadlines has none to move.
-	if err := w.control.SetWriteDeadline(time.Now().Add(liveWrite)); err != nil && !errors.Is(err, http.ErrNotSupported) {
-		return errGone
-	}
-	if _, err := w.c.W.Write(w.buf); err != nil {
-		return errGone
-	}
-	if err := w.control.Flush(); err != nil && !errors.Is(err, http.ErrNotSupported) {
-		return errGone
-	}
-	if w.buf = w.buf[:0]; cap(w.buf) > 4*tailBuffer {
-		w.buf = nil
-	}
-	return nil
+	w.Buf = append(append(append(w.Buf, ": "...), text...), "\n\n"...)
 }
 
 // end sends what is left; the connection may serve other requests after it.
 func (w *eventWriter) end() error {
-	if w.flush() == nil {
+	if w.Flush() == nil {
 		// A deadline of the past would end the next answer; a failure here only
 		// ends the connection.
-		_ = w.control.SetWriteDeadline(time.Time{})
+		_ = http.NewResponseController(w.Call.W).SetWriteDeadline(time.Time{})
 	}
 	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"regexp"
 	"slices"
 	"time"
@@ -81,7 +80,7 @@ func (a *Admin) live(_ context.Context, c *rest.Call) error {
 	}
 	ctx, cancel := a.Endless(c)
 	ctx = outage.Watch(ctx, nil) // an error would end a feed, but an open page must go on after an outage
-	s := &liveStream{w: eventWriter{c: c, control: http.NewResponseController(c.W)}, wake: make(chan struct{}, 1)}
+	s := &liveStream{w: eventWriter{EventWriter: rest.EventWriter{Call: c}}, wake: make(chan struct{}, 1)}
 	ended := make(chan struct{}, len(names))
 	a.Metrics.Streams.Inc()
 	defer func() {
@@ -155,14 +154,9 @@ type liveStream struct {
 
 // write sends events until the client goes or may read no more.
 func (s *liveStream) write(ctx context.Context, heartbeat time.Duration, allowed func() error, failure func(error) []byte) error {
-	h := s.w.c.W.Header()
-	h.Set("Content-Type", eventStream)
-	h.Set("Cache-Control", "no-store")
-	h.Set("X-Accel-Buffering", "no") // nginx keeps events back otherwise
-	s.w.c.Status = http.StatusOK
-	s.w.c.W.WriteHeader(http.StatusOK)
+	s.w.Begin()
 	s.w.comment("live")
-	if s.w.flush() != nil {
+	if s.w.Flush() != nil {
 		return nil // the client has gone
 	}
 	beat := time.NewTicker(heartbeat)
@@ -226,8 +220,8 @@ func (s *liveStream) drain() (size int, err error) {
 			if item.data != nil {
 				s.event(f, item.data)
 			}
-			if len(s.w.buf) >= liveCompany {
-				err = errors.Join(err, s.w.flush())
+			if len(s.w.Buf) >= liveCompany {
+				err = errors.Join(err, s.w.Flush())
 			}
 		}
 		clear(s.batch)
@@ -236,13 +230,13 @@ func (s *liveStream) drain() (size int, err error) {
 		}
 	}
 	s.w.id(livePositions(s.feeds))
-	return size, s.w.flush()
+	return size, s.w.Flush()
 }
 
 // event appends an event, with its id unless that is long: then it comes after the batch.
 func (s *liveStream) event(f *liveFeed, data []byte) {
 	w := &s.w
-	w.buf = append(append(w.buf, "event: "...), f.name...)
+	w.Buf = append(append(w.Buf, "event: "...), f.name...)
 	size := 0
 	for _, f := range s.feeds {
 		size += len(f.written)
@@ -250,8 +244,8 @@ func (s *liveStream) event(f *liveFeed, data []byte) {
 	if size <= maxInlineID {
 		if id := livePositions(s.feeds); id != w.last {
 			w.last = id
-			w.buf = append(append(w.buf, "\nid: "...), id...)
+			w.Buf = append(append(w.Buf, "\nid: "...), id...)
 		}
 	}
-	w.buf = append(append(append(w.buf, "\ndata: "...), data...), "\n\n"...)
+	w.Buf = append(append(append(w.Buf, "\ndata: "...), data...), "\n\n"...)
 }

@@ -39,7 +39,7 @@ func openPage(t *testing.T, b *adminBench, follow string, header ...string) *pag
 	}
 	r.Host = "localhost:7080" // which a cookie is for
 	r.Header.Set("Authorization", "Bearer "+apitest.Token)
-	r.Header.Set("Accept", eventStream)
+	r.Header.Set("Accept", rest.EventStream)
 	for i := 0; i < len(header); i += 2 {
 		r.Header.Set(header[i], header[i+1])
 	}
@@ -54,7 +54,7 @@ func openPage(t *testing.T, b *adminBench, follow string, header ...string) *pag
 		server.Close()
 	}
 	t.Cleanup(p.close)
-	if resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != eventStream {
+	if resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != rest.EventStream {
 		t.Fatalf("%s %v", resp.Status, resp.Header)
 	}
 	return p
@@ -216,7 +216,7 @@ func TestAPageEndsWithItsSession(t *testing.T) {
 	failure := func(error) []byte { return []byte(`{"error":{}}`) }
 	w := httptest.NewRecorder()
 	r := httptest.NewRequest("POST", "/api/v1/live", nil)
-	s := &liveStream{w: eventWriter{c: b.admin.NewCall(w, r), control: http.NewResponseController(w)}, wake: make(chan struct{}, 1)}
+	s := &liveStream{w: eventWriter{EventWriter: rest.EventWriter{Call: b.admin.NewCall(w, r)}}, wake: make(chan struct{}, 1)}
 	s.feeds = []*liveFeed{newLiveFeed("a", "t", s.wake)}
 	beats := 0
 	if err := s.write(t.Context(), b.admin.Heartbeat, func() error {

@@ -84,7 +84,7 @@ func listen(t *testing.T, h http.Handler, path, authorization, text string, head
 		t.Fatal(err)
 	}
 	r.Header.Set("Authorization", authorization)
-	r.Header.Set("Accept", eventStream)
+	r.Header.Set("Accept", rest.EventStream)
 	for i := 0; i < len(header); i += 2 {
 		r.Header.Set(header[i], header[i+1])
 	}
@@ -134,7 +134,7 @@ func TestLiveQueryIsAStreamOfEvents(t *testing.T) {
 	}, position: "0:3,1:7"})
 	s := listen(t, b.service, "/devices/query?api-version=2021-04-12", b.token("service", "", time.Hour), "SELECT deviceId, n FROM devices", headerLastID, "0:1,1:2")
 	h := s.resp.Header
-	if s.resp.StatusCode != 200 || h.Get("Content-Type") != eventStream || h.Get("x-ms-item-type") != "Raw" || h.Get("Cache-Control") != "no-store" {
+	if s.resp.StatusCode != 200 || h.Get("Content-Type") != rest.EventStream || h.Get("x-ms-item-type") != "Raw" || h.Get("Cache-Control") != "no-store" {
 		t.Fatalf("%s %v", s.resp.Status, h)
 	}
 	if want := []device.LogPosition{{Partition: 0, Next: 1}, {Partition: 1, Next: 2}}; !slices.Equal(m.after, want) {

@@ -85,7 +85,7 @@ func waitFor(ctx context.Context, p *share.Pool, timeout time.Duration) (*share.
 // admit takes the place that the call's operation holds until its response is written. It returns
 // a nil lease for other operations, of which some take places in their handlers.
 func (p *commonPools) admit(ctx context.Context, c *rest.Call) (*share.Lease, error) {
-	if c.Operation == "list_devices" || c.Operation == "check_condition" || c.Operation == "query" && !wantsEvents(c.R) {
+	if c.Operation == "list_devices" || c.Operation == "check_condition" || c.Operation == "query" && !rest.WantsEvents(c.R) {
 		return p.queries.Wait(ctx, share.FromContext(ctx), 1)
 	}
 	return nil, nil
@@ -104,7 +104,7 @@ func (p *adminPools) admit(ctx context.Context, c *rest.Call) (*share.Lease, err
 	case "check_pipeline":
 		return p.checks.Wait(ctx, h, 1)
 	case "try_pipeline":
-		if wantsEvents(c.R) {
+		if rest.WantsEvents(c.R) {
 			return waitFor(ctx, p.dryRuns, replaceWait)
 		}
 		return p.dryRuns.Wait(ctx, h, 1)

@@ -84,7 +84,7 @@ func answerQuery(ctx context.Context, c *rest.Call, queries Queries, sealer *cre
 		return err
 	}
 	q.MessageJobs = messageJobs
-	if wantsEvents(c.R) {
+	if rest.WantsEvents(c.R) {
 		return follow(q)
 	}
 	limit, err := rest.PageSize(c.R.Header.Get(rest.HeaderMaxItems), defaultPage, maxQueryPage)

@@ -139,9 +139,6 @@ func (a *Admin) stream(ctx context.Context, c *rest.Call, request TailRequest, c
 	return w.close(err)
 }
 
-// errGone says that the client no longer listens.
-var errGone = errors.New("the client has disconnected")
-
 // lineWriter gathers lines and sends them when there are many or they are old.
 type lineWriter struct {
 	c       *rest.Call
@@ -256,15 +253,15 @@ func (w *lineWriter) flushLocked() {
 	}
 	// A server without deadlines has none to move.
 	if err := w.control.SetWriteDeadline(time.Now().Add(tailWrite)); err != nil && !errors.Is(err, http.ErrNotSupported) {
-		w.err = errGone
+		w.err = rest.ErrGone
 		return
 	}
 	if _, err := w.c.W.Write(w.buf); err != nil {
-		w.err = errGone
+		w.err = rest.ErrGone
 		return
 	}
 	if err := w.control.Flush(); err != nil && !errors.Is(err, http.ErrNotSupported) {
-		w.err = errGone
+		w.err = rest.ErrGone
 	}
 	if w.buf = w.buf[:0]; cap(w.buf) > 4*tailBuffer {
 		w.buf = nil
@@ -279,7 +276,7 @@ func (w *lineWriter) close(err error) error {
 	defer w.mu.Unlock()
 	w.closed = true
 	w.tellLocked(time.Now(), true)
-	if err != nil && !errors.Is(err, errGone) {
+	if err != nil && !errors.Is(err, rest.ErrGone) {
 		if w.c.Status == 0 && len(w.buf) == 0 {
 			return err
 		}

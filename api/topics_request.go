@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/topicname"
 )
@@ -72,10 +73,10 @@ func topicQueryOf(topic string, q url.Values) (t topicQuery, err error) {
 		key := q.Get("key")
 		t.Key = &key
 	}
-	if t.to, err = timeOf(q, "to"); err != nil {
+	if t.to, err = rest.TimeOf(q, "to"); err != nil {
 		return t, err
 	}
-	t.Since, err = timeOf(q, "since")
+	t.Since, err = rest.TimeOf(q, "since")
 	return t, err
 }
 
