@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // BackupFile is a file of the data directory that goes into a backup.
@@ -163,15 +164,15 @@ func (n *Node) backupPoint(ctx context.Context) (*backup.Header, []backupRange, 
 
 // awaitCommit returns the newest checkpoint of a devices core once it covers the
 // input below at.
-func (n *Node) awaitCommit(ctx context.Context, p int32, at int64) (*eventlog.Checkpoint, error) {
+func (n *Node) awaitCommit(ctx context.Context, p int32, at int64) (*recovery.Checkpoint, error) {
 	for {
 		rec, found, err := n.log.LastByKey(ctx, n.topics.Checkpoints, n.group.BookPartition(p), []byte(n.CoreName(p)))
 		if err != nil {
 			return nil, err
 		}
-		c := &eventlog.Checkpoint{}
+		c := &recovery.Checkpoint{}
 		if found {
-			if c, err = eventlog.DecodeCheckpoint(rec.Value); err != nil {
+			if c, err = recovery.DecodeCheckpoint(rec.Value); err != nil {
 				return nil, err
 			}
 		}

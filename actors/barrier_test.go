@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
@@ -37,7 +38,7 @@ func (h *harness) putSetting(e settings.Entry) {
 }
 
 // barriers returns those in the newest checkpoint of the core of partition 0 of a topic.
-func (h *harness) barriers(topic string) (list []eventlog.Barrier, offset int64) {
+func (h *harness) barriers(topic string) (list []recovery.Barrier, offset int64) {
 	h.t.Helper()
 	rec, _, found, err := h.log.LastCommitted(h.t.Context(), "hub.checkpoints", 0, []byte("hub.p."+topic+".0"))
 	if err != nil {
@@ -46,7 +47,7 @@ func (h *harness) barriers(topic string) (list []eventlog.Barrier, offset int64)
 	if !found {
 		return nil, -1
 	}
-	c, err := eventlog.DecodeCheckpoint(rec.Value)
+	c, err := recovery.DecodeCheckpoint(rec.Value)
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -70,7 +71,7 @@ func TestANewHubFollowsTheNewestRulesFromItsFirstRecord(t *testing.T) {
 	h.produce("tele", map[string]any{"deviceId": "d"})
 	h.apply("counts", countByDevice)
 	h.waitFor("the record", func() bool { _, offset := h.barriers("tele"); return offset == 1 })
-	if got, _ := h.barriers("tele"); !slices.Equal(got, []eventlog.Barrier{{Rules: uint32(partition.NewestRules)}}) {
+	if got, _ := h.barriers("tele"); !slices.Equal(got, []recovery.Barrier{{Rules: uint32(partition.NewestRules)}}) {
 		t.Errorf("barriers %v", got)
 	}
 }
@@ -125,7 +126,7 @@ func TestTheBarrierWaitsForTheLastNodeOfAnEarlierBuild(t *testing.T) {
 
 	s.Stop("old")
 	s.Start("old", dir)
-	want := []eventlog.Barrier{{Rules: uint32(partition.NewestRules), From: 1}}
+	want := []recovery.Barrier{{Rules: uint32(partition.NewestRules), From: 1}}
 	h.waitFor("the barrier", func() bool { got, _ := h.barriers("tele"); return slices.Equal(got, want) })
 	h.waitFor("the end of the remark", func() bool { return remarks() == "" })
 	if checked, err := h.node.Check(t.Context(), csv); err != nil || checked.Err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -424,7 +425,7 @@ func (r *rig) released(p int32) bool {
 	if !found {
 		return false
 	}
-	c, err := eventlog.DecodeCheckpoint(rec.Value)
+	c, err := recovery.DecodeCheckpoint(rec.Value)
 	if err != nil {
 		r.t.Fatal(err)
 	}

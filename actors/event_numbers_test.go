@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/feed"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // eventRecord is a committed record of the events topic.
@@ -189,7 +190,7 @@ func TestLongRunsOfSystemEventsBecomeGapsThatSurviveARestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := eventlog.DecodeCheckpoint(rec.Value)
+	c, err := recovery.DecodeCheckpoint(rec.Value)
 	if err != nil {
 		t.Fatal(err)
 	}

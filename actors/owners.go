@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 const (
@@ -160,7 +161,7 @@ func (o *owners) newest(ctx context.Context) (from map[int32]int64, err error) {
 			return 0, fmt.Errorf("cannot determine which node owns partition %d: %w", p, err)
 		}
 		if found {
-			c, err := eventlog.DecodeCheckpoint(r.Value)
+			c, err := recovery.DecodeCheckpoint(r.Value)
 			if err != nil {
 				return 0, fmt.Errorf("cannot decode the checkpoint of partition %s at offset %d: %w", core, r.Offset, err)
 			}
@@ -176,18 +177,18 @@ func (o *owners) newest(ctx context.Context) (from map[int32]int64, err error) {
 	return from, err
 }
 
-func commitOf(c *eventlog.Checkpoint, offset int64) placement.Commit {
+func commitOf(c *recovery.Checkpoint, offset int64) placement.Commit {
 	return placement.Commit{Process: c.Node, Node: placement.NodeOf(c.Node), Offset: offset, Released: c.Released}
 }
 
 // committed takes a checkpoint of any core.
 func (o *owners) committed(r *eventlog.Record) {
 	core, p := string(r.Key), r.Partition
-	if core == eventlog.ReportKey(o.node.options.Hub) {
+	if core == recovery.ReportKey(o.node.options.Hub) {
 		o.reported(r)
 		return
 	}
-	c, err := eventlog.DecodeCheckpoint(r.Value)
+	c, err := recovery.DecodeCheckpoint(r.Value)
 	if err != nil {
 		o.node.logger.Error("cannot decode a checkpoint, so the owner of its partition is unknown to this node; check that all nodes run the same version", "core", core, "offset", r.Offset, "err", err)
 		return

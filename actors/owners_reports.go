@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/placement"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // publishReports writes whom this process reaches to the log until ctx ends: once a heartbeat,
@@ -36,7 +37,7 @@ func (o *owners) publishReports(ctx context.Context) error {
 		}
 		last, sent = report, o.since()
 		done := make(chan error, 1)
-		appender.Append(ctx, eventlog.ReportRecord(o.node.options.Hub, o.node.life, report), func(_ *eventlog.Record, err error) { done <- err })
+		appender.Append(ctx, recovery.ReportRecord(o.node.options.Hub, o.node.life, report), func(_ *eventlog.Record, err error) { done <- err })
 		select {
 		case err = <-done:
 		case <-ctx.Done():
@@ -60,7 +61,7 @@ func (o *owners) report() placement.Report {
 // reported takes a report of any process, including this one.
 func (o *owners) reported(r *eventlog.Record) {
 	var report placement.Report
-	if err := json.Unmarshal(eventlog.ReportOf(r), &report); err != nil || report.Process == "" {
+	if err := json.Unmarshal(recovery.ReportOf(r), &report); err != nil || report.Process == "" {
 		o.node.logger.Warn("skipping another node's connectivity report that cannot be decoded; check that all nodes run the same version", "partition", r.Partition, "offset", r.Offset, "err", err)
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/placement"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 func TestAReportHasTheBytesOfItsPage(t *testing.T) {
@@ -30,7 +30,7 @@ func TestAReportHasTheBytesOfItsPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := eventlog.ReportRecord("hub", "a-1", text)
+	r := recovery.ReportRecord("hub", "a-1", text)
 	if r.Topic != "hub.checkpoints" || string(r.Key) != "hub.reports" || !bytes.Equal(r.Value, value) {
 		t.Errorf("topic %s, key %s, value %x", r.Topic, r.Key, r.Value)
 	}
@@ -38,11 +38,11 @@ func TestAReportHasTheBytesOfItsPage(t *testing.T) {
 		t.Errorf("header %s: %s", h.Key, h.Value)
 	}
 	var got placement.Report
-	if err := json.Unmarshal(eventlog.ReportOf(r), &got); err != nil || !reflect.DeepEqual(got, want) {
+	if err := json.Unmarshal(recovery.ReportOf(r), &got); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("read back %+v, %v", got, err)
 	}
 	// Nodes that know no reports log an error for a record that is no checkpoint.
-	if c, err := eventlog.DecodeCheckpoint(r.Value); err != nil || c.Core != "hub.reports" {
+	if c, err := recovery.DecodeCheckpoint(r.Value); err != nil || c.Core != "hub.reports" {
 		t.Errorf("as a checkpoint: %+v, %v", c, err)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -347,11 +348,11 @@ func (r *restore) writeCheckpoints(ctx context.Context) error {
 		r.append(ctx, rec)
 	}
 	for p := range r.o.Plan.Partitions {
-		c := &eventlog.Checkpoint{
+		c := &recovery.Checkpoint{
 			Core: fmt.Sprintf("%s.d.%d", r.header.Hub, p), Offset: log[p].High, RewindOffset: log[p].High,
 			Arrival: int64(windows.Unset), Watermark: int64(windows.Unset), WrittenAt: r.o.Now.UnixMilli(), Released: true, Node: "restore",
 		}
-		r.add(r.topics.Checkpoints, p, c.Core, eventlog.AppendCheckpoint(nil, c))
+		r.add(r.topics.Checkpoints, p, c.Core, recovery.AppendCheckpoint(nil, c))
 	}
 	return r.commitBatch(ctx)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 const snapshotTopic = "hub." + eventlog.TopicSnapshots
@@ -59,11 +60,11 @@ func (h agedNode) startWithoutStores() {
 }
 
 // checkpoint returns that of the topic's core, whose first pipeline is the long window.
-func (h agedNode) checkpoint() *eventlog.Checkpoint {
+func (h agedNode) checkpoint() *recovery.Checkpoint {
 	for p := range int32(2) {
 		r, found, err := h.log.LastByKey(h.t.Context(), "hub.checkpoints", p, []byte("hub.p.tele.0"))
 		if h.check(err); found {
-			c, err := eventlog.DecodeCheckpoint(r.Value)
+			c, err := recovery.DecodeCheckpoint(r.Value)
 			h.check(err)
 			return c
 		}
@@ -84,7 +85,7 @@ func (h agedNode) awaitSnapshot(previous uint64) (id uint64) {
 // awaitSuspension waits until the suspension of a pipeline is committed.
 func (h agedNode) awaitSuspension(name string) {
 	h.waitFor("the suspension", func() bool {
-		return slices.ContainsFunc(h.checkpoint().Pipelines, func(p eventlog.PipelineClock) bool {
+		return slices.ContainsFunc(h.checkpoint().Pipelines, func(p recovery.PipelineClock) bool {
 			return p.Suspended && strings.HasPrefix(p.ID, name)
 		})
 	})

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // HoppingNodesOptions describe the job of HoppingOptions on one node and on several that
@@ -134,7 +135,7 @@ func (r *hoppingRun) committed(ctx context.Context, hub string) error {
 		if len(rec.Value) == 0 {
 			return // a core that is no more
 		}
-		c, err := eventlog.DecodeCheckpoint(rec.Value)
+		c, err := recovery.DecodeCheckpoint(rec.Value)
 		if err != nil {
 			unread = fmt.Errorf("cannot read the checkpoint at offset %d: %w", rec.Offset, err)
 			cancel()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 func TestTheJobEndsWithItsLastCheckpoint(t *testing.T) {
@@ -20,8 +21,8 @@ func TestTheJobEndsWithItsLastCheckpoint(t *testing.T) {
 	}
 	defer a.Close()
 	commit := func(core string, offset int64) {
-		c := eventlog.Checkpoint{Core: core, Offset: offset}
-		a.Append(t.Context(), &eventlog.Record{Topic: "h.checkpoints", Key: []byte(core), Value: eventlog.AppendCheckpoint(nil, &c)}, func(_ *eventlog.Record, err error) {
+		c := recovery.Checkpoint{Core: core, Offset: offset}
+		a.Append(t.Context(), &eventlog.Record{Topic: "h.checkpoints", Key: []byte(core), Value: recovery.AppendCheckpoint(nil, &c)}, func(_ *eventlog.Record, err error) {
 			if err != nil {
 				t.Error(err)
 			}

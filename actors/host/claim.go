@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -24,7 +25,7 @@ var errMoved = errors.New("another node has taken over the partition, so this no
 // claim tells all processes that the partition is this one's: it commits the newest
 // checkpoint again, under the name of this process, and so on every Heartbeat until end is
 // called. Recovery can take longer than others wait for a sign of life.
-func (t *term) claim(ctx context.Context, newest *eventlog.Checkpoint) (end func() error, err error) {
+func (t *term) claim(ctx context.Context, newest *recovery.Checkpoint) (end func() error, err error) {
 	c, err := t.claimed(ctx, newest)
 	if err != nil {
 		return nil, err
@@ -33,7 +34,7 @@ func (t *term) claim(ctx context.Context, newest *eventlog.Checkpoint) (end func
 		now := t.group.Clocks()
 		record := []eventlog.Row{{
 			Topic: t.group.Topics.Checkpoints, Partition: t.Book(),
-			Key: []byte(t.Name), Value: eventlog.AppendCheckpoint(nil, c), Timestamp: now.Stamp,
+			Key: []byte(t.Name), Value: recovery.AppendCheckpoint(nil, c), Timestamp: now.Stamp,
 		}}
 		err := t.producer.CommitParts(ctx, func() []eventlog.Row {
 			part := record
@@ -75,7 +76,7 @@ func (t *term) claim(ctx context.Context, newest *eventlog.Checkpoint) (end func
 
 // claimed returns the checkpoint of a claim; a partition that nobody has had begins where
 // its log does.
-func (t *term) claimed(ctx context.Context, newest *eventlog.Checkpoint) (*eventlog.Checkpoint, error) {
+func (t *term) claimed(ctx context.Context, newest *recovery.Checkpoint) (*recovery.Checkpoint, error) {
 	if newest != nil {
 		c := *newest
 		c.Node, c.Released = t.group.Life, false
@@ -86,7 +87,7 @@ func (t *term) claimed(ctx context.Context, newest *eventlog.Checkpoint) (*event
 		return nil, err
 	}
 	start, unset := offsets.Start, int64(windows.Unset)
-	return &eventlog.Checkpoint{
+	return &recovery.Checkpoint{
 		Core: t.Name, Node: t.group.Life, WrittenAt: t.group.Clocks().Stamp.UnixMilli(),
 		Offset: start, Arrival: unset, Watermark: unset, JournalOffset: t.journalNext,
 		RewindOffset: start, RewindArrival: unset, RewindWatermark: unset,

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/persistence/store"
 )
 
@@ -37,7 +37,7 @@ import (
 // neither is.
 type commit struct {
 	effects    *partition.Effects
-	checkpoint eventlog.Checkpoint
+	checkpoint recovery.Checkpoint
 	started    Reading // its records are stamped so
 	numbers    eventNumbers
 	piece      bool            // it was begun in the middle of a step
@@ -47,7 +47,7 @@ type commit struct {
 	err       error
 	journaled bool                // it had journal entries
 	journalAt int64               // where the journal goes on after them
-	unused    []eventlog.Snapshot // the checkpoint's UnusedSnapshots
+	unused    []recovery.Snapshot // the checkpoint's UnusedSnapshots
 }
 
 // journalMark says that all entries for input from position on lie at the offset
@@ -96,7 +96,7 @@ func (t *term) checkpoint(c *commit, released bool) {
 
 // placeJournal says in a checkpoint where replays must begin to read the journal, and forgets the marks
 // that no replay needs any more. An edit, or a damaged snapshot, still leads back to the rewind points.
-func (t *term) placeJournal(cp *eventlog.Checkpoint) {
+func (t *term) placeJournal(cp *recovery.Checkpoint) {
 	rewind, replay := cp.Offset, cp.Offset
 	if t.needsRewind() {
 		rewind, replay = cp.RewindOffset, cp.OldestNeeded(true)
@@ -180,7 +180,7 @@ func (t *term) endCommit(c commit) error {
 }
 
 // noteCheckpoint takes the newest checkpoint, which the term has read or committed.
-func (t *term) noteCheckpoint(c *eventlog.Checkpoint) {
+func (t *term) noteCheckpoint(c *recovery.Checkpoint) {
 	t.latest, t.snapshots.inLog = c, append(c.Snapshots(), c.UnusedSnapshots...)
 	t.rewind.Store(c.ReplayFrom())
 	t.noteCommitted(c)
@@ -222,7 +222,7 @@ func (t *term) flush(ctx context.Context, release bool) error {
 }
 
 // commitAll commits all effects, waits for the outcome, and returns the checkpoint.
-func (t *term) commitAll(ctx context.Context, release bool) (*eventlog.Checkpoint, error) {
+func (t *term) commitAll(ctx context.Context, release bool) (*recovery.Checkpoint, error) {
 	if err := t.awaitCommit(ctx); err != nil {
 		return nil, err
 	}
@@ -237,7 +237,7 @@ func (t *term) commitAll(ctx context.Context, release bool) (*eventlog.Checkpoin
 	return &checkpoint, nil
 }
 
-func (t *term) save(checkpoint *eventlog.Checkpoint) error {
+func (t *term) save(checkpoint *recovery.Checkpoint) error {
 	b := t.store.NewBatch()
 	defer b.Reset()
 	if err := t.core.Save(b); err != nil {
@@ -248,7 +248,7 @@ func (t *term) save(checkpoint *eventlog.Checkpoint) error {
 		JournalSeq:      checkpoint.JournalSeq,
 		JournalOffset:   t.journalNext,
 		SettingsVersion: checkpoint.SettingsVersion,
-		Extra:           eventlog.AppendCheckpoint(nil, checkpoint),
+		Extra:           recovery.AppendCheckpoint(nil, checkpoint),
 	}
 	if err := t.store.Flush(b, applied); err != nil {
 		return fmt.Errorf("cannot flush the state of partition %s to disk at offset %d: %w", t.Name, checkpoint.Offset, err)

@@ -4,14 +4,14 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // Committed returns the newest checkpoint of the core that this process knows of, whichever
 // process wrote it; nil if it knows of none. The caller must not change the checkpoint.
-func (h *Host) Committed() *eventlog.Checkpoint { return h.news.newest.Load() }
+func (h *Host) Committed() *recovery.Checkpoint { return h.news.newest.Load() }
 
-func (h *Host) noteCommitted(c *eventlog.Checkpoint) {
+func (h *Host) noteCommitted(c *recovery.Checkpoint) {
 	h.news.newest.Store(c)
 	h.arrival.Store(c.Arrival)
 	if next := h.news.awaited.Swap(nil); next != nil {
@@ -47,7 +47,7 @@ func (h *Host) ReadCommitted(ctx context.Context) error {
 
 // LastCheckpoint reads the newest checkpoint that is not behind an open transaction of any core. It returns
 // nil if there is no such checkpoint.
-func (h *Host) LastCheckpoint(ctx context.Context) (*eventlog.Checkpoint, error) {
+func (h *Host) LastCheckpoint(ctx context.Context) (*recovery.Checkpoint, error) {
 	g := h.group
 	rec, _, found, err := g.Log.LastCommitted(ctx, g.Topics.Checkpoints, h.Book(), []byte(h.Name))
 	if err != nil {
@@ -56,7 +56,7 @@ func (h *Host) LastCheckpoint(ctx context.Context) (*eventlog.Checkpoint, error)
 	if !found {
 		return nil, nil
 	}
-	c, err := eventlog.DecodeCheckpoint(rec.Value)
+	c, err := recovery.DecodeCheckpoint(rec.Value)
 	if err != nil {
 		return nil, fmt.Errorf("cannot decode the checkpoint of partition %s at offset %d: %w", h.Name, rec.Offset, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -32,7 +33,7 @@ import (
 // checks the owner: a copy that differs from the figures of a checkpoint says so.
 type warm struct {
 	*term
-	at   *eventlog.Checkpoint // that the core has reached
+	at   *recovery.Checkpoint // that the core has reached
 	held []*eventlog.Record   // input beyond the newest checkpoint
 	next int64                // position after held
 }
@@ -211,7 +212,7 @@ func (w *warm) fetch() error {
 
 // reach applies the input below a checkpoint, each journal entry before the record that it
 // belongs to. It is false while the rest of the input has not come.
-func (w *warm) reach(ctx context.Context, c *eventlog.Checkpoint, entries []partition.Entry) (bool, error) {
+func (w *warm) reach(ctx context.Context, c *recovery.Checkpoint, entries []partition.Entry) (bool, error) {
 	upTo := func(position int64) error {
 		for len(entries) > 0 && entries[0].Position <= position {
 			if err := w.core.Replay(entries[0]); err != nil {
@@ -252,8 +253,8 @@ func (w *warm) reach(ctx context.Context, c *eventlog.Checkpoint, entries []part
 }
 
 // samePlans reports whether a core runs the same pipelines and routes at two checkpoints.
-func samePlans(a, b *eventlog.Checkpoint) bool {
-	return a.PlanHash == b.PlanHash && a.EnrichedFrom == b.EnrichedFrom && slices.EqualFunc(a.Pipelines, b.Pipelines, func(x, y eventlog.PipelineClock) bool {
+func samePlans(a, b *recovery.Checkpoint) bool {
+	return a.PlanHash == b.PlanHash && a.EnrichedFrom == b.EnrichedFrom && slices.EqualFunc(a.Pipelines, b.Pipelines, func(x, y recovery.PipelineClock) bool {
 		return x.ID == y.ID && x.From == y.From && x.Suspended == y.Suspended && x.Lane.Behind == y.Lane.Behind && x.Loss.Count == y.Loss.Count
 	})
 }

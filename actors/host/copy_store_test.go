@@ -6,14 +6,15 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/persistence/store"
 )
 
 func TestACopyIsNotPromotedIfItsStoreIsOlderThanTheLog(t *testing.T) {
 	log, names := newTestLog(t, nil, eventlog.HubTopics("h", 1, eventlog.HubTopicOptions{})...), eventlog.NamesOf("h")
-	at := &eventlog.Checkpoint{Core: "core", Offset: 1, RewindOffset: 1}
+	at := &recovery.Checkpoint{Core: "core", Offset: 1, RewindOffset: 1}
 	log.append(&eventlog.Record{Topic: names.Events, Key: []byte("a")},
-		&eventlog.Record{Topic: names.Checkpoints, Key: []byte(at.Core), Value: eventlog.AppendCheckpoint(nil, at)})
+		&eventlog.Record{Topic: names.Checkpoints, Key: []byte(at.Core), Value: recovery.AppendCheckpoint(nil, at)})
 	g := NewGroup(GroupOptions{Log: log.Log, Topics: names, Clock: log.Now, Dir: t.TempDir(), Partitions: 1, Logger: slog.New(slog.DiscardHandler)})
 	defer g.Close()
 	// The copy has no core, because the promotion must not use the core.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/persistence/snapshot"
 	"github.com/gemello/gemello/persistence/store"
 	"github.com/gemello/gemello/windows"
@@ -37,9 +38,9 @@ type Core interface {
 	Effects() *partition.Effects
 	Take(*partition.Effects) *partition.Effects
 	// Checkpoint fills in what the core knows: clocks, rewind point, plans.
-	Checkpoint(*eventlog.Checkpoint)
+	Checkpoint(*recovery.Checkpoint)
 	// Check compares the recovered state with the checkpoint's figures.
-	Check(*eventlog.Checkpoint) error
+	Check(*recovery.Checkpoint) error
 	// Save writes all changes since the last Save or Load.
 	Save(windows.Batch) error
 	// Unsaved counts the records that a restart would have to replay.
@@ -56,7 +57,7 @@ type Hooks interface {
 	Restore(context.Context, Restoring) (Core, int64, error)
 	// Reapplied reports whether all that the core runs was applied again since a checkpoint, from
 	// which it can't go on.
-	Reapplied(*eventlog.Checkpoint) bool
+	Reapplied(*recovery.Checkpoint) bool
 	// Differs reports whether the core is not as it should be. Change then makes it so,
 	// behind a barrier, and reports whether there was anything to do.
 	Differs(Core) bool
@@ -77,7 +78,7 @@ type Hooks interface {
 
 // Restoring is what a term knows before its core exists.
 type Restoring struct {
-	Checkpoint *eventlog.Checkpoint // nil: nothing was ever committed
+	Checkpoint *recovery.Checkpoint // nil: nothing was ever committed
 	Store      *store.Store
 	Applied    store.Applied
 	Usable     bool // the store holds a state at or below the checkpoint
@@ -89,7 +90,7 @@ type Restoring struct {
 	MayLose bool
 	// LoadSnapshot reads a snapshot into the store, and reports false if the snapshot is damaged. The
 	// core may call it for as long as the term lasts.
-	LoadSnapshot func(eventlog.Snapshot, snapshot.Target) (ok bool, err error)
+	LoadSnapshot func(recovery.Snapshot, snapshot.Target) (ok bool, err error)
 	// Copying says that the owner of the core goes on committing. What can't be read as it
 	// was at the checkpoint is ErrMovedOn then.
 	Copying bool

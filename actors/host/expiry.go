@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // expiry is what a node has recently learned about the records that a core would be rebuilt from.
@@ -19,12 +20,12 @@ type expiry struct {
 }
 
 // lacksInput reports whether a pipeline could not be rebuilt without its store.
-func (e *expiry) lacksInput(c *eventlog.Checkpoint, p *eventlog.PipelineClock) bool {
+func (e *expiry) lacksInput(c *recovery.Checkpoint, p *recovery.PipelineClock) bool {
 	return p.ReplayFrom() < max(min(e.start, c.PositionOf(p)), p.Loss.Offset) || slices.Contains(e.lostSnapshots, p.Snapshot.ID)
 }
 
 // unprotected returns the IDs of the pipelines that could not be rebuilt without their store.
-func (e *expiry) unprotected(c *eventlog.Checkpoint) (ids []string) {
+func (e *expiry) unprotected(c *recovery.Checkpoint) (ids []string) {
 	for i := range c.Pipelines {
 		if p := &c.Pipelines[i]; e.lacksInput(c, p) {
 			ids = append(ids, p.ID)
@@ -72,7 +73,7 @@ func (w *expiryWatch) round(ctx context.Context) {
 	w.previous, w.current = w.current, map[string]*topicExpiry{}
 	hosts := w.All()
 	// The checkpoints come first, so that their snapshots lie within the offsets of this round.
-	checkpoints := make([]*eventlog.Checkpoint, len(hosts))
+	checkpoints := make([]*recovery.Checkpoint, len(hosts))
 	for i, h := range hosts {
 		if h.Kind == KindPipelines && h.Status().State == "elsewhere" {
 			_ = h.ReadCommitted(ctx) // for the status; the next round tries again
@@ -140,7 +141,7 @@ func (w *expiryWatch) study(ctx context.Context, name string, t *topicExpiry) {
 }
 
 // lostSnapshots returns the IDs of a checkpoint's snapshots that are damaged, or that somebody has deleted.
-func (w *expiryWatch) lostSnapshots(ctx context.Context, h *Host, c *eventlog.Checkpoint) (ids []uint64) {
+func (w *expiryWatch) lostSnapshots(ctx context.Context, h *Host, c *recovery.Checkpoint) (ids []uint64) {
 	for _, s := range c.Snapshots() {
 		topic := w.topic(ctx, w.Snapshots.Topic.Name)
 		if errors.Is(topic.err, eventlog.ErrNoTopic) {

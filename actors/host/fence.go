@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // taken reports whether another process has committed since this one did: after
@@ -36,14 +36,14 @@ func (h *Host) earlierOwner(ctx context.Context) bool {
 }
 
 // newest reads the core's newest checkpoint and says where it lies.
-func (h *Host) newest(ctx context.Context) (c *eventlog.Checkpoint, offset int64, ok bool) {
+func (h *Host) newest(ctx context.Context) (c *recovery.Checkpoint, offset int64, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, takenWithin)
 	defer cancel()
 	rec, found, err := h.group.Log.LastByKey(ctx, h.group.Topics.Checkpoints, h.Book(), []byte(h.Name))
 	if err != nil || !found {
 		return nil, 0, false
 	}
-	c, err = eventlog.DecodeCheckpoint(rec.Value)
+	c, err = recovery.DecodeCheckpoint(rec.Value)
 	return c, rec.Offset, err == nil
 }
 

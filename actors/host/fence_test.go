@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // TestAFencedHostWaitsToSeeByWhom: the one that took over shows with its first commit.
@@ -18,7 +19,7 @@ func TestAFencedHostWaitsToSeeByWhom(t *testing.T) {
 	lives := []string{NewLife("n", start), NewLife("n", start.Add(time.Second)), NewLife("n", start.Add(2*time.Second))}
 	commit := func(life string) (offset int64) {
 		t.Helper()
-		r := &eventlog.Record{Topic: "c", Key: []byte("core"), Value: eventlog.AppendCheckpoint(nil, &eventlog.Checkpoint{Core: "core", Node: life})}
+		r := &eventlog.Record{Topic: "c", Key: []byte("core"), Value: recovery.AppendCheckpoint(nil, &recovery.Checkpoint{Core: "core", Node: life})}
 		log.append(r)
 		return r.Offset
 	}

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/persistence/store"
 )
 
@@ -36,7 +36,7 @@ func (h *Host) noteStore(a *store.Applied) {
 		return
 	}
 	s := saved{offset: a.Offset}
-	if c, err := eventlog.DecodeCheckpoint(a.Extra); err == nil {
+	if c, err := recovery.DecodeCheckpoint(a.Extra); err == nil {
 		s.at = time.UnixMilli(c.WrittenAt)
 	}
 	h.saved.Store(&s)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/persistence/store"
 )
 
@@ -78,7 +79,7 @@ func (t *term) findInput(ctx context.Context, r *Restoring, journalStart int64) 
 }
 
 // sourceOf is the id of the topic that a checkpoint is about, zeros if it does not say.
-func sourceOf(c *eventlog.Checkpoint) [16]byte { return [16]byte(c.PlanHash[:]) }
+func sourceOf(c *recovery.Checkpoint) [16]byte { return [16]byte(c.PlanHash[:]) }
 
 // anotherTopic reports whether two ids of topics with the same name say that one was made after
 // the other was deleted. Zeros say nothing.
@@ -93,7 +94,7 @@ func (t *term) checkStore(r *Restoring) error {
 	if !r.Usable {
 		return nil
 	}
-	saved, err := eventlog.DecodeCheckpoint(r.Applied.Extra)
+	saved, err := recovery.DecodeCheckpoint(r.Applied.Extra)
 	if err != nil {
 		return err
 	}

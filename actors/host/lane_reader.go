@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // laneReader merges the input and the journal of a core for one lane. It belongs to the goroutine
@@ -147,7 +148,7 @@ func (r *laneReader) readEntries(ctx context.Context) error {
 		if r.journalAt = rec.Offset + 1; string(rec.Key) != r.host.Name {
 			continue
 		}
-		err = eventlog.DecodeJournal(rec.Value, func(e eventlog.JournalEntry) error {
+		err = recovery.DecodeJournal(rec.Value, func(e recovery.JournalEntry) error {
 			r.note(e.Seq, entryOf(&e))
 			return nil
 		})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -106,10 +107,10 @@ func (s *rescue) awaitAnswers(err error, now time.Time) error {
 }
 
 // reportLosses logs and counts the losses that are new in a committed checkpoint.
-func (t *term) reportLosses(c *eventlog.Checkpoint) {
+func (t *term) reportLosses(c *recovery.Checkpoint) {
 	for i := range c.Pipelines {
 		p := &c.Pipelines[i]
-		known := func(old eventlog.PipelineClock) bool { return old.Loss.To == p.Loss.To && old.ID == p.ID }
+		known := func(old recovery.PipelineClock) bool { return old.Loss.To == p.Loss.To && old.ID == p.ID }
 		if p.Loss.From == p.Loss.To || (t.latest != nil && slices.ContainsFunc(t.latest.Pipelines, known)) {
 			continue
 		}

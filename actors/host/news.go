@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/gemello/gemello/actors/partition"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -13,14 +13,14 @@ import (
 type news struct {
 	changed chan struct{} // holds one token after a change
 	// newest is the newest checkpoint that this process knows of, also where it keeps no copy.
-	newest atomic.Pointer[eventlog.Checkpoint]
+	newest atomic.Pointer[recovery.Checkpoint]
 	// awaited is closed when newest changes; nil: nobody waits for that.
 	awaited atomic.Pointer[chan struct{}]
 
 	mu         sync.Mutex // guards the following
 	wanted     bool
-	checkpoint *eventlog.Checkpoint // the newest; nil: none since begin
-	entries    []eventlog.JournalEntry
+	checkpoint *recovery.Checkpoint // the newest; nil: none since begin
+	entries    []recovery.JournalEntry
 	missed     bool // there were more entries than are held
 }
 
@@ -56,7 +56,7 @@ func (n *news) tell(f func()) {
 // next returns the newest checkpoint with the journal entries up to it that come after the
 // one with number applied; nil while they have not all come. It is not ok when some never
 // will.
-func (n *news) next(applied uint64) (c *eventlog.Checkpoint, entries []partition.Entry, ok bool) {
+func (n *news) next(applied uint64) (c *recovery.Checkpoint, entries []partition.Entry, ok bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for len(n.entries) > 0 && n.entries[0].Seq <= applied {
@@ -80,12 +80,12 @@ func (n *news) next(applied uint64) (c *eventlog.Checkpoint, entries []partition
 	return c, entries, true
 }
 
-func entryOf(e *eventlog.JournalEntry) partition.Entry {
+func entryOf(e *recovery.JournalEntry) partition.Entry {
 	return partition.Entry{Position: e.Position, Kind: partition.EntryKind(e.Kind), Time: windows.Tick(e.Time), Payload: e.Payload}
 }
 
 // Committed tells the copy of a core about a committed checkpoint.
-func (g *Group) Committed(core string, c *eventlog.Checkpoint) {
+func (g *Group) Committed(core string, c *recovery.Checkpoint) {
 	if h := g.host(core); h != nil {
 		h.noteCommitted(c)
 		h.news.tell(func() { h.news.checkpoint = c })
@@ -100,7 +100,7 @@ func (g *Group) Journaled(core string, record []byte) error {
 	}
 	var err error
 	h.news.tell(func() {
-		err = eventlog.DecodeJournal(record, func(e eventlog.JournalEntry) error {
+		err = recovery.DecodeJournal(record, func(e recovery.JournalEntry) error {
 			if h.news.missed = h.news.missed || len(h.news.entries) == maxNews; !h.news.missed {
 				h.news.entries = append(h.news.entries, e)
 			}

@@ -3,32 +3,32 @@ package host
 import (
 	"testing"
 
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // A copy applies a checkpoint when all journal entries up to it have come.
 func TestNewsOfACore(t *testing.T) {
 	entries := func(from, to uint64) []byte {
-		var list []eventlog.JournalEntry
+		var list []recovery.JournalEntry
 		for seq := from; seq <= to; seq++ {
-			list = append(list, eventlog.JournalEntry{Seq: seq, Position: int64(10 * seq), Kind: eventlog.JournalIdleAdvance})
+			list = append(list, recovery.JournalEntry{Seq: seq, Position: int64(10 * seq), Kind: recovery.JournalIdleAdvance})
 		}
-		return eventlog.AppendJournal(nil, list)
+		return recovery.AppendJournal(nil, list)
 	}
 	for _, tt := range []struct {
 		name       string
 		journal    [][]byte
-		checkpoint *eventlog.Checkpoint
+		checkpoint *recovery.Checkpoint
 		applied    uint64
 		reached    bool
 		positions  []int64
 		gap        bool
 	}{
 		{name: "nothing was committed"},
-		{name: "without a journal", checkpoint: &eventlog.Checkpoint{JournalSeq: 3}, applied: 3, reached: true},
-		{name: "all have come", journal: [][]byte{entries(3, 4), entries(5, 6)}, checkpoint: &eventlog.Checkpoint{JournalSeq: 5}, applied: 3, reached: true, positions: []int64{40, 50}},
-		{name: "the last is on its way", journal: [][]byte{entries(3, 4)}, checkpoint: &eventlog.Checkpoint{JournalSeq: 5}, applied: 3},
-		{name: "one is missing", journal: [][]byte{entries(5, 6)}, checkpoint: &eventlog.Checkpoint{JournalSeq: 5}, applied: 3, gap: true},
+		{name: "without a journal", checkpoint: &recovery.Checkpoint{JournalSeq: 3}, applied: 3, reached: true},
+		{name: "all have come", journal: [][]byte{entries(3, 4), entries(5, 6)}, checkpoint: &recovery.Checkpoint{JournalSeq: 5}, applied: 3, reached: true, positions: []int64{40, 50}},
+		{name: "the last is on its way", journal: [][]byte{entries(3, 4)}, checkpoint: &recovery.Checkpoint{JournalSeq: 5}, applied: 3},
+		{name: "one is missing", journal: [][]byte{entries(5, 6)}, checkpoint: &recovery.Checkpoint{JournalSeq: 5}, applied: 3, gap: true},
 	} {
 		h := &Host{Options: Options{Name: "core"}, news: news{changed: make(chan struct{}, 1)}}
 		g := &Group{byName: map[string]*Host{h.Name: h}}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // partRows is how many rows of a transaction exist at a time beside their text: few enough for
@@ -69,18 +70,18 @@ func (t *term) appendBooks(rows []eventlog.Row, c *commit) []eventlog.Row {
 	}
 	checkpoint := c.checkpoint // the host's goroutine may be reading the original
 	checkpoint.Events, checkpoint.UnusedSnapshots = c.numbers.numbering, c.unused
-	return append(rows, eventlog.Row{Topic: t.group.Topics.Checkpoints, Partition: book, Key: key, Value: eventlog.AppendCheckpoint(nil, &checkpoint)})
+	return append(rows, eventlog.Row{Topic: t.group.Topics.Checkpoints, Partition: book, Key: key, Value: recovery.AppendCheckpoint(nil, &checkpoint)})
 }
 
 // appendJournal encodes the journal entries of a commit.
 func appendJournal(c *commit) []byte {
-	entries := make([]eventlog.JournalEntry, len(c.effects.Journal))
+	entries := make([]recovery.JournalEntry, len(c.effects.Journal))
 	seq := c.checkpoint.JournalSeq - uint64(len(entries))
 	for i, j := range c.effects.Journal {
 		seq++
-		entries[i] = eventlog.JournalEntry{Seq: seq, Position: j.Position, Kind: eventlog.JournalKind(j.Kind), Time: int64(j.Time), Payload: j.Payload}
+		entries[i] = recovery.JournalEntry{Seq: seq, Position: j.Position, Kind: recovery.JournalKind(j.Kind), Time: int64(j.Time), Payload: j.Payload}
 	}
-	return eventlog.AppendJournal(nil, entries)
+	return recovery.AppendJournal(nil, entries)
 }
 
 // parts turns a commit into rows for the log, no more than partRows outputs at a time.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -79,7 +80,7 @@ func (t *term) restore(ctx context.Context, r Restoring) error {
 
 // down returns how long ago a checkpoint was committed: by this process's own clock, if it
 // has seen that.
-func (t *term) down(c *eventlog.Checkpoint, now Reading) time.Duration {
+func (t *term) down(c *recovery.Checkpoint, now Reading) time.Duration {
 	if t.group.Owners != nil {
 		if ago, ok := t.group.Owners.Seen(t.Name); ok {
 			return ago
@@ -99,7 +100,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 	t.rewind.Store(-1)
 	if t.begun = -1; found {
 		t.begun = rec.Offset
-		c, err := eventlog.DecodeCheckpoint(rec.Value)
+		c, err := recovery.DecodeCheckpoint(rec.Value)
 		if err != nil {
 			return r, fmt.Errorf("cannot decode the checkpoint of partition %s at offset %d: %w", t.Name, rec.Offset, err)
 		}
@@ -137,7 +138,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 
 // readJournal notes where the journal goes on, and from where a replay would read it. It returns where the
 // journal starts.
-func (t *term) readJournal(ctx context.Context, c *eventlog.Checkpoint) (start int64, err error) {
+func (t *term) readJournal(ctx context.Context, c *recovery.Checkpoint) (start int64, err error) {
 	journal, err := t.group.Log.PartitionOffsets(ctx, t.group.Topics.Journal, t.Book())
 	if err != nil {
 		return 0, err
@@ -263,7 +264,7 @@ func (t *term) replayShouldPause() bool {
 // Cores share a partition of the journal, and a core may write no entry for weeks, so retention
 // routinely passes the offset at which it would begin to read. The sequence numbers of its
 // entries show whether that has deleted one that the store lacks.
-func (t *term) journalEntries(ctx context.Context, c *eventlog.Checkpoint, from journalPlace) ([]partition.Entry, error) {
+func (t *term) journalEntries(ctx context.Context, c *recovery.Checkpoint, from journalPlace) ([]partition.Entry, error) {
 	topic, book := t.group.Topics.Journal, t.Book()
 	if from.offset >= t.journalNext {
 		return nil, nil
@@ -274,12 +275,12 @@ func (t *term) journalEntries(ctx context.Context, c *eventlog.Checkpoint, from 
 	}
 	start := offsets.Start
 	var entries []partition.Entry
-	oldest := eventlog.JournalEntry{Seq: c.JournalSeq + 1, Position: c.Offset} // of the core's entries that are left
+	oldest := recovery.JournalEntry{Seq: c.JournalSeq + 1, Position: c.Offset} // of the core's entries that are left
 	err = t.group.Log.ReadRange(ctx, topic, book, max(from.offset, start), t.journalNext, func(rec *eventlog.Record) error {
 		if string(rec.Key) != t.Name {
 			return nil
 		}
-		err := eventlog.DecodeJournal(rec.Value, func(e eventlog.JournalEntry) error {
+		err := recovery.DecodeJournal(rec.Value, func(e recovery.JournalEntry) error {
 			if e.Seq < oldest.Seq {
 				oldest = e
 			}

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // publishAlarms sets the metric of the hosts' retention alarms.
@@ -93,7 +93,7 @@ func (h *Host) holdsInput() bool {
 }
 
 // neededByEdits returns the oldest offset from which the edits that are being decided may recompute state.
-func neededByEdits(c *eventlog.Checkpoint) int64 {
+func neededByEdits(c *recovery.Checkpoint) int64 {
 	need := c.Offset
 	for i := range c.Pipelines {
 		if p := &c.Pipelines[i]; p.Lane.Held {

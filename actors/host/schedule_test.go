@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -51,7 +52,7 @@ func (s *scheduled) TimeRows(_, _ time.Duration)     {}
 func (s *scheduled) Touch([][]byte)                  {}
 func (s *scheduled) Stamp(_, _ windows.Tick)         {}
 func (s *scheduled) Arrival() windows.Tick           { return windows.Unset }
-func (s *scheduled) Checkpoint(*eventlog.Checkpoint) {}
+func (s *scheduled) Checkpoint(*recovery.Checkpoint) {}
 func (s *scheduled) Unsaved() int64                  { return 0 }
 func (s *scheduled) Close()                          {}
 

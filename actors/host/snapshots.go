@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/persistence/snapshot"
 	"github.com/gemello/gemello/persistence/store"
 	"github.com/gemello/gemello/windows"
@@ -25,7 +26,7 @@ type SnapshotCore interface {
 	BeginSnapshot(id string) (bool, error)
 	StateRanges(id string) []snapshot.Range
 	// FinishSnapshot makes the following checkpoints name a snapshot whose pieces are committed.
-	FinishSnapshot(id string, s eventlog.Snapshot)
+	FinishSnapshot(id string, s recovery.Snapshot)
 	// JournalCut says that retention has deleted journal entries which the coming replay may need.
 	JournalCut()
 	// SkipDeleted moves the core past records that retention has deleted unread.
@@ -65,12 +66,12 @@ func (o *SnapshotOptions) ready() bool { return o.Ready != nil && o.Ready() }
 type snapshots struct {
 	view    *store.View // nil: no snapshot is being written
 	pending []*pendingSnapshot
-	inLog   []eventlog.Snapshot // as of the newest commit
+	inLog   []recovery.Snapshot // as of the newest commit
 }
 
 // pendingSnapshot is a snapshot that no checkpoint names yet.
 type pendingSnapshot struct {
-	eventlog.Snapshot
+	recovery.Snapshot
 	pipeline string
 	writer   *snapshot.Writer
 	rows     int // of the commit in flight
@@ -103,8 +104,8 @@ func (t *term) beginSnapshots(ctx context.Context, core SnapshotCore, due []stri
 	}
 	c, s := t.latest, &t.snapshots
 	for _, id := range ids {
-		at := &c.Pipelines[slices.IndexFunc(c.Pipelines, func(p eventlog.PipelineClock) bool { return p.ID == id })]
-		p := &pendingSnapshot{pipeline: id, Snapshot: eventlog.Snapshot{
+		at := &c.Pipelines[slices.IndexFunc(c.Pipelines, func(p recovery.PipelineClock) bool { return p.ID == id })]
+		p := &pendingSnapshot{pipeline: id, Snapshot: recovery.Snapshot{
 			ID: max(rand.Uint64(), 1), Offset: c.PositionOf(at), JournalSeq: c.JournalSeq, JournalOffset: t.journalNext, TakenAt: c.WrittenAt,
 		}}
 		if at.Lane.Behind {
@@ -205,7 +206,7 @@ func (s *snapshots) close() {
 const damageLasts = 2 * time.Second
 
 // loadSnapshot implements Restoring.LoadSnapshot.
-func (t *term) loadSnapshot(s eventlog.Snapshot, to snapshot.Target) (ok bool, err error) {
+func (t *term) loadSnapshot(s recovery.Snapshot, to snapshot.Target) (ok bool, err error) {
 	g := t.group
 	for {
 		err := snapshot.Load(t.loading, t.snapshotSource(), s, to)

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
 // snapshotRules decide which pipelines of a core need a snapshot at one moment.
 type snapshotRules struct {
 	expiry
-	checkpoint *eventlog.Checkpoint
+	checkpoint *recovery.Checkpoint
 	now        time.Time
 	minReplay  int64 // fewer records are replayed in no time
 }
@@ -39,7 +39,7 @@ const (
 )
 
 // due reports whether a pipeline needs a snapshot. state is [SnapshotCore.StateOf].
-func (r *snapshotRules) due(p *eventlog.PipelineClock, age replayAge, state func() (int64, windows.Tick)) bool {
+func (r *snapshotRules) due(p *recovery.PipelineClock, age replayAge, state func() (int64, windows.Tick)) bool {
 	from, position, has := p.ReplayFrom(), r.checkpoint.PositionOf(p), p.Snapshot.Pieces > 0
 	ticked := has && !p.Lane.Behind && r.checkpoint.JournalSeq > p.Snapshot.JournalSeq
 	if has {

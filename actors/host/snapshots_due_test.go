@@ -4,20 +4,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
 func TestWhenASnapshotIsDue(t *testing.T) {
 	const position = 1_000_000
 	now := time.Unix(1e9, 0)
-	taken := func(offset int64, journalSeq uint64, ago time.Duration) eventlog.Snapshot {
-		return eventlog.Snapshot{ID: 1, Pieces: 1, Offset: offset, JournalSeq: journalSeq, TakenAt: now.Add(-ago).UnixMilli()}
+	taken := func(offset int64, journalSeq uint64, ago time.Duration) recovery.Snapshot {
+		return recovery.Snapshot{ID: 1, Pieces: 1, Offset: offset, JournalSeq: journalSeq, TakenAt: now.Add(-ago).UnixMilli()}
 	}
 	for name, c := range map[string]struct {
 		expiry
 		rewind   int64
-		snapshot eventlog.Snapshot
+		snapshot recovery.Snapshot
 		bytes    int64
 		span     windows.Tick
 		stalled  time.Duration
@@ -40,8 +40,8 @@ func TestWhenASnapshotIsDue(t *testing.T) {
 		"a snapshot that has been deleted":  {expiry: expiry{lostSnapshots: []uint64{1}}, snapshot: taken(position, 5, 0), want: true},
 	} {
 		c.maxAge = 8 * time.Hour
-		rules := snapshotRules{expiry: c.expiry, checkpoint: &eventlog.Checkpoint{Offset: position, JournalSeq: 5}, now: now, minReplay: 1000}
-		p := &eventlog.PipelineClock{Rewind: c.rewind, Snapshot: c.snapshot}
+		rules := snapshotRules{expiry: c.expiry, checkpoint: &recovery.Checkpoint{Offset: position, JournalSeq: 5}, now: now, minReplay: 1000}
+		p := &recovery.PipelineClock{Rewind: c.rewind, Snapshot: c.snapshot}
 		if got := rules.due(p, replayAge{since: now.Add(-time.Minute), moved: now.Add(-c.stalled), position: position - 100}, func() (int64, windows.Tick) { return c.bytes, c.span }); got != c.want {
 			t.Errorf("%s: due is %v", name, got)
 		}

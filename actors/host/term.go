@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/persistence/store"
 	"github.com/gemello/gemello/windows"
 )
@@ -87,7 +88,7 @@ type term struct {
 	schedule    schedule
 
 	numbers eventNumbers         // as of the newest commit
-	latest  *eventlog.Checkpoint // that this term has read or committed; nil: there is none
+	latest  *recovery.Checkpoint // that this term has read or committed; nil: there is none
 
 	snapshots    snapshots
 	replayAges   map[string]replayAge // by pipeline

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -21,7 +22,7 @@ type devicesCore struct {
 }
 
 // Checkpoint implements host.Core.
-func (c *devicesCore) Checkpoint(cp *eventlog.Checkpoint) {
+func (c *devicesCore) Checkpoint(cp *recovery.Checkpoint) {
 	cp.Arrival = int64(c.Arrival())
 	cp.Watermark = int64(windows.Unset)
 	cp.RewindOffset = c.OldestUnsaved()
@@ -31,7 +32,7 @@ func (c *devicesCore) Checkpoint(cp *eventlog.Checkpoint) {
 
 // Check has nothing to compare, because a devices core has no windows. It takes over the state of the
 // twin history, which a replay does not write, and learns which activity is saved.
-func (c *devicesCore) Check(cp *eventlog.Checkpoint) (err error) {
+func (c *devicesCore) Check(cp *recovery.Checkpoint) (err error) {
 	c.registry.followUpgrade(c.Core)
 	if err := c.SavedBelow(cp.RewindOffset); err != nil {
 		return err
@@ -93,7 +94,7 @@ func (h *devicesHooks) Change(c host.Core) (bool, error) {
 }
 
 // Reapplied implements host.Hooks. Devices are no pipelines: their state is never given up.
-func (h *devicesHooks) Reapplied(*eventlog.Checkpoint) bool { return false }
+func (h *devicesHooks) Reapplied(*recovery.Checkpoint) bool { return false }
 
 // Began implements host.Hooks.
 func (h *devicesHooks) Began(c host.Core) {
@@ -226,7 +227,7 @@ func (reg *Registry) rebuildDevices(ctx context.Context, p int32, r host.Restori
 // The records of a commit become readable at different moments in different partitions. So
 // no transaction may be open at the end of either topic: then the newest checkpoint is the
 // one that the newest state was committed with.
-func (reg *Registry) sameCommit(ctx context.Context, p int32, c *eventlog.Checkpoint, state eventlog.Range) error {
+func (reg *Registry) sameCommit(ctx context.Context, p int32, c *recovery.Checkpoint, state eventlog.Range) error {
 	books, err := reg.log.PartitionOffsets(ctx, reg.topics.Checkpoints, p)
 	if err != nil {
 		return err
@@ -241,7 +242,7 @@ func (reg *Registry) sameCommit(ctx context.Context, p int32, c *eventlog.Checkp
 	if !found {
 		return host.ErrMovedOn
 	}
-	newest, err := eventlog.DecodeCheckpoint(r.Value)
+	newest, err := recovery.DecodeCheckpoint(r.Value)
 	if err == nil && newest.Offset != c.Offset {
 		err = host.ErrMovedOn
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -35,7 +36,7 @@ type positionSurvey struct {
 
 // queryAt is the checkpoint entry of a query, with the next offset that the query reads.
 type queryAt struct {
-	*eventlog.PipelineClock
+	*recovery.PipelineClock
 	position int64
 }
 
@@ -174,10 +175,10 @@ func (s *positionSurvey) coresOf(ctx context.Context, source *source) ([]committ
 	hosts := source.hosts()
 	unread := make([]bool, len(hosts))
 	s.cores[source], err = fanout.Collect(ctx, int32(len(hosts)), func(ctx context.Context, p int32) (committedCore, error) {
-		core := committedCore{Checkpoint: &eventlog.Checkpoint{}}
+		core := committedCore{Checkpoint: &recovery.Checkpoint{}}
 		rec, found, err := s.rn.log.LastByKey(ctx, s.rn.topics.Checkpoints, hosts[p].Book(), []byte(hosts[p].Name))
 		if found {
-			core.Checkpoint, err = eventlog.DecodeCheckpoint(rec.Value)
+			core.Checkpoint, err = recovery.DecodeCheckpoint(rec.Value)
 		}
 		if err != nil {
 			return core, err

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -157,7 +158,7 @@ func (rn *Runner) began(ctx context.Context, d *pipelines.Definition, course *se
 		case len(entries) == 0:
 			complete = false
 		default:
-			missed, err := rn.lastMissed(ctx, &core, slices.MinFunc(entries, func(a, b *eventlog.PipelineClock) int { return int(a.From - b.From) }).From)
+			missed, err := rn.lastMissed(ctx, &core, slices.MinFunc(entries, func(a, b *recovery.PipelineClock) int { return int(a.From - b.From) }).From)
 			if err != nil {
 				return 0, err
 			}

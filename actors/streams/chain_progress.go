@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -202,7 +203,7 @@ func (rn *Runner) committedWatermark(ctx context.Context, c *chains, o *output) 
 		if cp == nil || cp.SettingsVersion > c.version || cp.Partitions > s.partitions {
 			return windows.Unset, nil
 		}
-		i := slices.IndexFunc(cp.Pipelines, func(at eventlog.PipelineClock) bool { return at.ID == o.ids[plan] })
+		i := slices.IndexFunc(cp.Pipelines, func(at recovery.PipelineClock) bool { return at.ID == o.ids[plan] })
 		if i < 0 {
 			return windows.Unset, nil
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
@@ -86,7 +87,7 @@ func (c *pipelinesCore) Apply(r *partition.Record) error {
 }
 
 // Checkpoint implements host.Core.
-func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
+func (c *pipelinesCore) Checkpoint(cp *recovery.Checkpoint) {
 	clocks, version := c.AppendClocks(c.clocks[:0])
 	c.clocks = clocks
 	cp.SettingsVersion = version
@@ -108,14 +109,14 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 			cp.RewindOffset = p.Rewind
 			cp.RewindArrival, cp.RewindWatermark = int64(p.RewindAt.Arrival), int64(p.RewindAt.Watermark)
 		}
-		cp.Pipelines = append(cp.Pipelines, eventlog.PipelineClock{
+		cp.Pipelines = append(cp.Pipelines, recovery.PipelineClock{
 			ID: p.ID, From: p.From,
 			MaxTs: int64(p.Clocks.Newest), Watermark: int64(p.Clocks.Watermark), Arrival: int64(p.Clocks.Arrival),
 			Rewind: p.Rewind, RewindM: int64(p.RewindAt.Newest), RewindW: int64(p.RewindAt.Watermark), RewindA: int64(p.RewindAt.Arrival),
 			Guard: eventlogGuard(p.Clocks.Guard), RewindGuard: eventlogGuard(p.RewindAt.Guard),
 			OpenWindows: p.OpenWindows, Suspended: p.Suspended, Reason: p.Reason, Lane: eventlogLane(p.Lane), Skips: p.Skips,
 			Written: eventlogWritten(p.Written), Cause: eventlogCause(p.Cause), KeysUntil: p.KeysUntil,
-			Snapshot: eventlog.Snapshot(p.Snapshot), Loss: eventlogLoss(p.Loss), Empty: p.Empty,
+			Snapshot: recovery.Snapshot(p.Snapshot), Loss: eventlogLoss(p.Loss), Empty: p.Empty,
 		})
 	}
 	if c.IdlesApart() { // the partition's idle clock must not resume from a pipeline's
@@ -130,7 +131,7 @@ func (c *pipelinesCore) Checkpoint(cp *eventlog.Checkpoint) {
 }
 
 // Check implements host.Core. The host calls it whenever a replay has reached a checkpoint.
-func (c *pipelinesCore) Check(cp *eventlog.Checkpoint) error {
+func (c *pipelinesCore) Check(cp *recovery.Checkpoint) error {
 	c.skipped.load(cp)
 	if err := c.ReachReferences(referencesOf(cp)); err != nil {
 		return err
@@ -142,7 +143,7 @@ func (c *pipelinesCore) Check(cp *eventlog.Checkpoint) error {
 	return err
 }
 
-func pipelineClocks(cp *eventlog.Checkpoint) []pipelines.Clock {
+func pipelineClocks(cp *recovery.Checkpoint) []pipelines.Clock {
 	list := make([]pipelines.Clock, len(cp.Pipelines))
 	for i := range cp.Pipelines {
 		p := &cp.Pipelines[i]
@@ -160,15 +161,15 @@ func pipelineClocks(cp *eventlog.Checkpoint) []pipelines.Clock {
 	return list
 }
 
-func clocksOf(arrival, newest, watermark int64, g eventlog.Guard) windows.Clocks {
+func clocksOf(arrival, newest, watermark int64, g recovery.Guard) windows.Clocks {
 	return windows.Clocks{
 		Arrival: windows.Tick(arrival), Newest: windows.Tick(newest), Watermark: windows.Tick(watermark),
 		Guard: windows.Guard{Wall: windows.Tick(g.Wall), Idle: windows.Tick(g.Idle)},
 	}
 }
 
-func eventlogGuard(g windows.Guard) eventlog.Guard {
-	return eventlog.Guard{Wall: int64(g.Wall), Idle: int64(g.Idle)}
+func eventlogGuard(g windows.Guard) recovery.Guard {
+	return recovery.Guard{Wall: int64(g.Wall), Idle: int64(g.Idle)}
 }
 
 // pipelinesHooks are the hooks of the host of one partition of a source. The host calls
@@ -219,7 +220,7 @@ func (h *pipelinesHooks) Restore(ctx context.Context, r host.Restoring) (host.Co
 }
 
 // Reapplied implements host.Hooks.
-func (h *pipelinesHooks) Reapplied(c *eventlog.Checkpoint) bool {
+func (h *pipelinesHooks) Reapplied(c *recovery.Checkpoint) bool {
 	return !slices.ContainsFunc(h.plan().pipelines, func(d pipelines.Definition) bool {
 		return h.runner.Settings.Written(settings.Pipeline+d.Name) <= c.SettingsVersion
 	})
@@ -374,7 +375,7 @@ func (c *pipelinesCore) restore(ctx context.Context, r host.Restoring) (from int
 	}
 	c.Recover(pipelines.Recovery{Position: cp.Offset, Input: pipelines.Retained(r.Input), OldStore: r.OldStore, MayLose: r.MayLose})
 	if r.Usable {
-		saved, err := eventlog.DecodeCheckpoint(r.Applied.Extra)
+		saved, err := recovery.DecodeCheckpoint(r.Applied.Extra)
 		if err != nil {
 			return 0, err
 		}
@@ -400,7 +401,7 @@ func (c *pipelinesCore) restore(ctx context.Context, r host.Restoring) (from int
 
 // splitFrom is the first offset whose record may hold several events: what a
 // release without them has committed is read as it read it.
-func splitFrom(c *eventlog.Checkpoint) int64 {
+func splitFrom(c *recovery.Checkpoint) int64 {
 	switch {
 	case c == nil:
 		return 0

@@ -8,7 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -21,7 +21,7 @@ type demand struct {
 }
 
 const (
-	// Special values of eventlog.PipelineClock.Due.
+	// Special values of recovery.PipelineClock.Due.
 	dueUnknown = 0
 	dueNever   = -1
 
@@ -30,13 +30,13 @@ const (
 )
 
 // noteDue adds to a checkpoint what its pipelines wait for, once all nodes can read that.
-func (c *pipelinesCore) noteDue(cp *eventlog.Checkpoint) {
+func (c *pipelinesCore) noteDue(cp *recovery.Checkpoint) {
 	if cp.Partitions == 0 || !c.runner.Settings.Has(settings.SnapshotsReady) {
 		return
 	}
 	rest := cp.Pipelines // in the order of EachDue
 	c.EachDue(func(id string, due windows.Tick) {
-		i := slices.IndexFunc(rest, func(at eventlog.PipelineClock) bool { return at.ID == id })
+		i := slices.IndexFunc(rest, func(at recovery.PipelineClock) bool { return at.ID == id })
 		switch {
 		case i < 0:
 		case due == pipelines.NothingDue:

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -69,7 +70,7 @@ func (rn *Runner) followGrowth(ctx context.Context, s *source, info eventlog.Top
 	if info.Partitions < 2 || s.topic == rn.topics.DeviceLog || rn.isShuffle(s.topic) {
 		return true, nil
 	}
-	narrower := func(cp *eventlog.Checkpoint) bool {
+	narrower := func(cp *recovery.Checkpoint) bool {
 		return cp != nil && cp.Partitions > 0 && cp.Partitions < info.Partitions && bytes.HasPrefix(cp.PlanHash[:], info.ID[:])
 	}
 	// Only a growth needs the very last checkpoints. Waiting for them would delay each start after a crash.
@@ -90,7 +91,7 @@ func (rn *Runner) followGrowth(ctx context.Context, s *source, info eventlog.Top
 	}
 	switch grown = slices.Compact(grown); {
 	case len(grown) > 0:
-		var checkpoints []*eventlog.Checkpoint
+		var checkpoints []*recovery.Checkpoint
 		if checkpoints, err = rn.finalCheckpoints(ctx, s.hosts()[:cp.Partitions]); err != nil {
 			return false, err
 		}
@@ -129,7 +130,7 @@ func (rn *Runner) followGrowth(ctx context.Context, s *source, info eventlog.Top
 // growthEntries returns the settings of step 2 for one pipeline, whose source had a number of partitions
 // before. It returns none if another node has made the step. A pipeline that is not affected only notes the
 // growth for regroupEdit.
-func (rn *Runner) growthEntries(values map[string][]byte, name, topic string, before int32, width settings.Width, checkpoints []*eventlog.Checkpoint) ([]settings.Entry, error) {
+func (rn *Runner) growthEntries(values map[string][]byte, name, topic string, before int32, width settings.Width, checkpoints []*recovery.Checkpoint) ([]settings.Entry, error) {
 	var stored pipelines.Definition
 	course, err := settings.ParseCourse(name, values[settings.PipelineCourse+name])
 	if err != nil || rn.Settings.ParsePipeline(values[settings.Pipeline+name], &stored) != nil {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // checkpointTimeout bounds how long a source that has grown delays Reconcile. An open transaction may
@@ -18,7 +18,7 @@ var errCheckpointHidden = errors.New("an unfinished commit may hide the last che
 
 // finalCheckpoint reads the very last checkpoint of a core, or returns nil if the core has never committed.
 // The timeout does not cover the search for the checkpoint, which can be long if the core was idle.
-func (rn *Runner) finalCheckpoint(ctx context.Context, h *host.Host) (*eventlog.Checkpoint, error) {
+func (rn *Runner) finalCheckpoint(ctx context.Context, h *host.Host) (*recovery.Checkpoint, error) {
 	patience, cancel := context.WithTimeout(ctx, checkpointTimeout)
 	defer cancel()
 	there, err := rn.log.PartitionOffsets(ctx, rn.topics.Checkpoints, h.Book())
@@ -35,7 +35,7 @@ func (rn *Runner) finalCheckpoint(ctx context.Context, h *host.Host) (*eventlog.
 }
 
 // finalCheckpoints reads the checkpoints of those hosts that have committed.
-func (rn *Runner) finalCheckpoints(ctx context.Context, hosts []*host.Host) (list []*eventlog.Checkpoint, _ error) {
+func (rn *Runner) finalCheckpoints(ctx context.Context, hosts []*host.Host) (list []*recovery.Checkpoint, _ error) {
 	for _, h := range hosts {
 		cp, err := rn.finalCheckpoint(ctx, h)
 		if err != nil {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 )
 
@@ -48,7 +48,7 @@ func samePlace(a, b *sql.Query) bool { return a.TwoStages == b.TwoStages && a.Ex
 
 // isSteady reports false if a pipeline is in a lane, or in the middle of a step, in any of the checkpoints.
 // Its plan cannot change then: a repeated step must give the same output.
-func isSteady(checkpoints []*eventlog.Checkpoint, name string) bool {
+func isSteady(checkpoints []*recovery.Checkpoint, name string) bool {
 	for _, cp := range checkpoints {
 		for _, at := range (&committedCore{Checkpoint: cp}).entries(name) {
 			if at.Lane.Behind || at.Written.Outputs > 0 {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -21,7 +21,7 @@ func TestRegroupingEndsWhenNoWindowHasMovedKeys(t *testing.T) {
 	now := grown
 	for course.Deciding == 0 && now.Day() == 1 {
 		now = now.Add(time.Minute)
-		cp := &eventlog.Checkpoint{Pipelines: []eventlog.PipelineClock{{ID: "p@1", Watermark: int64(windows.TickOf(now))}}}
+		cp := &recovery.Checkpoint{Pipelines: []recovery.PipelineClock{{ID: "p@1", Watermark: int64(windows.TickOf(now))}}}
 		endRegrouping(&course, &d, queries, []committedCore{{Checkpoint: cp}}, now, 2)
 	}
 	// Keys may move until 01:05, so the window up to 02:00 is the last that needs the shuffle.

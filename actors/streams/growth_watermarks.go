@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -25,7 +25,7 @@ type clockRange struct {
 }
 
 // clockRangeOf leaves out a reader in a chain, whose watermarks come from the writer.
-func clockRangeOf(checkpoints []*eventlog.Checkpoint, id string) clockRange {
+func clockRangeOf(checkpoints []*recovery.Checkpoint, id string) clockRange {
 	r := clockRange{least: windows.MaxTick, greatest: windows.Unset, newest: windows.Unset, arrival: windows.Unset}
 	for _, cp := range checkpoints {
 		for i := range cp.Pipelines {
@@ -43,7 +43,7 @@ func clockRangeOf(checkpoints []*eventlog.Checkpoint, id string) clockRange {
 
 // inheritWatermarks adds the watermarks of a topic's new partitions to a course that still has the runs from
 // before the growth. checkpoints are those of the old partitions.
-func (rn *Runner) inheritWatermarks(course *settings.Course, stored pipelines.Definition, topic string, before int32, width settings.Width, checkpoints []*eventlog.Checkpoint) {
+func (rn *Runner) inheritWatermarks(course *settings.Course, stored pipelines.Definition, topic string, before int32, width settings.Width, checkpoints []*recovery.Checkpoint) {
 	added := settings.AddedPartitions{Topic: topic, Width: width, First: before, Watermarks: map[string]windows.Tick{}}
 	now, exposed := rn.Group.Now().UTC(), windows.Unset
 	for _, d := range course.Runs(stored) {

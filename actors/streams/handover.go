@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -151,7 +152,7 @@ func (rn *Runner) nextStep(ctx context.Context, name string) (*courseStep, error
 
 // committedCore is the newest checkpoint of a core; the checkpoint is empty if there is none.
 type committedCore struct {
-	*eventlog.Checkpoint
+	*recovery.Checkpoint
 	topic     string
 	partition int32
 	logTime   bool
@@ -159,7 +160,7 @@ type committedCore struct {
 }
 
 // entries returns the core's entries of all runs of a pipeline.
-func (c *committedCore) entries(name string) (list []*eventlog.PipelineClock) {
+func (c *committedCore) entries(name string) (list []*recovery.PipelineClock) {
 	for i := range c.Pipelines {
 		if p := &c.Pipelines[i]; pipelines.NameOf(p.ID) == name {
 			list = append(list, p)
@@ -182,7 +183,7 @@ func (rn *Runner) committedCores(ctx context.Context, matches func(*pipelines.De
 		for _, h := range hosts {
 			core := committedCore{h.Committed(), topic, h.Partition, s.logTime || topic == rn.topics.DeviceLog, s.planOf(h.Partition)}
 			if core.Checkpoint == nil {
-				core.Checkpoint = &eventlog.Checkpoint{}
+				core.Checkpoint = &recovery.Checkpoint{}
 			}
 			cores = append(cores, core)
 		}
@@ -203,7 +204,7 @@ type heldRun struct {
 	clock            windows.Tick // the arrival clock at position
 	newest           windows.Tick // no record before position has a later time
 	logTime          bool
-	losses           []eventlog.Loss // of the queries that lack some of this core's input
+	losses           []recovery.Loss // of the queries that lack some of this core's input
 }
 
 // heldRuns returns where the last previous run of a course stands, by topic and partition, and the IDs
@@ -211,7 +212,7 @@ type heldRun struct {
 func heldRuns(cores []committedCore, name string, since uint64) (held map[string][]heldRun, ids []string) {
 	held = map[string][]heldRun{}
 	for _, core := range cores {
-		entries := slices.DeleteFunc(core.entries(name), func(at *eventlog.PipelineClock) bool { return !at.Lane.Held })
+		entries := slices.DeleteFunc(core.entries(name), func(at *recovery.PipelineClock) bool { return !at.Lane.Held })
 		if len(entries) == 0 || core.SettingsVersion < since {
 			return nil, nil
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 func TestTheOtherSideOfASuspendedJoinStopsAtTheLimit(t *testing.T) {
@@ -27,8 +27,8 @@ func TestTheOtherSideOfASuspendedJoinStopsAtTheLimit(t *testing.T) {
 	} {
 		var cores []committedCore
 		for topic, reason := range map[string]string{"left": c.left, "right": c.right, "shuffle": c.shuffle} {
-			entries := []eventlog.PipelineClock{{ID: "other@1"}, {ID: "p@1", Suspended: reason != "", Reason: reason, Lane: eventlog.Lane{Halted: reason == cause}}}
-			cores = append(cores, committedCore{topic: topic, Checkpoint: &eventlog.Checkpoint{Pipelines: entries}})
+			entries := []recovery.PipelineClock{{ID: "other@1"}, {ID: "p@1", Suspended: reason != "", Reason: reason, Lane: recovery.Lane{Halted: reason == cause}}}
+			cores = append(cores, committedCore{topic: topic, Checkpoint: &recovery.Checkpoint{Pipelines: entries}})
 		}
 		courses := map[string]*settings.Course{"p": {Resumes: c.resumes}}
 		if got := overHeldBack(cores, courses, "shuffle", func(string) int64 { return c.bytes }); got["p"] != c.want || got["other"] != "" {

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -158,13 +159,13 @@ func dutyOf(course *settings.Course, number uint64, topic string, p int32) pipel
 	return duty
 }
 
-func eventlogLane(l pipelines.Lane) eventlog.Lane {
-	return eventlog.Lane{
+func eventlogLane(l pipelines.Lane) recovery.Lane {
+	return recovery.Lane{
 		Used: l.Used, Born: l.Born, Behind: l.Behind, Position: l.Position, Reached: int64(l.Reached), Held: l.Held, Halted: l.Halted, Resumes: l.Resumes,
 	}
 }
 
-func laneOf(l eventlog.Lane) pipelines.Lane {
+func laneOf(l recovery.Lane) pipelines.Lane {
 	return pipelines.Lane{
 		Used: l.Used, Born: l.Born, Behind: l.Behind, Position: l.Position, Reached: windows.Tick(l.Reached), Held: l.Held, Halted: l.Halted, Resumes: l.Resumes,
 	}

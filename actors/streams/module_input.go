@@ -1,6 +1,6 @@
 package streams
 
-import "github.com/gemello/gemello/persistence/eventlog"
+import "github.com/gemello/gemello/persistence/recovery"
 
 // InputUse says how far a pipeline module has come in one of its inputs. All offsets are 0 while the
 // pipeline is starting.
@@ -33,7 +33,7 @@ func (rn *Runner) InputUse(topic string) (use InputUse, read bool) {
 // inputUseAt returns the use of an input at a checkpoint. A core reads on while its pipeline is
 // suspended, so the position of a pipeline that is behind counts instead of the core's position. Such
 // a pipeline has no saved state either, and replays from its rewind point.
-func inputUseAt(c *eventlog.Checkpoint, floor int64) InputUse {
+func inputUseAt(c *recovery.Checkpoint, floor int64) InputUse {
 	use := InputUse{Position: c.Offset, Saved: floor}
 	for i := range c.Pipelines {
 		if p := &c.Pipelines[i]; p.Lane.Behind {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -30,18 +30,18 @@ func (s *source) lacks(run pipelines.Run) bool {
 	return !slices.ContainsFunc(s.plan.Load().pipelines, func(d pipelines.Definition) bool { return pipelines.RunOf(&d) == run })
 }
 
-func eventlogWritten(w pipelines.Written) eventlog.Written {
-	return eventlog.Written{Outputs: uint64(w.Outputs), Letters: uint64(w.Letters), Reached: int64(w.Reached)}
+func eventlogWritten(w pipelines.Written) recovery.Written {
+	return recovery.Written{Outputs: uint64(w.Outputs), Letters: uint64(w.Letters), Reached: int64(w.Reached)}
 }
 
-func writtenOf(w eventlog.Written) pipelines.Written {
+func writtenOf(w recovery.Written) pipelines.Written {
 	return pipelines.Written{Outputs: int64(w.Outputs), Letters: int64(w.Letters), Reached: windows.Tick(w.Reached)}
 }
 
-func eventlogCause(c pipelines.Cause) eventlog.StepCause {
-	return eventlog.StepCause{Kind: byte(c.Kind), Time: int64(c.Time), Payload: c.Payload}
+func eventlogCause(c pipelines.Cause) recovery.StepCause {
+	return recovery.StepCause{Kind: byte(c.Kind), Time: int64(c.Time), Payload: c.Payload}
 }
 
-func stepCauseOf(c eventlog.StepCause) pipelines.Cause {
+func stepCauseOf(c recovery.StepCause) pipelines.Cause {
 	return pipelines.Cause{Kind: partition.EntryKind(c.Kind), Time: windows.Tick(c.Time), Payload: c.Payload}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/internal/fanout"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -21,7 +21,7 @@ type progress struct {
 	wanted atomic.Bool // a core has asked
 
 	mu    sync.Mutex // guards the following; nothing blocks while it is held
-	noted map[int32]*eventlog.Checkpoint
+	noted map[int32]*recovery.Checkpoint
 	cores pipelines.Progress
 }
 
@@ -32,7 +32,7 @@ func (s *source) addLead(l *pipelines.Lead, id string, wall windows.Tick) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.noted == nil {
-		p.noted = map[int32]*eventlog.Checkpoint{}
+		p.noted = map[int32]*recovery.Checkpoint{}
 	}
 	for _, h := range s.hosts() {
 		if cp := h.Committed(); cp != p.noted[h.Partition] {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -18,7 +18,7 @@ import (
 // about what the hub no longer has.
 
 // referenceNeed returns which input of a pipeline may be read again after a checkpoint.
-func (c *pipelinesCore) referenceNeed(cp *eventlog.Checkpoint, name string) pipelines.ReferenceNeed {
+func (c *pipelinesCore) referenceNeed(cp *recovery.Checkpoint, name string) pipelines.ReferenceNeed {
 	need := pipelines.ReferenceNeed{Offset: cp.Offset, After: windows.MaxTick}
 	for _, at := range (&committedCore{Checkpoint: cp}).entries(name) {
 		need.Offset = min(need.Offset, at.Rewind)
@@ -51,7 +51,7 @@ func (c *pipelinesCore) referenceNeed(cp *eventlog.Checkpoint, name string) pipe
 
 // newestWatermark returns the greatest watermark of a pipeline's queries in a checkpoint, which may be
 // nil. It returns MinTick if there is none.
-func newestWatermark(cp *eventlog.Checkpoint, name string) windows.Tick {
+func newestWatermark(cp *recovery.Checkpoint, name string) windows.Tick {
 	newest := windows.MinTick
 	if cp != nil {
 		for _, at := range (&committedCore{Checkpoint: cp}).entries(name) {

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/actors/references"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
@@ -172,21 +173,21 @@ func (rn *Runner) newestReferences(defs []pipelines.Definition) (newest map[stri
 }
 
 // checkpointReferences lists the versions that the pipelines of a checkpoint may need.
-func (c *pipelinesCore) checkpointReferences(cp *eventlog.Checkpoint) {
+func (c *pipelinesCore) checkpointReferences(cp *recovery.Checkpoint) {
 	kept := c.KeptReferences(func(name string) pipelines.ReferenceNeed { return c.referenceNeed(cp, name) })
 	cp.References = nil
 	for key, versions := range kept {
-		r := eventlog.ReferenceVersions{Key: key}
+		r := recovery.ReferenceVersions{Key: key}
 		for _, v := range versions {
-			r.Versions = append(r.Versions, eventlog.ReferenceVersion{ID: v.ID, From: v.From, Reached: int64(v.Reached), Passed: int64(v.Passed)})
+			r.Versions = append(r.Versions, recovery.ReferenceVersion{ID: v.ID, From: v.From, Reached: int64(v.Reached), Passed: int64(v.Passed)})
 		}
 		cp.References = append(cp.References, r)
 	}
-	slices.SortFunc(cp.References, func(a, b eventlog.ReferenceVersions) int { return strings.Compare(a.Key, b.Key) })
+	slices.SortFunc(cp.References, func(a, b recovery.ReferenceVersions) int { return strings.Compare(a.Key, b.Key) })
 }
 
 // referencesOf returns the versions that a checkpoint lists. The result is never nil.
-func referencesOf(cp *eventlog.Checkpoint) pipelines.ReferenceHistory {
+func referencesOf(cp *recovery.Checkpoint) pipelines.ReferenceHistory {
 	history := pipelines.ReferenceHistory{}
 	for _, r := range cp.References {
 		for _, v := range r.Versions {
@@ -268,7 +269,7 @@ func (u *referenceUsers) Needed(ctx context.Context) (map[string]uint64, error) 
 
 // oldestVersion returns the first version of a reference in a checkpoint, which may be nil. It returns
 // 0 if there is none, because the core may be about to commit any version.
-func oldestVersion(cp *eventlog.Checkpoint, key string) uint64 {
+func oldestVersion(cp *recovery.Checkpoint, key string) uint64 {
 	if cp != nil {
 		for _, r := range cp.References {
 			if r.Key == key && len(r.Versions) > 0 {

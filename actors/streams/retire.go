@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -32,7 +33,7 @@ func (rn *Runner) settle(ctx context.Context, course *settings.Course, d *pipeli
 	for _, core := range cores {
 		// A core that has only earlier runs has no reason to commit the settings of the current run.
 		unaware := core.SettingsVersion < run.Number && core.plan.has(current)
-		if unaware || slices.ContainsFunc(core.entries(d.Name), func(at *eventlog.PipelineClock) bool { return at.Lane.Behind }) {
+		if unaware || slices.ContainsFunc(core.entries(d.Name), func(at *recovery.PipelineClock) bool { return at.Lane.Behind }) {
 			return false, nil
 		}
 		// A core whose old run is not held any more has created the new run.

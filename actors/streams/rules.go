@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // SetUpgradeNotice sets what the status of every pipeline says about nodes that run an earlier
@@ -47,7 +47,7 @@ func firstBarriers(rules partition.Rules) []pipelines.Barrier {
 	return []pipelines.Barrier{{Rules: rules}}
 }
 
-func barriersOf(cp *eventlog.Checkpoint) []pipelines.Barrier {
+func barriersOf(cp *recovery.Checkpoint) []pipelines.Barrier {
 	list := make([]pipelines.Barrier, len(cp.Barriers))
 	for i, b := range cp.Barriers {
 		list[i] = pipelines.Barrier{Rules: partition.Rules(b.Rules), From: b.From}
@@ -55,9 +55,9 @@ func barriersOf(cp *eventlog.Checkpoint) []pipelines.Barrier {
 	return list
 }
 
-func checkpointBarriers(barriers []pipelines.Barrier) (list []eventlog.Barrier) {
+func checkpointBarriers(barriers []pipelines.Barrier) (list []recovery.Barrier) {
 	for _, b := range barriers {
-		list = append(list, eventlog.Barrier{Rules: uint32(b.Rules), From: b.From})
+		list = append(list, recovery.Barrier{Rules: uint32(b.Rules), From: b.From})
 	}
 	return list
 }

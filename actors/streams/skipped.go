@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // Skipped counts the records of one partition that a pipeline did not read: retention deleted them
@@ -54,7 +54,7 @@ func (t *skipTally) lose(name string, offsets int64) {
 }
 
 // load takes the counts and the suspended pipelines from a checkpoint.
-func (t *skipTally) load(cp *eventlog.Checkpoint) {
+func (t *skipTally) load(cp *recovery.Checkpoint) {
 	*t = skipTally{suspended: map[string]bool{}, byName: map[string]Skipped{}}
 	for i := range cp.Pipelines {
 		p := &cp.Pipelines[i]
@@ -68,7 +68,7 @@ func (t *skipTally) load(cp *eventlog.Checkpoint) {
 }
 
 // store puts the counts into a checkpoint, whose entries are sorted by name.
-func (t *skipTally) store(cp *eventlog.Checkpoint) {
+func (t *skipTally) store(cp *recovery.Checkpoint) {
 	if len(t.byName) == 0 {
 		return
 	}

@@ -6,13 +6,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // The texts are those of docs/internals/formats/checkpoint.md.
 func TestSkippedRecordsAreStoredInTheReasonOfACheckpoint(t *testing.T) {
 	tally := skipTally{byName: map[string]Skipped{"a": {51, 9}, "c": {3, 0}}}
-	cp := &eventlog.Checkpoint{Pipelines: []eventlog.PipelineClock{
+	cp := &recovery.Checkpoint{Pipelines: []recovery.PipelineClock{
 		{ID: "a@01", Suspended: true, Reason: "gone; apply again"}, {ID: "a@02", Suspended: true, Reason: "gone; apply again"},
 		{ID: "b@03", Suspended: true, Reason: "skipped by the log; why"}, {ID: "c@04"},
 	}}
@@ -47,7 +47,7 @@ func FuzzSplitReason(f *testing.F) {
 		f.Add(reason)
 	}
 	f.Fuzz(func(t *testing.T, reason string) {
-		cp := &eventlog.Checkpoint{Pipelines: []eventlog.PipelineClock{{ID: "p@01", Reason: reason}}}
+		cp := &recovery.Checkpoint{Pipelines: []recovery.PipelineClock{{ID: "p@01", Reason: reason}}}
 		(&skipTally{byName: map[string]Skipped{"p": {2, 1}}}).store(cp)
 		if s, rest := splitReason(cp.Pipelines[0].Reason); s != (Skipped{2, 1}) || rest != reason {
 			t.Errorf("%q is read back as %v, %q", reason, s, rest)

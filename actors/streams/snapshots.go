@@ -4,7 +4,7 @@ import (
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/persistence/snapshot"
 	"github.com/gemello/gemello/windows"
 )
@@ -16,7 +16,7 @@ func (rn *Runner) snapshotOptions(r host.Restoring) pipelines.SnapshotOptions {
 	return pipelines.SnapshotOptions{
 		Ready: rn.Group.Snapshots.Ready,
 		Load: func(id string, s pipelines.Snapshot) (bool, error) {
-			return r.LoadSnapshot(eventlog.Snapshot(s), snapshot.Target{Store: r.Store, Ranges: stateRanges(id), Mark: pipelines.ImportMark(id)})
+			return r.LoadSnapshot(recovery.Snapshot(s), snapshot.Target{Store: r.Store, Ranges: stateRanges(id), Mark: pipelines.ImportMark(id)})
 		},
 	}
 }
@@ -32,7 +32,7 @@ func stateRanges(id string) (ranges []snapshot.Range) {
 func (*pipelinesCore) StateRanges(id string) []snapshot.Range { return stateRanges(id) }
 
 // FinishSnapshot implements host.SnapshotCore.
-func (c *pipelinesCore) FinishSnapshot(id string, s eventlog.Snapshot) {
+func (c *pipelinesCore) FinishSnapshot(id string, s recovery.Snapshot) {
 	c.Core.FinishSnapshot(id, pipelines.Snapshot(s))
 }
 
@@ -47,11 +47,11 @@ func (c *pipelinesCore) SkipDeleted(input host.Retained) error {
 	return c.Core.SkipDeleted(pipelines.Retained(input))
 }
 
-func eventlogLoss(l pipelines.Loss) eventlog.Loss {
-	return eventlog.Loss{Count: l.Count, Offset: l.Offset, From: l.From, To: l.To, At: int64(l.At), Until: int64(l.Until)}
+func eventlogLoss(l pipelines.Loss) recovery.Loss {
+	return recovery.Loss{Count: l.Count, Offset: l.Offset, From: l.From, To: l.To, At: int64(l.At), Until: int64(l.Until)}
 }
 
-func lossOf(l eventlog.Loss) pipelines.Loss {
+func lossOf(l recovery.Loss) pipelines.Loss {
 	return pipelines.Loss{Count: l.Count, Offset: l.Offset, From: l.From, To: l.To, At: windows.Tick(l.At), Until: windows.Tick(l.Until)}
 }
 

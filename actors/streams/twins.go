@@ -12,7 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
 )
 
@@ -183,7 +183,7 @@ func (rn *Runner) TwinHistoryFrom(ctx context.Context, d *pipelines.Definition) 
 }
 
 // restoreTwins connects a new core over the devices to the twin history.
-func (c *pipelinesCore) restoreTwins(p int32, checkpoint *eventlog.Checkpoint) {
+func (c *pipelinesCore) restoreTwins(p int32, checkpoint *recovery.Checkpoint) {
 	if c.source.topic != c.runner.topics.DeviceLog {
 		return
 	}

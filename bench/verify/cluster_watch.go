@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // watchOwners follows the committed checkpoints until ctx ends.
@@ -15,10 +16,10 @@ func (r *clusterRun) watchOwners(ctx context.Context) error {
 		if len(rec.Value) == 0 {
 			return nil // a core that is no more
 		}
-		if string(rec.Key) == eventlog.ReportKey(r.hub) {
+		if string(rec.Key) == recovery.ReportKey(r.hub) {
 			return nil
 		}
-		c, err := eventlog.DecodeCheckpoint(rec.Value)
+		c, err := recovery.DecodeCheckpoint(rec.Value)
 		if err != nil {
 			return err
 		}

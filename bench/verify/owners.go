@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // owners follows the committed checkpoints of a hub. The newest one of a core names its
@@ -57,7 +57,7 @@ func (o *owners) nodeLocked(process string) string {
 
 // committed takes a checkpoint. Whoever takes a core goes on where its last owner stopped,
 // so a checkpoint that falls back is one of an owner that nobody had stopped.
-func (o *owners) committed(c *eventlog.Checkpoint, now time.Time) (change *ownerChange) {
+func (o *owners) committed(c *recovery.Checkpoint, now time.Time) (change *ownerChange) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	before, known := o.cores[c.Core]

@@ -5,25 +5,25 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 func TestOwnersGoOnWhereTheLastOneStopped(t *testing.T) {
-	checkpoint := func(process string, offset int64, journal uint64) *eventlog.Checkpoint {
-		return &eventlog.Checkpoint{Core: "hub.d.1", Node: process, Offset: offset, JournalSeq: journal}
+	checkpoint := func(process string, offset int64, journal uint64) *recovery.Checkpoint {
+		return &recovery.Checkpoint{Core: "hub.d.1", Node: process, Offset: offset, JournalSeq: journal}
 	}
 	a, b := "node-a-01", "node-b-01"
 	for _, c := range []struct {
 		name    string
-		commits []*eventlog.Checkpoint
+		commits []*recovery.Checkpoint
 		owner   string
 		changes int
 		want    string // part of the finding; "": none
 	}{
-		{"one", []*eventlog.Checkpoint{checkpoint(a, 1, 0), checkpoint(a, 5, 1), checkpoint(a, 5, 1)}, "n1", 1, ""},
-		{"a take-over", []*eventlog.Checkpoint{checkpoint(a, 5, 1), checkpoint(b, 5, 1), checkpoint(b, 6, 1)}, "n2", 2, ""},
-		{"an outdated owner", []*eventlog.Checkpoint{checkpoint(a, 5, 1), checkpoint(b, 9, 1), checkpoint(a, 7, 1)}, "n2", 2, "n1 committed hub.d.1 up to offset 7"},
-		{"an outdated journal", []*eventlog.Checkpoint{checkpoint(a, 5, 4), checkpoint(b, 9, 5), checkpoint(a, 9, 4)}, "n2", 2, "journal entry 4"},
+		{"one", []*recovery.Checkpoint{checkpoint(a, 1, 0), checkpoint(a, 5, 1), checkpoint(a, 5, 1)}, "n1", 1, ""},
+		{"a take-over", []*recovery.Checkpoint{checkpoint(a, 5, 1), checkpoint(b, 5, 1), checkpoint(b, 6, 1)}, "n2", 2, ""},
+		{"an outdated owner", []*recovery.Checkpoint{checkpoint(a, 5, 1), checkpoint(b, 9, 1), checkpoint(a, 7, 1)}, "n2", 2, "n1 committed hub.d.1 up to offset 7"},
+		{"an outdated journal", []*recovery.Checkpoint{checkpoint(a, 5, 4), checkpoint(b, 9, 5), checkpoint(a, 9, 4)}, "n2", 2, "journal entry 4"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			o, v := newOwners(), &ClusterVerdict{}
@@ -50,7 +50,7 @@ func TestOwnersGoOnWhereTheLastOneStopped(t *testing.T) {
 
 func TestAReleasedPartitionIsNobodys(t *testing.T) {
 	o := newOwners()
-	o.committed(&eventlog.Checkpoint{Core: "hub.d.1", Node: "node-01", Released: true}, zero)
+	o.committed(&recovery.Checkpoint{Core: "hub.d.1", Node: "node-01", Released: true}, zero)
 	if has := o.has("node"); len(has) > 0 {
 		t.Errorf("it has %s", strings.Join(has, ", "))
 	}

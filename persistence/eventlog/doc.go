@@ -13,8 +13,6 @@
 //     records.
 //   - [Copier] writes a Kafka sink's records to a topic of any log, together with the sink's position.
 //   - [Trail] identifies the records before a position, so that a reader notices a log that was set back.
-//   - [Checkpoint] and [JournalEntry] hold the recovery data that a commit stores for a core
-//     (docs/internals/formats/checkpoint.md and journal.md).
 //
 // There are eight ways to read. Choose one of them before you add another. The budget is the memory
 // that all cursors share, so that slow or numerous clients cannot exhaust the node's memory.

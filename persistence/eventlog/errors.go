@@ -13,6 +13,9 @@ import (
 	"github.com/gemello/gemello/persistence/logserver"
 )
 
+// ErrCorrupt marks bytes that are not what their format says.
+var ErrCorrupt = errors.New("corrupt record")
+
 var (
 	// ErrNoTopic: the topic does not exist on the log.
 	ErrNoTopic = errors.New("topic does not exist")

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // numberings keeps the newest known numbering of each partition.
@@ -68,7 +69,7 @@ func (n *numbering) covering(ctx context.Context, end int64) (*eventlog.Numberin
 }
 
 // checkpoint returns the newest checkpoint of the partition's core, or an empty one if there is none.
-func (n *numbering) checkpoint(ctx context.Context) (*eventlog.Checkpoint, error) {
+func (n *numbering) checkpoint(ctx context.Context) (*recovery.Checkpoint, error) {
 	log, topic, key := n.source.log, n.source.topic, n.source.core(n.partition)
 	bounds, err := boundsOf(ctx, log, topic, n.partition)
 	if err != nil {
@@ -81,7 +82,7 @@ func (n *numbering) checkpoint(ctx context.Context) (*eventlog.Checkpoint, error
 		r, _, err = log.LastByKey(ctx, topic, n.partition, []byte(key))
 	}
 	if r == nil || err != nil {
-		return &eventlog.Checkpoint{}, err
+		return &recovery.Checkpoint{}, err
 	}
-	return eventlog.DecodeCheckpoint(r.Value)
+	return recovery.DecodeCheckpoint(r.Value)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/persistence/logtest"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // rig writes partition 0 of a hub's events topic as the partition's core does, and remembers the
@@ -82,7 +83,7 @@ func (r *rig) commit(letters string) {
 			r.numbering.Next++
 		}
 	}
-	checkpoint := eventlog.AppendCheckpoint(nil, &eventlog.Checkpoint{Core: rigCore, Events: r.numbering})
+	checkpoint := recovery.AppendCheckpoint(nil, &recovery.Checkpoint{Core: rigCore, Events: r.numbering})
 	records = append(records, eventlog.Record{Topic: r.topics.Checkpoints, Key: []byte(rigCore), Value: checkpoint})
 	r.must(r.term.Commit(r.ctx, records))
 	for _, record := range records[:len(letters)] {

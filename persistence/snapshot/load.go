@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/persistence/store"
 )
 
@@ -34,7 +35,7 @@ const (
 
 // Load replaces the target's keys with those of a snapshot, unless the target has that snapshot already.
 // After an error, the target may hold a part of the snapshot.
-func Load(ctx context.Context, from Source, s eventlog.Snapshot, to Target) error {
+func Load(ctx context.Context, from Source, s recovery.Snapshot, to Target) error {
 	finished := Key(s.ID, s.Pieces)
 	if mark, err := to.Store.Get(to.Mark); err != nil || bytes.Equal(mark, finished) {
 		return err
@@ -55,12 +56,12 @@ func Load(ctx context.Context, from Source, s eventlog.Snapshot, to Target) erro
 }
 
 // Check reads a snapshot without keeping it.
-func Check(ctx context.Context, from Source, s eventlog.Snapshot) error {
+func Check(ctx context.Context, from Source, s recovery.Snapshot) error {
 	return from.read(ctx, s, func([]byte) error { return nil })
 }
 
 // read calls visit with the content of each piece.
-func (from Source) read(ctx context.Context, s eventlog.Snapshot, visit func(content []byte) error) error {
+func (from Source) read(ctx context.Context, s recovery.Snapshot, visit func(content []byte) error) error {
 	var next int64
 	topic, err := from.Log.Topic(ctx, from.Topic)
 	if err == nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
+	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/persistence/store"
 )
 
@@ -77,7 +78,7 @@ func TestOnlyAWholeSnapshotIsLoaded(t *testing.T) {
 	pieces := piecesOf(t, state)
 	load := func(records []eventlog.Record, to Target) error {
 		must(t, term.Commit(t.Context(), records))
-		s := eventlog.Snapshot{ID: 0xab, Pieces: int64(len(pieces)), First: records[0].Offset, End: records[len(records)-1].Offset + 1}
+		s := recovery.Snapshot{ID: 0xab, Pieces: int64(len(pieces)), First: records[0].Offset, End: records[len(records)-1].Offset + 1}
 		return Load(t.Context(), Source{Log: log, Topic: "snapshots"}, s, to)
 	}
 	last := len(pieces) - 1

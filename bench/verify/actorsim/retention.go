@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // retention is how long input stays after the hub has finished with it. log.retention is at least an hour,
@@ -85,9 +86,9 @@ func (r *run) needed(at place) (int64, error) {
 	return min(first, c.Offset, r.next[at]), nil
 }
 
-func (r *run) checkpoint(core string, p int32) (*eventlog.Checkpoint, error) {
+func (r *run) checkpoint(core string, p int32) (*recovery.Checkpoint, error) {
 	if value := r.checkpoints[fmt.Sprintf("%s.%s.%d", r.hub.Name, core, p)]; value != nil {
-		return eventlog.DecodeCheckpoint(value)
+		return recovery.DecodeCheckpoint(value)
 	}
-	return &eventlog.Checkpoint{}, nil
+	return &recovery.Checkpoint{}, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // The faults that gemello verify --history must detect.
@@ -26,9 +27,9 @@ func (a allSaved) CommitParts(ctx context.Context, next func() []eventlog.Row) e
 			if !strings.HasSuffix(r.Topic, "."+eventlog.TopicCheckpoints) {
 				continue
 			}
-			if c, err := eventlog.DecodeCheckpoint(r.Value); err == nil {
+			if c, err := recovery.DecodeCheckpoint(r.Value); err == nil {
 				c.RewindOffset = c.Offset
-				part[i].Value = eventlog.AppendCheckpoint(nil, c)
+				part[i].Value = recovery.AppendCheckpoint(nil, c)
 			}
 		}
 		return part

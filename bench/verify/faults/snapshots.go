@@ -6,6 +6,7 @@ import (
 
 	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // Snapshot is the fault that gemello verify --aged must detect: snapshots lack some records, although
@@ -22,7 +23,7 @@ func (s staleSnapshots) CommitParts(ctx context.Context, next func() []eventlog.
 			if !strings.HasSuffix(r.Topic, "."+eventlog.TopicCheckpoints) {
 				continue
 			}
-			c, err := eventlog.DecodeCheckpoint(r.Value)
+			c, err := recovery.DecodeCheckpoint(r.Value)
 			if err != nil {
 				continue
 			}
@@ -31,7 +32,7 @@ func (s staleSnapshots) CommitParts(ctx context.Context, next func() []eventlog.
 					p.Snapshot.Offset = c.Offset
 				}
 			}
-			part[i].Value = eventlog.AppendCheckpoint(nil, c)
+			part[i].Value = recovery.AppendCheckpoint(nil, c)
 		}
 		return part
 	})

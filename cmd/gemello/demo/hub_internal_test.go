@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 func TestOwnersAreToldInWords(t *testing.T) {
 	o := newDemoOwners("gemello")
 	commit := func(core, process string) {
-		o.committed(&eventlog.Record{Value: eventlog.AppendCheckpoint(nil, &eventlog.Checkpoint{Core: core, Node: process})})
+		o.committed(&eventlog.Record{Value: recovery.AppendCheckpoint(nil, &recovery.Checkpoint{Core: core, Node: process})})
 	}
 	tell := func(want ...string) {
 		t.Helper()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/recovery"
 )
 
 // demoOwners tells in words which node takes which partitions. The newest checkpoint of a
@@ -59,7 +60,7 @@ func (d *Hub) followOwners(ctx context.Context, log *eventlog.Log) error {
 
 // committed takes a checkpoint of any core.
 func (o *demoOwners) committed(r *eventlog.Record) {
-	c, err := eventlog.DecodeCheckpoint(r.Value)
+	c, err := recovery.DecodeCheckpoint(r.Value)
 	if err != nil {
 		return // the nodes say what is wrong with it
 	}

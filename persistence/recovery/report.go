@@ -1,6 +1,6 @@
-package eventlog
+package recovery
 
-import "github.com/twmb/franz-go/pkg/kgo"
+import "github.com/gemello/gemello/persistence/eventlog"
 
 // reportHeader holds a report in version 1. A version that earlier readers cannot use gets
 // another header.
@@ -14,16 +14,16 @@ func ReportKey(hub string) string { return hub + ".reports" }
 // ReportRecord returns the record with which a process publishes a report. Its value is a valid
 // checkpoint of a core that does not exist, so nodes that know no reports skip the record
 // without an error. docs/internals/formats/reports.md has the bytes.
-func ReportRecord(hub, process string, report []byte) *Record {
+func ReportRecord(hub, process string, report []byte) *eventlog.Record {
 	key := ReportKey(hub)
-	return &Record{
-		Topic: NamesOf(hub).Checkpoints, Key: []byte(key), Value: AppendCheckpoint(nil, &Checkpoint{Core: key, Node: process}),
-		Headers: []kgo.RecordHeader{{Key: reportHeader, Value: report}},
+	return &eventlog.Record{
+		Topic: eventlog.NamesOf(hub).Checkpoints, Key: []byte(key), Value: AppendCheckpoint(nil, &Checkpoint{Core: key, Node: process}),
+		Headers: []eventlog.Header{{Key: reportHeader, Value: report}},
 	}
 }
 
 // ReportOf returns the report in a record; nil if it has none that this release reads.
-func ReportOf(r *Record) []byte {
+func ReportOf(r *eventlog.Record) []byte {
 	for _, h := range r.Headers {
 		if h.Key == reportHeader {
 			return h.Value

@@ -1,14 +1,12 @@
-package eventlog
+package recovery
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
-)
 
-// ErrCorrupt marks bytes that are not what their format says.
-var ErrCorrupt = errors.New("corrupt record")
+	"github.com/gemello/gemello/persistence/eventlog"
+)
 
 // The durable formats share four shapes: a byte; u, an unsigned LEB128 varint;
 // s, a zigzag varint; str, a u length and that many bytes. A record begins with
@@ -60,7 +58,7 @@ func newDecoder(what string, newest byte, b []byte) *decoder {
 
 func (d *decoder) fail(format string, args ...any) {
 	if d.err == nil {
-		d.err = fmt.Errorf("cannot decode a %s at byte %d: %s: %w", d.what, len(d.all)-len(d.b), fmt.Sprintf(format, args...), ErrCorrupt)
+		d.err = fmt.Errorf("cannot decode a %s at byte %d: %s: %w", d.what, len(d.all)-len(d.b), fmt.Sprintf(format, args...), eventlog.ErrCorrupt)
 		d.b = nil
 	}
 }

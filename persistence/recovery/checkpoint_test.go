@@ -1,4 +1,4 @@
-package eventlog
+package recovery
 
 import (
 	"bytes"
@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 func sampleCheckpoint() *Checkpoint {
@@ -50,7 +52,7 @@ func TestCheckpointRefusesEveryDamage(t *testing.T) {
 	good := AppendCheckpoint(nil, sampleCheckpoint())
 	refused := func(name string, b []byte) {
 		t.Helper()
-		if _, err := DecodeCheckpoint(b); !errors.Is(err, ErrCorrupt) {
+		if _, err := DecodeCheckpoint(b); !errors.Is(err, eventlog.ErrCorrupt) {
 			t.Errorf("%s: got %v, want ErrCorrupt", name, err)
 		}
 	}
@@ -76,7 +78,7 @@ func TestVarintsHaveOneForm(t *testing.T) {
 	// core length 0 written as 0x80 0x00
 	b := AppendCheckpoint(nil, &Checkpoint{})
 	long := append([]byte{b[0], b[1], 0x80, 0x00}, b[3:len(b)-crcSize]...)
-	if _, err := DecodeCheckpoint(seal(long, 0)); !errors.Is(err, ErrCorrupt) {
+	if _, err := DecodeCheckpoint(seal(long, 0)); !errors.Is(err, eventlog.ErrCorrupt) {
 		t.Errorf("got %v, want ErrCorrupt", err)
 	}
 }
@@ -125,7 +127,7 @@ func TestCheckpointPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 	fourth.Barriers = []Barrier{{Rules: 2, From: 950}}
 	fifth := Checkpoint{
 		Core: "hub.d.3", Offset: 1000, Arrival: 20, RewindOffset: 1000, WrittenAt: 1_700_000_000_000, Node: "n1",
-		Events: &Numbering{From: 40, First: 39, Next: 50, Unnumbered: 2, Gaps: []Gap{{From: 3000, To: 9000, Next: 45}}},
+		Events: &eventlog.Numbering{From: 40, First: 39, Next: 50, Unnumbered: 2, Gaps: []eventlog.Gap{{From: 3000, To: 9000, Next: 45}}},
 	}
 	sixth := Checkpoint{
 		Core: "hub.p.t.3", Offset: 1000, RewindOffset: 900, WrittenAt: 1_700_000_000_000, Node: "n1",
@@ -133,7 +135,7 @@ func TestCheckpointPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 	}
 	seventh := Checkpoint{
 		Core: "hub.d.3", Offset: 1000, RewindOffset: 1000, WrittenAt: 1_700_000_000_000, Node: "n1",
-		TwinHistory: "\x01\x09\x01\x01\x00\x00\x05\x00\x64\x28", Events: &Numbering{From: 40, First: 39, Next: 50},
+		TwinHistory: "\x01\x09\x01\x01\x00\x00\x05\x00\x64\x28", Events: &eventlog.Numbering{From: 40, First: 39, Next: 50},
 	}
 	eighth := sixth
 	eighth.Partitions = 4
@@ -159,14 +161,14 @@ func TestCheckpointPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 func FuzzDecodeCheckpoint(f *testing.F) {
 	f.Add(AppendCheckpoint(nil, sampleCheckpoint()))
 	f.Add(AppendCheckpoint(nil, &Checkpoint{}))
-	f.Add(AppendCheckpoint(nil, &Checkpoint{Events: &Numbering{From: 4, First: 3, Next: 9, Gaps: []Gap{{10, 20, 5}, {30, 40, 9}}}}))
+	f.Add(AppendCheckpoint(nil, &Checkpoint{Events: &eventlog.Numbering{From: 4, First: 3, Next: 9, Gaps: []eventlog.Gap{{From: 10, To: 20, Next: 5}, {From: 30, To: 40, Next: 9}}}}))
 	f.Add([]byte{1, 0, 0xff, 0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		// The checksum would stop the fuzzer at the door.
 		for _, in := range [][]byte{b, seal(bytes.Clone(b), 0)} {
 			c, err := DecodeCheckpoint(in)
 			if err != nil {
-				if !errors.Is(err, ErrCorrupt) {
+				if !errors.Is(err, eventlog.ErrCorrupt) {
 					t.Fatalf("%v is not an ErrCorrupt", err)
 				}
 				continue

@@ -1,4 +1,4 @@
-package eventlog
+package recovery
 
 import "encoding/binary"
 
@@ -94,7 +94,7 @@ func journalVersion(entries []JournalEntry) byte {
 
 // DecodeJournal decodes a journal record and calls visit for each entry in
 // order; Payload shares memory with b, and is nil when empty. All of b is
-// checked before the first call. Errors are an ErrCorrupt or visit's.
+// checked before the first call. Errors are an eventlog.ErrCorrupt or visit's.
 func DecodeJournal(b []byte, visit func(JournalEntry) error) error {
 	if err := scanJournal(b, func(JournalEntry) error { return nil }); err != nil {
 		return err

@@ -1,4 +1,4 @@
-package eventlog
+package recovery
 
 import (
 	"bytes"
@@ -6,6 +6,8 @@ import (
 	"math"
 	"reflect"
 	"testing"
+
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 func sampleJournal() []JournalEntry {
@@ -48,7 +50,7 @@ func TestJournalRefusesEveryDamageBeforeTheFirstEntry(t *testing.T) {
 	refused := func(name string, b []byte) {
 		t.Helper()
 		entries, err := collectJournal(b)
-		if !errors.Is(err, ErrCorrupt) || len(entries) > 0 {
+		if !errors.Is(err, eventlog.ErrCorrupt) || len(entries) > 0 {
 			t.Errorf("%s: got %d entries and %v, want none and ErrCorrupt", name, len(entries), err)
 		}
 	}
@@ -122,7 +124,7 @@ func FuzzDecodeJournal(f *testing.F) {
 		for _, in := range [][]byte{b, seal(bytes.Clone(b), 0)} {
 			entries, err := collectJournal(in)
 			if err != nil {
-				if !errors.Is(err, ErrCorrupt) || len(entries) > 0 {
+				if !errors.Is(err, eventlog.ErrCorrupt) || len(entries) > 0 {
 					t.Fatalf("%v with %d entries", err, len(entries))
 				}
 				continue

@@ -1,9 +1,11 @@
-package eventlog
+package recovery
 
 import (
 	"encoding/binary"
 	"math"
 	"slices"
+
+	"github.com/gemello/gemello/persistence/eventlog"
 )
 
 // Checkpoint is what one commit remembers of its core. Times are ticks (100 ns
@@ -34,7 +36,7 @@ type Checkpoint struct {
 	// barrier the core follows version 1 of the rules.
 	Barriers []Barrier
 	// Events is the numbering of a devices core's events; nil: it has not begun.
-	Events *Numbering
+	Events *eventlog.Numbering
 	// References are the versions of reference data that a replay of a pipelines core may need.
 	References []ReferenceVersions
 	// TwinHistory is the encoded state of a devices core's twin history; "": it has written none.
@@ -261,7 +263,7 @@ func AppendCheckpoint(b []byte, c *Checkpoint) []byte {
 }
 
 // DecodeCheckpoint decodes what AppendCheckpoint wrote; every error is an
-// ErrCorrupt.
+// eventlog.ErrCorrupt.
 func DecodeCheckpoint(b []byte) (*Checkpoint, error) {
 	w := newDecoder("checkpoint", checkpointVersion10, b)
 	c := new(Checkpoint)

@@ -1,4 +1,4 @@
-package eventlog
+package recovery
 
 import (
 	"encoding/hex"
