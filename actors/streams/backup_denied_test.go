@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/persistence/logserver/access"
 	"github.com/gemello/gemello/persistence/logtest"
@@ -16,7 +17,7 @@ func TestABackupWarnsOfASourceThatItMayNotDescribe(t *testing.T) {
 		Grants: map[string][]access.Grant{"node": {{May: access.Read, Prefix: "open"}}},
 	})
 	log, err := eventlog.Open(t.Context(), eventlog.Options{
-		Seeds: []string{server.Addr()}, SASL: eventlog.SASL{Mechanism: "SCRAM-SHA-256", User: "node", Password: "secret"},
+		Seeds: []string{server.Addr()}, SASL: signin.SASL{Mechanism: "SCRAM-SHA-256", User: "node", Password: "secret"},
 	})
 	if err != nil {
 		t.Fatal(err)

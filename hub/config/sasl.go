@@ -6,19 +6,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 )
 
 const saslMechanisms = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM"
 
 // Credentials are what the node signs in with.
-func (s *KafkaSASL) Credentials() eventlog.SASL {
+func (s *KafkaSASL) Credentials() signin.SASL {
 	extensions := make(map[string]string, len(s.Extensions))
 	for _, e := range s.Extensions {
 		name, value, _ := strings.Cut(e, "=")
 		extensions[name] = value
 	}
-	return eventlog.SASL{
+	return signin.SASL{
 		Mechanism: s.Mechanism, User: s.User, Password: s.Password, Token: s.Token, TokenFile: s.TokenFile,
 		TokenURL: s.TokenURL, Scope: s.Scope, Extensions: extensions, CredentialsFile: s.CredentialsFile,
 	}
@@ -32,7 +32,7 @@ func (c *Config) validateSASL() error {
 			return c.Bad("log.sasl.mechanism", "", "one of "+saslMechanisms+", because SASL credentials are set", "")
 		}
 		return nil
-	case "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", eventlog.OAuthBearer, eventlog.AWSIAM:
+	case "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", signin.OAuthBearer, signin.AWSIAM:
 	default:
 		return c.Bad("log.sasl.mechanism", s.Mechanism, "one of "+saslMechanisms+", or an empty string to disable SASL", "")
 	}
@@ -41,9 +41,9 @@ func (c *Config) validateSASL() error {
 	}
 	var err error
 	switch s.Mechanism {
-	case eventlog.OAuthBearer:
+	case signin.OAuthBearer:
 		err = c.validateToken()
-	case eventlog.AWSIAM:
+	case signin.AWSIAM:
 		if s.CredentialsFile == "" {
 			err = c.validatePassword("an AWS access key ID, unless log.sasl.credentials_file is set")
 		}
@@ -76,11 +76,11 @@ func (c *Config) validateSASLKeys() error {
 		file        bool
 		of          []string
 	}{
-		{"token_file", s.TokenFile, true, []string{eventlog.OAuthBearer, eventlog.AWSIAM}},
-		{"token_url", s.TokenURL, false, []string{eventlog.OAuthBearer}},
-		{"scope", s.Scope, false, []string{eventlog.OAuthBearer}},
-		{"extensions", strings.Join(s.Extensions, ","), false, []string{eventlog.OAuthBearer}},
-		{"credentials_file", s.CredentialsFile, true, []string{eventlog.AWSIAM}},
+		{"token_file", s.TokenFile, true, []string{signin.OAuthBearer, signin.AWSIAM}},
+		{"token_url", s.TokenURL, false, []string{signin.OAuthBearer}},
+		{"scope", s.Scope, false, []string{signin.OAuthBearer}},
+		{"extensions", strings.Join(s.Extensions, ","), false, []string{signin.OAuthBearer}},
+		{"credentials_file", s.CredentialsFile, true, []string{signin.AWSIAM}},
 	} {
 		key := "log.sasl." + k.name
 		switch {

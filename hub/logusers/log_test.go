@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 	"github.com/gemello/gemello/persistence/logserver"
 )
 
@@ -30,7 +31,7 @@ func TestALogFindsTheUsersOfItsHub(t *testing.T) {
 	check(t, err)
 	defer func() { check(t, l.Close()) }()
 	open := func(user, secret string) (*eventlog.Log, error) {
-		return eventlog.Open(ctx, eventlog.Options{Seeds: []string{l.Addr()}, SASL: eventlog.SASL{Mechanism: "SCRAM-SHA-512", User: user, Password: secret}})
+		return eventlog.Open(ctx, eventlog.Options{Seeds: []string{l.Addr()}, SASL: signin.SASL{Mechanism: "SCRAM-SHA-512", User: user, Password: secret}})
 	}
 	node, err := open("node", "pw")
 	check(t, err)

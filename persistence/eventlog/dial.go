@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 )
 
 const (
@@ -76,7 +77,7 @@ type brokerPace struct {
 func newDialer(o Options) *dialer {
 	d := &dialer{next: o.DialContext, password: o.SASL.Password, spacing: usualSpacing, burst: usualBurst, logger: o.Logger, brokers: map[string]*brokerPace{}}
 	switch {
-	case strings.EqualFold(o.SASL.Mechanism, AWSIAM):
+	case strings.EqualFold(o.SASL.Mechanism, signin.AWSIAM):
 		d.spacing, d.burst = iamSpacing, 1
 	case o.SASL.Mechanism == "":
 		d.burst = anonymousBurst
@@ -110,7 +111,7 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 		return nil, err
 	}
 	conn = &signInWatch{Conn: conn, rejected: func() { d.slowDown(address, started, time.Now()) }}
-	return &signInRedactor{Conn: conn, password: d.password}, nil
+	return signin.Redact(conn, d.password), nil
 }
 
 func (d *dialer) paceOf(address string) *brokerPace {

@@ -7,10 +7,12 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 )
 
 func TestNewConnectionsAreSpacedMoreWidelyAfterRejections(t *testing.T) {
-	d := newDialer(Options{Logger: slog.New(slog.DiscardHandler), SASL: SASL{Mechanism: "PLAIN"}})
+	d := newDialer(Options{Logger: slog.New(slog.DiscardHandler), SASL: signin.SASL{Mechanism: "PLAIN"}})
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	waits := func(address string, n int) (list []time.Duration) {
 		for range n {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 	"github.com/gemello/gemello/persistence/syncwait"
 )
 
@@ -108,7 +109,7 @@ func (l *Log) awaitBroker(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		if signIn, ok := errors.AsType[*SignInError](err); ok {
+		if signIn, ok := errors.AsType[*signin.Error](err); ok {
 			return signIn
 		}
 		if refusedForGood(err) {

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 )
 
 func TestOpenSaysInOneLineThatNobodyAnswers(t *testing.T) {
@@ -30,7 +31,7 @@ func TestOpenSaysInOneLineThatNobodyAnswers(t *testing.T) {
 	if _, err := eventlog.Open(ctx, eventlog.Options{}); err == nil {
 		t.Error("opened with no seeds")
 	}
-	if _, err := eventlog.Open(ctx, eventlog.Options{Seeds: []string{addr}, SASL: eventlog.SASL{Mechanism: "KERBEROS"}}); err == nil || !strings.Contains(err.Error(), "SCRAM-SHA-256") {
+	if _, err := eventlog.Open(ctx, eventlog.Options{Seeds: []string{addr}, SASL: signin.SASL{Mechanism: "KERBEROS"}}); err == nil || !strings.Contains(err.Error(), "SCRAM-SHA-256") {
 		t.Errorf("got %v, want the mechanisms there are", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/gemello/gemello/internal/nodetime"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 	"github.com/gemello/gemello/persistence/logserver"
 )
 
@@ -45,7 +46,7 @@ type Options struct {
 	// TLS, when set, is used for every connection.
 	TLS *tls.Config
 	// SASL credentials; the zero value is none.
-	SASL SASL
+	SASL signin.SASL
 	// Clock stamps the records of appenders; nil is one of the log's own.
 	Clock *nodetime.Clock
 	// Logger takes the client's warnings; nil discards them.
@@ -90,13 +91,13 @@ func (o Options) resolved() (Options, error) {
 	if o.Server != nil {
 		c := o.Server.Credentials()
 		o.Seeds, o.TLS, o.DialContext = []string{o.Server.Addr()}, nil, o.Server.Dial
-		o.SASL = SASL{Mechanism: c.Mechanism, User: c.User, Password: c.Password}
+		o.SASL = signin.SASL{Mechanism: c.Mechanism, User: c.User, Password: c.Password}
 	} else {
 		o.dialer = newDialer(o)
 		o.DialContext = o.dialer.dial
 	}
 	var err error
-	o.mechanism, err = o.SASL.mechanism()
+	o.mechanism, err = signin.NewMechanism(o.SASL)
 	return o, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/persistence/logserver/access"
 	"github.com/gemello/gemello/persistence/logtest"
@@ -21,7 +22,7 @@ func TestADenialNamesTheRightAndHindersNoOtherTopic(t *testing.T) {
 	if err := owner.EnsureTopics(ctx, eventlog.TopicSpec{Name: "open", Partitions: 1}, eventlog.TopicSpec{Name: "closed", Partitions: 1}); err != nil {
 		t.Fatal(err)
 	}
-	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: []string{server.Addr()}, SASL: eventlog.SASL{Mechanism: "SCRAM-SHA-256", User: "node", Password: "secret"}})
+	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: []string{server.Addr()}, SASL: signin.SASL{Mechanism: "SCRAM-SHA-256", User: "node", Password: "secret"}})
 	if err != nil {
 		t.Fatal(err)
 	}

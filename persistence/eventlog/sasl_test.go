@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 )
 
 func file(t *testing.T, text string) string {
@@ -40,8 +41,8 @@ func letting(t *testing.T, token, extensions string) *hosted {
 func TestTokensComeFromTheConfigurationOrAFile(t *testing.T) {
 	h := letting(t, "abc.def", "identityPoolId=pool-1\x01logicalCluster=lkc-1\x01")
 	extensions := map[string]string{"logicalCluster": "lkc-1", "identityPoolId": "pool-1"}
-	h.open(t, eventlog.Options{SASL: eventlog.SASL{Mechanism: "OAUTHBEARER", Token: "abc.def", Extensions: extensions}})
-	h.open(t, eventlog.Options{SASL: eventlog.SASL{Mechanism: "OAUTHBEARER", TokenFile: file(t, "\ufeffabc.def\r\n"), Extensions: extensions}})
+	h.open(t, eventlog.Options{SASL: signin.SASL{Mechanism: "OAUTHBEARER", Token: "abc.def", Extensions: extensions}})
+	h.open(t, eventlog.Options{SASL: signin.SASL{Mechanism: "OAUTHBEARER", TokenFile: file(t, "\ufeffabc.def\r\n"), Extensions: extensions}})
 }
 
 func TestATokenIsFetchedOnceForAllClients(t *testing.T) {
@@ -58,7 +59,7 @@ func TestATokenIsFetchedOnceForAllClients(t *testing.T) {
 	}))
 	defer issuer.Close()
 	h := letting(t, "fresh", "")
-	sasl := eventlog.SASL{Mechanism: "OAUTHBEARER", TokenURL: issuer.URL, User: "hub", Password: "a:b", Scope: "kafka"}
+	sasl := signin.SASL{Mechanism: "OAUTHBEARER", TokenURL: issuer.URL, User: "hub", Password: "a:b", Scope: "kafka"}
 	l := h.open(t, eventlog.Options{SASL: sasl})
 	if err := l.EnsureTopics(within(t), eventlog.TopicSpec{Name: "t", Partitions: 1}); err != nil {
 		t.Fatal(err)
@@ -90,13 +91,13 @@ func TestSignInWithAnAccessKeyOfAWS(t *testing.T) {
 		return []byte(`{"version":"2020_10_22"}`), nil
 	})
 	for name, tc := range map[string]struct {
-		sasl       eventlog.SASL
+		sasl       signin.SASL
 		key, token string
 	}{
-		"a key":            {eventlog.SASL{User: "AKIA1", Password: "s"}, "AKIA1", ""},
-		"a key of a role":  {eventlog.SASL{User: "ASIA1", Password: "s", Token: "session"}, "ASIA1", "session"},
-		"a file":           {eventlog.SASL{CredentialsFile: file(t, "# by a tool\n[other]\naws_access_key_id=no\n[default]\naws_access_key_id = ASIA2\r\naws_secret_access_key = s\naws_session_token = t=\nregion = x\n")}, "ASIA2", "t="},
-		"the only section": {eventlog.SASL{CredentialsFile: file(t, "[hub]\naws_access_key_id=AKIA3\naws_secret_access_key=s\n")}, "AKIA3", ""},
+		"a key":            {signin.SASL{User: "AKIA1", Password: "s"}, "AKIA1", ""},
+		"a key of a role":  {signin.SASL{User: "ASIA1", Password: "s", Token: "session"}, "ASIA1", "session"},
+		"a file":           {signin.SASL{CredentialsFile: file(t, "# by a tool\n[other]\naws_access_key_id=no\n[default]\naws_access_key_id = ASIA2\r\naws_secret_access_key = s\naws_session_token = t=\nregion = x\n")}, "ASIA2", "t="},
+		"the only section": {signin.SASL{CredentialsFile: file(t, "[hub]\naws_access_key_id=AKIA3\naws_secret_access_key=s\n")}, "AKIA3", ""},
 	} {
 		tc.sasl.Mechanism = "AWS_MSK_IAM"
 		h.open(t, eventlog.Options{SASL: tc.sasl}).Close()
@@ -109,15 +110,15 @@ func TestSignInWithAnAccessKeyOfAWS(t *testing.T) {
 func TestUnusableCredentialsEndTheStartAtOnce(t *testing.T) {
 	h := letting(t, "x", "")
 	for name, tc := range map[string]struct {
-		sasl  eventlog.SASL
+		sasl  signin.SASL
 		parts []string
 	}{
-		"no token file":         {eventlog.SASL{Mechanism: "OAUTHBEARER", TokenFile: "/nonexistent"}, []string{"log.sasl.token_file", "/nonexistent", "specify a file"}},
-		"empty token file":      {eventlog.SASL{Mechanism: "OAUTHBEARER", TokenFile: file(t, "\n")}, []string{"log.sasl.token_file", "does not contain a token"}},
-		"not credentials":       {eventlog.SASL{Mechanism: "AWS_MSK_IAM", CredentialsFile: file(t, "hunter2")}, []string{"log.sasl.credentials_file", "aws_access_key_id"}},
-		"half of an access key": {eventlog.SASL{Mechanism: "AWS_MSK_IAM", CredentialsFile: file(t, "[default]\naws_secret_access_key=hunter2\n")}, []string{"no access key"}},
-		"several sections":      {eventlog.SASL{Mechanism: "AWS_MSK_IAM", CredentialsFile: file(t, "[a]\n[b]\n")}, []string{"[default]"}},
-		"a token refused":       {eventlog.SASL{Mechanism: "OAUTHBEARER", Token: "hunter2"}, []string{"log.sasl", "OAUTHBEARER"}},
+		"no token file":         {signin.SASL{Mechanism: "OAUTHBEARER", TokenFile: "/nonexistent"}, []string{"log.sasl.token_file", "/nonexistent", "specify a file"}},
+		"empty token file":      {signin.SASL{Mechanism: "OAUTHBEARER", TokenFile: file(t, "\n")}, []string{"log.sasl.token_file", "does not contain a token"}},
+		"not credentials":       {signin.SASL{Mechanism: "AWS_MSK_IAM", CredentialsFile: file(t, "hunter2")}, []string{"log.sasl.credentials_file", "aws_access_key_id"}},
+		"half of an access key": {signin.SASL{Mechanism: "AWS_MSK_IAM", CredentialsFile: file(t, "[default]\naws_secret_access_key=hunter2\n")}, []string{"no access key"}},
+		"several sections":      {signin.SASL{Mechanism: "AWS_MSK_IAM", CredentialsFile: file(t, "[a]\n[b]\n")}, []string{"[default]"}},
+		"a token refused":       {signin.SASL{Mechanism: "OAUTHBEARER", Token: "hunter2"}, []string{"log.sasl", "OAUTHBEARER"}},
 	} {
 		_, err := eventlog.Open(within(t), h.options(eventlog.Options{SASL: tc.sasl}))
 		if err == nil {
@@ -129,11 +130,11 @@ func TestUnusableCredentialsEndTheStartAtOnce(t *testing.T) {
 				t.Errorf("%s: %v; want %q in it", name, err, part)
 			}
 		}
-		if name != "a token refused" && (strings.Contains(err.Error(), "hunter2") || !errors.As(err, new(*eventlog.SignInError))) {
+		if name != "a token refused" && (strings.Contains(err.Error(), "hunter2") || !errors.As(err, new(*signin.Error))) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if s := (eventlog.SASL{Mechanism: "AWS_MSK_IAM", User: "AKIA", Password: "hunter2", Token: "hunter2"}); bytes.Contains(fmt.Appendf(nil, "%v %+v %#v", s, s, s), []byte("hunter2")) {
+	if s := (signin.SASL{Mechanism: "AWS_MSK_IAM", User: "AKIA", Password: "hunter2", Token: "hunter2"}); bytes.Contains(fmt.Appendf(nil, "%v %+v %#v", s, s, s), []byte("hunter2")) {
 		t.Error("a secret is shown")
 	}
 }
@@ -150,7 +151,7 @@ func TestTooManyConnectsIsRetried(t *testing.T) {
 		}
 		return nil, nil
 	})
-	l := h.open(t, eventlog.Options{SASL: eventlog.SASL{Mechanism: "OAUTHBEARER", Token: "abc"}})
+	l := h.open(t, eventlog.Options{SASL: signin.SASL{Mechanism: "OAUTHBEARER", Token: "abc"}})
 	if err := l.EnsureTopics(within(t), eventlog.TopicSpec{Name: "rows", Partitions: 1}); err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ type server struct {
 }
 
 // Credentials are what a client of the server's own process authenticates
-// with; an eventlog.SASL has the same fields.
+// with; a signin.SASL has the same fields.
 type Credentials struct{ Mechanism, User, Password string }
 
 // The only Kafka broker of the cluster, and the only epoch that it leads partitions

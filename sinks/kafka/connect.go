@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/webhook"
 )
@@ -79,8 +80,8 @@ func dialer(d *definition.Sink, private bool) (func(ctx context.Context, network
 }
 
 // credentials returns the sink's SASL settings, which never name a file.
-func credentials(d *definition.Sink, private bool) (eventlog.SASL, error) {
-	sasl := eventlog.SASL{
+func credentials(d *definition.Sink, private bool) (signin.SASL, error) {
+	sasl := signin.SASL{
 		Mechanism: d.KafkaSASL, User: d.KafkaUser, Password: d.KafkaPassword,
 		Token: d.KafkaToken, TokenURL: d.KafkaTokenURL, Scope: d.KafkaScope, Extensions: map[string]string{},
 	}
@@ -92,7 +93,7 @@ func credentials(d *definition.Sink, private bool) (eventlog.SASL, error) {
 	switch {
 	case sasl.User != "" && sasl.Password == "":
 		return sasl, fmt.Errorf("the mechanism %s needs --kafka-password; %s", sasl.Mechanism, kept)
-	case sasl.Mechanism == eventlog.OAuthBearer && sasl.TokenURL == "" && sasl.Token == "":
+	case sasl.Mechanism == signin.OAuthBearer && sasl.TokenURL == "" && sasl.Token == "":
 		return sasl, fmt.Errorf("the mechanism %s needs --kafka-token-url or --kafka-token; %s", sasl.Mechanism, kept)
 	case strings.ContainsAny(sasl.Token, "\x01\r\n"):
 		return sasl, errors.New("--kafka-token must be a single line")

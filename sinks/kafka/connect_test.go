@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/internal/pki/pkitest"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 	"github.com/gemello/gemello/persistence/logserver"
 	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/sinks/definition"
@@ -78,6 +79,6 @@ func TestPrivateAddressesNeedPermission(t *testing.T) {
 	r.o.Private = false
 	r.wantError(r.check(func(*definition.Sink) {}), "the broker's address is private")
 	r.wantError(r.check(func(d *definition.Sink) {
-		d.KafkaSASL, d.KafkaUser, d.KafkaPassword, d.KafkaTokenURL = eventlog.OAuthBearer, "u", "SECRET", tokens.URL
+		d.KafkaSASL, d.KafkaUser, d.KafkaPassword, d.KafkaTokenURL = signin.OAuthBearer, "u", "SECRET", tokens.URL
 	}), "--kafka-token-url: url has the private address")
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/eventlog/signin"
 )
 
 func TestLogServesUntilInterrupted(t *testing.T) {
@@ -42,7 +43,7 @@ func TestLogServesUntilInterrupted(t *testing.T) {
 	if _, port, err := net.SplitHostPort(addr); err != nil || port == "0" {
 		t.Fatalf("said %q", line)
 	}
-	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: []string{addr}, SASL: eventlog.SASL{Mechanism: "SCRAM-SHA-512", User: "ann", Password: "s3cret"}})
+	log, err := eventlog.Open(ctx, eventlog.Options{Seeds: []string{addr}, SASL: signin.SASL{Mechanism: "SCRAM-SHA-512", User: "ann", Password: "s3cret"}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package eventlog
+package signin
 
 import (
 	"fmt"
@@ -62,14 +62,15 @@ func (s SASL) String() string {
 // GoString keeps the secrets out of %#v as well.
 func (s SASL) GoString() string { return s.String() }
 
-// SignInError is of credentials that can't be used whichever broker is asked.
-type SignInError struct{ Err error }
+// Error is of credentials that can't be used whichever broker is asked.
+type Error struct{ Err error }
 
-func (e *SignInError) Error() string { return "log: cannot authenticate: " + e.Err.Error() }
+func (e *Error) Error() string { return "log: cannot authenticate: " + e.Err.Error() }
 
-func (e *SignInError) Unwrap() error { return e.Err }
+func (e *Error) Unwrap() error { return e.Err }
 
-func (s SASL) mechanism() (sasl.Mechanism, error) {
+// NewMechanism returns what the Kafka client signs in with, or nil if s names no mechanism.
+func NewMechanism(s SASL) (sasl.Mechanism, error) {
 	switch strings.ToUpper(s.Mechanism) {
 	case "":
 		return nil, nil

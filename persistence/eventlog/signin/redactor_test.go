@@ -1,4 +1,4 @@
-package eventlog
+package signin
 
 import (
 	"bytes"
@@ -26,7 +26,7 @@ func TestARejectedSignInOmitsTheSecrets(t *testing.T) {
 				_, _ = server.Write(rejection("neither opensesame nor eyJhbGciOi… is valid"))
 			}
 		}()
-		conn := &signInRedactor{Conn: client, password: "opensesame"}
+		conn := Redact(client, "opensesame")
 		// An earlier request makes the sign-in a re-authentication.
 		if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, &kmsg.MetadataRequest{}, 0)); err != nil {
 			t.Fatal(err)

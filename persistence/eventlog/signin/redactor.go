@@ -1,4 +1,4 @@
-package eventlog
+package signin
 
 import (
 	"encoding/binary"
@@ -27,6 +27,11 @@ type signInRedactor struct {
 	password string
 	awaited  atomic.Pointer[signInAttempt] // nil unless the next response is to SASLAuthenticate
 	unread   []byte                        // only Read uses it
+}
+
+// Redact wraps a connection to a broker, so that a rejected sign-in shows neither the password nor a token.
+func Redact(conn net.Conn, password string) net.Conn {
+	return &signInRedactor{Conn: conn, password: password}
 }
 
 type signInAttempt struct {

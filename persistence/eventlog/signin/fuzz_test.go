@@ -1,4 +1,4 @@
-package eventlog
+package signin
 
 import "testing"
 

@@ -1,4 +1,4 @@
-package eventlog
+package signin
 
 import (
 	"context"
@@ -18,11 +18,11 @@ func (s SASL) accessKey(context.Context) (aws.Auth, error) {
 	}
 	b, err := readSecret(s.CredentialsFile)
 	if err != nil {
-		return aws.Auth{}, &SignInError{fmt.Errorf("log.sasl.credentials_file: %w; specify a file that contains an AWS access key", err)}
+		return aws.Auth{}, &Error{fmt.Errorf("log.sasl.credentials_file: %w; specify a file that contains an AWS access key", err)}
 	}
 	key, err := parseCredentials(string(b))
 	if err != nil {
-		return aws.Auth{}, &SignInError{fmt.Errorf("log.sasl.credentials_file: %s: %w", s.CredentialsFile, err)}
+		return aws.Auth{}, &Error{fmt.Errorf("log.sasl.credentials_file: %s: %w", s.CredentialsFile, err)}
 	}
 	return key, nil
 }

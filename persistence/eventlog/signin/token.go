@@ -1,4 +1,4 @@
-package eventlog
+package signin
 
 import (
 	"cmp"
@@ -71,16 +71,16 @@ func (s SASL) givenToken() (string, error) {
 	}
 	b, err := readSecret(s.TokenFile)
 	if err != nil {
-		return "", &SignInError{fmt.Errorf("log.sasl.token_file: %w; specify a file that contains the token", err)}
+		return "", &Error{fmt.Errorf("log.sasl.token_file: %w; specify a file that contains the token", err)}
 	}
 	token := strings.TrimSpace(string(b))
 	if token == "" || strings.ContainsAny(token, "\x00\x01\r\n") {
-		return "", &SignInError{fmt.Errorf("log.sasl.token_file: %s does not contain a token; write the token on a single line", s.TokenFile)}
+		return "", &Error{fmt.Errorf("log.sasl.token_file: %s does not contain a token; write the token on a single line", s.TokenFile)}
 	}
 	return token, nil
 }
 
-// fetch asks for a token. What the other side refuses is a SignInError, and what may
+// fetch asks for a token. What the other side refuses is an Error, and what may
 // pass is not.
 func (t *tokenSource) fetch(ctx context.Context) (token string, life time.Duration, err error) {
 	form := url.Values{"grant_type": {"client_credentials"}}
@@ -89,7 +89,7 @@ func (t *tokenSource) fetch(ctx context.Context) (token string, life time.Durati
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, t.sasl.TokenURL, strings.NewReader(form.Encode()))
 	if err != nil {
-		return "", 0, &SignInError{fmt.Errorf("cannot create the OAuth token request for log.sasl.token_url: %w", err)}
+		return "", 0, &Error{fmt.Errorf("cannot create the OAuth token request for log.sasl.token_url: %w", err)}
 	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	req.Header.Set("Accept", "application/json")
@@ -109,7 +109,7 @@ func (t *tokenSource) fetch(ctx context.Context) (token string, life time.Durati
 	}
 	token, life, err = parseToken(body)
 	if err != nil || resp.StatusCode != http.StatusOK {
-		return "", 0, &SignInError{fmt.Errorf("log.sasl.token_url %s returned %s (%w); check the URL, log.sasl.user and the client secret", t.sasl.TokenURL, status, redact.Error(err, t.sasl.Password))}
+		return "", 0, &Error{fmt.Errorf("log.sasl.token_url %s returned %s (%w); check the URL, log.sasl.user and the client secret", t.sasl.TokenURL, status, redact.Error(err, t.sasl.Password))}
 	}
 	return token, life, nil
 }

@@ -1,4 +1,4 @@
-package eventlog
+package signin
 
 import (
 	"strings"
@@ -26,7 +26,7 @@ func signIn(t *testing.T, client SASL, change func(string) string) error {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := client.mechanism()
+	m, err := NewMechanism(client)
 	if err != nil {
 		t.Fatal(err)
 	}
