@@ -18,6 +18,7 @@ import (
 
 	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/export"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/profiles"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
@@ -73,10 +74,10 @@ type AdminOptions struct {
 	Latest         LatestValues
 	Indexes        Indexes
 	Sealer         *credential.Sealer
-	Pipelines      Pipelines
+	Pipelines      pipelineapi.Pipelines
 	Schemas        SchemaRegistries
-	ActorStates    ActorStates
-	References     References
+	ActorStates    pipelineapi.ActorStates
+	References     pipelineapi.References
 	Topics         Topics
 	Exports        export.Exporter
 	Health         Health

@@ -23,7 +23,6 @@ func ownGroupUses() map[string]rest.GroupUse {
 		"get_module":           rest.PathDevice,
 		"device_events":        rest.PathDevice,
 		"get_latest":           rest.PathDevice,
-		"list_device_actors":   rest.PathDevice,
 		"list_commands":        rest.PathDevice,
 		"send_command":         rest.PathDevice,
 		"purge_commands":       rest.PathDevice,
@@ -47,6 +46,5 @@ func ownGroupUses() map[string]rest.GroupUse {
 		// Topics.
 		"list_topics": rest.NoDevices,
 		"tail_topic":  rest.Filtered,
-		"list_fields": rest.Filtered,
 	}
 }

@@ -26,7 +26,7 @@ func TestOnlyAdminsGetProfiles(t *testing.T) {
 		}
 		apitest.WantAdminError(t, get(""), 401, "IotHubUnauthorizedAccess")
 		for _, secret := range secrets[:apitest.Administrator] {
-			wantRefusal(t, get(secret), 403, "requires the admin role")
+			apitest.WantRefusal(t, get(secret), 403, "requires the admin role")
 		}
 		if w := get(secrets[apitest.Administrator]); w.Code != 200 || !strings.HasPrefix(w.Body.String(), begins) {
 			t.Errorf("an admin gets %d %.40q from %q", w.Code, w.Body, path)

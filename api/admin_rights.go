@@ -11,8 +11,6 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/internal/users"
-	"github.com/gemello/gemello/sql"
-	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Permit returns an error unless the user of a call has a right and may read the topics. Routes,
@@ -108,28 +106,6 @@ func (a *Admin) operationsOf(u users.User) []string {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-// permitInputs checks that the user may read every topic that the pipelines read. Otherwise a
-// trial would show such a topic, and a pipeline would copy it to a topic that the user may read.
-func (a *Admin) permitInputs(c *rest.Call, defs ...pipeline.Definition) error {
-	if c.User.May(users.Administer) {
-		return nil
-	}
-	var topics []string
-	for i := range defs {
-		for _, r := range defs[i].References.List() {
-			if r.Topic != "" {
-				topics = append(topics, r.Topic)
-			}
-		}
-		for _, use := range sql.TopicUses(defs[i].Query, sql.Options{Inputs: defs[i].Inputs.Map(), Outputs: defs[i].Outputs.Map()}) {
-			if !use.Output {
-				topics = append(topics, use.Topic)
-			}
-		}
-	}
-	return a.Permit(c, users.ReadHub, topics...)
 }
 
 // keyOpener returns the sealer that opens device keys for a response, or nil if the user must not

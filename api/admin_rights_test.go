@@ -134,23 +134,6 @@ func TestALimitedViewerLearnsNothingAboutOtherTopics(t *testing.T) {
 	}
 }
 
-func TestAPipelineReadsOnlyWhatItsUserMayRead(t *testing.T) {
-	b := newAdminBench(t, withUsers(&apitest.MemoryUsers{}))
-	secret := b.CreateUser("oli", users.Operator)
-	for _, body := range []string{
-		`{"name":"p","query":"SELECT * INTO copy FROM [gemello.device-log]"}`,
-		`{"name":"p","query":"WITH s AS (SELECT * FROM [gemello.webhook.pager]) SELECT * INTO copy FROM s"}`,
-		`{"name":"p","query":"SELECT * INTO copy FROM source","inputs":{"source":"gemello.webhook.pager"}}`,
-	} {
-		for _, r := range [][3]string{
-			{"PUT", "pipelines/p", body}, {"PUT", "pipelines", `{"pipelines":[` + body + `]}`},
-			{"POST", "pipelines/p/check", body}, {"POST", "pipelines/p/try?since=2030-01-01T00:00:00Z", body},
-		} {
-			wantRefusal(t, b.As(secret, r[0], r[1], r[2]), 403, "cannot read topic")
-		}
-	}
-}
-
 func TestAnOperatorManagesDevicesWithoutTheirKeys(t *testing.T) {
 	b := newAdminBench(t, withUsers(&apitest.MemoryUsers{}))
 	secret := b.CreateUser("oli", users.Operator)
@@ -188,7 +171,7 @@ func TestAnOperatorManagesDevicesWithoutTheirKeys(t *testing.T) {
 		{"devices/new", `{` + certificate + `}`}, {"devices/x509", `{"authentication":{"type":"sas"}}`},
 		{"devices/d", `{"authentication":{"type":"certificateAuthority"}}`},
 	} {
-		wantRefusal(t, b.As(secret, "PUT", r[0], r[1]), 403, "only an admin")
+		apitest.WantRefusal(t, b.As(secret, "PUT", r[0], r[1]), 403, "only an admin")
 	}
 	apitest.WantAdminError(t, b.As(secret, "PUT", "devices/d", `{}`, "If-None-Match", "*"), 409, "DeviceAlreadyExists")
 	if after := fmt.Sprint(credentials()); after != before {

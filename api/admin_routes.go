@@ -98,7 +98,7 @@ func (a *Admin) allRoutes(mounted []rest.Route) []adminRoute {
 		"DELETE": {"purge_commands", users.Operate, a.purgeCommands},
 	}
 	deleteRouting := methods{"DELETE": {"delete_routing", users.Administer, a.deleteRouting}}
-	return joinRoutes(slices.Concat(a.liveRoutes(), a.topicRoutes(), a.pipelineRoutes(), a.actorRoutes(), a.referenceRoutes(), a.figureRoutes(), a.fileRoutes(), mount(mounted), []adminRoute{
+	return joinRoutes(slices.Concat(a.liveRoutes(), a.topicRoutes(), a.figureRoutes(), a.fileRoutes(), mount(mounted), []adminRoute{
 		{"openapi.json", false, methods{"GET": {"openapi", users.SignedIn, a.openAPI}}},
 		{"status", a.o.Status == nil, methods{"GET": {"status", users.ReadHub, a.status}}},
 		{"health", false, methods{"GET": {"health", users.ReadHub, a.health}}},

@@ -26,14 +26,14 @@ type adminBench struct {
 	*bench
 	*apitest.AdminClient
 	admin     *Admin
-	pipelines *fakePipelines
+	pipelines *apitest.FakePipelines
 	topics    *fakeTopics
 	logged    bytes.Buffer
 }
 
 func newAdminBench(t *testing.T, change ...func(*AdminOptions)) *adminBench {
 	t.Helper()
-	b := &adminBench{bench: newBench(t), pipelines: &fakePipelines{}, topics: &fakeTopics{}}
+	b := &adminBench{bench: newBench(t), pipelines: &apitest.FakePipelines{}, topics: &fakeTopics{}}
 	o := AdminOptions{
 		Token: apitest.Token, Hosts: []string{"localhost", "127.0.0.1", "::1"}, Hostnames: []string{apitest.Host, "localhost"},
 		Hub: b.hub, Policies: b.policies, Sealer: apitest.Sealer(t), Pipelines: b.pipelines, Topics: b.topics, Status: fakeStatus{},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/ingroup"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
@@ -162,4 +163,27 @@ func (a *Admin) viewOf(u users.User, topic string, r *TopicRecord) *TopicRecord 
 		return redactedInGroup(r)
 	}
 	return topicView{redacts: topic == a.deviceLog() && !u.MayRead(a.o.HubName, topic)}.show(r)
+}
+
+// openSource implements [pipelineapi.Options.OpenSource].
+func (a *Admin) openSource(ctx context.Context, c *rest.Call, topic string) (pipelineapi.Source, error) {
+	if strings.EqualFold(topic, sql.DevicesSource) { // the devices' messages, whatever topic patterns match the word
+		if err := a.PermitInGroup(c, users.ReadHub); err != nil {
+			return pipelineapi.Source{}, err
+		}
+		topic = a.deviceLog()
+	}
+	format, err := a.payloadOf(ctx, c, topic)
+	if err != nil {
+		return pipelineapi.Source{}, err
+	}
+	view, err := a.openView(ctx, c, topic)
+	if err != nil {
+		return pipelineapi.Source{}, err
+	}
+	source := pipelineapi.Source{Format: format, Close: view.close}
+	if view.members != nil {
+		source.Senders = func(id string, arrival time.Time) bool { return group.Owns(view.members, id, arrival) }
+	}
+	return source, nil
 }

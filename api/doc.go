@@ -8,9 +8,9 @@
 // authenticate with a bearer token or a console session (package access). Admin also serves /livez, /readyz,
 // /healthz and /metrics without authentication.
 //
-// The table in admin_routes.go has the routes that every node needs. A feature declares its routes as
-// [rest.Route] values, which arrive through [AdminOptions.Routes]. The files in the openapi directory
-// describe the routes of both kinds.
+// The table in admin_routes.go has the routes of this package. Other packages declare [rest.Route]
+// values: admin_mounts.go adds those that every node needs, such as the routes of pipelines, and those
+// of features arrive through [AdminOptions.Routes]. The files in the openapi directory describe them all.
 //
 // The package accesses the hub only through interfaces that it declares. One table in package rest
 // maps every error to an HTTP status, an error code and a body. The size of a request body is

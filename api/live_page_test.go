@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/gemello/gemello/api/apitest"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
@@ -124,7 +125,7 @@ func TestAPageFollowsSeveralThings(t *testing.T) {
 	var node struct {
 		Status     struct{ Hub string }
 		Health     struct{ Status string }
-		Pipelines  []Pipeline
+		Pipelines  []pipelineapi.Pipeline
 		Statistics struct{ Error *rest.AdminFault }
 	}
 	if err := json.Unmarshal([]byte(strings.Join(got["node"], "")), &node); err != nil || node.Status.Hub != "gemello" || node.Health.Status != "available" || node.Pipelines == nil {

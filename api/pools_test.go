@@ -18,7 +18,7 @@ func TestAnAdminSeesWhoHoldsThePlacesOnEveryNode(t *testing.T) {
 	other := newAdminBench(t, withUsers(&apitest.MemoryUsers{}), func(o *AdminOptions) { o.Node, o.Pools = "a", &share.Registry{} })
 	other.admin.pools.readers.Open(share.User("ana")).GrowUpTo(100)
 	refused := other.As(other.CreateUser("ana", users.Viewer), "GET", "topics/t/records", "")
-	wantRefusal(t, refused, 429, "user ana already uses 28, which is its share of the node's limit of 32 topic readers")
+	apitest.WantRefusal(t, refused, 429, "user ana already uses 28, which is its share of the node's limit of 32 topic readers")
 
 	b := newAdminBench(t, func(o *AdminOptions) { o.Node, o.Pools, o.Peers = "b", &share.Registry{}, onePeer{t, other.admin} })
 	var list PoolList

@@ -12,7 +12,6 @@ import (
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
-	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // SchemaRegistries are the schema registries that admins have introduced.
@@ -42,27 +41,6 @@ func (a *Admin) NameRegistry(ctx context.Context, c *rest.Call, url string) (str
 		}
 		return stored, err
 	}
-}
-
-// nameRegistries is NameRegistry for all registries of some definitions, which it changes.
-func (a *Admin) nameRegistries(ctx context.Context, c *rest.Call, defs []pipeline.Definition) error {
-	for i := range defs {
-		if err := defs[i].ReplaceRegistries(func(url string) (string, error) { return a.NameRegistry(ctx, c, url) }); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// checkRegistries is nameRegistries for a check, which stores nothing.
-func (a *Admin) checkRegistries(ctx context.Context, c *rest.Call, d *pipeline.Definition) error {
-	return d.ReplaceRegistries(func(url string) (string, error) {
-		if !c.User.May(users.Administer) {
-			return a.NameRegistry(ctx, c, url)
-		}
-		address, _, _ := pipeline.ParseRegistry(url) // the definition is valid
-		return address, nil
-	})
 }
 
 // Schemas returns the schemas of a registry that NameRegistry has returned, or nil without a registry.

@@ -102,17 +102,7 @@ func (p *browser) wantOpen(open bool) {
 		p.b.t.Errorf("the session is closed: %s", w.Body)
 	}
 	if !open {
-		wantRefusal(p.b.t, w, 401, "the console session has expired", "gemello console")
-	}
-}
-
-func wantRefusal(t *testing.T, w *httptest.ResponseRecorder, status int, parts ...string) {
-	t.Helper()
-	apitest.WantAdminError(t, w, status, map[int]string{400: "ArgumentInvalid", 401: "IotHubUnauthorizedAccess", 403: "Forbidden", 429: "ThrottlingException"}[status])
-	for _, part := range parts {
-		if !strings.Contains(w.Body.String(), part) {
-			t.Errorf("%s lacks %q", w.Body, part)
-		}
+		apitest.WantRefusal(p.b.t, w, 401, "the console session has expired", "gemello console")
 	}
 }
 
@@ -122,13 +112,13 @@ func TestALinkSignsInOnce(t *testing.T) {
 	code := b.code()
 	p := b.begun(b.open(`{"code":"` + code + `"}`))
 	p.wantOpen(true)
-	wantRefusal(t, b.open(`{"code":"`+code+`"}`), 401, "already been used", "gemello console")
+	apitest.WantRefusal(t, b.open(`{"code":"`+code+`"}`), 401, "already been used", "gemello console")
 	p.wantOpen(true)
 
 	old := b.code()
 	b.clock.passed += 10 * time.Minute
-	wantRefusal(t, b.open(`{"code":"`+old+`"}`), 401, "expired after 10 minutes", "gemello console")
-	wantRefusal(t, b.open(`{"code":"0123456789abcdef"}`), 401, "is not valid", "gemello console")
+	apitest.WantRefusal(t, b.open(`{"code":"`+old+`"}`), 401, "expired after 10 minutes", "gemello console")
+	apitest.WantRefusal(t, b.open(`{"code":"0123456789abcdef"}`), 401, "is not valid", "gemello console")
 	for reason, want := range map[string]float64{"code_used": 1, "code_old": 1, "code_unknown": 1} {
 		if got := testutil.ToFloat64(b.admin.Metrics.Denied.WithLabelValues(reason)); got != want {
 			t.Errorf("%v refusals for %s are counted, want %v", got, reason, want)
@@ -148,7 +138,7 @@ gemello_api_sessions_total{credential="code"} 1
 func TestTheAdminTokenSignsInToo(t *testing.T) {
 	b := newConsoleBench(t)
 	b.begun(b.open(`{"token":" ` + apitest.Token + `\n"}`)).wantOpen(true)
-	wantRefusal(t, b.open(`{"token":"`+strings.Repeat("x", 32)+`"}`), 401, "admin.token")
+	apitest.WantRefusal(t, b.open(`{"token":"`+strings.Repeat("x", 32)+`"}`), 401, "admin.token")
 	for _, body := range []string{`{}`, `{"code":""}`, `{"code":"a","token":"b"}`} {
 		apitest.WantAdminError(t, b.open(body), 400, "ArgumentInvalid")
 	}
@@ -237,7 +227,7 @@ func TestAClockThatIsSetMattersToNoSession(t *testing.T) {
 		}
 		b.begun(b.open(`{"code":"` + code + `"}`))
 		b.clock.passed += 10 * time.Minute
-		wantRefusal(t, b.open(`{"code":"`+old+`"}`), 401, "has expired")
+		apitest.WantRefusal(t, b.open(`{"code":"`+old+`"}`), 401, "has expired")
 		b.clock.passed += 20 * time.Minute
 		p.wantOpen(false)
 	}
@@ -289,7 +279,7 @@ func TestASessionIsAnsweredAsTheTokenIs(t *testing.T) {
 		}
 	}
 	// A script that got into a page can't make a way in for others.
-	wantRefusal(t, p.call("POST", "/api/v1/sign-in-codes", ""), 403, "gemello console")
+	apitest.WantRefusal(t, p.call("POST", "/api/v1/sign-in-codes", ""), 403, "gemello console")
 	// A proxy in front may ask for a password, which browsers send on.
 	if w := p.call("GET", "/api/v1/devices", "", "Authorization", "Basic dTpw"); w.Code != 200 {
 		t.Errorf("behind a proxy with a password: %d %s", w.Code, w.Body)
@@ -319,13 +309,13 @@ func TestGuessesAreSlowedDown(t *testing.T) {
 		for range 2 { // those that succeed don't count
 			b.begun(b.open(fmt.Sprintf(`{"code":%q}`, b.code())))
 		}
-		wantRefusal(t, b.open(`{"code":"x"}`), 401)
+		apitest.WantRefusal(t, b.open(`{"code":"x"}`), 401)
 	}
 	b.clock.passed += 20 * time.Second
 	b.begun(b.open(fmt.Sprintf(`{"code":%q}`, b.code()))) // a valid link works, and earns no further guess
 	for _, body := range []string{`{"code":"x"}`, `{"token":"` + apitest.Token + `"}`} {
 		w := b.open(body)
-		wantRefusal(t, w, 429, "try again in 40s")
+		apitest.WantRefusal(t, w, 429, "try again in 40s")
 		if got := apitest.Header(w, "Retry-After"); got != "40" {
 			t.Errorf("Retry-After %s", got)
 		}
@@ -352,12 +342,12 @@ func TestPagesOfOthersChangeNothing(t *testing.T) {
 			{"PUT", "devices/d", "{}"}, {"POST", "query", `{"query":"SELECT * FROM devices"}`}, {"DELETE", "session", ""},
 			{"POST", "session", `{"code":"` + code + `"}`}, {"POST", "sign-in-codes", ""},
 		} {
-			wantRefusal(t, p.call(r[0], "/api/v1/"+r[1], r[2], headers...), 403, "Origin")
-			wantRefusal(t, b.Call(r[0], "/api/v1/"+r[1], r[2], headers...), 403, "Origin")
+			apitest.WantRefusal(t, p.call(r[0], "/api/v1/"+r[1], r[2], headers...), 403, "Origin")
+			apitest.WantRefusal(t, b.Call(r[0], "/api/v1/"+r[1], r[2], headers...), 403, "Origin")
 		}
 		// The cookie comes along with what a page of another port loads; the key can't.
 		w := (&browser{b, p.cookie, ""}).call("GET", "/api/v1/devices", "", headers...)
-		wantRefusal(t, w, 401, "incomplete session credentials")
+		apitest.WantRefusal(t, w, 401, "incomplete session credentials")
 		b.begun(b.open(`{"code":"` + code + `"}`)) // nobody has used it
 	}
 	for name, headers := range map[string][]string{
@@ -378,7 +368,7 @@ func TestASessionNeedsAHostOfTheNode(t *testing.T) {
 	p := b.signIn()
 	for _, host := range []string{"evil.example:7080", "localhost.evil.example:7080", ""} {
 		for _, r := range [][2]string{{"GET", "/api/v1/devices"}, {"POST", "/api/v1/session"}, {"DELETE", "/api/v1/session"}, {"GET", "/"}} {
-			wantRefusal(t, p.call(r[0], r[1], "{}", "Host", host), 403, "Host")
+			apitest.WantRefusal(t, p.call(r[0], r[1], "{}", "Host", host), 403, "Host")
 		}
 	}
 	p.wantOpen(true)

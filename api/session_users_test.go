@@ -35,8 +35,8 @@ func TestOneSecretWorksEverywhereUntilItIsReplaced(t *testing.T) {
 				t.Errorf("%v: %s", way, got)
 			}
 		}
-		wantRefusal(t, b.Call("GET", "/api/v1/session", "", basic("admin")...), 401)
-		wantRefusal(t, b.open(`{"user":"bob","secret":"`+secret+`"}`), 401, "user name or the secret")
+		apitest.WantRefusal(t, b.Call("GET", "/api/v1/session", "", basic("admin")...), 401)
+		apitest.WantRefusal(t, b.open(`{"user":"bob","secret":"`+secret+`"}`), 401, "user name or the secret")
 		for _, path := range []string{"users", "users/ana"} {
 			if got := b.As(apitest.Token, "GET", path, "").Body.String(); !strings.Contains(got, `"ana"`) || strings.Contains(got, "secret") || strings.Contains(got, "scram") {
 				t.Errorf("%s: %s", path, got)
@@ -51,9 +51,9 @@ func TestOneSecretWorksEverywhereUntilItIsReplaced(t *testing.T) {
 			b.CreateUser("ana", users.Admin)
 		}
 		for _, way := range ways {
-			wantRefusal(t, b.Call("GET", "/api/v1/session", "", way...), 401)
+			apitest.WantRefusal(t, b.Call("GET", "/api/v1/session", "", way...), 401)
 		}
-		wantRefusal(t, b.open(unused), 401, "not valid")
+		apitest.WantRefusal(t, b.open(unused), 401, "not valid")
 		if strings.Contains(b.logged.String(), secret) {
 			t.Error("the secret is in the log")
 		}
@@ -78,7 +78,7 @@ func TestAViewerCannotFloodTheSettingsWithSignIns(t *testing.T) {
 	for range 60 {
 		b.As(secret, "POST", "sign-in-codes", "")
 	}
-	wantRefusal(t, b.As(secret, "POST", "sign-in-codes", ""), 429, "60 times")
-	wantRefusal(t, b.open(`{"token":"`+secret+`"}`), 429, "60 times")
+	apitest.WantRefusal(t, b.As(secret, "POST", "sign-in-codes", ""), 429, "60 times")
+	apitest.WantRefusal(t, b.open(`{"token":"`+secret+`"}`), 429, "60 times")
 	b.signIn().wantOpen(true)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/internal/users"
 )
@@ -36,7 +37,7 @@ func (a *Admin) listTopics(ctx context.Context, c *rest.Call) error {
 }
 
 // addWriters names the pipelines that write a topic.
-func addWriters(list []Topic, pipelines []Pipeline) {
+func addWriters(list []Topic, pipelines []pipelineapi.Pipeline) {
 	for i := range pipelines {
 		for _, into := range pipelines[i].Into {
 			addWriter(list, into, "pipeline "+pipelines[i].Name)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/apitest"
+	"github.com/gemello/gemello/api/pipelineapi"
 )
 
 func TestTheRecordsThatARequestNames(t *testing.T) {
@@ -46,7 +47,7 @@ func TestTopicsHaveTheirWriters(t *testing.T) {
 	b := newAdminBench(t)
 	size := int64(81234)
 	b.topics.list = []Topic{{Topic: "gemello.events", Partitions: 8, Writers: []string{"hub"}}, {Topic: "temperature", Partitions: 8, Records: 1042, Bytes: &size, Newest: apitest.Time, Writers: []string{}}}
-	b.pipelines.list = []Pipeline{{PipelineSpec: PipelineSpec{Name: "temperature"}, Into: []string{"temperature", "elsewhere"}}}
+	b.pipelines.Stored = []pipelineapi.Pipeline{{PipelineSpec: pipelineapi.PipelineSpec{Name: "temperature"}, Into: []string{"temperature", "elsewhere"}}}
 	want := `{"topics":[{"topic":"gemello.events","partitions":8,"records":0,"writers":["hub"]},` +
 		`{"topic":"temperature","partitions":8,"records":1042,"bytes":81234,"newest":"2026-01-02T03:04:05Z","writers":["pipeline temperature"]}]}`
 	if w := b.Call("GET", "/api/v1/topics", ""); w.Code != 200 || w.Body.String() != want {

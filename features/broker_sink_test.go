@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
@@ -23,7 +23,7 @@ func TestAnMQTTSinkPublishesTheResultsOfAQuery(t *testing.T) {
 	app := n.app(secret, "app", "cmnd/#")
 	n.Must("PUT", "/pipelines/fans", `{"query":"SELECT plug, state INTO fans FROM devices"}`)
 	hubtest.Eventually(t, "the pipeline", func() bool {
-		return wiretest.AnswerOf[api.Pipeline](n.Node, "GET", "/pipelines/fans", "").State == "running"
+		return wiretest.AnswerOf[pipelineapi.Pipeline](n.Node, "GET", "/pipelines/fans", "").State == "running"
 	})
 	n.Device("sensor")
 	sensor := n.plug("sensor")

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
@@ -22,7 +22,7 @@ func TestTheLargestMessagesAreRetainedAndRestored(t *testing.T) {
 	secret := n.createUser("operator")
 	n.Must("PUT", "/pipelines/rows", `{"query":"SELECT part INTO parts FROM devices"}`)
 	hubtest.Eventually(t, "the pipeline", func() bool {
-		return wiretest.AnswerOf[api.Pipeline](n.Node, "GET", "/pipelines/rows", "").State == "running"
+		return wiretest.AnswerOf[pipelineapi.Pipeline](n.Node, "GET", "/pipelines/rows", "").State == "running"
 	})
 	n.Must("PUT", "/sinks/large", `{"topic":"parts","mqtt":"sink","template":"`+strings.Repeat("{{part}}", 8)+`","retain":true,"from":"start"}`)
 	body, longTopic := strings.Repeat("x", bus.MaxMessage), strings.Repeat("t", mqtttopic.MaxLength)

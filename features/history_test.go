@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
@@ -258,7 +259,7 @@ func (n historyNode) keepResults() {
 func (n historyNode) awaitPipeline() {
 	n.T.Helper()
 	hubtest.Eventually(n.T, "the pipeline", func() bool {
-		return wiretest.AnswerOf[api.Pipeline](n.Node, "GET", "/pipelines/copy", "").State == "running"
+		return wiretest.AnswerOf[pipelineapi.Pipeline](n.Node, "GET", "/pipelines/copy", "").State == "running"
 	})
 }
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/features/schemaregistry"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/hubtest"
@@ -103,8 +103,8 @@ func (r *schemaRig) await(topic string, want ...string) {
 	}
 }
 
-func (r *schemaRig) pipeline(name string) api.Pipeline {
-	return wiretest.AnswerOf[api.Pipeline](r.Node, "GET", "/pipelines/"+name, "")
+func (r *schemaRig) pipeline(name string) pipelineapi.Pipeline {
+	return wiretest.AnswerOf[pipelineapi.Pipeline](r.Node, "GET", "/pipelines/"+name, "")
 }
 
 func TestAPipelineWaitsForItsRegistryWhileOtherTopicsGoOn(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/wiretest"
@@ -19,7 +20,7 @@ import (
 // shownBy returns the pipelines and routes of a node in short.
 func shownBy(n *wiretest.Node) string {
 	n.T.Helper()
-	var p struct{ Pipelines []api.Pipeline }
+	var p struct{ Pipelines []pipelineapi.Pipeline }
 	var r api.RoutingStatus
 	for path, v := range map[string]any{"/pipelines": &p, "/routing": &r} {
 		if err := json.Unmarshal([]byte(n.Must("GET", path, "")), v); err != nil {

@@ -50,3 +50,14 @@ func Expect(t *testing.T, w *httptest.ResponseRecorder, status int, texts ...str
 	}
 	return w
 }
+
+// WantRefusal checks the status of an error of the admin API, the usual code of that status, and parts of the text.
+func WantRefusal(t *testing.T, w *httptest.ResponseRecorder, status int, parts ...string) {
+	t.Helper()
+	WantAdminError(t, w, status, map[int]string{400: "ArgumentInvalid", 401: "IotHubUnauthorizedAccess", 403: "Forbidden", 429: "ThrottlingException"}[status])
+	for _, part := range parts {
+		if !strings.Contains(w.Body.String(), part) {
+			t.Errorf("%s lacks %q", w.Body, part)
+		}
+	}
+}

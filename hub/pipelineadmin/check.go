@@ -3,28 +3,28 @@ package pipelineadmin
 import (
 	"context"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
 )
 
-func (p Pipelines) Check(ctx context.Context, d pipeline.Definition) (api.PipelineCheck, error) {
+func (p Pipelines) Check(ctx context.Context, d pipeline.Definition) (pipelineapi.PipelineCheck, error) {
 	c, err := p.Node.Check(ctx, d)
 	if err != nil {
-		return api.PipelineCheck{}, err
+		return pipelineapi.PipelineCheck{}, err
 	}
-	out := api.PipelineCheck{
-		Errors: []api.PipelineMistake{}, Warnings: pipeline.Texts(c.Warnings), WarningDetails: api.WarningsOf(c.Warnings),
+	out := pipelineapi.PipelineCheck{
+		Errors: []pipelineapi.PipelineMistake{}, Warnings: pipeline.Texts(c.Warnings), WarningDetails: pipelineapi.WarningsOf(c.Warnings),
 		Into: append([]string{}, c.Into...), KeepsWindows: c.KeepsWindows, Recomputes: c.Recomputes,
 	}
 	if len(c.Sources) > 0 {
 		out.Source, out.Sources = c.Sources[0], several(c.Sources)
 	}
 	for _, e := range sql.SplitErrors(c.Err) {
-		m := api.PipelineMistake{Message: e.Error()}
+		m := pipelineapi.PipelineMistake{Message: e.Error()}
 		if at, ok := e.(*syntax.Error); ok { //nolint:errorlint // SplitErrors has unwrapped the error
-			m = api.PipelineMistake{Line: at.Line, Column: at.Column, Message: at.Msg, Expected: at.Expected}
+			m = pipelineapi.PipelineMistake{Line: at.Line, Column: at.Column, Message: at.Msg, Expected: at.Expected}
 		}
 		out.Errors = append(out.Errors, m)
 	}

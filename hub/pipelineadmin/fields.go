@@ -5,19 +5,19 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
-func (p Pipelines) Fields(ctx context.Context, source string, format pipeline.Payload, senders func(string, time.Time) bool) (api.SourceFields, error) {
+func (p Pipelines) Fields(ctx context.Context, source string, format pipeline.Payload, senders func(string, time.Time) bool) (pipelineapi.SourceFields, error) {
 	sample, err := p.Node.FieldsOf(ctx, source, format, senders)
 	if err != nil {
-		return api.SourceFields{}, err
+		return pipelineapi.SourceFields{}, err
 	}
-	out := api.SourceFields{Source: source, Records: sample.Records(), Truncated: sample.Truncated(), Fields: []api.SourceField{}}
+	out := pipelineapi.SourceFields{Source: source, Records: sample.Records(), Truncated: sample.Truncated(), Fields: []pipelineapi.SourceField{}}
 	for _, f := range sample.Fields() {
 		out.Fields = append(out.Fields, apiField(f.Path, f.Records, f.Types...))
 	}
@@ -27,8 +27,8 @@ func (p Pipelines) Fields(ctx context.Context, source string, format pipeline.Pa
 	return out, nil
 }
 
-func apiField(path []string, records int, types ...windows.Kind) api.SourceField {
-	f := api.SourceField{Name: syntax.PathText(path), Path: path, Records: records}
+func apiField(path []string, records int, types ...windows.Kind) pipelineapi.SourceField {
+	f := pipelineapi.SourceField{Name: syntax.PathText(path), Path: path, Records: records}
 	for _, k := range types {
 		f.Types = append(f.Types, k.String())
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/duration"
@@ -26,36 +26,36 @@ import (
 // figures of several packages become one document, with a text for people.
 type Pipelines struct{ Node *actors.Node }
 
-var _ api.Pipelines = Pipelines{}
+var _ pipelineapi.Pipelines = Pipelines{}
 
-func (p Pipelines) List(ctx context.Context) ([]api.Pipeline, error) {
+func (p Pipelines) List(ctx context.Context) ([]pipelineapi.Pipeline, error) {
 	list, err := p.Node.Pipelines(ctx)
 	if err != nil {
 		return nil, err
 	}
-	out := make([]api.Pipeline, len(list))
+	out := make([]pipelineapi.Pipeline, len(list))
 	for i := range list {
 		out[i] = apiPipeline(&list[i])
 	}
 	return out, nil
 }
 
-func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o api.ApplyOptions, a device.Audit) ([]api.Pipeline, error) {
+func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipelineapi.ApplyOptions, a device.Audit) ([]pipelineapi.Pipeline, error) {
 	applied, err := p.Node.ApplyAs(ctx, a, streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules}, defs...)
 	return p.answer(ctx, applied, err)
 }
 
-func (p Pipelines) Upgrade(ctx context.Context, name string, restart bool, a device.Audit) (api.Pipeline, error) {
+func (p Pipelines) Upgrade(ctx context.Context, name string, restart bool, a device.Audit) (pipelineapi.Pipeline, error) {
 	applied, err := p.Node.UpgradePipeline(ctx, name, restart, a)
 	list, err := p.answer(ctx, applied, err)
 	if err != nil {
-		return api.Pipeline{}, err
+		return pipelineapi.Pipeline{}, err
 	}
 	return list[0], nil
 }
 
 // answer converts the result of an apply. It returns at least one pipeline, or an error.
-func (p Pipelines) answer(ctx context.Context, applied []streams.Applied, err error) ([]api.Pipeline, error) {
+func (p Pipelines) answer(ctx context.Context, applied []streams.Applied, err error) ([]pipelineapi.Pipeline, error) {
 	var bad *syntax.Error
 	if errors.As(err, &bad) {
 		return nil, fmt.Errorf("%w: %w", rest.ErrSQL, err)
@@ -63,7 +63,7 @@ func (p Pipelines) answer(ctx context.Context, applied []streams.Applied, err er
 	if err != nil {
 		return nil, err
 	}
-	out := make([]api.Pipeline, 0, len(applied))
+	out := make([]pipelineapi.Pipeline, 0, len(applied))
 	look, cancel := context.WithTimeout(ctx, remarksWithin)
 	defer cancel()
 	samples := streams.Samples{}
@@ -75,9 +75,9 @@ func (p Pipelines) answer(ctx context.Context, applied []streams.Applied, err er
 		if len(s.RecordRemarks()) == 0 {
 			found = append(found, streams.SourceWarnings(p.Node.Remarks(look, s.Definition))...)
 		}
-		one.Remarks, one.WarningDetails = append(one.Remarks, pipeline.Texts(found)...), api.WarningsOf(slices.Concat(s.Warnings, found))
+		one.Remarks, one.WarningDetails = append(one.Remarks, pipeline.Texts(found)...), pipelineapi.WarningsOf(slices.Concat(s.Warnings, found))
 		for _, start := range s.Starts {
-			one.Starts = append(one.Starts, api.PipelineStart{Source: start.Source, At: start.Kind, Text: start.Text})
+			one.Starts = append(one.Starts, pipelineapi.PipelineStart{Source: start.Source, At: start.Kind, Text: start.Text})
 		}
 		out = append(out, one)
 	}
@@ -87,10 +87,10 @@ func (p Pipelines) answer(ctx context.Context, applied []streams.Applied, err er
 	return out, nil
 }
 
-func (p Pipelines) Resume(ctx context.Context, name string, a device.Audit) (api.Pipeline, error) {
+func (p Pipelines) Resume(ctx context.Context, name string, a device.Audit) (pipelineapi.Pipeline, error) {
 	s, err := p.Node.ResumePipeline(ctx, name, a)
 	if err != nil {
-		return api.Pipeline{}, err
+		return pipelineapi.Pipeline{}, err
 	}
 	return apiPipeline(&s), nil
 }
@@ -98,32 +98,32 @@ func (p Pipelines) Resume(ctx context.Context, name string, a device.Audit) (api
 // remarksWithin bounds the look at what pipelines will read, for all of a change.
 const remarksWithin = 3 * time.Second
 
-func (p Pipelines) Try(ctx context.Context, d pipeline.Definition, since time.Time) (api.Trial, error) {
+func (p Pipelines) Try(ctx context.Context, d pipeline.Definition, since time.Time) (pipelineapi.Trial, error) {
 	r, err := p.Node.Try(ctx, d, since)
 	if bad := (*syntax.Error)(nil); errors.As(err, &bad) {
-		return api.Trial{}, fmt.Errorf("%w: %w", rest.ErrSQL, err)
+		return pipelineapi.Trial{}, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
 	if err != nil {
-		return api.Trial{}, err
+		return pipelineapi.Trial{}, err
 	}
-	t := api.Trial{Outputs: []api.TrialOutput{}, Refused: refusals(r.Refused), Late: refusals(r.Late), WarningDetails: api.WarningsOf(r.Warnings)}
+	t := pipelineapi.Trial{Outputs: []pipelineapi.TrialOutput{}, Refused: refusals(r.Refused), Late: refusals(r.Late), WarningDetails: pipelineapi.WarningsOf(r.Warnings)}
 	for _, topic := range slices.Sorted(maps.Keys(r.Outputs)) {
-		o := api.TrialOutput{Topic: topic, Rows: make([]api.TrialRow, 0, len(r.Outputs[topic])), More: r.More[topic]}
+		o := pipelineapi.TrialOutput{Topic: topic, Rows: make([]pipelineapi.TrialRow, 0, len(r.Outputs[topic])), More: r.More[topic]}
 		for _, row := range r.Outputs[topic] {
-			o.Rows = append(o.Rows, api.TrialRow{Key: string(row.Key), Value: row.Value})
+			o.Rows = append(o.Rows, pipelineapi.TrialRow{Key: string(row.Key), Value: row.Value})
 		}
 		t.Outputs = append(t.Outputs, o)
 	}
 	for _, line := range r.Logs {
-		t.Logs = append(t.Logs, api.ActorLogLine(line))
+		t.Logs = append(t.Logs, pipelineapi.ActorLogLine(line))
 	}
 	return t, nil
 }
 
-func refusals(list []trial.Refusal) []api.Refusal {
-	out := make([]api.Refusal, len(list))
+func refusals(list []trial.Refusal) []pipelineapi.Refusal {
+	out := make([]pipelineapi.Refusal, len(list))
 	for i, r := range list {
-		out[i] = api.Refusal{Reason: r.Reason, Detail: r.Detail, Source: r.Source, Key: r.Key, Events: r.Events}
+		out[i] = pipelineapi.Refusal{Reason: r.Reason, Detail: r.Detail, Source: r.Source, Key: r.Key, Events: r.Events}
 		if r.OfStage() {
 			out[i].Source = ""
 		}
@@ -135,14 +135,14 @@ func (p Pipelines) Delete(ctx context.Context, name string, a device.Audit) erro
 	return p.Node.DeletePipeline(ctx, name, a)
 }
 
-func (p Pipelines) Explain(ctx context.Context, name string) (api.Explanation, error) {
+func (p Pipelines) Explain(ctx context.Context, name string) (pipelineapi.Explanation, error) {
 	st, queries, err := p.Node.Pipeline(ctx, name)
 	if err != nil {
-		return api.Explanation{}, err
+		return pipelineapi.Explanation{}, err
 	}
 	detail, err := json.Marshal(apiPipeline(&st))
 	if err != nil {
-		return api.Explanation{}, err
+		return pipelineapi.Explanation{}, err
 	}
 	var b strings.Builder
 	for i, q := range queries {
@@ -187,16 +187,16 @@ func (p Pipelines) Explain(ctx context.Context, name string) (api.Explanation, e
 		}
 		fmt.Fprintf(&b, "%9d  %8d  %8d  %-28s  %12d  %5d\n", pt.Partition, pt.Position, pt.Lag, mark, pt.Figures.OpenWindows, pt.Figures.OpenKeys)
 	}
-	return api.Explanation{Text: b.String(), Detail: detail, Graph: stages}, nil
+	return pipelineapi.Explanation{Text: b.String(), Detail: detail, Graph: stages}, nil
 }
 
-func (p Pipelines) Why(ctx context.Context, name, key string, end time.Time) (api.Explanation, error) {
+func (p Pipelines) Why(ctx context.Context, name, key string, end time.Time) (pipelineapi.Explanation, error) {
 	w, err := p.Node.Why(ctx, name, key, end)
 	if err != nil {
-		return api.Explanation{}, err
+		return pipelineapi.Explanation{}, err
 	}
 	detail, err := json.Marshal(&w)
-	return api.Explanation{Text: w.Text, Detail: detail}, err
+	return pipelineapi.Explanation{Text: w.Text, Detail: detail}, err
 }
 
 // several returns nil for a list that has at most one topic.
@@ -207,15 +207,15 @@ func several(topics []string) []string {
 	return topics
 }
 
-func apiPipeline(s *streams.Status) api.Pipeline {
+func apiPipeline(s *streams.Status) pipelineapi.Pipeline {
 	d := s.Definition.EnsureDefaults()
-	p := api.Pipeline{PipelineSpec: api.SpecOf(&d), Into: s.Into, State: s.State, Cause: s.Cause, Remarks: s.Remarks(), SnapshotBytes: s.SnapshotBytes}
+	p := pipelineapi.Pipeline{PipelineSpec: pipelineapi.SpecOf(&d), Into: s.Into, State: s.State, Cause: s.Cause, Remarks: s.Remarks(), SnapshotBytes: s.SnapshotBytes}
 	p.Rules, p.NewerRules = int(d.Rules), s.NewerRules
 	if p.Backfilled = s.Backfilled; s.State == streams.StateCatchingUp {
-		p.CatchUp = &api.PipelineCatchUp{Done: s.CatchUp.Done, Left: s.CatchUp.Left, Percent: s.CatchUp.Percent()}
+		p.CatchUp = &pipelineapi.PipelineCatchUp{Done: s.CatchUp.Done, Left: s.CatchUp.Left, Percent: s.CatchUp.Percent()}
 	}
 	if h := s.Handover; h != nil {
-		p.Switch = &api.PipelineSwitch{At: instant(h.At), Pending: h.Pending}
+		p.Switch = &pipelineapi.PipelineSwitch{At: instant(h.At), Pending: h.Pending}
 	}
 	if len(s.Sources) > 0 {
 		p.Source = s.Sources[0]
@@ -223,7 +223,7 @@ func apiPipeline(s *streams.Status) api.Pipeline {
 	p.Sources = several(s.Inputs)
 	for i := range s.Partitions {
 		pt := &s.Partitions[i]
-		one := api.PipelinePartition{
+		one := pipelineapi.PipelinePartition{
 			Source: pt.Source, Partition: pt.Partition, Offset: pt.Position, Lag: pt.Lag,
 			Watermark: instant(pt.Figures.Watermark), OpenWindows: int64(pt.Figures.OpenWindows), Keys: int64(pt.Figures.OpenKeys),
 			Late: pt.Figures.Late, DeadLetters: pt.Figures.DeadLetters, KeyMismatch: pt.Figures.KeyMismatch, Duplicates: pt.Figures.Duplicates,

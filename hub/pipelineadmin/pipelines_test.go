@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/hubtest"
@@ -27,12 +27,12 @@ func TestAPipelineIsCheckedAppliedExplainedAndDeleted(t *testing.T) {
 	if err != nil || len(check.Errors) != 1 || check.Errors[0].Line != 2 || check.Errors[0].Column != 3 {
 		t.Errorf("the check of an invalid query: %+v, %v", check, err)
 	}
-	if _, err := p.Apply(ctx, []pipeline.Definition{d}, api.ApplyOptions{}, device.Audit{}); !errors.Is(err, rest.ErrSQL) {
+	if _, err := p.Apply(ctx, []pipeline.Definition{d}, pipelineapi.ApplyOptions{}, device.Audit{}); !errors.Is(err, rest.ErrSQL) {
 		t.Errorf("applying an invalid query: %v", err)
 	}
 
 	d.Query = "SELECT deviceId INTO seen FROM devices"
-	applied, err := p.Apply(ctx, []pipeline.Definition{d}, api.ApplyOptions{}, device.Audit{})
+	applied, err := p.Apply(ctx, []pipeline.Definition{d}, pipelineapi.ApplyOptions{}, device.Audit{})
 	if err != nil || applied[0].Query != d.Query || !slices.Equal(applied[0].Into, []string{"seen"}) {
 		t.Fatalf("applied %+v, %v", applied, err)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/recordfile"
@@ -22,8 +22,8 @@ const maxShownReference = 4 << 20
 // References is the reference data of pipelines as the admin API sees it.
 type References struct{ Node *actors.Node }
 
-func apiReference(s *streams.ReferenceStatus) api.Reference {
-	r := api.Reference{Name: s.Name, File: s.File, Topic: s.Topic, Types: s.Types, KeptVersions: len(s.Versions), Problem: s.Problem}
+func apiReference(s *streams.ReferenceStatus) pipelineapi.Reference {
+	r := pipelineapi.Reference{Name: s.Name, File: s.File, Topic: s.Topic, Types: s.Types, KeptVersions: len(s.Versions), Problem: s.Problem}
 	if n := len(s.Versions); n > 0 {
 		v := s.Versions[n-1]
 		r.File, r.Version, r.Updated, r.RowCount, r.Bytes = v.File, v.Number, v.Created, v.Rows, v.Bytes
@@ -31,7 +31,7 @@ func apiReference(s *streams.ReferenceStatus) api.Reference {
 	return r
 }
 
-func (r References) List(name string) (list []api.Reference, err error) {
+func (r References) List(name string) (list []pipelineapi.Reference, err error) {
 	all, err := r.Node.References(name)
 	for i := range all {
 		list = append(list, apiReference(&all[i]))
@@ -39,7 +39,7 @@ func (r References) List(name string) (list []api.Reference, err error) {
 	return list, err
 }
 
-func (r References) Get(name, reference string, limit int) (api.Reference, error) {
+func (r References) Get(name, reference string, limit int) (pipelineapi.Reference, error) {
 	s, err := r.Node.Reference(name, reference)
 	out := apiReference(&s)
 	if err != nil || len(s.Versions) == 0 {
@@ -47,7 +47,7 @@ func (r References) Get(name, reference string, limit int) (api.Reference, error
 	}
 	rows, columns, err := r.Node.ReferenceData(s.Versions[len(s.Versions)-1])
 	for _, c := range columns {
-		column := api.ReferenceColumn{Name: c.Name, Types: []string{}}
+		column := pipelineapi.ReferenceColumn{Name: c.Name, Types: []string{}}
 		for _, kind := range c.Kinds {
 			column.Types = append(column.Types, kind.String())
 		}
@@ -63,18 +63,18 @@ func (r References) Get(name, reference string, limit int) (api.Reference, error
 	return out, err
 }
 
-func (r References) Set(ctx context.Context, name, reference, file string, content io.Reader, a device.Audit) (api.Reference, error) {
+func (r References) Set(ctx context.Context, name, reference, file string, content io.Reader, a device.Audit) (pipelineapi.Reference, error) {
 	types, err := r.Node.ReferenceTypes(ctx, name, reference)
 	if err != nil {
-		return api.Reference{}, err
+		return pipelineapi.Reference{}, err
 	}
 	data, err := recordfile.Reference(content, recordfile.Options{Name: file, Types: types})
 	if err != nil {
-		return api.Reference{}, fmt.Errorf("%w: %w", device.ErrArgument, err)
+		return pipelineapi.Reference{}, fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
 	confirmed, err := r.Node.SetReference(ctx, a, name, reference, file, data.Rows)
 	if err != nil {
-		return api.Reference{}, err
+		return pipelineapi.Reference{}, err
 	}
 	s, err := r.Node.Reference(name, reference)
 	out := apiReference(&s)

@@ -5,42 +5,42 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/actor"
 )
 
-// ActorStates implements api.ActorStates.
+// ActorStates implements pipelineapi.ActorStates.
 type ActorStates struct{ Node *actors.Node }
 
-func (s ActorStates) Access(pipeline string) (api.ActorAccess, error) {
+func (s ActorStates) Access(pipeline string) (pipelineapi.ActorAccess, error) {
 	access, err := s.Node.StateAccess(pipeline)
-	return api.ActorAccess(access), err
+	return pipelineapi.ActorAccess(access), err
 }
 
-func (s ActorStates) DeviceAccess() (list []api.ActorAccess, err error) {
+func (s ActorStates) DeviceAccess() (list []pipelineapi.ActorAccess, err error) {
 	all, err := s.Node.DeviceStateAccess()
 	for _, access := range all {
-		list = append(list, api.ActorAccess(access))
+		list = append(list, pipelineapi.ActorAccess(access))
 	}
 	return list, err
 }
 
-func (s ActorStates) List(ctx context.Context, q api.ActorQuery) (api.ActorPage, error) {
+func (s ActorStates) List(ctx context.Context, q pipelineapi.ActorQuery) (pipelineapi.ActorPage, error) {
 	page, err := s.Node.ActorState(ctx, streams.ActorQuery(q))
-	keys := make([]api.ActorKey, len(page.Keys))
+	keys := make([]pipelineapi.ActorKey, len(page.Keys))
 	for i, view := range page.Keys {
-		keys[i] = api.ActorKey(view)
+		keys[i] = pipelineapi.ActorKey(view)
 	}
-	return api.ActorPage{Keys: keys, Next: page.Next}, err
+	return pipelineapi.ActorPage{Keys: keys, Next: page.Next}, err
 }
 
-func (s ActorStates) Reset(ctx context.Context, q api.ActorQuery, a device.Audit) (api.ActorReset, error) {
+func (s ActorStates) Reset(ctx context.Context, q pipelineapi.ActorQuery, a device.Audit) (pipelineapi.ActorReset, error) {
 	page, err := s.Node.ResetActors(ctx, streams.ActorQuery(q), a)
-	return api.ActorReset{Forgotten: page.Forgotten, Next: page.Next}, err
+	return pipelineapi.ActorReset{Forgotten: page.Forgotten, Next: page.Next}, err
 }
 
-func (s ActorStates) Set(ctx context.Context, pipeline string, keys []api.ActorKey, a device.Audit) error {
+func (s ActorStates) Set(ctx context.Context, pipeline string, keys []pipelineapi.ActorKey, a device.Audit) error {
 	views := make([]actor.View, len(keys))
 	for i, key := range keys {
 		views[i] = actor.View(key)

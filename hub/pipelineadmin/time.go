@@ -8,35 +8,35 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/windows"
 )
 
-func (p Pipelines) Get(ctx context.Context, name string) (api.Pipeline, error) {
+func (p Pipelines) Get(ctx context.Context, name string) (pipelineapi.Pipeline, error) {
 	list, err := p.Node.Pipelines(ctx, name)
 	if err != nil {
-		return api.Pipeline{}, err
+		return pipelineapi.Pipeline{}, err
 	}
 	if len(list) == 0 {
-		return api.Pipeline{}, fmt.Errorf("%w: %q", streams.ErrNoPipeline, name)
+		return pipelineapi.Pipeline{}, fmt.Errorf("%w: %q", streams.ErrNoPipeline, name)
 	}
 	return apiPipeline(&list[0]), nil
 }
 
-func (p Pipelines) Time(ctx context.Context, name string) (api.PipelineTime, error) {
+func (p Pipelines) Time(ctx context.Context, name string) (pipelineapi.PipelineTime, error) {
 	t, err := p.Node.Time(ctx, name)
 	if err != nil {
-		return api.PipelineTime{}, err
+		return pipelineapi.PipelineTime{}, err
 	}
 	return apiTime(&t), nil
 }
 
-func apiTime(t *streams.Time) api.PipelineTime {
-	out := api.PipelineTime{Now: t.Now.UTC(), Partitions: []api.PartitionTime{}, Sample: []api.SampledRecord{}}
-	out.Windows = []api.TimeWindow{}
+func apiTime(t *streams.Time) pipelineapi.PipelineTime {
+	out := pipelineapi.PipelineTime{Now: t.Now.UTC(), Partitions: []pipelineapi.PartitionTime{}, Sample: []pipelineapi.SampledRecord{}}
+	out.Windows = []pipelineapi.TimeWindow{}
 	d := t.Definition.EnsureDefaults()
-	out.Policies = api.TimePolicies{Late: tolerance(d.Late), OutOfOrder: tolerance(d.OutOfOrder), Early: tolerance(d.Early)}
+	out.Policies = pipelineapi.TimePolicies{Late: tolerance(d.Late), OutOfOrder: tolerance(d.OutOfOrder), Early: tolerance(d.Early)}
 	least := windows.MaxTick
 	for i := range t.Partitions {
 		one := &t.Partitions[i]
@@ -48,7 +48,7 @@ func apiTime(t *streams.Time) api.PipelineTime {
 		if len(t.Sources) > 1 {
 			source = one.Source
 		}
-		out.Partitions = append(out.Partitions, api.PartitionTime{
+		out.Partitions = append(out.Partitions, pipelineapi.PartitionTime{
 			Source: source, Partition: one.Partition, Lag: one.Lag,
 			Arrival: instant(f.Arrival), Newest: instant(one.Newest), Watermark: instant(f.Watermark),
 			In: f.In, Out: f.Out, Adjusted: f.Adjusted, Dropped: f.Dropped,
@@ -66,22 +66,22 @@ func apiTime(t *streams.Time) api.PipelineTime {
 	}
 	for i := range t.Samples {
 		s := &t.Samples[i]
-		out.Sample = append(out.Sample, api.SampledRecord{
+		out.Sample = append(out.Sample, pipelineapi.SampledRecord{
 			Event: instant(s.EventTime), Arrival: instant(s.Arrival), Key: s.Key, Partition: s.Partition, Offset: s.Offset, Ruling: s.Ruling, Reason: s.Reason,
 		})
 	}
 	return out
 }
 
-func apiStep(s *pipelines.StepWindows, began, watermark windows.Tick) api.TimeStep {
+func apiStep(s *pipelines.StepWindows, began, watermark windows.Tick) pipelineapi.TimeStep {
 	w := s.Query.Window
-	out := api.TimeStep{Name: s.Name, Size: seconds(w.Size), Hop: seconds(w.Hop), Partitions: s.Partitions, Windows: make([]api.TimeWindow, len(s.Windows))}
+	out := pipelineapi.TimeStep{Name: s.Name, Size: seconds(w.Size), Hop: seconds(w.Hop), Partitions: s.Partitions, Windows: make([]pipelineapi.TimeWindow, len(s.Windows))}
 	if out.Months = w.Months; !w.Regular() && watermark < windows.MaxTick {
 		out.Ends = endsAround(w, watermark)
 	}
 	for i := range s.Windows {
 		w := &s.Windows[i]
-		one := api.TimeWindow{End: instant(w.End), Start: instant(w.Start), Closed: w.Closed, Records: w.Records}
+		one := pipelineapi.TimeWindow{End: instant(w.End), Start: instant(w.Start), Closed: w.Closed, Records: w.Records}
 		one.Partial = w.Start-(s.Query.Lookback()-s.Query.Reach()) < began
 		if w.Keys >= 0 {
 			one.Keys = &w.Keys

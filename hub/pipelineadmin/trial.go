@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/streams"
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
@@ -21,39 +21,39 @@ import (
 const trialTimeEvery = 250 * time.Millisecond
 
 // TryEvents hands on what a trial writes as it comes.
-func (p Pipelines) TryEvents(ctx context.Context, d pipeline.Definition, since time.Time, tell func(api.TrialEvent) error) (api.TrialEnd, error) {
+func (p Pipelines) TryEvents(ctx context.Context, d pipeline.Definition, since time.Time, tell func(pipelineapi.TrialEvent) error) (pipelineapi.TrialEnd, error) {
 	var times trialTimes
 	end, err := p.Node.TryWatched(ctx, d, since, func(now *trial.Progress) error {
 		r := now.Result
 		for _, topic := range slices.Sorted(maps.Keys(r.Outputs)) {
 			for i := range r.Outputs[topic] {
 				row := &r.Outputs[topic][i]
-				if err := tell(api.TrialEvent{Name: "row", Data: api.TriedRow{Topic: topic, TrialRow: api.TrialRow{Key: string(row.Key), Value: row.Value}}}); err != nil {
+				if err := tell(pipelineapi.TrialEvent{Name: "row", Data: pipelineapi.TriedRow{Topic: topic, TrialRow: pipelineapi.TrialRow{Key: string(row.Key), Value: row.Value}}}); err != nil {
 					return err
 				}
 			}
 		}
 		for _, put := range []struct {
 			name string
-			list []api.Refusal
+			list []pipelineapi.Refusal
 		}{{"late", refusals(r.Late)}, {"refused", refusals(r.Refused)}} {
 			for _, one := range put.list {
-				if err := tell(api.TrialEvent{Name: put.name, Data: one}); err != nil {
+				if err := tell(pipelineapi.TrialEvent{Name: put.name, Data: one}); err != nil {
 					return err
 				}
 			}
 		}
 		for _, line := range r.Logs {
-			if err := tell(api.TrialEvent{Name: "log", Data: api.ActorLogLine(line)}); err != nil {
+			if err := tell(pipelineapi.TrialEvent{Name: "log", Data: pipelineapi.ActorLogLine(line)}); err != nil {
 				return err
 			}
 		}
 		return times.tell(&d, now, tell)
 	})
 	if bad := (*syntax.Error)(nil); errors.As(err, &bad) {
-		return api.TrialEnd{}, fmt.Errorf("%w: %w", rest.ErrSQL, err)
+		return pipelineapi.TrialEnd{}, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
-	out := api.TrialEnd{Records: end.Records, Rows: end.Rows, WarningDetails: api.WarningsOf(end.Warnings)}
+	out := pipelineapi.TrialEnd{Records: end.Records, Rows: end.Rows, WarningDetails: pipelineapi.WarningsOf(end.Warnings)}
 	if end.Cut != "" {
 		out.Cut = &end.Cut
 	}
@@ -63,7 +63,7 @@ func (p Pipelines) TryEvents(ctx context.Context, d pipeline.Definition, since t
 // trialTimes tells of the windows of a trial, at first, now and then, and at last.
 type trialTimes struct{ next time.Time }
 
-func (t *trialTimes) tell(d *pipeline.Definition, p *trial.Progress, tell func(api.TrialEvent) error) error {
+func (t *trialTimes) tell(d *pipeline.Definition, p *trial.Progress, tell func(pipelineapi.TrialEvent) error) error {
 	now := time.Now()
 	if !p.Last && now.Before(t.next) {
 		return nil
@@ -76,5 +76,5 @@ func (t *trialTimes) tell(d *pipeline.Definition, p *trial.Progress, tell func(a
 			at.Sources = append(at.Sources, all[i].Source)
 		}
 	}
-	return tell(api.TrialEvent{Name: "time", Data: apiTime(&at)})
+	return tell(pipelineapi.TrialEvent{Name: "time", Data: apiTime(&at)})
 }

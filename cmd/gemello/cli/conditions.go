@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/conditions"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
@@ -56,7 +56,7 @@ func (f *AdminFlags) WarnAboutFilter(ctx context.Context, c *AdminClient, topic,
 	}
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	var recent api.SourceFields
+	var recent pipelineapi.SourceFields
 	if c.Call(ctx, http.MethodGet, "/topics/"+url.PathEscape(topic)+"/fields", nil, nil, nil, &recent) != nil || recent.Truncated {
 		return
 	}

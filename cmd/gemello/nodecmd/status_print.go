@@ -16,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/alarmcmd"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/device/alarm"
@@ -77,10 +78,10 @@ func summary(ctx context.Context, c *cli.AdminClient) (*nodeSummary, error) {
 		ctx, cancel = context.WithTimeout(ctx, pipelinesWithin)
 		defer cancel()
 	}
-	var list struct{ Pipelines []api.Pipeline }
+	var list struct{ Pipelines []pipelineapi.Pipeline }
 	if err := c.Call(ctx, http.MethodGet, "/pipelines", nil, nil, nil, &list); client.StatusOf(err) == http.StatusForbidden {
 		// The user may read the status, and so is limited to a group of devices.
-		s.limited, s.Pipelines, s.Alarms = true, []api.Pipeline{}, alarmcmd.AlarmSummary(ctx, c)
+		s.limited, s.Pipelines, s.Alarms = true, []pipelineapi.Pipeline{}, alarmcmd.AlarmSummary(ctx, c)
 		return s, nil
 	} else if err != nil {
 		if cause == "" {
@@ -101,12 +102,12 @@ func summary(ctx context.Context, c *cli.AdminClient) (*nodeSummary, error) {
 // nodeSummary is what the admin interface reports about a node in several responses.
 type nodeSummary struct {
 	api.Status
-	Pipelines []api.Pipeline    `json:"pipelines"`
-	Sinks     []sinkapi.Status  `json:"sinks,omitempty"`
-	History   *statusapi.Status `json:"history,omitempty"`
-	Alarms    *alarmapi.Summary `json:"alarms,omitempty"`
-	Health    nodeHealth        `json:"health"`
-	Kafka     []string          `json:"kafka,omitempty"` // where Kafka clients read, if the node was found on this machine
+	Pipelines []pipelineapi.Pipeline `json:"pipelines"`
+	Sinks     []sinkapi.Status       `json:"sinks,omitempty"`
+	History   *statusapi.Status      `json:"history,omitempty"`
+	Alarms    *alarmapi.Summary      `json:"alarms,omitempty"`
+	Health    nodeHealth             `json:"health"`
+	Kafka     []string               `json:"kafka,omitempty"` // where Kafka clients read, if the node was found on this machine
 
 	limited bool // the user sees only a group of devices
 }

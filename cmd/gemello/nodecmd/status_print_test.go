@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 )
 
 func TestStatusIsCalmAboutAMissingListenerOnly(t *testing.T) {
@@ -37,9 +38,9 @@ func TestStatusSaysWhyAHealthyClusterRejectsUploads(t *testing.T) {
 }
 
 func TestStatusNamesThePipelinesThatNewerRulesWouldChange(t *testing.T) {
-	s := &nodeSummary{Pipelines: []api.Pipeline{
-		{PipelineSpec: api.PipelineSpec{Name: "counts"}, Rules: 3},
-		{PipelineSpec: api.PipelineSpec{Name: "peaks"}, Rules: 3, NewerRules: []string{"MIN and MAX"}},
+	s := &nodeSummary{Pipelines: []pipelineapi.Pipeline{
+		{PipelineSpec: pipelineapi.PipelineSpec{Name: "counts"}, Rules: 3},
+		{PipelineSpec: pipelineapi.PipelineSpec{Name: "peaks"}, Rules: 3, NewerRules: []string{"MIN and MAX"}},
 	}}
 	var b strings.Builder
 	if s.printPipelines(&b); !strings.Contains(b.String(), "newer SQL rules can give other rows for: peaks\n") {

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
@@ -70,7 +70,7 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 				return err
 			}
 			for i, out := range applied {
-				var p api.Pipeline
+				var p pipelineapi.Pipeline
 				if err := json.Unmarshal(out, &p); err != nil {
 					return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
 				}
@@ -97,7 +97,7 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 }
 
 // printApplied confirms a change, and says where the pipeline starts and where its results go.
-func printApplied(a *cli.App, name string, p *api.Pipeline) error {
+func printApplied(a *cli.App, name string, p *pipelineapi.Pipeline) error {
 	if _, err := fmt.Fprintf(a.Stdout, "applied %s\n", name); err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func printApplied(a *cli.App, name string, p *api.Pipeline) error {
 // applyPipelines applies a file of pipelines as one change, or not at all.
 func applyPipelines(ctx context.Context, c *cli.AdminClient, pipelines []pipeline.Definition, query url.Values) ([]json.RawMessage, error) {
 	if len(pipelines) == 1 {
-		spec := api.SpecOf(&pipelines[0])
+		spec := pipelineapi.SpecOf(&pipelines[0])
 		out := make([]json.RawMessage, 1)
 		if err := c.Call(ctx, "PUT", pipelinePath(spec.Name), query, nil, &spec, &out[0]); err != nil {
 			return nil, fmt.Errorf("cannot apply the pipeline '%s': %w", spec.Name, err)
@@ -124,10 +124,10 @@ func applyPipelines(ctx context.Context, c *cli.AdminClient, pipelines []pipelin
 		return out, nil
 	}
 	var body struct {
-		Pipelines []api.PipelineSpec `json:"pipelines"`
+		Pipelines []pipelineapi.PipelineSpec `json:"pipelines"`
 	}
 	for i := range pipelines {
-		body.Pipelines = append(body.Pipelines, api.SpecOf(&pipelines[i]))
+		body.Pipelines = append(body.Pipelines, pipelineapi.SpecOf(&pipelines[i]))
 	}
 	var out struct{ Pipelines []json.RawMessage }
 	if err := c.Call(ctx, "PUT", "/pipelines", query, nil, &body, &out); err != nil {
@@ -137,7 +137,7 @@ func applyPipelines(ctx context.Context, c *cli.AdminClient, pipelines []pipelin
 }
 
 // formatOf describes the payload settings of a pipeline. It returns "" for JSON.
-func formatOf(p *api.Pipeline) string {
+func formatOf(p *pipelineapi.Pipeline) string {
 	if p.Payload().IsJSON() {
 		return ""
 	}
@@ -256,7 +256,7 @@ func newPipelineListCmd(a *cli.App) *cobra.Command {
 			w := cli.NewTable(a.Stdout)
 			fmt.Fprintln(w, "PIPELINE\tSTATE\tFROM\tINTO\tLAG\tWATERMARK\tCAUSE")
 			for _, raw := range out.Pipelines {
-				var p api.Pipeline
+				var p pipelineapi.Pipeline
 				if err := json.Unmarshal(raw, &p); err != nil {
 					return fmt.Errorf("cannot decode the pipelines in the node's response: %w", err)
 				}
@@ -274,7 +274,7 @@ func newPipelineListCmd(a *cli.App) *cobra.Command {
 }
 
 // sourcesOf returns the topics that a pipeline reads.
-func sourcesOf(p *api.Pipeline) []string {
+func sourcesOf(p *pipelineapi.Pipeline) []string {
 	if len(p.Sources) > 0 {
 		return p.Sources
 	}
@@ -282,7 +282,7 @@ func sourcesOf(p *api.Pipeline) []string {
 }
 
 // pipelineNotes are why it does not run, then what is probably not meant.
-func pipelineNotes(p *api.Pipeline) string {
+func pipelineNotes(p *pipelineapi.Pipeline) string {
 	notes := append(catchUpNotes(p), p.Remarks...)
 	if p.Cause != "" {
 		notes = append([]string{p.Cause}, notes...)
@@ -292,7 +292,7 @@ func pipelineNotes(p *api.Pipeline) string {
 
 // pipelineProgress is the sum of lags and the oldest watermark: what waits for the
 // slowest partition.
-func pipelineProgress(p *api.Pipeline) (lag int64, watermark string) {
+func pipelineProgress(p *pipelineapi.Pipeline) (lag int64, watermark string) {
 	var oldest time.Time
 	for i, part := range p.Partitions {
 		lag += part.Lag

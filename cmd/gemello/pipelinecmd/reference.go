@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
@@ -67,7 +67,7 @@ func newReferenceSetCmd(a *cli.App) *cobra.Command {
 				return fmt.Errorf("cannot replace the reference data: %w", err)
 			}
 			defer resp.Body.Close()
-			var r api.Reference
+			var r pipelineapi.Reference
 			if err := json.NewDecoder(io.LimitReader(resp.Body, client.MaxResponseBytes)).Decode(&r); err != nil {
 				return fmt.Errorf("cannot decode the description of the reference data in the node's response: %w", err)
 			}
@@ -90,7 +90,7 @@ func newReferenceSetCmd(a *cli.App) *cobra.Command {
 
 // referenceTypes returns the types that a pipeline declares for a reference.
 func referenceTypes(ctx context.Context, c *cli.AdminClient, name, reference string) (pipeline.ColumnTypes, error) {
-	var out struct{ References []api.Reference }
+	var out struct{ References []pipelineapi.Reference }
 	err := c.Call(ctx, "GET", pipelinePath(name)+"/references", nil, nil, nil, &out)
 	for i := range out.References {
 		if r := &out.References[i]; strings.EqualFold(r.Name, reference) {
@@ -119,7 +119,7 @@ func newReferenceListCmd(a *cli.App) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out struct{ References []api.Reference }
+			var out struct{ References []pipelineapi.Reference }
 			if err := c.Call(ctx, "GET", pipelinePath(args[0])+"/references", nil, nil, nil, &out); err != nil {
 				return err
 			}
@@ -138,14 +138,14 @@ func newReferenceListCmd(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func referenceOrigin(r *api.Reference) string {
+func referenceOrigin(r *pipelineapi.Reference) string {
 	if r.Topic != "" {
 		return "topic " + r.Topic
 	}
 	return cmp.Or(r.File, "upload")
 }
 
-func referenceTime(r *api.Reference) string {
+func referenceTime(r *pipelineapi.Reference) string {
 	if r.Updated.IsZero() {
 		return "-"
 	}
@@ -162,7 +162,7 @@ func newReferenceShowCmd(a *cli.App) *cobra.Command {
 	limit := cmd.Flags().Int("limit", 20, "maximum number of rows to print")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var r api.Reference
+			var r pipelineapi.Reference
 			if err := c.Call(ctx, "GET", referencePath(args), url.Values{"limit": {strconv.Itoa(*limit)}}, nil, nil, &r); err != nil {
 				return err
 			}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 )
@@ -40,7 +40,7 @@ func startFlags(cmd *cobra.Command) func() (url.Values, error) {
 }
 
 // checkStartFlags reports a node that is too old to know --from or --new-rules, and has ignored the flag.
-func checkStartFlags(query url.Values, p *api.Pipeline) error {
+func checkStartFlags(query url.Values, p *pipelineapi.Pipeline) error {
 	if query.Has("newRules") && p.Rules == 0 {
 		return fmt.Errorf("the node has applied the pipeline '%s' without --new-rules, because it runs an older build; upgrade all nodes, then try again", p.Name)
 	}
@@ -51,7 +51,7 @@ func checkStartFlags(query url.Values, p *api.Pipeline) error {
 }
 
 // catchUpNotes say how far a pipeline has caught up, and when a changed query takes over.
-func catchUpNotes(p *api.Pipeline) (notes []string) {
+func catchUpNotes(p *pipelineapi.Pipeline) (notes []string) {
 	if c := p.CatchUp; c != nil {
 		notes = append(notes, fmt.Sprintf("%d%% done, %d records left", c.Percent, c.Left))
 	}
@@ -80,7 +80,7 @@ func newPipelineResumeCmd(a *cli.App) *cobra.Command {
 			if f.JSON {
 				return f.PrintRaw(raw)
 			}
-			var p api.Pipeline
+			var p pipelineapi.Pipeline
 			if err := json.Unmarshal(raw, &p); err != nil {
 				return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
 			}

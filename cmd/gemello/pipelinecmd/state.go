@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
@@ -83,7 +83,7 @@ func printActorState(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient,
 			_, err := fmt.Fprintf(f.App.Stdout, "%s\n", printable.JSON(raw))
 			return err
 		}
-		var k api.ActorKey
+		var k pipelineapi.ActorKey
 		if err := json.Unmarshal(raw, &k); err != nil {
 			return fmt.Errorf("cannot decode the state of an actor in the node's response: %w", err)
 		}
@@ -127,9 +127,9 @@ func timersText(timers map[string]time.Time) string {
 }
 
 func resetActorState(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, name string, q url.Values) error {
-	var all api.ActorReset
+	var all pipelineapi.ActorReset
 	for more := true; more; {
-		var page api.ActorReset
+		var page pipelineapi.ActorReset
 		if err := c.Call(ctx, http.MethodDelete, pipelinePath(name)+"/state", q, nil, nil, &page); err != nil {
 			if all.Forgotten > 0 || client.StatusOf(err) >= http.StatusInternalServerError {
 				return fmt.Errorf("the reset may have reached only some of the keys; run the command again: %w", err)

@@ -12,8 +12,8 @@ import (
 	"os"
 	"slices"
 
-	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
@@ -21,7 +21,7 @@ import (
 )
 
 // readStateFile reads all keys of a file before any key is sent, so that a damaged file changes nothing.
-func readStateFile(a *cli.App, name string) (keys []api.ActorKey, err error) {
+func readStateFile(a *cli.App, name string) (keys []pipelineapi.ActorKey, err error) {
 	in := a.Stdin
 	if name == "-" {
 		name = cli.StdinName
@@ -41,7 +41,7 @@ func readStateFile(a *cli.App, name string) (keys []api.ActorKey, err error) {
 	decoder.DisallowUnknownFields()
 	entries := map[string]int{} // by actor and key
 	for {
-		var k api.ActorKey
+		var k pipelineapi.ActorKey
 		err := decoder.Decode(&k)
 		if errors.Is(err, io.EOF) {
 			return keys, nil
@@ -65,14 +65,14 @@ func readStateFile(a *cli.App, name string) (keys []api.ActorKey, err error) {
 	}
 }
 
-func setActorState(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, name string, q url.Values, keys []api.ActorKey) error {
+func setActorState(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, name string, q url.Values, keys []pipelineapi.ActorKey) error {
 	path, former := pipelinePath(name)+"/state", ""
-	several := slices.ContainsFunc(keys, func(k api.ActorKey) bool { return k.Actor != keys[0].Actor })
+	several := slices.ContainsFunc(keys, func(k pipelineapi.ActorKey) bool { return k.Actor != keys[0].Actor })
 	if several && q.Has("actor") {
 		return config.Usagef("the file has the keys of several actors, so --actor would mix them; leave out --actor, or split the file")
 	}
 	if len(keys) > 0 && keys[0].Actor != "" && !several && !q.Has("actor") {
-		err := c.Call(ctx, http.MethodGet, path, url.Values{"actor": {keys[0].Actor}, "limit": {"1"}}, nil, nil, &api.ActorPage{})
+		err := c.Call(ctx, http.MethodGet, path, url.Values{"actor": {keys[0].Actor}, "limit": {"1"}}, nil, nil, &pipelineapi.ActorPage{})
 		if client.StatusOf(err) == http.StatusBadRequest { // the actor was renamed
 			former = keys[0].Actor
 			for i := range keys {
@@ -99,18 +99,18 @@ func setActorState(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, n
 		fmt.Fprintf(f.App.Stderr, "%s: there is no actor %s, so the pipeline's only actor has received its keys\n", name, printable.Text(former))
 	}
 	if f.JSON {
-		return f.PrintJSON(api.ActorsLoaded{Loaded: len(keys)})
+		return f.PrintJSON(pipelineapi.ActorsLoaded{Loaded: len(keys)})
 	}
 	_, err := fmt.Fprintf(f.App.Stdout, "loaded %s into %s\n", keysText(len(keys)), name)
 	return err
 }
 
 // stateBatch returns the body of a request with the first keys, and their number.
-func stateBatch(keys []api.ActorKey) (body []byte, n int, err error) {
+func stateBatch(keys []pipelineapi.ActorKey) (body []byte, n int, err error) {
 	b := bytes.NewBufferString(`{"keys":[`)
 	encoder := json.NewEncoder(b)
 	encoder.SetEscapeHTML(false) // escapes would count against the limit of a state
-	for ; n < min(len(keys), api.MaxSetActorKeys) && b.Len() < api.MaxSetActorBytes/2 && err == nil; n++ {
+	for ; n < min(len(keys), pipelineapi.MaxSetActorKeys) && b.Len() < pipelineapi.MaxSetActorBytes/2 && err == nil; n++ {
 		if n > 0 {
 			b.WriteByte(',')
 		}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
@@ -33,7 +33,7 @@ func newPipelineShowCmd(a *cli.App) *cobra.Command {
 			if f.JSON {
 				return f.PrintRaw(raw)
 			}
-			var p api.Pipeline
+			var p pipelineapi.Pipeline
 			if err := json.Unmarshal(raw, &p); err != nil {
 				return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
 			}
@@ -61,7 +61,7 @@ func newPipelineShowCmd(a *cli.App) *cobra.Command {
 }
 
 // tombstonesOf says how many tombstones the pipeline has skipped, or returns "" for none.
-func tombstonesOf(p *api.Pipeline) string {
+func tombstonesOf(p *pipelineapi.Pipeline) string {
 	var n int64
 	for i := range p.Partitions {
 		n += p.Partitions[i].Tombstones
@@ -73,7 +73,7 @@ func tombstonesOf(p *api.Pipeline) string {
 }
 
 // duplicatesOf says how many records DEDUPLICATE BY has dropped, or returns "" for none.
-func duplicatesOf(p *api.Pipeline) string {
+func duplicatesOf(p *pipelineapi.Pipeline) string {
 	var n int64
 	for _, part := range p.Partitions {
 		n += part.Duplicates
@@ -85,7 +85,7 @@ func duplicatesOf(p *api.Pipeline) string {
 }
 
 // snapshotsOf returns the size of a pipeline's snapshots, or "" for none.
-func snapshotsOf(p *api.Pipeline) string {
+func snapshotsOf(p *pipelineapi.Pipeline) string {
 	if p.SnapshotBytes == 0 {
 		return ""
 	}
@@ -93,7 +93,7 @@ func snapshotsOf(p *api.Pipeline) string {
 }
 
 // shuffleOf says how many partitions of the shuffle topic a pipeline runs on, or returns "" for none.
-func shuffleOf(p *api.Pipeline) string {
+func shuffleOf(p *pipelineapi.Pipeline) string {
 	n := 0
 	for _, part := range p.Partitions {
 		if strings.HasSuffix(part.Source, ".shuffle") {
@@ -128,7 +128,7 @@ func newPipelineTimeCmd(a *cli.App) *cobra.Command {
 			if f.JSON {
 				return f.PrintRaw(raw)
 			}
-			var t api.PipelineTime
+			var t pipelineapi.PipelineTime
 			if err := json.Unmarshal(raw, &t); err != nil {
 				return fmt.Errorf("cannot decode the watermarks in the node's response: %w", err)
 			}
@@ -138,7 +138,7 @@ func newPipelineTimeCmd(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func printTime(a *cli.App, t *api.PipelineTime) error {
+func printTime(a *cli.App, t *pipelineapi.PipelineTime) error {
 	w := cli.NewTable(a.Stdout)
 	fmt.Fprintln(w, "PARTITION\tWATERMARK\tNEWEST\tLAG\tIN\tOUT\tADJUSTED\tDROPPED")
 	for i := range t.Partitions {
@@ -154,7 +154,7 @@ func printTime(a *cli.App, t *api.PipelineTime) error {
 	}
 	steps := t.Steps
 	if len(steps) == 0 {
-		steps = []api.TimeStep{t.TimeStep}
+		steps = []pipelineapi.TimeStep{t.TimeStep}
 	}
 	for i := range steps {
 		s := &steps[i]

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 )
 
@@ -15,7 +15,7 @@ func TestTimeIsPrintedAsTables(t *testing.T) {
 		{"end":"2026-01-02T03:04:05Z","start":"2026-01-02T03:03:55Z","closed":false,"records":12}],
 		"policies":{},"sample":[],"partitions":[{"partition":0,"watermark":"2026-01-02T03:04:01Z","newest":"2026-01-02T03:04:03Z","lag":0,"in":42,"out":2,"adjusted":1,"dropped":0},
 		{"partition":1,"lag":7,"in":0,"out":0,"adjusted":0,"dropped":0}]}`
-	var at api.PipelineTime
+	var at pipelineapi.PipelineTime
 	if err := json.Unmarshal([]byte(answer), &at); err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 	"github.com/gemello/gemello/hub/config/configtest"
@@ -78,7 +78,7 @@ func TestCheckApplyAndListShowWarnings(t *testing.T) {
 	if list := n.Must(t, "pipeline", "list"); !strings.Contains(list, warning) {
 		t.Errorf("list: %s", list)
 	}
-	var list []api.Pipeline
+	var list []pipelineapi.Pipeline
 	if err := json.Unmarshal([]byte(n.Must(t, "pipeline", "list", "--json")), &list); err != nil || len(list) != 1 || len(list[0].Remarks) != 1 || !strings.Contains(list[0].Remarks[0], warning) {
 		t.Errorf("list --json: %+v, %v", list, err)
 	}

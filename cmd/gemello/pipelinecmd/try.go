@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
@@ -46,14 +46,14 @@ func newPipelineTryCmd(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		spec := api.SpecOf(&defs[0])
+		spec := pipelineapi.SpecOf(&defs[0])
 		q := url.Values{"since": {since.Format(time.RFC3339Nano)}, "limit": {strconv.Itoa(*limit)}}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			var raw json.RawMessage
 			if err := c.Call(ctx, "POST", pipelinePath(spec.Name)+"/try", q, nil, &spec, &raw); err != nil {
 				return fmt.Errorf("the dry run of the query failed: %w", err)
 			}
-			var t api.Trial
+			var t pipelineapi.Trial
 			if err := json.Unmarshal(raw, &t); err != nil {
 				return fmt.Errorf("cannot decode the rows in the node's response: %w", err)
 			}
@@ -72,7 +72,7 @@ func newPipelineTryCmd(a *cli.App) *cobra.Command {
 }
 
 // printTrial prints rows as they would be on their topics, and beside them what is in none.
-func printTrial(a *cli.App, t *api.Trial) error {
+func printTrial(a *cli.App, t *pipelineapi.Trial) error {
 	for _, line := range t.Logs {
 		fmt.Fprintln(a.Stderr, printable.Lines(fmt.Sprintf("console.log: %s %s %s: %s", line.Time, line.Actor, line.Key, line.Text)))
 	}
@@ -92,7 +92,7 @@ func printTrial(a *cli.App, t *api.Trial) error {
 			fmt.Fprintf(a.Stderr, "the output %s has no rows\n", printable.Text(o.Topic))
 		}
 	}
-	for _, list := range [][]api.Refusal{t.Refused, t.Late} {
+	for _, list := range [][]pipelineapi.Refusal{t.Refused, t.Late} {
 		for i, r := range list {
 			if i == 10 {
 				more := 0

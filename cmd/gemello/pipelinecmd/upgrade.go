@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
 )
@@ -37,7 +37,7 @@ func newPipelineUpgradeCmd(a *cli.App) *cobra.Command {
 			if f.JSON {
 				return f.PrintRaw(raw)
 			}
-			var p api.Pipeline
+			var p pipelineapi.Pipeline
 			if err := json.Unmarshal(raw, &p); err != nil {
 				return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
 			}
@@ -55,7 +55,7 @@ func newPipelineUpgradeCmd(a *cli.App) *cobra.Command {
 }
 
 // rulesOf returns the version of a pipeline's SQL rules as text, or "" if the node is too old to say.
-func rulesOf(p *api.Pipeline) string {
+func rulesOf(p *pipelineapi.Pipeline) string {
 	if p.Rules == 0 {
 		return ""
 	}

@@ -1,4 +1,4 @@
-package api
+package pipelineapi
 
 import (
 	"context"
@@ -58,7 +58,7 @@ type PipelineMistake struct {
 	Expected string `json:"expected,omitempty"`
 }
 
-func (a *Admin) checkPipeline(ctx context.Context, c *rest.Call) error {
+func (a *handlers) checkPipeline(ctx context.Context, c *rest.Call) error {
 	var body pipelineBody
 	if err := decodePipeline(c, &body); err != nil {
 		return err
@@ -78,7 +78,7 @@ func (a *Admin) checkPipeline(ctx context.Context, c *rest.Call) error {
 	} else if err != nil {
 		return err
 	}
-	checked, err := a.o.Pipelines.Check(ctx, defs[0])
+	checked, err := a.Pipelines.Check(ctx, defs[0])
 	if err != nil {
 		return err
 	}

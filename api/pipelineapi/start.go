@@ -1,4 +1,4 @@
-package api
+package pipelineapi
 
 import (
 	"context"
@@ -69,7 +69,7 @@ func applyFlag(q url.Values, name string) (bool, error) {
 	return on, nil
 }
 
-func (a *Admin) upgradePipeline(ctx context.Context, c *rest.Call) error {
+func (a *handlers) upgradePipeline(ctx context.Context, c *rest.Call) error {
 	name, err := pipelineName(c)
 	if err != nil {
 		return err
@@ -78,19 +78,19 @@ func (a *Admin) upgradePipeline(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	p, err := a.o.Pipelines.Upgrade(ctx, name, restart, c.Audit)
+	p, err := a.Pipelines.Upgrade(ctx, name, restart, c.Audit)
 	if err != nil {
 		return err
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(p))
 }
 
-func (a *Admin) resumePipeline(ctx context.Context, c *rest.Call) error {
+func (a *handlers) resumePipeline(ctx context.Context, c *rest.Call) error {
 	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
-	p, err := a.o.Pipelines.Resume(ctx, name, c.Audit)
+	p, err := a.Pipelines.Resume(ctx, name, c.Audit)
 	if err != nil {
 		return err
 	}

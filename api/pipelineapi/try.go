@@ -1,4 +1,4 @@
-package api
+package pipelineapi
 
 import (
 	"context"
@@ -45,7 +45,7 @@ type trialBody struct {
 	Since string `json:"since"`
 }
 
-func (a *Admin) tryPipeline(ctx context.Context, c *rest.Call) error {
+func (a *handlers) tryPipeline(ctx context.Context, c *rest.Call) error {
 	name, err := pipelineName(c)
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func (a *Admin) tryPipeline(ctx context.Context, c *rest.Call) error {
 	}
 	if rest.WantsEvents(c.R) {
 		w := &trialWriter{EventWriter: rest.EventWriter{Call: c}}
-		end, err := a.o.Pipelines.TryEvents(ctx, defs[0], since.UTC(), w.tell)
+		end, err := a.Pipelines.TryEvents(ctx, defs[0], since.UTC(), w.tell)
 		return w.end(end, err)
 	}
 	limit := tryRows
@@ -83,7 +83,7 @@ func (a *Admin) tryPipeline(ctx context.Context, c *rest.Call) error {
 			return fmt.Errorf("%w: invalid limit %.20q; expected an integer from 1 to %d", device.ErrArgument, text, maxTryRows)
 		}
 	}
-	t, err := a.o.Pipelines.Try(ctx, defs[0], since.UTC())
+	t, err := a.Pipelines.Try(ctx, defs[0], since.UTC())
 	if err != nil {
 		return err
 	}

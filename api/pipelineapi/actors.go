@@ -1,4 +1,4 @@
-package api
+package pipelineapi
 
 import (
 	"cmp"
@@ -86,21 +86,8 @@ type deviceActors struct {
 // maxDeviceActorKeys bounds the keys that all pipelines together show of one device.
 const maxDeviceActorKeys = 100
 
-func (a *Admin) actorRoutes() []adminRoute {
-	type methods = map[string]adminOperation
-	missing := a.o.ActorStates == nil
-	return []adminRoute{
-		{"pipelines/{pipeline}/state", missing, methods{
-			"GET":    {"list_actor_state", users.ReadHub, a.listActorState},
-			"PATCH":  {"set_actor_state", users.Operate, a.setActorState},
-			"DELETE": {"reset_actor_state", users.Operate, a.resetActorState},
-		}},
-		{"devices/{device}/actors", missing || a.o.Hub == nil, methods{"GET": {"list_device_actors", users.ReadHub, a.listDeviceActors}}},
-	}
-}
-
 // actorQuery reads a request about a pipeline's state, and checks that the user may read the pipeline's topics.
-func (a *Admin) actorQuery(c *rest.Call) (q ActorQuery, err error) {
+func (a *handlers) actorQuery(c *rest.Call) (q ActorQuery, err error) {
 	values := c.R.URL.Query()
 	for _, name := range []string{"actor", "key"} {
 		if values.Has(name) && values.Get(name) == "" { // an unset variable in a script must not reset everything
@@ -114,31 +101,31 @@ func (a *Admin) actorQuery(c *rest.Call) (q ActorQuery, err error) {
 	if q.Limit, err = rest.PageSize(values.Get("limit"), 0, math.MaxInt32); err != nil {
 		return q, err
 	}
-	access, err := a.o.ActorStates.Access(q.Pipeline)
+	access, err := a.ActorStates.Access(q.Pipeline)
 	if err != nil {
 		return q, err
 	}
 	return q, a.Permit(c, users.ReadHub, access.Topics...)
 }
 
-func (a *Admin) listActorState(ctx context.Context, c *rest.Call) error {
+func (a *handlers) listActorState(ctx context.Context, c *rest.Call) error {
 	q, err := a.actorQuery(c)
 	if err != nil {
 		return err
 	}
-	page, err := a.o.ActorStates.List(ctx, q)
+	page, err := a.ActorStates.List(ctx, q)
 	if err != nil {
 		return err
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(page))
 }
 
-func (a *Admin) resetActorState(ctx context.Context, c *rest.Call) error {
+func (a *handlers) resetActorState(ctx context.Context, c *rest.Call) error {
 	q, err := a.actorQuery(c)
 	if err != nil {
 		return err
 	}
-	reset, err := a.o.ActorStates.Reset(ctx, q, c.Audit)
+	reset, err := a.ActorStates.Reset(ctx, q, c.Audit)
 	if err != nil {
 		return err
 	}
@@ -158,7 +145,7 @@ func (l *keysToSet) UnmarshalJSON(b []byte) error {
 	return json.Unmarshal(b, (*[]ActorKey)(l))
 }
 
-func (a *Admin) setActorState(ctx context.Context, c *rest.Call) error {
+func (a *handlers) setActorState(ctx context.Context, c *rest.Call) error {
 	q, err := a.actorQuery(c)
 	if err != nil {
 		return err
@@ -179,7 +166,7 @@ func (a *Admin) setActorState(ctx context.Context, c *rest.Call) error {
 		}
 		k.Actor = cmp.Or(q.Actor, k.Actor)
 	}
-	if err := a.o.ActorStates.Set(ctx, q.Pipeline, page.Keys, c.Audit); err != nil {
+	if err := a.ActorStates.Set(ctx, q.Pipeline, page.Keys, c.Audit); err != nil {
 		return err
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(ActorsLoaded{len(page.Keys)}))
@@ -187,26 +174,26 @@ func (a *Admin) setActorState(ctx context.Context, c *rest.Call) error {
 
 // listDeviceActors shows only actors that receive nothing but the device's own messages. The key of any
 // other actor can equal a device's ID although the rows come from other devices.
-func (a *Admin) listDeviceActors(ctx context.Context, c *rest.Call) error {
-	id, err := adminDevice(c)
+func (a *handlers) listDeviceActors(ctx context.Context, c *rest.Call) error {
+	ref := device.Ref{Device: c.Path[3]}
+	if err := ref.Valid(); err != nil {
+		return err
+	}
+	entry, err := a.Devices.Identity(ctx, ref)
 	if err != nil {
 		return err
 	}
-	entry, err := a.o.Hub.Identity(ctx, device.Ref{Device: id})
-	if err != nil {
-		return err
-	}
-	all, err := a.o.ActorStates.DeviceAccess()
+	all, err := a.ActorStates.DeviceAccess()
 	if err != nil {
 		return err
 	}
 	list, room := []deviceActors{}, maxDeviceActorKeys
 	for _, p := range all {
-		if p.References && c.User.Limited() || CheckRightsInGroup(a.o.HubName, c.User, users.ReadHub, p.Topics...) != nil {
+		if (p.References && c.User.Limited()) || !a.MayRead(c.User, p.Topics) {
 			continue
 		}
 		// A pipeline that is not running must not hide the others.
-		page, err := a.o.ActorStates.List(ctx, ActorQuery{Pipeline: p.Pipeline, Device: id, Created: entry.Identity.CreatedOffset(), Limit: room + 1})
+		page, err := a.ActorStates.List(ctx, ActorQuery{Pipeline: p.Pipeline, Device: ref.Device, Created: entry.Identity.CreatedOffset(), Limit: room + 1})
 		if n := min(len(page.Keys), room); err != nil || len(page.Keys) > 0 {
 			keys := append([]ActorKey{}, page.Keys[:n]...)
 			list = append(list, deviceActors{Pipeline: p.Pipeline, Keys: keys, Truncated: n < len(page.Keys) || page.Next != "", Unavailable: err != nil})

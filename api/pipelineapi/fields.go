@@ -1,15 +1,12 @@
-package api
+package pipelineapi
 
 import (
 	"context"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
-	"github.com/gemello/gemello/device/group"
-	"github.com/gemello/gemello/internal/users"
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // SourceFields lists the fields that a query over a source can read.
@@ -29,28 +26,20 @@ type SourceField struct {
 	Records int      `json:"records,omitempty"` // how many of the recent records have the field
 }
 
-func (a *Admin) sourceFields(ctx context.Context, c *rest.Call) error {
-	topic := c.Path[3]
-	if strings.EqualFold(topic, sql.DevicesSource) { // the devices' messages, whatever topic patterns match the word
-		if err := a.PermitInGroup(c, users.ReadHub); err != nil {
-			return err
-		}
-		topic = a.deviceLog()
-	}
-	format, err := a.payloadOf(ctx, c, topic)
+// Source says how a call reads a source, and which of its records the user may see.
+type Source struct {
+	Format  pipeline.Payload
+	Senders func(deviceID string, arrival time.Time) bool // nil: all records
+	Close   func()
+}
+
+func (a *handlers) sourceFields(ctx context.Context, c *rest.Call) error {
+	source, err := a.OpenSource(ctx, c, c.Path[3])
 	if err != nil {
 		return err
 	}
-	view, err := a.openView(ctx, c, topic)
-	if err != nil {
-		return err
-	}
-	defer view.close()
-	var senders func(string, time.Time) bool
-	if view.members != nil {
-		senders = func(id string, arrival time.Time) bool { return group.Owns(view.members, id, arrival) }
-	}
-	fields, err := a.o.Pipelines.Fields(ctx, c.Path[3], format, senders)
+	defer source.Close()
+	fields, err := a.Pipelines.Fields(ctx, c.Path[3], source.Format, source.Senders)
 	if err != nil {
 		return err
 	}

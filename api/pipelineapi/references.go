@@ -1,4 +1,4 @@
-package api
+package pipelineapi
 
 import (
 	"context"
@@ -62,24 +62,12 @@ const (
 	defaultReferenceRows, maxReferenceRows = 20, 10_000
 )
 
-func (a *Admin) referenceRoutes() []adminRoute {
-	type methods = map[string]adminOperation
-	none := a.o.References == nil
-	return []adminRoute{
-		{"pipelines/{pipeline}/references", none, methods{"GET": {"list_references", users.ReadHub, a.listReferences}}},
-		{"pipelines/{pipeline}/references/{reference}", none, methods{
-			"GET": {"get_reference", users.ReadHub, a.getReference},
-			"PUT": {"set_reference", users.Operate, a.setReference},
-		}},
-	}
-}
-
-func (a *Admin) listReferences(_ context.Context, c *rest.Call) error {
+func (a *handlers) listReferences(_ context.Context, c *rest.Call) error {
 	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
-	list, err := a.o.References.List(name)
+	list, err := a.References.List(name)
 	if err != nil {
 		return err
 	}
@@ -88,7 +76,7 @@ func (a *Admin) listReferences(_ context.Context, c *rest.Call) error {
 	}{append([]Reference{}, list...)}))
 }
 
-func (a *Admin) getReference(_ context.Context, c *rest.Call) error {
+func (a *handlers) getReference(_ context.Context, c *rest.Call) error {
 	name, err := pipelineName(c)
 	if err != nil {
 		return err
@@ -99,7 +87,7 @@ func (a *Admin) getReference(_ context.Context, c *rest.Call) error {
 			return fmt.Errorf("%w: the parameter 'limit' has the invalid value %.40q; expected 0 to %d", device.ErrArgument, text, maxReferenceRows)
 		}
 	}
-	r, err := a.o.References.Get(name, c.Path[5], limit)
+	r, err := a.References.Get(name, c.Path[5], limit)
 	if err == nil && r.Topic != "" {
 		err = a.Permit(c, users.ReadHub, r.Topic)
 	}
@@ -109,7 +97,7 @@ func (a *Admin) getReference(_ context.Context, c *rest.Call) error {
 	return c.Reply(http.StatusOK, rest.Marshal(r))
 }
 
-func (a *Admin) setReference(ctx context.Context, c *rest.Call) error {
+func (a *handlers) setReference(ctx context.Context, c *rest.Call) error {
 	name, err := pipelineName(c)
 	if err != nil {
 		return err
@@ -118,7 +106,7 @@ func (a *Admin) setReference(ctx context.Context, c *rest.Call) error {
 	if len(file) > 255 {
 		return fmt.Errorf("%w: the file name in the parameter 'file' is longer than 255 bytes", device.ErrArgument)
 	}
-	r, err := a.o.References.Set(ctx, name, c.Path[5], file, c.R.Body, c.Audit)
+	r, err := a.References.Set(ctx, name, c.Path[5], file, c.R.Body, c.Audit)
 	if err != nil {
 		return err
 	}

@@ -1,24 +1,25 @@
-package api
+package pipelineapi_test
 
 import (
 	"testing"
 	"time"
 
 	"github.com/gemello/gemello/api/apitest"
+	"github.com/gemello/gemello/api/pipelineapi"
 )
 
 func TestTimeOfAPipeline(t *testing.T) {
 	b := newAdminBench(t)
-	b.pipelines.list = []Pipeline{{PipelineSpec: PipelineSpec{Name: "temp", Query: "q"}, State: "running"}}
+	b.pipelines.Stored = []pipelineapi.Pipeline{{PipelineSpec: pipelineapi.PipelineSpec{Name: "temp", Query: "q"}, State: "running"}}
 	if w := b.Call("GET", "/api/v1/pipelines/temp", ""); w.Body.String() != `{"name":"temp","query":"q","state":"running"}` {
 		t.Errorf("the pipeline: %s", w.Body)
 	}
 	keys, rows := int64(2), int64(0)
-	b.pipelines.time = PipelineTime{
+	b.pipelines.Clocks = pipelineapi.PipelineTime{
 		Now:      apitest.Time,
-		TimeStep: TimeStep{Size: "60s", Hop: "5s", Windows: []TimeWindow{{End: apitest.Time, Start: apitest.Time.Add(-time.Minute), Closed: true, Records: 3, Keys: &keys, Rows: &rows}}},
-		Policies: TimePolicies{Late: "5s"}, Partitions: []PartitionTime{{Partition: 3, Watermark: apitest.Time, In: 3}},
-		Sample: []SampledRecord{{Event: apitest.Time, Arrival: apitest.Time, Key: "d1", Partition: 3, Offset: 7, Ruling: "adjusted", Reason: "late"}},
+		TimeStep: pipelineapi.TimeStep{Size: "60s", Hop: "5s", Windows: []pipelineapi.TimeWindow{{End: apitest.Time, Start: apitest.Time.Add(-time.Minute), Closed: true, Records: 3, Keys: &keys, Rows: &rows}}},
+		Policies: pipelineapi.TimePolicies{Late: "5s"}, Partitions: []pipelineapi.PartitionTime{{Partition: 3, Watermark: apitest.Time, In: 3}},
+		Sample: []pipelineapi.SampledRecord{{Event: apitest.Time, Arrival: apitest.Time, Key: "d1", Partition: 3, Offset: 7, Ruling: "adjusted", Reason: "late"}},
 	}
 	want := `{"now":"2026-01-02T03:04:05Z","size":"60s","hop":"5s",` +
 		`"windows":[{"end":"2026-01-02T03:04:05Z","start":"2026-01-02T03:03:05Z","closed":true,"records":3,"keys":2,"rows":0}],"policies":{"late":"5s"},` +

@@ -1,4 +1,4 @@
-package api
+package pipelineapi
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package api
+package pipelineapi
 
 import (
 	"context"
@@ -16,7 +16,7 @@ type Pipelines interface {
 	Get(ctx context.Context, name string) (Pipeline, error)
 	// Time tells how far a pipeline has come in event time. It may be asked often.
 	Time(ctx context.Context, name string) (PipelineTime, error)
-	// Apply creates or changes pipelines, all or none. It wraps ErrSQL when a query is
+	// Apply creates or changes pipelines, all or none. It wraps rest.ErrSQL when a query is
 	// invalid, and pipeline.ErrDefinition when the query and the settings contradict each
 	// other; the text of the error names the place. It returns when the pipelines read what
 	// is sent next.

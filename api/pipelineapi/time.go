@@ -1,4 +1,4 @@
-package api
+package pipelineapi
 
 import (
 	"context"
@@ -78,24 +78,24 @@ type SampledRecord struct {
 	Reason    string    `json:"reason,omitempty"` // late, out_of_order, early, past_grace
 }
 
-func (a *Admin) pipelineTime(ctx context.Context, c *rest.Call) error {
+func (a *handlers) pipelineTime(ctx context.Context, c *rest.Call) error {
 	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
-	t, err := a.o.Pipelines.Time(ctx, name)
+	t, err := a.Pipelines.Time(ctx, name)
 	if err != nil {
 		return err
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(t))
 }
 
-func (a *Admin) getPipeline(ctx context.Context, c *rest.Call) error {
+func (a *handlers) getPipeline(ctx context.Context, c *rest.Call) error {
 	name, err := pipelineName(c)
 	if err != nil {
 		return err
 	}
-	p, err := a.o.Pipelines.Get(ctx, name)
+	p, err := a.Pipelines.Get(ctx, name)
 	if err != nil {
 		return err
 	}
