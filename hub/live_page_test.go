@@ -242,7 +242,8 @@ func newTopicsRig(t *testing.T) *topicsRig {
 	r := &topicsRig{Reader: topicread.Reader{Log: log, Hub: "h", Commits: time.Millisecond}, t: t}
 	r.topic("h.device-log", 1)
 	var err error
-	if r.appender, err = log.NewAppender(eventlog.AppenderOptions{}); err != nil {
+	r.appender, err = log.NewAppender(eventlog.AppenderOptions{})
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.appender.Close)

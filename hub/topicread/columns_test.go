@@ -20,7 +20,8 @@ func TestTheDeclaredColumnsAreThoseOfAnAlarmEvent(t *testing.T) {
 	for _, c := range alarmColumns() {
 		names = append(names, c.Name)
 	}
-	if slices.Sort(names); !slices.Equal(names, slices.Sorted(maps.Keys(members))) {
+	slices.Sort(names)
+	if !slices.Equal(names, slices.Sorted(maps.Keys(members))) {
 		t.Errorf("the columns are %v, but a row is %s", names, row)
 	}
 }
