@@ -9,6 +9,7 @@
 // Two kinds of code plug into a node from above. A [Feature] adds routes and background work, as
 // provisioning does. An [Extension] turns the node into an edge gateway.
 //
-// The actors implement most of the interfaces of package api directly, and this package has
-// adapters for the rest. Commands and their flags are in cmd/gemello.
+// The actors implement most of the interfaces of package api directly, and adapters implement the
+// rest. The larger adapters have their own packages, such as pipelineadmin and topicread. Commands
+// and their flags are in cmd/gemello.
 package hub

@@ -1,4 +1,4 @@
-// The Traffic section of the overview. hub/topics_traffic.go explains where the numbers come from.
+// The Traffic section of the overview. hub/topicread/traffic.go explains where the numbers come from.
 
 import { href } from '../base/address.js';
 import { get, path } from '../base/api.js';
