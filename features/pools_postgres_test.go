@@ -35,6 +35,6 @@ func postgresPoolCases() []poolCase {
 				}
 			}
 		}},
-		{pool: "postgres-results", testedBy: "features/postgres/spool.TestASpoolTakesOnlyItsShareOfTheDisk"},
+		{pool: "postgres-results", testedBy: "persistence/spool.TestASpoolTakesOnlyItsShareOfTheDisk"},
 	}
 }

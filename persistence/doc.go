@@ -9,8 +9,9 @@
 // disk monitors free disk space, package pace keeps background database work from delaying
 // requests, and package syncwait lets writes share a disk sync.
 //
-// Two subpackages serve stored data to clients. Package feed serves the events topic to Event
-// Hubs readers, and package files is the blob server for uploads and update images.
+// Three subpackages serve stored data to clients. Package feed serves the events topic to Event
+// Hubs readers, package files is the blob server for uploads and update images, and package spool
+// keeps the result of a query until its client reads it.
 //
 // Package logtest runs an embedded log for a test.
 //

@@ -6,7 +6,6 @@
 //   - Package server signs users in, and package session answers their messages.
 //   - Package catalog knows the tables, and answers the queries that tools send to pg_catalog.
 //   - Package command recognizes statements such as SET and BEGIN, and package settings has what SET changes.
-//   - Package spool keeps a result until the client reads it.
 //   - Package wire has the messages, and package values the formats of values.
 //
 // The listener's key is in hub/config, and hub/listen opens its port.

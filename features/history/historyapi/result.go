@@ -8,6 +8,8 @@ import (
 
 	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/persistence/disk"
+	"github.com/gemello/gemello/persistence/spool"
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sinks/rows"
 )
@@ -21,8 +23,8 @@ type result struct {
 	run     *sqlRun
 	w       *export.Response
 	out     *bufio.Writer // writes to w
-	spool   *spool        // nil if the rows are sent at once
-	encoded bool          // the spool has the pieces of a file instead of rows
+	spool   *spool.Spool  // nil if the rows are sent at once
+	encoded bool          // the spool has a file instead of rows
 	scanner rows.Scanner
 	survey  *encode.Survey
 	names   columnNames
@@ -34,9 +36,21 @@ func newResult(ctx context.Context, run *sqlRun, w *export.Response) *result {
 		survey: encode.NewSurvey(run.format, rows.OfQueries(run.query.Outputs...)), names: newColumnNames(run.query.Columns),
 	}
 	if run.format != encode.JSONL || !w.Framed() {
-		r.spool = &spool{dir: run.grant.Dir, limit: run.grant.ResultDisk, disk: run.grant.Disk}
+		r.spool = r.newSpool(ctx, run.grant.ResultDisk)
 	}
 	return r
+}
+
+// spoolMemory is how much of a result stays in memory. Such results need no disk space.
+const spoolMemory = 1 << 20
+
+// newSpool returns a spool whose file may have limit bytes.
+func (r *result) newSpool(ctx context.Context, limit int64) *spool.Spool {
+	return spool.New(ctx, spool.Options{
+		Memory: spoolMemory, Dir: r.run.grant.Dir, Disk: r.run.grant.Disk, Quota: spool.Limit(limit),
+		Full: fmt.Errorf("the result is larger than the %s that the node has room for; select fewer rows, free some disk space, or use gemello sql --format jsonl, which has no such limit%.0w",
+			disk.Size(limit+spoolMemory), rest.ErrQueryLimit),
+	})
 }
 
 func (r *result) hasColumns() bool {
@@ -58,7 +72,7 @@ func (r *result) add(row []byte) error {
 		}
 	}
 	if r.spool != nil {
-		return r.spool.add(row)
+		return r.spool.Add(row)
 	}
 	return r.writeLine(row)
 }
@@ -76,15 +90,22 @@ func (r *result) writeLine(row []byte) error {
 	return r.out.WriteByte('\n')
 }
 
+// endRows takes the outcome of the query. It returns the bytes that the result has written to disk, and the
+// error of the query or of keeping its last rows.
+func (r *result) endRows(outcome error) (spilled int64, err error) {
+	if r.spool == nil {
+		return 0, outcome
+	}
+	err = r.spool.Finish(outcome)
+	return r.spool.FileSize(), err
+}
+
 // finish sends what is left of the result, after the query has succeeded.
 func (r *result) finish(ctx context.Context, summary Summary) (err error) {
 	switch {
 	case r.spool == nil:
 	case r.encoded:
-		err = r.spool.each(func(piece []byte) error {
-			_, err := r.out.Write(piece)
-			return err
-		})
+		_, err = io.Copy(r.out, r.spool)
 	case r.hasColumns():
 		err = r.writeTable(ctx, r.out)
 	case r.run.format == formatJSON:
@@ -100,23 +121,30 @@ func (r *result) finish(ctx context.Context, summary Summary) (err error) {
 
 // each visits the rows of the spool, and leaves the CPU to other work in between.
 func (r *result) each(ctx context.Context, visit func(row []byte) error) error {
-	count := 0
-	return r.spool.each(func(row []byte) error {
-		if count++; count%paceRows == 0 {
+	var buffer []byte
+	for count := 1; ; count++ {
+		row, ok, err := r.spool.Next(buffer)
+		if !ok {
+			return err
+		}
+		if count%paceRows == 0 {
 			if err := r.run.grant.Pace(ctx); err != nil {
 				return err
 			}
 		}
-		return visit(row)
-	})
+		if err := visit(row); err != nil {
+			return err
+		}
+		buffer = row
+	}
 }
 
 // encodeAhead replaces the rows with the finished file, so that the download needs no encoder. The
 // file takes the disk space that the query had for sorting.
 func (r *result) encodeAhead(ctx context.Context) error {
-	file := &spool{dir: r.run.grant.Dir, limit: r.run.grant.SortDisk, disk: r.run.grant.Disk}
-	err := r.writeTable(ctx, file)
-	r.spool.close()
+	file := r.newSpool(ctx, r.run.grant.SortDisk)
+	err := file.Finish(r.writeTable(ctx, file))
+	r.spool.Close()
 	r.spool, r.encoded = file, true
 	return err
 }
@@ -158,17 +186,9 @@ func (r *result) writeJSON(ctx context.Context, summary Summary) error {
 	return err
 }
 
-// spilled returns the bytes that the result has written to disk.
-func (r *result) spilled() int64 {
-	if r.spool == nil {
-		return 0
-	}
-	return r.spool.written
-}
-
 func (r *result) close() {
 	if r.spool != nil {
-		r.spool.close()
+		r.spool.Close()
 	}
 }
 

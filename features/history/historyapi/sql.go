@@ -174,7 +174,8 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	}
 	began := h.Now()
 	stats, err := run.run(ctx, run.query, r)
-	h.metrics.spilled.Add(float64(out.spilled()))
+	spilled, err := out.endRows(err)
+	h.metrics.spilled.Add(float64(spilled))
 	if err != nil {
 		return export.Status{}, causeOf(ctx, err)
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/gemello/gemello/features/postgres/catalog"
 	"github.com/gemello/gemello/features/postgres/command"
-	"github.com/gemello/gemello/features/postgres/spool"
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/windows"
 )
@@ -19,7 +18,7 @@ func textColumns(names ...string) (columns []catalog.Column) {
 	return columns
 }
 
-func textRow(texts ...string) (item spool.Item) {
+func textRow(texts ...string) (item resultItem) {
 	for _, text := range texts {
 		item.Row = append(item.Row, windows.StringOf(text))
 	}

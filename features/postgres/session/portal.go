@@ -10,10 +10,10 @@ import (
 
 	"github.com/gemello/gemello/features/postgres/catalog"
 	"github.com/gemello/gemello/features/postgres/command"
-	"github.com/gemello/gemello/features/postgres/spool"
 	"github.com/gemello/gemello/features/postgres/values"
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/persistence/spool"
 	"github.com/gemello/gemello/sql"
 )
 
@@ -35,7 +35,7 @@ type portal struct {
 	started bool
 	err     error            // why the portal could not start
 	columns []catalog.Column // nil if the statement has no rows
-	ready   []spool.Item     // the next items of the result
+	ready   []resultItem     // the next items of the result
 	spool   *spool.Spool     // the items after those, or nil
 	misfits map[int]bool     // the columns about which the client has been warned
 }

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/features/postgres/catalog"
-	"github.com/gemello/gemello/features/postgres/spool"
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/spool"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/past"
@@ -27,6 +27,8 @@ const (
 	// lightBytes limits the parameters of a query that runs without a place, and lightMemory its memory.
 	lightBytes  = 1 << 10
 	lightMemory = 4 << 20
+	// spoolMemory is how much of a result waits in memory.
+	spoolMemory = 128 << 10
 	// catalogTimeout limits a query about the catalog.
 	catalogTimeout = time.Minute
 )
@@ -126,33 +128,40 @@ func (s *Session) startQuery(p *portal) ([]sql.Column, error) {
 			place.Release()
 		}
 	}()
+	o := spool.Options{Memory: spoolMemory, Dir: place.Options(false).ScratchDir, Disk: s.o.Disk}
 	q, err := s.compile(ctx, p.statement, p.parameters)
 	if err == nil {
-		err = p.memory.Grow(spool.Memory)
+		err = p.memory.Grow(o.MaxMemory())
 	}
 	if err != nil {
 		return nil, err
 	}
-	rows := spool.New(ctx, spool.Options{Dir: place.Options(false).ScratchDir, Disk: s.o.Disk, Pool: s.o.Results, Holder: share.FromContext(s.ctx)})
+	o.Quota = s.o.Results.Open(share.FromContext(s.ctx))
+	rows := spool.New(ctx, o)
 	p.spool = rows
 	p.running.Go(func() {
 		defer place.Release()
 		defer func() { // any viewer can run a query, and a bug that it finds must not end the node
 			if fault := recover(); fault != nil {
-				rows.Finish(fmt.Errorf("internal error in the query: %v\n%s", fault, debug.Stack()))
+				_ = rows.Finish(fmt.Errorf("internal error in the query: %v\n%s", fault, debug.Stack()))
 			}
 		}()
+		var record []byte
+		add := func(item resultItem) error {
+			record = appendItem(record[:0], item)
+			return rows.Add(record)
+		}
 		hasStart := hasStart(q)
 		_, err := place.Run(ctx, q, pastsql.Request{
 			Range:  everything,
-			Values: func(row []windows.Value) error { return rows.Add(spool.Item{Row: row}) },
+			Values: func(row []windows.Value) error { return add(resultItem{Row: row}) },
 			Warn: func(w history.Warning) {
 				if w.Code != history.BeginsLater || hasStart {
-					_ = rows.Add(spool.Item{Notice: w.Message}) // Finish gets the same error
+					_ = add(resultItem{Notice: w.Message}) // Finish gets the same error
 				}
 			},
 		})
-		rows.Finish(err)
+		_ = rows.Finish(err) // the portal reads the error from the spool
 	})
 	return q.Result, nil
 }
@@ -178,7 +187,7 @@ func (s *Session) runLight(p *portal) ([]sql.Column, error) {
 	_, err = q.Run(p.ctx, past.Options{
 		To: everything.To, Measured: true, Workers: 1, MaxMemory: lightMemory,
 		Warn:   func(w history.Warning) { s.warn(wire.Warning, w.Message) },
-		Values: func(row []windows.Value) error { return p.keep(spool.Item{Row: spool.Clone(row)}) },
+		Values: func(row []windows.Value) error { return p.keep(resultItem{Row: cloneRow(row)}) },
 	})
 	return q.Result, p.statement.locate(err)
 }
@@ -193,7 +202,7 @@ func (s *Session) askCatalog(p *portal) error {
 		return cmp.Or(context.Cause(ctx), err)
 	}
 	for _, row := range rows {
-		if err := p.keep(spool.Item{Row: row}); err != nil {
+		if err := p.keep(resultItem{Row: row}); err != nil {
 			return err
 		}
 	}

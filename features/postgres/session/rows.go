@@ -8,7 +8,6 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/gemello/gemello/features/postgres/catalog"
-	"github.com/gemello/gemello/features/postgres/spool"
 	"github.com/gemello/gemello/features/postgres/values"
 	"github.com/gemello/gemello/features/postgres/wire"
 	"github.com/gemello/gemello/sql"
@@ -33,7 +32,7 @@ func columnsOf(result []sql.Column, sample [][]windows.Value) []catalog.Column {
 	return columns
 }
 
-func itemBytes(item spool.Item) int {
+func itemBytes(item resultItem) int {
 	n := 48 + len(item.Notice)
 	for i := range item.Row {
 		n += 24 + sql.SizeOf(&item.Row[i])
@@ -47,7 +46,7 @@ func (p *portal) sample(result []sql.Column) (rows [][]windows.Value, err error)
 		return nil, nil
 	}
 	for size := 0; p.spool != nil && size < sampleBytes; {
-		item, ok, err := p.spool.Next()
+		item, ok, err := nextItem(p.spool)
 		if err != nil {
 			return nil, p.statement.locate(err)
 		} else if !ok {
@@ -67,17 +66,17 @@ func (p *portal) sample(result []sql.Column) (rows [][]windows.Value, err error)
 }
 
 // keep adds an item to those in memory.
-func (p *portal) keep(item spool.Item) error {
+func (p *portal) keep(item resultItem) error {
 	p.ready = append(p.ready, item)
 	return p.memory.Grow(int64(itemBytes(item)))
 }
 
 // next returns the next item of the result, or false at the end.
-func (p *portal) next() (item spool.Item, ok bool, err error) {
+func (p *portal) next() (item resultItem, ok bool, err error) {
 	if len(p.ready) > 0 {
 		item, ok, p.ready = p.ready[0], true, p.ready[1:]
 	} else if p.spool != nil {
-		item, ok, err = p.spool.Next()
+		item, ok, err = nextItem(p.spool)
 	}
 	if p.ctx.Err() != nil {
 		return item, false, context.Cause(p.ctx)

@@ -2,6 +2,7 @@ package spool
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -9,7 +10,6 @@ import (
 	"sync"
 
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/destination"
 )
 
@@ -17,11 +17,10 @@ import (
 //
 // The oldest bytes are in memory, and the others in a file. Bytes go to memory only while the file is empty,
 // which keeps them in order. If neither has room, the writer waits for the reader, so a full disk limits the
-// speed of a result and not its size.
+// speed of a result and not its size. With Options.Full, the writer fails instead.
 type pipe struct {
-	ctx  context.Context // ends the waits of the writer
-	o    Options
-	disk *share.Lease
+	ctx context.Context // ends the waits of the writer
+	o   Options
 
 	readable, writable chan struct{} // each has room for one signal
 
@@ -34,10 +33,15 @@ type pipe struct {
 
 func (p *pipe) Write(b []byte) (n int, err error) {
 	for n < len(b) {
-		if piece := b[n:min(len(b), n+bufferBytes)]; p.put(piece) {
+		piece := b[n:min(len(b), n+p.o.bufferBytes())]
+		added, err := p.put(piece)
+		if added {
 			n += len(piece)
 			pause.Wake(p.readable)
 			continue
+		}
+		if p.o.Full != nil {
+			return n, cmp.Or(err, p.o.Full)
 		}
 		select {
 		case <-p.writable:
@@ -48,33 +52,40 @@ func (p *pipe) Write(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// put adds bytes to the queue, and reports whether there was room.
-func (p *pipe) put(b []byte) bool {
+// put adds bytes to the queue, and reports whether there was room. The error says why the disk had no room.
+func (p *pipe) put(b []byte) (added bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.written == 0 && p.memory.Len()+len(b) <= queueBytes {
+	if p.written == 0 && p.memory.Len()+len(b) <= p.o.Memory {
 		p.memory.Write(b)
-		return true
+		return true, nil
 	}
-	if !p.disk.TryGrow(int64(len(b))) {
-		return false
+	if !p.o.Quota.TryGrow(int64(len(b))) {
+		return false, nil
 	}
-	var err error
+	if err := p.writeFile(b); err != nil {
+		p.o.Quota.Shrink(int64(len(b)))
+		return false, err
+	}
+	p.written += int64(len(b))
+	return true, nil
+}
+
+func (p *pipe) writeFile(b []byte) (err error) {
 	if p.file == nil {
 		p.file, err = destination.CreateTemp(p.o.Dir)
+		if err != nil {
+			return fmt.Errorf("cannot create a temporary file for the result: %w", err)
+		}
 	}
-	if err == nil {
-		err = p.o.Disk.CheckRoom(p.o.Dir, int64(len(b)))
-	}
+	err = p.o.Disk.CheckRoom(p.o.Dir, int64(len(b)))
 	if err == nil {
 		_, err = p.file.WriteAt(b, p.written)
 	}
 	if err != nil {
-		p.disk.Shrink(int64(len(b)))
-		return false
+		return fmt.Errorf("cannot write the result to a temporary file: %w", err)
 	}
-	p.written += int64(len(b))
-	return true
+	return nil
 }
 
 // finish ends the writer's side. Any error but io.EOF reaches the reader before the remaining bytes.
@@ -110,7 +121,8 @@ func (p *pipe) take(b []byte) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("cannot read the result from its temporary file: %v", err) //nolint:errorlint // io.EOF must not end the result
 	}
-	if p.read += int64(n); p.read == p.written {
+	p.read += int64(n)
+	if p.read == p.written {
 		p.removeFile()
 	}
 	return n, nil
@@ -122,6 +134,6 @@ func (p *pipe) removeFile() {
 		_ = p.file.Close()
 		_ = os.Remove(p.file.Name())
 	}
-	p.disk.Shrink(p.written)
+	p.o.Quota.Shrink(p.written)
 	p.file, p.read, p.written = nil, 0, 0
 }
