@@ -27,8 +27,8 @@ func TestDuplicatesAreFoundBeforeTheRangeAndInOtherDevices(t *testing.T) {
 	} {
 		reader := readerOf(rows, 2)
 		got := runQuery(t, "SELECT Collect(v) AS v FROM "+fmt.Sprintf(c.from, "WITHIN Duration(second, 10)"), Options{Reader: reader})
-		if got.err != nil || got.text() != `{"v":`+c.want+"}" || got.stats.BadRecords != c.bad || len(reader.filters[history.Devices].Keys) != c.senders {
-			t.Errorf("%s: %+v, %+v", c.from, got, reader.filters)
+		if got.err != nil || got.text() != `{"v":`+c.want+"}" || got.stats.BadRecords != c.bad || len(reader.Filters[history.Devices].Keys) != c.senders {
+			t.Errorf("%s: %+v, %+v", c.from, got, reader.Filters)
 		}
 	}
 }

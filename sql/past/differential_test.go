@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
@@ -100,12 +101,12 @@ func TestRowsAreThoseOfAPipeline(t *testing.T) {
 				for _, row := range result.Outputs["output"] {
 					want = append(want, string(row.Value))
 				}
-				reader := &memoryReader{sources: map[string][][]history.Row{history.Devices: overlappingParts(r, rows)}}
+				reader := &historytest.Reader{Sources: map[string][][]history.Row{history.Devices: overlappingParts(r, rows)}}
 				got := runQuery(t, d.Query, Options{Reader: reader, Workers: 1})
 				if got.err != nil || !slices.Equal(slices.Sorted(slices.Values(got.rows)), slices.Sorted(slices.Values(want))) {
 					t.Fatalf("seed %d: %s: %v\n got %v\nwant %v", seed, d.Query, got.err, got.rows, want)
 				}
-				if reader.filters[history.Devices].Keys == nil && got.stats.BadRecords != int64(len(result.Refused)) {
+				if reader.Filters[history.Devices].Keys == nil && got.stats.BadRecords != int64(len(result.Refused)) {
 					t.Errorf("seed %d: %s: %d bad records, but %d dead letters", seed, d.Query, got.stats.BadRecords, len(result.Refused))
 				}
 				for _, o := range []Options{{Workers: 4}, {MaxMemory: 512 << 10, ScratchDir: t.TempDir()}} {

@@ -15,18 +15,19 @@ import (
 
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
 )
 
 // everydaySeeds returns valid queries, and a few messages for them.
-func everydaySeeds(t testing.TB) ([]string, *memoryReader) {
+func everydaySeeds(t testing.TB) ([]string, *historytest.Reader) {
 	file, err := os.ReadFile("testdata/postgres.sql")
 	if err != nil {
 		t.Fatal(err)
 	}
 	reader := newSameData(1).reader
-	reader.sources[sql.DevicesSource] = [][]history.Row{reader.sources[sql.DevicesSource][0][:8]}
+	reader.Sources[sql.DevicesSource] = [][]history.Row{reader.Sources[sql.DevicesSource][0][:8]}
 	return append(strings.Split(strings.TrimSuffix(string(file), ";\n"), ";\n"),
 		"WITH m AS (SELECT *, LAG(state) OVER (LIMIT DURATION(hour, 1)) AS l FROM devices d TIMESTAMP BY sampled) SELECT m.*, $1, rank() OVER (ORDER BY $time) FROM m",
 		"SELECT System.Timestamp(), LASTVALUE($twin.tags), COLLECT() FROM devices CROSS APPLY GetArrayElements(a) e WHERE e.ArrayIndex IN (SELECT TOP 1 1) GROUP BY TumblingWindow(day, 1)",
@@ -34,7 +35,7 @@ func everydaySeeds(t testing.TB) ([]string, *memoryReader) {
 }
 
 // checkAnyText compiles and runs a text. Only an internal error or a panic is a fault.
-func checkAnyText(t *testing.T, reader *memoryReader, text string, postgres bool) {
+func checkAnyText(t *testing.T, reader *historytest.Reader, text string, postgres bool) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			t.Errorf("%s (PostgreSQL's dialect: %t): %v\n%s", text, postgres, cause, debug.Stack())

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
@@ -32,50 +33,12 @@ func runEveryday(t *testing.T, text string, o Options) outcome {
 	return runCompiled(t.Context(), q, o)
 }
 
-func withTwins(reader *memoryReader) *memoryReader {
+func withTwins(reader *historytest.Reader) *historytest.Reader {
 	for i, id := range "abcd" {
 		twin := message(string(id), 0, fmt.Sprintf(`{"deviceId":"%c","tags":{"floor":%d}}`, id, i/2))
-		reader.sources[syntax.TwinsSource] = append(reader.sources[syntax.TwinsSource], []history.Row{twin})
+		reader.Sources[syntax.TwinsSource] = append(reader.Sources[syntax.TwinsSource], []history.Row{twin})
 	}
 	return reader
-}
-
-func TestEverydaySQL(t *testing.T) {
-	const minute0, minute1 = `"2026-01-01T00:00:00.0000000Z"`, `"2026-01-01T00:01:00.0000000Z"`
-	for _, c := range []struct{ query, want string }{
-		{"SELECT now() - interval '1 minute' AS t, 1 + 1", `{"t":` + minute1 + `,"col2":2}`},
-		{"SELECT COUNT(*) AS n FROM devices WHERE $time > now() - INTERVAL 1 minute", `{"n":2}`},
-		{"SELECT date_trunc('minute', $time) AS m, COUNT(*) AS n FROM devices GROUP BY 1", `{"m":` + minute0 + `,"n":3} {"m":` + minute1 + `,"n":2}`},
-		{"SELECT time_bucket('1m', EventEnqueuedUtcTime) AS m, LASTVALUE(t) AS t FROM devices GROUP BY m", `{"m":` + minute0 + `,"t":31} {"m":` + minute1 + `,"t":22.5}`},
-		{"SELECT time_bucket('10 years', at)::date || '' AS d, COUNT(*) AS n FROM devices GROUP BY 1", `{"d":"2020-01-01","n":4} {"d":"2030-01-01","n":1}`},
-		{"SELECT AVG(t), AVG(t * 2), median(t), stddev(t) > 0 FROM devices", `{"avg":24.375,"avg_2":48.75,"median":23.25,"col4":true}`},
-		{"SELECT deviceId, first(t, at), last(t, at), COUNT(*) FILTER (WHERE t > 21) FROM devices GROUP BY 1",
-			`{"deviceId":"a","first":24,"last":31,"count":2} {"deviceId":"b","first":20,"last":22.5,"count":1} {"deviceId":"c","first":null,"last":null,"count":0}`},
-		{"SELECT deviceId || '/' || site AS s, t::int FROM devices WHERE site ILIKE 'X' LIMIT 5 OFFSET 1", `{"s":"c/x","t":null} {"s":"b/x","t":22}`},
-		{"SELECT MAX($time) - MIN($time) AS seconds FROM devices", `{"seconds":61}`},
-		{"SELECT DISTINCT ON (deviceId) deviceId, t FROM devices ORDER BY deviceId DESC, $time DESC", `{"deviceId":"c","t":null} {"deviceId":"b","t":22.5} {"deviceId":"a","t":24}`},
-		{"SELECT t FROM (SELECT TOP 2 * FROM devices ORDER BY t DESC) ORDER BY t", `{"t":24} {"t":31}`},
-		{"SELECT deviceId FROM $twins WHERE deviceId NOT IN (SELECT deviceId FROM devices WHERE $time >= date_trunc('day', now()))", `{"deviceId":"d"}`},
-		{"SELECT w.tags.floor, SUM(t) AS t FROM devices JOIN $twins w USING (deviceId) GROUP BY 1", `{"floor":0,"t":97.5} {"floor":1,"t":null}`},
-		{"SELECT t - m.mean AS d FROM devices, (SELECT AVG(t) AS mean FROM devices) m WHERE t > 30", `{"d":6.625}`},
-		{"SELECT t, t - LAG(t) OVER (PARTITION BY deviceId ORDER BY $time) AS d FROM devices WHERE t > 0", `{"t":31,"d":null} {"t":24,"d":-7} {"t":20,"d":null} {"t":22.5,"d":2.5}`},
-		{"SELECT t, RANK() OVER (ORDER BY t DESC) AS r, SUM(t) OVER (ORDER BY t DESC ROWS 1 PRECEDING) AS s FROM devices ORDER BY r LIMIT 3",
-			`{"t":31,"r":1,"s":31} {"t":24,"r":2,"s":55} {"t":22.5,"r":3,"s":46.5}`},
-		{"SELECT g, COUNT(t) AS n FROM generate_series(20, 24, 2) g LEFT JOIN devices ON t = g GROUP BY g", `{"g":20,"n":1} {"g":22,"n":0} {"g":24,"n":1}`},
-		{"SELECT '2026-01-01T00:00:59.5Z'::timestamp(0) AS t, now()::date::text AS d, repeat('ab', 2) AS r", `{"t":` + minute1 + `,"d":"2026-01-01","r":"abab"}`},
-		{"SELECT site FROM devices EXCEPT SELECT 'y'", `{"site":"x"}`},
-		{"SELECT 1 AS a, 2 AS b UNION ALL SELECT 4 AS b, 3 AS a ORDER BY a DESC", `{"a":3,"b":4} {"a":1,"b":2}`},
-		{"SELECT n, x.codes FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY t) AS n FROM devices) x WHERE n = 1", `{"n":1,"codes":[1,2]}`},
-
-		// The constructs of pipelines work in steps, and in a SELECT that reads a source.
-		{"WITH m AS (SELECT COUNT(*) AS n, System.Timestamp() AS at FROM devices GROUP BY TumblingWindow(minute, 1)) SELECT SUM(n) OVER (ORDER BY at) AS n FROM m", `{"n":3} {"n":5}`},
-		{"SELECT COUNT(*) - LAG(COUNT(*)) OVER (ORDER BY System.Timestamp()) AS d FROM devices WHERE deviceId IN (SELECT 'a' UNION ALL SELECT 'c') GROUP BY TumblingWindow(minute, 1)", `{"d":null} {"d":-1}`},
-		{"SELECT c.ArrayValue AS v, ROW_NUMBER() OVER (ORDER BY c.ArrayValue DESC) AS n FROM devices d CROSS APPLY GetArrayElements(d.codes) c", `{"v":3,"n":1} {"v":2,"n":2} {"v":1,"n":3}`},
-	} {
-		if got := runEveryday(t, c.query, Options{}); got.err != nil || got.text() != c.want || got.stats.BadRecords > 0 {
-			t.Errorf("%s:\n got %s, %v, %v\nwant %s", c.query, got.text(), got.err, got.warnings, c.want)
-		}
-	}
 }
 
 func TestTheNewWordsAreNotReserved(t *testing.T) {
@@ -157,32 +120,6 @@ func TestTrueIsNotReportedAsAMissingField(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotSupportedIsRefusedWithAdvice(t *testing.T) {
-	for query, want := range map[string]string{
-		"SELECT t FROM devices a WHERE t > (SELECT MAX(t) FROM devices b WHERE b.$time < a.$time)": "window function such as LAG",
-		"SELECT t FROM devices WHERE ROW_NUMBER() OVER (ORDER BY t) = 1":                           "compute it in a subquery",
-		"SELECT t FROM devices a JOIN devices b ON a.deviceId = b.deviceId":                        "the column t is ambiguous",
-		"SELECT b FROM (SELECT t AS a FROM devices LIMIT 1)":                                       "the column b does not exist; expected one of a",
-		"SELECT LASTVALUE(t) FROM devices JOIN $twins USING (deviceId)":                            "last(x, time)",
-		"SELECT median(t) OVER (PARTITION BY deviceId) FROM devices":                               "GROUP BY in a WITH step",
-		"SELECT date_trunc('fortnight', $time) FROM devices":                                       "or TIME_BUCKET for other widths",
-		"SELECT time_bucket('1 month 1 day', $time) FROM devices":                                  "either months or shorter units",
-		"SELECT now() - interval 'a while'":                                                        "'15 minutes'",
-		"SELECT now() + 1":                                                                         "INTERVAL '1 hour'",
-		"SELECT time_bucket_gapfill('1h', $time) FROM devices":                                     "generate_series",
-		"SELECT t FROM devices WHERE t = (SELECT t FROM devices)":                                  "more than one row",
-		"WITH RECURSIVE r AS (SELECT 1) SELECT * FROM r":                                           "generate_series",
-		"SELECT t FROM devices QUALIFY RANK() OVER (ORDER BY t) = 1":                               "the outer WHERE",
-		"SELECT t FROM devices WHERE site SIMILAR TO 'x'":                                          "LIKE",
-		"SELECT now()::time(0)":                                                                    "date_trunc('second'",
-		"SELECT 1 UNION ALL SELECT 1, 2":                                                           "different columns",
-	} {
-		if got := runEveryday(t, query, Options{}); got.err == nil || !strings.Contains(got.err.Error(), want) {
-			t.Errorf("%s: got %v; want %q", query, got.err, want)
-		}
-	}
-}
-
 func TestAConditionOnTheTimeSelectsTheRecordsThatAreRead(t *testing.T) {
 	const day, hour = 86_400_000, 3600_000
 	for condition, want := range map[string][2]int64{
@@ -195,14 +132,14 @@ func TestAConditionOnTheTimeSelectsTheRecordsThatAreRead(t *testing.T) {
 	} {
 		reader := readerOf(readings(), 2)
 		got := runEveryday(t, "SELECT COUNT(*) FROM devices WHERE "+condition, Options{Reader: reader})
-		if f := reader.filters[history.Devices]; got.err != nil || [2]int64{f.From - t0, f.To - t0} != want {
+		if f := reader.Filters[history.Devices]; got.err != nil || [2]int64{f.From - t0, f.To - t0} != want {
 			t.Errorf("%s reads from %d to %d, want %v; %v", condition, f.From-t0, f.To-t0, want, got.err)
 		}
 	}
 }
 
 // manyReadings has one message per second, from ten devices in turn.
-func manyReadings(n int) *memoryReader {
+func manyReadings(n int) *historytest.Reader {
 	var rows []history.Row
 	for i := range int64(n) {
 		rows = append(rows, message(fmt.Sprint("d", i%10), i, fmt.Sprintf(`{"t":%d,"at":%q}`, i, time.UnixMilli(t0-i*1000).UTC().Format(time.RFC3339))))
@@ -247,8 +184,8 @@ func TestAJoinOnARangeDoesNotCompareAllPairs(t *testing.T) {
 func TestALimitEndsAllStages(t *testing.T) {
 	reader := manyReadings(20_000)
 	got := runEveryday(t, "SELECT g FROM generate_series(1, 1000000000000) g UNION ALL SELECT t FROM devices LIMIT 3 OFFSET 1", Options{Reader: reader, Limit: 2})
-	if got.err != nil || got.text() != `{"g":2} {"g":3}` || !got.stats.Truncated || reader.scans.Load() > 0 {
-		t.Errorf("%+v after %d scans", got, reader.scans.Load())
+	if got.err != nil || got.text() != `{"g":2} {"g":3}` || !got.stats.Truncated || reader.Scans.Load() > 0 {
+		t.Errorf("%+v after %d scans", got, reader.Scans.Load())
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -107,7 +108,7 @@ func TestLateUploadsGiveTheRowsOfPunctualDelivery(t *testing.T) {
 }
 
 func TestATopicsTimeOfMeasurementCanBeAMember(t *testing.T) {
-	reader := &memoryReader{sources: map[string][][]history.Row{"clean": {{
+	reader := &historytest.Reader{Sources: map[string][][]history.Row{"clean": {{
 		message("k", 10, `{"t":1}`), message("k", 20, `{"t":2,"$time":"soon"}`), message("k", 25, `{"t":9,"$time":"2025-12-31T00:00:00Z"}`),
 		message("k", 900, `[{"t":3,"$time":"2026-01-01T00:00:05Z"},{"t":9}]`),
 	}}}}

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/historytest"
 )
 
 // livePast is a history that grows. Like the real history, it has a file for each finished day and each
@@ -66,7 +67,7 @@ func (p *livePast) add(arrival, measured int64, body string) {
 }
 
 func (p *livePast) Open(_ context.Context, _ string, f history.Filter) (*history.Snapshot, error) {
-	byStart, wanted := map[int64]*memoryPart{}, map[int64]bool{}
+	byStart, wanted := map[int64]*historytest.Part{}, map[int64]bool{}
 	for i, row := range p.rows {
 		start, isFile := roundDown(row.Time, dayUnit), true
 		if start == roundDown(p.now, dayUnit) {
@@ -77,24 +78,24 @@ func (p *livePast) Open(_ context.Context, _ string, f history.Filter) (*history
 		}
 		part := byStart[start]
 		if part == nil {
-			part = &memoryPart{m: &memoryReader{}, columns: f.Columns, info: history.PartInfo{MinTime: row.Time}}
+			part = &historytest.Part{Columns: f.Columns, PartInfo: history.PartInfo{MinTime: row.Time}}
 			byStart[start] = part
 		}
-		part.info = history.PartInfo{MinTime: min(part.info.MinTime, row.Time), MaxTime: max(part.info.MaxTime, row.Time), Rows: part.info.Rows + 1}
+		part.PartInfo = history.PartInfo{MinTime: min(part.MinTime, row.Time), MaxTime: max(part.MaxTime, row.Time), Rows: part.Rows + 1}
 		if !isFile {
-			part.info.MaxTime = f.To - 1
+			part.MaxTime = f.To - 1
 		}
 		if p.broken.Has(row.Time) {
-			part.err = &history.FileError{Name: "file", Err: errors.New("broken")}
+			part.Err = &history.FileError{Name: "file", Err: errors.New("broken")}
 		}
 		if row.Time >= f.From && row.Time < f.To {
-			part.rows = append(part.rows, row)
+			part.Matches = append(part.Matches, row)
 		}
 		wanted[start] = wanted[start] || !isFile || f.Measured.IsZero() || f.Measured.Has(p.measured[i])
 	}
 	s := &history.Snapshot{Warnings: p.warnings, Close: func() {}}
 	for start, part := range byStart {
-		if part.info.MinTime, part.info.MaxTime = max(part.info.MinTime, f.From), min(part.info.MaxTime, f.To-1); wanted[start] && part.info.MinTime <= part.info.MaxTime {
+		if part.MinTime, part.MaxTime = max(part.MinTime, f.From), min(part.MaxTime, f.To-1); wanted[start] && part.MinTime <= part.MaxTime {
 			s.Parts = append(s.Parts, part)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/internal/pgserver"
 	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/civil"
 	"github.com/gemello/gemello/sql/syntax"
@@ -28,7 +29,7 @@ var fleetNow = time.Date(2026, 4, 8, 13, 20, 0, 0, time.UTC)
 
 // sameData is the same readings and twins as a history, and as the statements that load them into PostgreSQL.
 type sameData struct {
-	reader *memoryReader
+	reader *historytest.Reader
 	load   string
 }
 
@@ -60,7 +61,7 @@ func newSameData(seed uint64) sameData {
 		load += fmt.Sprintf("INSERT INTO twins VALUES ('d-%d', '%s');", i+1, site)
 	}
 	f := sameData{readerOf(messages, 64), load}
-	f.reader.sources[syntax.TwinsSource] = [][]history.Row{twins}
+	f.reader.Sources[syntax.TwinsSource] = [][]history.Row{twins}
 	return f
 }
 

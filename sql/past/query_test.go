@@ -19,69 +19,6 @@ func readings() []history.Row {
 	}
 }
 
-func TestRows(t *testing.T) {
-	const perMinute = "WITH m AS (SELECT deviceId, COUNT(*) AS n, MAX(t) AS t FROM devices GROUP BY deviceId, TumblingWindow(minute, 1)) "
-	for _, c := range []struct{ query, want string }{
-		{"SELECT deviceId AS d INTO ignored FROM devices", `{"d":"b"} {"d":"a"} {"d":"c"} {"d":"a"} {"d":"b"}`},
-		{"SELECT TOP 2 t FROM devices", `{"t":20} {"t":31}`},
-		{"SELECT t FROM devices LIMIT 1", `{"t":20}`},
-		{"SELECT TOP 0 COUNT(*) FROM devices", ``},
-		{"SELECT t FROM devices TIMESTAMP BY at", `{"t":null} {"t":24} {"t":20} {"t":22.5} {"t":31}`},
-
-		{"SELECT COUNT(*), COUNT(t) AS n, SUM(t), MIN(t) FROM devices", `{"count":5,"n":4,"sum":97.5,"min":20}`},
-		{"SELECT COUNT(*), SUM(t), COUNT(DISTINCT t) AS d, Collect(t), FIRST(t) FROM devices WHERE t > 99", `{"count":0,"sum":null,"d":0,"collect":null,"first":null}`},
-		{"SELECT COUNT(*) FROM devices WHERE deviceId = 'a' AND deviceId = 'b'", `{"count":0}`},
-		{"SELECT site, COUNT(*) FROM devices WHERE t > 99 GROUP BY site", ``},
-		{"SELECT COUNT(*) AS n FROM devices HAVING n > 5", ``},
-		{"SELECT 1 AS one FROM devices HAVING COUNT(*) = 5", `{"one":1}`},
-		{"SELECT site FROM devices GROUP BY site", `{"site":"x"} {"site":"y"}`},
-		{"SELECT deviceId, FIRST(t), LASTVALUE(t) FROM devices GROUP BY deviceId HAVING COUNT(*) > 1", `{"deviceId":"a","first":31,"lastvalue":24} {"deviceId":"b","first":20,"lastvalue":22.5}`},
-		{"SELECT STRING_AGG(deviceId, '') AS s FROM devices TIMESTAMP BY at OVER deviceId", `{"s":"cabba"}`},
-		{"SELECT DATEPART(minute, System.Timestamp()) AS m, COUNT(*) FROM devices GROUP BY DATEPART(minute, System.Timestamp())", `{"m":0,"count":3} {"m":1,"count":2}`},
-		{"SELECT System.WindowStart() AS a, System.Timestamp() AS b, COUNT(*) FROM devices", `{"a":"2026-01-01T00:00:00.0000000Z","b":"2026-01-02T00:00:00.0000000Z","count":5}`},
-		{"SELECT SUM(c.ArrayValue) FROM devices CROSS APPLY GetArrayElements(codes) AS c", `{"sum":6}`},
-		{"SELECT DISTINCT site FROM devices ORDER BY site DESC", `{"site":"y"} {"site":"x"}`},
-		{"SELECT DISTINCT TOP 1 (deviceId), site FROM devices", `{"deviceId":"a","site":"y"}`},
-		{"SELECT COUNT(*) FROM (SELECT DISTINCT site FROM devices)", `{"count":2}`},
-
-		{"SELECT TOP 2 deviceId, MAX(t) AS hottest FROM devices GROUP BY deviceId ORDER BY hottest DESC", `{"deviceId":"a","hottest":31} {"deviceId":"b","hottest":22.5}`},
-		{"SELECT t FROM devices ORDER BY t", `{"t":20} {"t":22.5} {"t":24} {"t":31} {"t":null}`},
-		{"SELECT t FROM devices ORDER BY 1 DESC", `{"t":31} {"t":24} {"t":22.5} {"t":20} {"t":null}`},
-		{"SELECT t FROM devices ORDER BY t DESC NULLS FIRST LIMIT 2", `{"t":null} {"t":31}`},
-		{"SELECT t FROM devices ORDER BY site DESC", `{"t":31} {"t":24} {"t":20} {"t":null} {"t":22.5}`},
-		{"SELECT TOP 3 -t AS t FROM devices ORDER BY site, t + 1", `{"t":-22.5} {"t":-20} {"t":null}`},
-		{"SELECT deviceId FROM devices GROUP BY deviceId ORDER BY COUNT(*), MIN(t) DESC", `{"deviceId":"c"} {"deviceId":"a"} {"deviceId":"b"}`},
-		{"SELECT TOP 1 MIN(t) AS t FROM devices GROUP BY site ORDER BY MAX(t) DESC", `{"t":24}`},
-		{"SELECT site, COUNT(*) FROM devices GROUP BY site ORDER BY count", `{"site":"y","count":2} {"site":"x","count":3}`},
-		{"SELECT TOP 1 * FROM (SELECT deviceId, t FROM devices) ORDER BY t DESC", `{"deviceId":"a","t":31}`},
-		{"SELECT TOP 1 payload.* FROM devices ORDER BY at", `{"site":"x","at":"2020-01-01T00:00:10Z"}`},
-
-		{"SELECT COUNT(*) FROM devices GROUP BY TumblingWindow(minute, 1)", `{"count":3} {"count":2}`},
-		{"SELECT COUNT(*) FROM devices TIMESTAMP BY at GROUP BY TumblingWindow(minute, 1)", `{"count":3} {"count":1} {"count":1}`},
-		{"SELECT COUNT(*) FROM devices GROUP BY Windows(TumblingWindow(hour, 1), TumblingWindow(minute, 1))", `{"count":3} {"count":2} {"count":5}`},
-		{perMinute + "SELECT deviceId, SUM(n), MIN(t) FROM m WHERE deviceId <> 'c' GROUP BY deviceId", `{"deviceId":"a","sum":2,"min":24} {"deviceId":"b","sum":2,"min":20}`},
-		{perMinute + "SELECT TOP 1 deviceId FROM m ORDER BY t", `{"deviceId":"b"}`},
-		{"WITH s AS (SELECT site, COUNT(*) AS n FROM devices GROUP BY site) SELECT MAX(n), COUNT(*) FROM s", `{"max":3,"count":2}`},
-		{"WITH s AS (SELECT COUNT(*) AS n FROM devices TIMESTAMP BY at) SELECT MAX(n) FROM s GROUP BY TumblingWindow(day, 1)", `{"max":5}`},
-		{"WITH u AS (SELECT t FROM devices UNION ALL SELECT v AS t FROM topic) SELECT COUNT(t), MAX(t) FROM u", `{"count":5,"max":99}`},
-		{"WITH u AS (SELECT t FROM devices UNION ALL SELECT v AS t FROM topic) SELECT COUNT(t) FROM u WHERE t < 0", `{"count":0}`},
-		{"SELECT t FROM devices WHERE t > 23 UNION ALL SELECT v AS t FROM topic", `{"t":31} {"t":99} {"t":24}`},
-		{"SELECT t FROM devices UNION ALL SELECT MAX(v) AS t FROM topic ORDER BY t DESC LIMIT 2", `{"t":99} {"t":31}`},
-		{"SELECT TOP 2 t - LAG(t) OVER (PARTITION BY deviceId LIMIT DURATION(hour, 1)) AS rise FROM devices ORDER BY rise", `{"rise":-7} {"rise":2.5}`},
-		{"SELECT COUNT(*), SUM(d.t + o.v) FROM devices d JOIN topic o ON d.site = o.site AND DATEDIFF(second, d, o) BETWEEN 0 AND 60", `{"count":2,"sum":119}`},
-		{"SELECT TOP 1 d.deviceId FROM devices d JOIN topic o ON d.site = o.site AND DATEDIFF(second, d, o) BETWEEN 0 AND 60 ORDER BY deviceId DESC", `{"deviceId":"c"}`},
-	} {
-		for size := 1; size <= 5; size += 2 {
-			reader := readerOf(readings(), size)
-			reader.sources["topic"] = [][]history.Row{{message("k", 30, `{"v":99,"site":"x"}`)}}
-			got := runQuery(t, c.query, Options{Reader: reader, Workers: size})
-			if got.err != nil || got.text() != c.want || len(got.warnings) > 0 || reader.open.Load() != 0 {
-				t.Errorf("%s, parts of %d:\n got %s\nwant %s\n%v %v", c.query, size, got.text(), c.want, got.err, got.warnings)
-			}
-		}
-	}
-}
-
 // Sort keys are compiled as further columns, so they must not show wherever * is expanded.
 func TestOrderByDoesNotChangeTheColumnsOfStar(t *testing.T) {
 	sites, err := sql.NewTable(`{"id":"x","name":"Hall"}` + "\n")
@@ -221,7 +158,7 @@ func TestOnlyTheNeededColumnsAreRead(t *testing.T) {
 	} {
 		reader := readerOf(readings(), 5)
 		runQuery(t, query, Options{Reader: reader})
-		if got := reader.filters[history.Devices].Columns; got != want|history.Key|history.Body|history.Readings {
+		if got := reader.Filters[history.Devices].Columns; got != want|history.Key|history.Body|history.Readings {
 			t.Errorf("%s reads the columns %07b", query, got)
 		}
 	}

@@ -23,7 +23,7 @@ func TestRecordsComeInTheOrderOfArrival(t *testing.T) {
 	}
 	random.Shuffle(2000, func(i, j int) { rows[i], rows[j] = rows[j], rows[i] }) // so that parts overlap
 	reader, dir := readerOf(rows, 400), t.TempDir()
-	reader.warnings = []history.Warning{{Code: history.Gap}}
+	reader.Warnings = []history.Warning{{Code: history.Gap}}
 	var got []string
 	var warnings []history.Warning
 	o := Options{Reader: reader, From: t0, To: t0 + 2999_000, MaxMemory: 64 << 10, ScratchDir: dir, MaxDisk: 1 << 30}
@@ -35,8 +35,8 @@ func TestRecordsComeInTheOrderOfArrival(t *testing.T) {
 	if err != nil || !slices.Equal(got, want[:2999]) {
 		t.Errorf("%d records, %v; the first are %q, want %q", len(got), err, got[:min(len(got), 2)], want[:2])
 	}
-	if left, _ := os.ReadDir(dir); len(left) > 0 || reader.open.Load() != 0 || !slices.Equal(warnings, reader.warnings) {
-		t.Errorf("files %v, %d open snapshots, warnings %v", left, reader.open.Load(), warnings)
+	if left, _ := os.ReadDir(dir); len(left) > 0 || reader.Snapshots.Load() != 0 || !slices.Equal(warnings, reader.Warnings) {
+		t.Errorf("files %v, %d open snapshots, warnings %v", left, reader.Snapshots.Load(), warnings)
 	}
 	o.MaxDisk = 1
 	if err := Records(t.Context(), history.Devices, history.Body, o, func(int32, *logrecord.Record) error { return nil }); err == nil {

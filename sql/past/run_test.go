@@ -17,6 +17,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -76,7 +77,7 @@ func TestMetadata(t *testing.T) {
 	sent, record := message("d", 1, `{}`), message("k", 2, `{}`)
 	sent.Module, sent.Partition, sent.Properties = []byte("m"), 3, history.AppendProperties(nil, history.BagProperties("%24.mid=7&unit=deg%20C"))
 	record.Properties = history.AppendProperties(nil, maps.All(map[string]string{"unit": "K"}))
-	reader := &memoryReader{sources: map[string][][]history.Row{history.Devices: {{sent, message("e", 3, `{}`)}}, "t": {{record}}}}
+	reader := &historytest.Reader{Sources: map[string][][]history.Row{history.Devices: {{sent, message("e", 3, `{}`)}}, "t": {{record}}}}
 	got := runQuery(t, `SELECT moduleId, PartitionId, IoTHub.MessageId, GetMetadataPropertyValue(devices, '[User].[unit]') AS u FROM devices
 		UNION SELECT GetMetadataPropertyValue(t, 'User') AS u, GetMetadataPropertyValue(t, 'EventHub.PartitionKey') AS k FROM t`, Options{Reader: reader})
 	if want := `{"moduleId":"m","PartitionId":3,"MessageId":"7","u":"deg C"} {"u":{"unit":"K"},"k":"k"} {"moduleId":null,"PartitionId":0,"MessageId":null,"u":null}`; got.text() != want {
@@ -141,7 +142,7 @@ func TestFunctionsAndReferenceData(t *testing.T) {
 func TestDamagedFiles(t *testing.T) {
 	reader := readerOf(readings(), 1)
 	damage := &history.FileError{Name: "a.parquet", Err: fs.ErrNotExist}
-	reader.damaged, reader.warnings = map[int]error{1: damage, 2: damage}, []history.Warning{{Code: history.Gap}}
+	reader.Damaged, reader.Warnings = map[int]error{1: damage, 2: damage}, []history.Warning{{Code: history.Gap}}
 	for query, want := range map[string]string{"SELECT COUNT(*) FROM devices": `{"count":3}`, "SELECT t FROM devices": `{"t":20} {"t":24} {"t":22.5}`} {
 		if got := runQuery(t, query, Options{Reader: reader}); !errors.Is(got.err, damage) {
 			t.Errorf("%s: %+v", query, got)
@@ -179,8 +180,8 @@ func TestTopWithoutOrderStopsEarly(t *testing.T) {
 		"SELECT TOP 1 MAX(n) FROM devices GROUP BY TumblingWindow(minute, 1)": `{"max":19}`,
 	} {
 		reader := readerOf(fleet(20, 200), 200)
-		if got := runQuery(t, query, Options{Reader: reader, Workers: 1}); got.text() != want || reader.scans.Load() > 2 {
-			t.Errorf("%s: %+v after %d scans", query, got, reader.scans.Load())
+		if got := runQuery(t, query, Options{Reader: reader, Workers: 1}); got.text() != want || reader.Scans.Load() > 2 {
+			t.Errorf("%s: %+v after %d scans", query, got, reader.Scans.Load())
 		}
 	}
 }
@@ -218,7 +219,7 @@ func TestARunEndsWhenItsCallerSaysSo(t *testing.T) {
 		}
 		got := runCompiled(ctx, q, o)
 		left, _ := os.ReadDir(o.ScratchDir)
-		if cancel(nil); !errors.Is(got.err, reason) || by != "row" && got.stats.Records > 500 || len(left) > 0 || reader.open.Load() != 0 {
+		if cancel(nil); !errors.Is(got.err, reason) || by != "row" && got.stats.Records > 500 || len(left) > 0 || reader.Snapshots.Load() != 0 {
 			t.Errorf("%s: %+v, with %d files left", by, got, len(left))
 		}
 	}

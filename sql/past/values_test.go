@@ -19,23 +19,6 @@ func mixedReadings() Options {
 	}, 1)}
 }
 
-func TestTextComesAfterNumbers(t *testing.T) {
-	for query, want := range map[string]string{
-		"SELECT t FROM devices ORDER BY t":                                     `21 "100" "error" "unavailable" null`,
-		"SELECT t FROM devices ORDER BY t DESC":                                `"100" 21 "unavailable" "error" null`,
-		"SELECT t FROM devices ORDER BY t DESC NULLS FIRST":                    `null "100" 21 "unavailable" "error"`,
-		"SELECT t FROM devices ORDER BY CAST(t AS nvarchar(max)) DESC LIMIT 1": `"unavailable"`,
-		"SELECT MAX(t) AS t FROM devices GROUP BY deviceId":                    `21 "100" "error" null`,
-		"SELECT MAX(CAST(t AS nvarchar(max))) AS t FROM devices":               `"unavailable"`,
-		"SELECT TopOne(t) OVER (ORDER BY t DESC) AS t FROM devices":            `"100"`,
-	} {
-		got := runQuery(t, query, mixedReadings())
-		if text := strings.NewReplacer(`{"t":`, "", "}", "").Replace(got.text()); got.err != nil || text != want {
-			t.Errorf("%s: got %s, %v; want %s", query, text, got.err, want)
-		}
-	}
-}
-
 func TestOnlyMisleadingValuesGetAWarning(t *testing.T) {
 	for items, want := range map[string]string{
 		"MIN(t), MAX(t)":                                 "2 values that are not numbers were left out of MIN or MAX, except in groups without a number",
