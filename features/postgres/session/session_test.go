@@ -1,0 +1,148 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
+)
+
+func TestTheErrorsOfAQueryGetTheirSQLSTATE(t *testing.T) {
+	r := newRig(t)
+	codes := map[error]string{
+		rest.ErrQueryTimeout: "57014", rest.ErrQueryCanceled: "57014", rest.ErrQueryLimit: "54000", &past.MemoryError{}: "54000",
+		rest.ErrForbidden: "42501", device.ErrNoObject: "42P01", rest.ErrSQL: "42601", device.ErrArgument: "22023",
+		rest.ErrDamaged: "XX001", device.ErrUnavailable: "58000",
+		io.EOF: "XX000", // must not pass for the end of the rows
+	}
+	for err, code := range codes {
+		r.answer = func(context.Context, pastsql.Request) error { return fmt.Errorf("cannot scan: %w", err) }
+		r.expect(scan, code+" I")
+	}
+	r.expect("SELECT 1", "[1] I")
+	if got := r.failures.Load(); got != int64(len(codes)) {
+		t.Errorf("%d of %d failures were counted", got, len(codes))
+	}
+}
+
+func TestAnInternalErrorGoesOnlyToTheLog(t *testing.T) {
+	for _, fail := range []func(context.Context, pastsql.Request) error{
+		func(context.Context, pastsql.Request) error { return errors.New("private detail") },
+		func(context.Context, pastsql.Request) error { panic("private detail") },
+	} {
+		r := newRig(t)
+		r.answer = fail
+		r.expect(scan, "XX000 I")
+		if strings.Contains(r.lastError, "private") || !strings.Contains(r.log.String(), "private detail") {
+			t.Errorf("the client gets %q, and the log %q", r.lastError, r.log.String())
+		}
+		r.expect("SELECT 1", "[1] I")
+	}
+}
+
+func TestCancelEndsOnlyTheCurrentQuery(t *testing.T) {
+	r := newRig(t)
+	r.answer = func(ctx context.Context, _ pastsql.Request) error {
+		r.session.Cancel()
+		<-ctx.Done()
+		return context.Cause(ctx)
+	}
+	r.expect(scan, "57014 I")
+	r.session.Cancel()
+	r.expect("SELECT 1", "[1] I")
+}
+
+func TestACursorKeepsItsRowsOnDiskWithoutAPlace(t *testing.T) {
+	const rows = 20_000
+	r := newRig(t)
+	r.answer = func(_ context.Context, request pastsql.Request) (err error) {
+		for i := int64(0); i < rows && err == nil; i++ {
+			err = request.Values([]windows.Value{windows.BigintOf(i)})
+		}
+		return err
+	}
+	r.expect("BEGIN; DECLARE c CURSOR FOR "+scan+"; FETCH 1 FROM c", "[0] T")
+	r.places.Wait()
+	if files, _ := os.ReadDir(r.dir); len(files) != 1 || r.session.o.Results.Usage(0).Used == 0 {
+		t.Errorf("the open cursor has %d files, or is not charged for them", len(files))
+	}
+	var want strings.Builder
+	for i := 1; i <= 16_000; i++ {
+		fmt.Fprintf(&want, "[%d] ", i)
+	}
+	r.expect("FETCH 16000 FROM c; ROLLBACK", want.String()+"I")
+	if files, _ := os.ReadDir(r.dir); len(files) != 0 {
+		t.Errorf("%d files are left after the transaction", len(files))
+	}
+}
+
+func TestWhichWarningsBecomeNotices(t *testing.T) {
+	r := newRig(t)
+	r.answer = func(_ context.Context, request pastsql.Request) error {
+		request.Warn(history.Warning{Code: history.BeginsLater, Message: "no older records"})
+		err := request.Values([]windows.Value{windows.FloatOf(1.5)})
+		request.Warn(history.Warning{Code: past.BadRecords, Message: "a bad record"})
+		return err
+	}
+	r.expect(scan, "[1.5] 01000 I")
+	r.expect(scan+" WHERE time > '2025-01-01'", "01000 [1.5] 01000 I")
+	r.expect("SET client_min_messages = error; "+scan, "[1.5] I")
+}
+
+func TestAnErrorSkipsTheMessagesUpToSync(t *testing.T) {
+	r := newRig(t)
+	query := []pgproto3.FrontendMessage{&pgproto3.Parse{Query: "SELECT 1"}, &pgproto3.Bind{}, &pgproto3.Execute{}, &pgproto3.Sync{}}
+	if got := r.exchange(append([]pgproto3.FrontendMessage{&pgproto3.Execute{Portal: "missing"}}, query...)...); got != "34000 I" {
+		t.Errorf("before Sync: %s", got)
+	}
+	if got := r.exchange(query...); got != "[1] I" {
+		t.Errorf("after Sync: %s", got)
+	}
+}
+
+func TestPreparedStatementsAreLimitedInNumberAndMemory(t *testing.T) {
+	r := newRig(t)
+	prepareAll := func(text string) (prepared int, refusal string) {
+		for ; prepared <= maxStatements; prepared++ {
+			if got := r.exchange(&pgproto3.Parse{Name: fmt.Sprint("s", prepared), Query: text}, &pgproto3.Sync{}); got != "I" {
+				return prepared, got
+			}
+		}
+		return prepared, ""
+	}
+	if n, got := prepareAll("SELECT 1 --" + strings.Repeat("x", 10_000)); n == 0 || n >= maxStatements || got != "53000 I" {
+		t.Errorf("after %d long statements: %s", n, got)
+	}
+	r.expect("DEALLOCATE ALL", "I")
+	if n, got := prepareAll("BEGIN"); n != maxStatements || got != "54000 I" {
+		t.Errorf("after %d short statements: %s", n, got)
+	}
+}
+
+func TestSavepointsAreLimitedAndMayShareAName(t *testing.T) {
+	r := newRig(t)
+	r.expect("SAVEPOINT a", "25P01 I")
+	r.expect("BEGIN; SET my.x = 1; SAVEPOINT a; SET my.x = 2; SAVEPOINT a; SET my.x = 3"+strings.Repeat("; SAVEPOINT b", maxSavepoints-2), "T")
+	r.expect("SAVEPOINT c", "54000 E")
+	r.expect("ROLLBACK TO a; SHOW my.x; RELEASE a; ROLLBACK TO a; SHOW my.x", "[2] [1] T")
+	r.expect("ROLLBACK TO b", "3B001 E")
+}
+
+func TestOnlyACommittedCursorWithHoldSurvivesARollback(t *testing.T) {
+	r := newRig(t)
+	r.expect("BEGIN; DECLARE kept CURSOR WITH HOLD FOR SELECT 1; COMMIT", "I")
+	r.expect("BEGIN; DECLARE lost CURSOR WITH HOLD FOR SELECT 2; ROLLBACK", "I")
+	r.expect("FETCH kept; FETCH lost", "[1] 34000 I")
+}
