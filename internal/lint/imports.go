@@ -121,7 +121,7 @@ var directions = []direction{
 	{from: []string{"features/*/*"}, not: []string{"hub"},
 		why: "only the top package of a feature connects the feature to the node"},
 	{from: []string{"...", "!cmd/...", "!bench/...", "!internal/...", "!edge/edgetest", "!hub/hubtest", "!hub/wiretest", "!sinks/sinktest"},
-		not: []string{"bench/...", "cmd/...", "api/apitest", "features/certificates/catest", "features/sso/providertest", "hub/hubtest", "hub/wiretest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/pgserver", "internal/s3server", "internal/testbuild", "internal/rawmqtt/...", "persistence/logtest", "persistence/schemas/schemastest", "sinks/sinktest"},
+		not: []string{"bench/...", "cmd/...", "api/apitest", "features/certificates/catest", "features/sso/providertest", "hub/hubtest", "hub/wiretest", "internal/lint", "internal/pki/pkitest", "internal/refdocs", "internal/pgserver", "internal/s3server", "internal/testbuild", "internal/rawmqtt/...", "persistence/history/historytest", "persistence/logtest", "persistence/schemas/schemastest", "sinks/sinktest"},
 		why: "nothing is built on workloads, commands and test machinery"},
 }
 
