@@ -47,14 +47,9 @@ run: build ## build, then a demonstration node on loopback
 test: ## the quick suite, which needs only Go: every package, without the slow tests
 	CGO_ENABLED=0 $(GO) run -trimpath ./internal/suite -quick -timeout $(LIMIT) $(PACKAGES)
 
-# One part at a time, also with -j, because they need the same ports and the same cores. A part
-# that fails does not hide what the next one finds. The tests append their failures to
-# FAILURES_FILE, which is printed last, because CI systems often show only the end of the output.
 # The build comes first, or else the Go tests that need the binary would compile it side by side.
 test-all: build ## all tests: test-go, test-sdk, test-console and test-docs; with STRICT=1 a missing tool or an unlisted skip fails
-	@failed=; FAILURES_FILE=$$(mktemp); export FAILURES_FILE; for part in test-go test-sdk test-console test-docs; do \
-	  $(MAKE) --no-print-directory $$part || failed="$$failed $$part"; \
-	done; head -n 200 "$$FAILURES_FILE"; rm -f "$$FAILURES_FILE"; test -z "$$failed" || { echo "FAIL:$$failed"; exit 1; }
+	test/all.sh
 
 test-go: ## all Go tests, under the race detector where there are goroutines; PACKAGES=./hub for some
 	test/go.sh -timeout $(LIMIT) $(PACKAGES)

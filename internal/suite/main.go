@@ -93,7 +93,7 @@ func (s suite) runFull() error {
 		p.plain, p.raced = append(p.plain, p.raced...), nil
 	}
 	if len(earlier) > 0 {
-		p.spareDrivers()
+		p.spareDetector()
 	}
 	race, err := raceBuild()
 	if err != nil {

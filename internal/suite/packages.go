@@ -56,6 +56,10 @@ var drivers = []string{
 	module + "/test/deploy", module + "/test/monitoring", module + "/test/surface",
 }
 
+// sequential are packages that import sync for a cache or a pool, but whose tests use one goroutine. The
+// detector sees their concurrent use in the tests of their importers.
+var sequential = []string{module + "/device/query", module + "/features/history/rowfile", module + "/sinks/encode", module + "/windows/timezone"}
+
 const pipelinesCore = module + "/actors/partition/pipelines"
 
 func startsNodes(importPath string) bool {
@@ -109,9 +113,9 @@ func selectPackages(stderr io.Writer, patterns []string) (selection, error) {
 	return s, nil
 }
 
-// spareDrivers takes the [drivers] out of the race detector.
-func (s *selection) spareDrivers() {
-	for _, p := range drivers {
+// spareDetector takes the [drivers] and the [sequential] packages out of the race detector.
+func (s *selection) spareDetector() {
+	for _, p := range slices.Concat(drivers, sequential) {
 		if i := slices.Index(s.raced, p); i >= 0 {
 			s.raced = slices.Delete(s.raced, i, i+1)
 			s.plain = append(s.plain, p)

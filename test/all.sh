@@ -1,0 +1,49 @@
+#!/bin/sh
+# Runs the parts of make test-all against bin/gemello, and prints the time of each part.
+#
+# A part that fails does not hide what the other parts find. The tests append their failures to
+# FAILURES_FILE, which is printed last, because CI systems often show only the end of the output.
+set -eu
+cd "$(dirname "$0")/.."
+
+# The nodes of these tests spend much of their time on syncing files that are deleted moments later. So
+# they keep their files in memory if there is room. make test still uses the disk.
+memory_has_room() {
+	grep -s ' /dev/shm ' /proc/mounts | tail -n 1 | grep -qv noexec &&
+		[ "$(df -Pk /dev/shm | awk 'NR == 2 { print $4 }')" -gt $((8 * 1024 * 1024)) ]
+}
+if [ -z "${TMPDIR:-}" ] && memory_has_room; then
+	export TMPDIR=/dev/shm
+fi
+
+dir=$(mktemp -d)
+trap 'rm -rf "$dir"' EXIT
+trap 'exit 130' INT TERM
+export FAILURES_FILE="$dir/failures"
+: >"$FAILURES_FILE"
+
+part() { # TARGET
+	began=$(date +%s) verdict=ok
+	"${MAKE:-make}" --no-print-directory --old-file=build "$1" || verdict=FAIL
+	echo "$verdict $1: $(($(date +%s) - began)) s" | tee -a "$dir/times"
+}
+
+waiting_parts() {
+	part test-docs
+	part test-sdk
+}
+
+part test-go
+if [ "$(uname)" = Linux ]; then
+	# The browser needs the CPU, while the other two parts mostly wait. On Linux, each part has its own
+	# loopback addresses. A pipeline runs both sides at once, and unlike a background job it ends on Ctrl-C.
+	waiting_parts >"$dir/output" 2>&1 | part test-console
+	cat "$dir/output"
+else
+	waiting_parts
+	part test-console
+fi
+
+head -n 200 "$FAILURES_FILE"
+cat "$dir/times"
+[ "$(grep -c '^ok ' "$dir/times")" = 4 ]
