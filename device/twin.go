@@ -129,20 +129,6 @@ func (t *Twin) ApplyDesired(patch []byte, at time.Time) (DesiredChange, error) {
 	return t.applyService(servicePatch{desired: patch, hasDesired: true}, at)
 }
 
-// ReplaceDesired makes doc the whole of the desired properties.
-func (t *Twin) ReplaceDesired(doc []byte, at time.Time) (DesiredChange, error) {
-	n, err := parsePatch(doc)
-	if err != nil {
-		return DesiredChange{}, err
-	}
-	if err := t.Desired.replace(n, ticks(at), true, MaxDesiredSize, "desired properties"); err != nil {
-		return DesiredChange{}, err
-	}
-	t.Version++
-	t.Changes++
-	return t.desiredDocument(), nil
-}
-
 // Apply carries out a service's change of tags and desired properties: both or,
 // on error, neither. Errors are those of ApplyReported and ErrPrecondition.
 func (t *Twin) Apply(c *TwinChange, at time.Time) (DesiredChange, error) {

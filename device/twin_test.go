@@ -100,8 +100,8 @@ func TestReplaceMakesTheSuppliedDocuments(t *testing.T) {
 	if got := string(tw.Tags.AppendDocument(nil)) + string(tw.AppendDeviceView(nil)); got != `{}{"desired":{"b":{"d":2},"$version":3},"reported":{"r":1,"$version":2}}` {
 		t.Errorf("twin %s", got)
 	}
-	if d, err := tw.ReplaceDesired([]byte(`{"z":1}`), noon); err != nil || string(d.Patch) != `{"z":1,"$version":4}` {
-		t.Errorf("ReplaceDesired: %s %v", d.Patch, err)
+	if d, err := tw.Apply(&TwinChange{Replace: true, Body: []byte(`{"properties":{"desired":{"z":1}}}`)}, noon); err != nil || string(d.Patch) != `{"z":1,"$version":4}` {
+		t.Errorf("second replacement: %s %v", d.Patch, err)
 	}
 }
 

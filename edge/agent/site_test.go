@@ -124,7 +124,8 @@ func (s *site) takeSteps() (steps string) {
 
 func (s *site) setDesired(module, doc string) {
 	s.change(func() {
-		if _, err := s.twins[module].ReplaceDesired([]byte(doc), time.Now()); err != nil {
+		change := &device.TwinChange{Replace: true, Body: []byte(`{"properties":{"desired":` + doc + `}}`)}
+		if _, err := s.twins[module].Apply(change, time.Now()); err != nil {
 			s.t.Fatal(err)
 		}
 		s.ahead[module] = 0
