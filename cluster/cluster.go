@@ -125,10 +125,6 @@ func (c *Cluster) Stop(ctx context.Context) error {
 	return err
 }
 
-// System is the actor system that device actors live in, for other actors of
-// this node. It is stopped by Stop alone.
-func (c *Cluster) System() *actor.ActorSystem { return c.system }
-
 // Retire ends the actors of a partition that another process has from now on. They work
 // off what they have taken.
 func (c *Cluster) Retire(partition int32) {

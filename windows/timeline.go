@@ -202,9 +202,6 @@ func (t *Timeline) Watermark(key []byte) Tick {
 	return t.clock.watermark
 }
 
-// Keys counts the keys whose timelines are kept.
-func (t *Timeline) Keys() int { return len(t.keys) }
-
 // sweep forgets what trails the floor once the map has doubled.
 func (t *Timeline) sweep() {
 	if len(t.keys) < t.sweepAt {

@@ -321,3 +321,6 @@ func FuzzTimelineRestore(f *testing.F) {
 		tl.Admit([]byte("a"), 0, 0)
 	})
 }
+
+// Keys counts the keys whose timelines are kept.
+func (t *Timeline) Keys() int { return len(t.keys) }

@@ -216,16 +216,6 @@ func (w *Window) Longest() Tick {
 	return w.Size + maxClockChange
 }
 
-// Ends appends to dst the ends of all windows that hold t, ascending; with a
-// hop above the size there may be none.
-func (w *Window) Ends(dst []Tick, t Tick) []Tick {
-	e := w.edges()
-	for last, final := e.windowsOf(t-1, t); last <= final; last = e.nextLast(last) {
-		dst = append(dst, last+e.after)
-	}
-	return dst
-}
-
 // Slice returns the bounds of the slice that holds t as (lo, hi] in ticks:
 // the timeline cut where some window starts or ends, paired slices when the
 // hop does not divide the size (semantics 8.1).

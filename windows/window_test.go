@@ -163,3 +163,13 @@ func TestWindowValidation(t *testing.T) {
 		}
 	}
 }
+
+// Ends appends to dst the ends of all windows that hold t, ascending; with a
+// hop above the size there may be none.
+func (w *Window) Ends(dst []Tick, t Tick) []Tick {
+	e := w.edges()
+	for last, final := e.windowsOf(t-1, t); last <= final; last = e.nextLast(last) {
+		dst = append(dst, last+e.after)
+	}
+	return dst
+}

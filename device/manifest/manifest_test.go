@@ -242,3 +242,13 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// Matches reports whether the source selects telemetry from a module and output. The module is ""
+// for a device, and the output is "" for a message that names none.
+func (s Source) Matches(module, output string) bool {
+	if module == "" {
+		return s.Devices
+	}
+	return s.Modules && (s.Module == "" || strings.EqualFold(s.Module, module)) &&
+		(!s.NeedsOutput || output != "") && (s.Output == "" || strings.EqualFold(s.Output, output))
+}

@@ -29,16 +29,6 @@ type Source struct {
 	TwinChanges bool // changes of reported properties
 }
 
-// Matches reports whether the source selects telemetry from a module and output. The module is ""
-// for a device, and the output is "" for a message that names none.
-func (s Source) Matches(module, output string) bool {
-	if module == "" {
-		return s.Devices
-	}
-	return s.Modules && (s.Module == "" || strings.EqualFold(s.Module, module)) &&
-		(!s.NeedsOutput || output != "") && (s.Output == "" || strings.EqualFold(s.Output, output))
-}
-
 // Sink is the input of a module, or $upstream if it is the zero value.
 type Sink struct{ Module, Input string }
 

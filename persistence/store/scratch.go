@@ -79,12 +79,6 @@ func (s *Scratch) Scan(lo, hi []byte, visit func(key, value []byte) error) error
 	return scanIn(pebbleDB(s.db), s.dir, lo, hi, visit)
 }
 
-// Bytes returns the size of the scratch space on disk and in memory.
-func (s *Scratch) Bytes() int64 {
-	m := pebbleDB(s.db).Metrics()
-	return int64(m.DiskSpaceUsage() + m.MemTable.Size)
-}
-
 // entryOverhead is what an entry takes in memory beside its key and value.
 const entryOverhead = 64
 

@@ -98,3 +98,9 @@ func TestReadersSeeWholeFlushes(t *testing.T) {
 		}
 	}
 }
+
+// Bytes returns the size of the scratch space on disk and in memory.
+func (s *Scratch) Bytes() int64 {
+	m := pebbleDB(s.db).Metrics()
+	return int64(m.DiskSpaceUsage() + m.MemTable.Size)
+}

@@ -21,3 +21,6 @@ func TestWhatAListHoldsBeyondItsCountIsSkipped(t *testing.T) {
 		t.Errorf("%v before %q, %v", v, r.Rest(), r.Err())
 	}
 }
+
+// NewReader reads from b.
+func NewReader(b []byte) *Reader { return &Reader{b: b} }

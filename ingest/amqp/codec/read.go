@@ -29,9 +29,6 @@ type Reader struct {
 	read  int // values
 }
 
-// NewReader reads from b.
-func NewReader(b []byte) *Reader { return &Reader{b: b} }
-
 // Err is the first error.
 func (r *Reader) Err() error { return r.err }
 
