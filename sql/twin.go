@@ -4,9 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/syntax"
-	"github.com/gemello/gemello/windows"
 )
 
 // The twin of a message's sender is the column $twin. The compiler treats its members like those
@@ -110,9 +108,3 @@ func (s *Scanner) TwinPaths() [][]string {
 	}
 	return paths
 }
-
-// ParseJSON is [jsontext.Parse], until cmd/gemello calls that function.
-func ParseJSON(text []byte) (windows.Value, bool) { return jsontext.Parse(text) }
-
-// AppendString is [jsontext.AppendString], until cmd/gemello calls that function.
-func AppendString(dst, text []byte) []byte { return jsontext.AppendString(dst, text) }
