@@ -10,6 +10,7 @@ import (
 type Lexer struct {
 	text   string
 	at     int
+	start  int // of the last token
 	line   int
 	column int
 	o      *Options
@@ -42,11 +43,7 @@ func (l *Lexer) space() *Error {
 		rest := l.text[l.at:]
 		switch {
 		case strings.HasPrefix(rest, "--"):
-			n := strings.IndexByte(rest, '\n')
-			if n < 0 {
-				n = len(rest)
-			}
-			l.advance(n)
+			l.advance(l.lineLength(rest))
 		case strings.HasPrefix(rest, "/*"):
 			begin := l.Pos()
 			depth, n := 0, 0
@@ -79,10 +76,23 @@ func (l *Lexer) space() *Error {
 	return nil
 }
 
+// lineLength returns the length of the first line of s, without its end. In the dialect of pipelines, a
+// carriage return alone does not end a line.
+func (l *Lexer) lineLength(s string) int {
+	for i := range len(s) {
+		if s[i] == '\n' || (s[i] == '\r' && l.o.Postgres) {
+			return i
+		}
+	}
+	return len(s)
+}
+
 // Next returns the next token. The text must be valid UTF-8. What is no token
 // is skipped and comes as TokenInvalid.
 func (l *Lexer) Next() Token {
-	if err := l.space(); err != nil {
+	err := l.space()
+	l.start = l.at
+	if err != nil {
 		l.advance(len(l.text) - l.at)
 		return invalid(err)
 	}
@@ -164,7 +174,7 @@ func (l *Lexer) Next() Token {
 }
 
 func invalid(err *Error) Token {
-	return Token{Kind: TokenInvalid, Pos: Pos{err.Line, err.Column}, err: err}
+	return Token{Kind: TokenInvalid, Pos: Pos{err.Line, err.Column}, Err: err}
 }
 
 // NameLength returns the length of the name that s begins with.
@@ -267,7 +277,7 @@ func Tokenize(text string, o *Options) ([]Token, *Error) {
 		if t.Kind == TokenEnd {
 			return tokens, nil
 		}
-		if t.Kind == TokenInvalid && t.err.Expected == "a closing '" {
+		if t.Kind == TokenInvalid && t.Err.Expected == "a closing '" {
 			tokens = cutAtUnclosed(tokens)
 		}
 	}
@@ -280,7 +290,7 @@ func cutAtUnclosed(tokens []Token) []Token {
 	last := tokens[len(tokens)-1]
 	for i, t := range tokens {
 		if t.Kind == TokenString && strings.Contains(t.Text, "\n") {
-			return append(tokens[:i], invalid(ErrorAt(t.Pos, last.err.Expected, "%s", last.err.Msg)))
+			return append(tokens[:i], invalid(ErrorAt(t.Pos, last.Err.Expected, "%s", last.Err.Msg)))
 		}
 	}
 	return tokens

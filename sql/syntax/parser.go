@@ -252,7 +252,7 @@ func (p *parser) unexpected(expected string) error {
 	}
 	switch {
 	case t.Kind == TokenInvalid:
-		return t.err
+		return t.Err
 	case t.Kind == TokenBracket && strings.Trim(t.Text, "0123456789") == "":
 		expected = "GetArrayElement(array, " + Clip(t.Text) + ") to read an element of an array"
 	}

@@ -15,7 +15,7 @@ const (
 	TokenString            // 'text'
 	TokenNumber
 	TokenSymbol
-	TokenInvalid // no token: err says why
+	TokenInvalid // no token: Err says why
 )
 
 type Token struct {
@@ -24,7 +24,7 @@ type Token struct {
 	// or the symbol.
 	Text string
 	Pos  Pos
-	err  *Error
+	Err  *Error
 	// variable is set for @name, which is a string or a number to the parser.
 	variable *Variable
 	// parameter is the n of $n, which is a variable, too.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -16,33 +17,47 @@ import (
 type outline string
 
 var (
-	word      = regexp.MustCompile(`(?s)--[^\n]*|/\*.*?\*/|[eE]'(?:[^'\\]|''|\\.)*'|'(?:[^']|'')*'|"(?:[^"]|"")*"|[\w.$]+|::|[<>=!~]+|[^\s;]`)
 	noise     = regexp.MustCompile(` operator \( (\S+) \)| :: \w+| collate \w+`)
 	leftJoin  = regexp.MustCompile(` left (outer )?join `)
 	parameter = regexp.MustCompile(` \$(\d{1,4})\b`)
 	qualifier = regexp.MustCompile(`\w+\.`)
 )
 
+// outlineOf returns "" if a string, a name in quotes or a comment is invalid, so that the engine reports the mistake.
 func outlineOf(text string) outline {
 	var b strings.Builder
-	for _, w := range word.FindAllString(text, -1) {
-		switch {
-		case strings.HasPrefix(w, "--"), strings.HasPrefix(w, "/*"):
-			continue
-		case len(w) > 1 && (w[0] == '\'' || w[0] == '"'):
-			w = w[:1] + url.QueryEscape(strings.ReplaceAll(w[1:len(w)-1], w[:1]+w[:1], w[:1])) + w[:1]
-		case len(w) > 2 && w[1] == '\'':
-			w = literal(strings.NewReplacer(`\\`, `\`, `\'`, `'`, `''`, `'`).Replace(w[2 : len(w)-1]))
-		default:
-			if w = strings.TrimPrefix(strings.ToLower(w), "pg_catalog."); w == "" {
-				continue
-			}
+	var before syntax.Lexeme
+	for t := range syntax.PostgresLexemes(text) {
+		if !isOneWord(before, t) {
+			b.WriteByte(' ')
 		}
-		b.WriteString(" " + w)
+		before = t
+		switch {
+		case t.IsString():
+			b.WriteString(literal(t.Text))
+		case t.Kind == syntax.TokenQuoted:
+			b.WriteString(`"` + url.QueryEscape(t.Text) + `"`)
+		case t.Err != nil && !t.IsBare() && t.Parameter() == 0 && !strings.Contains(otherOperators, t.Written):
+			return ""
+		case !t.Is(";"):
+			b.WriteString(strings.ToLower(t.Written))
+		}
 	}
-	text = leftJoin.ReplaceAllString(noise.ReplaceAllString(b.String(), " $1"), " leftjoin ")
-	return outline(strings.Join(strings.Fields(text), " "))
+	text = singleBlanks(strings.ReplaceAll(b.String(), " pg_catalog.", " "))
+	return outline(singleBlanks(leftJoin.ReplaceAllString(noise.ReplaceAllString(text, " $1"), " leftjoin ")))
 }
+
+// otherOperators are the characters that PostgreSQL has in operators and slices, and that the engine refuses.
+const otherOperators = "!#:?@"
+
+// isOneWord reports whether two tokens are parts of a name with dots, or of an operator such as ~~.
+func isOneWord(a, b syntax.Lexeme) bool {
+	inName := func(t syntax.Lexeme) bool { return t.IsBare() || t.Is(".") }
+	inOperator := func(t syntax.Lexeme) bool { return strings.Trim(t.Written, "<>=!~") == "" }
+	return a.End() == b.Start && ((inName(a) && inName(b)) || (inOperator(a) && inOperator(b)))
+}
+
+func singleBlanks(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 func literal(text string) string { return "'" + url.QueryEscape(text) + "'" }
 

@@ -37,6 +37,10 @@ var answers = []struct{ text, parameter, want string }{
 	{`SELECT typinput OPERATOR(pg_catalog.=) 'pg_catalog.array_in'::regproc as is_array, typtype, typname, pg_type.oid FROM pg_catalog.pg_type
 		WHERE pg_type.oid OPERATOR(pg_catalog.=) $1 ORDER BY pg_catalog.pg_type_is_visible(pg_type.oid) DESC, pg_type.oid DESC;`, "1186", "|b|interval|1186"},
 	{`SELECT t.typlen FROM pg_catalog.pg_type t, pg_catalog.pg_namespace n WHERE t.typnamespace=n.oid AND t.typname='name' AND n.nspname='pg_catalog'`, "", "64"},
+	{psqlTables + `c.relname = $$a.B$$`, "", "public|a.B|table|"},
+	{psqlTables + `c.relname IN ($tag$'$tag$, E'\141\x2e\u0042')`, "", "public|a.B|table|"},
+	{psqlTables + "c.relname ~~ U&'\\0061'\n'.B' /* /* */ AND c.relname = 'x' */", "", "public|a.B|table|"},
+	{psqlTables + `c.relname = E'\u12'`, "", "error: Unicode escape"},
 	{alchemyTables, "twins", "twins"},
 	{alchemyTables, "x' or relname = 'twins", ""},
 	{grafanaColumns + `'"a.B"'`, "", `"time"|timestamp with time zone "Mean"|double precision`},

@@ -65,7 +65,7 @@ type Command struct {
 
 type parser struct {
 	text string
-	rest []token
+	rest []syntax.Lexeme
 }
 
 // Parse recognizes one statement of [Split]. An error is a [*wire.Error].
@@ -73,7 +73,7 @@ func Parse(text string) (Command, error) {
 	if len(text) > syntax.MaxText {
 		return Command{}, wire.Errorf(wire.LimitExceeded, "the statement has %d bytes, and the limit is %d; send a shorter statement", len(text), syntax.MaxText)
 	}
-	p := &parser{text: text, rest: slices.Collect(tokens(text))}
+	p := &parser{text: text, rest: slices.Collect(syntax.PostgresLexemes(text))}
 	if len(p.rest) == 0 {
 		return Command{}, nil
 	}
@@ -87,7 +87,7 @@ func Parse(text string) (Command, error) {
 
 // take moves over a sequence of words and symbols, and reports whether the sequence was there.
 func (p *parser) take(sequence ...string) bool {
-	if len(p.rest) < len(sequence) || !slices.EqualFunc(p.rest[:len(sequence)], sequence, token.is) {
+	if len(p.rest) < len(sequence) || !slices.EqualFunc(p.rest[:len(sequence)], sequence, syntax.Lexeme.Spells) {
 		return false
 	}
 	p.rest = p.rest[len(sequence):]
@@ -100,18 +100,39 @@ func (p *parser) takeAny(words ...string) bool {
 }
 
 func (p *parser) unexpected(expected string) error {
-	at := len(p.text)
+	at, message := len(p.text), "syntax error; expected "+expected
 	if len(p.rest) > 0 {
-		at = p.rest[0].start
+		at = p.rest[0].Start
+		if err := p.rest[0].Err; err != nil && !p.rest[0].IsBare() {
+			message = err.Msg + "; expected " + err.Expected
+		}
 	}
-	return &wire.Error{Code: wire.Syntax, Message: "syntax error; expected " + expected, Position: utf8.RuneCountInString(p.text[:at]) + 1}
+	return &wire.Error{Code: wire.Syntax, Message: message, Position: utf8.RuneCountInString(p.text[:at]) + 1}
+}
+
+// word takes a word without quotes, and returns it in lower case, or "" if none follows. A word such as v1.2 or
+// $user consists of several tokens.
+func (p *parser) word() string {
+	if len(p.rest) == 0 {
+		return ""
+	}
+	start, end := p.rest[0].Start, p.rest[0].Start
+	for len(p.rest) > 0 && p.rest[0].Start == end && p.rest[0].IsBare() {
+		end, p.rest = p.rest[0].End(), p.rest[1:]
+	}
+	return strings.ToLower(p.text[start:end])
 }
 
 func (p *parser) name(c *Command) error {
-	if len(p.rest) == 0 || p.rest[0].kind != word && p.rest[0].kind != quoted || p.rest[0].text == "" {
+	if len(p.rest) > 0 && p.rest[0].Kind == syntax.TokenQuoted {
+		c.Name, p.rest = c.Name+p.rest[0].Text, p.rest[1:]
+		return nil
+	}
+	word := p.word()
+	if word == "" {
 		return p.unexpected("a name")
 	}
-	c.Name, p.rest = c.Name+p.rest[0].text, p.rest[1:]
+	c.Name += word
 	return nil
 }
 
@@ -124,7 +145,7 @@ func (p *parser) nameOrAll(c *Command) error {
 }
 
 func (p *parser) statement(c *Command) error {
-	switch c.Tag = strings.ToUpper(p.rest[0].text); {
+	switch c.Tag = strings.ToUpper(p.rest[0].Text); {
 	case p.take("set"):
 		return p.set(c)
 	case p.take("reset"):
@@ -172,7 +193,7 @@ func (p *parser) statement(c *Command) error {
 		"analyze", "reindex", "cluster", "refresh", "lock", "notify", "call", "do", "import", "reassign"):
 		return readOnly(c.Tag)
 	case p.take("copy"):
-		if len(p.rest) > 0 && !p.rest[0].is("(") && slices.ContainsFunc(p.rest, func(t token) bool { return t.is("from") }) {
+		if len(p.rest) > 0 && !p.rest[0].Spells("(") && slices.ContainsFunc(p.rest, func(t syntax.Lexeme) bool { return t.Spells("from") }) {
 			return readOnly("COPY FROM")
 		}
 		return wire.Errorf(wire.NotSupported, "COPY is not supported; run the query itself, for example with psql --csv")
@@ -226,7 +247,7 @@ func (p *parser) fetch(c *Command) error {
 	if p.takeAny("next", "forward"); p.take("all") {
 		c.Count = math.MaxInt64
 	} else if len(p.rest) > 1 {
-		if n, err := strconv.ParseInt(p.rest[0].text, 10, 64); err == nil && n > 0 {
+		if n, err := strconv.ParseInt(p.rest[0].Text, 10, 64); err == nil && n > 0 {
 			c.Count, p.rest = n, p.rest[1:]
 		}
 	}

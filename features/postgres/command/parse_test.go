@@ -22,9 +22,20 @@ func TestOnlyCheapQueriesAreLight(t *testing.T) {
 	for text, want := range map[string]bool{
 		"SELECT 1": true, "select pg_catalog.version(), current_setting('a')::int / (1 + 1), 'from'": true,
 		"SELECT 1 FROM t": false, "TABLE t": false, "SELECT generate_series(1, 9)": false, `SELECT "repeat"('a', 9)`: false, "SELECT 'a' ~ 'b'": false,
+		"SELECT 'a' !~* 'b'": false, "(SELECT $$~$$)": true,
 	} {
 		if c, err := Parse(text); err != nil || c.Light != want {
 			t.Errorf("%s gives %+v, %v", text, c, err)
+		}
+	}
+}
+
+func TestSetTakesWordsThatAQueryCannotHave(t *testing.T) {
+	for text, want := range map[string]string{
+		"5s": "5s", "-1.5MIN": "-1.5min", "App.v1.2.3": "app.v1.2.3", "$user, $time": "$user, $time", "20°": "20°", `""`: "",
+	} {
+		if c, err := Parse("SET x = " + text); err != nil || c.Value != want {
+			t.Errorf("%s gives %q, %v", text, c.Value, err)
 		}
 	}
 }

@@ -2,9 +2,10 @@ package command
 
 import (
 	"slices"
-	"strconv"
+	"strings"
 
 	"github.com/gemello/gemello/features/postgres/wire"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 const (
@@ -24,22 +25,22 @@ func (p *parser) query(c *Command) error {
 	if len(list) == 0 {
 		return p.unexpected("a query")
 	}
-	c.Offset = list[0].start
+	c.Offset = list[0].Start
 	c.Text = p.text[c.Offset:]
 	c.Light = len(c.Text) <= maxLight
 	for i, t := range list {
-		var before token
+		var before syntax.Lexeme
 		if i > 0 {
 			before = list[i-1]
 		}
+		if n := t.Parameter(); n <= maxParameters { // the engine refuses any other
+			c.Parameters = max(c.Parameters, n)
+		}
 		switch {
-		case t.kind == parameter:
-			if n, err := strconv.Atoi(t.text); err == nil && n <= maxParameters { // the engine refuses any other
-				c.Parameters = max(c.Parameters, n)
-			}
-		case t.is("into") && !before.is(".") && !before.is("as"), t.is("from") && before.is("delete"), t.is("set") && i > 1 && list[i-2].is("update"):
+		case t.Spells("into") && !before.Spells(".") && !before.Spells("as"), t.Spells("from") && before.Spells("delete"), t.Spells("set") && i > 1 && list[i-2].Spells("update"):
 			return readOnly("a query that writes")
-		case t.is("from"), t.is("table"), t.is("~"), t.is("(") && before.kind != symbol && !slices.Contains(lightCalls, before.text):
+		case t.Spells("from"), t.Spells("table"), t.Kind == syntax.TokenSymbol && strings.Contains(t.Text, "~"),
+			t.Spells("(") && i > 0 && before.Kind != syntax.TokenSymbol && !slices.Contains(lightCalls, strings.ToLower(before.Text)):
 			c.Light = false
 		}
 	}

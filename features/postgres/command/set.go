@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/features/postgres/wire"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 func (p *parser) settingOrAll(c *Command) error {
@@ -79,8 +80,8 @@ func (p *parser) set(c *Command) error {
 
 // value adds a string, a name or a number to the command's value.
 func (p *parser) value(c *Command) error {
-	if len(p.rest) > 0 && (p.rest[0].kind == literal || p.rest[0].kind == quoted) {
-		c.Value, p.rest = c.Value+p.rest[0].text, p.rest[1:]
+	if len(p.rest) > 0 && (p.rest[0].IsString() || p.rest[0].Kind == syntax.TokenQuoted || p.rest[0].Spells(`""`)) {
+		c.Value, p.rest = c.Value+p.rest[0].Text, p.rest[1:]
 		return nil
 	}
 	for _, sign := range []string{"-", "+"} {
@@ -90,10 +91,11 @@ func (p *parser) value(c *Command) error {
 	}
 	var parts []string
 	for len(parts) == 0 || p.take(".") {
-		if len(p.rest) == 0 || p.rest[0].kind != word {
+		word := p.word()
+		if word == "" {
 			return p.unexpected("a string, a name or a number")
 		}
-		parts, p.rest = append(parts, p.rest[0].text), p.rest[1:]
+		parts = append(parts, word)
 	}
 	c.Value += strings.Join(parts, ".")
 	return nil
@@ -106,10 +108,10 @@ func (p *parser) setConfig(c *Command) bool {
 		return false
 	}
 	args := call.rest
-	if len(args) != 6 || args[0].kind != literal || !args[1].is(",") || args[2].kind != literal || !args[3].is(",") ||
-		!args[4].is("true") && !args[4].is("false") || !args[5].is(")") {
+	if len(args) != 6 || !args[0].IsString() || !args[1].Spells(",") || !args[2].IsString() || !args[3].Spells(",") ||
+		!args[4].Spells("true") && !args[4].Spells("false") || !args[5].Spells(")") {
 		return false
 	}
-	c.Kind, c.Name, c.Value, c.Local, p.rest = SetConfig, args[0].text, args[2].text, args[4].is("true"), nil
+	c.Kind, c.Name, c.Value, c.Local, p.rest = SetConfig, args[0].Text, args[2].Text, args[4].Spells("true"), nil
 	return true
 }
