@@ -36,9 +36,9 @@ const (
 // Recognize returns nil unless a text is a known tool's query about the catalog. If the text reads another part
 // of pg_catalog, the query fails when it runs, with better advice than the engine's first syntax error would be.
 //
-// Recognize does not parse SQL. A rule knows a query by a few words of its [outline], and says which objects the
-// query lists. The columns come from the query's own text, and so do the filters. A tool's next release
-// therefore still gets its answer, with NULL in any new column.
+// The engine cannot parse most of these queries. A rule knows a query by a few words of its [outline], and says
+// which objects the query lists. The columns come from the query's own text, and so do the filters. A tool's
+// next release therefore still gets its answer, with NULL in any new column.
 func (c *Catalog) Recognize(s Session, text string) *Query {
 	if len(text) > maxQueryBytes {
 		return nil
@@ -49,7 +49,7 @@ func (c *Catalog) Recognize(s Session, text string) *Query {
 	}
 	o := outlineOf(text)
 	items, from := o.split()
-	if !strings.HasPrefix(string(o), "select ") || items == nil || len(items) > maxItems {
+	if !strings.HasPrefix(string(o), "select ") || items == nil || len(items) > maxItems || readsOnlyAView(text) {
 		return nil
 	}
 	r, known := ruleFor(o, from)

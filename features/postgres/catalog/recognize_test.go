@@ -52,6 +52,9 @@ var answers = []struct{ text, parameter, want string }{
 	{`SELECT table_catalog, table_name FROM information_schema.tables WHERE table_name > 'd' ORDER BY 2 DESC`, "", "plant|twins plant|devices"},
 	{`SELECT column_name, udt_name FROM information_schema.columns WHERE table_name = $1 AND ordinal_position = 2`, "a.B", "Mean|float8"},
 	{`SELECT count(*) FROM pg_catalog.pg_tables WHERE tablename <> ' from pg_index '`, "", "4"},
+	{`select n.nspname as "Name", 1 as one from pg_catalog.pg_namespace n where false`, "", ""},
+	{`select n.nspname as "Name", 1 as one from pg_catalog.pg_namespace n where n.oid > 0`, "", "public|1"},
+	{`SELECT datname AS "TABLE_CAT" FROM pg_catalog.pg_database WHERE datallowconn = true ORDER BY datname`, "", "plant"},
 	{`SELECT extversion FROM pg_extension WHERE extname = 'timescaledb'`, "", ""},
 }
 

@@ -3,10 +3,12 @@ package catalog
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
 // views are the parts of PostgreSQL's catalog that any query can read, with the names of their columns.
@@ -54,4 +56,26 @@ func (c *Catalog) view(ctx context.Context, s Session, name string) (t sql.Sourc
 func errNotInCatalog(name string) error {
 	return fmt.Errorf("the hub has only a part of PostgreSQL's catalog, and cannot answer this query of %.80s; "+
 		"read information_schema.tables or information_schema.columns instead%.0w", name, device.ErrNoObject)
+}
+
+// readsOnlyAView reports whether a query names only columns of one view, and calls no function. The engine
+// answers such a query exactly, whereas a rule would ignore most conditions and expressions.
+func readsOnlyAView(text string) bool {
+	script, errs := syntax.Parse(text, &syntax.Options{Finite: true, Postgres: true})
+	if errs != nil {
+		return false
+	}
+	q := script.Statements[0].Queries[0]
+	v, only := views[strings.TrimPrefix(strings.ToLower(q.From.Name), "pg_catalog.")]
+	columns := append(strings.Fields(v.columns), "true", "false") // the tree also has these literals as columns
+	syntax.VisitQuery(q, func(x syntax.Expr) bool {
+		switch x := x.(type) {
+		case *syntax.Call:
+			only = false
+		case *syntax.ColumnRef:
+			only = only && len(x.Path) <= 2 && slices.Contains(columns, strings.ToLower(x.Path[len(x.Path)-1]))
+		}
+		return only
+	})
+	return only && len(q.Joins) == 0
 }
