@@ -92,7 +92,8 @@ func Explain(r *ingest.Refusal) (fact, next string) {
 	return fact, remedy(r, fact)
 }
 
-const trustRemedy = "install the CA as gemello trust describes, and connect to a host name listed in hostnames"
+const trustRemedy = "install the CA as gemello trust describes, and connect to a host name listed in hostnames; " +
+	"Mbed TLS (ESP32) needs the current ca.pem, and its version 2.28 cannot verify an IP address"
 
 func remedy(r *ingest.Refusal, fact string) string {
 	if errors.As(r.Err, new(unknownNameError)) {

@@ -42,6 +42,7 @@ func TestRefusalsSayWhatToDo(t *testing.T) {
 		{"unavailable", fmt.Errorf("ask the device: %w", context.DeadlineExceeded), "; the device can retry"},
 		{"unauthorized", fmt.Errorf("%w: %w", ingest.ErrUnauthorized, device.Ref{Device: "d", Module: "m"}.NotFound()), "module not found: d/m; fix the module ID that the client uses"},
 		{"tls", errors.New("TLS handshake: remote error: tls: unknown certificate authority"), "; the client does not trust the hub"},
+		{"tls", errors.New("TLS handshake: remote error: tls: bad certificate"), "Mbed TLS (ESP32) needs the current ca.pem"},
 		{"tls", errors.New("TLS handshake: tls: client offered only unsupported versions: [301]"), `; search the node's log for "rejected a TLS client"`},
 		{"user_name", errors.New("the MQTT user name is missing; use HOST/d/?api-version=2021-04-12"), "the MQTT user name is missing; use HOST/d/?api-version=2021-04-12"},
 	} {

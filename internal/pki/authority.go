@@ -22,6 +22,9 @@ import (
 // caFile has the certificates of all CAs of the directory, in the order of kinds.
 const caFile = "ca.pem"
 
+// caNamePrefix starts the common name of every CA that this package creates.
+const caNamePrefix = "gemello CA "
+
 const (
 	// caLifetime outlives devices that are told of the CA once.
 	caLifetime = 10 * 365 * 24 * time.Hour
@@ -168,7 +171,7 @@ func makeAuthority(kind *keyKind, dns []string, ips []*net.IPNet, now time.Time)
 	template := &x509.Certificate{
 		SerialNumber: serial,
 		// The serial keeps apart two hubs' CAs in one trust store.
-		Subject:               pkix.Name{CommonName: fmt.Sprintf("gemello CA %x", serial.Bytes()[:4]), Organization: []string{"gemello"}},
+		Subject:               pkix.Name{CommonName: fmt.Sprintf("%s%x", caNamePrefix, serial.Bytes()[:4]), Organization: []string{"gemello"}},
 		NotBefore:             now.Add(-caBackdate),
 		NotAfter:              now.Add(caLifetime),
 		IsCA:                  true,
@@ -176,10 +179,10 @@ func makeAuthority(kind *keyKind, dns []string, ips []*net.IPNet, now time.Time)
 		MaxPathLenZero:        true,
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-		// A device or a laptop that trusts this CA trusts it for the hub alone.
-		PermittedDNSDomainsCritical: true,
-		PermittedDNSDomains:         dns,
-		PermittedIPRanges:           ips,
+		// A device or a laptop that trusts this CA trusts it for the hub alone. The
+		// constraints are not critical; see clearCritical.
+		PermittedDNSDomains: dns,
+		PermittedIPRanges:   ips,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {

@@ -15,6 +15,7 @@
 //   - The CA key is written with mode 0600, and never leaves its directory.
 //   - The CA keeps its key and name for as long as the hub's host names allow. Its validity
 //     period is only ever extended.
+//   - The name constraints are not marked as critical, so that Mbed TLS can parse the CA.
 //   - A leaf is valid for at most 397 days, and contains exactly the names that it was opened
 //     with.
 //   - A leaf that cannot be loaded never replaces a working leaf.

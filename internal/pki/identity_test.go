@@ -143,7 +143,7 @@ func TestConstraintsForbidOtherNames(t *testing.T) {
 		}
 	}
 	ca := id.cas[0].cert
-	if !ca.IsCA || !ca.MaxPathLenZero || !ca.PermittedDNSDomainsCritical || len(ca.PermittedIPRanges) == 0 {
+	if !ca.IsCA || !ca.MaxPathLenZero || len(ca.PermittedDNSDomains) == 0 || len(ca.PermittedIPRanges) == 0 {
 		t.Errorf("CA is not limited: %+v", ca)
 	}
 	if leaf := leafOf(id); leaf.IsCA || leaf.KeyUsage&x509.KeyUsageCertSign != 0 {

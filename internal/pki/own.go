@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"bytes"
 	"crypto/tls"
 
 	"github.com/gemello/gemello/internal/wholefile"
@@ -8,18 +9,36 @@ import (
 
 // loadOwn takes the leaves on disk that will do, and has the others issued.
 func (id *Identity) loadOwn() error {
+	if err := id.clearCritical(); err != nil {
+		id.o.Logger.Warn("cannot update the CA certificate, so clients that use Mbed TLS cannot connect; make the CA directory writable and restart the node", "dir", id.o.Dir, "err", err)
+	}
 	if _, err := id.widen(); err != nil {
 		return err
 	}
 	for i, ca := range id.cas {
 		pair, err := tls.LoadX509KeyPair(id.file(ca.kind.serverFile), id.file(ca.kind.serverKeyFile))
 		if err == nil && ca.issued(pair.Leaf, id.o.Names, id.o.Now()) {
+			id.updateChain(ca, &pair)
 			id.current[i].Store(&pair)
 		} else if err := id.renew(i); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// updateChain puts the CA's current certificate into a stored chain that has a previous one. The
+// leaf and its key stay the same, because clients may have pinned them.
+func (id *Identity) updateChain(ca *authority, pair *tls.Certificate) {
+	// This package writes chains of two certificates. Any other chain is the user's work.
+	if len(pair.Certificate) != 2 || bytes.Equal(pair.Certificate[1], ca.cert.Raw) {
+		return
+	}
+	pair.Certificate[1] = ca.cert.Raw
+	file := id.file(ca.kind.serverFile)
+	if err := wholefile.Write(file, EncodeCertificates(pair.Leaf, ca.cert), 0o644); err != nil {
+		id.o.Logger.Warn("cannot update the CA certificate in the server certificate's file; clients get the current CA certificate anyway", "file", file, "err", err)
+	}
 }
 
 // widen renews the CAs when the dates of one do not fit the clock.

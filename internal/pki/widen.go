@@ -20,18 +20,13 @@ func widen(dir string, all []*authority, now time.Time) ([]*authority, error) {
 	wider := make([]*authority, len(all))
 	for i, a := range all {
 		template := *a.cert
-		template.SerialNumber = newSerial() // one of an issuer is used once
 		if from := now.Add(-caBackdate); from.Before(template.NotBefore) {
 			template.NotBefore = from
 		}
 		if until := now.Add(caLifetime); until.After(template.NotAfter) {
 			template.NotAfter = until
 		}
-		der, err := x509.CreateCertificate(rand.Reader, &template, &template, a.key.Public(), a.key)
-		if err != nil {
-			return nil, fmt.Errorf("cannot renew the CA: %w", err)
-		}
-		cert, err := x509.ParseCertificate(der)
+		cert, err := a.signAgain(&template)
 		if err != nil {
 			return nil, fmt.Errorf("cannot renew the CA: %w", err)
 		}
@@ -43,12 +38,23 @@ func widen(dir string, all []*authority, now time.Time) ([]*authority, error) {
 	return wider, saveCertificates(filepath.Join(dir, caFile), wider)
 }
 
+// signAgain signs an edited copy of the CA's certificate. It gives the copy a new serial number,
+// because some clients reject two certificates with the same issuer and number.
+func (a *authority) signAgain(template *x509.Certificate) (*x509.Certificate, error) {
+	template.SerialNumber = newSerial()
+	der, err := x509.CreateCertificate(rand.Reader, template, template, a.key.Public(), a.key)
+	if err != nil {
+		return nil, err
+	}
+	return x509.ParseCertificate(der)
+}
+
 // earlierFile is where caFile is kept when another one takes its place; a is the first in it.
 func (a *authority) earlierFile(dir string) string {
 	return filepath.Join(dir, fmt.Sprintf("ca-%x.pem", a.cert.SerialNumber.Bytes()[:4]))
 }
 
-// earlier returns the files that clients were given before the dates were widened.
+// earlier returns the files that clients were given before the CA was signed again.
 func (a *authority) earlier(dir string) map[string]*x509.Certificate {
 	out := map[string]*x509.Certificate{}
 	files, _ := filepath.Glob(filepath.Join(dir, "ca-*.pem")) // the pattern is right
