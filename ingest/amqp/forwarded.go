@@ -50,31 +50,33 @@ func (d *deviceSession) attachBatches(l *peer.Link) {
 	}
 	take := func(del peer.Delivery) {
 		// The payload is only borrowed, and the connection must go on serving the gateway's children.
-		payload := slices.Clone(del.Payload)
-		go func() { del.Settle(outcomeOf(d.takeForwarded(link, payload))) }()
+		del.Payload = slices.Clone(del.Payload)
+		go d.takeForwarded(link, del)
 	}
 	if !l.Take(peer.Inbound{Credit: 1, MaxSize: edgebatch.MaxPayload + batchFraming, Take: take, Closed: end}) {
 		end()
 	}
 }
 
-// takeForwarded hands a batch to the hub, and sends the answer.
-func (d *deviceSession) takeForwarded(link BatchLink, payload []byte) error {
-	m, err := codec.ReadMessage(payload)
+// takeForwarded hands a batch to the hub, settles the delivery, and then sends the answer.
+func (d *deviceSession) takeForwarded(link BatchLink, del peer.Delivery) {
+	m, err := codec.ReadMessage(del.Payload)
 	if err != nil {
-		return peer.Errorf(peer.Decode, "%v", err)
+		del.Settle(outcomeOf(peer.Errorf(peer.Decode, "%v", err)))
+		return
 	}
 	answers := d.queue(forwarded)
 	if answers == nil {
-		return peer.Errorf(peer.NotAllowed, "attach the link for answers before sending a batch")
+		del.Settle(outcomeOf(peer.Errorf(peer.NotAllowed, "attach the link for answers before sending a batch")))
+		return
 	}
 	answer, err := link.Take(m.Body())
+	del.Settle(outcomeOf(err))
 	if err != nil {
-		return err
+		return
 	}
 	reply := codec.Message{Data: [][]byte{answer.Append(nil)}}
 	if !answers.Send(peer.Message{Payload: reply.Append(nil), Settled: true}) {
-		return peer.Errorf(peer.DetachForced, "the link for answers has ended, or the gateway does not read it")
+		answers.Link.End(peer.Errorf(peer.DetachForced, "the gateway does not read the answers to its batches"))
 	}
-	return nil
 }

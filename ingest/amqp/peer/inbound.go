@@ -109,7 +109,8 @@ func (l *Link) takePartLocked() (p part, ok bool) {
 	return p, true
 }
 
-// Settle tells the peer what became of a message, from any goroutine, once.
+// Settle tells the peer what became of a message, from any goroutine, once. The outcome reaches the
+// peer before any message that is sent later, so settle a request before you answer it.
 func (d Delivery) Settle(state codec.State) {
 	l := d.link
 	c := l.s.c

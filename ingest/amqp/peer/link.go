@@ -209,6 +209,7 @@ func (l *Link) EndSession(mine func(*Link) bool, e *codec.Error) bool {
 }
 
 func (l *Link) detachLocked(e *codec.Error) {
+	l.s.c.reportAcceptedLocked()
 	l.endLocked()
 	l.state = detached
 	l.s.c.frameLocked(l.s.channel, &codec.Detach{Handle: l.handle, Closed: true, Error: e})

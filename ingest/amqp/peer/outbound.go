@@ -79,6 +79,7 @@ func (l *Link) Send(m Message) bool {
 		}
 		s.sent[id] = sent{l, m.Done}
 	}
+	c.reportAcceptedLocked()
 	c.makeRoomLocked(len(m.Payload) + transferOverhead)
 	l.splitLocked(id, m)
 	if l.credit == 0 && l.out.drain.ctx != nil {

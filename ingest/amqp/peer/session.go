@@ -75,6 +75,7 @@ func (s *session) frame(body codec.Body) error {
 
 // failLocked ends the session for a fault of the peer. Its channel is free again after the peer's end.
 func (s *session) failLocked(e *codec.Error) {
+	s.c.reportAcceptedLocked()
 	s.closeLocked()
 	s.ended = true
 	s.c.frameLocked(s.channel, &codec.End{Error: e})

@@ -41,15 +41,26 @@ func (c *Conn) flushLocked() {
 	c.s.startWriter(c)
 }
 
+// reportAcceptedLocked queues the dispositions that the sessions have held back to combine them.
+// Besides the writer, the code that queues one of these frames calls it first:
+//
+//   - A transfer, which may answer an accepted request of any session. Azure's SDK for C counts a
+//     request as failed if the answer arrives before the disposition.
+//   - A detach or an end that the client did not ask for. The client would count its unsettled
+//     messages as failed, and send them again.
+func (c *Conn) reportAcceptedLocked() {
+	for _, s := range c.accepting {
+		s.settleLocked()
+	}
+	clear(c.accepting)
+	c.accepting = c.accepting[:0]
+}
+
 // write writes until nothing is left. Frames that are queued meanwhile leave together.
 func (c *Conn) write() {
 	for {
 		c.mu.Lock()
-		for _, s := range c.accepting {
-			s.settleLocked()
-		}
-		clear(c.accepting)
-		c.accepting = c.accepting[:0]
+		c.reportAcceptedLocked()
 		buf := c.out
 		c.out, c.inWrite = nil, len(buf)
 		c.wakeLocked()
