@@ -67,12 +67,13 @@ func fieldName(name string, required bool) string {
 }
 
 func (w routeWriter) request(o Operation) (text string) {
-	for _, kind := range sortedKeys(o.RequestBody.Content) {
+	kinds := sortedKeys(o.RequestBody.Content)
+	for i, kind := range kinds {
 		s := cmp.Or(o.RequestBody.Content[kind].Schema, &schema{})
-		if kind != "application/json" || w.resolve(s).Properties == nil {
-			text += "\nThe body has the type " + Code(kind) + ".\n"
+		if i == 0 && (len(kinds) > 1 || kind != "application/json" || w.resolve(s).Properties == nil) {
+			text += "\nThe body has the type `" + strings.Join(kinds, "` or `") + "`.\n"
 		}
-		if d := cmp.Or(o.RequestBody.Description, w.resolve(s).Description); d != "" {
+		if d := cmp.Or(o.RequestBody.Description, w.resolve(s).Description); i == 0 && d != "" {
 			text += "\n" + d + "\n"
 		}
 		if where := w.described[s.Ref]; where != "" {
