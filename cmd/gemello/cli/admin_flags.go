@@ -171,4 +171,5 @@ func (f *AdminFlags) noteResponse(h http.Header) {
 	}
 }
 
+// CreateOnly returns the header that keeps a PUT from replacing an existing object.
 func CreateOnly() http.Header { return http.Header{"If-None-Match": {"*"}} }

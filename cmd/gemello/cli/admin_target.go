@@ -74,7 +74,7 @@ func (f *AdminFlags) Target() (AdminTarget, error) {
 	return t, nil
 }
 
-// selectLogin sets f.admin to the user's only login, if nothing points to a node on this machine. As with
+// selectLogin sets f.Admin to the user's only login, if nothing points to a node on this machine. As with
 // the only running node, a command that changes the hub must name it.
 func (f *AdminFlags) selectLogin() error {
 	if f.NamesData() || f.TokenFile != "" {

@@ -37,6 +37,7 @@ func CommandGroup(use, short string, subs ...*cobra.Command) *cobra.Command {
 // GroupAnnotation marks commands that only hold others.
 const GroupAnnotation = "group"
 
+// EachCommand visits a command and all commands below it.
 func EachCommand(cmd *cobra.Command, visit func(*cobra.Command)) {
 	visit(cmd)
 	for _, sub := range cmd.Commands() {
@@ -44,4 +45,5 @@ func EachCommand(cmd *cobra.Command, visit func(*cobra.Command)) {
 	}
 }
 
+// ParentFlagName is the hidden flag that makes a child process end with its parent.
 const ParentFlagName = "end-with-stdin"

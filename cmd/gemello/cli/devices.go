@@ -31,6 +31,7 @@ type DeviceSummary struct {
 	ParentScopes []string `json:"parentScopes"`
 }
 
+// DevicePath returns the path of a device in the admin API.
 func DevicePath(id string) string { return "/devices/" + url.PathEscape(id) }
 
 // ModulePath goes behind the path of a device or twin; "" is the device itself.
@@ -41,6 +42,7 @@ func ModulePath(module string) string {
 	return "/modules/" + url.PathEscape(module)
 }
 
+// ModuleParameter returns the query that selects a module, or nil for the device itself.
 func ModuleParameter(module string) url.Values {
 	if module == "" {
 		return nil

@@ -27,11 +27,12 @@ func CommandName(cmd *cobra.Command) string {
 	return strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
 }
 
+// IsReadOnly reports whether a command has the annotations of [ReadOnly].
 func IsReadOnly(cmd *cobra.Command) bool { return cmd.Annotations[ReadOnlyAnnotation] != "" }
 
 // FindNode returns the run.json of the node that a command without --admin talks to:
 // the node in --data, GEMELLO_DATA or ./data, or else, for a read-only command, the
-// user's only running node. It keeps that choice in f.data, so a command that
+// user's only running node. It keeps that choice in f.Data, so a command that
 // reconnects stays with its node.
 func (f *AdminFlags) FindNode() (*datadir.RunInfo, error) {
 	run, err := datadir.ReadRunInfo(f.Data)
@@ -64,7 +65,7 @@ func (f *AdminFlags) FindNode() (*datadir.RunInfo, error) {
 	return nil, config.Usagef("%s; add %s", why, dataFlags(nodes))
 }
 
-// NamesData reports whether f.data is a deliberate choice and not just the default.
+// NamesData reports whether f.Data is a deliberate choice and not just the default.
 func (f *AdminFlags) NamesData() bool {
 	if f.Cmd == nil || f.found || f.Cmd.Flags().Changed("data") {
 		return true

@@ -39,6 +39,7 @@ type FileImport struct {
 	Total   ImportResult
 }
 
+// AddImportFlags declares the flags of a command that imports lines from a file.
 func AddImportFlags(a *App, cmd *cobra.Command, noun string) *FileImport {
 	im := &FileImport{AdminFlags: AddAdminFlags(a, cmd), noun: noun}
 	cmd.Flags().BoolVar(&im.Update, "update", false, "overwrite existing "+noun+"s instead of reporting them as errors")

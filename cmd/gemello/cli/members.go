@@ -88,6 +88,7 @@ type object struct {
 	from, to int
 }
 
+// WholeObject returns a JSON document as an object whose members can be checked.
 func WholeObject(document json.RawMessage) object { return object{document, 0, len(document)} }
 
 // each visits the members with the offsets of their names. What is no object has none:

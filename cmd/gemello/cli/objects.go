@@ -26,6 +26,7 @@ type PagedList struct {
 	Noun string // in the singular
 }
 
+// AddListFlags declares the flags of a command that lists the objects at a path.
 func AddListFlags(a *App, cmd *cobra.Command, noun, path, member string) *PagedList {
 	l := &PagedList{AddAdminFlags(a, cmd), client.Pages{Path: path, Member: member}, noun}
 	cmd.Flags().IntVar(&l.Limit, "limit", 0, "maximum number of "+noun+"s to list (default: no limit)")

@@ -43,6 +43,7 @@ func Plural[N int | int64](n N, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
+// UnlessEmpty formats a value, or returns "" if the value is empty.
 func UnlessEmpty(format, value string) string {
 	if value == "" {
 		return ""

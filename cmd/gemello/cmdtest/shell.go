@@ -126,7 +126,7 @@ func (s *Screen) Find(pattern string) string {
 	return all[len(all)-1][1]
 }
 
-// Root returns all commands as run declares them.
+// Root returns all commands as the program declares them.
 func Root(t *testing.T) *cobra.Command {
 	t.Helper()
 	return root.New(Shell{}.app(io.Discard, io.Discard))

@@ -63,10 +63,10 @@ func OpenLink(t *testing.T, link string) *Page {
 	t.Helper()
 	code := consoleURL.FindStringSubmatch(link)
 	if code == nil {
-		t.Fatalf("%q is cannot create a sign-in link", link)
+		t.Fatalf("%q is not a sign-in link", link)
 	}
 	at, _, _ := strings.Cut(link, "/#")
-	resp, err := http.Post(at+"/api/v1/session", "application/json", strings.NewReader(`{"code":"`+code[1]+`"}`))
+	resp, err := HTTPClient().Post(at+"/api/v1/session", "application/json", strings.NewReader(`{"code":"`+code[1]+`"}`))
 	if err != nil {
 		t.Fatal(err)
 	}

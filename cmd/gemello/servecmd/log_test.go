@@ -70,7 +70,7 @@ func TestLogServesUntilInterrupted(t *testing.T) {
 
 func get(t *testing.T, url string) string {
 	t.Helper()
-	resp, err := http.Get(url)
+	resp, err := cmdtest.HTTPClient().Get(url)
 	if err != nil {
 		t.Fatal(err)
 	}
