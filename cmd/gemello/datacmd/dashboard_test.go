@@ -12,7 +12,7 @@ import (
 
 func TestDashboardFilesAreCheckedWithoutAHub(t *testing.T) {
 	f := cmdtest.NewFakeAdmin(t)
-	if code, stdout, stderr := f.Run(t, "", "dashboard", "apply", "--check", cmdtest.ExampleDashboard, "demo_dashboard.yaml"); code != 0 || stdout != "valid climate\nvalid demo_dashboard\n" {
+	if code, stdout, stderr := f.Run(t, "", "dashboard", "apply", "--check", cmdtest.ExampleDashboard, "../demo/dashboard.yaml"); code != 0 || stdout != "valid climate\nvalid dashboard\n" {
 		t.Errorf("code %d: %s%s", code, stdout, stderr)
 	}
 	for line, want := range map[string]string{

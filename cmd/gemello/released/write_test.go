@@ -28,7 +28,7 @@ const (
 	releaseCommitEnv = "GEMELLO_RELEASE_COMMIT"
 )
 
-// What the released data directories hold, see testdata/released/README.md.
+// What the released data directories hold, see ../testdata/released/README.md.
 const (
 	releasedMessages = 7
 	releasedMeters   = 5
