@@ -3,6 +3,7 @@
 //
 //   - eventlog is the hub's client for the Kafka-compatible log.
 //   - logserver is the embedded log, which implements the Kafka protocol.
+//   - recovery defines the checkpoints and journal entries that a commit stores.
 //   - store keeps the state of each partition in Pebble.
 //
 // Four more subpackages support them. Package backup defines the backup file format, package
