@@ -108,7 +108,7 @@ func (f *fleet) commit() []string { return partitiontest.Lines(f.take()) }
 
 // take keeps what a transaction would have written and returns all effects.
 func (f *fleet) take() *partition.Effects {
-	e := f.core.Take(&partition.Effects{})
+	e := f.core.Take(&partition.Effects{Pool: partitiontest.SmallChunks{}})
 	for i := range e.Len() {
 		o := e.Output(i)
 		if o.Topic == "state" {

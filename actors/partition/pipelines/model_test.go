@@ -178,9 +178,12 @@ func (m *model) close(device string, w windows.Tick) {
 	var due []row
 	for _, r := range m.records {
 		for _, e := range m.ends(r.ts) {
+			if !of(r.device) || e >= w || e < m.closedUpTo(r.device) {
+				continue
+			}
 			id := row{e, r.device}
 			name := fmt.Sprintf("%s@%d", r.device, e)
-			if _, isDirty := m.dirty[name]; of(r.device) && e < w && e >= m.closedUpTo(r.device) && !seen[id] && m.shown[name] == 0 && !isDirty {
+			if _, isDirty := m.dirty[name]; !seen[id] && m.shown[name] == 0 && !isDirty {
 				seen[id] = true
 				due = append(due, id)
 			}

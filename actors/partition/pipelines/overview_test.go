@@ -67,7 +67,7 @@ func (f *fleet) apply(p int, device string, arrival, event float64) {
 func (f *fleet) commit() {
 	f.t.Helper()
 	for _, c := range append(slices.Clone(f.cores), f.merges) {
-		e := c.Take(&partition.Effects{})
+		e := c.Take(&partition.Effects{Pool: partitiontest.SmallChunks{}})
 		for i := range e.Len() {
 			out := e.Output(i)
 			if out.Topic != "shuffle" {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/partitiontest"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/udf"
 	"github.com/gemello/gemello/windows"
 )
@@ -47,6 +48,8 @@ type rig struct {
 	rounds    int                    // of snapshots
 	expired   int64                  // the log starts here
 	mayLose   bool
+
+	cores int // how many were made
 }
 
 // point is what a checkpoint names.
@@ -70,8 +73,30 @@ func newRig(t testing.TB, o Options, budget int64) *rig {
 	return r
 }
 
+// cachingCompiler returns a function that calls Compile once for each valid definition.
+func cachingCompiler() func(*Definition, bool) ([]*sql.Query, error) {
+	type key struct {
+		def    Definition
+		single bool
+	}
+	compiled := map[key][]*sql.Query{}
+	return func(d *Definition, single bool) (_ []*sql.Query, err error) {
+		k := key{*d, single}
+		if compiled[k] == nil {
+			compiled[k], err = Compile(d, single)
+		}
+		return compiled[k], err
+	}
+}
+
 // fresh makes a core with empty scratch space on the rig's store.
 func (r *rig) fresh(position int64) {
+	// Compiling is a large part of a recovery, so most cores share their queries, as the cores of a node do.
+	// The first recovery and every eighth after it compile again, as a new process would.
+	if r.cores == 0 || r.cores%8 == 1 {
+		r.options.Compile = cachingCompiler()
+	}
+	r.cores++
 	o := r.options
 	o.State, o.Actors.TopicPrefix = r.store, stateTopic
 	o.Snapshots = SnapshotOptions{Load: r.loadSnapshot, Ready: func() bool { return r.mayLose }}
@@ -86,12 +111,13 @@ func (r *rig) fresh(position int64) {
 		o.Budget, o.Scratch = windows.NewBudget(r.budget), partitiontest.MemoryScratch{Memory: partitiontest.Memory{}}
 	}
 	r.core = New(o, position)
+	r.core.Effects().Pool = partitiontest.SmallChunks{}
 	r.core.Direct(r.duties, r.duties != nil)
 }
 
 func (r *rig) check(err error) {
-	r.t.Helper()
 	if err != nil {
+		r.t.Helper()
 		r.t.Fatal(err)
 	}
 }
@@ -106,7 +132,6 @@ func (r *rig) apply(rec partition.Record) {
 
 // feed applies a record and destroys its bytes, which the core must not keep.
 func (r *rig) feed(rec partition.Record) {
-	r.t.Helper()
 	rec.Key, rec.Value = slices.Clone(rec.Key), slices.Clone(rec.Value)
 	if r.apart {
 		r.core.sharing.retryIn = -1
@@ -139,6 +164,9 @@ func (killed) Error() string { return "killed" }
 
 // recovers checks the outcome of a step. If the core was killed, it recovers and reports true.
 func (r *rig) recovers(err error) bool {
+	if err == nil {
+		return false
+	}
 	r.t.Helper()
 	k, ok := errors.AsType[killed](err)
 	if ok {
@@ -151,7 +179,7 @@ func (r *rig) recovers(err error) bool {
 
 func (r *rig) commit() {
 	r.t.Helper()
-	e := r.core.Take(&partition.Effects{})
+	e := r.core.Take(&partition.Effects{Pool: partitiontest.SmallChunks{}})
 	r.commitState(e)
 	r.journal = append(r.journal, e.Journal...)
 	if r.sent == nil {

@@ -67,7 +67,6 @@ func TestInputReplaysByItsRulesAcrossABarrier(t *testing.T) {
 // checkRules fails if a record meets other rules than it met before, or an environment does not
 // follow the core.
 func (r *rig) checkRules(offset int64) {
-	r.t.Helper()
 	c := r.core
 	if first, ok := r.ruled[offset]; ok && first != c.Rules() {
 		r.t.Fatalf("offset %d was applied under rules %d and is replayed under %d", offset, first, c.Rules())
