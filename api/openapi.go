@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"sync"
 
 	"github.com/gemello/gemello/api/rest"
 )
@@ -17,8 +18,10 @@ import (
 //go:embed openapi/*.json
 var openAPIParts embed.FS
 
-// openAPIDocument joins the parts.
-func openAPIDocument() ([]byte, error) {
+// openAPIDocument returns the joined parts. All nodes of a process share the bytes.
+var openAPIDocument = sync.OnceValues(joinOpenAPIParts)
+
+func joinOpenAPIParts() ([]byte, error) {
 	files, err := openAPIParts.ReadDir("openapi")
 	if err != nil {
 		return nil, err

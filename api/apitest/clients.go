@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -59,14 +60,22 @@ type AdminClient struct {
 	document *apiDocument
 }
 
+// documents holds each *apiDocument by its text, because parsing takes longer than most tests.
+var documents sync.Map
+
 // NewAdminClient returns a client for an API that accepts [Token] and the host name localhost.
 func NewAdminClient(t *testing.T, api AdminAPI) *AdminClient {
 	t.Helper()
-	c := &AdminClient{T: t, API: api, routes: api.Routes()}
-	if err := json.Unmarshal(api.OpenAPI(), &c.document); err != nil {
-		t.Fatal(err)
+	text := string(api.OpenAPI())
+	document, ok := documents.Load(text)
+	if !ok {
+		document = new(apiDocument)
+		if err := json.Unmarshal(api.OpenAPI(), document); err != nil {
+			t.Fatal(err)
+		}
+		documents.Store(text, document)
 	}
-	return c
+	return &AdminClient{T: t, API: api, routes: api.Routes(), document: document.(*apiDocument)}
 }
 
 // Call sends a request with the admin token. The headers are names and values in turn.
