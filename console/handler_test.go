@@ -11,7 +11,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+)
+
+// The tests share these, because joining and compressing the console's files is slow.
+var (
+	sharedHandler = Handler(smallManual, "")
+	webPages      = sync.OnceValues(func() (pages, error) { return load(os.DirFS("web")) })
 )
 
 type answer struct {
@@ -31,7 +38,7 @@ func ask(h http.Handler, method, path string, header ...string) answer {
 }
 
 func TestEachAnswerCarriesTheContentPolicy(t *testing.T) {
-	h := Handler(smallManual, "")
+	h := sharedHandler
 	for _, c := range []struct {
 		method, path string
 		want         int
@@ -59,7 +66,7 @@ func TestEachAnswerCarriesTheContentPolicy(t *testing.T) {
 }
 
 func TestAFileIsSentOnceAndCompressed(t *testing.T) {
-	h := Handler(smallManual, "")
+	h := sharedHandler
 	plain := ask(h, "GET", "/console.js")
 	text := plain.text
 	packed := ask(h, "GET", "/console.js", "Accept-Encoding", "br;q=1, gzip;q=0.5")
@@ -84,7 +91,7 @@ func TestAFileIsSentOnceAndCompressed(t *testing.T) {
 }
 
 func TestThePageLinksAllThatItLoads(t *testing.T) {
-	h := Handler(smallManual, "")
+	h := sharedHandler
 	head, _, _ := strings.Cut(ask(h, "GET", "/").text, "</head>")
 	linked := map[string]bool{}
 	for _, m := range regexp.MustCompile(`(?:href|src)="([^"]+)"`).FindAllStringSubmatch(head, -1) {
@@ -111,7 +118,7 @@ func TestThePageLinksAllThatItLoads(t *testing.T) {
 // TestTheConsoleIsSmall limits what a browser loads for the first page, and for each screen that is
 // loaded on demand.
 func TestTheConsoleIsSmall(t *testing.T) {
-	all, err := load(os.DirFS("web"))
+	all, err := webPages()
 	if err != nil {
 		t.Fatal(err)
 	}

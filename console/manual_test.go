@@ -62,7 +62,7 @@ func TestConsoleLinksLeadToPagesOfTheManual(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	web, err := load(os.DirFS("web"))
+	web, err := webPages()
 	if err != nil {
 		t.Fatal(err)
 	}

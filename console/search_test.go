@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
 	"testing/synctest"
@@ -35,6 +36,18 @@ func indexOf(t testing.TB, dir fs.FS) *searchIndex {
 	return x
 }
 
+var docsIndex = sync.OnceValues(func() (*searchIndex, error) { return newSearchIndex(os.DirFS("../docs")) })
+
+// indexOfDocs returns the index of the real manual, which the tests share.
+func indexOfDocs(t *testing.T) *searchIndex {
+	t.Helper()
+	x, err := docsIndex()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return x
+}
+
 func firstThree(x *searchIndex, text string) (addresses []string) {
 	for _, h := range x.search(x.parse(text)) {
 		addresses = append(addresses, h.address())
@@ -43,7 +56,7 @@ func firstThree(x *searchIndex, text string) (addresses []string) {
 }
 
 func TestSearchAnswersQuestionsInTheFirstThreeResults(t *testing.T) {
-	x := indexOf(t, os.DirFS("../docs"))
+	x := indexOfDocs(t)
 	questions, err := os.ReadFile("testdata/questions.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +77,7 @@ func TestSearchFindsEveryKeyAndMetricByName(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
-	x, names := indexOf(t, os.DirFS("../docs")), 0
+	x, names := indexOfDocs(t), 0
 	for _, s := range x.sections {
 		for _, p := range s.passages {
 			name, _, _ := strings.Cut(p.text, " ")
@@ -85,7 +98,7 @@ func TestSearchFindsEveryKeyAndMetricByName(t *testing.T) {
 
 func TestKeywordsNameExistingSections(t *testing.T) {
 	keywords := parseKeywords(keywordList)
-	for _, s := range indexOf(t, os.DirFS("../docs")).sections {
+	for _, s := range indexOfDocs(t).sections {
 		for i, terms := range s.keywords {
 			if len(terms) == 0 {
 				t.Errorf("the keyword %q of %s has no searchable word", keywords[s.address()][i], s.address())

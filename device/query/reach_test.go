@@ -9,8 +9,9 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
-// holds reports whether a row lies in a reach, by looking at the row alone.
-func (r *Reach) holds(t *testing.T, w *Twin) bool {
+// holds reports whether a row lies in a reach, by looking at the row alone. It keeps the paths
+// that it has parsed in paths.
+func (r *Reach) holds(t *testing.T, w *Twin, paths map[string]*Path) bool {
 	key := device.Ref{Device: w.Identity.DeviceID, Module: w.ModuleID}.Key()
 	in := func(spans []Span, s string) bool {
 		return slices.ContainsFunc(spans, func(x Span) bool { return x.Lo <= s && s < x.Hi })
@@ -19,16 +20,19 @@ func (r *Reach) holds(t *testing.T, w *Twin) bool {
 	case r == nil:
 		return true
 	case r.All != nil:
-		return !slices.ContainsFunc(r.All, func(x *Reach) bool { return !x.holds(t, w) })
+		return !slices.ContainsFunc(r.All, func(x *Reach) bool { return !x.holds(t, w, paths) })
 	case r.Any != nil:
-		return slices.ContainsFunc(r.Any, func(x *Reach) bool { return x.holds(t, w) })
+		return slices.ContainsFunc(r.Any, func(x *Reach) bool { return x.holds(t, w, paths) })
 	case r.Path != "":
-		p, err := ParseIndexPath(r.Path)
-		if err != nil {
-			t.Fatal(err)
+		if paths[r.Path] == nil {
+			p, err := ParseIndexPath(r.Path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			paths[r.Path] = p
 		}
 		found := false
-		v := w.Lookup(p)
+		v := w.Lookup(paths[r.Path])
 		v.IndexValues(func(b []byte) { found = found || in(r.Spans, string(b)) })
 		return found
 	}
@@ -77,6 +81,7 @@ func TestEveryRowThatPassesLiesInTheReach(t *testing.T) {
 		}
 		twins = append(twins, w)
 	}
+	paths := map[string]*Path{}
 	narrow, passed, looked := 0, 0, 0
 	for n := range 3 * *bruteQueries {
 		where := g.comparison(3)
@@ -98,7 +103,7 @@ func TestEveryRowThatPassesLiesInTheReach(t *testing.T) {
 			if (from == Modules) != (w.ModuleID != "") {
 				continue
 			}
-			in, match := r.holds(t, w), q.Match(w)
+			in, match := r.holds(t, w, paths), q.Match(w)
 			if match && !in {
 				t.Fatalf("query %d of seed %d: %s\n%+v does not hold %s", n, *bruteSeed, q, r, w.AppendServiceView(nil))
 			}
