@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/internal/pause"
 )
 
 // maxDue is how many messages a device may be behind.
@@ -104,7 +106,7 @@ func (f *fleet) run(ctx context.Context) (Stats, error) {
 					return fmt.Errorf("cannot prepare the simulated device %s: %w", d.id, err)
 				}
 			}
-			return d.connect(connectCtx)
+			return d.connectFirst(connectCtx)
 		})
 	}
 	err := connect.Wait()
@@ -124,6 +126,21 @@ func (f *fleet) run(ctx context.Context) (Stats, error) {
 	}
 	closing.Wait()
 	return last, endOr(ctx, err)
+}
+
+// connectFirst opens a device's first connection. A busy hub resets the connections that it has no
+// time for, and expects their clients to try again, so a reset is not yet a refusal.
+func (d *simulated) connectFirst(ctx context.Context) error {
+	const attempts, wait = 5, 200 * time.Millisecond
+	for attempt := 1; ; attempt++ {
+		err := d.connect(ctx)
+		if !errors.Is(err, syscall.ECONNRESET) || attempt == attempts {
+			return err
+		}
+		if !pause.For(ctx, wait) {
+			return err
+		}
+	}
 }
 
 // pace hands out what is due until ctx ends.

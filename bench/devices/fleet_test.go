@@ -435,6 +435,35 @@ func TestDevicesGoOnThroughAnotherNode(t *testing.T) {
 	}
 }
 
+func TestAFirstConnectionIsTriedAgainAfterAReset(t *testing.T) {
+	t.Parallel()
+	busy := httptest.NewUnstartedServer(nil)
+	busy.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
+	busy.TLS = &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		return nil, errors.Join(hello.Conn.(*net.TCPConn).SetLinger(0), hello.Conn.Close())
+	}}
+	busy.StartTLS()
+	defer busy.Close()
+	h := newTestHub(t)
+	for resets, connects := range map[int]bool{1: true, 5: false} {
+		ctx, cancel := context.WithCancel(t.Context())
+		o, attempts := h.options(t, 1, 1), 0
+		o.ReportEvery, o.Report = time.Millisecond, func(Stats) { cancel() }
+		o.Through = func() []string {
+			attempts++
+			if attempts <= resets {
+				return []string{busy.Listener.Addr().String()}
+			}
+			return []string{h.mqtt}
+		}
+		stats, err := Run(ctx, o)
+		cancel()
+		if (err == nil) != connects || (stats.Connected == 1) != connects {
+			t.Errorf("after %d resets, %d devices are connected: %v", resets, stats.Connected, err)
+		}
+	}
+}
+
 func TestNoNodeIsAnErrorOfTheFirstConnection(t *testing.T) {
 	t.Parallel()
 	h := newTestHub(t)
