@@ -70,10 +70,17 @@ func takeUpTo(t *testing.T, r *eventlog.Reader, from, to int64) (got taken) {
 	return got
 }
 
+// batchedHook receives a value for each record that the Kafka client has put into a batch.
+type batchedHook chan struct{}
+
+func (h batchedHook) OnProduceRecordPartitioned(*kgo.Record, int32) { h <- struct{}{} }
+
 // produceBatch writes one batch of four records.
 func (u *underTest) produceBatch(t *testing.T, topic string, partition int32, codec kgo.CompressionCodec) {
 	t.Helper()
-	cl, err := kgo.NewClient(kgo.SeedBrokers(u.seed), kgo.ProducerBatchCompression(codec), kgo.ManualFlushing(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	batched := make(batchedHook, 4)
+	cl, err := kgo.NewClient(kgo.SeedBrokers(u.seed), kgo.ProducerBatchCompression(codec), kgo.ManualFlushing(),
+		kgo.WithHooks(batched), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,6 +92,13 @@ func (u *underTest) produceBatch(t *testing.T, topic string, partition int32, co
 			r.Key, r.Headers = fmt.Append(nil, i), []kgo.RecordHeader{{Key: "n", Value: fmt.Append(nil, i)}}
 		}
 		cl.Produce(within(t), r, promise.Promise())
+		// The client holds records back until it knows their topic, and then batches them one by one.
+		// A flush that began earlier could send the first records as a batch of their own.
+		select {
+		case <-batched:
+		case <-within(t).Done():
+			t.Fatal("the record was not put into a batch")
+		}
 	}
 	if err := errors.Join(cl.Flush(within(t)), promise.Err()); err != nil {
 		t.Fatal(err)
