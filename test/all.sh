@@ -28,21 +28,17 @@ part() { # TARGET
 	echo "$verdict $1: $(($(date +%s) - began)) s" | tee -a "$dir/times"
 }
 
-waiting_parts() {
-	part test-docs
-	part test-sdk
-}
-
 part test-go
 if [ "$(uname)" = Linux ]; then
-	# The browser needs the CPU, while the other two parts mostly wait. On Linux, each part has its own
-	# loopback addresses. A pipeline runs both sides at once, and unlike a background job it ends on Ctrl-C.
-	waiting_parts >"$dir/output" 2>&1 | part test-console
+	# These two parts mostly wait, and on Linux each has its own loopback addresses. A pipeline runs
+	# both sides at once, and unlike a background job it ends on Ctrl-C.
+	part test-docs >"$dir/output" 2>&1 | part test-sdk
 	cat "$dir/output"
 else
-	waiting_parts
-	part test-console
+	part test-docs
+	part test-sdk
 fi
+part test-console
 
 head -n 200 "$FAILURES_FILE"
 cat "$dir/times"
