@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the archive and the .deb for this machine below an empty directory, and runs
-# the demonstration from there as a user with an empty home. Then tries go install. Wants
+# the demonstration from there as a user with an empty home. Also tries go install. Wants
 # the results of make package, and leaves nothing behind.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -14,6 +14,7 @@ finish() {
 		kill "$node" 2>/dev/null || true
 		wait "$node" || true
 	fi
+	wait # for go_install, which writes into the directory
 	rm -rf "$dir"
 }
 trap finish EXIT
@@ -123,6 +124,9 @@ go_install() {
 	echo "go install: the module is complete"
 }
 
+# Each demonstration waits for a window to close, so go_install runs beside them.
+go_install &
+installing=$!
 archive
 deb
-go_install
+wait "$installing"
