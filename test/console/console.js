@@ -16,10 +16,10 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { after, test as nodeTest } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { chromium } from 'playwright-core';
 
 /** @typedef {import('playwright-core').Page} Page */
 
+const require = createRequire(import.meta.url);
 const web = fileURLToPath(new URL('../../console/web', import.meta.url));
 const data = process.env.CONSOLE_DATA;
 export const node = data ? JSON.parse(readFileSync(join(data, 'run.json'), 'utf8')) : { admin: '' };
@@ -50,7 +50,8 @@ export async function cli(words, at) {
 const quiet = ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
 /** @type {Promise<import('playwright-core').Browser> | undefined} */
 let started;
-export const browser = () => (started ??= chromium.launch({
+// An import of Playwright takes twice as long, because Node then scans its megabytes for exported names.
+export const browser = () => (started ??= require('playwright-core').chromium.launch({
   executablePath: execFileSync('sh', ['-c', 'command -v "${CHROMIUM:-chromium}"'], { encoding: 'utf8' }).trim(),
   chromiumSandbox: process.getuid?.() !== 0, // Chromium doesn't start as root with it
   args: quiet,
@@ -147,7 +148,7 @@ export const test = (name, f, timeout = 120_000) => nodeTest(name, { timeout }, 
   equal(faults.filter((text) => !expected.some((e) => e.test(text))).join('\n'), '');
 });
 
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+const axe = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
 /** Fails if a page breaks a rule of WCAG 2.2 A or AA that axe-core can check. @param {Page} page @param {string[]} [only] rules */
 export async function accessible(page, only) {
   // Over the debugger, which the content policy doesn't bind.
@@ -158,7 +159,9 @@ export async function accessible(page, only) {
     const finished = new CSSStyleSheet();
     finished.replaceSync('* { animation-duration: 0s !important; }');
     document.adoptedStyleSheets.push(finished);
-    const r = await /** @type {any} */ (window).axe.run(document, { runOnly, resultTypes: ['violations'] });
+    // By default axe also parses the style sheets each time, for an experimental rule that it then leaves out.
+    const preload = { assets: ['media'] };
+    const r = await /** @type {any} */ (window).axe.run(document, { runOnly, preload, resultTypes: ['violations'] });
     document.adoptedStyleSheets = document.adoptedStyleSheets.filter((sheet) => sheet !== finished);
     return r.violations.map((/** @type {any} */ v) => `${v.id}: ${v.help}\n${v.nodes.slice(0, 5).map((/** @type {any} */ n) => `    ${n.html.slice(0, 200)}\n      ${n.failureSummary.replace(/\s+/g, ' ').slice(0, 300)}`).join('\n')}`);
   }, only);

@@ -38,6 +38,15 @@ if [ "${1:-}" = --bench ]; then
 	exec $cores node bench.js "$@"
 fi
 
+# Only npm needed these certificates, and loading them triples the time in which Node starts.
+unset NODE_EXTRA_CA_CERTS
+# The nodes sync many small writes, and Chromium keeps its shared memory in temporary files. Both
+# are cheaper in memory. In a container, /dev/shm is often too small.
+free_kib=$(df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 { print $4 }')
+if [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] && [ "${free_kib:-0}" -gt $((6 << 20)) ]; then
+	export TMPDIR=/dev/shm
+fi
+
 export GEMELLO_CONSOLE="$root/console/web"
 [ "${EMBEDDED:-}" != 1 ] || GEMELLO_CONSOLE=
 case $(uname) in
@@ -81,10 +90,11 @@ trap 'exit 130' INT TERM
 	--listeners.admin "$host:7080" --listeners.mqtts "$host:8883" --listeners.https "$host:8443" --log.listen "$host:9092" \
 	>"$dir/node.out" 2>"$dir/node.log" &
 pid=$!
+# The node is ready before the demo has created its devices, so wait for the first result.
 tries=600
-until grep -qs '"pid"' "$dir/data/run.json"; do
+until grep -qs '^{' "$dir/node.out"; do
 	tries=$((tries - 1))
-	[ $tries -gt 0 ] || { echo "the node is not there after 60 s" >&2; exit 1; }
+	[ $tries -gt 0 ] || { echo "the demo has printed no result after 60 s" >&2; exit 1; }
 	kill -0 "$pid" || { echo "the node ended" >&2; exit 1; }
 	sleep 0.1
 done
