@@ -2,6 +2,13 @@
 # Functions that the scripts in this directory share. The caller sets $root to the top of
 # the checkout.
 
+# Maven and the tests' Java programs end before the optimizing compiler and the concurrent
+# collector of the JVM pay off.
+short_lived_jvm='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
+export MAVEN_OPTS="${MAVEN_OPTS:-$short_lived_jvm}"
+# The tests import few of the modules that pip installs, and Python compiles those on first use.
+export PIP_COMPILE=0 PIP_DISABLE_PIP_VERSION_CHECK=1
+
 # Reports that tests cannot run for the reason given. With STRICT=1, as in CI, that is a
 # failure.
 left_out() { # TESTS REASON

@@ -26,5 +26,5 @@ export REPOSITORY="$root"
 PATH=$root/test/swupdate/bin:$PATH # gives swupdate a private /tmp
 # The pages install their packages with pip and npm. The caches that test/sdk/install.sh has
 # filled make that fast.
-export npm_config_prefer_offline=true npm_config_audit=false PIP_COMPILE=0 PIP_DISABLE_PIP_VERSION_CHECK=1
+export npm_config_prefer_offline=true npm_config_audit=false
 CGO_ENABLED=0 exec go run -trimpath ./test/docs -gemello "$GEMELLO" "$@"

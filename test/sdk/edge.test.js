@@ -200,7 +200,7 @@ async function runPython(id, websockets, caller, more) {
  * @param {(call: (operation: string, args?: object) => Promise<unknown>, client: string) => Promise<void>} f
  */
 async function usingJava(options, f) {
-  jvm ??= start('java', ['-XX:TieredStopAtLevel=1', '-cp', java, 'Clients'], {
+  jvm ??= start('java', ['-cp', java, 'Clients'], {
     TRUST: site.gateway.ca,
   });
   const client = fresh('client');

@@ -48,7 +48,9 @@ it('two hosts read every event across a kill of the node', { skip, timeout: 400e
     CONTAINER: fresh('leases'),
     SINCE: `${Date.now()}`,
   };
-  const java = ['-Xmx256m', '-XX:TieredStopAtLevel=1', ...trustOptions(directory)];
+  // The devices come first, so that their TLS handshakes do not compete with two starting JVMs.
+  const devices = await Promise.all(Array.from({ length: 16 }, () => main.createDevice('eph')));
+  const java = ['-Xmx256m', ...trustOptions(directory)];
   const classes = `${built}/classes:${built}/dependency/*`;
   const hosts = ['a', 'b'].map((name) =>
     start('java', [...java, '-cp', classes, 'Host', name], env),
@@ -58,7 +60,6 @@ it('two hosts read every event across a kill of the node', { skip, timeout: 400e
     hosts.flatMap((host) => host.seen(event).map((e) => e.value));
   t.after(() => t.diagnostic(`the last errors of the hosts: ${all('error').slice(-4).join('; ')}`));
 
-  const devices = await Promise.all(Array.from({ length: 16 }, () => main.createDevice('eph')));
   const senders = devices.map((d) => Client.fromConnectionString(d.connectionString, Http));
   t.after(() => Promise.all(senders.map((client) => client.close())));
 

@@ -16,31 +16,48 @@ npm_install
 python_install() { # DIRECTORY REQUIREMENTS
 	cmp -s "$2" "$1/requirements.txt" && return
 	rm -rf "$1"
-	if python3 -m venv "$1" && "$1/bin/pip" install -q --disable-pip-version-check -r "$2"; then
+	if python3 -m venv "$1" && "$1/bin/pip" install -q -r "$2"; then
 		cp "$2" "$1/requirements.txt"
 	else
 		rm -rf "$1"
 		left_out "Tests with Python" "python3 could not install test/sdk/$2"
 	fi
 }
-python_install node_modules/.python requirements.txt
-# az reads events with uamqp. Where it has no wheel, that one test is skipped.
-if [ -x node_modules/.python/bin/pip ]; then
-	node_modules/.python/bin/pip install -q --disable-pip-version-check --only-binary uamqp uamqp==1.6.11 || true
-fi
-# Apart from the others, because uamqp is not available on every system.
-[ "${GEMELLO_PYTHON_HUB:-}" = 0 ] || python_install node_modules/.python-hub requirements-hub.txt
 
-if [ "${GEMELLO_JAVA_SDK:-}" != 0 ]; then
-	if command -v mvn >/dev/null && command -v javac >/dev/null; then
-		sources=$(find java events eph -name '*.java' -o -name pom.xml | sort | xargs cat | cksum)
-		if [ "$sources" != "$(cat node_modules/.java-sources 2>/dev/null)" ]; then
-			for project in java events eph; do # apart, as they need different versions of the same libraries
-				(cd $project && mvn -q -B package dependency:copy-dependencies)
-			done
-			echo "$sources" >node_modules/.java-sources
-		fi
-	else
-		left_out "Tests with Java" "Maven or the JDK is not installed"
+python_sdks() {
+	python_install node_modules/.python requirements.txt
+	# az reads events with uamqp. Where it has no wheel, that one test is skipped.
+	if [ -x node_modules/.python/bin/pip ]; then
+		node_modules/.python/bin/pip install -q --only-binary uamqp uamqp==1.6.11 || true
 	fi
-fi
+}
+
+# Apart from the others, because uamqp is not available on every system.
+python_service_sdk() {
+	[ "${GEMELLO_PYTHON_HUB:-}" = 0 ] || python_install node_modules/.python-hub requirements-hub.txt
+}
+
+java_sdks() {
+	[ "${GEMELLO_JAVA_SDK:-}" != 0 ] || return 0
+	if ! command -v mvn >/dev/null || ! command -v javac >/dev/null; then
+		left_out "Tests with Java" "Maven or the JDK is not installed"
+		return
+	fi
+	sources=$(find java events eph -name '*.java' -o -name pom.xml | sort | xargs cat | cksum)
+	[ "$sources" != "$(cat node_modules/.java-sources 2>/dev/null)" ] || return 0
+	for project in java events eph; do # apart, as they need different versions of the same libraries
+		(cd $project && mvn -q -B compile dependency:copy-dependencies)
+	done
+	echo "$sources" >node_modules/.java-sources
+}
+
+# These run side by side, but only after npm, which empties node_modules.
+pids='' status=0
+for part in python_sdks python_service_sdk java_sdks; do
+	$part &
+	pids="$pids $!"
+done
+for pid in $pids; do
+	wait "$pid" || status=1
+done
+exit $status

@@ -167,7 +167,7 @@ describe(
   () => {
     before(() => {
       // The optimizing compiler would use more CPU time than it saves in so short a run.
-      jvm = start('java', ['-Xmx512m', '-XX:TieredStopAtLevel=1', '-cp', classPath, 'Clients'], {});
+      jvm = start('java', ['-Xmx512m', '-cp', classPath, 'Clients'], {});
     });
     after(() => jvm.stop());
 

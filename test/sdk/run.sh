@@ -187,6 +187,7 @@ done
 export GEMELLO_PYTHON_SDK="$python_sdk" GEMELLO_PYTHON_HUB="$python_hub" GEMELLO_JAVA_SDK="$java_sdk"
 export GEMELLO_DATA="$data" GEMELLO_DEVICES="${devices:+$dir/devices}" GEMELLO_TIGHT="${tight:+$dir/tight}" GEMELLO_DEVICE_CA="$dir/ca" NODE_EXTRA_CA_CERTS="$dir/trust.pem"
 export GEMELLO_LINKED="${linked:+$dir/linked}" GEMELLO_GATEWAY_HOST="$gateway"
+export JDK_JAVA_OPTIONS="${JDK_JAVA_OPTIONS:-$short_lived_jvm}"
 [ $# -gt 0 ] || set -- *.test.js
 status=0
 run() { node_test "${LIMIT:-900}" "$1" --test-force-exit ${ONLY:+--test-name-pattern="$ONLY"}; }

@@ -33,8 +33,7 @@ const sdks = [
   {
     name: 'Java SDK',
     skip: !classPath && 'GEMELLO_JAVA_SDK is not set',
-    start: () =>
-      start('java', ['-Xmx256m', '-XX:TieredStopAtLevel=1', '-cp', classPath, 'Provisioning']),
+    start: () => start('java', ['-Xmx256m', '-cp', classPath, 'Provisioning']),
     transports: Object.values(transports).flat(),
     refusal: /Not authorized|rejected by the service|401002/,
     failure: /ProvisioningDeviceHubException.*disabled/,
