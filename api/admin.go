@@ -18,6 +18,7 @@ import (
 
 	"github.com/gemello/gemello/api/access"
 	"github.com/gemello/gemello/api/export"
+	"github.com/gemello/gemello/api/openapi"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/profiles"
 	"github.com/gemello/gemello/api/rest"
@@ -167,7 +168,7 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot register the admin API's metrics: %w", err)
 	}
-	document, err := openAPIDocument()
+	document, err := openapi.Document()
 	if err != nil {
 		return nil, fmt.Errorf("cannot load the OpenAPI description of the admin API: %w", err)
 	}

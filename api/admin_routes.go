@@ -214,3 +214,7 @@ func joinRoutes(routes []adminRoute) []adminRoute {
 	}
 	return table
 }
+
+func (a *Admin) openAPI(_ context.Context, c *rest.Call) error {
+	return c.Reply(http.StatusOK, a.document)
+}

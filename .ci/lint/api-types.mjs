@@ -12,6 +12,7 @@ const target = new URL('../../console/web/api.d.ts', import.meta.url);
 /** @type {Record<string, import('openapi-typescript').SchemaObject>} */
 const schemas = {};
 for (const name of readdirSync(source).sort()) {
+  if (!name.endsWith('.json')) continue;
   const part = JSON.parse(readFileSync(new URL(name, source), 'utf8'));
   Object.assign(schemas, part.components?.schemas);
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/api/openapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/internal/users"
@@ -47,7 +48,6 @@ func (c ServiceClient) Do(method, path, body string, header ...string) *httptest
 type AdminAPI interface {
 	http.Handler
 	Routes() []rest.Route
-	OpenAPI() []byte
 }
 
 // AdminClient calls the handler of an admin API. It fails the test if a request or a response differs
@@ -60,22 +60,24 @@ type AdminClient struct {
 	document *apiDocument
 }
 
-// documents holds each *apiDocument by its text, because parsing takes longer than most tests.
-var documents sync.Map
+// parsedDocument is shared, because parsing takes longer than most tests.
+var parsedDocument = sync.OnceValues(func() (*apiDocument, error) {
+	text, err := openapi.Document()
+	if err != nil {
+		return nil, err
+	}
+	document := new(apiDocument)
+	return document, json.Unmarshal(text, document)
+})
 
 // NewAdminClient returns a client for an API that accepts [Token] and the host name localhost.
 func NewAdminClient(t *testing.T, api AdminAPI) *AdminClient {
 	t.Helper()
-	text := string(api.OpenAPI())
-	document, ok := documents.Load(text)
-	if !ok {
-		document = new(apiDocument)
-		if err := json.Unmarshal(api.OpenAPI(), document); err != nil {
-			t.Fatal(err)
-		}
-		documents.Store(text, document)
+	document, err := parsedDocument()
+	if err != nil {
+		t.Fatal(err)
 	}
-	return &AdminClient{T: t, API: api, routes: api.Routes(), document: document.(*apiDocument)}
+	return &AdminClient{T: t, API: api, routes: api.Routes(), document: document}
 }
 
 // Call sends a request with the admin token. The headers are names and values in turn.

@@ -1,34 +1,28 @@
-package api
+package openapi
 
 import (
-	"context"
 	"embed"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"sync"
-
-	"github.com/gemello/gemello/api/rest"
 )
 
-// openAPIParts describe the admin API to programs (OpenAPI 3.1): document.json what all
-// requests have in common, each other file the paths and schemas of one area. Tests hold
-// them against the routes and against every answer of the package's other tests.
-//
-//go:embed openapi/*.json
-var openAPIParts embed.FS
+//go:embed *.json
+var parts embed.FS
 
-// openAPIDocument returns the joined parts. All nodes of a process share the bytes.
-var openAPIDocument = sync.OnceValues(joinOpenAPIParts)
+var joined = sync.OnceValues(joinParts)
 
-func joinOpenAPIParts() ([]byte, error) {
-	files, err := openAPIParts.ReadDir("openapi")
+// Document returns the whole description in JSON. The caller must not change the bytes.
+func Document() ([]byte, error) { return joined() }
+
+func joinParts() ([]byte, error) {
+	files, err := parts.ReadDir(".")
 	if err != nil {
 		return nil, err
 	}
 	document := map[string]any{}
 	for _, f := range files {
-		text, err := openAPIParts.ReadFile("openapi/" + f.Name())
+		text, err := parts.ReadFile(f.Name())
 		if err != nil {
 			return nil, err
 		}
@@ -62,10 +56,3 @@ func joinObjects(into, from map[string]any) error {
 	}
 	return nil
 }
-
-func (a *Admin) openAPI(_ context.Context, c *rest.Call) error {
-	return c.Reply(http.StatusOK, a.document)
-}
-
-// OpenAPI returns the description of the admin API in JSON. The caller must not change the bytes.
-func (a *Admin) OpenAPI() []byte { return a.document }
