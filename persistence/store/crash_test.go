@@ -65,7 +65,7 @@ func TestCrashAtEveryWriteLeavesTheStateOfOneFlush(t *testing.T) {
 	for _, survive := range []int{0, 50} {
 		t.Run(fmt.Sprintf("%d%% survive", survive), func(t *testing.T) {
 			step := 1
-			if !soak.On() || !exhaustive {
+			if !soak.On() {
 				step = 9
 			}
 			crashes := 0

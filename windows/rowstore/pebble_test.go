@@ -19,8 +19,7 @@ var (
 
 // BenchmarkOnDisk takes the containers through their life on a real store: fill, look up, load and
 // expire. The budget is 1/32 of the state. A node with 512 MiB has a budget of 80 MiB, so
-// -state 2048 is what such a node does with a join of 2 GB. Run it with -benchtime 1x, and
-// without the build tag invariants, which slows down the storage engine.
+// -state 2048 is what such a node does with a join of 2 GB. Run it with -benchtime 1x.
 func BenchmarkOnDisk(b *testing.B) {
 	b.Run("Rows", func(b *testing.B) {
 		d := newOnDisk(b)
