@@ -5,17 +5,10 @@
 # FAILURES_FILE, which is printed last, because CI systems often show only the end of the output.
 set -eu
 cd "$(dirname "$0")/.."
+root=$PWD
+. test/lib.sh
 
-# The nodes of these tests spend much of their time on syncing files that are deleted moments later. So
-# they keep their files in memory if there is room. make test still uses the disk.
-memory_has_room() {
-	grep -s ' /dev/shm ' /proc/mounts | tail -n 1 | grep -qv noexec &&
-		[ "$(df -Pk /dev/shm | awk 'NR == 2 { print $4 }')" -gt $((8 * 1024 * 1024)) ]
-}
-if [ -z "${TMPDIR:-}" ] && memory_has_room; then
-	export TMPDIR=/dev/shm
-fi
-
+keep_files_in_memory
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 trap 'exit 130' INT TERM

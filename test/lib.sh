@@ -43,6 +43,15 @@ find_gemello() {
 	export GEMELLO
 }
 
+# Puts temporary files into memory if there is room, which a container often lacks. Test nodes spend much
+# of their time on syncing files that are deleted moments later. make test still uses the disk.
+keep_files_in_memory() {
+	[ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] || return 0
+	grep -s ' /dev/shm ' /proc/mounts | tail -n 1 | grep -qv noexec || return 0
+	free_kib=$(df -Pk /dev/shm | awk 'NR == 2 { print $4 }')
+	[ "$free_kib" -lt $((8 << 20)) ] || export TMPDIR=/dev/shm
+}
+
 # Runs one file of Node tests, once. With STRICT=1 a skipped test fails the file: CI
 # installs everything that these tests need.
 node_test() { # SECONDS FILE [OPTION...]

@@ -40,12 +40,7 @@ fi
 
 # Only npm needed these certificates, and loading them triples the time in which Node starts.
 unset NODE_EXTRA_CA_CERTS
-# The nodes sync many small writes, and Chromium keeps its shared memory in temporary files. Both
-# are cheaper in memory. In a container, /dev/shm is often too small.
-free_kib=$(df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 { print $4 }')
-if [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] && [ "${free_kib:-0}" -gt $((6 << 20)) ]; then
-	export TMPDIR=/dev/shm
-fi
+keep_files_in_memory
 
 export GEMELLO_CONSOLE="$root/console/web"
 [ "${EMBEDDED:-}" != 1 ] || GEMELLO_CONSOLE=
