@@ -56,7 +56,7 @@ cases:
     expect:
       lat: [{deviceId: d1, ms: 250}]
   - name: the example that reports silent devices
-    query: ../../../examples/queries/silent.sql
+    query: ../../../../examples/queries/silent.sql
     partitions: 2
     arrival_by: at
     inputs:
