@@ -39,7 +39,9 @@ func (l *Lexer) postgresToken(rest string) (t Token, ok bool) {
 		return withUnicodeEscapes(l.quoted(TokenQuoted, 3, '"', "name in double quotes")), true
 	case isNameStart(first):
 		n := NameLength(rest)
-		for strings.HasPrefix(rest[n:], "$") { // so a$b$ is a name, and opens no string
+		isKeyword := keywords[strings.ToUpper(rest[:n])]
+		// a$b$ is a name, and opens no string. Unlike in PostgreSQL, a keyword ends at the $, as in FROM$twins.
+		for strings.HasPrefix(rest[n:], "$") && !isKeyword {
 			n += 1 + NameLength(rest[n+1:])
 		}
 		t.Kind, t.Text = TokenName, rest[:n]

@@ -47,7 +47,8 @@ func TestTheDialectsEndTokensInTheirOwnPlaces(t *testing.T) {
 		{"'a'\n'b' 'c'/**/\n'd'", "ab|c|d", "a|b|c|d"},
 		{"a -- b\rc\nd", "a|c|d", "a|d"},
 		{"a /* /* */ ' */ b", "a|b", "a|b"},
-		{"FROM$twins", "FROM$twins", "FROM|$twins"},
+		{"FROM$twins", "FROM|$twins", "FROM|$twins"},
+		{"a$twins", "a$twins", "a|$twins"},
 		{"$$a$$ b.$c", "a|b|.|$c", "$|$|a|$|$|b|.|$c"},
 	} {
 		for postgres, want := range map[bool]string{true: c.postgres, false: c.pipeline} {
