@@ -76,7 +76,7 @@ func TestBundledTestsRunAndFailUnderTheirOwnNames(t *testing.T) {
 	}
 
 	// A second run bundles exactly the tests that are not done, or that must be repeated.
-	packages, err := listPackages(t.Output(), "./...")
+	packages, err := listPackages(t.Output(), "", "./...")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -53,7 +53,7 @@ func main() {
 }
 
 func (s suite) runQuick() error {
-	p, err := selectPackages(s.stderr, s.patterns)
+	p, err := selectPackages(s.stderr, "", s.patterns)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,8 @@ func (s suite) runFull() error {
 	if err != nil {
 		return fmt.Errorf("cannot read the results of make test: %w", err)
 	}
-	p, err := selectPackages(s.stderr, s.patterns)
+	// A bundle copies the listed files, which must be those of a build with the detector.
+	p, err := selectPackages(s.stderr, "race", s.patterns)
 	if err != nil {
 		return err
 	}

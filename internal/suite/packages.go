@@ -24,8 +24,8 @@ type goPackage struct {
 }
 
 // listPackages returns the packages that match the patterns.
-func listPackages(stderr io.Writer, patterns ...string) ([]goPackage, error) {
-	list := exec.Command("go", append([]string{"list", "-json"}, patterns...)...)
+func listPackages(stderr io.Writer, tags string, patterns ...string) ([]goPackage, error) {
+	list := exec.Command("go", append([]string{"list", "-tags", tags, "-json"}, patterns...)...)
 	list.Stderr = stderr
 	out, err := list.Output()
 	if err != nil {
@@ -78,9 +78,9 @@ type selection struct {
 
 // selectPackages divides the packages that match the patterns, or all packages. It leaves out
 // packages without tests.
-func selectPackages(stderr io.Writer, patterns []string) (selection, error) {
+func selectPackages(stderr io.Writer, tags string, patterns []string) (selection, error) {
 	s := selection{repeat: map[string]bool{}, byPath: map[string]goPackage{}}
-	packages, err := listPackages(stderr, "./...")
+	packages, err := listPackages(stderr, tags, "./...")
 	if err != nil {
 		return s, err
 	}
@@ -89,7 +89,7 @@ func selectPackages(stderr io.Writer, patterns []string) (selection, error) {
 		return s, err
 	}
 	if len(patterns) > 0 {
-		if packages, err = listPackages(stderr, patterns...); err != nil {
+		if packages, err = listPackages(stderr, tags, patterns...); err != nil {
 			return s, err
 		}
 	}
