@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"slices"
 	"strings"
-
-	"github.com/gemello/gemello/internal/wholefile"
 )
 
 // clearCritical signs the CAs of earlier versions again, with name constraints that are not critical.
@@ -22,14 +20,6 @@ func (id *Identity) clearCritical() error {
 	if !slices.ContainsFunc(id.cas, (*authority).generatedAsCritical) {
 		return nil
 	}
-	inFile, err := id.CACertificates() // includes any certificates that the user has appended
-	if err != nil {
-		return err
-	}
-	earlier := id.cas[0].earlierFile(id.o.Dir)
-	if err := wholefile.Write(earlier, EncodeCertificates(inFile...), 0o644); err != nil {
-		return err
-	}
 	cas := slices.Clone(id.cas)
 	for i, ca := range id.cas {
 		if !ca.generatedAsCritical() {
@@ -42,13 +32,11 @@ func (id *Identity) clearCritical() error {
 			return err
 		}
 		cas[i] = &authority{kind: ca.kind, cert: cert, key: ca.key}
-		if at := slices.IndexFunc(inFile, ca.cert.Equal); at >= 0 {
-			inFile[at] = cert
-		}
 	}
-	if err := wholefile.Write(id.CAFile(), EncodeCertificates(inFile...), 0o644); err != nil {
+	if err := replaceCertificates(id.o.Dir, id.cas, cas); err != nil {
 		return err
 	}
+	earlier := id.cas[0].earlierFile(id.o.Dir)
 	id.cas = cas
 	id.o.Logger.Info("signed the CA certificate again with the same key and name; clients that use Mbed TLS need the new file, and other clients can keep the previous file",
 		"ca", id.CAFile(), "earlier", earlier)

@@ -108,8 +108,12 @@ func TestAnUpgradeClearsOnlyTheCriticalFlag(t *testing.T) {
 }
 
 func TestANodeServesTheCAThatAnotherNodeHasSignedAgain(t *testing.T) {
-	first := criticalIdentity(t, newClock(), "").o
-	second := first
+	old := criticalIdentity(t, newClock(), "")
+	appended := criticalIdentity(t, newClock(), "").cas[0]
+	if err := saveCertificates(old.CAFile(), []*authority{old.cas[0], old.cas[1], appended}); err != nil {
+		t.Fatal(err)
+	}
+	first, second := old.o, old.o
 	second.Dir = t.TempDir()
 	if err := os.CopyFS(second.Dir, os.DirFS(first.Dir)); err != nil {
 		t.Fatal(err)
@@ -118,7 +122,11 @@ func TestANodeServesTheCAThatAnotherNodeHasSignedAgain(t *testing.T) {
 	if err := Import(second.Dir, shared, second.Names); err != nil {
 		t.Fatal(err)
 	}
-	wantNotCritical(t, mustOpen(t, second))
+	id := mustOpen(t, second)
+	wantNotCritical(t, id)
+	if !slices.ContainsFunc(certificatesOf(t, id.CAFile()), appended.cert.Equal) {
+		t.Error("the import has dropped a certificate that the user had appended")
+	}
 	if !bytes.Equal(exported(t, second), shared) {
 		t.Error("the nodes have different CA certificates")
 	}

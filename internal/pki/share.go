@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -49,12 +50,16 @@ func Import(dir string, exported []byte, names []string) error {
 	}
 	file := filepath.Join(dir, caFile)
 	old, err := loadAuthority(dir, &kinds[0])
-	known := err == nil && old.owns(all[0].cert) && bytes.Equal(old.cert.RawSubject, all[0].cert.RawSubject)
+	known := err == nil && old.sameAs(all[0])
 	if !known && !all[0].permits(names) {
 		return fmt.Errorf("%w: the CA is limited to the domains %s, their subdomains and the IP ranges %v", ErrNames, strings.Join(all[0].cert.PermittedDNSDomains, ", "), all[0].cert.PermittedIPRanges)
 	}
-	if have, err := Export(dir); err == nil && bytes.Equal(have, exported) {
+	have, _ := Export(dir) // CAs that cannot be read are replaced below
+	if bytes.Equal(have, exported) {
 		return nil
+	}
+	if own, err := parseAuthorities(have); err == nil && slices.EqualFunc(own, all, (*authority).sameAs) {
+		return replaceCertificates(dir, own, all)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err

@@ -32,10 +32,7 @@ func widen(dir string, all []*authority, now time.Time) ([]*authority, error) {
 		}
 		wider[i] = &authority{kind: a.kind, cert: cert, key: a.key}
 	}
-	if err := saveCertificates(all[0].earlierFile(dir), all); err != nil {
-		return nil, err
-	}
-	return wider, saveCertificates(filepath.Join(dir, caFile), wider)
+	return wider, replaceCertificates(dir, all, wider)
 }
 
 // signAgain signs an edited copy of the CA's certificate. It gives the copy a new serial number,
