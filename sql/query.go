@@ -156,7 +156,7 @@ type output struct {
 	expr   *Expr        // of a star: the record whose members are meant, nil for the payload
 	kind   windows.Kind // see OutputColumn
 	star   bool
-	added  bool  // see selectItem
+	added  bool  // see syntax.SelectItem
 	at     int   // of a star: the field that holds the payload
 	hidden []int // of a star over devices: fields of the built-in columns
 }

@@ -18,7 +18,7 @@ import (
 //
 //  1. The first compilation of the script collects the twin paths that queries look for in vain.
 //  2. If there are any, the script is compiled again. Each * that goes into a carrier now takes
-//     these paths along in selectItem.twin, where rewrites treat them like any other expression.
+//     these paths along in syntax.SelectItem.Twin, where rewrites treat them like any other expression.
 //
 // Why not always carry the twin: every query with * would wait for the twin history, keep all twins
 // in memory, and store a twin with each row.
@@ -55,7 +55,7 @@ func errNoTwin(x *syntax.ColumnRef) error {
 	return syntax.ErrorAt(x.Pos, "", "the rows of this step have no twin; select %s in the step that reads FROM devices", syntax.Clip(syntax.PathText(x.Path)))
 }
 
-// twinOfStar returns selectItem.twin for the * of a source, which is the step st unless st is nil.
+// twinOfStar returns syntax.SelectItem.Twin for the * of a source, which is the step st unless st is nil.
 // The qualifier is the name of the source in a join.
 func (u *compilation) twinOfStar(from *syntax.SourceItem, st *step, qualifier ...string) (columns []syntax.Expr) {
 	if !u.starTwins.carried || !u.hasTwin(from, st) {

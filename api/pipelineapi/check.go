@@ -92,7 +92,7 @@ func replyMistake(c *rest.Call, err error) error {
 	}))
 }
 
-// pipelineBody reads the pipeline that a request is about. Its name stands in the path; one in
+// decodePipeline reads the pipeline that a request is about. Its name stands in the path; one in
 // the body must be the same.
 func decodePipeline(c *rest.Call, body *pipelineBody) error {
 	name, err := pipelineName(c)
@@ -102,7 +102,7 @@ func decodePipeline(c *rest.Call, body *pipelineBody) error {
 	return decodePipelineInto(c, name, body, &body.Name)
 }
 
-// pipelineInto reads a body that has a pipeline's name among its members.
+// decodePipelineInto reads a body that has a pipeline's name among its members.
 func decodePipelineInto(c *rest.Call, name string, body any, own *string) error {
 	if err := decodeWithRows(c, maxPipelineBody, body); err != nil {
 		return err

@@ -13,6 +13,6 @@
 //
 //   - device/alarm declares rules, alarms and events.
 //   - hub/claims takes the name of the topic of alarm events, for rules and for sinks.
-//   - hub/config has the configuration key alarms, and cmd/gemello has the command "gemello alarm".
+//   - hub/config has the configuration key alarms, and cmd/gemello/alarmcmd has the command "gemello alarm".
 //   - features/delivery runs the sinks that notify people of alarms.
 package alarms

@@ -15,5 +15,5 @@
 //   - sql/past, which runs SQL over the past
 //   - the history keys in hub/config, and the stored settings in actors/settings
 //   - the option "history" of a topic, in hub/topicadmin
-//   - the commands history and sql in cmd/gemello
+//   - the commands history and sql in cmd/gemello/datacmd
 package history

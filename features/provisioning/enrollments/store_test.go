@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/api/client"
 )
 
-// These tests need a node that misbehaves at an exact moment. The tests of cmd/gemello use real nodes.
+// These tests need a node that misbehaves at an exact moment. The tests of the commands use real nodes.
 
 func fakeNode(t *testing.T, handle http.HandlerFunc) Store {
 	t.Helper()

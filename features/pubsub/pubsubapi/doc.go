@@ -6,6 +6,6 @@
 // topics by asking again and again for the messages after a position. Positions are offsets in the
 // broker's log, so they are valid on every node, and every request checks the user's rights anew.
 //
-// A user sees the same messages as over MQTT. The commands are in cmd/gemello, and the screen is
+// A user sees the same messages as over MQTT. The commands are in cmd/gemello/topiccmd, and the screen is
 // console/web/screens/mqtt.js.
 package pubsubapi
