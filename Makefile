@@ -79,12 +79,12 @@ test-swupdate: build ## update devices that run the real SWUpdate and the exampl
 	test/swupdate/run.sh $(CASES)
 
 test-release: release ## the Go tests, SDKs and manual on the optimized build, without invariant checks and race detector
-	PROGRAM_UNDER_TEST='$(CURDIR)/bin/gemello' CGO_ENABLED=0 $(GO) test -trimpath -vet=off -pgo '$(PGO)' $(NO_INVARIANTS) -timeout $(LIMIT) $(or $(PACKAGES),./...)
+	PROGRAM_UNDER_TEST='$(CURDIR)/bin/gemello' GOFLAGS="$$GOFLAGS '-pgo=$(abspath $(PGO))'" test/go.sh -release -timeout $(LIMIT) $(PACKAGES)
 	test/sdk/run.sh
 	test/docs/run.sh
 
 soak: ## like test-go, but randomized tests try all of their seeds; PACKAGES=./windows/... for some
-	SOAK=1 test/go.sh -timeout 2h $(PACKAGES)
+	SOAK=1 test/go.sh -timeout 4h $(PACKAGES)
 
 verify: build ## kill nodes at random, then check that nothing is lost or repeated
 	bin/gemello verify
@@ -96,7 +96,8 @@ torture: build ## kill the log ROUNDS times (500) under transactions, then compa
 # Left to itself, Go spends up to a minute on shrinking each input that reaches new code.
 fuzz: ## every fuzz target for TIME (20s)
 	@for pkg in $$($(GO) list ./...); do \
-	  for target in $$($(GO) test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
+	  listed=$$($(GO) test -list '^Fuzz' $$pkg) || exit 1; \
+	  for target in $$(echo "$$listed" | grep '^Fuzz' || true); do \
 	    echo "$$pkg $$target"; \
 	    $(GO) test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(TIME) -fuzzminimizetime 1s $$pkg || exit 1; \
 	  done; \

@@ -35,6 +35,12 @@ func plainBuild() build {
 	return build{name: "go test", env: []string{"CGO_ENABLED=0", "GOGC=400"}, flags: []string{"-trimpath"}}
 }
 
+// releaseBuild turns the invariant checks off. The caller passes the CPU profile in GOFLAGS, so that the
+// profile also applies to the programs that tests build.
+func releaseBuild() build {
+	return plainBuild().with("-ldflags=-X " + module + "/internal/invariants.mode=off")
+}
+
 // uninstrumented are libraries that only compute, and that the race detector would make many times
 // slower. A library that synchronizes with atomics must not be listed: the detector would not see the
 // atomics, and would report races that do not exist.

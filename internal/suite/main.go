@@ -24,22 +24,23 @@ const (
 
 // suite is one call of the command.
 type suite struct {
-	stdout, stderr io.Writer
-	strict         bool
-	timeout        string
-	toolexec       string // the script that runs the compiler and the linker; empty for none
-	passedFile     string
-	patterns       []string
+	stdout, stderr  io.Writer
+	strict, release bool
+	timeout         string
+	toolexec        string // the script that runs the compiler and the linker; empty for none
+	passedFile      string
+	patterns        []string
 }
 
 func main() {
 	s := suite{stdout: os.Stdout, stderr: os.Stderr, passedFile: os.Getenv("PASSED_FILE")}
 	quick := flag.Bool("quick", false, "leave out the slow tests and the race detector")
 	flag.BoolVar(&s.strict, "strict", false, "fail on an unlisted skip, and if the race detector is not available")
-	flag.StringVar(&s.timeout, "timeout", "25m", "time limit of each package")
+	flag.BoolVar(&s.release, "release", false, "test the code as it is released: with inlining, and without invariant checks and the race detector")
+	flag.StringVar(&s.timeout, "timeout", "25m", "time limit of each test binary")
 	flag.Parse()
 	s.patterns = flag.Args()
-	if script, err := filepath.Abs(toolexecFile); err == nil && runtime.GOOS != "windows" {
+	if script, err := filepath.Abs(toolexecFile); err == nil && runtime.GOOS != "windows" && !s.release {
 		s.toolexec = script
 	}
 	run := s.runFull
@@ -86,6 +87,11 @@ func (s suite) runFull() error {
 	if err != nil {
 		return err
 	}
+	r := newReport(s.stdout)
+	if s.release {
+		err := s.test(r, releaseBuild().with("-count=1"), importPaths(p.inOrder(slices.Concat(p.raced, p.plain))))
+		return errors.Join(err, s.summarize(r, allowed.unlisted(r.skips)))
+	}
 	if !haveCCompiler() {
 		if s.strict {
 			return errors.New("the race detector needs a C compiler: install gcc or clang")
@@ -109,7 +115,6 @@ func (s suite) runFull() error {
 	cores := runtime.GOMAXPROCS(0)
 
 	// The two builds run side by side, because most tests without the detector wait for other processes.
-	r := newReport(s.stdout)
 	plainErr := make(chan error)
 	go func() {
 		b := plainBuild().with("-count=1").withJobs(max(1, cores/2), cores)
