@@ -35,6 +35,7 @@ func postgresPoolCases() []poolCase {
 				}
 			}
 		}},
+		{pool: "postgres-parsers", testedBy: "features/postgres/session.TestOnlyALongStatementWaitsForAParser"},
 		{pool: "postgres-results", testedBy: "persistence/spool.TestASpoolTakesOnlyItsShareOfTheDisk"},
 	}
 }

@@ -88,6 +88,9 @@ func New(o Options) (*Server, error) {
 	o.Session.Results = o.Pools.New(share.Options{
 		Name: "postgres-results", What: "results that wait on disk for PostgreSQL clients", Bytes: true, Size: 4 << 30, Largest: 256 << 20,
 	})
+	o.Session.Parsers = o.Pools.New(share.Options{
+		Name: "postgres-parsers", What: "long PostgreSQL statements that are being parsed", Size: 2, Reserved: 1, Waiting: maxConnections,
+	})
 	return &Server{
 		o: o, metrics: m, sessions: map[uint32]*client{},
 		strangers:   connlimit.New(maxStrangers, nil).Report(o.Pools, "postgres-handshakes", "connections to listeners.postgres that have not signed in"),

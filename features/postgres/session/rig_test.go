@@ -50,6 +50,7 @@ func newRig(t *testing.T) *rig {
 	o := &Options{
 		Past: r, Catalog: r, Logger: slog.New(slog.NewTextHandler(&r.log, nil)),
 		Memory: share.New(share.Options{Bytes: true, Size: 2 << 20}), Results: share.New(share.Options{Bytes: true, Size: 8 << 20}),
+		Parsers: share.New(share.Options{Size: 1}),
 		Count: func(failed bool) {
 			if failed {
 				r.failures.Add(1)

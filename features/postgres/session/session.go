@@ -49,6 +49,9 @@ type Options struct {
 	// Memory is charged for messages, statements and portals, and Results for the rows that wait on the Disk.
 	Memory, Results *share.Pool
 	Disk            destination.Disk
+	// Parsers limits how many long statements are parsed at once. Tokens can take hundreds of times the
+	// memory of their text.
+	Parsers *share.Pool
 	// IdleTimeout ends a session whose client sends nothing. Zero means an hour.
 	IdleTimeout time.Duration
 	// Count is called with the outcome of each statement.

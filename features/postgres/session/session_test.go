@@ -8,12 +8,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
@@ -110,6 +112,33 @@ func TestAnErrorSkipsTheMessagesUpToSync(t *testing.T) {
 	if got := r.exchange(query...); got != "[1] I" {
 		t.Errorf("after Sync: %s", got)
 	}
+}
+
+func TestOnlyALongStatementWaitsForAParser(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		parsers := r.session.o.Parsers
+		taken, err := parsers.Take(share.Holder{}, 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.expect("BEGIN", "T")
+		r.client.Send(&pgproto3.Query{String: "SHOW " + strings.Repeat("?", shortStatement)})
+		if err := r.client.Flush(); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if parsers.Usage(0).Waiting != 1 {
+			t.Error("the long statement does not wait")
+		}
+		taken.Release()
+		if got := r.receive(); got != "42601 E" {
+			t.Errorf("after the wait: %s", got)
+		}
+		if parsers.Usage(0).Used != 0 {
+			t.Error("the failed statement has kept its parser")
+		}
+	})
 }
 
 func TestPreparedStatementsAreLimitedInNumberAndMemory(t *testing.T) {

@@ -20,6 +20,8 @@ const (
 	maxStatements = 1000
 	// overhead is charged for each statement and portal, besides its texts and values.
 	overhead = 512
+	// shortStatement is the size up to which a statement is parsed at once, so that pings never wait.
+	shortStatement = 1 << 10
 )
 
 // statement is a prepared statement. It keeps only the text of a query, because the compiled query depends on
@@ -38,6 +40,13 @@ type statement struct {
 
 // prepare recognizes the statement that begins at an offset in a client's text.
 func (s *Session) prepare(whole string, offset int, text string) (*statement, error) {
+	if len(text) > shortStatement {
+		turn, err := s.o.Parsers.Wait(s.ctx, share.FromContext(s.ctx), 1)
+		if err != nil {
+			return nil, err
+		}
+		defer turn.Release()
+	}
 	c, err := command.Parse(text)
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Position > 0 {
 		e.Position += utf8.RuneCountInString(whole[:offset])
