@@ -14,6 +14,10 @@ import (
 // minWait is the pause after the first failure. It doubles with each further failure.
 const minWait = 200 * time.Millisecond
 
+// minLimitedWait replaces minWait for a sink with a limited number of attempts. The sum of its pauses is the
+// longest outage that causes no dead letters.
+const minLimitedWait = 500 * time.Millisecond
+
 // partition delivers one partition of the topic. Its offsets are in this order:
 //
 //	delivered <= written <= the position of tail
@@ -99,7 +103,11 @@ func (p *partition) run(ctx context.Context) {
 
 // backoff returns the pause before the next attempt.
 func (p *partition) backoff() time.Duration {
-	return pause.Backoff{First: minWait, Max: p.w.o.MaxWait}.Delay(p.failures)
+	retry := pause.Backoff{First: minWait, Max: p.w.o.MaxWait}
+	if p.w.limits.Attempts > 0 {
+		retry.First = minLimitedWait
+	}
+	return retry.Delay(p.failures)
 }
 
 // wait returns when the partition may have new records, or other work is due.
