@@ -45,6 +45,7 @@ type sharedCredentials struct {
 	settings *settings.Settings
 
 	renewToken bool              // the directory of a node that ran before has none
+	outdatedCA bool              // 2 could not store the CA certificate, so 4 must not share the previous one
 	known      map[string][]byte // what 2 found in the settings
 }
 
@@ -115,7 +116,10 @@ func (c *sharedCredentials) take() error {
 		if errors.Is(err, pki.ErrNames) {
 			return config.Usagef("hostnames: %w; start this node with the same hostnames as the other nodes, or first add the new names to an existing node and restart that node", err)
 		}
-		if err != nil {
+		c.outdatedCA = errors.Is(err, pki.ErrOutdated)
+		if c.outdatedCA {
+			c.env.Logger.Warn("this node keeps its previous CA certificate; make the CA directory writable and restart the node", "err", err)
+		} else if err != nil {
 			return config.Usagef("tls: %w", err)
 		}
 	}
@@ -133,7 +137,7 @@ func (c *sharedCredentials) take() error {
 // another node was faster.
 func (c *sharedCredentials) give(ctx context.Context) (first bool, err error) {
 	own := map[string][]byte{settings.AdminToken: []byte(c.env.AdminToken)}
-	if c.cfg.TLS.Cert == "" {
+	if c.cfg.TLS.Cert == "" && !c.outdatedCA {
 		if own[settings.ServerCA], err = pki.Export(c.env.Data.Join(datadir.PkiDir)); err != nil {
 			return false, err
 		}

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
+	"errors"
 	"log/slog"
 	"os"
 	"reflect"
@@ -149,9 +150,17 @@ func TestAnUpgradeKeepsTheUsersCertificates(t *testing.T) {
 
 func TestANodeStartsIfItCannotStoreTheUpdatedCA(t *testing.T) {
 	old := criticalIdentity(t, newClock(), "")
+	writable := old.o
+	writable.Dir = t.TempDir()
+	if err := os.CopyFS(writable.Dir, os.DirFS(old.o.Dir)); err != nil {
+		t.Fatal(err)
+	}
 	// Not even root can replace a directory with a file.
 	if err := os.Mkdir(old.cas[0].earlierFile(old.o.Dir), 0o700); err != nil {
 		t.Fatal(err)
+	}
+	if err := Import(old.o.Dir, exported(t, writable), old.o.Names); !errors.Is(err, ErrOutdated) {
+		t.Errorf("the import of another node's update returns %v, want ErrOutdated", err)
 	}
 	var log bytes.Buffer
 	old.o.Logger = slog.New(slog.NewTextHandler(&log, nil))

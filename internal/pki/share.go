@@ -37,6 +37,10 @@ func Export(dir string) ([]byte, error) {
 	return exported, nil
 }
 
+// ErrOutdated means that a directory has the hub's CAs, but cannot store their newest certificates. The
+// directory remains usable.
+var ErrOutdated = errors.New("cannot store the hub's current CA certificate")
+
 // Import makes the CAs that another node has exported those of a directory, so that clients
 // trust both. Those that were there are kept as when a CA is replaced.
 //
@@ -59,7 +63,10 @@ func Import(dir string, exported []byte, names []string) error {
 		return nil
 	}
 	if own, err := parseAuthorities(have); err == nil && slices.EqualFunc(own, all, (*authority).sameAs) {
-		return replaceCertificates(dir, own, all)
+		if err := replaceCertificates(dir, own, all); err != nil {
+			return fmt.Errorf("%w: %w", ErrOutdated, err)
+		}
+		return nil
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
