@@ -206,11 +206,15 @@ func (a *authority) saveKey(dir string) error {
 
 // saveCertificates writes a file for clients that trust the CAs.
 func saveCertificates(file string, all []*authority) error {
-	var certs []*x509.Certificate
-	for _, a := range all {
-		certs = append(certs, a.cert)
+	return wholefile.Write(file, EncodeCertificates(caCertificates(all)...), 0o644)
+}
+
+func caCertificates(all []*authority) []*x509.Certificate {
+	certs := make([]*x509.Certificate, len(all))
+	for i, a := range all {
+		certs[i] = a.cert
 	}
-	return wholefile.Write(file, EncodeCertificates(certs...), 0o644)
+	return certs
 }
 
 // issue makes a server certificate for the names.

@@ -198,6 +198,10 @@ func (id *Identity) CACertificates() ([]*x509.Certificate, error) {
 	if name == "" {
 		return nil, nil
 	}
+	return readCAFile(name)
+}
+
+func readCAFile(name string) ([]*x509.Certificate, error) {
 	b, err := textfile.Read(name)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the CA file: %w", err)

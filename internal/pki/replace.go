@@ -1,11 +1,11 @@
 package pki
 
 import (
-	"crypto/x509"
+	"errors"
+	"io/fs"
 	"path/filepath"
 	"slices"
 
-	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/internal/wholefile"
 )
 
@@ -13,23 +13,19 @@ import (
 // Certificates that the user has appended to the file stay in it.
 func replaceCertificates(dir string, previous, next []*authority) error {
 	file := filepath.Join(dir, caFile)
-	text, err := textfile.Read(file)
-	if err != nil {
-		return err
-	}
-	inFile, err := textfile.Certificates(text)
-	if err != nil {
+	inFile, err := readCAFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		inFile = caCertificates(previous)
+	} else if err != nil {
 		return err
 	}
 	if err := wholefile.Write(previous[0].earlierFile(dir), EncodeCertificates(inFile...), 0o644); err != nil {
 		return err
 	}
-	var certs []*x509.Certificate
-	for i, ca := range next {
-		certs = append(certs, ca.cert)
-		inFile = slices.DeleteFunc(inFile, previous[i].cert.Equal)
+	for _, ca := range previous {
+		inFile = slices.DeleteFunc(inFile, ca.cert.Equal)
 	}
-	return wholefile.Write(file, EncodeCertificates(slices.Concat(certs, inFile)...), 0o644)
+	return wholefile.Write(file, EncodeCertificates(slices.Concat(caCertificates(next), inFile)...), 0o644)
 }
 
 // sameAs reports whether two CAs have the same key and subject.

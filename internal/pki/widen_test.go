@@ -105,3 +105,18 @@ func TestTheEarlierFileOfACAIsToldOfUntilItIsDeleted(t *testing.T) {
 		t.Errorf("after it was deleted: %+v", got)
 	}
 }
+
+func TestARenewalWritesADeletedCAFileAgain(t *testing.T) {
+	c := newClock()
+	id := mustOpen(t, Options{Dir: t.TempDir(), Names: []string{"localhost"}, Now: c.now})
+	if err := os.Remove(id.CAFile()); err != nil {
+		t.Fatal(err)
+	}
+	c.t = c.t.Add(caLifetime)
+	if _, err := id.Refresh(); err != nil {
+		t.Fatal(err)
+	}
+	if err := verify(t, id, leafOf(id), "localhost", c.t); err != nil {
+		t.Errorf("a client with the new file: %v", err)
+	}
+}
