@@ -79,7 +79,7 @@ test-swupdate: build ## update devices that run the real SWUpdate and the exampl
 	test/swupdate/run.sh $(CASES)
 
 test-release: release ## the Go tests, SDKs and manual on the optimized build, without invariant checks and race detector
-	PROGRAM_UNDER_TEST='$(CURDIR)/bin/gemello' GOFLAGS="$$GOFLAGS '-pgo=$(abspath $(PGO))'" test/go.sh -release -timeout $(LIMIT) $(PACKAGES)
+	PROGRAM_UNDER_TEST='$(CURDIR)/bin/gemello' GOFLAGS="$$GOFLAGS '-pgo=$(or $(filter off,$(PGO)),$(abspath $(PGO)))'" test/go.sh -release -timeout $(LIMIT) $(PACKAGES)
 	test/sdk/run.sh
 	test/docs/run.sh
 

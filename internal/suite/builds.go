@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // build is one way to compile and run tests.
@@ -38,12 +40,15 @@ func plainBuild() build {
 // releaseBuild turns the invariant checks off. The caller passes the CPU profile in GOFLAGS, so that the
 // profile also applies to the programs that tests build.
 func releaseBuild() build {
-	return plainBuild().with("-ldflags=-X " + module + "/internal/invariants.mode=off")
+	return plainBuild().with(testbuild.NoInvariants)
 }
 
-// uninstrumented are libraries that only compute, and that the race detector would make many times
-// slower. A library that synchronizes with atomics must not be listed: the detector would not see the
-// atomics, and would report races that do not exist.
+// withoutDetector are the compiler's flags for the [uninstrumented] libraries. Without intrinsics, an atomic
+// operation stays a call that the detector sees. Otherwise the detector would report races that do not
+// exist, also in other packages: the linker may give all packages one library's copy of sync.Map's code.
+const withoutDetector = "-dwarf=false -race=false -d=ssa/intrinsics/off"
+
+// uninstrumented are libraries that the race detector would make many times slower.
 var uninstrumented = []string{
 	"compress/flate",
 	"crypto/internal/fips140/bigmod",
@@ -78,7 +83,7 @@ func raceBuild() (build, error) {
 		},
 	}
 	for _, pattern := range uninstrumented {
-		b = b.with("-gcflags=" + pattern + "=-dwarf=false -race=false")
+		b = b.with("-gcflags=" + pattern + "=" + withoutDetector)
 	}
 	return b, err
 }

@@ -44,8 +44,11 @@ func main() {
 		s.toolexec = script
 	}
 	run := s.runFull
-	if *quick {
+	switch {
+	case *quick:
 		run = s.runQuick
+	case s.release:
+		run = s.runRelease
 	}
 	if err := run(); err != nil {
 		fmt.Fprintln(os.Stderr, "FAIL:", err)
@@ -69,14 +72,24 @@ func (s suite) runQuick() error {
 	return errors.Join(err, s.summarize(r, nil))
 }
 
-func (s suite) runFull() error {
-	text, err := os.ReadFile(allowedSkipsFile)
+func (s suite) runRelease() error {
+	allowed, err := readAllowedSkips()
 	if err != nil {
 		return err
 	}
-	allowed, err := parseAllowedSkips(module, string(text))
+	p, err := selectPackages(s.stderr, "", s.patterns)
 	if err != nil {
-		return fmt.Errorf("%s: %w", allowedSkipsFile, err)
+		return err
+	}
+	r := newReport(s.stdout)
+	err = s.test(r, releaseBuild().with("-count=1"), importPaths(p.inOrder(slices.Concat(p.raced, p.plain))))
+	return errors.Join(err, s.summarize(r, allowed.unlisted(r.skips)))
+}
+
+func (s suite) runFull() error {
+	allowed, err := readAllowedSkips()
+	if err != nil {
+		return err
 	}
 	earlier, err := readResults(s.passedFile)
 	if err != nil {
@@ -88,10 +101,6 @@ func (s suite) runFull() error {
 		return err
 	}
 	r := newReport(s.stdout)
-	if s.release {
-		err := s.test(r, releaseBuild().with("-count=1"), importPaths(p.inOrder(slices.Concat(p.raced, p.plain))))
-		return errors.Join(err, s.summarize(r, allowed.unlisted(r.skips)))
-	}
 	if !haveCCompiler() {
 		if s.strict {
 			return errors.New("the race detector needs a C compiler: install gcc or clang")

@@ -2,12 +2,25 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 )
 
 // allowedSkips is the set of tests that may be skipped, as "PACKAGE TEST".
 type allowedSkips map[string]bool
+
+func readAllowedSkips() (allowedSkips, error) {
+	text, err := os.ReadFile(allowedSkipsFile)
+	if err != nil {
+		return nil, err
+	}
+	allowed, err := parseAllowedSkips(module, string(text))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", allowedSkipsFile, err)
+	}
+	return allowed, nil
+}
 
 // parseAllowedSkips reads lines of the form "PACKAGE TEST REASON", in which PACKAGE is
 // relative to the module. Blank lines and lines that begin with # are ignored.

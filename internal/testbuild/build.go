@@ -8,8 +8,13 @@ import (
 	"slices"
 )
 
-// Invariants is the flag that turns on the invariant checks.
-const Invariants = "-ldflags=-s -w -X github.com/gemello/gemello/internal/invariants.mode=on"
+const invariantsMode = "-ldflags=-s -w -X github.com/gemello/gemello/internal/invariants.mode="
+
+// These build flags turn the invariant checks on and off.
+const (
+	Invariants   = invariantsMode + "on"
+	NoInvariants = invariantsMode + "off"
+)
 
 // Gemello builds the gemello command into a file, with further flags for go build.
 func Gemello(ctx context.Context, file string, flags ...string) error {
