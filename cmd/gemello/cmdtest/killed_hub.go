@@ -31,7 +31,7 @@ import (
 // Within bounds what a test waits for: a machine may be slow.
 const Within = 60 * time.Second
 
-// KilledHub is a node as a process of its own, which can be killed at once.
+// KilledHub is a node in a child process, which can be killed at once.
 type KilledHub struct {
 	T    *testing.T
 	Exe  string // the binary

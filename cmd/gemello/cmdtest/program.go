@@ -10,7 +10,7 @@ import (
 	"github.com/gemello/gemello/internal/testbuild"
 )
 
-// Program is gemello as a process of its own, which ends with the test.
+// Program is gemello in a child process, which ends with the test.
 type Program struct {
 	*Node
 	cmd    *exec.Cmd

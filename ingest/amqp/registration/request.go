@@ -140,7 +140,7 @@ func retryAfter[Key ~string](r ingest.RegistrationResponse) codec.Map {
 	return codec.Map{{Key: Key("retry-after"), Value: seconds}, {Key: Key("Retry-After"), Value: seconds}}
 }
 
-// conditionOf returns the AMQP error condition for an HTTP status. The SDKs repeat a request after
+// conditionOf returns the AMQP error condition for an HTTP status. Most SDKs repeat a request after
 // Throttled and Internal.
 func conditionOf(status int) codec.Symbol {
 	switch {
