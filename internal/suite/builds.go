@@ -43,19 +43,13 @@ func releaseBuild() build {
 	return plainBuild().with(testbuild.NoInvariants)
 }
 
-// withoutDetector are the compiler's flags for the [uninstrumented] libraries. Without intrinsics, an atomic
-// operation stays a call that the detector sees. Otherwise the detector would report races that do not
-// exist, also in other packages: the linker may give all packages one library's copy of sync.Map's code.
-const withoutDetector = "-dwarf=false -race=false -d=ssa/intrinsics/off"
-
 // uninstrumented are libraries that the race detector would make many times slower.
+//
+// They are compiled without intrinsics, so that an atomic operation stays a call that the detector sees.
+// Otherwise the detector would report races that do not exist, also in other packages: the linker may
+// give all packages one library's copy of sync.Map's generic code.
 var uninstrumented = []string{
 	"compress/flate",
-	"crypto/internal/fips140/bigmod",
-	"crypto/internal/fips140/edwards25519/...",
-	"crypto/internal/fips140/mlkem",
-	"crypto/internal/fips140/nistec/...",
-	"crypto/internal/fips140/pbkdf2",
 	"regexp/...",
 	"github.com/golang/snappy",
 	"github.com/klauspost/compress/...",
@@ -65,6 +59,16 @@ var uninstrumented = []string{
 	// In a build with the detector, these two overwrite every buffer byte by byte after its use.
 	"github.com/cockroachdb/pebble/v2/internal/invalidating",
 	"github.com/cockroachdb/pebble/v2/vfs",
+}
+
+// uninstrumentedCrypto keep their intrinsics, without which their constant-time code panics. They
+// synchronize only to compute private tables once.
+var uninstrumentedCrypto = []string{
+	"crypto/internal/fips140/bigmod",
+	"crypto/internal/fips140/edwards25519/...",
+	"crypto/internal/fips140/mlkem",
+	"crypto/internal/fips140/nistec/...",
+	"crypto/internal/fips140/pbkdf2",
 }
 
 // raceBuild has the race detector on. It checks unsafe pointers only in this module.
@@ -83,7 +87,10 @@ func raceBuild() (build, error) {
 		},
 	}
 	for _, pattern := range uninstrumented {
-		b = b.with("-gcflags=" + pattern + "=" + withoutDetector)
+		b = b.with("-gcflags=" + pattern + "=-dwarf=false -race=false -d=ssa/intrinsics/off")
+	}
+	for _, pattern := range uninstrumentedCrypto {
+		b = b.with("-gcflags=" + pattern + "=-dwarf=false -race=false")
 	}
 	return b, err
 }
