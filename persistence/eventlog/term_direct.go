@@ -51,6 +51,10 @@ func (d *directTransactions) write(ctx context.Context, batches []*termBatch, la
 }
 
 func (d *directTransactions) attempt(ctx context.Context, batches []*termBatch, last bool) error {
+	// A write cannot be taken back, so none starts after the caller has given up.
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	entries := make([]logserver.Append, len(batches))
 	for i, b := range batches {
 		e := &entries[i]

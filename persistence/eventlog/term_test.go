@@ -189,6 +189,12 @@ func TestCommitThatIsGivenUpEndsTheTerm(t *testing.T) {
 		if err := term.Commit(within(t), []eventlog.Record{record(out, 0, "a", "2")}); eventlog.Classify(err) != eventlog.NewTerm {
 			t.Errorf("the next commit got %v", err)
 		}
+		if err := u.term(t, "core").Commit(within(t), []eventlog.Record{record(out, 0, "a", "3")}); err != nil {
+			t.Fatal(err)
+		}
+		if got := u.committed(t, out, 0, 0); strings.Contains(got, "a=1") || !strings.HasSuffix(got, "a=3") {
+			t.Errorf("committed is %q, want only the record of the next term", got)
+		}
 	})
 }
 
