@@ -82,7 +82,8 @@ func (s *survivor) works(f *wiretest.Frames, mark string) {
 	if a := <-called; a.Status != 200 || !strings.Contains(a.Body, mark) {
 		s.T.Errorf("%s: the method is answered with %d %s", f.ID, a.Status, a.Body)
 	}
-	s.Want(200, "PATCH", "/twins/"+strings.Replace(f.ID, "/", "/modules/", 1)+wiretest.ServiceVersion, fmt.Sprintf(`{"properties":{"desired":{"mark":%q}}}`, mark), "If-Match", wiretest.AnyETag)
+	path := strings.Replace(f.ID, "/", "/modules/", 1)
+	s.Want(200, "PATCH", "/twins/"+path+wiretest.ServiceVersion, fmt.Sprintf(`{"properties":{"desired":{"mark":%q}}}`, mark), "If-Match", wiretest.AnyETag)
 	if m := f.Received(); !strings.HasPrefix(m.Topic, desiredTopic) || !strings.Contains(m.Body, mark) {
 		s.T.Errorf("%s: %q on %s, want a desired change", f.ID, m.Body, m.Topic)
 	}
@@ -90,6 +91,14 @@ func (s *survivor) works(f *wiretest.Frames, mark string) {
 	if m := f.Received(); m.Body != mark || m.QoS() != 1 {
 		s.T.Errorf("%s: %+v, want a command", f.ID, m)
 	}
+	// A PUBACK gets no answer. If the hub were killed before reading it, the command would rightly come again.
+	hubtest.Eventually(s.T, "the completion of the command", func() bool {
+		var queue struct{ Commands []any }
+		if err := json.Unmarshal([]byte(s.Must("GET", "/devices/"+path+"/commands", "")), &queue); err != nil {
+			s.T.Fatal(err)
+		}
+		return len(queue.Commands) == 0
+	})
 }
 
 // Devices whose SDK keeps its session do not subscribe again when they are back.
