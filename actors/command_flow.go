@@ -93,8 +93,25 @@ func (d *deviceActor) fetchCommands() {
 			node.send(ref.String(), &commandsReceived{Session: session, Err: node.codec.Pack(err)})
 			return
 		}
-		node.receiveCommands(ref, session, room, to)
+		node.send(ref.String(), &topicsMatched{session, room, to})
 	}()
+}
+
+// topicsMatched tells the actor which topics in the queue a session has subscribed to.
+type topicsMatched struct {
+	session string
+	room    int64
+	to      device.Receiver
+}
+
+func (*topicsMatched) toItself() {}
+
+// topicsMatched continues a fetch, unless the session has ended meanwhile. A receive for that session could
+// follow the record of the next connection, which would then wait for the commands until their locks end.
+func (d *deviceActor) topicsMatched(m *topicsMatched) {
+	if d.current != nil && d.current.Session == m.session {
+		d.node.receiveCommands(d.ref, m.session, m.room, m.to)
+	}
 }
 
 // receiveCommands has the core lock up to room commands for a session, and sends them to its actor.

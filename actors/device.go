@@ -80,6 +80,8 @@ func (d *deviceActor) Receive(ctx actor.Context) {
 		d.methodTimedOut(m)
 	case *commandsReceived:
 		d.commandsReceived(m)
+	case *topicsMatched:
+		d.topicsMatched(m)
 	case *fetchAgain:
 		d.fetchAgain()
 	case *commandSettled:

@@ -55,6 +55,8 @@ func TestMessagesAndMethodsOnADevicesOwnTopics(t *testing.T) {
 			c.Subscribe(1, fmt.Sprintf("%s/switch/relay_%d/command", id, i))
 		}
 		c.Leave()
+		// The socket closes before the partition hears of it. A message sent in between is in flight, not waiting.
+		hubtest.Eventually(n.T, "disconnection", func() bool { return n.Twin(id).Member(n.T, "connectionState") == "Disconnected" })
 		topic := id + "/switch/relay_17/command"
 		n.Command(id, `{"body":"for an Azure subscription"}`)
 		n.Want(204, "POST", "/devices/"+id+"/messages/deviceBound"+wiretest.ServiceVersion, "OFF", "iothub-app-gemello-mqtt-topic", topic)
