@@ -122,3 +122,38 @@ func TestTopicsAreRefusedWhileAnEarlierBuildRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestAReplacedConnectionLocksNoTopicMessage(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Parallel()
+	s, ref := hubtest.NewCluster(t, "a"), device.Ref{Device: "d"}
+	n := s.Nodes["a"]
+	s.Put(n, ref.Device)
+	hubtest.Eventually(t, "the end of the upgrade", func() bool { return n.TopicsReady() == nil })
+	filters, _ := mqtttopic.Set("").With(mqtttopic.Subscription{Filter: "cmnd"})
+	connect := func() (*phone, string) {
+		p, session := newPhone(), newSession(n, 0)
+		if err := n.Attach(t.Context(), ref, actors.Attachment{ID: session, Client: checked{p, anyCredential}}); err != nil {
+			t.Fatal(err)
+		}
+		n.Presence(t.Context(), registry.Connection{Ref: ref, Session: session, Connected: true})
+		n.SetFilters(ref, session, filters)
+		return p, session
+	}
+	for range 30 {
+		if _, err := n.SendCommand(t.Context(), device.NewCommand{DeviceID: ref.Device, Topic: "cmnd"}); err != nil {
+			t.Fatal(err)
+		}
+		connect() // replaced while its topics are being matched
+		p, session := connect()
+		c := await(t, p.commands, "the command")
+		done := make(chan error, 1)
+		n.SettleDelivery(ref, session, c.Lock, device.OutcomeComplete, device.Audit{}, func(err error) { done <- err })
+		if err := await(t, done, "the end of the delivery"); err != nil {
+			t.Fatal(err)
+		}
+		n.Detach(ref, session)
+	}
+}
