@@ -23,9 +23,12 @@ const (
 	// Rules5 keeps a fast clock from advancing a shared watermark, lets a pipeline follow the progress
 	// of the pipeline that it reads, and prefers numbers to text in MIN, MAX and sorting.
 	Rules5 Rules = 5
+	// Rules6 adds repairs, keeps a chain from counting a corrected row again, and lets a chain follow
+	// any System.Timestamp().
+	Rules6 Rules = 6
 
 	// NewestRules is the newest version that this build knows.
-	NewestRules = Rules5
+	NewestRules = Rules6
 )
 
 // OrNewest returns r, or NewestRules if r is zero.
