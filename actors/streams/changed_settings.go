@@ -17,7 +17,12 @@ func changedSettings(before, d *pipelines.Definition) (list []string) {
 	if before == nil {
 		return nil
 	}
-	old, next := reflect.ValueOf(before.EnsureDefaults()), reflect.ValueOf(d.EnsureDefaults())
+	was, is := before.EnsureDefaults(), d.EnsureDefaults()
+	if was.HasDelay() && is.HasDelay() { // one line instead of two
+		was.Delay, is.Delay = duration.Format(was.Late.Duration()), duration.Format(is.Late.Duration())
+		was.Late, was.OutOfOrder = is.Late, is.OutOfOrder
+	}
+	old, next := reflect.ValueOf(was), reflect.ValueOf(is)
 	for i := range old.NumField() {
 		tag := old.Type().Field(i).Tag
 		if tag.Get("usage") == "" || old.Field(i).Equal(next.Field(i)) {

@@ -23,6 +23,7 @@ type PipelineSpec struct {
 	OnOutOfOrder string `json:"onOutOfOrder,omitempty"`
 	OnEarly      string `json:"onEarly,omitempty"`
 	Grace        string `json:"grace,omitempty"`
+	Repair       string `json:"repair,omitempty"`
 	StateTTL     string `json:"stateTtl,omitempty"`
 	Key          string `json:"key,omitempty"`
 	Arrival      string `json:"arrival,omitempty"`
@@ -61,6 +62,9 @@ func SpecOf(d *pipeline.Definition) PipelineSpec {
 	if d.Grace != 0 {
 		s.Grace = d.Grace.Duration().String()
 	}
+	if d.Repair != 0 {
+		s.Repair = d.Repair.Duration().String()
+	}
 	if d.StateTTL != 0 {
 		s.StateTTL = d.StateTTL.Duration().String()
 	}
@@ -79,6 +83,8 @@ func (s *PipelineSpec) Payload() pipeline.Payload {
 // would lose them without a word.
 type pipelineBody struct {
 	PipelineSpec
+	Delay string `json:"delay"` // answers have late and outOfOrder instead
+
 	FileOutOfOrder   string `json:"out_of_order"`
 	FileOnLate       string `json:"on_late"`
 	FileOnOutOfOrder string `json:"on_out_of_order"`
@@ -101,12 +107,14 @@ func (b *pipelineBody) definition() (pipeline.Definition, *pipeline.Error) {
 	d.OnEarly = cmp.Or(b.OnEarly, b.FileOnEarly, d.OnEarly)
 	d.ShufflePartitions = cmp.Or(b.ShufflePartitions, b.FileShufflePartitions)
 	d.Key, d.Arrival = cmp.Or(b.Key, d.Key), cmp.Or(b.Arrival, d.Arrival)
+	given := map[string]bool{}
 	for _, s := range []struct {
 		key, text string
 		to        *windows.Tick
 	}{
 		{"late", b.Late, &d.Late}, {"out_of_order", cmp.Or(b.OutOfOrder, b.FileOutOfOrder), &d.OutOfOrder},
 		{"early", b.Early, &d.Early}, {"grace", b.Grace, &d.Grace}, {"state_ttl", cmp.Or(b.StateTTL, b.FileStateTTL), &d.StateTTL},
+		{"repair", b.Repair, &d.Repair},
 	} {
 		if s.text == "" {
 			continue
@@ -115,9 +123,11 @@ func (b *pipelineBody) definition() (pipeline.Definition, *pipeline.Error) {
 		if err != nil {
 			return d, &pipeline.Error{Key: s.key, Value: s.text, Allowed: err.Error()}
 		}
-		*s.to = windows.Ticks(span)
+		*s.to, given[s.key] = windows.Ticks(span), true
 	}
-	return d, nil
+	d.Delay = b.Delay
+	wrong := d.ExpandDelay(func(key string) bool { return given[key] })
+	return d, wrong
 }
 
 // member is what the body calls a setting.

@@ -83,10 +83,12 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 	c.Name = ""
 	var list *yaml.Node
 	every := &c.every
+	given := map[string]*yaml.Node{}
 	err := r.each(n, append(slices.Clone(caseKeys), settings()...), func(key string, v *yaml.Node) (err error) {
 		if slices.Contains([]string{"query", "partitions", "properties", "schemas", "state", "expect_state"}, key) || !slices.Contains(caseKeys, key) {
 			c.queryKey = key
 		}
+		given[key] = v
 		switch key {
 		case "rule":
 			err = r.rule(c, v)
@@ -161,6 +163,9 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 	})
 	if err != nil {
 		return err
+	}
+	if e := c.Definition.ExpandDelay(func(key string) bool { return given[key] != nil }); e != nil {
+		return r.wrong(given[e.Key], e.Key, e.Value, e.Allowed)
 	}
 	if list == nil {
 		if len(r.cases) == maxCases {

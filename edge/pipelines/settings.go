@@ -41,10 +41,16 @@ func parseSettings(raw json.RawMessage) (*settings, error) {
 		return nil, manifest.Unreadable("settings must be an object with a query")
 	}
 	s := &settings{definition: pipeline.Definition{Late: pipeline.DefaultLate, Early: pipeline.DefaultEarly, Messages: true}}
+	plain := func(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
+	given := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(members)) {
-		if err := s.set(strings.ToLower(strings.ReplaceAll(name, "_", "")), members[name]); err != nil {
+		if err := s.set(plain(name), members[name]); err != nil {
 			return nil, manifest.Unreadable("settings.%.64s: %v", name, err)
 		}
+		given[plain(name)] = true
+	}
+	if err := s.definition.ExpandDelay(func(key string) bool { return given[plain(key)] }); err != nil {
+		return nil, manifest.Unreadable("settings.%v", err)
 	}
 	s.definition = s.definition.EnsureDefaults()
 	check := s.definition
@@ -67,13 +73,15 @@ func parseSettings(raw json.RawMessage) (*settings, error) {
 func (s *settings) set(name string, value json.RawMessage) (err error) {
 	d := &s.definition
 	texts := map[string]*string{
-		"onlate": &d.OnLate, "onoutoforder": &d.OnOutOfOrder, "onearly": &d.OnEarly,
+		"delay": &d.Delay, "onlate": &d.OnLate, "onoutoforder": &d.OnOutOfOrder, "onearly": &d.OnEarly,
 		"delimiter": &d.Delimiter, "message": &d.Message, "precision": &d.Precision,
 	}
 	spans := map[string]*windows.Tick{"late": &d.Late, "outoforder": &d.OutOfOrder, "early": &d.Early, "grace": &d.Grace, "statettl": &d.StateTTL}
 	payload := map[string]any{"format": &d.Format, "header": &d.Header, "columns": &d.Columns}
 	switch {
 	case name == "image", name == "createoptions": // tools for Azure add them to every module
+	case name == "repair":
+		err = errors.New("a gateway keeps no history to repair rows from; remove the setting, or forward the readings and run the pipeline on the hub")
 	case name == "query":
 		s.query, err = parseTextOrFile(value, &d.Query)
 	case name == "proto":
@@ -101,7 +109,7 @@ func (s *settings) set(name string, value json.RawMessage) (err error) {
 		}
 		*spans[name] = windows.Ticks(span)
 	default:
-		err = errors.New("unknown setting; a pipeline has the settings query, functions, references, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, stateTtl, format, delimiter, header, columns, proto, message, precision and decoder")
+		err = errors.New("unknown setting; a pipeline has the settings query, functions, references, delay, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, stateTtl, format, delimiter, header, columns, proto, message, precision and decoder")
 	}
 	return err
 }

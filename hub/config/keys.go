@@ -188,6 +188,12 @@ func DecodeLeafOrStruct(file, path string, n *yaml.Node, v reflect.Value, origin
 			if err := DecodeNode(file, itemPath+".", item, p, origin); err != nil {
 				return err
 			}
+			if d, ok := p.Addr().Interface().(*pipeline.Definition); ok {
+				if e := d.ExpandDelay(func(key string) bool { return origin[itemPath+"."+key] != "" }); e != nil {
+					key := itemPath + "." + e.Key
+					return &Error{Origin: origin[key], Key: key, Value: e.Value, Allowed: e.Allowed}
+				}
+			}
 			items = reflect.Append(items, p)
 		}
 		v.Set(items)

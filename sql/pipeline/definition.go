@@ -25,6 +25,8 @@ type Definition struct {
 	OnEarly      string       `json:"onEarly,omitempty" yaml:"on_early" usage:"what to do with an early record (its event time is too far ahead of its arrival time): side_output, drop or clamp"`
 	Key          string       `json:"key,omitempty" yaml:"key" usage:"field that the source topic is partitioned by, or none if the record keys match no field"`
 	Arrival      string       `json:"arrival,omitempty" yaml:"arrival" usage:"which time counts as a record's arrival time: record (its timestamp in the log) or read (when the hub first read it)"`
+	// Delay is empty except while settings are read: see ExpandDelay.
+	Delay string `json:"-" yaml:"delay" print:"never" usage:"how long a window waits for delayed readings, such as 10s; it sets both late and out_of_order, and cannot be combined with them"`
 	// Repair is 0 if late readings correct no rows.
 	Repair windows.Tick `json:"repair,omitempty" yaml:"repair" usage:"how far back later readings still correct the rows of their windows, such as 14d; with 0s, they correct nothing"`
 	// Inputs and Outputs say what names of the query stand for.

@@ -30,7 +30,16 @@ func (e *Error) Unwrap() error { return ErrDefinition }
 // maxSpan is Azure's.
 const maxSpan = 21*windows.Day - windows.Second
 
+const tenYears = 3660 * windows.Day
+
 const maxName = 64
+
+func checkSpan(key string, span windows.Tick) *Error {
+	if span < 0 || span > maxSpan {
+		return &Error{Key: key, Value: duration.Format(span.Duration()), Allowed: "a duration of at least 0s and less than 21 days"}
+	}
+	return nil
+}
 
 // CheckName keeps names fit for paths, labels and topics.
 func CheckName(name string) *Error {
@@ -55,11 +64,14 @@ func (d *Definition) Validate() *Error {
 		key  string
 		span windows.Tick
 	}{{"late", d.Late}, {"out_of_order", d.OutOfOrder}, {"early", d.Early}, {"grace", d.Grace}} {
-		if s.span < 0 || s.span > maxSpan {
-			return &Error{Key: s.key, Value: duration.Format(s.span.Duration()), Allowed: "a duration of at least 0s and less than 21 days"}
+		if e := checkSpan(s.key, s.span); e != nil {
+			return e
 		}
 	}
-	if d.StateTTL < 0 || d.StateTTL > 3660*windows.Day {
+	if d.Repair < 0 || d.Repair > tenYears {
+		return &Error{Key: "repair", Value: duration.Format(d.Repair.Duration()), Allowed: "a duration of up to 10 years, or 0s for no repairs"}
+	}
+	if d.StateTTL < 0 || d.StateTTL > tenYears {
 		return &Error{Key: "state_ttl", Value: duration.Format(d.StateTTL.Duration()), Allowed: "a duration of up to 10 years, or 0s for no limit"}
 	}
 	if d.Early == 0 {

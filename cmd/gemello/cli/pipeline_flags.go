@@ -24,6 +24,9 @@ func PipelineFlags(cmd *cobra.Command, p *pipeline.Definition, only ...string) m
 			}
 		}
 	}
+	if delay := flags["delay"]; delay != nil {
+		delay.Kind = "duration"
+	}
 	return flags
 }
 
@@ -37,6 +40,9 @@ func SetFromFlags(p *pipeline.Definition, settings map[string]*KeyFlag) error {
 				return &config.Error{Origin: "--" + name, Key: name, Value: text, Allowed: allowed}
 			}
 		}
+	}
+	if e := p.ExpandDelay(func(key string) bool { return settings[key] != nil && settings[key].Texts != nil }); e != nil {
+		return &config.Error{Origin: "--" + e.Key, Key: e.Key, Value: e.Value, Allowed: e.Allowed}
 	}
 	return nil
 }

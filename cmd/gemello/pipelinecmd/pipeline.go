@@ -44,7 +44,7 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 			"record has, or when time policies are set without TIMESTAMP BY.",
 		Args: cobra.MaximumNArgs(1),
 		Example: "gemello pipeline apply -f recent.yaml\n" +
-			"gemello pipeline apply hot -f hot.sql --late 10s\n" +
+			"gemello pipeline apply daily -f daily.sql --delay 10s --repair 14d\n" +
 			"gemello pipeline apply hourly -f hourly.sql --from -1d\n" +
 			"gemello pipeline apply hot --query \\\n" +
 			"  'SELECT deviceId, temperature INTO hot FROM devices WHERE temperature > 90'",
@@ -78,6 +78,9 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 					return err
 				}
 				name := pipelines[i].Name
+				if pipelines[i].Repair != 0 && p.Repair == "" {
+					return fmt.Errorf("the node has applied the pipeline '%s' without the setting repair, because it runs an older build; upgrade all nodes, then try again", name)
+				}
 				if !f.JSON {
 					if err := printApplied(a, name, &p); err != nil {
 						return err

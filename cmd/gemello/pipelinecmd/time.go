@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/printable"
 )
 
@@ -42,6 +43,7 @@ func newPipelineShowCmd(a *cli.App) *cobra.Command {
 			for _, line := range [][2]string{
 				{"state", p.State}, {"from", strings.Join(sourcesOf(&p), ", ")}, {"into", strings.Join(p.Into, ", ")}, {"lag", strconv.FormatInt(lag, 10)}, {"watermark", watermark},
 				{"format", formatOf(&p)}, {"references", strings.Join(p.References.Names(), ", ")}, {"functions", p.Functions.String()}, {"state TTL", p.StateTTL},
+				{"delay", delayOf(&p)}, {"repair", briefDuration(p.Repair)},
 				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
 				{"duplicates", duplicatesOf(&p)}, {"tombstones", tombstonesOf(&p)},
 				{"snapshots", snapshotsOf(&p)}, {"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
@@ -58,6 +60,23 @@ func newPipelineShowCmd(a *cli.App) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// delayOf returns the pipeline's delay, or "" if its two tolerances differ.
+func delayOf(p *pipelineapi.Pipeline) string {
+	if p.Late != p.OutOfOrder {
+		return ""
+	}
+	return briefDuration(p.Late)
+}
+
+// briefDuration writes a duration of the admin API as a user would, such as 14d for 336h0m0s.
+func briefDuration(text string) string {
+	d, err := time.ParseDuration(text)
+	if err != nil {
+		return text
+	}
+	return duration.Format(d)
 }
 
 // tombstonesOf says how many tombstones the pipeline has skipped, or returns "" for none.

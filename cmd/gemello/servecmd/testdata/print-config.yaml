@@ -176,6 +176,7 @@ pipelines:
     on_early: side_output
     key: deviceId
     arrival: record
+    repair: 0s
     inputs: ""
     outputs: ""
     functions: {}
