@@ -84,4 +84,6 @@ type Aggregate struct {
 	// Limit is how many values Lowest gives, from 1 to MaxListed. For Collect it is 0, or
 	// MaxWholeList for a longer list that is NULL rather than incomplete.
 	Limit int
+	// LargestStep is the most that the counter of Increase can rise between two readings, or 0 for no limit.
+	LargestStep float64
 }

@@ -7,33 +7,43 @@ type Kind string
 
 // The kinds that concern a whole record or row.
 const (
-	Late       Kind = "late"         // adjusted or left out by on_late
-	OutOfOrder Kind = "out_of_order" // adjusted or left out by on_out_of_order
-	Backlog    Kind = "backlog"      // late and adjusted, after an edge gateway has forwarded it
-	Stray      Kind = "stray"        // behind the progress of the writer that a chained pipeline follows
-	PastGrace  Kind = "past_grace"   // accepted, but its windows had closed
-	Early      Kind = "early"        // adjusted or left out by on_early
-	Ahead      Kind = "ahead"        // accepted with a time in the future
-	NoTime     Kind = "no_time"
-	NoKey      Kind = "no_key"     // only in alarm rules
-	NewKey     Kind = "new_key"    // an actor keeps getting new keys that stay
-	Repeated   Kind = "repeated"   // not after the last row that an actor has had
-	LostMatch  Kind = "lost_match" // a key has exceeded a limit of MATCH_RECOGNIZE
-	Unreadable Kind = "unreadable"
-	Failed     Kind = "failed" // an expression has failed, or a row has exceeded a limit
+	Late        Kind = "late"         // adjusted or left out by on_late
+	OutOfOrder  Kind = "out_of_order" // adjusted or left out by on_out_of_order
+	Backlog     Kind = "backlog"      // late and adjusted, after an edge gateway has forwarded it
+	Stray       Kind = "stray"        // behind the progress of the writer that a chained pipeline follows
+	PastGrace   Kind = "past_grace"   // accepted, but its windows had closed
+	Early       Kind = "early"        // adjusted or left out by on_early
+	Ahead       Kind = "ahead"        // accepted with a time in the future
+	NoTime      Kind = "no_time"
+	NoKey       Kind = "no_key"     // only in alarm rules
+	NewKey      Kind = "new_key"    // an actor keeps getting new keys that stay
+	Repeated    Kind = "repeated"   // not after the last row that an actor has had
+	LostMatch   Kind = "lost_match" // a key has exceeded a limit of MATCH_RECOGNIZE
+	Unreadable  Kind = "unreadable"
+	Failed      Kind = "failed"       // an expression has failed, or a row has exceeded a limit
+	ActorFailed Kind = "actor_failed" // the call of an actor for a row or a timer has failed
+
+	LeftToRepair      Kind = "left_to_repair"     // left out of the live rows, and marked for a repair
+	PastRepair        Kind = "past_repair"        // older than the setting repair; Span is the record's age
+	SkippedCorrection Kind = "skipped_correction" // a corrected row that a chained pipeline without repair has left out
 )
 
 // The kinds that concern one value of a record.
 const (
-	NotANumber Kind = "not_a_number"     // an aggregate has left out a value that is not a number
-	MixedText  Kind = "mixed_text"       // MIN or MAX has met text, and also numbers in any of its groups
-	Mismatch   Kind = "mismatch"         // a comparison was NULL because of the types of its values
-	AsText     Kind = "compared_as_text" // a number in a string was ordered as text
-	Remainder  Kind = "remainder"        // an integer division has dropped a remainder
-	Rounded    Kind = "rounded"          // a decimal had more digits than a float
-	OutOfRange Kind = "out_of_range"     // a time in Avro was out of range, and became NULL
-	Gap        Kind = "gap"              // INCREASE has left out a step over a gap longer than HOLD
+	NotANumber  Kind = "not_a_number"     // an aggregate has left out a value that is not a number
+	MixedText   Kind = "mixed_text"       // MIN or MAX has met text, and also numbers in any of its groups
+	Mismatch    Kind = "mismatch"         // a comparison was NULL because of the types of its values
+	AsText      Kind = "compared_as_text" // a number in a string was ordered as text
+	Remainder   Kind = "remainder"        // an integer division has dropped a remainder
+	Rounded     Kind = "rounded"          // a decimal had more digits than a float
+	OutOfRange  Kind = "out_of_range"     // a time in Avro was out of range, and became NULL
+	Gap         Kind = "gap"              // INCREASE has left out a step over a gap longer than HOLD
+	Restart     Kind = "counter_restart"  // INCREASE has taken a drop for a restart from zero
+	Implausible Kind = "implausible_step" // INCREASE has left out a step that exceeds its second argument
 )
+
+// Harmless reports whether the kind is only information, which never causes an alert.
+func (k Kind) Harmless() bool { return k == LeftToRepair }
 
 // An Event is a record or a value that was not used as it was sent. Its fields may point into the
 // record, and need to be valid only while the event is reported.

@@ -64,6 +64,18 @@ var wordings = map[Kind]struct {
 	OutOfRange: {noun: noun{"time was", "times were"}, what: "out of range and counted as NULL",
 		advice: "that is expected if a database uses such a time for infinity; otherwise check the unit in the schema"},
 	Gap: {noun: noun{"step was", "steps were"}, what: "left out because of a gap of up to SPAN between two readings", advice: "make HOLD longer than the gap"},
+	Restart: {noun: noun{"drop of a counter was", "drops of a counter were"}, what: "counted as a restart from zero",
+		advice: "if the counter has not restarted, give INCREASE the largest plausible step as its second argument"},
+	Implausible: {noun: noun{"jump of a counter was", "jumps of a counter were"}, what: "left out as implausible",
+		advice: "that is expected after a glitch or for a replaced meter; otherwise raise the second argument of INCREASE"},
+	ActorFailed: {noun: noun{"call of the actor", "calls of the actor"}, what: "failed, and changed no state and emitted no rows",
+		advice: "correct the code or the payload; the dead letters name all affected keys"},
+	LeftToRepair: {noun: record, what: "came too late for the first version of a row",
+		advice: "repairs correct such rows, so no action is needed"},
+	PastRepair: {noun: record, what: "arrived too late for a repair, up to SPAN after the event time",
+		advice: "correct the device's clock, or raise the setting repair and run gemello pipeline repair for that time"},
+	SkippedCorrection: {noun: record, what: "corrected an earlier row of the source, but this pipeline's rows stay as they were",
+		advice: "add the setting repair to this pipeline"},
 }
 
 // Lines explains each kind in one line that begins with a prefix. The most frequent kind comes first.
