@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/access"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device"
@@ -99,6 +100,8 @@ type Hooks struct {
 	Histories topicadmin.Histories
 	// Past becomes [Parts.Past] for the features that are opened later. Only one feature may set it.
 	Past pastsql.Service
+	// Repairs corrects the past rows of pipelines. Only one feature may set it.
+	Repairs pipelineapi.Repairs
 	// KeySource implements [api.AdminOptions.KeySource] for a feature that gives keys to devices.
 	KeySource func(ctx context.Context, deviceID string) (string, error)
 	// TagReaders list the feature's stored conditions, keys and queries that read tags. A user who is
@@ -128,7 +131,7 @@ func (h *Hooks) exclusive() (names []string) {
 		"Broker": h.Broker != nil, "MQTT": h.MQTT != nil, "Issuer": h.Issuer != nil, "SignOn": h.SignOn != nil,
 		"Registrar": h.Registrar != nil, "Histories": h.Histories != nil, "Past": h.Past != nil,
 		"Announcer": h.Announcer != nil, "SinkProblems": h.SinkProblems != nil, "RuleWarnings": h.RuleWarnings != nil,
-		"Fields": h.Fields != nil, "Units": h.Units != nil,
+		"Fields": h.Fields != nil, "Units": h.Units != nil, "Repairs": h.Repairs != nil,
 	} {
 		if set {
 			names = append(names, name)

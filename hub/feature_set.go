@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/access"
+	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/hub/topicadmin"
@@ -160,6 +161,15 @@ func (s featureSet) histories() topicadmin.Histories {
 	for _, h := range s {
 		if h.Histories != nil {
 			return h.Histories
+		}
+	}
+	return nil
+}
+
+func (s featureSet) repairs() pipelineapi.Repairs {
+	for _, h := range s {
+		if h.Repairs != nil {
+			return h.Repairs
 		}
 	}
 	return nil

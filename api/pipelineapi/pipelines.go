@@ -66,6 +66,8 @@ type Pipeline struct {
 	Skipped int64 `json:"skipped,omitempty"`
 	// SnapshotBytes is the size of the copies of its state in the log.
 	SnapshotBytes int64 `json:"snapshotBytes,omitempty"`
+	// Repairs is nil if the pipeline has had nothing to repair.
+	Repairs *RepairStatus `json:"repairs,omitempty"`
 	// Changes, Starts and WarningDetails are only in the answer of Apply. Remarks has the warnings as text.
 	Changes        []string          `json:"changes,omitempty"`
 	Starts         []PipelineStart   `json:"starts,omitempty"`

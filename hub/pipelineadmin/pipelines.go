@@ -24,7 +24,10 @@ import (
 
 // Pipelines is the stream processor as the admin API sees it: definitions and
 // figures of several packages become one document, with a text for people.
-type Pipelines struct{ Node *actors.Node }
+type Pipelines struct {
+	Node    *actors.Node
+	Repairs pipelineapi.Repairs // nil on an edge gateway
+}
 
 var _ pipelineapi.Pipelines = Pipelines{}
 
@@ -33,11 +36,19 @@ func (p Pipelines) List(ctx context.Context) ([]pipelineapi.Pipeline, error) {
 	if err != nil {
 		return nil, err
 	}
+	return p.withRepairs(ctx, list), nil
+}
+
+// withRepairs converts the states of pipelines, and adds the states of their repairs.
+func (p Pipelines) withRepairs(ctx context.Context, list []streams.Status) []pipelineapi.Pipeline {
 	out := make([]pipelineapi.Pipeline, len(list))
 	for i := range list {
 		out[i] = apiPipeline(&list[i])
 	}
-	return out, nil
+	if p.Repairs != nil {
+		p.Repairs.Describe(ctx, out)
+	}
+	return out
 }
 
 func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipelineapi.ApplyOptions, a device.Audit) ([]pipelineapi.Pipeline, error) {

@@ -21,7 +21,7 @@ func (p Pipelines) Get(ctx context.Context, name string) (pipelineapi.Pipeline, 
 	if len(list) == 0 {
 		return pipelineapi.Pipeline{}, fmt.Errorf("%w: %q", streams.ErrNoPipeline, name)
 	}
-	return apiPipeline(&list[0]), nil
+	return p.withRepairs(ctx, list)[0], nil
 }
 
 func (p Pipelines) Time(ctx context.Context, name string) (pipelineapi.PipelineTime, error) {

@@ -1,0 +1,92 @@
+package pipelineapi
+
+import (
+	"context"
+	"time"
+
+	"github.com/gemello/gemello/device"
+)
+
+// Repairs corrects the past rows of pipelines. It works on any node.
+type Repairs interface {
+	// Request stores and audits a request. It does not wait for the repair.
+	Request(ctx context.Context, pipeline string, r RepairRequest, by device.Audit) (Repair, error)
+	// Describe adds the state of their repairs to pipelines, and the remarks that follow from that state.
+	Describe(ctx context.Context, pipelines []Pipeline)
+}
+
+// RepairRequest asks for the repair of the windows in a range of event time.
+type RepairRequest struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"` // zero stands for the present
+	// DryRun counts the differences, but writes no rows.
+	DryRun bool `json:"dryRun,omitempty"`
+	// PresentTwins joins all readings with today's twins.
+	PresentTwins bool `json:"presentTwins,omitempty"`
+}
+
+// The states of a [Repair].
+const (
+	RepairRunning  = "running"
+	RepairDone     = "done"
+	RepairCanceled = "canceled"
+	RepairFailed   = "failed"
+)
+
+// Repair is a request with its progress.
+type Repair struct {
+	ID string `json:"id"`
+	RepairRequest
+	Created time.Time `json:"created"`
+	State   string    `json:"state"`
+	Cause   string    `json:"cause,omitempty"` // why the repair waits, or has failed
+	Percent int       `json:"percent"`
+	RepairResult
+	// OpenFrom is the end of the range's first window that was still open when the repair was done.
+	OpenFrom time.Time `json:"openFrom,omitzero"`
+}
+
+// RepairResult says what repairs have done with the rows that they compared.
+type RepairResult struct {
+	Added     int64      `json:"added"`
+	Changed   int64      `json:"changed"`
+	Withdrawn int64      `json:"withdrawn"`
+	Unchanged int64      `json:"unchanged"`
+	Kept      []KeptRows `json:"kept,omitempty"`
+}
+
+// KeptRows reports windows that could not be repaired, and whose rows therefore stay as they are.
+type KeptRows struct {
+	Reason string `json:"reason"`
+	// From and To enclose the ends of the windows.
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+	Rows int64     `json:"rows"` // 0 if the number is unknown
+	At   time.Time `json:"at"`   // of the newest attempt
+}
+
+// Text returns the report as a sentence for people.
+func (k KeptRows) Text() string {
+	windows := "the window that ends at " + k.To.Format(time.RFC3339)
+	if k.From.Before(k.To) {
+		windows = "windows that end between " + k.From.Format(time.RFC3339) + " and " + k.To.Format(time.RFC3339)
+	}
+	return "could not repair " + windows + ": " + k.Reason
+}
+
+// RepairStatus is the state of the repairs of one pipeline.
+type RepairStatus struct {
+	// Due counts the ranges of windows that are about to be repaired, and Open those that must close first.
+	Due  int `json:"due"`
+	Open int `json:"open"`
+	// Problem says why the repairs do not advance.
+	Problem string `json:"problem,omitempty"`
+	// Repairs counts the automatic repairs. Newest and the result refer to those repairs too.
+	Repairs int64     `json:"repairs"`
+	Newest  time.Time `json:"newest,omitzero"`
+	RepairResult
+	// Devices are the devices that keep sending late readings.
+	Devices []string `json:"devices,omitempty"`
+	// Requests are the running and the most recent requests, the oldest first.
+	Requests []Repair `json:"requests,omitempty"`
+}
