@@ -1,15 +1,20 @@
 package history
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/gemello/gemello/features/history/budget"
 	"github.com/gemello/gemello/features/history/historyapi"
+	"github.com/gemello/gemello/features/history/logsource"
 	"github.com/gemello/gemello/features/history/running"
 	"github.com/gemello/gemello/features/history/topics"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -35,11 +40,38 @@ func openQueries(p *hub.Parts, reader history.Reader, histories *topics.Registry
 		Reader: reader, Devices: p.Actors.Registry, Fleet: p.Actors, Groups: p.Groups, Running: active,
 		Topics:    func(ctx context.Context) ([]string, error) { return queryableTopics(ctx, p, histories, location != "") },
 		FindTopic: p.FindTopic, Closed: p.Log.Closed, Hub: p.Config.Hub, Location: location, Budget: limits,
+		Keeps: func(ctx context.Context, source string) (pastsql.Kept, error) {
+			return keeps(ctx, p, histories, source)
+		},
 		// Arrival times come from the log's clock. If that clock is ahead, "now" must still include the
 		// newest messages.
 		Now:    func() time.Time { return p.Clock.Now().Add(max(p.Log.ClockOffset(), 0)) },
 		Logger: p.Logger, Registerer: p.Registerer,
 	})
+}
+
+// keeps returns how long a source is kept.
+func keeps(ctx context.Context, p *hub.Parts, histories *topics.Registry, source string) (pastsql.Kept, error) {
+	topic := logsource.TopicOf(p.Config.Hub, source)
+	all, err := p.Log.DescribeConfigs(ctx, topic)
+	configs, exists := all[topic]
+	if !exists {
+		return pastsql.Kept{}, fmt.Errorf("cannot find out how long topic %s is kept: %w", topic, cmp.Or(err, eventlog.ErrNoTopic))
+	}
+	kept := pastsql.Kept{Log: pastsql.Forever, Compacted: configs.HasPolicy("compact")}
+	ms, known := configs.Number(eventlog.ConfigRetention)
+	if known && configs.Deletes() && ms >= 0 && ms < pastsql.Forever.Milliseconds() {
+		kept.Log = time.Duration(ms) * time.Millisecond
+	}
+	switch {
+	case whyOff(p) != "":
+	case source == history.Devices:
+		kept.History = cmp.Or(time.Duration(p.Config.History.Keep), pastsql.Forever)
+	default:
+		err = p.Actors.SharedSettings().CatchUpShared(ctx) // another node may have just started the history
+		kept.History = histories.Keep(source)
+	}
+	return kept, err
 }
 
 // queryableTopics returns the topics of the log. If the node has a history, it adds the topics of which a

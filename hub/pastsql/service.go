@@ -36,6 +36,7 @@ func Tables(ctx context.Context, s Service, user users.User) func(name string) (
 // Service admits queries over the past. It is safe for concurrent use. Its errors are fit to be
 // returned from an admin route.
 type Service interface {
+	Repairs
 	// Now returns the time from which ranges such as "7d" count back. It follows the log's clock.
 	Now() time.Time
 	// Permit returns an error unless the user may read everything that the query reads. It does not

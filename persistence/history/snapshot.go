@@ -51,6 +51,10 @@ type Snapshot struct {
 	Parts []Part
 	// Warnings say which parts of the requested range the snapshot does not cover.
 	Warnings []Warning
+	// Losses returns what the source has lost of the filter's keys. It may leave out the losses that end before
+	// the filter's range. Call it after the scans and before Close, because retention goes on during a scan.
+	// It is nil for a source that is not stored, such as the table of twins.
+	Losses func(ctx context.Context) ([]Loss, error)
 	// Close releases the files of the snapshot. It is never nil.
 	Close func()
 }
@@ -71,6 +75,8 @@ type PartInfo struct {
 	MinTime, MaxTime int64
 	// Rows is at least the number of rows that match. It serves to report progress.
 	Rows int64
+	// Imported is when the rows were imported, or 0 if they came through the log.
+	Imported int64
 }
 
 // Warning says why an answer may be incomplete.

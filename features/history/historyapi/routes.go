@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/history/budget"
 	"github.com/gemello/gemello/features/history/running"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -38,6 +39,8 @@ type Options struct {
 	FindTopic func(ctx context.Context, topic string) error
 	// Topics returns the topics that are in the log or have a history, in any order.
 	Topics func(context.Context) ([]string, error)
+	// Keeps returns how long a source is kept.
+	Keeps func(ctx context.Context, source string) (pastsql.Kept, error)
 	// Closed reports whether the running hub keeps a further topic to itself. It may be nil.
 	Closed func(hub, topic string) bool
 	// Hub is the name of the hub, with which the names of its internal topics begin.

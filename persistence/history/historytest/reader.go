@@ -16,7 +16,8 @@ import (
 type Reader struct {
 	Sources  map[string][][]history.Row // the parts of each source
 	Warnings []history.Warning
-	Damaged  map[int]error // by the index of a part; it comes after the part's rows
+	Losses   map[string][]history.Loss // by source
+	Damaged  map[int]error             // by the index of a part; it comes after the part's rows
 
 	mu        sync.Mutex
 	Filters   map[string]history.Filter // the latest of each source
@@ -34,6 +35,7 @@ func (m *Reader) Open(_ context.Context, source string, f history.Filter) (*hist
 	m.Filters[source] = f
 	m.Snapshots.Add(1)
 	s := &history.Snapshot{Warnings: m.Warnings, Close: func() { m.Snapshots.Add(-1) }}
+	s.Losses = func(context.Context) ([]history.Loss, error) { return m.Losses[source], nil }
 	for i, rows := range m.Sources[source] {
 		p := &Part{scans: &m.Scans, Columns: f.Columns, Err: m.Damaged[i], PartInfo: history.PartInfo{MinTime: rows[0].Time, Rows: int64(len(rows))}}
 		for _, r := range rows {

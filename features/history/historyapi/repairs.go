@@ -1,0 +1,49 @@
+package historyapi
+
+import (
+	"context"
+	"strings"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
+)
+
+// repairHolder is no user's name. Repairs take turns with the users, and leave the admins' reserved place alone.
+const repairHolder = "(repairs)"
+
+// AdmitRepair implements pastsql.Repairs.
+func (s *Service) AdmitRepair(ctx context.Context, currentTwins bool) (*pastsql.RepairPlace, error) {
+	g, err := s.Budget.QueueQuery(share.NewContext(ctx, share.User(repairHolder)))
+	if err != nil {
+		return nil, err
+	}
+	twinMemory := g.Memory / 4
+	return &pastsql.RepairPlace{
+		Options: past.Options{
+			Reader: s.Reader, Workers: 1, MaxMemory: g.Memory - twinMemory, ScratchDir: g.Dir, MaxDisk: g.SortDisk,
+			Pace: g.Pace, Functions: s.decoders.acquire(),
+		},
+		Twins: func(devices []string, paths [][]string) history.TwinAt {
+			return s.currentTwins(twinMemory)
+		},
+		Release: func() {
+			s.decoders.release()
+			g.Release()
+		},
+	}, nil
+}
+
+func (s *Service) currentTwins(memory int64) history.TwinAt {
+	current := newTwins(s.Devices, memory)
+	return func(ctx context.Context, r history.TwinRequest) ([]byte, error) {
+		return current.get(ctx, device.Ref{Device: strings.Clone(r.Sender.Device), Module: strings.Clone(r.Sender.Module)})
+	}
+}
+
+// Keeps implements pastsql.Repairs.
+func (s *Service) Keeps(ctx context.Context, source string) (pastsql.Kept, error) {
+	return s.Options.Keeps(ctx, source)
+}

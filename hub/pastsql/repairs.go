@@ -1,0 +1,42 @@
+package pastsql
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
+)
+
+// Forever is how long a source is kept if its records never expire.
+const Forever = time.Duration(math.MaxInt64)
+
+// Repairs is the part of a [Service] that the repairs of pipelines need.
+type Repairs interface {
+	// AdmitRepair waits for a place in which one piece of a repair can run, until ctx ends. With currentTwins,
+	// all readings see the twins of today. The caller must release the place.
+	AdmitRepair(ctx context.Context, currentTwins bool) (*RepairPlace, error)
+	// Keeps returns how long a source is kept. The error wraps eventlog.ErrNoTopic if its topic is missing.
+	Keeps(ctx context.Context, source string) (Kept, error)
+}
+
+// RepairPlace is the place of one query, with one worker at the lowest priority and without a time limit.
+type RepairPlace struct {
+	// Options has Reader, Workers, MaxMemory, ScratchDir, MaxDisk, Pace and Functions. The reader opens any source.
+	Options past.Options
+	// Twins has its own share of the memory. If that share is used up, a lookup returns a [*past.MemoryError].
+	Twins history.Twins
+	// Release must be called exactly once.
+	Release func()
+}
+
+// Kept says how long the records of a source are kept, unless a size limit deletes them sooner.
+type Kept struct {
+	Log       time.Duration
+	History   time.Duration // 0 if the source has no history
+	Compacted bool          // the log keeps only the newest record of each key
+}
+
+// Longest returns how far back a query can read the source.
+func (k Kept) Longest() time.Duration { return max(k.Log, k.History) }
