@@ -28,6 +28,7 @@ func Messages() []wire.Type {
 		wire.Of[*getTime]("streams.time"), wire.Of[*timeReport]("streams.time.reply"),
 		wire.Of[*actorKeys]("streams.actors"), wire.Of[*actorKeysReply]("streams.actors.reply"),
 		wire.Of[*actorBacklog]("streams.backlog"), wire.Of[*actorBacklogReply]("streams.backlog.reply"),
+		wire.Of[*awaitEnds]("streams.await"),
 	}
 }
 
@@ -105,6 +106,9 @@ func (rn *Runner) Answer(ctx context.Context, m Message) (any, error) {
 	switch m := m.(type) {
 	case *getReport:
 		return rn.reportOn(ctx, m), nil
+	case *awaitEnds:
+		rn.awaited.note(m)
+		return m, nil
 	case *actorBacklog:
 		return rn.answerActorBacklog(ctx, m)
 	case *actorKeys:

@@ -106,7 +106,7 @@ func (rn *Runner) followChains(ctx context.Context, c *chains) (err error) {
 	for _, o := range c.readers {
 		list, failed := rn.awaitedBy(ctx, c, o)
 		err = errors.Join(err, failed)
-		for _, w := range list {
+		for _, w := range append(list, rn.awaited.watermarks(c, o.def.Name)...) {
 			c.await(awaited, o, w, map[*output]bool{})
 		}
 	}

@@ -19,6 +19,7 @@ import (
 type chains struct {
 	version uint64
 	runs    map[pipelines.Run]bool
+	outputs map[string][]*output // by pipeline; the current run comes last
 	writers map[string][]*output // by the topic that their rows reach
 	routed  map[string]bool      // the topics that also get other messages from routes
 	readers []*output            // that follow a writer
@@ -56,11 +57,12 @@ func (rn *Runner) findChains(runs settings.Runs) {
 	c := &chains{
 		version: runs.Version, runs: map[pipelines.Run]bool{}, writers: map[string][]*output{}, routed: map[string]bool{},
 		chained: map[chainedInput]bool{}, feeds: map[string]*chainFeed{}, former: map[string]string{},
-		vacant: map[string]bool{}, replaced: make(chan struct{}),
+		outputs: map[string][]*output{}, vacant: map[string]bool{}, replaced: make(chan struct{}),
 	}
 	all := rn.outputsOf(runs)
 	for _, o := range all {
 		c.runs[pipelines.RunOf(&o.def)] = true
+		c.outputs[o.def.Name] = append(c.outputs[o.def.Name], o)
 		c.writers[o.query.Into] = append(c.writers[o.query.Into], o)
 	}
 	rn.addRoutes(c, all)

@@ -72,6 +72,7 @@ type Runner struct {
 	compiled   compiledTopics
 	times      times
 	demand     demand
+	awaited    awaitedEnds
 	beginnings beginnings
 	seen       settings.SeenTopics
 	ctx        context.Context // ends when hosts must stop

@@ -24,6 +24,7 @@ type pipelineTopics struct {
 	several error
 	shuffle eventlog.TopicSpec // for the queries that need one
 	births  eventlog.TopicSpec // has a name only if the format is sparkplug
+	repairs string             // "" without the setting repair
 	states  []string           // of the actors
 	// refused says why a hub can't run the queries although they compile: see refuseTopics.
 	refused  error
@@ -41,7 +42,7 @@ type queryTopics struct {
 
 // writes reports whether rows or partials of the pipeline go to a topic.
 func (t *pipelineTopics) writes(topic string) bool {
-	if topic == t.births.Name || slices.Contains(t.states, topic) {
+	if topic == t.births.Name || topic == t.repairs || slices.Contains(t.states, topic) {
 		return topic != ""
 	}
 	return slices.ContainsFunc(t.queries, func(q queryTopics) bool { return q.into == topic || q.twoStages && topic == t.shuffle.Name })
@@ -75,6 +76,9 @@ func (rn *Runner) topicsOf(d *pipelines.Definition) (pipelineTopics, error) {
 	t = pipelineTopics{several: err, shuffle: rn.shuffleOf(d), plans: [2][]*sql.Query{queries, several}}
 	if d.Format == pipeline.Sparkplug {
 		t.births = rn.birthsTopic()
+	}
+	if d.Repair > 0 {
+		t.repairs = eventlog.RepairsTopic(rn.Hub).Name
 	}
 	for _, id := range d.Actors.Map() {
 		t.states = append(t.states, eventlog.ActorStatePrefix(rn.Hub)+id)
@@ -163,6 +167,7 @@ func (rn *Runner) prepare(ctx context.Context, defs []pipelines.Definition, appl
 		left := slices.DeleteFunc(slices.Clone(open), func(i int) bool { return !errors.Is(list[i].err, errNoSource) })
 		if len(left) == 0 || len(left) == len(open) {
 			rn.createResults(ctx, list, rn.circleTopics(defs, list, left, apply))
+			rn.prepareRepairs(ctx, defs, list)
 			return list
 		}
 		open = left

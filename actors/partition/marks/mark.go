@@ -1,0 +1,62 @@
+package marks
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+
+	"github.com/gemello/gemello/windows"
+)
+
+// A Mark says that the rows of a pipeline lack some input.
+type Mark struct {
+	Pipeline string `json:"pipeline"`
+	// Device is "" if the mark concerns all devices.
+	Device string `json:"device,omitempty"`
+	// From and To are the first and the last event time of the input.
+	From windows.Tick `json:"from"`
+	To   windows.Tick `json:"to"`
+	// Count is the number of late readings, and Sender is their device or record key, if that is known.
+	// A mark for a corrected or incomplete row has neither.
+	Count  int64  `json:"count,omitempty"`
+	Sender string `json:"sender,omitempty"`
+}
+
+// KeyPrefix begins the key of each record with marks.
+const KeyPrefix = "m/"
+
+const formatVersion = 1
+
+type record struct {
+	Version int    `json:"version"`
+	Marks   []Mark `json:"marks"`
+}
+
+// Encode returns the record for some marks. origin must tell the writer's commits apart, because the
+// reader deletes each key that it has handled.
+func Encode(origin string, list []Mark) (key string, value []byte) {
+	value, err := json.Marshal(record{formatVersion, list})
+	if err != nil {
+		panic(err) // a struct of strings and integers
+	}
+	sum := sha256.Sum256(append([]byte(origin), value...))
+	return KeyPrefix + hex.EncodeToString(sum[:16]), value
+}
+
+// Decode returns the marks in the value of a record.
+func Decode(value []byte) ([]Mark, error) {
+	var r record
+	if err := json.Unmarshal(value, &r); err != nil {
+		return nil, fmt.Errorf("cannot decode a record about late readings: %w", err)
+	}
+	if r.Version != formatVersion {
+		return nil, fmt.Errorf("a record about late readings has the unknown version %d; upgrade this node", r.Version)
+	}
+	for _, m := range r.Marks {
+		if m.From < windows.MinTick || m.From > m.To || m.To > windows.MaxTick {
+			return nil, fmt.Errorf("a record about late readings of the pipeline %.80q has an invalid range of time", m.Pipeline)
+		}
+	}
+	return r.Marks, nil
+}

@@ -1,0 +1,65 @@
+package marks
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"github.com/gemello/gemello/windows"
+)
+
+const (
+	// MaxMarks is how many marks a Set keeps apart. Beyond those, it has one mark for each pipeline.
+	MaxMarks = 4096
+	// PerRecord is how many marks fit into a record of the log, even if JSON escapes all of their bytes.
+	PerRecord = 128
+
+	maxNameBytes = 256
+)
+
+// A Set merges the marks that have the same pipeline, device and sender. It never drops a mark: a mark
+// that does not fit concerns all devices. The zero value is empty.
+type Set struct {
+	list   []Mark
+	places map[subject]int
+}
+
+type subject struct{ pipeline, device, sender string }
+
+// Add adds a mark. It copies the device and the sender, which may point into a record.
+func (s *Set) Add(m Mark) {
+	m.From = min(max(m.From, windows.MinTick), windows.MaxTick)
+	m.To = min(max(m.To, m.From), windows.MaxTick)
+	m.Device, m.Sender = storable(m.Device), storable(m.Sender)
+	at, found := s.places[subject{m.Pipeline, m.Device, m.Sender}]
+	if !found && len(s.list) >= MaxMarks {
+		m.Device, m.Sender = "", ""
+		at, found = s.places[subject{pipeline: m.Pipeline}]
+	}
+	if found {
+		merged := &s.list[at]
+		merged.From, merged.To = min(merged.From, m.From), max(merged.To, m.To)
+		merged.Count += m.Count
+		return
+	}
+	if s.places == nil {
+		s.places = map[subject]int{}
+	}
+	m.Device, m.Sender = strings.Clone(m.Device), strings.Clone(m.Sender)
+	s.places[subject{m.Pipeline, m.Device, m.Sender}] = len(s.list)
+	s.list = append(s.list, m)
+}
+
+// storable returns "" for a name that is too long or that JSON would change. A topic's key can be anything.
+func storable(name string) string {
+	if len(name) > maxNameBytes || !utf8.ValidString(name) {
+		return ""
+	}
+	return name
+}
+
+// Take empties the set, and returns its marks in the order of their first Add.
+func (s *Set) Take() []Mark {
+	list := s.list
+	*s = Set{}
+	return list
+}
