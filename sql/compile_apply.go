@@ -29,6 +29,21 @@ const (
 	propertyName, propertyText = "PropertyName", "PropertyValue"
 )
 
+// refuseAppliedTime refuses TIMESTAMP BY and OVER with the columns of an APPLY or of reference data. A
+// record gets its time first, so those columns would always be NULL.
+func (c *compiler) refuseAppliedTime(from *syntax.SourceItem) {
+	for _, x := range append([]syntax.Expr{from.Timestamp}, from.Over...) {
+		_, err := syntax.Rewrite(x, func(r *syntax.ColumnRef) (syntax.Expr, error) {
+			if r.Apply == 0 || !c.follows(windows.Rules6, "TIMESTAMP BY refuses the columns of APPLY and JOIN, which are NULL there") {
+				return r, nil
+			}
+			return nil, syntax.ErrorAt(r.Pos, "", "TIMESTAMP BY comes before APPLY and JOIN, and cannot use their columns; "+
+				"write the rows to a topic with one pipeline, and read that topic with TIMESTAMP BY in a second pipeline")
+		})
+		c.faults.add(err)
+	}
+}
+
 // applied compiles the APPLYs of a query, each of which sees those before it.
 func (c *compiler) applied(s *syntax.Select) {
 	for _, a := range s.Applies {
