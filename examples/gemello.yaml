@@ -25,8 +25,7 @@ routes:
 
 pipelines:
   - name: recent
-    late: 10s
-    out_of_order: 2s
+    delay: 5s             # how long a window waits for delayed readings
     on_late: side_output
     query: |
       SELECT deviceId, AVG(temperature) AS average, MAX(temperature) AS maximum,

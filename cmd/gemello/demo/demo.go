@@ -34,6 +34,8 @@ const (
 	demoConnections = 1000
 	// demoRows is how many rows of each window are printed.
 	demoRows = 5
+	// demoDelay is the setting delay, which the README names.
+	demoDelay = 3 * windows.Second
 
 	// Window closes every five seconds, which is soon enough to wait for.
 	Window = "HoppingWindow(second, 60, 5)"
@@ -45,7 +47,8 @@ const (
 func demoPipelines(window string) []pipeline.Definition {
 	define := func(name, column, key, filter string) pipeline.Definition {
 		p := pipeline.Default()
-		p.Name, p.OutOfOrder, p.OnLate = name, 2*windows.Second, "side_output"
+		p.Name, p.Late, p.OutOfOrder = name, demoDelay, demoDelay
+		p.OnLate, p.OnOutOfOrder = "side_output", "side_output"
 		p.Query = fmt.Sprintf(`SELECT %[2]s, COUNT(*) AS n, AVG(temperature) AS avgTemperature, System.Timestamp() AS windowEnd
 INTO [%[1]s]
 FROM devices TIMESTAMP BY COALESCE(time, EventEnqueuedUtcTime)

@@ -29,6 +29,16 @@ const ACTIONS = {
 };
 const same = (/** @type {PipelineInput} */ a, /** @type {PipelineInput} */ b) => JSON.stringify(a) === JSON.stringify(b);
 
+/** A field for an optional duration. `set` gets undefined if the field is empty.
+ * @param {string} label @param {string | undefined} value @param {string} hint @param {(value: string | undefined) => void} set */
+function durationField(label, value, hint, set) {
+  const input = h('input', {
+    value: value ?? '', spellcheck: 'false', autocomplete: 'off', 'aria-invalid': Boolean(value) && isNaN(span(value)),
+    input: (e) => set(e.currentTarget.value.trim() || undefined),
+  });
+  return h('div', {}, h('label', {}, label, input), h('small', {}, hint));
+}
+
 /** `query` is the first text of a new pipeline, and replaces an earlier draft.
  * @param {{ name: string, query?: string | null, signal: AbortSignal, pipeline: () => Pipeline | null, changed: () => void, done: (p: Pipeline | null) => void, remove: () => void }} o */
 export function editing(o) {
@@ -159,7 +169,9 @@ export function editing(o) {
   function flags() {
     const { late, outOfOrder, early, onLate, onOutOfOrder, onEarly, key: by, arrival } = state.body;
     /** @type {[string, string | undefined, string][]} */
-    const all = [['late', late, '5s'], ['out_of_order', outOfOrder, '0s'], ['early', early, '5m'], ['on_late', onLate, 'adjust'], ['on_out_of_order', onOutOfOrder, 'adjust'], ['on_early', onEarly, 'side_output'], ['key', by, 'deviceId'], ['arrival', arrival, 'record']];
+    const tolerances = late === outOfOrder ? [['delay', late, '']] : [['late', late, '5s'], ['out_of_order', outOfOrder, '0s']];
+    /** @type {[string, string | undefined, string][]} */
+    const all = [...tolerances, ['repair', state.body.repair, ''], ['early', early, '5m'], ['on_late', onLate, 'adjust'], ['on_out_of_order', onOutOfOrder, 'adjust'], ['on_early', onEarly, 'side_output'], ['key', by, 'deviceId'], ['arrival', arrival, 'record']];
     all.push(['functions', Object.keys(state.body.functions ?? {}).map((f) => `${f}=${f}.js`).join(','), ''], ['state_ttl', state.body.stateTtl, '']);
     return all.flatMap(([flag, value, usual]) => (value && value !== usual ? [`--${flag}`, value] : []));
   }
@@ -171,11 +183,16 @@ export function editing(o) {
       h('label', {}, `${title} action`, h('select', { value: b[on] ?? actions[0], change: (e) => put({ [on]: e.currentTarget.value }) }, actions.map((value) => h('option', { value }, value)))),
       h('small', {}, ACTIONS[b[on] ?? actions[0]]));
     const lateActions = ['adjust', 'drop', 'side_output', 'accept'];
+    const repair = durationField('Repair', b.repair, 'How far back later readings still correct a row, such as 14d.', (value) => put({ repair: value }));
     return h('div', { class: 'settings' },
       timed(b.query) ? [
-        rule('Late', 'late', 'onLate', '5s', lateActions), rule('Out-of-order', 'outOfOrder', 'onOutOfOrder', '0s', lateActions),
-        rule('Early', 'early', 'onEarly', '5m', ['side_output', 'drop', 'clamp']),
+        durationField('Delay', b.late === b.outOfOrder ? b.late : '', 'How long a window waits for delayed readings, such as 10s.', (value) => put({ late: value, outOfOrder: value })),
+        repair,
+        h('details', {}, h('summary', {}, 'Time policies'), h('div', { class: 'settings' },
+          rule('Late', 'late', 'onLate', '5s', lateActions), rule('Out-of-order', 'outOfOrder', 'onOutOfOrder', '0s', lateActions),
+          rule('Early', 'early', 'onEarly', '5m', ['side_output', 'drop', 'clamp']))),
       ] : h('p', {}, 'This query uses arrival time, so no record can be late. To use a timestamp from the record instead, add ', h('code', {}, 'TIMESTAMP BY'), ' and the field name after the source.'),
+      !timed(b.query) && b.repair && repair,
       h('label', {}, 'Partition key of the source topic', h('input', { value: b.key ?? 'deviceId', spellcheck: 'false', autocomplete: 'off', input: (e) => put({ key: e.currentTarget.value.trim() }) })),
       format(b), beginning());
   }

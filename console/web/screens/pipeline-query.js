@@ -46,9 +46,12 @@ export function query(text) {
 export function policies(p) {
   const fact = (/** @type {string} */ name, /** @type {string | undefined} */ by, /** @type {string | undefined} */ action) => [h('dt', {}, name), h('dd', { class: 'm' }, `${span(by) ? duration(span(by)).replace('.0 s', ' s') : '0 s'}${action ? `, then ${action}` : ''}`)];
   const shuffled = (p.partitions ?? []).filter((q) => q.source?.endsWith('.shuffle')).length;
+  const tolerances = p.late === p.outOfOrder && p.onLate === p.onOutOfOrder ? [fact('Delay', p.late, p.repair ? 'repair' : p.onLate)]
+    : [fact('Late tolerance', p.late, p.onLate), fact('Out-of-order tolerance', p.outOfOrder, p.onOutOfOrder)];
   return h('section', {}, h('dl', {},
-    timed(p.query) ? [fact('Late tolerance', p.late, p.onLate), fact('Out-of-order tolerance', p.outOfOrder, p.onOutOfOrder), fact('Early tolerance', p.early, p.onEarly)]
+    timed(p.query) ? [...tolerances, fact('Early tolerance', p.early, p.onEarly)]
       : [h('dt', {}, 'Records are timed by'), h('dd', {}, 'arrival time')],
+    p.repair && [h('dt', {}, 'Repair period'), h('dd', { class: 'm' }, inDays(p.repair))],
     p.format && [h('dt', {}, 'Payload format'), h('dd', {}, describeFormat(p))],
     p.grace && [h('dt', {}, 'Grace period'), h('dd', { class: 'm' }, p.grace)],
     p.stateTtl && [h('dt', {}, 'State TTL'), h('dd', { class: 'm' }, brief(p.stateTtl))],
@@ -65,7 +68,13 @@ export const pipelineState = (p) => h('span', { class: `status ${p.state === 'ru
 /** 5m for 5m0s. @param {string | undefined} text */
 const brief = (text) => text?.replace(/(?<=m)0s$/, '').replace(/(?<=h)0m$/, '');
 
+/** 14d for 336h0m0s. @param {string | undefined} text */
+function inDays(text) {
+  const days = span(text) / span('1d');
+  return Number.isInteger(days) ? `${days}d` : brief(text);
+}
+
 /** What PUT takes of a pipeline. @param {import('../api').Pipeline} p @returns {import('../api').PipelineInput} */
-export function definition({ query: text, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, stateTtl, key, arrival, inputs, outputs, functions, references, format, delimiter, header, columns, proto, message, precision, decoder, schema, registry }) {
-  return { query: text, late: brief(late), outOfOrder: brief(outOfOrder), early: brief(early), onLate, onOutOfOrder, onEarly, grace: brief(grace), stateTtl: brief(stateTtl), key, arrival, inputs, outputs, functions, references, format, delimiter, header, columns, proto, message, precision, decoder, schema, registry };
+export function definition({ query: text, late, outOfOrder, early, onLate, onOutOfOrder, onEarly, grace, repair, stateTtl, key, arrival, inputs, outputs, functions, references, format, delimiter, header, columns, proto, message, precision, decoder, schema, registry }) {
+  return { query: text, late: brief(late), outOfOrder: brief(outOfOrder), early: brief(early), onLate, onOutOfOrder, onEarly, grace: brief(grace), repair: inDays(repair), stateTtl: brief(stateTtl), key, arrival, inputs, outputs, functions, references, format, delimiter, header, columns, proto, message, precision, decoder, schema, registry };
 }

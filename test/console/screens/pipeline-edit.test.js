@@ -47,6 +47,26 @@ test('the payload format is chosen in the editor, and it and the functions survi
   }
 });
 
+test('the delay sets both tolerances, and the repair period survives the edit', async () => {
+  const name = `delayed-${Date.now()}`;
+  const query = `SELECT COUNT(*) AS n INTO [${name}] FROM [no-such-meters] TIMESTAMP BY time GROUP BY TumblingWindow(hour, 1)`;
+  await call('PUT', `pipelines/${name}`, { query, delay: '10s', repair: '2d' });
+  try {
+    const page = await visit(`#/pipelines/${name}?do=edit`), delay = page.getByLabel('Delay', { exact: true });
+    equal(await delay.inputValue(), '10s');
+    await delay.fill('30s');
+    await toggleCommands(page);
+    await page.getByText('--delay 30s --repair 2d').waitFor();
+    await accessible(page);
+    await page.getByRole('button', { name: 'Apply', exact: true }).click();
+    await delay.waitFor({ state: 'detached' });
+    const { late, outOfOrder, repair } = await call('GET', `pipelines/${name}`);
+    deepEqual([late, outOfOrder, repair], ['30s', '30s', '48h0m0s']);
+  } finally {
+    await call('DELETE', `pipelines/${name}`);
+  }
+});
+
 test('a query with a mistake is mended, tried and applied by keyboard', async () => {
   const name = `means-${Date.now()}`, page = await visit('#/pipelines'), { keyboard } = page, query = page.getByRole('textbox', { name: 'Query' });
   await page.getByRole('button', { name: 'New pipeline' }).press('Enter');
