@@ -60,6 +60,9 @@ type Options struct {
 	// Finite says that the script reads a range of records that has an end. The script has one result,
 	// and may use aggregates without a window, SELECT DISTINCT, ORDER BY, TOP and LIMIT.
 	Finite bool
+	// Replay says that the script is a pipeline's, and is to be run by package sql/past. The script keeps its
+	// meaning, but its records come in any order.
+	Replay bool
 	// Variables gives the values of @name. If it is nil, the script cannot have variables.
 	Variables syntax.Variables
 

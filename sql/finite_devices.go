@@ -60,7 +60,7 @@ func (q *Query) inputOf(v *code) (input int, ok bool) {
 
 // want notes what a condition requires of the query's inputs, for [Senders] and Query.mixesDevices.
 func (c *compiler) want(condition syntax.Expr) {
-	if (c.o.Finite || c.hasHold) && !c.checking && len(c.faults.list) == 0 {
+	if (c.o.Finite || c.o.Replay || c.hasHold) && !c.checking && len(c.faults.list) == 0 {
 		c.q.wanted = c.q.wanted.and(c.wantedBy(condition, map[syntax.Expr]wanted{}))
 	}
 }

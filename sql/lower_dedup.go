@@ -32,13 +32,14 @@ func (Deduplicate) waiting() Waiting { return Waiting{} }
 func (Deduplicate) describe(line planLines) { line("deduplicate 1") }
 
 // defersDedup reports whether the compiled leaf cannot find all duplicates by itself, because they may be
-// in other partitions, or because a finite query does not read its records in their order.
+// in other partitions, or because a query over the past does not read its records in their order.
 func (c *compiler) defersDedup() bool {
 	d := c.q.Dedup
 	if d == nil || d.Deferred || c.checking || len(c.compilation.faults.list) > 0 || c.tooComplex != nil {
 		return false
 	}
-	return c.o.Finite || !c.o.SinglePartition && (d.PartitionKey == nil || c.regroups() && !c.o.Revises)
+	scattered := d.PartitionKey == nil || (c.regroups() && !c.o.Revises)
+	return c.o.Finite || c.o.Replay || (!c.o.SinglePartition && scattered)
 }
 
 // lowerDedup compiles a leaf again, as a carrier, a [Deduplicate] and the rest. APPLY and WHERE are in

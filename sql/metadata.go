@@ -44,6 +44,7 @@ func (c *compiler) metadata(x *syntax.Call) (code, error) {
 	}
 	c.q.needs = needsAll
 	name := strings.NewReplacer("[", "", "]", "").Replace(lit.Value.Str())
+	c.q.metadata = append(c.q.metadata, name)
 	first, rest, dotted := strings.Cut(name, ".")
 	enriched := syntax.EqualNames(first, "User") &&
 		(!c.q.FromDevices || rest == "" || c.follows(windows.Rules2, "the metadata under [User] includes message enrichments"))

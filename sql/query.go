@@ -128,7 +128,9 @@ type Query struct {
 	messages        bool // the source has the built-in columns of the devices
 	fields          []field
 	uses            []fieldUse
-	readsProperties bool // of the message, with GetMetadataPropertyValue
+	readsProperties bool     // of the message, with GetMetadataPropertyValue
+	metadata        []string // the names that GetMetadataPropertyValue is called with
+	timeReadsTwin   bool
 	outputs         []output
 	text            string
 	hash            func() string

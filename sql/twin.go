@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows"
 )
 
 // The twin of a message's sender is the column $twin. The compiler treats its members like those
@@ -61,6 +62,9 @@ func (q *Query) ReadsTwin() bool {
 	return slices.ContainsFunc(q.fields, func(f field) bool { return isTwin(f.path) })
 }
 
+// TimeReadsTwin reports whether TIMESTAMP BY may depend on a $twin column.
+func (q *Query) TimeReadsTwin() bool { return q.timeReadsTwin }
+
 // Tags returns the tags that queries and their steps read, each as the names below tags. An empty path
 // stands for all tags. Besides $twin, the field tags of a topic with twins counts, and so does a whole record
 // of the twins topic. A whole record of the events topic does not count, because most events are messages.
@@ -97,6 +101,13 @@ func (q *Query) ReadsEnrichments() bool { return q.FromDevices && q.readsPropert
 type twinSlot struct {
 	slot int32
 	path []string // without syntax.TwinColumn
+}
+
+// SetTwin replaces the values of [Envelope.Twin] for the record that was scanned last.
+func (s *Scanner) SetTwin(columns []windows.Value) {
+	for i := range columns {
+		s.values[s.twins[i].slot] = columns[i]
+	}
 }
 
 // TwinPaths returns the paths of the twin columns that the scanner's queries read, such as tags and

@@ -1,0 +1,85 @@
+package recompute
+
+import (
+	"errors"
+	"time"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/logrecord"
+	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
+)
+
+// Piece names the rows that one run repairs.
+type Piece struct {
+	// FirstEnd and LastEnd limit the ends of the rows' windows. Both are included, and need not be ends themselves.
+	// The live pipeline must have closed those windows.
+	FirstEnd, LastEnd windows.Tick
+	// Devices is nil for all devices. It has no effect unless [sql.RepairPlan.PerDevice] is set.
+	Devices []string
+
+	// Requested says that a user has asked for the repair. A piece for all devices then withdraws the rows of
+	// earlier windows or groupings, and grows to cover their windows. The following fields serve that case.
+	Requested bool
+	// Closed is the last end up to which the piece may grow; 0: LastEnd.
+	Closed windows.Tick
+	// More says that the request goes on after LastEnd.
+	More bool
+}
+
+// Options configure one run.
+type Options struct {
+	// Past has Reader, Functions, Pace and the limits. Its Warn, unless it is nil, receives the warnings about bad records.
+	Past past.Options
+	// Twins is nil if no sender has a twin.
+	Twins history.Twins
+	// Now gives the new rows their version.
+	Now time.Time
+	// Stamp is that of the pipeline's current run. The new rows get a greater version even if Now is behind.
+	Stamp uint64
+}
+
+// ErrTooLarge is wrapped by the error of a piece that needs too much memory or disk. A piece with fewer
+// windows or devices may succeed.
+var ErrTooLarge = errors.New("the piece of the repair is too large")
+
+// Effect says what a [Change] does to the table.
+type Effect uint8
+
+// The effects of changes.
+const (
+	Added Effect = iota
+	Changed
+	Withdrawn
+)
+
+// Change is a record that the caller must write. It is valid only during the call that receives it.
+type Change struct {
+	Effect     Effect
+	Topic      string
+	Key, Value []byte
+	Headers    []logrecord.Header
+	End        windows.Tick // of the row's window
+}
+
+// Outcome counts the rows of a piece.
+type Outcome struct {
+	Added, Changed, Withdrawn, Unchanged int64
+	// Kept has one entry for each reason why rows were not repaired.
+	Kept []Kept
+	// LastEnd is [Piece.LastEnd], or later if the piece has grown. A request continues after it.
+	LastEnd windows.Tick
+	// Records is how many records of the sources were read.
+	Records int64
+}
+
+// Kept describes rows that stay as they are, or stay absent, although they may be wrong.
+type Kept struct {
+	// Reason can follow "the rows were not repaired, because".
+	Reason string
+	// Rows is 0 if neither the table nor the remaining input has a row in the range.
+	Rows              int64
+	FirstEnd, LastEnd windows.Tick
+	// Device is empty unless the reason concerns only one device.
+	Device string
+}
