@@ -88,7 +88,7 @@ func (p *RestorePlan) CheckSources(ctx context.Context, log *eventlog.Log) error
 		strings.Join(denied, ", "))
 }
 
-// restorePositions adds the courses of the restored pipelines to the settings.
+// restorePositions adds the courses and stamps of the restored pipelines to the settings.
 func (r *restore) restorePositions(ctx context.Context) error {
 	plan := r.o.Plan
 	for _, name := range slices.Sorted(maps.Keys(plan.positions)) {
@@ -97,6 +97,28 @@ func (r *restore) restorePositions(ctx context.Context) error {
 			return err
 		}
 		plan.Warnings = append(plan.Warnings, warnings...)
+		for _, e := range entries {
+			r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: e.Value})
+		}
+	}
+	return r.restoreStamps()
+}
+
+// restoreStamps gives the restored pipelines new stamps, because a sink's database may have kept their rows.
+func (r *restore) restoreStamps() error {
+	values := map[string][]byte{}
+	for _, s := range r.settings {
+		values[string(s.Key)] = s.Value
+	}
+	for _, name := range r.o.Plan.pipelines {
+		var d pipelines.Definition
+		if json.Unmarshal(values[settings.Pipeline+name], &d) != nil {
+			continue // the node reports the damaged definition
+		}
+		entries, err := streams.RestoredStamps(&d, values[settings.PipelineStamps+name], r.o.Plan.positions[name], r.o.Now)
+		if err != nil {
+			return err
+		}
 		for _, e := range entries {
 			r.settings = append(r.settings, eventlog.Record{Topic: r.topics.Settings, Key: []byte(e.Key), Value: e.Value})
 		}

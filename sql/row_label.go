@@ -65,6 +65,9 @@ func (l *Labeler) Label(env *Env) rowid.Label {
 	}
 	label := l.label
 	label.Start, label.End = start, env.Timestamp
+	if len(label.Group) > rowid.MaxGroup {
+		label.Group, label.Loose = nil, true
+	}
 	return label
 }
 

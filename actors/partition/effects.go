@@ -251,6 +251,14 @@ func (e *Effects) WithHeaders(h ...Header) {
 	e.bytes += len(c) - before
 }
 
+// WithCoded attaches a header whose name has a code to the newest output.
+func (e *Effects) WithCoded(code byte, value []byte) {
+	o := &e.outputs[len(e.outputs)-1]
+	c := AppendCoded(e.chunks[o.chunk], code, Text(value))
+	e.bytes += len(c) - int(o.tail)
+	e.chunks[o.chunk], o.tail = c, uint32(len(c))
+}
+
 // Drop removes the newest output, whose value is larger than a topic takes.
 func (e *Effects) Drop() {
 	o := e.outputs[len(e.outputs)-1]

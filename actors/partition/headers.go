@@ -3,6 +3,8 @@ package partition
 import (
 	"encoding/binary"
 	"slices"
+
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // Headers of a record of the events topic (docs/internals/formats/events.md); the names
@@ -56,6 +58,7 @@ var HeaderNames = [...]string{
 	26: EventModule,
 	27: EventTime,
 	28: EventOperation,
+	29: rowid.Header,
 }
 
 // ReservedNames are the names that no application property of a device may have.
@@ -92,6 +95,7 @@ const (
 	HeaderEventModule
 	HeaderEventTime
 	HeaderEventOperation
+	HeaderRow
 )
 
 // appendHeader appends a header with any name.

@@ -199,6 +199,9 @@ func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 			return err
 		}
 	}
+	for i := range changes {
+		rn.studyStamps(ctx, &changes[i])
+	}
 	return rn.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		var starts []settings.Entry  // they come first: a node that sees a pipeline must see its start
 		var resumed []settings.Entry // they come last, so that the state of an actor is never unused
@@ -218,7 +221,11 @@ func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 			if err != nil {
 				return nil, err
 			}
-			starts = append(starts, course...)
+			stamps, err := rn.stampEntries(&changes[i], values, course)
+			if err != nil {
+				return nil, err
+			}
+			starts = append(append(starts, stamps...), course...)
 			if key := settings.StoppedPipeline + defs[i].Name; values[key] != nil {
 				resumed = append(resumed, settings.Entry{Key: key})
 			}
@@ -282,6 +289,7 @@ func (rn *Runner) StopPipeline(ctx context.Context, name string, a device.Audit)
 }
 
 func (rn *Runner) removePipeline(ctx context.Context, name string, a device.Audit, keepActors bool) error {
+	earlier := rn.studyEarlierRuns(ctx, name)
 	err := rn.Settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, _ error) {
 		definition, stopped := values[settings.Pipeline+name], settings.StoppedPipeline+name
 		switch {
@@ -298,8 +306,12 @@ func (rn *Runner) removePipeline(ctx context.Context, name string, a device.Audi
 				entries = append(entries, settings.Entry{Key: key})
 			}
 		}
+		stamps, err := rn.deletedStamps(name, earlier, values)
+		if err != nil {
+			return nil, err
+		}
 		notes, err := rn.noteDeletedWriter(name, values)
-		return append(entries, notes...), err
+		return slices.Concat(entries, stamps, notes), err
 	})
 	if err != nil {
 		return err

@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // pipelinesCore makes a [pipelines.Core] a [host.Core].
@@ -341,6 +342,7 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		Guide: func(run pipelines.Run, first *sql.Query, into string) pipelines.Guidance {
 			return c.guide(run, first, into)
 		},
+		Stamp:     func(run pipelines.Run, query int) rowid.Stamp { return rn.Settings.Stamp(run.Name, run.Number, query) },
 		Snapshots: rn.snapshotOptions(r),
 		Schemas:   func(r pipelines.SchemaRequest) (*payload.Schema, error) { return c.findSchema(r) },
 		Pause:     func(mayCommit bool) error { return c.pauseIn(r.Pause, mayCommit) },

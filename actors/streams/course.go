@@ -43,6 +43,7 @@ type change struct {
 	def      pipelines.Definition
 	how      How
 	backfill settings.Course // if how backfills
+	earlier  *earlierRuns    // nil if the definition is unchanged
 
 	// Of the stored pipeline.
 	suspended bool

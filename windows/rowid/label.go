@@ -11,6 +11,10 @@ import (
 // Header is the name of the record header that holds a row's label.
 const Header = "gemello-row"
 
+// MaxGroup is the size of the longest group in a label. The row of a longer group is Loose, because the
+// row and its header might not fit into a topic together.
+const MaxGroup = 32 << 10
+
 // A Label says which row a record is, and which version of that row.
 type Label struct {
 	// Writer is the [Hash] of the pipeline's name.

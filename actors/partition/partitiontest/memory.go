@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // Base is a time for tests to begin at.
@@ -74,7 +75,7 @@ func Scribble(all ...[]byte) {
 	}
 }
 
-// Lines renders outputs, one a line.
+// Lines renders outputs, one a line, without the labels of rows.
 func Lines(e *partition.Effects) []string {
 	var all []string
 	for i := range e.Len() {
@@ -82,7 +83,9 @@ func Lines(e *partition.Effects) []string {
 		var b strings.Builder
 		fmt.Fprintf(&b, "%s %q", o.Topic, o.Key)
 		for h := range e.Headers(i) {
-			fmt.Fprintf(&b, " %s=%s", h.Key, h.Value)
+			if h.Key != rowid.Header {
+				fmt.Fprintf(&b, " %s=%s", h.Key, h.Value)
+			}
 		}
 		if o.Value == nil {
 			b.WriteString(" deleted")

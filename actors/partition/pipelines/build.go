@@ -43,6 +43,8 @@ func (c *Core) newPipelines(d Definition, from int64) ([]*pipeline, error) {
 			if s.to != nil {
 				next := d.Hash(s.to.plan(plans[i], merged[i]))
 				p.to = [8]byte(next[:8])
+			} else {
+				p.labels = c.newLabels(&d, queries, i)
 			}
 			if s.to != nil && !s.merges {
 				p.idling.later, p.idling.peers = s.laterWindows(), senders[p.selectAt]

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // Options configure a Pipelines core.
@@ -47,6 +48,8 @@ type Options struct {
 	// Deleted reports whether the next Switch will drop a run, which then need not finish a long step.
 	// It may be nil.
 	Deleted func(Run) bool
+	// Stamp returns the stamp of a query by its index in a run. It affects only headers, and may be nil.
+	Stamp func(run Run, query int) rowid.Stamp
 
 	// Compile is [Compile], or what has its queries already: cores can share them. nil: Compile.
 	Compile func(d *Definition, singlePartition bool) ([]*sql.Query, error)

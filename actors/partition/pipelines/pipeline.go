@@ -110,6 +110,7 @@ type pipeline struct {
 
 	into   uint32             // number of the result topic
 	intoOf *partition.Effects // where into holds
+	labels *labels            // nil: the segment writes no rows of windows
 
 	rareFrom time.Duration // from when its next row is rare: see rareRows
 

@@ -55,6 +55,7 @@ func (c *Core) switchPlans(defs []Definition, version uint64, refused map[string
 		hasActor := slices.ContainsFunc(mine, func(p *pipeline) bool { return old[p.id] != nil && old[p.id].actor != nil })
 		for _, p := range mine {
 			if kept := old[p.id]; kept != nil && !(kept.suspended && cause == "") && kept.meaning == p.meaning {
+				kept.labels = p.labels // the query may have another place in the script now
 				p, kept.lacks = kept, false
 				if !hasActor { // otherwise SettleActors changes the definition, together with the code
 					p.def = d // by which the next Switch finds the pipeline

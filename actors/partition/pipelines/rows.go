@@ -108,8 +108,11 @@ func (p *pipeline) write(q *sql.Query, env *sql.Env, res *windows.Result) error 
 			partition.Header{Key: "kind", Value: []byte(res.Kind.String())},
 			partition.Header{Key: "rev", Value: fmt.Append(nil, res.Revision)})
 	}
-	p.markRow(res.End)
+	marked := p.markRow(res.End)
 	if p.core.keepOutput(&p.tally, before) {
+		if p.labels != nil {
+			p.labelRow(q, env, res, b[from:mid], marked)
+		}
 		p.figures.Out++
 		p.wrote()
 	}
