@@ -1,5 +1,7 @@
 package history
 
+import "github.com/gemello/gemello/windows"
+
 // Columns is a set of the history's columns.
 type Columns uint8
 
@@ -42,6 +44,9 @@ type Batch struct {
 	Partition                     []int32
 	// Readings may also be empty if no row has any, so use [Batch.ReadingsAt].
 	Readings [][]byte
+	// Window is empty unless package table has made the batch. It has the end of each row's window, or
+	// windows.Unset for a row without a label.
+	Window []windows.Tick
 
 	// Page is nil unless the filter is Paged. If Page is set, it has the rows, and all columns above are
 	// empty. Selected then has the Len rows of the page that belong to the batch.
@@ -79,6 +84,6 @@ func (b *Batch) Append(r *Row) {
 func (b *Batch) Reset() {
 	*b = Batch{
 		Key: b.Key[:0], Module: b.Module[:0], Properties: b.Properties[:0], Body: b.Body[:0],
-		Time: b.Time[:0], Offset: b.Offset[:0], Partition: b.Partition[:0], Readings: b.Readings[:0],
+		Time: b.Time[:0], Offset: b.Offset[:0], Partition: b.Partition[:0], Readings: b.Readings[:0], Window: b.Window[:0],
 	}
 }

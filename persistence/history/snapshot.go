@@ -3,6 +3,8 @@ package history
 import (
 	"context"
 	"fmt"
+
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // Devices is the name of the source that has the telemetry of all devices. Any other source is a topic.
@@ -23,6 +25,8 @@ type Filter struct {
 	// then give. Fields are the paths of the payload's members that the caller reads from a page.
 	Paged  bool
 	Fields [][]string
+	// Table, unless it is zero, selects the rows of windows in a topic.
+	Table TableFilter
 }
 
 // Period is the times [From, To), in Unix milliseconds.
@@ -75,6 +79,13 @@ type PartInfo struct {
 	MinTime, MaxTime int64
 	// Rows is at least the number of rows that match. It serves to report progress.
 	Rows int64
+
+	// The following fields are set only for a filter with a Table.
+
+	// Labels covers at least the rows that a scan gives.
+	Labels newest.Summary
+	// InLog says that the part is a range of one partition, and that its batches have offsets.
+	InLog bool
 	// Imported is when the rows were imported, or 0 if they came through the log.
 	Imported int64
 }

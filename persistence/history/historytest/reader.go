@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // Reader is a history in memory. Like files, its parts are sorted by key and have only the requested
@@ -37,7 +38,16 @@ func (m *Reader) Open(_ context.Context, source string, f history.Filter) (*hist
 	s := &history.Snapshot{Warnings: m.Warnings, Close: func() { m.Snapshots.Add(-1) }}
 	s.Losses = func(context.Context) ([]history.Loss, error) { return m.Losses[source], nil }
 	for i, rows := range m.Sources[source] {
-		p := &Part{scans: &m.Scans, Columns: f.Columns, Err: m.Damaged[i], PartInfo: history.PartInfo{MinTime: rows[0].Time, Rows: int64(len(rows))}}
+		f, labels := f, newest.Summary{}
+		if !f.Table.IsZero() {
+			var record newest.Record
+			for _, r := range rows {
+				r.Describe(&record)
+				labels.Add(&record)
+			}
+			f, _ = f.ForPart(history.PartInfo{Labels: labels})
+		}
+		p := &Part{scans: &m.Scans, Columns: f.Columns, Err: m.Damaged[i], PartInfo: history.PartInfo{MinTime: rows[0].Time, Rows: int64(len(rows)), Labels: labels}}
 		for _, r := range rows {
 			p.MinTime, p.MaxTime = min(p.MinTime, r.Time), max(p.MaxTime, r.Time)
 			if r.Time >= f.From && r.Time < f.To && (f.Keys == nil || slices.Contains(f.Keys, string(r.Key))) {

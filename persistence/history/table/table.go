@@ -1,0 +1,162 @@
+package table
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/rowid"
+	"github.com/gemello/gemello/windows/rowid/newest"
+)
+
+// Options configure [Open].
+type Options struct {
+	// Windows selects the rows with a label by the ends of their windows. If it is zero, the filter selects
+	// them by the arrival of their newest version.
+	Windows history.Period
+	// Withdrawn keeps a withdrawn row if it is the newest version.
+	Withdrawn bool
+	// MaxMemory is what Open may use until it returns, in bytes; 0 is 32 MiB.
+	MaxMemory int64
+	// Pace is called after each batch that Open or Each reads. An error ends the call. It may be nil.
+	Pace func(context.Context) error
+}
+
+// Table is a snapshot without the rows that are replaced or withdrawn.
+//
+// Batches without a page have [history.Batch.Window] if their part has labels. With Options.Windows, the
+// bounds of a part are those of the times by which its rows are selected.
+type Table struct {
+	*history.Snapshot
+	// Labeled says that some rows in or near the range have a label.
+	Labeled bool
+
+	o         Options
+	arrival   history.Period // selects the rows without a label
+	byArrival bool           // and also those with a label
+	index     *newest.Index
+}
+
+// Open returns the rows of a topic that match a filter. The caller must close the table.
+func Open(ctx context.Context, r history.Reader, topic string, f history.Filter, o Options) (*Table, error) {
+	if o.Pace == nil {
+		o.Pace = context.Context.Err
+	}
+	t := &Table{o: o, arrival: history.Period{From: f.From, To: f.To}, byArrival: o.Windows.IsZero(), index: &newest.Index{}}
+	f.Columns |= history.Key | history.Time | history.Body
+	if err := t.open(ctx, r, topic, f); err != nil {
+		return nil, err
+	}
+	if err := t.resolve(ctx); err != nil {
+		t.Close()
+		return nil, err
+	}
+	for _, w := range t.index.Warnings(topic) {
+		t.Warnings = append(slices.Clip(t.Warnings), history.Warning(w))
+	}
+	return t, nil
+}
+
+// open opens the snapshot of all versions of the rows.
+func (t *Table) open(ctx context.Context, r history.Reader, topic string, f history.Filter) (err error) {
+	if t.byArrival { // only the rows of the range can tell which windows are needed
+		f.Table = history.TableFilter{Windows: history.Always(), Arrival: history.Period{From: f.From, To: math.MaxInt64}}
+		if t.Snapshot, err = r.Open(ctx, topic, f); err != nil {
+			return err
+		}
+		found := summarize(t.Parts, func(p history.PartInfo) bool { return p.MinTime < f.To })
+		if found.Labeled == 0 {
+			return nil
+		}
+		t.Close()
+		t.o.Windows = history.Period{From: found.FirstEnd, To: found.LastEnd + 1}
+	}
+	f.Table = history.TableFilter{Windows: t.o.Windows, Arrival: history.Always()}
+	t.Snapshot, err = r.Open(ctx, topic, f)
+	return err
+}
+
+func summarize[Part history.Part](parts []Part, counts func(history.PartInfo) bool) (all newest.Summary) {
+	for _, p := range parts {
+		if info := p.Info(); counts == nil || counts(info) {
+			all.Merge(info.Labels)
+		}
+	}
+	return all
+}
+
+// resolve builds the index, and makes the parts use it.
+func (t *Table) resolve(ctx context.Context) (err error) {
+	all := summarize(t.Parts, nil)
+	if !all.IsTable() {
+		return nil
+	}
+	t.Labeled = all.Labeled > 0
+	var parts []*part
+	for i, p := range t.Parts {
+		// The revisions of other windows can only replace rows without a label.
+		if info := p.Info(); all.Unlabeled > 0 || info.Labels.HasWindows(t.o.Windows.From, t.o.Windows.To-1) {
+			parts = append(parts, &part{table: t, source: p, info: info, number: int32(i)})
+		}
+	}
+	compared := parts
+	if all.Records() >= newest.ManyRecords {
+		compared = slices.DeleteFunc(slices.Clone(parts), func(p *part) bool { return p.standsAlone(parts) })
+	}
+	scan := func(need *newest.Need, visit func(*newest.Record)) error {
+		for _, p := range compared {
+			err := p.describe(ctx, need, visit)
+			if _, damaged := errors.AsType[*history.FileError](err); damaged {
+				p.damage = err // the caller decides whether the part may be skipped
+			} else if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	t.index, err = newest.Resolve(scan, summarize(compared, nil), newest.Options{MaxMemory: t.o.MaxMemory, Withdrawn: t.o.Withdrawn})
+	t.Parts = nil
+	for _, p := range parts {
+		t.Parts = append(t.Parts, p)
+	}
+	slices.SortStableFunc(t.Parts, func(a, b history.Part) int { return cmp.Compare(a.Info().MinTime, b.Info().MinTime) })
+	return err
+}
+
+// selects reports whether a row is in the range. The times are in Unix milliseconds.
+func (t *Table) selects(labeled bool, arrival, windowEnd int64) bool {
+	if !labeled {
+		return t.arrival.Has(arrival)
+	}
+	return t.o.Windows.Has(windowEnd) && (!t.byArrival || t.arrival.Has(arrival))
+}
+
+// Each calls visit with each row, in no particular order. The label is nil if the row has none. Both are
+// valid only during the call. The table's filter must not be Paged.
+func (t *Table) Each(ctx context.Context, visit func(*history.Row, *rowid.Label) error) error {
+	var row history.Row
+	var record newest.Record
+	for _, p := range t.Parts {
+		err := p.Scan(ctx, func(b *history.Batch) error {
+			for i := range b.Len {
+				row = b.Row(i)
+				row.Describe(&record)
+				label := &record.Label
+				if !record.Labeled {
+					label = nil
+				}
+				if err := visit(&row, label); err != nil {
+					return err
+				}
+			}
+			return t.o.Pace(ctx)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,58 @@
+package history
+
+import (
+	"math"
+
+	"github.com/gemello/gemello/windows/rowid/newest"
+)
+
+// TableFilter makes a [Filter] select the versions of a topic's rows. Only package table needs it.
+//
+// The parts of the snapshot then have [PartInfo.Labels]. A part whose labels are [newest.Summary.IsTable]
+// has the column Properties, and may have rows of any time. If such a part gives pages, either none of its
+// rows has a label, or all have one, and their time of measurement is the end of their window.
+type TableFilter struct {
+	// Windows selects the rows with a label by the ends of their windows, instead of the filter's From and To.
+	Windows Period
+	// Arrival limits the arrival time of all rows.
+	Arrival Period
+}
+
+// Always returns the period that has all times.
+func Always() Period { return Period{From: math.MinInt64, To: math.MaxInt64} }
+
+// IsZero reports whether t is the zero value, with which a filter selects plain records.
+func (t TableFilter) IsZero() bool { return t == TableFilter{} }
+
+// ForPart returns the plain filter for reading a part, which the info describes as a whole. It returns false
+// if the part has nothing that f selects. f must have a Table.
+func (f Filter) ForPart(info PartInfo) (_ Filter, needed bool) {
+	needed = f.Selects(&info)
+	if info.Labels.IsTable() {
+		f.From, f.To = f.Table.Arrival.From, f.Table.Arrival.To
+		f.Columns |= Properties
+	}
+	f.Table = TableFilter{}
+	return f, needed
+}
+
+// Selects reports whether a filter with a Table can select one of the rows that an info describes. A later
+// revision counts, because it may replace a row without a label.
+func (f *Filter) Selects(info *PartInfo) bool {
+	switch t, labels := &f.Table, &info.Labels; {
+	case info.MaxTime < t.Arrival.From || info.MinTime >= t.Arrival.To:
+		return false
+	case labels.HasWindows(t.Windows.From, t.Windows.To-1):
+		return true
+	case labels.Revisions > 0:
+		return info.MaxTime >= f.From
+	default:
+		return labels.Unlabeled > 0 && info.MaxTime >= f.From && info.MinTime < f.To
+	}
+}
+
+// Describe sets a record to the row. The record keeps its place.
+func (r *Row) Describe(record *newest.Record) {
+	record.Time, record.Key, record.Body = r.Time, r.Key, r.Body
+	record.ReadProperties(r.Properties)
+}

@@ -1,0 +1,185 @@
+package newest
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/gemello/gemello/windows/rowid"
+)
+
+// Scan calls visit with the records, in any order. Each call must give the same records at the same places,
+// except those that have expired or that it need not give. A record must be valid only during its visit.
+type Scan func(need *Need, visit func(*Record)) error
+
+// Need says what a [Scan] must give.
+type Need struct {
+	// FirstEnd and LastEnd limit the windows of labeled records, in Unix milliseconds. Both are included, and
+	// LastEnd can fall during the scan.
+	FirstEnd, LastEnd int64
+	Bodies            bool
+}
+
+// Options configure [Resolve].
+type Options struct {
+	// MaxMemory is in bytes; 0 is 32 MiB. The index adds a few bits for each record, at most.
+	MaxMemory int64
+	// Withdrawn keeps a withdrawn row if it is the newest version.
+	Withdrawn bool
+}
+
+// Index knows the records that are not part of the table. The zero value hides nothing. Several goroutines
+// may use an index at once.
+type Index struct {
+	hidden placeSet
+
+	// The following counts leave out the records that are [Record.Outside].
+
+	// Hidden counts the records that are replaced or withdrawn.
+	Hidden int64
+	// Incomplete counts the incomplete rows that remain.
+	Incomplete int64
+	// Doubtful counts the records that may be a version of another row, which therefore remains.
+	Doubtful int64
+	// Moved counts the rows without a label whose newest version is outside.
+	Moved int64
+}
+
+// Hides reports whether the record at a place is replaced or withdrawn.
+func (x *Index) Hides(p Place) bool { return x.hidden.has(p) }
+
+// Warning says why a table may give a wrong answer.
+type Warning struct {
+	Code    string `json:"code"`
+	Message string `json:"message"`
+}
+
+// The codes of warnings.
+const (
+	IncompleteRows = "incompleteRows"
+	RowVersions    = "rowVersions"
+)
+
+// Warnings returns the warnings about the table of a topic.
+func (x *Index) Warnings(topic string) (all []Warning) {
+	add := func(count int64, code, text string) {
+		rows := fmt.Sprintf("%d rows", count)
+		if count == 1 {
+			rows = "1 row"
+		}
+		if count > 0 {
+			all = append(all, Warning{code, fmt.Sprintf(text, rows, topic)})
+		}
+	}
+	add(x.Incomplete, IncompleteRows, "the range includes %s of %s that the pipeline has marked as incomplete, because some input was missing; gemello pipeline repair can compute windows again")
+	add(x.Doubtful, RowVersions, "a window may count more than once: the hub cannot tell which earlier versions %s of %s should replace, because rows of earlier releases and fanned-out rows have no identity")
+	add(x.Moved, RowVersions, "the range lacks %s of %s whose corrected version is outside the range, because rows of earlier releases go by their arrival time; choose a longer range")
+	return all
+}
+
+// resolver is one call of [Resolve].
+type resolver struct {
+	Index
+	// successors are the records for which an earlier version was found.
+	successors    placeSet
+	hasUnlabeled  bool
+	lastUnlabeled int64 // the time of arrival
+	winners       []*entry
+}
+
+// Resolve reads some records, usually once, and finds those that are replaced or withdrawn.
+func Resolve(scan Scan, all Summary, o Options) (*Index, error) {
+	r := &resolver{Index: Index{hidden: placeSet{}}, successors: placeSet{}, hasUnlabeled: all.Unlabeled > 0, lastUnlabeled: math.MinInt64}
+	memory := cmp.Or(o.MaxMemory, 32<<20)
+	byLabel := grouper{scan: scan, memory: memory, identify: identifyLabeled, settle: r.keepNewest}
+	err := byLabel.run(all.Labeled, func(record *Record) { r.count(record, o.Withdrawn) })
+	if err == nil && r.hasUnlabeled && (all.Revisions > 0 || all.Labeled > 0) {
+		byBody := grouper{scan: scan, memory: memory, bodies: true, identify: r.identifyByBody, settle: r.followRevisions}
+		err = byBody.run(all.Records(), func(*Record) {})
+	}
+	index := r.Index // a copy, so that the resolver's memory is freed
+	return &index, err
+}
+
+// count notes what a record means by itself. The counts fall again when its other versions are found.
+func (r *resolver) count(record *Record, keepWithdrawn bool) {
+	if !record.Labeled {
+		r.lastUnlabeled = max(r.lastUnlabeled, record.Time)
+	}
+	if record.Outside {
+		return
+	}
+	if record.Incomplete {
+		r.Incomplete++
+	}
+	if record.Revision > 0 && (r.hasUnlabeled || record.Label.Loose) {
+		r.Doubtful++
+	}
+	if record.Labeled && record.Label.Withdrawn && !keepWithdrawn {
+		r.hide(new(entryOf(record)))
+	}
+}
+
+func (r *resolver) hide(e *entry) {
+	if e.outside || r.hidden.has(e.place) {
+		return
+	}
+	r.hidden.add(e.place)
+	r.Hidden++
+	if e.rank.Incomplete {
+		r.Incomplete--
+	}
+}
+
+func identifyLabeled(dst []byte, r *Record) (identity []byte, end int64) {
+	if !r.Labeled || r.Label.Loose {
+		return dst, 0
+	}
+	return r.Label.AppendIdentity(dst), r.Label.End.Millis()
+}
+
+// keepNewest hides the replaced versions of one row, and returns the others.
+func (r *resolver) keepNewest(versions []entry) []entry {
+	r.winners = r.winners[:0]
+	for i := range versions {
+		r.winners = rowid.Newest(r.winners, &versions[i], func(e *entry) rowid.Rank { return e.rank })
+		if i > 0 && r.hasUnlabeled {
+			r.noteSuccessor(&versions[i])
+		}
+	}
+	kept := versions[:0]
+	for i := range versions {
+		if slices.Contains(r.winners, &versions[i]) {
+			kept = append(kept, versions[i])
+		} else {
+			r.hide(&versions[i])
+		}
+	}
+	return kept
+}
+
+func (r *resolver) noteSuccessor(e *entry) {
+	if e.rank.Revision > 0 && !e.outside && !r.successors.has(e.place) {
+		r.Doubtful--
+	}
+	r.successors.add(e.place)
+}
+
+// placeSet is a sparse bitmap. The Row of a key is the number of a chunk.
+type placeSet map[Place]*[chunkRows / 64]uint64
+
+const chunkRows = 1024
+
+func (s placeSet) add(p Place) {
+	key := Place{p.Part, p.Row / chunkRows}
+	if s[key] == nil {
+		s[key] = new([chunkRows / 64]uint64)
+	}
+	s[key][p.Row%chunkRows/64] |= 1 << (p.Row % 64)
+}
+
+func (s placeSet) has(p Place) bool {
+	chunk := s[Place{p.Part, p.Row / chunkRows}]
+	return chunk != nil && chunk[p.Row%chunkRows/64]&(1<<(p.Row%64)) != 0
+}
