@@ -294,7 +294,7 @@ func TestTheClockDecidesWhereNoWriterCanBeFollowed(t *testing.T) {
 	h.store(streams.How{}, second, revising, other, summing("revised", "revising", "site", minutes(10)))
 	h.awaitChainRemark("long", "also has other writers, such as the pipeline")
 	h.awaitChainRemark("revised", "GRACE or accept")
-	h.awaitChainRemark("other", "the column site is not the end of the writer's window")
+	h.awaitChainRemark("other", "the column site is not the writer's System.Timestamp()")
 	applied, err := h.node.ApplyAs(t.Context(), device.Audit{}, streams.How{}, second)
 	if err != nil || !strings.Contains(strings.Join(applied[0].Remarks(), "\n"), `for the reader "long": rows of topic short`) {
 		t.Errorf("applying a second writer gives %+v, %v; want a warning about its reader", applied, err)

@@ -46,6 +46,8 @@ type Envelope struct {
 	// for the readers of JSON. Measured is the time of the current reading, or 0 if there is none.
 	Readings []byte
 	Measured windows.Tick
+	// WindowEnd is the time in the label of a window's row, or 0. Only pipelines use it.
+	WindowEnd windows.Tick
 	// Share is the part of its record's text that an event has, if the record holds several
 	// events, and 0 otherwise. The event gets that part of the work that a record may take.
 	Share float64

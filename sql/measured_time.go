@@ -57,7 +57,8 @@ func (c *compiler) measuredField(x *syntax.ColumnRef, path []string) (field, err
 	if c.devices {
 		return field{builtin: builtinMeasured}, nil
 	}
-	return field{path: []string{syntax.MeasuredText}, builtin: builtinMeasured}, nil
+	byWindow := !c.o.Finite && c.o.Rules.OrNewest() >= windows.Rules6
+	return field{path: []string{syntax.MeasuredText}, builtin: builtinMeasured, byWindow: byWindow}, nil
 }
 
 // afterAlias returns the path that follows the name of a source. There, $time is the built-in column,

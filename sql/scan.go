@@ -15,6 +15,9 @@ import (
 type field struct {
 	path    []string // of names; empty and no builtin: the whole payload
 	builtin builtin
+	// byWindow says that Envelope.WindowEnd goes before the built-in. Pipelines with different rules
+	// share one envelope.
+	byWindow bool
 }
 
 func (f *field) text() string {
@@ -29,6 +32,9 @@ func (f *field) text() string {
 
 // id tells fields apart across queries.
 func (f *field) id() string {
+	if f.byWindow {
+		return "window"
+	}
 	return strconv.Itoa(int(f.builtin)) + "\x00" + syntax.PathText(f.path)
 }
 
@@ -54,6 +60,7 @@ type builtinSlot struct {
 	slot     int32
 	builtin  builtin
 	fallback bool // the payload's own member goes first
+	byWindow bool
 }
 
 // node is a member that is needed, or that members which are needed lie in.
@@ -127,7 +134,7 @@ func (s *Scanner) add(f *field, slot int32) {
 		return
 	}
 	if f.builtin != noBuiltin {
-		s.builtins = append(s.builtins, builtinSlot{slot, f.builtin, len(f.path) > 0})
+		s.builtins = append(s.builtins, builtinSlot{slot, f.builtin, len(f.path) > 0, f.byWindow})
 		if len(f.path) == 0 {
 			return
 		}
@@ -228,7 +235,11 @@ func (s *Scanner) Read(payload []byte, e *Envelope) error {
 // of the payload, whether they were parsed or came from columns.
 func (s *Scanner) complete(e *Envelope) {
 	for _, b := range s.builtins {
-		if !b.fallback || s.values[b.slot].IsNull() {
+		switch {
+		case b.fallback && !s.values[b.slot].IsNull():
+		case b.byWindow && e.WindowEnd != 0:
+			s.values[b.slot] = windows.DatetimeOf(e.WindowEnd)
+		default:
 			s.values[b.slot] = e.column(b.builtin)
 		}
 	}

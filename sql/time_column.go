@@ -23,36 +23,52 @@ func (c *compiler) timeColumn(x syntax.Expr) string {
 	return ""
 }
 
-// HasWindowEnd reports whether an output column holds the time of each row, and whether that time
-// comes from the end of a window. chained reports whether the event times of a leaf are such ends.
-func (q *Query) HasWindowEnd(column string, chained func(leaf *Query) bool) bool {
+// ReadsTimeColumn reports whether a leaf uses $time anywhere.
+func (q *Query) ReadsTimeColumn() bool {
+	return slices.ContainsFunc(q.fields, func(f field) bool { return f.builtin == builtinMeasured })
+}
+
+// timedByLabel reports whether a leaf takes its event times from the labels of the rows that it reads,
+// unless those rows have a column $time.
+func (q *Query) timedByLabel() bool {
+	return q.TimeColumn == syntax.MeasuredText && slices.ContainsFunc(q.fields, func(f field) bool { return f.byWindow })
+}
+
+// GivesRowTimes reports whether a leaf that reads the query's rows gets the System.Timestamp() of each row
+// as its event time. For a reader before Rules6, that time must come from the end of a window. chained
+// reports whether a leaf of the query follows its own writer.
+func (q *Query) GivesRowTimes(reader *Query, chained func(leaf *Query) bool) bool {
+	column, anyRow := reader.TimeColumn, reader.Rules.OrNewest() >= windows.Rules6
 	at := slices.IndexFunc(q.outputs, func(o output) bool { return o.name == column })
 	if at < 0 {
 		at = slices.IndexFunc(q.outputs, func(o output) bool { return syntax.EqualNames(o.name, column) })
 	}
 	if at >= 0 {
-		return q.isWindowEnd(at, chained)
+		return q.holdsRowTime(at, anyRow, chained)
+	}
+	if reader.timedByLabel() && q.FollowsWindow() {
+		return true
 	}
 	copies := slices.ContainsFunc(q.outputs, func(o output) bool { return o.star && o.expr == nil })
-	return copies && q.IsLeaf() && syntax.EqualNames(q.TimeColumn, column) && chained(q)
+	return copies && q.IsLeaf() && syntax.EqualNames(q.TimeColumn, column) && !q.timedByLabel() && chained(q)
 }
 
-func (q *Query) isWindowEnd(at int, chained func(leaf *Query) bool) bool {
+func (q *Query) holdsRowTime(at int, anyRow bool, chained func(leaf *Query) bool) bool {
 	if q.Inputs != nil {
 		_, joins := q.Operator.(*Join) // a pair has the time of its later row
 		_, matches := q.Operator.(*Match)
-		return !joins && !matches && !slices.ContainsFunc(q.Inputs, func(in Input) bool { return !in.Query.isWindowEnd(at, chained) })
+		return !joins && !matches && !slices.ContainsFunc(q.Inputs, func(in Input) bool { return !in.Query.holdsRowTime(at, anyRow, chained) })
 	}
 	if at >= len(q.outputs) || q.outputs[at].star {
 		return false
 	}
 	switch x := q.outputs[at].expr; {
 	case x.rowTime:
-		return slices.ContainsFunc(q.Nodes(), func(n *Query) bool { return n.Window != nil || n.IsLeaf() && chained(n) })
+		return anyRow || slices.ContainsFunc(q.Nodes(), func(n *Query) bool { return n.Window != nil || n.IsLeaf() && chained(n) })
 	case q.Window != nil:
 		return false
 	case q.Input != nil:
-		return x.input > 0 && q.Input.isWindowEnd(x.input-1, chained)
+		return x.input > 0 && q.Input.holdsRowTime(x.input-1, anyRow, chained)
 	default:
 		return x.column > 0 && slices.EqualFunc(q.fields[x.column-1].path, []string{q.TimeColumn}, syntax.EqualNames) && chained(q)
 	}

@@ -95,7 +95,7 @@ func (c *pipelinesCore) guide(run pipelines.Run, first *sql.Query, into string) 
 	if c.chain.demand == nil && c.runner.Settings.Has(settings.SnapshotsReady) {
 		c.chain.demand = c.runner.demandOf
 	}
-	g.Demand = c.chain.demand
+	g.Demand, g.Required = c.chain.demand, c.runner.awaited.watermarks(all, run.Name)
 	switch {
 	case all.chained[chainedInput{run, topic, first.TimeColumn, into}]:
 		// Rows from before the core has caught up keep their times, whatever another producer does now.

@@ -23,7 +23,7 @@ func (rn *Runner) chainWarnings(d *pipelines.Definition, queries []*sql.Query) (
 	}
 	c := rn.chains.Load()
 	for _, l := range c.linksOf(d, queries) {
-		list = withWarning(list, rn.linkWarning(l))
+		list = withWarning(list, rn.linkWarning(d, l))
 	}
 	for _, leaf := range sql.Leaves(queries) {
 		if leaf.TimeColumn == "" || leaf.FromDevices || len(c.writersOf(leaf)) > 0 {
@@ -37,12 +37,19 @@ func (rn *Runner) chainWarnings(d *pipelines.Definition, queries []*sql.Query) (
 }
 
 // linkWarning returns what the reader of a link must know about its writer, or "".
-func (rn *Runner) linkWarning(l link) string {
+func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) string {
 	w := &l.writer.def
+	revises := w.OnLate == "accept" || w.OnOutOfOrder == "accept"
 	switch {
 	case l.obstacle != "":
 		return clockDecides(w.Name, l.leaf.Source, l.obstacle)
-	case w.OnLate == "accept" || w.OnOutOfOrder == "accept":
+	case w.Repair > 0 && reader.Repair == 0:
+		return fmt.Sprintf("the pipeline %q, which writes topic %s, repairs its rows, and a reader without the setting repair skips those corrections; "+
+			"add that setting to the reader", w.Name, l.leaf.Source)
+	case revises && reader.Repair == 0 && l.keepsState && reader.Rules.OrNewest() >= windows.Rules6:
+		return fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
+			"and a reader without the setting repair counts only the first version; add that setting to the reader", w.Name, l.leaf.Source)
+	case revises && reader.Repair == 0:
 		return fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
 			"and a reader counts each revision as another row; remove GRACE and accept from the writer, and raise its settings late and out_of_order instead", w.Name, l.leaf.Source)
 	case w.Rules.OrNewest() < windows.Rules5 && w.Arrival != "read" && slices.ContainsFunc(l.writer.query.Leaves(), rn.hasProducerTime):
@@ -50,6 +57,46 @@ func (rn *Runner) linkWarning(l link) string {
 			"run \"gemello pipeline upgrade %[1]s\"", w.Name, l.leaf.Source)
 	}
 	return ""
+}
+
+// emptyWriterWarnings names the writers that hold up a reader because their sources have had no record.
+// Such a writer has no clock, since the first record of a producer may have any timestamp.
+func (rn *Runner) emptyWriterWarnings(ctx context.Context, s *Status, queries []*sql.Query) (list []pipeline.Warning) {
+	started := func(p Partition) bool { return p.Position > p.Start && !p.Merges }
+	if s.Definition.Rules.OrNewest() < windows.Rules5 || !slices.ContainsFunc(s.Partitions, started) {
+		return nil
+	}
+	for _, l := range rn.chains.Load().followedBy(&s.Definition, queries) {
+		stands := func(p Partition) bool { return p.Source == l.leaf.Source && p.Figures.Watermark == windows.Unset }
+		if !l.keepsState || !slices.ContainsFunc(s.Partitions, stands) || !slices.ContainsFunc(l.writer.query.Leaves(), rn.hasProducerTime) {
+			continue
+		}
+		if newest, err := rn.newestInput(ctx, l.writer); err == nil && newest == windows.Unset {
+			list = withWarning(list, fmt.Sprintf("no window can close, because the pipeline %q, which writes topic %s, has not had a record yet; "+
+				"send a record to its source, or remove that topic from the query", l.writer.def.Name, l.leaf.Source))
+		}
+	}
+	return list
+}
+
+// chainChanges lists what Rules6 would change for a reader of other pipelines.
+func (c *chains) chainChanges(d *pipelines.Definition, queries []*sql.Query) (changes []string) {
+	if d.Rules.OrNewest() >= windows.Rules6 {
+		return nil
+	}
+	links := c.linksOf(d, queries)
+	if slices.ContainsFunc(links, func(l link) bool { return l.keepsState && l.writer.query.FollowsWindow() }) {
+		changes = append(changes, "a row that the source's writer revises or writes again is not counted twice")
+	}
+	if slices.ContainsFunc(links, func(l link) bool {
+		return l.obstacle != "" && l.leaf.TimeColumn != "" && !l.writer.query.FollowsWindow()
+	}) {
+		changes = append(changes, "the watermark also follows the System.Timestamp() of a writer without windows")
+	}
+	if slices.ContainsFunc(sql.Leaves(queries), func(leaf *sql.Query) bool { return leaf.ReadsTimeColumn() && len(c.writersOf(leaf)) > 0 }) {
+		changes = append(changes, "the $time of a window's row is the end of that window")
+	}
+	return changes
 }
 
 // hasProducerTime reports whether producers set the timestamps in the source of a leaf.
@@ -69,7 +116,7 @@ func (rn *Runner) readerWarnings(writer *pipelines.Definition, others []pipeline
 			continue
 		}
 		for _, l := range rn.chains.Load().linksOf(d, t.plans[0]) {
-			if text := rn.linkWarning(l); text != "" && written.writes(l.leaf.Source) {
+			if text := rn.linkWarning(d, l); text != "" && written.writes(l.leaf.Source) {
 				list = withWarning(list, fmt.Sprintf("for the reader %q: %s", d.Name, text))
 			}
 		}

@@ -155,7 +155,7 @@ func (l linker) follows(o *output, leaf *sql.Query) bool {
 
 // obstacle returns why a leaf cannot follow the pipelines that write its source, with the remedy, or "".
 func (l linker) obstacle(o *output, leaf *sql.Query) string {
-	const remedy = "; select System.Timestamp() AS windowEnd in a writer with a window, and read it with TIMESTAMP BY windowEnd"
+	const remedy = "; select System.Timestamp() AS windowEnd in the writer, and read it with TIMESTAMP BY windowEnd"
 	writers := l.writersOf(leaf)
 	other := slices.IndexFunc(writers, func(w *output) bool { return w.def.Name != writers[0].def.Name })
 	switch {
@@ -171,8 +171,13 @@ func (l linker) obstacle(o *output, leaf *sql.Query) string {
 		return "the topic also has other writers, because a route sends other messages there; give the route another destination"
 	}
 	for _, w := range writers {
-		if !w.query.HasWindowEnd(leaf.TimeColumn, func(leaf *sql.Query) bool { return l.follows(w, leaf) }) {
-			return "the column " + leaf.TimeColumn + " is not the end of the writer's window" + remedy
+		switch {
+		case w.query.GivesRowTimes(leaf, func(leaf *sql.Query) bool { return l.follows(w, leaf) }):
+		case o.def.Rules.OrNewest() < windows.Rules6:
+			return "the column " + leaf.TimeColumn + " is not the end of the writer's window" + remedy +
+				fmt.Sprintf(`; if the writer has no window, also run "gemello pipeline upgrade %s"`, o.def.Name)
+		default:
+			return "the column " + leaf.TimeColumn + " is not the writer's System.Timestamp()" + remedy
 		}
 	}
 	return ""
@@ -191,9 +196,10 @@ func (c *chains) dependsOn(leaf *sql.Query, topic string, seen map[string]bool) 
 
 // link is a leaf that reads the rows of a pipeline.
 type link struct {
-	leaf     *sql.Query
-	writer   *output // the newest run
-	obstacle string  // "": the leaf follows the writer, if its pipeline has Rules5
+	leaf       *sql.Query
+	writer     *output // the newest run
+	keepsState bool    // the leaf's query does
+	obstacle   string  // "": the leaf follows the writer, if its pipeline has Rules5
 }
 
 // linksOf returns the links of a definition, which need not be stored. It leaves out the queries whose
@@ -206,7 +212,7 @@ func (c *chains) linksOf(d *pipelines.Definition, queries []*sql.Query) (list []
 			if len(writers) == 0 || leaf.Timestamp == nil && !q.KeepsState() {
 				continue
 			}
-			found := link{leaf: leaf, obstacle: l.obstacle(&output{def: *d, query: q}, leaf)}
+			found := link{leaf: leaf, keepsState: q.KeepsState(), obstacle: l.obstacle(&output{def: *d, query: q}, leaf)}
 			for _, w := range writers {
 				if w.def.Name == writers[0].def.Name {
 					found.writer = w

@@ -17,6 +17,8 @@ type Closure struct {
 	// Definition is that of the pipeline's current run, and Run is that run.
 	Definition pipelines.Definition
 	Run        settings.Run
+	// Stamp is the greatest stamp that any run of the pipeline has had.
+	Stamp uint64
 	// Closed is the time up to which all rows are committed, and no run will write or revise a row. It is
 	// Unset until every partition has a watermark. An idle pipeline advances only for [Runner.AwaitClosed].
 	Closed windows.Tick
@@ -39,6 +41,7 @@ func (rn *Runner) Closed(ctx context.Context, name string) (Closure, error) {
 	}
 	current, now := outputs[len(outputs)-1], windows.TickOf(rn.Group.Clocks().Stamp)
 	closure := Closure{Definition: current.def, Run: current.run, Closed: windows.MaxTick, Due: now}
+	closure.Stamp = settings.ParseStamps(rn.Settings.Get(settings.PipelineStamps + name)).Newest
 	for _, o := range outputs {
 		own := output{def: o.def, run: o.run, topics: o.topics, index: o.index, query: o.query} // o.ids belongs to FollowChains
 		w, err := rn.committedWatermark(ctx, c, &own)

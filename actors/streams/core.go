@@ -265,6 +265,7 @@ func (h *pipelinesHooks) Change(c host.Core) (bool, error) {
 	if changed {
 		core.schemas = schemaReaders{} // the readers of deleted pipelines would keep their problems
 		core.Postpone(func(name string) int64 { return h.runner.startOffset(h.source, h.partition, name) })
+		core.MarkStarts(windows.TickOf(h.runner.Group.Clocks().Stamp), core.missedInput)
 		core.settleSkipped()
 		core.Meter(windows.TickOf(core.now())) // the rates of a new pipeline include its first records
 	}
@@ -337,7 +338,8 @@ func (rn *Runner) restorePipelines(ctx context.Context, s *source, p, partitions
 		Reference: func(key string, id uint64) (*sql.Table, error) { return rn.references.Load(rn.ctx, key, id) },
 		State:     r.Store, Scratch: &lazyScratch{store: r.Store}, Budget: rn.budget,
 		Partitions: partitions, Shuffles: rn.topics.Shuffles[:], ShufflePartitions: rn.Group.Partitions, Merges: rn.isShuffle(s.topic),
-		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
+		DeadLetter: rn.topics.DeadLetter, Late: rn.topics.Late, Repairs: eventlog.RepairsTopic(rn.Hub).Name,
+		SplitFrom: splitFrom(r.Checkpoint), Compile: rn.compile,
 		Functions: engine, PieceBytes: pieceBytes, Deleted: s.lacks, Births: rn.birthStore(s.topic, p), Actors: rn.actorOptions(p),
 		Guide: func(run pipelines.Run, first *sql.Query, into string) pipelines.Guidance {
 			return c.guide(run, first, into)

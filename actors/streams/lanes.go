@@ -114,6 +114,8 @@ func dutyOf(course *settings.Course, number uint64, topic string, p int32) pipel
 		}
 		run = &course.Previous[i]
 	}
+	duty.Alone = len(course.Previous) == 0
+	duty.FollowsAdjusting = slices.ContainsFunc(course.Previous, func(r settings.Run) bool { return r.Number < number && r.Definition.Repair == 0 })
 	if run.After != nil {
 		duty.After = *run.After
 	}

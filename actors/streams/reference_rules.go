@@ -10,7 +10,7 @@ import (
 
 // newerRules lists what the newest rules would change in a pipeline's query, decoder and reference data.
 func (rn *Runner) newerRules(d *pipelines.Definition, t *pipelineTopics) []string {
-	changes := slices.Clone(t.newerRules())
+	changes := slices.Concat(t.newerRules(), rn.chains.Load().chainChanges(d, t.plans[0]))
 	if d.Rules.OrNewest() < windows.Rules5 && sql.UsesNode(string(d.Decoder)) {
 		changes = append(changes, sql.NodeChange)
 	}

@@ -190,6 +190,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		}
 	}
 	s.showIdleWatermarks()
+	s.Warnings = append(s.Warnings, rn.emptyWriterWarnings(ctx, &s, t.plans[0])...)
 	// Whoever waits for a new pipeline waits for all of its partitions.
 	switch {
 	case suspended != "":

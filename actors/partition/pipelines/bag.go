@@ -41,6 +41,8 @@ func ShowProperties(e *sql.Envelope, headers []partition.Header, fromDevices boo
 	e.Properties = func(yield func(name, value string) bool) { eachProperty(r, fromDevices, yield) }
 	if fromDevices {
 		payload.SetReadings(e, r.Header(device.HeaderReadings))
+	} else {
+		new(sourceRow).read(r, e)
 	}
 }
 

@@ -27,6 +27,10 @@ func (c *Core) newPipelines(d Definition, from int64) ([]*pipeline, error) {
 			}
 		}
 	}
+	var repairPlan *sql.RepairPlan
+	if d.Repair > 0 {
+		repairPlan, _ = sql.RepairPlanOf(queries) // the repair reports this error
+	}
 	var list []*pipeline
 	for i, q := range queries {
 		for _, s := range trees[i] {
@@ -37,7 +41,7 @@ func (c *Core) newPipelines(d Definition, from int64) ([]*pipeline, error) {
 			if err != nil {
 				return nil, err
 			}
-			p.selectAt, p.meaning = i-q.Part(), meaningOf(q)
+			p.selectAt, p.meaning, p.repairPlan = i-q.Part(), meaningOf(q), repairPlan
 			hash := d.Hash(s.plan(plans[i], merged[i]))
 			p.id, p.tag = idOf(d.Name, hash), [8]byte(hash[:8])
 			if s.to != nil {
@@ -86,6 +90,7 @@ func (c *Core) newPipeline(d Definition, root *sql.Query, s *segment, from int64
 	p.idling.sent = windows.Unset
 	p.chain = chaining{into: root.Into, position: from, told: windows.Unset}
 	p.accepts = d.OnLate == "accept" || d.OnOutOfOrder == "accept"
+	p.skipped, p.lookback = leastSkipped(&d, root), root.Lookback()
 	if s.to != nil {
 		p.sender, p.exchange.keys = s.nodes[len(s.nodes)-1], s.to.nodes[0].KeyColumns
 	}
@@ -160,6 +165,9 @@ func (p *pipeline) policy() windows.Policy {
 		OnLate: actions[d.OnLate], OnOutOfOrder: actions[d.OnOutOfOrder], OnEarly: actions[d.OnEarly],
 		ProducerTime: p.core.o.ProducerTime && !p.stamped(),
 		Leads:        windows.Leads{Limited: p.limitsLeads(), From: p.core.dutyOf(d).LimitsLeadsFrom},
+	}
+	if d.Repair > 0 {
+		policy.OnLate, policy.OnOutOfOrder = windows.SideOutput, windows.SideOutput
 	}
 	if p.followsFloor() {
 		policy.OutOfOrder = windows.MaxSpan

@@ -9,7 +9,7 @@ import (
 )
 
 // Guidance is what a core is told about one query in a chain of pipelines. In a chain, a reader takes
-// its event times from the window ends of a writer.
+// its event times from the System.Timestamp() of a writer.
 //
 // # Steps
 //
@@ -36,6 +36,9 @@ type Guidance struct {
 	WriterLoss *Loss
 	// Awaited has the watermarks that the query's own rows, or the readers of those rows, wait for.
 	Awaited []windows.Tick
+	// Required has the watermarks that a repair of the pipeline waits for. Unlike Awaited, they also move
+	// a clock that producers have left in the past.
+	Required []windows.Tick
 	// Demand is for senders, also outside chains. If it is nil, a sender sends every advance.
 	Demand Demand
 }
@@ -51,6 +54,7 @@ type Guide func(run Run, first *sql.Query, into string) Guidance
 type chaining struct {
 	into     string // the topic of the query's rows
 	awaited  []windows.Tick
+	required []windows.Tick // among awaited
 	demand   Demand
 	position int64        // of the core when the watermark last followed the writer
 	told     windows.Tick // the watermark that was last sent to the shuffle topic
@@ -114,7 +118,7 @@ func (p *pipeline) tickChain(now windows.Tick) error {
 	if g.Leaving {
 		return nil
 	}
-	p.chain.awaited, p.chain.demand = g.Awaited, g.Demand
+	p.chain.awaited, p.chain.required, p.chain.demand = append(slices.Clip(g.Awaited), g.Required...), g.Required, g.Demand
 	if p.chained() && !g.Chained {
 		return p.journalChain(partition.EntryUnchain, now)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
@@ -32,6 +33,7 @@ type Options struct {
 
 	DeadLetter string // topic of refused records
 	Late       string // topic of late, out-of-order and early records
+	Repairs    string // topic of marks; "": they are not written
 	MaxRow     int    // bytes of key and value; 0: 900 KiB
 
 	// Shuffles are the topics of partials, by Definition.Shuffle, and each has ShufflePartitions.
@@ -114,6 +116,8 @@ type Core struct {
 	other        bool         // the payload at hand names another device than its sender
 	inputAge     windows.Tick // of the newest record: see inputAgeOf
 	incomplete   bool         // the current record has HeaderIncomplete
+	row          sourceRow
+	marks        marks.Set // since the last Take
 	recovery     Recovery
 
 	// Of runs that are behind the core's position, or write only some of their rows: see lane.
@@ -140,6 +144,7 @@ type Core struct {
 	byLog    bool         // the log has set the timestamp of the newest record
 	recorded windows.Tick // greatest arrival of a record
 	rose     bool         // recorded has risen since the last tick
+	roseAt   windows.Tick // wall clock at the first tick after that
 	pace     pace
 
 	// Scratch of pipeline.add: one for all pipelines stays in the processor's cache.
@@ -270,6 +275,9 @@ func (c *Core) Take(next *partition.Effects) *partition.Effects {
 	for _, l := range c.lanes {
 		l.tell()
 	}
+	if !c.suppressed {
+		c.writeMarks()
+	}
 	c.tidyBirths()
 	for _, t := range c.actors.list {
 		t.Flush()
@@ -380,6 +388,7 @@ func (c *Core) describe(r *partition.Record) bool {
 	c.headers = r
 	if !c.readsMessages() {
 		c.inputAge, c.incomplete = inputAgeOf(r), len(r.Headers) > 0 && isIncomplete(r)
+		c.row.read(r, e)
 	} else {
 		if kind := r.Header(device.HeaderKind); len(kind) > 0 && string(kind) != device.KindTelemetry {
 			return false

@@ -71,7 +71,14 @@ func (p *pipeline) forward(r *partition.Record, arrival windows.Tick, repeats bo
 		}
 		report.Time, report.Verdict = p.timeline.Admit(nil, report.Event, report.Arrival)
 		c.sample(p, r, report.Event, arrival, report.Verdict)
-		if kept = report.Verdict.Processed(); report.Verdict.Ruling == windows.Aside {
+		switch kept = report.Verdict.Processed(); {
+		case kept:
+			p.markOrphan(report.Time)
+		case p.leavesToRepair(report.Verdict):
+			count(&p.figures, r, report.Verdict)
+			p.markLate(r, report.Event, report.Time)
+			report.Verdict = windows.Verdict{} // the sieve has nothing to report
+		case report.Verdict.Ruling == windows.Aside:
 			report.Reason = reasons[report.Verdict.Reason]
 		}
 	}

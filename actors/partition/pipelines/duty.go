@@ -57,6 +57,9 @@ type Duty struct {
 	// Retimed says that the run's actors get other times for a record than those of the previous run did.
 	// NextRetimed is the Retimed of the next run.
 	Retimed, NextRetimed bool
+	// FollowsAdjusting says that the previous run lacks the setting repair. Alone says that no previous
+	// run is left. Both affect only marks.
+	FollowsAdjusting, Alone bool
 	// Single says that the run keeps its plan for one partition, although the source has gained more.
 	Single bool
 	// Restored says what the run had done before its hub was restored from a backup.

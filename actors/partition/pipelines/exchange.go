@@ -117,7 +117,7 @@ func (p *pipeline) receive(s *shuffled, r *partition.Record) error {
 	}
 	from := inputs[int(s.from)%len(inputs)]
 	p.horizon.note(p, r.Offset, s.time, p.timeline.Clocks())
-	watermark, late := p.timeline.Watermark(nil), 0
+	watermark, late, oldest := p.timeline.Watermark(nil), 0, s.time
 	for rest := s.partial; len(rest) > 0; {
 		var err error
 		if rest, err = rowstore.DecodeRow(rest, row); err != nil || len(row.Values) != len(from.Query.Columns) {
@@ -127,13 +127,14 @@ func (p *pipeline) receive(s *shuffled, r *partition.Record) error {
 		p.figures.Work++
 		if row.Time < watermark {
 			late++
+			oldest = min(oldest, row.Time)
 		} else if err := n.take(from.Side, row); err != nil {
 			return err
 		}
 	}
 	clear(row.Values) // they refer to the record
 	if late > 0 {
-		p.lateShuffled(s, r, fmt.Sprintf("%d rows from source partition %d arrived after the watermark had passed them", late, int(s.from)/len(inputs)))
+		p.lateShuffled(s, r, oldest, fmt.Sprintf("%d rows from source partition %d arrived after the watermark had passed them", late, int(s.from)/len(inputs)))
 	}
 	return nil
 }

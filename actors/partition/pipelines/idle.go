@@ -105,6 +105,9 @@ func (c *Core) resumeArrival() {
 // idle is the idle clock of the partition.
 func (c *Core) TickApart(idle, wall windows.Tick, peers Peers) error {
 	c.pace.note(idle, wall)
+	if c.rose || c.roseAt == 0 {
+		c.roseAt = wall
+	}
 	var steps []partition.Entry
 	for _, p := range c.pipes {
 		if c.rose {
@@ -115,7 +118,7 @@ func (c *Core) TickApart(idle, wall windows.Tick, peers Peers) error {
 		}
 		to := p.idleClock(idle, wall)
 		if !p.closes(to) && !p.reachesAwaited(to) {
-			to = max(p.closingMerged(to), p.following(to, wall, peers), p.clockAfterEdit(min(idle, wall)))
+			to = max(p.closingMerged(to), p.following(to, wall, peers), p.clockAfterEdit(min(idle, wall)), p.requiredClock(to, wall))
 		}
 		if to == windows.Unset {
 			continue

@@ -78,6 +78,9 @@ func (p *pipeline) labelOf(q *sql.Query, env *sql.Env, res *windows.Result, mark
 		first = label.Start - (l.lookback - q.Reach())
 	}
 	label.Incomplete, label.Rewritten = marked || l.stamp.Lacks(first), l.stamp.Rewrites.Has(label.End)
+	if label.Incomplete {
+		p.markRows(label.End, label.End)
+	}
 	switch {
 	case !l.parted || label.Loose:
 	case q.Window == nil:

@@ -69,7 +69,7 @@ func (c *Core) merge(r *partition.Record) error {
 			return nil
 		}
 		if out.PastGrace {
-			p.lateShuffled(s, r, fmt.Sprintf("the partial result of a group from source partition %d arrived after its windows had closed", int(s.from)/p.parts()))
+			p.lateShuffled(s, r, s.time, fmt.Sprintf("the partial result of a group from source partition %d arrived after its windows had closed", int(s.from)/p.parts()))
 		}
 		if out.NewSlice {
 			p.rewind.mark(r.Offset, before)
@@ -86,8 +86,15 @@ func (c *Core) merge(r *partition.Record) error {
 
 // lateShuffled reports a partial or rows that the watermark has passed. That happens to the old records of a
 // partition that was added to the source, and to records that were accepted beyond the grace of
-// the merged windows.
-func (p *pipeline) lateShuffled(s *shuffled, r *partition.Record, detail string) {
+// the merged windows. oldest is the time of the oldest row.
+func (p *pipeline) lateShuffled(s *shuffled, r *partition.Record, oldest windows.Tick, detail string) {
+	if p.def.Repair > 0 {
+		if !p.core.suppressed {
+			p.markRows(oldest, s.time)
+		}
+		p.noteRow(remark.Event{Kind: remark.LeftToRepair, Text: detail, Value: windows.DatetimeOf(s.time)}, "")
+		return
+	}
 	p.figures.PastGrace++
 	p.noteRow(remark.Event{Kind: remark.PastGrace, Text: detail, Value: windows.DatetimeOf(s.time)}, "")
 	c := p.core

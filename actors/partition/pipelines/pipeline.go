@@ -57,6 +57,7 @@ type pipeline struct {
 	format    *format      // nil: all pipelines of the core read JSON
 	inherited windows.Tick // see firstWatermark
 	accepts   bool         // late records may revise rows
+	skipped   correction   // see leastSkipped
 	suspended bool
 	cause     string
 	skips     string // rows for which user functions are not called: see calls
@@ -65,8 +66,9 @@ type pipeline struct {
 	id  string // name@hash: another query under the same name is another pipeline
 
 	segment  *segment
-	selectAt int  // which of the definition's queries the segment is of
-	graph    bool // that query has operators
+	selectAt int          // which of the definition's queries the segment is of
+	graph    bool         // that query has operators
+	lookback windows.Tick // of that query
 
 	meaning string // tells apart the few queries that have one id: see sql.Query.Meaning
 
@@ -94,6 +96,8 @@ type pipeline struct {
 	gap            *gap // that its replay has; usually nil
 	loss           Loss
 	toldIncomplete windows.Tick // the loss.Until that was last sent to the shuffle topic
+
+	repairPlan *sql.RepairPlan // nil without the setting repair
 
 	actor *actorHost // nil: the segment has no actor
 
@@ -144,16 +148,22 @@ func (p *pipeline) apply(r *partition.Record) error {
 	if p.core.other && p.query.HidesDevice() {
 		p.figures.OtherDevice++
 	}
+	if p.skipsRow() {
+		p.skipRow(r)
+		return p.pass(r)
+	}
 	arrival := p.arrival(r)
+	event, timed := arrival, false
 	if p.dedup != nil {
+		event, timed = p.timeBeforeDedup(arrival)
+	}
+	if p.dedup != nil && (!timed || event >= arrival-p.def.Late) {
 		if done, err := p.deduplicate(r, arrival); done {
 			return err
 		}
 	}
-	event := arrival
-	if p.query.Timestamp != nil {
-		var ok bool
-		if event, ok = p.query.EventTime(p.env); !ok {
+	if p.query.Timestamp != nil && !timed {
+		if event, timed = p.query.EventTime(p.env); !timed {
 			p.untimed(r)
 			return p.pass(r)
 		}
@@ -187,11 +197,11 @@ func (p *pipeline) apply(r *partition.Record) error {
 		p.core.sample(p, r, event, arrival, v)
 	}
 	if !v.Processed() {
-		p.figures.Dropped++
-		if v.Ruling == windows.Aside {
-			p.aside(r, reasons[v.Reason], event, ts)
-		}
+		p.leaveOut(r, v, event, ts)
 		return p.fire(over)
+	}
+	if p.duty != nil {
+		p.markOrphan(ts)
 	}
 	if p.horizon != nil {
 		p.horizon.note(p, r.Offset, ts, *before)
@@ -204,6 +214,18 @@ func (p *pipeline) apply(r *partition.Record) error {
 		return err
 	}
 	return p.fire(over)
+}
+
+// leaveOut handles a record that the time policies have not let through.
+func (p *pipeline) leaveOut(r *partition.Record, v windows.Verdict, event, ts windows.Tick) {
+	if p.leavesToRepair(v) {
+		p.markLate(r, event, ts)
+		return
+	}
+	p.figures.Dropped++
+	if v.Ruling == windows.Aside {
+		p.aside(r, reasons[v.Reason], event, ts)
+	}
 }
 
 // untimed refuses a record without a time.

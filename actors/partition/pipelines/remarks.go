@@ -104,6 +104,9 @@ var rulingTexts = [...]string{
 
 // noteTime counts in t what the time policies have done to a record. ts is the time that they gave it.
 func (p *pipeline) noteTime(t *remark.Tally, r *partition.Record, v windows.Verdict, event, arrival, ts windows.Tick) {
+	if p.leavesToRepair(v) {
+		return // markLate counts it
+	}
 	if slight(v, event, ts) {
 		if p.leeway == nil {
 			p.leeway = newLeeway(p.segment)

@@ -69,8 +69,9 @@ type fate uint8
 const (
 	counted fate = iota // for the clocks alone
 	taken
-	aside   // it goes to the late topic
+	aside   // it goes to the late topic, or is left to a repair
 	untimed // TIMESTAMP BY gives no time
+	skipped // it corrects an earlier row
 )
 
 // admit gives a record or event its time, and marks whom to visit.
@@ -85,6 +86,12 @@ func (s *shared) admit(r *partition.Record) {
 	s.follower = -1
 	arrival, timed := p.arrival(r), true
 	s.event, s.faulty = arrival, false
+	if p.skipsRow() {
+		s.fate = skipped
+		s.timeline.Advance(arrival)
+		s.markAll()
+		return
+	}
 	if p.query.Timestamp != nil {
 		p.env.Reset(&s.core.envelope)
 		s.event, timed = p.query.EventTime(p.env)
@@ -111,8 +118,6 @@ func (s *shared) admit(r *partition.Record) {
 		s.fate = aside
 	default:
 		s.fate = counted
-	}
-	if s.fate != taken {
 		s.figures.Dropped++
 	}
 	switch {
@@ -187,10 +192,15 @@ func (p *pipeline) follow(r *partition.Record, accepted bool) error {
 	case untimed:
 		p.untimed(r)
 	case aside:
-		p.aside(r, reasons[s.verdict.Reason], s.event, s.ts)
+		p.leaveOut(r, s.verdict, s.event, s.ts)
+	case skipped:
+		p.skipRow(r)
 	case taken:
 		if slight(s.verdict, s.event, s.ts) { // whether that matters depends on the pipeline's windows
 			p.noteTime(&p.remarks.Tally, r, s.verdict, s.event, p.arrival(r), s.ts)
+		}
+		if s.lead.def.Repair > 0 {
+			p.markOrphan(s.ts)
 		}
 		p.env.Timestamp = s.ts
 		switch {

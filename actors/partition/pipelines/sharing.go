@@ -41,6 +41,10 @@ type likeness struct {
 	hides   bool // the payload's deviceId
 	legacy  bool
 	clocks  windows.Clocks
+
+	repairs  bool
+	skipped  correction
+	rowTimes bool // $time is the time of a row's window
 }
 
 // likeness reports false for a pipeline that can't share.
@@ -52,7 +56,14 @@ func (p *pipeline) likeness(offset int64) (likeness, bool) {
 	if p.timeline.Watermark(nil) >= policy.Leads.From { // from here on, it makes no difference
 		policy.Leads.From = windows.Unset
 	}
-	return likeness{p.format, policy, p.query.TimePlan(), p.stamped(), p.query.HidesDevice(), p.legacy(), p.timeline.Clocks()}, true
+	l := likeness{
+		format: p.format, policy: policy, time: p.query.TimePlan(), stamped: p.stamped(), hides: p.query.HidesDevice(), legacy: p.legacy(),
+		clocks: p.timeline.Clocks(), repairs: p.def.Repair > 0,
+	}
+	if !p.core.readsMessages() {
+		l.skipped, l.rowTimes = p.skipped, p.def.Rules.OrNewest() >= windows.Rules6
+	}
+	return l, true
 }
 
 // share has the pipelines share that can, from the record at an offset on.

@@ -1,0 +1,102 @@
+package pipelines
+
+import (
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/marks"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/windows/rowid"
+)
+
+// A correction says how a row of another pipeline may replace an earlier row. A reader cannot take the
+// earlier row out of its state, so it must not add the later row.
+//
+// Only the record's headers decide. A rule that looked at the watermark would count a row twice while its
+// window is open in the reader.
+type correction uint8
+
+const (
+	noCorrection correction = iota
+	revised                 // by GRACE, or by a restart in the past
+	repaired                // changed, added or withdrawn by a repair
+)
+
+// sourceRow is what the headers of the current record say, if that record is the row of a window.
+type sourceRow struct {
+	correction correction
+	labeled    bool
+	label      rowid.Label // without its group
+}
+
+// read looks at a record of a topic, and gives the envelope the time of the row's window.
+func (s *sourceRow) read(r *partition.Record, e *sql.Envelope) {
+	s.correction, s.labeled = noCorrection, false
+	if len(r.Headers) == 0 || r.Header(partition.EventSource) != nil { // a device's message can have any header
+		return
+	}
+	header := r.Header(rowid.Header)
+	if header == nil || s.label.Parse(header, nil) != nil {
+		if !r.Plain && r.Header("rev") != nil && string(r.Header("kind")) == windows.Update.String() { // of an earlier release
+			s.correction = revised
+		}
+		return
+	}
+	s.labeled, e.WindowEnd = true, s.label.End
+	switch {
+	case s.label.Repaired || s.label.Withdrawn:
+		s.correction = repaired
+	case s.label.Revision > 0 || s.label.Rewritten:
+		s.correction = revised
+	}
+}
+
+// leastSkipped returns the least correction that a query leaves out. A filter passes revisions on, and
+// so do pipelines with earlier rules. No pipeline had read a repaired row before Rules6.
+func leastSkipped(d *Definition, root *sql.Query) correction {
+	if d.Repair > 0 || (d.Rules.OrNewest() >= windows.Rules6 && root.KeepsState()) {
+		return revised
+	}
+	return repaired
+}
+
+// skipsRow reports whether the current record is a correction that must count for the clock alone.
+func (p *pipeline) skipsRow() bool { return p.core.row.correction >= p.skipped }
+
+// skipRow marks a correction, or reports it if the pipeline has no repairs. WHERE says nothing about
+// a correction, because the earlier row may have passed.
+func (p *pipeline) skipRow(r *partition.Record) {
+	if p.core.suppressed {
+		return
+	}
+	if p.def.Repair == 0 {
+		e := remark.Event{Kind: remark.SkippedCorrection, Text: "the record was skipped"}
+		if row := &p.core.row; row.labeled {
+			e.Value = windows.DatetimeOf(row.label.End)
+		}
+		p.noteRecord(e)
+		return
+	}
+	if from, to := p.correctedTimes(r); !p.rejectTooOld(r, to) {
+		p.mark(marks.Mark{Device: p.deviceOf(), From: from, To: to})
+	}
+}
+
+// correctedTimes returns the range that has the event times of the current row and of its earlier versions.
+func (p *pipeline) correctedTimes(r *partition.Record) (from, to windows.Tick) {
+	row := &p.core.row
+	event, timed := p.arrival(r), false
+	if p.query.Timestamp != nil {
+		if t, ok := p.query.EventTime(p.env); ok {
+			event, timed = t, true
+		}
+		p.env.Errors = p.env.Errors[:0]
+	}
+	switch {
+	case !row.labeled, timed && p.chained():
+		return event, event
+	case timed: // the time may be an aggregate, such as MAX(time)
+		return min(event, row.label.Start), max(event, row.label.End)
+	}
+	return row.label.Start, row.label.End
+}
