@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/partition/devices"
@@ -65,6 +66,10 @@ func applySections(ctx context.Context, cfg *config.Config, env *Env, node *acto
 	if err != nil {
 		return err
 	}
+	// The history opens later, and then answers for each source.
+	node.SetSourceRetention(func(context.Context, string) time.Duration {
+		return time.Duration(max(cfg.History.Keep, cfg.Log.Retention))
+	})
 	if err := s.pipelines(ctx, node, cfg.Pipelines); err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/hub/memory"
 	"github.com/gemello/gemello/hub/monitor"
+	"github.com/gemello/gemello/hub/pipelineadmin"
 	"github.com/gemello/gemello/hub/refusals"
 	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/hub/topicadmin"
@@ -50,6 +51,7 @@ type nodeServers struct {
 	blobJobs *transfer.Jobs
 	bridges  *bridges.Bridges
 
+	pipelines pipelineadmin.Pipelines
 	groups    *groups.Finder
 	groupTags *groups.Tags
 
@@ -88,6 +90,9 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	for _, h := range n.features {
 		n.groupTags.Add(h.TagReaders, h.TagWriters)
 	}
+	n.pipelines = pipelineadmin.Pipelines{Node: n.node, Repairs: n.features.repairs(), Past: parts.Past}
+	n.node.SetSourceRetention(n.pipelines.SourceRetention)
+	n.pipelines.LogRetention(ctx, n.Env.Logger, n.cfg.Pipelines)
 	n.node.SetPatchCheck(n.groupTags.StepCheck(n.Env.Clock.Now))
 	if n.role, err = n.openRole(ctx, parts); err != nil {
 		return err

@@ -134,6 +134,8 @@ type Run struct {
 	Written []windows.Tick `json:"written,omitempty"`
 	// Partial has the rows for which a restore or an edit has lost input, by the index of their query.
 	Partial map[int]RowSpan `json:"partial,omitempty"`
+	// SkipsPartial says that Partial has the rows for which a backfill lacks input, and that they are not written.
+	SkipsPartial bool `json:"skipsPartial,omitempty"`
 }
 
 // RowSpan is the rows whose times are in (After, Until].

@@ -61,6 +61,8 @@ type Applied struct {
 	Status
 	Starts  []Start  // one for each source
 	Changes []string // the settings that differ from those of the replaced definition
+	// Corrected names a source in which a start in the past may meet corrected rows, or is "".
+	Corrected string
 }
 
 // ApplyAs is StorePipelines for a client that goes on to send messages: it returns when all cores
@@ -110,7 +112,11 @@ func (rn *Runner) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...
 		if rn.Settings.Get(settings.Pipeline+d.Name) != nil {
 			s := rn.pipelineStatus(ctx, d, seen)
 			s.Warnings = slices.Concat(s.Warnings, rn.readerWarnings(&d, others), removedActors(before[d.Name], &d))
-			list = append(list, Applied{s, rn.starts(ctx, &s, before[d.Name], unconfirmed), changedSettings(before[d.Name], &d)})
+			one := Applied{Status: s, Starts: rn.starts(ctx, &s, before[d.Name], unconfirmed), Changes: changedSettings(before[d.Name], &d)}
+			if how.backfills() {
+				one.Warnings, one.Corrected = withWarning(s.Warnings, rn.shortLogWarning(&d, how)), rn.correctedSource(ctx, &d)
+			}
+			list = append(list, one)
 		}
 	}
 	return list, nil

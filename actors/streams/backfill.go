@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,10 @@ func (rn *Runner) planBackfill(ctx context.Context, d *pipelines.Definition, how
 		needed = oldestNeeded(t.plans[0], *course.From-1)
 		began = needed
 	}
+	missing := map[string][]sql.Times{}
+	if len(how.Imported) > 0 && rn.obstacleToRepair(d) == nil { // no row of any other pipeline counts imports
+		missing[rn.topics.DeviceLog] = slices.Clone(how.Imported)
+	}
 	for _, topic := range t.sourceTopics() {
 		there, err := rn.log.Offsets(ctx, topic)
 		if errors.Is(err, eventlog.ErrNoTopic) {
@@ -45,12 +50,24 @@ func (rn *Runner) planBackfill(ctx context.Context, d *pipelines.Definition, how
 		if err != nil {
 			return course, err
 		}
+		lost, err := rn.deletedUpTo(ctx, topic, offsets, there)
+		if err != nil {
+			return course, err
+		}
 		if topic == rn.topics.DeviceLog {
+			wanted := slices.Clone(offsets)
 			since, err := rn.keepToTwinHistory(ctx, d, how, offsets, there)
 			if err != nil {
 				return course, err
 			}
-			began = max(began, since)
+			skipped, err := rn.newestMessage(ctx, wanted, offsets, there)
+			if err != nil {
+				return course, err
+			}
+			began, lost = max(began, since), max(lost, skipped)
+		}
+		if lost > windows.MinTick {
+			missing[topic] = append(missing[topic], sql.Times{First: windows.MinTick, Last: lost})
 		}
 		retained, err := rn.retainedSince(ctx, topic, offsets, there)
 		if err != nil {
@@ -66,6 +83,9 @@ func (rn *Runner) planBackfill(ctx context.Context, d *pipelines.Definition, how
 		}
 	}
 	course.Began = &began
+	if cut := rn.cutRows(t.plans[0], missing, *cmp.Or(course.From, new(windows.MinTick))); len(cut) > 0 {
+		course.Current.Partial, course.Current.SkipsPartial = cut, true
+	}
 	return course, nil
 }
 
@@ -155,12 +175,12 @@ func (rn *Runner) retainedSince(ctx context.Context, topic string, offsets []int
 		if r.Start == 0 || offset > r.Start {
 			continue
 		}
-		oldest, err := rn.log.FirstMatch(ctx, topic, int32(p), r.Start, r.Stable, func(*eventlog.Record) bool { return true })
+		oldest, err := rn.oldestArrival(ctx, topic, int32(p), r)
 		if err != nil {
 			return since, err
 		}
-		if oldest != nil {
-			since = max(since, windows.TickOf(oldest.Timestamp))
+		if oldest != windows.MaxTick {
+			since = max(since, oldest)
 		}
 	}
 	return since, nil

@@ -202,17 +202,23 @@ func (rn *Runner) explainCourse(ctx context.Context, w *pipelines.Why, s *Status
 		return
 	}
 	course := rn.Settings.Course(w.Pipeline)
+	t, _ := rn.topicsOf(&s.Definition) // q is one of its queries
+	skipped := course.Current.Partial[slices.IndexFunc(t.plans[0], func(other *sql.Query) bool { return other.Hash() == q.Hash() })]
 	hold, holds := q.Operator.(sql.Hold)
 	switch began := rn.Began(ctx, &s.Definition); {
 	case course.From != nil && w.End < *course.From:
 		w.Text += fmt.Sprintf("The window has no row, because the pipeline was started with the rows from %s on.\n", *course.From)
+	case course.Current.SkipsPartial && w.End > skipped.After && w.End <= skipped.Until:
+		w.Partial = true
+		w.Text += "The pipeline leaves this window out, because it was started in the past, and the log has only partial input for the window. " +
+			"To compute the row from the history, run \"gemello pipeline repair\".\n"
 	case q.Window == nil:
 	case q.FixedWindow() == nil && w.End-q.Lookback() < began: // where a session began is not known any more
 		w.Text += fmt.Sprintf("The window is partial if it began before the pipeline did: it lacks the records from before %s.\n", began)
 	case q.FixedWindow() != nil && q.Window.Start(w.End)-(q.Lookback()-q.Reach()) < began:
 		w.Partial = true
 		w.Text += fmt.Sprintf("The window is partial: it began before the pipeline did, so it lacks the records from before %s. "+
-			"To include them, apply the pipeline with --restart and --from.\n", began)
+			"To include them, run \"gemello pipeline repair\", or apply the pipeline with --restart and --from.\n", began)
 	case holds && q.Window.Start(w.End)-hold.Valid < began:
 		w.Text += fmt.Sprintf("HOLD cannot carry readings from before %s into the window, because the pipeline began then.\n", began)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -25,6 +26,8 @@ type How struct {
 	Restart bool
 	// NewRules gives a pipeline the newest SQL rules even if its query is unchanged.
 	NewRules bool
+	// Imported has the times of the imported readings of devices, which a start in the past cannot read.
+	Imported []sql.Times
 
 	// lenient makes an edit a restart if it is not possible otherwise.
 	lenient bool
@@ -156,7 +159,7 @@ func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings
 			return nil, nil // the command was repeated
 		}
 		return nil, fmt.Errorf("pipeline %q exists already, and --from applies to new pipelines only; "+
-			"add --restart to start it again from there, which writes its rows again: %w", name, pipelines.ErrDefinition)
+			"add --restart to start it again from there, which writes its rows again, or run \"gemello pipeline repair\" to correct only the rows that differ: %w", name, pipelines.ErrDefinition)
 	case c.how.backfills():
 		course = c.backfill
 		course.Current.Number = version + 1
@@ -218,7 +221,7 @@ func (rn *Runner) restart(course *settings.Course, c *change, same bool, number 
 		return false
 	}
 	course.Origin, course.Began, course.Switched = nil, nil, time.Time{}
-	course.Current.Partial = nil // its indexes are those of the old queries
+	course.Current.Partial, course.Current.SkipsPartial = nil, false // its indexes are those of the old queries
 	if rn.reads(&c.def, rn.topics.DeviceLog) {
 		course.Began = new(windows.TickOf(rn.Group.Clocks().Stamp))
 	}

@@ -17,7 +17,8 @@ import (
 //
 //   - A new or changed query gets the hub's version, which all nodes know. During a rolling upgrade,
 //     that is still the previous version.
-//   - Any other apply keeps the pipeline's version, unless the user asks for the new rules.
+//   - Any other apply keeps the pipeline's version, unless the user asks for the new rules, or adds the
+//     setting repair to a pipeline whose version lacks it.
 //   - A run never changes its version. Another version is an edit (see handover.go), so the open
 //     windows are recomputed, and no row mixes two meanings.
 
@@ -52,7 +53,7 @@ func (rn *Runner) rulesFor(d, stored pipelines.Definition, how How) (windows.Rul
 // version below limit. It returns 0 otherwise. Spacing and comments do not count, because files, flags
 // and the console give one query with different line breaks.
 func olderRules(d, stored pipelines.Definition, limit windows.Rules) windows.Rules {
-	if stored.Rules == 0 || stored.Rules >= limit {
+	if stored.Rules == 0 || stored.Rules >= limit || (d.Repair != 0 && stored.Rules < windows.Rules6) {
 		return 0
 	}
 	reworded := stored

@@ -184,7 +184,7 @@ func WarningsWithoutPosition(hub string, d *pipelines.Definition) (warnings []st
 
 // restoredDuty returns what a run had done on one partition before a restore.
 func restoredDuty(run *settings.Run, topic string, p int32) pipelines.Restored {
-	restored := pipelines.Restored{Written: run.Written}
+	restored := pipelines.Restored{Written: run.Written, SkipsPartial: run.SkipsPartial}
 	if start, ok := run.Start(topic, p); ok && start.Written != nil {
 		restored.End, restored.Written = start.End, start.Written
 	}

@@ -36,7 +36,7 @@ func (rn *Runner) retentionWarnings(ctx context.Context, queries []*sql.Query) (
 			remedy = "set log.retention to " + enough
 		}
 		list = append(list, fmt.Sprintf("a window, with any HOLD, GRACE or WITHIN, covers up to %s, but the retention of topic %s is only %s, "+
-			"so a backfill may miss records, and an edit may take over only with the next window; the open windows are safe; to avoid both limits, %s, or add up the rows of shorter windows from a topic that is kept for that long",
+			"so a backfill may leave out rows, and an edit may take over only with the next window; the open windows are safe; to avoid both limits, %s, or add up the rows of shorter windows from a topic that is kept for that long",
 			duration.Format(spans[topic].Duration()), topic, duration.Format(windows.TickOfMillis(kept).Duration()), remedy))
 	}
 	return list
@@ -54,10 +54,7 @@ func (rn *Runner) addWindowSpans(spans map[string]windows.Tick, q *sql.Query, sp
 		span += q.Dedup.Within
 	}
 	if q.IsLeaf() && span > 0 {
-		topic := q.Source
-		if q.FromDevices {
-			topic = rn.topics.DeviceLog
-		}
+		topic := rn.sourceTopic(q)
 		spans[topic] = max(spans[topic], span)
 	}
 	for _, in := range q.Reads() {

@@ -86,6 +86,8 @@ type Runner struct {
 	chainsFound chan struct{} // wakes FollowChains
 	published   sync.Map      // int64 by topic: see NotePublished
 
+	sourceRetention atomic.Pointer[SourceRetention]
+
 	rules atomic.Uint32 // version of the rules that the settings name
 
 	mu            sync.Mutex                        // guards the following; nothing blocks while it is held

@@ -163,7 +163,9 @@ func (rn *Runner) prepare(ctx context.Context, defs []pipelines.Definition, appl
 		open[i] = i
 	}
 	for {
-		rn.createResults(ctx, list, rn.findTopics(ctx, defs, list, open, apply))
+		missing := rn.findTopics(ctx, defs, list, open, apply)
+		rn.retainForRepairs(ctx, defs, list, missing)
+		rn.createResults(ctx, list, missing)
 		left := slices.DeleteFunc(slices.Clone(open), func(i int) bool { return !errors.Is(list[i].err, errNoSource) })
 		if len(left) == 0 || len(left) == len(open) {
 			rn.createResults(ctx, list, rn.circleTopics(defs, list, left, apply))
@@ -213,7 +215,7 @@ func (rn *Runner) findTopics(ctx context.Context, defs []pipelines.Definition, l
 			p.err = pipelines.CheckFunctions(&defs[i], p.plans[0], rn.functions)
 		}
 		if p.err == nil && apply {
-			p.err = rn.refuseNewOutputs(ctx, &defs[i], p.plans[0])
+			p.err = cmp.Or(rn.refuseNewOutputs(ctx, &defs[i], p.plans[0]), rn.checkRepair(&defs[i], p.plans[0]))
 		}
 		if p.err == nil && apply {
 			p.err = rn.checkRights(ctx, p.queries)

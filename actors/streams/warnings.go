@@ -35,8 +35,8 @@ func (rn *Runner) logWarnings(defs []pipelines.Definition, list []prepared) {
 type Samples map[pipeline.Payload]map[string]*fields.Sample
 
 // UnknownFields returns warnings about the fields that a pipeline reads and that the recent records
-// of its sources lack, about recent records that the pipeline cannot read, and about a retention that
-// is too short. It gives none for a source that can't be read in time.
+// of its sources lack, about recent records that the pipeline cannot read, about a retention that
+// is too short, and about late without out_of_order. It gives none for a source that can't be read in time.
 func (rn *Runner) UnknownFields(ctx context.Context, d pipelines.Definition, samples Samples) []pipeline.Warning {
 	queries, err := rn.compile(&d, true)
 	if err != nil {
@@ -67,7 +67,11 @@ func (rn *Runner) unknownFields(ctx context.Context, d *pipelines.Definition, qu
 			samples[q.Source], _ = rn.Fields(ctx, q.Source, format) // a warning is not worth failing the request
 		}
 	}
-	return append(fields.Unknown(d.Query, queries, samples), rn.keyWarnings(d, queries)...)
+	list := append(fields.Unknown(d.Query, queries, samples), rn.keyWarnings(d, queries)...)
+	if len(rn.chains.Load().followedBy(d, queries)) == 0 { // in a chain, no row overtakes another
+		list = append(list, pipelines.LateAloneWarnings(d, queries)...)
+	}
+	return list
 }
 
 // dryRunWarnings returns the warnings about a definition that is tried and not applied.

@@ -92,7 +92,7 @@ func (o *Outcome) Warnings() []string {
 		return append(warnings, conditions.Warnings(*o.Case.Rule, nil)...)
 	}
 	queries, _ := pipelines.Compile(d, true) // the case has run, so its query and its tables are valid
-	for _, w := range pipelines.Warnings(d, queries) {
+	for _, w := range append(pipelines.Warnings(d, queries), pipelines.LateAloneWarnings(d, queries)...) {
 		if w.Kind == pipeline.QueryWarning { // a folder of cases may share its time settings
 			warnings = append(warnings, w.String())
 		}

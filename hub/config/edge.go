@@ -55,6 +55,11 @@ func (c *Config) ValidateGateway() error {
 	if c.Edge.Connection == "" {
 		return Usagef("--connection is required; on the hub, run 'gemello device create ID --edge' and save the output of 'gemello connection-string --device ID' in a file")
 	}
+	for i := range c.Pipelines {
+		if d := &c.Pipelines[i]; d.Repair != 0 {
+			return Usagef("pipeline %q: the setting repair cannot be used on an edge gateway, which keeps no history; remove the setting, or run the pipeline on the hub", d.Name)
+		}
+	}
 	values, defaults := leafTexts(c), leafTexts(DefaultGateway())
 	lists := map[string]int{"routes": len(c.Routes), "enrichments": len(c.Enrichments), "webhooks": len(c.Webhooks), "bridges": len(c.Bridges), "alarms": len(c.Alarms), "oidc.roles": len(c.OIDC.Roles)}
 	for _, key := range slices.Sorted(maps.Keys(c.Origin)) {

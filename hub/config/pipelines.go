@@ -40,7 +40,7 @@ func (c *Config) validateQueries() error {
 			}
 		}
 		if err == nil {
-			err = pipelines.CheckTopicNames(&c.Pipelines[i], queries)
+			err = cmp.Or(pipelines.CheckTopicNames(&c.Pipelines[i], queries), pipelines.CheckRepair(&c.Pipelines[i], queries, nil))
 		}
 		if err != nil {
 			key := "pipelines[" + strconv.Itoa(i) + "].query"

@@ -14,6 +14,12 @@ func (p Pipelines) Check(ctx context.Context, d pipeline.Definition) (pipelineap
 	if err != nil {
 		return pipelineapi.PipelineCheck{}, err
 	}
+	if c.Err == nil {
+		c.Err = p.checkRetention(ctx, d)
+	}
+	if c.Err == nil {
+		c.Warnings = append(c.Warnings, p.retentionWarnings(ctx, d)...)
+	}
 	out := pipelineapi.PipelineCheck{
 		Errors: []pipelineapi.PipelineMistake{}, Warnings: pipeline.Texts(c.Warnings), WarningDetails: pipelineapi.WarningsOf(c.Warnings),
 		Into: append([]string{}, c.Into...), KeepsWindows: c.KeepsWindows, Recomputes: c.Recomputes,

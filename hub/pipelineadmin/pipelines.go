@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
@@ -27,6 +28,7 @@ import (
 type Pipelines struct {
 	Node    *actors.Node
 	Repairs pipelineapi.Repairs // nil on an edge gateway
+	Past    pastsql.Repairs     // nil on an edge gateway
 }
 
 var _ pipelineapi.Pipelines = Pipelines{}
@@ -52,7 +54,16 @@ func (p Pipelines) withRepairs(ctx context.Context, list []streams.Status) []pip
 }
 
 func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipelineapi.ApplyOptions, a device.Audit) ([]pipelineapi.Pipeline, error) {
-	applied, err := p.Node.ApplyAs(ctx, a, streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules}, defs...)
+	if err := p.checkRetention(ctx, defs...); err != nil {
+		return nil, err
+	}
+	how := streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules}
+	applied, err := p.Node.ApplyAs(ctx, a, how, defs...)
+	for i := range applied {
+		s := &applied[i]
+		s.Warnings = slices.Concat(s.Warnings, p.retentionWarnings(ctx, s.Definition))
+		p.repairBackfill(ctx, s, o.From, a)
+	}
 	return p.answer(ctx, applied, err)
 }
 

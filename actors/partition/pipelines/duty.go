@@ -83,7 +83,7 @@ func (d *Duty) reports(offset int64) bool  { return offset >= d.Takes && offset 
 
 // mutes reports whether a row with the time t is left to another run.
 func (p *pipeline) mutes(t windows.Tick) bool {
-	return p.duty != nil && (!p.duty.writes(t) || p.wroteBeforeBackup(t))
+	return p.duty != nil && (!p.duty.writes(t) || p.wroteBeforeBackup(t) || (p.duty.Restored.SkipsPartial && p.partialAfterRestore(t)))
 }
 
 // mutesRecord reports whether the rows of the record at hand are left to another run.

@@ -17,8 +17,9 @@ type Restored struct {
 	// Written has a time for each query, up to which all rows were written.
 	Written []windows.Tick
 	// Partial has the rows for which the restore has lost input, by the index of their query. It affects
-	// only their headers.
-	Partial map[int]RowSpan
+	// only their headers. A backfill sets SkipsPartial too, and does not write those rows.
+	Partial      map[int]RowSpan
+	SkipsPartial bool
 }
 
 // RowSpan is the rows whose times are in (After, Until].

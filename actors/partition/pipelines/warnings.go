@@ -44,7 +44,7 @@ func Warnings(d *Definition, queries []*sql.Query) (list []spec.Warning) {
 func untimedRepairWarnings(d *Definition, queries []*sql.Query) []spec.Warning {
 	for _, q := range sql.Leaves(queries) {
 		if d.Repair != 0 && q.Timestamp == nil {
-			return []spec.Warning{{Kind: spec.UnusedTimePolicy, Line: q.SourcePos.Line, Column: q.SourcePos.Column,
+			return []spec.Warning{{Kind: spec.QueryWarning, Line: q.SourcePos.Line, Column: q.SourcePos.Column,
 				Message: "the setting repair corrects no late reading, because without TIMESTAMP BY a reading counts in the window of its arrival; " +
 					"add TIMESTAMP BY and the field that holds the time after the source in FROM"}}
 		}
@@ -60,6 +60,9 @@ func LateAloneWarnings(d *Definition, queries []*sql.Query) []spec.Warning {
 		return nil
 	}
 	for _, root := range queries {
+		if !root.KeepsState() && d.EnsureDefaults().OnOutOfOrder == "adjust" {
+			continue // the record still gets its row
+		}
 		holds := slices.ContainsFunc(root.Nodes(), func(q *sql.Query) bool {
 			_, ok := q.Operator.(sql.Hold)
 			return ok

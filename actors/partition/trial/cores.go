@@ -68,6 +68,9 @@ func assemble(options *Options, guide pipelines.Guide, actors pipelines.ActorOpt
 		err = pipelines.CheckLimits(d, queries)
 	}
 	if err == nil {
+		err = pipelines.CheckRepair(d, queries, nil)
+	}
+	if err == nil {
 		err = pipelines.CheckFunctions(d, queries, engine)
 	}
 	if err != nil {

@@ -1,0 +1,33 @@
+package pipelineadmin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql/pipeline"
+)
+
+// repairBackfill requests a repair for a backfill over corrected rows, and adds the outcome to s. from is
+// zero for a start with the oldest records.
+func (p Pipelines) repairBackfill(ctx context.Context, s *streams.Applied, from time.Time, by device.Audit) {
+	if s.Corrected == "" || p.Repairs == nil {
+		return
+	}
+	request := pipelineapi.RepairRequest{From: from.Add(-time.Millisecond)} // a backfill includes the window that ends at from
+	if from.IsZero() {
+		request.From = time.Unix(0, 0)
+	}
+	if _, err := p.Repairs.Request(ctx, s.Definition.Name, request, by); err != nil {
+		s.Warnings = append(s.Warnings, pipeline.Warning{Kind: pipeline.SourceWarning, Message: fmt.Sprintf(
+			"topic %s may have corrected rows, so the results may count outdated versions, and no repair could be started: %v", s.Corrected, err)})
+		return
+	}
+	if i := slices.IndexFunc(s.Starts, func(start streams.Start) bool { return start.Source == s.Corrected }); i >= 0 {
+		s.Starts[i].Text += `; the topic may have corrected rows, so a repair follows, which "gemello pipeline list" shows`
+	}
+}
