@@ -110,6 +110,9 @@ func applyRetention(ctx context.Context, log *eventlog.Log, node *actors.Node, c
 		env.Logger.Info("applied log.retention to a topic", "topic", s.topic, "setting", s.name, "from", retentionWords(s.have), "to", retentionWords(s.want))
 	}
 	limitCompactionDelay(ctx, log, cfg, env.Logger)
+	if node.Setting(settings.TwinRetention) != nil { // the hub has extended that retention for repairs
+		plan.byHand = slices.DeleteFunc(plan.byHand, func(s retentionSetting) bool { return s.topic == eventlog.NamesOf(cfg.Hub).TwinHistory })
+	}
 	plan.report(env.Logger)
 	applied()
 	return writes.do(ctx, func(ctx context.Context) error {

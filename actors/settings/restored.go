@@ -43,6 +43,9 @@ func (s *Settings) Partitions() int32 {
 // Retention says which retention the hub has given to the topics of this log.
 const Retention = "retention"
 
+// TwinRetention says how the hub has extended the retention of the twin history for repairs.
+const TwinRetention = "twin-retention"
+
 // Setback says when this log was last found to have lost its newest records.
 const Setback = "setback"
 
@@ -53,7 +56,7 @@ var ErrRestoring = errors.New("the log contains a partially restored backup")
 // nor restored.
 func OfTheLog(key string) bool {
 	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) || strings.HasPrefix(key, levelReady) || strings.HasPrefix(key, sourceShift) ||
-		key == Restoring || key == RestoredPartitions || key == FirstOffset || key == FirstEventOffset || key == Retention || key == Setback || IsTopicClaim(key) || slices.Contains(gateKeys(), key)
+		key == Restoring || key == RestoredPartitions || key == FirstOffset || key == FirstEventOffset || key == Retention || key == TwinRetention || key == Setback || IsTopicClaim(key) || slices.Contains(gateKeys(), key)
 }
 
 // Offset returns the value of FirstOffset or FirstEventOffset, and 0 if it is not set.

@@ -40,6 +40,7 @@ func openQueries(p *hub.Parts, reader history.Reader, histories *topics.Registry
 		Reader: reader, Devices: p.Actors.Registry, Fleet: p.Actors, Groups: p.Groups, Running: active,
 		Topics:    func(ctx context.Context) ([]string, error) { return queryableTopics(ctx, p, histories, location != "") },
 		FindTopic: p.FindTopic, Closed: p.Log.Closed, Hub: p.Config.Hub, Location: location, Budget: limits,
+		TwinVersions: p.Actors.TwinKeeper().NewVersions,
 		Keeps: func(ctx context.Context, source string) (pastsql.Kept, error) {
 			return keeps(ctx, p, histories, source)
 		},
@@ -66,7 +67,7 @@ func keeps(ctx context.Context, p *hub.Parts, histories *topics.Registry, source
 	switch {
 	case whyOff(p) != "":
 	case source == history.Devices:
-		kept.History = cmp.Or(time.Duration(p.Config.History.Keep), pastsql.Forever)
+		kept.History = time.Duration(p.Config.History.Keep)
 	default:
 		err = p.Actors.SharedSettings().CatchUpShared(ctx) // another node may have just started the history
 		kept.History = histories.Keep(source)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
@@ -27,7 +28,12 @@ func (s *Service) AdmitRepair(ctx context.Context, currentTwins bool) (*pastsql.
 			Pace: g.Pace, Functions: s.decoders.acquire(),
 		},
 		Twins: func(devices []string, paths [][]string) history.TwinAt {
-			return s.currentTwins(twinMemory)
+			if currentTwins {
+				return s.currentTwins(twinMemory)
+			}
+			full := &past.MemoryError{Limit: g.Memory, Needs: "the earlier versions of twins", Advice: "use today's twins, or give the node more memory"}
+			o := twinfeed.VersionsOptions{Devices: devices, Paths: paths, MaxBytes: twinMemory, Full: full, Pace: g.Pace, Current: s.Devices.Twin}
+			return s.TwinVersions(o).TwinAt
 		},
 		Release: func() {
 			s.decoders.release()

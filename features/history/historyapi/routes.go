@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/gemello/gemello/actors/twinfeed"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
@@ -39,6 +40,8 @@ type Options struct {
 	FindTopic func(ctx context.Context, topic string) error
 	// Topics returns the topics that are in the log or have a history, in any order.
 	Topics func(context.Context) ([]string, error)
+	// TwinVersions finds the earlier twins for a repair.
+	TwinVersions func(twinfeed.VersionsOptions) *twinfeed.Versions
 	// Keeps returns how long a source is kept.
 	Keeps func(ctx context.Context, source string) (pastsql.Kept, error)
 	// Closed reports whether the running hub keeps a further topic to itself. It may be nil.
