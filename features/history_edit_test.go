@@ -26,7 +26,7 @@ func importOf(from, to int) string {
 
 func (n historyNode) wantImport(from, to int, added int64) {
 	n.T.Helper()
-	if got := wiretest.AnswerOf[editapi.Imported](n.Node, "POST", "/history/import", importOf(from, to)); got != (editapi.Imported{Added: added, Skipped: int64(to-from) - added}) {
+	if got := wiretest.AnswerOf[editapi.Imported](n.Node, "POST", "/history/import", importOf(from, to)); got.Added != added || got.Skipped != int64(to-from)-added || got.Warnings != nil {
 		n.T.Fatalf("the import gives %+v, want %d added", got, added)
 	}
 }

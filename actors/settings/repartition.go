@@ -30,6 +30,8 @@ func CheckRepartition(key string) error {
 		// restored topics have new IDs.
 	case "schema-registry":
 		// The offsets of a verdict are bound to the ID of its topic as well.
+	case "source-facts":
+		// So are the offsets at which the partitions of a source have rested.
 	case "alarm-rule":
 		// Every restore removes the rule's offsets, see Restored.
 	case "default-history", "topic-history":

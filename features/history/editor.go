@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gemello/gemello/actors"
@@ -14,7 +15,10 @@ import (
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/rowfile"
+	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
 )
 
 // The gate waits for the nodes that would show deleted rows, keep deleted latest values, or let imported
@@ -105,9 +109,43 @@ func (k *keeper) dropDeletions(ctx context.Context) {
 	k.lastDropped = now
 	done, err := k.recorder.Obsolete(ctx)
 	if len(done) > 0 {
+		done, err = k.forgettable(ctx, done, now)
+	}
+	if len(done) > 0 && err == nil {
 		err = k.deleted.Drop(ctx, done)
 	}
 	if err != nil && ctx.Err() == nil {
 		k.p.Logger.Debug("cannot drop the finished deletions of the history", "err", err) // they only take memory
 	}
+}
+
+// forgettable returns those of some finished deletions that no repair needs to know of. A deletion matters
+// while a result topic can have a row that has counted the deleted messages. If there are too many deletions
+// for that, they all go, and count as a loss for all devices.
+func (k *keeper) forgettable(ctx context.Context, done []deletions.Deletion, now time.Time) ([]deletions.Deletion, error) {
+	pipelines, err := k.p.Actors.Repairables()
+	if err != nil {
+		return nil, err
+	}
+	var matters int64 // for how many milliseconds
+	for i := range pipelines {
+		for _, topic := range pipelines[i].Results {
+			kept, err := keeps(ctx, k.p, k.topics, topic)
+			if err != nil && !errors.Is(err, eventlog.ErrNoTopic) {
+				return nil, err
+			}
+			matters = max(matters, kept.Longest().Milliseconds()+pipelines[i].Plan.Reach().Millis())
+		}
+	}
+	needed := func(d deletions.Deletion) bool { return now.UnixMilli()-d.Through < matters }
+	if !k.deleted.Crowded() {
+		return slices.DeleteFunc(done, needed), nil
+	}
+	return done, witness.Store{Settings: k.p.Actors.SharedSettings()}.Change(ctx, history.Devices, func(f *witness.Facts) {
+		for _, d := range done {
+			if needed(d) {
+				f.Forgotten = max(f.Forgotten, d.Through)
+			}
+		}
+	})
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"os"
@@ -19,8 +20,11 @@ import (
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/features/history/topics"
+	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/persistence/history"
 )
 
 // scratchDir is the directory in the data directory for files that are useless after a restart.
@@ -47,7 +51,10 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	registry := topics.NewRegistry(p.Actors.SharedSettings(), p.Log, p.Config.Hub, reason)
 	hooks := &hub.Hooks{Histories: registry, Reporter: reporter(p.Node, nil)}
 	var state statusapi.History = off(reason)
-	reading := reader.Options{Log: p.Log, Hub: p.Config.Hub, CacheBytes: memoryShare(p)}
+	reading := reader.Options{
+		Log: p.Log, Hub: p.Config.Hub, CacheBytes: memoryShare(p), Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
+		Setback: func() history.Period { return setback.Lost(p.Actors.SharedSettings()) },
+	}
 	edit := editor{p: p, deleted: deletions.NewStore(p.Actors.SharedSettings()), whyOff: reason}
 	location := ""
 	if reason == "" {
@@ -64,6 +71,7 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 		location = k.location.Locate("")
 		warnOfUnusedFolder(p, k.location)
 	} else {
+		hooks.Run = func(ctx context.Context) { watchInputs(ctx, p) }
 		warnOfUnusedFolder(p, nil)
 	}
 	queries, err := openQueries(p, reader.Hiding{Reader: reader.New(reading), Deleted: edit.deleted.Load}, registry, location, filepath.Join(scratch, "queries"))
@@ -101,7 +109,7 @@ func openKeeper(p *hub.Parts, registry *topics.Registry, deleted *deletions.Stor
 	k.role = p.Lead(lead.Job{Name: "history", Run: k.lead})
 	o := recorder.Options{
 		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sources, Deleted: deleted.Known, MaxBytes: int64(p.Config.History.MaxBytes),
-		Declared: p.DeclaredFields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
+		Announce: k.announceImport, Declared: p.DeclaredFields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if adapt != nil {
 		adapt(&o)

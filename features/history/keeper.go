@@ -106,6 +106,7 @@ func (k *keeper) run(ctx context.Context) {
 		all.Go(func() { k.followSharing(ctx) })
 	}
 	all.Go(func() { k.inspect(ctx) })
+	all.Go(func() { watchInputs(ctx, k.p) })
 	for ctx.Err() == nil {
 		changed := k.p.Actors.SettingsMoved()
 		k.watch(ctx)

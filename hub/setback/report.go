@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
 )
 
 // shownFor is how long the status shows a setback.
@@ -28,6 +29,12 @@ func decode(value []byte) (i incident) {
 		return incident{}
 	}
 	return i
+}
+
+// Lost returns the period in which the last setback may have lost records, or the zero period.
+func Lost(s *settings.Settings) history.Period {
+	i := decode(s.Get(settings.Setback))
+	return history.Period{From: i.Kept, To: i.Found}
 }
 
 // with adds a finding.

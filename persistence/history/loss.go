@@ -11,6 +11,8 @@ type Loss struct {
 	// Device is empty if the records can be those of any device or key.
 	Device string
 	Reason LossReason
+	// GoneBy is a time from which no query could read the records, or 0 if no such time is known.
+	GoneBy int64
 }
 
 // LossReason says why records are gone, in words that can follow "because".

@@ -81,6 +81,7 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 				}
 				return fmt.Errorf("cannot import %s: %w", name, err)
 			}
+			result.Warnings = append(result.Warnings, result.Imported.Warnings...)
 			return printImport(f, &result, nil)
 		})
 	}
@@ -148,6 +149,7 @@ func sendReadings(ctx context.Context, c *cli.AdminClient, name string, all []en
 			return err
 		}
 		total.Added, total.Skipped = total.Added+out.Added, total.Skipped+out.Skipped
+		total.Warnings = out.Warnings // they are about the oldest reading, which the last request has
 	}
 	return nil
 }

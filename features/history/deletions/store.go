@@ -97,6 +97,9 @@ func (s *Store) Add(ctx context.Context, id string, through int64, by device.Aud
 	})
 }
 
+// Crowded reports whether the deletions have reached half of their limit.
+func (s *Store) Crowded() bool { return len(s.view.Get().set.list) >= maxDeletions/2 }
+
 // Drop removes deletions that no longer hide anything. It keeps the hub's newest deletion, from which
 // the next stamp follows, and a deletion that was repeated in the meantime.
 func (s *Store) Drop(ctx context.Context, done []Deletion) error {

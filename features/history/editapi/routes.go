@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
@@ -18,6 +19,8 @@ type Editor interface {
 	// Import adds the rows that no earlier import has added, and returns their number. what describes the
 	// rows for the audit trail.
 	Import(ctx context.Context, rows *rowfile.Buffer, what string, by device.Audit) (added int64, err error)
+	// Warnings names the pipelines whose rows an import does not correct, given the time of its oldest reading.
+	Warnings(oldest, now time.Time) []string
 	// Delete hides the past and deletes the latest values of a device.
 	Delete(ctx context.Context, deviceID string, by device.Audit) (Deleted, error)
 }
@@ -35,7 +38,8 @@ type Deleted struct {
 type Imported struct {
 	Added int64 `json:"added"`
 	// Skipped counts the readings that the history already had from an import.
-	Skipped int64 `json:"skipped"`
+	Skipped  int64    `json:"skipped"`
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Options configure the routes. All fields are required.
@@ -81,7 +85,8 @@ func (h *handler) importReadings(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.Reply(http.StatusOK, rest.Marshal(Imported{added, int64(len(request.Readings)) - added}))
+	oldest := slices.MinFunc(request.Readings, func(a, b Reading) int { return a.Time.Compare(b.Time) })
+	return c.Reply(http.StatusOK, rest.Marshal(Imported{added, int64(len(request.Readings)) - added, h.Editor.Warnings(oldest.Time, h.Now())}))
 }
 
 func (h *handler) delete(ctx context.Context, c *rest.Call) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
 )
 
 const (
@@ -36,12 +37,21 @@ type Manifest struct {
 	Positions []Position `json:"positions,omitempty"`
 	Gaps      []Gap      `json:"gaps,omitempty"`
 	Files     []File     `json:"files,omitempty"`
+	// Removed is nil until files have expired. Use [Manifest.Removals] to read it.
+	Removed     []Removal   `json:"removed,omitempty"`
+	Unannounced Unannounced `json:"unannounced,omitzero"`
 	// Retired has the names in the folders of days that belong to replaced files, oldest first. Any other
 	// unlisted file in such a folder is kept until its day expires.
 	Retired []string `json:"retired,omitempty"`
 	// Fields has the columns for fields that the files may have. It is nil if an earlier release has written
 	// the manifest.
 	Fields shred.Registry `json:"fields,omitzero"`
+}
+
+// Unannounced has the times of the readings of an import whose repairs may not have been started.
+type Unannounced struct {
+	history.Period
+	Imported int64 `json:"imported"`
 }
 
 // Begin is the time before which records may be missing.

@@ -38,6 +38,7 @@ func (q *query) copiedParts(ctx context.Context) ([]history.Part, manifest.Begin
 	sortParts(parts)
 	before, after := q.filter, q.filter
 	before.To, after.From = parts[0].Info().MinTime, begin.Time
+	q.fromLog = history.Period{From: before.To, To: after.From}
 	switch {
 	case q.logHasEverything():
 		begin = logBegin

@@ -51,7 +51,9 @@ func (q *query) partsOf(ctx context.Context, f *manifest.File, filter history.Fi
 	}
 	parts := footer.Parts(filter)
 	for i, p := range parts {
-		parts[i] = &filePart{query: q, file: f, footer: footer, filter: filter, index: i, info: p.Info()}
+		info := p.Info()
+		info.Imported = f.Imported
+		parts[i] = &filePart{query: q, file: f, footer: footer, filter: filter, index: i, info: info}
 	}
 	return parts
 }
@@ -71,8 +73,12 @@ func (q *query) withFile(ctx context.Context, f *manifest.File, use func(destina
 	case !ok:
 	case ctx.Err() != nil:
 		return ctx.Err() // the file is not to blame
-	case q.o.OnDamage != nil && (errors.Is(failed, rowfile.ErrDamaged) || errors.Is(failed, fs.ErrNotExist)):
-		q.o.OnDamage(q.source, failed)
+	default:
+		lasting := errors.Is(failed, rowfile.ErrDamaged) || errors.Is(failed, fs.ErrNotExist)
+		q.failures.note(f, failed, lasting)
+		if lasting && q.o.OnDamage != nil {
+			q.o.OnDamage(q.source, failed)
+		}
 	}
 	return err
 }

@@ -20,6 +20,24 @@ func (h Hiding) Open(ctx context.Context, source string, f history.Filter) (*his
 	if source != history.Devices {
 		return h.Reader.Open(ctx, source, f)
 	}
+	s, err := h.openDevices(ctx, f)
+	if err != nil {
+		return nil, err
+	}
+	others := s.Losses
+	s.Losses = func(ctx context.Context) ([]history.Loss, error) {
+		deleted, err := h.Deleted(ctx) // again, because the files may already lack the rows of a newer deletion
+		if err != nil {
+			return nil, err
+		}
+		all, err := others(ctx)
+		return append(all, lossesOfDeletions(deleted, f)...), err
+	}
+	return s, nil
+}
+
+func (h Hiding) openDevices(ctx context.Context, f history.Filter) (*history.Snapshot, error) {
+	const source = history.Devices
 	deleted, err := h.Deleted(ctx)
 	if err != nil {
 		return nil, err
@@ -42,6 +60,20 @@ func (h Hiding) Open(ctx context.Context, source string, f history.Filter) (*his
 		}
 	}
 	return s, nil
+}
+
+// deletionTakes is the longest time in milliseconds between a deletion's record and its effect on queries.
+const deletionTakes = 60_000
+
+func lossesOfDeletions(deleted deletions.Set, f history.Filter) (all []history.Loss) {
+	for _, d := range deleted.After(0) {
+		if _, wanted := slices.BinarySearch(f.Keys, d.Device); (wanted || f.Keys == nil) && d.Through >= f.From {
+			loss := lossThrough(d.Through, history.LostToDeletion)
+			loss.Device, loss.GoneBy = d.Device, d.Through+deletionTakes
+			all = append(all, loss)
+		}
+	}
+	return all
 }
 
 type hidingPart struct {

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/history/logsource"
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/rowfile"
+	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -31,6 +32,10 @@ type Options struct {
 	OnDamage func(source string, e *history.FileError)
 	// Vanished reports whether a source without a manifest has had files at the location. It may be nil.
 	Vanished func(ctx context.Context, source string) (bool, error)
+	// Facts returns what the hub has noted about a source, and Setback returns the period whose records the log
+	// has lost in its last setback. Either may be nil.
+	Facts   func(ctx context.Context, source string) (witness.Facts, error)
+	Setback func() history.Period
 	// QuickTimeout is how long a query waits for the location if the log covers the query's range. With 0,
 	// such a query waits as long as any other.
 	QuickTimeout time.Duration
@@ -57,7 +62,7 @@ func New(o Options) *Reader {
 // [eventlog.ErrNoTopic].
 func (r *Reader) Open(ctx context.Context, source string, f history.Filter) (*history.Snapshot, error) {
 	q := &query{Reader: r, source: source, filter: f}
-	snapshot := &history.Snapshot{Close: func() {}}
+	snapshot := &history.Snapshot{Losses: q.losses, Close: func() {}}
 	hasHistory, err := r.hasHistory(ctx, source)
 	if err != nil {
 		return nil, err
@@ -100,6 +105,8 @@ type query struct {
 	vanished   bool               // the source has had files that are not at the location
 	view       *logsource.View    // nil if the log is not read
 	resumed    logsource.Resumed
+	fromLog    history.Period // in which the log is read in place of the files
+	failures   failures
 }
 
 func (q *query) fill(ctx context.Context, s *history.Snapshot) error {

@@ -84,7 +84,7 @@ func (r *Recorder) Adopt(ctx context.Context, staged manifest.File) (added int64
 		defer s.release(staged)
 		bound, cancel := s.bind(ctx)
 		defer cancel()
-		added, err = s.adopt(bound, staged)
+		added, err = s.adoptAndAnnounce(bound, staged)
 		return err
 	})
 	return added, err
@@ -100,7 +100,7 @@ func idOf(row *history.Row) rowID { return rowID{string(row.Key), row.Time, row.
 
 const idColumns = history.Key | history.Time | history.Offset
 
-func (s *session) adopt(ctx context.Context, staged manifest.File) (added int64, err error) {
+func (s *session) adopt(ctx context.Context, staged manifest.File, note manifest.Unannounced) (added int64, err error) {
 	deleted, err := s.o.Deleted()
 	if err != nil {
 		return 0, err
@@ -146,7 +146,7 @@ func (s *session) adopt(ctx context.Context, staged manifest.File) (added int64,
 		return nil
 	})
 	if err == nil {
-		err = s.storeImport(ctx, buffers, earlier, deleted.Stamp())
+		err = s.storeImport(ctx, buffers, earlier, deleted.Stamp(), note)
 	}
 	if err != nil {
 		return 0, err
@@ -163,7 +163,7 @@ func (s *session) importsOf(days map[int64]bool) []manifest.File {
 
 // storeImport writes and commits the new rows of each day. earlier has the imported files by day, which
 // have all been purged up to the stamp purged.
-func (s *session) storeImport(ctx context.Context, rows map[int64]*rowfile.Buffer, earlier map[int64][]manifest.File, purged int64) error {
+func (s *session) storeImport(ctx context.Context, rows map[int64]*rowfile.Buffer, earlier map[int64][]manifest.File, purged int64, note manifest.Unannounced) error {
 	ctx, end := s.o.begin(ctx, "merge")
 	defer end()
 	now, uptime := s.clock()
@@ -181,6 +181,7 @@ func (s *session) storeImport(ctx context.Context, rows map[int64]*rowfile.Buffe
 			m.Retire(f)
 		}
 		m.Files = append(m.Files, files...)
+		m.Unannounced = note
 	}
 	current, _ := s.manifests()
 	planned := current.Clone()

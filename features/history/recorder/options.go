@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
 	"math"
 	"time"
@@ -44,6 +45,9 @@ type Options struct {
 	Deleted func() (deletions.Set, error)
 	// Declared returns the fields of all device types. It may be nil.
 	Declared func() []history.Field
+	// Announce is called at least once for each import, when the readers of all nodes can see its rows. imported is
+	// the time of the import. Announce may be nil.
+	Announce func(ctx context.Context, imported int64, spans []Span) error
 	// MaxBytes limits the files of all sources together; 0 is no limit.
 	MaxBytes int64
 	// Shared says that other nodes read the files too.

@@ -23,6 +23,7 @@ func (s *session) tidyStep(ctx context.Context, keep time.Duration, force bool) 
 	}
 	// Files that cannot be removed must not stop the merges.
 	sweepErr := s.sweep(ctx)
+	announceErr := s.announceLeftover(ctx)
 	current, _ := s.manifests()
 	// A merge or a purge leaves its inputs behind for a while, which the size limit does not count.
 	hasRoom := force || s.sweeper.waitingBytes <= s.o.MaxBytes/4
@@ -42,7 +43,7 @@ func (s *session) tidyStep(ctx context.Context, keep time.Duration, force bool) 
 	if plan, due := s.o.planMerge(current, through, uptime, filling, force); due && hasRoom {
 		return true, s.merge(ctx, plan)
 	}
-	return false, sweepErr
+	return false, errors.Join(sweepErr, announceErr)
 }
 
 func (s *session) expire(ctx context.Context, keep time.Duration) error {
@@ -57,6 +58,11 @@ func (s *session) expire(ctx context.Context, keep time.Duration) error {
 		return nil
 	}
 	return s.commit(ctx, func(m *manifest.Manifest) {
+		for _, f := range current.Files {
+			if cause, gone := expired[f.Name]; gone {
+				m.AddRemoval(s.removalOf(&f, cause))
+			}
+		}
 		for _, f := range current.Files {
 			if cause, gone := expired[f.Name]; gone && f.Imported != 0 {
 				m.Retire(f)
@@ -74,9 +80,21 @@ func (s *session) expire(ctx context.Context, keep time.Duration) error {
 		})
 		m.Gaps = slices.DeleteFunc(m.Gaps, func(g manifest.Gap) bool {
 			// Queries read the log in place of deleted files, so a gap in the log itself still matters.
-			return g.To <= m.Begin.Time && (g.Cause != manifest.LogSetBack || keep > 0 && now-g.To > keep.Milliseconds())
+			over := g.To <= m.Begin.Time && (g.Cause != manifest.LogSetBack || keep > 0 && now-g.To > keep.Milliseconds())
+			if over {
+				m.AddRemoval(manifest.Removal{Arrived: history.Period{From: g.From, To: g.To + 1}, Cause: m.Begin.Cause})
+			}
+			return over
 		})
 	})
+}
+
+// removalOf describes the rows of a file that expires.
+func (s *session) removalOf(f *manifest.File, cause manifest.Cause) manifest.Removal {
+	if s.source != history.Devices { // a record can be about any earlier time, and its producer may have dated it far ahead
+		return manifest.Removal{Arrived: history.Period{To: s.o.dateOf(f) + 1}, Cause: cause}
+	}
+	return manifest.Removal{Arrived: f.Arrived(), Measured: f.Measured, Imported: f.Imported != 0, Cause: cause}
 }
 
 // otherManifests returns the manifests of the sources with which this source shares the size limit.

@@ -1,0 +1,101 @@
+package history
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition/marks"
+	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/features/history/recorder"
+	"github.com/gemello/gemello/features/history/witness"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows"
+)
+
+// marksPerRecord keeps a record far below the size limit of any log.
+const marksPerRecord = 500
+
+// importReaders returns the pipelines whose rows an import corrects.
+func importReaders(p *hub.Parts) ([]streams.Repairable, error) {
+	all, err := p.Actors.Repairables()
+	return slices.DeleteFunc(all, func(r streams.Repairable) bool {
+		return r.Repair == 0 || !slices.Contains(r.Sources, history.Devices)
+	}), err
+}
+
+// announceImport implements [recorder.Options.Announce].
+func (k *keeper) announceImport(ctx context.Context, imported int64, spans []recorder.Span) error {
+	shared := k.p.Actors.SharedSettings()
+	if err := shared.CatchUp(ctx); err != nil {
+		return err
+	}
+	err := witness.Store{Settings: shared}.Change(ctx, history.Devices, func(f *witness.Facts) {
+		for _, s := range spans {
+			f.Imported = f.Imported.Join(s.Period)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	readers, err := importReaders(k.p)
+	if err != nil || len(readers) == 0 {
+		return err
+	}
+	if err := k.p.Actors.EnsureRepairsTopic(ctx); err != nil {
+		return err
+	}
+	appender, err := k.p.Log.NewAppender(eventlog.AppenderOptions{})
+	if err != nil {
+		return err
+	}
+	defer appender.Close()
+	done := make(chan error, 1)
+	for i := range readers {
+		for some := range slices.Chunk(marksOf(&readers[i], imported, spans), marksPerRecord) {
+			key, value := marks.Encode(rand.Text(), some)
+			record := eventlog.Record{Topic: eventlog.RepairsTopic(k.p.Config.Hub).Name, Key: []byte(key), Value: value}
+			appender.Append(ctx, &record, func(_ *eventlog.Record, err error) { done <- err })
+			if err := <-done; err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// marksOf returns the marks for those readings of an import that are within a pipeline's setting repair.
+func marksOf(r *streams.Repairable, imported int64, spans []recorder.Span) (list []marks.Mark) {
+	oldest := windows.TickOfMillis(imported) - r.Repair
+	for _, s := range spans {
+		m := marks.Mark{Pipeline: r.Name, From: max(windows.TickOfMillis(s.From), oldest), To: windows.TickOfMillis(s.To) - 1}
+		if r.OwnTime { // only the query knows the event times
+			m.From, m.To = oldest, m.To+r.Early
+		}
+		if r.Plan.PerDevice {
+			m.Device = s.Device
+		}
+		if m.From <= m.To {
+			list = append(list, m)
+		}
+	}
+	return slices.Compact(list)
+}
+
+// Warnings implements editapi.Editor.
+func (e editor) Warnings(oldest, now time.Time) (list []string) {
+	readers, _ := importReaders(e.p) // the import has reported the error
+	for i := range readers {
+		r := &readers[i]
+		if repair := r.Repair.Duration(); now.Sub(oldest) > repair {
+			list = append(list, fmt.Sprintf("some readings are too old to correct the rows of pipeline %s, whose setting repair is %s; to count them, run 'gemello pipeline repair %[1]s --from %[3]s'",
+				r.Name, duration.Format(repair), oldest.UTC().Format(time.RFC3339)))
+		}
+	}
+	return list
+}
