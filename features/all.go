@@ -15,6 +15,8 @@ import (
 	"github.com/gemello/gemello/features/postgres"
 	"github.com/gemello/gemello/features/provisioning"
 	"github.com/gemello/gemello/features/pubsub"
+	"github.com/gemello/gemello/features/repair"
+	"github.com/gemello/gemello/features/repair/leader"
 	"github.com/gemello/gemello/features/schemaregistry"
 	"github.com/gemello/gemello/features/sso"
 	"github.com/gemello/gemello/features/updates"
@@ -36,6 +38,7 @@ type Options struct {
 	Batches func(forwarded.Node) forwarded.Node          // replaces the node that takes the batches of gateways
 	History func(*recorder.Options)                      // changes the options of the history's recorder
 	Alarms  func(*engine.Options)                        // changes the options of the alarm engine
+	Repairs func(*leader.Options)                        // changes the options of the repairs
 	MQTT    func(bus.Broker) bus.Broker                  // replaces the broker that the MQTT server uses
 }
 
@@ -55,6 +58,7 @@ func All(o Options) []hub.Feature {
 		sso.Feature(),
 		devicetypes.Feature(), // before alarms, which need Parts.RuleWarnings
 		alarms.Feature(o.Alarms),
-		postgres.Feature(), // after history, which sets Parts.Past
+		postgres.Feature(),        // after history, which sets Parts.Past
+		repair.Feature(o.Repairs), // likewise
 	}
 }

@@ -43,9 +43,9 @@ func lowestLevel(method, path string) int {
 		case (method == "PUT" || method == "DELETE") && !in(first, "provisioning linked-hubs"):
 			return apitest.Operator
 		}
-	case method == "GET" && in(first, "alarm-rules alarms devices updates campaigns sinks edge history"), method == "POST" && in(path, "campaign-plan alarms/try"):
+	case method == "GET" && in(first, "alarm-rules alarms devices updates campaigns sinks edge history pipelines"), method == "POST" && in(path, "campaign-plan alarms/try"):
 		return apitest.Viewer
-	case in(first, "alarm-rules alarms devices updates campaigns edge"):
+	case in(first, "alarm-rules alarms devices updates campaigns edge pipelines"):
 		return apitest.Operator
 	}
 	return apitest.Administrator

@@ -57,7 +57,7 @@ type RepairResult struct {
 
 // KeptRows reports windows that could not be repaired, and whose rows therefore stay as they are.
 type KeptRows struct {
-	Reason string `json:"reason"`
+	Reason string `json:"reason"` // can follow "because"
 	// From and To enclose the ends of the windows.
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
@@ -71,7 +71,7 @@ func (k KeptRows) Text() string {
 	if k.From.Before(k.To) {
 		windows = "windows that end between " + k.From.Format(time.RFC3339) + " and " + k.To.Format(time.RFC3339)
 	}
-	return "could not repair " + windows + ": " + k.Reason
+	return "could not repair " + windows + ", because " + k.Reason
 }
 
 // RepairStatus is the state of the repairs of one pipeline.

@@ -27,7 +27,7 @@ func NewPipelineCmd(a *cli.App) *cobra.Command {
 	return cli.CommandGroup("pipeline", "Create, inspect and test SQL pipelines",
 		newPipelineApplyCmd(a), newPipelineListCmd(a), newPipelineShowCmd(a), newPipelineTimeCmd(a), newPipelineDeleteCmd(a), newPipelineResumeCmd(a),
 		newPipelineExplainCmd(a), newPipelineWhyCmd(a), newPipelineTryCmd(a), newPipelineTestCmd(a), newPipelineCheckCmd(a),
-		newPipelineReferenceCmd(a), newPipelineUpgradeCmd(a), newPipelineStateCmd(a))
+		newPipelineReferenceCmd(a), newPipelineUpgradeCmd(a), newPipelineStateCmd(a), newPipelineRepairCmd(a))
 }
 
 func newPipelineApplyCmd(a *cli.App) *cobra.Command {
@@ -286,7 +286,7 @@ func sourcesOf(p *pipelineapi.Pipeline) []string {
 
 // pipelineNotes are why it does not run, then what is probably not meant.
 func pipelineNotes(p *pipelineapi.Pipeline) string {
-	notes := append(catchUpNotes(p), p.Remarks...)
+	notes := slices.Concat(catchUpNotes(p), repairNotes(p), p.Remarks)
 	if p.Cause != "" {
 		notes = append([]string{p.Cause}, notes...)
 	}

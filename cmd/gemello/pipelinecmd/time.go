@@ -45,7 +45,7 @@ func newPipelineShowCmd(a *cli.App) *cobra.Command {
 				{"format", formatOf(&p)}, {"references", strings.Join(p.References.Names(), ", ")}, {"functions", p.Functions.String()}, {"state TTL", p.StateTTL},
 				{"delay", delayOf(&p)}, {"repair", briefDuration(p.Repair)},
 				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
-				{"duplicates", duplicatesOf(&p)}, {"tombstones", tombstonesOf(&p)},
+				{"duplicates", duplicatesOf(&p)}, {"tombstones", tombstonesOf(&p)}, {"repaired", repairsOf(&p)},
 				{"snapshots", snapshotsOf(&p)}, {"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
 			} {
 				if line[1] != "" {

@@ -29,7 +29,7 @@ import { asks, heldAs, heldBy, why } from './pipeline-why.js';
 export async function open(page, place, signal) {
   const name = place.id, own = path`pipelines/${name}`, line = timeline();
   const state = {
-    pipeline: /** @type {Pipeline | null} */ (null), error: /** @type {unknown} */ (null), failed: '', upgradeFailed: '',
+    pipeline: /** @type {Pipeline | null} */ (null), error: /** @type {unknown} */ (null), failed: '', upgradeFailed: '', repairForm: false,
     chosen: ms(place.query.get('at')), key: place.query.get('key') ?? '', step: Number(place.query.get('step')) || 0,
     detail: /** @type {import('./pipeline-why.js').Detail | null} */ (null), paused: false, edited: place.query.get('do') === 'edit' && may('apply_pipeline'), gone: false,
   };
@@ -48,6 +48,10 @@ export async function open(page, place, signal) {
   let actors;
   /** @type {Promise<void> | undefined} */
   let loadingActors;
+  /** Draws the repairs, once that panel is loaded. @type {ReturnType<typeof import('./repairs.js').repairsPanel> | undefined} */
+  let repairs;
+  /** @type {Promise<void> | undefined} */
+  let loadingRepairs;
 
   const moment = () => time.shown?.moment ?? line.newest; // what the picture shows
   /** The windows that are looked at, if they are told apart. @param {import('./pipeline-time.js').Moment | undefined} m */
@@ -63,6 +67,7 @@ export async function open(page, place, signal) {
       title(p),
       p && trouble(p),
       state.edited && editor ? editor.parts() : p && figures(p),
+      p && !state.edited && (state.repairForm || p.repairs) && repairs?.(p.repairs, state.repairForm),
       p && !(state.edited && editor?.tried) && [
         h('div', { class: 'split' },
           h('div', { class: 'stack' }, windows(), came.rows(p, time.shown, state.chosen)),
@@ -84,7 +89,8 @@ export async function open(page, place, signal) {
         p.into?.[0] && h('a', { class: 'button', href: href('results', p.into[0]) }, 'View results'),
         may('apply_pipeline') && [
           h('button', { type: 'button', click: () => edit() }, 'Edit query ', h('kbd', { 'aria-hidden': 'true' }, 'e')),
-          h('button', { type: 'button', click: () => edit(true) }, 'Dry run on the last hour')]));
+          h('button', { type: 'button', click: () => edit(true) }, 'Dry run on the last hour')],
+        may('repair_pipeline') && Boolean(line.newest?.steps.length) && h('button', { type: 'button', 'aria-expanded': state.repairForm, click: toggleRepairForm }, 'Repair')));
   }
 
   /** What keeps the pipeline from running, and what is probably not meant. @param {Pipeline} p */
@@ -196,6 +202,16 @@ export async function open(page, place, signal) {
     else editor.focus();
   }
 
+  function loadRepairs() {
+    loadingRepairs ??= import('./repairs.js').then((m) => { repairs = m.repairsPanel({ name, changed: redraw }); }, (e) => { repairs = () => problem(e); }).then(redraw);
+  }
+
+  function toggleRepairForm() {
+    state.repairForm = !state.repairForm;
+    loadRepairs();
+    redraw();
+  }
+
   async function resume() {
     state.failed = '';
     try {
@@ -238,6 +254,7 @@ export async function open(page, place, signal) {
     const first = !state.pipeline || state.pipeline.state !== p.state;
     state.pipeline = p;
     state.gone = false;
+    if (p.repairs) loadRepairs();
     if (hasActors()) loadingActors ??= import('./actors.js').then((m) => { actors = m.pipelinePanel({ name, signal, actors: () => actorsOf(state.pipeline?.query ?? ''), changed: redraw }); }, (e) => { actors = () => problem(e); }).then(redraw);
     time.show({ timed: timed(p.query), onLate: p.onLate, step: state.step });
     if (first) redraw();

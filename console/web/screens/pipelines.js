@@ -72,4 +72,6 @@ export function open(page, place, signal) {
 /** @param {number} n */
 const rate = (n) => (isNaN(n) ? '–' : `${count(n, n < 100 ? 1 : 0)} /s`);
 /** @param {Pipeline} p */
-const remarks = (p) => [p.catchUp && `${p.catchUp.percent}% done, ${count(p.catchUp.left)} records left`, p.cause, ...p.remarks ?? []].filter(Boolean).join('; ');
+const repairing = ({ repairs }) => repairs?.due || repairs?.requests?.some((r) => r.state === 'running');
+/** @param {Pipeline} p */
+const remarks = (p) => [p.catchUp && `${p.catchUp.percent}% done, ${count(p.catchUp.left)} records left`, repairing(p) && 'repairing past windows', p.cause, ...p.remarks ?? []].filter(Boolean).join('; ');

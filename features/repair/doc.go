@@ -1,0 +1,8 @@
+// Package repair is the feature that corrects the rows of closed windows. docs/internals/repair.md has the
+// design.
+//
+// This package has the admin routes. Package schedule decides what to repair, and package leader does the
+// work on one node. Other parts are in other folders: the pipelines core and the history's imports write
+// the marks of actors/partition/marks, sql/past/recompute finds the rows that differ, and
+// cmd/gemello/pipelinecmd has the command.
+package repair

@@ -1,0 +1,63 @@
+package repair
+
+import (
+	"context"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/lead"
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/features/repair/leader"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql/past/recompute"
+	"github.com/gemello/gemello/sql/pipeline"
+)
+
+// Feature returns the feature that repairs the rows of pipelines. If adapt is not nil, it changes the options
+// of the leader, for a fault test.
+func Feature(adapt func(*leader.Options)) hub.Feature {
+	return hub.Feature{Name: "repairs", Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
+		o := options(p)
+		if adapt != nil {
+			adapt(&o)
+		}
+		s := leader.New(o)
+		hooks := &hub.Hooks{AdminRoutes: func(a *api.Admin) []rest.Route {
+			return handlers{service: s, permit: a.Permit, now: o.Now}.routes()
+		}}
+		if !p.IsGateway() {
+			p.Lead(lead.Job{Name: "repairs", Run: s.Lead, OnPartitionZero: true})
+			hooks.Repairs = s
+			hooks.Reporter = func(next actors.Reporter) actors.Reporter { return next.After(s.Answer) }
+		}
+		return hooks, nil
+	}}
+}
+
+// topics declares the topic for backups. The pipelines claim it, once all nodes have version 6 of the SQL rules.
+func topics(hubName string) []actors.OwnedTopic {
+	return []actors.OwnedTopic{{TopicSpec: eventlog.RepairsTopic(hubName), Owner: "the repairs", Backup: backup.KindTopic}}
+}
+
+func options(p *hub.Parts) leader.Options {
+	o := leader.Options{
+		Log: p.Log, Hub: p.Config.Hub, Settings: p.Actors.SharedSettings(), Pipelines: p.Actors.Runner, Past: p.Past,
+		Compile: func(ctx context.Context, d pipeline.Definition) (*recompute.Pipeline, error) {
+			known := recompute.CompileOptions{Schemas: p.Schemas.Schemas(ctx, d.Registry)}
+			for _, e := range p.Actors.Enrichments() {
+				known.Enrichments = append(known.Enrichments, e.Key)
+			}
+			return recompute.Compile(d, known)
+		},
+		Compute: (*recompute.Pipeline).Run,
+		Now:     p.Past.Now, Trouble: p.Trouble, Logger: p.Logger, Registerer: p.Registerer,
+	}
+	if p.OtherNodes != nil {
+		o.AskLeader = func(ctx context.Context, call []byte) ([]byte, error) {
+			return p.Actors.AskOwnerForReport(ctx, 0, call)
+		}
+	}
+	return o
+}

@@ -1,0 +1,146 @@
+package schedule
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/windows"
+)
+
+const (
+	// quickPiece is the duration below which the next piece may be longer.
+	quickPiece = 2 * time.Second
+	// SlowPiece is the duration after which a piece is split, so that other work gets its turn.
+	SlowPiece = 20 * time.Second
+	// maxFailures is how often in a row a request may fail.
+	maxFailures = 5
+)
+
+// Piece is the work of one scan: the windows that end in [First, Last].
+type Piece struct {
+	First, Last windows.Tick
+	Devices     []string // sorted; nil for all devices
+	Request     *Request // nil if marks have caused the piece
+	// These fields describe the request. More says that the request goes on after Last.
+	DryRun, PresentTwins, More bool
+}
+
+// Long reports whether the piece should be split after [SlowPiece]. Each part of a short piece would read
+// almost as much as the whole piece.
+func (p Piece) Long(plan Plan) bool {
+	return p.Last-p.First > 2*max(windows.Hour, plan.Reach()) && p.severalWindows(plan)
+}
+
+func (p Piece) severalWindows(plan Plan) bool { return plan.NextEnd(plan.NextEnd(p.First-1)) <= p.Last }
+
+// size limits a piece. The cost of a range is unknown in advance, so the size follows the previous pieces.
+type size struct {
+	span    windows.Tick // 0 is a day
+	devices int          // 0 is no limit
+}
+
+// last returns the greatest Last of a piece that begins at first. Such a piece has at least one window.
+func (s size) last(plan Plan, first windows.Tick) windows.Tick {
+	return max(first+cmp.Or(s.span, windows.Day)-1, plan.NextEnd(first-1))
+}
+
+// shrink makes the next piece smaller than p, and reports whether that is possible.
+func (s *size) shrink(plan Plan, p Piece) bool {
+	switch {
+	case p.severalWindows(plan):
+		s.span = max((p.Last-p.First)/4, 1)
+	case len(p.Devices) > 1:
+		*s = size{span: 1, devices: len(p.Devices) / 2}
+	default:
+		return false
+	}
+	return true
+}
+
+// grow allows pieces that are twice as large as p.
+func (s *size) grow(plan Plan, p Piece) {
+	s.span = max(cmp.Or(s.span, windows.Day), 2*(plan.NextEnd(p.Last)-p.First))
+	s.devices = min(2*s.devices, maxRanges)
+}
+
+func (l *Ledger) sizeOf(p Piece) *size {
+	if p.Request != nil {
+		return &p.Request.size
+	}
+	return &l.size
+}
+
+// Next returns the piece to run now, if there is one. All windows that end by closed have their live rows.
+// Marks and requests take turns. The caller must end a piece before it asks for the next.
+func (l *Ledger) Next(plan Plan, closed windows.Tick, now time.Time) (Piece, bool) {
+	l.beginRound(plan, closed, now)
+	var ready []Piece
+	if len(l.Round) > 0 && l.Round[0].First <= closed {
+		p := l.Round.oldest(plan, l.size)
+		p.Last = min(p.Last, closed)
+		ready = append(ready, p)
+	}
+	for _, r := range l.unfinished() {
+		if r.due(plan, closed) {
+			last := min(r.size.last(plan, r.Done+1), r.Last, closed)
+			ready = append(ready, Piece{First: r.Done + 1, Last: last, Request: r, DryRun: r.DryRun, PresentTwins: r.PresentTwins, More: last < r.Last})
+		}
+	}
+	if len(ready) == 0 {
+		return Piece{}, false
+	}
+	l.turn++
+	return ready[l.turn%len(ready)], true
+}
+
+// Count adds rows that a piece has written or compared to the piece's report.
+func (l *Ledger) Count(p Piece, rows pipelineapi.RepairResult) {
+	total := &l.Result
+	if p.Request != nil && p.Request.ID != "" {
+		total = &p.Request.RepairResult
+	}
+	total.Added += rows.Added
+	total.Changed += rows.Changed
+	total.Withdrawn += rows.Withdrawn
+	total.Unchanged += rows.Unchanged
+	for _, k := range rows.Kept {
+		total.Kept = withReport(total.Kept, k)
+	}
+}
+
+// Finish removes a piece from the pending work.
+func (l *Ledger) Finish(plan Plan, p Piece, took time.Duration, now time.Time) {
+	if took < quickPiece {
+		l.sizeOf(p).grow(plan, p)
+	}
+	if r := p.Request; r != nil {
+		r.Done, r.failures = p.Last, 0
+		return
+	}
+	_, l.Round = l.Round.cut(plan, p.Last, p.Devices)
+	l.Repairs++
+	l.Newest = now
+}
+
+// Split makes Next return a part of a piece that was too large or too slow. It returns false if the piece
+// has no parts.
+func (l *Ledger) Split(plan Plan, p Piece) bool { return l.sizeOf(p).shrink(plan, p) }
+
+// Fail ends a piece whose computation has failed. Marks wait for the next round and its smaller pieces, so
+// that one unreadable period does not block all others. A request fails after a few attempts.
+func (l *Ledger) Fail(plan Plan, p Piece, cause string) {
+	if r := p.Request; r != nil {
+		r.failures++
+		if r.failures >= maxFailures && r.State == pipelineapi.RepairRunning {
+			r.State, r.Cause = pipelineapi.RepairFailed, cause
+		}
+		return
+	}
+	if p.Long(plan) {
+		l.Split(plan, p)
+	}
+	var failed Set
+	failed, l.Round = l.Round.cut(plan, p.Last, p.Devices)
+	l.Pending = l.Pending.with(plan, failed...)
+}
