@@ -444,7 +444,7 @@ func TestPipelinesStartInThePastAndChangeWithoutAGap(t *testing.T) {
 		h.limitRows(name, "10")
 		h.old("retention", base, 41, 42, 43, 51)
 		h.status(name, "is suspended", func(s *streams.Status) bool { return s.State == "suspended" })
-		h.wantCounts("rest", "40:2 50:3")
+		h.wantCounts("rest", "50:3") // the log has only a part of the window before
 		h.deleteRecords("retention", 12)
 		refused(h, streams.How{}, counts(name, "retention", 20), "resume the pipeline first")
 		h.resume(name)

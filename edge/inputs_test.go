@@ -148,9 +148,9 @@ func TestPipelineModulesGiveTheRowsOfTheHub(t *testing.T) {
 
 	guide, err := os.ReadFile("../docs/guides/edge-event-time.md")
 	s.check(err)
-	_, graceful, _ := strings.Cut(string(guide), "```sql\n")
-	graceful, _, _ = strings.Cut(graceful, "```")
-	waiting, _, _ := strings.Cut(graceful, "GRACE")
+	_, waiting, _ := strings.Cut(string(guide), "```sql\n")
+	waiting, _, _ = strings.Cut(waiting, "```")
+	graceful := waiting + "GRACE Duration(day, 1)"
 	const double = "function main(x) { return 2 * x; }"
 	const times = `WITH numbered AS (SELECT * FROM devices WHERE i IS NOT NULL)
 		SELECT d.deviceId, udf.double(d.i) AS i, s.site, d.IoTHub.CreationTimeUtc AS created INTO stats FROM numbered d JOIN sites s ON d.deviceId = s.id`

@@ -66,7 +66,7 @@ func (c *compiler) hold(s *syntax.Select, w *syntax.WindowDef) error {
 	case w.Kind != syntax.Tumbling && w.Kind != syntax.Hopping:
 		return syntax.ErrorAt(at, "", "HOLD cannot be used with %v; use TumblingWindow or HoppingWindow", w.Kind)
 	case s.Grace != nil:
-		return syntax.ErrorAt(s.Grace.Pos, "", "GRACE cannot be used with HOLD, whose rows are never revised; remove GRACE, and raise the settings late and out_of_order to wait for late records")
+		return syntax.ErrorAt(s.Grace.Pos, "", "GRACE cannot be used with HOLD; remove GRACE, and use the setting repair to correct rows, or delay to wait for late records")
 	case hops > maxHeldHops:
 		return syntax.ErrorAt(at, "", "HOLD lasts for %d hops of the window, and the limit is 10,000; shorten HOLD, or use a longer window or hop", hops)
 	}

@@ -141,7 +141,7 @@ func (c *compiler) keyedWindow(s *syntax.Select, w *syntax.WindowDef) error {
 	c.warnIfLong(w, longest)
 	switch {
 	case s.Grace != nil:
-		return syntax.ErrorAt(s.Grace.Pos, "", "GRACE cannot be used with %v, whose rows are never revised; remove GRACE and raise out_of_order to wait for late records", w.Kind)
+		return syntax.ErrorAt(s.Grace.Pos, "", "GRACE cannot be used with %v, whose rows are never revised; remove GRACE and raise the setting delay to wait for late records", w.Kind)
 	case s.Bounds != nil:
 		return syntax.ErrorAt(*s.Bounds, "", "WINDOW BOUNDS cannot be used with %v, which always includes its end; remove the clause", w.Kind)
 	}

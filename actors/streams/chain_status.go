@@ -51,7 +51,7 @@ func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) string {
 			"and a reader without the setting repair counts only the first version; add that setting to the reader", w.Name, l.leaf.Source)
 	case revises && reader.Repair == 0:
 		return fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
-			"and a reader counts each revision as another row; remove GRACE and accept from the writer, and raise its settings late and out_of_order instead", w.Name, l.leaf.Source)
+			"and a reader counts each revision as another row; remove GRACE and accept from the writer, and raise its setting delay instead", w.Name, l.leaf.Source)
 	case w.Rules.OrNewest() < windows.Rules5 && w.Arrival != "read" && slices.ContainsFunc(l.writer.query.Leaves(), rn.hasProducerTime):
 		return fmt.Sprintf("the pipeline %q, which writes topic %s, follows older SQL rules, so its readers wait for as long as a partition of its source is silent; "+
 			"run \"gemello pipeline upgrade %[1]s\"", w.Name, l.leaf.Source)

@@ -18,6 +18,9 @@ var (
 )
 
 var badSettings = map[string]string{
+	`{"query":"q","delay":"1m","outOfOrder":"0s"}`: "either delay or out_of_order",
+	`{"query":"q","repair":"1d"}`:                  "keeps no history",
+
 	`[]`:                                    "must be an object",
 	`{}`:                                    "settings.query",
 	`{"query":1}`:                           "settings.query: a file must be an object",
@@ -43,6 +46,10 @@ func TestSettings(t *testing.T) {
 	}.EnsureDefaults()
 	if s.definition != want || s.query.Name != "f.txt" || s.query.SHA256 != aHash || len(s.hashes()) != 3 {
 		t.Errorf("got %+v", s)
+	}
+	s, err = parseSettings([]byte(`{"query":"q","delay":"1m"}`))
+	if err != nil || s.definition.Late != windows.Minute || s.definition.OutOfOrder != windows.Minute {
+		t.Errorf("with a delay: %+v, %v", s, err)
 	}
 	for text, cause := range badSettings {
 		if _, err := parseSettings([]byte(text)); manifest.Code(err) != manifest.CodeUnreadable || !strings.Contains(err.Error(), cause) {

@@ -32,7 +32,7 @@ func Compile(d *Definition, singlePartition bool) ([]*sql.Query, error) {
 	windowed := false
 	for _, q := range queries {
 		if accepts && q.HasOperator() {
-			return nil, fmt.Errorf("pipeline %q: the settings on_late and on_out_of_order cannot be 'accept' for a query with an actor, MATCH_RECOGNIZE, HOLD, DEDUPLICATE BY without the partition key, a stream join, an analytic function, a sliding window or a session window, because their rows cannot be revised; choose another action, or raise the settings 'late' and 'out_of_order'%.0w", d.Name, ErrDefinition)
+			return nil, fmt.Errorf("pipeline %q: the settings on_late and on_out_of_order cannot be 'accept' for a query with an actor, MATCH_RECOGNIZE, HOLD, DEDUPLICATE BY without the partition key, a stream join, an analytic function, a sliding window or a session window, because their rows cannot be revised; choose another action, or raise the setting 'delay'%.0w", d.Name, ErrDefinition)
 		}
 		if q.Window == nil {
 			continue

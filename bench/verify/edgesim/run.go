@@ -27,7 +27,7 @@ const (
 	window     = 2 * time.Second
 )
 
-// query has the settings of docs/guides/edge-event-time.md. Its arguments are the topic and the seconds
+// query is that of docs/guides/edge-event-time.md, with GRACE. Its arguments are the topic and the seconds
 // of a window.
 const query = `SELECT IoTHub.ConnectionDeviceId AS deviceId, COUNT(*) AS n, SUM(seq) AS total, System.Timestamp() AS windowEnd
 INTO %s FROM devices TIMESTAMP BY COALESCE(IoTHub.CreationTimeUtc, EventEnqueuedUtcTime) OVER IoTHub.ConnectionDeviceId

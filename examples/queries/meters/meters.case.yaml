@@ -2,7 +2,8 @@
 # reading twice, and restarts its counter after midnight.
 inputs:
   devices: {file: readings.csv, arrival_by: uploaded}
-late: 12h
+delay: 10s
+repair: 14d
 cases:
   - name: days
     query: daily.sql

@@ -1,6 +1,6 @@
 WITH meters AS (
   SELECT deviceId, site, INCREASE(energy) AS kWh
-  FROM devices TIMESTAMP BY time OVER deviceId
+  FROM devices TIMESTAMP BY time
   GROUP BY deviceId, site, TumblingWindow(Duration(hour, 8), Offset(hour, 6), 'Europe/Rome')
   HOLD Duration(hour, 2)
 )
