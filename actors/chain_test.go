@@ -301,6 +301,21 @@ func TestTheClockDecidesWhereNoWriterCanBeFollowed(t *testing.T) {
 	}
 }
 
+func TestAChainFollowsRowsWithoutAWindowAndTheTimesOfLabels(t *testing.T) {
+	h := newChain(t)
+	defer h.stop()
+	h.createLastingTopic("unused", 1)
+	h.sendReadings(readingAt(0, 0, 1), readingAt(0, 2, 2), readingAt(0, 12, 4))
+	rows, labels, both := patient(summing("cleaned", "", "", "")), summing("labels", "short", "site", minutes(10)), summing("both", "", "", "")
+	rows.Query = "SELECT site, v, System.Timestamp() AS t INTO cleaned FROM tele TIMESTAMP BY t"
+	labels.Query = strings.Replace(labels.Query, "BY t", "BY $time", 1)
+	both.Query = "WITH u AS (SELECT v FROM short TIMESTAMP BY t UNION SELECT v FROM silent TIMESTAMP BY t) SELECT SUM(v) AS v INTO [both] FROM u GROUP BY " + minutes(10)
+	h.store(streams.How{FromStart: true}, rows, labels, both, summing("long", "cleaned", "site", minutes(10)), summing("silent", "unused", "site", minutes(1)))
+	h.wantTotals("long", "s0 10 3")
+	h.wantTotals("labels", "s0 10 3")
+	h.awaitChainRemark("both", `"silent", which writes topic silent, has not had a record yet`)
+}
+
 func TestAReaderMergesADeviceThatItsWriterSpreadsOverPartitions(t *testing.T) {
 	h := newChain(t)
 	defer h.stop()

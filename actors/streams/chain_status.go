@@ -44,11 +44,11 @@ func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) string {
 	case l.obstacle != "":
 		return clockDecides(w.Name, l.leaf.Source, l.obstacle)
 	case w.Repair > 0 && reader.Repair == 0:
-		return fmt.Sprintf("the pipeline %q, which writes topic %s, repairs its rows, and a reader without the setting repair skips those corrections; "+
-			"add that setting to the reader", w.Name, l.leaf.Source)
-	case revises && reader.Repair == 0 && l.keepsState && reader.Rules.OrNewest() >= windows.Rules6:
+		return fmt.Sprintf("the pipeline %q, which writes topic %s, repairs its rows, and a reader without the setting repair skips those corrections; %s",
+			w.Name, l.leaf.Source, l.remedyForCorrections())
+	case revises && reader.Repair == 0 && l.reader.KeepsState() && reader.Rules.OrNewest() >= windows.Rules6:
 		return fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
-			"and a reader without the setting repair counts only the first version; add that setting to the reader", w.Name, l.leaf.Source)
+			"and a reader without the setting repair counts only the first version; %s", w.Name, l.leaf.Source, l.remedyForCorrections())
 	case revises && reader.Repair == 0:
 		return fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
 			"and a reader counts each revision as another row; remove GRACE and accept from the writer, and raise its setting delay instead", w.Name, l.leaf.Source)
@@ -57,6 +57,14 @@ func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) string {
 			"run \"gemello pipeline upgrade %[1]s\"", w.Name, l.leaf.Source)
 	}
 	return ""
+}
+
+// remedyForCorrections says how the reader of a link can get its writer's corrections.
+func (l link) remedyForCorrections() string {
+	if _, err := sql.RepairPlanOf(l.reader.Parts()); err != nil {
+		return "this reader's query cannot be repaired, so read the corrected rows with gemello sql or a dashboard"
+	}
+	return "add that setting to the reader"
 }
 
 // emptyWriterWarnings names the writers that hold up a reader because their sources have had no record.
@@ -68,7 +76,7 @@ func (rn *Runner) emptyWriterWarnings(ctx context.Context, s *Status, queries []
 	}
 	for _, l := range rn.chains.Load().followedBy(&s.Definition, queries) {
 		stands := func(p Partition) bool { return p.Source == l.leaf.Source && p.Figures.Watermark == windows.Unset }
-		if !l.keepsState || !slices.ContainsFunc(s.Partitions, stands) || !slices.ContainsFunc(l.writer.query.Leaves(), rn.hasProducerTime) {
+		if !l.reader.KeepsState() || !slices.ContainsFunc(s.Partitions, stands) || !slices.ContainsFunc(l.writer.query.Leaves(), rn.hasProducerTime) {
 			continue
 		}
 		if newest, err := rn.newestInput(ctx, l.writer); err == nil && newest == windows.Unset {
@@ -85,7 +93,7 @@ func (c *chains) chainChanges(d *pipelines.Definition, queries []*sql.Query) (ch
 		return nil
 	}
 	links := c.linksOf(d, queries)
-	if slices.ContainsFunc(links, func(l link) bool { return l.keepsState && l.writer.query.FollowsWindow() }) {
+	if slices.ContainsFunc(links, func(l link) bool { return l.reader.KeepsState() && l.writer.query.FollowsWindow() }) {
 		changes = append(changes, "a row that the source's writer revises or writes again is not counted twice")
 	}
 	if slices.ContainsFunc(links, func(l link) bool {

@@ -196,10 +196,10 @@ func (c *chains) dependsOn(leaf *sql.Query, topic string, seen map[string]bool) 
 
 // link is a leaf that reads the rows of a pipeline.
 type link struct {
-	leaf       *sql.Query
-	writer     *output // the newest run
-	keepsState bool    // the leaf's query does
-	obstacle   string  // "": the leaf follows the writer, if its pipeline has Rules5
+	leaf     *sql.Query
+	writer   *output    // the newest run
+	reader   *sql.Query // that has the leaf
+	obstacle string     // "": the leaf follows the writer, if its pipeline has Rules5
 }
 
 // linksOf returns the links of a definition, which need not be stored. It leaves out the queries whose
@@ -212,7 +212,7 @@ func (c *chains) linksOf(d *pipelines.Definition, queries []*sql.Query) (list []
 			if len(writers) == 0 || leaf.Timestamp == nil && !q.KeepsState() {
 				continue
 			}
-			found := link{leaf: leaf, keepsState: q.KeepsState(), obstacle: l.obstacle(&output{def: *d, query: q}, leaf)}
+			found := link{leaf: leaf, reader: q, obstacle: l.obstacle(&output{def: *d, query: q}, leaf)}
 			for _, w := range writers {
 				if w.def.Name == writers[0].def.Name {
 					found.writer = w

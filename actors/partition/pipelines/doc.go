@@ -20,6 +20,7 @@
 //   - An [ActorTable] has the state of an actor that a user has written. It is the only state that does not
 //     follow from the records and the journal: see package sql/actor.
 //   - In a chain, a pipeline follows the progress of the pipeline whose rows it reads: see [Guidance].
+//   - With the setting repair, late readings and corrected rows are marked instead of counted: see repairs.go.
 //   - A [Barrier] is the position from which the core uses a newer version of the rules that
 //     turn records into rows.
 //

@@ -63,7 +63,7 @@ type point struct {
 
 func newRig(t testing.TB, o Options, budget int64) *rig {
 	r := &rig{t: t, options: o, budget: budget, store: partitiontest.Memory{}, rules: partition.NewestRules, ruled: map[int64]partition.Rules{}}
-	r.options.DeadLetter, r.options.Late = "dead", "late"
+	r.options.DeadLetter, r.options.Late, r.options.Repairs = "dead", "late", "repairs"
 	if o.Functions == nil {
 		engine := udf.NewEngine()
 		t.Cleanup(engine.Close)

@@ -17,13 +17,7 @@ import (
 // before the record above. A log takes records in one order, so one that is out of order
 // has come late. In order, the records are sorted by their event times before.
 func (s *source) arrive(ctx context.Context, inOrder bool, twin func(*Record) []byte) {
-	var timed *timeReader
-	for _, q := range s.queries {
-		if timed == nil && q.Timestamp != nil {
-			timed = &timeReader{query: q, scanner: sql.NewScanner(q), format: s.format, twin: twin, last: windows.MinTick}
-			timed.scanner.Env(0).Functions, timed.decoder.Functions = s.calls, s.calls
-		}
-	}
+	timed := s.newTimeReader(twin)
 	if inOrder && timed != nil {
 		s.sort(ctx, timed)
 	}
@@ -67,9 +61,14 @@ func (s *source) sort(ctx context.Context, timed *timeReader) {
 		order, times[i] = append(order, i), last
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(times[a], times[b]) })
+	s.reorder(order)
+}
+
+// reorder keeps the records with the given indexes, in that order. It takes over the list.
+func (s *source) reorder(order []int) {
 	sorted := make([]Record, len(order))
 	for i, from := range order {
-		sorted[i] = s.records[from]
+		sorted[i], order[i] = s.records[from], s.index(from)
 	}
 	s.records, s.order = sorted, order
 }
@@ -92,6 +91,18 @@ type timeReader struct {
 	twin     func(*Record) []byte // see Options.Twin
 	twins    *twins.Table
 	last     windows.Tick // the latest time so far
+}
+
+// newTimeReader returns a reader for the source's first TIMESTAMP BY, or nil if it has none.
+func (s *source) newTimeReader(twin func(*Record) []byte) *timeReader {
+	for _, q := range s.queries {
+		if q.Timestamp != nil {
+			timed := &timeReader{query: q, scanner: sql.NewScanner(q), format: s.format, twin: twin, last: windows.MinTick}
+			timed.scanner.Env(0).Functions, timed.decoder.Functions = s.calls, s.calls
+			return timed
+		}
+	}
+	return nil
 }
 
 // followsArrival reports whether a record of a topic, which has the event time at if it arrives at

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/partition/twinhistory"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/actor"
 	"github.com/gemello/gemello/sql/execution"
 	"github.com/gemello/gemello/sql/payload"
@@ -99,7 +100,7 @@ func RunContext(ctx context.Context, o Options) (*Result, error) {
 	if o.MaxRows == 0 {
 		o.MaxRows = DefaultMaxRows
 	}
-	clock := new(windows.Unset)
+	clock, repairing := new(windows.Unset), newRepairing(&o.Definition)
 	result := &Result{Outputs: map[string][]Row{}, definition: o.Definition.EnsureDefaults()}
 	sources, merging, queries, err := assemble(&o, guide(o.Chains, clock), pipelines.ActorOptions{Log: result.log})
 	if err != nil {
@@ -107,7 +108,7 @@ func RunContext(ctx context.Context, o Options) (*Result, error) {
 	}
 	r := &run{
 		ctx: ctx, o: &o, sources: sources, merging: merging, spare: &partition.Effects{}, last: windows.MinTick, clock: clock,
-		result: result,
+		result: result, repairing: repairing,
 	}
 	result.sources, result.queries = sources, queries
 	r.eachCore(func(c *pipelines.Core) { result.tables = append(result.tables, c.ActorTables()...) })
@@ -131,7 +132,7 @@ func RunContext(ctx context.Context, o Options) (*Result, error) {
 			if err == nil {
 				err = r.told(true)
 			}
-			r.result.Remarks = r.remarks()
+			r.result.Remarks = append(r.remarks(), r.repairing.remarks()...)
 			return r.result, err
 		}
 		if err := r.apply(s); err != nil {
@@ -159,6 +160,8 @@ type run struct {
 	clock   *windows.Tick      // of the newest tick
 	record  partition.Record   // that is applied
 	twins   map[sender][]byte  // that the cores have
+
+	repairing repairing
 }
 
 // take gives the sources their records, each with its arrival.
@@ -179,6 +182,9 @@ func (r *run) take(inputs map[string][]Record) error {
 			}
 		}
 		s.arrive(r.ctx, r.o.InOrder, r.o.Twin)
+		if r.o.Definition.Repair > 0 {
+			r.deliverPunctually(s)
+		}
 	}
 	for name := range inputs {
 		if !used[name] {
@@ -276,11 +282,15 @@ func (r *run) finish() error {
 func (r *run) tick(clock windows.Tick) (open bool, err error) {
 	*r.clock = clock
 	for _, s := range r.sources {
+		idle := clock
+		if slices.ContainsFunc(s.queries, func(q *sql.Query) bool { return q.Timestamp != nil }) {
+			idle += r.repairing.wait
+		}
 		for _, core := range s.cores {
 			if err := core.TickChains(clock); err != nil {
 				return false, err
 			}
-			if err := core.Tick(clock, clock); err != nil {
+			if err := core.Tick(idle, idle); err != nil {
 				return false, err
 			}
 			if err := r.collect(core); err != nil {

@@ -275,11 +275,15 @@ func timelineOf(q *sql.Query, d *pipelines.Definition) *windows.Timeline {
 	case q.Timestamp != nil:
 		mode = windows.ByEvent
 	}
-	return windows.NewTimeline(windows.Policy{
+	policy := windows.Policy{
 		Late: d.Late, OutOfOrder: d.OutOfOrder, Early: d.Early,
 		OnLate: actionOf(d.OnLate), OnOutOfOrder: actionOf(d.OnOutOfOrder), OnEarly: actionOf(d.OnEarly),
 		Leads: windows.Leads{Limited: d.Rules.OrNewest() >= windows.Rules5, From: windows.Unset},
-	}, mode)
+	}
+	if d.Repair > 0 {
+		policy.OnLate, policy.OnOutOfOrder = windows.SideOutput, windows.SideOutput
+	}
+	return windows.NewTimeline(policy, mode)
 }
 
 func actionOf(name string) windows.Action {

@@ -96,9 +96,17 @@ type Condition struct {
 	Absent bool
 }
 
+// sqlRules returns the version for a changed type. During a rolling upgrade that is not the newest version,
+// because the earlier nodes could not use such a type. All nodes with types know windows.Rules5.
+func (c *Catalog) sqlRules() windows.Rules {
+	values, _ := c.settings.WithPrefix(settings.Rules)
+	version, _ := settings.RulesOf(values[settings.Rules]) // a node does not start with this error
+	return max(windows.Rules(version), windows.Rules5)
+}
+
 // Put stores a type that compiles. It returns what it has done, and the type that was stored before, or nil.
 func (c *Catalog) Put(ctx context.Context, t *definition.Type, expect Condition, by device.Audit) (result string, old *Entry, err error) {
-	value := rest.Marshal(Stored{formatVersion, rand.Text()[:16], c.now().UTC().Truncate(time.Millisecond), windows.NewestRules, *t})
+	value := rest.Marshal(Stored{formatVersion, rand.Text()[:16], c.now().UTC().Truncate(time.Millisecond), c.sqlRules(), *t})
 	if len(value) > definition.MaxBytes {
 		return "", nil, fmt.Errorf("%w: the type has more than %d KiB with its decoders; split it into several types", device.ErrArgument, definition.MaxBytes>>10)
 	}

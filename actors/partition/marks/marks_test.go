@@ -1,0 +1,56 @@
+package marks
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/windows"
+)
+
+const stored = `{"version":1,"marks":[{"pipeline":"p","device":"d","from":1,"to":2,"count":3,"sender":"d"}]}`
+
+func TestTheBytesOfARecord(t *testing.T) {
+	list := []Mark{{"p", "d", 1, 2, 3, "d"}}
+	key, value := Encode("one", list)
+	if other, _ := Encode("two", list); string(value) != stored || key == other || !strings.HasPrefix(key, KeyPrefix) {
+		t.Errorf("got %s with the keys %s and %s", value, key, other)
+	}
+	for _, bad := range []string{"", `{"version":2}`, `{"version":1,"marks":[{"from":2,"to":1}]}`} {
+		if _, err := Decode([]byte(bad)); err == nil {
+			t.Errorf("%q was accepted", bad)
+		}
+	}
+}
+
+func TestAFullSetBecomesCoarser(t *testing.T) {
+	var s Set
+	for i := range MaxMarks + 10 {
+		s.Add(Mark{Pipeline: "p", Device: fmt.Sprint(i), From: windows.Tick(i), To: windows.Tick(i), Count: 1})
+	}
+	s.Add(Mark{Pipeline: "p", Device: "0", From: 7, To: 9, Count: 1})
+	list := s.Take()
+	want := []Mark{{"p", "0", 0, 9, 2, ""}, {"p", "", MaxMarks, MaxMarks + 9, 10, ""}}
+	if got := append(list[:1], list[MaxMarks:]...); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	s.Add(Mark{Pipeline: "p", Device: "\xff"})
+	if got := s.Take(); !slices.Equal(got, []Mark{{Pipeline: "p"}}) {
+		t.Errorf("a binary key gives %v, want a mark for all devices", got)
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	f.Add([]byte(stored))
+	f.Fuzz(func(t *testing.T, value []byte) {
+		list, err := Decode(value)
+		if err != nil {
+			return
+		}
+		_, value = Encode("", list)
+		if again, err := Decode(value); err != nil || !slices.Equal(list, again) {
+			t.Errorf("%v became %v, %v", list, again, err)
+		}
+	})
+}

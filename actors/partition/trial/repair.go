@@ -1,0 +1,119 @@
+package trial
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql/logrecord"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
+)
+
+// repairing makes a trial with the setting repair give the table that the repairs end with. That table is
+// what punctual delivery would have given, so the trial needs no repair of its own.
+//
+// # Steps
+//
+//  1. Of the rows of another pipeline, only the newest versions stay.
+//  2. A late record arrives at the time of its newest event, because DEDUPLICATE BY goes by arrival.
+//  3. Windows wait as long as the setting says, which is for the older events of such a record. Only
+//     a reading that is too old for a repair is still late.
+//  4. After the last record, the clock runs ahead by that extra wait, so the usual windows close.
+type repairing struct {
+	late, wait windows.Tick // the definition's own tolerance, and what step 3 has added
+	corrected  int          // records that steps 1 and 2 have found
+}
+
+// newRepairing makes step 3.
+func newRepairing(d *pipelines.Definition) repairing {
+	if d.Repair == 0 {
+		return repairing{}
+	}
+	r := repairing{late: d.Late, wait: max(d.Repair-d.Late, 0)}
+	d.Late += r.wait
+	d.OutOfOrder = max(d.OutOfOrder, d.Late+min(d.Early, windows.Day))
+	return r
+}
+
+// deliverPunctually makes steps 1 and 2.
+func (r *run) deliverPunctually(s *source) {
+	kept, timed := r.newestVersions(s), s.newTimeReader(r.o.Twin)
+	if timed != nil && !slices.ContainsFunc(r.o.Chains, func(c Chain) bool { return c.Source == s.name }) {
+		for _, i := range kept {
+			if r.ctx.Err() != nil {
+				return // the first record that is applied reports it
+			}
+			rec := &s.records[i]
+			oldest, newest := timed.eventTimes(rec)
+			if age := rec.Arrival - oldest; age > r.repairing.late && age <= r.o.Definition.Repair {
+				rec.Arrival = min(rec.Arrival, newest)
+				r.repairing.corrected++
+			}
+		}
+		slices.SortStableFunc(kept, func(a, b int) int { return cmp.Compare(s.records[a].Arrival, s.records[b].Arrival) })
+	}
+	s.reorder(kept)
+}
+
+// newestVersions returns the indexes of the records that no other record replaces or withdraws. It gives
+// those records the labels of first versions, which a core does not skip.
+func (r *run) newestVersions(s *source) (kept []int) {
+	ranks, withdrawn, rows := map[int]rowid.Rank{}, map[int]bool{}, map[string][]int{}
+	for i := range s.records {
+		rec := &s.records[i]
+		label, err := rowid.Parse(rec.header(rowid.Header), rec.Key)
+		if err != nil || s.queries[0].FromDevices {
+			kept = append(kept, i)
+			continue
+		}
+		if label.Loose {
+			kept = append(kept, i)
+		} else {
+			id := string(label.AppendIdentity(nil))
+			ranks[i], withdrawn[i] = label.Rank(), label.Withdrawn
+			rows[id] = rowid.Newest(rows[id], i, func(i int) rowid.Rank { return ranks[i] })
+		}
+		if label.Repaired || label.Rewritten || label.Revision > 0 {
+			r.repairing.corrected++
+			label.Repaired, label.Rewritten, label.Revision = false, false, 0
+			rec.Headers = append([]partition.Header{{Key: rowid.Header, Value: label.Append(nil, rec.Key)}}, rec.Headers...)
+		}
+	}
+	for _, newest := range rows {
+		kept = append(kept, newest...)
+	}
+	slices.Sort(kept)
+	return slices.DeleteFunc(kept, func(i int) bool { return withdrawn[i] })
+}
+
+// eventTimes returns the range of the times in a record that has an arrival. Without any time, oldest is MaxTick.
+func (t *timeReader) eventTimes(r *Record) (oldest, newest windows.Tick) {
+	r.describe(&t.envelope, t.query, r.Arrival)
+	t.envelope.System = func(name string) string {
+		if !t.query.FromDevices {
+			return string(r.header(name))
+		}
+		return logrecord.SystemProperty(name, "", device.Bag(r.header(device.HeaderBag)))
+	}
+	t.findTwin(r)
+	oldest, newest = windows.MaxTick, windows.MinTick
+	t.decoder.Scan(&t.format, r.Payload, t.scanner, &t.envelope, func() bool {
+		if at, ok := t.query.EventTime(t.scanner.Env(0)); ok {
+			oldest, newest = min(oldest, at), max(newest, at)
+		}
+		return true
+	})
+	return oldest, newest
+}
+
+// remarks says that a live pipeline would have written other rows first.
+func (r *repairing) remarks() []string {
+	if r.corrected == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("these are the rows after all repairs; a running pipeline first writes its rows without the late or corrected records (%d here)", r.corrected)}
+}
