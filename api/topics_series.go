@@ -2,16 +2,17 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/series"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 func (a *Admin) seriesRoutes() []rest.Route {
@@ -30,7 +31,7 @@ func (a *Admin) topicSeries(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	deadline := a.Now().Add(a.Timeout * 2 / 3)
+	began := a.Now()
 	places, err := a.openReader(ctx, &request, "")
 	if err != nil {
 		return err
@@ -42,24 +43,25 @@ func (a *Admin) topicSeries(ctx context.Context, c *rest.Call) error {
 	if err := a.o.Topics.Find(ctx, request.Topic); err != nil {
 		return err
 	}
-	request.Progress = func(p TailProgress) error {
-		if !p.Begun && a.Now().After(deadline) {
-			return errEnough
+	var record series.Record
+	result, err := series.Reduce(q, request.Topic, func(share func() float64, visit func(*series.Record) error) error {
+		request.Progress = func(p TailProgress) error {
+			if !p.Begun && a.Now().Sub(began) > time.Duration(share()*float64(a.Timeout*2/3)) {
+				return series.ErrTimeUp
+			}
+			return ctx.Err()
 		}
-		return ctx.Err()
-	}
-	reducer := series.NewReducer(q)
-	err = a.o.Topics.Tail(ctx, request, func(r *TopicRecord) error {
-		reducer.Add(&series.Record{
-			Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp, Value: r.Value, Sender: rows.SenderOf(r.Headers),
-			Revision: slices.ContainsFunc(r.Headers, func(h RecordHeader) bool { return h.Key == "rev" }),
+		return a.o.Topics.Tail(ctx, request, func(r *TopicRecord) error {
+			record.Partition, record.Offset, record.Timestamp = r.Partition, r.Offset, r.Timestamp
+			record.Version.Key, record.Value, record.Sender = r.Key, r.Value, rows.SenderOf(r.Headers)
+			newest.ReadHeaders(&record.Version, r.Headers)
+			isRepaired := record.Version.Labeled && record.Version.Label.Repaired
+			record.Revision = isRepaired || slices.ContainsFunc(r.Headers, func(h RecordHeader) bool { return h.Key == "rev" })
+			return visit(&record)
 		})
-		return nil
 	})
-	if err != nil && !errors.Is(err, errEnough) {
+	if err != nil {
 		return err
 	}
-	result := reducer.Result()
-	result.Complete = err == nil
 	return c.Reply(http.StatusOK, rest.Marshal(result))
 }

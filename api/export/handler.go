@@ -1,12 +1,14 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/url"
+	"strconv"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
@@ -39,6 +41,9 @@ type Request struct {
 	From, To time.Time
 	Where    string // a condition on the records; "" selects all
 	Device   string // with Devices: the only device to export; "" selects all
+	// Newest leaves out the rows that are replaced or withdrawn. The rows of windows then go by their window's time.
+	Newest bool
+	Warn   func(Warning) // may be nil
 	// MayReadDevices says that the user may read telemetry. A topic pattern that matches Devices is not enough.
 	MayReadDevices bool
 	// Progress is called with the share of the work that is done. An error ends the export.
@@ -93,7 +98,7 @@ func (h *handler) export(ctx context.Context, c *rest.Call) error {
 	defer cancel()
 	d := Download{ContentType: r.Format.ContentType(), Filename: r.Topic + "." + string(r.Format), Now: h.Now, Logger: h.Logger.With("topic", r.Topic)}
 	return d.Send(ctx, c, func(w *Response) (Status, error) {
-		r.Progress = w.Progress
+		r.Progress, r.Warn = w.Progress, w.Warn
 		rows, err := h.Exporter.Export(ctx, r, w)
 		return Status{Rows: rows}, err
 	})
@@ -109,6 +114,10 @@ func parseRequest(topic string, q url.Values) (r Request, err error) {
 	}
 	if r.Format, err = encode.ParseFormat(q.Get("format")); err != nil {
 		return r, err
+	}
+	r.Newest, err = strconv.ParseBool(cmp.Or(q.Get("newest"), "false"))
+	if err != nil {
+		return r, fmt.Errorf("the parameter 'newest' must be true or false, not %.20q", q.Get("newest"))
 	}
 	if r.From, err = parseTime(q, "from"); err != nil {
 		return r, err

@@ -25,22 +25,22 @@ func compareRows(a, b Row) int {
 	return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
 }
 
-// newest keeps the newest rows in a heap whose root is the oldest of them.
-type newest []Row
+// newestRows keeps the newest rows in a heap whose root is the oldest of them.
+type newestRows []Row
 
-func (n newest) Len() int           { return len(n) }
-func (n newest) Less(i, j int) bool { return compareRows(n[i], n[j]) < 0 }
-func (n newest) Swap(i, j int)      { n[i], n[j] = n[j], n[i] }
-func (n *newest) Push(row any)      { *n = append(*n, row.(Row)) }
+func (n newestRows) Len() int           { return len(n) }
+func (n newestRows) Less(i, j int) bool { return compareRows(n[i], n[j]) < 0 }
+func (n newestRows) Swap(i, j int)      { n[i], n[j] = n[j], n[i] }
+func (n *newestRows) Push(row any)      { *n = append(*n, row.(Row)) }
 
-func (n *newest) Pop() any {
+func (n *newestRows) Pop() any {
 	row := (*n)[len(*n)-1]
 	*n = (*n)[:len(*n)-1]
 	return row
 }
 
 // add keeps a row if it is among the newest limit rows.
-func (n *newest) add(row Row, members []rows.Member, limit int) {
+func (n *newestRows) add(row Row, members []rows.Member, limit int) {
 	switch {
 	case len(*n) < limit:
 		row.Values, row.Shortened = appendValues(nil, members)
@@ -53,7 +53,7 @@ func (n *newest) add(row Row, members []rows.Member, limit int) {
 }
 
 // sorted returns the rows, newest first.
-func (n newest) sorted() []Row {
+func (n newestRows) sorted() []Row {
 	list := append([]Row{}, n...)
 	slices.SortFunc(list, func(a, b Row) int { return compareRows(b, a) })
 	return list

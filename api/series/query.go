@@ -1,6 +1,7 @@
 package series
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -33,7 +34,7 @@ type Query struct {
 	// From and To limit the time of the rows. From is included and To is not. A zero time sets no
 	// limit.
 	From, To time.Time
-	Time     string   // column with the row's time; empty: the record's timestamp
+	Time     string   // column with the row's time; empty: its window's end, or else the record's timestamp
 	Value    string   // column with the numbers; empty: each row has the value 1
 	By       string   // column with the row's group; empty: no groups
 	Groups   []string // groups that get points and rows; empty: points for the first groups by name, and all rows
@@ -41,6 +42,8 @@ type Query struct {
 	Sort     string   // order of the listed groups: name, highest or lowest
 	Points   int      // maximum number of points of a line
 	Rows     int      // maximum number of rows
+	// AllVersions counts the rows that are replaced or withdrawn too, and ignores the times of windows.
+	AllVersions bool
 }
 
 // ParseQuery reads a query from the parameters of a request.
@@ -58,7 +61,10 @@ func ParseQuery(v url.Values) (q Query, err error) {
 	if q.Rows, err = numberParameter(v, "rows", 0, maxRows, defaultRows); err != nil {
 		return q, err
 	}
+	q.AllVersions, err = strconv.ParseBool(cmp.Or(v.Get("allVersions"), "false"))
 	switch {
+	case err != nil:
+		return q, fmt.Errorf("the parameter 'allVersions' must be true or false, not %.20q", v.Get("allVersions"))
 	case !q.To.IsZero() && !q.From.Before(q.To):
 		return q, errors.New("the time range is empty; 'from' must be earlier than 'to'")
 	case len(q.Groups) > MaxLines:

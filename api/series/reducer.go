@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // Record is a record of a topic.
@@ -20,11 +21,13 @@ type Record struct {
 	Sender    rows.Sender
 	// Revision is set for an early result of a window, and for a correction of a result.
 	Revision bool
+	// Version has the record's key, and what its headers say.
+	Version newest.Record
 }
 
 // Result is the reduced range.
 type Result struct {
-	// Complete is false if the reading stopped before the end of the topic. The caller sets it.
+	// Complete is false if the reading stopped before the end of the topic.
 	Complete bool `json:"complete"`
 
 	Count        int64 `json:"count"`        // rows in the range
@@ -32,6 +35,9 @@ type Result struct {
 	WithoutValue int64 `json:"withoutValue"` // rows in the range whose value is not a number
 	Revisions    int64 `json:"revisions"`    // rows in the range that are early or corrected results
 	Unreadable   int64 `json:"unreadable"`   // records that are not JSON objects, or have no time
+
+	Replaced int64            `json:"replaced"` // rows in the range that were left out, because they are replaced or withdrawn
+	Warnings []newest.Warning `json:"warnings,omitempty"`
 
 	Step  int64   `json:"step"` // length of an interval in milliseconds
 	All   []Point `json:"all"`  // of all rows in the range
@@ -75,7 +81,7 @@ type Reducer struct {
 	lines       map[string]line
 	lastLine    string // the last name in lines, if the query names no groups
 	groups      map[string]*Summary
-	newest      newest
+	newest      newestRows
 }
 
 // NewReducer returns a Reducer for a query from [ParseQuery].
@@ -92,7 +98,7 @@ func NewReducer(q Query) *Reducer {
 
 // Add counts a record if its row is in the range. It does not keep the record.
 func (r *Reducer) Add(record *Record) {
-	at := record.Timestamp
+	at := r.timeOf(record)
 	if r.q.Time == "" && !r.inRange(at) {
 		return
 	}
@@ -102,7 +108,7 @@ func (r *Reducer) Add(record *Record) {
 		at, readable = column(members, r.q.Time).Time()
 	}
 	if !readable {
-		if r.inRange(record.Timestamp) {
+		if r.inRange(r.timeOf(record)) {
 			r.result.Unreadable++
 		}
 		return

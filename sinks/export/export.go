@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/encode"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // Request says what to export.
@@ -17,6 +18,11 @@ type Request struct {
 	Columns []rows.Column // the declared columns of the topic
 	// From and To select the records whose timestamps are in [From, To). A zero time is no bound.
 	From, To time.Time
+	// Newest leaves out the rows that are replaced or withdrawn, and selects the rows of windows by their
+	// window's time.
+	Newest bool
+	// Warn gets the warnings about the versions of rows. It may be nil.
+	Warn func(newest.Warning)
 	// Messages says that Topic is the device log, of which only the device messages are exported.
 	Messages bool
 	Device   string // with Messages: the only device to export; "" selects all
@@ -37,7 +43,14 @@ func Write(ctx context.Context, log *eventlog.Log, r Request, w io.Writer) (coun
 	if err != nil {
 		return 0, err
 	}
-	e := &exporter{log: log, Request: r, share: 1}
+	e := &exporter{log: log, Request: r}
+	whole := spans
+	if r.Newest && !r.Messages {
+		if err := e.hideReplaced(ctx, whole); err != nil {
+			return 0, err
+		}
+	}
+	e.share = 1
 	var columns []rows.Column
 	if r.Format.HasColumns() {
 		survey := encode.NewSurvey(r.Format, r.Columns)
@@ -56,6 +69,9 @@ func Write(ctx context.Context, log *eventlog.Log, r Request, w io.Writer) (coun
 		count++
 		return encoder.Write(row)
 	})
+	if err == nil && !r.Newest && count > 0 {
+		err = e.warnOfReplaced(ctx, whole)
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -73,8 +89,12 @@ func spansOf(ctx context.Context, log *eventlog.Log, r *Request) (map[int32]span
 		return nil, err
 	}
 	var since map[int32]int64
-	if r.From.UnixMilli() > 0 {
-		if since, err = log.OffsetsSince(ctx, r.Topic, r.From); err != nil {
+	first := r.From
+	if r.Newest {
+		first = first.Add(-newest.Lead)
+	}
+	if first.UnixMilli() > 0 {
+		if since, err = log.OffsetsSince(ctx, r.Topic, first); err != nil {
 			return nil, err
 		}
 	}
@@ -95,14 +115,33 @@ type exporter struct {
 	log         *eventlog.Log
 	splitter    encode.Splitter
 	done, share float64 // of the work: before the current pass, and in it
+
+	record newest.Record  // the current record
+	all    newest.Summary // of the records of the first pass
+	hidden newest.Index
 }
 
 // pass visits the selected rows of the spans. It returns the smallest spans that hold these rows.
 func (e *exporter) pass(ctx context.Context, spans map[int32]span, visit func([]rows.Member) error) (map[int32]span, error) {
+	return e.read(ctx, spans, func(s *source) error {
+		if e.record.Outside || e.hidden.Hides(e.record.Place) {
+			return nil
+		}
+		row, ok := e.rowOf(s.head)
+		if !ok {
+			return nil
+		}
+		s.use()
+		return visit(row)
+	})
+}
+
+// read visits all records of the spans. It returns the smallest spans that hold the used records.
+func (e *exporter) read(ctx context.Context, spans map[int32]span, visit func(*source) error) (map[int32]span, error) {
 	if err := e.report(0); err != nil {
 		return nil, err
 	}
-	m := newMerge(e.log, e.Topic, spans)
+	m, isFirst := newMerge(e.log, e.Topic, spans), e.all.Records() == 0
 	defer m.close()
 	for n := 1; ; n++ {
 		source, err := m.next(ctx)
@@ -114,15 +153,12 @@ func (e *exporter) pass(ctx context.Context, spans map[int32]span, visit func([]
 				return nil, err
 			}
 		}
-		r := source.head
-		if !e.From.IsZero() && r.Timestamp.Before(e.From) || !e.To.IsZero() && !r.Timestamp.Before(e.To) || e.Accept != nil && !e.Accept(r) {
-			continue
+		e.record.Outside = !e.selects(source.partition, source.head)
+		if isFirst {
+			e.all.Add(&e.record)
 		}
-		if row, ok := e.rowOf(r); ok {
-			source.use()
-			if err := visit(row); err != nil {
-				return nil, err
-			}
+		if err := visit(source); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -11,7 +11,10 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 )
 
-type topicExportFlags struct{ format, from, to, where, device, output string }
+type topicExportFlags struct {
+	format, from, to, where, device, output string
+	newest                                  bool
+}
 
 func newTopicExportCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -34,6 +37,7 @@ func newTopicExportCmd(a *cli.App) *cobra.Command {
 	fs.StringVar(&e.to, "to", "", "end before this time, in the same forms as --from")
 	fs.StringVar(&e.device, "device", "", "export only the messages of this device; TOPIC must be devices")
 	fs.StringVar(&e.where, "where", "", "export only the rows that match this condition, written like the WHERE clause of a query")
+	fs.BoolVar(&e.newest, "newest", false, "export only the newest version of each window's row, and apply --from and --to to the window's time")
 	fs.StringVarP(&e.output, "output", "o", "-", "new file to write; - is standard output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		query, err := e.query(time.Now())
@@ -69,6 +73,9 @@ func (e *topicExportFlags) query(now time.Time) (url.Values, error) {
 		if value != "" {
 			q.Set(name, value)
 		}
+	}
+	if e.newest {
+		q.Set("newest", "true")
 	}
 	return q, nil
 }

@@ -3,10 +3,15 @@ package newest
 import (
 	"bytes"
 	"strconv"
+	"time"
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows/rowid"
 )
+
+// Lead is how long before its window's end a row can be written, because a pipeline accepts events that are
+// five minutes early by default.
+const Lead = 6 * time.Minute
 
 // Place identifies a record, for example by its partition and offset. The rows of a part must be numbered
 // in the order in which the records of each key were written.
@@ -49,6 +54,10 @@ func ReadHeaders[Header ~header](r *Record, headers []Header) {
 
 // ReadProperties is [ReadHeaders] for the JSON object in which the history keeps the headers.
 func (r *Record) ReadProperties(object []byte) {
+	if len(object) == 0 {
+		r.Labeled, r.Revision, r.Incomplete = false, 0, false
+		return
+	}
 	r.read(func(name string) []byte {
 		// The hub's own values need no escapes, and a quote within any other string is escaped.
 		var room [32]byte
