@@ -84,6 +84,13 @@ func Mentioned(queries []*Query) (earliest windows.Tick, open bool) {
 	return earliest, open
 }
 
+// GoesByTopicArrival reports whether a step of a finite query reads a topic, and has the arrival time in
+// TIMESTAMP BY or compares it with a constant in WHERE.
+func (q *Query) GoesByTopicArrival() bool {
+	asks := q.comparesArrival || (q.Timestamp != nil && q.clockOf(&q.Timestamp.code) == arrivalClock)
+	return asks && slices.ContainsFunc(Leaves([]*Query{q}), func(leaf *Query) bool { return !leaf.FromDevices })
+}
+
 // noteMentioned notes the earliest time for [Mentioned]. The bounds of a series are columns of the stage before it.
 func (c *compiler) noteMentioned(s *syntax.Select) {
 	if !c.o.Finite || c.checking || len(c.faults.list) > 0 {
@@ -217,6 +224,7 @@ func (t *timeConditions) compared(subject, bound syntax.Expr, lower bool) Earlie
 	}
 	switch t.clockOf(source) {
 	case arrivalClock: // a late upload can have any earlier time of measurement
+		t.c.q.comparesArrival = true
 		return Earliest{at, windows.MinTick, windows.Unset}
 	case measuredClock:
 		return Earliest{max(at-MaxClockLead, windows.MinTick), at, windows.Unset}

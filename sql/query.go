@@ -147,6 +147,7 @@ type Query struct {
 	wanted          wanted
 	earliest        *Earliest     // nil without WHERE
 	mentioned       *windows.Tick // see Mentioned
+	comparesArrival bool          // WHERE compares the arrival time with a constant
 	bounds          *bounds       // likewise
 	columnPlan      *ColumnPlan
 }

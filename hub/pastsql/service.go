@@ -98,6 +98,7 @@ type Request struct {
 	Range
 	Limit       int64
 	SkipDamaged bool
+	AllVersions bool
 	Row         func(row []byte) error
 	Values      func(row []windows.Value) error
 	Warn        func(history.Warning)

@@ -23,6 +23,9 @@ type Range struct {
 	From, To int64
 	// Measured says that the times are those of measurement, and not those of arrival.
 	Measured bool
+	// Arrival says that the user has asked for the arrival time. With neither, the rows of windows in a topic
+	// go by their window's time, and all other records by their arrival.
+	Arrival bool
 }
 
 // The values of the parameter by.

@@ -29,7 +29,7 @@ const (
 	// TimeColumn is an Integer column with Row.Time.
 	TimeColumn
 	// LagColumn is an Integer column with the time of measurement minus the arrival time, in units of 100 ns.
-	// In a topic, it does not reflect a member $time of the payload.
+	// In a topic, it does not reflect a member $time of the payload. See also [TableFilter].
 	LagColumn
 )
 

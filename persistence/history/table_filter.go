@@ -24,6 +24,15 @@ func Always() Period { return Period{From: math.MinInt64, To: math.MaxInt64} }
 // IsZero reports whether t is the zero value, with which a filter selects plain records.
 func (t TableFilter) IsZero() bool { return t == TableFilter{} }
 
+// Within returns the filter without the rows that arrived outside [from, to).
+func (f Filter) Within(from, to int64) Filter {
+	f.From, f.To = max(f.From, from), min(f.To, to)
+	if !f.Table.IsZero() {
+		f.Table.Arrival = Period{max(f.Table.Arrival.From, from), min(f.Table.Arrival.To, to)}
+	}
+	return f
+}
+
 // ForPart returns the plain filter for reading a part, which the info describes as a whole. It returns false
 // if the part has nothing that f selects. f must have a Table.
 func (f Filter) ForPart(info PartInfo) (_ Filter, needed bool) {

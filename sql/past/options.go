@@ -33,6 +33,11 @@ type Options struct {
 	From, To int64
 	// Measured makes $time take the place of the arrival time, in the range and as the time of events.
 	Measured bool
+	// ByArrival makes the rows of windows in a topic go by their arrival time too, instead of their window's
+	// time. It has no effect with Measured.
+	ByArrival bool
+	// AllVersions reads topics as plain records, including the rows that are replaced or withdrawn.
+	AllVersions bool
 	// Limit, if it is positive, limits the rows as TOP does. See Stats.Truncated.
 	Limit int64
 	// SkipDamaged turns a [*history.FileError] into a warning.
@@ -80,6 +85,7 @@ type Stats struct {
 	BadRecords   int64 // events and rows that could not be processed
 	SpilledBytes int64 // the greatest size of the scratch file
 	Truncated    bool  // Options.Limit has cut off rows
+	ByWindow     bool  // the range has selected the rows of a topic by their windows
 }
 
 // MemoryError reports that a query needs more memory than it may use.

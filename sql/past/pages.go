@@ -50,7 +50,7 @@ func newPageReader(w *worker, s *sourceReader) *pageReader {
 	}
 	for _, l := range s.leaves {
 		if l.q.ColumnPlan() != nil && l.from == windows.Unset {
-			l.vectors = vectors.NewLeaf(l.q, r.page, w.run.o.Measured, l)
+			l.vectors = vectors.NewLeaf(l.q, r.page, l)
 		}
 	}
 	return r
@@ -58,7 +58,9 @@ func newPageReader(w *worker, s *sourceReader) *pageReader {
 
 // read processes a batch that has a page.
 func (r *pageReader) read(b *history.Batch) error {
+	labeled := r.w.part.info.Labels.Labeled > 0
 	r.page.Reset(b.Page)
+	r.page.Measured = r.w.run.o.Measured || (labeled && r.w.part.byWindow)
 	r.vectors = r.vectors[:0]
 	single, err := r.selectRows(&b.Selected)
 	if err != nil {
@@ -78,12 +80,18 @@ func (r *pageReader) read(b *history.Batch) error {
 				}
 			}
 		}
-		switch {
-		case i == history.MaxPageRows:
+		if i == history.MaxPageRows {
 			return nil
-		case unstored.Has(i):
+		}
+		if labeled {
+			r.w.window, err = r.page.MeasuredAt(i)
+			if err != nil {
+				return err
+			}
+		}
+		if unstored.Has(i) {
 			err = r.parse(i)
-		default:
+		} else {
 			err = r.show(i)
 		}
 		if err != nil {

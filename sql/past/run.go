@@ -85,6 +85,7 @@ type part struct {
 	source   string
 	columns  history.Columns
 	measured history.Period // of the events that are wanted, with Options.Measured
+	byWindow bool           // see run.open
 
 	done          chan struct{} // closed when the following fields are set
 	input, output []*sortedRun
@@ -103,6 +104,7 @@ func (q *Query) runWith(ctx context.Context, o Options, refresh *refresh) (Stats
 	if q.plan.FollowsRange && o.Measured != q.measured {
 		return Stats{}, errors.New("internal error: the query was compiled for a range by another time")
 	}
+	o.ByArrival = o.ByArrival || q.asksForArrival()
 	q.warnOfRange(&o)
 	if q.Staged {
 		return q.runStages(ctx, o)
@@ -147,11 +149,12 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		if q.payload.Format == pipeline.Sparkplug { // a skipped file could have the birth that holds for a later one
 			f.Measured = history.Period{}
 		}
-		snapshot, err := o.Reader.Open(r.ctx, source, f)
+		snapshot, byWindow, err := r.open(source, f, measured)
 		if err != nil {
 			return Stats{}, err
 		}
 		defer snapshot.Close()
+		r.stats.ByWindow = r.stats.ByWindow || byWindow
 		refresh.opened(source, f, snapshot)
 		for _, w := range snapshot.Warnings {
 			r.warn(w)
@@ -160,7 +163,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 			continue
 		}
 		for _, p := range snapshot.Parts {
-			parts = append(parts, &part{Part: p, info: p.Info(), source: source, columns: f.Columns, measured: measured, oldest: ending, done: make(chan struct{})})
+			parts = append(parts, &part{Part: p, info: p.Info(), source: source, columns: f.Columns, measured: measured, byWindow: byWindow, oldest: ending, done: make(chan struct{})})
 			r.total += p.Info().Rows
 		}
 	}

@@ -103,7 +103,7 @@ func (s *stagedRun) query(stage *sql.Stage, a allowance, o Options) (Stats, erro
 	}
 	stats, err := s.q.stages[stage].runStage(s.ctx, o, input, nil)
 	s.stats.Records, s.stats.BadRecords = s.stats.Records+stats.Records, s.stats.BadRecords+stats.BadRecords
-	s.stats.SpilledBytes = max(s.stats.SpilledBytes, stats.SpilledBytes)
+	s.stats.SpilledBytes, s.stats.ByWindow = max(s.stats.SpilledBytes, stats.SpilledBytes), s.stats.ByWindow || stats.ByWindow
 	return stats, err
 }
 

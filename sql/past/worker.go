@@ -31,6 +31,7 @@ type worker struct {
 	metadata metadata
 	arrival  arrival      // set only for Sparkplug
 	at       windows.Tick // by which the range selects the current event: its arrival or its $time
+	window   windows.Tick // the end of the record's window, or Unset: see tables.go
 	rows     uint32       // that the record has given so far
 	rejected bool         // the current event has been counted in rejects
 }
@@ -142,6 +143,7 @@ func (w *worker) scan(p *part) (err error) {
 
 // batch processes the rows of a batch.
 func (w *worker) batch(b *history.Batch) error {
+	w.window = windows.Unset
 	if s := w.source; b.Page != nil {
 		if s.pages == nil {
 			s.pages = newPageReader(w, s)
@@ -150,6 +152,9 @@ func (w *worker) batch(b *history.Batch) error {
 	}
 	for i := range b.Len {
 		row := b.Row(i)
+		if len(b.Window) > 0 {
+			w.window = b.Window[i]
+		}
 		if err := w.record(&row); err != nil {
 			return err
 		}
@@ -179,13 +184,13 @@ func (w *worker) enter(row *history.Row, measured windows.Tick) (wanted bool, er
 		return false, err
 	}
 	if columns&history.Time != 0 {
-		if row.Time < w.part.info.MinTime {
+		if row.Time < w.part.info.MinTime && !w.goesByWindow() {
 			return false, fmt.Errorf("internal error: a part of the history that begins at %v has a record from %v", tickOf(w.part.info.MinTime), tickOf(row.Time))
 		}
 		e.Enqueued = tickOf(row.Time)
 		e.Processed = e.Enqueued
 		if w.oldestFirst {
-			if w.key = appendTime(w.key[:0], e.Enqueued); w.output.rejects(w.key) {
+			if w.key = appendTime(w.key[:0], w.recordTime()); w.output.rejects(w.key) {
 				return false, nil
 			}
 		}
@@ -203,6 +208,9 @@ func (w *worker) enter(row *history.Row, measured windows.Tick) (wanted bool, er
 	}
 	if payload.SetReadings(e, row.Readings); measured != 0 {
 		e.Measured = measured
+	}
+	if w.window != windows.Unset {
+		e.Measured = w.window
 	}
 	// All events of a message have the same time, unless they are a batch of readings.
 	if w.run.o.Measured && w.source.devices && (e.Readings == nil || e.Measured != 0) && !w.wants(e.Time()) {
@@ -289,7 +297,8 @@ func (w *worker) event(text []byte) error {
 
 // toLeaves gives the event that was scanned last to the leaves.
 func (w *worker) toLeaves() (err error) {
-	if w.at = w.envelope.Enqueued; w.run.o.Measured {
+	w.at = w.recordTime()
+	if w.run.o.Measured && !w.goesByWindow() {
 		if w.at = w.measuredAt(); !w.wants(w.at) {
 			return nil
 		}

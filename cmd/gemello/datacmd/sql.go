@@ -29,6 +29,8 @@ func newSQLCmd(a *cli.App) *cobra.Command {
 			"Give the query as an argument, in a file with --file, or on standard input with --file -. Press Ctrl-C to stop the query on the node. " +
 			"The node stops a query at the time limit in its setting history.query_timeout, which is 10 minutes by default.\n\n" +
 			"With --by measured, the range, the order of the rows and the windows go by the time of measurement, which is the column $time.\n\n" +
+			"A topic with the rows of windows is read as a table: only the newest version of each row counts, and the range and $time go by the window's time. " +
+			"To select those rows by when they were written, use --by arrival.\n\n" +
 			"Without --from, the range is one day, or longer if WHERE compares EventEnqueuedUtcTime or $time with a constant. " +
 			"The command prints the range to standard error, with a warning if the history does not cover all of it.",
 		Args: cobra.MaximumNArgs(1),
@@ -42,6 +44,7 @@ func newSQLCmd(a *cli.App) *cobra.Command {
 	file := cmd.Flags().StringP("file", "f", "", "file that contains the query; - is standard input")
 	limit := cmd.Flags().Int64("limit", 0, "print at most this many rows; 0 prints all rows")
 	timeout := cmd.Flags().String("timeout", "", "time limit of the query, such as 30s, if it is to be shorter than the node's limit")
+	allVersions := cmd.Flags().Bool("all-versions", false, "read every record of a topic by its arrival time, including the rows that were replaced or withdrawn")
 	payloadSettings := addPayloadFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *limit < 0 {
@@ -69,7 +72,13 @@ func newSQLCmd(a *cli.App) *cobra.Command {
 		if format == cli.FormatTable {
 			format = "jsonl"
 		}
-		body := map[string]any{"query": query, "from": p.From, "to": p.To, "by": p.By, "format": format, "limit": *limit, "skipDamaged": p.SkipDamaged, "timeout": *timeout}
+		body := map[string]any{"query": query, "from": p.From, "to": p.To, "format": format, "limit": *limit, "skipDamaged": p.SkipDamaged, "timeout": *timeout}
+		if cmd.Flags().Changed("by") {
+			body["by"] = p.By
+		}
+		if *allVersions { // a node of an earlier release does not know the member
+			body["allVersions"] = true
+		}
 		if err := payloadSettings(body); err != nil {
 			return err
 		}
@@ -86,6 +95,7 @@ func printRange(a *cli.App, summary []byte) {
 	var r struct {
 		From, To time.Time
 		By       string
+		ByWindow bool
 	}
 	if json.Unmarshal(summary, &r) != nil {
 		return
@@ -97,6 +107,9 @@ func printRange(a *cli.App, summary []byte) {
 	what := "records that arrived"
 	if r.By == pastsql.ByMeasured {
 		what = "readings that were measured"
+	}
+	if r.ByWindow {
+		what = "windows that ended, and other " + what + ","
 	}
 	fmt.Fprintf(a.Stderr, "range: %s from %s to %s\n", what, from, r.To.Format(time.RFC3339Nano))
 }

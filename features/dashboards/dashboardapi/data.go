@@ -140,6 +140,7 @@ func (h *handler) askPanel(ctx context.Context, job panels.Job, p *definition.Pa
 		return claim{}
 	}
 	job.Kind, job.Query, job.Last, job.Measured, job.Values = p.Kind, p.Query, p.Range, p.Measured(), definition.Values{}
+	job.Arrival = p.Arrival()
 	for _, v := range variables {
 		switch {
 		case !uses.Has(v.name):

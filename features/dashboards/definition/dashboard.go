@@ -66,7 +66,8 @@ type Panel struct {
 
 	// Range, if it is set, makes the SQL query read only the end of the dashboard's range.
 	Range string `json:"range,omitempty" yaml:"range"`
-	// By says which time the SQL query goes by: "measured", or else "arrival", which is the default.
+	// By says which time the SQL query goes by: "measured" or "arrival". By default, the rows of windows go by
+	// their window's time, and other records by their arrival.
 	By    string `json:"by,omitempty" yaml:"by"`
 	Query `yaml:",inline"`
 
@@ -94,6 +95,9 @@ type Panel struct {
 
 // Measured reports whether the panel goes by the time of measurement.
 func (p *Panel) Measured() bool { return p.By == byMeasured }
+
+// Arrival reports whether the panel asks for the arrival time, even for the rows of windows.
+func (p *Panel) Arrival() bool { return p.By == byArrival }
 
 // Axis is the axis on the right of a chart, for the values of one column.
 type Axis struct {

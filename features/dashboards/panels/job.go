@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 )
 
@@ -76,8 +77,8 @@ type Job struct {
 	From, To, Span string
 	// Last, if it is not empty, is a duration that limits the query to the end of the range.
 	Last string
-	// Measured makes the query go by the time of measurement.
-	Measured bool
+	// Measured and Arrival say which time the query goes by, as in [pastsql.Range].
+	Measured, Arrival bool
 	// Edition changes with each import into the history and each deletion from it.
 	Edition string
 }
@@ -90,7 +91,7 @@ func (j *Job) Key() string {
 		key = fmt.Appendf(key, " %q %d", j.User.Devices, j.Group.Epoch)
 	}
 	if j.SQL != "" {
-		key = fmt.Appendf(key, " %d:%s %q %q %q %q %t", len(j.SQL), j.SQL, j.From, j.To, j.Span, j.Last, j.Measured)
+		key = fmt.Appendf(key, " %d:%s %q %q %q %q %t %t", len(j.SQL), j.SQL, j.From, j.To, j.Span, j.Last, j.Measured, j.Arrival)
 	}
 	for _, name := range slices.Sorted(maps.Keys(j.Values)) {
 		key = fmt.Appendf(key, " %s=%#v", name, j.Values[name])
@@ -114,7 +115,7 @@ func (j *Job) isDated() bool {
 // Range returns the time range of the job at a moment.
 func (j *Job) Range(now time.Time) (pastsql.Range, error) {
 	r, err := pastsql.ParseRange(j.From, j.To, now)
-	r.Measured = j.Measured
+	r.Measured, r.Arrival = j.Measured, j.Arrival
 	if span, invalid := duration.Parse(j.Span); invalid == nil && j.From == "" {
 		r.From = max(r.To-span.Milliseconds(), 0)
 	}
@@ -173,7 +174,9 @@ func (j *Job) Run(ctx context.Context, lane results.Lane, previous any) (results
 	if outcome.Cost = j.Past.Now().Sub(now); err == nil {
 		s.succeeded(&outcome, now)
 	}
-	if j.isSettled(r, now) && !q.ReadsClock && !slices.Contains(q.Sources, pastsql.Twins) {
+	// Twins change, and a repair can change the rows of a topic in any range.
+	canChange := slices.ContainsFunc(q.Sources, func(source string) bool { return source != history.Devices })
+	if j.isSettled(r, now) && !q.ReadsClock && !canChange {
 		outcome.MinInterval = settledInterval
 	}
 	outcome.State, outcome.StateBytes = s, s.size()

@@ -35,8 +35,9 @@ type Summary struct {
 	Columns       []string `json:"columns"`
 	From          string   `json:"from"`
 	To            string   `json:"to"`
-	By            string   `json:"by,omitempty"` // only if the range is by measurement
-	Truncated     bool     `json:"truncated"`    // the query has more rows than the request's limit
+	By            string   `json:"by,omitempty"`       // only if the range is by measurement
+	ByWindow      bool     `json:"byWindow,omitempty"` // the rows of a topic were selected by their windows
+	Truncated     bool     `json:"truncated"`          // the query has more rows than the request's limit
 	RowsScanned   int64    `json:"rowsScanned"`
 	ElapsedMs     int64    `json:"elapsedMs"`
 	CanBePipeline bool     `json:"canBePipeline"`
@@ -49,6 +50,7 @@ type sqlRun struct {
 	format      encode.Format
 	limit       int64
 	skipDamaged bool
+	allVersions bool
 	warnings    []export.Warning // about the range
 	*place
 }
@@ -86,7 +88,7 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (_ context.Conte
 		Query, Format, By, Timeout string
 		From, To                   pastsql.TimeText
 		Limit                      int64
-		SkipDamaged                bool
+		SkipDamaged, AllVersions   bool
 		Payload                    pipeline.Payload
 	}
 	switch err := c.Decode(maxSQLBody, &body); {
@@ -97,7 +99,7 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (_ context.Conte
 	case body.Limit < 0:
 		return nil, nil, fmt.Errorf("%w: 'limit' is %d; use a positive number of rows, or leave it out", device.ErrArgument, body.Limit)
 	}
-	run = &sqlRun{limit: body.Limit, skipDamaged: body.SkipDamaged}
+	run = &sqlRun{limit: body.Limit, skipDamaged: body.SkipDamaged, allVersions: body.AllVersions}
 	if run.format, err = chooseFormat(body.Format, c.R.Header, formatJSON, encode.JSONL, encode.CSV, encode.Parquet); err != nil {
 		return nil, nil, err
 	}
@@ -108,6 +110,7 @@ func (h *handler) admitQuery(ctx context.Context, c *rest.Call) (_ context.Conte
 	if run.Measured, err = pastsql.ParseBy(body.By); err != nil {
 		return nil, nil, err
 	}
+	run.Arrival = body.By == pastsql.ByArrival
 	if err := cmp.Or(sql.CheckPatterns(body.Query), protoschema.CheckCost(string(body.Payload.Proto))); err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
@@ -163,7 +166,7 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 		w.Warn(warning)
 	}
 	r := pastsql.Request{
-		Range: run.Range, Limit: run.limit, SkipDamaged: run.skipDamaged,
+		Range: run.Range, Limit: run.limit, SkipDamaged: run.skipDamaged, AllVersions: run.allVersions,
 		Row:  out.add,
 		Warn: func(warning history.Warning) { w.Warn(export.Warning(warning)) },
 		Progress: func(p past.Progress) {
@@ -182,6 +185,7 @@ func (h *handler) execute(ctx context.Context, run *sqlRun, w *export.Response) 
 	summary := Summary{
 		Columns: out.names.list, From: string(pastsql.AppendTime(nil, run.From)), To: string(pastsql.AppendTime(nil, run.To)),
 		Truncated: stats.Truncated, RowsScanned: stats.Records, ElapsedMs: max(h.Now().Sub(began).Milliseconds(), 0), CanBePipeline: run.query.IsPipeline,
+		ByWindow: stats.ByWindow,
 	}
 	if run.Measured {
 		summary.By = pastsql.ByMeasured

@@ -2,6 +2,7 @@ package reader
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"github.com/gemello/gemello/features/history/manifest"
@@ -17,7 +18,7 @@ import (
 // files supply the periods before and after.
 func (q *query) copiedParts(ctx context.Context) ([]history.Part, manifest.Begin, error) {
 	fromFiles := func(f history.Filter) []history.Part {
-		if q.manifest == nil || f.From >= f.To {
+		if q.manifest == nil || (f.From >= f.To && f.Table.IsZero()) {
 			return nil
 		}
 		return q.fileParts(ctx, slices.DeleteFunc(filesFor(q.manifest, f), isImported), f)
@@ -26,8 +27,7 @@ func (q *query) copiedParts(ctx context.Context) ([]history.Part, manifest.Begin
 	if deleted := begin.Cause == manifest.SizeLimit || begin.Cause == manifest.Expired; !deleted || q.view == nil || q.filter.From >= begin.Time {
 		return fromFiles(q.filter), begin, nil
 	}
-	older := &query{Reader: q.Reader, source: q.source, filter: q.filter, view: q.view}
-	older.filter.To = min(q.filter.To, begin.Time)
+	older := &query{Reader: q.Reader, source: q.source, filter: q.filter.Within(math.MinInt64, begin.Time), view: q.view}
 	parts, logBegin, err := older.logParts(ctx, q.resumed.Position.Next)
 	if err != nil {
 		return nil, begin, err
@@ -36,9 +36,8 @@ func (q *query) copiedParts(ctx context.Context) ([]history.Part, manifest.Begin
 		return fromFiles(q.filter), begin, nil
 	}
 	sortParts(parts)
-	before, after := q.filter, q.filter
-	before.To, after.From = parts[0].Info().MinTime, begin.Time
-	q.fromLog = history.Period{From: before.To, To: after.From}
+	q.fromLog = history.Period{From: parts[0].Info().MinTime, To: begin.Time}
+	before, after := q.filter.Within(math.MinInt64, q.fromLog.From), q.filter.Within(q.fromLog.To, math.MaxInt64)
 	switch {
 	case q.logHasEverything():
 		begin = logBegin

@@ -26,12 +26,22 @@ func (q *query) fileParts(ctx context.Context, files []manifest.File, filter his
 	for range min(len(files), concurrentFooters) {
 		readers.Go(func() {
 			for i := int(next.Add(1) - 1); i < len(files) && ctx.Err() == nil; i = int(next.Add(1) - 1) {
-				parts[i] = q.partsOf(ctx, &files[i], filter)
+				parts[i] = q.selectedParts(ctx, &files[i], filter)
 			}
 		})
 	}
 	readers.Wait()
 	return slices.Concat(parts...)
+}
+
+func (q *query) selectedParts(ctx context.Context, f *manifest.File, filter history.Filter) []history.Part {
+	if !filter.Table.IsZero() {
+		return q.tablePartsOf(ctx, f, filter)
+	}
+	if f.Labels.Labeled > 0 && filter.Columns&history.Properties != 0 { // a page would give the windows' ends as $time
+		filter.Paged = false
+	}
+	return q.partsOf(ctx, f, filter)
 }
 
 func (q *query) partsOf(ctx context.Context, f *manifest.File, filter history.Filter) []history.Part {

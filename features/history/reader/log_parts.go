@@ -23,7 +23,7 @@ const (
 // where the log begins. If ends is not nil, it has an offset for each partition at which the parts end.
 func (q *query) logParts(ctx context.Context, ends []int64) (parts []history.Part, begin manifest.Begin, err error) {
 	view, partitions := q.view, q.partitions()
-	from, err := view.Since(ctx, q.filter.From)
+	from, err := q.firstOffsets(ctx)
 	if err != nil {
 		return nil, begin, err
 	}
@@ -43,7 +43,7 @@ func (q *query) logParts(ctx context.Context, ends []int64) (parts []history.Par
 		}
 	}
 	for _, p := range partitions {
-		whole := logPart{query: q, partition: p, from: from[p], to: view.Ranges[p].Stable}
+		whole := logPart{query: q, filter: q.filter, partition: p, from: from[p], to: view.Ranges[p].Stable}
 		if q.manifest != nil {
 			whole.from = max(whole.from, q.resumed.Position.Next[p])
 		}
@@ -54,10 +54,13 @@ func (q *query) logParts(ctx context.Context, ends []int64) (parts []history.Par
 			whole.to = min(whole.to, ends[p])
 		}
 		var pieces []history.Part
-		if view.Devices {
+		switch {
+		case view.Devices:
 			pieces, err = whole.splitOrdered(ctx, disorder)
-		} else {
+		case q.filter.Table.IsZero():
 			pieces, err = whole.splitUnordered(ctx)
+		default:
+			pieces, err = whole.splitTable(ctx)
 		}
 		if err != nil {
 			return nil, begin, err

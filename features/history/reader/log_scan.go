@@ -17,6 +17,7 @@ const batchRows, batchBytes = 1024, 512 << 10
 // logPart is the offsets [from, to) of one partition.
 type logPart struct {
 	query     *query
+	filter    history.Filter
 	partition int32
 	from, to  int64
 	info      history.PartInfo
@@ -32,7 +33,7 @@ func (p *logPart) Scan(ctx context.Context, visit func(*history.Batch) error) er
 		text = append(text, value...)
 		return text[len(text)-len(value) : len(text) : len(text)]
 	}
-	columns := p.query.filter.Columns
+	columns := p.filter.Columns
 	err := p.rows(ctx, columns, func(row *history.Row) error {
 		kept := history.Row{Time: row.Time, Partition: row.Partition, Offset: row.Offset, Readings: keep(row.Readings)}
 		kept.Key, kept.Module, kept.Properties, kept.Body = keep(row.Key), keep(row.Module), keep(row.Properties), keep(row.Body)
@@ -53,14 +54,21 @@ func (p *logPart) Scan(ctx context.Context, visit func(*history.Batch) error) er
 // rows calls visit with the matching rows. The log's retention may pass the part while the snapshot
 // is open. Without a history those records have expired, and otherwise newer files have them.
 func (p *logPart) rows(ctx context.Context, columns history.Columns, visit func(*history.Row) error) error {
+	return p.records(ctx, columns, func(r *eventlog.Record) bool {
+		if at := r.Timestamp.UnixMilli(); at < p.filter.From || at >= p.filter.To {
+			return false
+		}
+		_, found := slices.BinarySearch(p.filter.Keys, string(r.Key))
+		return found || p.filter.Keys == nil
+	}, visit)
+}
+
+// records is like rows, but matches decides which records of the log become rows.
+func (p *logPart) records(ctx context.Context, columns history.Columns, matches func(*eventlog.Record) bool, visit func(*history.Row) error) error {
 	q, next := p.query, p.from
 	wanted := func(r *eventlog.Record) bool {
 		next = r.Offset + 1
-		if at := r.Timestamp.UnixMilli(); at < q.filter.From || at >= q.filter.To {
-			return false
-		}
-		_, found := slices.BinarySearch(q.filter.Keys, string(r.Key))
-		return found || q.filter.Keys == nil
+		return matches(r)
 	}
 	for {
 		err := q.view.Scan(ctx, p.partition, next, p.to, columns, wanted, visit)
@@ -94,7 +102,8 @@ func (p *logPart) rowsFromFiles(ctx context.Context, from, to int64, columns his
 	if !p.isCopied(known, m, to) {
 		return fmt.Errorf("the log's retention deleted records of %s while the query ran, and the history does not have them; run the query again", q.source)
 	}
-	filter := q.filter
+	filter := p.filter
+	filter.Paged = false
 	filter.Columns = columns | history.Time | history.Partition | history.Offset
 	// An earlier topic of the same name may have rows with the same offsets, but those are older.
 	filter.From = max(filter.From, min(p.info.MinTime, q.resumed.Position.Through))

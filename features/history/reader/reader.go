@@ -48,6 +48,7 @@ type Options struct {
 type Reader struct {
 	o       Options
 	footers *footerCache
+	labels  labelCache
 	buffers rowfile.Buffers
 }
 
@@ -146,6 +147,8 @@ func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
 		}
 	}
 	switch {
+	case q.unreadable == nil && slices.ContainsFunc(s.Parts, func(p history.Part) bool { return p.Info().Labels.Labeled > 0 }):
+		s.Warnings = q.tableWarnings(begin)
 	case q.unreadable == nil:
 		s.Warnings = q.warningsWithImports(begin)
 	case q.filter.From < begin.Time:
@@ -214,7 +217,7 @@ func filesFor(m *manifest.Manifest, filter history.Filter) (files []manifest.Fil
 		filter.Measured = history.Period{}
 	}
 	for _, f := range m.Files {
-		if f.MayHave(filter) {
+		if mayHave(&f, filter) {
 			files = append(files, f)
 		}
 	}

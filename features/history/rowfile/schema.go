@@ -9,6 +9,7 @@ import (
 	"github.com/parquet-go/parquet-go/compress/zstd"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // The metadata of each file has its version under formatKey. Only a file with the column of readings
@@ -48,6 +49,8 @@ type Summary struct {
 	// Measured includes all times of measurement in the file. It is zero if they are unknown, because an
 	// earlier release has written the file or the manifest.
 	Measured history.Period `json:"measured,omitzero"`
+	// Labels describes the versions in the file of a topic. It is zero if they are unknown, like Measured.
+	Labels newest.Summary `json:"labels,omitzero"`
 	// The file's last FooterBytes hold its page index and its footer. FooterCRC is their CRC-32 (IEEE).
 	FooterBytes int64  `json:"footerBytes"`
 	FooterCRC   uint32 `json:"footerCrc"`

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 const (
@@ -58,6 +59,7 @@ type Writer struct {
 	out      output
 	summary  Summary
 	typed    bool            // the file has the column of readings
+	record   *newest.Record  // the current row; nil unless the file is of a topic
 	last     history.Row     // only the columns that decide the order
 	splitter *shred.Splitter // nil if the file has no columns for fields
 
@@ -77,6 +79,9 @@ func NewWriter(w io.Writer, o WriterOptions) *Writer {
 			MinTime: math.MaxInt64, MaxTime: math.MinInt64, Measured: history.Period{From: math.MaxInt64, To: math.MinInt64}, BinaryKeys: o.BinaryKeys,
 		},
 		meta: format.FileMetaData{Version: 2, CreatedBy: createdBy, KeyValueMetadata: []format.KeyValue{{Key: formatKey, Value: plainVersion}}},
+	}
+	if o.Fields.Topic {
+		file.record = new(newest.Record)
 	}
 	if o.Fast {
 		file.encoder.codec = fastCodec
@@ -118,6 +123,10 @@ func (w *Writer) Write(r *history.Row) error {
 	s.Rows, s.MinTime, s.MaxTime = s.Rows+1, min(s.MinTime, r.Time), max(s.MaxTime, r.Time)
 	least, greatest := measured.Bounds(r)
 	s.Measured = history.Period{From: min(s.Measured.From, least), To: max(s.Measured.To, min(greatest, math.MaxInt64-1)+1)}
+	if w.record != nil {
+		r.Describe(w.record)
+		s.Labels.Add(w.record)
+	}
 
 	c := w.columns
 	addText(&c[keyColumn], r.Key)

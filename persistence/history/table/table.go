@@ -64,7 +64,8 @@ func Open(ctx context.Context, r history.Reader, topic string, f history.Filter,
 func (t *Table) open(ctx context.Context, r history.Reader, topic string, f history.Filter) (err error) {
 	if t.byArrival { // only the rows of the range can tell which windows are needed
 		f.Table = history.TableFilter{Windows: history.Always(), Arrival: history.Period{From: f.From, To: math.MaxInt64}}
-		if t.Snapshot, err = r.Open(ctx, topic, f); err != nil {
+		t.Snapshot, err = r.Open(ctx, topic, f)
+		if err != nil {
 			return err
 		}
 		found := summarize(t.Parts, func(p history.PartInfo) bool { return p.MinTime < f.To })

@@ -77,11 +77,11 @@ func (l *Leaf) beginGroups() error {
 	if l.epoch, l.times = l.epoch+1, nil; l.window == nil {
 		return nil
 	}
-	b := l.page.bounds(l.clock)
+	b := l.page.bounds(l.page.clock())
 	if l.enter(min(max(b.MinInt, int64(windows.MinTick)), int64(windows.MaxTick))); b.MinInt > l.lo && b.MaxInt <= l.hi {
 		return nil
 	}
-	v, err := l.page.vector(l.clock)
+	v, err := l.page.vector(l.page.clock())
 	if err == nil {
 		l.times = v.Ints
 	}

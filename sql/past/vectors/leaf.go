@@ -26,7 +26,6 @@ type Leaf struct {
 	groups  Groups          // nil if the plan only filters
 	window  *windows.Window // nil for a total
 	tumbles bool            // all slices of the window have the same length
-	clock   term            // gives a row its window
 	keys    []key
 	args    []argument
 
@@ -38,19 +37,15 @@ type Leaf struct {
 	grouper
 }
 
-// NewLeaf returns a Leaf for a query that has a column plan. With measured, the time of a row is its time
-// of measurement.
-func NewLeaf(q *sql.Query, page *Page, measured bool, groups Groups) *Leaf {
+// NewLeaf returns a Leaf for a query that has a column plan.
+func NewLeaf(q *sql.Query, page *Page, groups Groups) *Leaf {
 	plan, probe := q.ColumnPlan(), q.NewProbe()
-	l := &Leaf{page: page, where: newCondition(plan.Where, page, probe), clock: term{sql.FromArrival, -1}}
+	l := &Leaf{page: page, where: newCondition(plan.Where, page, probe)}
 	if !plan.Groups {
 		return l
 	}
 	if l.groups = groups; !q.Total {
 		l.window, l.tumbles = q.Window, q.Window.Regular() && q.Window.Size == q.Window.Hop
-	}
-	if measured {
-		l.clock.origin = sql.FromMeasured
 	}
 	for _, k := range plan.Keys {
 		l.keys = append(l.keys, key{term: page.termOf(k)})

@@ -14,6 +14,8 @@ type Page struct {
 	history.Page
 	// All has all rows of the page.
 	All history.RowSet
+	// Measured says that the time of a row is its time of measurement, and not its arrival.
+	Measured bool
 
 	paths             [][]string
 	arrival, measured derivedVector // of ticks
@@ -50,6 +52,14 @@ func (p *Page) termOf(t sql.Term) term {
 		return term{t.Origin, -1}
 	}
 	return term{t.Origin, p.Column(t.Path)}
+}
+
+// clock returns the term that gives a row its window.
+func (p *Page) clock() term {
+	if p.Measured {
+		return term{sql.FromMeasured, -1}
+	}
+	return term{sql.FromArrival, -1}
 }
 
 func (t term) isTime() bool { return t.origin == sql.FromArrival || t.origin == sql.FromMeasured }

@@ -1,0 +1,100 @@
+package reader
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/rowid/newest"
+)
+
+const windowLead = int64(newest.Lead / time.Millisecond)
+
+// firstArrival returns the earliest arrival time that a filter with a Table needs, if rows are written at
+// most lead milliseconds before their window's end.
+func firstArrival(f history.Filter, lead int64) int64 {
+	return max(min(f.From, max(f.Table.Windows.From, 0)-lead), f.Table.Arrival.From)
+}
+
+// mayHave reports whether a file can have rows that a filter selects.
+func mayHave(f *manifest.File, filter history.Filter) bool {
+	switch {
+	case filter.Table.IsZero():
+		return f.MayHave(filter)
+	case f.Labels.Records() == 0:
+		return f.MaxTime >= firstArrival(filter, windowLead) && f.MinTime < filter.Table.Arrival.To
+	}
+	return filter.Selects(&history.PartInfo{MinTime: f.MinTime, MaxTime: f.MaxTime, Labels: f.Labels})
+}
+
+// tablePartsOf is partsOf for a filter with a Table.
+func (q *query) tablePartsOf(ctx context.Context, f *manifest.File, filter history.Filter) []history.Part {
+	labels, err := q.labelsOf(ctx, f)
+	if err != nil { // a file of an earlier release hardly has labels, so it fails only the queries of its own time
+		labels = newest.Summary{Unlabeled: f.Rows}
+	}
+	info := history.PartInfo{MinTime: f.MinTime, MaxTime: f.MaxTime, Rows: f.Rows, Labels: labels}
+	plain, needed := filter.ForPart(info)
+	if !needed {
+		return nil
+	}
+	if err != nil {
+		return []history.Part{failedPart{info, err}}
+	}
+	// A page cannot tell which rows have a label, and an earlier release did not store the windows' times.
+	if labels.Labeled > 0 && (labels.Unlabeled > 0 || f.Labels.Records() == 0) {
+		plain.Paged = false
+	}
+	parts := q.partsOf(ctx, f, plain)
+	for i, p := range parts {
+		switch p := p.(type) {
+		case *filePart:
+			p.info.Labels = labels
+			p.info.Labels.Labeled, p.info.Labels.Unlabeled = min(labels.Labeled, p.info.Rows), min(labels.Unlabeled, p.info.Rows)
+		case failedPart:
+			parts[i] = failedPart{info, p.err}
+		}
+	}
+	return parts
+}
+
+// labelsOf returns the summary of a file. If an earlier release has written the file or the manifest,
+// labelsOf reads the file's headers once.
+func (q *query) labelsOf(ctx context.Context, f *manifest.File) (newest.Summary, error) {
+	if f.Labels.Records() > 0 {
+		return f.Labels, nil
+	}
+	name := manifest.Folder(q.source) + f.Name
+	labels, known := q.labels.file(name)
+	if known {
+		return labels, nil
+	}
+	var record newest.Record
+	for _, p := range q.partsOf(ctx, f, history.Filter{From: math.MinInt64, To: math.MaxInt64, Columns: history.Properties}) {
+		err := p.Scan(ctx, func(b *history.Batch) error {
+			for _, properties := range b.Properties {
+				record.ReadProperties(properties)
+				labels.Add(&record)
+			}
+			return nil
+		})
+		if err != nil {
+			return labels, err
+		}
+	}
+	q.labels.putFile(name, labels)
+	return labels, nil
+}
+
+// tableWarnings returns the warnings for a range with labeled rows. Any later gap may have had newer versions,
+// and a pipeline can write windows from before the topic was created.
+func (q *query) tableWarnings(begin manifest.Begin) []history.Warning {
+	later := query{source: q.source, filter: q.filter, pin: q.pin, manifest: q.manifest, vanished: q.vanished, resumed: q.resumed}
+	later.filter.To = math.MaxInt64
+	if begin.Cause == manifest.NothingOlder && !q.vanished {
+		begin = noBegin
+	}
+	return later.warnings(begin)
+}

@@ -1,0 +1,52 @@
+package past
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/table"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/windows"
+)
+
+// A topic is read as a table, unless Options.AllVersions is set. Package table selects the rows that have a
+// label, so the workers take all of those. The end of a row's window is its $time. It also takes the place
+// of the arrival time as the row's timestamp, unless the user asks for the arrival time.
+
+// open opens a source. byWindow says that the source has rows which go by their windows.
+func (r *run) open(source string, f history.Filter, measured history.Period) (s *history.Snapshot, byWindow bool, err error) {
+	if source == history.Devices || source == syntax.TwinsSource || r.o.AllVersions || r.wanted == 0 {
+		s, err = r.o.Reader.Open(r.ctx, source, f)
+		return s, false, err
+	}
+	o := table.Options{MaxMemory: r.o.MaxMemory / 4, Pace: r.o.Pace} // the share of the workers, which start later
+	if r.o.Measured {
+		o.Windows = measured
+	} else if !r.o.ByArrival {
+		o.Windows = history.Period{From: f.From, To: f.To}
+	}
+	t, err := table.Open(r.ctx, r.o.Reader, source, f, o)
+	if err != nil {
+		return nil, false, err
+	}
+	return t.Snapshot, t.Labeled && !o.Windows.IsZero(), nil
+}
+
+// asksForArrival reports whether the query selects or windows the records of a topic by their arrival time.
+func (q *Query) asksForArrival() bool {
+	return slices.ContainsFunc(q.Plans, func(plan *sql.Query) bool {
+		return slices.ContainsFunc(plan.Nodes(), (*sql.Query).GoesByTopicArrival)
+	})
+}
+
+// goesByWindow reports whether the range has selected the current record by its window.
+func (w *worker) goesByWindow() bool { return w.window != windows.Unset && w.part.byWindow }
+
+// recordTime returns the end of the current record's window if the record goes by that, or else its arrival.
+func (w *worker) recordTime() windows.Tick {
+	if w.goesByWindow() {
+		return w.window
+	}
+	return w.envelope.Enqueued
+}
