@@ -70,9 +70,12 @@ func (p *partition) resumeAt(offset int64) {
 
 // hold notes a batch whose records advance counts when they are delivered.
 func (p *partition) hold(b Batch) {
-	incomplete := countIncomplete(b.Records)
+	incomplete, repaired := countIncomplete(b.Records), slices.ContainsFunc(b.Records, IsRepaired)
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
+	if repaired {
+		p.w.status.RepairedAt = p.w.o.Now()
+	}
 	if len(p.held) == maxHeld { // merging neighbors only delays the count
 		for i := range maxHeld / 2 {
 			first, second := p.held[2*i], p.held[2*i+1]

@@ -45,6 +45,8 @@ type Status struct {
 	// Incomplete counts the records with device.HeaderIncomplete that the sink has passed.
 	Incomplete   int64
 	IncompleteAt time.Time // when the sink passed the last such record
+	// RepairedAt is when the sink last passed a row of a repair.
+	RepairedAt time.Time
 
 	Rejections Rejections
 	Retry      RetryProgress // Add leaves it alone, because nodes may know different requests
@@ -78,6 +80,9 @@ func (s *Status) Add(other Status) {
 	s.Rejections.add(other.Rejections)
 	if other.LostAt.After(s.LostAt) {
 		s.LostAt = other.LostAt
+	}
+	if other.RepairedAt.After(s.RepairedAt) {
+		s.RepairedAt = other.RepairedAt
 	}
 	s.Incomplete += other.Incomplete
 	if other.IncompleteAt.After(s.IncompleteAt) {

@@ -38,7 +38,7 @@ func NewLabeler(pipeline string, queries []*Query, at int) *Labeler {
 		}
 	}
 	if l.window != nil {
-		l.label.Shape, l.label.Plain = l.window.windowShape(), q.plainMembers()
+		l.label.Shape, l.label.Plain = l.window.WindowShape(), q.plainMembers()
 	}
 	return l
 }
@@ -91,8 +91,9 @@ func (q *Query) soleWindow() *Query {
 	return q
 }
 
-// windowShape returns [rowid.Label.Shape]. It uses the names of the keys, because a shuffle can change their plans.
-func (q *Query) windowShape() uint32 {
+// WindowShape returns [rowid.Label.Shape] of a query with a window. It uses the names of the keys,
+// because a shuffle can change their plans.
+func (q *Query) WindowShape() uint32 {
 	w := q.Window
 	text := fmt.Sprintln(int64(w.Size), int64(w.Hop), int64(w.Offset), int64(w.Origin), w.StartInclusive, w.Months, w.MonthOffset, q.windowNames.zone)
 	if q.FixedWindow() == nil {

@@ -29,3 +29,21 @@ func (rn *Runner) QueriesInto(topic string) []*sql.Query {
 	}
 	return queries
 }
+
+// RepairedQueryInto returns a query with a window that writes to a topic in a pipeline with the setting
+// repair, or nil.
+func (rn *Runner) RepairedQueryInto(topic string) *sql.Query {
+	defs, _, _ := rn.Settings.Pipelines() // a definition that cannot be read or compiled writes no rows
+	for i := range defs {
+		if defs[i].Repair == 0 {
+			continue
+		}
+		t, _ := rn.topicsOf(&defs[i])
+		for _, q := range t.plans[0] {
+			if q.Into == topic && q.FollowsWindow() {
+				return q
+			}
+		}
+	}
+	return nil
+}

@@ -81,6 +81,9 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 	} else if advice != "" {
 		c.notef("%s", advice)
 	}
+	if advice := m.repairAdvice(&c.Sink, c.Kind(), time.Time{}); advice != "" {
+		c.notef("%s", advice)
+	}
 	checking, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	if err := sink.Check(checking); err != nil {

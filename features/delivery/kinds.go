@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/sinks/publish"
 	"github.com/gemello/gemello/sinks/rows"
 	"github.com/gemello/gemello/sinks/webhook"
+	"github.com/gemello/gemello/sql"
 )
 
 // sinkKinds holds what the kinds of sink need of a node.
@@ -39,7 +40,9 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 	columns := func() []rows.Column { return rows.Override(k.DeclaredColumns(d.Topic), chosen) }
 	switch d.Kind() {
 	case definition.KindPostgres:
-		return postgres.New(d, postgres.Options{Columns: columns, Logger: k.Logger.With("sink", d.Name)})
+		return postgres.New(d, postgres.Options{
+			Columns: columns, Queries: func() []*sql.Query { return k.Actors.QueriesInto(d.Topic) }, Logger: k.Logger.With("sink", d.Name),
+		})
 	case definition.KindFiles:
 		return k.archive.NewSink(d, columns)
 	case definition.KindWebhook:

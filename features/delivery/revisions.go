@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // revisionAdvice returns what the user must know if a query with GRACE writes the sink's topic, or
@@ -21,8 +23,40 @@ func (m *Manager) revisionAdvice(d *definition.Sink, kind string) string {
 	if kind != definition.KindPostgres {
 		return cause + "; this sink delivers every version of the row"
 	}
-	if key := queries[i].RowKey(); key != nil {
-		return fmt.Sprintf("%s; add --key %s, so that the new version replaces the row in the table", cause, strings.Join(key, ","))
+	return cause + "; " + keyAdvice(queries[i])
+}
+
+// keyAdvice says how a PostgreSQL sink gets a key for the rows of a query.
+func keyAdvice(q *sql.Query) string {
+	if key := q.RowKey(); key != nil {
+		return fmt.Sprintf("add --key %s, so that the new version replaces the row in the table", strings.Join(key, ","))
 	}
-	return cause + "; select System.Timestamp() and the GROUP BY expressions in the query, and name these columns with --key"
+	return "select System.Timestamp() and the GROUP BY expressions in the query, and name these columns with --key"
+}
+
+// repairShownFor is how long the status warns after the last row of a repair on request.
+const repairShownFor = 7 * 24 * time.Hour
+
+// repairAdvice returns a warning if repairs change the sink's topic and the destination does not follow
+// them, or else "". repairedAt is when the sink last passed a row of a repair.
+func (m *Manager) repairAdvice(d *definition.Sink, kind string, repairedAt time.Time) string {
+	q := m.o.Node.RepairedQueryInto(d.Topic)
+	if q == nil && m.o.Now().Sub(repairedAt) < repairShownFor {
+		if queries := m.o.Node.QueriesInto(d.Topic); len(queries) > 0 {
+			q = queries[0]
+		}
+	}
+	if q == nil || (kind == definition.KindPostgres && len(d.Key) > 0) {
+		return ""
+	}
+	cause := fmt.Sprintf("repairs replace and withdraw rows of topic %s, but sink %s", d.Topic, d.Name)
+	switch kind {
+	case definition.KindPostgres:
+		return cause + " keeps every version of a row; " + keyAdvice(q)
+	case definition.KindFiles:
+		return cause + " keeps every version of a row; gemello topic export --newest writes only the newest versions"
+	case definition.KindKafka:
+		return cause + " copies every version of a row; consumers must choose the newest version by the header " + rowid.Header
+	}
+	return cause + " skips repaired rows, so its destination gets no corrections"
 }

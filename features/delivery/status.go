@@ -114,7 +114,7 @@ func (m *Manager) merge(s *definition.Stored, reports []nodeReport, missing, sil
 		out.Lag, out.LagSeconds = &sum.Lag, new(age.Round(time.Millisecond).Seconds())
 	}
 	warnings := append([]string{lossWarning(&out), rejectionWarning(&out, &sum.Rejections), m.retentionWarning(&out, age), m.tagWarning(&s.Definition)}, sum.Warnings...)
-	warnings = append(warnings, incompleteWarning(out.Topic, &sum, m.o.Now()))
+	warnings = append(warnings, incompleteWarning(out.Topic, &sum, m.o.Now()), m.repairAdvice(&s.Definition, s.Kind, sum.RepairedAt))
 	if s.Kind == definition.KindPostgres { // a query with GRACE may be applied after the sink
 		warnings = append(warnings, m.revisionAdvice(&s.Definition, s.Kind))
 	}

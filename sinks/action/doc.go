@@ -10,7 +10,7 @@
 //     requests an action until it knows the outcome, and the devices core drops the repeats.
 //   - The rows of one partition reach a device in order.
 //   - A device that is rate limited, slow or offline delays no other device.
-//   - A row that causes no action becomes a dead letter. Only rows of a backfill and tombstones
-//     are counted as skipped instead.
+//   - A row that causes no action becomes a dead letter. Only rows of a backfill or a repair and
+//     tombstones are counted as skipped instead.
 //   - The rows that wait are limited in number and in bytes.
 package action

@@ -146,7 +146,7 @@ func (w *writer) awaitRoom(ctx context.Context) error {
 
 // take skips a record, queues its action, or starts to write its dead letter.
 func (w *writer) take(record *sinks.Record) {
-	if record.Value == nil { // a tombstone of a compacted topic
+	if record.Value == nil || sinks.IsRepaired(record) { // nil is a tombstone of a compacted topic
 		w.partition.Skip(record)
 		return
 	}

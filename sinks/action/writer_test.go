@@ -19,6 +19,7 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // rig is a sink with one writer. It runs in a synctest bubble, whose clock moves only while the test
@@ -386,4 +387,13 @@ func TestMetricsLastAsLongAsARunningSink(t *testing.T) {
 			t.Errorf("step %d: there are %d metrics (%v)", i, len(families), err)
 		}
 	}
+}
+
+func TestRepairedRowsCauseNoAction(t *testing.T) {
+	withRig(t, definition.Sink{Action: "twin"}, func(r *rig) {
+		all := rows("d0", 2)
+		all[0].Headers = []eventlog.Header{{Key: rowid.Header, Value: (&rowid.Label{Repaired: true}).Append(nil, nil)}}
+		r.write(all...)
+		r.wantEffects("d0", 1)
+	})
 }

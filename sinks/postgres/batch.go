@@ -23,6 +23,8 @@ type batch struct {
 	cells []cell
 	ends  []int // for each row, the end of its cells
 	runs  []run
+	// versions has an entry for each row, if the sink has a key.
+	versions []version
 	// unfaithful is set if the database might change a value. The rows are sent nevertheless and
 	// then rolled back, because the database's own message is the better one if it has any.
 	unfaithful error
@@ -58,6 +60,7 @@ func (b *batch) encode(s *Sink, t *table, records []*sinks.Record) error {
 	b.sink, b.table, b.growth, b.unfaithful = s, t, newGrowth(t, s.declared()), nil
 	b.text, b.cells, b.ends, b.runs = b.text[:0], b.cells[:0], b.ends[:0], nil
 	b.known, b.filledBy, b.filled, b.key, b.rejected = map[string]*column{}, nil, nil, nil, nil
+	b.versions = b.versions[:0]
 	size := 1 // text is never nil, because copyData tells a missing value from "" by nil
 	for _, r := range records {
 		size += len(r.Value)
@@ -108,7 +111,7 @@ func (b *batch) addRow(r *sinks.Record) error {
 		b.other = append(b.other, '}')
 		b.addCell(b.growth.add(rows.OtherColumn, rows.JSON), &rows.Value{Kind: rows.Nested, JSON: b.other, Text: b.other})
 	}
-	b.addRevision(r)
+	b.addVersion(r)
 	b.endRow()
 	return nil
 }
@@ -212,31 +215,34 @@ func (b *batch) addCell(c *column, v *rows.Value) {
 	}
 }
 
-// addRevision adds the record's header rev, if the table has or gets a column for it.
-func (b *batch) addRevision(r *sinks.Record) {
-	var revision int64
-	for _, h := range r.Headers {
-		// A device can set any header of its message, but only a query writes revisions.
-		if h.Key == "rev" {
-			if sender := rows.SenderOf(r.Headers); !sender.IsDevice() {
-				revision, _ = strconv.ParseInt(string(h.Value), 10, 64) // anything else is revision 0
-			}
-		}
-	}
+// addVersion adds the record's revision and label, if the table has or gets columns for them.
+func (b *batch) addVersion(r *sinks.Record) {
+	v := versionOf(r)
 	if len(b.sink.key) == 0 {
-		if revision > 0 {
+		if v.revision > 0 {
 			b.sink.warn("the topic has rows that replace earlier rows, and the table gets all of them; set --key to keep only the latest row")
 		}
 		return
 	}
-	c := b.table.folded[revisionColumn]
-	if c == nil && revision > 0 {
-		c = b.growth.add(revisionColumn, rows.Bigint)
+	b.versions = append(b.versions, v)
+	if v.revision > 0 {
+		b.growth.add(revisionColumn, rows.Bigint)
 	}
-	if c != nil {
+	if c := b.table.folded[revisionColumn]; c != nil {
 		var digits [20]byte
-		text := strconv.AppendInt(digits[:0], revision, 10)
+		text := strconv.AppendInt(digits[:0], v.revision, 10)
 		b.addCell(c, &rows.Value{Kind: rows.Number, JSON: text, Text: text})
+	}
+	if v.labelled && b.table.owned { // an upgrade must not stop a sink whose table has another owner
+		b.growth.add(labelColumn, rows.Text)
+	}
+	if c := b.table.folded[labelColumn]; c != nil {
+		label := rows.Value{Kind: rows.Null}
+		if v.labelled {
+			text := v.text()
+			label = rows.Value{Kind: rows.String, JSON: text, Text: text}
+		}
+		b.addCell(c, &label)
 	}
 }
 

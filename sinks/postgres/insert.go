@@ -22,11 +22,14 @@ const rowNumber = `"gemello row number"`
 type insert struct {
 	table *table
 	key   []*column
+	// labelled says that the batch has rows with labels, so that a chooser decides between the rows of a key.
+	labelled bool
 }
 
 // insert writes the encoded rows. After an error, the caller must roll them back.
 func (b *batch) insert(ctx context.Context, c *conn) error {
-	if err := (insert{b.table, b.key}).write(ctx, c, b); err != nil {
+	labelled := slices.ContainsFunc(b.versions, func(v version) bool { return v.labelled })
+	if err := (insert{b.table, b.key, labelled}).write(ctx, c, b); err != nil {
 		return blameRow(err)
 	}
 	return b.unfaithful
@@ -66,6 +69,12 @@ func (i insert) writeStaged(ctx context.Context, c *conn, b *batch) error {
 	list := strings.TrimSuffix(rowNumber+", "+names(columns), ", ")
 	if err := c.copy(ctx, staging, list, b.copyData(0, len(b.ends), columns, true)); err != nil {
 		return err
+	}
+	if i.labelled {
+		ch := chooser{insert: i, batch: b, staging: staging, queries: b.sink.queries()}
+		if err := ch.run(ctx, c); err != nil {
+			return err
+		}
 	}
 	const maxStatementBytes = 256 << 10
 	var sql strings.Builder
@@ -110,7 +119,7 @@ func (i insert) fromStaging(staging string, r run) string {
 		// The database compares the keys, because 1.0 and 1 may be equal. Sorting by key also
 		// makes all writers lock rows in the same order.
 		distinct, order = "DISTINCT ON "+columnList(i.key), names(i.key)+", "
-		if revision := i.table.folded[revisionColumn]; revision != nil {
+		if revision := i.table.folded[revisionColumn]; revision != nil && !i.labelled {
 			order += identifier(revision.name) + " DESC, "
 		}
 		order += rowNumber + " DESC"
@@ -161,7 +170,9 @@ func (i insert) update(inserted []*column, source string) (set, condition string
 		}
 	}
 	condition = "true"
-	if revision := i.table.folded[revisionColumn]; revision != nil { // semantics 5.5
+	if i.labelled {
+		condition = i.notOlder(source)
+	} else if revision := i.table.folded[revisionColumn]; revision != nil { // semantics 5.5
 		condition = fmt.Sprintf("%s.%s >= coalesce(target.%[2]s, 0)", source, identifier(revision.name))
 	}
 	return strings.Join(assignments, ", "), condition

@@ -41,6 +41,7 @@ type laterRow struct {
 	partition int32
 	offset    int64
 	timestamp time.Time
+	version   version
 	key       string
 	columns   []string // besides the key
 }
@@ -76,7 +77,7 @@ func (n *newerRows) read(ctx context.Context) (changed bool, err error) {
 		waiting += len(list)
 	}
 	err = n.later(ctx, func(r *sinks.Record) {
-		later := laterRow{partition: r.Partition, offset: r.Offset, timestamp: r.Timestamp}
+		later := laterRow{partition: r.Partition, offset: r.Offset, timestamp: r.Timestamp, version: versionOf(r)}
 		later.key, later.columns = n.split(r)
 		switch {
 		case len(n.byKey[later.key]) == 0:
@@ -140,6 +141,9 @@ func (n *newerRows) replaceWith(later laterRow) (changed bool) {
 }
 
 func (r laterRow) isNewer(than *sinks.Record) bool {
+	if retried := versionOf(than); r.version.labelled && retried.labelled && !retried.withdrawn && !r.version.replaces(&retried) {
+		return false
+	}
 	if r.partition == than.Partition {
 		return r.offset > than.Offset
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/rows"
+	"github.com/gemello/gemello/sql"
 )
 
 // Options are the dependencies of a sink.
@@ -19,6 +20,8 @@ type Options struct {
 	// Columns returns the columns that the queries give the topic. nil: all types are inferred
 	// from the rows.
 	Columns func() []rows.Column
+	// Queries returns the queries that write the topic. It may be nil.
+	Queries func() []*sql.Query
 	// Logger receives each warning once. nil: warnings are only returned by Warnings.
 	Logger *slog.Logger
 }
@@ -60,7 +63,7 @@ func New(def definition.Sink, o Options) (*Sink, error) {
 	}
 	for i, name := range s.key {
 		if !isValidName(name) || isReserved(name) {
-			return nil, fmt.Errorf("%.80q in --key cannot be the name of a key column; a name must have 1 to %d bytes and must not be %s or %s", name, maxNameBytes, rows.OtherColumn, revisionColumn)
+			return nil, fmt.Errorf("%.80q in --key cannot be the name of a key column; a name must have 1 to %d bytes and must not be %s, %s or %s", name, maxNameBytes, rows.OtherColumn, revisionColumn, labelColumn)
 		}
 		if slices.ContainsFunc(s.key[:i], func(other string) bool { return strings.EqualFold(name, other) }) {
 			return nil, fmt.Errorf("column %q is listed twice in --key; remove one of the entries", name)
@@ -90,6 +93,14 @@ func (s *Sink) declared() []rows.Column {
 		}
 	}
 	return columns
+}
+
+// queries returns the queries that write the topic.
+func (s *Sink) queries() []*sql.Query {
+	if s.o.Queries == nil {
+		return nil
+	}
+	return s.o.Queries()
 }
 
 // Check implements sinks.Sink. It tries what a writer needs in a transaction that it rolls back.

@@ -18,6 +18,8 @@ const (
 	maxNameBytes = 63
 	// revisionColumn holds the revision of a row (semantics 5.5).
 	revisionColumn = "_rev"
+	// labelColumn holds the identity and the version of a window's row: see version.text.
+	labelColumn = "_gemello_row"
 	// marker begins the comment of a table that a sink created.
 	marker = "Created by gemello."
 )
@@ -28,7 +30,7 @@ func isValidName(name string) bool {
 
 // isReserved reports whether the sink itself fills the column of this name.
 func isReserved(name string) bool {
-	return strings.EqualFold(name, rows.OtherColumn) || strings.EqualFold(name, revisionColumn)
+	return strings.EqualFold(name, rows.OtherColumn) || strings.EqualFold(name, revisionColumn) || strings.EqualFold(name, labelColumn)
 }
 
 // columnName returns the name of a member's column. Every table has system columns, whose names
@@ -76,6 +78,7 @@ type table struct {
 	name   tableName // with its schema
 	exists bool
 	ours   bool // a sink created the table, or will create it
+	owned  bool // the sink's user may alter the table
 	// copyable is false if COPY would fail or would bypass rules that INSERT applies.
 	copyable bool
 	columns  []*column
@@ -105,7 +108,8 @@ SELECT coalesce(n.nspname, current_schema()), c.relkind,
        a.atthasdef OR a.attidentity <> '' OR t.hasdefault OR c.relkind = 'v',
        a.attgenerated <> '' OR a.attidentity = 'a',
        (a.attnotnull OR a.atttypid <> t.oid) AND NOT a.atthasdef AND a.attidentity = '' OR c.relkind = 'v'
-           OR EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'c' AND a.attnum = ANY (conkey))
+           OR EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'c' AND a.attnum = ANY (conkey)),
+       pg_has_role(c.relowner, 'USAGE')
 FROM (SELECT to_regclass(%s) AS oid) AS wanted
 LEFT JOIN pg_class c ON c.oid = wanted.oid
 LEFT JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -126,13 +130,14 @@ func readTable(ctx context.Context, c *conn, name tableName) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(result.Rows) == 0 || len(result.Rows[0]) != 12 {
+	if len(result.Rows) == 0 || len(result.Rows[0]) != 13 {
 		return nil, errors.New("the server's response to a table description query is not compatible with PostgreSQL")
 	}
 	isTrue := func(value []byte) bool { return string(value) == "t" }
 	first := result.Rows[0]
 	t := &table{name: name, exists: first[1] != nil, exact: map[string]*column{}, folded: map[string]*column{}}
 	t.ours, t.copyable = !t.exists || isTrue(first[2]), isTrue(first[3])
+	t.owned = !t.exists || isTrue(first[12])
 	if t.name.schema = cmp.Or(name.schema, string(first[0])); t.name.schema == "" {
 		return nil, fmt.Errorf("the search path of the sink's user has no schema for table %s; use --table SCHEMA.NAME", name)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/sinktest"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // recorder is a broker that keeps what is published.
@@ -161,5 +162,13 @@ func TestProblemsOfTheSetup(t *testing.T) {
 	}
 	if w := s.Warnings(); len(w) != 1 || !strings.Contains(w[0], "no column for the template's {{id}};") {
 		t.Errorf("the warnings are %q", w)
+	}
+}
+
+func TestRepairedRowsAreNotPublished(t *testing.T) {
+	record := &sinks.Record{Value: []byte(`{}`), Headers: []eventlog.Header{{Key: rowid.Header, Value: (&rowid.Label{Repaired: true}).Append(nil, nil)}}}
+	broker, others := write(t, definition.Sink{MQTT: "r/all", AllowWriters: true}, time.Time{}, record)
+	if len(broker.messages) > 0 || !slices.Equal(others, []string{"skipped"}) {
+		t.Errorf("%d messages were published, and the other rows are %q", len(broker.messages), others)
 	}
 }

@@ -24,7 +24,7 @@ func (w *writer) Write(ctx context.Context, b sinks.Batch) error {
 	var messages []bus.Message
 	size := 0
 	for _, record := range b.Records {
-		if record.Value == nil || w.sink.isBackfill(record) {
+		if record.Value == nil || w.sink.isBackfill(record) || sinks.IsRepaired(record) {
 			w.partition.Skip(record)
 			continue
 		}

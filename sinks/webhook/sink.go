@@ -172,6 +172,10 @@ func (w *writer) Write(ctx context.Context, b sinks.Batch) error {
 	if len(b.Records) == 0 {
 		return nil
 	}
+	if sinks.IsRepaired(b.Records[0]) {
+		w.partition.Skip(b.Records[0])
+		return nil
+	}
 	a := newAlert(new(rows.Scanner), &w.partition, b.Records[0])
 	if w.sink.quiet == nil {
 		return w.sink.post(ctx, a)

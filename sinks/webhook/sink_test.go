@@ -17,9 +17,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/sinktest"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 const testSecret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
@@ -186,5 +188,16 @@ func TestRetryAfterIsPassedOn(t *testing.T) {
 	defer p.Close()
 	if wait, err := p.send(t.Context(), server.URL, "", nil, nil); wait.retryAfter != 7*time.Second || err == nil || errors.Is(err, ErrRefused) {
 		t.Errorf("got %v, %v", wait, err)
+	}
+}
+
+func TestRepairedRowsAreNotPosted(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the row was posted") }))
+	defer server.Close()
+	skipped := 0
+	w := writer{newSink(t, definition.Sink{Webhook: server.URL}, SinkOptions{Private: true}), sinks.Partition{Skip: func(*sinks.Record) { skipped++ }}}
+	record := &sinks.Record{Value: []byte(`{}`), Headers: []eventlog.Header{{Key: rowid.Header, Value: (&rowid.Label{Repaired: true}).Append(nil, nil)}}}
+	if err := w.Write(t.Context(), sinks.Batch{Records: []*sinks.Record{record}}); err != nil || skipped != 1 {
+		t.Errorf("%d rows were skipped, with the error %v", skipped, err)
 	}
 }

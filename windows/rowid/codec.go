@@ -157,3 +157,9 @@ func (r *fieldReader) time() windows.Tick {
 	r.failed = r.failed || err != nil || count > limit/unit || count < -limit/unit
 	return count * unit
 }
+
+// IsRepaired returns [Label.Repaired] of a header, which may be nil. It reads only the flags.
+func IsRepaired(header []byte) bool {
+	flags, _, _ := bytes.Cut(header, []byte{separator})
+	return bytes.IndexByte(flags, 'r') >= 0
+}

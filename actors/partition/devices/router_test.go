@@ -110,11 +110,11 @@ func TestHeadersOfACopy(t *testing.T) {
 // A device's properties can't pass for annotations.
 func TestPropertiesCannotSpoofAnnotations(t *testing.T) {
 	f := routedFleet(t, Routing{})
-	got := f.tell("d1", "iothub-connection-device-id=d2&IOTHUB-Message-Source=x&content-type=y&x-opt-offset=1&app:a=1&ok=2", "")
+	got := f.tell("d1", "iothub-connection-device-id=d2&IOTHUB-Message-Source=x&content-type=y&x-opt-offset=1&gemello-row=1&app:a=1&ok=2", "")
 	if len(got) != 1 {
 		t.Fatalf("copies %q", got)
 	}
-	for _, want := range []string{" app:iothub-connection-device-id=d2 ", " app:IOTHUB-Message-Source=x ", " app:content-type=y ", " app:x-opt-offset=1 ", " app:app:a=1 ", " ok=2 "} {
+	for _, want := range []string{" app:iothub-connection-device-id=d2 ", " app:IOTHUB-Message-Source=x ", " app:content-type=y ", " app:x-opt-offset=1 ", " app:gemello-row=1 ", " app:app:a=1 ", " ok=2 "} {
 		if !strings.Contains(got[0], want) {
 			t.Errorf("copy %q lacks %q", got[0], want)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // Evaluator applies the records of one source to all rules of a tracker that read the source. It must be
@@ -91,6 +92,9 @@ func IsTelemetry(r *partition.Record) bool {
 // the device log that are not telemetry, and keeps no reference to the record.
 func (e *Evaluator) Apply(partition int32, r *partition.Record, s Sender) {
 	if e.topic == "" && !IsTelemetry(r) {
+		return
+	}
+	if e.topic != "" && rowid.IsRepaired(r.Header(rowid.Header)) { // it says nothing about the present
 		return
 	}
 	e.record, e.sender, e.cause = r, s, tracker.Message

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/tracker"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 var t0 = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -141,6 +142,16 @@ func TestKeysOfATopic(t *testing.T) {
 	if got := r.Problems("r0"); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
+}
+
+func TestRepairedRowsNeitherRaiseNorClear(t *testing.T) {
+	r := newRig(t, alarm.Rule{Topic: "rows", When: "t > 30"})
+	label := func(l rowid.Label) partition.Header {
+		return partition.Header{Key: rowid.Header, Value: l.Append(nil, nil)}
+	}
+	r.expect("", `{"t":31,"deviceId":"a"}`, "", label(rowid.Label{Repaired: true}))
+	r.expect("", `{"t":31,"deviceId":"a"}`, `r0 raised a/a {"t":31}`, label(rowid.Label{}))
+	r.expect("", `{"t":1,"deviceId":"a"}`, "", label(rowid.Label{Repaired: true}))
 }
 
 func TestSkippedMessagesAreCountedOnceAndExplained(t *testing.T) {
