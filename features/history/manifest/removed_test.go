@@ -1,0 +1,26 @@
+package manifest
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+
+	"github.com/gemello/gemello/persistence/history"
+)
+
+func TestRemovalsAreBoundedAndHideNothing(t *testing.T) {
+	m := &Manifest{Begin: Begin{Time: 50, Cause: Expired}} // as an earlier release has left it
+	m.AddRemoval(Removal{Arrived: history.Period{From: 60, To: 70}, Measured: history.Period{From: 55, To: 70}, Cause: SizeLimit})
+	if got, _ := json.Marshal(m.Removed); string(got) != `[{"arrived":{"from":0,"to":70},"cause":"size"}]` {
+		t.Errorf("the removals are %s", got)
+	}
+	const apart = 3 * joinImportsWithin
+	for i := range int64(2 * maxRemovals) {
+		m.AddRemoval(Removal{Arrived: history.Period{From: i * apart, To: i*apart + 1}, Imported: true})
+	}
+	for i := range int64(2 * maxRemovals) {
+		if len(m.Removed) != maxRemovals || !slices.ContainsFunc(m.Removed, func(r Removal) bool { return r.Imported && r.Arrived.Has(i*apart) }) {
+			t.Fatalf("import %d and the %d removals %v", i, len(m.Removed), m.Removed)
+		}
+	}
+}
