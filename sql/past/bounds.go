@@ -13,6 +13,9 @@ import (
 // narrowFilter is Query.filter without the times that WHERE rejects anyway, so that a condition on the time
 // selects the files.
 func (q *Query) narrowFilter(source string, o *Options) history.Filter {
+	if o.replay != nil {
+		return o.replay.filter(q, source)
+	}
 	// HOLD and DEDUPLICATE BY need the records before the range, and Sparkplug needs the births.
 	if q.readsBefore(source) > 0 || q.payload.Format == pipeline.Sparkplug || source == syntax.TwinsSource {
 		return q.filter(source, o)

@@ -12,13 +12,13 @@ import (
 // DEDUPLICATE BY sorts twice, so that its keys need no memory. A leaf wraps each entry in a copy entry,
 // whose key sorts after all other entries, and next to the other copies in the order of their arrival:
 //
-//	key    a time after ending, leaf, the values, arrival, partition, offset, event
+//	key    a time after ending, leaf, the values, worker.at, arrival, partition, offset, event
 //	value  the key and value of the row's entry, or an empty key and why the record is rejected
 //
 // A record from before the range has no value. After the last part, the graph unwraps the first copies.
 
 // copyPlaceBytes is the size of what follows the values in the key of a copy entry.
-const copyPlaceBytes = timeBytes + 4 + 8 + 4
+const copyPlaceBytes = 2*timeBytes + 4 + 8 + 4
 
 // takeCopy is take for a leaf with DEDUPLICATE BY.
 func (l *leaf) takeCopy() error {
@@ -32,7 +32,7 @@ func (l *leaf) takeCopy() error {
 	}
 	key := appendTime(l.copyKey, ending+1+windows.Tick(stage.Hash(w.key)>>4)) // the hash shortens comparisons
 	key = appendField(binary.BigEndian.AppendUint16(key, l.index), w.key)
-	key = binary.BigEndian.AppendUint32(appendTime(key, w.at), uint32(e.Partition))
+	key = binary.BigEndian.AppendUint32(appendTime(appendTime(key, w.at), e.Enqueued), uint32(e.Partition))
 	l.copyKey = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(key, uint64(e.Offset)), uint32(e.Event))
 	l.copyValue = l.copyValue[:0]
 	if err := l.take(); err != nil {

@@ -3,7 +3,8 @@
 //
 // [Compile] makes a [Query], which says what it reads. [Query.Run] reads those sources through a
 // [history.Reader] and emits the rows as JSON. [Records] reads whole records in the same order, and
-// [SortRows] orders rows by any other time.
+// [SortRows] orders rows by any other time. A [Pipeline] computes the rows of a stored pipeline again, for
+// package recompute.
 //
 // Guarantees:
 //

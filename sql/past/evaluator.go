@@ -24,6 +24,7 @@ type evaluator struct {
 	// input sorts what the leaves give to the graph, and output sorts the rows of the result.
 	input, output sorter
 	rejects       rejects
+	doubtEvent    func(reason string) // worker.doubt, or nil for the graph
 
 	key, text []byte // buffers for an entry
 	typed     []windows.Value
@@ -53,6 +54,9 @@ func (e *evaluator) bind(env *sql.Env) *sql.Env {
 func (e *evaluator) Call(c *sql.UserCall) (windows.Value, error) {
 	if err := e.run.ctx.Err(); err != nil {
 		return windows.Value{}, err
+	}
+	if e.run.o.replay != nil {
+		return e.callReplayed(c)
 	}
 	v, _, err := e.run.o.Functions.Run(c, execution.MaxCallTime)
 	if runaway, ok := errors.AsType[*sql.Runaway](err); ok {

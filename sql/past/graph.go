@@ -216,6 +216,9 @@ func (g *graph) due(watermark windows.Tick) bool {
 
 // write takes the row of the result that env shows. Rows with the same time are ordered by their root.
 func (g *graph) write(n *node, env *sql.Env) error {
+	if replay := g.run.o.replay; replay != nil {
+		return replay.write(n, env)
+	}
 	if !g.inOrder {
 		g.written++
 		g.key = appendTime(n.q.AppendSortKey(g.key[:0], env), env.Timestamp)

@@ -60,7 +60,7 @@ func newLeaf(w *worker, q *sql.Query, maxBytes int) *leaf {
 	if plan := q.ColumnPlan(); plan != nil && plan.Groups {
 		l.plan = plan
 	}
-	if l.from, l.start = windows.Unset, windows.Unset; plans.readsBefore(q.Source) > 0 {
+	if l.from, l.start = windows.Unset, windows.Unset; plans.readsBefore(q.Source) > 0 && w.run.o.replay == nil {
 		l.start = tickOf(w.run.o.From)
 		l.from = l.start - plans.lookback[q]
 	}
@@ -76,13 +76,14 @@ func newLeaf(w *worker, q *sql.Query, maxBytes int) *leaf {
 // take processes the event that the scanner shows.
 func (l *leaf) take() error {
 	q, env, arrival := l.q, l.env, l.w.at
-	if arrival < l.from {
+	replays := l.w.run.o.replay != nil // leaf.replay has then given the event its time
+	if arrival < l.from || (replays && !l.w.replayed.counts) {
 		return nil
 	}
 	if len(l.unseen) > 0 {
 		l.unseen, l.began = l.w.run.seen.note(l.unseen, env, !l.began), true
 	}
-	if q.Timestamp != nil {
+	if q.Timestamp != nil && !replays {
 		t, ok := q.EventTime(env)
 		if !ok {
 			l.reject(takeErrors(env, remark.NoTime))

@@ -72,6 +72,12 @@ type Options struct {
 	Warn func(history.Warning)
 	// Progress is called after each part, and ten times a second while Run waits for a part. It may be nil.
 	Progress func(Progress)
+
+	replay *replay // nil unless a [Pipeline] runs
+}
+
+func (o *Options) setDefaults() {
+	o.MaxMemory, o.MaxDisk = cmp.Or(o.MaxMemory, DefaultMaxMemory), cmp.Or(o.MaxDisk, DefaultMaxDisk)
 }
 
 // Progress says how many records a query has read. Total is an upper estimate. When a query succeeds,

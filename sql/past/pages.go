@@ -45,7 +45,8 @@ func newPageReader(w *worker, s *sourceReader) *pageReader {
 	}
 	// The time of measurement is stored, so it needs neither the readings nor the properties.
 	r.envelope &^= history.Body | history.Readings
-	if !slices.ContainsFunc(s.plans, func(q *sql.Query) bool { return q.NeedsBesideTime()&sql.NeedsProperties != 0 }) {
+	readsLabels := w.run.o.replay != nil && !s.devices
+	if !readsLabels && !slices.ContainsFunc(s.plans, func(q *sql.Query) bool { return q.NeedsBesideTime()&sql.NeedsProperties != 0 }) {
 		r.envelope &^= history.Properties
 	}
 	for _, l := range s.leaves {

@@ -100,7 +100,7 @@ type part struct {
 func (q *Query) Run(ctx context.Context, o Options) (Stats, error) { return q.runWith(ctx, o, nil) }
 
 func (q *Query) runWith(ctx context.Context, o Options, refresh *refresh) (Stats, error) {
-	o.MaxMemory, o.MaxDisk = cmp.Or(o.MaxMemory, DefaultMaxMemory), cmp.Or(o.MaxDisk, DefaultMaxDisk)
+	o.setDefaults()
 	if q.plan.FollowsRange && o.Measured != q.measured {
 		return Stats{}, errors.New("internal error: the query was compiled for a range by another time")
 	}
@@ -119,7 +119,9 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		o.Measured = false
 	}
 	r := &run{q: q, o: o, shares: sharesOf(o), wanted: out.Top, skip: out.Skip, stageInput: input, skipped: map[string]bool{}}
-	if o.Limit > 0 && o.Limit < r.wanted {
+	if o.replay != nil { // a pipeline has no TOP
+		r.wanted = all
+	} else if o.Limit > 0 && o.Limit < r.wanted {
 		r.wanted = o.Limit + 1
 	}
 	if r.wanted > 0 {
@@ -142,6 +144,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		}
 	}
 	var parts []*part
+	var snapshots []*history.Snapshot
 	for _, source := range q.Sources {
 		f := q.narrowFilter(source, o)
 		f.Paged, f.Fields = r.fields(source)
@@ -154,6 +157,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 			return Stats{}, err
 		}
 		defer snapshot.Close()
+		snapshots = append(snapshots, snapshot)
 		r.stats.ByWindow = r.stats.ByWindow || byWindow
 		refresh.opened(source, f, snapshot)
 		for _, w := range snapshot.Warnings {
@@ -181,6 +185,9 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		}
 	}
 	err := r.execute(parts)
+	if err == nil && o.replay != nil {
+		err = o.replay.reportLosses(ctx, q.Sources, snapshots)
+	}
 	r.stats.Records, r.stats.SpilledBytes = r.records.Load(), r.blocks.size
 	return r.stats, err
 }

@@ -34,6 +34,7 @@ type worker struct {
 	window   windows.Tick // the end of the record's window, or Unset: see tables.go
 	rows     uint32       // that the record has given so far
 	rejected bool         // the current event has been counted in rejects
+	replayed replayed
 }
 
 // sourceReader is what a worker has for one source.
@@ -52,6 +53,7 @@ func newWorker(r *run) *worker {
 	w := &worker{readers: map[string]*sourceReader{}, oldestFirst: !q.sorted && !q.timed && !r.o.Measured && slices.Equal(q.leaves, q.Outputs)}
 	buffer := r.shares.buffer / len(q.leaves)
 	w.init(r, buffer)
+	w.doubtEvent = w.doubt
 	if w.decoder.Envelope = &w.envelope; r.o.Functions != nil {
 		w.decoder.Functions = &w.evaluator
 	}
@@ -209,7 +211,11 @@ func (w *worker) enter(row *history.Row, measured windows.Tick) (wanted bool, er
 	if payload.SetReadings(e, row.Readings); measured != 0 {
 		e.Measured = measured
 	}
-	if w.window != windows.Unset {
+	if w.run.o.replay != nil {
+		if !w.enterReplayed() {
+			return false, nil
+		}
+	} else if w.window != windows.Unset {
 		e.Measured = w.window
 	}
 	// All events of a message have the same time, unless they are a batch of readings.
@@ -297,6 +303,9 @@ func (w *worker) event(text []byte) error {
 
 // toLeaves gives the event that was scanned last to the leaves.
 func (w *worker) toLeaves() (err error) {
+	if w.run.o.replay != nil {
+		return w.replayEvent()
+	}
 	w.at = w.recordTime()
 	if w.run.o.Measured && !w.goesByWindow() {
 		if w.at = w.measuredAt(); !w.wants(w.at) {

@@ -171,7 +171,7 @@ type Core struct {
 // New returns a core without pipelines at a position.
 func New(o Options, position int64) *Core {
 	if o.MaxRow == 0 {
-		o.MaxRow = 900 << 10
+		o.MaxRow = execution.MaxRow
 	}
 	if o.Compile == nil {
 		o.Compile = Compile

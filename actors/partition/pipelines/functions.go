@@ -1,8 +1,6 @@
 package pipelines
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -108,8 +106,7 @@ func (p *pipeline) bindFunctions() {
 		return
 	}
 	if p.calls == nil {
-		sum := sha256.Sum256([]byte(p.def.Name + "\n" + p.query.Source))
-		p.calls = &calls{p: p, seed: binary.BigEndian.Uint64(sum[:])}
+		p.calls = &calls{p: p, seed: execution.Seed(p.def.Name, p.query.Source)}
 	}
 	p.eachEnv(func(env *sql.Env) { env.Functions = p.calls })
 }

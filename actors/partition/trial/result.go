@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // Result is what a pipeline made of its records.
@@ -36,6 +37,8 @@ type Row struct {
 	// Revision counts the rows of the same window and key before this one, which late
 	// records have changed.
 	Revision int
+	// Label is the rowid.Header of the row of a window.
+	Label []byte
 }
 
 // Refusal is a record, or a row, that was put aside.
@@ -95,6 +98,9 @@ func (r *Result) add(e *partition.Effects) error {
 		for h := range e.Headers(i) {
 			if h.Key == "rev" {
 				row.Revision, _ = strconv.Atoi(partition.Text(h.Value)) // the core wrote it
+			}
+			if h.Key == rowid.Header {
+				row.Label = keep(h.Value)
 			}
 		}
 		r.Outputs[out.Topic] = append(r.Outputs[out.Topic], row)

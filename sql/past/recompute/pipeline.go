@@ -1,10 +1,12 @@
 package recompute
 
 import (
-	"context"
 	"errors"
+	"fmt"
+	"slices"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -20,14 +22,26 @@ type CompileOptions struct {
 // Pipeline is a compiled definition. It is immutable, and may run several pieces at once.
 type Pipeline struct {
 	Plan *sql.RepairPlan
+
+	definition pipeline.Definition
+	past       *past.Pipeline
 }
 
-// Compile compiles a stored definition, which need not have the setting repair.
-func Compile(pipeline.Definition, CompileOptions) (*Pipeline, error) {
-	return nil, errors.ErrUnsupported
-}
+var errReadTime = errors.New("its windows go by the time at which the hub first read a record (arrival: read), which the history does not store")
 
-// Run calls emit for each record that a piece needs.
-func (p *Pipeline) Run(context.Context, Piece, Options, func(Change) error) (Outcome, error) {
-	return Outcome{}, errors.ErrUnsupported
+// Compile compiles a stored definition, which need not have the setting repair. An error tells the user why the
+// pipeline cannot be repaired.
+func Compile(d pipeline.Definition, o CompileOptions) (*Pipeline, error) {
+	compiled, err := past.CompilePipeline(d, o.Schemas)
+	switch {
+	case err != nil:
+	case d.Arrival == "read" && slices.ContainsFunc(sql.Leaves(compiled.Queries), func(l *sql.Query) bool { return l.Timestamp == nil }):
+		err = errReadTime
+	default:
+		err = compiled.Plan.CheckEnrichments(o.Enrichments)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the pipeline %s cannot be repaired, because %w", d.Name, err)
+	}
+	return &Pipeline{Plan: compiled.Plan, definition: d, past: compiled}, nil
 }

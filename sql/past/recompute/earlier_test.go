@@ -1,0 +1,104 @@
+package recompute
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/rowid"
+)
+
+func TestRowsWithoutAnIdentityAreNotDoubled(t *testing.T) {
+	d := sums(byHour)
+	for _, body := range []string{fmt.Sprintf(`{"t":"%s"}`, hour(2)), "{}"} {
+		r := newRig(t)
+		r.store(hourly(3, "a")...)
+		r.write("output", hour(2.01), []byte("a"), []byte(body), nil)
+		r.expect(d, hours(1, 3, "a"), "+1 ~0 -0 =0, kept 2 in 1..2")
+		r.expect(d, requested(1, 3), "+0 ~0 -0 =1, kept 2 in 1..2")
+	}
+	r := started(t, d, hourly(3, "a"), func(l *rowid.Label) { l.Loose = l.End == hour(2) })
+	r.expect(d, requested(1, 3), "+0 ~0 -0 =2, kept 1 in 2..2")
+}
+
+func TestRowsOfAnotherPipelineStay(t *testing.T) {
+	other := sums(byDay)
+	other.Name = "other"
+	started(t, other, hourly(3, "a")).expect(sums(byHour), requested(1, 24), "+3 ~0 -0 =0")
+}
+
+func TestAnAutomaticRepairKeepsRowsOfAnotherShape(t *testing.T) {
+	for _, earlier := range []string{byDay, "site, " + byHour, "TumblingWindow(minute, 20)", "TumblingWindow(month, 1)"} {
+		started(t, sums(earlier), hourly(48, "a")).expect(sums(byHour), hours(3, 3, "a"), "+0 ~0 -0 =0, kept 1 in 3..3")
+	}
+}
+
+func TestARequestReplacesWholeWindowsOfAnotherShape(t *testing.T) {
+	for _, c := range []struct {
+		earlier, current string
+		piece            Piece
+		want             string
+		lastEnd          float64
+	}{
+		{byDay, byHour, requested(30, 31), "+24 ~0 -1 =0", 48},
+		{byHour, byDay, requested(40, 50), "+1 ~0 -24 =0", 50},
+		{"TumblingWindow(hour, 2)", "TumblingWindow(hour, 3)", requested(9, 9), "+2 ~0 -3 =0", 12},
+		{"site, HoppingWindow(hour, 3, 1)", "HoppingWindow(hour, 3, 1)", requested(9, 10), "+2 ~0 -2 =0", 10},
+		{byDay, byHour, Piece{FirstEnd: hour(30), LastEnd: hour(31), Requested: true}, "+0 ~0 -0 =0, kept 8 in 25..48", 31},
+		{byHour, "TumblingWindow(hour, 1, 'Asia/Kolkata')", requested(30, 31), "+3 ~0 -2 =0, kept 2 in 29..32", 31},
+	} {
+		r := started(t, sums(c.earlier), hourly(72, "a"))
+		o := r.expect(sums(c.current), c.piece, c.want)
+		if o.LastEnd != hour(c.lastEnd) || strings.Contains(strings.Join(r.changes[o.Withdrawn:], ""), "delete") {
+			t.Errorf("%s: the piece ends at %v, and gives %q", c.current, o.LastEnd, r.changes)
+		}
+	}
+}
+
+func TestPiecesLeaveNoRowOfAnotherShape(t *testing.T) {
+	shapes := []string{byDay, "TumblingWindow(hour, 5)", "site, " + byDay, "TumblingWindow(day, 1, 'Asia/Tokyo')", "HoppingWindow(hour, 24, 12)"}
+	readings := hourly(100, "a")
+	for _, current := range shapes {
+		want := started(t, sums(current), readings).table()
+		for _, earlier := range shapes {
+			r := started(t, sums(earlier), readings)
+			p := r.compile(sums(current))
+			for piece := requested(0, 17); piece.FirstEnd < hour(160); {
+				piece.More = true
+				o := r.run(p, piece)
+				if len(o.Kept) > 0 {
+					t.Errorf("from %s to %s: %+v", earlier, current, o.Kept)
+				}
+				piece.FirstEnd, piece.LastEnd = o.LastEnd+1, o.LastEnd+hour(17)-t0
+			}
+			r.expectTable("from "+earlier+" to "+current, want)
+		}
+	}
+}
+
+func TestAPieceThatWasCutShortLeavesNoHole(t *testing.T) {
+	crash := errors.New("crash")
+	for _, written := range []int{1, 4, 8, 20} {
+		d, r := sums(byHour), started(t, sums(byDay), hourly(24, "a"))
+		_, err := r.compile(d).Run(t.Context(), requested(5, 6), r.o, func(c Change) error {
+			if len(r.changes) == written {
+				return crash
+			}
+			return r.commit(c)
+		})
+		if !errors.Is(err, crash) {
+			t.Fatal(err)
+		}
+		r.expect(d, requested(5, 6), fmt.Sprintf("+%d ~0 -0 =%d", 25-written, written-1))
+	}
+}
+
+func TestARowOfAnotherShapeStaysIfASuccessorLacksInput(t *testing.T) {
+	for id, want := range map[string]string{"": "+48 ~0 -2 =0, kept 50 in 1..24", "b": "+72 ~0 -3 =0, kept 25 in 1..24 b"} {
+		r := started(t, sums(byDay), hourly(48, "a", "b"))
+		r.Losses[history.Devices] = []history.Loss{lost(-99, 3, id)}
+		r.expect(sums(byHour), requested(1, 48), want)
+	}
+}

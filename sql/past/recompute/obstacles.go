@@ -1,0 +1,195 @@
+package recompute
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
+)
+
+// obstacle is a reason not to repair some rows of an output.
+type obstacle struct {
+	cause
+	ends   sql.Times
+	device string // "": any device
+	// For laterLoss: the lost records could be read only in this period, in Unix milliseconds.
+	readable history.Period
+}
+
+// cause is what the obstacles have in common that can be merged.
+type cause struct {
+	kind   obstacleKind
+	reason string
+	// For laterLoss: a live row can have counted a record that arrived long after its event time.
+	countedLive bool
+}
+
+type obstacleKind uint8
+
+const (
+	// missingInput forbids any change.
+	missingInput obstacleKind = iota
+	// laterLoss stands for lost records that arrived after the windows had closed. Any of them can have been a
+	// late reading. That forbids a change only if the written row can have counted the reading, because otherwise
+	// one gap would end all repairs of the time before it.
+	laterLoss
+	// earlierRow forbids adding a row, which would double a row that it cannot replace.
+	earlierRow
+)
+
+// mayBeCountedIn reports whether the obstacle is a later loss of records that a row, which may be nil, can have counted.
+func (o *obstacle) mayBeCountedIn(written *row) bool {
+	switch {
+	case o.kind != laterLoss || written == nil:
+		return false
+	case written.label.Repaired: // its version is a time from before the repair began to read
+		return written.arrival >= o.readable.From && int64(written.label.Version/1000) < o.readable.To
+	}
+	return (o.countedLive || written.label.Revision > 0) && written.arrival >= o.readable.From
+}
+
+// obstacles is a bounded set. When it is full, obstacles become wider; none is dropped.
+type obstacles struct {
+	all        []obstacle // for the rows that can depend on any device
+	byDevice   map[string][]obstacle
+	maxDevices int
+}
+
+// maxListed is the length of a list from which an obstacle is merged with any other of its cause.
+const maxListed = 16
+
+// add adds an obstacle of an output, if the obstacle concerns some of the given ends.
+func (out *output) add(o obstacle, within sql.Times) {
+	s, grid := &out.obstacles, out.grid
+	ends := o.ends.Common(within)
+	if ends.IsEmpty() || grid.EndFrom(ends.First) > ends.Last {
+		return
+	}
+	o.ends, o.device = sql.Times{First: grid.EndFrom(ends.First), Last: grid.PreviousEnd(grid.EndFrom(ends.Last + 1))}, strings.Clone(o.device)
+	s.all = merge(s.all, o, grid)
+	if s.byDevice[o.device] == nil && len(s.byDevice) >= s.maxDevices {
+		o.device = ""
+	}
+	s.byDevice[o.device] = merge(s.byDevice[o.device], o, grid)
+}
+
+func merge(list []obstacle, o obstacle, grid *windows.Window) []obstacle {
+	near := sql.Times{First: grid.PreviousEnd(o.ends.First), Last: grid.NextEnd(o.ends.Last)}
+	at := slices.IndexFunc(list, func(known obstacle) bool {
+		return known.cause == o.cause && (len(list) >= maxListed || (known.readable == o.readable && known.ends.Overlaps(near)))
+	})
+	if at < 0 {
+		return append(list, o)
+	}
+	known := &list[at]
+	known.ends, known.readable = known.ends.Join(o.ends), known.readable.Join(o.readable)
+	if known.device != o.device {
+		known.device = ""
+	}
+	return list
+}
+
+// find returns an obstacle that applies to the rows of a device, or of any device if that is "". It returns nil
+// if there is none.
+func (s *obstacles) find(device string, ends sql.Times, applies func(*obstacle) bool) *obstacle {
+	lists := [2][]obstacle{s.all}
+	if device != "" {
+		lists = [2][]obstacle{s.byDevice[""], s.byDevice[device]}
+	}
+	for _, list := range lists {
+		for i := range list {
+			if o := &list[i]; o.ends.Overlaps(ends) && applies(o) {
+				return o
+			}
+		}
+	}
+	return nil
+}
+
+func instant(t windows.Tick) sql.Times { return sql.Times{First: t, Last: t} }
+
+// noteDoubt makes obstacles of input that could not be processed.
+func (r *repair) noteDoubt(d past.Doubt) {
+	for _, out := range r.outputs {
+		ends := out.query.Affected(d.Times)
+		if d.Leaf == nil { // the row can be that of the last step
+			ends = ends.Join(d.Times)
+		} else if !slices.Contains(out.leaves, d.Leaf) {
+			continue
+		}
+		out.add(obstacle{cause: cause{reason: d.Reason}, ends: ends, device: d.Device}, r.ends)
+	}
+}
+
+// noteLoss makes obstacles of records that a source has lost.
+func (r *repair) noteLoss(source string, loss history.Loss) {
+	if loss.Device != "" && !r.wants(loss.Device) {
+		return
+	}
+	loss.Arrived.To = min(loss.Arrived.To, windows.MaxTick.Millis())
+	for _, out := range r.outputs {
+		senders, limited := sql.Senders(out.query.Parts())
+		if source == history.Devices && loss.Device != "" && limited && !slices.Contains(senders, loss.Device) {
+			continue
+		}
+		for _, leaf := range out.leaves {
+			if leaf.Source == source {
+				r.noteLossOfLeaf(out, leaf, loss)
+			}
+		}
+	}
+}
+
+func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss) {
+	d, o := &r.definition, obstacle{cause: cause{reason: string(loss.Reason)}, device: loss.Device}
+	add := func(late, early windows.Tick) {
+		events := loss.EventTimes(leaf.TimedByMeasurement(), late.Millis(), early.Millis())
+		o.ends = out.query.Affected(sql.Times{First: tickOf(events.From), Last: tickOf(events.To) - 1})
+		out.add(o, r.ends)
+	}
+	if leaf.Timestamp == nil {
+		add(0, 0)
+		return
+	}
+	add(d.Late, d.Early)
+	// The reader of a chain waits for its writer, however long that takes.
+	o.kind, o.countedLive = laterLoss, !leaf.FromDevices || d.OnLate == "accept"
+	o.reason += ", and the rows may have counted late readings among the lost records"
+	o.readable = history.Period{From: loss.Arrived.From, To: cmp.Or(loss.GoneBy, math.MaxInt64)}
+	add(windows.MaxSpan, 0)
+}
+
+// tickOf converts Unix milliseconds, which may lie beyond the range of datetimes.
+func tickOf(ms int64) windows.Tick {
+	return windows.TickOfMillis(min(max(ms, windows.MinTick.Millis()), windows.MaxTick.Millis()))
+}
+
+// keep reports rows that an obstacle has kept from being repaired.
+func (r *repair) keep(o *obstacle, ends sql.Times, rows int64) {
+	at := slices.IndexFunc(r.outcome.Kept, func(k Kept) bool { return k.Reason == o.reason })
+	if at < 0 {
+		r.outcome.Kept = append(r.outcome.Kept, Kept{Reason: o.reason, Rows: rows, FirstEnd: ends.First, LastEnd: ends.Last, Device: o.device})
+		return
+	}
+	k := &r.outcome.Kept[at]
+	k.Rows, k.FirstEnd, k.LastEnd = k.Rows+rows, min(k.FirstEnd, ends.First), max(k.LastEnd, ends.Last)
+	if k.Device != o.device {
+		k.Device = ""
+	}
+}
+
+// reportUnmet also reports the missing input of windows that have no rows, because that input could have made some.
+func (r *repair) reportUnmet() {
+	for _, out := range r.outputs {
+		for _, o := range out.obstacles.all {
+			if o.kind == missingInput {
+				r.keep(&o, o.ends, 0)
+			}
+		}
+	}
+}

@@ -1,0 +1,190 @@
+package past
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/execution"
+	"github.com/gemello/gemello/sql/payload"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
+)
+
+// Pipeline is a stored pipeline whose rows can be computed from the past, as if every record had arrived at
+// its event time. It is immutable.
+//
+// Such a replay is a [run] with these differences:
+//
+//   - The script is compiled as a pipeline's, under its stored rules, and may have several outputs.
+//   - Each leaf selects records by its own event time, whenever they arrived: see leaf.replay.
+//   - Nothing is cut at the edges of the range. The replay reads all that the wanted windows depend on, and
+//     drops the rows of other windows.
+//   - What a query would report in a warning about its range, the caller gets as a [Doubt] or a loss.
+type Pipeline struct {
+	Plan    *sql.RepairPlan
+	Queries []*sql.Query
+
+	definition pipeline.Definition
+	query      *Query
+}
+
+// CompilePipeline compiles a definition that the hub has accepted. Its errors include those of [sql.RepairPlanOf].
+func CompilePipeline(d pipeline.Definition, schemas payload.Schemas) (*Pipeline, error) {
+	d = d.EnsureDefaults()
+	queries, err := sql.Compile(d.Query, sql.Options{
+		Replay: true, SinglePartition: true, PartitionKey: d.Key, Inputs: d.Inputs.Map(), Outputs: d.Outputs.Map(),
+		Functions: d.Functions.Map(), References: d.References.Names(), Rules: d.Rules,
+	})
+	if err != nil {
+		return nil, err
+	}
+	plan, err := sql.RepairPlanOf(queries)
+	if err != nil {
+		return nil, err
+	}
+	q := &Query{payload: d.Payload(), format: payload.NewFormat(d.Payload()).WithSchemas(schemas)}
+	if err := q.format.Err(); err != nil {
+		return nil, err
+	}
+	if err := q.setOutputs(queries); err != nil {
+		return nil, err
+	}
+	q.timed, q.lookback = true, nil
+	return &Pipeline{Plan: plan, Queries: queries, definition: d, query: q}, nil
+}
+
+// Replay says which rows of a [Pipeline] are wanted, and where they go.
+type Replay struct {
+	// Ends are those of the rows' windows.
+	Ends sql.Times
+	// Devices are in ascending order, or nil for all. They require [sql.RepairPlan.PerDevice].
+	Devices []string
+	// Twins is nil if no sender has a twin.
+	Twins history.Twins
+
+	// Row receives the row of an output that env shows. A failure that it leaves in env.Errors counts as a bad record.
+	Row func(output *sql.Query, env *sql.Env) error
+	// Doubt is called by any goroutine, but by only one at a time.
+	Doubt func(Doubt)
+	// Loss receives the losses of each source after the last row.
+	Loss func(source string, loss history.Loss)
+}
+
+// Doubt says that some input could not be processed as the live pipeline would have processed it. The rows that
+// depend on that input may be wrong or missing.
+type Doubt struct {
+	// Leaf has read the input, whose event time is among Times. Without a Leaf, the input is the row of any step.
+	Leaf  *sql.Query
+	Times sql.Times
+	// Device is empty if it is unknown. The text is valid only during the call.
+	Device string
+	// Reason can follow "because".
+	Reason string
+}
+
+// replay is what a [run] has in addition if it replays a pipeline.
+type replay struct {
+	Replay
+	definition *pipeline.Definition
+	events     sql.Times // that the wanted rows depend on
+	twinAt     history.TwinAt
+	seed       uint64 // of the functions' random numbers
+
+	runaways atomic.Int32 // calls that have exceeded a limit
+	doubting sync.Mutex   // is held while Doubt is called
+}
+
+// Replay computes rows of the pipeline. Of the options, only Reader, Functions, Pace, Warn and the limits of
+// workers, memory and disk may be set.
+func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats, error) {
+	r := &replay{Replay: wanted, definition: &p.definition, seed: execution.Seed(p.definition.Name, p.Queries[0].Source)}
+	r.events.First, r.events.Last = p.Plan.Needs(wanted.Ends.First, wanted.Ends.Last)
+	if r.events.IsEmpty() {
+		return Stats{}, nil
+	}
+	if p.query.ReadsTwin && r.Twins != nil {
+		r.twinAt = r.Twins(r.Devices, sql.NewScanner(p.query.leavesOf(history.Devices)...).TwinPaths())
+	}
+	// This range only keeps HOLD from making rows after the last window.
+	o.From, o.To = windows.MinTick.Millis(), wanted.Ends.Last.Millis()+1
+	o.replay = r
+	o.setDefaults()
+	return p.query.runStage(ctx, o, stageInput{}, nil)
+}
+
+// filter returns the records of a source that can have the wanted event times.
+func (r *replay) filter(q *Query, source string) history.Filter {
+	f, leaves := q.filter(source, &Options{}), q.leavesOf(source)
+	f.Columns |= history.Time | history.Partition | history.Offset
+	f.From, f.To = r.firstArrival().Millis(), math.MaxInt64
+	if q.payload.Format == pipeline.Sparkplug { // a birth can be of any age
+		f.From = 0
+	}
+	if source != history.Devices { // any producer can have chosen the keys, so they select nothing
+		f.Columns |= history.Properties
+		if slices.ContainsFunc(leaves, func(l *sql.Query) bool { return l.Timestamp == nil }) {
+			f.From = 0 // a table goes by its windows, and the row of any window can have arrived in the range
+		}
+		return f
+	}
+	if r.Devices != nil {
+		f.Keys = r.Devices
+	}
+	switch {
+	case !slices.ContainsFunc(leaves, func(l *sql.Query) bool { return l.Timestamp != nil }):
+		f.To = r.events.Last.Millis() + 1
+	case !slices.ContainsFunc(leaves, func(l *sql.Query) bool { return !l.TimedByMeasurement() }):
+		// The early policy can move a reading back into the range.
+		f.Measured = history.Period{From: r.events.First.Millis(), To: (r.events.Last + arrivalLead).Millis()}
+	}
+	return f
+}
+
+// early returns how far an event time may be ahead of the time of its record.
+func (r *replay) early() windows.Tick {
+	if r.definition.Arrival == "read" { // the policy has used a later time, which is not stored
+		return windows.MaxSpan
+	}
+	return r.definition.Early
+}
+
+// firstArrival returns the time before which no record can have a wanted event time.
+func (r *replay) firstArrival() windows.Tick { return max(r.events.First-r.early(), 0) }
+
+func (r *replay) doubt(d Doubt) {
+	r.doubting.Lock()
+	defer r.doubting.Unlock()
+	r.Doubt(d)
+}
+
+// reportLosses passes on the losses of the snapshots, which have been scanned and are still open.
+func (r *replay) reportLosses(ctx context.Context, sources []string, snapshots []*history.Snapshot) error {
+	for i, snapshot := range snapshots {
+		if snapshot.Losses == nil {
+			continue
+		}
+		losses, err := snapshot.Losses(ctx)
+		if err != nil {
+			return err
+		}
+		for _, loss := range losses {
+			r.Loss(sources[i], loss)
+		}
+	}
+	return nil
+}
+
+// write takes the row of an output that env shows.
+func (r *replay) write(n *node, env *sql.Env) error {
+	if !r.Ends.Has(env.Timestamp) {
+		return nil
+	}
+	err := r.Row(n.q, env)
+	n.failed(env)
+	return err
+}
