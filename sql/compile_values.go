@@ -115,6 +115,10 @@ func (q *Query) AggregateText(i int) string {
 	switch a.Kind {
 	case windows.CountDistinct:
 		return "COUNT(DISTINCT " + arg + ")"
+	case windows.Increase:
+		if a.LargestStep > 0 {
+			arg += ", " + shareText(a.LargestStep)
+		}
 	case windows.ApproxPercentile:
 		return a.Kind.String() + "(" + arg + ", " + shareText(a.Share) + ")"
 	case windows.PercentileCont, windows.PercentileDisc:

@@ -81,7 +81,18 @@ func (c *compiler) heldAggregate(x *syntax.Call, kind windows.AggregateKind) (co
 	if !c.holds {
 		return code{}, syntax.ErrorAt(x.Pos, "", "%v needs HOLD, which says how long a reading stays valid; add a clause such as HOLD Duration(hour, 1) after GROUP BY with a tumbling or hopping window", kind)
 	}
-	return c.single(x, x.Args[0], windows.Aggregate{Kind: kind})
+	a := windows.Aggregate{Kind: kind}
+	if kind == windows.Increase && len(x.Args) > 1 {
+		if err := c.requires(windows.Rules6, x.Pos, "the second argument of INCREASE"); err != nil {
+			return code{}, err
+		}
+		l, ok := x.Args[1].(*syntax.Literal)
+		if !ok || !isNumber(&l.Value) || asFloat(&l.Value) <= 0 {
+			return code{}, syntax.ErrorAt(x.Args[1].Position(), "a number above 0, as in INCREASE(energy, 10)", "the largest step of INCREASE cannot be %s", syntax.PrintExpr(x.Args[1]))
+		}
+		a.LargestStep = asFloat(&l.Value)
+	}
+	return c.single(x, x.Args[0], a)
 }
 
 // checkHeld checks the aggregates of a query with HOLD.

@@ -91,6 +91,9 @@ func (q *Query) describeState(line planLines) {
 		if a.Kind > windows.CountDistinct {
 			aggregate += fmt.Sprintf(" share %g desc %t limit %d", a.Share, a.Desc, a.Limit)
 		}
+		if a.LargestStep > 0 {
+			aggregate += fmt.Sprintf(" largest step %g", a.LargestStep)
+		}
 		line(aggregate)
 	}
 	line(fmt.Sprintf("grace %d", q.Grace))

@@ -88,7 +88,7 @@ const longestGap = 100 * windows.Day
 // NewHeld returns a stage without state.
 func NewHeld(o HeldOptions) (*Held, error) {
 	h := &Held{window: o.Window, valid: o.Valid, from: windows.Unset, to: rowstore.Never}
-	codec := rowstore.Codec[heldGroup]{Append: appendGroup, Decode: h.decodeGroup, Size: (*heldGroup).bytes}
+	codec := rowstore.Codec[heldGroup]{Append: h.appendGroup, Decode: h.decodeGroup, Size: (*heldGroup).bytes}
 	h.driver = newDriver(o.Options, windows.NewAggregator(o.Aggregates), codec)
 	h.take, h.fire, h.finish = h.add, h.endSlice, h.emitWindow
 	h.silent = rowstore.NewMap(o.Storage.Part(partSilent), codec)
@@ -126,7 +126,7 @@ func (h *Held) plan(text func(int) string) []windows.Aggregate {
 		if !a.Kind.Held() {
 			continue
 		}
-		h.plans = append(h.plans, seriesPlan{kind: a.Kind, text: text(i), arg: a.Arg, total: args, result: i, divisor: len(all)})
+		h.plans = append(h.plans, seriesPlan{kind: a.Kind, text: text(i), largest: largestStep(a.LargestStep), arg: a.Arg, total: args, result: i, divisor: len(all)})
 		all[i] = windows.Aggregate{Kind: windows.Sum, Arg: args}
 		args++
 		switch a.Kind {
@@ -214,7 +214,7 @@ func (h *Held) endSlice(e *rowstore.Entry[heldGroup], last windows.Tick) error {
 	}
 	if h.remember > 0 {
 		for i := range g.series {
-			g.series[i].encoded = nil
+			g.series[i].encoded, g.series[i].recent = nil, nil
 		}
 		kept, _ := h.silent.Open(e.Key())
 		kept.Value = *g

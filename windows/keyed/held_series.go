@@ -11,8 +11,9 @@ import (
 
 // seriesPlan describes an aggregate that holds its argument.
 type seriesPlan struct {
-	kind windows.AggregateKind
-	text string
+	kind    windows.AggregateKind
+	text    string
+	largest largestStep // 0 unless INCREASE has a second argument
 	// arg is an index into a row's values, and total into the summary. result and divisor are
 	// indexes into the operator's aggregates. Only TIME_AVG has a divisor.
 	arg, total, result, divisor int
@@ -24,7 +25,8 @@ type seriesPlan struct {
 type series struct {
 	at      windows.Tick // of the last reading, or Unset
 	reading number
-	encoded []byte // the reading of LASTVALUE, which can have any type
+	encoded []byte           // the reading of LASTVALUE, which can have any type
+	recent  []counterReading // up to the last reading; only for INCREASE with a largest step
 
 	// The totals of the current slice. Time is added when a reading is replaced or the slice ends.
 	sum, lost float64      // of value * time, or of steps; lost is the rounding error of sum
@@ -69,23 +71,6 @@ func oneIf(b bool) uint64 {
 	return 0
 }
 
-// step returns what a counter has counted between two readings. A drop of more than a tenth is a
-// restart from zero.
-func step(from, to number) float64 {
-	if a, b := int64(from.bits), int64(to.bits); from.whole && to.whole && a >= 0 && b >= 0 {
-		if a-b > a/10 {
-			return float64(b)
-		}
-		return float64(b - a)
-	}
-	const tenth = 0.1 + 1e-15 // in binary, the drop from 1.1 to 0.99 is slightly more than a tenth
-	a, b := from.float(), to.float()
-	if a-b > math.Abs(a)*tenth {
-		return b
-	}
-	return b - a
-}
-
 // add adds to the sum, and keeps the rounding error (Knuth's two-sum).
 func (s *series) add(x float64) {
 	sum := s.sum + x
@@ -121,11 +106,8 @@ func (h *Held) read(p *seriesPlan, g *heldGroup, s *series, row *stage.Row) {
 		return
 	case p.kind != windows.Increase:
 		s.elapse(p.kind, h.validFor(g, s.at, row.Time))
-	case s.at == windows.Unset || !counts:
-	case row.Time-s.at > h.valid:
-		h.opt.Storage.Remarks.Report(remark.Event{Kind: remark.Gap, Text: p.text, Span: row.Time - s.at, Group: row.Key})
 	default:
-		s.add(step(s.reading, n))
+		h.countStep(p, s, row, n)
 	}
 	s.at, s.reading, s.fresh = row.Time, n, s.fresh || counts
 }

@@ -109,7 +109,9 @@ func TestStepsOfACounter(t *testing.T) {
 	}{{"100", "90", -10}, {"100", "89", 89}, {"1.1", "0.99", -0.11}, {"1.1", "0.98", 0.98}, {"9007199254740992", "9007199254740993", 1}} {
 		from, _ := new(seriesPlan).number(new(windows.StringOf(c.from)))
 		to, _ := new(seriesPlan).number(new(windows.StringOf(c.to)))
-		if got := step(from, to); math.Abs(got-c.want) > 1e-12 {
+		s := &series{reading: from}
+		new(Held).countStep(new(seriesPlan), s, &stage.Row{Values: make([]windows.Value, 1)}, to)
+		if got := s.sum; math.Abs(got-c.want) > 1e-12 {
 			t.Errorf("from %s to %s: got %v, want %v", c.from, c.to, got, c.want)
 		}
 	}
@@ -168,17 +170,24 @@ func TestHeldStateDoesNotGrowWithReadingsOrHeldWindows(t *testing.T) {
 }
 
 func TestStoredBytesOfAHeldGroup(t *testing.T) {
+	h := &Held{plans: make([]seriesPlan, 1)}
 	g := &heldGroup{from: 1, last: 2, records: 3, series: []series{{at: 2, time: 4, fresh: true, reading: number{7, true}, sum: 2, encoded: []byte{9}}}}
-	if got, want := hex.EncodeToString(appendGroup(nil, g)), "01"+"02040300"+"0408"+"010107"+"808080808080808040"+"00"+"0109"; got != want {
+	if got, want := hex.EncodeToString(h.appendGroup(nil, g)), "01"+"02040300"+"0408"+"010107"+"808080808080808040"+"00"+"0109"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+	want := hex.EncodeToString(h.appendGroup(nil, g)) + "02" + "020005" + "000107"
+	h.plans[0].largest, g.series[0].recent = 10, []counterReading{{1, number{5, false}}, {2, number{7, true}}}
+	stored, read := h.appendGroup(nil, g), new(heldGroup)
+	if err := h.decodeGroup(stored, read); err != nil || hex.EncodeToString(stored) != want || !slices.Equal(read.series[0].recent, g.series[0].recent) {
+		t.Errorf("with a largest step: got %x, want %s; read %+v, %v", stored, want, read, err)
 	}
 }
 
 func FuzzDecodeHeldGroup(f *testing.F) {
-	h := &Held{plans: make([]seriesPlan, 2)}
-	f.Add(appendGroup(nil, &heldGroup{series: make([]series, 2)}))
+	h := &Held{plans: []seriesPlan{{}, {largest: 1}}}
+	f.Add(h.appendGroup(nil, &heldGroup{series: make([]series, 2)}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if g := new(heldGroup); h.decodeGroup(b, g) == nil && h.decodeGroup(appendGroup(nil, g), new(heldGroup)) != nil {
+		if g := new(heldGroup); h.decodeGroup(b, g) == nil && h.decodeGroup(h.appendGroup(nil, g), new(heldGroup)) != nil {
 			t.Error("the state of a group cannot be read again")
 		}
 	})
