@@ -86,6 +86,42 @@ func TestUnreadableRecordsOfAllPartitionsGiveOneRemark(t *testing.T) {
 	})
 }
 
+func TestTheCountOfARemarkOutlastsCrashesButNotACorrection(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Parallel()
+	r := newRig(t)
+	dir := t.TempDir()
+	n := r.run(dir, actors.Options{})
+	defer func() { n.end() }()
+	await := func(want string) {
+		r.eventually("the remarks "+want, func() bool {
+			s, _, err := n.Pipeline(t.Context(), "sums")
+			return err == nil && s.State == "running" && strings.HasPrefix(fmt.Sprint(s.Affected), want)
+		})
+	}
+	r.pipeline(n, "sums", rigQuery)
+	for i, stop := range []func(*running){(*running).end, (*running).crash, (*running).crash} {
+		failed := make(chan error, 1)
+		r.appender.Append(t.Context(), &eventlog.Record{Topic: rigTopic, Key: []byte("meter"), Value: []byte("{")},
+			func(_ *eventlog.Record, err error) { failed <- err })
+		if err := <-failed; err != nil {
+			t.Fatal(err)
+		}
+		want := fmt.Sprintf("[in the last 7 days, %d record", i+1)
+		await(want)
+		stop(n)
+		if i == 2 { // as on another node
+			dir = t.TempDir()
+		}
+		n = r.run(dir, actors.Options{})
+		await(want)
+	}
+	r.pipeline(n, "sums", strings.Replace(rigQuery, "SELECT ", "SELECT 1 AS one, ", 1))
+	await("[]")
+}
+
 // A pipeline over a topic that is not there waits without an end if nobody is told.
 func TestAMissingSourceIsSpokenOf(t *testing.T) {
 	t.Parallel()

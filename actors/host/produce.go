@@ -70,7 +70,11 @@ func (t *term) appendBooks(rows []eventlog.Row, c *commit) []eventlog.Row {
 	}
 	checkpoint := c.checkpoint // the host's goroutine may be reading the original
 	checkpoint.Events, checkpoint.UnusedSnapshots = c.numbers.numbering, c.unused
-	return append(rows, eventlog.Row{Topic: t.group.Topics.Checkpoints, Partition: book, Key: key, Value: recovery.AppendCheckpoint(nil, &checkpoint)})
+	row := eventlog.Row{Topic: t.group.Topics.Checkpoints, Partition: book, Key: key, Value: recovery.AppendCheckpoint(nil, &checkpoint)}
+	if len(checkpoint.Remarks) > 0 {
+		row.SetHeader(recovery.RemarksHeader, checkpoint.Remarks)
+	}
+	return append(rows, row)
 }
 
 // appendJournal encodes the journal entries of a commit.

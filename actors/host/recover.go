@@ -1,6 +1,7 @@
 package host
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -104,6 +105,7 @@ func (t *term) restoring(ctx context.Context) (Restoring, error) {
 		if err != nil {
 			return r, fmt.Errorf("cannot decode the checkpoint of partition %s at offset %d: %w", t.Name, rec.Offset, err)
 		}
+		c.Remarks = bytes.Clone(eventlog.HeaderValue(rec, recovery.RemarksHeader))
 		r.Checkpoint = c
 		t.noteCheckpoint(c)
 		t.journalSeq, t.numbers = c.JournalSeq, eventNumbers{numbering: c.Events}

@@ -41,7 +41,9 @@ func (c *pipelinesCore) publishReport() *report {
 	c.load.observeStep(c.now(), name, paused && len(f.Pipelines) > 1)
 	c.load.mark(f.Pipelines)
 	r := &report{Pipelines: f.Pipelines, Starts: c.Starts(), Skipped: maps.Clone(c.skipped.byName), Behind: c.Behind(), Follows: new(uint64)}
-	r.Remarks = c.Remarks(windows.TickOf(c.now()))
+	now := windows.TickOf(c.now())
+	c.weeks.advance(c.TakeRemarks(), now)
+	r.Remarks, r.Weeks = c.Remarks(now), c.weeks.sums()
 	r.Foreign, r.Awaits = c.hasForeignWriter(), c.schemas.problem()
 	c.source.recentReports.Store(c.partition, r)
 	return r

@@ -36,6 +36,7 @@ type pipelinesCore struct {
 	schemas  schemaReaders
 	switched switched
 	skipped  skipTally
+	weeks    remarkWeeks
 	chain    chainState
 	sighting clockSighting
 	directed *sourcePlan // whose duties the core has
@@ -124,6 +125,9 @@ func (c *pipelinesCore) Checkpoint(cp *recovery.Checkpoint) {
 		cp.Arrival = int64(c.Arrival())
 	}
 	c.skipped.store(cp)
+	now := windows.TickOf(c.now())
+	c.weeks.advance(c.TakeRemarks(), now)
+	cp.Remarks = c.weeks.encode(now, cp.Released, &c.runner.compressors)
 	c.checkpointReferences(cp)
 	if c.Rules() >= partition.Rules4 { // nodes of earlier releases cannot read such a checkpoint
 		cp.Partitions = c.source.partitions
@@ -134,6 +138,9 @@ func (c *pipelinesCore) Checkpoint(cp *recovery.Checkpoint) {
 // Check implements host.Core. The host calls it whenever a replay has reached a checkpoint.
 func (c *pipelinesCore) Check(cp *recovery.Checkpoint) error {
 	c.skipped.load(cp)
+	if err := c.weeks.load(cp.Remarks); err != nil {
+		c.runner.Group.Logger.Warn("cannot decode the counts behind the remarks of pipelines, so they start again; results are not affected", "topic", c.source.topic, "partition", c.partition, "err", err)
+	}
 	if err := c.ReachReferences(referencesOf(cp)); err != nil {
 		return err
 	}

@@ -26,6 +26,9 @@ func (m *metrics) observeRemarks(source string, p int32, tallies map[string]rema
 		m.confirmed[name] = t.Confirmed
 		m.mu.Unlock()
 		for _, c := range t.Settled().Counts {
+			if c.Kind.Harmless() { // alert rules add up all kinds
+				continue
+			}
 			labels := [...]string{name, number, source, string(c.Kind)}
 			m.affected.WithLabelValues(labels[:]...).Set(float64(c.N))
 			set[labels] = true

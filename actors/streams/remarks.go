@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +15,6 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
-	"github.com/gemello/gemello/windows/remark"
 )
 
 // Bounds of the sample that Runner.Remarks reads of a source: the newest sampleRecords
@@ -129,16 +129,7 @@ func (s *Status) Remarks() []string {
 	if text := s.skippedText(); text != "" {
 		list = append(list, text)
 	}
-	return append(append(list, s.affectedTexts()...), s.RecordRemarks()...)
-}
-
-// affectedTexts explains the records and values that the pipeline has recently not used as they were sent.
-func (s *Status) affectedTexts() []string {
-	urgent := []remark.Kind{remark.NoTime, remark.Backlog, remark.Stray, remark.Repeated, remark.Rounded, remark.OutOfRange} // even a few of these point to a wrong setting
-	if !s.Definition.Payload().IsJSON() {
-		urgent = append(urgent, remark.Unreadable)
-	}
-	return s.Affected.Notable(urgent...).Lines(remark.Lately)
+	return slices.Concat(list, s.RecordRemarks(), s.Affected)
 }
 
 // minUncompared is how many records it takes to conclude that none has the values of DEDUPLICATE BY.

@@ -78,6 +78,8 @@ type Runner struct {
 	ctx        context.Context // ends when hosts must stop
 	sampling   *share.Pool     // the samples of fields that are being taken
 
+	compressors sync.Pool // see remarkWeeks.encode
+
 	reconciled atomic.Uint64                 // version of the settings that the sources have been given
 	warned     map[pipelines.Definition]bool // whose warnings were logged; only Reconcile uses it
 	noticed    map[string]settings.Width     // by topic: see noticeGrowth; only Reconcile uses it

@@ -28,7 +28,7 @@ type Status struct {
 	Upgrade    string             // names the nodes that run an earlier build; "": there are none
 	NewerRules []string           // what the newest SQL rules would change in its rows
 	Partitions []Partition
-	Affected   remark.Tally // what all partitions have recently not used as it was sent
+	Affected   []string // explains what the pipeline has not used as it was sent in the last seven days
 
 	CatchUp    CatchUp   // while the state is StateCatchingUp
 	Handover   *Handover // of the newest edit; nil: there is none
@@ -153,6 +153,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 		s.State = "waiting"
 		return s
 	}
+	var affected remark.Tally
 	running, cores, suspended, awaits, behind := 0, 0, "", "", false
 	for _, src := range sources.running {
 		all, used := seen.of(ctx, rn, src), int(src.partitionsOf(d.Name))
@@ -173,7 +174,7 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 				}
 			case f >= 0:
 				p.Figures = r.Pipelines[f]
-				s.Affected.Merge(r.Remarks[d.Name])
+				affected.Merge(r.weekOf(d.Name))
 				running++
 			}
 			if r.Foreign {
@@ -188,6 +189,10 @@ func (rn *Runner) pipelineStatus(ctx context.Context, d pipelines.Definition, se
 			behind = s.noteProgress(&p, r, &course.Current) || behind
 			s.Partitions = append(s.Partitions, p)
 		}
+	}
+	if len(affected.Counts) > 0 {
+		queries, _ := rn.compile(&d, !sources.merged) // its topics are known
+		s.Affected = affected.WeekLines(windows.TickOf(rn.Group.Now()), pipelines.RemediesOf(&d, queries, rn.enrichmentKeys()))
 	}
 	s.showIdleWatermarks()
 	s.Warnings = append(s.Warnings, rn.emptyWriterWarnings(ctx, &s, t.plans[0])...)

@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Pipelines is the stream processor as the admin API sees it: definitions and
@@ -181,7 +182,7 @@ func (p Pipelines) Explain(ctx context.Context, name string) (pipelineapi.Explan
 	}
 	for _, r := range st.Remarks() {
 		if !strings.Contains(b.String(), r) { // the plans above have the compiler's warnings
-			fmt.Fprintf(&b, "\nwarning: %s", r)
+			fmt.Fprintf(&b, "\n%s", remark.Labeled(r))
 		}
 	}
 	d := &st.Definition

@@ -55,7 +55,14 @@ type Checkpoint struct {
 	// stored only together with Partitions.
 	UnusedSnapshots []Snapshot
 	JournalLead     int64
+
+	// Remarks has the encoded counts behind the remarks of a pipelines core. They are not part of the
+	// record's value, but of its RemarksHeader, which earlier releases ignore.
+	Remarks []byte
 }
+
+// RemarksHeader holds Checkpoint.Remarks in version 1.
+const RemarksHeader = "remarks.1"
 
 // Barrier is the input offset from which a core follows a version of the rules.
 type Barrier struct {

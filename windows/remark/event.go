@@ -7,21 +7,23 @@ type Kind string
 
 // The kinds that concern a whole record or row.
 const (
-	Late        Kind = "late"         // adjusted or left out by on_late
-	OutOfOrder  Kind = "out_of_order" // adjusted or left out by on_out_of_order
-	Backlog     Kind = "backlog"      // late and adjusted, after an edge gateway has forwarded it
-	Stray       Kind = "stray"        // behind the progress of the writer that a chained pipeline follows
-	PastGrace   Kind = "past_grace"   // accepted, but its windows had closed
-	Early       Kind = "early"        // adjusted or left out by on_early
-	Ahead       Kind = "ahead"        // accepted with a time in the future
-	NoTime      Kind = "no_time"
-	NoKey       Kind = "no_key"     // only in alarm rules
-	NewKey      Kind = "new_key"    // an actor keeps getting new keys that stay
-	Repeated    Kind = "repeated"   // not after the last row that an actor has had
-	LostMatch   Kind = "lost_match" // a key has exceeded a limit of MATCH_RECOGNIZE
-	Unreadable  Kind = "unreadable"
-	Failed      Kind = "failed"       // an expression has failed, or a row has exceeded a limit
-	ActorFailed Kind = "actor_failed" // the call of an actor for a row or a timer has failed
+	Late          Kind = "late"         // adjusted or left out by on_late
+	OutOfOrder    Kind = "out_of_order" // adjusted or left out by on_out_of_order
+	Backlog       Kind = "backlog"      // late and adjusted, after an edge gateway has forwarded it
+	Stray         Kind = "stray"        // behind the progress of the writer that a chained pipeline follows
+	PastGrace     Kind = "past_grace"   // accepted, but its windows had closed
+	Early         Kind = "early"        // adjusted or left out by on_early
+	Ahead         Kind = "ahead"        // accepted with a time in the future
+	NoTime        Kind = "no_time"
+	NoKey         Kind = "no_key"     // only in alarm rules
+	NewKey        Kind = "new_key"    // an actor keeps getting new keys that stay
+	Repeated      Kind = "repeated"   // not after the last row that an actor has had
+	LostMatch     Kind = "lost_match" // a key has exceeded a limit of MATCH_RECOGNIZE
+	Unreadable    Kind = "unreadable"
+	Failed        Kind = "failed"         // an expression has failed, or a row has exceeded a limit
+	ActorFailed   Kind = "actor_failed"   // the call of an actor for a row or a timer has failed
+	IgnoredResult Kind = "ignored_result" // an actor has returned a value instead of emitting it
+	RoundedKey    Kind = "rounded_key"    // self.key has lost digits, before windows.Rules6
 
 	LeftToRepair      Kind = "left_to_repair"     // left out of the live rows, and marked for a repair
 	PastRepair        Kind = "past_repair"        // older than the setting repair; Span is the record's age
@@ -67,7 +69,7 @@ type Event struct {
 	Payload []byte
 
 	// Sender is the device or the record's key, and Arrival is the record's arrival time. The Reporter
-	// fills them in where it knows them.
+	// fills them in where it knows them. A stage may give the time of its row instead.
 	Sender  string
 	Arrival windows.Tick
 }

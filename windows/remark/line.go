@@ -19,21 +19,25 @@ var (
 	nonNumber = noun{"value that is not a number was", "values that are not numbers were"}
 )
 
-// wordings say what has happened and what helps. SPAN stands for Count.Span. An alarm rule has other
-// settings than a query, so some kinds have separate advice for rules.
-var wordings = map[Kind]struct {
+// A wording says what has happened and what helps in any query: see also [Remedies]. SPAN stands for
+// Count.Span. An alarm rule has other settings than a query, so some kinds have separate advice for rules.
+type wording struct {
 	noun                     noun
 	what, advice, ruleAdvice string
-}{
+}
+
+const raiseDelay = "raise the setting delay to wait for such records"
+
+var wordings = map[Kind]wording{
 	Late: {noun: record, what: "arrived late, up to SPAN after the event time",
-		advice: "to keep such times, raise the setting late and use TIMESTAMP BY with OVER, or set on_late and on_out_of_order to accept and add GRACE"},
+		advice: raiseDelay},
 	OutOfOrder: {noun: record, what: "arrived out of order, up to SPAN behind newer records",
-		advice: "raise the setting out_of_order, or use TIMESTAMP BY with OVER to give each device its own timeline", ruleAdvice: "raise --out-of-order"},
+		advice: raiseDelay, ruleAdvice: "raise --out-of-order"},
 	Backlog: {noun: record, what: "arrived from an edge gateway up to SPAN late, so a backlog may be counted in the wrong windows",
-		advice: "use TIMESTAMP BY with OVER, set on_late and on_out_of_order to accept, and add GRACE, as in docs/guides/edge-event-time.md"},
+		advice: raiseDelay},
 	Stray: {noun: record, what: "arrived up to SPAN behind the progress of the pipeline that writes the source",
 		advice: "if that writer has repeated its rows after --restart --from, give it a new topic; if the topic has other writers, give each its own topic"},
-	PastGrace: {noun: record, what: "arrived too late for any open window", advice: "add GRACE to the query, or make it longer"},
+	PastGrace: {noun: record, what: "arrived too late for any open window", advice: raiseDelay},
 	Early: {noun: record, what: "arrived early, up to SPAN before the event time",
 		advice: "correct the device's clock or time zone, or raise the setting early", ruleAdvice: "correct the device's clock or time zone"},
 	Ahead: {noun: record, what: "came from a clock that is up to SPAN ahead",
@@ -65,53 +69,73 @@ var wordings = map[Kind]struct {
 		advice: "that is expected if a database uses such a time for infinity; otherwise check the unit in the schema"},
 	Gap: {noun: noun{"step was", "steps were"}, what: "left out because of a gap of up to SPAN between two readings", advice: "make HOLD longer than the gap"},
 	Restart: {noun: noun{"drop of a counter was", "drops of a counter were"}, what: "counted as a restart from zero",
-		advice: "if the counter has not restarted, give INCREASE the largest plausible step as its second argument"},
+		advice: "a mere glitch makes the total too high, unless INCREASE has the largest plausible step as its second argument"},
 	Implausible: {noun: noun{"jump of a counter was", "jumps of a counter were"}, what: "left out as implausible",
 		advice: "that is expected after a glitch or for a replaced meter; otherwise raise the second argument of INCREASE"},
-	ActorFailed: {noun: noun{"call of the actor", "calls of the actor"}, what: "failed, and changed no state and emitted no rows",
-		advice: "correct the code or the payload; the dead letters name all affected keys"},
+	ActorFailed: {noun: noun{"call of the actor", "calls of the actor"}, what: "failed and had no effect",
+		advice: "correct the code or the payload; the dead letters name all affected keys, and a failed timer does not fire again"},
+	IgnoredResult: {noun: noun{"call of the actor", "calls of the actor"}, what: "returned a value, which is ignored",
+		advice: "to write a row, call self.emit({ … }); otherwise return nothing"},
+	RoundedKey: {noun: noun{"call of the actor", "calls of the actor"}, what: "got a rounded self.key, because a JavaScript number has only 15 to 17 digits",
+		advice: "run gemello pipeline upgrade, after which such a key is a BigInt"},
 	LeftToRepair: {noun: record, what: "came too late for the first version of a row",
 		advice: "repairs correct such rows, so no action is needed"},
 	PastRepair: {noun: record, what: "arrived too late for a repair, up to SPAN after the event time",
 		advice: "correct the device's clock, or raise the setting repair and run gemello pipeline repair for that time"},
 	SkippedCorrection: {noun: record, what: "corrected an earlier row of the source, but this pipeline's rows stay as they were",
-		advice: "add the setting repair to this pipeline"},
+		advice: "to include the corrections, query the source with gemello sql"},
+}
+
+func wordingOf(k Kind) wording {
+	if w, known := wordings[k]; known {
+		return w
+	}
+	return wordings[Failed] // a newer node has counted the kind
 }
 
 // Lines explains each kind in one line that begins with a prefix. The most frequent kind comes first.
-func (t Tally) Lines(prefix string) []string { return t.lines(prefix, false) }
+func (t Tally) Lines(prefix string) []string { return t.LinesWith(prefix, Remedies{}) }
 
 // RuleLines is Lines with the advice for an alarm rule.
-func (t Tally) RuleLines(prefix string) []string { return t.lines(prefix, true) }
+func (t Tally) RuleLines(prefix string) []string { return t.LinesWith(prefix, Remedies{rule: true}) }
 
-func (t Tally) lines(prefix string, rule bool) (lines []string) {
-	for _, c := range slices.SortedFunc(slices.Values(t.Settled().Counts), func(a, b Count) int { return cmp.Or(cmp.Compare(b.N, a.N), cmp.Compare(a.Kind, b.Kind)) }) {
-		w, known := wordings[c.Kind]
-		if !known {
-			w = wordings[Failed] // a newer node has counted the kind
-		}
-		subject := w.noun.several
-		if c.N == 1 {
-			subject = w.noun.one
-		}
-		if rule {
-			w.advice = cmp.Or(w.ruleAdvice, w.advice)
-		}
-		number := strconv.FormatInt(c.N, 10)
-		if c.Rough {
-			number = "about " + number
-		}
-		what := strings.Replace(w.what, "SPAN", spanText(c.Span), 1)
-		lines = append(lines, fmt.Sprintf("%s%s %s %s%s (%s); %s", prefix, number, subject, what, c.sendersText(), c.Example, w.advice))
+// LinesWith is Lines with the advice for a query that accepts more remedies.
+func (t Tally) LinesWith(prefix string, r Remedies) (lines []string) {
+	for _, c := range t.sorted() {
+		lines = append(lines, prefix+c.line(r))
 	}
 	return lines
 }
 
-// sendersText names up to three senders that have each caused at least a twentieth of the events.
+// sorted returns one count for each kind, the most frequent first.
+func (t Tally) sorted() []Count {
+	return slices.SortedFunc(slices.Values(t.Settled().Counts), func(a, b Count) int { return cmp.Or(cmp.Compare(b.N, a.N), cmp.Compare(a.Kind, b.Kind)) })
+}
+
+func (c *Count) line(r Remedies) string {
+	w := wordingOf(c.Kind)
+	subject := w.noun.several
+	if c.N == 1 {
+		subject = w.noun.one
+	}
+	number := strconv.FormatInt(c.N, 10)
+	if c.Rough {
+		number = "about " + number
+	}
+	what := strings.Replace(w.what, "SPAN", spanText(c.Span), 1) + c.sendersText()
+	if c.Last != 0 {
+		what += ", last at " + c.Last.Time().Format(time.RFC3339)
+	}
+	return fmt.Sprintf("%s %s %s (%s); %s", number, subject, what, c.Example, r.advice(c.Kind))
+}
+
+const namedSenders = 3
+
+// sendersText names the main senders that have each caused at least a twentieth of the events.
 func (c *Count) sendersText() string {
 	var names []string
-	for _, s := range slices.SortedFunc(slices.Values(c.Senders), func(a, b Sender) int { return cmp.Or(cmp.Compare(b.N, a.N), cmp.Compare(a.Name, b.Name)) }) {
-		if len(names) < 3 && s.N*20 >= c.N {
+	for _, s := range c.mainSenders(namedSenders) {
+		if s.N*20 >= c.N {
 			names = append(names, strconv.Quote(s.Name))
 		}
 	}

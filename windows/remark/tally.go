@@ -1,6 +1,7 @@
 package remark
 
 import (
+	"cmp"
 	"math/bits"
 	"slices"
 	"strings"
@@ -9,7 +10,8 @@ import (
 )
 
 // A Tally counts events by kind. Its size depends neither on the number of events nor on the number
-// of devices. The zero value is empty. Nodes send tallies to each other, so the fields keep their names.
+// of devices. The zero value is empty. Nodes send tallies to each other and store counts, so the
+// fields keep their names.
 type Tally struct {
 	Input     int64 // all records, whether they were affected or not
 	Counts    []Count
@@ -19,12 +21,13 @@ type Tally struct {
 // Count describes the events of one kind.
 type Count struct {
 	Kind    Kind
-	Needs   string // the text that must be confirmed, if the events are tentative
+	Needs   string `json:",omitempty"` // the text that must be confirmed, if the events are tentative
 	N       int64
-	Rough   bool         // N is an estimate
-	Span    windows.Tick // the longest of any event
-	Example string       // short and printable
-	Senders []Sender     // the most frequent ones, in no order
+	Rough   bool         `json:",omitempty"` // N is an estimate
+	Span    windows.Tick `json:",omitempty"` // the longest of any event
+	Example string       `json:",omitempty"` // short and printable
+	Senders []Sender     `json:",omitempty"` // the most frequent ones, in no order
+	Last    windows.Tick `json:",omitempty"` // when a Week got the newest event; 0 in other tallies
 }
 
 // Sender is a device or a record key, with a low estimate of its events.
@@ -43,7 +46,14 @@ const (
 )
 
 // Add counts an event, and keeps no reference to the event.
-func (t *Tally) Add(e *Event) {
+func (t *Tally) Add(e *Event) { t.add(e, 0) }
+
+// AddNewest is Add for a tally that is emptied often, and whose example should be the newest event.
+// Describing an event is slow, so a flood only gets an example from its newer half.
+func (t *Tally) AddNewest(e *Event) { t.add(e, 32) }
+
+// add counts an event. It describes each of the first events of a kind, up to a number.
+func (t *Tally) add(e *Event, described int64) {
 	needs := ""
 	if e.Confirms {
 		t.confirm(e.Text)
@@ -53,7 +63,7 @@ func (t *Tally) Add(e *Event) {
 	}
 	c, n := t.count(e.Kind, needs), max(e.Count, 1)
 	// The example is renewed whenever the count doubles, so a first odd record does not hide the usual cause.
-	if bits.Len64(uint64(c.N+n)) > bits.Len64(uint64(c.N)) {
+	if c.N < described || bits.Len64(uint64(c.N+n)) > bits.Len64(uint64(c.N)) {
 		c.Example = e.example()
 	}
 	c.N, c.Span, c.Rough = c.N+n, max(c.Span, e.Span), c.Rough || e.Rough
@@ -125,13 +135,19 @@ func (t *Tally) Overlay(other Tally) {
 }
 
 func (c *Count) merge(other Count) {
-	if other.N > c.N {
-		c.Example = other.Example
+	if other.Last > c.Last || (other.Last == c.Last && other.N > c.N) {
+		c.Example, c.Last = other.Example, other.Last
 	}
 	c.N, c.Span, c.Rough = c.N+other.N, max(c.Span, other.Span), c.Rough || other.Rough
 	for _, s := range other.Senders {
 		c.blame(s.Name, s.N)
 	}
+}
+
+// mainSenders returns up to n senders, the most frequent first.
+func (c *Count) mainSenders(n int) []Sender {
+	sorted := slices.SortedFunc(slices.Values(c.Senders), func(a, b Sender) int { return cmp.Or(cmp.Compare(b.N, a.N), cmp.Compare(a.Name, b.Name)) })
+	return sorted[:min(len(sorted), n)]
 }
 
 func (t *Tally) confirm(texts ...string) {
@@ -151,35 +167,4 @@ func (t Tally) Settled() Tally {
 		}
 	}
 	return settled
-}
-
-// A running pipeline gets a remark for at least many events that are more than one in trace of its records.
-// The alert GemelloPipelineInputAffected has the same numbers.
-const (
-	many  = 100
-	trace = 1000
-)
-
-// Notable returns the counts that deserve a remark: the kinds with many events, or all kinds if their events
-// are many only together. The urgent kinds need only be more than a trace. Lost matches and new keys are
-// always notable, because only a stage that has met a limit reports them.
-func (t Tally) Notable(urgent ...Kind) Tally {
-	t = t.Settled()
-	var total int64
-	var kinds []Kind
-	alone := false // one kind has many events
-	for _, c := range t.Counts {
-		total += c.N
-		if c.Kind == LostMatch || c.Kind == NewKey || c.N*trace > t.Input && (c.N >= many || slices.Contains(urgent, c.Kind)) {
-			kinds, alone = append(kinds, c.Kind), alone || c.N >= many
-		}
-	}
-	if !alone && total >= many && total*trace > t.Input {
-		return t
-	}
-	if slices.Contains(kinds, OutOfOrder) || slices.Contains(kinds, PastGrace) {
-		kinds = append(kinds, Ahead) // one record from a fast clock can be the cause
-	}
-	t.Counts = slices.DeleteFunc(t.Counts, func(c Count) bool { return !slices.Contains(kinds, c.Kind) })
-	return t
 }

@@ -9,26 +9,29 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-func TestOnlyManyEventsThatAreMoreThanATraceAreNotable(t *testing.T) {
-	for _, c := range []struct {
-		input  int64
-		counts map[Kind]int64
-		lines  int
-	}{
-		{99, map[Kind]int64{Late: 99}, 0},
-		{99_999, map[Kind]int64{Late: 100}, 1},
-		{100_000, map[Kind]int64{Late: 100}, 0},
-		{500, map[Kind]int64{Late: 60, Unreadable: 60}, 2},
-		{500, map[Kind]int64{Late: 360, OutOfOrder: 1, Ahead: 1}, 1},
-		{500, map[Kind]int64{OutOfOrder: 100, Ahead: 1}, 2},
-		{500, map[Kind]int64{NoTime: 1, Late: 1}, 1},
-	} {
-		tally := Tally{Input: c.input}
-		for kind, n := range c.counts {
-			tally.Add(&Event{Kind: kind, Count: n})
+func TestAWeekKeepsSevenDaysAndTheNewestExample(t *testing.T) {
+	var w Week
+	var now windows.Tick
+	for hour := range 30 * 24 {
+		var fresh Tally
+		for i := range 3 {
+			fresh.AddNewest(&Event{Kind: Late, Sender: "meter", Text: fmt.Sprint(hour, "/", i)})
 		}
-		if got := tally.Notable(NoTime).Lines(""); len(got) != c.lines {
-			t.Errorf("%+v: %q", c, got)
+		now = windows.Tick(hour) * windows.Hour
+		w.Advance(fresh, now)
+	}
+	if len(w.Days) != 7 || w.Advance(Tally{Input: 5}, now) {
+		t.Errorf("the week has %d counts, or has changed without an event", len(w.Days))
+	}
+	const rest = ` records arrived late, up to 1ms after the event time, most often from "meter", last at 1970-01-30T23:00:00Z (example from "meter": 719/2); ` + raiseDelay
+	for _, c := range []struct {
+		days windows.Tick
+		want string
+	}{{0, ThisWeek + "504" + rest}, {2, Note + ThisWeek + "360" + rest}, {7, ""}} {
+		later := now + c.days*windows.Day
+		w.Advance(Tally{}, later)
+		if got := strings.Join(w.Sum().WeekLines(later, Remedies{}), "\n"); got != c.want {
+			t.Errorf("after %d days: %s", c.days, got)
 		}
 	}
 }

@@ -179,7 +179,7 @@ func (a *actorHost) Fail(row *stage.Row, payload []byte, text string) {
 	}
 	p.figures.RowErrors++
 	p.figures.DeadLetters++
-	p.noteRow(remark.Event{Kind: remark.Failed, Text: text}, partition.Text(row.RecordKey))
+	p.noteRow(remark.Event{Kind: remark.ActorFailed, Text: text}, partition.Text(row.RecordKey))
 	offset := c.position - 1
 	if !c.o.Merges && row.Offset != -1 && a.node.query.Inputs[0].Query.IsLeaf() && len(p.scheduled) == 0 {
 		offset = a.recordOf(row)

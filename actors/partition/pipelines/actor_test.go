@@ -228,7 +228,7 @@ func TestKeysThatNeverRepeatGetARemark(t *testing.T) {
 			for i := range c.rows {
 				r.message(1, "d", fmt.Sprintf(`{"id":%d}`, c.key(i)))
 			}
-			lines := r.core.Remarks(partitiontest.Base)["p"].Notable().Lines("")
+			lines := r.core.Remarks(partitiontest.Base)["p"].Lines("")
 			if len(lines) != c.remarks || len(lines) > 0 && (!strings.Contains(lines[0], "deviceId, id") || !strings.Contains(lines[0], "state_ttl")) {
 				t.Errorf("the remarks are %q", lines)
 			}

@@ -47,7 +47,7 @@ func TestOneDroppedMatchGetsARemark(t *testing.T) {
 	r.message(2, "other", "{}")
 	tally := r.core.Remarks(partitiontest.Base)["p"]
 	tally.Input = 1e9
-	if lines := tally.Notable().Lines(""); len(lines) != 1 || !strings.Contains(lines[0], "dropped any match") {
+	if lines := tally.Lines(""); len(lines) != 1 || !strings.Contains(lines[0], "dropped any match") {
 		t.Errorf("the remarks of %+v are %q", tally, lines)
 	}
 }

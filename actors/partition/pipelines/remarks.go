@@ -1,15 +1,18 @@
 package pipelines
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/windows/stage"
 )
 
-// Remarks returns what each definition has recently not used as it was sent. The counts are neither saved
-// nor journaled, and belong to one run, so an edit that removes their cause also ends the remark.
+// Remarks returns what each definition has not used as it was sent in the last [remark.Period].
 func (c *Core) Remarks(now windows.Tick) map[string]remark.Tally {
 	byName := map[string]remark.Tally{}
 	for _, p := range c.current() {
@@ -25,6 +28,46 @@ func (c *Core) Remarks(now windows.Tick) map[string]remark.Tally {
 	return byName
 }
 
+// FreshRemarks are the events of one definition since the previous [Core.TakeRemarks].
+type FreshRemarks struct {
+	remark.Tally
+	// Revision changes with the run and with the code of its actors, and is the same on all nodes.
+	Revision uint64
+}
+
+// TakeRemarks returns the new events of all definitions, also of those without events. A caller that wants
+// each event must call it before each call of Remarks.
+func (c *Core) TakeRemarks() map[string]FreshRemarks {
+	byName := make(map[string]FreshRemarks, len(c.pipes))
+	for _, p := range c.current() {
+		if p.shared != nil {
+			p.shared.handOutRemarks()
+		}
+		all := byName[p.def.Name]
+		all.Overlay(p.remarks.Take())
+		all.Revision += stage.Hash([]byte(p.id))
+		if p.actor != nil {
+			all.Revision += p.actor.code
+		}
+		byName[p.def.Name] = all
+	}
+	return byName
+}
+
+// RemediesOf returns the remedies for late records that a definition with these queries accepts.
+// enrichments are as for [CheckRepair].
+func RemediesOf(d *Definition, queries []*sql.Query, enrichments []string) remark.Remedies {
+	if d.Repair != 0 {
+		return remark.Remedies{}
+	}
+	repaired := *d
+	repaired.Repair, repaired.Rules = d.Late+windows.Day, windows.NewestRules // an apply with repair switches the rules
+	err := CheckRepair(&repaired, queries, enrichments)
+	windowed := slices.ContainsFunc(queries, func(q *sql.Query) bool { return q.Window != nil })
+	final := slices.ContainsFunc(queries, func(q *sql.Query) bool { return q.HasOperator() || q.Input != nil || (q.TwoStages && len(q.Over) > 0) })
+	return remark.Remedies{Repair: err == nil && !d.Messages, Grace: windowed && !final}
+}
+
 // handOutRemarks moves what the shared timeline has counted to each of its pipelines.
 func (s *shared) handOutRemarks() {
 	if s.remarks.Input == 0 && s.remarks.Confirmed == nil {
@@ -37,10 +80,11 @@ func (s *shared) handOutRemarks() {
 }
 
 // repeats reports whether the current input has been counted before: by the core whose work is replayed,
-// or by the run before an edit.
+// in the committed pieces of a step, or by the run before an edit. An actor's call is never repeated.
 func (p *pipeline) repeats() bool {
 	c := p.core
-	return c.suppressed || p.duty != nil && !c.o.Merges && c.position <= p.duty.Takes
+	inherited := p.duty != nil && !c.o.Merges && c.position <= p.duty.Takes
+	return c.suppressed || ((inherited || c.Unfinished()) && !c.pieces.final)
 }
 
 // noteInput counts a record in t, which is the tally of the pipeline or of its shared timeline.
@@ -54,7 +98,7 @@ func (p *pipeline) noteInput(t *remark.Tally) {
 func (p *pipeline) noteIn(t *remark.Tally, e *remark.Event) {
 	if e.Confirms || !p.repeats() {
 		e.Sender, e.Arrival = partition.Text(p.core.envelope.Key), p.core.envelope.Enqueued
-		t.Add(e)
+		t.AddNewest(e)
 	}
 }
 
@@ -64,12 +108,14 @@ func (p *pipeline) noteRecord(e remark.Event) { p.noteIn(&p.remarks.Tally, &e) }
 // noteRow counts an event of a row or a group.
 func (p *pipeline) noteRow(e remark.Event, sender string) {
 	if e.Sender = sender; e.Confirms || !p.repeats() {
-		p.remarks.Add(&e)
+		p.remarks.AddNewest(&e)
 	}
 }
 
 // noteGroup counts an event of the node's stage.
-func (n *node) noteGroup(e remark.Event) { n.pipeline.noteRow(e, n.query.SenderOf(e.Group)) }
+func (n *node) noteGroup(e remark.Event) {
+	n.pipeline.noteRow(e, cmp.Or(e.Sender, n.query.SenderOf(e.Group)))
+}
 
 // bindRemarks makes the pipeline's expressions report to the pipeline.
 func (p *pipeline) bindRemarks() {

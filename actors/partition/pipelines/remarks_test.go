@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 func TestRemarksExplainWhatWasNotUsedAsItWasSent(t *testing.T) {
@@ -21,7 +22,7 @@ func TestRemarksExplainWhatWasNotUsedAsItWasSent(t *testing.T) {
 		only          string // the pipeline with the remark; "": all
 	}{
 		"in time":    {payload: readings(0, `"v":"1"`), want: `^$`},
-		"upload":     {payload: readings(-windows.Hour, `"v":1`), want: `^200 records arrived late, up to 1h0m0s .* from "meter" .*adjusted.*on_late.*$`},
+		"upload":     {payload: readings(-windows.Hour, `"v":1`), want: `^200 records arrived late, up to 1h0m0s .* from "meter" .*adjusted.*delay.*$`},
 		"early":      {payload: readings(windows.Hour, `"v":1`), want: `^200 records arrived early.*late topic.*$`},
 		"header":     {payload: "\x00\x00\x00\x00\x07{}", want: `^100 records could not be read.*Schema Registry.*$`},
 		"no time":    {payload: `{"t":"soon"}`, want: `^100 records had no valid event time.*"soon".*$`},
@@ -58,7 +59,7 @@ func TestRemarksExplainWhatWasNotUsedAsItWasSent(t *testing.T) {
 			if c.only != "" && c.only != d.Name {
 				want = `^$`
 			}
-			if got := strings.Join(core.Remarks(now)[d.Name].Notable().Lines(""), "\n"); !regexp.MustCompile(want).MatchString(got) {
+			if got := strings.Join(core.Remarks(now)[d.Name].Lines(""), "\n"); !regexp.MustCompile(want).MatchString(got) {
 				t.Errorf("%s, pipeline %s: %q", name, d.Name, got)
 			}
 		}
@@ -82,7 +83,23 @@ func TestARemarkNamesTheFastClockThatMovesOtherDevices(t *testing.T) {
 		}
 		sender, at = "good", now
 	}
-	if got := core.Remarks(now)["p"].Notable().Lines(""); len(got) != 2 || !strings.Contains(got[1], `30s ahead (example from "fast"`) {
+	if got := core.Remarks(now)["p"].Lines(""); len(got) != 2 || !strings.Contains(got[1], `30s ahead (example from "fast"`) {
 		t.Errorf("%q", got)
+	}
+}
+
+func TestAdviceNamesOnlySettingsThatTheQueryAccepts(t *testing.T) {
+	const sums = "SELECT SUM(v) AS v INTO o FROM devices TIMESTAMP BY t GROUP BY deviceId, "
+	for query, want := range map[string]remark.Remedies{
+		sums + "TumblingWindow(hour, 1)":                        {Repair: true, Grace: true},
+		sums + "TumblingWindow(hour, 1) HOLD Duration(hour, 1)": {Repair: true},
+		sums + "SlidingWindow(hour, 1)":                         {},
+		overDevices:                                             {},
+	} {
+		d := actorDefinition(query, "function onMessage() {}")[1]
+		queries, err := Compile(&d, false)
+		if got := RemediesOf(&d, queries, nil); err != nil || got != want {
+			t.Errorf("%s: %+v, %v", query, got, err)
+		}
 	}
 }

@@ -229,11 +229,17 @@ func (s *nodeSummary) printPipelines(b *strings.Builder) {
 	for i := range s.Pipelines {
 		if p := &s.Pipelines[i]; p.Cause != "" {
 			fmt.Fprintf(b, "  %s is %s: %s\n", p.Name, p.State, config.OneLine(p.Cause))
-		} else if at := slices.IndexFunc(p.Remarks, func(r string) bool { return strings.HasPrefix(r, remark.Lately) }); at >= 0 {
+		} else if at := slices.IndexFunc(p.Remarks, isAboutRecords); at >= 0 {
 			fmt.Fprintf(b, "  %s: %s\n", p.Name, config.OneLine(p.Remarks[at]))
 		}
 	}
 	s.printOlderRules(b)
+}
+
+// isAboutRecords reports whether a remark warns about a pipeline's records. Nodes of earlier releases
+// count only the last minutes.
+func isAboutRecords(text string) bool {
+	return strings.HasPrefix(text, remark.ThisWeek) || strings.HasPrefix(text, remark.Lately)
 }
 
 // printProblems prints the components that are not available. Without the log every core waits

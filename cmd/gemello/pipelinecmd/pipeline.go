@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 func NewPipelineCmd(a *cli.App) *cobra.Command {
@@ -87,7 +88,7 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 					}
 				}
 				for _, r := range p.Remarks {
-					fmt.Fprintf(a.Stderr, "%s: warning: %s\n", name, config.OneLine(r))
+					fmt.Fprintf(a.Stderr, "%s: %s\n", name, remark.Labeled(config.OneLine(r)))
 				}
 			}
 			if f.JSON {

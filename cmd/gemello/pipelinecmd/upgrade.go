@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 func newPipelineUpgradeCmd(a *cli.App) *cobra.Command {
@@ -45,7 +46,7 @@ func newPipelineUpgradeCmd(a *cli.App) *cobra.Command {
 				fmt.Fprintf(a.Stderr, "%s: %s\n", p.Name, config.OneLine(start.Text))
 			}
 			for _, r := range p.Remarks {
-				fmt.Fprintf(a.Stderr, "%s: warning: %s\n", p.Name, config.OneLine(r))
+				fmt.Fprintf(a.Stderr, "%s: %s\n", p.Name, remark.Labeled(config.OneLine(r)))
 			}
 			_, err := fmt.Fprintf(a.Stdout, "%s follows version %d of the SQL rules\n", p.Name, p.Rules)
 			return err

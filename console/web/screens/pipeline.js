@@ -108,7 +108,7 @@ export async function open(page, place, signal) {
         h('p', {}, h('b', {}, 'Catching up'), `: ${p.catchUp.percent}% done, ${counted(p.catchUp.left, 'record')} left. Other pipelines are not delayed.`),
         h('progress', { 'aria-label': 'Progress of catching up', max: 100, value: p.catchUp.percent })),
       p.switch?.pending && p.switch.at && h('div', { class: 'problem yet', role: 'status', key: 'switch' }, h('p', {}, 'The query was changed. The previous query writes the rows up to the event time ', h('span', { class: 'm', title: iso(p.switch.at) }, when(p.switch.at)), ', and this query writes the later rows.')),
-      (p.remarks ?? []).map((text) => h('div', { class: 'problem yet', key: text }, h('p', {}, sentence(text)))),
+      (p.remarks ?? []).map((text) => h('div', { class: text.startsWith('note: ') ? 'empty' : 'problem yet', key: text }, h('p', {}, sentence(text)))),
       Boolean(p.newerRules?.length) && may('upgrade_pipeline') && h('div', { class: 'problem yet', key: 'rules' },
         h('p', {}, 'Switching to the new SQL rules recomputes the open windows and cannot be undone. Changing the query also switches to the new rules.'),
         h('button', { type: 'button', click: upgrade }, 'Switch to the new rules'), state.upgradeFailed && h('p', { class: 'bad', role: 'alert' }, state.upgradeFailed)),

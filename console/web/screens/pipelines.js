@@ -32,7 +32,7 @@ export function open(page, place, signal) {
       h('a', { href: href('pipelines', p.name) }, p.name),
       pipelineState(p),
       rate(rates.input(p.name)), rate(rates.output(p.name)), h('span', { class: 'time' }, duration(behind(p))), p.into?.map((t, i) => [i > 0 && ', ', h('a', { href: href('results', t), title: `View the results in ${t}` }, t)]),
-      h('span', { class: p.state === 'suspended' ? 'bad' : 'late', title: remarks(p) }, remarks(p)),
+      h('span', { class: p.state === 'suspended' ? 'bad' : remarks(p).startsWith('note: ') ? '' : 'late', title: remarks(p) }, remarks(p)),
     ],
     open: (p) => go('pipelines', p.name),
   });
