@@ -27,6 +27,8 @@ type Actor struct {
 	Device int
 	// Immediate says that the rows arrive in the order of their times, and need not wait for the watermark.
 	Immediate bool
+	// Timed says that the input rows have row.$time as a further column, after the record.
+	Timed bool
 }
 
 // Name implements Operator.

@@ -19,6 +19,8 @@ type ActorCall struct {
 	// Timer is the argument of onTimer. If Timer is empty, onMessage is called with Row.
 	Timer string
 	Row   windows.Value
+	// Time is row.$time, or NULL if Row needs no such member.
+	Time windows.Value
 	// Log, unless it is nil, receives the lines of console.log, even if the call fails.
 	Log func(line string)
 
@@ -31,6 +33,10 @@ type ActorOutcome struct {
 	State  []byte          // as in ActorCall
 	Timers []TimerChange   // in the order of the calls
 	Rows   []windows.Value // records
+	// Returned says that the handler has returned a value that may have been meant as a row.
+	Returned bool
+	// RoundedKey says that self.key has lost digits.
+	RoundedKey bool
 }
 
 // TimerChange is a call of setTimer, or of clearTimer if Delay is 0.

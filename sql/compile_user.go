@@ -102,12 +102,13 @@ func (c *compiler) userFunction(x *syntax.Call) (*UserFunction, error) {
 	c.usesNew("user functions")
 	if c.functionHashes[f.Name] == "" {
 		c.functionHashes[f.Name] = hashOf(f.Name+"\n"+f.Code) + c.featuresOf(f.Code)
+		c.warnAboutCode(x.Pos, f)
 	}
 	f.Hash = c.functionHashes[f.Name]
 	if f.Actor {
 		f.Hash += "+actor" // the same file has another entry point as udf.NAME
 	}
-	f.RegExpStatics = strings.Contains(f.Hash, withRegExpStatics)
+	f.RegExpStatics, f.Intl = strings.Contains(f.Hash, withRegExpStatics), strings.Contains(f.Hash, withIntl)
 	f.Base64, f.Codec = strings.Contains(f.Hash, withBase64), strings.Contains(f.Hash, withCodec)
 	if strings.Contains(f.Hash, withNode) {
 		f.provideNode()

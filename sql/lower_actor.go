@@ -10,7 +10,7 @@ import (
 
 // lowerActor turns the step that actorSource has made into a carrier, an [Actor] and a SELECT of the
 // emitted record's members.
-func (u *compilation) lowerActor(q *syntax.Select, _ *step) (*syntax.Select, error) {
+func (u *compilation) lowerActor(q *syntax.Select, st *step) (*syntax.Select, error) {
 	if q.Actor == "" {
 		return nil, nil
 	}
@@ -28,8 +28,12 @@ func (u *compilation) lowerActor(q *syntax.Select, _ *step) (*syntax.Select, err
 		c.key(x)
 	}
 	c.key(&syntax.ColumnRef{Pos: q.Pos, Own: true})
+	timed := u.passesTime(q, st)
+	if timed {
+		c.key(&syntax.ColumnRef{Pos: q.Pos, Own: true, Path: []string{syntax.MeasuredColumn}})
+	}
 	emitted := c.name(q.Actor)
-	node, err := u.operate(q.Pos, len(q.From.Partition), []*carrier{c}, []string{emitted}, func(c *compiler) Operator { return c.actor(function) })
+	node, err := u.operate(q.Pos, len(q.From.Partition), []*carrier{c}, []string{emitted}, func(c *compiler) Operator { return c.actor(function, timed) })
 	if err != nil {
 		return nil, err
 	}
@@ -37,6 +41,23 @@ func (u *compilation) lowerActor(q *syntax.Select, _ *step) (*syntax.Select, err
 	rest := &syntax.Select{Pos: q.Pos, From: &syntax.SourceItem{Pos: from.Pos, Name: from.Name}}
 	rest.Items = []syntax.SelectItem{{Pos: q.Pos, Star: true, Expr: rowColumn(q.Pos, emitted)}}
 	return readingFrom(rest, node), nil
+}
+
+// passesTime reports whether an actor needs a column for row.$time, which * does not include. Only code that
+// names $time gets the column, so that other actors keep their plans. st is the actor's source, if that is a step.
+func (u *compilation) passesTime(q *syntax.Select, st *step) bool {
+	wanted := false
+	for name, code := range u.o.Functions {
+		wanted = wanted || (syntax.EqualNames(name, q.Actor) && strings.Contains(code, syntax.MeasuredText))
+	}
+	if !wanted || st == nil {
+		return wanted && u.follows(windows.Rules6, "an actor gets the time of measurement as row.$time")
+	}
+	if !strings.Contains(st.columns(), syntax.MeasuredText) && !slices.ContainsFunc(st.queries, followsActor) {
+		u.warnings = append(u.warnings, syntax.Warning{Pos: q.Pos, Msg: "row.$time is undefined in the actor " + syntax.Clip(q.Actor) +
+			", because the step before the actor does not select $time; add that column, as in SELECT *, $time"})
+	}
+	return false
 }
 
 // maxActors bounds the actors of a script, each of which has a topic for its state.
@@ -59,13 +80,13 @@ func (u *compilation) admitActor(q *syntax.Select) error {
 }
 
 // actor plans the operator of the node that is being compiled, and decides where it runs.
-func (c *compiler) actor(function *syntax.Call) Operator {
+func (c *compiler) actor(function *syntax.Call, timed bool) Operator {
 	q, in := c.q, c.q.Inputs[0].Query
 	f, err := c.userFunction(function)
 	if c.faults.add(err); err != nil || len(in.outputs) <= q.KeyColumns {
 		return Gather{}
 	}
-	a := &Actor{Function: f, Device: -1}
+	a := &Actor{Function: f, Device: -1, Timed: timed}
 	for _, key := range in.outputs[:q.KeyColumns] {
 		a.Keys = append(a.Keys, detailsOf(in).plain(key.expr.text))
 	}

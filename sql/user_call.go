@@ -17,6 +17,8 @@ type UserFunction struct {
 	Base64 bool
 	// Buffer gives the code the class Buffer, and Module the objects module and exports.
 	Buffer, Module bool
+	// Intl gives the code Intl.DateTimeFormat, and lets toLocaleString heed its arguments.
+	Intl bool
 	// Codec prefers decodeUplink, the entry point of a LoRaWAN codec, to the first function in the code.
 	Codec bool
 	// Decoder is set for the decoder of a pipeline's payloads: see [NewDecoder].

@@ -19,6 +19,9 @@ func NewDecoder(code string, rules windows.Rules) *UserFunction {
 		f.Hash += withNode
 		f.provideNode()
 	}
+	if rules.OrNewest() >= windows.Rules6 && UsesIntl(code) {
+		f.Hash, f.Intl = f.Hash+withIntl, true
+	}
 	return f
 }
 

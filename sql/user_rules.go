@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/gemello/gemello/sql/jscheck"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 )
@@ -17,17 +18,38 @@ var (
 	bufferName   = regexp.MustCompile(`\bBuffer\b`)
 	exportsName  = regexp.MustCompile(`\bexports\s*[.=\[]`)
 	moduleTest   = regexp.MustCompile(`\btypeof[\s(]+(module|exports)\b`)
+	intlName     = regexp.MustCompile(`\b(Intl\b|toLocale(Date|Time)?String\b\s*([^(\s]|\(\s*[^)\s]))`)
 	mainFunction = regexp.MustCompile(`(?m)^function\s+main\s*\(`)
 )
 
 // These suffixes of a function's hash stand for the fields of UserFunction that depend on the rules.
-const withRegExpStatics, withBase64, withCodec, withNode = "+regexp", "+base64", "+codec", "+node"
+const withRegExpStatics, withBase64, withCodec, withNode, withIntl = "+regexp", "+base64", "+codec", "+node", "+intl"
 
 // NodeChange describes, for [Query.NewerRules], what windows.Rules5 changes for code that [UsesNode].
 const NodeChange = "JavaScript code can use Buffer, module and exports"
 
 // UsesNode reports whether JavaScript code expects globals of Node.js that the engine can provide.
 func UsesNode(code string) bool { return bufferName.MatchString(code) || needsModule(code) }
+
+// IntlChange describes what windows.Rules6 changes for code that [UsesIntl].
+const IntlChange = "JavaScript code can use Intl.DateTimeFormat, and toLocaleString no longer ignores its time zone and locale"
+
+// UsesIntl reports whether JavaScript code may ask for a time zone or a locale.
+func UsesIntl(code string) bool { return intlName.MatchString(code) }
+
+// warnAboutCode warns about code that runs, but probably not as its author expects.
+func (c *compiler) warnAboutCode(at syntax.Pos, f *UserFunction) {
+	name, line := jscheck.ChangedGlobal(f.Code)
+	if name == "" {
+		return
+	}
+	remedy := "to keep a value, write an actor"
+	if f.Actor {
+		remedy = "to keep a value, put it into self.state"
+	}
+	c.warnings = append(c.warnings, syntax.Warning{Pos: at, Msg: f.String() + " changes the global variable " + syntax.Clip(name) + " in line " + decimal(line) +
+		" of its code, but each call starts with fresh globals; " + remedy})
+}
 
 // needsModule is false for code that tests for a module. A bundled library does so, and would
 // otherwise export itself instead of defining its global name.
@@ -54,6 +76,9 @@ func (u *compilation) featuresOf(code string) (suffixes string) {
 	}
 	if UsesNode(code) && u.follows(windows.Rules5, NodeChange) {
 		suffixes += withNode
+	}
+	if UsesIntl(code) && u.follows(windows.Rules6, IntlChange) {
+		suffixes += withIntl
 	}
 	return suffixes
 }

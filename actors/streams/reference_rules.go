@@ -14,6 +14,9 @@ func (rn *Runner) newerRules(d *pipelines.Definition, t *pipelineTopics) []strin
 	if d.Rules.OrNewest() < windows.Rules5 && sql.UsesNode(string(d.Decoder)) {
 		changes = append(changes, sql.NodeChange)
 	}
+	if d.Rules.OrNewest() < windows.Rules6 && sql.UsesIntl(string(d.Decoder)) {
+		changes = append(changes, sql.IntlChange)
+	}
 	if d.Rules.OrNewest() < windows.Rules5 && len(rn.chains.Load().followedBy(d, t.plans[0])) > 0 {
 		changes = append(changes, "the watermark follows the pipeline that writes the source, instead of the clock")
 	}

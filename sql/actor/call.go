@@ -55,6 +55,9 @@ func (s *Stage) run(t *Table, row *stage.Row, timerName string, outdated bool) e
 	d.Key, d.State, d.Timer, d.Row = selfKey(s.keys), in.state, timerName, windows.Value{}
 	if timerName == "" {
 		d.Row = row.Values[0]
+		if s.op.Timed {
+			d.Time = row.Values[3]
+		}
 	}
 	if outdated {
 		return errors.New("the row is from a deleted device, and the key now has the state of a new device with the same ID")
@@ -65,6 +68,12 @@ func (s *Stage) run(t *Table, row *stage.Row, timerName string, outdated bool) e
 	s.call = sql.UserCall{Clock: row.Time, Seed: row.ID, Row: row.ID, Actor: d}
 	if err := s.host.Call(&s.call); err != nil {
 		return err
+	}
+	if d.Outcome.Returned {
+		s.report(remark.IgnoredResult)
+	}
+	if d.Outcome.RoundedKey {
+		s.report(remark.RoundedKey)
 	}
 	in.state = d.Outcome.State
 	for _, c := range d.Outcome.Timers {
@@ -77,6 +86,15 @@ func (s *Stage) run(t *Table, row *stage.Row, timerName string, outdated bool) e
 		}
 	}
 	return nil
+}
+
+// report counts a remark about the current call.
+func (s *Stage) report(kind remark.Kind) {
+	handler := "onMessage of "
+	if s.details.Timer != "" {
+		handler = "onTimer of "
+	}
+	s.storage.Remarks.Report(remark.Event{Kind: kind, Text: handler + s.op.Function.String(), Sender: string(s.out.RecordKey)})
 }
 
 func (s *Stage) emit(id uint64) error {

@@ -60,7 +60,7 @@ type Stage struct {
 	newKeys   growth
 
 	// Scratch space.
-	kept     [3]windows.Value
+	kept     [4]windows.Value
 	instance instance
 	keys     []windows.Value
 	call     sql.UserCall
@@ -72,14 +72,20 @@ type Stage struct {
 func New(op *sql.Actor, storage stage.Storage, host Host) *Stage {
 	s := &Stage{op: op, host: host, storage: storage, waiting: rowstore.NewReorder(storage.Part('r')), passed: windows.Unset, firing: rowstore.Never}
 	s.out.Values = make([]windows.Value, len(op.Keys)+2)
+	if op.Timed {
+		s.out.Values = append(s.out.Values, windows.Value{})
+	}
 	return s
 }
 
 // Add implements stage.Stage.
 func (s *Stage) Add(_ int, row *stage.Row) error {
 	created, sent := s.host.Sent(row)
-	s.kept = [...]windows.Value{row.Values[len(s.op.Keys)], windows.BigintOf(created), windows.BigintOf(sent)}
-	kept := stage.Row{Time: row.Time, Origin: row.Origin, Offset: row.Offset, ID: row.ID, Key: row.Key, Values: s.kept[:]}
+	s.kept = [4]windows.Value{row.Values[len(s.op.Keys)], windows.BigintOf(created), windows.BigintOf(sent)}
+	kept := stage.Row{Time: row.Time, Origin: row.Origin, Offset: row.Offset, ID: row.ID, Key: row.Key, Values: s.kept[:3]}
+	if s.op.Timed {
+		kept.Values = append(kept.Values, row.Values[len(s.op.Keys)+1])
+	}
 	s.waiting.Add(messageSide, &kept)
 	s.deletions.note(&kept)
 	return s.waiting.Err()

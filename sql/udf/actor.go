@@ -9,6 +9,7 @@ import (
 	qjs "modernc.org/libquickjs"
 
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows"
 )
 
 // The entry point of an actor is an array with these elements. The array is part of the snapshot,
@@ -28,6 +29,7 @@ type actorRun struct {
 	outcome    *sql.ActorOutcome // nil while the top level of the file runs
 	log        *callLog          // nil if nobody reads the log
 	hasOnTimer bool
+	longKeys   []int64 // see noteLongKeys
 }
 
 // runActor runs a call of an actor. The engine may start the call several times, so only the lines
@@ -88,10 +90,11 @@ func (m *machine) callActor(c *sql.UserCall, l limits, log *callLog) {
 	m.actor, m.resultSize = actorRun{outcome: out, log: log, hasOnTimer: m.isFunction(handler)}, 0
 	defer func() { m.actor = actorRun{} }()
 
+	m.noteLongKeys(c)
 	var argument value
 	switch {
 	case a.Timer == "":
-		handler, argument = m.element(entry, entryOnMessage), m.argument(&a.Row)
+		handler, argument = m.element(entry, entryOnMessage), m.actorRow(a)
 	case m.actor.hasOnTimer:
 		argument = m.text(a.Timer)
 	default: // an earlier version of the code has set the timer
@@ -99,11 +102,43 @@ func (m *machine) callActor(c *sql.UserCall, l limits, log *callLog) {
 	}
 	*slotsOf(self) = selfSlots{key: m.argument(&a.Key), now: number(m.heap.clock), state: m.readState(a.State)}
 	members := shapeOf(self).Fprop_count
-	m.requireFinished(m.invoke(handler, undefined, self, argument))
+	result := m.invoke(handler, undefined, self, argument)
+	m.requireFinished(result)
+	out.Returned = len(out.Rows) == 0 && result.Ftag != qjs.EJS_TAG_UNDEFINED && result.Ftag != qjs.EJS_TAG_NULL && result.Ftag != qjs.EJS_TAG_BOOL
 	if shapeOf(self).Fprop_count != members {
 		m.rejectAddedMembers(self)
 	}
 	out.State = m.writeState(out.State, slotsOf(self).state)
+}
+
+// noteLongKeys finds the values of a call's key that a JavaScript number would round. Since windows.Rules6,
+// those values become BigInts. That also applies in the row, so that row.id === self.key still holds.
+func (m *machine) noteLongKeys(c *sql.UserCall) {
+	const maxSafeInteger = 1<<53 - 1
+	keys := []windows.Value{c.Actor.Key}
+	if c.Actor.Key.Kind() == windows.Array {
+		keys = c.Actor.Key.Array()
+	}
+	c.Actor.Outcome.RoundedKey = false
+	for _, key := range keys {
+		switch {
+		case key.Kind() != windows.Bigint || (key.Bigint() >= -maxSafeInteger && key.Bigint() <= maxSafeInteger):
+		case c.Function.Rules.OrNewest() >= windows.Rules6:
+			m.actor.longKeys = append(m.actor.longKeys, key.Bigint())
+		default:
+			c.Actor.Outcome.RoundedKey = true
+		}
+	}
+}
+
+// actorRow returns the argument of onMessage. Like * in a query, a copy of the row leaves out $time, unless
+// the payload has such a member.
+func (m *machine) actorRow(a *sql.ActorCall) value {
+	row := m.argument(&a.Row)
+	if !a.Time.IsNull() && row.Ftag == qjs.EJS_TAG_OBJECT && m.property(row, "$time").Ftag == qjs.EJS_TAG_UNDEFINED {
+		qjs.XJS_DefinePropertyValueStr(m.tls, m.context, row, m.cString("$time"), m.argument(&a.Time), qjs.MJS_PROP_CONFIGURABLE|qjs.MJS_PROP_WRITABLE)
+	}
+	return row
 }
 
 const noOnTimer = "the code defines no function onTimer; write function onTimer(self, name) { … }"

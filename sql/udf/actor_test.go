@@ -59,6 +59,19 @@ func TestActorsChangeStateSetTimersAndEmit(t *testing.T) {
 	}
 }
 
+func TestHabitsFromOtherRuntimesGetAdvice(t *testing.T) {
+	e := newEngine(t)
+	for code, want := range map[string]string{
+		"export " + handling(""):         "remove the word export",
+		handling("structuredClone(row)"): "JSON.parse(JSON.stringify(",
+		handling("setTimeout(() => {})"): "self.setTimer",
+	} {
+		if got := effects(e, actorCall(code)); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", code, got)
+		}
+	}
+}
+
 func TestOnlyTheStateOutlastsACall(t *testing.T) {
 	e := newEngine(t)
 	for _, top := range []string{"let calls = 0;", "let calls = Date.now() * 0;"} {

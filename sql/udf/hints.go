@@ -3,6 +3,7 @@ package udf
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -56,4 +57,31 @@ func withRowTimeHint(err error, row windows.Value) error {
 		return fmt.Errorf("%w; the row has a time as a string, so if the code expects a Date, use new Date(…)", err)
 	}
 	return err
+}
+
+var moduleSyntax = regexp.MustCompile(`(?m)(^|[;}])\s*(export|import)[\s{*]`)
+
+// withModuleHint adds advice to the syntax error of a file that is written as a module.
+func withModuleHint(err error, code string) error {
+	if !moduleSyntax.MatchString(code) {
+		return err
+	}
+	return fmt.Errorf("%w; the file must be a plain script, so remove the word export, and copy imported code into the file", err)
+}
+
+// missingGlobalHint returns advice after a semicolon if an exception is about a global of browsers or Node.js.
+func missingGlobalHint(message string) string {
+	name, ok := strings.CutPrefix(strings.TrimSuffix(message, " is not defined"), "ReferenceError: ")
+	if !ok {
+		return ""
+	}
+	switch strings.Trim(name, "'") {
+	case "structuredClone":
+		return "; to copy a value, write JSON.parse(JSON.stringify(value))"
+	case "setTimeout", "setInterval":
+		return "; to continue later, use self.setTimer in an actor"
+	case "require":
+		return "; copy the required code into the file"
+	}
+	return ""
 }

@@ -141,7 +141,7 @@ func (m *machine) compileFunction(f *sql.UserFunction) value {
 	}
 	err := m.exception()
 	if script = m.compile(file, "("+strings.TrimRight(f.Code, "; \t\r\n")+"\n)"); script.Ftag == qjs.EJS_TAG_EXCEPTION {
-		panic(failure{err})
+		panic(failure{withModuleHint(err, f.Code)})
 	}
 	return script
 }
@@ -185,6 +185,9 @@ func (m *machine) load(c *sql.UserCall, l limits) *program {
 	}
 	if f.Buffer {
 		m.runBuiltIn(bufferClass)
+	}
+	if f.Intl {
+		m.provideIntl()
 	}
 	if f.Module {
 		m.runBuiltIn(moduleObjects)
@@ -306,7 +309,7 @@ func (m *machine) exception() error {
 	case qjs.XJS_IsError(m.tls, m.context, thrown) == 0:
 		return thrownError("the function threw " + message)
 	}
-	return thrownError(message + m.placeOf(thrown))
+	return thrownError(message + m.placeOf(thrown) + missingGlobalHint(message))
 }
 
 // placeOf returns the place of an Error in the user's code after a comma, or "" if there is none.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unsafe"
@@ -76,6 +77,9 @@ func (m *machine) define(object value, name string, v value) {
 func (m *machine) argument(v *windows.Value) value {
 	switch v.Kind() {
 	case windows.Bigint:
+		if slices.Contains(m.actor.longKeys, v.Bigint()) {
+			return m.check(qjs.XJS_NewBigInt64(m.tls, m.context, v.Bigint()))
+		}
 		return number(float64(v.Bigint()))
 	case windows.Float:
 		return number(v.Float())
