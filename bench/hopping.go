@@ -28,6 +28,7 @@ type HoppingOptions struct {
 	Group     string        // expression to group by; empty: deviceId
 	Pipelines int           // that share the job, ten devices each; 0: one, for all devices
 	Late      time.Duration // out-of-order tolerance; late tolerance is a second more
+	Repair    time.Duration // the setting repair; 0: none
 	Data      string        // directory of the stores; empty: a temporary one
 	Hub       string        // prefix of the run's own topics; empty: one of this run's
 	Keep      bool          // leave the data directory
@@ -123,6 +124,9 @@ func Hopping(ctx context.Context, o HoppingOptions, out io.Writer) (err error) {
 	if o.Pipelines > 0 {
 		name += fmt.Sprintf("/pipelines=%d", o.Pipelines)
 	}
+	if o.Repair > 0 {
+		name += "/repair=" + o.Repair.String()
+	}
 	report(out, name, records,
 		float64(wall.Nanoseconds())/float64(records), "ns/op",
 		float64(records)/wall.Seconds(), "records/s",
@@ -146,7 +150,7 @@ func (o *HoppingOptions) definitions() []pipelines.Definition {
 			where = "WHERE deviceId IN (" + strings.Join(ids[:], ", ") + ")"
 		}
 		defs[i] = pipelines.Definition{
-			Name: fmt.Sprintf("hopping-%d", i), Query: o.query(where), Early: pipelines.DefaultEarly,
+			Name: fmt.Sprintf("hopping-%d", i), Query: o.query(where), Early: pipelines.DefaultEarly, Repair: windows.Tick(o.Repair / 100),
 			OutOfOrder: windows.Tick(o.Late / 100), Late: windows.Tick((o.Late + time.Second) / 100),
 		}
 	}

@@ -93,6 +93,9 @@ func (r *hoppingRun) once(ctx context.Context, name string, nodes int, out io.Wr
 	if r.registry != "" {
 		settings["format"], settings["registry"], label = "avro", r.registry, "/format=avro"
 	}
+	if job.Repair > 0 {
+		settings["repair"] = job.Repair.String()
+	}
 	body, err := json.Marshal(settings)
 	if err != nil {
 		return 0, 0, err

@@ -8,6 +8,9 @@
 //     column for each field. Every answer is checked against the generated readings.
 //  3. New nodes run the first query over one day and over all days, to compare their peak memory.
 //
+// With --repair, a node instead repairs the daily rows of all devices, and then the rows of single devices. The
+// CPU time of the latter includes the import that causes the repair, and the idle time until the repair begins.
+//
 // The node's times include HTTP and the encoding of the answer. DuckDB's times leave out the start of
 // Python. Both programs read the files from the operating system's cache, and may use all cores.
 package past

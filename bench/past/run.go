@@ -20,6 +20,7 @@ type Options struct {
 	Readings          int // of all devices together
 	Devices, Days     int
 	Rounds            int
+	Repair            bool   // measure repairs instead of queries
 	Peer              bool   // also measure DuckDB
 	Python            string // the interpreter that has the module duckdb
 }
@@ -45,7 +46,7 @@ const devicesPerRound = 21
 // Run prints a Go benchmark line for every measurement, and a line with the ratios. The options must
 // be valid.
 func Run(ctx context.Context, o Options, out io.Writer) error {
-	if o.Peer {
+	if o.Peer && !o.Repair {
 		if err := checkDuckDB(ctx, o.Python); err != nil {
 			return err
 		}
@@ -64,6 +65,9 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 	f := r.fleet
 	bench.Report(out, r.name("files"), f.readings(), float64(f.bodyBytes)/float64(f.readings()), "body-B/reading", float64(size)/float64(f.readings()), "file-B/reading",
 		(bench.OwnCPU()-cpu).Seconds()*1e6/float64(f.readings()), "write-cpu-µs/reading")
+	if o.Repair {
+		return r.compareRepairs(ctx)
+	}
 	own, peer, err := r.compare(ctx)
 	if err != nil {
 		return err

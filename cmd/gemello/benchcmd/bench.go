@@ -84,6 +84,7 @@ func newBenchHoppingCmd(a *cli.App) *cobra.Command {
 	f.IntVar(&o.Pipelines, "pipelines", 0, "run this many pipelines with ten devices each (default: one pipeline for all devices)")
 	f.StringVar(&o.Group, "group", "", "expression to group by, such as RIGHT(deviceId, 2) (default: deviceId)")
 	f.DurationVar(&o.Late, "grace", 4*time.Second, "how long to wait for out-of-order records")
+	f.DurationVar(&o.Repair, "repair", 0, "give the pipelines the setting repair, such as 1h")
 	f.StringVar(&o.Data, "data", "", "directory for the benchmark's data (default: a temporary directory)")
 	f.StringVar(&o.Hub, "hub", "", "prefix for the benchmark's internal topics (default: a new prefix)")
 	f.BoolVar(&o.Keep, "keep", false, "keep the temporary directory afterwards")

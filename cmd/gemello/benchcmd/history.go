@@ -31,6 +31,7 @@ func newBenchHistoryCmd(a *cli.App) *cobra.Command {
 	f.IntVar(&o.Devices, "devices", 10_000, "number of devices")
 	f.IntVar(&o.Days, "days", 7, "number of days that the readings cover")
 	f.IntVar(&o.Rounds, "rounds", 3, "number of rounds for each program")
+	f.BoolVar(&o.Repair, "repair", false, "instead of the queries, compare the repair of one device's day with the repair of all days")
 	f.BoolVar(&o.Peer, "peer", true, "also measure DuckDB")
 	f.StringVar(&o.Python, "python", "python3", "Python interpreter that has the package duckdb")
 	return cmd
