@@ -7,6 +7,7 @@
 //     creates the topic, and keeps retention from deleting what a rebuild needs.
 //   - A [Feed] fills the twin table of one pipelines core, and says when that core has to wait.
 //   - A [Follower] does the same for the alarm engine, which also follows the twins without waiting.
+//   - [Versions] finds the twins of past readings in any order, for a repair.
 //
 // Guarantees:
 //

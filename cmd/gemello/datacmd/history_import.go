@@ -40,7 +40,7 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 		Long: "Add the rows of FILE, or of standard input for -, to the history under their own dates. One column has the time, one has the device, " +
 			"and the others become the fields of the reading. If the device has a type, its rules for values apply. " +
 			"The command also reads what gemello history writes.\n\n" +
-			"The readings reach no pipeline, alarm or latest value, and are kept for history.keep from now. " +
+			"The readings correct the rows of pipelines with the setting repair. They reach no other pipeline, alarm or latest value, and are kept for history.keep from now. " +
 			"A reading that was imported before is skipped, so you can repeat an import that was interrupted.\n\n" +
 			"The command reads the whole file first. If a line is wrong or ambiguous, it names the line and imports nothing. " +
 			"Only gemello history delete takes an import back, so check a new kind of file with --dry-run.",
