@@ -1,0 +1,44 @@
+package export
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sinks/encode"
+	"github.com/gemello/gemello/sinks/sinktest"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
+	"github.com/gemello/gemello/windows/rowid/newest"
+)
+
+func TestExportOfVersions(t *testing.T) {
+	env := sinktest.NewEnv(t)
+	start := time.Now().Truncate(time.Second).Add(-time.Hour)
+	second := func(n int) time.Time { return start.Add(time.Duration(n) * time.Second) }
+	row := func(written, end int, withdrawn bool) eventlog.Record {
+		label := rowid.Label{End: windows.TickOf(second(end)), Version: uint64(written), Withdrawn: withdrawn}
+		return eventlog.Record{
+			Partition: int32(written % 2), Timestamp: second(written), Key: []byte("k"), Value: fmt.Appendf(nil, `{"n":%d}`, written),
+			Headers: []eventlog.Header{{Key: rowid.Header, Value: label.AppendWindow(nil)}},
+		}
+	}
+	env.Commit(t, row(1, 1, false), row(2, 2, false), row(3, 3, false), row(8, 1, false), row(9, 2, true))
+	for want, r := range map[string]Request{
+		"n 1 2 3 8 9 replacedRows": {},
+		"n 1 replacedRows":         {To: second(2)},
+		"n 3":                      {From: second(3), To: second(4)},
+		"n 3 8":                    {Newest: true},
+		"n 8":                      {Newest: true, To: second(3)},
+	} {
+		var out, warned bytes.Buffer
+		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w newest.Warning) { warned.WriteString(w.Code) }
+		_, err := Write(t.Context(), env.Log, r, &out)
+		if got := strings.Join(strings.Fields(out.String()+warned.String()), " "); got != "\uFEFF"+want || err != nil {
+			t.Errorf("got %q, %v; want %q", got, err, want)
+		}
+	}
+}
