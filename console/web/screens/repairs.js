@@ -21,7 +21,10 @@ function summary(s) {
     s?.open && `${counted(s.open, 'range')} of open windows will be repaired after closing.`,
     s?.newest && `${counted(s.repairs, 'automatic repair')}, last at ${when(s.newest)}: ${rows(s)}`,
   ];
-  return sentences.filter(Boolean).join(' ') || 'A repair computes past windows again, and writes the rows that differ.';
+  return (
+    sentences.filter(Boolean).join(' ') ||
+    'A repair computes past windows again, and writes the rows that differ.'
+  );
 }
 
 /**
@@ -52,12 +55,27 @@ export function repairsPanel({ name, changed }) {
     return h(
       'div',
       { key: r.id, class: 'body' },
-      h('b', {}, `${r.dryRun ? 'Dry run' : 'Repair'} from ${when(r.from)} to ${when(r.to)}: ${r.state} `),
-      running && [h('progress', { 'aria-label': 'Progress of the repair', max: 100, value: r.percent }), ' '],
-      running && may('cancel_repairs') && h('button', { type: 'button', click: cancel }, 'Cancel repair'),
+      h(
+        'b',
+        {},
+        `${r.dryRun ? 'Dry run' : 'Repair'} from ${when(r.from)} to ${when(r.to)}: ${r.state} `,
+      ),
+      running && [
+        h('progress', { 'aria-label': 'Progress of the repair', max: 100, value: r.percent }),
+        ' ',
+      ],
+      running &&
+        may('cancel_repairs') &&
+        h('button', { type: 'button', click: cancel }, 'Cancel repair'),
       h('p', {}, r.dryRun && 'A repair would give: ', rows(r)),
       r.cause && h('p', { class: 'late' }, sentence(r.cause)),
-      r.kept?.map((k) => h('p', { class: 'late' }, `Not repaired from ${when(k.from)} to ${when(k.to)}, because ${k.reason}.`)),
+      r.kept?.map((k) =>
+        h(
+          'p',
+          { class: 'late' },
+          `Not repaired from ${when(k.from)} to ${when(k.to)}, because ${k.reason}.`,
+        ),
+      ),
     );
   }
 
@@ -72,7 +90,11 @@ export function repairsPanel({ name, changed }) {
     if (typeof value === 'string') {
       return h('label', {}, label, h('input', { value, input: (e) => set(e.currentTarget.value) }));
     }
-    const box = h('input', { type: 'checkbox', checked: value, change: (e) => set(e.currentTarget.checked) });
+    const box = h('input', {
+      type: 'checkbox',
+      checked: value,
+      change: (e) => set(e.currentTarget.checked),
+    });
     return h('label', {}, h('span', {}, box, ' ', label));
   }
 
@@ -108,6 +130,8 @@ export function repairsPanel({ name, changed }) {
       h('p', { class: 'body' }, summary(status)),
       withForm && form(),
       Boolean(error) && problem(error),
-      status?.requests?.filter((r, i, all) => r.state === 'running' || i === all.length - 1).map(request),
+      status?.requests
+        ?.filter((r, i, all) => r.state === 'running' || i === all.length - 1)
+        .map(request),
     );
 }

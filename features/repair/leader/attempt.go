@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/repair/schedule"
+	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -68,6 +69,17 @@ func (a *attempt) run(ctx context.Context) error {
 // compute waits for a place, and passes the piece's differences to add.
 func (a *attempt) compute(step context.Context) (none recompute.Outcome, err error) {
 	w, p := a.worker, a.piece
+	ctx, cancel := context.WithCancelCause(step)
+	defer cancel(nil)
+	compiled, err := w.o.Compile(ctx, a.definition)
+	if err != nil {
+		return none, err
+	}
+	for _, output := range compiled.Plan.Outputs {
+		if err := awaitReadable(ctx, w.o.Log, output.Into); err != nil {
+			return none, err
+		}
+	}
 	select {
 	case w.places <- struct{}{}:
 		defer func() { <-w.places }()
@@ -79,12 +91,6 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 		return none, err
 	}
 	defer place.Release()
-	ctx, cancel := context.WithCancelCause(step)
-	defer cancel(nil)
-	compiled, err := w.o.Compile(ctx, a.definition)
-	if err != nil {
-		return none, err
-	}
 	slow := time.AfterFunc(schedule.SlowPiece, func() {
 		if p.Long(a.plan) {
 			cancel(errSlow)
@@ -105,6 +111,28 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 		err = context.Cause(ctx)
 	}
 	return outcome, err
+}
+
+// awaitReadable waits until a query can read all rows that have been committed to a topic. A query stops at
+// the oldest open transaction of any writer, and would compare with outdated versions of the later rows.
+func awaitReadable(ctx context.Context, log *eventlog.Log, topic string) error {
+	deadline := time.Now().Add(attemptTimeout)
+	retry := pause.Backoff{First: 10 * time.Millisecond, Max: pollInterval}
+	written, err := log.Offsets(ctx, topic)
+	for partition, r := range written {
+		for stable := r.Stable; stable < r.High && err == nil; {
+			if !retry.Wait(ctx) || time.Now().After(deadline) {
+				return fmt.Errorf("a writer of the topic %s has not ended its transaction%.0w", topic, device.ErrUnavailable)
+			}
+			var now eventlog.Range
+			now, err = log.PartitionOffsets(ctx, topic, partition)
+			stable = now.Stable
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("cannot read the results in %s: %w", topic, err)
+	}
+	return nil
 }
 
 // add collects a change, and commits the collected rows once they are many.

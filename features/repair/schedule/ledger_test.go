@@ -1,0 +1,263 @@
+package schedule
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/actors/partition/marks"
+	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/windows"
+)
+
+const hour, day, year = windows.Hour, windows.Day, 365 * windows.Day
+
+// tumbling is the plan of windows of one size, for times after 1970.
+type tumbling windows.Tick
+
+const hourly, daily = tumbling(hour), tumbling(day)
+
+func (w tumbling) Reach() windows.Tick                 { return windows.Tick(w) }
+func (w tumbling) NextEnd(t windows.Tick) windows.Tick { return (t/w.Reach() + 1) * w.Reach() }
+func (w tumbling) Affected(from, to windows.Tick) (first, last windows.Tick) {
+	return w.NextEnd(from - 1), w.NextEnd(to - 1)
+}
+
+var present = year.Time()
+
+func ledgerWith(list ...marks.Mark) *Ledger {
+	l := &Ledger{}
+	l.Follow(hourly, 7)
+	l.Mark(hourly, list, present)
+	return l
+}
+
+func late(id string, from, to windows.Tick) marks.Mark {
+	return marks.Mark{Device: id, Sender: id, From: from, To: to}
+}
+
+func request(t *testing.T, l *Ledger, id string, from, to windows.Tick) *Request {
+	t.Helper()
+	r := pipelineapi.Repair{ID: id, Created: present, RepairRequest: pipelineapi.RepairRequest{From: from.Time(), To: to.Time()}}
+	if err := l.Request(hourly, r); err != nil {
+		t.Fatal(err)
+	}
+	return l.Requests[len(l.Requests)-1]
+}
+
+// drain finishes and returns the pieces that are ready.
+func drain(l *Ledger, closed windows.Tick, now time.Time) (pieces []Piece) {
+	for range 10_000 {
+		p, ok := l.Next(hourly, closed, now)
+		if !ok {
+			break
+		}
+		pieces = append(pieces, p)
+		l.Finish(hourly, p, 0, now)
+	}
+	return pieces
+}
+
+func TestEachMarkIsCoveredByALaterPieceOfClosedWindows(t *testing.T) {
+	for seed, devices := range []int{1, 30, 5000} {
+		random := rand.New(rand.NewPCG(uint64(seed), 0))
+		l, now, closed := ledgerWith(), present, 300*day
+		var owed []marks.Mark
+		for step := 0; step < 12 || len(owed) > 0; step++ {
+			if step == 1000 {
+				t.Fatalf("%d devices: %d marks are never repaired", devices, len(owed))
+			}
+			now, closed = now.Add(3*time.Second), closed+2*day+1
+			p, ok := l.Next(hourly, closed, now)
+			var during []marks.Mark
+			for step < 12 && len(during) < 300 {
+				at := 1 + windows.Tick(random.Int64N(int64(year)))
+				during = append(during, late(fmt.Sprint("d", random.IntN(devices)), at, at))
+			}
+			l.Mark(hourly, during, now)
+			switch fate := random.IntN(12); {
+			case !ok:
+			case p.Last > closed:
+				t.Fatalf("the piece %v has open windows", p)
+			case fate == 0:
+				l.Split(hourly, p)
+			case fate == 1:
+				l.Fail(hourly, p, "broken")
+			case step%10 == 5: // a crash
+				value, err := l.Encode()
+				if l, _ = Decode(value); err != nil || l == nil {
+					t.Fatalf("cannot read %s: %v", value, err)
+				}
+			default:
+				l.Finish(hourly, p, 0, now)
+				owed = slices.DeleteFunc(owed, func(m marks.Mark) bool {
+					end := hourly.NextEnd(m.From - 1)
+					return p.First <= end && end <= p.Last && (p.Devices == nil || slices.Contains(p.Devices, m.Device))
+				})
+			}
+			owed = append(owed, during...)
+			if max(len(l.Pending), len(l.Round)) > maxRanges || len(l.Senders) > maxSenders {
+				t.Fatalf("the ledger has %d and %d ranges, and %d senders", len(l.Pending), len(l.Round), len(l.Senders))
+			}
+		}
+	}
+}
+
+func TestAMarkDuringAPieceCausesAnotherPiece(t *testing.T) {
+	l := ledgerWith(late("a", hour, hour))
+	p, _ := l.Next(hourly, year, present)
+	l.Mark(hourly, []marks.Mark{late("a", hour, hour)}, present)
+	l.Finish(hourly, p, 0, present)
+	if pieces := drain(l, year, present); len(pieces) != 1 {
+		t.Errorf("the second mark causes the pieces %v", pieces)
+	}
+}
+
+func TestDevicesShareAScanButDistantRangesDoNot(t *testing.T) {
+	l := ledgerWith(late("b", hour, 2*hour), late("a", 3*hour, 3*hour), late("c", 9*hour, 12*hour))
+	want := []Piece{{First: hour, Last: 3 * hour, Devices: []string{"a", "b"}}, {First: 9 * hour, Last: 10 * hour, Devices: []string{"c"}}}
+	if got := drain(l, 10*hour, present); fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if !slices.Equal(l.Pending, Set{{"c", 11 * hour, 12 * hour}}) {
+		t.Errorf("the open windows are %v", l.Pending)
+	}
+}
+
+func TestADeviceThatIsAlwaysLateCausesFewRepairsAndIsNamed(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for _, spread := range []windows.Tick{1, 14 * day} {
+		l, now := ledgerWith(late("once", hour, hour)), present
+		for range 600 {
+			now = now.Add(time.Second)
+			at := windows.TickOf(now) - hour - windows.Tick(random.Int64N(int64(spread)))
+			l.Mark(hourly, []marks.Mark{late("always", at, at)}, now)
+			drain(l, windows.TickOf(now), now)
+		}
+		if s := l.Status(year, "", now); s.Repairs < 60 || s.Repairs > 90 || !slices.Equal(s.Devices, []string{"always"}) {
+			t.Errorf("ten minutes give %d repairs, and name %v", s.Repairs, s.Devices)
+		}
+		if s := l.Status(year, "", now.Add(3*time.Hour)); s.Devices != nil {
+			t.Errorf("%v are still named", s.Devices)
+		}
+	}
+}
+
+func TestAPieceIsSplitByTimeAndThenByDevices(t *testing.T) {
+	l := ledgerWith(late("a", hour, day), late("b", hour, day), late("c", hour, day))
+	var sizes []string
+	for more := true; more && len(sizes) < 20; {
+		p, _ := l.Next(hourly, year, present)
+		sizes = append(sizes, fmt.Sprintf("%dx%d", p.Last/hour, len(p.Devices)))
+		more = l.Split(hourly, p)
+	}
+	if got := strings.Join(sizes, " "); got != "24x3 6x3 2x3 1x3 1x1" {
+		t.Errorf("the pieces have the windows and devices %s", got)
+	}
+}
+
+func TestARequestTakesTurnsWithMarksAndLeavesOpenWindowsForLater(t *testing.T) {
+	l := ledgerWith(late("a", hour, hour))
+	r := request(t, l, "r", 0, year)
+	var done windows.Tick
+	for i, p := range drain(l, year-2*hour, present) {
+		switch {
+		case p.Request == nil && i > 1:
+			t.Errorf("the mark has waited for %d pieces", i)
+		case p.Request != nil && p.First != done+1:
+			t.Errorf("a piece begins at %v, and the previous piece ends at %v", p.First, done)
+		case p.Request != nil:
+			done = p.Last
+		}
+	}
+	if l.Conclude(hourly, year-hour) {
+		t.Error("the request does not wait for a window that should have closed")
+	}
+	drain(l, year-hour, present)
+	if !l.Conclude(hourly, year-hour) || r.State != pipelineapi.RepairDone || !r.OpenFrom.Equal(present) {
+		t.Errorf("the request is %+v", r)
+	}
+	if rest := drain(l, year+day, present); len(rest) != 1 || rest[0].First != year-hour+1 || rest[0].Last != year {
+		t.Errorf("the open window gives the pieces %v", rest)
+	}
+	l.Conclude(hourly, year+day)
+	if _, _, pending := l.Awaited(hourly); pending {
+		t.Errorf("work is left in %+v", l)
+	}
+}
+
+func TestRequestsAreLimitedAndEnd(t *testing.T) {
+	l := ledgerWith()
+	failing := request(t, l, "failing", 0, day)
+	request(t, l, "failing", 0, day) // a repeated call
+	for i := range 30 {
+		l.Cancel(request(t, l, fmt.Sprint(i), 0, day).ID)
+	}
+	for range maxFailures {
+		p, _ := l.Next(hourly, year, present)
+		l.Fail(hourly, p, "broken")
+	}
+	if len(l.Requests) != maxRequests || failing.State != pipelineapi.RepairFailed || len(l.Running()) > 0 {
+		t.Errorf("there are %d requests, and the first is %+v", len(l.Requests), failing)
+	}
+	for i := range maxRunning {
+		request(t, l, fmt.Sprint("more", i), 0, day)
+	}
+	if err := l.Request(hourly, pipelineapi.Repair{ID: "too many"}); !errors.Is(err, device.ErrArgument) {
+		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestPendingWorkFollowsEdits(t *testing.T) {
+	l := ledgerWith(late("a", 30*hour, 50*hour))
+	r := request(t, l, "r", 0, 9*hour)
+	drain(l, 5*hour, present)
+	l.Follow(daily, 8)
+	if !slices.Equal(l.Pending, Set{{"a", 2 * day, 3 * day}}) || r.Done != 0 || r.Last != day {
+		t.Errorf("after the edit, %v and %+v are pending", l.Pending, r)
+	}
+	l.Abandon(nil, "the query has an actor", present)
+	want := []string{
+		"the last requested repair has failed: the query has an actor",
+		"could not repair windows that end between 1970-01-03T00:00:00Z and 1970-01-04T00:00:00Z, because the query has an actor",
+	}
+	if got := Remarks(l.Status(year, "", present), present); !slices.Equal(got, want) {
+		t.Errorf("the remarks are %q", got)
+	}
+}
+
+func TestReportsLastUntilTheyExpireOrARequestSucceeds(t *testing.T) {
+	l := ledgerWith()
+	for i := range windows.Tick(20) {
+		l.Report((i+1)*day, (i+1)*day, fmt.Sprint("reason ", int(i)), present.Add(-time.Hour))
+	}
+	request(t, l, "r", 0, 2*day)
+	drain(l, year, present)
+	l.Conclude(hourly, year)
+	kept := l.Status(year, "", present).Kept
+	if len(kept) != maxReports-1 || kept[0].Reason != "reason 2" || windows.TickOf(kept[len(kept)-1].To) != 20*day {
+		t.Errorf("the reports are %v", kept)
+	}
+	if kept := l.Status(year, "", present.Add(reportLife)).Kept; len(kept) > 0 {
+		t.Errorf("after a week, the reports are %v", kept)
+	}
+}
+
+func TestTheFormatPageHasTheBytesOfALedger(t *testing.T) {
+	l := ledgerWith(late("m1", hour, 2*hour))
+	request(t, l, "r", 0, 2*hour)
+	value, err := l.Encode()
+	page, unreadable := os.ReadFile("../../../docs/internals/formats/repairs.md")
+	if err := errors.Join(err, unreadable); err != nil || !strings.Contains(string(page), "\n"+string(value)+"\n") {
+		t.Errorf("the page lacks %s: %v", value, err)
+	}
+	if _, err := Decode([]byte(`{"version":2}`)); err == nil {
+		t.Error("a newer version is accepted")
+	}
+}
