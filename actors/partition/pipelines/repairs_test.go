@@ -8,7 +8,6 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/marks"
-	"github.com/gemello/gemello/actors/partition/partitiontest"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
@@ -86,7 +85,7 @@ func splitMarks(t *testing.T, outputs []string) (rest []string, marked []marks.M
 	return rest, marked
 }
 
-// markingRig counts its times in seconds from partitiontest.Base.
+// markingRig counts its times in seconds from a midnight.
 type markingRig struct {
 	*rig
 	outputs []string
@@ -104,8 +103,8 @@ func newMarkingRig(t *testing.T, o Options) *markingRig {
 	return g
 }
 
-func afterBase(seconds int) windows.Tick {
-	return partitiontest.Base + windows.Tick(seconds)*windows.Second
+func afterMidnight(seconds int) windows.Tick {
+	return windows.Day + windows.Tick(seconds)*windows.Second
 }
 
 func minuteSums(name, clauses string, repair windows.Tick) Definition {
@@ -114,9 +113,9 @@ func minuteSums(name, clauses string, repair windows.Tick) Definition {
 }
 
 func (g *markingRig) send(event, arrival, v int, labels ...rowid.Label) {
-	r := partition.Record{Offset: int64(len(g.log)), Arrival: afterBase(arrival), Key: []byte("d"), Value: fmt.Appendf(nil, `{"deviceId":"d","t":%q,"v":%d}`, afterBase(event), v)}
+	r := partition.Record{Offset: int64(len(g.log)), Arrival: afterMidnight(arrival), Key: []byte("d"), Value: fmt.Appendf(nil, `{"deviceId":"d","t":%q,"v":%d}`, afterMidnight(event), v)}
 	for _, l := range labels {
-		l.Start, l.End = afterBase(event-1), afterBase(event)
+		l.Start, l.End = afterMidnight(event-1), afterMidnight(event)
 		r.Headers = append(r.Headers, partition.Header{Key: rowid.Header, Value: l.Append(nil, r.Key)})
 	}
 	g.apply(r)
@@ -125,10 +124,10 @@ func (g *markingRig) send(event, arrival, v int, labels ...rowid.Label) {
 // want closes all windows, and compares the outputs in any order.
 func (g *markingRig) want(t *testing.T, want ...string) {
 	t.Helper()
-	g.tickChains(afterBase(100_000))
+	g.tickChains(afterMidnight(100_000))
 	got, marked := splitMarks(t, g.outputs)
 	for _, m := range marked {
-		got = append(got, fmt.Sprintf("mark %s/%s %d..%d x%d", m.Pipeline, m.Device, (m.From-partitiontest.Base)/windows.Second, (m.To-partitiontest.Base)/windows.Second, m.Count))
+		got = append(got, fmt.Sprintf("mark %s/%s %d..%d x%d", m.Pipeline, m.Device, (m.From-afterMidnight(0))/windows.Second, (m.To-afterMidnight(0))/windows.Second, m.Count))
 	}
 	slices.Sort(got)
 	slices.Sort(want)
@@ -139,7 +138,7 @@ func (g *markingRig) want(t *testing.T, want ...string) {
 
 func (g *markingRig) wantRemark(t *testing.T, name string, kind remark.Kind) {
 	t.Helper()
-	if tally := g.core.Remarks(afterBase(0))[name]; len(tally.Counts) == 0 || tally.Counts[len(tally.Counts)-1].Kind != kind {
+	if tally := g.core.Remarks(afterMidnight(0))[name]; len(tally.Counts) == 0 || tally.Counts[len(tally.Counts)-1].Kind != kind {
 		t.Errorf("%s has the remarks %+v, want %s", name, tally.Counts, kind)
 	}
 }
@@ -165,7 +164,7 @@ func TestPipelinesThatShareATimelineMarkForThemselves(t *testing.T) {
 
 func TestAReaderNeverAddsACorrectedRow(t *testing.T) {
 	for _, chained := range []bool{false, true} {
-		guidance := Guidance{Chained: chained, Progress: WriterProgress{Watermark: afterBase(1000)}}
+		guidance := Guidance{Chained: chained, Progress: WriterProgress{Watermark: afterMidnight(1000)}}
 		g := newMarkingRig(t, Options{Guide: func(Run, *sql.Query, string) Guidance { return guidance }})
 		stored, filter := minuteSums("stored", "t", 0), minuteSums("passing", "t", 0)
 		stored.Rules, filter.Query = windows.Rules5, "SELECT v INTO passing FROM s TIMESTAMP BY t"
@@ -195,9 +194,9 @@ func TestTheTimeOfARowIsItsWindowEndFromRules6On(t *testing.T) {
 
 func TestWindowsThatLackInputAreMarked(t *testing.T) {
 	for want, change := range map[string]func(*Duty){
-		"mark a/d 58..58 x0": func(d *Duty) { d.After, d.Alone = afterBase(60), true },
+		"mark a/d 58..58 x0": func(d *Duty) { d.After, d.Alone = afterMidnight(60), true },
 		"mark a/ 119..120 x0": func(d *Duty) {
-			d.After, d.Restored.Partial = afterBase(60), map[int]RowSpan{0: {Until: afterBase(120)}}
+			d.After, d.Restored.Partial = afterMidnight(60), map[int]RowSpan{0: {Until: afterMidnight(120)}}
 		},
 	} {
 		g, duty := newMarkingRig(t, Options{}), FullDuty()
@@ -210,18 +209,18 @@ func TestWindowsThatLackInputAreMarked(t *testing.T) {
 	}
 	g := newMarkingRig(t, Options{})
 	g.plans([]Definition{minuteSums("a", "t", windows.Hour), minuteSums("b", "t", 0)}, nil)
-	g.core.MarkStarts(afterBase(500), func(int64, windows.Tick) bool { return false })
-	g.core.MarkStarts(afterBase(30), func(_ int64, since windows.Tick) bool { return since <= afterBase(0) })
+	g.core.MarkStarts(afterMidnight(500), func(int64, windows.Tick) bool { return false })
+	g.core.MarkStarts(afterMidnight(30), func(_ int64, since windows.Tick) bool { return since <= afterMidnight(0) })
 	g.want(t, "mark a/ 20..30 x0")
 }
 
 func TestARepairMovesTheClockOfAnAbandonedPartition(t *testing.T) {
 	g := newMarkingRig(t, Options{ProducerTime: true, Guide: func(Run, *sql.Query, string) Guidance {
-		return Guidance{Required: []windows.Tick{afterBase(60), afterBase(9000)}}
+		return Guidance{Required: []windows.Tick{afterMidnight(60), afterMidnight(9000)}}
 	}})
 	g.plans([]Definition{minuteSums("a", "t", 0)}, nil)
-	for i, want := range []windows.Tick{windows.Unset, afterBase(60), afterBase(60)} {
-		wall := afterBase(1000) + windows.Tick(i)*requiredSilence
+	for i, want := range []windows.Tick{windows.Unset, afterMidnight(60), afterMidnight(60)} {
+		wall := afterMidnight(1000) + windows.Tick(i)*requiredSilence
 		g.check(g.core.TickChains(wall))
 		g.check(g.core.TickApart(wall, wall, func(*Lead, string, bool) {}))
 		if got := g.core.pipes[0].timeline.Watermark(nil); got != want {

@@ -90,7 +90,7 @@ func assemble(options *Options, guide pipelines.Guide, actors pipelines.ActorOpt
 		o.Reference, o.Guide, o.Actors = references.load, guide, actors
 		o.Schemas = func(r pipelines.SchemaRequest) (*payload.Schema, error) { return options.Schemas(r.ID) }
 		c := pipelines.New(o, 0)
-		if _, err := c.Switch([]pipelines.Definition{*d}, 1, nil); err != nil {
+		if _, err := c.Switch([]pipelines.Definition{asRun(*d)}, 1, nil); err != nil {
 			return nil, err
 		}
 		if err := references.use(c); err != nil {

@@ -24,19 +24,17 @@ import (
 //     a reading that is too old for a repair is still late.
 //  4. After the last record, the clock runs ahead by that extra wait, so the usual windows close.
 type repairing struct {
-	late, wait windows.Tick // the definition's own tolerance, and what step 3 has added
-	corrected  int          // records that steps 1 and 2 have found
+	wait      windows.Tick // what step 3 has added to the late tolerance
+	corrected int          // records that steps 1 and 2 have found
 }
 
-// newRepairing makes step 3.
-func newRepairing(d *pipelines.Definition) repairing {
-	if d.Repair == 0 {
-		return repairing{}
+// asRun makes step 3, and returns the definition for the trial's cores.
+func asRun(d pipelines.Definition) pipelines.Definition {
+	if d.Repair > 0 {
+		d.Late = max(d.Late, d.Repair)
+		d.OutOfOrder = d.Late + min(d.Early, windows.Day)
 	}
-	r := repairing{late: d.Late, wait: max(d.Repair-d.Late, 0)}
-	d.Late += r.wait
-	d.OutOfOrder = max(d.OutOfOrder, d.Late+min(d.Early, windows.Day))
-	return r
+	return d
 }
 
 // deliverPunctually makes steps 1 and 2.
@@ -49,7 +47,7 @@ func (r *run) deliverPunctually(s *source) {
 			}
 			rec := &s.records[i]
 			oldest, newest := timed.eventTimes(rec)
-			if age := rec.Arrival - oldest; age > r.repairing.late && age <= r.o.Definition.Repair {
+			if age := rec.Arrival - oldest; age > r.o.Definition.Late && age <= r.o.Definition.Repair {
 				rec.Arrival = min(rec.Arrival, newest)
 				r.repairing.corrected++
 			}

@@ -100,15 +100,15 @@ func RunContext(ctx context.Context, o Options) (*Result, error) {
 	if o.MaxRows == 0 {
 		o.MaxRows = DefaultMaxRows
 	}
-	clock, repairing := new(windows.Unset), newRepairing(&o.Definition)
-	result := &Result{Outputs: map[string][]Row{}, definition: o.Definition.EnsureDefaults()}
+	clock := new(windows.Unset)
+	result := &Result{Outputs: map[string][]Row{}, definition: asRun(o.Definition).EnsureDefaults()}
 	sources, merging, queries, err := assemble(&o, guide(o.Chains, clock), pipelines.ActorOptions{Log: result.log})
 	if err != nil {
 		return nil, err
 	}
 	r := &run{
 		ctx: ctx, o: &o, sources: sources, merging: merging, spare: &partition.Effects{}, last: windows.MinTick, clock: clock,
-		result: result, repairing: repairing,
+		result: result, repairing: repairing{wait: result.definition.Late - o.Definition.Late},
 	}
 	result.sources, result.queries = sources, queries
 	r.eachCore(func(c *pipelines.Core) { result.tables = append(result.tables, c.ActorTables()...) })
