@@ -7,18 +7,18 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/actors/streams"
+	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
 
-func TestIdlePipelinesCloseAnAwaitedTime(t *testing.T) {
+func TestIdlePipelinesCloseAnAwaitedTimeOnAllNodes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
 	}
 	t.Parallel()
-	h := newHarness(t)
-	h.start()
-	defer h.stop()
+	s := hubtest.NewCluster(t, "a", "b")
+	h := harnessAt(s.T, s.Nodes["a"])
 	keyed, revising := summing("keyed", "devices", "deviceId", minutes(1)), summing("revising", "devices", "site", minutes(1)+" GRACE Duration(hour, 1)")
 	keyed.Query, keyed.Repair, revising.OnLate = strings.Replace(keyed.Query, "BY t", "BY t OVER deviceId", 1), windows.Day, "accept"
 	defs := []pipeline.Definition{keyed, revising, summing("merged", "devices", "site", minutes(1)), summing("reader", "merged", "site", minutes(10))}

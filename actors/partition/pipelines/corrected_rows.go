@@ -98,5 +98,5 @@ func (p *pipeline) correctedTimes(r *partition.Record) (from, to windows.Tick) {
 	case timed: // the time may be an aggregate, such as MAX(time)
 		return min(event, row.label.Start), max(event, row.label.End)
 	}
-	return row.label.Start, row.label.End
+	return row.label.Start, row.label.End + 1 // by arrival, a row counts just after its window
 }
