@@ -15,7 +15,7 @@ import { formOf, newForm, secondColumn, titleOf, unitOf, withForm } from './dash
  * @property {import('./dashboard-query.js').Form} form
  * @property {string} text
  * @property {string} range
- * @property {string} by 'measured', or else the panel reads by arrival time
+ * @property {string} by 'measured', 'arrival', or empty for the default
  * @property {string} rule
  * @property {string} severity
  * @property {string} device a device ID, or a variable such as `@device`
@@ -100,9 +100,12 @@ export function panelOf(draft) {
     };
   if (kind === 'alarms' && draft.device) return { ...panel, device: draft.device };
   const range = (readsPast(draft) && draft.range) || undefined;
-  const by = readsMessages(draft) && draft.by === 'measured' ? draft.by : undefined;
+  const by =
+    readsMessages(draft) && (draft.by === 'measured' || draft.by === 'arrival')
+      ? draft.by
+      : undefined;
   return mode === 'form'
-    ? withForm({ ...panel, range }, form)
+    ? { ...withForm({ ...panel, range }, form), ...(by === 'arrival' && { by }) }
     : { ...panel, range, by, [mode]: draft.text };
 }
 

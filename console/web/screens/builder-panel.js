@@ -120,10 +120,11 @@ export function openEditor({ page, save }, draft, dirty) {
     readsMessages(draft) &&
       choice(
         'Time',
-        draft.by === 'measured' ? draft.by : '',
+        draft.by,
         [
           ['measured', 'Time of measurement'],
-          ['', 'Arrival time'],
+          ['', 'Arrival or window'],
+          ['arrival', 'Arrival time'],
         ],
         set('by'),
       ),

@@ -129,7 +129,7 @@ export const offers = {
     ];
   },
 
-  /** A query of the SQL editor. @param {string} sql @param {string} likely the kind to offer first @param {'measured'} [by] @returns {Offer[]} */
+  /** A query of the SQL editor. @param {string} sql @param {string} likely the kind to offer first @param {'arrival' | 'measured'} [by] @returns {Offer[]} */
   query: (sql, likely, by) =>
     /** @type {const} */ (['timeseries', 'bar', 'number', 'table'])
       .toSorted((a, b) => Number(b === likely) - Number(a === likely))

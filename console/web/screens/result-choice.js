@@ -5,7 +5,8 @@
 //   by         the column that divides the rows into groups, or * for no groups
 //   groups     the groups that have a line, as a JSON array
 //   band       0 hides the range of the values behind the lines
-//   time       the column with the time of a row, or * for the time at which it was written
+//   time       the column with the time of a row, or * for the end of its window, or else its arrival
+//   versions   all includes the rows that were replaced or withdrawn
 //   last       a live range that ends now, such as 15m, or all
 //   from, to   a fixed range
 //
@@ -50,6 +51,7 @@ export function choiceOf(query, columns) {
     groups: by === NONE ? [] : groupsOf(query.get('groups')),
     band: query.get('band') !== '0',
     time: query.get('time') ?? end ?? first('timestamptz') ?? NONE,
+    allVersions: query.get('versions') === 'all',
     ...rangeChoice(query, '1h'),
   };
 }

@@ -63,7 +63,7 @@ export function columnControls(choice, columns, example, change) {
       [NONE, 'No groups'],
       ...named((c) => !isTime(c) && c.type !== 'jsonb'),
     ]),
-    select('Time', 'time', [...named(isTime), [NONE, 'When written']]),
+    select('Time', 'time', [...named(isTime), [NONE, 'Window or arrival']]),
   );
 }
 
@@ -157,3 +157,17 @@ export function rangeForm({ from, to }, change) {
     ),
   );
 }
+
+/** Chooses between the newest version of each row and all versions. @param {boolean} checked @param {Change} change */
+export const versionsControl = (checked, change) =>
+  h(
+    'label',
+    { title: 'Include the rows that were replaced or withdrawn' },
+    h('input', {
+      type: 'checkbox',
+      checked,
+      input: (e) => e.stopPropagation(),
+      change: (e) => change({ versions: e.currentTarget.checked ? 'all' : null }),
+    }),
+    ' All versions',
+  );

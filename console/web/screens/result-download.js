@@ -12,7 +12,7 @@ const AHEAD = 5 * 60_000;
 
 /**
  * Returns the parameters that export exactly the rows of a range. An export's own range applies to
- * the time at which a row was written, so a range of a time column needs a condition.
+ * the window or the arrival of a row, so a range of a time column needs a condition.
  * @param {{ from: number, to: number }} range
  * @param {string} time
  * @returns {Record<string, string>}

@@ -106,7 +106,7 @@ export function resultTable(signal, { types = true } = {}) {
           class: isNumber(c) ? 'n' : '',
         };
       });
-      if (written) heads.unshift({ title: ['Written'], size: 24, class: '' });
+      if (written) heads.unshift({ title: ['Time'], size: 24, class: '' });
       table.columns(
         heads.map((head) => ({
           ...head,

@@ -14,7 +14,7 @@ import { pause, view } from '../base/state.js';
 import { resultChart } from './result-chart.js';
 import { NONE, choiceOf, fixed, rangeOf, statistics } from './result-choice.js';
 import { readerCode } from './result-code.js';
-import { columnControls, rangeControls, rangeForm } from './result-controls.js';
+import { columnControls, rangeControls, rangeForm, versionsControl } from './result-controls.js';
 import { csvDownload, exportOf } from './result-download.js';
 import { groupList, groupName, palette } from './result-groups.js';
 import { MOST_COLUMNS, columnsOf, resultTable } from './result-table.js';
@@ -101,8 +101,11 @@ export async function open(page, place, signal) {
   const redraw = view(page, signal, () => {
     const { answer, error, stale } = state,
       choice = chosen();
+    const newest = !telemetry && !choice.allVersions;
     const exported =
-      answer?.series.count && !stale ? exportOf(answer.range, answer.choice.time) : null;
+      answer?.series.count && !stale
+        ? { ...exportOf(answer.range, answer.choice.time), newest: String(newest) }
+        : null;
     return [
       h(
         'div',
@@ -213,6 +216,7 @@ export async function open(page, place, signal) {
               ...Object.entries(exportOf(answer.range, answer.choice.time)).flatMap(
                 ([flag, value]) => [`--${flag}`, value],
               ),
+              ...(newest ? ['--newest'] : []),
             ),
         ),
       h('div', { class: 'split', key: 'about' }, code, facts),
@@ -263,7 +267,9 @@ export async function open(page, place, signal) {
         `The chart leaves out ${counted(series.withoutValue, 'row')} without a number in ${choice.value}.`,
       series.unreadable > 0 &&
         `This page leaves out ${counted(series.unreadable, 'record')} without ${choice.time === NONE ? 'a JSON object' : `a time in ${choice.time}`}.`,
-      series.revisions > 0 &&
+      ...(series.warnings ?? []).map((w) => `Warning: ${w.message}.`),
+      choice.allVersions &&
+        series.revisions > 0 &&
         `The range includes ${counted(series.revisions, 'early or corrected result')}, so a window can count more than once.`,
     ];
     return h(
@@ -292,6 +298,8 @@ export async function open(page, place, signal) {
           }),
           ' Show the range of all rows',
         ),
+      (current.allVersions || Boolean(series.replaced)) &&
+        versionsControl(current.allVersions, change),
       warnings.map((text) => text && h('p', { class: 'late' }, text)),
     );
   }
@@ -371,6 +379,7 @@ export async function open(page, place, signal) {
       find: query.get('find') ?? '',
       sort: query.get('sort') ?? '',
       rows: String(ROWS),
+      allVersions: choice.allVersions ? 'true' : '',
     };
     return new URLSearchParams([
       ...columns,

@@ -69,9 +69,7 @@ export function queryResult(query, signal, remember, redraw) {
             h(
               'small',
               {},
-              answer.request.by === 'measured'
-                ? 'Readings measured from '
-                : 'Records that arrived from ',
+              selected(answer),
               Date.parse(summary.from) > 0 ? instant(summary.from) : 'the start',
               ' to ',
               instant(summary.to),
@@ -99,4 +97,10 @@ export function queryResult(query, signal, remember, redraw) {
       ];
     },
   };
+}
+
+/** Says what the range has selected. @param {import('./sql-run.js').Answer} answer */
+function selected({ request, summary }) {
+  if (summary.byWindow) return 'Windows that ended from ';
+  return request.by === 'measured' ? 'Readings measured from ' : 'Records that arrived from ';
 }

@@ -1,7 +1,7 @@
 // SQL over the past: an editor, a time range, and the result as a chart, a table and a download.
 //
 // Address: `query` is the text, and `last` or `from` and `to` are the range, as in result-choice.js.
-// `time=measured` applies the range to the time of measurement.
+// `time` is the request's `by`, and `versions=all` also reads the rows that were replaced.
 // `topic` chooses the source of the examples. sql-columns.js lists the parameters of the chart.
 //
 // A link runs its query once. The screen then marks its entry in the browser's history, so that a
@@ -18,7 +18,7 @@ import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { fields } from './pipeline-fields.js';
 import { fixed, rangeChoice, rangeOf } from './result-choice.js';
-import { rangeControls, rangeFields, typedRange } from './result-controls.js';
+import { rangeControls, rangeFields, typedRange, versionsControl } from './result-controls.js';
 import { addToDashboard } from './shared-dashboard.js';
 import { repeat } from './shared-repeat.js';
 import { loadExamples } from './sql-examples.js';
@@ -31,6 +31,7 @@ import { runQuery } from './sql-run.js';
 
 /** How long after the last key the address gets the text, in ms. Browsers limit such changes. */
 const TYPING = 400;
+const TIMES = /** @type {const} */ (['arrival', 'measured']);
 
 /** The text that the editor had when the user last left the screen. */
 let draft = '';
@@ -78,26 +79,28 @@ export function open(page, place, signal) {
   const result = queryResult(query, signal, remember, () => redraw());
   const chosen = () => rangeChoice(query, '24h');
 
-  const by = () =>
-    query.get('time') === 'measured' ? /** @type {const} */ ('measured') : undefined;
+  const by = () => TIMES.find((time) => time === query.get('time'));
+  const allVersions = () => query.get('versions') === 'all' || undefined;
 
   /** @returns {Request & { from: string, to: string }} */
   function request() {
     const { last, from, to } = chosen();
+    const asked = { query: text.value, by: by(), allVersions: allVersions() };
     // Until the user chooses a range, the node widens its default to the conditions of the query.
-    if (last && !query.get('last')) return { query: text.value, from: '', to: '', by: by() };
+    if (last && !query.get('last')) return { ...asked, from: '', to: '' };
     const range = last
       ? { from: last === 'all' ? 'start' : last, to: 'now' }
       : { from: iso(from), to: iso(to) };
-    return { query: text.value, ...range, by: by() };
+    return { ...asked, ...range };
   }
 
   const redraw = view(page, signal, () => {
     const { running, answer, error, reasons } = state;
-    const { from, to } = request();
+    const { from, to, by: time } = request();
     const flags = [
       ...(from ? ['--from', from, '--to', to] : []),
-      ...(by() ? ['--by', 'measured'] : []),
+      ...(time ? ['--by', time] : []),
+      ...(allVersions() ? ['--all-versions'] : []),
     ];
     const damaged = error instanceof Failure && error.code === 'HistoryFileDamaged';
     return [
@@ -205,9 +208,12 @@ export function open(page, place, signal) {
           input: (e) => e.stopPropagation(),
           change: (e) => remember({ time: e.currentTarget.value }),
         },
-        h('option', { value: '' }, 'By arrival time'),
+        h('option', { value: '' }, 'By arrival or window'),
+        h('option', { value: 'arrival' }, 'By arrival time'),
         h('option', { value: 'measured' }, 'By time of measurement'),
       ),
+      (allVersions() || known.sources.some((source) => source !== 'devices')) &&
+        versionsControl(allVersions() ?? false, remember),
       h(
         'span',
         { class: 'end' },

@@ -180,6 +180,14 @@ func TestAFixedRangeInThePastSeldomRunsAgain(t *testing.T) {
 	}
 }
 
+func TestAFixedRangeOfATopicKeepsRunningBecauseOfRepairs(t *testing.T) {
+	job := newJob(&dashboardtest.Past{}, definition.Number, "SELECT COUNT(*) AS n FROM daily")
+	job.To = "2030-01-01"
+	if o, _ := run(t, job, nil); o.MinInterval != 0 {
+		t.Errorf("the panel waits for %v", o.MinInterval)
+	}
+}
+
 func TestALateUploadChangesAPanelByMeasurement(t *testing.T) {
 	past := &dashboardtest.Past{}
 	job := newJob(past, definition.TimeSeries, "SELECT System.Timestamp() AS time, SUM(v) AS v FROM devices GROUP BY TumblingWindow(minute, 1)")
