@@ -52,11 +52,11 @@ func (b *binder) stream(q *syntax.Select, sc *scope) {
 	name := k.from.Name
 	*k.from = *item
 	k.from.Name, k.from.Alias, k.from.Sub = name, r.alias, nil
-	k.from.Timestamp = b.bind(item.Timestamp, sc)
 	k.streams, k.written = true, q
 	for _, a := range q.Applies {
 		sc.applies = append(sc.applies, a.Alias)
 	}
+	k.from.Timestamp = b.bind(item.Timestamp, sc) // after the aliases, so that the compiler can refuse them
 }
 
 // oneRow returns a block that has one row without columns.
