@@ -12,12 +12,13 @@ import (
 )
 
 const (
+	day = 24 * time.Hour
 	// leastRepairedRetention lets a repaired table show the same month of the year before.
-	leastRepairedRetention = 400 * 24 * time.Hour
+	leastRepairedRetention = 400 * day
 	// monthlyReach is how far back a monthly window with a month of HOLD reads.
 	monthlyReach = 63 * windows.Day
 	// endlessRetention is the retention from which a topic keeps all records.
-	endlessRetention = 100 * 365 * 24 * time.Hour
+	endlessRetention = 100 * 365 * day
 )
 
 // SourceRetention returns how long the log or the history keeps the records of a source, or 0 if that is unknown.
@@ -52,7 +53,8 @@ func (rn *Runner) repairedRetention(ctx context.Context, d *pipelines.Definition
 			needed = max(needed, min((*retention)(ctx, leaf.Source), endlessRetention))
 		}
 	}
-	return max(leastRepairedRetention, needed+(longestLookback(queries)+monthlyReach).Duration())
+	needed += (longestLookback(queries) + monthlyReach).Duration()
+	return max(leastRepairedRetention, needed.Truncate(day)+day)
 }
 
 func (rn *Runner) enrichmentKeys() (keys []string) {

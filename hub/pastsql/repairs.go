@@ -19,6 +19,8 @@ type Repairs interface {
 	AdmitRepair(ctx context.Context, currentTwins bool) (*RepairPlace, error)
 	// Keeps returns how long a source is kept. The error wraps eventlog.ErrNoTopic if its topic is missing.
 	Keeps(ctx context.Context, source string) (Kept, error)
+	// Imported returns periods that contain the times of all imported readings in the history.
+	Imported(ctx context.Context) ([]history.Period, error)
 }
 
 // RepairPlace is the place of one query, with one worker at the lowest priority and without a time limit.

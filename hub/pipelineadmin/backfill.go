@@ -9,8 +9,28 @@ import (
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 )
+
+// imported returns the times of the imported readings if pipelines start in the past. A history that does
+// not answer gives a warning, because a backfill needs only the log.
+func (p Pipelines) imported(ctx context.Context, o pipelineapi.ApplyOptions) (times []sql.Times, _ []pipeline.Warning) {
+	if p.Past == nil || (!o.FromStart && o.From.IsZero()) {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, remarksWithin)
+	defer cancel()
+	periods, err := p.Past.Imported(ctx)
+	if err != nil {
+		return nil, streams.SourceWarnings([]string{`--from reads only the log, and the history did not say whether it has imported readings; if it has, run "gemello pipeline repair"`})
+	}
+	for _, period := range periods {
+		times = append(times, sql.Times{First: windows.TickOfMillis(period.From), Last: windows.TickOfMillis(period.To - 1)})
+	}
+	return times, nil
+}
 
 // repairBackfill requests a repair for a backfill over corrected rows, and adds the outcome to s. from is
 // zero for a start with the oldest records.

@@ -58,11 +58,12 @@ func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipe
 	if err := p.checkRetention(ctx, defs...); err != nil {
 		return nil, err
 	}
-	how := streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules}
+	imported, importWarnings := p.imported(ctx, o)
+	how := streams.How{FromStart: o.FromStart, From: o.From, Restart: o.Restart, NewRules: o.NewRules, Imported: imported}
 	applied, err := p.Node.ApplyAs(ctx, a, how, defs...)
 	for i := range applied {
 		s := &applied[i]
-		s.Warnings = slices.Concat(s.Warnings, p.retentionWarnings(ctx, s.Definition))
+		s.Warnings = slices.Concat(s.Warnings, importWarnings, p.retentionWarnings(ctx, s.Definition))
 		p.repairBackfill(ctx, s, o.From, a)
 	}
 	return p.answer(ctx, applied, err)

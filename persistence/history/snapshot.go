@@ -21,6 +21,8 @@ type Filter struct {
 	// Measured, unless it is zero, says that the caller wants only the readings with these times of
 	// measurement. The reader may then skip files, but the caller must still select the readings.
 	Measured Period
+	// OnlyImported leaves out the rows that came through the log. The snapshot then has only its parts.
+	OnlyImported bool
 	// Paged says that the caller also accepts batches with a [Page], which the files with columns for fields
 	// then give. Fields are the paths of the payload's members that the caller reads from a page.
 	Paged  bool

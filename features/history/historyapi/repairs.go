@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 // repairHolder is no user's name. Repairs take turns with the users, and leave the admins' reserved place alone.
@@ -52,4 +53,18 @@ func (s *Service) currentTwins(memory int64) history.TwinAt {
 // Keeps implements pastsql.Repairs.
 func (s *Service) Keeps(ctx context.Context, source string) (pastsql.Kept, error) {
 	return s.Options.Keeps(ctx, source)
+}
+
+// Imported implements pastsql.Repairs.
+func (s *Service) Imported(ctx context.Context) (periods []history.Period, _ error) {
+	snapshot, err := s.Reader.Open(ctx, history.Devices, history.Filter{To: windows.MaxTick.Millis(), OnlyImported: true})
+	if err != nil {
+		return nil, err
+	}
+	defer snapshot.Close()
+	for _, part := range snapshot.Parts {
+		info := part.Info()
+		periods = append(periods, history.Period{From: info.MinTime, To: info.MaxTime + 1})
+	}
+	return periods, nil
 }

@@ -127,6 +127,10 @@ func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
 	if q.pin != nil {
 		q.pin.Narrow(files)
 	}
+	if q.filter.OnlyImported {
+		s.Parts = q.importedParts(ctx, files)
+		return cmp.Or(q.unreadable, ctx.Err())
+	}
 	var begin manifest.Begin
 	if s.Parts, begin, err = q.copiedParts(ctx); err != nil {
 		return err
