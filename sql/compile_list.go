@@ -81,6 +81,9 @@ func (c *compiler) listArgument(x *syntax.Call, name string, of syntax.Expr, by 
 	c.q.needs |= NeedsArrival | NeedsPosition
 	newest, nulls := name == "LASTVALUE", len(by) > 0 && name != "COLLECT" && name != "STRING_AGG"
 	ofOperator := c.q.HasOperator() // its rows know their records; stored lists of other rows have no such part
+	if ofOperator && c.q.readsOnlyWindows() { // a repair cannot know which partition has computed such a row
+		ofOperator = !c.follows(windows.Rules6, "in FIRST, LASTVALUE, TopOne and lists, the order of an earlier step's rows does not depend on partitions")
+	}
 	inOrder := c.follows(windows.Rules5, "FIRST, LASTVALUE, TopOne and lists keep the order of a record's events that have the same time")
 	applies := c.q.applies
 	orders := make([]listOrder, len(by))
@@ -119,6 +122,12 @@ func (c *compiler) listArgument(x *syntax.Call, name string, of syntax.Expr, by 
 		return windows.ArrayOf(append(entry, v))
 	})))
 	return len(c.q.Args) - 1, nil
+}
+
+// readsOnlyWindows reports whether all rows that the query reads are, or are made of, the rows of windows.
+func (q *Query) readsOnlyWindows() bool {
+	ofRecords := func(in Input) bool { return in.Query.Window == nil && !in.Query.readsOnlyWindows() }
+	return len(q.Reads()) > 0 && !slices.ContainsFunc(q.Reads(), ofRecords)
 }
 
 // appendPlaceInRecord appends the number of the current event and the indexes of its array elements.
