@@ -25,6 +25,8 @@ type Closure struct {
 	// Due is the time up to which the clock says that windows have closed. If Due is awaited, Closed
 	// reaches it once the pipeline and the writers of its sources have read their input.
 	Due windows.Tick
+	// Followed are the sources whose writers all queries of the current run follow in a chain.
+	Followed []string
 }
 
 // Closed returns the Closure of a pipeline. It goes by the checkpoints that every node follows. The error
@@ -55,7 +57,23 @@ func (rn *Runner) Closed(ctx context.Context, name string) (Closure, error) {
 		closure.Due = min(closure.Due, now-c.delayOf(o)-o.finalAfter())
 	}
 	closure.Due = max(closure.Due, closure.Closed)
+	closure.Followed = c.followedSources(current)
 	return closure, nil
+}
+
+// followedSources returns Closure.Followed for the run of an output.
+func (c *chains) followedSources(o *output) (topics []string) {
+	var others []string
+	for _, q := range o.topics.plans[0] {
+		for _, leaf := range q.Leaves() {
+			if c.chained[chainedInput{pipelines.RunOf(&o.def), leaf.Source, leaf.TimeColumn, q.Into}] {
+				topics = append(topics, leaf.Source)
+			} else {
+				others = append(others, leaf.Source)
+			}
+		}
+	}
+	return slices.DeleteFunc(topics, func(topic string) bool { return slices.Contains(others, topic) })
 }
 
 // obstacleToClosing returns why a pipeline closes no windows, or nil. known says that the node has

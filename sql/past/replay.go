@@ -66,6 +66,11 @@ type Replay struct {
 	Devices []string
 	// Twins is nil if no sender has a twin.
 	Twins history.Twins
+	// Followed are the topics in which the event time of a row is known to be the end of its window. In any other
+	// topic, the replay must read the rows of all later windows too.
+	Followed []string
+	// Index may be nil.
+	Index *TimeIndex
 
 	// Row receives the row of an output that env shows. A failure that it leaves in env.Errors counts as a bad record.
 	Row func(output *sql.Query, env *sql.Env) error
@@ -112,7 +117,7 @@ func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats,
 	}
 	// This range only keeps HOLD from making rows after the last window.
 	o.From, o.To = windows.MinTick.Millis(), wanted.Ends.Last.Millis()+1
-	o.replay = r
+	o.replay, o.SkipDamaged = r, true // a damaged file is among the losses
 	o.setDefaults()
 	return p.query.runStage(ctx, o, stageInput{}, nil)
 }
@@ -162,8 +167,9 @@ func (r *replay) doubt(d Doubt) {
 	r.Doubt(d)
 }
 
-// reportLosses passes on the losses of the snapshots, which have been scanned and are still open.
-func (r *replay) reportLosses(ctx context.Context, sources []string, snapshots []*history.Snapshot) error {
+// finishReplay passes on the losses of the snapshots, which have been scanned and are still open, and fills the index.
+func (r *run) finishReplay(ctx context.Context, snapshots []*history.Snapshot, parts []*part) error {
+	replay, lostFile := r.o.replay, false
 	for i, snapshot := range snapshots {
 		if snapshot.Losses == nil {
 			continue
@@ -173,8 +179,15 @@ func (r *replay) reportLosses(ctx context.Context, sources []string, snapshots [
 			return err
 		}
 		for _, loss := range losses {
-			r.Loss(sources[i], loss)
+			replay.Loss(r.q.Sources[i], loss)
+			lostFile = lostFile || loss.Reason == history.LostFile
 		}
+	}
+	switch damaged := slices.IndexFunc(parts, func(p *part) bool { return p.err != nil }); {
+	case damaged >= 0 && !lostFile: // the reader cannot say what the file had
+		return parts[damaged].err
+	case damaged < 0 && replay.runaways.Load() == 0:
+		replay.fillIndex(parts)
 	}
 	return nil
 }

@@ -76,6 +76,9 @@ func (l *leaf) replay() error {
 		}
 	}
 	w.at, e.counts = l.punctualTime()
+	if times := w.part.eventTimes; times != nil && w.at >= r.events.First {
+		times.note(w.envelope.Enqueued.Millis()/hourMillis, w.at)
+	}
 	if !r.events.Has(w.at) {
 		return nil
 	}

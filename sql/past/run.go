@@ -92,6 +92,7 @@ type part struct {
 	rejects       rejects
 	unnamed       int
 	oldest        windows.Tick // see graph.oldest
+	eventTimes    oldestByHour // nil unless a replay fills its [TimeIndex]
 	err           error
 }
 
@@ -178,6 +179,9 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 			return Stats{}, err
 		}
 	}
+	if o.replay != nil {
+		parts = o.replay.selectParts(q, parts)
+	}
 	r.warnOfText()
 	if q.payload.Format == pipeline.Sparkplug {
 		if err := r.collectBirths(parts); err != nil {
@@ -186,7 +190,7 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 	}
 	err := r.execute(parts)
 	if err == nil && o.replay != nil {
-		err = o.replay.reportLosses(ctx, q.Sources, snapshots)
+		err = r.finishReplay(ctx, snapshots, parts)
 	}
 	r.stats.Records, r.stats.SpilledBytes = r.records.Load(), r.blocks.size
 	return r.stats, err

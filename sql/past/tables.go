@@ -26,6 +26,9 @@ func (r *run) open(source string, f history.Filter, measured history.Period) (s 
 	} else if !r.o.ByArrival {
 		o.Windows = history.Period{From: f.From, To: f.To}
 	}
+	if replay := r.o.replay; replay != nil && slices.Contains(replay.Followed, source) {
+		o.Windows.To = replay.events.Last.Millis() + 1
+	}
 	t, err := table.Open(r.ctx, r.o.Reader, source, f, o)
 	if err != nil {
 		return nil, false, err

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/features/repair/schedule"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -99,7 +100,13 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 	defer slow.Stop()
 
 	piece := recompute.Piece{FirstEnd: p.First, LastEnd: p.Last, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More}
-	options := recompute.Options{Past: place.Options, Twins: place.Twins, Now: w.o.Now(), Stamp: a.closure.Stamp}
+	options := recompute.Options{Past: place.Options, Twins: place.Twins, Now: w.o.Now(), Stamp: a.closure.Stamp, Followed: a.closure.Followed}
+	if p.Request != nil {
+		if w.indexed != p.Request {
+			w.indexed, w.index = p.Request, past.TimeIndex{}
+		}
+		options.Index = &w.index
+	}
 	began := time.Now()
 	outcome, err := w.o.Compute(compiled, ctx, piece, options, func(c recompute.Change) error {
 		slow.Stop() // most of the work is done

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/repair/schedule"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
@@ -39,6 +40,9 @@ type worker struct {
 	definition pipeline.Definition
 	plan       schedule.Plan // nil if there is an obstacle
 	obstacle   error         // why the definition cannot be repaired
+
+	index   past.TimeIndex
+	indexed *schedule.Request // whose pieces share the index
 
 	closed       windows.Tick
 	waitingFor   string

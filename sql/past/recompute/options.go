@@ -33,6 +33,9 @@ type Options struct {
 	Past past.Options
 	// Twins is nil if no sender has a twin.
 	Twins history.Twins
+	// Followed and Index save reading, and may be nil: see [past.Replay]. The pieces of one request share an index.
+	Followed []string
+	Index    *past.TimeIndex
 	// Now gives the new rows their version.
 	Now time.Time
 	// Stamp is that of the pipeline's current run. The new rows get a greater version even if Now is behind.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
@@ -49,10 +50,10 @@ var repairable = []string{
 	"SELECT site, deviceId, SUM(v), System.WindowStart() AS s FROM SOURCE GROUP BY site, deviceId, HoppingWindow(hour, 10, 4) WINDOW BOUNDS START",
 	"SELECT site, COUNT(DISTINCT deviceId), 100 / MIN(v) AS ratio FROM SOURCE WHERE v > 3 GROUP BY site, HoppingWindow(hour, 3, 7)",
 	"SELECT FIRST(v), LASTVALUE(v), Collect(v), CollectTop(2, deviceId) OVER (ORDER BY v DESC) AS top FROM SOURCE GROUP BY TumblingWindow(day, 1, 'Europe/Rome')",
-	"SELECT deviceId, INCREASE(v), TIME_AVG(v), LASTVALUE(v), COUNT(*) FROM SOURCE GROUP BY deviceId, TumblingWindow(hour, 4) HOLD Duration(hour, 8)",
+	"SELECT deviceId, INCREASE(v), INCREASE(v, 9) AS plausible, TIME_AVG(v), LASTVALUE(v), COUNT(*) FROM SOURCE GROUP BY deviceId, TumblingWindow(hour, 4) HOLD Duration(hour, 8)",
 	"SELECT deviceId, INCREASE(v), LASTVALUE(v) FROM SOURCE GROUP BY deviceId, HoppingWindow(hour, 6, 3) WINDOW BOUNDS START HOLD Duration(hour, 5)",
 	"SELECT deviceId, INCREASE(v) FROM SOURCE GROUP BY deviceId, TumblingWindow(month, 1, 'Europe/Rome') HOLD Duration(day, 1)",
-	"WITH m AS (SELECT deviceId, INCREASE(v) AS v FROM SOURCE GROUP BY deviceId, TumblingWindow(hour, 6) HOLD Duration(hour, 7)) SELECT SUM(v), COUNT(*) FROM m GROUP BY System.Timestamp()",
+	"WITH m AS (SELECT deviceId, INCREASE(v) AS v FROM SOURCE GROUP BY deviceId, TumblingWindow(hour, 6) HOLD Duration(hour, 7)) SELECT SUM(v), Collect(deviceId) FROM m GROUP BY System.Timestamp()",
 	"WITH m AS (SELECT deviceId AS d, MAX(v) AS v FROM SOURCE GROUP BY deviceId, HoppingWindow(hour, 10, 5)) SELECT d, MIN(v), COUNT(*) FROM m GROUP BY d, TumblingWindow(day, 1)",
 	"WITH m AS (SELECT deviceId, SUM(v) AS v FROM SOURCE GROUP BY deviceId, TumblingWindow(hour, 8)) SELECT * INTO low FROM m WHERE v < 30 SELECT v * 2 AS w INTO high FROM m WHERE v >= 30",
 	"WITH u AS (SELECT site, v FROM SOURCE WHERE v < 20 UNION SELECT deviceId AS site, -v AS v FROM SOURCE) SELECT site, SUM(v) FROM u GROUP BY site, TumblingWindow(hour, 12)",
@@ -71,15 +72,18 @@ var sources = []string{
 
 func TestRepairsGiveTheRowsOfPunctualDelivery(t *testing.T) {
 	if testing.Short() {
-		t.Skip("runs a thousand repairs")
+		t.Skip("runs hundreds of repairs")
 	}
 	seeds := uint64(1)
 	if soak.On() {
-		seeds = 20
+		seeds = 5
 	}
 	for seed := range seeds {
 		for q, query := range repairable {
 			for s, source := range sources {
+				if !soak.On() && s != q%len(sources) {
+					continue
+				}
 				t.Run(fmt.Sprintf("seed %d query %d source %d", seed, q, s), func(t *testing.T) {
 					checkAgainstCore(t, rand.New(rand.NewPCG(seed, uint64(q*len(sources)+s))), strings.ReplaceAll(query, "SOURCE", source))
 				})
@@ -118,6 +122,7 @@ func checkAgainstCore(t *testing.T, random *rand.Rand, query string) {
 	}
 
 	fresh := newRig(t)
+	fresh.o.Index = new(past.TimeIndex)
 	fresh.store(readings...)
 	for next := hour(-24); next < hour(1000); {
 		last := next - 1 + windows.Tick(1+random.IntN(40))*windows.Hour

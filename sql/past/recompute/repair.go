@@ -133,7 +133,8 @@ func (r *repair) compute() error {
 		}
 	}
 	stats, err := r.past.Replay(r.ctx, o, past.Replay{
-		Ends: r.ends, Devices: r.piece.Devices, Twins: r.o.Twins, Row: r.addComputed, Doubt: r.noteDoubt, Loss: r.noteLoss,
+		Ends: r.ends, Devices: r.piece.Devices, Twins: r.o.Twins, Followed: r.o.Followed, Index: r.o.Index,
+		Row: r.addComputed, Doubt: r.noteDoubt, Loss: r.noteLoss,
 	})
 	r.outcome.Records = stats.Records
 	return err

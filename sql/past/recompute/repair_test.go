@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/execution"
+	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
@@ -160,6 +161,34 @@ func TestPayloadFormatsAndStoredRulesApply(t *testing.T) {
 			t.Errorf("rules %d: got %q, want %s", rules, r.changes, want)
 		}
 	}
+}
+
+func TestPiecesSkipLaterRecordsThatCannotMatter(t *testing.T) {
+	d := sums(byHour)
+	r := started(t, d, hourly(420, "a")) // six parts
+	r.Sources[history.Devices][2][0].Body = late("a", 30.5).body()
+	r.o.Index = new(past.TimeIndex)
+	r.expect(d, requested(1, 24), "+0 ~0 -0 =24")
+	r.store(reading{"a", hour(40.5), hour(421), `"v":10`})
+	if o := r.expect(d, requested(25, 48), "+0 ~2 -0 =22"); o.Records != 46+70+70+1 {
+		t.Errorf("the second piece has read %d records, and not its own part, the part with a late reading and the newest parts", o.Records)
+	}
+	r.o.Followed = []string{"output"}
+	if o := r.expect(define("SELECT SUM(v) INTO daily FROM output TIMESTAMP BY t GROUP BY "+byDay), hours(48, 48), "+1 ~0 -0 =0"); o.Records != 25 {
+		t.Errorf("the reader of a chain has read %d rows", o.Records)
+	}
+}
+
+func TestADamagedFileWithdrawsNoRows(t *testing.T) {
+	d := sums(byDay)
+	r, loss := started(t, d, hourly(96, "a")), lost(70, 96, "")
+	r.Damaged = map[int]error{1: &history.FileError{Name: "file", Err: errors.New("damaged")}}
+	if _, err := r.compile(d).Run(t.Context(), hours(1, 96), r.o, r.commit); !errors.Is(err, r.Damaged[1]) {
+		t.Errorf("without a known loss, the repair gives %q and the error %v", r.changes, err)
+	}
+	loss.Reason = history.LostFile
+	r.Losses[history.Devices] = []history.Loss{loss}
+	r.expect(d, hours(1, 96), "+0 ~0 -0 =2, kept 2 in 72..96")
 }
 
 func TestAPieceStaysWithinItsLimits(t *testing.T) {
