@@ -131,6 +131,8 @@ func (p *parts) next() []eventlog.Row {
 			headers = numbers.appendHeaders(headers, e, p.row, o.Hidden)
 		} else if since, ok := p.beforeActions[o.Topic]; ok {
 			headers = e.AppendHeadersWithInput(headers, p.row, r.Timestamp.Add(-oldInput), since.Add(-oldInput))
+		} else if shared := e.SharedHeaders(p.row); shared != nil {
+			r.Headers = shared
 		} else {
 			headers = e.AppendHeaders(headers, p.row)
 		}

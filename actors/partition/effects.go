@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // chunkSize is the capacity of a fresh chunk of output bytes: large enough that
@@ -34,6 +35,9 @@ type Effects struct {
 	bytes   int
 	inputs  []inputTime
 
+	labels     []sharedLabel
+	labelBytes []byte // holds the labels
+
 	// Pool, if set, lends the chunks, and Reset returns them. Without a pool, the effects keep
 	// their chunks, and so hold as much memory as their largest commit needed.
 	Pool ChunkPool
@@ -55,6 +59,7 @@ type output struct {
 	tombstone, alongside  bool
 	placed, hidden        bool
 	partition             uint16 // if placed; a hub has at most 1,024 partitions
+	label                 uint8  // 1 + its index in Effects.labels, or 0
 	chunk                 uint32
 	key, value, end, tail uint32
 }
@@ -300,6 +305,9 @@ func (e *Effects) Headers(i int) iter.Seq[Header] {
 				return
 			}
 		}
+		if o.label > 0 {
+			yield(Header{Key: rowid.Header, Value: e.labels[o.label-1].value})
+		}
 	}
 }
 
@@ -308,6 +316,9 @@ func (e *Effects) Headers(i int) iter.Seq[Header] {
 // nothing.
 func (e *Effects) AppendHeaders(dst []byte, i int) []byte {
 	o := &e.outputs[i]
+	if o.label > 0 {
+		return e.AppendHeadersWith(dst, i)
+	}
 	if o.end == o.tail {
 		return dst
 	}
@@ -317,7 +328,10 @@ func (e *Effects) AppendHeaders(dst []byte, i int) []byte {
 // AppendHeadersWith is AppendHeaders with more headers at the end.
 func (e *Effects) AppendHeadersWith(dst []byte, i int, more ...Header) []byte {
 	o := e.outputs[i]
-	dst = packHeaders(dst, e.chunks[o.chunk][o.end:o.tail], int64(len(more)))
+	dst = packHeaders(dst, e.chunks[o.chunk][o.end:o.tail], int64(len(more))+int64(min(o.label, 1)))
+	if o.label > 0 {
+		dst = packHeader(dst, rowid.Header, e.labels[o.label-1].value)
+	}
 	for _, h := range more {
 		dst = packHeader(dst, h.Key, h.Value)
 	}
@@ -342,6 +356,7 @@ func (e *Effects) Reset() {
 	e.chunks = e.chunks[:0]
 	e.bytes = 0
 	e.inputs = e.inputs[:0]
+	e.labels, e.labelBytes = e.labels[:0], e.labelBytes[:0]
 	clear(e.Replies)
 	e.Replies = e.Replies[:0]
 	clear(e.Notices)

@@ -15,8 +15,9 @@ type labels struct {
 	lookback windows.Tick
 	parted   bool // the query reads a topic, whose keys may be in any partition
 
-	window labelledWindow // of header
-	header []byte         // without a group; empty if it is not valid
+	window  labelledWindow // of header
+	header  []byte         // without a group
+	scratch []byte
 }
 
 // labelledWindow is what the header of a group's row depends on, apart from the group.
@@ -47,25 +48,25 @@ func (c *Core) newLabels(d *Definition, queries []*sql.Query, at int) *labels {
 // The label does not count in pieces.bytes, which decides what the limits of a step leave out. An earlier
 // release may have begun the step.
 func (p *pipeline) labelRow(q *sql.Query, env *sql.Env, res *windows.Result, key []byte, marked bool) {
-	l := p.labels
-	var header []byte
+	l, e := p.labels, p.core.effects
+	before := e.Bytes()
 	if q.Window == nil || len(res.Key) > rowid.MaxGroup {
 		label := p.labelOf(q, env, res, marked)
-		header = label.Append(l.header[:0], key)
-		l.header = header[:0]
+		l.scratch = label.Append(l.scratch[:0], key)
+		e.WithCoded(partition.HeaderRow, l.scratch)
 	} else {
-		if window := (labelledWindow{res.Start, res.End, res.Revision, marked}); window != l.window || len(l.header) == 0 {
+		if window := (labelledWindow{res.Start, res.End, res.Revision, marked}); window != l.window || l.header == nil {
 			label := p.labelOf(q, env, res, marked)
 			l.window, l.header = window, label.AppendWindow(l.header[:0])
 		}
-		header = l.header
-		if !rowid.KeyIsGroup(key, res.Key) {
-			header = rowid.AppendGroup(header, res.Key)
-			l.header = header[:len(l.header)]
+		if rowid.KeyIsGroup(key, res.Key) {
+			e.WithSharedLabel(l.header)
+		} else {
+			l.scratch = rowid.AppendGroup(append(l.scratch[:0], l.header...), res.Key)
+			e.WithCoded(partition.HeaderRow, l.scratch)
 		}
 	}
-	p.core.effects.WithCoded(partition.HeaderRow, header)
-	p.core.pieces.cost += int64(len(header))
+	p.core.pieces.cost += int64(e.Bytes() - before)
 }
 
 // labelOf returns the label of the row that env shows.
