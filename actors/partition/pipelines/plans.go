@@ -85,7 +85,11 @@ func (c *Core) switchPlans(defs []Definition, version uint64, refused map[string
 		}
 		return first, nil
 	}
-	for _, p := range old {
+	for _, p := range c.pipes {
+		if old[p.id] != p {
+			continue
+		}
+		p.markDropped(next)
 		c.drop(p.id)
 		if err := p.release(); err != nil {
 			return false, err

@@ -135,6 +135,15 @@ func (c *Core) MarkStarts(now windows.Tick, missed func(before int64, since wind
 	}
 }
 
+// markDropped marks the open windows of a pipeline that a restart replaces with one of next. With a long
+// delay or a slow writer, those windows end before the first window of the new pipeline.
+func (p *pipeline) markDropped(next []*pipeline) {
+	restarts := func(n *pipeline) bool { return n.def.Name == p.def.Name && n.def.Repair > 0 && n.fresh && !n.laned }
+	if w := p.timeline.Watermark(nil); w != windows.Unset && p.holds() && slices.ContainsFunc(next, restarts) {
+		p.mark(marks.Mark{From: w, To: max(p.timeline.Newest(), p.timeline.Arrival())})
+	}
+}
+
 // writeMarks makes step 3.
 func (c *Core) writeMarks() {
 	list := c.marks.Take()

@@ -214,6 +214,15 @@ func TestWindowsThatLackInputAreMarked(t *testing.T) {
 	g.want(t, "mark a/ 20..30 x0")
 }
 
+func TestARestartMarksTheWindowsThatItDrops(t *testing.T) {
+	g, patient := newMarkingRig(t, Options{}), minuteSums("a", "t", 0)
+	patient.Late, patient.OutOfOrder = 5*windows.Minute, 5*windows.Minute
+	g.plans([]Definition{patient}, nil)
+	g.send(400, 600, 1)
+	g.plans([]Definition{minuteSums("a", "t", windows.Hour)}, nil)
+	g.want(t, "mark a/ 300..600 x0")
+}
+
 func TestARepairMovesTheClockOfAnAbandonedPartition(t *testing.T) {
 	g := newMarkingRig(t, Options{ProducerTime: true, Guide: func(Run, *sql.Query, string) Guidance {
 		return Guidance{Required: []windows.Tick{afterMidnight(60), afterMidnight(9000)}}
