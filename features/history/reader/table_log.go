@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"bytes"
 	"context"
 	"math"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"github.com/gemello/gemello/features/history/logsource"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/windows/rowid"
 	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
@@ -51,6 +53,7 @@ type survey struct {
 	whole  logPart
 	id     partitionID
 	record newest.Record
+	label  []byte // the header from which record has its label; its group may be out of date
 	parts  []history.Part
 
 	part    logPart        // is being extended; it has no rows at first
@@ -95,7 +98,7 @@ func (s *survey) read(ctx context.Context, from, to int64) error {
 	var expired bool
 	err := all.records(ctx, history.Key|history.Properties, func(r *eventlog.Record) bool {
 		s.record.Time, s.record.Key = r.Timestamp.UnixMilli(), r.Key
-		newest.ReadHeaders(&s.record, r.Headers)
+		s.readHeaders(r.Headers)
 		info := s.describe()
 		if r.Offset/blockOffsets != s.last.Offset/blockOffsets {
 			s.endBlock(from, to)
@@ -105,7 +108,7 @@ func (s *survey) read(ctx context.Context, from, to int64) error {
 		s.add(r.Offset, &info, false)
 		return false
 	}, func(row *history.Row) error { // from a file, and so in any order
-		expired = true
+		expired, s.label = true, nil
 		row.Describe(&s.record)
 		s.add(row.Offset, new(s.describe()), true)
 		return nil
@@ -119,6 +122,18 @@ func (s *survey) read(ctx context.Context, from, to int64) error {
 		s.whole.query.labels.forget(s.id)
 	}
 	return nil
+}
+
+// readHeaders describes the current record. Most rows of a window have the same label, which is parsed only once.
+func (s *survey) readHeaders(headers []eventlog.Header) {
+	var label []byte
+	if i := slices.IndexFunc(headers, func(h eventlog.Header) bool { return h.Key == rowid.Header }); i >= 0 {
+		label = headers[i].Value
+	}
+	if len(label) == 0 || !s.record.Labeled || !bytes.Equal(label, s.label) {
+		s.label = append(s.label[:0], label...)
+		newest.ReadHeaders(&s.record, headers)
+	}
 }
 
 func (s *survey) describe() history.PartInfo {

@@ -80,6 +80,17 @@ func (t *Table) open(ctx context.Context, r history.Reader, topic string, f hist
 	return err
 }
 
+// Summarize describes all versions of the rows that [Open] would give for some windows, and possibly further
+// records. It costs far less than reading the rows.
+func Summarize(ctx context.Context, r history.Reader, topic string, f history.Filter, windows history.Period) (newest.Summary, error) {
+	t := &Table{o: Options{Windows: windows}}
+	if err := t.open(ctx, r, topic, f); err != nil {
+		return newest.Summary{}, err
+	}
+	defer t.Close()
+	return summarize(t.Parts, nil), nil
+}
+
 func summarize[Part history.Part](parts []Part, counts func(history.PartInfo) bool) (all newest.Summary) {
 	for _, p := range parts {
 		if info := p.Info(); counts == nil || counts(info) {

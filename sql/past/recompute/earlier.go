@@ -6,9 +6,11 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/table"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // An earlier row is a written row that no row of the current query replaces, although both may count the same
@@ -65,6 +67,13 @@ func (r *repair) eachEarlier(t *topic, ends sql.Times, visit func(*history.Row, 
 		lastEnds[out.common.Branch] = out.grid.PreviousEnd(out.grid.EndFrom(ends.Last + 1))
 	}
 	unlabeled := history.Filter{From: (read.First - r.definition.Early).Millis(), To: math.MaxInt64}
+	if !r.withdraws() && len(t.outputs) == 1 { // the repair of one device should not read the rows of all devices
+		all, err := table.Summarize(r.ctx, r.o.Past.Reader, t.name, unlabeled, periodOf(read))
+		onlyCurrent := all.Unlabeled == 0 && all.Origin == newest.OriginOf(&t.outputs[0].common)
+		if err != nil || (onlyCurrent && all.HasWindows(lastEnds[0].Millis(), read.Last.Millis())) {
+			return err
+		}
+	}
 	// A longer window ends after the range. The next row of each branch tells whether there is such a window.
 	for _, beyond := range []windows.Tick{0, 25 * windows.Hour, 32 * windows.Day, 367 * windows.Day} {
 		read.Last = ends.Last + beyond

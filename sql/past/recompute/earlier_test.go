@@ -33,6 +33,11 @@ func TestAnAutomaticRepairKeepsRowsOfAnotherShape(t *testing.T) {
 	for _, earlier := range []string{byDay, "site, " + byHour, "TumblingWindow(minute, 20)", "TumblingWindow(month, 1)"} {
 		started(t, sums(earlier), hourly(48, "a")).expect(sums(byHour), hours(3, 3, "a"), "+0 ~0 -0 =0, kept 1 in 3..3")
 	}
+	r := started(t, sums(byHour), hourly(4, "b"))
+	r.store(hourly(4, "a")...)
+	r.expect(sums(byHour), hours(4, 4, "a"), "+1 ~0 -0 =0")
+	r.live(sums("site, "+byHour), hourly(3, "a"))
+	r.expect(sums(byHour), hours(3, 3, "a"), "+0 ~0 -0 =0, kept 1 in 3..3")
 }
 
 func TestARequestReplacesWholeWindowsOfAnotherShape(t *testing.T) {

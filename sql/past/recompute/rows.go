@@ -97,12 +97,16 @@ func (r *repair) readWritten() error {
 	return nil
 }
 
+func periodOf(t sql.Times) history.Period {
+	return history.Period{From: t.First.Millis(), To: t.Last.Millis() + 1}
+}
+
 // eachWritten visits the newest versions of the pipeline's rows with some ends, also if they are withdrawn. It also
 // visits the records without a label that arrived in the filter's range.
 func (r *repair) eachWritten(t *topic, f history.Filter, ends sql.Times, visit func(*history.Row, *rowid.Label) error) error {
 	f.Columns = history.Properties
 	rows, err := table.Open(r.ctx, r.o.Past.Reader, t.name, f, table.Options{
-		Windows: history.Period{From: ends.First.Millis(), To: ends.Last.Millis() + 1}, Withdrawn: true, MaxMemory: r.o.Past.MaxMemory / 2, Pace: r.o.Past.Pace,
+		Windows: periodOf(ends), Withdrawn: true, MaxMemory: r.o.Past.MaxMemory / 2, Pace: r.o.Past.Pace,
 	})
 	if err != nil {
 		return err

@@ -99,6 +99,19 @@ type Summary struct {
 	LastEnd    int64  `json:"lastEnd,omitempty"`
 	MinVersion uint64 `json:"minVersion,omitempty"`
 	MaxVersion uint64 `json:"maxVersion,omitempty"`
+	// Origin is zero unless all labels have the same.
+	Origin Origin `json:"origin,omitzero"`
+}
+
+// Origin has the writer, the branch and the shape of a label.
+type Origin [3]uint32
+
+// OriginOf returns the origin of a label. That of a loose row is zero.
+func OriginOf(l *rowid.Label) Origin {
+	if l.Loose {
+		return Origin{}
+	}
+	return Origin{l.Writer, l.Branch, l.Shape}
 }
 
 // Add adds a record.
@@ -114,14 +127,18 @@ func (s *Summary) Add(r *Record) {
 		return
 	}
 	end, version := r.Label.End.Millis(), r.Label.Version
-	s.Merge(Summary{Labeled: 1, FirstEnd: end, LastEnd: end, MinVersion: version, MaxVersion: version})
+	s.Merge(Summary{Labeled: 1, FirstEnd: end, LastEnd: end, MinVersion: version, MaxVersion: version, Origin: OriginOf(&r.Label)})
 }
 
 // Merge adds the records of another summary.
 func (s *Summary) Merge(o Summary) {
 	if s.Labeled == 0 {
 		s.FirstEnd, s.LastEnd, s.MinVersion, s.MaxVersion = o.FirstEnd, o.LastEnd, o.MinVersion, o.MaxVersion
+		s.Origin = o.Origin
 	} else if o.Labeled > 0 {
+		if s.Origin != o.Origin {
+			s.Origin = Origin{}
+		}
 		s.FirstEnd, s.LastEnd = min(s.FirstEnd, o.FirstEnd), max(s.LastEnd, o.LastEnd)
 		s.MinVersion, s.MaxVersion = min(s.MinVersion, o.MinVersion), max(s.MaxVersion, o.MaxVersion)
 	}
