@@ -66,7 +66,11 @@ func (f *Refusal) OfStage() bool { return f.Source == shuffleTopic }
 func (r *run) remarks() []string {
 	var all remark.Tally
 	r.eachCore(func(c *pipelines.Core) { all.Merge(c.Remarks(Start)[r.o.Definition.Name]) })
-	return all.Lines("")
+	if len(all.Counts) == 0 {
+		return nil
+	}
+	queries, _ := pipelines.Compile(&r.o.Definition, true) // the run has compiled the same definition
+	return all.LinesWith("", pipelines.RemediesOf(&r.o.Definition, queries, nil))
 }
 
 // add takes over the outputs of a core, whose buffers are used again.
