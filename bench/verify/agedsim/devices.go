@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"net/url"
 	"sync/atomic"
 	"time"
 
@@ -36,6 +37,11 @@ type message struct {
 	V     int64  `json:"v"`
 	Meter int64  `json:"meter"` // the sum of the device's values so far
 	Delay int    `json:"delay"` // in seconds; only the query with GRACE reads it
+
+	// Only the pipelines with repair read these members. The time of Old is also the message's creation time.
+	Plant  string  `json:"plant"`
+	Old    reading `json:"old"`
+	Recent reading `json:"recent,omitzero"`
 
 	device    string
 	zone      string // from the device's twin
@@ -114,18 +120,24 @@ func (s *sensor) sendWhile(ctx context.Context, more func() bool) {
 		Random: s.random,
 		Pause:  func() time.Duration { return meanPause/2 + time.Duration(s.random.Int64N(int64(meanPause))) },
 		Next: func() (simhub.Message, bool) {
-			return simhub.Message{Body: s.nextBody(), Acknowledged: func() { s.acknowledged.Add(1) }}, more()
+			return s.nextMessage(), more()
 		},
 	})
 }
 
-func (s *sensor) nextBody() string {
+// plant never changes, unlike a message's site.
+func (s *sensor) plant() string { return fmt.Sprint("plant-", s.partition%2) }
+
+func (s *sensor) nextMessage() simhub.Message {
+	old := oldReading(s.random)
 	value := 1 + s.random.Int64N(1000)
 	s.sent++
 	s.meter += value
-	body, _ := json.Marshal(message{ // strings and integers cannot fail
+	body, _ := json.Marshal(message{ // these types cannot fail
 		ID: fmt.Sprintf("%s/%d", s.name, s.sent), Site: siteName(s.random.IntN(sites)), Tag: s.random.IntN(tags),
 		V: value, Meter: s.meter, Delay: s.random.IntN(int(maxDelay.Seconds())),
+		Plant: s.plant(), Old: old, Recent: recentReading(s.random),
 	})
-	return string(body)
+	bag := url.Values{"iothub-creation-time-utc": {old.Time.Format(time.RFC3339)}}
+	return simhub.Message{Bag: bag.Encode(), Body: string(body), Acknowledged: func() { s.acknowledged.Add(1) }}
 }

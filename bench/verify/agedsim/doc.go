@@ -14,6 +14,11 @@
 // model reads only the device log. Event times derive from the log's timestamps, so a slow machine makes
 // no message late.
 //
+// Each message also has two readings of a meter, which are late by up to five days and in any order, and each
+// round imports further readings. Chains of pipelines with repair add them up. When the devices have stopped,
+// SQL, a dashboard and a keyed PostgreSQL table must have the rows of punctual delivery, and a second repair
+// must write nothing.
+//
 // To test another feature, add an entry to the table in features.go, and its model to models.go.
 //
 // The package never uses an existing hub.

@@ -77,7 +77,7 @@ func features() []feature {
 			name: "sliding", model: sliding,
 			query: `SELECT deviceId AS k, {totals} {into} FROM devices {timed} GROUP BY deviceId, SlidingWindow(second, {lookBack})`,
 		}, {
-			name: "hold", model: held,
+			name: "hold", model: held(hop, lookBack),
 			query: `SELECT deviceId AS k, COUNT(*) AS n, INCREASE(meter) AS s, System.Timestamp() AS at {into}
 				FROM devices {timed} OVER deviceId GROUP BY deviceId, ` + windowSQL(steps) + ` HOLD Duration(second, {lookBack})`,
 		}, {

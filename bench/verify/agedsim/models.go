@@ -17,6 +17,7 @@ type grouping string
 const (
 	byDevice grouping = "deviceId"
 	bySite   grouping = "site" // each site has messages in every partition, so it needs a shuffle
+	byPlant  grouping = "plant"
 	byZone   grouping = "$twin.properties.desired.zone"
 )
 
@@ -24,6 +25,8 @@ func (g grouping) of(m message) string {
 	switch g {
 	case bySite:
 		return m.Site
+	case byPlant:
+		return m.Plant
 	case byZone:
 		return m.zone
 	}
@@ -122,23 +125,25 @@ func sliding(messages []message) table {
 }
 
 // held has a row for each window in which a device's meter has a valid reading.
-func held(messages []message) table {
-	rows := table{}
-	for device, own := range byDevice.split(messages) {
-		for i, m := range own {
-			end := m.at.Add(hop - 1).Truncate(hop)
-			total := rows[idOf(device, end)]
-			total.N++
-			if i > 0 && m.at.Sub(own[i-1].at) <= lookBack {
-				total.S += m.Meter - own[i-1].Meter
-			}
-			rows[idOf(device, end)] = total
-			for start := end; start.Before(m.at.Add(lookBack)); start = start.Add(hop) {
-				rows[idOf(device, start.Add(hop))] = values{}
+func held(size, hold time.Duration) model {
+	return func(messages []message) table {
+		rows := table{}
+		for device, own := range byDevice.split(messages) {
+			for i, m := range own {
+				end := m.at.Add(size - 1).Truncate(size)
+				total := rows[idOf(device, end)]
+				total.N++
+				if i > 0 && m.at.Sub(own[i-1].at) <= hold {
+					total.S += m.Meter - own[i-1].Meter
+				}
+				rows[idOf(device, end)] = total
+				for start := end; start.Before(m.at.Add(hold)); start = start.Add(size) {
+					rows[idOf(device, start.Add(size))] = values{}
+				}
 			}
 		}
+		return rows
 	}
-	return rows
 }
 
 func joined(messages []message) table {

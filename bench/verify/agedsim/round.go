@@ -67,6 +67,9 @@ func (r *run) round(ctx context.Context, random *rand.Rand, what incident) error
 	for _, l := range changed {
 		title += l.name + " gets a new query, "
 	}
+	if err := r.importReadings(ctx, random); err != nil {
+		return err
+	}
 	if err := r.inject(ctx, title, what, n); err != nil {
 		return err
 	}

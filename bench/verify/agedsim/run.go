@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/bench/verify"
 	"github.com/gemello/gemello/bench/verify/simhub"
 	"github.com/gemello/gemello/hub/child"
+	"github.com/gemello/gemello/internal/pgserver"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -49,6 +50,11 @@ type run struct {
 	next     map[place]int64 // the first offsets that the test has not read
 	messages []message
 	zones    map[string]string // by device, as far as the test has read the device log
+
+	repaired []feature // they have no ledgers, because only their final tables must be right
+	imported []message
+	flushed  time.Duration    // the age at which the history was last flushed
+	database *pgserver.Server // nil if PostgreSQL is not installed
 }
 
 // Run runs the test. An error means that the test could not be carried out. What the test found is in
@@ -65,7 +71,7 @@ func Run(ctx context.Context, o Options) (*Verdict, error) {
 	start := time.Now()
 	r := &run{o: o, hub: simhub.New(o.Options), verdict: Verdict{Nodes: o.Nodes}, next: map[place]int64{}, zones: map[string]string{}}
 	defer r.close()
-	for _, step := range []func(context.Context) error{r.launch, r.createDevices, r.createFeatures, r.awaitPipelines, r.planExpiry, r.live, r.judge} {
+	for _, step := range []func(context.Context) error{r.launch, r.createDevices, r.createRepaired, r.createFeatures, r.awaitPipelines, r.planExpiry, r.live, r.judge, r.judgeRepairs} {
 		err := step(ctx)
 		if r.verdict.endsRun() { // a fault that was found says more than its consequences
 			break
@@ -84,6 +90,9 @@ func (r *run) close() {
 		r.log.Close()
 	}
 	r.hub.Close()
+	if r.database != nil {
+		r.database.Close()
+	}
 }
 
 // launch starts the log and the nodes. Even a single node gets a separate log, because the embedded log
@@ -105,7 +114,7 @@ func (r *run) launch(ctx context.Context) (err error) {
 	}
 	r.hub.NodeConfig = r.o.NodeConfig
 	return r.hub.Launch(ctx, r.o.Nodes, "--listeners.mqtt", net.JoinHostPort(r.hub.Host, "0"), "--log.partitions", fmt.Sprint(partitions),
-		"--short-retention", retention.String(), "--history.location", "off")
+		"--short-retention", retention.String(), "--history.location", filepath.Join(o.Dir, "history"))
 }
 
 func (r *run) createFeatures(ctx context.Context) error {

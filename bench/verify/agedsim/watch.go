@@ -154,6 +154,9 @@ func (r *run) awaitPipelines(ctx context.Context) error {
 // ageUntil lets records age and expire, and checks the rows, until done returns true.
 func (r *run) ageUntil(ctx context.Context, done func() bool) error {
 	for !done() {
+		if err := r.flushHistory(ctx); err != nil {
+			return err
+		}
 		start := time.Now()
 		for _, e := range r.expiries {
 			if err := e.advance(ctx, r.log, r.verdict.Age); err != nil {

@@ -39,7 +39,7 @@ const (
 func Parse(name string) (Fault, error) {
 	all := []Fault{Ack, Fence, Commit, Notice, Route, Cut, Standby, Shuffle, Position, File, Action, WebhookID, EdgeRepeat,
 		HistoryLose, HistoryRepeat, Latest, AlarmState, AlarmRepeat, MQTTAck, MQTTSession, MQTTRetain, MQTTWill,
-		CertificateLockout, CertificateAccept, CertificateLinger, ActorState, Snapshot}
+		CertificateLockout, CertificateAccept, CertificateLinger, ActorState, Snapshot, Repair}
 	if f := Fault(name); name == "" || slices.Contains(all, f) {
 		return f, nil
 	}
@@ -51,7 +51,7 @@ func (f Fault) Plant(o *hub.Options, added *features.Options) {
 	switch f {
 	case Ack, Notice:
 		o.Devices = func(h ingest.Hub) ingest.Hub { return faultyHub{h, f} }
-	case Fence, Commit, Standby, Shuffle, Latest, ActorState, Snapshot:
+	case Fence, Commit, Standby, Shuffle, Latest, ActorState, Snapshot, Repair:
 		o.NewTerm = f.newTerm
 	case Position, File, Action, WebhookID:
 		added.Sink = f.breakSink
@@ -103,6 +103,8 @@ func (f Fault) newTerm(ctx context.Context, log *eventlog.Log, core string, o ev
 		return stateless{t}, nil
 	case f == Snapshot:
 		return staleSnapshots{t}, nil
+	case f == Repair:
+		return unmarked{t}, nil
 	case f == Latest:
 		return allSaved{t}, nil
 	}

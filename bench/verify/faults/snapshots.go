@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/persistence/recovery"
 )
 
-// Snapshot is the fault that gemello verify --aged must detect: snapshots lack some records, although
+// Snapshot is a fault that gemello verify --aged must detect: snapshots lack some records, although
 // their checksums are valid.
 const Snapshot Fault = "snapshot"
 

@@ -18,6 +18,7 @@ func TestVerifyAged(t *testing.T) {
 	if soak.On() {
 		runs["--nodes 3"] = cli.ExitDone
 		runs["--rounds 2 --break snapshot"] = cli.ExitFailed
+		runs["--rounds 2 --break repair"] = cli.ExitFailed
 	}
 	summaries := map[int]string{cli.ExitDone: "PASSED: ", cli.ExitFailed: "FAILED: "}
 	for args, want := range runs {

@@ -44,7 +44,7 @@ func newVerifyFlags(fs *pflag.FlagSet) *verifyFlags {
 		"The --twins test accepts ack or notice. The --nodes test accepts ack, notice, fence, route, cut, standby or shuffle. "+
 		"The --sinks test accepts position, file or action. The --set-back test accepts webhook-id or position. The --edge test accepts edge-repeat. "+
 		"The --history test accepts history-lose, history-repeat or latest. The --alarms test accepts alarm-state or alarm-repeat. "+
-		"The --actors test accepts actor-state or standby. The --aged test accepts snapshot. "+
+		"The --actors test accepts actor-state or standby. The --aged test accepts snapshot or repair. "+
 		"The --mqtt test accepts mqtt-ack, mqtt-session, mqtt-retain or mqtt-will. "+
 		"The --certificates test accepts certificate-lockout, certificate-accept or certificate-linger")
 	fs.IntVar(&f.moves, "moves", 200, "with --linked-hubs, the number of devices that move to another hub")

@@ -65,7 +65,7 @@ func faultTests() []faultTest {
 	}, {
 		flag:     "aged",
 		usage:    "test that results stay exact while nodes fail in a hub that is older than its retention",
-		checks:   []flagCheck{allowFaults(faults.Snapshot), allowFlags("nodes", "kafka", "node-config", "break")},
+		checks:   []flagCheck{allowFaults(faults.Snapshot, faults.Repair), allowFlags("nodes", "kafka", "node-config", "break")},
 		defaults: map[string]string{"nodes": "1", "rounds": "6"},
 		run:      verifyAged,
 	}, {
