@@ -181,7 +181,9 @@ func TestAFixedRangeInThePastSeldomRunsAgain(t *testing.T) {
 }
 
 func TestAFixedRangeOfATopicKeepsRunningBecauseOfRepairs(t *testing.T) {
-	job := newJob(&dashboardtest.Past{}, definition.Number, "SELECT COUNT(*) AS n FROM daily")
+	past := &dashboardtest.Past{}
+	past.Add("daily", "a", time.Hour, "{}")
+	job := newJob(past, definition.Number, "SELECT COUNT(*) AS n FROM daily")
 	job.To = "2030-01-01"
 	if o, _ := run(t, job, nil); o.MinInterval != 0 {
 		t.Errorf("the panel waits for %v", o.MinInterval)

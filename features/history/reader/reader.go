@@ -106,6 +106,7 @@ type query struct {
 	vanished   bool               // the source has had files that are not at the location
 	view       *logsource.View    // nil if the log is not read
 	resumed    logsource.Resumed
+	labeledLog bool           // a survey of the log has met a row with a label
 	fromLog    history.Period // in which the log is read in place of the files
 	failures   failures
 }
@@ -150,8 +151,9 @@ func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
 			}
 		}
 	}
+	s.Labeled = !q.filter.Table.IsZero() && q.hasLabels(s.Parts)
 	switch {
-	case q.unreadable == nil && slices.ContainsFunc(s.Parts, func(p history.Part) bool { return p.Info().Labels.Labeled > 0 }):
+	case q.unreadable == nil && s.Labeled:
 		s.Warnings = q.tableWarnings(begin)
 	case q.unreadable == nil:
 		s.Warnings = q.warningsWithImports(begin)

@@ -3,6 +3,7 @@ package reader
 import (
 	"context"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/gemello/gemello/features/history/manifest"
@@ -86,6 +87,12 @@ func (q *query) labelsOf(ctx context.Context, f *manifest.File) (newest.Summary,
 	}
 	q.labels.putFile(name, labels)
 	return labels, nil
+}
+
+// hasLabels reports whether the log, the manifest or some parts have shown a row with a label.
+func (q *query) hasLabels(parts []history.Part) bool {
+	inFiles := q.manifest != nil && slices.ContainsFunc(q.manifest.Files, func(f manifest.File) bool { return f.Labels.Labeled > 0 })
+	return q.labeledLog || inFiles || slices.ContainsFunc(parts, func(p history.Part) bool { return p.Info().Labels.Labeled > 0 })
 }
 
 // tableWarnings returns the warnings for a range with labeled rows. Any later gap may have had newer versions,

@@ -68,6 +68,7 @@ func (whole logPart) splitTable(ctx context.Context) ([]history.Part, error) {
 	s := &survey{whole: whole, id: partitionID{q.view.TopicID(), whole.partition}}
 	unneeded, last := q.labels.unneeded(s.id, &q.filter)
 	if last.Found {
+		q.labeledLog = true
 		if now, err := q.view.FirstAt(ctx, whole.partition, last.Offset); err != nil {
 			return nil, err
 		} else if now != last {
@@ -188,6 +189,9 @@ func (s *survey) endPart() {
 
 // endBlock remembers the current block if it has labels, and lies within the offsets that were read.
 func (s *survey) endBlock(from, to int64) {
+	if s.block.Labels.Labeled > 0 {
+		s.whole.query.labeledLog = true
+	}
 	first := s.last.Offset - s.last.Offset%blockOffsets
 	if s.block.Labels.Labeled > 0 && first >= from && first+blockOffsets <= to {
 		s.whole.query.labels.putBlock(s.id, s.block, s.last)

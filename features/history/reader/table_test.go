@@ -72,6 +72,7 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 			{sum, 10, 11, past.Options{}, `{"n":104}`},
 			{sum, 10, 11, past.Options{Measured: true}, `{"n":104}`},
 			{sum, 30, 60, past.Options{}, `{"n":0}`},
+			{sum, 45, 60, past.Options{}, `{"n":null}`},
 			{sum, -600, -400, past.Options{}, `{"n":16}`},
 			{sum, 0, 5, past.Options{}, `{"n":3000}`},
 			{sum + " WHERE n < 10", 0, 60, past.Options{}, `{"n":12}`},
@@ -92,7 +93,11 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 				o.Reader, o.From, o.To = New(Options{Log: r.log, Hub: "hub", Store: files}), minute(c.from), minute(c.to)
 				o.Row = func(row []byte) error { _, err := got.Write(row); return err }
 				o.Warn = func(w history.Warning) { got.WriteString(w.Message) }
-				if _, err := q.Run(t.Context(), o); err != nil || got.String() != c.want {
+				stats, err := q.Run(t.Context(), o)
+				if c.query == sum && stats.ByWindow == (o.ByArrival || o.AllVersions) {
+					t.Errorf("from %d to %d, ByWindow is %t", c.from, c.to, stats.ByWindow)
+				}
+				if err != nil || got.String() != c.want {
 					t.Errorf("%s from %d to %d, with files %t: %s, %v; want %s", c.query, c.from, c.to, files != nil, &got, err, c.want)
 				}
 			}

@@ -31,8 +31,6 @@ type Options struct {
 // bounds of a part are those of the times by which its rows are selected.
 type Table struct {
 	*history.Snapshot
-	// Labeled says that some rows in or near the range have a label.
-	Labeled bool
 
 	o         Options
 	arrival   history.Period // selects the rows without a label
@@ -106,7 +104,7 @@ func (t *Table) resolve(ctx context.Context) (err error) {
 	if !all.IsTable() {
 		return nil
 	}
-	t.Labeled = all.Labeled > 0
+	t.Labeled = t.Labeled || all.Labeled > 0
 	var parts []*part
 	for i, p := range t.Parts {
 		// The revisions of other windows can only replace rows without a label.
