@@ -131,12 +131,11 @@ func (m *machine) noteLongKeys(c *sql.UserCall) {
 	}
 }
 
-// actorRow returns the argument of onMessage. Like * in a query, a copy of the row leaves out $time, unless
-// the payload has such a member.
+// actorRow returns the argument of onMessage. A payload's own member $time stays.
 func (m *machine) actorRow(a *sql.ActorCall) value {
 	row := m.argument(&a.Row)
 	if !a.Time.IsNull() && row.Ftag == qjs.EJS_TAG_OBJECT && m.property(row, "$time").Ftag == qjs.EJS_TAG_UNDEFINED {
-		qjs.XJS_DefinePropertyValueStr(m.tls, m.context, row, m.cString("$time"), m.argument(&a.Time), qjs.MJS_PROP_CONFIGURABLE|qjs.MJS_PROP_WRITABLE)
+		m.define(row, "$time", m.argument(&a.Time))
 	}
 	return row
 }

@@ -113,7 +113,7 @@ func (w *stateWriter) write(v value) {
 // They come back as strings.
 func (w *stateWriter) writeDate(v value) {
 	switch w.atomText(w.path[len(w.path)-1].member) {
-	case "EventEnqueuedUtcTime", "EventProcessedUtcTime", "EnqueuedTime", "CreationTimeUtc":
+	case "EventEnqueuedUtcTime", "EventProcessedUtcTime", "EnqueuedTime", "CreationTimeUtc", "$time":
 		w.json = jsontext.AppendValue(w.json, new(w.convert(v, 0)))
 	default:
 		w.fail("is a Date, which is not JSON", "store milliseconds, such as self.now or date.getTime()")

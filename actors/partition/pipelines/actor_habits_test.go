@@ -12,7 +12,7 @@ import (
 func TestOrdinaryJavaScriptWorksOrIsReported(t *testing.T) {
 	const (
 		byDevice = "devices PARTITION BY deviceId"
-		hasTime  = "self.emit({v: +row.$time === self.now})"
+		hasTime  = "self.state.last = row; self.emit({v: +row.$time === self.now})"
 		longKey  = "self.emit({v: self.key[1], same: row.id === self.key[1]})"
 		inRome   = "self.emit({v: new Date(new Date(0).toLocaleString('en-US', {timeZone: 'Europe/Rome'})).getHours()})"
 	)
