@@ -136,10 +136,10 @@ func awaitReadable(ctx context.Context, log *eventlog.Log, topic string) error {
 			stable = now.Stable
 		}
 	}
-	if err != nil {
-		return fmt.Errorf("cannot read the results in %s: %w", topic, err)
+	if errors.Is(err, eventlog.ErrNoTopic) {
+		return fmt.Errorf(`the result topic %s does not exist; "gemello pipeline resume" creates it`, topic)
 	}
-	return nil
+	return err
 }
 
 // add collects a change, and commits the collected rows once they are many.

@@ -10,7 +10,7 @@ import (
 
 const (
 	// quickPiece is the duration below which the next piece may be longer.
-	quickPiece = 2 * time.Second
+	quickPiece = 4 * time.Second
 	// SlowPiece is the duration after which a piece is split, so that other work gets its turn.
 	SlowPiece = 20 * time.Second
 	// maxFailures is how often in a row a request may fail.
