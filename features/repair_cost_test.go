@@ -1,4 +1,4 @@
-package recompute
+package features
 
 import (
 	"context"
@@ -16,6 +16,8 @@ import (
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/logtest"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/past/recompute"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -29,9 +31,9 @@ func (r filesAndLog) Open(ctx context.Context, source string, f history.Filter) 
 	return r.log.Open(ctx, source, f)
 }
 
-// BenchmarkOneDeviceDay compares the CPU time of filling 30 days of 10,000 meters with that of repairing the second day of
+// BenchmarkRepairOfOneDeviceDay compares the CPU time of filling 30 days of 10,000 meters with that of repairing the second day of
 // one meter. Fixed costs weigh the most with few readings, so a meter sends only every two hours.
-func BenchmarkOneDeviceDay(b *testing.B) {
+func BenchmarkRepairOfOneDeviceDay(b *testing.B) {
 	const meters, days = 10_000, 30
 	must := func(err error) {
 		if err != nil {
@@ -55,14 +57,16 @@ func BenchmarkOneDeviceDay(b *testing.B) {
 		b.Run(column, func(b *testing.B) {
 			log, _ := logtest.Start(b, logtest.Options{})
 			must(log.EnsureTopics(ctx, eventlog.TopicSpec{Name: "output", Partitions: 1, Retention: -1}))
-			p, err := Compile(define("SELECT deviceId, System.Timestamp() AS t, INCREASE(energy) AS kWh FROM devices TIMESTAMP BY "+column+
-				" GROUP BY deviceId, TumblingWindow(day, 1) HOLD Duration(day, 1)"), CompileOptions{})
+			d := pipeline.Default()
+			d.Name, d.Query = "daily", "SELECT deviceId, System.Timestamp() AS t, INCREASE(energy) AS kWh FROM devices TIMESTAMP BY "+column+
+				" GROUP BY deviceId, TumblingWindow(day, 1) HOLD Duration(day, 1)"
+			p, err := recompute.Compile(d, recompute.CompileOptions{})
 			must(err)
 			sources := filesAndLog{reader.New(reader.Options{Store: store}), reader.New(reader.Options{Log: log, Hub: "hub"})}
 			var rows []eventlog.Record
-			cpuOf := func(piece Piece) time.Duration {
+			cpuOf := func(piece recompute.Piece) time.Duration {
 				before, _ := figures.ProcessCPU()
-				_, err := p.Run(ctx, piece, Options{Past: past.Options{Reader: sources, Workers: 1}, Now: time.Now()}, func(c Change) error {
+				_, err := p.Run(ctx, piece, recompute.Options{Past: past.Options{Reader: sources, Workers: 1}, Now: time.Now()}, func(c recompute.Change) error {
 					row := eventlog.Record{Topic: c.Topic, Key: slices.Clone(c.Key), Value: slices.Clone(c.Value)}
 					for _, h := range c.Headers {
 						row.Headers = append(row.Headers, eventlog.Header{Key: h.Key, Value: slices.Clone(h.Value)})
@@ -74,7 +78,7 @@ func BenchmarkOneDeviceDay(b *testing.B) {
 				after, _ := figures.ProcessCPU()
 				return after - before
 			}
-			whole := cpuOf(Piece{FirstEnd: start, LastEnd: start + days*windows.Day, Requested: true})
+			whole := cpuOf(recompute.Piece{FirstEnd: start, LastEnd: start + days*windows.Day, Requested: true})
 			if len(rows) != days*meters {
 				b.Fatalf("the range has %d rows", len(rows))
 			}
@@ -85,7 +89,7 @@ func BenchmarkOneDeviceDay(b *testing.B) {
 			for some := range slices.Chunk(slices.DeleteFunc(rows, func(r eventlog.Record) bool { return string(r.Key) == "meter-5000" }), 5000) {
 				must(term.Commit(ctx, some))
 			}
-			piece := Piece{Devices: []string{"meter-5000"}}
+			piece := recompute.Piece{Devices: []string{"meter-5000"}}
 			piece.FirstEnd, piece.LastEnd = p.Plan.Affected(start+windows.Day+1, start+2*windows.Day)
 			rows = nil
 			first, later := cpuOf(piece), time.Duration(0) // the first read of the log summarizes its labels
