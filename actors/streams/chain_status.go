@@ -46,7 +46,7 @@ func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) string {
 	case w.Repair > 0 && reader.Repair == 0:
 		return fmt.Sprintf("the pipeline %q, which writes topic %s, repairs its rows, and a reader without the setting repair skips those corrections; %s",
 			w.Name, l.leaf.Source, l.remedyForCorrections())
-	case revises && reader.Repair == 0 && l.reader.KeepsState() && reader.Rules.OrNewest() >= windows.Rules6:
+	case revises && reader.Repair == 0 && reader.Rules.OrNewest() >= windows.Rules6 && !reader.Messages: // a message has no label
 		return fmt.Sprintf("the pipeline %q, which writes topic %s, uses GRACE or accept, so it can write the row of a window again, "+
 			"and a reader without the setting repair counts only the first version; %s", w.Name, l.leaf.Source, l.remedyForCorrections())
 	case revises && reader.Repair == 0:
@@ -61,6 +61,9 @@ func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) string {
 
 // remedyForCorrections says how the reader of a link can get its writer's corrections.
 func (l link) remedyForCorrections() string {
+	if !l.reader.KeepsState() {
+		return "move this reader's conditions and columns into the writer, or into the next pipeline of the chain"
+	}
 	if _, err := sql.RepairPlanOf(l.reader.Parts()); err != nil {
 		return "this reader's query cannot be repaired, so read the corrected rows with gemello sql or a dashboard"
 	}
@@ -92,11 +95,13 @@ func (c *chains) chainChanges(d *pipelines.Definition, queries []*sql.Query) (ch
 	if d.Rules.OrNewest() >= windows.Rules6 {
 		return nil
 	}
-	links := c.linksOf(d, queries)
-	if slices.ContainsFunc(links, func(l link) bool { return l.reader.KeepsState() && l.writer.query.FollowsWindow() }) {
-		changes = append(changes, "a row that the source's writer revises or writes again is not counted twice")
+	readsWindows := func(leaf *sql.Query) bool {
+		return slices.ContainsFunc(c.writersOf(leaf), func(w *output) bool { return w.query.FollowsWindow() })
 	}
-	if slices.ContainsFunc(links, func(l link) bool {
+	if !d.Messages && slices.ContainsFunc(sql.Leaves(queries), readsWindows) {
+		changes = append(changes, "a row that the source's writer revises or writes again is skipped, not counted twice")
+	}
+	if slices.ContainsFunc(c.linksOf(d, queries), func(l link) bool {
 		return l.obstacle != "" && l.leaf.TimeColumn != "" && !l.writer.query.FollowsWindow()
 	}) {
 		changes = append(changes, "the watermark also follows the System.Timestamp() of a writer without windows")

@@ -90,7 +90,7 @@ func (c *Core) newPipeline(d Definition, root *sql.Query, s *segment, from int64
 	p.idling.sent = windows.Unset
 	p.chain = chaining{into: root.Into, position: from, told: windows.Unset}
 	p.accepts = d.OnLate == "accept" || d.OnOutOfOrder == "accept"
-	p.skipped, p.lookback = leastSkipped(&d, root), root.Lookback()
+	p.skipped, p.lookback = leastSkipped(&d), root.Lookback()
 	if s.to != nil {
 		p.sender, p.exchange.keys = s.nodes[len(s.nodes)-1], s.to.nodes[0].KeyColumns
 	}

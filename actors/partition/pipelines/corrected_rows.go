@@ -51,10 +51,11 @@ func (s *sourceRow) read(r *partition.Record, e *sql.Envelope) {
 	}
 }
 
-// leastSkipped returns the least correction that a query leaves out. A filter passes revisions on, and
-// so do pipelines with earlier rules. No pipeline had read a repaired row before Rules6.
-func leastSkipped(d *Definition, root *sql.Query) correction {
-	if d.Repair > 0 || (d.Rules.OrNewest() >= windows.Rules6 && root.KeepsState()) {
+// leastSkipped returns the least correction that a pipeline leaves out. A filter skips revisions too: its
+// rows have no identity, so its readers would add up all versions. No pipeline had read a repaired row
+// before Rules6.
+func leastSkipped(d *Definition) correction {
+	if d.Rules.OrNewest() >= windows.Rules6 {
 		return revised
 	}
 	return repaired

@@ -175,10 +175,11 @@ func TestAReaderNeverAddsACorrectedRow(t *testing.T) {
 		}
 		g.wantRemark(t, "c", remark.SkippedCorrection)
 		g.wantRemark(t, "stored", remark.SkippedCorrection)
+		g.wantRemark(t, "passing", remark.SkippedCorrection)
 		g.commit()
 		g.crash(lost)
 		times := map[bool]string{true: "/d 11..14 x0", false: "/d 10..14 x0"}[chained]
-		g.want(t, `a{"v":1}`, `b{"v":1}`, `c{"v":1}`, `stored{"v":7}`, `passing{"v":1}`, `passing{"v":2}`, `passing{"v":4}`, "mark a"+times, "mark b"+times)
+		g.want(t, `a{"v":1}`, `b{"v":1}`, `c{"v":1}`, `stored{"v":7}`, `passing{"v":1}`, "mark a"+times, "mark b"+times)
 	}
 }
 
