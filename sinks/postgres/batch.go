@@ -219,7 +219,7 @@ func (b *batch) addCell(c *column, v *rows.Value) {
 func (b *batch) addVersion(r *sinks.Record) {
 	v := versionOf(r)
 	if len(b.sink.key) == 0 {
-		if v.revision > 0 {
+		if (v.revision > 0 || v.rewritten) && !v.repaired { // the status has its own warning about repairs
 			b.sink.warn("the topic has rows that replace earlier rows, and the table gets all of them; set --key to keep only the latest row")
 		}
 		return

@@ -26,8 +26,8 @@ type version struct {
 	incomplete bool
 
 	// The table does not store these fields.
-	repaired, withdrawn bool
-	shape               uint32
+	repaired, withdrawn, rewritten bool
+	shape                          uint32
 }
 
 // identity is that of rowid.Label in a fixed size.
@@ -53,7 +53,7 @@ func versionOf(r *sinks.Record) (v version) {
 	if l, err := rowid.Parse(header, r.Key); err == nil {
 		v.labelled, v.number, v.incomplete = true, l.Version, l.Incomplete
 		v.identity = identity{uint64(l.Branch)<<32 | uint64(l.Writer), uint64(hash(string(l.Group))), l.Start, l.End}
-		v.repaired, v.withdrawn, v.shape = l.Repaired, l.Withdrawn, l.Shape
+		v.repaired, v.withdrawn, v.rewritten, v.shape = l.Repaired, l.Withdrawn, l.Rewritten, l.Shape
 	}
 	return v
 }

@@ -42,6 +42,7 @@ func (w testWriter) tryVersions(group string, texts ...string) error {
 		if end-start == 24 {
 			l.Shape = w.sink.queries()[0].WindowShape()
 		}
+		l.Rewritten = has("rewritten")
 		if has("other") {
 			l.Writer = 1
 		}
@@ -116,6 +117,14 @@ func TestARepairLeavesTheLatestWindowOfAKeyWithoutATime(t *testing.T) {
 		w.writeVersions("a", "48-72 100+0 3 incomplete")
 		r.expect("SELECT e, v FROM t", "72|3")
 	}
+}
+
+func TestASinkWithoutAKeyWarnsOfARestartInThePast(t *testing.T) {
+	r := newRig(t)
+	w := r.open(r.dailySink(), 0)
+	w.writeVersions("a", "0-24 100+0 1", "0-24 200+0 2 rewritten")
+	r.expect("SELECT * FROM t ORDER BY v", "a|24|1; a|24|2")
+	r.expectWarning(w.sink, "set --key")
 }
 
 func TestLabelsNeedNoNewPrivilegeExceptToDelete(t *testing.T) {
