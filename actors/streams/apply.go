@@ -36,6 +36,11 @@ func (rn *Runner) StorePipelines(ctx context.Context, a device.Audit, how How, d
 	}
 	if how.lenient && a.Actor == ConfigurationActor {
 		defs = rn.withoutActorLosses(defs)
+		for _, d := range defs {
+			if warning := addedRepairWarning(new(rn.storedPipeline(d.Name)), &d); warning != "" {
+				rn.Group.Logger.Warn("a pipeline may not do what you intended", "pipeline", d.Name, "warning", warning)
+			}
+		}
 	}
 	all := make([]int, len(defs))
 	for i := range defs {
@@ -115,6 +120,8 @@ func (rn *Runner) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...
 			one := Applied{Status: s, Starts: rn.starts(ctx, &s, before[d.Name], unconfirmed), Changes: changedSettings(before[d.Name], &d)}
 			if how.backfills() {
 				one.Warnings, one.Corrected = withWarning(s.Warnings, rn.shortLogWarning(&d, how)), rn.correctedSource(ctx, &d)
+			} else {
+				one.Warnings = withWarning(s.Warnings, addedRepairWarning(before[d.Name], &d))
 			}
 			list = append(list, one)
 		}

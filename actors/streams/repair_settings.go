@@ -2,10 +2,12 @@ package streams
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -83,4 +85,16 @@ func (rn *Runner) checkRepair(d *pipelines.Definition, queries []*sql.Query) err
 		enrichments = rn.enrichmentKeys() // a later enrichment must not stop a node that applies its configuration
 	}
 	return pipelines.CheckRepair(d, queries, enrichments)
+}
+
+// addedRepairWarning returns a warning if an edit adds the setting repair, and otherwise "". before may be nil.
+//
+// Nothing has marked the windows into which the earlier run has moved late readings. The hub does not repair them
+// unasked, because that would also replace the rows of earlier queries.
+func addedRepairWarning(before, d *pipelines.Definition) string {
+	if before == nil || before.Name == "" || before.Repair != 0 || d.Repair == 0 {
+		return ""
+	}
+	return fmt.Sprintf(`late records from before this change stay left out or in a later window, so a repair of their own window can count them twice; `+
+		`to correct those rows, run "gemello pipeline repair %s --from -%s"`, d.Name, duration.Format(d.Repair.Duration()))
 }
