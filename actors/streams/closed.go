@@ -27,6 +27,8 @@ type Closure struct {
 	Due windows.Tick
 	// Followed are the sources whose writers all queries of the current run follow in a chain.
 	Followed []string
+	// Writers names the pipeline that writes a followed source, unless several pipelines do.
+	Writers map[string]string
 }
 
 // Closed returns the Closure of a pipeline. It goes by the checkpoints that every node follows. The error
@@ -58,6 +60,13 @@ func (rn *Runner) Closed(ctx context.Context, name string) (Closure, error) {
 	}
 	closure.Due = max(closure.Due, closure.Closed)
 	closure.Followed = c.followedSources(current)
+	closure.Writers = map[string]string{}
+	for _, topic := range closure.Followed {
+		writers := c.writers[topic]
+		if len(writers) > 0 && !slices.ContainsFunc(writers, func(w *output) bool { return w.def.Name != writers[0].def.Name }) {
+			closure.Writers[topic] = writers[0].def.Name
+		}
+	}
 	return closure, nil
 }
 

@@ -31,6 +31,7 @@ type attempt struct {
 	plan       schedule.Plan
 	closure    streams.Closure
 	piece      schedule.Piece
+	refills    map[string][]recompute.Refill
 
 	took time.Duration
 	// The rows for the next commit, with their size and their numbers.
@@ -81,6 +82,14 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 			return none, err
 		}
 	}
+	for topic, refills := range a.refills {
+		if len(refills) == 0 {
+			continue
+		}
+		if err := awaitReadable(ctx, w.o.Log, topic); err != nil {
+			return none, err
+		}
+	}
 	select {
 	case w.places <- struct{}{}:
 		defer func() { <-w.places }()
@@ -101,6 +110,7 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 
 	piece := recompute.Piece{FirstEnd: p.First, LastEnd: p.Last, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More}
 	options := recompute.Options{Past: place.Options, Twins: place.Twins, Now: w.o.Now(), Stamp: a.closure.Stamp, Followed: a.closure.Followed}
+	options.Refills = a.refills
 	if p.Request != nil {
 		if w.indexed != p.Request {
 			w.indexed, w.index = p.Request, past.TimeIndex{}

@@ -194,7 +194,7 @@ func (w *worker) step(ctx context.Context) (sleep time.Duration, err error) {
 	}
 	var ready bool
 	err = w.during(ctx, func() error {
-		w.closed, a.closure = closure.Closed, closure
+		w.closed, a.closure, a.refills = closure.Closed, closure, w.refillsOf(closure.Writers)
 		if w.ledger.Conclude(w.plan, closure.Due) {
 			return w.save(nil)
 		}

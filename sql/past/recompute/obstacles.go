@@ -146,6 +146,10 @@ func (r *repair) noteLoss(source string, loss history.Loss) {
 }
 
 func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss) {
+	if _, refillable := r.o.Refills[leaf.Source]; refillable && loss.Reason == history.LostWithTopic {
+		r.noteEmptied(out, leaf.Source, loss)
+		return
+	}
 	d, o := &r.definition, obstacle{cause: cause{reason: string(loss.Reason)}, device: loss.Device}
 	add := func(late, early windows.Tick) {
 		events := loss.EventTimes(leaf.TimedByMeasurement(), late.Millis(), early.Millis())

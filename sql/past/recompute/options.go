@@ -36,6 +36,8 @@ type Options struct {
 	// Followed and Index save reading, and may be nil: see [past.Replay]. The pieces of one request share an index.
 	Followed []string
 	Index    *past.TimeIndex
+	// Refills has the finished requests of the writers of followed topics, by topic. It may be nil.
+	Refills map[string][]Refill
 	// Now gives the new rows their version.
 	Now time.Time
 	// Stamp is that of the pipeline's current run. The new rows get a greater version even if Now is behind.

@@ -1,0 +1,44 @@
+package recompute
+
+import (
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows"
+)
+
+// Refill says that a requested repair has put all rows of some windows into a topic. A restore empties the
+// result topics, so without refills only the first pipeline of a chain could get its past back.
+type Refill struct {
+	Began time.Time
+	Ends  sql.Times
+	Kept  []sql.Times // the exceptions
+}
+
+// noteEmptied makes obstacles of the rows that a followed topic has lost, and has not got back since.
+func (r *repair) noteEmptied(out *output, topic string, loss history.Loss) {
+	missing := []sql.Times{{First: windows.MinTick, Last: tickOf(loss.Arrived.To) + r.definition.Early}}
+	for _, refill := range r.o.Refills[topic] {
+		if refill.Began.UnixMilli() >= loss.Arrived.To {
+			missing = without(missing, without([]sql.Times{refill.Ends}, refill.Kept))
+		}
+	}
+	reason := string(loss.Reason) + ", and topic " + topic + " still lacks rows; first repair its writer over the whole length of those windows"
+	for _, ends := range missing {
+		out.add(obstacle{cause: cause{reason: reason}, ends: out.query.Affected(ends)}, r.ends)
+	}
+}
+
+// without returns the parts of some ranges that lie in none of the holes.
+func without(ranges, holes []sql.Times) []sql.Times {
+	for _, hole := range holes {
+		var rest []sql.Times
+		for _, t := range ranges {
+			rest = append(rest, sql.Times{First: t.First, Last: min(t.Last, hole.First-1)}, sql.Times{First: max(t.First, hole.Last+1), Last: t.Last})
+		}
+		ranges = slices.DeleteFunc(rest, sql.Times.IsEmpty)
+	}
+	return ranges
+}
