@@ -160,10 +160,20 @@ func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss)
 		add(0, 0)
 		return
 	}
+	// A restore or a setback loses rows together with their input, so no written row shows that it has counted a
+	// late reading. Keeping all rows absent would leave the table empty, so the repair adds them and says so.
+	uncertain := out.query.Affected(sql.Times{First: tickOf(loss.Arrived.From) - d.Repair, Last: tickOf(loss.Arrived.From)})
+	tookRows := loss.GoneBy != 0 && loss.Device == "" && d.Repair > 0
+	if tookRows {
+		o.reason += "; the rows that repairs add before that time lack any late readings among the lost records, even if a sink's earlier rows had them"
+	}
 	add(d.Late, d.Early)
+	if tookRows && uncertain.Overlaps(r.ends) {
+		r.gapsAfter = append(r.gapsAfter, o)
+	}
 	// The reader of a chain waits for its writer, however long that takes.
 	o.kind, o.countedLive = laterLoss, !leaf.FromDevices || d.OnLate == "accept"
-	o.reason += ", and the rows may have counted late readings among the lost records"
+	o.reason = string(loss.Reason) + ", and the rows may have counted late readings among the lost records"
 	o.readable = history.Period{From: loss.Arrived.From, To: cmp.Or(loss.GoneBy, math.MaxInt64)}
 	add(windows.MaxSpan, 0)
 }
@@ -189,6 +199,11 @@ func (r *repair) keep(o *obstacle, ends sql.Times, rows int64) {
 
 // reportUnmet also reports the missing input of windows that have no rows, because that input could have made some.
 func (r *repair) reportUnmet() {
+	if r.outcome.Added > 0 {
+		for _, o := range r.gapsAfter {
+			r.keep(&o, o.ends, 0)
+		}
+	}
 	for _, out := range r.outputs {
 		for _, o := range out.obstacles.all {
 			if o.kind == missingInput {

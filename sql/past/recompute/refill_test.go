@@ -23,3 +23,13 @@ func TestAChainIsRepairedWhereItsSourceWasRefilled(t *testing.T) {
 		r.expect(reader, hours(24, 72), want)
 	}
 }
+
+func TestARefillReportsALaterGapThatMayHaveHadLateReadings(t *testing.T) {
+	r, d, gap := newRig(t), sums(byHour), lost(99.2, 99.7, "")
+	d.Repair, gap.GoneBy = hour(96)-t0, gap.Arrived.To
+	r.Losses[history.Devices] = []history.Loss{gap}
+	r.store(hourly(6, "a")...)
+	r.expect(d, hours(1, 3), "+3 ~0 -0 =0")
+	r.expect(d, hours(4, 6), "+3 ~0 -0 =0, kept 0 in 100..100")
+	r.expect(d, hours(1, 6), "+0 ~0 -0 =6")
+}

@@ -45,6 +45,8 @@ type repair struct {
 	sorter  *past.FieldSorter
 	devices map[string]bool // that have rows; nil unless rows of earlier queries are to be withdrawn
 	outcome Outcome
+	// gapsAfter are the losses that may have had late readings for rows that the piece adds.
+	gapsAfter []obstacle
 
 	// Buffers.
 	key, body, header, identity, numbers []byte
