@@ -34,6 +34,24 @@ func keyAdvice(q *sql.Query) string {
 	return "select System.Timestamp() and the GROUP BY expressions in the query, and name these columns with --key"
 }
 
+// keyWarning returns a warning if the versions of a window's row can differ in a column of a PostgreSQL
+// sink's key, such as MAX(time). Otherwise it returns "".
+func keyWarning(key []string, queries []*sql.Query, repaired bool) string {
+	for _, q := range queries {
+		if q.Window == nil || q.Part() != 0 || (!repaired && q.Grace == 0) {
+			continue
+		}
+		plain := sql.NewLabeler("", []*sql.Query{q}, 0).Common().Plain
+		for i, column := range q.Columns {
+			if !plain.Has(i) && slices.ContainsFunc(key, func(name string) bool { return strings.EqualFold(name, column) }) {
+				return fmt.Sprintf("the column %s of --key is an aggregate, so the table can keep a corrected row beside its earlier version; "+
+					"use only System.Timestamp() and the GROUP BY expressions as the key", column)
+			}
+		}
+	}
+	return ""
+}
+
 // repairShownFor is how long the status warns after the last row of a repair on request.
 const repairShownFor = 7 * 24 * time.Hour
 
@@ -46,7 +64,10 @@ func (m *Manager) repairAdvice(d *definition.Sink, kind string, repairedAt time.
 			q = queries[0]
 		}
 	}
-	if q == nil || (kind == definition.KindPostgres && len(d.Key) > 0) {
+	if kind == definition.KindPostgres && len(d.Key) > 0 {
+		return keyWarning(d.Key, m.o.Node.QueriesInto(d.Topic), q != nil)
+	}
+	if q == nil {
 		return ""
 	}
 	cause := fmt.Sprintf("repairs replace and withdraw rows of topic %s, but sink %s", d.Topic, d.Name)

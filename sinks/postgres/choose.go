@@ -50,12 +50,7 @@ func (ch *chooser) run(ctx context.Context, c *conn) error {
 		return err
 	}
 	if len(ch.withdrawals) > 0 {
-		err := c.run(ctx, fmt.Sprintf("DELETE FROM %s AS target USING %s AS staged WHERE staged.%s IN (%s) AND %s AND %s",
-			ch.table.name, ch.staging, rowNumber, strings.Join(ch.withdrawals, ","), sameKey, ch.notOlder("staged")))
-		if hasCode(err, codeNoPrivilege) { // the other rows must not wait for a privilege that they do not need
-			return &refusal{fmt.Sprintf("a repair has withdrawn the row, but the sink's user may not delete from table %s", ch.table.name), "grant DELETE on the table"}
-		}
-		if err != nil {
+		if err := ch.withdraw(ctx, c, sameKey); err != nil {
 			return err
 		}
 	}
@@ -63,6 +58,30 @@ func (ch *chooser) run(ctx context.Context, c *conn) error {
 		return nil
 	}
 	return c.run(ctx, fmt.Sprintf("DELETE FROM %s WHERE %s IN (%s)", ch.staging, rowNumber, strings.Join(ch.losers, ",")))
+}
+
+// withdraw deletes the withdrawn rows from the table. If the table does not allow that, the error is a
+// refusal, so that the other rows need not wait.
+func (ch *chooser) withdraw(ctx context.Context, c *conn, sameKey string) error {
+	const cause = "a repair has withdrawn the row, but "
+	name := ch.table.name.String()
+	withdrawn := fmt.Sprintf("%s AS staged WHERE staged.%s IN (%s) AND %s AND %s",
+		ch.staging, rowNumber, strings.Join(ch.withdrawals, ","), sameKey, ch.notOlder("staged"))
+	err := c.run(ctx, fmt.Sprintf("DELETE FROM %s AS target USING %s", name, withdrawn))
+	switch {
+	case hasCode(err, codeNoPrivilege):
+		return &refusal{cause + "the sink's user may not delete from table " + name, "grant DELETE on the table"}
+	case hasCode(err, codeForeignKey):
+		return &refusal{cause + "a foreign key still refers to that row of table " + name, "delete the referring rows, or give the foreign key an ON DELETE action"}
+	case err != nil || ch.table.copyable:
+		return err
+	}
+	// Row security, also that of a view's table, makes DELETE skip rows without an error.
+	remains, err := c.holds(ctx, "", fmt.Sprintf("EXISTS (SELECT FROM %s AS target, %s)", name, withdrawn))
+	if remains {
+		return &refusal{cause + "a policy or rule of table " + name + " prevents its deletion", "create a row security policy FOR DELETE, or change the rule"}
+	}
+	return err
 }
 
 // reserved returns the expression for a column that the sink fills, which is NULL if the table lacks it.

@@ -20,6 +20,7 @@ const (
 	codeNoTable       = "42P01"
 	codeNoPrivilege   = "42501"
 	codeLockTimeout   = "55P03"
+	codeForeignKey    = "23503"
 )
 
 // refusal is an error that a row of the batch caused.
@@ -57,7 +58,7 @@ func tableRemedy(e *pgconn.PgError) string {
 		return "create the missing partition"
 	case e.Code == "23502":
 		return "give the column a default or allow NULL"
-	case e.Code == "23503":
+	case e.Code == codeForeignKey:
 		return "add the rows that the foreign key refers to"
 	case e.Code == "23505":
 		return "set --key to update existing rows"
