@@ -160,6 +160,18 @@ func TestARepairWaitsForATransactionThatHidesResults(t *testing.T) {
 	n.awaitSum("p", 1)
 }
 
+func TestARequestRefusesACompactedResultTopic(t *testing.T) {
+	slowInParallel(t)
+	n := startRepairNode(t, "a", historyConfig(t), nil)
+	if err := n.parts.Log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "p", Partitions: 1, Compacted: true}); err != nil {
+		t.Fatal(err)
+	}
+	n.Must("PUT", "/pipelines/p", `{"query":"SELECT deviceId, COUNT(*) AS n INTO p FROM devices GROUP BY deviceId, TumblingWindow(hour, 1)"}`)
+	if _, answer := n.Admin("POST", "/pipelines/p/repairs", `{"from":"-4d"}`); !strings.Contains(answer, "topic p is compacted") {
+		t.Errorf("the request is not refused: %s", answer)
+	}
+}
+
 func TestPendingRepairsMoveToAnotherNode(t *testing.T) {
 	slowInParallel(t)
 	address, location := logtest.Serve(t, logtest.Options{}).Addr(), t.TempDir()

@@ -62,8 +62,12 @@ func (s *Service) Request(ctx context.Context, name string, wanted pipelineapi.R
 	if err != nil {
 		return r, err
 	}
-	if _, err := s.o.Compile(ctx, d); err != nil {
+	compiled, err := s.o.Compile(ctx, d)
+	if err != nil {
 		return r, unrepairable(err)
+	}
+	if err := s.checkResults(ctx, compiled.Plan); err != nil {
+		return r, err
 	}
 	if err := s.o.Pipelines.EnsureRepairsTopic(ctx); err != nil {
 		return r, err
@@ -73,6 +77,17 @@ func (s *Service) Request(ctx context.Context, name string, wanted pipelineapi.R
 		action = "try-repair"
 	}
 	return r, s.askWithAudit(ctx, call{opRequest, name, r}, action, by)
+}
+
+// checkResults refuses a compacted result topic, in which all windows of a group share one key.
+func (s *Service) checkResults(ctx context.Context, plan *sql.RepairPlan) error {
+	for _, q := range plan.Outputs {
+		kept, err := s.o.Past.Keeps(ctx, q.Into)
+		if err == nil && kept.Compacted { // the repair itself reports a topic that cannot be read
+			return unrepairable(fmt.Errorf("topic %s is compacted, so a repaired row would displace the newest window of its group; write to a topic without compaction", q.Into))
+		}
+	}
+	return nil
 }
 
 // Cancel ends the request with an ID, or all requests of a pipeline if the ID is empty. When Cancel returns,
