@@ -52,7 +52,8 @@ func (r *run) compareRepairs(ctx context.Context) error {
 	}
 	oneCPU := (n.CPU() - before).Seconds() / float64(r.Rounds)
 	bench.Report(r.out, r.name("repair"), 1, fillCPU, "fill-cpu-s", allCPU, "all-days-cpu-s", oneCPU, "device-day-cpu-s")
-	fmt.Fprintf(r.out, "REPORT\treadings=%d\trounds=%d\tdevice_day_vs_all_days=%.4f\n", r.fleet.readings(), r.Rounds, oneCPU/allCPU)
+	// The cheaper of the two repairs of all days counts, so that a slow comparison cannot improve the ratio.
+	fmt.Fprintf(r.out, "REPORT\treadings=%d\trounds=%d\tdevice_day_vs_all_days=%.4f\n", r.fleet.readings(), r.Rounds, oneCPU/min(fillCPU, allCPU))
 	return nil
 }
 
