@@ -109,7 +109,8 @@ func openKeeper(p *hub.Parts, registry *topics.Registry, deleted *deletions.Stor
 	k.role = p.Lead(lead.Job{Name: "history", Run: k.lead})
 	o := recorder.Options{
 		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sources, Deleted: deleted.Known, MaxBytes: int64(p.Config.History.MaxBytes),
-		Announce: k.announceImport, Declared: p.DeclaredFields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
+		Announce: k.announceImport, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
+		Declared: p.DeclaredFields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if adapt != nil {
 		adapt(&o)

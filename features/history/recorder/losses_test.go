@@ -90,6 +90,19 @@ func TestALateBeginAGapAFileAndADeletionAreLosses(t *testing.T) {
 	r.wantLosses(n.reader, nil, lost(2, 2, history.LostFile), gap, late)
 }
 
+func TestAPartitionThatWasEmptiedBeforeTheHistoryBeganIsALoss(t *testing.T) {
+	r := newEditRig(t)
+	r.send(7)
+	r.pass(2 * day)
+	r.send(7)
+	ends, err := r.log.Stable(t.Context(), deviceLog)
+	must(t, err)
+	must(t, r.log.DeleteRecords(t.Context(), deviceLog, 0, ends[0]))
+	n := r.node()
+	n.mustWork()
+	r.wantLosses(n.reader, nil, lost("ever", 2, history.LostFromLog))
+}
+
 func TestAnImportIsAnnouncedAfterItsCommitAlsoAcrossACrash(t *testing.T) {
 	r := newEditRig(t)
 	var n *node

@@ -7,7 +7,9 @@ import (
 
 	"github.com/gemello/gemello/features/history/logsource"
 	"github.com/gemello/gemello/features/history/manifest"
+	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/history"
 )
 
 // sessionStride is how far a new session raises the manifest's number. A writer with another log
@@ -135,8 +137,33 @@ func (s *session) findPosition(ctx context.Context, m *manifest.Manifest, suspec
 	if err != nil {
 		return 0, err
 	}
+	begins := len(m.Positions) == 0
 	applyResumed(m, resumed)
-	return resumed.Lost, nil
+	if begins && m.Begin.Cause == manifest.LogRetention {
+		err = s.noteEmptied(ctx, m, view)
+	}
+	return resumed.Lost, err
+}
+
+// noteEmptied records what the partitions have lost that are empty when the history begins. The manifest's
+// begin goes by the oldest remaining records, so it overlooks those partitions.
+func (s *session) noteEmptied(ctx context.Context, m *manifest.Manifest, view *logsource.View) (err error) {
+	var facts witness.Facts
+	if s.o.Facts != nil {
+		if facts, err = s.o.Facts(ctx, s.source); err != nil {
+			return err
+		}
+	}
+	for p, r := range view.Ranges {
+		through, known := facts.ArrivedBy(view.TopicID(), int32(p), r.Start)
+		if !known {
+			through = view.Now
+		}
+		if r.Start > 0 && r.Start == r.High && through > m.Begin.Time {
+			m.AddRemoval(manifest.Removal{Arrived: history.Period{To: through + 1}, Cause: manifest.LogRetention})
+		}
+	}
+	return nil
 }
 
 func applyResumed(m *manifest.Manifest, r logsource.Resumed) {

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/history/deletions"
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/rowfile"
+	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 )
@@ -45,6 +46,8 @@ type Options struct {
 	Deleted func() (deletions.Set, error)
 	// Declared returns the fields of all device types. It may be nil.
 	Declared func() []history.Field
+	// Facts returns what the hub has noted about a source. It may be nil.
+	Facts func(ctx context.Context, source string) (witness.Facts, error)
 	// Announce is called at least once for each import, when the readers of all nodes can see its rows. imported is
 	// the time of the import. Announce may be nil.
 	Announce func(ctx context.Context, imported int64, spans []Span) error
