@@ -38,3 +38,43 @@ func TestBackfillLeavesOutOnlyTheWindowsWithImports(t *testing.T) {
 		t.Errorf("the backfill leaves out the rows %s", got)
 	}
 }
+
+func TestAQuietPartitionCostsABackfillOnlyTheExpiredWindows(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t)
+	h.start()
+	defer h.stop()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	appender, err := h.log.NewAppender(eventlog.AppenderOptions{})
+	must(err)
+	defer appender.Close()
+	var keys [2][]byte // by partition
+	for _, letter := range []byte("abcdefgh") {
+		keys[eventlog.Partition([]byte{letter}, 2)] = []byte{letter}
+	}
+	// Only in the topic "aged" is the busy partition old enough to show that records expire by age.
+	for topic, retention := range map[string]time.Duration{"aged": 100 * time.Hour, "young": 1000 * time.Hour} {
+		must(h.log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: topic, Partitions: 2, Retention: retention}))
+		for p, ages := range [][]int{{95, 80, 60, 40, 20, 1}, {99, 1}} {
+			var records []eventlog.Record
+			for _, hours := range ages {
+				at := time.Now().Add(-time.Duration(hours) * time.Hour)
+				records = append(records, eventlog.Record{Topic: topic, Key: keys[p], Timestamp: at, Value: []byte("{}")})
+			}
+			done := make(chan error, 1)
+			appender.AppendAll(t.Context(), records, func(err error) { done <- err })
+			must(<-done)
+		}
+		must(h.log.DeleteRecords(t.Context(), topic, 1, 1))
+
+		h.store(streams.How{From: time.Now().Add(-50 * time.Hour)}, counts(topic+"-counts", topic, 10))
+		if run := h.node.SharedSettings().Course(topic + "-counts").Current; run.SkipsPartial != (topic == "young") {
+			t.Errorf("%s: the backfill leaves out %v", topic, run.Partial)
+		}
+	}
+}

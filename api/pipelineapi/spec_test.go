@@ -41,6 +41,7 @@ func TestNoSettingOfAPipelineIsLost(t *testing.T) {
 			d.Format, d.Proto, d.Message = pipeline.Protobuf, "message M {}", "M"
 		},
 		`"format":"avro","schema":"{}"`:      func(d *pipeline.Definition) { d.Format, d.Schema = pipeline.Avro, "{}" },
+		`"repair":"1d"`:                      func(d *pipeline.Definition) { d.Repair = windows.Day },
 		`"registry":"https://r"`:             func(d *pipeline.Definition) { d.Registry = "https://r" },
 		`"format":"influx","precision":"ms"`: func(d *pipeline.Definition) { d.Format, d.Precision = pipeline.Influx, "ms" },
 		`"format":"bytes","decoder":"{}"`:    func(d *pipeline.Definition) { d.Format, d.Decoder = pipeline.Bytes, "{}" },
