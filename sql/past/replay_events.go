@@ -52,7 +52,7 @@ func (w *worker) replayEvent() error {
 	for _, l := range w.source.leaves {
 		err := l.replay()
 		if errors.Is(err, history.ErrTwinUnknown) {
-			w.doubt(history.ErrTwinUnknown.Error())
+			w.doubt(history.ErrTwinUnknown.Error() + "; 'gemello pipeline repair --present-twins' uses today's twins")
 		} else if err != nil {
 			return err
 		}

@@ -81,7 +81,7 @@ var wordings = map[Kind]wording{
 	LeftToRepair: {noun: record, what: "came too late for the first version of a row",
 		advice: "repairs correct such rows, so no action is needed"},
 	PastRepair: {noun: record, what: "arrived too late for a repair, up to SPAN after the event time",
-		advice: "correct the device's clock, or raise the setting repair and run gemello pipeline repair for that time"},
+		advice: "if that time is right, run gemello pipeline repair for it, and raise the setting repair"},
 	SkippedCorrection: {noun: record, what: "corrected an earlier row of the source, but this pipeline's rows stay as they were",
 		advice: "to include the corrections, query the source with gemello sql"},
 }

@@ -22,7 +22,7 @@ func (r Remedies) advice(k Kind) string {
 	case k == PastGrace && r.Grace:
 		return "add GRACE to the query, or make it longer"
 	case k == SkippedCorrection && r.Repair:
-		return "add the setting repair to this pipeline"
+		return "add the setting repair to this pipeline, and run gemello pipeline repair for the past"
 	}
 	return w.advice
 }

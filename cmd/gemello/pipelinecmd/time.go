@@ -39,6 +39,9 @@ func newPipelineShowCmd(a *cli.App) *cobra.Command {
 				return fmt.Errorf("cannot decode the pipeline in the node's response: %w", err)
 			}
 			lag, watermark := pipelineProgress(&p)
+			if p.Repair != "" {
+				p.OnLate, p.OnOutOfOrder = "repair", "repair"
+			}
 			w := cli.NewTable(a.Stdout)
 			for _, line := range [][2]string{
 				{"state", p.State}, {"from", strings.Join(sourcesOf(&p), ", ")}, {"into", strings.Join(p.Into, ", ")}, {"lag", strconv.FormatInt(lag, 10)}, {"watermark", watermark},

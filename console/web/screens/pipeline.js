@@ -256,7 +256,7 @@ export async function open(page, place, signal) {
     state.gone = false;
     if (p.repairs) loadRepairs();
     if (hasActors()) loadingActors ??= import('./actors.js').then((m) => { actors = m.pipelinePanel({ name, signal, actors: () => actorsOf(state.pipeline?.query ?? ''), changed: redraw }); }, (e) => { actors = () => problem(e); }).then(redraw);
-    time.show({ timed: timed(p.query), onLate: p.onLate, step: state.step });
+    time.show({ timed: timed(p.query), onLate: p.repair ? 'repair' : p.onLate, step: state.step });
     if (first) redraw();
     else news();
   }

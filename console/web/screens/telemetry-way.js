@@ -78,13 +78,14 @@ async function counted(p, r, signal) {
   const part = p.partitions?.find((q) => q.partition === r.partition && (q.source ?? p.source) === r.topic);
   if (part && part.offset <= r.offset) return [{ state: 'open', soon: p.state === 'running', words: ['Pipeline ', name, p.state === 'running' ? ' has not read this record yet' : ` is ${p.state} and has not read this record`] }];
   const field = timeField(p), at = eventTime(r, field), behind = ms(r.timestamp) - at, late = field && behind > span(p.late);
-  const what = p.onLate === 'drop' ? 'dropped it' : p.onLate === 'side_output' ? 'sent it to the topic for late records' : p.onLate === 'accept' ? 'accepted it unchanged' : `adjusted its time to ${clock(ms(r.timestamp) - span(p.late))}`;
+  const repaired = behind > span(p.repair) ? 'left it out, because it is too old for a repair' : 'left it to a repair';
+  const what = p.repair ? repaired : p.onLate === 'drop' ? 'dropped it' : p.onLate === 'side_output' ? 'sent it to the topic for late records' : p.onLate === 'accept' ? 'accepted it unchanged' : `adjusted its time to ${clock(ms(r.timestamp) - span(p.late))}`;
   /** @type {Step[]} */
   const steps = [{ state: late ? 'late' : 'done', words: ['Pipeline ', name, late ? h('span', { class: 'late' }, ` received this record ${duration(behind)} late and ${what}`) : field ? ' received this record on time' : ' has read this record'] }];
   /** @type {import('../api').PipelineTime | null} */
   const time = await get(path`pipelines/${p.name}/time`, { signal }).catch(() => null);
   const size = span(time?.size), hop = span(time?.hop);
-  if (!time || !(hop > 0) || (late && ['drop', 'side_output'].includes(p.onLate ?? ''))) return steps;
+  if (!time || !(hop > 0) || (late && (p.repair || ['drop', 'side_output'].includes(p.onLate ?? '')))) return steps;
   const edges = { hop, last: ms(time.windows.at(-1)?.end) || 0, ends: time.ends?.map((end) => ms(end)) };
   const counts = late && p.onLate !== 'accept' ? ms(r.timestamp) - span(p.late) : at, first = Math.ceil(numberAt(edges, counts)), windows = Math.max(1, Math.floor(size / hop));
   const mark = ms(time.partitions.find((q) => q.partition === r.partition)?.watermark), next = endAt(edges, Math.max(first, Math.floor(numberAt(edges, mark)) + 1)), open = next < endAt(edges, first + windows);
