@@ -53,6 +53,8 @@ type RepairResult struct {
 	Withdrawn int64      `json:"withdrawn"`
 	Unchanged int64      `json:"unchanged"`
 	Kept      []KeptRows `json:"kept,omitempty"`
+	// Warnings describe the input that was not used as it was sent.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // KeptRows reports windows that could not be repaired, and whose rows therefore stay as they are.

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Pipeline is a stored pipeline whose rows can be computed from the past, as if every record had arrived at
@@ -78,6 +79,8 @@ type Replay struct {
 	Doubt func(Doubt)
 	// Loss receives the losses of each source after the last row.
 	Loss func(source string, loss history.Loss)
+	// Remarks counts the records and values that were not used as they were sent.
+	Remarks *remark.Tally
 }
 
 // Doubt says that some input could not be processed as the live pipeline would have processed it. The rows that

@@ -267,6 +267,9 @@ func (r *run) execute(parts []*part) (err error) {
 	if err != nil {
 		return err
 	}
+	if r.o.replay != nil {
+		r.o.replay.Remarks.Merge(g.rejects.remarks)
+	}
 	for _, line := range g.rejects.remarks.Lines("") {
 		r.warn(history.Warning{Code: BadRecords, Message: line})
 	}

@@ -135,6 +135,9 @@ func (c repairCommand) print(r *pipelineapi.Repair) error {
 	for _, kept := range r.Kept {
 		fmt.Fprintf(c.App.Stderr, "%s: warning: %s\n", c.name, config.OneLine(kept.Text()))
 	}
+	for _, warning := range r.Warnings {
+		fmt.Fprintf(c.App.Stderr, "%s: warning: %s\n", c.name, config.OneLine(warning))
+	}
 	if c.JSON {
 		return c.PrintJSON(r)
 	}

@@ -69,6 +69,7 @@ export function repairsPanel({ name, changed }) {
         h('button', { type: 'button', click: cancel }, 'Cancel repair'),
       h('p', {}, r.dryRun && 'A repair would give: ', rows(r)),
       r.cause && h('p', { class: 'late' }, sentence(r.cause)),
+      r.warnings?.map((text) => h('p', { class: 'late' }, sentence(text))),
       r.kept?.map((k) =>
         h(
           'p',

@@ -146,7 +146,8 @@ func (s *Service) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 			p.Repairs = &pipelineapi.RepairStatus{Problem: a.Failure}
 		}
 		if p.Repairs != nil {
-			p.Remarks = append(p.Remarks, schedule.Remarks(p.Repairs, s.now())...)
+			// A list shows only the first remark, which must not be a mere note.
+			p.Remarks = append(schedule.Remarks(p.Repairs, s.now()), p.Remarks...)
 		}
 	}
 }

@@ -189,6 +189,7 @@ func (a *attempt) finish(outcome recompute.Outcome) error {
 		a.result.Kept = append(a.result.Kept, pipelineapi.KeptRows{Reason: k.Reason, From: k.FirstEnd.Time(), To: k.LastEnd.Time(), Rows: k.Rows, At: w.now()})
 	}
 	a.piece.Last = max(a.piece.Last, outcome.LastEnd)
+	w.ledger.NoteRemarks(a.piece, outcome.Remarks, w.now())
 	w.ledger.Finish(a.plan, a.piece, a.took, w.now())
 	if err := a.commit(); err != nil {
 		return err

@@ -48,6 +48,8 @@ type Ledger struct {
 	Newest  time.Time                `json:"newest,omitzero"`
 	Result  pipelineapi.RepairResult `json:"result,omitzero"`
 	Senders []Sender                 `json:"senders,omitempty"`
+	// Findings are those of the automatic repairs since the last edit.
+	Findings Findings `json:"findings,omitempty"`
 
 	size      size
 	turn      int
@@ -85,7 +87,7 @@ func (l *Ledger) Follow(plan Plan, edition uint32) {
 			ranges[i].First, ranges[i].Last = plan.Affected(r.First-l.Reach, r.Last)
 		}
 	}
-	l.Edition, l.Reach = edition, plan.Reach()
+	l.Edition, l.Reach, l.Findings = edition, plan.Reach(), nil
 	l.Pending, l.Round = ranges.with(plan), nil
 	for _, r := range l.unfinished() {
 		r.start(plan)

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 const hour, day, year = windows.Hour, windows.Day, 365 * windows.Day
@@ -259,5 +260,41 @@ func TestTheFormatPageHasTheBytesOfALedger(t *testing.T) {
 	}
 	if _, err := Decode([]byte(`{"version":2}`)); err == nil {
 		t.Error("a newer version is accepted")
+	}
+}
+
+func TestARequestEndsTheReportsThatWereAheadOfIt(t *testing.T) {
+	for end, want := range map[windows.Tick]int{day: 1, day + hour: 0} {
+		l := ledgerWith()
+		request(t, l, "r", 0, 2*day)
+		drain(l, day, present)
+		l.Count(Piece{}, pipelineapi.RepairResult{Kept: []pipelineapi.KeptRows{{From: end.Time(), To: end.Time(), At: present.Add(time.Second)}}})
+		drain(l, year, present)
+		l.Conclude(hourly, year)
+		if len(l.Result.Kept) != want {
+			t.Errorf("for the end %v, the reports are %v", end, l.Result.Kept)
+		}
+	}
+}
+
+func TestFindingsLastForAWeekOrUntilAnEdit(t *testing.T) {
+	l := ledgerWith()
+	r := request(t, l, "r", 0, day)
+	for _, n := range []int64{5, 2} {
+		l.NoteRemarks(Piece{}, remark.Tally{Counts: []remark.Count{{Kind: remark.Restart, N: n}}}, present)
+		l.NoteRemarks(Piece{Request: r}, remark.Tally{Counts: []remark.Count{{Kind: remark.NoTime, N: n}}}, present)
+	}
+	status := l.Status(year, "", present)
+	for want, got := range map[string][]string{"at least 5 drops": Remarks(status, present), "at least 5 records had no": status.Requests[0].Warnings} {
+		if len(got) != 1 || !strings.Contains(got[0], want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	if got := l.Status(year, "", present.Add(2*reportLife)).Warnings; got != nil {
+		t.Errorf("after two weeks, the warnings are %q", got)
+	}
+	l.Follow(daily, 8)
+	if l.Findings != nil || r.Findings != nil {
+		t.Errorf("after an edit, the findings are %v and %v", l.Findings, r.Findings)
 	}
 }

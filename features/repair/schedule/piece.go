@@ -105,7 +105,11 @@ func (l *Ledger) Count(p Piece, rows pipelineapi.RepairResult) {
 	total.Withdrawn += rows.Withdrawn
 	total.Unchanged += rows.Unchanged
 	for _, k := range rows.Kept {
-		total.Kept = withReport(total.Kept, k)
+		if total == &l.Result {
+			l.report(k)
+		} else {
+			total.Kept = withReport(total.Kept, k)
+		}
 	}
 }
 

@@ -46,7 +46,14 @@ func (l *Ledger) noteSender(id string, now time.Time) {
 
 // Report notes that the windows that end in [first, last] will not be repaired.
 func (l *Ledger) Report(first, last windows.Tick, reason string, now time.Time) {
-	l.Result.Kept = withReport(l.Result.Kept, pipelineapi.KeptRows{Reason: reason, From: first.Time(), To: last.Time(), At: now})
+	l.report(pipelineapi.KeptRows{Reason: reason, From: first.Time(), To: last.Time(), At: now})
+}
+
+func (l *Ledger) report(k pipelineapi.KeptRows) {
+	l.Result.Kept = withReport(l.Result.Kept, k)
+	for _, r := range l.Running() {
+		r.afterReports = r.afterReports && windows.TickOf(k.From) > r.Done
+	}
 }
 
 // withReport returns a new list that has one report for each reason.
@@ -87,7 +94,7 @@ func current(list []pipelineapi.KeptRows, now time.Time) []pipelineapi.KeptRows 
 // replaceReports removes the reports on windows that a finished request has repaired after all.
 func (l *Ledger) replaceReports(r *Request) {
 	l.Result.Kept = slices.DeleteFunc(slices.Clone(l.Result.Kept), func(old pipelineapi.KeptRows) bool {
-		covered := old.At.Before(r.Created) && old.From.After(r.From) && !old.To.After(r.Last.Time())
+		covered := (r.afterReports || old.At.Before(r.Created)) && old.From.After(r.From) && !old.To.After(r.Last.Time())
 		keptAgain := slices.ContainsFunc(r.Kept, func(k pipelineapi.KeptRows) bool { return !k.From.After(old.To) && !k.To.Before(old.From) })
 		return covered && !keptAgain
 	})
@@ -96,7 +103,7 @@ func (l *Ledger) replaceReports(r *Request) {
 // Status describes the ledger. Later changes of the ledger do not affect the result.
 func (l *Ledger) Status(closed windows.Tick, problem string, now time.Time) *pipelineapi.RepairStatus {
 	s := &pipelineapi.RepairStatus{Due: len(l.Round), Problem: problem, Repairs: l.Repairs, Newest: l.Newest, RepairResult: l.Result}
-	s.Kept = current(s.Kept, now)
+	s.Kept, s.Warnings = current(s.Kept, now), l.Findings.warnings(now)
 	for _, r := range l.Pending {
 		if r.First <= closed {
 			s.Due++
@@ -115,6 +122,7 @@ func (l *Ledger) Status(closed windows.Tick, problem string, now time.Time) *pip
 	for _, r := range l.Requests {
 		shown, from := r.Repair, windows.TickOf(r.From)
 		shown.Percent = int(min(99, 100*float64(r.Done-from)/float64(max(windows.TickOf(r.To)-from, 1))))
+		shown.Warnings = r.Findings.warnings(now)
 		switch r.State {
 		case pipelineapi.RepairDone:
 			shown.Percent = 100
@@ -151,5 +159,5 @@ func Remarks(s *pipelineapi.RepairStatus, now time.Time) (remarks []string) {
 	for _, k := range kept {
 		remarks = append(remarks, k.Text())
 	}
-	return remarks
+	return append(remarks, s.Warnings...)
 }

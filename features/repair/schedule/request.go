@@ -15,11 +15,14 @@ const maxRequests, maxRunning = 10, 4
 // Request is a requested repair. The windows that end in (Done, Last] are left.
 type Request struct {
 	pipelineapi.Repair
-	Done windows.Tick `json:"done"`
-	Last windows.Tick `json:"last"`
+	Done     windows.Tick `json:"done"`
+	Last     windows.Tick `json:"last"`
+	Findings Findings     `json:"findings,omitempty"`
 
 	size     size
 	failures int
+	// afterReports says that no window was reported after the request had passed that window.
+	afterReports bool
 }
 
 func (r *Request) start(plan Plan) {
@@ -29,7 +32,7 @@ func (r *Request) start(plan Plan) {
 		_, last := plan.Affected(to, to)
 		r.Last = max(r.Last, last)
 	}
-	r.Unchanged, r.Kept = 0, nil
+	r.Unchanged, r.Kept, r.Findings, r.afterReports = 0, nil, nil, true
 	if r.DryRun {
 		r.RepairResult = pipelineapi.RepairResult{}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // Piece names the rows that one run repairs.
@@ -29,7 +30,7 @@ type Piece struct {
 
 // Options configure one run.
 type Options struct {
-	// Past has Reader, Functions, Pace and the limits. Its Warn, unless it is nil, receives the warnings about bad records.
+	// Past has Reader, Functions, Pace and the limits.
 	Past past.Options
 	// Twins is nil if no sender has a twin.
 	Twins history.Twins
@@ -76,6 +77,8 @@ type Outcome struct {
 	LastEnd windows.Tick
 	// Records is how many records of the sources were read.
 	Records int64
+	// Remarks counts the records and values that were not used as they were sent.
+	Remarks remark.Tally
 }
 
 // Kept describes rows that stay as they are, or stay absent, although they may be wrong.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/windows"
@@ -128,15 +127,9 @@ func (r *repair) maxDevices() int { return int(r.o.Past.MaxMemory >> 12) }
 
 // compute is step 2.
 func (r *repair) compute() error {
-	o := r.o.Past
-	o.Warn = func(w history.Warning) {
-		if w.Code == past.BadRecords && r.o.Past.Warn != nil {
-			r.o.Past.Warn(w)
-		}
-	}
-	stats, err := r.past.Replay(r.ctx, o, past.Replay{
+	stats, err := r.past.Replay(r.ctx, r.o.Past, past.Replay{
 		Ends: r.ends, Devices: r.piece.Devices, Twins: r.o.Twins, Followed: r.o.Followed, Index: r.o.Index,
-		Row: r.addComputed, Doubt: r.noteDoubt, Loss: r.noteLoss,
+		Row: r.addComputed, Doubt: r.noteDoubt, Loss: r.noteLoss, Remarks: &r.outcome.Remarks,
 	})
 	r.outcome.Records = stats.Records
 	return err

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -200,4 +201,14 @@ func TestAPieceStaysWithinItsLimits(t *testing.T) {
 	}
 	r.o.Past.MaxDisk = 0
 	r.expect(d, hours(0, 1000), "+2000 ~0 -0 =0")
+}
+
+func TestTheOutcomeCountsRecordsWithoutATime(t *testing.T) {
+	r := newRig(t)
+	r.store(hourly(3, "a", "b")...)
+	d := define("SELECT SUM(v) AS v FROM devices TIMESTAMP BY missing GROUP BY deviceId, " + byHour)
+	counts := r.expect(d, hours(1, 3), "+0 ~0 -0 =0").Remarks.Counts
+	if len(counts) != 1 || counts[0].Kind != remark.NoTime || counts[0].N != 6 {
+		t.Errorf("the remarks are %+v", counts)
+	}
 }

@@ -1,0 +1,44 @@
+package schedule
+
+import (
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
+)
+
+// Findings has one count for each kind of input that repairs did not use as it was sent. The live pipeline
+// cannot report that input, because it never evaluates late or imported readings.
+//
+// Pieces overlap, so a sum would count records twice. Each count is the greatest of any piece.
+type Findings []remark.Count
+
+// NoteRemarks adds the remarks of a piece to the piece's report.
+func (l *Ledger) NoteRemarks(p Piece, remarks remark.Tally, now time.Time) {
+	found := &l.Findings
+	if p.Request != nil && p.Request.ID != "" {
+		found = &p.Request.Findings
+	}
+	list := found.current(now)
+	for _, c := range remarks.Settled().Counts {
+		c.Last = windows.TickOf(now)
+		i := slices.IndexFunc(list, func(old remark.Count) bool { return old.Kind == c.Kind })
+		if i < 0 {
+			list = append(list, c)
+			continue
+		}
+		c.N, c.Span = max(c.N, list[i].N), max(c.Span, list[i].Span)
+		list[i] = c
+	}
+	*found = list
+}
+
+// current returns a copy of the counts that have not expired.
+func (f Findings) current(now time.Time) Findings {
+	return slices.DeleteFunc(slices.Clone(f), func(c remark.Count) bool { return now.Sub(c.Last.Time()) > reportLife })
+}
+
+func (f Findings) warnings(now time.Time) []string {
+	return remark.Tally{Counts: f.current(now)}.Lines("during a repair, at least ")
+}
