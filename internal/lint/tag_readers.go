@@ -19,7 +19,7 @@ const (
 	// withoutStoredTags are the packages that store nothing of what they compile, or only the routes of edge
 	// gateways, which never receive tags.
 	withoutStoredTags = `actors/actorbackup actors/partition/trial sql/past api/conditions api/ingroup cmd/cases edge/routes
-		cmd/gemello/accesscmd cmd/gemello/devicecmd cmd/gemello/pipelinecmd
+		cmd/gemello/accesscmd cmd/gemello/devicecmd cmd/gemello/pipelinecmd hub/pipelineadmin
 		features/dashboards/dashboardapi features/dashboards/panels features/gateways/deployments
 		features/devicetypes/advice features/devicetypes/draft features/devicetypes/typeapi
 		features/gateways/edgeadmin features/gateways/edgeapi features/history/historyapi
