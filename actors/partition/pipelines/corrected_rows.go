@@ -78,9 +78,10 @@ func (p *pipeline) skipRow(r *partition.Record) {
 		p.noteRecord(e)
 		return
 	}
-	if from, to := p.correctedTimes(r); !p.rejectTooOld(r, to) {
-		p.mark(marks.Mark{Device: p.deviceOf(), From: from, To: to})
-	}
+	// The row may be older than the setting repair. Its writer has accepted the correction, and the chain's
+	// totals must agree with each other.
+	from, to := p.correctedTimes(r)
+	p.mark(marks.Mark{Device: p.deviceOf(), From: from, To: to})
 }
 
 // correctedTimes returns the range that has the event times of the current row and of its earlier versions.

@@ -183,6 +183,14 @@ func TestAReaderNeverAddsACorrectedRow(t *testing.T) {
 	}
 }
 
+func TestAReaderFollowsACorrectionOfAnyAge(t *testing.T) {
+	g := newMarkingRig(t, Options{})
+	g.plans([]Definition{minuteSums("a", "t", windows.Hour)}, nil)
+	g.send(10, 7200, 1, rowid.Label{Repaired: true})
+	g.commit()
+	g.want(t, "mark a/d 9..10 x0")
+}
+
 func TestTheTimeOfARowIsItsWindowEndFromRules6On(t *testing.T) {
 	g := newMarkingRig(t, Options{})
 	stored := minuteSums("stored", "$time", 0)
