@@ -25,12 +25,19 @@ func (m *metrics) observeRemarks(source string, p int32, tallies map[string]rema
 		t.Confirmed = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.Confirmed, m.confirmed[name]))))
 		m.confirmed[name] = t.Confirmed
 		m.mu.Unlock()
+		sums := map[remark.Kind]float64{}
 		for _, c := range t.Settled().Counts {
 			if c.Kind.Harmless() { // alert rules add up all kinds
 				continue
 			}
-			labels := [...]string{name, number, source, string(c.Kind)}
-			m.affected.WithLabelValues(labels[:]...).Set(float64(c.N))
+			if c.Kind == remark.ActorFailed { // users' alert rules know it by the general kind
+				c.Kind = remark.Failed
+			}
+			sums[c.Kind] += float64(c.N)
+		}
+		for kind, sum := range sums {
+			labels := [...]string{name, number, source, string(kind)}
+			m.affected.WithLabelValues(labels[:]...).Set(sum)
 			set[labels] = true
 		}
 	}

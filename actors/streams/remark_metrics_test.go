@@ -21,3 +21,11 @@ func TestTheGaugeOfARemarkEndsWithTheRemark(t *testing.T) {
 		}
 	}
 }
+
+func TestAnActorsExceptionsKeepTheirReleasedKind(t *testing.T) {
+	tally := remark.Tally{Counts: []remark.Count{{Kind: remark.ActorFailed, N: 1}}}
+	set := newMetrics(nil, time.Now).observeRemarks("s", 0, map[string]remark.Tally{"p": tally}, nil)
+	if len(set) != 1 || !set[[4]string{"p", "0", "s", "failed"}] {
+		t.Errorf("the series are %v", set)
+	}
+}
