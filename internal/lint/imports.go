@@ -58,6 +58,8 @@ var directions = []direction{
 		why: "verification is pure; who asks and where keys are kept is another's"},
 	{from: []string{"persistence/eventlog/...", "persistence/recovery"}, not: []string{"actors/...", "windows/...", "sql/...", "ingest/...", "cluster/...", "api/...", "persistence/store"},
 		why: "the log knows records, not what they mean"},
+	{from: []string{"cluster/...", "persistence/...", "!persistence/history/..."}, not: []string{"windows/..."},
+		why: "only the history knows the rows of windows, because it reads result topics as tables"},
 	{from: []string{"persistence/eventlog/signin"}, not: []string{"..."}, but: []string{"internal/..."},
 		why: "it handles credentials, and knows neither topics nor records"},
 	{from: []string{"persistence/logserver/..."}, not: []string{"actors/...", "windows/...", "sql/...", "ingest/...", "cluster/...", "api/...", "persistence/store", "persistence/eventlog"},

@@ -17,7 +17,8 @@ var layers = [][]string{
 	{"actors", "api"},
 	{"sinks"},
 	{"ingest", "sql"},
-	{"cluster", "persistence", "windows"},
+	{"cluster", "persistence"},
+	{"windows"},
 	{"device", "console", "docs"},
 	{"internal"},
 }
