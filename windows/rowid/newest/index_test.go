@@ -63,6 +63,8 @@ func TestWhichVersionsCount(t *testing.T) {
 	old := func(revision int) Record { return unlabeled("a", 1, revision) }
 	timeless, outside := []Record{old(0), old(1)}, old(1)
 	timeless[0].Body, timeless[1].Body, outside.Outside = []byte(`{"n":1}`), []byte(`{"n":2}`), true
+	routed := old(0)
+	routed.ReadProperties([]byte(`{"iothub-message-source":"Telemetry","kind":"update","rev":"1"}`))
 	const twice = "more than once"
 	for name, c := range map[string]struct {
 		records []Record
@@ -82,6 +84,7 @@ func TestWhichVersionsCount(t *testing.T) {
 		"old revisions":           {[]Record{old(0), unlabeled("a", 2, 0), unlabeled("b", 1, 0), old(1), old(2)}, []int{1, 2, 4}, ""},
 		"old rows that are alike": {[]Record{old(0), old(0), old(1)}, []int{0, 1, 2}, twice},
 		"old rows without a time": {timeless, []int{0, 1}, twice},
+		"properties of a device":  {[]Record{old(0), routed}, []int{0, 1}, ""},
 		"old revision outside":    {[]Record{old(0), outside}, nil, "choose a longer range"},
 		"across the upgrade":      {[]Record{old(0), old(1), row(label{Version: 2, Revision: 2}), row(label{Version: 3, Revision: 3})}, []int{3}, ""},
 		"new run over an old row": {[]Record{old(0), row(label{Version: 9}), row(label{Version: 10, Revision: 1})}, []int{0, 2}, twice},

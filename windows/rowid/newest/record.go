@@ -79,7 +79,8 @@ func (r *Record) read(valueOf func(name string) []byte) {
 		return
 	}
 	r.Revision, r.Incomplete = 0, valueOf(device.HeaderIncomplete) != nil
-	if string(valueOf("kind")) == "update" {
+	// In a routed message, kind and rev are properties that the device has chosen.
+	if string(valueOf("kind")) == "update" && valueOf("iothub-message-source") == nil {
 		revision, _ := strconv.ParseUint(string(valueOf("rev")), 10, 32) // without a number, the record is no revision
 		r.Revision = uint32(revision)
 	}
