@@ -14,7 +14,11 @@ import (
 // row without a label.
 var ErrLabel = errors.New("the header " + Header + " is not a row label of version 1")
 
+// MaxVersion is the greatest version that a header can have.
+const MaxVersion = 1<<versionBits - 1
+
 const (
+	versionBits   = 62 // a version must fit into a database's bigint
 	formatVersion = "1"
 	separator     = '.'
 	base          = 36
@@ -99,7 +103,7 @@ func (l *Label) Parse(header, recordKey []byte) error {
 	if !known || len(letters) > 0 {
 		return ErrLabel
 	}
-	l.Version = r.number(62) // a greater version must still fit into a database's bigint
+	l.Version = r.number(versionBits)
 	for _, n := range [...]*uint32{&l.Revision, &l.Part, &l.Shape, &l.Writer, &l.Branch} {
 		*n = uint32(r.number(32))
 	}

@@ -99,7 +99,8 @@ func (r *repair) after(replaced *row) (version uint64, revision int64) {
 	if replaced == nil {
 		return version, 1
 	}
-	return max(version, replaced.label.Version+1), replaced.revision + 1
+	// Only another producer can have used up the versions. Of two equal versions, the later record wins.
+	return min(max(version, replaced.label.Version+1), rowid.MaxVersion), replaced.revision + 1
 }
 
 func (r *repair) withdraw(t *topic, written *row) error {

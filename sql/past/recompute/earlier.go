@@ -1,6 +1,7 @@
 package recompute
 
 import (
+	"bytes"
 	"cmp"
 	"math"
 	"slices"
@@ -24,7 +25,7 @@ import (
 
 // The reasons why earlier rows keep rows from being repaired.
 const (
-	withoutLabel = "the topic has rows of that time without an identity, such as those of an earlier release, and new rows would double them"
+	withoutLabel = "the topic has rows of that time without an identity, such as those of an earlier release or another producer, and new rows would double them; write to a new topic, and repair the range"
 	looseRows    = "an earlier query has written several rows for each group and window, and new rows would double them"
 	otherShape   = "an earlier query has written them with another window or grouping; 'gemello pipeline repair' replaces such rows"
 	stillOpen    = "a window that would replace them is still open"
@@ -185,9 +186,18 @@ func (r *repair) noteUnlabeled(t *topic, record *history.Row) {
 		last := tickOf(record.Time)
 		if end, ok := timeIn(record.Body, out.query.Column("System.Timestamp()", "System.WindowEnd()")); ok {
 			last = out.grid.EndFrom(end)
+		} else if r.isStray(record) {
+			continue
 		}
 		out.add(obstacle{cause: cause{kind: earlierRow, reason: withoutLabel}, ends: sql.Times{First: r.ends.First, Last: last}}, r.ends)
 	}
+}
+
+// isStray reports whether a record without a label is certainly not the row of one of the pipeline's windows.
+// Rows are JSON objects, and every node that can run Rules6 labels them.
+func (r *repair) isStray(record *history.Row) bool {
+	labelsAll := r.o.Stamp > 0 && r.definition.Rules.OrNewest() >= windows.Rules6
+	return !bytes.HasPrefix(record.Body, []byte("{")) || (labelsAll && record.Time > int64(r.o.Stamp/1000))
 }
 
 // deviceOfEarlier returns the only value in the group of an earlier row that is known as a device, or "".

@@ -23,6 +23,32 @@ func TestRowsWithoutAnIdentityAreNotDoubled(t *testing.T) {
 	r.expect(d, requested(1, 3), "+0 ~0 -0 =2, kept 1 in 2..2")
 }
 
+func TestAStrayRecordBlocksNoRepair(t *testing.T) {
+	const added, kept = "+2 ~0 -0 =0", "+0 ~0 -0 =0, kept 2 in 1..2"
+	for _, c := range []struct {
+		body    string
+		arrival float64
+		want    string
+	}{
+		{"hello", 4, added}, {"", 4, added}, {`{"test":1}`, 6, added},
+		{`{"test":1}`, 4, kept}, {fmt.Sprintf(`{"t":"%s"}`, hour(2)), 6, kept},
+	} {
+		r := newRig(t)
+		r.o.Stamp = uint64(hour(5).Time().UnixMicro())
+		r.store(hourly(2, "a")...)
+		r.write("output", hour(c.arrival), nil, []byte(c.body), nil)
+		r.expect(sums(byHour), hours(1, 2, "a"), c.want)
+	}
+}
+
+func TestARowWithTheGreatestVersionIsReplaced(t *testing.T) {
+	d := sums(byHour)
+	r := started(t, d, hourly(1, "a"), func(l *rowid.Label) { l.Version = rowid.MaxVersion })
+	r.store(late("a", 0.7))
+	r.expect(d, hours(1, 1), "+0 ~1 -0 =0")
+	r.expect(d, hours(1, 1), "+0 ~0 -0 =1")
+}
+
 func TestRowsOfAnotherPipelineStay(t *testing.T) {
 	other := sums(byDay)
 	other.Name = "other"
