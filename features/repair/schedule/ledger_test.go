@@ -150,6 +150,23 @@ func TestADeviceThatIsAlwaysLateCausesFewRepairsAndIsNamed(t *testing.T) {
 	}
 }
 
+func TestLateDevicesAreNamedInALargeFleet(t *testing.T) {
+	for _, c := range []struct{ occasional, always int }{{0, 100}, {maxSenders, 2}} {
+		l, now := ledgerWith(), present
+		send := func(prefix string, devices, times int) {
+			for i := range devices * times {
+				now = now.Add(oneUpload)
+				l.noteSender(fmt.Sprint(prefix, i%devices), now)
+			}
+		}
+		send("occasional", c.occasional, 2)
+		send("always", c.always, namedAfter)
+		if named := l.Status(year, "", now).Devices; len(named) != min(c.always, maxNamed) {
+			t.Errorf("%+v: %v are named", c, named)
+		}
+	}
+}
+
 func TestAPieceIsSplitByTimeAndThenByDevices(t *testing.T) {
 	l := ledgerWith(late("a", hour, day), late("b", hour, day), late("c", hour, day))
 	var sizes []string

@@ -36,12 +36,21 @@ func (l *Ledger) noteSender(id string, now time.Time) {
 	l.Senders = slices.DeleteFunc(l.Senders, func(s Sender) bool { return now.Sub(s.Newest) > senderLife })
 	i := slices.IndexFunc(l.Senders, func(s Sender) bool { return s.Device == id })
 	if i < 0 {
-		l.Senders = append(l.Senders[:min(len(l.Senders), maxSenders-1)], Sender{id, 1, now})
+		l.Senders = append(withRoom(l.Senders), Sender{id, 1, now})
 	} else if s := l.Senders[i]; now.Sub(s.Newest) >= oneUpload {
 		l.Senders[i] = Sender{id, s.Times + 1, now}
 	}
-	// The last sender makes room for the next: the rarest, and among those the longest silent.
-	slices.SortStableFunc(l.Senders, func(a, b Sender) int { return cmp.Or(b.Times-a.Times, b.Newest.Compare(a.Newest)) })
+	slices.SortStableFunc(l.Senders, func(a, b Sender) int { return cmp.Compare(b.Times, a.Times) })
+}
+
+// withRoom removes the longest silent sender from the rarer half of a full list. The other half stays, because
+// the devices of a large fleet would otherwise displace each other before any of them was named.
+func withRoom(senders []Sender) []Sender {
+	if len(senders) < maxSenders {
+		return senders
+	}
+	silent := slices.MinFunc(senders[maxSenders/2:], func(a, b Sender) int { return a.Newest.Compare(b.Newest) })
+	return slices.DeleteFunc(senders, func(s Sender) bool { return s.Device == silent.Device })
 }
 
 // Report notes that the windows that end in [first, last] will not be repaired.
