@@ -29,7 +29,8 @@ import (
 type Pipelines struct {
 	Node    *actors.Node
 	Repairs pipelineapi.Repairs // nil on an edge gateway
-	Past    pastsql.Repairs     // nil on an edge gateway
+	Past    pastsql.Repairs     // may be nil
+	Gateway bool                // the node is an edge gateway
 }
 
 var _ pipelineapi.Pipelines = Pipelines{}

@@ -84,6 +84,9 @@ func shortfallOf(topic string, kept pastsql.Kept, repair, reach windows.Tick) sh
 // checkRetention refuses pipelines whose setting repair reaches back further than one of their topics.
 func (p Pipelines) checkRetention(ctx context.Context, defs ...pipeline.Definition) error {
 	for _, d := range defs {
+		if p.Gateway && d.Repair != 0 {
+			return fmt.Errorf("pipeline %q: the setting repair cannot be used on an edge gateway, which keeps no history; remove the setting, or run the pipeline on the hub%.0w", d.Name, pipeline.ErrDefinition)
+		}
 		for _, s := range p.shortfalls(ctx, d) {
 			if s.refuses {
 				return fmt.Errorf("pipeline %q: %s%.0w", d.Name, s.text, pipeline.ErrDefinition)
