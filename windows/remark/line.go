@@ -79,7 +79,7 @@ var wordings = map[Kind]wording{
 	RoundedKey: {noun: noun{"call of the actor", "calls of the actor"}, what: "got a rounded self.key, because a JavaScript number has only 15 to 17 digits",
 		advice: "run gemello pipeline upgrade, after which such a key is a BigInt"},
 	LeftToRepair: {noun: record, what: "came too late for the first version of a row",
-		advice: "repairs correct such rows, so no action is needed"},
+		advice: "repairs correct such rows automatically"},
 	PastRepair: {noun: record, what: "arrived too late for a repair, up to SPAN after the event time",
 		advice: "if that time is right, run gemello pipeline repair for it, and raise the setting repair"},
 	SkippedCorrection: {noun: record, what: "corrected an earlier row of the source, but this pipeline's rows stay as they were",
