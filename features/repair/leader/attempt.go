@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/device"
@@ -16,6 +18,7 @@ import (
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // maxCommitBytes keeps transactions short, because an open transaction delays all readers of the result topic.
@@ -110,7 +113,7 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 
 	piece := recompute.Piece{FirstEnd: p.First, LastEnd: p.Last, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More}
 	options := recompute.Options{Past: place.Options, Twins: place.Twins, Now: w.o.Now(), Stamp: a.closure.Stamp, Followed: a.closure.Followed}
-	options.Refills = a.refills
+	options.Refills, options.Writers = a.refills, w.writers()
 	if p.Request != nil {
 		if w.indexed != p.Request {
 			w.indexed, w.index = p.Request, past.TimeIndex{}
@@ -128,6 +131,16 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 		err = context.Cause(ctx)
 	}
 	return outcome, err
+}
+
+// writers returns the value of [recompute.Options.Writers].
+func (s *Service) writers() map[uint32]bool {
+	stored, _ := s.o.Settings.WithPrefix(settings.Pipeline)
+	all := map[uint32]bool{}
+	for key := range stored {
+		all[rowid.Hash(strings.TrimPrefix(key, settings.Pipeline))] = true
+	}
+	return all
 }
 
 // awaitReadable waits until a query can read all rows that have been committed to a topic. A query stops at

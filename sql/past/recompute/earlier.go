@@ -28,6 +28,7 @@ const (
 	withoutLabel = "the topic has rows of that time without an identity, such as those of an earlier release or another producer, and new rows would double them; write to a new topic, and repair the range"
 	looseRows    = "an earlier query has written several rows for each group and window, and new rows would double them"
 	otherShape   = "an earlier query has written them with another window or grouping; 'gemello pipeline repair' replaces such rows"
+	formerName   = "a deleted pipeline has written those rows, and new rows would double them; use the name of that pipeline, or write to a new topic"
 	stillOpen    = "a window that would replace them is still open"
 	overlapping  = "they have the windows of an earlier query, and overlap the new rows at the edge of the range; repair a longer range"
 )
@@ -81,6 +82,9 @@ func (r *repair) eachEarlier(t *topic, ends sql.Times, visit func(*history.Row, 
 		err := r.eachWritten(t, unlabeled, read, func(record *history.Row, label *rowid.Label) error {
 			if label == nil {
 				return visit(record, nil)
+			}
+			if label.Writer != t.outputs[0].common.Writer {
+				return nil
 			}
 			// A repair that was cut short has written only some successors.
 			cutShort := r.withdraws() && label.Repaired && label.End <= ends.Last
@@ -190,6 +194,14 @@ func (r *repair) noteUnlabeled(t *topic, record *history.Row) {
 			continue
 		}
 		out.add(obstacle{cause: cause{kind: earlierRow, reason: withoutLabel}, ends: sql.Times{First: r.ends.First, Last: last}}, r.ends)
+	}
+}
+
+// noteOtherWriter makes an obstacle of a row that the pipeline has probably written under a former name.
+func (r *repair) noteOtherWriter(out *output, label *rowid.Label) {
+	deleted := r.o.Writers != nil && !r.o.Writers[label.Writer]
+	if deleted && label.Shape == out.common.Shape && !label.Withdrawn {
+		out.add(obstacle{cause: cause{kind: earlierRow, reason: formerName}, ends: instant(label.End), device: r.deviceOf(out, label)}, r.ends)
 	}
 }
 

@@ -49,6 +49,17 @@ func TestARowWithTheGreatestVersionIsReplaced(t *testing.T) {
 	r.expect(d, hours(1, 1), "+0 ~0 -0 =1")
 }
 
+func TestARenamedPipelineDoesNotDoubleItsRows(t *testing.T) {
+	former := sums(byHour)
+	former.Name = "former"
+	for exists, want := range map[bool]string{true: "+3 ~0 -0 =0", false: "+1 ~0 -0 =0, kept 2 in 1..2 a"} {
+		r := started(t, former, hourly(2, "a"))
+		r.store(late("b", 0.5))
+		r.o.Writers = map[uint32]bool{rowid.Hash(former.Name): exists}
+		r.expect(sums(byHour), requested(1, 2), want)
+	}
+}
+
 func TestRowsOfAnotherPipelineStay(t *testing.T) {
 	other := sums(byDay)
 	other.Name = "other"

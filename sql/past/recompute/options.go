@@ -43,6 +43,8 @@ type Options struct {
 	Now time.Time
 	// Stamp is that of the pipeline's current run. The new rows get a greater version even if Now is behind.
 	Stamp uint64
+	// Writers has the rowid.Label.Writer of each pipeline that exists. If it is nil, no pipeline counts as deleted.
+	Writers map[uint32]bool
 }
 
 // ErrTooLarge is wrapped by the error of a piece that needs too much memory or disk. A piece with fewer

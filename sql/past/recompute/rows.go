@@ -87,6 +87,10 @@ func (r *repair) readWritten() error {
 			if r.piece.Devices != nil && !r.wants(r.deviceOf(t.outputs[label.Branch], label)) {
 				return nil
 			}
+			if out := t.outputs[label.Branch]; label.Writer != out.common.Writer {
+				r.noteOtherWriter(out, label)
+				return nil
+			}
 			w := writtenRow(record, label)
 			return r.sort(t, &w)
 		})
@@ -101,7 +105,7 @@ func periodOf(t sql.Times) history.Period {
 	return history.Period{From: t.First.Millis(), To: t.Last.Millis() + 1}
 }
 
-// eachWritten visits the newest versions of the pipeline's rows with some ends, also if they are withdrawn. It also
+// eachWritten visits the newest versions of all writers' rows with some ends, also if they are withdrawn. It also
 // visits the records without a label that arrived in the filter's range.
 func (r *repair) eachWritten(t *topic, f history.Filter, ends sql.Times, visit func(*history.Row, *rowid.Label) error) error {
 	f.Columns = history.Properties
@@ -113,7 +117,7 @@ func (r *repair) eachWritten(t *topic, f history.Filter, ends sql.Times, visit f
 	}
 	defer rows.Close()
 	return rows.Each(r.ctx, func(record *history.Row, label *rowid.Label) error {
-		if label != nil && (label.Writer != t.outputs[0].common.Writer || !ends.Has(label.End)) {
+		if label != nil && !ends.Has(label.End) {
 			return nil
 		}
 		return visit(record, label)
