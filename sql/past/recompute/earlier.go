@@ -69,16 +69,25 @@ func (r *repair) eachEarlier(t *topic, ends sql.Times, visit func(*history.Row, 
 		lastEnds[out.common.Branch] = out.grid.PreviousEnd(out.grid.EndFrom(ends.Last + 1))
 	}
 	unlabeled := history.Filter{From: (read.First - r.definition.Early).Millis(), To: math.MaxInt64}
-	if !r.withdraws() && len(t.outputs) == 1 { // the repair of one device should not read the rows of all devices
-		all, err := table.Summarize(r.ctx, r.o.Past.Reader, t.name, unlabeled, periodOf(read))
-		onlyCurrent := all.Unlabeled == 0 && all.Origin == newest.OriginOf(&t.outputs[0].common)
-		if err != nil || (onlyCurrent && all.HasWindows(lastEnds[0].Millis(), read.Last.Millis())) {
-			return err
-		}
-	}
 	// A longer window ends after the range. The next row of each branch tells whether there is such a window.
 	for _, beyond := range []windows.Tick{0, 25 * windows.Hour, 32 * windows.Day, 367 * windows.Day} {
-		read.Last = ends.Last + beyond
+		if beyond > 0 {
+			read.First, read.Last, unlabeled = read.Last+1, ends.Last+beyond, history.Filter{}
+		}
+		if len(t.outputs) == 1 { // a summary usually saves reading the rows of all devices
+			all, err := table.Summarize(r.ctx, r.o.Past.Reader, t.name, unlabeled, periodOf(read))
+			onlyCurrent := all.Unlabeled == 0 && all.Origin == newest.OriginOf(&t.outputs[0].common)
+			switch {
+			case err != nil:
+				return err
+			case all.Records() == 0, onlyCurrent && beyond == 0 && r.withdraws(): // see cutShort
+				continue
+			case onlyCurrent && beyond == 0 && all.HasWindows(lastEnds[0].Millis(), read.Last.Millis()):
+				return nil
+			case onlyCurrent && all.LastEnd > ends.Last.Millis() && all.LastEnd <= read.Last.Millis():
+				return nil
+			}
+		}
 		err := r.eachWritten(t, unlabeled, read, func(record *history.Row, label *rowid.Label) error {
 			if label == nil {
 				return visit(record, nil)
@@ -99,7 +108,6 @@ func (r *repair) eachEarlier(t *topic, ends sql.Times, visit func(*history.Row, 
 		if err != nil || len(lastEnds) == 0 {
 			return err
 		}
-		read.First, unlabeled = read.Last+1, history.Filter{}
 	}
 	return nil
 }

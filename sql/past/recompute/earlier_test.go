@@ -144,3 +144,14 @@ func TestARowOfAnotherShapeStaysIfASuccessorLacksInput(t *testing.T) {
 		r.expect(sums(byHour), requested(1, 48), want)
 	}
 }
+
+func TestTheSearchForEarlierRowsReadsNoRowsOfTheCurrentQuery(t *testing.T) {
+	d := sums(byHour)
+	r := started(t, d, hourly(6, "a"))
+	r.expect(d, hours(1, 3), "+0 ~0 -0 =3")
+	withoutSearch := r.Scans.Swap(0)
+	r.expect(d, requested(1, 3), "+0 ~0 -0 =3")
+	if scans := r.Scans.Load(); scans != withoutSearch {
+		t.Errorf("the request has scanned %d parts instead of %d", scans, withoutSearch)
+	}
+}
