@@ -14,6 +14,8 @@ import { isTime } from './telemetry-time.js';
 const SHOWN = 12;
 /** The pauses, in ms, before each attempt to read the rows of a window. */
 const ATTEMPTS = [0, 1000, 2000, 4000, 8000];
+/** The table shows every version of a row, so it explains the header `kind`. */
+const KINDS = new Map([['update', 'updated'], ['delete', 'withdrawn']]);
 
 /** @param {{ signal: AbortSignal, changed: () => void, news: () => void }} o news: of rows that came by themselves */
 export function outcome({ signal, changed, news }) {
@@ -83,12 +85,12 @@ export function outcome({ signal, changed, news }) {
   return { rows, newestEnd };
 }
 
-/** Rows as a table of their members. @param {{ key: string | null, value: unknown }[]} list @param {number} [most] columns */
+/** Rows as a table of their members. @param {{ key: string | null, value: unknown, headers?: LogRecord['headers'] }[]} list @param {number} [most] columns */
 export function table(list, most = 32) {
   const columns = [...new Set(list.flatMap((r) => (r.value && typeof r.value === 'object' ? Object.keys(r.value) : [])))].slice(0, most);
   const cell = (/** @type {any} */ v) => (typeof v === 'number' ? count(v, 3) : typeof v === 'string' ? (isTime(v) ? time(v) : v.slice(0, 200)) : json(v, { longest: 200 }));
   const numbers = new Set(columns.filter((c) => list.every((r) => ['number', 'undefined'].includes(typeof (/** @type {any} */ (r.value))?.[c]))));
   if (!columns.length) return h('table', {}, h('tbody', {}, list.map((r) => h('tr', {}, h('td', { class: 'm' }, r.key), h('td', { class: 'm' }, json(r.value, { longest: 200 }))))));
   return h('table', { class: 'rows-out' }, h('thead', {}, h('tr', {}, columns.map((c) => h('th', { class: numbers.has(c) ? 'n' : '' }, c)), h('td', { class: 'rest' }))),
-    h('tbody', {}, list.map((r) => h('tr', {}, columns.map((c) => h('td', { class: numbers.has(c) ? 'm n' : 'm' }, Object.hasOwn(Object(r.value), c) ? cell(/** @type {any} */ (r.value)[c]) : '')), h('td', { class: 'rest' })))));
+    h('tbody', {}, list.map((r) => h('tr', {}, columns.map((c) => h('td', { class: numbers.has(c) ? 'm n' : 'm' }, Object.hasOwn(Object(r.value), c) ? cell(/** @type {any} */ (r.value)[c]) : '')), h('td', { class: 'rest' }, KINDS.get(String(r.headers?.kind)))))));
 }

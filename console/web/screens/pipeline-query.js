@@ -13,9 +13,12 @@ const bare = (text) => text.replace(TOKEN, (all, comment, quoted) => (comment ||
 /** Whether records have times of their own; otherwise their time is that of their arrival. @param {string} text */
 export const timed = (text) => /\btimestamp\s+by\b/i.test(bare(text));
 
-/** Whether a query holds rows back without tumbling or hopping windows: it has a stream join, an analytic function,
+/** Whether a query holds rows back without windows that the page can draw: it has HOLD, a stream join, an analytic function,
  * a sliding window or a session window. @param {string} text */
-export const holdsRows = (text) => /\b(sliding|session)(window)?\s*\(|\bisfirst\s*\(|\blimit\s+duration\b|\bjoin\b[^]*\bdatediff\s*\(/i.test(bare(text));
+export const holdsRows = (text) => /\b(sliding|session)(window)?\s*\(|\bisfirst\s*\(|\b(limit|hold)\s+duration\b|\bjoin\b[^]*\bdatediff\s*\(/i.test(bare(text));
+
+/** Whether a query has tumbling or hopping windows. @param {string} text */
+export const hasFixedWindows = (text) => /\b(tumbling|hopping)(window)?\s*\(/i.test(bare(text));
 
 /** The names of a query's actors, in lower case. @param {string} text */
 export const actorsOf = (text) => [...text.replace(TOKEN, (all, comment) => (comment || all[0] === "'" ? ' ' : all)).matchAll(/\bactor\s*\.\s*["[]?([\w-]+)["\]]?\s*\(/gi)].map((m) => m[1].toLowerCase());

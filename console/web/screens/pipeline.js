@@ -16,7 +16,7 @@ import { editing } from './pipeline-edit.js';
 import { stages } from './pipeline-graph.js';
 import { outcome } from './pipeline-outcome.js';
 import { picture } from './pipeline-picture.js';
-import { actorsOf, holdsRows, pipelineState, policies, query, timed } from './pipeline-query.js';
+import { actorsOf, hasFixedWindows, holdsRows, pipelineState, policies, query, timed } from './pipeline-query.js';
 import { references } from './pipeline-references.js';
 import { timeline } from './pipeline-time.js';
 import { apart } from './pipeline-windows.js';
@@ -90,7 +90,7 @@ export async function open(page, place, signal) {
         may('apply_pipeline') && [
           h('button', { type: 'button', click: () => edit() }, 'Edit query ', h('kbd', { 'aria-hidden': 'true' }, 'e')),
           h('button', { type: 'button', click: () => edit(true) }, 'Dry run on the last hour')],
-        may('repair_pipeline') && Boolean(line.newest?.steps.length) && h('button', { type: 'button', 'aria-expanded': state.repairForm, click: toggleRepairForm }, 'Repair')));
+        may('repair_pipeline') && hasFixedWindows(p.query) && h('button', { type: 'button', 'aria-expanded': state.repairForm, click: toggleRepairForm }, 'Repair')));
   }
 
   /** What keeps the pipeline from running, and what is probably not meant. @param {Pipeline} p */

@@ -4,7 +4,7 @@ import { accessible, call, go, stranger, test, visit } from '../console.js';
 import { mock, until } from '../mock.js';
 
 const query =
-  'SELECT deviceId, COUNT(*) AS n INTO repaired FROM devices GROUP BY deviceId, TumblingWindow(second, 1)';
+  'SELECT deviceId, COUNT(*) AS n INTO repaired FROM devices GROUP BY deviceId, TumblingWindow(second, 1) HOLD Duration(second, 1)';
 
 test('the form starts a dry run and shows its outcome', async () => {
   await call('PUT', 'pipelines/repaired', { query });
