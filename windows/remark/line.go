@@ -82,7 +82,7 @@ var wordings = map[Kind]wording{
 		advice: "repairs correct such rows automatically"},
 	PastRepair: {noun: record, what: "arrived too late for a repair, up to SPAN after the event time",
 		advice: "if that time is right, run gemello pipeline repair for it, and raise the setting repair"},
-	SkippedCorrection: {noun: record, what: "corrected an earlier row of the source, but this pipeline's rows stay as they were",
+	SkippedCorrection: {noun: record, what: "corrected an earlier row of the source, but only a repair can correct this pipeline's rows",
 		advice: "to include the corrections, query the source with gemello sql"},
 }
 

@@ -5,6 +5,8 @@ type Remedies struct {
 	Repair bool // the setting repair could be added
 	Grace  bool // GRACE and the action accept could be used
 
+	Repairing bool // the pipeline has the setting repair
+
 	rule bool // the advice is for an alarm rule
 }
 
@@ -19,6 +21,8 @@ func (r Remedies) advice(k Kind) string {
 		return w.advice + ", or add the setting repair to correct the rows afterwards"
 	case delayed && r.Grace:
 		return w.advice + ", or set on_late and on_out_of_order to accept and add GRACE to revise the rows"
+	case k == Gap && r.Repairing:
+		return "if late readings fill the gap, a repair counts the step after all; otherwise " + w.advice
 	case k == PastGrace && r.Grace:
 		return "add GRACE to the query, or make it longer"
 	case k == SkippedCorrection && r.Repair:

@@ -83,3 +83,11 @@ func TestEventsExpireButConfirmationsStay(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAdviceForAGapMentionsRepairsOnlyIfTheyRun(t *testing.T) {
+	for _, repairing := range []bool{false, true} {
+		if got := (Remedies{Repairing: repairing}).advice(Gap); strings.Contains(got, "a repair counts") != repairing {
+			t.Errorf("repairing is %v, and the advice is %q", repairing, got)
+		}
+	}
+}

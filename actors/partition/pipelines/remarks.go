@@ -58,7 +58,7 @@ func (c *Core) TakeRemarks() map[string]FreshRemarks {
 // enrichments are as for [CheckRepair].
 func RemediesOf(d *Definition, queries []*sql.Query, enrichments []string) remark.Remedies {
 	if d.Repair != 0 {
-		return remark.Remedies{}
+		return remark.Remedies{Repairing: true}
 	}
 	repaired := *d
 	repaired.Repair, repaired.Rules = d.Late+windows.Day, windows.NewestRules // an apply with repair switches the rules
