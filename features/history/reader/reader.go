@@ -159,7 +159,9 @@ func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
 		s.Warnings = q.warningsWithImports(begin)
 	case q.filter.From < begin.Time:
 		// The log answers a recent range alone. Any other range needs the files.
-		s.Parts = append(s.Parts, failedPart{history.PartInfo{MinTime: q.filter.From, MaxTime: min(begin.Time, q.filter.To) - 1}, q.unreadable})
+		info := history.PartInfo{MinTime: q.filter.From, MaxTime: min(begin.Time, q.filter.To) - 1}
+		info.Labels.Unlabeled = 1 // a reader of tables would skip a part without records
+		s.Parts = append(s.Parts, failedPart{info, q.unreadable})
 	case q.timedOut:
 		s.Warnings = []history.Warning{{Code: history.Gap, Message: "the history's location does not answer, so the query read only the log; records that only the history has are missing"}}
 	}

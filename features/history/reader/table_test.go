@@ -1,6 +1,8 @@
 package reader
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -121,6 +123,26 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 				}
 				return nil
 			}))
+		}
+	})
+}
+
+var errOffline = errors.New("the location is offline")
+
+type offlineStore struct{ destination.Store }
+
+func (offlineStore) List(context.Context, string) ([]destination.Info, error) { return nil, errOffline }
+
+func TestATableDoesNotSilentlyLackAnUnreadableHistory(t *testing.T) {
+	onBothLogs(t, func(t *testing.T, r *rig) {
+		r.commitAt(10, result("a", 10, 1, rowid.Label{Version: 1}))
+		store := manifest.NewStore(offlineStore{destination.NewFolder(destination.FolderOptions{Root: t.TempDir()})}, "id")
+		q, err := past.Compile("SELECT SUM(n) AS n FROM t", past.CompileOptions{})
+		must(t, err)
+		o := past.Options{Reader: New(Options{Log: r.log, Hub: "hub", Store: store}), From: minute(-600), To: minute(60)}
+		o.Row = func([]byte) error { return nil }
+		if _, err := q.Run(t.Context(), o); !errors.Is(err, errOffline) {
+			t.Errorf("the query has the error %v", err)
 		}
 	})
 }
