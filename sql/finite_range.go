@@ -11,8 +11,8 @@ import (
 // Earliest says how far back the WHERE conditions of a finite query ask for records. A field is
 // windows.Unset if there is no such condition, and windows.MinTick if the conditions set no lower bound.
 type Earliest struct {
-	// Arrival and Measured follow from comparisons of the arrival time, or of a device's $time, with
-	// constants. No record with an earlier arrival or time of measurement can match.
+	// Arrival and Measured follow from comparisons of the arrival time, or of $time, with constants. No record
+	// with an earlier arrival or time of measurement can match, unless a topic's payload dates it ahead.
 	Arrival, Measured windows.Tick
 	// Other follows from any other condition on a time. It is only a hint, because such a condition does
 	// not say when the matching records have arrived.
@@ -226,7 +226,7 @@ func (t *timeConditions) compared(subject, bound syntax.Expr, lower bool) Earlie
 	case arrivalClock: // a late upload can have any earlier time of measurement
 		t.c.q.comparesArrival = true
 		return Earliest{at, windows.MinTick, windows.Unset}
-	case measuredClock:
+	case measuredClock, payloadClock:
 		return Earliest{max(at-MaxClockLead, windows.MinTick), at, windows.Unset}
 	case rangeClock:
 		return Earliest{at, at, windows.Unset}

@@ -12,6 +12,7 @@ func TestTimeConditionsWidenTheDefaultRangeOrGetAWarning(t *testing.T) {
 	const usual, asked, start = "2030-01-01T12", "2029-12-20T00", "1970-01-01T00"
 	expand := strings.NewReplacer("?", "SELECT t FROM devices WHERE", "ARRIVAL", "EventEnqueuedUtcTime", "OLD", "'2029-12-20'", "NEW", "'2030-01-02T06:00:00Z'")
 	b := newBench(t, fleet())
+	b.sources["daily"] = []memoryPart{fleet()}
 	for _, c := range []struct {
 		query, from string
 		warns       bool
@@ -32,6 +33,7 @@ func TestTimeConditionsWidenTheDefaultRangeOrGetAWarning(t *testing.T) {
 		{"WITH s AS (SELECT ARRIVAL AS seen FROM devices) SELECT COUNT(*) AS n FROM s WHERE seen > OLD", asked, false},
 		{"? ARRIVAL > OLD AND t > LAG(t) OVER (LIMIT DURATION(hour, 1))", asked, false},
 		{"SELECT a.t FROM devices a JOIN devices b ON a.t = b.t AND DATEDIFF(second, a, b) BETWEEN 0 AND 1 WHERE b.ARRIVAL > OLD", asked, false},
+		{"SELECT t FROM daily WHERE $time > OLD", "2029-12-19T23:55", false},
 		{"? time > OLD", usual, true},
 		{"? time > NEW AND time < '2031-01-01'", usual, false},
 		{"? YEAR(time) = 2029", usual, true},
