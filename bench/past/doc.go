@@ -10,6 +10,7 @@
 //
 // With --repair, a node instead repairs the daily rows of all devices, and then the rows of single devices. The
 // CPU time of the latter includes the import that causes the repair, and the idle time until the repair begins.
+// The first repair after a restart has its own figure.
 //
 // The node's times include HTTP and the encoding of the answer. DuckDB's times leave out the start of
 // Python. Both programs read the files from the operating system's cache, and may use all cores.

@@ -51,10 +51,33 @@ func (r *run) compareRepairs(ctx context.Context) error {
 		}
 	}
 	oneCPU := (n.CPU() - before).Seconds() / float64(r.Rounds)
-	bench.Report(r.out, r.name("repair"), 1, fillCPU, "fill-cpu-s", allCPU, "all-days-cpu-s", oneCPU, "device-day-cpu-s")
+	n.Close()
+	firstCPU, err := r.repairAfterStart(ctx)
+	if err != nil {
+		return err
+	}
+	bench.Report(r.out, r.name("repair"), 1, fillCPU, "fill-cpu-s", allCPU, "all-days-cpu-s", oneCPU, "device-day-cpu-s", firstCPU, "after-start-cpu-s")
 	// The cheaper of the two repairs of all days counts, so that a slow comparison cannot improve the ratio.
-	fmt.Fprintf(r.out, "REPORT\treadings=%d\trounds=%d\tdevice_day_vs_all_days=%.4f\n", r.fleet.readings(), r.Rounds, oneCPU/min(fillCPU, allCPU))
+	whole := min(fillCPU, allCPU)
+	fmt.Fprintf(r.out, "REPORT\treadings=%d\trounds=%d\tdevice_day_vs_all_days=%.4f\tafter_start_vs_all_days=%.4f\n",
+		r.fleet.readings(), r.Rounds, oneCPU/whole, firstCPU/whole)
 	return nil
+}
+
+// repairAfterStart returns the CPU seconds of a node's first repair, which must also find out where the log
+// has the rows of each window.
+func (r *run) repairAfterStart(ctx context.Context) (float64, error) {
+	n, err := r.startNode(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer n.Close()
+	if err := n.Rest(ctx); err != nil {
+		return 0, err
+	}
+	before := n.CPU()
+	err = r.repairOne(ctx, n, r.Rounds)
+	return (n.CPU() - before).Seconds(), err
 }
 
 // repairAll requests a repair of all days, and returns its result and its CPU time in seconds.
