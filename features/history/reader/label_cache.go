@@ -10,9 +10,9 @@ import (
 
 const (
 	// blockOffsets is the size of a block of the log. Block n begins at the offset n*blockOffsets.
-	blockOffsets = 1 << 12
-	// maxCachedLabels limits the cache to about 6 MiB, which cover over 100 million rows of the log.
-	maxCachedLabels = 1 << 15
+	blockOffsets = 1 << 10
+	// maxCachedLabels limits the cache to about 12 MiB, which cover over 60 million rows of the log.
+	maxCachedLabels = 1 << 16
 )
 
 // labelCache remembers which windows are in the blocks of the log, and in the files for which the manifest

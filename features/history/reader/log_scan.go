@@ -27,7 +27,7 @@ func (p *logPart) Info() history.PartInfo { return p.info }
 
 func (p *logPart) Scan(ctx context.Context, visit func(*history.Batch) error) error {
 	var batch history.Batch
-	// The batch gets copies, because a few small rows could otherwise keep many fetches in memory.
+	// The batch gets copies, because the next row overwrites the bytes of a row.
 	var text []byte
 	keep := func(value []byte) []byte {
 		text = append(text, value...)

@@ -77,6 +77,10 @@ func (r *repair) addComputed(q *sql.Query, env *sql.Env) error {
 func (r *repair) readWritten() error {
 	for _, t := range r.topics {
 		var f history.Filter
+		if !r.withdraws() { // an empty range at the first window spares the reader the older part of the log
+			f.From = (r.ends.First - r.definition.Early).Millis()
+			f.To = f.From
+		}
 		if !slices.ContainsFunc(t.outputs, func(out *output) bool { return len(out.query.Keys) > 1 }) {
 			f.Keys = r.piece.Devices // a group of only the device is the key of its records
 		}
