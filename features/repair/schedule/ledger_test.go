@@ -315,3 +315,14 @@ func TestFindingsLastForAWeekOrUntilAnEdit(t *testing.T) {
 		t.Errorf("after an edit, the findings are %v and %v", l.Findings, r.Findings)
 	}
 }
+
+func TestDryRunsAreForgottenFirst(t *testing.T) {
+	l := ledgerWith()
+	for i := range 2 * maxRequests {
+		request(t, l, fmt.Sprint(i), 0, day).DryRun = i > 0
+		l.Cancel("")
+	}
+	if len(l.Requests) != maxRequests || l.Requests[0].DryRun {
+		t.Errorf("there are %d requests, and the first is %+v", len(l.Requests), l.Requests[0])
+	}
+}

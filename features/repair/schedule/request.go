@@ -64,7 +64,11 @@ func (l *Ledger) Request(plan Plan, repair pipelineapi.Repair) error {
 		return fmt.Errorf("%d repairs of the pipeline are already running; wait for them, or cancel them%.0w", maxRunning, device.ErrArgument)
 	}
 	if len(l.Requests) >= maxRequests {
-		oldest := slices.IndexFunc(l.Requests, func(r *Request) bool { return r.State != pipelineapi.RepairRunning })
+		// Dry runs go first, because the status and the readers of a chain rely on the other requests.
+		oldest := slices.IndexFunc(l.Requests, func(r *Request) bool { return r.DryRun && r.State != pipelineapi.RepairRunning })
+		if oldest < 0 {
+			oldest = slices.IndexFunc(l.Requests, func(r *Request) bool { return r.State != pipelineapi.RepairRunning })
+		}
 		l.Requests = slices.Delete(l.Requests, oldest, oldest+1)
 	}
 	r := &Request{Repair: repair}
