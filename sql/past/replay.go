@@ -93,6 +93,8 @@ type Doubt struct {
 	Device string
 	// Reason can follow "because".
 	Reason string
+	// Lasting says that the input is a row that even a repair has left incomplete.
+	Lasting bool
 }
 
 // replay is what a [run] has in addition if it replays a pipeline.

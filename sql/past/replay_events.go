@@ -84,7 +84,8 @@ func (l *leaf) replay() error {
 	}
 	l.env.Timestamp, e.leaf = w.at, l
 	if w.metadata.headers.Header(device.HeaderIncomplete) != nil {
-		w.doubt(incompleteInput)
+		at := sql.Times{First: w.at, Last: w.at}
+		r.doubt(Doubt{Leaf: l.q, Times: at, Device: l.env.Device(), Reason: incompleteInput, Lasting: e.labeled && e.label.Repaired})
 	}
 	if w.decoder.Unnamed() > e.unnamed {
 		w.doubt(missingBirth)

@@ -387,8 +387,9 @@ func (c *Core) describe(r *partition.Record) bool {
 	e.Property, e.Properties, e.System = c.property, c.properties, c.system
 	c.headers = r
 	if !c.readsMessages() {
-		c.inputAge, c.incomplete = inputAgeOf(r), len(r.Headers) > 0 && isIncomplete(r)
 		c.row.read(r, e)
+		c.inputAge = inputAgeOf(r)
+		c.incomplete = len(r.Headers) > 0 && isIncomplete(r) && c.row.correction != repaired // no live row counts a repaired row
 	} else {
 		if kind := r.Header(device.HeaderKind); len(kind) > 0 && string(kind) != device.KindTelemetry {
 			return false

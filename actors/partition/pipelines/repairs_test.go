@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/marks"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
@@ -245,4 +246,14 @@ func TestARepairMovesTheClockOfAnAbandonedPartition(t *testing.T) {
 			t.Errorf("tick %d: the watermark is %s, want %s", i, got, want)
 		}
 	}
+}
+
+func TestAnIncompleteRepairedRowLeavesLiveRowsComplete(t *testing.T) {
+	r := lossRig(t, senderOptions(0, 1), shortCounts)
+	r.readUpTo(6)
+	row, label := siteReading(6), rowid.Label{End: windows.Second, Repaired: true, Incomplete: true}
+	row.Headers = []partition.Header{{Key: device.HeaderIncomplete, Value: []byte("true")}, {Key: rowid.Header, Value: label.Append(nil, row.Key)}}
+	r.apply(row)
+	r.readUpTo(16)
+	r.wantCounts("short", "5 4 5")
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/logrecord"
 	"github.com/gemello/gemello/windows/rowid"
 )
@@ -35,7 +36,7 @@ func (p *pair) add(w *row) {
 // agrees reports whether the written row needs no correction.
 func (p *pair) agrees() bool {
 	a, b := p.computed, p.written
-	return a != nil && !p.partial && !b.label.Incomplete && bytes.Equal(a.key, b.key) && equalBodies(a.body, b.body)
+	return a != nil && !p.partial && a.label.Incomplete == b.label.Incomplete && bytes.Equal(a.key, b.key) && equalBodies(a.body, b.body)
 }
 
 // compareAll is step 5.
@@ -72,9 +73,16 @@ func (r *repair) compare(p *pair) error {
 		}
 	}
 	label := &cmp.Or(p.computed, written).label
-	out, agrees := t.outputs[label.Branch], exists && p.agrees()
-	found := out.obstacles.find(r.deviceOf(out, label), instant(label.End), func(o *obstacle) bool {
-		return o.kind == missingInput || (o.kind == earlierRow && !exists) || (!agrees && o.mayBeCountedIn(written))
+	out := t.outputs[label.Branch]
+	id, hasComplete := r.deviceOf(out, label), written != nil && !written.label.Incomplete
+	incomplete := !hasComplete && out.obstacles.find(id, instant(label.End), (*obstacle).makesIncomplete) != nil
+	if p.computed != nil {
+		p.computed.label.Incomplete = incomplete
+	}
+	agrees := exists && p.agrees()
+	found := out.obstacles.find(id, instant(label.End), func(o *obstacle) bool {
+		return o.kind == missingInput || (o.kind == earlierRow && !exists) || (o.kind == incompleteSource && hasComplete) ||
+			(!agrees && o.mayBeCountedIn(written))
 	})
 	switch {
 	case found != nil:
@@ -83,8 +91,8 @@ func (r *repair) compare(p *pair) error {
 	case agrees:
 		r.outcome.Unchanged++
 		return nil
-	case p.computed == nil:
-		return r.withdraw(t, written)
+	case p.computed == nil: // a withdrawn row of the source is not read, so it causes no obstacle
+		return r.withdraw(t, written, incomplete || (written.label.Repaired && written.label.Incomplete))
 	case exists:
 		return r.write(Changed, t, p.computed, written)
 	case written != nil && !written.label.Withdrawn: // step 4 has withdrawn the row since it was read
@@ -103,9 +111,11 @@ func (r *repair) after(replaced *row) (version uint64, revision int64) {
 	return min(max(version, replaced.label.Version+1), rowid.MaxVersion), replaced.revision + 1
 }
 
-func (r *repair) withdraw(t *topic, written *row) error {
+func (r *repair) withdraw(t *topic, written *row, incomplete bool) error {
 	r.body = appendWithdrawn(r.body[:0], written.body, written.label.Plain)
-	return r.write(Withdrawn, t, &row{label: written.label, key: written.key, body: r.body}, written)
+	w := row{label: written.label, key: written.key, body: r.body}
+	w.label.Incomplete = incomplete
+	return r.write(Withdrawn, t, &w, written)
 }
 
 // write emits a row as the version after replaced, which may be nil.
@@ -113,7 +123,7 @@ func (r *repair) write(effect Effect, t *topic, w, replaced *row) error {
 	version, revision := r.after(replaced)
 	label, kind := w.label, "update"
 	label.Version, label.Revision, label.Part = version, 0, 0
-	label.Repaired, label.Incomplete, label.Rewritten = true, false, false
+	label.Repaired, label.Rewritten = true, false
 	switch effect {
 	case Added:
 		r.outcome.Added++
@@ -123,9 +133,13 @@ func (r *repair) write(effect Effect, t *topic, w, replaced *row) error {
 		r.outcome.Withdrawn++
 		label.Withdrawn, kind = true, "delete"
 	}
-	return r.emit(Change{Effect: effect, Topic: t.name, Key: w.key, Value: w.body, End: label.End, Headers: []logrecord.Header{
+	headers := []logrecord.Header{
 		{Key: kindHeader, Value: []byte(kind)},
 		{Key: revisionHeader, Value: strconv.AppendInt(nil, revision, 10)},
 		{Key: rowid.Header, Value: label.Append(nil, w.key)},
-	}})
+	}
+	if label.Incomplete {
+		headers = append(headers, logrecord.Header{Key: device.HeaderIncomplete, Value: []byte("true")})
+	}
+	return r.emit(Change{Effect: effect, Topic: t.name, Key: w.key, Value: w.body, End: label.End, Headers: headers})
 }

@@ -238,6 +238,9 @@ func (r *repair) deviceOfEarlier(t *topic, label *rowid.Label) (device string) {
 
 // obstacleTo returns what keeps a successor of an earlier row from being added, or nil.
 func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
+	forbids := func(o *obstacle) bool {
+		return o.kind == missingInput || o.kind == incompleteSource || (o.kind == lostRows && earlier.label.Incomplete) || o.mayBeCountedIn(earlier)
+	}
 	var indirect *obstacle
 	for _, out := range t.outputs {
 		ends, device := out.successors(&earlier.label), ""
@@ -247,7 +250,7 @@ func (r *repair) obstacleTo(t *topic, earlier *row) *obstacle {
 		if out.deviceKey >= 0 {
 			device = r.deviceOfEarlier(t, &earlier.label)
 		}
-		if o := out.obstacles.find(device, ends, func(o *obstacle) bool { return o.kind == missingInput || o.mayBeCountedIn(earlier) }); o != nil {
+		if o := out.obstacles.find(device, ends, forbids); o != nil {
 			return o
 		}
 		indirect = cmp.Or(indirect, out.obstacles.find(device, ends, func(o *obstacle) bool { return o.kind == earlierRow }))
@@ -277,7 +280,7 @@ func (r *repair) withdrawEarlier() error {
 			case found != nil:
 				r.keep(found, instant(label.End), 1)
 			default:
-				return r.withdraw(t, &earlier)
+				return r.withdraw(t, &earlier, false)
 			}
 			return nil
 		})

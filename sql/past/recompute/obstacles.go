@@ -40,7 +40,15 @@ const (
 	laterLoss
 	// earlierRow forbids adding a row, which would double a row that it cannot replace.
 	earlierRow
+	// lostRows stands for a restore or a setback, which loses late readings together with the rows that have
+	// counted them. A sink may still have those rows. So a row is written as incomplete, which fills the table
+	// but replaces no complete row in the sink. If the table has a complete row, laterLoss decides.
+	lostRows
+	// incompleteSource passes lostRows down a chain. It also forbids changing a complete row.
+	incompleteSource
 )
+
+func (o *obstacle) makesIncomplete() bool { return o.kind == lostRows || o.kind == incompleteSource }
 
 // mayBeCountedIn reports whether the obstacle is a later loss of records that a row, which may be nil, can have counted.
 func (o *obstacle) mayBeCountedIn(written *row) bool {
@@ -115,6 +123,10 @@ func instant(t windows.Tick) sql.Times { return sql.Times{First: t, Last: t} }
 
 // noteDoubt makes obstacles of input that could not be processed.
 func (r *repair) noteDoubt(d past.Doubt) {
+	why := cause{reason: d.Reason}
+	if d.Lasting {
+		why.kind = incompleteSource
+	}
 	for _, out := range r.outputs {
 		ends := out.query.Affected(d.Times)
 		if d.Leaf == nil { // the row can be that of the last step
@@ -122,7 +134,7 @@ func (r *repair) noteDoubt(d past.Doubt) {
 		} else if !slices.Contains(out.leaves, d.Leaf) {
 			continue
 		}
-		out.add(obstacle{cause: cause{reason: d.Reason}, ends: ends, device: d.Device}, r.ends)
+		out.add(obstacle{cause: why, ends: ends, device: d.Device}, r.ends)
 	}
 }
 
@@ -160,16 +172,15 @@ func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss)
 		add(0, 0)
 		return
 	}
-	// A restore or a setback loses rows together with their input, so no written row shows that it has counted a
-	// late reading. Keeping all rows absent would leave the table empty, so the repair adds them and says so.
 	uncertain := out.query.Affected(sql.Times{First: tickOf(loss.Arrived.From) - d.Repair, Last: tickOf(loss.Arrived.From)})
 	tookRows := loss.GoneBy != 0 && loss.Device == "" && d.Repair > 0
 	if tookRows {
-		o.reason += "; the rows that repairs add before that time lack any late readings among the lost records, even if a sink's earlier rows had them"
+		o.reason += "; repaired rows before that time lack any late readings among the lost records, so added rows are marked as incomplete"
 	}
 	add(d.Late, d.Early)
 	if tookRows && uncertain.Overlaps(r.ends) {
 		r.gapsAfter = append(r.gapsAfter, o)
+		out.add(obstacle{cause: cause{kind: lostRows, reason: string(loss.Reason)}, ends: uncertain}, r.ends)
 	}
 	// The reader of a chain waits for its writer, however long that takes.
 	o.kind, o.countedLive = laterLoss, !leaf.FromDevices || d.OnLate == "accept"
@@ -199,7 +210,7 @@ func (r *repair) keep(o *obstacle, ends sql.Times, rows int64) {
 
 // reportUnmet also reports the missing input of windows that have no rows, because that input could have made some.
 func (r *repair) reportUnmet() {
-	if r.outcome.Added > 0 {
+	if r.outcome.Added+r.outcome.Changed+r.outcome.Withdrawn > 0 {
 		for _, o := range r.gapsAfter {
 			r.keep(&o, o.ends, 0)
 		}

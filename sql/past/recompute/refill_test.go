@@ -1,10 +1,14 @@
 package recompute
 
 import (
+	"maps"
+	"slices"
 	"testing"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 func TestAChainIsRepairedWhereItsSourceWasRefilled(t *testing.T) {
@@ -32,4 +36,45 @@ func TestARefillReportsALaterGapThatMayHaveHadLateReadings(t *testing.T) {
 	r.expect(d, hours(1, 3), "+3 ~0 -0 =0")
 	r.expect(d, hours(4, 6), "+3 ~0 -0 =0, kept 0 in 100..100")
 	r.expect(d, hours(1, 6), "+0 ~0 -0 =6")
+	r.expectIncomplete("output", false, false, false, true, true, true)
+}
+
+// expectIncomplete checks the label and the header of each record of a topic.
+func (r *rig) expectIncomplete(topic string, want ...bool) {
+	r.t.Helper()
+	var got []bool
+	for _, record := range slices.Concat(r.Sources[topic]...) {
+		headers := maps.Collect(history.EachProperty(record.Properties))
+		label, err := rowid.Parse([]byte(headers[rowid.Header]), record.Key)
+		if err != nil || label.Incomplete != (headers[device.HeaderIncomplete] == "true") {
+			r.t.Fatalf("a record has the headers %v: %v", headers, err)
+		}
+		got = append(got, label.Incomplete)
+	}
+	if !slices.Equal(got, want) {
+		r.t.Errorf("the records of %s are incomplete: %v, want %v", topic, got, want)
+	}
+}
+
+func TestRowsBeforeAGapStayIncompleteThroughAChain(t *testing.T) {
+	writer, gap := sums(byHour+" HAVING SUM(v) < 20"), lost(99.2, 99.7, "")
+	reader := define("SELECT deviceId, SUM(v) AS v INTO daily FROM output TIMESTAMP BY t GROUP BY deviceId, " + byDay)
+	r := started(t, writer, hourly(1, "b"))
+	r.expect(reader, hours(24, 24), "+1 ~0 -0 =0")
+	writer.Repair, gap.GoneBy = hour(200)-t0, gap.Arrived.To
+	r.Losses[history.Devices] = []history.Loss{gap}
+	r.store(hourly(1, "a")...)
+	for _, want := range []string{"+1 ~0 -0 =1", "+0 ~1 -0 =1", "+0 ~0 -1 =1"} {
+		r.expect(writer, hours(1, 1), want+", kept 0 in 100..100")
+		r.expect(reader, hours(24, 24), want)
+		r.run(r.compile(writer), hours(1, 1)) // a second repair adds no record
+		r.run(r.compile(reader), hours(24, 24))
+		r.store(late("a", 0.7))
+	}
+	r.expectIncomplete("output", false, true, true, true)
+	r.expectIncomplete("daily", false, true, true, true)
+
+	r.store(late("b", 1.7))
+	r.expect(writer, hours(2, 2), "+1 ~0 -0 =0, kept 0 in 100..100")
+	r.expect(reader, hours(24, 24), "+0 ~0 -0 =0, kept 1 in 24..24 b")
 }

@@ -44,7 +44,7 @@ type repair struct {
 	sorter  *past.FieldSorter
 	devices map[string]bool // that have rows; nil unless rows of earlier queries are to be withdrawn
 	outcome Outcome
-	// gapsAfter are the losses that may have had late readings for rows that the piece adds.
+	// gapsAfter are the losses that may have had late readings for rows that the piece writes.
 	gapsAfter []obstacle
 
 	// Buffers.
