@@ -64,7 +64,7 @@ func (e *exporter) warnOfReplaced(ctx context.Context, spans map[int32]span) err
 		e.warn(newest.Warning{Code: "replacedRows", Message: fmt.Sprintf(
 			"the export includes rows that were replaced or withdrawn (%d in all), so a window can count more than once; to leave them out, use --newest", index.Hidden)})
 	}
-	index.Moved = 0 // the export has those rows
+	index.Moved, index.Presumed = 0, 0 // the export has those rows
 	e.warn(index.Warnings(e.Topic)...)
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // Pipeline is a stored pipeline whose rows can be computed from the past, as if every record had arrived at
@@ -176,6 +177,9 @@ func (r *replay) doubt(d Doubt) {
 func (r *run) finishReplay(ctx context.Context, snapshots []*history.Snapshot, parts []*part) error {
 	replay, lostFile := r.o.replay, false
 	for i, snapshot := range snapshots {
+		if slices.ContainsFunc(snapshot.Warnings, func(w history.Warning) bool { return w.Code == newest.PresumedRevisions }) {
+			replay.Remarks.Add(&remark.Event{Kind: remark.PresumedRevision, Text: "an earlier record of " + r.q.Sources[i] + " was left out"})
+		}
 		if snapshot.Losses == nil {
 			continue
 		}

@@ -28,6 +28,7 @@ const (
 	LeftToRepair      Kind = "left_to_repair"     // left out of the live rows, and marked for a repair
 	PastRepair        Kind = "past_repair"        // older than the setting repair; Span is the record's age
 	SkippedCorrection Kind = "skipped_correction" // a corrected row that a chained pipeline without repair has left out
+	PresumedRevision  Kind = "presumed_revision"  // a record without a label that has the headers of a revision
 )
 
 // The kinds that concern one value of a record.

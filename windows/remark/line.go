@@ -84,6 +84,8 @@ var wordings = map[Kind]wording{
 		advice: "if that time is right, run gemello pipeline repair for it, and raise the setting repair"},
 	SkippedCorrection: {noun: record, what: "corrected an earlier row of the source, but only a repair can correct this pipeline's rows",
 		advice: "to include the corrections, query the source with gemello sql"},
+	PresumedRevision: {noun: record, what: "had the headers kind: update and rev, and counted as a revision instead of new input",
+		advice: "if the producer is not a pipeline, rename one of those headers; gemello sql --all-versions reads every record"},
 }
 
 func wordingOf(k Kind) wording {

@@ -16,19 +16,22 @@ type Rank struct {
 	Incomplete bool
 }
 
-// Beside reports whether two rows are partial rows of one run, so that neither replaces the other.
-func (r Rank) Beside(other Rank) bool {
+// SharesRun reports whether two rows are of one run, and may both be partial.
+func (r Rank) SharesRun(other Rank) bool {
 	sameRun := r.Version-uint64(r.Revision) == other.Version-uint64(other.Revision)
-	return sameRun && r.Part != other.Part && r.Part != 0 && other.Part != 0
+	return sameRun && r.Part != 0 && other.Part != 0
 }
 
-// Replaces reports whether a row replaces an earlier record. A complete row beats an incomplete row.
+// Beside reports whether two rows are partial rows of one run, so that neither replaces the other.
+func (r Rank) Beside(other Rank) bool { return r.SharesRun(other) && r.Part != other.Part }
+
+// Replaces reports whether a row replaces an earlier record.
+func (r Rank) Replaces(earlier Rank) bool { return !r.Beside(earlier) && r.Beats(earlier) }
+
+// Beats compares a row with an earlier record, whatever their parts. A complete row beats an incomplete row.
 // Then the greater version wins, and then the later record.
-func (r Rank) Replaces(earlier Rank) bool {
-	switch {
-	case r.Beside(earlier):
-		return false
-	case r.Incomplete != earlier.Incomplete:
+func (r Rank) Beats(earlier Rank) bool {
+	if r.Incomplete != earlier.Incomplete {
 		return earlier.Incomplete
 	}
 	return r.Version >= earlier.Version

@@ -70,12 +70,13 @@ func (p *pipeline) skipRow(r *partition.Record) {
 	if p.core.suppressed {
 		return
 	}
+	switch row := &p.core.row; {
+	case !row.labeled: // another producer with transactions can have such headers too
+		p.noteRecord(remark.Event{Kind: remark.PresumedRevision, Text: "the record was skipped"})
+	case p.def.Repair == 0:
+		p.noteRecord(remark.Event{Kind: remark.SkippedCorrection, Text: "the record was skipped", Value: windows.DatetimeOf(row.label.End)})
+	}
 	if p.def.Repair == 0 {
-		e := remark.Event{Kind: remark.SkippedCorrection, Text: "the record was skipped"}
-		if row := &p.core.row; row.labeled {
-			e.Value = windows.DatetimeOf(row.label.End)
-		}
-		p.noteRecord(e)
 		return
 	}
 	// The row may be older than the setting repair. Its writer has accepted the correction, and the chain's

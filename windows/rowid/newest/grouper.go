@@ -58,6 +58,7 @@ type entry struct {
 	time             int64
 	place            Place
 	rank             rowid.Rank
+	writer           uint32 // undefined unless labeled
 	labeled, outside bool
 }
 
@@ -66,7 +67,7 @@ func entryOf(r *Record) entry {
 	if r.Labeled {
 		rank = r.Label.Rank()
 	}
-	return entry{time: r.Time, place: r.Place, rank: rank, labeled: r.Labeled, outside: r.Outside}
+	return entry{time: r.Time, place: r.Place, rank: rank, writer: r.Label.Writer, labeled: r.Labeled, outside: r.Outside}
 }
 
 // leastEntries leaves room for the partial rows of one identity.

@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
-
-	"github.com/gemello/gemello/windows/rowid"
 )
 
 // Scan calls visit with the records, in any order. Each call must give the same records at the same places,
@@ -44,6 +41,10 @@ type Index struct {
 	Doubtful int64
 	// Moved counts the rows without a label whose newest version is outside.
 	Moved int64
+	// Presumed counts the hidden records without a label. They may not be the rows of a pipeline at all.
+	Presumed int64
+	// Doubled counts the groups and times that have rows of several pipelines. It is 0 with [Options.Withdrawn].
+	Doubled int64
 }
 
 // Hides reports whether the record at a place is replaced or withdrawn.
@@ -57,8 +58,9 @@ type Warning struct {
 
 // The codes of warnings.
 const (
-	IncompleteRows = "incompleteRows"
-	RowVersions    = "rowVersions"
+	IncompleteRows    = "incompleteRows"
+	RowVersions       = "rowVersions"
+	PresumedRevisions = "presumedRevisions"
 )
 
 // Warnings returns the warnings about the table of a topic.
@@ -75,6 +77,10 @@ func (x *Index) Warnings(topic string) (all []Warning) {
 	add(x.Incomplete, IncompleteRows, "the range includes %s of %s that the pipeline has marked as incomplete, because some input was missing; gemello pipeline repair can compute windows again")
 	add(x.Doubtful, RowVersions, "a window may count more than once: the hub cannot tell which earlier versions %s of %s should replace, because rows of earlier releases and fanned-out rows have no identity")
 	add(x.Moved, RowVersions, "the range lacks %s of %s whose corrected version is outside the range, because rows of earlier releases go by their arrival time; choose a longer range")
+	add(x.Presumed, PresumedRevisions, "the result leaves out %s of %s, because a later record with the same key and datetimes has the headers kind: update and rev; "+
+		"if those records are not revisions from a pipeline, read them all with gemello sql --all-versions")
+	add(x.Doubled, RowVersions, "a window may count more than once: for %s of %s, another pipeline has written a row with the same group and time; "+
+		"a pipeline replaces only the rows that were written under its own name, so give each pipeline its own topic")
 	return all
 }
 
@@ -85,18 +91,23 @@ type resolver struct {
 	successors    placeSet
 	hasUnlabeled  bool
 	lastUnlabeled int64 // the time of arrival
-	winners       []*entry
+	// The least and the greatest writer among the labels.
+	minWriter, maxWriter uint32
 }
 
 // Resolve reads some records, usually once, and finds those that are replaced or withdrawn.
 func Resolve(scan Scan, all Summary, o Options) (*Index, error) {
-	r := &resolver{Index: Index{hidden: placeSet{}}, successors: placeSet{}, hasUnlabeled: all.Unlabeled > 0, lastUnlabeled: math.MinInt64}
+	r := &resolver{Index: Index{hidden: placeSet{}}, successors: placeSet{}, hasUnlabeled: all.Unlabeled > 0, lastUnlabeled: math.MinInt64, minWriter: math.MaxUint32}
 	memory := cmp.Or(o.MaxMemory, 32<<20)
 	byLabel := grouper{scan: scan, memory: memory, identify: identifyLabeled, settle: r.keepNewest}
 	err := byLabel.run(all.Labeled, func(record *Record) { r.count(record, o.Withdrawn) })
 	if err == nil && r.hasUnlabeled && (all.Revisions > 0 || all.Labeled > 0) {
 		byBody := grouper{scan: scan, memory: memory, bodies: true, identify: r.identifyByBody, settle: r.followRevisions}
 		err = byBody.run(all.Records(), func(*Record) {})
+	}
+	if err == nil && r.minWriter < r.maxWriter && !o.Withdrawn {
+		byGroup := grouper{scan: scan, memory: memory, identify: r.identifyByGroup, settle: r.compareWriters}
+		err = byGroup.run(all.Labeled, func(*Record) {})
 	}
 	index := r.Index // a copy, so that the resolver's memory is freed
 	return &index, err
@@ -109,6 +120,9 @@ func (r *resolver) count(record *Record, keepWithdrawn bool) {
 	}
 	if record.Outside {
 		return
+	}
+	if record.Labeled {
+		r.minWriter, r.maxWriter = min(r.minWriter, record.Label.Writer), max(r.maxWriter, record.Label.Writer)
 	}
 	if record.Incomplete {
 		r.Incomplete++
@@ -127,6 +141,9 @@ func (r *resolver) hide(e *entry) {
 	}
 	r.hidden.add(e.place)
 	r.Hidden++
+	if !e.labeled {
+		r.Presumed++
+	}
 	if e.rank.Incomplete {
 		r.Incomplete--
 	}
@@ -139,18 +156,33 @@ func identifyLabeled(dst []byte, r *Record) (identity []byte, end int64) {
 	return r.Label.AppendIdentity(dst), r.Label.End.Millis()
 }
 
-// keepNewest hides the replaced versions of one row, and returns the others.
+// keepNewest hides the replaced versions of one row, and returns the others. It gives the result of
+// rowid.Newest without comparing all pairs of partial rows.
 func (r *resolver) keepNewest(versions []entry) []entry {
-	r.winners = r.winners[:0]
-	for i := range versions {
-		r.winners = rowid.Newest(r.winners, &versions[i], func(e *entry) rowid.Rank { return e.rank })
-		if i > 0 && r.hasUnlabeled {
+	best := versions[0].rank                // a row of another run that beats this winner replaces all winners
+	winners := map[uint32]int{best.Part: 0} // by Part
+	first := 0                              // the winners before this position are replaced
+	for i := 1; i < len(versions); i++ {
+		rank := versions[i].rank
+		rival, found := winners[rank.Part]
+		switch {
+		case !rank.SharesRun(best):
+			if rank.Beats(best) {
+				winners[rank.Part], first = i, i
+			}
+		case !found || rival < first || rank.Beats(versions[rival].rank):
+			winners[rank.Part] = i
+		}
+		if rank.Beats(best) {
+			best = rank
+		}
+		if r.hasUnlabeled {
 			r.noteSuccessor(&versions[i])
 		}
 	}
 	kept := versions[:0]
 	for i := range versions {
-		if slices.Contains(r.winners, &versions[i]) {
+		if i >= first && winners[versions[i].rank.Part] == i {
 			kept = append(kept, versions[i])
 		} else {
 			r.hide(&versions[i])

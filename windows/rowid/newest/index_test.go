@@ -73,7 +73,10 @@ func TestWhichVersionsCount(t *testing.T) {
 	}{
 		"greater version":         {[]Record{row(label{Version: 2}), row(label{Version: 1})}, []int{0}, ""},
 		"later record":            {[]Record{row(label{}), row(label{})}, []int{1}, ""},
-		"other identities":        {[]Record{row(label{}), row(label{Branch: 1}), row(label{Writer: 1}), labeled("b", 1, label{})}, []int{0, 1, 2, 3}, ""},
+		"other identities":        {[]Record{row(label{}), row(label{Branch: 1}), labeled("c", 1, label{Writer: 1}), labeled("b", 1, label{})}, []int{0, 1, 2, 3}, ""},
+		"two writers":             {[]Record{row(label{}), row(label{Writer: 1})}, []int{0, 1}, "for 1 row of t, another pipeline"},
+		"two writers and windows": {[]Record{row(label{}), row(label{Writer: 1, Start: windows.Minute, Shape: 1})}, []int{0, 1}, twice},
+		"successive writers":      {[]Record{row(label{}), row(label{Writer: 1, Withdrawn: true}), labeled("a", 2, label{Writer: 1})}, []int{0, 2}, ""},
 		"complete row":            {[]Record{row(label{}), row(label{Version: 1, Incomplete: true})}, []int{0}, ""},
 		"only an incomplete row":  {[]Record{row(label{Incomplete: true})}, []int{0}, "1 row of t that the pipeline has marked as incomplete"},
 		"withdrawn":               {[]Record{row(label{}), row(label{Version: 1, Withdrawn: true})}, nil, ""},
@@ -81,12 +84,12 @@ func TestWhichVersionsCount(t *testing.T) {
 		"partial rows":            {[]Record{row(label{Part: 1}), row(label{Part: 2})}, []int{0, 1}, ""},
 		"repaired partial rows":   {[]Record{row(label{Part: 1}), row(label{Part: 2}), row(label{Version: 1})}, []int{2}, ""},
 		"revised loose row":       {[]Record{row(label{Loose: true}), row(label{Loose: true, Version: 1, Revision: 1})}, []int{0, 1}, twice},
-		"old revisions":           {[]Record{old(0), unlabeled("a", 2, 0), unlabeled("b", 1, 0), old(1), old(2)}, []int{1, 2, 4}, ""},
+		"old revisions":           {[]Record{old(0), unlabeled("a", 2, 0), unlabeled("b", 1, 0), old(1), old(2)}, []int{1, 2, 4}, "leaves out 2 rows"},
 		"old rows that are alike": {[]Record{old(0), old(0), old(1)}, []int{0, 1, 2}, twice},
 		"old rows without a time": {timeless, []int{0, 1}, twice},
 		"properties of a device":  {[]Record{old(0), routed}, []int{0, 1}, ""},
 		"old revision outside":    {[]Record{old(0), outside}, nil, "choose a longer range"},
-		"across the upgrade":      {[]Record{old(0), old(1), row(label{Version: 2, Revision: 2}), row(label{Version: 3, Revision: 3})}, []int{3}, ""},
+		"across the upgrade":      {[]Record{old(0), old(1), row(label{Version: 2, Revision: 2}), row(label{Version: 3, Revision: 3})}, []int{3}, "--all-versions"},
 		"new run over an old row": {[]Record{old(0), row(label{Version: 9}), row(label{Version: 10, Revision: 1})}, []int{0, 2}, twice},
 	} {
 		kept, x, _ := resolve(t, c.records, Options{})
@@ -117,6 +120,23 @@ func TestMoreRecordsThanFitIntoMemory(t *testing.T) {
 		kept, x, scans := resolve(t, records, Options{MaxMemory: 64 << 10})
 		if !slices.Equal(kept, slices.Sorted(maps.Values(newest))) || int(x.Hidden) != len(records)-len(newest) || scans > c.mostScans {
 			t.Errorf("%s: %d scans kept %d records and hid %d, want %d rows", name, scans, len(kept), x.Hidden, len(newest))
+		}
+	}
+}
+
+func TestPartialRowsCountAsInPackageRowid(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 2000 {
+		var records []Record
+		var want []int
+		for i := range 1 + random.IntN(10) {
+			l := rowid.Label{Revision: random.Uint32N(3), Part: random.Uint32N(4), Incomplete: random.IntN(3) == 0}
+			l.Version = random.Uint64N(2) + uint64(l.Revision)
+			records = append(records, labeled("a", 1, l))
+			want = rowid.Newest(want, i, func(i int) rowid.Rank { return records[i].Label.Rank() })
+		}
+		if kept, _, _ := resolve(t, records, Options{}); !slices.Equal(kept, want) {
+			t.Fatalf("kept %v of %+v, want %v", kept, records, want)
 		}
 	}
 }
