@@ -301,6 +301,16 @@ func TestTheClockDecidesWhereNoWriterCanBeFollowed(t *testing.T) {
 	}
 }
 
+func TestAReaderBehindAFilterIsWarnedOfLostCorrections(t *testing.T) {
+	h := newChain(t)
+	defer h.stop()
+	writer, filter, reader := summing("first", "tele", "site", minutes(1)), summing("passed", "", "", ""), summing("third", "passed", "site", minutes(10))
+	writer.Repair, reader.Repair = windows.Hour, windows.Hour
+	filter.Query = "SELECT site, v, t INTO passed FROM [first] WHERE v > 0"
+	h.store(streams.How{}, writer, filter, reader)
+	h.awaitChainRemark("third", `the pipeline "passed" in between skips them`)
+}
+
 func TestAChainFollowsRowsWithoutAWindowAndTheTimesOfLabels(t *testing.T) {
 	h := newChain(t)
 	defer h.stop()

@@ -24,6 +24,9 @@ func (rn *Runner) chainWarnings(d *pipelines.Definition, queries []*sql.Query) (
 	c := rn.chains.Load()
 	for _, l := range c.linksOf(d, queries) {
 		list = withWarning(list, rn.linkWarning(d, l))
+		if d.Repair > 0 {
+			list = withWarning(list, c.lostCorrections(l.leaf, map[*output]bool{}))
+		}
 	}
 	for _, leaf := range sql.Leaves(queries) {
 		if leaf.TimeColumn == "" || leaf.FromDevices || len(c.writersOf(leaf)) > 0 {
@@ -55,6 +58,30 @@ func (rn *Runner) linkWarning(reader *pipelines.Definition, l link) string {
 	case w.Rules.OrNewest() < windows.Rules5 && w.Arrival != "read" && slices.ContainsFunc(l.writer.query.Leaves(), rn.hasProducerTime):
 		return fmt.Sprintf("the pipeline %q, which writes topic %s, follows older SQL rules, so its readers wait for as long as a partition of its source is silent; "+
 			"run \"gemello pipeline upgrade %[1]s\"", w.Name, l.leaf.Source)
+	}
+	return ""
+}
+
+// lostCorrections returns a warning if a pipeline further up the chain keeps repaired rows from a leaf, or "".
+func (c *chains) lostCorrections(leaf *sql.Query, seen map[*output]bool) string {
+	repairs := func(o *output) bool {
+		runs := c.outputs[o.def.Name]
+		return runs[len(runs)-1].def.Repair > 0
+	}
+	for _, w := range c.writersOf(leaf) {
+		if seen[w] || repairs(w) {
+			continue
+		}
+		seen[w] = true
+		for _, input := range w.query.Leaves() {
+			if slices.ContainsFunc(c.writersOf(input), repairs) {
+				return fmt.Sprintf("the repaired rows of topic %s never reach this pipeline, because the pipeline %q in between skips them; for the reader %q: %s",
+					input.Source, w.def.Name, w.def.Name, link{reader: w.query}.remedyForCorrections())
+			}
+			if text := c.lostCorrections(input, seen); text != "" {
+				return text
+			}
+		}
 	}
 	return ""
 }
