@@ -81,6 +81,9 @@ type Column struct {
 	Source string `json:"source"`
 }
 
+// PipelineNote begins each note that names a pipeline.
+const PipelineNote = "Warning for the pipeline"
+
 // The kinds of readers.
 const (
 	GroupReader    = "group"

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/sql"
@@ -101,6 +103,28 @@ func (p Pipelines) retentionWarnings(ctx context.Context, d pipeline.Definition)
 		list = append(list, pipeline.Warning{Kind: pipeline.SourceWarning, Message: s.text})
 	}
 	return list
+}
+
+// NoteRetention adds a note to a topic for each pipeline whose repairs need the topic's records for longer.
+func (p Pipelines) NoteRetention(ctx context.Context, d *topicapi.Detail) error {
+	all, err := p.Node.Repairables()
+	if err != nil || p.Past == nil {
+		return err
+	}
+	for i := range all {
+		r := &all[i]
+		if r.Repair == 0 || !slices.Contains(slices.Concat(r.Sources, r.Results), d.Topic) {
+			continue
+		}
+		kept, err := p.Past.Keeps(ctx, d.Topic)
+		if err != nil {
+			return err
+		}
+		if s := shortfallOf(d.Topic, kept, r.Repair, r.Plan.Reach()); s.text != "" {
+			d.Notes = append(d.Notes, fmt.Sprintf("%s %q: %s.", topicapi.PipelineNote, r.Name, s.text))
+		}
+	}
+	return nil
 }
 
 // LogRetention warns about the configured pipelines whose topics are not kept long enough for their repairs.

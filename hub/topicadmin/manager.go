@@ -35,6 +35,8 @@ type Manager struct {
 	Users func() *users.Directory
 	// Declared returns the columns of a topic that are known without reading a record.
 	Declared func(topic string) []rows.Column
+	// NoteRepairs adds notes if a topic is not kept long enough for the repairs of pipelines.
+	NoteRepairs func(context.Context, *topicapi.Detail) error
 	// KafkaPort returns the port on which clients should read.
 	KafkaPort func() (topicapi.Port, error)
 }

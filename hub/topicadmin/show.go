@@ -35,7 +35,13 @@ func (m *Manager) Show(ctx context.Context, topic string) (topicapi.Detail, erro
 	for _, part := range []struct {
 		name string
 		add  func(context.Context, *topicapi.Detail) error
-	}{{"notes on the retention", m.addPressure}, {"columns", m.addColumns}, {"pipelines and sinks", m.addHubUsers}, {"consumer groups", m.addGroups}} {
+	}{
+		{"notes on the retention", m.addPressure},
+		{"notes on repairs", m.NoteRepairs},
+		{"columns", m.addColumns},
+		{"pipelines and sinks", m.addHubUsers},
+		{"consumer groups", m.addGroups},
+	} {
 		within, cancel := context.WithTimeout(ctx, partWithin)
 		if err := part.add(within, &d); err != nil {
 			d.Notes = append(d.Notes, fmt.Sprintf("The %s may be incomplete: %v.", part.name, err))
