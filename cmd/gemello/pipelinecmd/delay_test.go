@@ -38,8 +38,8 @@ func TestApplyChecksTheSettingRepair(t *testing.T) {
 	n.Expect(t, 0, "", "topic list", "!hourly")
 
 	n.Expect(t, 0, hourlyLitres, apply+"30d", "warning: repair is 30d", "set history.keep to 31d")
-	n.Expect(t, 0, "", "topic show hourly", "retention 400d")
-	n.Must(t, "topic", "set", "hourly", "--retention", "7d")
+	n.Expect(t, 0, "", "topic show hourly", "retention 400d", "!Warning")
+	n.Expect(t, 0, "", "topic set hourly --retention 7d", `pipeline "p": repair is 30d`, "--retention 31d")
 	n.Expect(t, 1, hourlyLitres, apply+"14d", "gemello topic set hourly --retention 15d")
 	n.Must(t, "topic", "set", "hourly", "--retention", "15d")
 	n.Expect(t, 0, hourlyLitres, apply+"14d", "repair changed from 30d to 14d", "!warning")
