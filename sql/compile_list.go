@@ -80,7 +80,7 @@ func (c *compiler) listArgument(x *syntax.Call, name string, of syntax.Expr, by 
 	}
 	c.q.needs |= NeedsArrival | NeedsPosition
 	newest, nulls := name == "LASTVALUE", len(by) > 0 && name != "COLLECT" && name != "STRING_AGG"
-	ofOperator := c.q.HasOperator() // its rows know their records; stored lists of other rows have no such part
+	ofOperator := c.q.HasOperator()           // its rows know their records; stored lists of other rows have no such part
 	if ofOperator && c.q.readsOnlyWindows() { // a repair cannot know which partition has computed such a row
 		ofOperator = !c.follows(windows.Rules6, "in FIRST, LASTVALUE, TopOne and lists, the order of an earlier step's rows does not depend on partitions")
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/rowid"
 )
 
 // A topic is read as a table, unless Options.AllVersions is set. Package table selects the rows that have a
@@ -33,7 +34,34 @@ func (r *run) open(source string, f history.Filter, measured history.Period) (s 
 	if err != nil {
 		return nil, false, err
 	}
-	return t.Snapshot, t.Labeled && !o.Windows.IsZero(), nil
+	byWindow = t.Labeled && !o.Windows.IsZero()
+	if byWindow && r.o.replay == nil && r.startsAfterDay(source, o) {
+		r.warn(history.Warning{Code: QueryWarning, Message: "the range includes rows of " + source + " for the day or month before it, " +
+			"because a row has the time at which its window ends; for calendar totals, move the range one second later, or select by a column with the window's start"})
+	}
+	return t.Snapshot, byWindow, nil
+}
+
+// startsAfterDay reports whether a window of a day or longer ends exactly where the range starts. Users take
+// the range from 1 to 8 March for seven days from 1 March on, but its first daily row is that of 28 February.
+func (r *run) startsAfterDay(source string, o table.Options) (found bool) {
+	const zoneStep, shortestDay = 15 * windows.Minute, 23 * windows.Hour
+	from := r.o.From
+	if from <= 0 || from != o.Windows.From || from%zoneStep.Millis() != 0 {
+		return false
+	}
+	o.Windows.To = from + 1
+	t, err := table.Open(r.ctx, r.o.Reader, source, history.Filter{From: from, To: from + 1}, o)
+	if err != nil {
+		return false
+	}
+	defer t.Close()
+	// The query reads the same rows, and reports any error.
+	_ = t.Each(r.ctx, func(_ *history.Row, l *rowid.Label) error {
+		found = found || (l != nil && l.End-l.Start >= shortestDay)
+		return nil
+	})
+	return found
 }
 
 // asksForArrival reports whether the query selects or windows the records of a topic by their arrival time.

@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ import (
 // result returns the row of a window that ends at a minute. A label without a version stands for no label.
 func result(key string, end int64, n int, l rowid.Label) eventlog.Record {
 	l.End, l.Group = windows.TickOfMillis(minute(end)), windows.AppendStringTuple(nil, key)
+	l.Start = cmp.Or(l.Start, l.End-windows.Minute)
 	body := fmt.Sprintf(`{"k":%q,"e":%q,"n":%d}`, key, text(minute(end)), n)
 	if l.Version == 0 {
 		return message(key, body)
@@ -123,6 +125,25 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 				}
 				return nil
 			}))
+		}
+	})
+}
+
+func TestARangeThatStartsAtTheEndOfADayGetsAWarning(t *testing.T) {
+	onBothLogs(t, func(t *testing.T, r *rig) {
+		day := rowid.Label{Version: 1, Start: windows.TickOfMillis(minute(0)) - windows.Day}
+		r.commitAt(40, result("a", 0, 1, day), result("a", 30, 1, rowid.Label{Version: 1}))
+		q, err := past.Compile("SELECT SUM(n) AS n FROM t", past.CompileOptions{})
+		must(t, err)
+		for from, want := range map[int64]bool{minute(0): true, minute(0) + 1000: false, minute(-30): false, minute(30): false} {
+			var warnings string
+			o := past.Options{Reader: New(Options{Log: r.log, Hub: "hub"}), From: from, To: minute(60)}
+			o.Row = func([]byte) error { return nil }
+			o.Warn = func(w history.Warning) { warnings += w.Message }
+			_, err := q.Run(t.Context(), o)
+			if err != nil || strings.Contains(warnings, "day or month before") != want {
+				t.Errorf("from %s: the warnings are %q, and the error is %v", text(from), warnings, err)
+			}
 		}
 	})
 }
