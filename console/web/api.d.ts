@@ -153,6 +153,9 @@ export type EnrollmentBulkMode = components["schemas"]["EnrollmentBulkMode"];
 export type EnrollmentBulkResult = components["schemas"]["EnrollmentBulkResult"];
 export type DeclaredReferences = components["schemas"]["DeclaredReferences"];
 export type Reference = components["schemas"]["Reference"];
+export type Repair = components["schemas"]["Repair"];
+export type KeptRows = components["schemas"]["KeptRows"];
+export type RepairStatus = components["schemas"]["RepairStatus"];
 export type Route = components["schemas"]["Route"];
 export type Enrichment = components["schemas"]["Enrichment"];
 export type Webhook = components["schemas"]["Webhook"];
@@ -936,7 +939,7 @@ export interface components {
             /** @description Makes the SQL query read only this much time before the end of the dashboard's range, such as `5m`. */
             range?: string;
             /**
-             * @description With `measured`, the SQL query goes by the time of measurement, as in `runSql`. The default is `arrival`. A panel without `sql` does not keep this member.
+             * @description The time by which the SQL query goes, as in `runSql`. A panel without `sql` does not keep this member.
              * @enum {unknown}
              */
             by?: "arrival" | "measured";
@@ -1600,6 +1603,8 @@ export interface components {
             added: number;
             /** @description Number of readings that the history already had from an import. */
             skipped: number;
+            /** @description One text for each pipeline whose setting `repair` does not reach back to the oldest reading. */
+            warnings?: string[];
         };
         HistoryDeleted: {
             deviceId: string;
@@ -2079,7 +2084,7 @@ export interface components {
         };
         /** @description Why a result may be incomplete, or may not be what the user meant. */
         ResultWarning: {
-            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range) or `skippedFile`. */
+            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range), `incompleteRows`, `rowVersions` (a window may count twice), `replacedRows` or `skippedFile`. */
             code: string;
             message: string;
         };
@@ -2131,10 +2136,12 @@ export interface components {
             /** @description Read the records that arrived before this time, in the same forms as `from`. The default is `now`. */
             to?: string | number;
             /**
-             * @description With `measured`, the column `$time` takes the place of the arrival time in the range, in the order of the rows and in windows. The default is `arrival`.
+             * @description With `measured`, the column `$time` takes the place of the arrival time in the range, in the order of the rows and in windows. By default, the rows of windows in a topic go by their window's time, and all other records by their arrival.
              * @enum {unknown}
              */
             by?: "arrival" | "measured";
+            /** @description Read topics as plain records, including the rows that were replaced or withdrawn. */
+            allVersions?: boolean;
             /**
              * @description The default is `json`, or the format that the `Accept` header names.
              * @enum {unknown}
@@ -2185,6 +2192,8 @@ export interface components {
             rowsScanned: number;
             /** @description How long the query ran. */
             elapsedMs: number;
+            /** @description The range has selected the rows of a topic by the ends of their windows. */
+            byWindow?: boolean;
             /** @description The query is also valid as the query of a pipeline. */
             canBePipeline: boolean;
             warnings: components["schemas"]["ResultWarning"][];
@@ -2201,6 +2210,8 @@ export interface components {
              * @enum {unknown}
              */
             by?: "measured";
+            /** @description The range has selected the rows of a topic by the ends of their windows. */
+            byWindow?: boolean;
             truncated: boolean;
             rowsScanned: number;
             elapsedMs: number;
@@ -2239,6 +2250,10 @@ export interface components {
             onOutOfOrder?: "adjust" | "drop" | "side_output" | "accept";
             /** @enum {unknown} */
             onEarly?: "side_output" | "drop" | "clamp";
+            /** @description How long a window waits for delayed readings. It sets both `late` and `outOfOrder`, and cannot be combined with them. Responses have those two fields instead. */
+            delay?: string;
+            /** @description How far back later readings still correct the rows of their windows. By default, they correct nothing. */
+            repair?: string;
             /** @description How long the key of an actor keeps its state and timers after its last row. By default, keys do not expire. */
             stateTtl?: string;
             grace?: string;
@@ -2325,6 +2340,8 @@ export interface components {
             onOutOfOrder?: "adjust" | "drop" | "side_output" | "accept";
             /** @enum {unknown} */
             onEarly?: "side_output" | "drop" | "clamp";
+            /** @description How far back later readings still correct the rows of their windows. By default, they correct nothing. */
+            repair?: string;
             /** @description How long the key of an actor keeps its state and timers after its last row. By default, keys do not expire. */
             stateTtl?: string;
             grace?: string;
@@ -2407,6 +2424,7 @@ export interface components {
             remarks?: string[];
             /** @description Only in the response to PUT: the warnings among `remarks`, with their positions. */
             warningDetails?: components["schemas"]["PipelineWarning"][];
+            repairs?: components["schemas"]["RepairStatus"];
             /** @description The size of the snapshots that keep the pipeline's state in the log. It is missing while the pipeline needs none. */
             snapshotBytes?: number;
             /** @description The number of records, in all partitions, that retention deleted while the pipeline was suspended or catching up. */
@@ -2906,6 +2924,74 @@ export interface components {
             }[];
             rows?: JSONObject[];
         };
+        Repair: {
+            id: string;
+            /** Format: date-time */
+            from: string;
+            /** Format: date-time */
+            to: string;
+            dryRun?: boolean;
+            presentTwins?: boolean;
+            /** Format: date-time */
+            created: string;
+            /** @enum {string} */
+            state: "running" | "done" | "canceled" | "failed";
+            percent: number;
+            /** @description Why the repair waits, or has failed. */
+            cause?: string;
+            added: number;
+            changed: number;
+            withdrawn: number;
+            unchanged: number;
+            kept?: components["schemas"]["KeptRows"][];
+            /** @description The input that was not used as it was sent. */
+            warnings?: string[];
+            /**
+             * Format: date-time
+             * @description The end of the first window that was still open. The hub repairs the open windows when they close, except after a dry run.
+             */
+            openFrom?: string;
+        };
+        /** @description Windows that could not be repaired. They end between `from` and `to`. */
+        KeptRows: {
+            reason: string;
+            /** Format: date-time */
+            from: string;
+            /** Format: date-time */
+            to: string;
+            /** @description The number of rows that stay as they are, or 0 if it is unknown. */
+            rows: number;
+            /**
+             * Format: date-time
+             * @description The time of the newest attempt.
+             */
+            at: string;
+        };
+        /** @description The numbers of rows and `kept` refer to automatic repairs. Each request has its own numbers. */
+        RepairStatus: {
+            /** @description Ranges of closed windows that wait for a repair. */
+            due: number;
+            /** @description Ranges of windows that will be repaired after they close. */
+            open: number;
+            /** @description Why the repairs do not advance. */
+            problem?: string;
+            /** @description The number of automatic repairs. */
+            repairs: number;
+            /** Format: date-time */
+            newest?: string;
+            added: number;
+            changed: number;
+            withdrawn: number;
+            unchanged: number;
+            /** @description The reports of the last seven days. */
+            kept?: components["schemas"]["KeptRows"][];
+            /** @description The input that was not used as it was sent. */
+            warnings?: string[];
+            /** @description Up to five devices that keep sending late readings. */
+            devices?: string[];
+            /** @description The last ten requests, the oldest first. */
+            requests?: components["schemas"]["Repair"][];
+        };
         Route: {
             name: string;
             source?: string;
@@ -3031,6 +3117,9 @@ export interface components {
             withoutValue: number;
             /** @description Number of rows in the range that are early or corrected results of a window. */
             revisions: number;
+            /** @description Number of rows in the range that were left out, because they were replaced or withdrawn. */
+            replaced?: number;
+            warnings?: components["schemas"]["ResultWarning"][];
             /** @description Number of records that were written in the range, but are not JSON objects or have no time in the time column. */
             unreadable: number;
             /** @description Length of an interval in milliseconds. */
