@@ -33,7 +33,7 @@ func newPipelineRepairCmd(a *cli.App) *cobra.Command {
 			"close. Ctrl-C cancels the repair, and the rows that were already corrected stay.",
 		Args: cobra.ExactArgs(1),
 		Example: "gemello pipeline repair daily --from -30d --dry-run\n" +
-			"gemello pipeline repair daily --from 2026-03-01T00:00:00Z --to 2026-04-01T00:00:00Z\n" +
+			"gemello pipeline repair daily --from 2026-03-01T00:00:00Z --to -7d\n" +
 			"gemello pipeline repair daily --cancel",
 	}
 	f, flags := cli.AddAdminFlags(a, cmd), cmd.Flags()
