@@ -124,7 +124,7 @@ func (r *run) compareTable(ctx context.Context, f *feature, reader tableReader) 
 	if err != nil {
 		return []string{fmt.Sprintf("%s: cannot read %s: %v", f.name, reader.name, err)}, nil
 	}
-	if err := r.read(ctx); err != nil {
+	if err := errors.Join(r.read(ctx), r.countRepairs(ctx, f.name)); err != nil {
 		return nil, err
 	}
 	until := r.end
@@ -164,19 +164,23 @@ func differences(rows []row, want table, until time.Time) (found []string) {
 	return found
 }
 
-// repairAgain checks that a repair of a right table writes nothing.
-func (r *run) repairAgain(ctx context.Context, name string) error {
-	v := &r.verdict
-	err := r.readTopic(ctx, r.topic(name), func(record *eventlog.Record) error {
+// countRepairs counts the rows that repairs have written since the last call.
+func (r *run) countRepairs(ctx context.Context, name string) error {
+	return r.readTopic(ctx, r.topic(name), func(record *eventlog.Record) error {
 		switch string(eventlog.HeaderValue(record, "kind")) {
 		case "update":
-			v.Updated++
+			r.verdict.Updated++
 		case "delete":
-			v.Withdrawn++
+			r.verdict.Withdrawn++
 		}
 		return nil
 	})
-	if err != nil {
+}
+
+// repairAgain checks that a repair of a right table writes nothing.
+func (r *run) repairAgain(ctx context.Context, name string) error {
+	v := &r.verdict
+	if err := r.countRepairs(ctx, name); err != nil {
 		return err
 	}
 	if err := r.requestRepair(ctx, name); err != nil {
