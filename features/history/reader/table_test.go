@@ -96,8 +96,15 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 				o := c.options
 				o.Reader, o.From, o.To = New(Options{Log: r.log, Hub: "hub", Store: files}), minute(c.from), minute(c.to)
 				o.Row = func(row []byte) error { _, err := got.Write(row); return err }
-				o.Warn = func(w history.Warning) { got.WriteString(w.Message) }
+				var warnings, wantWarnings string
+				if c.from <= 2 && c.to > 2 { // the range has the replaced row without a label
+					wantWarnings = newest.PresumedRevisions
+				}
+				o.Warn = func(w history.Warning) { warnings += w.Code }
 				stats, err := q.Run(t.Context(), o)
+				if warnings != wantWarnings {
+					t.Errorf("%s from %d to %d has the warnings %q, want %q", c.query, c.from, c.to, warnings, wantWarnings)
+				}
 				if c.query == sum && stats.ByWindow == (o.ByArrival || o.AllVersions) {
 					t.Errorf("from %d to %d, ByWindow is %t", c.from, c.to, stats.ByWindow)
 				}
