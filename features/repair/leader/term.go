@@ -113,8 +113,8 @@ func (t *term) follow() error {
 			}
 		}
 		if err == nil && len(added) > 0 {
+			pause.For(t.ctx, markInterval) // the rest of a short upload arrives, so its rows get one new version
 			err = t.merge(added)
-			pause.For(t.ctx, markInterval)
 		}
 		if err != nil {
 			return fmt.Errorf("cannot follow the topic %s: %w", t.topic, err)
