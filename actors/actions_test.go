@@ -68,7 +68,7 @@ func TestActionsIgnoreTheRowsOfABackfill(t *testing.T) {
 	h.start()
 	defer h.stop()
 	h.createDevice("a")
-	h.createTopic("old", 2)
+	h.createOldTopic(2)
 	def := h.storeAction("direct")
 	h.storeAction("second")
 	h.storeAction("merged")

@@ -14,6 +14,14 @@ import (
 
 const backfillQuery = "SELECT %s, COUNT(*) AS n, System.Timestamp() AS ends INTO %s FROM old TIMESTAMP BY t GROUP BY %[1]s, TumblingWindow(second, 10)"
 
+// createOldTopic creates the topic of backfill. Any retention would delete its records within seconds.
+func (h *harness) createOldTopic(partitions int32) {
+	h.t.Helper()
+	if err := h.log.EnsureTopics(h.t.Context(), eventlog.TopicSpec{Name: "old", Partitions: partitions, Retention: -1}); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
 // backfill appends a record of a device for each time of 2025-06-01, with that time as its timestamp.
 func (h *harness) backfill(id string, times ...string) {
 	h.t.Helper()
@@ -55,7 +63,7 @@ func (h *harness) expectEnds(topic string, want ...string) {
 
 func (h *harness) applyBackfill() {
 	h.t.Helper()
-	h.createTopic("old", 4)
+	h.createOldTopic(4)
 	h.apply("sites", fmt.Sprintf(backfillQuery, "site", "sites"))
 	h.apply("meters", fmt.Sprintf(backfillQuery, "deviceId", "meters"))
 	for _, name := range []string{"sites", "meters"} {

@@ -40,7 +40,7 @@ func TestVersionsRiseWithEachRun(t *testing.T) {
 	h := newHarness(t)
 	h.start()
 	defer h.stop()
-	h.createTopic("old", 1)
+	h.createOldTopic(1)
 	h.createTopic("meters", 1)
 	d := pipeline.Default()
 	apply := func(how streams.How, most int) {
