@@ -57,6 +57,8 @@ type Snapshot struct {
 	Parts []Part
 	// Warnings say which parts of the requested range the snapshot does not cover.
 	Warnings []Warning
+	// Imports describes the imports of the rows. The caller must not change it.
+	Imports Imports
 	// Labeled says that a filter with a Table has met rows with a label, even if it selects none of them.
 	Labeled bool
 	// Losses returns what the source has lost of the filter's keys. It may leave out the losses that end before

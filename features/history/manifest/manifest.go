@@ -40,6 +40,9 @@ type Manifest struct {
 	// Removed is nil until files have expired. Use [Manifest.Removals] to read it.
 	Removed     []Removal   `json:"removed,omitempty"`
 	Unannounced Unannounced `json:"unannounced,omitzero"`
+	// Imports can also have imports whose files are gone. LastImport is the greatest number that was ever given.
+	Imports    history.Imports `json:"imports,omitempty"`
+	LastImport int32           `json:"lastImport,omitempty"`
 	// Retired has the names in the folders of days that belong to replaced files, oldest first. Any other
 	// unlisted file in such a folder is kept until its day expires.
 	Retired []string `json:"retired,omitempty"`
@@ -117,12 +120,15 @@ type File struct {
 	// Imported is when the file's rows were imported, or 0 if they were copied from the log. No file has
 	// rows of both kinds.
 	Imported int64 `json:"imported,omitempty"`
+	// FirstImport and LastImport are bounds for the numbers of the imports that have rows in the file.
+	FirstImport int32 `json:"firstImport,omitempty"`
+	LastImport  int32 `json:"lastImport,omitempty"`
 	// Purged is the stamp up to which deletions have been applied to the file; see deletions.Set.
 	Purged int64 `json:"purged,omitempty"`
 	rowfile.Summary
 }
 
-// Clone returns a copy whose slices may be changed. The offsets of the positions, and the fields,
+// Clone returns a copy whose slices may be changed. The offsets of the positions, the imports and the fields
 // remain shared.
 func (m *Manifest) Clone() *Manifest {
 	c := *m

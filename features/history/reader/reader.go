@@ -122,6 +122,7 @@ func (q *query) fill(ctx context.Context, s *history.Snapshot) error {
 	var files []manifest.File
 	if q.manifest != nil {
 		files, q.vanished = filesFor(q.manifest, q.filter), q.manifest.Restarted > 0
+		s.Imports = q.manifest.Imports
 	} else if q.pin != nil && q.unreadable == nil && q.o.Vanished != nil {
 		q.vanished, _ = q.o.Vanished(ctx, q.source) // the answer only changes the text of a warning
 	}
