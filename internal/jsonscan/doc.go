@@ -6,6 +6,7 @@
 //     chain of calls needs only one check. Like encoding/json, they accept bytes that are not UTF-8.
 //   - [StringEnd] and [Measure] check nothing. They are for text that other code validates.
 //   - [Unescape] and [AppendUnescaped] decode the content of a string.
+//   - [NullNonFinite] makes a message with a bare nan or inf readable.
 //
 // The parsers of twins (package device) and of payloads (sql/jsontext) check values themselves, because
 // they require UTF-8 and name each fault in their errors.
