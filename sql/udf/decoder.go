@@ -16,7 +16,10 @@ var decoderAdapter string
 // so the payload can be a dead letter at once.
 const maxDecoderSteps = 1_000_000
 
-var errSteps = fmt.Errorf("it exceeded the limit of %d steps, probably in an endless loop", maxDecoderSteps)
+// ErrDecoderLimit marks the error of a decoder that has exceeded the limit of steps, memory or recursion.
+var ErrDecoderLimit = errors.New("the decoder exceeded a limit")
+
+var errSteps = fmt.Errorf("it exceeded the limit of %d steps, probably in an endless loop%.0w", maxDecoderSteps, ErrDecoderLimit)
 
 // decoderEntry returns the entry point of a decoder whose script has run.
 func (m *machine) decoderEntry() value {
@@ -39,7 +42,7 @@ func (m *machine) decode(entry value, c *sql.UserCall) value {
 // decoderError makes an ordinary error of a limit that depends on nothing but the call.
 func decoderError(err error) error {
 	if errors.Is(err, errMemory) || errors.Is(err, errRecursion) {
-		return errors.New("it " + err.Error())
+		return fmt.Errorf("it %s%.0w", err.Error(), ErrDecoderLimit)
 	}
 	return err
 }

@@ -13,8 +13,8 @@ import (
 
 const (
 	// An ordinary call takes a fraction of slowCall. A sender whose slower calls take more than one part in
-	// senderShare of a core, beyond senderCredit, uses the slow lane. After a slow call has failed, its sender
-	// uses that lane for failedFor.
+	// senderShare of a core, beyond senderCredit, uses the slow lane. After a slow call has exceeded a limit,
+	// its sender uses that lane for failedFor. An exception costs only its own message.
 	slowCall     = 2 * time.Millisecond
 	senderShare  = 20
 	senderCredit = time.Second
@@ -76,7 +76,7 @@ func (c *calls) run(call *sql.UserCall) (windows.Value, time.Duration, error) {
 	if took >= slowCall {
 		now, _ := c.o.Now()
 		rested := max(c.sender.rested.Load(), now.UnixNano()) + int64(senderShare*took)
-		if err != nil {
+		if _, exceeded := errors.AsType[*sql.Runaway](err); exceeded {
 			c.sender.failingUntil.Store(now.Add(failedFor).UnixNano())
 		}
 		c.sender.rested.Store(min(rested, now.Add(failedFor).UnixNano()))

@@ -81,11 +81,15 @@ func (r *rig) TwinsChangedSince(_ context.Context, _ int32, position int64) (reg
 	return registry.ChangedTwins{Keys: r.changed[max(position, 0):], Known: position >= 0, Position: int64(len(r.changed))}, nil
 }
 
-// run stands for a decoder that loops for 100 ms on an empty payload, and otherwise takes 10 µs for each byte.
+// run stands for a decoder that loops for 100 ms on an empty payload, throws on "!", and otherwise
+// takes 10 µs for each byte.
 func (r *rig) run(c *sql.UserCall) (windows.Value, time.Duration, error) {
 	size := len(c.Args[0].Record().Fields[0].Value.Array())
 	if size == 0 {
-		return windows.Value{}, 100 * time.Millisecond, errors.New("too many steps")
+		return windows.Value{}, 100 * time.Millisecond, &sql.Runaway{Reason: "too many steps"}
+	}
+	if c.Args[0].Record().Fields[0].Value.Array()[0].Bigint() == '!' {
+		return windows.Value{}, 10 * time.Millisecond, errors.New("an exception")
 	}
 	return windows.RecordOf(&windows.Object{Fields: []windows.Field{{Name: "v", Value: windows.StringOf("js")}}}), time.Duration(size) * 10 * time.Microsecond, nil
 }
@@ -200,6 +204,20 @@ func TestALoopingDecoderDelaysOnlyItsSenders(t *testing.T) {
 		t.Errorf("a gateway waits for %v, and gets %s", r.slept-before, got)
 	}
 	r.want("bad", "js")
+}
+
+func TestASlowExceptionCostsOneMessage(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1<<20)
+	r.change("d", "js")
+	if got := r.send("d", "!", registry.Relay); !strings.Contains(got, "an exception") {
+		t.Fatalf("got %s", got)
+	}
+	for i := range 100 {
+		if got := r.send("d", strings.Repeat("x", 1000), registry.Relay); !strings.Contains(got, `"v":"js"`) {
+			t.Fatalf("message %d: got %s", i, got)
+		}
+	}
 }
 
 func TestManySlowCallsAreThrottledButNeverSkipped(t *testing.T) {

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"errors"
 	"time"
 
 	"github.com/gemello/gemello/sql"
@@ -21,9 +22,13 @@ func (e Engine) Close() { e.engine.Close() }
 // Load returns an error if a decoder cannot be loaded.
 func (e Engine) Load(f *sql.UserFunction) error { return e.engine.Check(f, execution.MaxCallTime) }
 
-// Run runs a call, and also returns its CPU time.
+// Run runs a call, and also returns its CPU time. The error of any exceeded limit is a [*sql.Runaway].
 func (e Engine) Run(c *sql.UserCall) (windows.Value, time.Duration, error) {
-	return e.engine.Run(c, execution.MaxCallTime)
+	v, took, err := e.engine.Run(c, execution.MaxCallTime)
+	if errors.Is(err, udf.ErrDecoderLimit) {
+		err = &sql.Runaway{Reason: err.Error()}
+	}
+	return v, took, err
 }
 
 // Call runs a call.
