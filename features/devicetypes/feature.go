@@ -53,7 +53,10 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		AdminRoutes: func(a *api.Admin) []rest.Route {
 			return typeapi.Routes(typeapi.Options{
 				Catalog: types, Engine: engine, Fleet: p.Actors, Groups: p.Groups, Past: p.Past, Pools: p.Pools, Forward: a.Forward, Reports: r.collect,
-				Ready:   func() error { return p.Actors.CheckLevel(level, what) },
+				Ready: func() error { return p.Actors.CheckLevel(level, what) },
+				Upgraded: func() error {
+					return p.Actors.CheckLevel(actors.LevelSnapshots, "the driver settings envelope, each, pairs, max_age and schema")
+				},
 				Readers: func() ([]pipeline.Definition, []alarm.Stored) { return readers(shared) },
 			})
 		},

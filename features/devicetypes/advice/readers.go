@@ -21,7 +21,7 @@ const timeColumn = "$time"
 func ChangedFields(old, now *definition.Type) (changed []string) {
 	old = cmp.Or(old, &definition.Type{})
 	reread := old.Devices != now.Devices || old.Priority != now.Priority ||
-		!slices.EqualFunc(old.Drivers, now.Drivers, func(a, b definition.Driver) bool { return a.When == b.When && a.Payload() == b.Payload() })
+		!slices.EqualFunc(old.Drivers, now.Drivers, sameEvents)
 	differs := func(of func(definition.Driver) string) bool {
 		return reread || !slices.EqualFunc(old.Drivers, now.Drivers, func(a, b definition.Driver) bool { return of(a) == of(b) })
 	}
@@ -30,11 +30,17 @@ func ChangedFields(old, now *definition.Type) (changed []string) {
 			changed = append(changed, name)
 		}
 	}
-	timed := slices.ContainsFunc(slices.Concat(old.Drivers, now.Drivers), func(d definition.Driver) bool { return d.Time != "" })
-	if timed && differs(func(d definition.Driver) string { return d.Time + "\x00" + d.Zone }) {
+	timed := slices.ContainsFunc(slices.Concat(old.Drivers, now.Drivers), func(d definition.Driver) bool {
+		return d.Time != "" || d.MaxAge != "" || d.Envelope == definition.LoRaWAN || d.Pairs != nil
+	})
+	if timed && differs(func(d definition.Driver) string { return d.Time + "\x00" + d.Zone + "\x00" + d.MaxAge }) {
 		changed = append(changed, timeColumn)
 	}
 	return changed
+}
+
+func sameEvents(a, b definition.Driver) bool {
+	return a.When == b.When && a.Payload() == b.Payload() && a.Envelope == b.Envelope && a.Each == b.Each && reflect.DeepEqual(a.Pairs, b.Pairs)
 }
 
 func sameValues(a, b *definition.Field) bool {

@@ -107,6 +107,9 @@ func (t *Type) normalizeDriver(i int) error {
 	if d.Format == pipeline.Sparkplug {
 		return Invalid(InDriver(i, "format"), "a driver reads each message alone, but Sparkplug needs earlier births; read it with a pipeline")
 	}
+	if err := d.normalizeUnwrapping(i); err != nil {
+		return err
+	}
 	if wrong := d.Payload().Validate(); wrong != nil {
 		return Invalid(InDriver(i, wrong.Key), "invalid value %.60q; expected %s", wrong.Value, wrong.Allowed)
 	}

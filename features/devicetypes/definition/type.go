@@ -60,10 +60,18 @@ type Driver struct {
 	Message   string          `json:"message,omitempty" yaml:"message,omitempty"`
 	Precision string          `json:"precision,omitempty" yaml:"precision,omitempty"`
 	Decoder   pipeline.Source `json:"decoder,omitempty" yaml:"decoder,omitempty"`
+	Schema    pipeline.Source `json:"schema,omitempty" yaml:"schema,omitempty"`
+
+	Envelope Envelope `json:"envelope,omitempty" yaml:"envelope,omitempty"`
+	// Each is the path of an array whose elements are the readings, with dots between the names.
+	Each  string `json:"each,omitempty" yaml:"each,omitempty"`
+	Pairs *Pairs `json:"pairs,omitempty" yaml:"pairs,omitempty,flow"`
 
 	// Time is a SQL expression for the time of measurement, and Zone is the zone of a time without an offset.
 	Time string `json:"time,omitempty" yaml:"time,omitempty"`
 	Zone string `json:"zone,omitempty" yaml:"zone,omitempty"`
+	// MaxAge is a duration, such as 7d. A time that lies further before the arrival is a bad time.
+	MaxAge string `json:"maxAge,omitempty" yaml:"max_age,omitempty"`
 	// Select has SQL expressions by the name of their field.
 	Select map[string]string `json:"select,omitempty" yaml:"select,omitempty"`
 }
@@ -72,7 +80,7 @@ type Driver struct {
 func (d *Driver) Payload() pipeline.Payload {
 	p := pipeline.Payload{
 		Format: d.Format, Delimiter: d.Delimiter, Columns: pipeline.ColumnsOf(d.Columns...),
-		Proto: d.Proto, Message: d.Message, Precision: d.Precision, Decoder: d.Decoder,
+		Proto: d.Proto, Message: d.Message, Precision: d.Precision, Decoder: d.Decoder, Schema: d.Schema,
 	}
 	if d.Header != nil {
 		if p.Header = "false"; *d.Header {

@@ -25,6 +25,8 @@ type Message struct {
 	Arrival windows.Tick
 	// Twin has the values of the sender's twin at [Type.TwinPaths].
 	Twin []windows.Value
+	// Imported exempts the message from the driver's max_age.
+	Imported bool
 }
 
 // Unread is the index of the driver for a message that no driver's condition selects.
@@ -46,6 +48,7 @@ type Reader struct {
 	message  *Message
 	envelope sql.Envelope
 	problems []Problem
+	clock    windows.Tick // see Clock
 
 	// The current event.
 	found  []found // by source
@@ -78,6 +81,7 @@ func (r *Reader) Read(dst device.Readings, m *Message, functions sql.Functions) 
 	r.message, r.problems, r.decoder.Functions = m, r.problems[:0], functions
 	e.DeviceID, e.ModuleID, e.Enqueued, e.Processed, e.Event, e.Share = m.Sender.Device, m.Sender.Module, m.Arrival, m.Arrival, 0, 0
 	e.MessageID, e.CorrelationID = m.Bag.IDs()
+	r.clock = 0
 	start := len(dst)
 	r.decoder.Reset(m.Body)
 	driver = r.choose()

@@ -16,6 +16,10 @@ const timeField = "$time"
 // milliseconds in 1973, so no plausible time is ambiguous.
 const firstMillis = 1e11
 
+// Clock returns the newest time that the device has written in the last message, even if that is a bad
+// time. It reports false if the message has no readable time.
+func (r *Reader) Clock() (windows.Tick, bool) { return r.clock, r.clock != 0 }
+
 // time returns the time of the current event in Unix milliseconds, or 0 for the arrival.
 func (r *Reader) time(c *compiled, s *sql.Scanner, hasValues bool) int64 {
 	arrival := r.message.Arrival
@@ -34,7 +38,11 @@ func (r *Reader) time(c *compiled, s *sql.Scanner, hasValues bool) int64 {
 		v = windows.DatetimeOf(created)
 		c = r.t.plain // which has no zone
 	}
-	if t, ok := timeOf(v, c.zone, arrival); ok && sql.PlausibleTime(t, arrival) {
+	t, ok := timeOf(v, c.zone, arrival)
+	if ok {
+		r.clock = max(r.clock, t, windows.Millisecond)
+	}
+	if ok && sql.PlausibleTime(t, arrival) {
 		return t.Millis()
 	}
 	example := v // so that only a problem moves a value to the heap

@@ -87,6 +87,11 @@ func (h *handler) put(ctx context.Context, c *rest.Call) error {
 		if t.Name != nameOf(c) {
 			return invalidf("the body names the type %.70q, but the path names %.70q; use the same name in both", t.Name, nameOf(c))
 		}
+		if t.NeedsUpgrade() {
+			if err := h.Upgraded(); err != nil {
+				return err
+			}
+		}
 		expect := catalog.Condition{ETag: rest.IfMatch(c.R.Header), Absent: c.R.Header.Get("If-None-Match") == "*"}
 		result, old, err := h.Catalog.Put(ctx, t.Type, expect, c.Audit)
 		if err != nil {

@@ -35,11 +35,12 @@ var (
 // rig is an admin API with the routes of types, for a hub that has the devices in deviceIDs.
 type rig struct {
 	*apitest.AdminClient
-	t        *testing.T
-	past     memoryPast
-	groups   apitest.ListedGroups
-	notReady error
-	reports  []intake.Report
+	t           *testing.T
+	past        memoryPast
+	groups      apitest.ListedGroups
+	notReady    error
+	notUpgraded error
+	reports     []intake.Report
 
 	forwarded    []string
 	methodStatus int
@@ -52,7 +53,8 @@ func newRig(t *testing.T) *rig {
 	routes := Routes(Options{
 		Catalog: catalog.New(&memorySettings{values: map[string][]byte{}}, r.past.Now),
 		Engine:  engine, Fleet: r, Groups: &r.groups, Past: &r.past, Forward: r.forward,
-		Ready: func() error { return r.notReady },
+		Ready:    func() error { return r.notReady },
+		Upgraded: func() error { return r.notUpgraded },
 		Reports: func(context.Context, *catalog.Entry) ([]intake.Report, []string) {
 			return r.reports, []string{"node-3"}
 		},

@@ -40,6 +40,8 @@ type Options struct {
 	Pools   *share.Registry
 	// Ready returns an error until all nodes of the hub know types.
 	Ready func() error
+	// Upgraded returns an error until all nodes know the settings of [definition.Type.NeedsUpgrade].
+	Upgraded func() error
 	// Reports returns each node's report for a type, and the nodes that did not answer.
 	Reports func(context.Context, *catalog.Entry) (reports []intake.Report, missing []string)
 	// Readers returns the hub's pipelines and alarm rules.

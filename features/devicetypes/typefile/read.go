@@ -27,7 +27,7 @@ import (
 // MaxFile leaves room for comments and indentation.
 const MaxFile = 2 * definition.MaxBytes
 
-// Options say how a type gets its decoders and .proto files.
+// Options say how a type gets its decoders, schemas and .proto files.
 type Options struct {
 	// Source returns the text of a file that the type names. If it is nil, the type must contain the text.
 	Source func(name string) (pipeline.Source, error)
@@ -55,7 +55,7 @@ func build(root *yaml.Node, t *definition.Type, o Options) (*driver.Type, error)
 		return nil, err
 	}
 	for i := range t.Drivers {
-		for key, source := range map[string]*pipeline.Source{"proto": &t.Drivers[i].Proto, "decoder": &t.Drivers[i].Decoder} {
+		for key, source := range map[string]*pipeline.Source{"proto": &t.Drivers[i].Proto, "decoder": &t.Drivers[i].Decoder, "schema": &t.Drivers[i].Schema} {
 			if *source == "" || source.IsCode() || o.Source == nil {
 				continue
 			}
@@ -141,6 +141,14 @@ func decodeValue(n *yaml.Node, into any, path []string) error {
 			}
 		}
 		return nil
+	case **definition.Pairs:
+		*into = &definition.Pairs{}
+		return decodeMapping(n, *into, path)
+	case *definition.Names:
+		expected = "the name of a member, or a list of names"
+		if n.Kind == yaml.ScalarNode {
+			n = &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{n}}
+		}
 	case *int:
 		if expected = "a whole number"; n.Tag == "!!float" { // the library would drop the fraction
 			return definition.Invalid(path, "expected %s", expected)

@@ -1,0 +1,79 @@
+package definition
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/sql/pipeline"
+)
+
+// Envelope says what surrounds the payload of a driver. Without the setting, the decoder's source decides.
+type Envelope string
+
+// The envelopes.
+const (
+	LoRaWAN    Envelope = "lorawan" // an uplink of The Things Stack or ChirpStack
+	NoEnvelope Envelope = "none"
+)
+
+// Pairs names the members of an event that hold a field's name and its value.
+type Pairs struct {
+	Name string `json:"name" yaml:"name"`
+	// Value lists alternatives. The first member that has a value counts.
+	Value Names `json:"value" yaml:"value"`
+}
+
+// Names is a list that can also be written as a single name.
+type Names []string
+
+// UnmarshalJSON reads a name or a list.
+func (n *Names) UnmarshalJSON(text []byte) error {
+	if text[0] != '"' {
+		return json.Unmarshal(text, (*[]string)(n))
+	}
+	*n = Names{""}
+	return json.Unmarshal(text, &(*n)[0])
+}
+
+// MarshalYAML writes a single name without brackets.
+func (n Names) MarshalYAML() (any, error) {
+	if len(n) == 1 {
+		return n[0], nil
+	}
+	return []string(n), nil
+}
+
+// NeedsUpgrade reports whether the type has a setting that the first release with types would ignore.
+func (t *Type) NeedsUpgrade() bool {
+	return slices.ContainsFunc(t.Drivers, func(d Driver) bool {
+		return d.Envelope != "" || d.Each != "" || d.Pairs != nil || d.MaxAge != "" || d.Schema != ""
+	})
+}
+
+// maxAlternatives limits the members that can hold the value of a pair.
+const maxAlternatives = 8
+
+// normalizeUnwrapping checks the settings envelope, each and pairs of the driver with an index.
+func (d *Driver) normalizeUnwrapping(i int) error {
+	d.Envelope, d.Each = Envelope(strings.ToLower(string(d.Envelope))), strings.TrimSpace(d.Each)
+	if d.Envelope != "" && d.Decoder != "" && d.Format == pipeline.JSON {
+		d.Format = pipeline.Bytes
+	}
+	switch {
+	case d.Envelope != "" && d.Envelope != LoRaWAN && d.Envelope != NoEnvelope:
+		return Invalid(InDriver(i, "envelope"), "unknown envelope %.40q; use lorawan or none", d.Envelope)
+	case d.Envelope == LoRaWAN && d.Format == pipeline.JSON:
+		return Invalid(InDriver(i, "envelope"), "the frame of an uplink needs a 'decoder'; if the network server decodes the frame, remove 'envelope', and 'select' the decoded members")
+	case d.Each != "" && (len(d.Each) > MaxText || strings.ContainsAny(d.Each, "[]*") || slices.Contains(strings.Split(d.Each, "."), "")):
+		return Invalid(InDriver(i, "each"), "expected the path of an array, such as readings or data.readings; a message that is an array needs no 'each'")
+	case d.Pairs == nil:
+		return nil
+	}
+	names := append([]string{d.Pairs.Name}, d.Pairs.Value...)
+	unusable := slices.ContainsFunc(names, func(name string) bool { return name == "" || len(name) > MaxText })
+	if unusable || len(d.Pairs.Value) == 0 || len(d.Pairs.Value) > maxAlternatives || slices.Contains(d.Pairs.Value, d.Pairs.Name) {
+		return Invalid(InDriver(i, "pairs"), "expected one member for the name and 1 to %d other members for the value, such as {name: n, value: v} or {name: key, value: [number, text]}", maxAlternatives)
+	}
+	return nil
+}
