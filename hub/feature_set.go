@@ -51,6 +51,9 @@ func openFeatures(list []Feature, parts *Parts) (featureSet, error) {
 		if h.Units != nil {
 			parts.units = h.Units
 		}
+		if h.Types != nil {
+			parts.Types = h.Types
+		}
 		if h.MQTT != nil {
 			parts.MQTT = h.MQTT
 		}

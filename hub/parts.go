@@ -74,6 +74,8 @@ type Parts struct {
 	// MQTT publishes to MQTT subscribers. It is nil without the setting mqtt.broker, and until the feature
 	// that sets [Hooks.MQTT] is open.
 	MQTT bus.Publisher
+	// Types applies device types to stored messages. It is nil until the feature that sets [Hooks.Types] is open.
+	Types pastsql.Types
 	// Issuer issues the certificates of devices. It is nil on an edge gateway, and until the feature that
 	// sets [Hooks.Issuer] is open.
 	Issuer issuance.Issuer

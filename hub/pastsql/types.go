@@ -1,0 +1,31 @@
+package pastsql
+
+import (
+	"context"
+
+	"github.com/gemello/gemello/persistence/history"
+)
+
+// Types applies the present device types to stored messages. It is safe for concurrent use.
+type Types interface {
+	// NewReader returns a function for one goroutine. That function reads a row as a message that has arrived at
+	// the row's time, with the present type and twin of its sender. Its result is valid until its next call.
+	NewReader(ctx context.Context) (func(*history.Row) (Typed, error), error)
+	// Warnings names the types that would read some messages of a snapshot of the devices in another way.
+	Warnings(ctx context.Context, f history.Filter, s *history.Snapshot) []history.Warning
+}
+
+// Typed is what a device type makes of a message. It is zero if the sender has no type or does not exist.
+type Typed struct {
+	Type     string
+	Readings []byte // for [history.Row.Readings]
+	Problems []Problem
+}
+
+// Problem describes the values of one message that a driver could not use for the same reason.
+type Problem struct {
+	Kind    string `json:"kind"`
+	Field   string `json:"field,omitempty"`
+	Count   int64  `json:"count"`
+	Example string `json:"example"`
+}
