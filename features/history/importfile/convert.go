@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/windows"
 )
 
 // converter turns records into readings.
@@ -109,10 +110,16 @@ func (c *converter) convert(r *record, visit func(*Reading) error) error {
 		return err
 	}
 	if l.envelope {
-		return unwrap(r, &reading, visit)
+		return c.unwrap(r, &reading, visit)
+	}
+	if c.o.Raw && l.exported && r.member(exportTime).text() != "" {
+		return errors.New("the exported table has readings, which a driver would convert a second time; leave out --raw, or export the messages as JSON lines")
 	}
 	for _, f := range r.members {
 		if !l.isField(f.Name) {
+			if c.o.Raw && !l.exported {
+				reading.Context = append(reading.Context, l.forDriver(f, reading.Time))
+			}
 			continue
 		}
 		if f.JSON == nil {
@@ -129,6 +136,22 @@ func (c *converter) convert(r *record, visit func(*Reading) error) error {
 		return nil
 	}
 	return visit(&reading)
+}
+
+// forDriver returns a column that is not a field, as JSON. A local time is replaced by the row's time,
+// because a driver knows neither the file's zone nor its order of dates.
+func (l *layout) forDriver(f Field, at int64) Field {
+	text := f.text()
+	_, iso := windows.ParseTime(text)
+	switch isTime := f.Name == l.time; {
+	case isTime && json.Valid([]byte(text)): // a Unix time
+		f.JSON = json.RawMessage(text)
+	case isTime && !(iso && windows.HasOffset(text)):
+		f.JSON = fmt.Appendf(nil, "%q", time.UnixMilli(at).UTC().Format(time.RFC3339Nano))
+	case f.JSON == nil:
+		f.JSON = jsontext.AppendString(nil, []byte(text))
+	}
+	return f
 }
 
 func (c *converter) deviceOf(r *record, l *layout) (string, error) {
@@ -194,8 +217,8 @@ func restoreMessage(r *Reading) {
 }
 
 // unwrap visits the readings of a message whose body is one member of its record. If a driver has read the
-// message, its readings take the place of the body, because no driver runs on imported rows.
-func unwrap(r *record, reading *Reading, visit func(*Reading) error) (err error) {
+// message, its readings take the place of the body, unless a driver will read the body again.
+func (c *converter) unwrap(r *record, reading *Reading, visit func(*Reading) error) (err error) {
 	if text := r.member("properties").text(); text != "" && json.Unmarshal([]byte(text), &reading.Properties) != nil {
 		return errors.New("the properties are not a JSON object of strings")
 	}
@@ -208,7 +231,7 @@ func unwrap(r *record, reading *Reading, visit func(*Reading) error) (err error)
 	}
 	found := false
 	for _, one := range readings {
-		if one.Values == nil {
+		if one.Values == nil || c.o.Raw {
 			continue
 		}
 		typed := *reading

@@ -46,10 +46,7 @@ func findHeader(text string, o *Options) (best header) {
 			} else if !more {
 				break
 			}
-			h := header{line: row.Line, delimiter: delimiter, titles: titles, rest: *s}
-			for _, c := range row.Cells[:row.Width()] {
-				h.names = append(h.names, c.Text)
-			}
+			h := header{names: appendTexts(nil, &row), line: row.Line, delimiter: delimiter, titles: titles, rest: *s}
 			at := slices.IndexFunc(h.names, func(name string) bool { return isTimeColumn(name, o) })
 			if below := *s; at >= 0 && len(h.names) > 1 {
 				h.rank = 1
@@ -72,8 +69,34 @@ func findHeader(text string, o *Options) (best header) {
 // mayBeTime reports whether a cell below a time column is data. An export leaves $time empty in some rows.
 func mayBeTime(cell string) bool { return cell == "" || strings.ContainsAny(cell, "0123456789") }
 
+// withoutUnits empties the lines around the header of a Campbell logger's file. They name the logger, the
+// units and the statistics, and the line of the units would pass for the header.
+func withoutUnits(text string) string {
+	lines := strings.SplitAfterN(text, "\n", 5)
+	if len(lines) < 5 || !strings.HasPrefix(strings.TrimPrefix(text, `"`), "TOA5") {
+		return text
+	}
+	return "\n" + lines[1] + "\n\n" + lines[4]
+}
+
+// isFlux reports whether a row is the header of a table from InfluxDB 2. Such a file can have several tables
+// with different columns, each below annotations that begin with #.
+func isFlux(names []string) bool {
+	return slices.Contains(names, "_time") && slices.Contains(names, "table")
+}
+
+// fluxQueryColumns describe the query that made an export, so they differ between two exports of one row.
+const fluxQueryColumns = "result table _start _stop"
+
+func appendTexts(texts []string, row *csvrows.Row) []string {
+	for _, c := range row.Cells[:row.Width()] {
+		texts = append(texts, c.Text)
+	}
+	return texts
+}
+
 func openCSV(text string, o *Options) (*table, error) {
-	h := findHeader(text, o)
+	h := findHeader(withoutUnits(text), o)
 	if h.names == nil {
 		return nil, errors.New("the file has no row that can be read as a CSV header")
 	}
@@ -81,24 +104,27 @@ func openCSV(text string, o *Options) (*table, error) {
 		_, err := findLayout(h.names, o)
 		return nil, fmt.Errorf("line %d: %w", h.line, cmp.Or(err, errors.New("the header has only one column")))
 	}
+	exported := slices.Contains(h.names, exportArrival) // an export has a column for each spelling of a field
 	for i, name := range h.names {
-		if name != "" && slices.ContainsFunc(h.names[:i], func(other string) bool { return strings.EqualFold(other, name) }) {
+		same := func(other string) bool { return other == name || (!exported && strings.EqualFold(other, name)) }
+		if name != "" && slices.ContainsFunc(h.names[:i], same) {
 			return nil, fmt.Errorf("line %d: the header has the column %.60q twice; rename one of them", h.line, name)
 		}
 	}
-	t := &table{columns: h.names, each: h.each}
+	t := &table{columns: h.names, each: func(visit func(*record) error) error { return h.each(o, visit) }}
 	if h.delimiter == ',' {
 		t.decimal = Point
 	}
-	if h.titles > 0 {
+	if h.titles > 0 && !isFlux(h.names) {
 		t.notes = append(t.notes, fmt.Sprintf("the header is on line %d, and the lines above it are left out", h.line))
 	}
 	return t, nil
 }
 
 // each implements [table.each].
-func (h *header) each(visit func(*record) error) error {
-	s := h.rest
+func (h header) each(o *Options, visit func(*record) error) error {
+	s, flux := h.rest, isFlux(h.names)
+	var cells []string
 	var row csvrows.Row
 	var r record
 	for {
@@ -106,8 +132,12 @@ func (h *header) each(visit func(*record) error) error {
 		if more, err := s.Next(&row); !more {
 			return err
 		}
-		cells := row.Cells[:row.Width()]
-		if slices.EqualFunc(cells, h.names, func(c csvrows.Cell, name string) bool { return c.Text == name }) {
+		cells = appendTexts(cells[:0], &row)
+		if flux && isFlux(cells) {
+			h.names, h.line = slices.Clone(cells), row.Line
+		}
+		annotation := flux && len(cells) > 0 && among("#group #datatype #default", cells[0])
+		if annotation || slices.Equal(cells, h.names) {
 			continue // files that were put together repeat their header
 		}
 		r.place, r.members = "line "+strconv.Itoa(row.Line), r.members[:0]
@@ -118,13 +148,14 @@ func (h *header) each(visit func(*record) error) error {
 		if rest, _ := s.Rest(); rest == "" && len(row.Cells) < len(h.names) && !strings.HasSuffix(before, "\n") {
 			return fmt.Errorf("%s has %d cells instead of %d and no line end, so the file seems to be cut off", r.place, len(row.Cells), len(h.names))
 		}
-		for i, c := range cells {
+		for i, cell := range cells {
 			switch {
-			case c.Text == "", h.names[i] == "" && i == 0 && isDigits(c.Text): // pandas and R number their rows
+			case cell == "", h.names[i] == "" && i == 0 && isDigits(cell): // pandas and R number their rows
+			case flux && o.Raw && among(fluxQueryColumns, h.names[i]):
 			case h.names[i] == "":
-				return fmt.Errorf("%s has the value %.40q in column %d, which has no name in the header on line %d", r.place, c.Text, i+1, h.line)
+				return fmt.Errorf("%s has the value %.40q in column %d, which has no name in the header on line %d", r.place, cell, i+1, h.line)
 			default:
-				r.members = append(r.members, Field{Name: h.names[i], Cell: c.Text})
+				r.members = append(r.members, Field{Name: h.names[i], Cell: cell})
 			}
 		}
 		if len(r.members) == 0 {

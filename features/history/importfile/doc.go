@@ -5,6 +5,5 @@
 // the one line that settles a question can be the last. The second pass converts the rows.
 //
 // The package never guesses. A date such as 01/02/2024, a number such as 1,234 or a time without a zone
-// is an error, unless other lines or an option say what it means. An import cannot be taken back, so a
-// warning would come too late.
+// is an error, unless other lines or an option say what it means.
 package importfile

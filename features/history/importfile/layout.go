@@ -80,6 +80,8 @@ func findLayout(columns []string, o *Options) (l *layout, err error) {
 		}
 	case l.exported:
 		l.time, l.fallback = exportTime, exportArrival
+	case l.envelope && o.Raw: // the driver finds the time of measurement again
+		l.time = "time"
 	case l.envelope:
 		l.time, l.fallback = "measured", "time"
 	case len(times) == 1:

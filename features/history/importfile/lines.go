@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 // openLines returns the table of a text with one JSON object on each line.
@@ -33,7 +35,10 @@ func openLines(text []byte) *table {
 // appendMembers appends the members of a JSON object in their order.
 func appendMembers(members []Field, object []byte) ([]Field, error) {
 	if !json.Valid(object) {
-		return members, json.Unmarshal(object, new(json.RawMessage))
+		object, _ = jsonscan.NullNonFinite(object)
+		if err := json.Unmarshal(object, new(json.RawMessage)); err != nil {
+			return members, err
+		}
 	}
 	d := json.NewDecoder(bytes.NewReader(object))
 	if first, _ := d.Token(); first != json.Delim('{') { // the text is valid

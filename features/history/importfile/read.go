@@ -30,6 +30,8 @@ type Options struct {
 	Dates string
 	// Decimal is the decimal separator of numbers such as 1,234 in a CSV file.
 	Decimal string
+	// Raw says that a driver will read the rows, so they are messages and not finished readings.
+	Raw bool
 }
 
 // Reading is one row of a file.
@@ -38,6 +40,8 @@ type Reading struct {
 	Time           int64 // in Unix milliseconds
 	// Fields are the members of the body, unless Raw is set.
 	Fields []Field
+	// Context has the columns of the time and the device, which a driver may read too. It needs [Options.Raw].
+	Context []Field
 	// Raw is the JSON of an exported body that is not an object. If Encoding is set, it is a string.
 	Raw        json.RawMessage
 	Encoding   string
@@ -104,6 +108,9 @@ func Read(data []byte, o Options, visit func(*Reading) error) (notes []string, e
 	}
 	if c.empty > 0 {
 		t.notes = append(t.notes, fmt.Sprintf("rows that have a time but no values are left out (%d in all)", c.empty))
+	}
+	if o.Raw { // the driver reports the values that it cannot use
+		return t.notes, err
 	}
 	return append(t.notes, c.numbers.notes()...), err
 }

@@ -24,7 +24,7 @@ func show(data string, o Options) (string, error) {
 	var lines []string
 	notes, err := Read([]byte(data), o, func(r *Reading) error {
 		line := strings.TrimSuffix(r.Device+"/"+r.Module, "/") + " " + time.UnixMilli(r.Time).UTC().Format("2006-01-02T15:04:05.999")
-		for _, f := range r.Fields {
+		for _, f := range append(r.Fields, r.Context...) {
 			if !json.Valid(f.JSON) {
 				panic(fmt.Sprintf("the field %s is not JSON: %q", f.Name, f.JSON))
 			}
@@ -60,7 +60,32 @@ func goodFiles() map[string]fileCase {
 	const two = "a 2024-02-01T10:00:00 t=21.5\na 2024-02-13T22:30:00 t=-1234.5"
 	utc, one := Options{Zone: zone("UTC")}, Options{Device: "a", Zone: zone("UTC")}
 	rome := Options{Device: "a", Zone: zone("Europe/Rome")}
+	raw := Options{Device: "a", Zone: zone("Europe/Rome"), Raw: true}
 	return map[string]fileCase{
+		"names of zones": {"time,n\n2023-10-29 02:30:00 CEST,1\n29.10.2023 02:30 CET,2\n", Options{Device: "a"},
+			"a 2023-10-29T00:30:00 n=1\na 2023-10-29T01:30:00 n=2"},
+		"TOA5": {"\"TOA5\",\"hill\",\"CR300\"\r\n\"TIMESTAMP\",\"t\"\r\n\"TS\",\"Deg C\"\r\n\"\",\"Avg\"\r\n\"2024-02-01 10:00:00\",21.5\r\n", one,
+			"a 2024-02-01T10:00:00 t=21.5"},
+		"two spellings in an export": {"deviceId,EventEnqueuedUtcTime,Hum,hum\na,2024-02-01T10:00:00Z,1,\na,2024-02-01T10:00:01Z,,2\n", one,
+			"a 2024-02-01T10:00:00 Hum=1\na 2024-02-01T10:00:01 hum=2"},
+		"NaN": {`{"ts":1706781600,"t":NaN,"n":1}`, one,
+			"a 2024-02-01T10:00:00 t=null n=1"},
+		"InfluxDB": {`#group,false,false,true,true,false,false,true
+#datatype,string,long,dateTime:RFC3339,dateTime:RFC3339,dateTime:RFC3339,double,string
+#default,mean,,,,,,
+,result,table,_start,_stop,_time,_value,_field
+,,0,2024-01-01T00:00:00Z,2024-03-01T00:00:00Z,2024-02-01T10:00:00Z,21.5,t
+
+#datatype,string,long,string,string,dateTime:RFC3339,string
+,result,table,_field,room,_time,_value
+,,1,door,hall,2024-02-01T10:00:00Z,open
+
+`, raw, `a 2024-02-01T10:00:00 _value=21.5 _field="t" _time="2024-02-01T10:00:00Z"
+a 2024-02-01T10:00:00 _field="door" room="hall" _value="open" _time="2024-02-01T10:00:00Z"`},
+		"the times of raw rows": {"ts,n\n2024-02-01 11:00,1\n1706781601,2\n", raw,
+			`a 2024-02-01T10:00:00 n=1 ts="2024-02-01T10:00:00Z"` + "\na 2024-02-01T10:00:01 n=2 ts=1706781601"},
+		"a raw export": {`{"time":"2024-02-02T00:00:00Z","measured":"2024-02-01T10:00:03Z","body":{"f":77},"readings":[{"time":"2024-02-01T10:00:03Z","values":{"c":25}}]}`, raw,
+			"a 2024-02-02T00:00:00 f=77"},
 		"plain":          {"deviceId,time,t\na,2024-02-01T10:00:00Z,21.5\na,2024-02-13T23:30:00+01:00,-1234.5", Options{}, two},
 		"german":         {"\ufeffGerät;Datum;Uhrzeit;t\r\na;01.02.2024;10:00;21,5\r\n;;;\r\na;13.02.2024;22:30;-1.234,5\r\n", utc, two},
 		"american":       {"\"Device ID\",\"Time (UTC)\",\"t\"\n\"a\",\"2/1/2024 10:00 AM\",\"21.5\"\n\"a\",\"2/13/2024 10:30:00\u202fPM\",\"-1,234.5\"\n", Options{}, two},
@@ -143,6 +168,8 @@ func TestWrongAndAmbiguousFilesAreRefusedWithTheLineAndTheCause(t *testing.T) {
 		{`{"time":1706781600,"t":1}` + "\n" + `{"time":`, one, "line 2 is not a JSON object"},
 		{`[{"time":1706781600}]`, one, "jq"},
 		{"time,t\n", one, "no readings"},
+		{"time,t\n2024-02-01 10:00 CST,1\n", one, "is not a time"},
+		{"$time,deviceId,EventEnqueuedUtcTime,t\n2024-02-01T10:00:00Z,a,2024-02-01T10:00:00Z,25\n", Options{Raw: true}, "a second time"},
 		{" \n", one, "empty"},
 		{"PK\x03\x04", one, "workbook"},
 		{"PAR1 cut off", one, "damaged or incomplete"},

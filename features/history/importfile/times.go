@@ -42,9 +42,21 @@ func looksLikeTime(cell string) bool {
 	return digits > 0 && digits+1 < len(cell) && (cell[digits] == ':' || strings.Count(cell, cell[digits:digits+1]) > 1 && strings.IndexByte("-./", cell[digits]) >= 0)
 }
 
+// withOffset replaces the abbreviation of a European zone at the end of a time. Others, such as CST and IST,
+// stand for several zones.
+func withOffset(text string) string {
+	end := strings.LastIndexByte(text, ' ') + 1
+	for hours, names := range []string{"WET", "CET MEZ WEST", "CEST MESZ EET", "EEST"} {
+		if among(names, text[end:]) {
+			return fmt.Sprintf("%s+%02d:00", text[:end], hours)
+		}
+	}
+	return text
+}
+
 // split returns the parts that dateAndClock finds, or nil.
 func (t *times) split(text string) []string {
-	return t.pattern.FindStringSubmatch(strings.Join(strings.Fields(text), " ")) // a clock can have a narrow space before AM
+	return t.pattern.FindStringSubmatch(withOffset(strings.Join(strings.Fields(text), " "))) // a clock can have a narrow space before AM
 }
 
 // survey learns the order of the day and the month from a date such as 31.01.2024.
