@@ -17,8 +17,8 @@ type Page interface {
 	// The value must then come from the row's payload. Even for no columns, AddUnstored adds the rows that
 	// are not a single JSON object.
 	AddUnstored(rows *RowSet, columns ...int) error
-	// Row sets r to some of the filter's columns of a row. No later call may ask for an earlier row. The
-	// row's bytes are valid until the next call.
+	// Row sets r to some of the filter's columns of a row. No later call may ask for an earlier row, except
+	// after calls for Partition alone. The row's bytes are valid until the next call.
 	Row(i int, columns Columns, r *Row) error
 }
 

@@ -5,9 +5,18 @@ import "context"
 // ScanWithout scans a part, and leaves out the rows for which hidden returns true. The filter's columns must
 // include Key and Time.
 func ScanWithout(ctx context.Context, p Part, hidden func(key []byte, time int64) bool, visit func(*Batch) error) error {
+	return Imports(nil).ScanWithout(ctx, p, hidden, visit)
+}
+
+// ScanWithout is the function of that name, but hidden gets the time of [Imports.Recorded]. The filter's columns
+// must also include Partition.
+func (all Imports) ScanWithout(ctx context.Context, p Part, hidden func(key []byte, time int64) bool, visit func(*Batch) error) error {
+	if p.Info().Imported == 0 {
+		all = nil
+	}
 	var spare Batch
 	return p.Scan(ctx, func(b *Batch) error {
-		b, err := b.without(hidden, &spare)
+		b, err := b.without(all, hidden, &spare)
 		if err != nil || b.Len == 0 {
 			return err
 		}
@@ -17,12 +26,12 @@ func ScanWithout(ctx context.Context, p Part, hidden func(key []byte, time int64
 
 // without returns the rows of b that are not hidden. The result is b itself, or else spare, which refers
 // to the memory of b.
-func (b *Batch) without(hidden func(key []byte, time int64) bool, spare *Batch) (*Batch, error) {
+func (b *Batch) without(imports Imports, hidden func(key []byte, time int64) bool, spare *Batch) (*Batch, error) {
 	if b.Page != nil {
-		return b.pageWithout(hidden, spare)
+		return b.pageWithout(imports, hidden, spare)
 	}
 	first := 0
-	for first < b.Len && !hidden(b.Key[first], b.Time[first]) {
+	for imports == nil && first < b.Len && !hidden(b.Key[first], b.Time[first]) {
 		first++
 	}
 	if first == b.Len {
@@ -30,14 +39,14 @@ func (b *Batch) without(hidden func(key []byte, time int64) bool, spare *Batch) 
 	}
 	spare.Reset()
 	for i := range b.Len {
-		if row := b.Row(i); !hidden(row.Key, row.Time) {
+		if row := b.Row(i); !hidden(row.Key, imports.Recorded(&row)) {
 			spare.Append(&row)
 		}
 	}
 	return spare, nil
 }
 
-func (b *Batch) pageWithout(hidden func(key []byte, time int64) bool, spare *Batch) (*Batch, error) {
+func (b *Batch) pageWithout(imports Imports, hidden func(key []byte, time int64) bool, spare *Batch) (*Batch, error) {
 	keys, err := b.Page.Vector(KeyColumn)
 	if err != nil {
 		return nil, err
@@ -47,8 +56,17 @@ func (b *Batch) pageWithout(hidden func(key []byte, time int64) bool, spare *Bat
 		return nil, err
 	}
 	spare.Reset()
+	var row Row
 	for i := b.Selected.Next(0); i < MaxPageRows; i = b.Selected.Next(i + 1) {
-		if !hidden(keys.Texts[keys.Codes[i]], times.Ints[i]) {
+		recorded := times.Ints[i]
+		if imports != nil {
+			if err := b.Page.Row(i, Partition, &row); err != nil {
+				return nil, err
+			}
+			row.Time = recorded
+			recorded = imports.Recorded(&row)
+		}
+		if !hidden(keys.Texts[keys.Codes[i]], recorded) {
 			spare.Selected.Add(i)
 		}
 	}

@@ -203,7 +203,7 @@ func (w *worker) enter(row *history.Row, measured windows.Tick) (wanted bool, er
 		}
 	}
 	if columns&history.Offset != 0 {
-		e.Partition, e.Offset = row.Partition, row.Offset
+		e.Partition, e.Offset = max(row.Partition, -1), row.Offset // to a query, all imports are one partition
 	}
 	if columns&history.Properties != 0 {
 		w.metadata.set(e, row.Properties)

@@ -33,11 +33,7 @@ func (h *handler) openDevice(ctx context.Context, r *deviceRequest, columns hist
 	}
 	f.Keys = []string{r.Device}
 	f.Columns |= columns | history.Module | history.Time | history.Partition | history.Offset
-	var err error
-	if f.From, err = h.firstVisible(ctx, r, f); err != nil {
-		return nil, err
-	}
-	s, err := r.reader.Open(ctx, history.Devices, f)
+	s, err := h.openVisible(ctx, r, f)
 	if err != nil {
 		return nil, err
 	}

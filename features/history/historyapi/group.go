@@ -76,7 +76,7 @@ func (s *groupScope) narrow(ctx context.Context, f *history.Filter) (newcomers, 
 		keys = append(keys, id)
 		if at := created.UnixMilli(); at > max(f.From, 0) {
 			young.created[id], young.newest = at, max(young.newest, at)
-			f.Columns |= history.Key | history.Time
+			f.Columns |= ownerColumns
 		}
 	}
 	if err := members.Err(); err != nil {
@@ -143,16 +143,24 @@ func (s *groupScope) close() {
 	}
 }
 
-// firstVisible returns the arrival time at which a filter for one device begins for its user, by the rule
-// of [group.Owns]. Such a request need not wait for all members of the group.
-func (h *handler) firstVisible(ctx context.Context, r *deviceRequest, f history.Filter) (int64, error) {
+// openVisible opens the rows of one device that its user may see, by the rule of [group.Owns]. Such a request
+// need not wait for all members of the group.
+func (h *handler) openVisible(ctx context.Context, r *deviceRequest, f history.Filter) (*history.Snapshot, error) {
 	if !r.limited {
-		return f.From, nil
+		return r.reader.Open(ctx, history.Devices, f)
 	}
-	ctx, cancel := context.WithTimeout(ctx, membersTimeout)
+	lookup, cancel := context.WithTimeout(ctx, membersTimeout)
 	defer cancel()
-	d, err := h.Devices.Twin(ctx, device.Ref{Device: r.Device})
-	return min(max(f.From, d.Identity.Created().UnixMilli()), f.To), err
+	d, err := h.Devices.Twin(lookup, device.Ref{Device: r.Device})
+	if err != nil {
+		return nil, err
+	}
+	f.Columns |= ownerColumns
+	s, err := r.reader.Open(ctx, history.Devices, f)
+	if created := d.Identity.Created().UnixMilli(); err == nil {
+		newcomers{map[string]int64{r.Device: created}, created}.hideEarlierDevices(s)
+	}
+	return s, err
 }
 
 // endingWriter fails once its context has ended, so that a slow client gets no further rows.

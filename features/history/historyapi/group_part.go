@@ -13,10 +13,21 @@ type newcomers struct {
 	newest  int64            // the greatest of those times
 }
 
+// ownerColumns tell to which device a row belongs.
+const ownerColumns = history.Key | history.Time | history.Partition
+
+// hideEarlierDevices makes a snapshot show its parts as a limited user sees them.
+func (n newcomers) hideEarlierDevices(s *history.Snapshot) {
+	for i, p := range s.Parts {
+		s.Parts[i] = groupPart{p, n, s.Imports}
+	}
+}
+
 // groupPart is a part as a limited user sees it.
 type groupPart struct {
 	history.Part
 	newcomers
+	imports history.Imports
 }
 
 // Info implements history.Part. It hides the part's size, which includes the messages of other devices.
@@ -27,14 +38,15 @@ func (p groupPart) Info() history.PartInfo {
 	return info
 }
 
-// Scan implements history.Part. It leaves out the rows that are older than their device, as group.Owns does.
+// Scan implements history.Part. It leaves out the rows that the hub got before their device was created, as
+// group.Owns does.
 func (p groupPart) Scan(ctx context.Context, visit func(*history.Batch) error) error {
 	if len(p.created) == 0 {
 		return p.Part.Scan(ctx, visit)
 	}
 	var id string     // of the previous row, because the rows of a file are sorted by device
 	var created int64 // of that device
-	return history.ScanWithout(ctx, p.Part, func(key []byte, time int64) bool {
+	return p.imports.ScanWithout(ctx, p.Part, func(key []byte, time int64) bool {
 		if time >= p.newest {
 			return false
 		}

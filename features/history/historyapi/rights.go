@@ -74,9 +74,7 @@ func (r permittedReader) Open(ctx context.Context, source string, f history.Filt
 	}
 	s, err = r.service.readerFor(r.user).Open(ctx, source, f)
 	if err == nil && inGroup {
-		for i, p := range s.Parts {
-			s.Parts[i] = groupPart{p, young}
-		}
+		young.hideEarlierDevices(s)
 	}
 	// The topic is not looked up first, because after a restore it may have a history but no log.
 	if errors.Is(err, eventlog.ErrNoTopic) {
