@@ -100,8 +100,9 @@ type Hooks struct {
 	TopicReaders func(ctx context.Context, topic string) []topicapi.Reader
 	// Histories stores which topics have a history. Only one feature may set it.
 	Histories topicadmin.Histories
-	// Past becomes [Parts.Past] for the features that are opened later. Only one feature may set it.
-	Past pastsql.Service
+	// Past and Rewriter become the [Parts] of those names. Only one feature may set them.
+	Past     pastsql.Service
+	Rewriter pastsql.Rewriter
 	// Repairs corrects the past rows of pipelines. Only one feature may set it.
 	Repairs pipelineapi.Repairs
 	// KeySource implements [api.AdminOptions.KeySource] for a feature that gives keys to devices.

@@ -40,7 +40,7 @@ func openFeatures(list []Feature, parts *Parts) (featureSet, error) {
 			providers[hook] = f.Name
 		}
 		if h.Past != nil {
-			parts.Past = h.Past
+			parts.Past, parts.Rewriter = h.Past, h.Rewriter
 		}
 		if h.RuleWarnings != nil {
 			parts.RuleWarnings = h.RuleWarnings

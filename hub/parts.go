@@ -71,6 +71,8 @@ type Parts struct {
 	HTTPSHost string
 	// Past runs SQL over past messages. It is nil until the feature that sets [Hooks.Past] is open.
 	Past pastsql.Service
+	// Rewriter replaces the readings of past messages. It is set together with Past.
+	Rewriter pastsql.Rewriter
 	// MQTT publishes to MQTT subscribers. It is nil without the setting mqtt.broker, and until the feature
 	// that sets [Hooks.MQTT] is open.
 	MQTT bus.Publisher

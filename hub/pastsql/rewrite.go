@@ -1,0 +1,49 @@
+package pastsql
+
+import (
+	"context"
+
+	"github.com/gemello/gemello/persistence/history"
+)
+
+// Rewriter replaces the readings of stored messages. It also works while the history is off.
+type Rewriter interface {
+	// Attach may be called once, while the features open. The node that may call Rewrite runs job, and cancels its
+	// context when another node takes over. The job must not return earlier.
+	Attach(job func(context.Context), overlay history.Overlay)
+	// Rewrite works through a period in pieces, newest first. A query sees each message once meanwhile, and
+	// pipelines with the setting repair follow. After an error, the caller continues with the part of the
+	// period before the last piece that was done.
+	Rewrite(ctx context.Context, r Rewrite) error
+	// RepairAdvice names the commands for the pipelines that do not follow by themselves. changed is the union
+	// of [Piece.Changed].
+	RepairAdvice(changed history.Period) []string
+	// Changed returns the union of [Piece.Changed] for all rewrites so far. The log keeps the old readings.
+	Changed(ctx context.Context) (history.Period, error)
+}
+
+// Rewrite describes a call of [Rewriter.Rewrite]. One goroutine calls its functions, all of which are required.
+type Rewrite struct {
+	Devices []string       // in ascending order; nil means all
+	Arrived history.Period // must have ended
+	DryRun  bool           // change nothing, and do not call Prepare
+	// Read gets each row of a piece once, in any order, apart from deleted rows. It also gets the rows of an
+	// earlier device with the same ID.
+	Read history.Reread
+	// Prepare is called when all rows of a piece have been read, and before its files are replaced. When it
+	// returns, the [history.Overlay] must cover the piece.
+	Prepare func(Piece) error
+	// Done is called when queries see the piece's new readings, and the repairs have been started.
+	Done func(Piece) error
+}
+
+// Piece is the part of a [Rewrite] that is committed at once. The pieces cover the whole period without a gap.
+type Piece struct {
+	Arrived history.Period
+	// Changed has the old and the new times of the changed readings. It is zero if there are none.
+	Changed history.Period
+	// Damaged has the names of the files that could not be read. Their rows keep their readings.
+	Damaged []string
+	// Rows and RowsLeft estimate the rows of all devices in this piece and in the pieces that follow.
+	Rows, RowsLeft int64
+}
