@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/ingest/bridge"
+	"github.com/gemello/gemello/ingest/mapping"
 )
 
 // BridgeConfig describes a bridge, which receives telemetry from an existing MQTT broker. The
@@ -55,7 +56,7 @@ func (c *Config) validateBridges() error {
 			return c.Bad(prefix+"content_type", b.ContentType, "a media type such as application/json", "")
 		}
 		seen[b.Name] = true
-		if _, err := bridge.ParseTemplate(b.Template); err != nil {
+		if _, err := mapping.ParseTemplate(b.Template); err != nil {
 			return c.Bad(prefix+"template", b.Template, "an MQTT topic that contains {deviceId}, such as plant/{deviceId}/data", err.Error())
 		}
 		if _, err := bridge.NewNames(nil, b.ReplaceInvalid); err != nil {

@@ -109,7 +109,7 @@ func FuzzConvert(f *testing.F) {
 		if device.ValidID(m.deviceID) != nil || device.ValidID(name) == nil && m.deviceID != name || m.derivedFrom != name {
 			t.Fatalf("the name %q has the ID %q and is claimed as %q", name, m.deviceID, m.derivedFrom)
 		}
-		if props, err := ingest.ParseBag(m.Bag); err != nil || property(props, "topic") != topic {
+		if props, err := ingest.ParseBag(m.Bag); err != nil || props[0] != (ingest.Property{Key: "topic", Value: topic}) {
 			t.Fatalf("properties %q: %v", m.Bag, err)
 		}
 		if string(m.Body) == string(payload) {

@@ -116,8 +116,11 @@ func publication5(packet *paho.Publish) *publication {
 	if from.SubscriptionIdentifier != nil {
 		p.subscriptionID = *from.SubscriptionIdentifier
 	}
-	p.properties = withDefault(p.properties, contentTypeProperty, from.ContentType)
-	p.properties = withDefault(p.properties, correlationProperty, string(from.CorrelationData))
+	for _, system := range []ingest.Property{{Key: "$.ct", Value: from.ContentType}, {Key: "$.cid", Value: string(from.CorrelationData)}} {
+		if system.Value != "" {
+			p.properties = append(p.properties, system)
+		}
+	}
 	for _, u := range from.User {
 		p.properties = append(p.properties, ingest.Property{Key: u.Key, Value: u.Value})
 	}

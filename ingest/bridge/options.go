@@ -14,6 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mapping"
+	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -87,7 +89,8 @@ type Options struct {
 	ContentType string
 
 	// WrapValues turns bare values into JSON objects; see barevalue.Wrap.
-	WrapValues bool
+	// DistinctFields names their fields as for a direct connection.
+	WrapValues, DistinctFields bool
 
 	// MaxInflight bounds the messages between broker and log; 0 means 512, at
 	// most 65535. In bytes this is up to MaxInflight times twice MaxBody.
@@ -120,11 +123,11 @@ type Options struct {
 // config is what New makes of Options.
 type config struct {
 	Options
-	template Template
-	filter   Template
-	names    Names
-	address  string
-	tls      *tls.Config // nil: without TLS
+	template  mapping.Template
+	converter mapping.Converter
+	names     Names
+	address   string
+	tls       *tls.Config // nil: without TLS
 }
 
 func (o Options) config() (config, error) {
@@ -140,6 +143,7 @@ func (o Options) config() (config, error) {
 	}
 	o.Logger = o.Logger.With("bridge", o.Name)
 	c := config{Options: o}
+	c.converter = mapping.Converter{Bridged: true, WrapValues: o.WrapValues, LastLevel: !o.DistinctFields, ContentType: o.ContentType}
 	var errs []error
 	fault := func(format string, a ...any) { errs = append(errs, fmt.Errorf(format, a...)) }
 
@@ -153,16 +157,15 @@ func (o Options) config() (config, error) {
 		fault("the shared subscription group %q must not contain /, + or #", o.Group)
 	}
 	var err error
-	if c.template, err = ParseTemplate(o.Template); err != nil {
+	if c.template, err = mapping.ParseTemplate(o.Template); err != nil {
 		errs = append(errs, err)
 	} else if c.Filter == "" {
 		c.Filter = c.template.Filter()
 	}
-	if c.Filter != "" {
-		if err := checkFilter(c.Filter); err != nil {
-			fault("topic filter %q %w", c.Filter, err)
-		}
-		c.filter = filterTemplate(c.Filter)
+	if strings.HasPrefix(o.Filter, "$share/") {
+		fault("topic filter %q must not start with $share/; set the shared subscription's name in the bridge's 'group' setting", o.Filter)
+	} else if err := mqtttopic.CheckFilter(o.Filter); o.Filter != "" && err != nil {
+		fault("invalid topic filter %q: %w", o.Filter, err)
 	}
 	if c.names, err = NewNames(o.DeviceIDs, o.ReplaceInvalid); err != nil {
 		errs = append(errs, err)

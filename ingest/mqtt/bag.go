@@ -41,7 +41,6 @@ func buildBag(raw string, retain bool, p *properties, extra []ingest.Property) (
 }
 
 // fromProperties maps MQTT 5 properties to the bag's. What the topic says wins.
-// Correlation data that is no text is written as base64.
 func fromProperties(raw string, p *properties) (add []ingest.Property, err error) {
 	var have []ingest.Property
 	if p.has(propContentType) || p.has(propCorrelation) {
@@ -58,11 +57,7 @@ func fromProperties(raw string, p *properties) (add []ingest.Property, err error
 		system("$.ct", string(p.contentType))
 	}
 	if p.has(propCorrelation) {
-		v := string(p.correlation)
-		if !isText(p.correlation) {
-			v = base64.StdEncoding.EncodeToString(p.correlation)
-		}
-		system("$.cid", v)
+		system("$.cid", p.correlationID())
 	}
 	for _, u := range p.user {
 		if u.Key == "" {
@@ -71,4 +66,12 @@ func fromProperties(raw string, p *properties) (add []ingest.Property, err error
 		add = append(add, u)
 	}
 	return add, nil
+}
+
+// correlationID returns the correlation data, in base64 unless the data is text.
+func (p *properties) correlationID() string {
+	if isText(p.correlation) {
+		return string(p.correlation)
+	}
+	return base64.StdEncoding.EncodeToString(p.correlation)
 }

@@ -1,29 +1,20 @@
 package mqtt
 
 import (
-	"bytes"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
-	"unicode/utf8"
 
-	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/internal/barevalue"
-	"github.com/gemello/gemello/internal/jsonscan"
+	"github.com/gemello/gemello/ingest/mapping"
 	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 // This file holds what Options.Generic adds for off-the-shelf devices, which can neither choose
 // their topics nor compute a SAS token. The identity of a connection always comes from its
 // sign-in, and a generic topic is only a property, so no topic can name another device.
-
-// topicProperty is the application property that holds a generic topic.
-const topicProperty = "topic"
 
 // looksGeneric reports whether a client tries to sign in with a bare device ID. An Azure user name
 // always has a slash after its host, and an ID never has one. A client that sends a token, or sends
@@ -89,7 +80,8 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 	if size := len(shared.Payload) + len(shared.Properties); !c.s.maxMessage.Allows(size) {
 		return c.dropOversized(errMessageSize, p, size)
 	}
-	if size += len(msg.Body); size > ingest.MaxMessage {
+	size += len(msg.Body)
+	if size > ingest.MaxMessage {
 		if !ok {
 			return c.drop(errMessageSize, p, tooLarge(size, ingest.MaxMessage))
 		}
@@ -107,75 +99,24 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 // in ingest.MessageSize. If wrap is set, a bare value becomes a JSON object, unless the object would be
 // too large.
 func (id identity) genericTelemetry(topic string, p publication, wrap bool, extra []ingest.Property) (m ingest.Message, size int, err error) {
-	if wrap && !barevalue.IsRecords(p.body) && !p.props.marksBytes() {
-		if object, ok := barevalue.Wrap(barevalue.DistinctField(topic, id.device), p.body); ok {
-			m.Bag, size, err = genericBag(topic, object, p.retain, p.props.withoutContentType(), extra)
-			if m.Body = object; err == nil && size+len(object) <= ingest.MaxMessage {
-				return m, size, nil
-			}
+	t, err := mapping.Converter{WrapValues: wrap}.Convert(p.generic(topic), mapping.Match{Name: id.device})
+	size = t.Size - len(t.Body)
+	if err == nil && len(extra) > 0 {
+		t.Bag, size, err = buildBag(t.Bag, false, nil, extra)
+	}
+	return t.Message, size, err
+}
+
+// generic returns the message as package mapping takes it. The payload is not copied.
+func (p publication) generic(topic string) mapping.Publication {
+	g := mapping.Publication{Topic: topic, Payload: p.body, Retain: p.retain}
+	if p.props != nil {
+		g.ContentType, g.Properties = string(p.props.contentType), p.props.user
+		if p.props.has(propCorrelation) {
+			g.Properties = append([]ingest.Property{{Key: "$.cid", Value: p.props.correlationID()}}, g.Properties...)
 		}
 	}
-	m.Body = ownCopy(p.body)
-	m.Bag, size, err = genericBag(topic, p.body, p.retain, p.props, extra)
-	return m, size, err
-}
-
-// marksBytes reports whether the properties say that a payload is binary, even if its bytes happen to be
-// printable. A LoRaWAN port does that. p may be nil.
-func (p *properties) marksBytes() bool {
-	return p != nil && (string(p.contentType) == "application/octet-stream" || slices.ContainsFunc(p.user, func(u ingest.Property) bool {
-		return strings.EqualFold(u.Key, "fPort") || strings.EqualFold(u.Key, "f_port")
-	}))
-}
-
-// withoutContentType returns the properties without those that describe a bare value. p may be nil.
-func (p *properties) withoutContentType() *properties {
-	if p == nil {
-		return nil
-	}
-	rest := *p
-	rest.seen &^= 1 << propContentType
-	rest.user = slices.DeleteFunc(slices.Clone(p.user), describesContent)
-	return &rest
-}
-
-func describesContent(u ingest.Property) bool { return u.Key == "$.ct" || u.Key == "$.ce" }
-
-// genericBag is buildBag for a message with a generic topic. It drops a user property that could be
-// mistaken for the topic, and marks a JSON body as JSON so that routes can filter on $body.
-func genericBag(topic string, body []byte, retain bool, p *properties, extra []ingest.Property) (bag string, size int, err error) {
-	var given properties
-	if p != nil {
-		given = *p
-		given.user = slices.DeleteFunc(slices.Clone(p.user), func(u ingest.Property) bool { return strings.EqualFold(u.Key, topicProperty) })
-	}
-	extra = append(jsonProperties(body, &given), extra...)
-	raw := ingest.AppendBag(make([]byte, 0, 128), ingest.Property{Key: topicProperty, Value: topic})
-	return buildBag(string(raw), retain, &given, extra)
-}
-
-// jsonProperties returns the content type and encoding to add to a message whose body is a JSON
-// object or array in UTF-8. What the client says about its own message is never overridden.
-func jsonProperties(body []byte, given *properties) []ingest.Property {
-	const contentType = "application/json"
-	typed := given.has(propContentType)
-	if typed && !strings.EqualFold(string(given.contentType), contentType) ||
-		slices.ContainsFunc(given.user, describesContent) {
-		return nil
-	}
-	text := bytes.TrimLeft(device.JSONText(body), " \t\r\n")
-	if len(text) == 0 || text[0] != '{' && text[0] != '[' || !utf8.Valid(text) {
-		return nil
-	}
-	// The scanner is several times faster than json.Valid, but gives up on deep nesting.
-	if jsonscan.Space(text, jsonscan.Value(text, 0, 0)) != len(text) && !json.Valid(text) {
-		return nil
-	}
-	both := []ingest.Property{{Key: "$.ct", Value: contentType}, {Key: "$.ce", Value: "utf-8"}}
-	if typed {
-		return both[1:]
-	}
-	return both
+	return g
 }
 
 // parseFilter is identity.parseFilter, but with Options.Generic it also grants filters outside

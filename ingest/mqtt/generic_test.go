@@ -287,16 +287,18 @@ func FuzzGenericBag(f *testing.F) {
 		if kind := (identity{device: "d"}).parseTopic([]byte(topic)).kind; kind != topicUnknown && kind != topicForeign && !mqtttopic.IsAzure(topic) {
 			t.Fatalf("%q is one of the device's Azure topics, but counts as generic", topic)
 		}
-		bag, size, err := genericBag(topic, body, false, &properties{user: []ingest.Property{{Key: key, Value: "v"}}}, nil)
+		p := publication{body: body, props: &properties{user: []ingest.Property{{Key: key, Value: "v"}}}}
+		m, size, err := identity{}.genericTelemetry(topic, p, false, nil)
+		bag := m.Bag
 		if err != nil {
 			return
 		}
 		props, err := ingest.ParseBag(bag)
-		if err != nil || props[0] != (ingest.Property{Key: topicProperty, Value: topic}) || size != ingest.MessageSize(0, props) {
+		if err != nil || props[0] != (ingest.Property{Key: "topic", Value: topic}) || size != ingest.MessageSize(0, props) {
 			t.Fatalf("bag %q of size %d: %v", bag, size, err)
 		}
 		for _, p := range props[1:] {
-			if strings.EqualFold(p.Key, topicProperty) {
+			if strings.EqualFold(p.Key, "topic") {
 				t.Fatalf("bag %q has a second topic", bag)
 			}
 		}
@@ -306,7 +308,7 @@ func FuzzGenericBag(f *testing.F) {
 func BenchmarkGenericBag(b *testing.B) {
 	body := []byte(`{"ts":"2026-01-02T03:04:05.678Z","temperature":21.53,"humidity":48.2,"battery":97,"status":"running"}`)
 	for b.Loop() {
-		if _, _, err := genericBag("tele/plug-17/SENSOR", body, false, nil, nil); err != nil {
+		if _, _, err := (identity{}).genericTelemetry("tele/plug-17/SENSOR", publication{body: body}, false, nil); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -1,9 +1,9 @@
-package bridge
+package mapping
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// deviceIDName is the placeholder that every template has.
+	// deviceIDName is the placeholder that names the device.
 	deviceIDName = "deviceId"
 	// deviceIDLevels is the form of that placeholder that matches one or more levels.
 	deviceIDLevels = "{" + deviceIDName + "...}"
@@ -20,7 +20,7 @@ const (
 // Template says which topics are telemetry and where a topic names the device.
 // Its levels are those of an MQTT topic filter, with the wildcards + and # as
 // MQTT 5.0 section 4.7 has them, and placeholders {name}, each of which stands
-// for one level that is not empty. {deviceId} is a must; the others become
+// for one level that is not empty. {deviceId} names the device; the others become
 // properties of the message. {deviceId...} can take the place of {deviceId}, and
 // stands for all levels between those before and after it. The zero Template
 // matches nothing.
@@ -45,23 +45,31 @@ const (
 
 // ParseTemplate reads a template; the error says what to write instead.
 func ParseTemplate(s string) (Template, error) {
-	var t Template
+	t, named, err := parseTemplate(s)
+	if err == nil && !named {
+		return Template{}, fmt.Errorf("topic template %q has no {deviceId}; write {deviceId} at the level that contains the device ID", s)
+	}
+	return t, err
+}
+
+// parseTemplate reads a template that may lack {deviceId}, and reports whether it has that placeholder.
+func parseTemplate(s string) (t Template, named bool, err error) {
 	var names []string
 	if len(s) > 65535 {
-		return Template{}, fmt.Errorf("topic template has %d bytes; MQTT allows 65535", len(s))
+		return Template{}, false, fmt.Errorf("topic template has %d bytes; MQTT allows 65535", len(s))
 	}
 	if strings.HasPrefix(s, "$share/") {
-		return Template{}, fmt.Errorf("topic template %q must not start with $share/; set the shared subscription's name in the bridge's 'group' setting", s)
+		return Template{}, false, fmt.Errorf("topic template %q must not start with $share/; set the shared subscription's name in the bridge's 'group' setting", s)
 	}
 	if strings.ContainsRune(s, 0) {
-		return Template{}, fmt.Errorf("topic template %q has a NUL character", s)
+		return Template{}, false, fmt.Errorf("topic template %q has a NUL character", s)
 	}
 	levels := strings.Split(s, "/")
 	for i, text := range levels {
 		switch {
 		case text == "#":
 			if i != len(levels)-1 {
-				return Template{}, fmt.Errorf("topic template %q: # is allowed as the last level only", s)
+				return Template{}, false, fmt.Errorf("topic template %q: # is allowed as the last level only", s)
 			}
 			t.rest = true
 		case text == "+":
@@ -71,56 +79,27 @@ func ParseTemplate(s string) (Template, error) {
 			if text == deviceIDLevels {
 				name, kind = deviceIDName, span
 			}
-			if !validName(name) {
-				return Template{}, fmt.Errorf("topic template %q: invalid placeholder %s; a name must start with a letter and contain only letters, digits, - and _", s, text)
+			if !placeholderName.MatchString(name) {
+				return Template{}, false, fmt.Errorf("topic template %q: invalid placeholder %s; a name must start with a letter and contain only letters, digits, - and _", s, text)
 			}
 			if slices.Contains(names, name) {
-				return Template{}, fmt.Errorf("topic template %q contains %s twice; replace one with +", s, text)
+				return Template{}, false, fmt.Errorf("topic template %q contains %s twice; replace one with +", s, text)
 			}
 			names = append(names, name)
 			t.levels = append(t.levels, level{kind, name})
 		case strings.ContainsAny(text, "+#{}"):
-			return Template{}, fmt.Errorf("topic template %q: level %q mixes text with + # { or }; a wildcard or placeholder must be a whole level", s, text)
+			return Template{}, false, fmt.Errorf("topic template %q: level %q mixes text with + # { or }; a wildcard or placeholder must be a whole level", s, text)
 		default:
 			t.levels = append(t.levels, level{literal, text})
 		}
-	}
-	if !slices.Contains(names, deviceIDName) {
-		return Template{}, fmt.Errorf("topic template %q has no {deviceId}; write {deviceId} at the level that contains the device ID", s)
 	}
 	if t.rest && slices.Contains(levels, deviceIDLevels) {
-		return Template{}, fmt.Errorf("topic template %q contains both %s and #, so the end of the device's name is ambiguous; remove one of them", s, deviceIDLevels)
+		return Template{}, false, fmt.Errorf("topic template %q contains both %s and #, so the end of the device's name is ambiguous; remove one of them", s, deviceIDLevels)
 	}
-	return t, nil
+	return t, slices.Contains(names, deviceIDName), nil
 }
 
-// filterTemplate returns a Template that matches the same topics as a valid topic filter.
-func filterTemplate(filter string) Template {
-	var t Template
-	for text := range strings.SplitSeq(filter, "/") {
-		switch text {
-		case "#":
-			t.rest = true
-		case "+":
-			t.levels = append(t.levels, level{kind: wildcard})
-		default:
-			t.levels = append(t.levels, level{literal, text})
-		}
-	}
-	return t
-}
-
-func validName(s string) bool {
-	for i := range len(s) {
-		switch c := s[i]; {
-		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z':
-		case i > 0 && ('0' <= c && c <= '9' || c == '-' || c == '_'):
-		default:
-			return false
-		}
-	}
-	return s != ""
-}
+var placeholderName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
 
 // Filter is the topic filter that admits all topics of the template.
 func (t Template) Filter() string {
@@ -146,6 +125,7 @@ type Match struct {
 	Name       string            // of the device; it may not be a valid device ID
 	Properties []ingest.Property // the other placeholders, in the order of the template
 	LastLevel  string            // the last level that is neither empty nor part of Name
+	nameEnd    int               // the offset in the topic after Name, or 0 if no template found Name
 }
 
 // Match takes a topic apart. It reports false if the topic does not fit the template.
@@ -154,12 +134,12 @@ func (t Template) Match(topic string) (Match, bool) {
 		return Match{}, false // MQTT-4.7.2-1: a wildcard doesn't match topics such as $SYS
 	}
 	var m Match
-	more := true
+	more, length := true, len(topic)
 	for i, l := range t.levels {
 		if !more {
 			return Match{}, false
 		}
-		var text string
+		text, start := "", length-len(topic)
 		if l.kind == span {
 			text, topic, more = cutBeforeLast(topic, len(t.levels)-1-i)
 		} else {
@@ -170,7 +150,7 @@ func (t Template) Match(topic string) (Match, bool) {
 		case l.kind == literal && text != l.text, named && text == "":
 			return Match{}, false
 		case named && l.text == deviceIDName:
-			m.Name = text
+			m.Name, m.nameEnd = text, start+len(text)
 			continue
 		case named:
 			m.Properties = append(m.Properties, ingest.Property{Key: l.text, Value: text})
@@ -198,28 +178,4 @@ func cutBeforeLast(topic string, n int) (before, after string, found bool) {
 		return topic, "", false
 	}
 	return topic[:at], topic[at+1:], true
-}
-
-// checkFilter verifies a topic filter as MQTT 5.0 section 4.7 has it.
-func checkFilter(s string) error {
-	switch {
-	case s == "":
-		return errors.New("is empty")
-	case len(s) > 65535:
-		return errors.New("has more than 65535 bytes")
-	case strings.ContainsRune(s, 0):
-		return errors.New("has a NUL character")
-	case strings.HasPrefix(s, "$share/"):
-		return errors.New("must not start with $share/; set the shared subscription's name in the bridge's 'group' setting")
-	}
-	levels := strings.Split(s, "/")
-	for i, l := range levels {
-		if strings.ContainsAny(l, "+#") && len(l) > 1 {
-			return fmt.Errorf("mixes text with a wildcard in the level %q", l)
-		}
-		if l == "#" && i != len(levels)-1 {
-			return errors.New("has # before its last level")
-		}
-	}
-	return nil
 }

@@ -1,4 +1,4 @@
-package bridge
+package mapping
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 func TestTemplateMatchesLevelByLevel(t *testing.T) {
@@ -50,7 +51,7 @@ func TestTemplateMatchesLevelByLevel(t *testing.T) {
 			}
 			m, ok := tpl.Match(c.topic)
 			d, p := m.Name, m.Properties
-			if ok != c.ok || ok && (d != c.device || !slices.Equal(p, c.props)) {
+			if ok != c.ok || (ok && (d != c.device || !slices.Equal(p, c.props))) {
 				t.Errorf("%q on %q: %q %v %v, want %q %v %v", c.topic, c.template, d, p, ok, c.device, c.props, c.ok)
 			}
 		})
@@ -111,12 +112,12 @@ func FuzzTemplate(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if err := checkFilter(tpl.Filter()); err != nil {
+		if _, _, err := parseTemplate(tpl.Filter()); err != nil {
 			t.Fatalf("filter %q of %q %v", tpl.Filter(), template, err)
 		}
 		m, ok := tpl.Match(topic)
 		id, props := m.Name, m.Properties
-		if _, passes := filterTemplate(tpl.Filter()).Match(topic); ok && !passes {
+		if ok && !mqtttopic.Match(tpl.Filter(), topic) {
 			t.Fatalf("%q matches %q, but not its filter %q", topic, template, tpl.Filter())
 		}
 		// The same by the definition of MQTT 4.7, over whole lists of levels.
@@ -131,7 +132,7 @@ func FuzzTemplate(f *testing.F) {
 				want = slices.Replace(want, i, end, strings.Join(want[i:end], "/"))
 			}
 		}
-		matches := len(want) == len(got) || rest && len(want) > len(got)
+		matches := len(want) == len(got) || (rest && len(want) > len(got))
 		if strings.HasPrefix(topic, "$") && (len(got) == 0 || strings.HasPrefix(got[0], "{") || got[0] == "+") {
 			matches = false
 		}
@@ -149,7 +150,7 @@ func FuzzTemplate(f *testing.F) {
 				matches = got[i] == want[i]
 			}
 		}
-		if ok != matches || ok && (id != wantID || !slices.Equal(props, wantProps)) {
+		if ok != matches || (ok && (id != wantID || !slices.Equal(props, wantProps))) {
 			t.Fatalf("%q on %q: %q %v %v, want %q %v %v", topic, template, id, props, ok, wantID, wantProps, matches)
 		}
 	})
