@@ -11,6 +11,7 @@
 //   - importfile, which reads the files that users import
 //   - deletions, which stores whose past is deleted, and the record kind forget in actors/partition/devices
 //   - witness, which notes what a repair must know about a source's topic to tell what the source has lost
+//   - rewrite, which replaces the readings of stored messages
 //   - running, which lists and cancels queries
 //   - topics, which stores which topics have a history
 //   - sql/past, which runs SQL over the past

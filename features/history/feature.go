@@ -49,22 +49,23 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	}
 	reason := whyOff(p)
 	registry := topics.NewRegistry(p.Actors.SharedSettings(), p.Log, p.Config.Hub, reason)
-	hooks := &hub.Hooks{Histories: registry, Reporter: reporter(p.Node, nil)}
+	rewriting := &rewriter{p: p}
+	hooks := &hub.Hooks{Histories: registry, Rewriter: rewriting, Reporter: reporter(p.Node, nil)}
 	var state statusapi.History = off(reason)
 	reading := reader.Options{
 		Log: p.Log, Hub: p.Config.Hub, CacheBytes: memoryShare(p), Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
-		Setback: func() history.Period { return setback.Lost(p.Actors.SharedSettings()) },
+		Setback: func() history.Period { return setback.Lost(p.Actors.SharedSettings()) }, Overlay: rewriting.correct,
 	}
 	edit := editor{p: p, deleted: deletions.NewStore(p.Actors.SharedSettings()), whyOff: reason}
 	location := ""
 	if reason == "" {
-		k, err := openKeeper(p, registry, edit.deleted, scratch, adapt)
+		k, err := openKeeper(p, registry, edit.deleted, rewriting, scratch, adapt)
 		if err != nil {
 			return nil, err
 		}
 		state, reading.Store, reading.HasHistory, reading.OnDamage = k, k.store, k.hasHistory, k.noteDamage
 		hooks.Reporter, hooks.Health, hooks.Run, hooks.Close = reporter(p.Node, k), k.components, k.run, k.close
-		reading.Vanished, edit.keeper = k.recorder.Vanished, k
+		reading.Vanished, edit.keeper, rewriting.Recorder = k.recorder.Vanished, k, k.recorder
 		if p.Config.History.InBucket() {
 			reading.QuickTimeout = bucketTimeout
 		}
@@ -79,6 +80,8 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 		return nil, err // the keeper has not done any I/O yet
 	}
 	hooks.Past = queries
+	rewriting.Reader, rewriting.Pace = queries.Reader, queries.Budget.Pace
+	rewriting.Facts, rewriting.Announce = witness.Store{Settings: p.Actors.SharedSettings()}, rewriting.announce
 	ofHistory := hooks.Reporter
 	hooks.Reporter = func(next actors.Reporter) actors.Reporter { return ofHistory(next).After(queries.Running.Answer) }
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
@@ -91,7 +94,7 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 func memoryShare(p *hub.Parts) int64 { return min(max(p.Memory.Shares.Total/64, 2<<20), 16<<20) }
 
 // openKeeper returns the keeper of a node that has a history.
-func openKeeper(p *hub.Parts, registry *topics.Registry, deleted *deletions.Store, scratch string, adapt func(*recorder.Options)) (*keeper, error) {
+func openKeeper(p *hub.Parts, registry *topics.Registry, deleted *deletions.Store, rewriting *rewriter, scratch string, adapt func(*recorder.Options)) (*keeper, error) {
 	hubID, err := p.Actors.HubID()
 	if err != nil {
 		return nil, err
@@ -106,10 +109,10 @@ func openKeeper(p *hub.Parts, registry *topics.Registry, deleted *deletions.Stor
 		reading: share.New(share.Options{Size: 2, Reserved: 1, PerHolder: 1, Waiting: math.MaxInt}),
 	}
 	k.shared.Store(k.sharing == nil)
-	k.role = p.Lead(lead.Job{Name: "history", Run: k.lead})
+	k.role = p.Lead(lead.Job{Name: "history", Run: func(ctx context.Context) { k.lead(ctx, rewriting) }})
 	o := recorder.Options{
 		Log: p.Log, Hub: p.Config.Hub, Store: k.store, Sources: k.sources, Deleted: deleted.Known, MaxBytes: int64(p.Config.History.MaxBytes),
-		Announce: k.announceImport, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
+		Announce: k.announceImport, Overlay: rewriting.correct, Facts: witness.Store{Settings: p.Actors.SharedSettings()}.Load,
 		Declared: p.DeclaredFields, Shared: p.OtherNodes != nil, BufferBytes: memoryShare(p), Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if adapt != nil {

@@ -43,23 +43,28 @@ func (k *keeper) announceImport(ctx context.Context, imported int64, spans []rec
 	if err != nil {
 		return err
 	}
-	readers, err := importReaders(k.p)
+	return appendMarks(ctx, k.p, imported, spans)
+}
+
+// appendMarks starts the repairs for readings that were added or changed at a time.
+func appendMarks(ctx context.Context, p *hub.Parts, at int64, spans []recorder.Span) error {
+	readers, err := importReaders(p)
 	if err != nil || len(readers) == 0 {
 		return err
 	}
-	if err := k.p.Actors.EnsureRepairsTopic(ctx); err != nil {
+	if err := p.Actors.EnsureRepairsTopic(ctx); err != nil {
 		return err
 	}
-	appender, err := k.p.Log.NewAppender(eventlog.AppenderOptions{})
+	appender, err := p.Log.NewAppender(eventlog.AppenderOptions{})
 	if err != nil {
 		return err
 	}
 	defer appender.Close()
 	done := make(chan error, 1)
 	for i := range readers {
-		for some := range slices.Chunk(marksOf(&readers[i], imported, spans), marksPerRecord) {
+		for some := range slices.Chunk(marksOf(&readers[i], at, spans), marksPerRecord) {
 			key, value := marks.Encode(rand.Text(), some)
-			record := eventlog.Record{Topic: eventlog.RepairsTopic(k.p.Config.Hub).Name, Key: []byte(key), Value: value}
+			record := eventlog.Record{Topic: eventlog.RepairsTopic(p.Config.Hub).Name, Key: []byte(key), Value: value}
 			appender.Append(ctx, &record, func(_ *eventlog.Record, err error) { done <- err })
 			if err := <-done; err != nil {
 				return err

@@ -91,9 +91,9 @@ func (k *keeper) noteDamage(source string, e *history.FileError) {
 func (k *keeper) recording() bool { return k.shared.Load() && k.role.Leads() }
 
 // lead makes the recorder look at its sources when this node begins to lead, and when it stops leading.
-func (k *keeper) lead(ctx context.Context) {
+func (k *keeper) lead(ctx context.Context, rewriting *rewriter) {
 	k.recorder.Wake()
-	<-ctx.Done()
+	rewriting.lead(ctx)
 	k.recorder.Wake()
 }
 

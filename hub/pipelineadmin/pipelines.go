@@ -27,10 +27,11 @@ import (
 // Pipelines is the stream processor as the admin API sees it: definitions and
 // figures of several packages become one document, with a text for people.
 type Pipelines struct {
-	Node    *actors.Node
-	Repairs pipelineapi.Repairs // nil on an edge gateway
-	Past    pastsql.Repairs     // may be nil
-	Gateway bool                // the node is an edge gateway
+	Node     *actors.Node
+	Repairs  pipelineapi.Repairs // nil on an edge gateway
+	Past     pastsql.Repairs     // may be nil
+	Rewriter pastsql.Rewriter    // nil if Past is nil
+	Gateway  bool                // the node is an edge gateway
 }
 
 var _ pipelineapi.Pipelines = Pipelines{}
@@ -65,6 +66,9 @@ func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipe
 	for i := range applied {
 		s := &applied[i]
 		s.Warnings = slices.Concat(s.Warnings, importWarnings, p.retentionWarnings(ctx, s.Definition))
+		if o.FromStart || !o.From.IsZero() {
+			s.Warnings = append(s.Warnings, p.rereadWarnings(ctx, s.Definition, o.From)...)
+		}
 		p.repairBackfill(ctx, s, o.From, a)
 	}
 	return p.answer(ctx, applied, err)
@@ -131,6 +135,7 @@ func (p Pipelines) Try(ctx context.Context, d pipeline.Definition, since time.Ti
 	if err != nil {
 		return pipelineapi.Trial{}, err
 	}
+	r.Warnings = append(r.Warnings, p.rereadWarnings(ctx, d, since)...)
 	t := pipelineapi.Trial{Outputs: []pipelineapi.TrialOutput{}, Refused: refusals(r.Refused), Late: refusals(r.Late), WarningDetails: pipelineapi.WarningsOf(r.Warnings)}
 	for _, topic := range slices.Sorted(maps.Keys(r.Outputs)) {
 		o := pipelineapi.TrialOutput{Topic: topic, Rows: make([]pipelineapi.TrialRow, 0, len(r.Outputs[topic])), More: r.More[topic]}

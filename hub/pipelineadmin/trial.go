@@ -53,6 +53,7 @@ func (p Pipelines) TryEvents(ctx context.Context, d pipeline.Definition, since t
 	if bad := (*syntax.Error)(nil); errors.As(err, &bad) {
 		return pipelineapi.TrialEnd{}, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
+	end.Warnings = append(end.Warnings, p.rereadWarnings(ctx, d, since)...)
 	out := pipelineapi.TrialEnd{Records: end.Records, Rows: end.Rows, WarningDetails: pipelineapi.WarningsOf(end.Warnings)}
 	if end.Cut != "" {
 		out.Cut = &end.Cut

@@ -23,6 +23,8 @@ type Filter struct {
 	Measured Period
 	// OnlyImported leaves out the rows that came through the log. The snapshot then has only its parts.
 	OnlyImported bool
+	// OnlyLog leaves out the rows that queries read from files.
+	OnlyLog bool
 	// Paged says that the caller also accepts batches with a [Page], which the files with columns for fields
 	// then give. Fields are the paths of the payload's members that the caller reads from a page.
 	Paged  bool

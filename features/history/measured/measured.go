@@ -96,3 +96,9 @@ func Bounds(row *history.Row) (least, greatest int64) {
 	}
 	return least, greatest
 }
+
+// Times returns the period that has a row's arrival and all of its times of measurement.
+func Times(row *history.Row) history.Period {
+	least, greatest := Bounds(row)
+	return history.Period{From: min(least, row.Time), To: max(greatest, row.Time) + 1}
+}

@@ -33,8 +33,11 @@ func (p *logPart) Scan(ctx context.Context, visit func(*history.Batch) error) er
 		text = append(text, value...)
 		return text[len(text)-len(value) : len(text) : len(text)]
 	}
-	columns := p.filter.Columns
-	err := p.rows(ctx, columns, func(row *history.Row) error {
+	correct, columns, err := p.overlay(ctx)
+	if err != nil {
+		return err
+	}
+	err = p.rows(ctx, columns, correct.Before(func(row *history.Row) error {
 		kept := history.Row{Time: row.Time, Partition: row.Partition, Offset: row.Offset, Readings: keep(row.Readings)}
 		kept.Key, kept.Module, kept.Properties, kept.Body = keep(row.Key), keep(row.Module), keep(row.Properties), keep(row.Body)
 		if batch.Append(&kept); batch.Len < batchRows && len(text) < batchBytes {
@@ -44,11 +47,22 @@ func (p *logPart) Scan(ctx context.Context, visit func(*history.Batch) error) er
 		batch.Reset()
 		text = text[:0]
 		return err
-	})
+	}))
 	if err != nil || batch.Len == 0 {
 		return err
 	}
 	return visit(&batch)
+}
+
+// overlay returns the correction of the part's readings, which may be nil, and the columns that a scan needs.
+func (p *logPart) overlay(ctx context.Context) (correct history.Reread, _ history.Columns, err error) {
+	if q := p.query; q.o.Overlay != nil && q.view.Devices && p.filter.Columns&history.Readings != 0 {
+		correct, err = q.o.Overlay(ctx, history.Period{From: p.info.MinTime, To: p.info.MaxTime + 1})
+	}
+	if correct == nil {
+		return nil, p.filter.Columns, err
+	}
+	return correct, history.AllColumns, err
 }
 
 // rows calls visit with the matching rows. The log's retention may pass the part while the snapshot

@@ -36,6 +36,8 @@ type Options struct {
 	// has lost in its last setback. Either may be nil.
 	Facts   func(ctx context.Context, source string) (witness.Facts, error)
 	Setback func() history.Period
+	// Overlay corrects the readings in the device log. It may be nil.
+	Overlay history.Overlay
 	// QuickTimeout is how long a query waits for the location if the log covers the query's range. With 0,
 	// such a query waits as long as any other.
 	QuickTimeout time.Duration
@@ -226,7 +228,7 @@ func filesFor(m *manifest.Manifest, filter history.Filter) (files []manifest.Fil
 		filter.Measured = history.Period{}
 	}
 	for _, f := range m.Files {
-		if mayHave(&f, filter) {
+		if !filter.OnlyLog && mayHave(&f, filter) {
 			files = append(files, f)
 		}
 	}

@@ -22,9 +22,8 @@ type Span struct {
 // spansOf returns the spans of a staged file, and the period of all spans. A pause of a day begins a new span.
 func (s *session) spansOf(ctx context.Context, staged manifest.File) (spans []Span, all history.Period, err error) {
 	day := s.o.Day.Milliseconds()
-	err = s.eachRow(ctx, staged, rowsOf(nil, history.Key|history.Time|history.Properties), func(row *history.Row) error {
-		least, greatest := measured.Bounds(row)
-		times := history.Period{From: min(least, row.Time), To: max(greatest, row.Time) + 1}
+	err = s.eachRow(ctx, staged, rowsOf(nil, history.Key|history.Time|history.Properties|history.Readings), func(row *history.Row) error {
+		times := measured.Times(row)
 		all = all.Join(times)
 		if last := len(spans) - 1; last >= 0 && spans[last].Device == string(row.Key) && times.From < spans[last].To+day {
 			spans[last].Period = spans[last].Join(times)

@@ -166,18 +166,24 @@ func (s *session) read(ctx context.Context, view *logsource.View, position *mani
 			s.copier.rowBytes = max(rows.bytes/offsets, minRowBytes)
 		}
 	}()
+	var correct history.Reread
+	if view.Devices && s.o.Overlay != nil {
+		if correct, err = s.o.Overlay(ctx, history.Period{From: position.Through, To: view.Now}); err != nil {
+			return false, err
+		}
+	}
 	position.Newest = max(position.Newest, view.Now)
 	for i := range to {
 		p := (s.copier.firstPart + i) % len(to)
 		from, next := position.Next[p], &position.Next[p]
-		err := view.Copy(ctx, int32(p), from, to[p], &position.Trails[p], func(row *history.Row) error {
+		err := view.Copy(ctx, int32(p), from, to[p], &position.Trails[p], correct.Before(func(row *history.Row) error {
 			if rows.bytes >= s.o.BufferBytes {
 				return errBufferFull
 			}
 			rows.add(row)
 			*next, position.Newest = row.Offset+1, max(position.Newest, row.Time)
 			return nil
-		})
+		}))
 		if err == nil {
 			*next = to[p]
 		}

@@ -51,6 +51,8 @@ type Options struct {
 	// Announce is called at least once for each import, when the readers of all nodes can see its rows. imported is
 	// the time of the import. Announce may be nil.
 	Announce func(ctx context.Context, imported int64, spans []Span) error
+	// Overlay corrects the messages that were read again before the history began. It may be nil.
+	Overlay history.Overlay
 	// MaxBytes limits the files of all sources together; 0 is no limit.
 	MaxBytes int64
 	// Shared says that other nodes read the files too.

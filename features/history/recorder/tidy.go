@@ -25,8 +25,7 @@ func (s *session) tidyStep(ctx context.Context, keep time.Duration, force bool) 
 	sweepErr := s.sweep(ctx)
 	announceErr := s.announceLeftover(ctx)
 	current, _ := s.manifests()
-	// A merge or a purge leaves its inputs behind for a while, which the size limit does not count.
-	hasRoom := force || s.sweeper.waitingBytes <= s.o.MaxBytes/4
+	hasRoom := force || s.hasRoom()
 	if files := s.planPurge(current, force); len(files) > 0 && hasRoom {
 		return true, s.purge(ctx, files, s.deleted())
 	}
@@ -45,6 +44,9 @@ func (s *session) tidyStep(ctx context.Context, keep time.Duration, force bool) 
 	}
 	return false, errors.Join(sweepErr, announceErr)
 }
+
+// hasRoom reports whether more files may be replaced. They stay for a while, which the size limit does not count.
+func (s *session) hasRoom() bool { return s.sweeper.waitingBytes <= s.o.MaxBytes/4 }
 
 func (s *session) expire(ctx context.Context, keep time.Duration) error {
 	current, _ := s.manifests()

@@ -29,6 +29,10 @@ type Facts struct {
 	Imported history.Period `json:"imported,omitzero"`
 	// Forgotten is the time up to which the histories of devices were deleted whose IDs are no longer known.
 	Forgotten int64 `json:"forgotten,omitempty"`
+	// Rewritten has the old and new times of all readings that were ever replaced, and Unannounced has those
+	// whose repairs may not have been started.
+	Rewritten   history.Period `json:"rewritten,omitzero"`
+	Unannounced history.Period `json:"unannounced,omitzero"`
 }
 
 // Rest says that all records of a partition before the offset End had arrived by the time Since.
@@ -72,6 +76,11 @@ func (s Store) Load(ctx context.Context, source string) (Facts, error) {
 	if err := s.Settings.CatchUpShared(ctx); err != nil {
 		return Facts{}, err
 	}
+	return s.Known(source)
+}
+
+// Known returns the facts of a source without waiting for the log.
+func (s Store) Known(source string) (Facts, error) {
 	return decode(source, s.Settings.Get(prefix+source))
 }
 
