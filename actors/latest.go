@@ -3,6 +3,7 @@ package actors
 import (
 	"context"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 )
 
@@ -25,6 +26,9 @@ func (n *Node) followLatest() {
 	if err != nil {
 		n.logger.Warn("cannot tell whether to keep the latest values of devices; the partitions continue as before", "err", err)
 		return
+	}
+	if n.settings.Has(settings.SnapshotsReady) {
+		n.Registry.ReadNaN()
 	}
 	n.Registry.FollowLatestPeriod(period)
 }

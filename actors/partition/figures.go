@@ -118,4 +118,5 @@ type LatestFigures struct {
 	Merged    int64
 	Truncated int64 // merged into values that are marked as truncated; not counted in Merged
 	Skipped   int64 // the body was not JSON or had no fields
+	TooOld    int64 // readings, not messages: see latest.TooOld
 }

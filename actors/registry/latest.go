@@ -23,6 +23,17 @@ func (reg *Registry) FollowLatestPeriod(p latest.Period) {
 	}
 }
 
+// ReadNaN makes the cores call [devices.Core.ReadNaN]. All nodes must be able to replay that switch.
+func (reg *Registry) ReadNaN() {
+	if !reg.readsNaN.Swap(true) {
+		for _, h := range reg.hosts {
+			h.Tell()
+		}
+	}
+}
+
+func (reg *Registry) switchesNaN(c *devices.Core) bool { return reg.readsNaN.Load() && c.SkipsNaN() }
+
 func (reg *Registry) wantedLatestPeriod() latest.Period {
 	return latest.Period(reg.latestPeriod.Load())
 }
@@ -43,6 +54,7 @@ func (q getLatest) Serve(c *devices.Core) (latest.Report, error) { return c.Late
 // latestMetrics count the messages that the cores have read for latest values.
 type latestMetrics struct {
 	messages *prometheus.CounterVec
+	tooOld   prometheus.Counter
 
 	mu   sync.Mutex // guards last
 	last map[int32]partition.LatestFigures
@@ -54,6 +66,10 @@ func newLatestMetrics() *latestMetrics {
 			Name: "latest_messages_total",
 			Help: "Device messages that were read for latest values, by outcome: merged, truncated (merged, but the device has exceeded a limit within a day) or skipped (no JSON fields).",
 		}, []string{"outcome"}),
+		tooOld: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "latest_too_old_total",
+			Help: "Readings with a value that was older than the latest value of its field, because of a late upload or a clock that has jumped back.",
+		}),
 		last: map[int32]partition.LatestFigures{},
 	}
 }
@@ -70,4 +86,5 @@ func (m *latestMetrics) observe(p int32, f partition.LatestFigures) {
 	m.messages.WithLabelValues("merged").Add(float64(partition.Growth(f.Merged, old.Merged)))
 	m.messages.WithLabelValues("truncated").Add(float64(partition.Growth(f.Truncated, old.Truncated)))
 	m.messages.WithLabelValues("skipped").Add(float64(partition.Growth(f.Skipped, old.Skipped)))
+	m.tooOld.Add(float64(partition.Growth(f.TooOld, old.TooOld)))
 }

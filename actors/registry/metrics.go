@@ -20,7 +20,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		r = prometheus.WrapRegistererWithPrefix("gemello_", r)
 		m.commands.register(r)
 		m.routing.register(r)
-		r.MustRegister(m.busy, m.sessions.stored, m.latest.messages)
+		r.MustRegister(m.busy, m.sessions.stored, m.latest.messages, m.latest.tooOld)
 	}
 	return m
 }

@@ -96,6 +96,7 @@ type Registry struct {
 
 	drivers          atomic.Pointer[Drivers]
 	latestPeriod     atomic.Uint32 // the latest.Period that the cores should be in
+	readsNaN         atomic.Bool   // see ReadNaN
 	allStoreRefusals atomic.Bool   // Options.StoresRefusals has reported true
 
 	feedbackWaits, fileWaits *noticeWaits

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 // routeField is a path of a route's condition, with what the recent messages say about it.
@@ -58,7 +59,7 @@ func observe(fields []routeField, properties device.Bag, body []byte) {
 	}
 	marked := strings.Contains(format, "application/json") && strings.Contains(format, "utf-8")
 	var document query.JSON
-	if json.Valid(body) {
+	if body, _ := jsonscan.NullNonFinite(body); json.Valid(body) {
 		document = query.JSON(body)
 	}
 	for i := range fields {

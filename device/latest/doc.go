@@ -6,7 +6,8 @@
 // Rules:
 //
 //   - A message is an object, an array of objects, or several objects in a row, which are applied in
-//     order. A message that is not valid JSON changes nothing.
+//     order. A message that is not valid JSON changes nothing. The devices core then tries again
+//     with null in place of each bare nan or inf.
 //   - A field is a path to a number, string, boolean, null or array. Names are case-sensitive, and
 //     values keep their text.
 //   - A message leaves alone the fields that it does not name. A value replaces the fields below its

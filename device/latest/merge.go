@@ -33,6 +33,9 @@ type Merger struct {
 	noRoom  bool // in passFit: a field did not fit; in passEvict: all fields are marked
 	count   int  // of the fields in out; valid from the first addition on
 
+	outdated bool // a value of the current reading has met a newer value
+	tooOld   int  // such readings in the message
+
 	// known has a bit for the hash of each path in out, except in passFit. It spares a message with
 	// thousands of unknown names a search for each name.
 	known [1 << 7]uint64
@@ -68,6 +71,9 @@ func (m *Merger) MergeReadings(old Values, p Period, readings device.Readings, a
 	m.byTime = true
 	return m.merge(old.In(p), p, readings, arrival)
 }
+
+// TooOld returns how many readings of the last message had a value that was older than its field's value.
+func (m *Merger) TooOld() int { return m.tooOld }
 
 func (m *Merger) merge(old Values, p Period, message []byte, arrival int64) (Values, bool) {
 	m.arrival = min(max(arrival, 1), maxTime)
@@ -152,10 +158,13 @@ func (m *Merger) set(text []byte) {
 			_, m.next = m.out.bounds(at)
 		}
 	case at < 0:
-		if !m.conflictsWithNewer() {
+		if m.conflictsWithNewer() {
+			m.outdated = true
+		} else {
 			m.add(text)
 		}
 	case m.isNewer(at):
+		m.outdated = true
 		_, m.next = m.out.bounds(at)
 	default:
 		value, end := m.out.bounds(at)

@@ -13,6 +13,7 @@ import (
 // read passes each field of a message to set, and reports whether the message is valid.
 func (m *Merger) read(b []byte, p pass) bool {
 	m.pass, m.path, m.time = p, m.path[:0], m.arrival
+	m.outdated, m.tooOld = false, 0
 	if m.byTime {
 		return m.readings(b)
 	}
@@ -34,6 +35,10 @@ func (m *Merger) readings(all device.Readings) bool {
 	for r := range all.All() {
 		if m.time = min(cmp.Or(r.Time, m.arrival), maxTime); r.Error == nil && (r.JSON[0] != '{' || m.object(r.JSON, 0, 1) != len(r.JSON)) {
 			return false
+		}
+		if m.outdated {
+			m.outdated = false
+			m.tooOld++
 		}
 	}
 	return true

@@ -195,4 +195,14 @@ func appendName(dst []byte, name string) []byte {
 type Report struct {
 	Enabled bool // the hub keeps latest values
 	Values  Values
+	TooOld  TooOld
+}
+
+// TooOld counts a sender's readings in which a value was older than the latest value of its field. A
+// slow upload causes such readings, and so does a clock that has jumped back.
+type TooOld struct {
+	Count int64 `json:"count"`
+	// First and Last are the arrival times of those readings.
+	First time.Time `json:"first"`
+	Last  time.Time `json:"last"`
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 // Kind is the type of a value.
@@ -94,6 +95,8 @@ func OfJSON(text string) Value {
 		return Value{kind: Array, raw: text}
 	case c == '{':
 		return Value{kind: Object, raw: text}
+	case text[len(text)-1] > '9' && jsonscan.IsNonFinite(text):
+		return OfNull()
 	case c == '-' || '0' <= c && c <= '9':
 		f, ok := parseNumber(text)
 		if !ok {

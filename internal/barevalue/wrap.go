@@ -4,12 +4,16 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 )
 
 const jsonSpace = " \t\r\n"
+
+// nonFinite is what firmware prints for a failed sensor. Other spellings, such as INF, may be meant as text.
+var nonFinite = []string{"nan", "-nan", "NaN", "inf", "-inf"}
 
 // Field returns the last level of a topic that is neither empty nor the name of the device, or "".
 func Field(topic, deviceName string) string {
@@ -30,8 +34,8 @@ func StartsDocument(payload []byte) bool {
 }
 
 // Wrap returns a JSON object with one field that holds a bare value. If field is empty, the field is
-// named "value". A JSON number, string, true, false or null keeps its type, and any other text becomes
-// a string.
+// named "value". A JSON number, string, true, false or null keeps its type, nan and inf become null, and
+// any other text becomes a string.
 //
 // Wrap reports false if the payload is empty, is binary, or begins like a JSON object or array. A
 // truncated object thus remains an error that pipelines report.
@@ -44,6 +48,8 @@ func Wrap(field string, payload []byte) ([]byte, bool) {
 	var content any = string(value)
 	if json.Valid(value) {
 		content = json.RawMessage(value)
+	} else if slices.Contains(nonFinite, string(value)) {
+		content = nil
 	}
 	var object bytes.Buffer
 	encoder := json.NewEncoder(&object)

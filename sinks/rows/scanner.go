@@ -3,6 +3,7 @@ package rows
 import (
 	"fmt"
 
+	"github.com/gemello/gemello/internal/jsonscan"
 	"github.com/gemello/gemello/sql/jsontext"
 )
 
@@ -31,10 +32,24 @@ func (s *Scanner) Scan(value []byte, from Sender) ([]Member, error) {
 		s.scanMessage(value, &from)
 		return s.members, nil
 	}
-	if err := s.json.Read(value, s.add); err != nil {
+	if err := s.read(value); err != nil {
 		return nil, fmt.Errorf("the record is not a JSON object: %w", err)
 	}
 	return s.members, nil
+}
+
+// read adds the members of an object. A bare nan or inf is null.
+func (s *Scanner) read(object []byte) error {
+	before := len(s.members)
+	err := s.json.Read(object, s.add)
+	if err == nil {
+		return nil
+	}
+	s.members = s.members[:before]
+	if object, changed := jsonscan.NullNonFinite(object); changed {
+		return s.json.Read(object, s.add)
+	}
+	return err
 }
 
 func (s *Scanner) add(name, json, text []byte) {

@@ -85,7 +85,7 @@ func (s *Scanner) scanMessage(body []byte, from *Sender) {
 		s.addText(nameSource, from.source)
 	}
 	own := len(s.members)
-	if s.json.Read(body, s.add) == nil {
+	if s.read(body) == nil {
 		s.renameHidden(own)
 	} else {
 		s.members = s.members[:own]

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/gemello/gemello/internal/jsonscan"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/rows"
 )
@@ -50,6 +51,9 @@ func (r *Row) JSON() []byte {
 	case json.Valid(value):
 		return value
 	default:
+		if text, changed := jsonscan.NullNonFinite(value); changed && json.Valid(text) {
+			return text
+		}
 		return quote(string(value))
 	}
 }

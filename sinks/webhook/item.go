@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 // Item is one message of a batch.
@@ -60,5 +62,6 @@ func (m *Item) json() (json.RawMessage, bool) {
 	if !strings.EqualFold(strings.TrimSpace(kind), "application/json") || !strings.EqualFold(m.System["contentEncoding"], "utf-8") {
 		return nil, false
 	}
-	return m.Body, utf8.Valid(m.Body) && json.Valid(m.Body)
+	body, _ := jsonscan.NullNonFinite(m.Body)
+	return body, utf8.Valid(body) && json.Valid(body)
 }

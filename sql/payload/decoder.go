@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/jsonscan"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload/sparkplug"
@@ -116,6 +117,8 @@ type Batch struct {
 type Decoder struct {
 	// Uncompressed turns off decompression, as earlier processing rules require.
 	Uncompressed bool
+	// RefusesNaN leaves a bare nan or inf in JSON, which makes its event unreadable, as earlier rules require.
+	RefusesNaN bool
 	// Envelope describes the record of the current payload. It may be nil.
 	Envelope *sql.Envelope
 	// Functions runs the JavaScript decoder of a format. Without it, no such payload can be read.
@@ -207,7 +210,7 @@ func (d *Decoder) converted(err *Error) (Batch, *Error) {
 }
 
 // splitJSON divides an array, or a text with an object in each line. Any other text is one event,
-// whose faults the scanner reports.
+// whose faults the scanner reports. A bare nan or inf becomes null.
 func (d *Decoder) splitJSON(text []byte) (Batch, *Error) {
 	texts, several := [][]byte{text}, false
 	if len(text) <= jsontext.MaxPayload {
@@ -215,6 +218,12 @@ func (d *Decoder) splitJSON(text []byte) (Batch, *Error) {
 			d.splitter = sql.NewScanner()
 		}
 		parts, ok, err := d.splitter.Events(text)
+		validArray := ok && text[jsonscan.Space(text, 0)] == '[' // the splitter checks no other text completely
+		if !validArray && !d.RefusesNaN {
+			if text, changed := jsonscan.NullNonFinite(text); changed {
+				return d.splitJSON(text)
+			}
+		}
 		if err != nil {
 			return Batch{}, &Error{Detail: err.Error()}
 		}

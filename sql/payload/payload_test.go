@@ -79,3 +79,21 @@ func TestSplitGivesAMessageForEachEvent(t *testing.T) {
 		}
 	}
 }
+
+func TestABareNaNIsNullUnlessEarlierRulesApply(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		`{"a":nan,"b":"nan"}`:          `{"a":null,"b":"nan"}`,
+		"\ufeff{\"a\":-inf}\x00":       `{"a":null}`,
+		`[{"a":NaN},{"a":[Infinity]}]`: `{"a":null}` + "\n" + `{"a":[null]}`,
+		"{\"a\":nan}\n{\"b\":nan}":     "{\"a\":null}\n{\"b\":null}",
+		"{}\n{\"a\":nan}\n{}":          "{}\n{\"a\":null}\n{}",
+	} {
+		if got := decoded(new(Decoder), jsonFormat, []byte(text)); got != want {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+		if got := decoded(&Decoder{RefusesNaN: true}, jsonFormat, []byte(text)); got == want {
+			t.Errorf("%s: earlier rules give %s too", text, got)
+		}
+	}
+}

@@ -107,7 +107,7 @@ func (t *activityTable) load(state windows.State) error {
 	if err != nil {
 		return err
 	}
-	t.period = switched.period
+	t.latestSwitch = switched
 	err = state.Scan([]byte{0, 1, slotKind}, []byte{0, 1, slotKind + 1}, func(k, v []byte) error {
 		if !t.loadSlot(v) {
 			return fmt.Errorf("%w: cannot decode the last activity times stored under the key %x", partition.ErrCorrupt, k)

@@ -116,7 +116,7 @@ func (a *ActivityReplay) merge(r *partition.Record, from *origin, s *replayedSen
 			return false
 		}
 	}
-	values, ok := a.merger.merge(s.values, a.switched.period, r)
+	values, ok := a.merger.merge(s.values, &a.switched, r)
 	if ok {
 		s.values, s.newValues = append(s.values[:0], values...), true
 	}
@@ -147,7 +147,7 @@ func (a *ActivityReplay) Updated(key string, value []byte) ([]byte, error) {
 
 // RestoreActivity completes a rebuild, after Restore has taken the same records as the replay.
 func (d *Core) RestoreActivity(a *ActivityReplay) {
-	d.activity.period = a.switched.period
+	d.activity.latestSwitch = a.switched
 	for key, s := range a.senders {
 		if s.newValues {
 			d.cache.peek(key).latest = s.values

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/internal/rowtable"
 	"github.com/gemello/gemello/windows"
 )
@@ -53,12 +52,12 @@ const (
 // Why not save a device an hour after its first unsaved message: a fleet that starts at once would
 // then be saved at once, every hour.
 type activityTable struct {
+	latestSwitch
 	slots        [activitySlots]activitySlot
 	unsaved      int // senders in all slots
 	unregistered map[string]struct{}
 	deferred     bool // see Core.DeferActivity
-	period       latest.Period
-	excess       int // bytes of latest values that count against largeValuesBudget
+	excess       int  // bytes of latest values that count against largeValuesBudget
 }
 
 // activitySlot holds the senders that are saved together.

@@ -164,8 +164,11 @@ func (d *Core) Replay(e partition.Entry) error {
 	case partition.EntryIdle:
 		return d.replaySave(e.Time)
 	case partition.EntryRules:
-		period, _ := binary.Uvarint(e.Payload)
+		period, n := binary.Uvarint(e.Payload)
 		d.SwitchLatest(latest.Period(period))
+		if n < len(e.Payload) {
+			d.ReadNaN()
+		}
 		return nil
 	}
 	return fmt.Errorf("cannot replay device state: unexpected journal entry type %d", e.Kind)
@@ -475,6 +478,9 @@ func (d *Core) put(key string, doc *Device) {
 	d.foldLatest(key, doc)
 	d.cache.put(key, doc)
 	d.activity.put(key, doc)
+	if doc == nil {
+		delete(d.merger.tooOld, key)
+	}
 	if doc == nil && d.activity.deferred && !d.suppressed {
 		d.writeActivityRecord(key, nil)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/internal/jsonscan"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
 )
@@ -21,10 +22,18 @@ const nameLatest = "V"
 type latestSwitch struct {
 	period latest.Period
 	offset int64 // of the first record in the period
+	// If readsNaN is set, the messages from the offset nanFrom on count even if they have a bare nan or inf.
+	readsNaN bool
+	nanFrom  int64
 }
 
 func (s latestSwitch) encode() []byte {
-	return binary.AppendVarint(binary.LittleEndian.AppendUint32([]byte{1}, uint32(s.period)), s.offset)
+	b := binary.AppendVarint(binary.LittleEndian.AppendUint32([]byte{1}, uint32(s.period)), s.offset)
+	if s.readsNaN {
+		b[0] = 2
+		b = binary.AppendVarint(b, s.nanFrom)
+	}
+	return b
 }
 
 // decodeLatestSwitch returns period 0 for nil.
@@ -32,10 +41,12 @@ func decodeLatestSwitch(b []byte) (s latestSwitch, err error) {
 	if b == nil {
 		return s, nil
 	}
-	if len(b) > 5 && b[0] == 1 {
+	if len(b) > 5 && (b[0] == 1 || b[0] == 2) {
 		offset, n := binary.Varint(b[5:])
-		if n == len(b)-5 {
-			return latestSwitch{latest.Period(binary.LittleEndian.Uint32(b[1:])), offset}, nil
+		s = latestSwitch{period: latest.Period(binary.LittleEndian.Uint32(b[1:])), offset: offset, readsNaN: b[0] == 2}
+		s.nanFrom, _ = binary.Varint(b[5+max(n, 0):])
+		if slices.Equal(s.encode(), b) { // no part is missing or left over
+			return s, nil
 		}
 	}
 	return s, fmt.Errorf("%w: cannot decode whether the partition keeps latest values", partition.ErrCorrupt)
@@ -54,12 +65,37 @@ func (d *Core) SwitchLatest(p latest.Period) bool {
 	}
 	d.DeferActivity()
 	d.activity.beginPeriod(p)
-	d.values.put(nameLatest, latestSwitch{p, d.position}.encode())
-	d.unsaved++
-	if !d.suppressed {
-		d.effects.Journal = append(d.effects.Journal, partition.Entry{Position: d.position, Kind: partition.EntryRules, Payload: binary.AppendUvarint(nil, uint64(p))})
-	}
+	d.activity.offset = d.position
+	d.saveLatestSwitch()
 	return true
+}
+
+// SkipsNaN reports whether the latest values ignore a whole message that has a bare nan or inf, as those
+// of earlier releases did.
+func (d *Core) SkipsNaN() bool { return d.activity.period.On() && !d.activity.readsNaN }
+
+// ReadNaN makes such messages count from the core's position on, and reports whether that is new. Like
+// [Core.SwitchLatest], it needs a barrier: the conditions of jobs read latest values, so a replay must
+// skip the same messages as the first run.
+func (d *Core) ReadNaN() bool {
+	if !d.SkipsNaN() {
+		return false
+	}
+	d.activity.readsNaN, d.activity.nanFrom = true, d.position
+	d.saveLatestSwitch()
+	return true
+}
+
+func (d *Core) saveLatestSwitch() {
+	d.values.put(nameLatest, d.activity.encode())
+	d.unsaved++
+	entry := binary.AppendUvarint(nil, uint64(d.activity.period))
+	if d.activity.readsNaN {
+		entry = append(entry, 1)
+	}
+	if !d.suppressed {
+		d.effects.Journal = append(d.effects.Journal, partition.Entry{Position: d.position, Kind: partition.EntryRules, Payload: entry})
+	}
 }
 
 // Latest returns a copy of the latest values of a device or module.
@@ -71,7 +107,11 @@ func (d *Core) Latest(ref device.Ref) (latest.Report, error) {
 	if doc == nil {
 		return latest.Report{}, ref.NotFound()
 	}
-	return latest.Report{Enabled: d.activity.period.On(), Values: slices.Clone(d.activity.latest(ref.Key(), doc.latest))}, nil
+	report := latest.Report{Enabled: d.activity.period.On(), Values: slices.Clone(d.activity.latest(ref.Key(), doc.latest))}
+	if old := d.merger.tooOld[ref.Key()]; old != nil {
+		report.TooOld = *old
+	}
+	return report, nil
 }
 
 // noteLatest merges a message into the latest values of its sender. known is the sender's entry in
@@ -91,9 +131,10 @@ func (d *Core) noteLatest(r *partition.Record, from *origin, key string, known *
 	} else if doc != nil {
 		old = doc.latest
 	}
-	values, ok := d.merger.merge(old, d.activity.period, r)
+	values, ok := d.merger.merge(old, &d.activity.latestSwitch, r)
 	if !d.suppressed {
 		d.merger.count(values)
+		d.merger.countTooOld(key, r.Arrival)
 	}
 	if !ok {
 		if known != nil && !known.held { // or each such message would read the document
@@ -192,18 +233,28 @@ type latestMerger struct {
 	latest.Merger
 	inflater payload.Inflater
 	figures  partition.LatestFigures
+	tooOld   map[string]*latest.TooOld // by device.Ref.Key
 }
 
 // merge is [latest.Merger.Merge] for a record, whose body may be compressed.
-func (m *latestMerger) merge(old latest.Values, p latest.Period, r *partition.Record) (latest.Values, bool) {
-	arrival := int64(r.Arrival / windows.Millisecond)
+func (m *latestMerger) merge(old latest.Values, s *latestSwitch, r *partition.Record) (latest.Values, bool) {
+	p, arrival := s.period, int64(r.Arrival/windows.Millisecond)
 	if readings := r.Header(device.HeaderReadings); len(readings) > 0 {
 		return m.MergeReadings(old, p, readings, arrival)
 	}
 	if values, ok := m.Merge(old, p, r.Value, arrival); ok {
 		return values, true
 	}
-	return m.Merge(old, p, m.inflater.JSON(r.Value), arrival)
+	text := m.inflater.JSON(r.Value)
+	if text == nil {
+		text = r.Value
+	} else if values, ok := m.Merge(old, p, text, arrival); ok {
+		return values, true
+	}
+	if text, changed := jsonscan.NullNonFinite(device.JSONText(text)); changed && s.readsNaN && r.Offset >= s.nanFrom {
+		return m.Merge(old, p, text, arrival)
+	}
+	return nil, false
 }
 
 // count adds the result of a merge, which is nil for a skipped message, to the metrics.

@@ -42,6 +42,7 @@ func textsOf(v latest.Values) fieldTexts {
 // latestModel has the registered devices and modules with their values.
 type latestModel struct {
 	on       bool
+	readsNaN bool
 	forgets  bool // some records delete the values of a device
 	values   map[device.Ref]fieldTexts
 	disabled map[string]bool
@@ -81,6 +82,12 @@ func (m *latestModel) randomRecord(f *timedFleet, g *rand.Rand) {
 		f.record(KindForget, owner, "")
 		clear(m.values[owner])
 		clear(m.values[device.Ref{Device: ref.Device, Module: "m"}])
+	case n == 12 && len(f.log)%2 == 0:
+		f.record(device.KindTelemetry, ref, `{"a":nan,"b":5}`)
+		if m.readsNaN {
+			m.set(ref, "a", "null", f.now)
+			m.set(ref, "b", "5", f.now)
+		}
 	case n == 12:
 		f.record(device.KindTelemetry, ref, `{"a":"cut off",`)
 	default:
@@ -157,6 +164,9 @@ func TestLatestValuesEqualTheModelThroughCrashesAndLostStores(t *testing.T) {
 				for _, fields := range m.values {
 					clear(fields)
 				}
+			}
+			if step >= 100 && f.core.SkipsNaN() { // without a flush, so that replays cross the switch
+				m.readsNaN = f.core.ReadNaN()
 			}
 			for range 10 {
 				f.now += windows.Tick(g.IntN(30_000)) * windows.Millisecond
@@ -281,7 +291,8 @@ func TestFormatPageShowsLatestValuesAsTheyAreStored(t *testing.T) {
 		"activity": {appendLatestSection(appendActivity(nil, 41, at), values), slices.Concat(documentedDevice(t, "activity-latest"), page)},
 		"slot":     {slices.Concat(slot, store[string(slot)]), slices.Concat(documentedDevice(t, "slot-latest"), page)},
 		"device":   {stored, slices.Concat(documentedDevice(t, "device5"), page, documentedDevice(t, "device")[len(documentedDevice(t, "device5"))-1:])},
-		"switch":   {latestSwitch{3, 41}.encode(), documentedDevice(t, "period")},
+		"switch":   {latestSwitch{period: 3, offset: 41}.encode(), documentedDevice(t, "period")},
+		"nan":      {latestSwitch{3, 41, true, 42}.encode(), documentedDevice(t, "period-nan")},
 	} {
 		if !bytes.Equal(c[0], c[1]) {
 			t.Errorf("%s: stored %x, but the page has %x", name, c[0], c[1])

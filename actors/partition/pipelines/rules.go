@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/stage"
 )
 
@@ -122,6 +123,7 @@ func known(rules partition.Rules) error {
 // applyRules makes every environment and stage of the core follow the rules in force.
 func (c *Core) applyRules() {
 	c.decoder.Uncompressed = c.rules < partition.Rules3
+	c.decoder.RefusesNaN = c.rules < windows.Rules6
 	for i, p := range c.pipes {
 		legacy := p.legacy()
 		follow := func(e *sql.Env) { e.Legacy, e.Limited = legacy, !c.legacy() }
