@@ -7,56 +7,39 @@ import (
 	"github.com/gemello/gemello/internal/jsonscan"
 )
 
-// batch is a JSON payload, cut into the elements that can each name a sensor. The payload is an array of
-// documents, or documents in a row. A document without the array Spec.Each is one element.
+// batch is a JSON payload, cut into the elements that can each name a sensor.
 type batch struct {
-	opening, separator, closing string // around and between the documents
-	elements                    []element
+	elements                 [][]byte
+	before, separator, after []byte // the text around and between the elements
 }
 
-type element struct {
-	text          []byte
-	document      int    // the same for the elements of one document
-	before, after []byte // the document's text around all of its elements
-}
-
-// readBatch cuts a payload into elements. A payload that is not JSON has none.
+// readBatch returns the elements of a top-level array or of the array each, and otherwise the payload's
+// lines. A payload that is not JSON has no elements.
 func readBatch(text []byte, each string) batch {
-	b, documents := batch{separator: "\n"}, values(text)
-	if documents == nil {
+	lines := values(text)
+	if lines == nil {
 		text, _ = jsonscan.NullNonFinite(text)
-		documents = values(text)
+		lines = values(text)
 	}
-	if len(documents) == 1 && documents[0][0] == '[' {
-		b, documents = batch{opening: "[", separator: ",", closing: "]"}, elementsOf(documents[0])
-	}
-	for number, document := range documents {
-		start, end := find(document, 0, each)
-		elements := elementsOf(document[start:end])
-		for _, text := range elements {
-			b.elements = append(b.elements, element{text, number, document[:start+1], document[end-1:]})
+	if len(lines) == 1 {
+		whole, start, end := lines[0], 0, len(lines[0])
+		if whole[0] == '{' {
+			start, end = find(whole, 0, each)
 		}
-		if elements == nil {
-			b.elements = append(b.elements, element{text: document, document: number})
+		if whole[start] == '[' {
+			return batch{values(whole[start+1 : end-1]), whole[:start+1], []byte(","), whole[end-1:]}
 		}
 	}
-	return b
+	return batch{elements: lines, separator: []byte("\n")}
 }
 
 // payload returns a payload of the batch's shape that has only the given elements.
 func (b *batch) payload(elements []int) []byte {
-	last := b.elements[elements[0]]
-	out := append(append([]byte(b.opening), last.before...), last.text...)
+	out := append(bytes.Clone(b.before), b.elements[elements[0]]...)
 	for _, i := range elements[1:] {
-		e := b.elements[i]
-		if e.document == last.document {
-			out = append(out, ',')
-		} else {
-			out = append(append(append(out, last.after...), b.separator...), e.before...)
-		}
-		out, last = append(out, e.text...), e
+		out = append(append(out, b.separator...), b.elements[i]...)
 	}
-	return append(append(out, last.after...), b.closing...)
+	return append(out, b.after...)
 }
 
 // values returns the JSON values that white space or commas separate, or nil if any value is invalid.
@@ -70,13 +53,6 @@ func values(text []byte) (list [][]byte) {
 		list, text = append(list, text[:end]), text[jsonscan.Space(text, end):]
 	}
 	return list
-}
-
-func elementsOf(value []byte) [][]byte {
-	if jsonscan.Peek(value, 0) != '[' {
-		return nil
-	}
-	return values(value[1 : len(value)-1])
 }
 
 // nameAt returns the string or the number at a path, or "".

@@ -67,13 +67,14 @@ func (c Converter) Convert(p Publication, m Match) (Telemetry, error) {
 
 // field returns the name for a bare value, or "" if the topic has no level that could name the value.
 func (c Converter) field(topic string, m Match) string {
-	switch {
-	case c.LastLevel:
-		return m.LastLevel
-	case m.nameEnd == 0:
+	if m.nameEnd == 0 {
 		return barevalue.DistinctField(topic, m.Name)
 	}
-	return cmp.Or(barevalue.DistinctField(topic[m.nameEnd:], ""), m.LastLevel)
+	before, after := topic[:m.nameEnd-len(m.Name)], topic[m.nameEnd:]
+	if distinct := barevalue.DistinctField(after, ""); distinct != "" && !c.LastLevel {
+		return distinct
+	}
+	return cmp.Or(barevalue.Field(after, ""), barevalue.Field(before, ""))
 }
 
 // isRecordsOrBytes reports whether a payload is input for a format or a decoder, even if its bytes happen
@@ -86,7 +87,7 @@ func (p Publication) isRecordsOrBytes() bool {
 }
 
 // telemetry gives a body its properties. field is set if the body is a wrapped value.
-func (c Converter) telemetry(p Publication, m Match, body []byte, field string) (Telemetry, error) {
+func (c Converter) telemetry(p Publication, m Match, body []byte, field string) (t Telemetry, err error) {
 	props := append(make([]ingest.Property, 0, 8), m.Properties...) // stays on the stack
 	if p.Retain {
 		props = withDefault(props, "mqtt-retain", "true")
@@ -108,12 +109,12 @@ func (c Converter) telemetry(p Publication, m Match, body []byte, field string) 
 	props = withDefault(withDefault(props, typeKey, contentType), encodingKey, encoding)
 
 	bag := ingest.AppendBag(make([]byte, 0, 256), props...)
-	t := Telemetry{ingest.Message{Body: body, Bag: string(bag)}, ingest.MessageSize(len(body), props), field}
-	if len(bag) > ingest.MaxBag || slices.ContainsFunc(props, isMalformed) {
-		_, err := ingest.CheckBag(t.Bag) // says what is wrong, but is too slow for every message
-		return Telemetry{}, err
+	t = Telemetry{ingest.Message{Body: body, Bag: string(bag)}, ingest.MessageSize(len(body), props), field}
+	// Decoding the bag again is slow, and the usual message cannot fail.
+	if len(bag) > ingest.MaxBag || len(p.Properties) > 0 || !utf8.ValidString(p.Topic) || !utf8.ValidString(p.ContentType) {
+		_, err = ingest.CheckBag(t.Bag)
 	}
-	return t, nil
+	return t, err
 }
 
 // content returns the content type and the encoding for a publication that lacks them. Routes can read a
@@ -154,10 +155,6 @@ func isDocument(payload []byte) bool {
 }
 
 func describesContent(p ingest.Property) bool { return p.Key == typeKey || p.Key == encodingKey }
-
-func isMalformed(p ingest.Property) bool {
-	return p.Key == "" || !utf8.ValidString(p.Key) || !utf8.ValidString(p.Value)
-}
 
 func index(props []ingest.Property, key string) int {
 	return slices.IndexFunc(props, func(p ingest.Property) bool { return p.Key == key })

@@ -10,8 +10,6 @@ import (
 	"github.com/gemello/gemello/device"
 )
 
-const maxPrefix = 64 // bytes
-
 var (
 	unreadable = regexp.MustCompile(`[^A-Za-z0-9_]+`)
 	hashSuffix = regexp.MustCompile(`--[0-9a-f]{16}$`)

@@ -12,7 +12,8 @@ import (
 
 const (
 	// MaxName is the length in bytes of the longest name of a sensor.
-	MaxName = 1024
+	MaxName   = 1024
+	maxPrefix = 64
 	// maxExpansion bounds the bytes that the parts of one publication repeat: the outer members, the
 	// properties, and partOverhead for each record.
 	maxExpansion = 4 << 20
@@ -70,31 +71,22 @@ func (p *Pattern) Split(publication Publication) (Split, bool) {
 func (s *Split) group(nameFrom string) {
 	// The topic counts twice, because placeholders repeat its levels.
 	perPart := partOverhead + 2*len(s.publication.Topic) + ingest.MessageSize(len(s.publication.ContentType), s.publication.Properties)
-	byName, room := map[string]int{}, maxExpansion
-	for i, e := range s.batch.elements {
-		name := nameAt(e.text, nameFrom)
-		at, known := byName[name]
-		cost := len(e.before) + len(e.after)
-		if !known {
-			cost += perPart
-		} else if earlier := s.sensors[at].elements; s.batch.elements[earlier[len(earlier)-1]].document == e.document {
-			cost = 0
-		}
-		switch {
-		case name == "" || len(name) > MaxName || !utf8.ValidString(name):
-			s.unnamed, s.Problem = append(s.unnamed, i), ErrNoName
-		case cost > room:
-			s.unnamed, s.Problem = append(s.unnamed, i), ErrExpansion
+	byName, maxSensors := map[string]int{}, maxExpansion/(perPart+len(s.batch.before)+len(s.batch.after))
+	for i, element := range s.batch.elements {
+		name := nameAt(element, nameFrom)
+		switch at, known := byName[name]; {
 		case known:
 			s.sensors[at].elements = append(s.sensors[at].elements, i)
-			room -= cost
+		case name == "" || len(name) > MaxName || !utf8.ValidString(name):
+			s.unnamed, s.Problem = append(s.unnamed, i), ErrNoName
+		case len(s.sensors) == maxSensors:
+			s.unnamed, s.Problem = append(s.unnamed, i), ErrExpansion
 		default:
 			byName[name] = len(s.sensors)
 			s.sensors = append(s.sensors, sensor{name, []int{i}})
-			room -= cost
 		}
 	}
-	if s.batch.elements == nil {
+	if s.batch.elements == nil && s.batch.before == nil {
 		s.Problem = ErrNotJSON
 	} else if len(s.sensors) == 1 && len(s.unnamed) == 0 {
 		s.match.Name = s.sensors[0].name

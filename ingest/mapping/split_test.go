@@ -52,13 +52,12 @@ func TestEachSensorGetsOnlyItsElements(t *testing.T) {
 		{"lines stay lines", "n", "", "\ufeff{\"n\":1}\r\n{\"n\":2}\n{\"n\":1}\n\x00", "1={\"n\":1}\n{\"n\":1} 2={\"n\":2}", nil},
 		{"outer members are repeated", "n", "d.m", `{"a":1,"d":{"m":[{"n":1},{"n":2},{"n":1,"a":3}]},"z":"]"}`,
 			`1={"a":1,"d":{"m":[{"n":1},{"n":1,"a":3}]},"z":"]"} 2={"a":1,"d":{"m":[{"n":2}]},"z":"]"}`, nil},
-		{"each document has its own outer members", "n", "m", `[{"t":1,"m":[{"n":1},{"n":2}]},{"t":2,"m":[{"n":1}]},{"n":2}]`,
-			`1=[{"t":1,"m":[{"n":1}]},{"t":2,"m":[{"n":1}]}] 2=[{"t":1,"m":[{"n":2}]},{"n":2}]`, nil},
+		{"a message without the array is one element", "n", "m", `{"n":2}`, `2={"n":2}`, nil},
 		{"nan costs no reading", "n", "", `[{"n":1,"v":NaN},{"n":2}]`, `1=[{"n":1,"v":null}] 2=[{"n":2}]`, nil},
 		{"the rest keeps its order", "n", "m", `{"n":"outer","m":[{"n":"refused"},7,{"n":1},{"n":null},{"n":""},{}]}`,
 			`1={"n":"outer","m":[{"n":1}]} rest={"n":"outer","m":[{"n":"refused"},7,{"n":null},{"n":""},{}]}`, ErrNoName},
 		{"without a sensor, the rest is the original", "n", "", `[ {"n":"refused"}, {} ]`, `rest=[ {"n":"refused"}, {} ]`, ErrNoName},
-		{"an empty batch is kept", "n", "m", `{"m":[ ]}`, `rest={"m":[ ]}`, ErrNoName},
+		{"an empty batch is kept", "n", "m", `{"m":[ ]}`, `rest={"m":[ ]}`, nil},
 		{"a truncated batch is kept", "n", "", `[{"n":1},{"n"`, `rest=[{"n":1},{"n"`, ErrNotJSON},
 	} {
 		s, _ := compiled(t, Spec{Template: "#", NameFrom: c.nameFrom, Each: c.each}).Split(Publication{Topic: "t", Payload: []byte(c.payload)})
@@ -136,14 +135,19 @@ func TestSpecErrorsSayWhatToWrite(t *testing.T) {
 
 // A sensor's message is valid JSON that names only that sensor, and no element is lost or repeated.
 func FuzzSplit(f *testing.F) {
-	f.Add([]byte(`[{"t":1,"m":[{"n":1},{"n":"b"},3]},{"n":1}]`))
+	f.Add([]byte(`{"t":1,"m":[{"n":1},{"n":"b"},3]}`))
 	f.Add([]byte("{\"m\":[{\"n\":1,\"v\":nan}]}\n{\"n\":2}"))
 	p := compiled(f, Spec{Template: "#", NameFrom: "n", Each: "m"})
+	lines := compiled(f, Spec{Template: "#", NameFrom: "n"})
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		s, _ := p.Split(Publication{Topic: "t", Payload: payload})
 		elements := len(s.unnamed)
 		for i := range s.Len() {
 			m, err := s.Telemetry(i, Converter{})
+			p := p
+			if s.batch.before == nil { // a line is one element, even if it has the array
+				p = lines
+			}
 			again, _ := p.Split(Publication{Topic: "t", Payload: m.Body})
 			if err != nil || again.Problem != nil || again.Len() != 1 || again.Name(0) != s.Name(i) || (json.Valid(payload) && !json.Valid(m.Body)) {
 				t.Fatalf("%q gets %q: %v, %v", s.Name(i), m.Body, err, again.Problem)

@@ -1,7 +1,6 @@
 package mapping
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -124,7 +123,6 @@ func (t Template) Filter() string {
 type Match struct {
 	Name       string            // of the device; it may not be a valid device ID
 	Properties []ingest.Property // the other placeholders, in the order of the template
-	LastLevel  string            // the last level that is neither empty nor part of Name
 	nameEnd    int               // the offset in the topic after Name, or 0 if no template found Name
 }
 
@@ -151,17 +149,13 @@ func (t Template) Match(topic string) (Match, bool) {
 			return Match{}, false
 		case named && l.text == deviceIDName:
 			m.Name, m.nameEnd = text, start+len(text)
-			continue
 		case named:
 			m.Properties = append(m.Properties, ingest.Property{Key: l.text, Value: text})
 		}
-		m.LastLevel = cmp.Or(text, m.LastLevel)
 	}
 	if more && !t.rest {
 		return Match{}, false
 	}
-	topic = strings.TrimRight(topic, "/")
-	m.LastLevel = cmp.Or(topic[strings.LastIndexByte(topic, '/')+1:], m.LastLevel)
 	return m, true
 }
 
