@@ -16,9 +16,10 @@ type BridgeStatus struct {
 	ActiveNode string    `json:"activeNode,omitempty"` // the node that runs a bridge on standby
 
 	// Messages and Rejected count the stored and the rejected messages since the node started.
-	Messages      int64  `json:"messages"`
-	Rejected      int64  `json:"rejected"`
-	LastRejection string `json:"lastRejection,omitempty"`
+	Messages        int64    `json:"messages"`
+	Rejected        int64    `json:"rejected"`
+	LastRejection   string   `json:"lastRejection,omitempty"`
+	CollidingTopics []string `json:"collidingTopics,omitempty"` // their bare values share a field
 	// Draining lists the client IDs of the old sessions that the node is emptying and ending.
 	Draining []string `json:"draining,omitempty"`
 }

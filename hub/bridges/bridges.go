@@ -39,7 +39,7 @@ func New(ctx context.Context, o Options) (*Bridges, error) {
 		b, err := bridge.New(bridge.Options{
 			Name: c.Name, Broker: c.Broker, Protocol: bridge.Protocol(c.Protocol),
 			Template: c.Template, Filter: c.Filter, Group: c.Group, ClientID: c.ClientID,
-			DeviceIDs: c.DeviceIDs, ReplaceInvalid: c.ReplaceInvalid, ContentType: c.ContentType, WrapValues: c.WrapValues,
+			DeviceIDs: c.DeviceIDs, ReplaceInvalid: c.ReplaceInvalid, ContentType: c.ContentType, WrapValues: c.WrapValues, DistinctFields: c.DistinctFields,
 			User: c.User, PasswordFile: c.PasswordFile, CAFile: c.CA, CertFile: c.Cert, KeyFile: c.Key,
 			MaxInflight: c.MaxInflight, SessionExpiry: time.Duration(c.Expiry),
 			Appender: devices, NameStore: names, DeadLetter: deadLetters(ctx, o.Node, c.Name),
@@ -74,7 +74,7 @@ func (b *Bridges) Status() []api.BridgeStatus {
 		list = append(list, api.BridgeStatus{
 			Name: s.Name, Broker: s.Broker, Protocol: string(s.Protocol), ClientID: s.ClientID, Subscription: s.Subscription,
 			State: string(s.State), Since: s.Since.UTC(), Cause: s.Cause, ActiveNode: s.ActiveNode,
-			Messages: s.Messages, Rejected: s.Rejected, LastRejection: s.LastRejection, Draining: s.Draining,
+			Messages: s.Messages, Rejected: s.Rejected, LastRejection: s.LastRejection, Draining: s.Draining, CollidingTopics: s.Colliding,
 		})
 	}
 	return list

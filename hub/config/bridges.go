@@ -22,6 +22,7 @@ type BridgeConfig struct {
 	ReplaceInvalid string   `yaml:"replace_invalid" usage:"text, such as _, that replaces each character of a name that a device ID cannot contain; if empty, such names must be listed in device_ids"`
 	ContentType    string   `yaml:"content_type" usage:"content type of messages that have none; if empty, JSON objects and arrays get application/json"`
 	WrapValues     bool     `yaml:"wrap_values" usage:"turn a bare value, such as 21.5, into a JSON object whose only field is named after the last level of the MQTT topic"`
+	DistinctFields bool     `yaml:"distinct_fields" usage:"with wrap_values, name the field as for a direct connection, such as humidity for .../humidity/state and relay_0_power for .../relay/0/power"`
 	Group          string   `yaml:"group" usage:"name of the MQTT 5 shared subscription; it must be the same on all nodes"`
 	ClientID       string   `yaml:"client_id" usage:"MQTT client ID, used unchanged; if empty, the ID is HUB:BRIDGE:NODE with MQTT 5 and HUB:BRIDGE with MQTT 3.1.1"`
 	User           string   `yaml:"user" usage:"user name for the broker"`

@@ -2,9 +2,12 @@ package bridge
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/gemello/gemello/internal/mqtttopic"
 )
 
 // Bridge holds the settings, the metrics and the state of one bridge on one node. A Manager
@@ -24,6 +27,8 @@ type Bridge struct {
 	activeNode    string
 	lastRejection string
 	warned        time.Time // when a name collision was last logged
+	origins       mqtttopic.Origins
+	colliding     []string // topics whose bare values share a field of one device
 }
 
 // State says whether a bridge is receiving messages.
@@ -50,6 +55,7 @@ type Status struct {
 	// Messages and Rejected count messages since the node started.
 	Messages, Rejected int64
 	LastRejection      string
+	Colliding          []string // see Bridge.colliding
 	// Draining lists the client IDs of the old sessions that the node is emptying.
 	Draining []string
 }
@@ -65,7 +71,7 @@ func New(o Options) (*Bridge, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bridge %s: cannot register metrics: %w", c.Name, err)
 	}
-	return &Bridge{config: c, metrics: m, state: Connecting, since: time.Now()}, nil
+	return &Bridge{config: c, metrics: m, state: Connecting, since: time.Now(), origins: mqtttopic.Origins{}}, nil
 }
 
 func (b *Bridge) status() Status {
@@ -74,7 +80,7 @@ func (b *Bridge) status() Status {
 	return Status{
 		Name: b.Name, Broker: b.Broker, ClientID: b.clientID, Subscription: b.subscription(), Protocol: b.Protocol,
 		State: b.state, Since: b.since, Cause: b.cause, ActiveNode: b.activeNode,
-		Messages: b.stored.Load(), Rejected: b.rejected.Load(), LastRejection: b.lastRejection,
+		Messages: b.stored.Load(), Rejected: b.rejected.Load(), LastRejection: b.lastRejection, Colliding: slices.Clone(b.colliding),
 	}
 }
 
@@ -112,5 +118,17 @@ func (b *Bridge) countRefusal(r *Refusal) {
 		b.Logger.Warn("the bridge is sending messages to the dead-letter topic because of a name collision", "err", r.Err)
 	} else {
 		b.Logger.Debug("the bridge rejected a message", "topic", r.Topic, "reason", r.Reason, "err", r.Err)
+	}
+}
+
+// noteField lists a bare value's topic if the device has got the same field from another topic.
+func (b *Bridge) noteField(deviceID, field, topic string) {
+	const maxListed = 20
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if other := b.origins.Note(topic, deviceID, field); other != "" && len(b.colliding) < maxListed {
+		b.colliding = append(b.colliding, other, topic)
+		slices.Sort(b.colliding)
+		b.colliding = slices.Compact(b.colliding)
 	}
 }

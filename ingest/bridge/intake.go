@@ -87,6 +87,9 @@ func (in *intake) receive(l *link, p *publication) {
 		in.refuse(d, *refusal)
 		return
 	}
+	if t.Field != "" {
+		b.noteField(t.deviceID, t.Field, p.topic)
+	}
 	d.deviceID, d.size = t.deviceID, len(t.Body)
 	done := func(err error) { in.results <- result{d, err, true} }
 	if t.derivedFrom != "" {

@@ -125,3 +125,25 @@ func FuzzConvert(f *testing.F) {
 		}
 	})
 }
+
+func TestTheStatusNamesTopicsThatShareAField(t *testing.T) {
+	t.Parallel()
+	for distinct, want := range map[bool]string{
+		false: "a/emeter/0/power a/emeter/1/power a/emeter/2/power",
+		true:  "",
+	} {
+		o := options()
+		o.Template, o.WrapValues, o.DistinctFields = "{deviceId}/#", true, distinct
+		b, err := New(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, topic := range strings.Fields(strings.Repeat("a/emeter/0/power b/emeter/0/power a/emeter/1/power a/emeter/2/power a/volts ", 2)) {
+			m, _ := b.convert(&publication{topic: topic, payload: []byte("1")})
+			b.noteField(m.deviceID, m.Field, topic)
+		}
+		if got := strings.Join(b.status().Colliding, " "); got != want {
+			t.Errorf("with DistinctFields %t, the colliding topics are %q, want %q", distinct, got, want)
+		}
+	}
+}

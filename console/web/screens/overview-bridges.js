@@ -27,6 +27,8 @@ const row = (b) =>
     b.activeNode && detail(`Node ${b.activeNode} runs this bridge.`),
     detail(`${counted(b.messages, 'message')} stored, ${count(b.rejected)} rejected`),
     b.lastRejection && detail(`Last rejection: ${b.lastRejection}`),
+    b.collidingTopics && detail(`Topics that share a field: ${b.collidingTopics.join(', ')}`),
+    b.collidingTopics && detail('Set distinct_fields: true, or give each topic its own driver.'),
     b.draining && detail(`Draining old sessions: ${b.draining.join(', ')}`),
   );
 

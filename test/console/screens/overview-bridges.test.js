@@ -25,6 +25,7 @@ test('the overview shows the state of each bridge', async (t) => {
       messages: 12,
       rejected: 1,
       lastRejection: 'topic: <img src=x>',
+      collidingTopics: ['d/a/state', 'd/b/state'],
     },
     { ...common, name: 'shelly', protocol: '3.1.1', state: 'standby', activeNode: 'b' },
     { ...common, name: 'zigbee', state: 'disconnected', cause: 'connection refused' },
@@ -50,6 +51,7 @@ test('the overview shows the state of each bridge', async (t) => {
   await rows.nth(2).waitFor();
   const [plant, shelly, zigbee] = await rows.allTextContents();
   match(plant, /^plant.*Connected.*12 messages stored, 1 rejected.*Last rejection: topic: <img/s);
+  match(plant, /share a field: d\/a\/state, d\/b\/state.*distinct_fields/s);
   match(shelly, /^shelly.*Standby.*MQTT 3\.1\.1.*Node b runs this bridge/s);
   match(zigbee, /^zigbee.*Disconnected.*connection refused/s);
   await page.locator('.health li.bad', { hasText: 'Bridge zigbee is unavailable.' }).waitFor();
