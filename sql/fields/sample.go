@@ -46,7 +46,10 @@ type Sample struct {
 	fields     int
 	truncated  bool
 	unreadable remark.Tally
+	origins    []origin // of the first records
 }
+
+type origin struct{ sender, topic string }
 
 // node is a field, with the members that were seen in it.
 type node struct {
@@ -84,12 +87,18 @@ func (s *Sample) AddRecord(value []byte, e *sql.Envelope, functions sql.Function
 	if value == nil && len(e.Key) > 0 && e.DeviceID == "" {
 		return // a tombstone
 	}
-	events := 0
+	events, topic := 0, ""
+	if e.Property != nil {
+		topic, _ = e.Property("topic")
+	}
 	s.decoder.Functions = functions
 	skipped := s.decoder.Scan(&s.format, value, s.scanner, e, func() bool {
 		if events++; events > maxEvents {
 			s.root.partial, s.truncated = true, true
 			return false
+		}
+		if len(s.origins) < maxCompared {
+			s.origins = append(s.origins, origin{string(e.Key), strings.Clone(topic[max(0, len(topic)-2*maxName):])})
 		}
 		s.add(&s.root, &wholePayload().AppendValues(nil, s.scanner.Env(0))[0], 0)
 		return true
@@ -183,6 +192,16 @@ func (s *Sample) Apart(paths [][]string) bool {
 		all.And(all, in)
 	}
 	return len(paths) > 1 && all.Sign() == 0
+}
+
+// EachTopic visits the sender and the MQTT topic of the records that have a field.
+func (s *Sample) EachTopic(path []string, visit func(sender, topic string)) {
+	in := s.root.recordsWith(path, new(big.Int))
+	for i, o := range s.origins {
+		if o.topic != "" && in.Bit(i) == 1 {
+			visit(o.sender, o.topic)
+		}
+	}
 }
 
 // recordsWith adds the records that have a member of the field, in any case, to a set, and returns the set.

@@ -71,6 +71,8 @@ func warn(ref *sql.FieldReference, s *Sample) pipeline.Warning {
 	}
 	near, elsewhere := nearest(f.Path[found], others), s.pathEndingIn(f.Path[len(f.Path)-1])
 	switch {
+	case f.FromDevices && strings.EqualFold(w.Field, "topic"):
+		w.Message += "; the MQTT topic is GetMetadataPropertyValue(devices, '[User].[topic]')"
 	case near != "" && !twin:
 		w.Message += "; did you mean " + syntax.PathText(slices.Concat(f.Path[:found], []string{near}, f.Path[found+1:])) + "?"
 		mark(found, found+1, syntax.PathText([]string{near}))

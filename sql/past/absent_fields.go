@@ -69,6 +69,8 @@ func adviceFor(path []string, leaf *sql.Query) string {
 		return "write now(), or date_trunc('day', now()) for the start of today"
 	case name == "body" && len(path) > 1:
 		return "write the field's name without 'body.'"
+	case fromDevices && name == "topic":
+		return "the MQTT topic is GetMetadataPropertyValue(devices, '[User].[topic]')"
 	case fromDevices && name == "latest":
 		return "use LASTVALUE(field) with GROUP BY deviceId, or read the latest values from the table twins"
 	case fromDevices && (name == "device" || name == "device_id"):

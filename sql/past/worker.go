@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
 )
 
 // worker scans parts, one at a time. It reads their records as a pipeline does, and gives each event to the
@@ -311,6 +312,9 @@ func (w *worker) toLeaves() (err error) {
 		if w.at = w.measuredAt(); !w.wants(w.at) {
 			return nil
 		}
+	}
+	if w.envelope.Event > 0 && w.source.scanner.NamesOther(&w.envelope) { // only batches get here in every way of reading
+		w.note(remark.Event{Kind: remark.OtherDevice, Text: "the column deviceId is the sender"})
 	}
 	for _, l := range w.source.leaves {
 		if l.env.Timestamp = w.at; l.q.Dedup != nil {

@@ -24,6 +24,8 @@ const (
 	ActorFailed   Kind = "actor_failed"   // the call of an actor for a row or a timer has failed
 	IgnoredResult Kind = "ignored_result" // an actor has returned a value instead of emitting it
 	RoundedKey    Kind = "rounded_key"    // self.key has lost digits, before windows.Rules6
+	OtherTopic    Kind = "other_topic"    // an alarm's field has arrived on several MQTT topics
+	OtherDevice   Kind = "other_device"   // an element of a batch has a deviceId that is not its sender's
 
 	LeftToRepair      Kind = "left_to_repair"     // left out of the live rows, and marked for a repair
 	PastRepair        Kind = "past_repair"        // older than the setting repair; Span is the record's age

@@ -4,6 +4,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/alarms/tracker"
+	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/windows"
@@ -21,10 +22,11 @@ import (
 //  3. Each rule evaluates its raising condition. Rules with the same key or event time share its value,
 //     and rules with Remember share a [memory] of the fields that the event lacks.
 //  4. The clearing condition is evaluated only if the tracker has state for the key, and the values are
-//     written only if the tracker asks for them. A normal message therefore allocates nothing.
+//     written only if the tracker asks for them. A normal message therefore allocates at most its topic.
 type Evaluator struct {
 	tracker *tracker.Tracker
 	topic   string
+	origins mqtttopic.Origins
 
 	// What Sync has made of the rules.
 	byName     map[string]*rule
@@ -39,12 +41,13 @@ type Evaluator struct {
 	properties bool
 
 	// The current record.
-	record   *partition.Record
-	sender   Sender
-	cause    tracker.Cause
-	envelope sql.Envelope
-	turn     uint64 // counts events, so that a derived value knows whether it is current
-	decoder  payload.Decoder
+	record    *partition.Record
+	sender    Sender
+	cause     tracker.Cause
+	mqttTopic string
+	envelope  sql.Envelope
+	turn      uint64 // counts events, so that a derived value knows whether it is current
+	decoder   payload.Decoder
 
 	filled      []*windows.Value // the columns that have last values for the current rule
 	observed    *rule            // whose values the tracker may ask for
@@ -64,7 +67,7 @@ type Sender struct {
 // NewEvaluator returns an evaluator for a topic, or for the messages of devices if the topic is "". It
 // has no rules until [Evaluator.Sync] is called.
 func NewEvaluator(t *tracker.Tracker, topic string) *Evaluator {
-	e := &Evaluator{tracker: t, topic: topic}
+	e := &Evaluator{tracker: t, topic: topic, origins: mqtttopic.Origins{}}
 	e.observation.Values = func() []byte { return e.values.write(e.observed.members) }
 	e.observation.Remarks = func(event remark.Event) { e.note(e.observed, event) }
 	e.bindProperties()
@@ -190,6 +193,7 @@ func (e *Evaluator) observe(r *rule) {
 		e.skip(r, "key", remark.Event{Kind: remark.NoKey, Text: r.key.problem})
 		return
 	}
+	e.watchTopics(r)
 	at := e.envelope.Enqueued
 	if r.time != nil {
 		if e.deriveTime(r.time); r.time.problem != "" {

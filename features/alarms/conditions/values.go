@@ -15,10 +15,11 @@ import (
 
 // member is one of the values of an alarm.
 type member struct {
-	name    string
-	prefix  string // the name as JSON, with the colon
-	of      *condition
-	operand *sql.Operand
+	name      string
+	prefix    string // the name as JSON, with the colon
+	of        *condition
+	operand   *sql.Operand
+	inPayload bool
 }
 
 // membersOf returns the fields and twin columns that conditions name. Each has the name that SELECT would
@@ -28,7 +29,7 @@ func membersOf(conditions ...*condition) (members []member) {
 		for i := range c.operands {
 			o := &c.operands[i]
 			if !slices.ContainsFunc(members, func(m member) bool { return strings.EqualFold(m.operand.Text, o.Text) }) {
-				members = append(members, member{of: c, operand: o})
+				members = append(members, member{of: c, operand: o, inPayload: c.pathOf(o) != nil})
 			}
 		}
 	}

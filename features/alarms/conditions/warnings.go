@@ -66,7 +66,7 @@ func Warnings(rule alarm.Rule, sample *fields.Sample) []string {
 				"to use the last value of each field, set remember, such as 1h", strings.Join(names, ", ")))
 		}
 	}
-	return list
+	return append(list, topicWarnings(rule, sample)...)
 }
 
 // MemoryWarnings says for how many of a hub's devices a rule has no room in maxBytes, the memory for alarms.
