@@ -33,8 +33,8 @@ type Merger struct {
 	noRoom  bool // in passFit: a field did not fit; in passEvict: all fields are marked
 	count   int  // of the fields in out; valid from the first addition on
 
-	outdated bool // a value of the current reading has met a newer value
-	tooOld   int  // such readings in the message
+	outdated bool  // a value of the current reading has met a newer value
+	TooOld   int64 // counts such readings in the last message
 
 	// known has a bit for the hash of each path in out, except in passFit. It spares a message with
 	// thousands of unknown names a search for each name.
@@ -71,9 +71,6 @@ func (m *Merger) MergeReadings(old Values, p Period, readings device.Readings, a
 	m.byTime = true
 	return m.merge(old.In(p), p, readings, arrival)
 }
-
-// TooOld returns how many readings of the last message had a value that was older than its field's value.
-func (m *Merger) TooOld() int { return m.tooOld }
 
 func (m *Merger) merge(old Values, p Period, message []byte, arrival int64) (Values, bool) {
 	m.arrival = min(max(arrival, 1), maxTime)

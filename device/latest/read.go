@@ -13,7 +13,7 @@ import (
 // read passes each field of a message to set, and reports whether the message is valid.
 func (m *Merger) read(b []byte, p pass) bool {
 	m.pass, m.path, m.time = p, m.path[:0], m.arrival
-	m.outdated, m.tooOld = false, 0
+	m.outdated, m.TooOld = false, 0
 	if m.byTime {
 		return m.readings(b)
 	}
@@ -38,7 +38,7 @@ func (m *Merger) readings(all device.Readings) bool {
 		}
 		if m.outdated {
 			m.outdated = false
-			m.tooOld++
+			m.TooOld++
 		}
 	}
 	return true

@@ -201,8 +201,6 @@ type Report struct {
 // TooOld counts a sender's readings in which a value was older than the latest value of its field. A
 // slow upload causes such readings, and so does a clock that has jumped back.
 type TooOld struct {
-	Count int64 `json:"count"`
-	// First and Last are the arrival times of those readings.
-	First time.Time `json:"first"`
-	Last  time.Time `json:"last"`
+	Count int64     `json:"count"`
+	Last  time.Time `json:"last"` // when the last one arrived
 }

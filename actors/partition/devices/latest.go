@@ -107,11 +107,8 @@ func (d *Core) Latest(ref device.Ref) (latest.Report, error) {
 	if doc == nil {
 		return latest.Report{}, ref.NotFound()
 	}
-	report := latest.Report{Enabled: d.activity.period.On(), Values: slices.Clone(d.activity.latest(ref.Key(), doc.latest))}
-	if old := d.merger.tooOld[ref.Key()]; old != nil {
-		report.TooOld = *old
-	}
-	return report, nil
+	values := slices.Clone(d.activity.latest(ref.Key(), doc.latest))
+	return latest.Report{Enabled: d.activity.period.On(), Values: values, TooOld: d.merger.tooOld[ref.Key()]}, nil
 }
 
 // noteLatest merges a message into the latest values of its sender. known is the sender's entry in
@@ -233,7 +230,7 @@ type latestMerger struct {
 	latest.Merger
 	inflater payload.Inflater
 	figures  partition.LatestFigures
-	tooOld   map[string]*latest.TooOld // by device.Ref.Key
+	tooOld   map[string]latest.TooOld // by device.Ref.Key
 }
 
 // merge is [latest.Merger.Merge] for a record, whose body may be compressed.
@@ -267,4 +264,20 @@ func (m *latestMerger) count(values latest.Values) {
 	default:
 		m.figures.Merged++
 	}
+}
+
+// maxTooOld limits the senders whose old readings a core counts by name. At the limit, all counts start
+// again. The counts are statistics: they are not stored, and no state depends on them.
+const maxTooOld = 4096
+
+// countTooOld counts the readings of the last merge that were older than their sender's latest values.
+func (m *latestMerger) countTooOld(key string, arrival windows.Tick) {
+	if m.TooOld == 0 {
+		return
+	}
+	if m.tooOld == nil || len(m.tooOld) > maxTooOld {
+		m.tooOld = map[string]latest.TooOld{}
+	}
+	m.figures.TooOld += m.TooOld
+	m.tooOld[strings.Clone(key)] = latest.TooOld{Count: m.tooOld[key].Count + m.TooOld, Last: arrival.Time()}
 }
