@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/schemas"
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
@@ -56,6 +57,7 @@ type followed struct {
 	snapshot
 	err     error             // of the last attempt to read it
 	retry   time.Time         // not before then
+	lacked  time.Time         // when the last wait for a missing schema began
 	changes int               // how often new records have come
 	stored  map[string]stored // by reference
 }
@@ -121,7 +123,7 @@ func (k *keeper) follow(ctx context.Context, declared map[string]pipeline.Refere
 	before := k.current() // first, so that a version that was stored while a topic was read is not replaced
 	read := map[origin]*followed{}
 	for _, key := range slices.Sorted(maps.Keys(declared)) {
-		from := origin{declared[key].Topic, declared[key].Registry}
+		from := origin{declared[key].Topic, declared[key].Registry, declared[key].Rules}
 		if from.topic == "" {
 			continue
 		}
@@ -144,8 +146,15 @@ func (k *keeper) read(ctx context.Context, from origin) *followed {
 	}
 	asking, cancel := context.WithTimeout(ctx, schemaTimeout)
 	defer cancel()
+	// A replica of the registry may lag. One wait in a minute keeps a wrong producer from blocking the topic.
+	waits := func() bool {
+		if k.o.Now().Sub(f.lacked) > time.Minute {
+			f.lacked = k.o.Now()
+		}
+		return k.o.Now().Sub(f.lacked) < schemas.MaxLag
+	}
 	var changed bool
-	if changed, f.err = f.read(ctx, k.o.Log, k.rowReader(asking, from.registry)); changed {
+	if changed, f.err = f.read(ctx, k.o.Log, k.rowReader(asking, from, waits)); changed {
 		f.changes++
 	}
 	if errors.Is(f.err, pipeline.ErrReferenceSize) {
@@ -163,7 +172,7 @@ func (k *keeper) store(ctx context.Context, key string, f *followed, versions []
 	if len(versions) > 0 {
 		newest = *versions[len(versions)-1]
 	}
-	if (origin{newest.Topic, newest.Registry}) != f.origin && k.o.Now().Sub(newest.Created) < applyTime {
+	if (origin{newest.Topic, newest.Registry, f.rules}) != f.origin && k.o.Now().Sub(newest.Created) < applyTime {
 		return outcome{} // an apply stores the data of a file or another topic before the definition
 	}
 	last := f.stored[key]

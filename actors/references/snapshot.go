@@ -11,10 +11,14 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 )
 
 // origin is a topic, and the registry with the schemas of its records, if there is one.
-type origin struct{ topic, registry string }
+type origin struct {
+	topic, registry string
+	rules           windows.Rules
+}
 
 // ErrSchema is wrapped by the error of a topic that cannot be read further until its registry responds.
 var ErrSchema = errors.New("a record needs a schema")
@@ -40,9 +44,9 @@ const (
 
 // ReadTopic returns the newest row of each key of a topic, in the order of the keys. The error wraps
 // [eventlog.ErrNoTopic] if there is no such topic, and [pipeline.ErrReferenceSize] if it is too large.
-func (s *Store) ReadTopic(ctx context.Context, topic, registry string) (pipeline.Rows, error) {
-	t := &snapshot{origin: origin{topic, registry}}
-	if _, err := t.read(ctx, s.o.Log, s.rowReader(ctx, registry)); err != nil {
+func (s *Store) ReadTopic(ctx context.Context, topic, registry string, rules windows.Rules) (pipeline.Rows, error) {
+	t := &snapshot{origin: origin{topic, registry, rules}}
+	if _, err := t.read(ctx, s.o.Log, s.rowReader(ctx, t.origin, func() bool { return false })); err != nil {
 		return "", err
 	}
 	return t.sorted()
@@ -95,13 +99,13 @@ func (t *snapshot) read(ctx context.Context, log *eventlog.Log, rowOf rowReader)
 // rowReader returns the JSON of a record's value, which is valid until the next call.
 type rowReader func(value []byte) ([]byte, error)
 
-// rowReader returns the reader for a registry, which may be "". Reference data has no format setting, so each
-// record is read as its schema says.
-func (s *Store) rowReader(ctx context.Context, registry string) rowReader {
-	if registry == "" {
+// rowReader returns the reader for a topic. Reference data has no format setting, so each record is read as
+// its schema says. waits reports whether to ask again for a schema that the registry lacks.
+func (s *Store) rowReader(ctx context.Context, from origin, waits func() bool) rowReader {
+	if from.registry == "" {
 		return func(value []byte) ([]byte, error) { return value, nil }
 	}
-	format := payload.AnyRegistered(s.o.Schemas(ctx, registry))
+	format := payload.AnyRegistered(s.o.Schemas(ctx, from.registry), from.rules)
 	var decoder payload.Decoder
 	return func(value []byte) ([]byte, error) {
 		if _, framed := payload.SchemaID(value); !framed {
@@ -109,7 +113,7 @@ func (s *Store) rowReader(ctx context.Context, registry string) rowReader {
 		}
 		decoder.Reset(value)
 		switch batch, fault := decoder.Decode(&format); {
-		case fault != nil && fault.Unavailable:
+		case fault != nil && (fault.Unavailable || (fault.NoSchema && waits())):
 			return nil, fmt.Errorf("%w: %s", ErrSchema, fault.Detail)
 		case fault != nil:
 			return nil, fault

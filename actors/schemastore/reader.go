@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/persistence/eventlog"
+	"github.com/gemello/gemello/persistence/schemas"
 	"github.com/gemello/gemello/sql/payload"
 )
 
@@ -34,7 +35,9 @@ type Source struct {
 //  1. [Reader.Find] looks in the settings for the schema, and for a verdict that covers the record.
 //  2. If there is neither, the core waits, and [Reader.Await] starts a round in the background.
 //  3. The round reads where the topic's partitions end, and only then asks the registry. A producer registers
-//     its schema before it sends a record, so a "not found" holds for all records before those ends.
+//     its schema before it sends a record, so a "not found" holds for all records before those ends. But
+//     a replica of the registry can lag, so the ends must be schemas.MaxLag old, unless the ID already has a
+//     verdict. Rounds reuse the ends, so a backlog with many unknown IDs waits only once.
 //  4. The round stores the schema, or else the verdict with the ends. Then the core tries again.
 //
 // # Invariant
@@ -56,6 +59,10 @@ type Reader struct {
 	waits   bool                   // the last Find had no answer
 	round   *round                 // the newest, or nil
 	problem atomic.Pointer[string] // why the newest round has failed
+
+	// Only rounds use these fields: the ends for the next verdict, and when they were read.
+	pending verdict
+	seen    time.Time
 }
 
 // answer is what the settings say about one ID.
@@ -131,11 +138,14 @@ func (r *Reader) Await(id uint32, offset int64) <-chan struct{} {
 	}
 	all.working.Go(func() {
 		defer close(next.done)
-		if err := r.resolve(all.ctx, next, id, offset); err != nil {
+		err := r.resolve(all.ctx, next, id, offset)
+		if err != nil && !errors.Is(err, errMayLag) {
 			r.problem.Store(new(err.Error()))
-			all.o.Pause(all.ctx, retryAfter)
 		} else {
 			r.problem.Store(nil)
+		}
+		if err != nil {
+			all.o.Pause(all.ctx, retryAfter)
 		}
 	})
 	return next.done
@@ -177,20 +187,30 @@ func (r *Reader) resolve(ctx context.Context, round *round, id uint32, offset in
 	if err != nil {
 		return err
 	}
-	v := &verdict{Version: 1, TopicID: round.topicID, Run: s.Run}
-	for number := range topic.Partitions {
-		v.Ends = append(v.Ends, offsets[number].High)
+	v := &r.pending
+	if v.TopicID != round.topicID || offset >= v.Ends[s.Partition] {
+		*v, r.seen = verdict{Version: 1, TopicID: round.topicID, Run: s.Run}, all.o.Now()
+		for number := range max(topic.Partitions, s.Partition+1) {
+			v.Ends = append(v.Ends, offsets[number].High)
+		}
 	}
-	ids := r.unknownFrom(ctx, id, offset, offsets[s.Partition].Stable, open)
+	mayLag := all.o.Now().Sub(r.seen).Abs() < schemas.MaxLag
+	ids := r.unknownFrom(ctx, id, offset, min(offsets[s.Partition].Stable, v.Ends[s.Partition]), open)
 	a, err := all.ask(ctx, p, s.Registry, ids)
 	if err != nil {
 		return err
 	}
+	a.missing = slices.DeleteFunc(a.missing, func(id uint32) bool { return mayLag && open(id, 0) })
 	if len(a.missing) > 0 {
 		p.asked = perRound // each verdict is a change of the settings, so a round has only one
 	}
-	return all.keep(ctx, s.Registry, a, v)
+	if err := all.keep(ctx, s.Registry, a, v); err != nil || !open(id, offset) {
+		return err
+	}
+	return errMayLag
 }
+
+var errMayLag = errors.New("the registry may still learn of the schema")
 
 var errEnough = errors.New("the round has enough IDs")
 

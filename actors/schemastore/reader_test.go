@@ -24,6 +24,9 @@ import (
 
 const schema = `{"type":"record","name":"R","fields":[]}`
 
+// lagRounds is how many rounds wait for a replica.
+const lagRounds = int(schemas.MaxLag / retryAfter)
+
 type rig struct {
 	*Registries
 	registry *schemastest.Registry
@@ -77,7 +80,7 @@ func (r *rig) read(t *testing.T, offset int64, ids ...uint32) (found int) {
 	for i, id := range ids {
 		s, known := reader.Find(id, offset+int64(i))
 		for rounds := 0; !known; rounds++ {
-			if <-reader.Await(id, offset+int64(i)); rounds == 3 {
+			if <-reader.Await(id, offset+int64(i)); rounds == 3+lagRounds {
 				t.Fatalf("no answer for the schema %d: %s", id, reader.Problem())
 			}
 			s, known = reader.Find(id, offset+int64(i))
@@ -97,11 +100,28 @@ func TestAFloodOfUnknownSchemasIsPaced(t *testing.T) {
 		ids = append(ids, 1000+i, 1000, 1)
 	}
 	found, requests := r.read(t, 0, ids...), r.registry.Requests.Load()
-	if paused := time.Duration(r.paused.Load()); found != 5*perRound || requests != 5*perRound+1 || paused != 5*roundTime {
+	if paused := time.Duration(r.paused.Load()); found != 5*perRound || requests != int64((5+lagRounds)*perRound) || paused != schemas.MaxLag+4*roundTime {
 		t.Errorf("%d schemas were found with %d requests in %s", found, requests, paused)
 	}
-	if n := len(r.view.Get().find(r.registry.URL).verdicts); n != 6 {
+	if n := len(r.view.Get().find(r.registry.URL).verdicts); n != 5 {
 		t.Errorf("the settings have %d verdicts, want one for each round", n)
+	}
+}
+
+func TestALaggingReplicaCostsNoRecord(t *testing.T) {
+	r := newRig(t)
+	r.o.Pause = func(_ context.Context, d time.Duration) bool {
+		if time.Duration(r.paused.Add(int64(d))) == schemas.MaxLag {
+			r.registry.Add(1, "s", schema)
+		}
+		return true
+	}
+	if found := r.read(t, 0, 1, 2, 1); found != 2 {
+		t.Errorf("%d records have a schema, want 2", found)
+	}
+	r.read(t, 4, 2)
+	if paused := time.Duration(r.paused.Load()); paused != schemas.MaxLag+roundTime {
+		t.Errorf("the reader has paused for %s, but an ID with a verdict needs no second wait", paused)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -16,6 +17,10 @@ func (rn *Runner) newerRules(d *pipelines.Definition, t *pipelineTopics) []strin
 	}
 	if d.Rules.OrNewest() < windows.Rules6 && sql.UsesIntl(string(d.Decoder)) {
 		changes = append(changes, sql.IntlChange)
+	}
+	registered := d.Registry != "" || slices.ContainsFunc(d.References.List(), func(r pipeline.Reference) bool { return r.Registry != "" })
+	if d.Rules.OrNewest() < windows.Rules6 && (d.Format == pipeline.Avro || registered) {
+		changes = append(changes, "a decimal of Avro or Protobuf without a fraction can be a bigint")
 	}
 	if d.Rules.OrNewest() < windows.Rules5 && len(rn.chains.Load().followedBy(d, t.plans[0])) > 0 {
 		changes = append(changes, "the watermark follows the pipeline that writes the source, instead of the clock")

@@ -102,7 +102,7 @@ func (rn *Runner) readReferenceTopic(ctx context.Context, d *pipelines.Definitio
 	if err := rn.refuseReferenceTopics(d); err != nil {
 		return "", err
 	}
-	rows, err := rn.references.ReadTopic(ctx, r.Topic, d.RegistryOf(r))
+	rows, err := rn.references.ReadTopic(ctx, r.Topic, d.RegistryOf(r), d.Rules)
 	switch {
 	case errors.Is(err, pipeline.ErrReferenceSize), errors.Is(err, eventlog.ErrNoTopic), errors.Is(err, references.ErrSchema):
 		return "", fmt.Errorf("pipeline %q: the reference %s: %w: %w", d.Name, r.Name, err, pipelines.ErrDefinition)
@@ -227,7 +227,7 @@ func (u *referenceUsers) Declared() (map[string]pipeline.Reference, error) {
 	u.declared, u.version = map[string]pipeline.Reference{}, version
 	for i := range defs {
 		for _, r := range defs[i].References.List() {
-			r.Registry = defs[i].RegistryOf(r)
+			r.Registry, r.Rules = defs[i].RegistryOf(r), defs[i].Rules
 			u.declared[pipeline.ReferenceKey(defs[i].Name, r.Name)] = r
 		}
 	}

@@ -15,6 +15,9 @@ import (
 )
 
 // The verdicts of a registry.
+// MaxLag is how long a replica of a registry is given to learn of a new schema.
+const MaxLag = 8 * time.Second
+
 var (
 	ErrNotFound = errors.New("the schema registry does not have the schema")
 	ErrRefused  = errors.New("the schema registry has refused the schema")

@@ -43,6 +43,9 @@ func (w *worker) unreadable(reason string, payload []byte) {
 	if w.run.o.Measured && !w.wants(w.envelope.Time()) {
 		return
 	}
+	if w.run.q.format.Expects(payload) {
+		payload = nil
+	}
 	w.reject(remark.Event{Kind: remark.Unreadable, Text: reason, Payload: payload})
 }
 

@@ -27,15 +27,15 @@ func (r *avroReader) logical(t *avroType) {
 		clock := time.Unix(0, n*(1e9/t.perSecond)).UTC()
 		r.out.text = clock.AppendFormat(r.out.text, `"15:04:05.999999"`)
 	case avroDecimal:
-		r.decimal(r.bytes(t), int64(t.scale))
+		r.decimal(r.bytes(t), int64(t.scale), t.scale <= 0)
 	case avroVariableDecimal:
 		scale := r.long()
-		r.decimal(r.take(r.long()), scale)
+		r.decimal(r.take(r.long()), scale, false)
 	case avroBigDecimal:
 		inner := avroReader{data: r.bytes(t)}
 		digits := inner.take(inner.long())
 		if scale := inner.long(); inner.err == nil {
-			r.decimal(digits, scale)
+			r.decimal(digits, scale, false)
 		} else {
 			r.fail("a big-decimal is truncated")
 		}
@@ -66,8 +66,8 @@ func (r *avroReader) noTime() {
 	r.put("null")
 }
 
-func (r *avroReader) decimal(digits []byte, scale int64) {
-	if problem := r.out.addDecimal(digits, scale, r.name); problem != "" {
+func (r *avroReader) decimal(digits []byte, scale int64, noFraction bool) {
+	if problem := r.out.addDecimal(digits, scale, noFraction, r.name); problem != "" {
 		r.fail("%s", problem)
 	}
 }

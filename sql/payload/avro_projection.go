@@ -147,7 +147,7 @@ func (r *avroReader) member(t *avroType, to *windows.Value) bool {
 	return true
 }
 
-// parseScalar reads the JSON of a Boolean, a float, NULL, or a string without escapes.
+// parseScalar reads the JSON of a Boolean, a number, NULL, or a string without escapes.
 func parseScalar(text []byte, to *windows.Value) bool {
 	switch text[0] {
 	case '{', '[':
@@ -159,6 +159,11 @@ func parseScalar(text []byte, to *windows.Value) bool {
 		*to = windows.BitOf(text[0] == 't')
 	case 'n':
 	default:
+		if !bytes.ContainsAny(text, ".e") {
+			n, err := strconv.ParseInt(viewOf(text), 10, 64)
+			*to = windows.BigintOf(n)
+			return err == nil
+		}
 		f, err := strconv.ParseFloat(viewOf(text), 64)
 		*to = windows.FloatOf(f)
 		return err == nil

@@ -134,7 +134,7 @@ func TestOnlyDecimalsThatLoseDigitsAreCounted(t *testing.T) {
 	f := NewFormat(avroFormat(recordOf(`{"type":"bytes","logicalType":"decimal","precision":38,"scale":2}`)))
 	for digits, loses := range map[string]bool{
 		"999999999999999": false, "1500000000000000000000000": false, "1234567890123456": false,
-		"123456789012345678": true, "900719925474099300": true,
+		"123456789012345678": true, "900719925474099301": true, "900719925474099300": false,
 	} {
 		n, _ := new(big.Int).SetString(digits, 10)
 		batch, err := checkConverted(t, new(Decoder), &f, sized(append([]byte{0}, n.Bytes()...)...))
@@ -334,7 +334,7 @@ func FuzzAvro(f *testing.F) {
 	for _, codec := range codecs() {
 		f.Add(containerOf(f, codec, randomTree(rand.New(rand.NewPCG(1, 1)), 2)))
 	}
-	registered, containers := AnyRegistered(testSchemas(f)), NewFormat(pipeline.Payload{Format: pipeline.Avro})
+	registered, containers := AnyRegistered(testSchemas(f), 0), NewFormat(pipeline.Payload{Format: pipeline.Avro})
 	f.Fuzz(func(t *testing.T, value []byte) {
 		var d Decoder
 		d.Reset(value)

@@ -32,6 +32,7 @@ type Error struct {
 	// Unavailable says that the payload's schema could not be fetched. The payload may be valid, so the
 	// caller must not skip it.
 	Unavailable bool
+	NoSchema    bool // the registry has said that it lacks the schema
 }
 
 func (e *Error) Error() string { return e.Detail }
@@ -52,6 +53,8 @@ type Format struct {
 	message   *protoType
 	avro      *avroType // nil: each payload has its schema, or names it
 	broken    error     // why the .proto file or the schema cannot be used
+	// earlier selects the rules before windows.Rules6, with strict Avro schemas, and floats for all decimals.
+	earlier bool
 
 	registered bool // payloads name their schemas in a registry
 	anyType    bool // see AnyRegistered
@@ -62,6 +65,7 @@ type Format struct {
 func NewFormat(p pipeline.Payload) Format {
 	p = p.EnsureDefaults()
 	f := Format{kind: p.Format, header: p.Header == "true", registered: p.Registry != ""}
+	f.earlier = p.DecoderRules.OrNewest() < windows.Rules6
 	f.delimiter, _ = utf8.DecodeRuneInString(p.Delimiter)
 	if names := p.Columns.List(); len(names) > 0 {
 		f.columns = newColumns(names)
@@ -76,6 +80,9 @@ func NewFormat(p pipeline.Payload) Format {
 		f.message, f.broken = compileProto(p)
 	case p.Schema != "":
 		f.avro, f.broken = compileAvro(string(p.Schema))
+		if f.broken == nil && f.earlier {
+			f.broken = f.avro.refusal
+		}
 	}
 	return f
 }
@@ -152,6 +159,7 @@ func (d *Decoder) Decompressed() int { return d.inflater.total + d.container.inf
 // place of the payload.
 func (d *Decoder) Decode(f *Format) (Batch, *Error) {
 	d.out.reset(sql.MaxEvents, MaxConverted)
+	d.out.earlier = f.earlier
 	if f.kind == pipeline.JSON && d.Envelope != nil && d.Envelope.Readings != nil {
 		return d.splitReadings()
 	}

@@ -118,7 +118,7 @@ func (r *protoReader) decimal(t *protoType, spans []protoSpan) {
 	if own, _ := cutField(spans, 0); len(own) > 0 {
 		digits = r.data[own[len(own)-1].from:own[len(own)-1].to]
 	}
-	if problem := r.out.addDecimal(digits, r.numbers(t, spans)[2], r.name); problem != "" {
+	if problem := r.out.addDecimal(digits, r.numbers(t, spans)[2], false, r.name); problem != "" {
 		r.fail("%s", problem)
 	}
 }

@@ -31,14 +31,14 @@ type Payload struct {
 	Decoder   Source
 	Schema    Source
 	Registry  string
-	// DecoderRules is the version of the rules under which the decoder runs, or 0 for the newest.
+	// DecoderRules is the version of the rules under which the decoder runs and schemas are read, or 0 for the newest.
 	DecoderRules windows.Rules `json:"-"`
 }
 
 // Payload returns the payload settings, with their defaults spelled out.
 func (d *Definition) Payload() Payload {
 	p := Payload{d.Format, d.Delimiter, d.Header, d.Columns, d.Proto, d.Message, d.Precision, d.Decoder, d.Schema, d.Registry, 0}
-	if d.Decoder != "" {
+	if d.Decoder != "" || d.Format == Avro || d.Format == Protobuf {
 		p.DecoderRules = d.Rules
 	}
 	return p.EnsureDefaults()

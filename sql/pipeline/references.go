@@ -8,6 +8,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/windows"
 )
 
 // MaxReferences bounds the references of one pipeline.
@@ -22,6 +24,8 @@ type Reference struct {
 	Types ColumnTypes `json:"types,omitempty"`
 	// Registry has the schemas of the topic's records. If it is empty, the pipeline's registry has them.
 	Registry string `json:"registry,omitempty"`
+	// Rules are those of the pipeline, so that both sides of a join read decimals alike. Only a hub sets them.
+	Rules windows.Rules `json:"-"`
 	// Loaded says that Rows are the data. Without it, a hub uses the data that it has stored.
 	Loaded bool `json:"loaded,omitempty"`
 	Rows   Rows `json:"-"`

@@ -51,7 +51,8 @@ func addFigures(a, b *partition.PipelineFigures) {
 // countRefused counts a record or event that can't be read, for each pipeline that it concerns.
 func (c *Core) countRefused(r *partition.Record, reason, detail string) {
 	e := remark.Event{Kind: remark.Unreadable, Text: detail}
-	if reason == partition.ReasonMalformed && !c.o.Merges { // only admins may read the shuffle topic
+	expected := c.only != nil && c.only.Expects(r.Value)
+	if reason == partition.ReasonMalformed && !expected && !c.o.Merges { // only admins may read the shuffle topic
 		e.Payload = r.Value
 	}
 	add := func(p *pipeline, f *partition.PipelineFigures, t *remark.Tally) {
