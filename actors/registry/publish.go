@@ -25,15 +25,28 @@ type Telemetry struct {
 // Publish appends telemetry to the device log; done runs after the log has
 // acknowledged it. Publish blocks while the appender is full.
 func (reg *Registry) Publish(ctx context.Context, m Telemetry, done func(error)) {
+	reg.PublishMixed(ctx, []Telemetry{m}, done)
+}
+
+// PublishMixed is Publish for the messages of any senders, and keeps the order of each sender. done runs
+// once. After an error, some of the messages may be in the log.
+func (reg *Registry) PublishMixed(ctx context.Context, all []Telemetry, done func(error)) {
 	s := reg.takeSlices()
-	headers, err := reg.appendReadings(ctx, appendHeaders(s.headers, &m), &m)
-	if err != nil {
-		done(err)
-		return
+	for i := range all {
+		m, from := &all[i], len(s.headers)
+		headers, err := reg.appendReadings(ctx, appendHeaders(s.headers, m), m)
+		if err != nil {
+			done(err)
+			return
+		}
+		s.headers = append(headers, eventlog.Header{}) // for the clock, which is read after the drivers have run
+		s.records = append(s.records, eventlog.Record{Topic: reg.topics.DeviceLog, Key: []byte(m.DeviceID), Value: m.Body, Headers: s.headers[from:]})
 	}
 	clock, stamp := reg.clockHeader()
-	s.headers = append(headers, clock)
-	s.records = append(s.records, eventlog.Record{Topic: reg.topics.DeviceLog, Key: []byte(m.DeviceID), Value: m.Body, Headers: s.headers, Timestamp: stamp})
+	for i := range s.records {
+		r := &s.records[i]
+		r.Headers[len(r.Headers)-1], r.Timestamp = clock, stamp
+	}
 	reg.appendSlices(ctx, s, true, done)
 }
 

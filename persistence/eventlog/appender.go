@@ -61,7 +61,7 @@ type producer interface {
 	// produce takes a record whose key, value and headers have size bytes. It
 	// sets its partition and, before done, its offset.
 	produce(r *Record, size int, p patience, done func(*Record, error))
-	// produceAll takes records of one partition. done gets an error unless the log has
+	// produceAll takes records of one topic. done gets an error unless the log has
 	// acknowledged all.
 	produceAll(all []Record, size int, p patience, done func(*Record, error))
 	syncwait.Writer
@@ -148,7 +148,7 @@ func (a *Appender) Append(ctx context.Context, r *Record, done func(*Record, err
 	})
 }
 
-// AppendAll writes records whose keys select one partition, in their order, and calls done once: when
+// AppendAll writes records of one topic, in their order within each partition, and calls done once: when
 // the log has acknowledged all of them, or has given up on one. It costs much less than a call of
 // Append for each. What that says of ctx and done holds, but offsets are not set, and the slices of
 // records and headers are the caller's again when AppendAll returns; the bytes that they name are not.

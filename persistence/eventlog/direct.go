@@ -104,7 +104,7 @@ func (d *directProducer) produce(r *Record, size int, p patience, done func(*Rec
 	d.unlockAndSend(p, size)
 }
 
-// produceAll takes records for one partition, all or none.
+// produceAll takes those of the records that are for one partition, all or none.
 func (d *directProducer) produceAll(all []Record, at topicPartition, size int, p patience, done func(*Record, error)) {
 	d.mu.Lock()
 	if d.closed {
@@ -116,8 +116,11 @@ func (d *directProducer) produceAll(all []Record, at topicPartition, size int, p
 	batches := make([]*recordBatch, 0, 2)
 	for i := range all {
 		r := &all[i]
+		if r.Partition != at.partition {
+			continue
+		}
 		c := d.batchFor(at, encodedSize(r, recordSize(r)))
-		if i == 0 || !sameHeaders(r.Headers, all[i-1].Headers) {
+		if i == 0 || all[i-1].Partition != r.Partition || !sameHeaders(r.Headers, all[i-1].Headers) {
 			d.packed = batch.AppendFields(d.packed[:0], r.Headers)
 		}
 		c.batch.AddPacked(r.Timestamp.UnixMilli(), r.Key, r.Value, d.packed)

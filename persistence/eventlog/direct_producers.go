@@ -1,7 +1,9 @@
 package eventlog
 
 import (
+	"bytes"
 	"context"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -58,8 +60,21 @@ func (d *directProducers) produceAll(all []Record, size int, p patience, done fu
 		done(nil, err)
 		return
 	}
-	at := topicPartition{all[0].Topic, Partition(all[0].Key, d.used(all[0].Topic, topic.Partitions))}
-	d.of(at.partition).produceAll(all, at, size, p, done)
+	used, partitions := d.used(all[0].Topic, topic.Partitions), make([]int32, 0, 16)
+	for i := range all {
+		if i > 0 && bytes.Equal(all[i].Key, all[i-1].Key) {
+			all[i].Partition = all[i-1].Partition
+			continue
+		}
+		all[i].Partition = Partition(all[i].Key, used)
+		if !slices.Contains(partitions, all[i].Partition) {
+			partitions = append(partitions, all[i].Partition)
+		}
+	}
+	each := whenAll(len(partitions), done)
+	for _, at := range partitions {
+		d.of(at).produceAll(all, topicPartition{all[0].Topic, at}, size/len(partitions), p, each)
+	}
 }
 
 // Release implements syncwait.Writer.
