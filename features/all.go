@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/features/repair"
 	"github.com/gemello/gemello/features/repair/leader"
 	"github.com/gemello/gemello/features/schemaregistry"
+	"github.com/gemello/gemello/features/sensors"
 	"github.com/gemello/gemello/features/sso"
 	"github.com/gemello/gemello/features/updates"
 	"github.com/gemello/gemello/hub"
@@ -56,6 +57,7 @@ func All(o Options) []hub.Feature {
 		history.Feature(o.History),
 		dashboards.Feature(),
 		sso.Feature(),
+		sensors.Feature(),
 		devicetypes.Feature(), // before alarms, which need Parts.RuleWarnings
 		alarms.Feature(o.Alarms),
 		postgres.Feature(),        // after history, which sets Parts.Past

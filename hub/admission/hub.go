@@ -38,6 +38,7 @@ type Hub struct {
 	onEdge      bool            // see ActAsEdge
 	Limiter     *Limiter
 	Accepts     func(netip.Addr) bool // addresses of devices
+	Sensors     Sensors               // set before the first connect; nil: no device is a gateway of sensors
 }
 
 var _ ingest.Hub = (*Hub)(nil)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mapping"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
 )
 
@@ -22,6 +23,17 @@ type gathered struct {
 	origins []int
 	first   uint64        // sequence number of the first message
 	start   time.Duration // server's clock when the first message came in
+	// If the device has sensor rules, mapped is set, and published has the source of each telemetry
+	// message. Like shared, published points into the read buffer.
+	mapped    bool
+	published []mapping.Publication
+}
+
+// gatewayLink is an ingest.Link whose device may speak for sensors.
+type gatewayLink interface {
+	HasSensors() bool
+	// PublishMapped is PublishAll for messages that may belong to sensors. It keeps neither slice.
+	PublishMapped(all []mapping.Publication, own []ingest.Message, done func(error))
 }
 
 // reserve queues a message for its acknowledgement, and returns the batch to which the caller must add it.
@@ -39,6 +51,8 @@ func (c *conn) reserve(p publication) (*gathered, error) {
 			c.gathered = &gathered{}
 		}
 		c.gathered.first, c.gathered.start = seq, c.s.now()
+		link, ok := c.link.(gatewayLink)
+		c.gathered.mapped = ok && link.HasSensors()
 	}
 	return c.gathered, nil
 }
@@ -64,7 +78,7 @@ func (c *conn) submit() {
 		c.publishShared(g.shared, c.completer(g.first, len(g.shared), false))
 	} else {
 		done := c.completer(g.first, len(g.telemetry), len(g.shared) > 0)
-		if quick, ok := c.link.(ingest.TryPublisher); !ok || !quick.TryPublish(g.telemetry, done) {
+		if !c.submitTogether(g, done) {
 			c.submitEach(g)
 		} else if len(g.shared) > 0 {
 			c.publishShared(g.shared, done)
@@ -72,8 +86,20 @@ func (c *conn) submit() {
 	}
 	clear(g.telemetry)
 	clear(g.shared)
-	g.telemetry, g.shared, g.origins = g.telemetry[:0], g.shared[:0], g.origins[:0]
+	clear(g.published)
+	g.telemetry, g.shared, g.origins, g.published = g.telemetry[:0], g.shared[:0], g.origins[:0], g.published[:0]
 	c.s.gatherPool.Put(g)
+}
+
+// submitTogether reports false if the hub cannot take all of the telemetry at once. A gateway waits instead.
+func (c *conn) submitTogether(g *gathered, done func(error)) bool {
+	if g.mapped {
+		c.leaveWorker()
+		c.link.(gatewayLink).PublishMapped(g.published, g.telemetry, done)
+		return true
+	}
+	quick, ok := c.link.(ingest.TryPublisher)
+	return ok && quick.TryPublish(g.telemetry, done)
 }
 
 func (c *conn) submitEach(g *gathered) {

@@ -14,7 +14,7 @@ import (
 
 // This file holds what Options.Generic adds for off-the-shelf devices, which can neither choose
 // their topics nor compute a SAS token. The identity of a connection always comes from its
-// sign-in, and a generic topic is only a property, so no topic can name another device.
+// sign-in, and a generic topic is only a property, unless an admin's sensor rule maps it to a sensor.
 
 // looksGeneric reports whether a client tries to sign in with a bare device ID. An Azure user name
 // always has a slash after its host, and an ID never has one. A client that sends a token, or sends
@@ -89,6 +89,9 @@ func (c *conn) publishOther(kind topicKind, p publication) error {
 		return c.shareAlone(shared, p, codeSuccess)
 	}
 	g, err := c.store(msg, p)
+	if err == nil && g.mapped {
+		g.published = append(g.published, p.generic(topic))
+	}
 	if err == nil && ok {
 		g.share(shared)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mapping"
 )
 
 // handlePublish takes a PUBLISH of the client.
@@ -128,7 +129,11 @@ func (c *conn) telemetry(raw []byte, p publication) error {
 	if size+len(p.body) > ingest.MaxMessage {
 		return c.refuse(errMessageSize, p)
 	}
-	_, err := c.store(ingest.Message{Body: ownCopy(p.body), Bag: bag}, p)
+	g, err := c.store(ingest.Message{Body: ownCopy(p.body), Bag: bag}, p)
+	if err == nil && g.mapped {
+		props, _ := ingest.ParseBag(bag) // buildBag has checked it
+		g.published = append(g.published, mapping.Publication{Topic: string(p.topic), Payload: p.body, Properties: props})
+	}
 	return err
 }
 

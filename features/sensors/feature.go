@@ -1,0 +1,43 @@
+package sensors
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/features/sensors/store"
+	"github.com/gemello/gemello/hub"
+	"github.com/gemello/gemello/ingest/mapping"
+)
+
+// Feature returns the feature.
+func Feature() hub.Feature { return hub.Feature{Name: "sensors", Open: open} }
+
+func open(p *hub.Parts) (*hub.Hooks, error) {
+	rules := store.New(p.Actors, mapping.Converter{WrapValues: p.Config.MQTT.WrapValues}, p.Clock.Now, p.Registerer)
+	p.Access.Sensors = rules
+	var latest atomic.Pointer[[]store.Status]
+	latest.Store(new([]store.Status))
+	return &hub.Hooks{
+		Reporter: func(next actors.Reporter) actors.Reporter { return next.After(rules.Answer) },
+		Health:   func() []api.Component { return health(*latest.Load()) },
+		Run:      func(ctx context.Context) { rules.Run(ctx, func(all []store.Status) { latest.Store(&all) }) },
+	}, nil
+}
+
+// health reports the first few problems, which do not affect the node's readiness.
+func health(rules []store.Status) []api.Component {
+	var problems []string
+	for _, r := range rules {
+		problems = append(problems, r.Problems...)
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	return []api.Component{{
+		Name: "sensors", State: api.Degraded, Cause: "messages of a gateway do not reach their sensors", Detail: strings.Join(problems[:min(len(problems), 5)], "; also, "),
+		Impact: "These messages are stored as the gateway's own telemetry.", Next: "Run gemello mqtt sensors list.",
+	}}
+}

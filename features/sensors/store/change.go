@@ -1,0 +1,134 @@
+package store
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/ingest/mapping"
+)
+
+// NotFound returns the error for a rule that does not exist.
+func NotFound(name string) error {
+	return fmt.Errorf("%w: the sensor rule %.64q does not exist; to see the rules, run 'gemello mqtt sensors list'", device.ErrNoObject, name)
+}
+
+// Apply stores a rule for the device that has the ID r.Via now. If the rule had another gateway that still
+// exists, the rule's sensors move to the new gateway. The result is "created", "updated" or "unchanged".
+func (s *Store) Apply(ctx context.Context, r Rule, by device.Audit) (result string, err error) {
+	if _, err := r.compile(); err != nil {
+		return "", fmt.Errorf("%w: %w", device.ErrArgument, err)
+	}
+	generation, err := s.prepare(ctx, r.Via)
+	if err != nil {
+		return "", fmt.Errorf("cannot use %.128q as the rule's gateway: %w", r.Via, err)
+	}
+	own := settings.Entry{Key: rulePrefix + r.Name, Value: rest.Marshal(rule{Version: formatVersion, Rule: r, ViaGeneration: generation})}
+	err = s.transact(ctx, func(x *index) (entries []settings.Entry, _ error) {
+		old := x.rules[r.Name]
+		switch {
+		case old == nil && len(x.rules) >= MaxRules:
+			return nil, fmt.Errorf("%w: the hub already has %d sensor rules, which is the limit; delete one first", rest.ErrConflict, MaxRules)
+		case old == nil:
+			result = "created"
+			return audited(own, "create", r.Name, by), nil
+		case bytes.Equal(old.stored, own.Value):
+			result = "unchanged"
+			return nil, nil
+		}
+		result = "updated"
+		for _, a := range x.sensors {
+			switch moved := a.Assignment; {
+			case a.Rule != r.Name || old.Via == r.Via:
+			case a.gateway() != old.gateway() || a.DeviceID == r.Via: // a name must not get two devices
+				entries = append(entries, a.removal())
+			default:
+				moved.Via, moved.ViaGeneration = r.Via, generation
+				entries = append(entries, moved.entry(""))
+			}
+		}
+		return append(entries, audited(own, "change", r.Name, by)...), nil
+	})
+	return result, err
+}
+
+// Delete removes a rule. The assignments stay, so that a corrected rule finds the gateway's sensors again.
+func (s *Store) Delete(ctx context.Context, name string, by device.Audit) error {
+	return s.transact(ctx, func(x *index) ([]settings.Entry, error) {
+		if x.rules[name] == nil {
+			return nil, NotFound(name)
+		}
+		return audited(settings.Entry{Key: rulePrefix + name}, "delete", name, by), nil
+	})
+}
+
+// Assign gives the messages with a sensor's name to an existing device. It replaces the earlier
+// assignments of that name and of that device.
+func (s *Store) Assign(ctx context.Context, ruleName, name, deviceID string, by device.Audit) error {
+	generation, err := s.prepare(ctx, deviceID)
+	if err != nil {
+		return fmt.Errorf("cannot assign the device %.128q: %w", deviceID, err)
+	}
+	return s.transact(ctx, func(x *index) (entries []settings.Entry, _ error) {
+		r := x.rules[ruleName]
+		switch {
+		case r == nil:
+			return nil, NotFound(ruleName)
+		case name == "" || len(name) > mapping.MaxName:
+			return nil, fmt.Errorf("%w: the name of a sensor must have 1 to %d bytes", device.ErrArgument, mapping.MaxName)
+		case deviceID == r.Via:
+			return nil, fmt.Errorf("%w: the gateway %s cannot be its own sensor; assign another device", device.ErrArgument, r.Via)
+		case s.lostGateway(ctx, r):
+			return nil, fmt.Errorf("%w: the gateway %s was deleted; apply the rule %s again first", rest.ErrConflict, r.Via, r.Name)
+		case x.sensors[deviceID] == nil && len(x.sensors) >= MaxSensors:
+			return nil, fmt.Errorf("%w: the hub already has %d sensors, which is the limit; delete one first", rest.ErrConflict, MaxSensors)
+		}
+		if old := r.sensors[name]; old != nil && old.DeviceID != deviceID {
+			entries = append(entries, old.removal())
+		}
+		a := Assignment{Rule: r.Name, Name: name, DeviceID: deviceID, Generation: generation, Via: r.Via, ViaGeneration: r.ViaGeneration}
+		return append(entries, audited(a.entry(""), "assign", r.Name+"/"+deviceID, by)...), nil
+	})
+}
+
+// Unassign ends the assignment of a sensor's name. The device stays.
+func (s *Store) Unassign(ctx context.Context, ruleName, name string, by device.Audit) error {
+	return s.transact(ctx, func(x *index) ([]settings.Entry, error) {
+		a := cmp.Or(x.rules[ruleName], &rule{}).sensors[name]
+		if a == nil {
+			return nil, fmt.Errorf("%w: no rule %.64q has a sensor named %.128q; to see the names, run 'gemello mqtt sensors show RULE'", device.ErrNoObject, ruleName, name)
+		}
+		return audited(a.removal(), "unassign", ruleName+"/"+a.DeviceID, by), nil
+	})
+}
+
+// prepare checks that a change can be bound to a device, and returns the device's present generation.
+func (s *Store) prepare(ctx context.Context, deviceID string) (string, error) {
+	if err := cmp.Or(s.node.CheckLevel(actors.LevelSnapshots, "sensor rules"), device.ValidID(deviceID), s.catchUp(ctx)); err != nil {
+		return "", err
+	}
+	entry, err := s.node.Identity(ctx, device.Ref{Device: deviceID})
+	return entry.Identity.GenerationID, err
+}
+
+// transact is [settings.Settings.Transact] with decoded values.
+func (s *Store) transact(ctx context.Context, change func(*index) ([]settings.Entry, error)) error {
+	defer s.view.Get()
+	return s.node.SharedSettings().Transact(ctx, func(map[string][]byte) ([]settings.Entry, error) { return change(s.view.Get()) })
+}
+
+func audited(e settings.Entry, action, object string, by device.Audit) []settings.Entry {
+	e.Audit = &device.SettingChange{Setting: e.Key, Action: action, Object: "mqtt/sensors/" + object, Audit: by}
+	return []settings.Entry{e}
+}
+
+func (a Assignment) removal() settings.Entry { return settings.Entry{Key: devicePrefix + a.DeviceID} }
+
+func (a Assignment) entry(thumbprint string) settings.Entry {
+	return settings.Entry{Key: devicePrefix + a.DeviceID, Value: rest.Marshal(&sensor{Version: formatVersion, Assignment: a, Thumbprint: thumbprint})}
+}

@@ -1,0 +1,146 @@
+package store
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/pause"
+)
+
+// The outcomes of a message that matches a rule. With the last five, the message stays the gateway's own.
+const (
+	stored     = "stored"
+	disabled   = "disabled"
+	unassigned = "unassigned" // the rule creates no devices
+	taken      = "taken"      // a device has the sensor's ID, but is not assigned
+	overLimit  = "limit"
+	unnamed    = "unnamed"
+	missing    = "failed" // the device has yet to be created, or cannot take the message
+)
+
+const reportRequest = `{"sensorRules":true}`
+
+// Count describes the messages with one outcome, since the rule was changed or the nodes started.
+type Count struct {
+	Messages int64     `json:"messages"`
+	Last     time.Time `json:"last"`
+	Names    []string  `json:"names,omitempty"` // recent names, or the topics of messages without a name
+	Error    string    `json:"error,omitempty"`
+	metric   prometheus.Counter
+}
+
+// Status describes a rule in the whole cluster.
+type Status struct {
+	Rule
+	Sensors  int              `json:"sensors"`
+	Created  int              `json:"created"`
+	Problems []string         `json:"problems,omitempty"`
+	Outcomes map[string]Count `json:"outcomes"`
+}
+
+func (b *batch) count(r *rule, outcome, name string, err error) {
+	b.counting.Lock()
+	defer b.counting.Unlock()
+	c, known := r.counts[outcome]
+	if !known {
+		c.metric = b.messages.WithLabelValues(outcome)
+	}
+	if outcome != stored && !slices.Contains(c.Names, name) {
+		c.Names = append([]string{name}, c.Names[:min(len(c.Names), 4)]...)
+	}
+	if err != nil {
+		c.Error = err.Error()
+	}
+	c.metric.Inc()
+	c.Messages, c.Last = c.Messages+1, b.arrival.UTC()
+	r.counts[outcome] = c
+}
+
+// Answer returns this node's counts by rule, if that is what another node requests.
+func (s *Store) Answer(request []byte) (answer []byte, ok bool, err error) {
+	if string(request) != reportRequest {
+		return nil, false, nil
+	}
+	s.counting.Lock()
+	defer s.counting.Unlock()
+	all := map[string]map[string]Count{}
+	for name, r := range s.current.Load().rules {
+		all[name] = r.counts
+	}
+	answer, err = json.Marshal(all)
+	return answer, true, err
+}
+
+// Status describes all rules, sorted by name. It also returns the nodes whose counts are missing.
+func (s *Store) Status(ctx context.Context) (all []Status, silent []string, err error) {
+	err = s.catchUp(ctx)
+	answers, silent := s.node.CollectReports(ctx, []byte(reportRequest))
+	own, _, _ := s.Answer([]byte(reportRequest)) // counts always encode
+	reports := make([]map[string]map[string]Count, len(answers)+1)
+	for i, answer := range append(answers, own) {
+		_ = json.Unmarshal(answer, &reports[i]) // an unreadable answer adds nothing
+	}
+	for _, r := range s.current.Load().sorted() {
+		sum := map[string]Count{}
+		for _, report := range reports {
+			for outcome, c := range report[r.Name] {
+				newer := slices.MaxFunc([]Count{c, sum[outcome]}, func(a, b Count) int { return a.Last.Compare(b.Last) })
+				newer.Messages = c.Messages + sum[outcome].Messages
+				sum[outcome] = newer
+			}
+		}
+		all = append(all, Status{r.Rule, len(r.sensors), r.created, s.problemsOf(ctx, r, sum), sum})
+	}
+	return all, silent, err
+}
+
+// Run follows the changes of rules and devices until ctx ends, and passes each second's status to report.
+func (s *Store) Run(ctx context.Context, report func([]Status)) {
+	for ctx.Err() == nil {
+		changed, x := s.node.SettingsMoved(), s.view.Get()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		case <-pause.NextTick(time.Second):
+			var all []Status
+			if len(x.rules) > 0 {
+				all, _, _ = s.Status(ctx) // the node itself reports trouble with the log
+			}
+			report(all)
+		}
+	}
+}
+
+func (s *Store) lostGateway(ctx context.Context, r *rule) bool {
+	entry, err := s.node.Identity(ctx, device.Ref{Device: r.Via})
+	return errors.Is(err, device.ErrNotFound) || (err == nil && entry.Identity.GenerationID != r.ViaGeneration)
+}
+
+// problemsOf explains why messages of the last hour missed their sensors, unless the cause has been removed.
+func (s *Store) problemsOf(ctx context.Context, r *rule, counts map[string]Count) (problems []string) {
+	switch {
+	case r.pattern == nil:
+		return []string{fmt.Sprintf("the stored sensor rule %s is damaged or from a newer version of gemello; apply it again or delete it", r.Name)}
+	case s.lostGateway(ctx, r):
+		return []string{fmt.Sprintf("the gateway %s of the sensor rule %s was deleted; apply the rule again and assign its sensors, or delete the rule", r.Via, r.Name)}
+	}
+	explain := func(c Count, holds bool, cause string) {
+		i := slices.IndexFunc(c.Names, func(name string) bool { return r.sensors[name] == nil || r.sensors[name].Generation == "" })
+		if holds && i >= 0 && s.now().Sub(c.Last) < time.Hour {
+			problems = append(problems, fmt.Sprintf("the gateway %s keeps messages such as those of %.80q as its own, because the sensor rule %s %s", r.Via, c.Names[i], r.Name, cause))
+		}
+	}
+	explain(counts[overLimit], r.created >= r.Create, fmt.Sprintf("has reached its limit of %d devices; raise --create, add --ignore, or delete unused sensors", r.Create))
+	explain(counts[overLimit], len(s.current.Load().sensors) >= MaxSensors, fmt.Sprintf("has reached the hub's limit of %d sensors; delete unused sensors", MaxSensors))
+	explain(counts[taken], true, "is not assigned the device that has the sensor's ID; run 'gemello mqtt sensors assign', or change --prefix")
+	explain(counts[missing], true, "could not create the device: "+counts[missing].Error)
+	explain(counts[unnamed], len(r.sensors) == 0, "finds no sensor: "+counts[unnamed].Error)
+	return problems
+}

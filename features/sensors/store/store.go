@@ -1,0 +1,82 @@
+package store
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"github.com/gemello/gemello/actors"
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/ingest/mapping"
+)
+
+// Store has the sensor rules of a hub. It is safe for concurrent use. Methods without a context answer
+// from memory, where an assignment outlives its devices for about a second.
+type Store struct {
+	node      *actors.Node
+	now       func() time.Time
+	converter mapping.Converter
+	view      *settings.View[*index]
+	current   atomic.Pointer[index]
+	devices   devices
+	counting  sync.Mutex // guards the counts of all rules
+	messages  *prometheus.CounterVec
+}
+
+// New returns a store with the rules that the node knows. The caller must call [Store.Run].
+func New(node *actors.Node, c mapping.Converter, now func() time.Time, r prometheus.Registerer) *Store {
+	s := &Store{node: node, now: now, converter: c, devices: devices{positions: map[int32]int64{}, byID: map[string]identity{}}}
+	s.messages = promauto.With(r).NewCounterVec(prometheus.CounterOpts{
+		Name: "gemello_sensor_messages_total", Help: "Messages and parts of batches that matched a sensor rule. With an outcome other than stored or disabled, they stayed the gateway's own.",
+	}, []string{"outcome"})
+	s.messages.WithLabelValues(stored)
+	s.view = settings.NewView(node.SharedSettings(), prefix, func(values map[string][]byte, previous *index) *index {
+		s.current.Store(newIndex(values, previous))
+		return s.current.Load()
+	})
+	s.view.Get()
+	return s
+}
+
+// Rules returns all rules, sorted by name.
+func (s *Store) Rules() (all []Rule) {
+	for _, r := range s.view.Get().sorted() {
+		all = append(all, r.Rule)
+	}
+	return all
+}
+
+// Sensors returns the sensors of a rule, sorted by device ID.
+func (s *Store) Sensors(ruleName string) []Assignment {
+	return s.list(func(r *rule) bool { return r.Name == ruleName })
+}
+
+// Behind returns the sensors of a gateway, sorted by device ID.
+func (s *Store) Behind(gatewayID string) []Assignment {
+	return s.list(func(r *rule) bool { return r.Via == gatewayID })
+}
+
+func (s *Store) list(of func(*rule) bool) (all []Assignment) {
+	for _, r := range s.view.Get().rules {
+		if of(r) {
+			for _, a := range r.sensors {
+				all = append(all, a.Assignment)
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b Assignment) int { return strings.Compare(a.DeviceID, b.DeviceID) })
+	return slices.Compact(all)
+}
+
+// AssignmentOf returns the assignment of a device, and false if no rule speaks for the device.
+func (s *Store) AssignmentOf(deviceID string) (Assignment, bool) {
+	x := s.current.Load()
+	a := cmp.Or(x.sensors[deviceID], &sensor{})
+	return a.Assignment, slices.ContainsFunc(x.byGateway[a.gateway()], func(r *rule) bool { return r.sensors[a.Name] == a })
+}
