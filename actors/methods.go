@@ -264,6 +264,9 @@ func (n *Node) invokeMethod(ctx context.Context, ref device.Ref, c device.Method
 			return none, err
 		}
 	}
+	if err := n.CheckCall(ctx, ref, ""); err != nil {
+		return none, err
+	}
 	memory, err := n.methodBytes.Take(share.FromContext(ctx), int64(len(c.Payload)+methodOverhead))
 	if err != nil {
 		return none, fmt.Errorf("%w: %w", device.ErrBusy, err)

@@ -85,6 +85,8 @@ type Node struct {
 	failed    context.Context // ends with the cause when any of the work fails
 
 	stopAdvertising context.CancelFunc // keeps a node that resigns off the roster; nil without peers
+
+	sensors atomic.Pointer[Sensors]
 }
 
 // Start prepares the hub's topics and settings and starts all cores; adopt

@@ -66,20 +66,28 @@ func (n *Node) TopicsReady() error {
 	return n.MQTTReady("messages and method calls with an MQTT topic")
 }
 
-// SendCommand is [registry.Registry.SendCommand], and also returns the errors of [Node.TopicsReady].
+// SendCommand is [registry.Registry.SendCommand], and also returns the errors of [Node.TopicsReady] and [Node.CheckCall].
 func (n *Node) SendCommand(ctx context.Context, c device.NewCommand) (sequence int64, err error) {
 	if c.Topic != "" {
 		if err := n.TopicsReady(); err != nil {
 			return 0, err
 		}
 	}
+	if err := n.CheckCall(ctx, c.Ref(), ""); err != nil {
+		return 0, err
+	}
 	return n.Registry.SendCommand(ctx, c)
 }
 
-// Act is [registry.Registry.Act], and also returns the errors of [Node.TopicsReady].
+// Act is [registry.Registry.Act], and also returns the errors of [Node.TopicsReady] and [Node.CheckCall].
 func (n *Node) Act(ctx context.Context, a *device.Action) error {
 	if a.Command.Topic != "" {
 		if err := n.TopicsReady(); err != nil {
+			return err
+		}
+	}
+	if a.Kind == device.KindCommand {
+		if err := n.CheckCall(ctx, a.Ref, ""); err != nil {
 			return err
 		}
 	}

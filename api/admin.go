@@ -114,6 +114,8 @@ type AdminOptions struct {
 	// KeySource describes what could give a device its keys later, such as "the enrollment serial". It
 	// returns empty text if nothing could. It may be nil.
 	KeySource func(ctx context.Context, deviceID string) (string, error)
+	// SensorGateways finds the gateways that a limited user must not use. It may be nil.
+	SensorGateways group.Gateways
 	// IsGateway is true if the node is an edge gateway.
 	IsGateway bool
 

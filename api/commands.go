@@ -29,7 +29,7 @@ type Commands interface {
 const maxCommandBody = 2*device.MaxCommandBytes + 16<<10
 
 func (a *Admin) sendCommand(ctx context.Context, c *rest.Call) error {
-	ref, err := a.refToChange(c)
+	ref, err := a.refToCall(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -70,6 +70,9 @@ func (a *Admin) listCommands(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	if err := a.checkUnshared(ctx, c, ref.Device); err != nil {
+		return a.forbidden(err)
+	}
 	list, err := a.o.Commands.QueuedCommands(ctx, ref)
 	if err != nil {
 		return err
@@ -95,7 +98,7 @@ type purged struct {
 }
 
 func (a *Admin) purgeCommands(ctx context.Context, c *rest.Call) error {
-	ref, err := a.refToChange(c)
+	ref, err := a.refToCall(ctx, c)
 	if err != nil {
 		return err
 	}

@@ -44,8 +44,9 @@ func (a *Admin) deviceEvents(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	hidesCalls := a.checkUnshared(ctx, c, id) != nil
 	request.Accept = func(r *TopicRecord) bool {
-		if c.Group != nil && originOf(r).Before(since) {
+		if (c.Group != nil && originOf(r).Before(since)) || (hidesCalls && isCall(r)) {
 			return false
 		}
 		return isDeviceEvent(r) && recordHeader(r, device.HeaderModule) == q.Get("module")

@@ -48,8 +48,9 @@ func (a *Admin) withAlarmTopics(u users.User) users.User {
 
 // topicView shows one user the records of one topic. The zero value shows all records as they are.
 type topicView struct {
-	redacts bool          // the topic is the device log, and the user is no admin
-	members group.Members // nil unless the view is limited to a group
+	redacts  bool           // the topic is the device log, and the user is no admin
+	members  group.Members  // nil unless the view is limited to a group
+	gateways group.Gateways // may be nil
 }
 
 // openView returns the view of a topic that the user may read. The caller must close it.
@@ -58,6 +59,7 @@ func (a *Admin) openView(ctx context.Context, c *rest.Call, topic string) (v top
 	if !v.redacts || !c.User.Limited() {
 		return v, nil
 	}
+	v.gateways = a.o.SensorGateways
 	if v.members, err = group.Watch(ctx, a.o.Groups, c.Group.String()); err != nil {
 		return topicView{}, err
 	}
@@ -99,8 +101,15 @@ func (v topicView) show(r *TopicRecord) *TopicRecord {
 		return redacted(r)
 	case !group.Owns(v.members, string(r.Key), originOf(r)):
 		return nil
+	case v.gateways != nil && isCall(r) && slices.Contains(v.gateways.Shared(v.members), string(r.Key)):
+		return nil
 	}
 	return redactedInGroup(r)
+}
+
+// isCall reports whether a record can have the topic or the body of something that was sent to a device.
+func isCall(r *TopicRecord) bool {
+	return slices.Contains([]string{device.KindCommand, device.KindReceive, device.KindMethod}, kindOfRecord(r))
 }
 
 // originOf returns the time that decides which of the devices with one ID a record belongs to. A deleted

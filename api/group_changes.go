@@ -91,6 +91,23 @@ func (a *Admin) refToChange(c *rest.Call) (device.Ref, error) {
 	return ref, a.checkModule(c, ref.Module)
 }
 
+// refToCall is refToChange for cloud-to-device messages and method calls.
+func (a *Admin) refToCall(ctx context.Context, c *rest.Call) (device.Ref, error) {
+	ref, err := a.refToChange(c)
+	if err != nil {
+		return ref, err
+	}
+	return ref, a.forbidden(a.checkUnshared(ctx, c, ref.Device))
+}
+
+// checkUnshared returns an error if a device may speak for sensors outside the user's group.
+func (a *Admin) checkUnshared(ctx context.Context, c *rest.Call, deviceID string) error {
+	if c.Group == nil || a.o.SensorGateways == nil {
+		return nil
+	}
+	return a.o.SensorGateways.CheckUnshared(ctx, c.User.Devices, deviceID)
+}
+
 // changeTwin changes a twin. A limited user's change is checked against the twin as it is now, and is made
 // only if that twin is still the current one. Otherwise the change could undo an admin's move of the device.
 func (a *Admin) changeTwin(ctx context.Context, c *rest.Call, change device.TwinChange) (device.Document, error) {

@@ -75,7 +75,7 @@ func (s *Service) invokeMethod(ctx context.Context, c *rest.Call) error {
 
 func (a *Admin) invokeMethod(ctx context.Context, c *rest.Call) error {
 	return invokeMethod(c, a.o.Methods, &a.open, func(f func(device.Ref) error) error {
-		ref, err := a.refToChange(c)
+		ref, err := a.refToCall(ctx, c)
 		if err != nil {
 			return err
 		}

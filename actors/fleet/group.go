@@ -89,7 +89,7 @@ func (c groupCounts) mayRun(group string) bool {
 	return c[group] < maxRunningInGroup && c.inGroups() < maxRunningInGroups
 }
 
-// SetPatchCheck sets the function that refuses a twin patch which a limited user must not make. The twin
+// SetPatchCheck sets the function that refuses a twin patch which a limited user must not make. The
 // jobs of groups wait until it is set.
 func (js *JobRunner) SetPatchCheck(check PatchCheck) { js.checkPatch.Store(&check) }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -54,10 +55,10 @@ func (r *jobRun) startDevice(ctx context.Context, row *devices.JobDevice) (bool,
 	if row.Outside {
 		return r.startStep(ctx, row, r.skip)
 	}
+	if r.job.Group != "" && r.jobs.checkPatch.Load() == nil {
+		return false, nil // the node is still starting, and knows neither protected tags nor sensors
+	}
 	if r.job.Type == device.JobTwin {
-		if r.job.Group != "" && r.jobs.checkPatch.Load() == nil {
-			return false, nil // the node is still starting
-		}
 		return r.startStep(ctx, row, r.patchTwin)
 	}
 	if r.job.Type == device.JobMessage {
@@ -198,9 +199,23 @@ func (r *jobRun) patchTwin(ctx context.Context, row *devices.JobDevice) {
 	}
 }
 
+// mayCall reports whether the job may send a message or a method call to a device now. It fails a refused row.
+func (r *jobRun) mayCall(ctx context.Context, job *device.Job, row *devices.JobDevice) bool {
+	err := r.jobs.Devices.CheckCall(ctx, device.ParseRef(row.Entity), job.Group)
+	if errors.Is(err, protect.ErrRefused) || errors.Is(err, device.ErrArgument) {
+		r.fail(ctx, row, "", device.ErrorName(device.ErrArgument), err.Error())
+	} else if err != nil {
+		pause.For(ctx, retryDelay) // the next scan finds the row again
+	}
+	return err == nil
+}
+
 // sendMessage has the core queue the job's message for the device, which the core does exactly once.
 func (r *jobRun) sendMessage(ctx context.Context, row *devices.JobDevice) {
 	job := r.snapshot()
+	if !r.mayCall(ctx, &job, row) {
+		return
+	}
 	id, _ := row.Ref() // appendStep adds the module
 	c, err := job.Command(device.Ref{Device: id}, r.jobs.Now())
 	if err != nil {
@@ -216,6 +231,9 @@ func (r *jobRun) sendMessage(ctx context.Context, row *devices.JobDevice) {
 // between the two records the result is unknown, and the call is not repeated.
 func (r *jobRun) callMethod(ctx context.Context, row *devices.JobDevice) {
 	job := r.snapshot()
+	if !r.mayCall(ctx, &job, row) {
+		return
+	}
 	method, err := job.MethodCall(device.ParseRef(row.Entity))
 	if err != nil {
 		r.fail(ctx, row, "", device.ErrorName(err), err.Error())

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/features/pubsub/pubsubapi"
 	"github.com/gemello/gemello/features/pubsub/rights"
@@ -37,7 +38,8 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 	return hub.Feature{Name: "pubsub", Topics: topics, Open: func(p *hub.Parts) (*hub.Hooks, error) {
 		keeper := rights.New(rights.Options{
 			Hub: p.Config.Hub, Groups: p.Groups, AlarmTopic: p.Actors.SharedSettings().AlarmTopic,
-			Settings: p.Actors.SharedSettings(), Users: p.Users, Devices: p.Actors, Refused: p.Refused, Now: p.Clock.Now, Logger: p.Logger,
+			SharedGateways: func(m group.Members) []string { return p.Actors.Sensors().Shared(m) },
+			Settings:       p.Actors.SharedSettings(), Users: p.Users, Devices: p.Actors, Refused: p.Refused, Now: p.Clock.Now, Logger: p.Logger,
 		})
 		hooks := &hub.Hooks{}
 		var admin pubsubapi.Options

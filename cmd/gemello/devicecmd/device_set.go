@@ -19,7 +19,7 @@ func newDeviceSetCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set ID FIELD=VALUE...", Short: "Set writable fields of a device that has a type", Args: cobra.MinimumNArgs(2),
 		Long: "Check each value against its field in the device's type, and then write it as the field says: " +
-			"as a desired property, with a direct method, or in a message on the device's MQTT topic.",
+			"as a desired property, with a direct method, or in a message on the device's MQTT topic. The message for a sensor goes to its gateway.",
 		Example: "gemello device set hall target=21",
 	}
 	f := cli.AddAdminFlags(a, cmd)
@@ -43,6 +43,9 @@ func newDeviceSetCmd(a *cli.App) *cobra.Command {
 			}
 			if f.JSON {
 				return f.PrintJSON(out)
+			}
+			for _, warning := range out.Warnings {
+				fmt.Fprintln(a.Stderr, "warning:", config.OneLine(warning))
 			}
 			for _, field := range out.Fields {
 				fmt.Fprintln(a.Stdout, printable.Text(fmt.Sprintf("set %s to %s through %s", field.Name, field.Value, field.Write)))

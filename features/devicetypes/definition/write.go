@@ -33,6 +33,9 @@ func (f *Field) Target(deviceID string) (way, name string) {
 	return way, name
 }
 
+// NamesDevice reports whether the target of a write has the name of the device.
+func (f *Field) NamesDevice() bool { return strings.Contains(f.Write, devicePlaceholder) }
+
 // Content returns what a write sends for a value, which is JSON.
 func (f *Field) Content(value []byte) string {
 	if f.Payload != "" {

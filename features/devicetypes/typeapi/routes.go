@@ -24,10 +24,12 @@ import (
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
-// Fleet reads devices from any node of a cluster.
+// Fleet reaches devices from any node of a cluster.
 type Fleet interface {
 	Query(ctx context.Context, q *query.Query, from query.Cursor, limit int) (query.Page, error)
 	Twin(ctx context.Context, ref device.Ref) (device.Document, error)
+	Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, error)
+	SendCommand(ctx context.Context, c device.NewCommand) (int64, error)
 }
 
 // Options configure the routes. All fields but Pools are required.

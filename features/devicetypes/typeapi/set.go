@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -33,7 +34,8 @@ type SetField struct {
 
 // SetResult lists the fields that were set, in the order of the writes.
 type SetResult struct {
-	Fields []SetField `json:"fields"`
+	Fields   []SetField `json:"fields"`
+	Warnings []string   `json:"warnings,omitempty"`
 }
 
 // setFields checks all values before it writes any. The writes go through the routes for twins, methods and
@@ -52,7 +54,19 @@ func (h *handler) setFields(ctx context.Context, c *rest.Call) error {
 	case e == nil:
 		return fmt.Errorf("%w: %s has no type, so it has no fields to set; apply a type that selects it, or patch its twin", rest.ErrConflict, ref)
 	}
-	fields, err := checkValues(&e.Type, ref.Device, values)
+	sensor, err := h.Fleet.Sensor(ctx, ref)
+	if err != nil {
+		return err
+	}
+	name := ref.Device
+	if sensor != nil {
+		name = sensor.Name
+	}
+	fields, err := checkValues(&e.Type, name, values)
+	if err != nil {
+		return err
+	}
+	warnings, err := checkSensor(c, sensor, fields)
 	if err != nil {
 		return err
 	}
@@ -69,9 +83,9 @@ func (h *handler) setFields(ctx context.Context, c *rest.Call) error {
 			return err
 		}
 	}
-	out := SetResult{desired}
+	out := SetResult{desired, warnings}
 	for _, f := range others {
-		if f.Response, err = h.send(ctx, c, ref, &f); err != nil {
+		if f.Response, err = h.send(ctx, c, ref, sensor, &f); err != nil {
 			return fmt.Errorf("cannot set %s%s: %w", f.Name, out.alreadySet(), err)
 		}
 		out.Fields = append(out.Fields, f)
@@ -170,9 +184,12 @@ func mergeInto(patch map[string]json.RawMessage, text []byte) bool {
 }
 
 // send invokes a field's method and returns the device's response, or queues a field's message.
-func (h *handler) send(ctx context.Context, c *rest.Call, ref device.Ref, f *SetField) (response []byte, err error) {
-	way, name := f.field.Target(ref.Device)
+func (h *handler) send(ctx context.Context, c *rest.Call, ref device.Ref, sensor *device.Sensor, f *SetField) (response []byte, err error) {
+	way, name, _ := strings.Cut(f.Write, ".")
 	content := f.field.Content(f.Value)
+	if way == definition.Topic && sensor != nil {
+		return nil, h.sendToGateway(ctx, c, sensor, device.CommandInput{Body: content, Topic: name})
+	}
 	if way == definition.Topic {
 		_, err := h.Forward(ctx, c, http.MethodPost, rest.Marshal(device.CommandInput{Body: content, Topic: name}), append(pathOf("devices", ref), "commands")...)
 		return nil, err
@@ -196,4 +213,40 @@ func pathOf(resource string, ref device.Ref) []string {
 		return []string{resource, ref.Device}
 	}
 	return []string{resource, ref.Device, "modules", ref.Module}
+}
+
+// checkSensor refuses the writes that cannot go through a sensor's gateway. A desired property only gets a
+// warning, because rules and queries can still read it. s is nil for other devices.
+func checkSensor(c *rest.Call, s *device.Sensor, fields []SetField) (warnings []string, _ error) {
+	const remedy = "give the field 'write: topic.TOPIC' with {{deviceId}} in the topic"
+	if s == nil {
+		return nil, nil
+	}
+	for _, f := range fields {
+		switch way, _ := f.field.Target(""); {
+		case way == definition.Desired && !s.Connects:
+			warnings = append(warnings, fmt.Sprintf("%s changed only in the twin, because a sensor behind a gateway receives no desired properties; %s", f.Name, remedy))
+		case way == definition.Method && !s.Connects:
+			return nil, invalidf("cannot set %s, because a sensor behind a gateway receives no method calls; %s", f.Name, remedy)
+		case way == definition.Topic && s.Unwritable != "":
+			return nil, invalidf("cannot set %s, because %s", f.Name, s.Unwritable)
+		case way == definition.Topic && c.Group != nil && !f.field.NamesDevice():
+			return nil, fmt.Errorf("%w: the topic of %s lacks the sensor's name, so it could affect devices outside your group; ask an admin to %s", rest.ErrForbidden, f.Name, remedy)
+		}
+	}
+	return warnings, nil
+}
+
+// sendToGateway queues a field's message for a sensor's gateway. It bypasses the route for messages, because
+// the right to the sensor is enough. A limited user may not know the gateway, so that user's errors omit it.
+func (h *handler) sendToGateway(ctx context.Context, c *rest.Call, s *device.Sensor, in device.CommandInput) error {
+	command, err := in.To(device.Ref{Device: s.Via})
+	if err != nil {
+		return err
+	}
+	command.Audit = c.Audit
+	if _, err = h.Fleet.SendCommand(ctx, command); err != nil && c.Group != nil && !errors.Is(err, device.ErrArgument) {
+		return fmt.Errorf("the sensor's gateway cannot take the message now; try again later%.0w", err)
+	}
+	return err
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/gemello/gemello/device"
@@ -20,21 +22,47 @@ import (
 // watchTimeout limits one attempt to learn the members of the new group of a connected user.
 const watchTimeout = 2 * time.Second
 
-// limit is what the grant of a limited user knows besides its topics. It is immutable.
+// limit is what the grant of a limited user knows besides its topics. Only its cache changes.
 type limit struct {
 	condition string
 	members   group.Members         // nil until they are known
 	sinks     map[string]sinkSource // the MQTT sinks whose topics the user may read
+
+	findShared func(group.Members) []string // see Options.SharedGateways
+	cache      atomic.Pointer[sharedGateways]
 }
 
-func (l *limit) has(deviceID string) bool { return l.members != nil && l.members.Has(deviceID) }
+type sharedGateways struct {
+	ids   []string
+	until <-chan struct{} // the result of Members.Changed
+}
+
+// shared returns the group's gateways that also speak for other sensors. The result holds until the members
+// change, because a change of the assignments is a change of the settings, which replaces the limit.
+func (l *limit) shared() []string {
+	if l.members == nil || l.findShared == nil {
+		return nil
+	}
+	cached, changed := l.cache.Load(), l.members.Changed()
+	if cached == nil || cached.until != changed {
+		cached = &sharedGateways{l.findShared(l.members), changed}
+		l.cache.Store(cached)
+	}
+	return cached.ids
+}
+
+// has reports whether a device's topics and messages belong to the group.
+func (l *limit) has(deviceID string) bool {
+	return l.members != nil && l.members.Has(deviceID) && !slices.Contains(l.shared(), deviceID)
+}
 
 // mayRead reports whether the user may read what a client has published. The messages of other users are
 // hidden, because they may be about any device.
 func (l *limit) mayRead(m *bus.Message) bool {
 	switch m.From.Kind {
 	case bus.Device:
-		return l.members != nil && group.Owns(l.members, device.ParseRef(m.From.Name).Device, time.UnixMilli(m.Time))
+		id := device.ParseRef(m.From.Name).Device
+		return l.members != nil && group.Owns(l.members, id, time.UnixMilli(m.Time)) && !slices.Contains(l.shared(), id)
 	case bus.Sink:
 		// An earlier sink with this name may have read another topic, or a deleted topic with the same name.
 		// The time alone does not decide, because that sink can publish for a moment after it was replaced.
@@ -57,7 +85,7 @@ func (g *grant) Undecided() bool {
 func (k *Keeper) limitLocked(g *grant) *limit {
 	var l *limit
 	if u := g.client.User; u.Limited() && !g.client.Disabled {
-		l = &limit{condition: u.Devices, sinks: map[string]sinkSource{}}
+		l = &limit{condition: u.Devices, sinks: map[string]sinkSource{}, findShared: k.o.SharedGateways}
 		u.AlarmTopics = []string{k.alarmTopic}
 		for name, source := range k.sinkTopics {
 			if u.MayRead(k.o.Hub, source.topic) {
@@ -72,7 +100,7 @@ func (k *Keeper) limitLocked(g *grant) *limit {
 	if g.client.InGroup = nil; l == nil {
 		return nil
 	}
-	l.members, g.client.InGroup = g.members, l.has
+	l.members, g.client.InGroup, g.client.SharedGateways = g.members, l.has, l.shared
 	return l
 }
 

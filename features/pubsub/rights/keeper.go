@@ -42,6 +42,8 @@ type Devices interface {
 type Options struct {
 	Hub    string // the hub's name
 	Groups group.Finder
+	// SharedGateways is [group.Gateways.Shared]. It may be nil.
+	SharedGateways func(group.Members) []string
 	// AlarmTopic returns the name of the topic of alarm events, as [settings.Settings.AlarmTopic] does.
 	AlarmTopic func() (name string, claimed bool)
 	Settings   Settings

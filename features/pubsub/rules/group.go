@@ -17,6 +17,7 @@ func (p *Policy) ownedByGroup(c *Client, topic string) bool {
 		return false
 	}
 	owned := false
+	whole := c.SharedGateways == nil || len(c.SharedGateways()) == 0 // the group's condition selects no shared gateway
 	// onlyGroup reports whether a rule gives the topic to no device outside the group.
 	onlyGroup := func(r *Rule) bool {
 		for _, filters := range [...][]string{r.Publish, r.Subscribe} {
@@ -28,7 +29,7 @@ func (p *Policy) ownedByGroup(c *Client, topic string) bool {
 				case r.Device != "":
 					id = device.ParseRef(r.Device).Device
 				}
-				if r.Devices != c.User.Devices && (id == "" || !c.InGroup(id)) {
+				if (r.Devices != c.User.Devices || !whole) && (id == "" || !c.InGroup(id)) {
 					return false
 				}
 				owned = owned || id == "" || c.InGroup(id)

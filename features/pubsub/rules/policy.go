@@ -105,6 +105,8 @@ type Client struct {
 	Selected   []string // the result of Policy.Select for a device
 	// InGroup reports whether a device is in the group of a limited user. If it is nil, no device is.
 	InGroup func(deviceID string) bool
+	// SharedGateways returns the devices that match the group's condition, but that InGroup leaves out. It may be nil.
+	SharedGateways func() []string
 }
 
 // Subject returns the subject of a rule for this client alone.

@@ -1,0 +1,50 @@
+package actors
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
+)
+
+// Sensors knows the devices that report through another device's connection (docs/reference/sensors.md).
+type Sensors interface {
+	group.Gateways
+	Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, error)
+}
+
+type noSensors struct{}
+
+func (noSensors) Shared(group.Members) []string                              { return nil }
+func (noSensors) CheckUnshared(context.Context, string, string) error        { return nil }
+func (noSensors) Sensor(context.Context, device.Ref) (*device.Sensor, error) { return nil, nil }
+
+// SetSensors sets the result of [Node.Sensors].
+func (n *Node) SetSensors(s Sensors) { n.sensors.Store(&s) }
+
+// Sensors returns the hub's sensors. There are none before [Node.SetSensors].
+func (n *Node) Sensors() Sensors {
+	if s := n.sensors.Load(); s != nil {
+		return *s
+	}
+	return noSensors{}
+}
+
+// Sensor returns nil if no gateway speaks for ref.
+func (n *Node) Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, error) {
+	return n.Sensors().Sensor(ctx, ref)
+}
+
+// CheckCall refuses a cloud-to-device message or a method call. The error wraps device.ErrArgument for a
+// sensor that would never receive it, and protect.ErrRefused for a shared gateway of the caller's group.
+// condition is empty unless the caller is limited to a group.
+func (n *Node) CheckCall(ctx context.Context, ref device.Ref, condition string) error {
+	if err := n.Sensors().CheckUnshared(ctx, condition, ref.Device); err != nil {
+		return err
+	}
+	if s, err := n.Sensor(ctx, ref); s == nil || s.Connects {
+		return err
+	}
+	return fmt.Errorf("%w: %s is a sensor without a connection of its own, so it receives no messages or method calls; send to its gateway, or use gemello device set with a field that has 'write: topic.TOPIC'", device.ErrArgument, ref)
+}

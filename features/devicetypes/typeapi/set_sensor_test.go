@@ -1,0 +1,57 @@
+package typeapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
+	"github.com/gemello/gemello/features/devicetypes/definition"
+)
+
+func (*rig) Sensor(context.Context, device.Ref) (*device.Sensor, error) { return nil, nil }
+
+func (*rig) SendCommand(_ context.Context, c device.NewCommand) (int64, error) {
+	return 0, fmt.Errorf("%w: %s", device.ErrQueueFull, c.DeviceID)
+}
+
+func TestWritesThatMissASensorAreNotSilent(t *testing.T) {
+	t.Parallel()
+	limited := &group.Group{}
+	for _, c := range []struct {
+		write    string
+		sensor   device.Sensor
+		group    *group.Group
+		warnings int
+		err      error
+	}{
+		{write: "topic.z/{{deviceId}}/set", group: limited},
+		{write: "topic.z/{{deviceId}}/set", sensor: device.Sensor{Unwritable: "it is disabled"}, err: device.ErrArgument},
+		{write: "topic.z/all/set"},
+		{write: "topic.z/all/set", group: limited, err: rest.ErrForbidden},
+		{write: "desired.target", warnings: 1},
+		{write: "desired.target", sensor: device.Sensor{Connects: true}},
+		{write: "method.set", err: device.ErrArgument},
+		{write: "method.set", sensor: device.Sensor{Connects: true}},
+	} {
+		warnings, err := checkSensor(&rest.Call{Group: c.group}, &c.sensor, []SetField{{field: &definition.Field{Write: c.write}}})
+		if len(warnings) != c.warnings || !errors.Is(err, c.err) {
+			t.Errorf("%+v: got %q and %v", c, warnings, err)
+		}
+	}
+}
+
+func TestAFullQueueDoesNotNameTheGatewayToALimitedUser(t *testing.T) {
+	t.Parallel()
+	h := handler{Options: Options{Fleet: &rig{}}}
+	for _, g := range []*group.Group{nil, {}} {
+		err := h.sendToGateway(t.Context(), &rest.Call{Group: g}, &device.Sensor{Via: "z2m"}, device.CommandInput{Topic: "z/a/set"})
+		if !errors.Is(err, device.ErrQueueFull) || strings.Contains(err.Error(), "z2m") != (g == nil) {
+			t.Errorf("limited: %t, error: %v", g != nil, err)
+		}
+	}
+}
