@@ -23,6 +23,7 @@ type latestJSON struct {
 	Enabled   bool              `json:"enabled"`
 	Truncated bool              `json:"truncated"`
 	Fields    []latestFieldJSON `json:"fields"`
+	TooOld    latest.TooOld     `json:"tooOld,omitzero"`
 }
 
 type latestFieldJSON struct {
@@ -45,7 +46,7 @@ func (a *Admin) getLatest(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	out := latestJSON{DeviceID: id, ModuleID: ref.Module, Enabled: report.Enabled, Truncated: report.Values.Truncated(), Fields: []latestFieldJSON{}}
+	out := latestJSON{DeviceID: id, ModuleID: ref.Module, Enabled: report.Enabled, Truncated: report.Values.Truncated(), Fields: []latestFieldJSON{}, TooOld: report.TooOld}
 	for _, f := range report.Values.Fields() {
 		out.Fields = append(out.Fields, latestFieldJSON{query.LatestPath(f.Names), f.Names, json.RawMessage(f.Value), device.FormatTime(f.Time)})
 	}

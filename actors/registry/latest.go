@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
+	"github.com/gemello/gemello/internal/fanout"
 )
 
 // FollowLatestPeriod makes the cores switch to a period of latest values, unless they have reached it.
@@ -50,6 +52,24 @@ func (reg *Registry) Latest(ctx context.Context, ref device.Ref) (latest.Report,
 type getLatest struct{ Ref device.Ref }
 
 func (q getLatest) Serve(c *devices.Core) (latest.Report, error) { return c.Latest(q.Ref) }
+
+// TooOld returns the counts of old readings by device.Ref.String, from the partitions that answer in time.
+func (reg *Registry) TooOld(ctx context.Context) map[string]latest.TooOld {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	parts, _ := fanout.Gather(reg.Partitions(), func(p int32) (map[string]latest.TooOld, error) { return Ask(ctx, reg, p, getTooOld{}) })
+	all := map[string]latest.TooOld{}
+	for _, part := range parts {
+		for key, old := range part {
+			all[device.ParseKey(key).String()] = old
+		}
+	}
+	return all
+}
+
+type getTooOld struct{}
+
+func (getTooOld) Serve(c *devices.Core) (map[string]latest.TooOld, error) { return c.TooOld(), nil }
 
 // latestMetrics count the messages that the cores have read for latest values.
 type latestMetrics struct {

@@ -84,6 +84,10 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 	if advice := m.repairAdvice(&c.Sink, c.Kind(), time.Time{}); advice != "" {
 		c.notef("%s", advice)
 	}
+	if c.Topic == m.o.Hub+".events" && len(m.o.Node.Registry.TypeFields()) > 0 {
+		c.notef("this topic has the messages as they were sent, without the conversions of device types; to deliver readings, " +
+			"run gemello pipeline apply readings --query 'SELECT deviceId, $time, * INTO readings FROM devices', and give the sink --topic readings")
+	}
 	checking, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	if err := sink.Check(checking); err != nil {

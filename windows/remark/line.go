@@ -131,7 +131,11 @@ func (c *Count) line(r Remedies) string {
 	if c.Last != 0 {
 		what += ", last at " + c.Last.Time().Format(time.RFC3339)
 	}
-	return fmt.Sprintf("%s %s %s (%s); %s", number, subject, what, c.Example, r.advice(c.Kind))
+	advice := r.advice(c.Kind)
+	if r.rule && c.Kind == OutOfOrder && c.Span > windows.Hour { // the limit of --out-of-order
+		advice = "no rule can wait that long; unless the device uploads late, correct its clock or time zone, or set max_age in its driver"
+	}
+	return fmt.Sprintf("%s %s %s (%s); %s", number, subject, what, c.Example, advice)
 }
 
 const namedSenders = 3

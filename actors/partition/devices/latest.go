@@ -3,6 +3,7 @@ package devices
 import (
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -269,6 +270,9 @@ func (m *latestMerger) count(values latest.Values) {
 // maxTooOld limits the senders whose old readings a core counts by name. At the limit, all counts start
 // again. The counts are statistics: they are not stored, and no state depends on them.
 const maxTooOld = 4096
+
+// TooOld returns a copy of the counts by device.Ref.Key.
+func (d *Core) TooOld() map[string]latest.TooOld { return maps.Clone(d.merger.tooOld) }
 
 // countTooOld counts the readings of the last merge that were older than their sender's latest values.
 func (m *latestMerger) countTooOld(key string, arrival windows.Tick) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/devicetypes/definition"
 )
 
@@ -25,6 +26,7 @@ type latestValues struct {
 		Value json.RawMessage `json:"value"`
 		Time  time.Time       `json:"time"`
 	} `json:"fields"`
+	TooOld latest.TooOld `json:"tooOld,omitzero"`
 }
 
 // fetchLatestValues returns nil if the node runs a release without latest values.
@@ -67,6 +69,9 @@ func (v *latestValues) print(out io.Writer, now time.Time, fields []definition.F
 	}
 	if v.Truncated {
 		w.Printf("\nSome latest values are missing, because the device has sent too many fields or too large values.\n")
+	}
+	if old := v.TooOld; old.Count > 0 {
+		w.Printf("\nReadings too old for the latest values: %d, the last %s ago.\nUnless the device uploads late, check its clock and the driver's zone.\n", old.Count, shortAge(now.Sub(old.Last)))
 	}
 	return w.Flush()
 }

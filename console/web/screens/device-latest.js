@@ -68,7 +68,7 @@ export function latestSection(ctx) {
   }
 
   /** @param {Latest} latest */
-  function content({ enabled, truncated, fields }) {
+  function content({ enabled, truncated, fields, tooOld }) {
     if (!enabled) {
       const setting = h('code', {}, 'latest_values: on');
       return h(
@@ -80,7 +80,10 @@ export function latestSection(ctx) {
       );
     }
     const titles = ['Field', 'Value', 'Received'].map((title) => h('th', { scope: 'col' }, title));
+    const advice = 'Unless the device uploads late, check its clock and the driver’s zone.';
+    const old = tooOld && `${tooOld.count}, the last ${seconds(now() - ms(tooOld.last))} ago`;
     return [
+      old && h('p', { class: 'note' }, `Readings too old for the latest values: ${old}. ${advice}`),
       truncated &&
         h(
           'p',

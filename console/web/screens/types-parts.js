@@ -14,6 +14,7 @@ export const problemNames = {
   unreadable: 'Unreadable message',
   noDriver: 'No driver',
   tooLarge: 'Too large',
+  tooOld: 'Too old for the latest values',
 };
 
 /** The response to the last save, until the type's page has shown it. @type {Map<string, import('../api').TypeApplied>} */

@@ -20,6 +20,7 @@ const (
 	Unreadable ProblemKind = "unreadable" // the driver cannot read the message or one of its events
 	NoDriver   ProblemKind = "noDriver"   // no driver's condition holds
 	TooLarge   ProblemKind = "tooLarge"   // the readings do not fit beside the message
+	TooOld     ProblemKind = "tooOld"     // see latest.TooOld; no reader notes this kind
 )
 
 // Problem describes the values of one message that had the same kind of problem in the same field.

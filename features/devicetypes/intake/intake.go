@@ -126,6 +126,10 @@ func (b *batch) read(c registry.Content) {
 	b.message.Body, b.message.Bag = c.Body, device.Bag(c.Bag)
 	buffer, index, problems := b.reader.Read(b.buffer, &b.message, &b.calls)
 	b.buffer, b.ends, b.drivers, b.problems = buffer, append(b.ends, len(buffer)), append(b.drivers, index), append(b.problems, problems...)
+	if t, ok := b.reader.Clock(); ok {
+		b.from.sender.clockOffset.Store(t.Millis() - b.stamp.UnixMilli())
+		b.from.sender.clockSeen.Store(b.stamp.UnixMilli())
+	}
 }
 
 // Of implements [registry.Readings].

@@ -80,6 +80,8 @@ type sender struct {
 	lastType   atomic.Pointer[activeType]
 	lastDriver atomic.Int32
 	lastTime   atomic.Int64 // Unix milliseconds
+	// The parts of a Clock, in milliseconds.
+	clockOffset, clockSeen atomic.Int64
 	// In Unix nanoseconds: when the sender has made up for its slow decoder calls, and until when they count as failing.
 	rested, failingUntil atomic.Int64
 }

@@ -1,0 +1,25 @@
+package intake
+
+import (
+	"time"
+
+	"github.com/gemello/gemello/device"
+)
+
+// Clock compares the newest time in a message with the message's arrival. It only informs: a slow upload
+// looks like a clock that is behind, so the hub never corrects a time by the offset.
+type Clock struct {
+	OffsetMs int64     `json:"offsetMs"` // positive if the device is ahead
+	Arrival  time.Time `json:"arrival"`
+}
+
+// Clock describes the last message with a time that this node has received from a sender, or is zero.
+func (in *Intake) Clock(ref device.Ref) Clock {
+	h := &in.senders.shards[max(in.o.Twins.PartitionOf(ref.Device), 0)]
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if s := h.byKey[ref.Key()]; s != nil && s.clockSeen.Load() != 0 {
+		return Clock{s.clockOffset.Load(), time.UnixMilli(s.clockSeen.Load()).UTC()}
+	}
+	return Clock{}
+}
