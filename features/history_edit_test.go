@@ -1,6 +1,7 @@
 package features
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -63,6 +64,16 @@ func TestImportsAndDeletionsWorkThroughEveryNodeOfACluster(t *testing.T) {
 	a.wantImport(0, 2, 2)
 	b.wantImport(0, 4, 2)
 	a.wantImport(0, 4, 0)
+	for _, n := range []historyNode{a, b} {
+		var added editapi.Imported
+		hubtest.Eventually(t, "the gate of raw imports", func() bool {
+			status, answer := n.Admin("POST", "/history/import", `{"raw":true,`+importOf(4, 6)[1:])
+			return status == http.StatusOK && json.Unmarshal([]byte(answer), &added) == nil
+		})
+		if got := wiretest.AnswerOf[editapi.Undone](n.Node, "DELETE", "/history/imports/"+added.Import.ID, ""); got.Removed != 2 {
+			t.Errorf("undoing the import gives %+v", got)
+		}
+	}
 	b.wantCounts(3, 4)
 	if _, latest := b.Admin("GET", "/devices/d/latest", ""); strings.Contains(latest, "old") {
 		t.Errorf("the import has reached the latest values: %s", latest)
@@ -139,6 +150,7 @@ func TestWithoutAHistoryADeletionHidesTheLogAndAnImportIsRefused(t *testing.T) {
 		importOf(50_000, 50_001):             "reading 1: the time 2156-11-23T00:00:00Z is in the future",
 		`{"readings":[{"deviceId":"d"}]}`:    "the time is missing",
 		`{"readings":[{"deviceId":"a/b"}]}`:  "reading 1",
+		`{"id":"a/b","readings":[{}]}`:       "lowercase letters",
 		`{"readings":[]}`:                    "no readings",
 		strings.Replace(importOf(0, 1), `"body"`, `"encoding":"base64","body"`, 1): "not a string",
 	} {
@@ -152,14 +164,21 @@ func TestWithoutAHistoryADeletionHidesTheLogAndAnImportIsRefused(t *testing.T) {
 	}
 }
 
-func TestALimitedUserSeesNoImportedReadingFromBeforeTheDevice(t *testing.T) {
+func TestALimitedUserSeesOnlyTheImportsOfThePresentDevice(t *testing.T) {
 	t.Parallel()
 	r := newPastRig(t, "null")
+	const kept = `{"deviceId":"a","time":"2020-01-01T00:00:01Z","body":{"n":30}}`
+	r.Must("POST", "/history/import", `{"readings":[{"deviceId":"a","time":"2020-01-01T00:00:00Z","body":{"n":500,"secret":1}},`+kept+`]}`)
+	r.Admin("DELETE", "/devices/a", "")
+	r.Device("a")
+	r.Must("PATCH", "/twins/a", `{"tags":{"site":"milan"}}`)
 	r.Message("a", `{"n":1}`)
-	now := time.Now().UTC().Format(time.RFC3339Nano)
-	r.Must("POST", "/history/import", `{"readings":[{"deviceId":"a","time":"2020-01-01T00:00:00Z","body":{"secret":1}},`+
-		`{"deviceId":"secret-1","time":"`+now+`","body":{"n":2}},{"deviceId":"a","time":"`+now+`","body":{"n":3}}]}`)
-	r.want("GET", "/devices/a/history?from=start", "", `{"n":1}`, `{"n":3}`)
-	r.want("POST", "/sql", `{"query":"SELECT * FROM devices","from":"start"}`, `"n":1`, `"n":3`)
+	r.Must("POST", "/history/import", `{"id":"i","readings":[`+kept+`,{"deviceId":"secret-1","time":"2020-01-01T00:00:02Z","body":{"n":2}},`+
+		`{"deviceId":"a","time":"2020-01-01T00:00:02Z","body":{"n":3}}]}`)
+	r.want("GET", "/devices/a/history?from=start", "", `{"n":1}`, `{"n":3}`, `{"n":30}`)
+	r.want("POST", "/sql", `{"query":"SELECT *, PartitionId AS p FROM devices","from":"start"}`, `"n":1`, `"n":30`, `"p":-1`)
+	r.want("POST", "/sql", `{"query":"SELECT SUM(n) AS n FROM devices","from":"start"}`, `{"n":34}`)
+	r.wantRefusal(r.secret, "GET", "/history/imports", "", http.StatusForbidden, "")
+	r.wantRefusal(r.secret, "DELETE", "/history/imports/i", "", http.StatusForbidden, "")
 	r.wantRefusal(r.secret, "DELETE", "/devices/a/history", "", http.StatusForbidden, "")
 }

@@ -24,7 +24,7 @@ func TestImportsAreRepairedWithTheirTwinsUntilADeletion(t *testing.T) {
 	n.Must("PUT", "/pipelines/scaled", fmt.Sprintf(`{"query":%q,"delay":"1s","repair":"20d"}`, query))
 	now := time.Now()
 	importAt := func(daysAgo, value int) string {
-		body := fmt.Sprintf(`{"readings":[{"deviceId":"d","time":%q,"body":{"n":%d}}]}`, now.AddDate(0, 0, -daysAgo).Format(time.RFC3339), value)
+		body := fmt.Sprintf(`{"readings":[{"deviceId":"d","time":%q,"body":{"n":%d}}],"id":"value%[2]d"}`, now.AddDate(0, 0, -daysAgo).Format(time.RFC3339), value)
 		return strings.Join(wiretest.AnswerOf[editapi.Imported](n.Node, "POST", "/history/import", body).Warnings, "\n")
 	}
 	hubtest.Eventually(t, "the gate of imports", func() bool {
@@ -35,6 +35,10 @@ func TestImportsAreRepairedWithTheirTwinsUntilADeletion(t *testing.T) {
 	if warning := importAt(2, 3); warning != "" {
 		t.Errorf("a recent import warns: %s", warning)
 	}
+	n.awaitSum("scaled", 30)
+	importAt(2, 4)
+	n.awaitSum("scaled", 70)
+	n.Must("DELETE", "/history/imports/value4", "")
 	n.awaitSum("scaled", 30)
 	if warning := importAt(21, 1); !strings.Contains(warning, "gemello pipeline repair scaled --from") {
 		t.Errorf("an old import gives the warning %q", warning)

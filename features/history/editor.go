@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,28 +60,68 @@ func (e editor) Delete(ctx context.Context, id string, by device.Audit) (editapi
 }
 
 // Import implements [editapi.Editor].
-func (e editor) Import(ctx context.Context, rows *rowfile.Buffer, what string, by device.Audit) (int64, error) {
+func (e editor) Import(ctx context.Context, rows *rowfile.Buffer, im history.Import, what string, by device.Audit) (int64, error) {
 	if e.keeper == nil {
 		return 0, fmt.Errorf("%w: there is no history to import into, because %s", device.ErrArgument, e.whyOff)
 	}
 	if err := e.p.Actors.CheckLevel(editLevel, editWhat); err != nil {
 		return 0, err
 	}
+	if err := e.p.Actors.CheckLevel(actors.LevelSnapshots, "raw imports"); err != nil && im.Raw {
+		return 0, err
+	} else if err != nil { // an older node would drop the import's description from the manifest
+		im = history.Import{}
+	}
+	return e.audited(ctx, "import", what, by, func() (int64, error) { return e.keeper.importRows(ctx, rows, im) })
+}
+
+// Undo implements [editapi.Editor].
+func (e editor) Undo(ctx context.Context, id, what string, by device.Audit) (int64, error) {
+	return e.audited(ctx, "delete", what, by, func() (int64, error) {
+		removed, err := e.keeper.delegate(ctx, flushRequest{Undo: id})
+		if err != nil {
+			err = fmt.Errorf("%w: cannot undo the import: %w", device.ErrUnavailable, err)
+		}
+		return removed, err
+	})
+}
+
+func (e editor) audited(ctx context.Context, action, what string, by device.Audit, edit func() (int64, error)) (int64, error) {
 	shared := e.p.Actors.SharedSettings()
-	change := device.SettingChange{Setting: "history-import", Action: "import", Object: what, Audit: by}
+	change := device.SettingChange{Setting: "history-import", Action: action, Object: what, Audit: by}
 	if err := shared.Audit(ctx, change); err != nil {
 		return 0, err
 	}
-	added, err := e.keeper.importRows(ctx, rows)
+	rows, err := edit()
 	if err != nil {
 		settings.AuditFailure(ctx, shared.Audit, change)
-		return 0, err
 	}
-	// Even if nothing was added, an earlier attempt may have failed before this step.
-	return added, shared.Put(ctx, deletions.Edited())
+	// An edit can fail after its commit, and an earlier attempt may have failed before this step.
+	return rows, cmp.Or(err, shared.Put(ctx, deletions.Edited()))
 }
 
-func (k *keeper) importRows(ctx context.Context, rows *rowfile.Buffer) (added int64, err error) {
+// Imports implements [editapi.Editor].
+func (e editor) Imports(ctx context.Context) (_ history.Imports, keep time.Duration, _ error) {
+	if e.keeper == nil {
+		return nil, 0, nil
+	}
+	m, _, err := e.keeper.store.Load(ctx, history.Devices)
+	if m == nil {
+		return nil, 0, err
+	}
+	return m.KeptImports(), time.Duration(e.p.Config.History.Keep), nil
+}
+
+// created implements [recorder.Origin.Created].
+func (k *keeper) created(ctx context.Context, id string) (int64, error) {
+	d, err := k.p.Actors.Registry.Twin(ctx, device.Ref{Device: id})
+	if errors.Is(err, device.ErrNotFound) {
+		return 0, nil
+	}
+	return d.Identity.Created().UnixMilli(), err
+}
+
+func (k *keeper) importRows(ctx context.Context, rows *rowfile.Buffer, im history.Import) (added int64, err error) {
 	staged, release, err := k.recorder.Stage(ctx, rows)
 	if errors.Is(err, recorder.ErrNotBegun) {
 		if _, err = k.delegate(ctx, flushRequest{}); err == nil {
@@ -89,7 +130,7 @@ func (k *keeper) importRows(ctx context.Context, rows *rowfile.Buffer) (added in
 	}
 	if err == nil {
 		defer release()
-		added, err = k.delegate(ctx, flushRequest{Staged: &staged})
+		added, err = k.delegate(ctx, flushRequest{Staged: &staged, Import: im})
 	}
 	switch {
 	case err == nil:

@@ -85,7 +85,7 @@ func open(p *hub.Parts, adapt func(*recorder.Options)) (*hub.Hooks, error) {
 	ofHistory := hooks.Reporter
 	hooks.Reporter = func(next actors.Reporter) actors.Reporter { return ofHistory(next).After(queries.Running.Answer) }
 	hooks.AdminRoutes = func(a *api.Admin) []rest.Route {
-		return slices.Concat(queries.Routes(a), statusapi.Routes(state, a.Endless), editapi.Routes(editapi.Options{Editor: edit, Now: queries.Options.Now, Endless: a.Endless}))
+		return slices.Concat(queries.Routes(a), statusapi.Routes(state, a.Endless), editapi.Routes(editapi.Options{Editor: edit, Types: p.Types, Now: queries.Options.Now, Endless: a.Endless}))
 	}
 	return hooks, nil
 }

@@ -72,7 +72,9 @@ func (k *keeper) flushHere(ctx context.Context, r *flushRequest) (added int64, e
 	case err != nil:
 		return 0, err
 	case r.Staged != nil:
-		return k.recorder.Adopt(ctx, *r.Staged)
+		return k.recorder.Adopt(ctx, *r.Staged, recorder.Origin{Import: r.Import, Created: k.created})
+	case r.Undo != "":
+		return k.recorder.Undo(ctx, r.Undo)
 	case r.Merge:
 		return 0, k.recorder.Compact(ctx)
 	}

@@ -98,7 +98,7 @@ func (e editor) Warnings(oldest, now time.Time) (list []string) {
 	for i := range readers {
 		r := &readers[i]
 		if repair := r.Repair.Duration(); now.Sub(oldest) > repair {
-			list = append(list, fmt.Sprintf("some readings are too old to correct the rows of pipeline %s, whose setting repair is %s; to count them, run 'gemello pipeline repair %[1]s --from %[3]s'",
+			list = append(list, fmt.Sprintf("some readings are too old to correct the rows of pipeline %s, whose setting repair is %s; to correct those rows, run 'gemello pipeline repair %[1]s --from %[3]s'",
 				r.Name, duration.Format(repair), oldest.UTC().Format(time.RFC3339)))
 		}
 	}

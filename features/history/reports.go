@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/features/history/recorder"
 	"github.com/gemello/gemello/features/history/statusapi"
 	"github.com/gemello/gemello/persistence/files/sharing"
+	"github.com/gemello/gemello/persistence/history"
 )
 
 // request asks another node for its report. A node of a release without the history rejects the
@@ -24,6 +25,9 @@ type flushRequest struct {
 	Merge bool   `json:"merge"`
 	// Staged, if it is set, asks for the rows of an import to be added, instead of those of the log.
 	Staged *manifest.File `json:"staged,omitempty"`
+	Import history.Import `json:"import,omitzero"`
+	// Undo, if it is set, is the ID of an import whose rows are to be removed.
+	Undo string `json:"undo,omitempty"`
 }
 
 // report has what only one node knows about the history.
@@ -33,7 +37,7 @@ type report struct {
 	Problems   []statusapi.Problem `json:"problems"`
 	Flushed    bool                `json:"flushed,omitempty"`
 	FlushError string              `json:"flushError,omitempty"`
-	Added      int64               `json:"added,omitempty"`  // the new rows of an import
+	Added      int64               `json:"added,omitempty"`  // the added or removed rows of an import
 	NoRoom     bool                `json:"noRoom,omitempty"` // FlushError is that of recorder.ErrNoRoom
 }
 

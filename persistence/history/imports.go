@@ -32,9 +32,8 @@ type Import struct {
 	Time int64  `json:"time"`
 	Name string `json:"name,omitempty"`
 	Raw  bool   `json:"raw,omitempty"`
-	// Added counts the rows, and Replaced those of them that took the place of an earlier import's rows.
-	Added    int64 `json:"added"`
-	Replaced int64 `json:"replaced,omitempty"`
+	// Added counts the rows, apart from those that a later import has replaced.
+	Added int64 `json:"added"`
 	// Period has the times of the rows.
 	Period Period `json:"period"`
 	// Shared says that another import has skipped some of its own rows, because this import had added them.

@@ -58,15 +58,13 @@ func (b *Batch) pageWithout(imports Imports, hidden func(key []byte, time int64)
 	spare.Reset()
 	var row Row
 	for i := b.Selected.Next(0); i < MaxPageRows; i = b.Selected.Next(i + 1) {
-		recorded := times.Ints[i]
 		if imports != nil {
 			if err := b.Page.Row(i, Partition, &row); err != nil {
 				return nil, err
 			}
-			row.Time = recorded
-			recorded = imports.Recorded(&row)
 		}
-		if !hidden(keys.Texts[keys.Codes[i]], recorded) {
+		row.Time = times.Ints[i]
+		if !hidden(keys.Texts[keys.Codes[i]], imports.Recorded(&row)) {
 			spare.Selected.Add(i)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -20,13 +21,14 @@ import (
 // NewHistoryCmds returns the command that prints a device's history, with the subcommands that change it.
 func NewHistoryCmds(a *cli.App) *cobra.Command {
 	cmd := newHistoryCmd(a)
-	cmd.AddCommand(newHistoryImportCmd(a), newHistoryDeleteCmd(a))
+	cmd.AddCommand(newHistoryImportCmd(a), newHistoryImportsCmd(a), newHistoryDeleteCmd(a))
 	return cmd
 }
 
 // AllowDeviceNamedLikeCommand makes "gemello history import" and "gemello history delete" print the history
 // of the device with that ID, as they did before those subcommands existed. Each subcommand needs an
-// argument, so a command line that is valid for their parent cannot mean them.
+// argument, so a command line that is valid for their parent cannot mean them. The exception is "gemello history
+// imports", which lists the imports unless there is such a device.
 func AllowDeviceNamedLikeCommand(a *cli.App, root *cobra.Command, args []string) {
 	sub, rest, err := root.Find(args)
 	if err != nil || !sub.HasParent() || cli.CommandName(sub.Parent()) != "history" || slices.Contains(rest, "-h") || slices.Contains(rest, "--help") {
@@ -40,6 +42,9 @@ func AllowDeviceNamedLikeCommand(a *cli.App, root *cobra.Command, args []string)
 	show := parent.RunE
 	parent.RunE = func(cmd *cobra.Command, args []string) error {
 		err := show(cmd, args)
+		if client.StatusOf(err) == http.StatusNotFound && sub.ValidateArgs(nil) == nil && sub.ParseFlags(rest) == nil {
+			return sub.RunE(cmd, nil)
+		}
 		if client.StatusOf(err) == http.StatusNotFound { // more likely, the argument was forgotten
 			return config.Usagef("the argument is missing (usage: %s), and no device with the ID %s has messages in the range", usage, args[0])
 		}
@@ -75,6 +80,59 @@ func newHistoryDeleteCmd(a *cli.App) *cobra.Command {
 			if !out.Registered {
 				fmt.Fprintf(a.Stderr, "warning: no device has the ID %s; unless you have deleted that device, check the spelling\n", args[0])
 			}
+			return nil
+		})
+	}
+	return cmd
+}
+
+func newHistoryImportsCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "imports", Short: "List the imports that you can undo", Args: cobra.NoArgs, Annotations: cli.ReadOnly(),
+		Example: "gemello history imports",
+	}
+	f := cli.AddAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
+			var out editapi.List
+			if err := c.Call(ctx, http.MethodGet, "/history/imports", nil, nil, nil, &out); err != nil {
+				return err
+			}
+			if f.JSON {
+				return f.PrintJSON(out)
+			}
+			w := cli.NewTable(a.Stdout)
+			fmt.Fprintln(w, "ID\tIMPORTED\tFILE\tADDED\tRAW\tFROM\tTO\tEXPIRES")
+			for _, im := range out.Imports {
+				w.Printf("%s\t%s\t%s\t%d\t%t\t%s\t%s\t%s\n", im.ID, im.Time.Format(time.RFC3339), im.Name, im.Added, im.Raw,
+					im.From.Format(time.DateOnly), im.To.Format(time.DateOnly), im.Expires.Format(time.DateOnly))
+			}
+			return w.Flush()
+		})
+	}
+	cmd.AddCommand(newUndoImportCmd(a))
+	return cmd
+}
+
+func newUndoImportCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "undo ID", Short: "Remove the readings that an import has added", Args: cobra.ExactArgs(1),
+		Example: "gemello history imports undo k4tqz2m7ab",
+	}
+	f := cli.AddAdminFlags(a, cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
+			var out editapi.Undone
+			if err := c.Patient().Call(ctx, http.MethodDelete, "/history/imports/"+url.PathEscape(args[0]), nil, nil, nil, &out); err != nil {
+				return err
+			}
+			if f.JSON {
+				return f.PrintJSON(out)
+			}
+			for _, w := range out.Warnings {
+				fmt.Fprintln(f.App.Stderr, "warning:", w)
+			}
+			fmt.Fprintf(a.Stdout, "removed %s of import %s\n", cli.Plural(out.Removed, "reading"), args[0])
 			return nil
 		})
 	}

@@ -96,3 +96,47 @@ fields:
 		t.Errorf("after the deletions, the devices are\n%s", got)
 	}
 }
+
+func TestARawImportGoesThroughTheDriverAndCanBeUndone(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	t.Parallel()
+	n := cmdtest.StartNode(t, t.TempDir(), "--files.keep_free", "1MiB")
+	n.Must(t, "device", "create", "d")
+	n.Expect(t, cli.ExitDone, `name: room
+devices: "deviceId = 'd'"
+fields:
+  temperature: {type: number, max: 80}
+  humidity: {type: number}
+drivers:
+  - {time: ts, max_age: 1d, select: {temperature: "(temperature - 32) / 1.8"}}
+`, "type apply -f -")
+	run := func(file, flags string, texts ...string) string {
+		t.Helper()
+		code, stdout, stderr := n.Run(t, file, strings.Fields("history import - --device d --zone America/Chicago "+flags)...)
+		for _, text := range texts {
+			if text, unwanted := strings.CutPrefix(text, "!"); code != cli.ExitDone || strings.Contains(stdout+stderr, text) == unwanted {
+				t.Errorf("%q %s: code %d, wrong about %q\n%s%s", file, flags, code, text, stdout, stderr)
+			}
+		}
+		return stdout
+	}
+	const file = "ts,temperature\n2024-02-01 04:00,77\n"
+	run("ts,humidity\n1706781600,5\n", "--dry-run", "!warning", "limited users")
+	run("ts,other\n1706781600,5\n", "--dry-run", "no column fills a field")
+	run(file+"2024-02-01 05:00,999\n", "--raw --dry-run", `"temperature":25`, "1 problem with temperature (outOfRange)", "1 of 2 rows filled no field")
+	run(file, "", "would convert temperature", "expire")
+	_, id, _ := strings.Cut(run(file, "--raw", "imported 1 reading", "!warning"), "imports undo ")
+	id, _, _ = strings.Cut(id, "\n")
+	query := []string{"sql", "SELECT temperature AS t, DATEPART(hour, $time) AS h FROM devices", "--from", "start", "--format", "jsonl"}
+	if got := n.Must(t, query...); strings.Replace(got, ".0", "", 1) != `{"t":25,"h":10}`+"\n" {
+		t.Errorf("the readings are %s", got)
+	}
+	n.Prints(t, cli.ExitDone, id, "history", "imports")
+	n.Prints(t, cli.ExitDone, "removed 1 reading", "history", "imports", "undo", id)
+	n.Prints(t, cli.ExitFailed, "no import has the ID", "history", "imports", "undo", id)
+	if got := n.Must(t, query...); got != "" {
+		t.Errorf("after the undo, the readings are %s", got)
+	}
+}

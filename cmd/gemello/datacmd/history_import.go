@@ -1,7 +1,6 @@
 package datacmd
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -21,6 +20,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/importfile"
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/printable"
@@ -39,11 +39,12 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 		Use: "import FILE", Short: "Add old readings to the history from CSV, JSON lines or Parquet", Args: cobra.ExactArgs(1),
 		Long: "Add the rows of FILE, or of standard input for -, to the history under their own dates. One column has the time, one has the device, " +
 			"and the others become the fields of the reading. If the device has a type, its rules for values apply. " +
+			"With --raw, each row is a message, which the type's drivers read and convert. " +
 			"The command also reads what gemello history writes.\n\n" +
 			"The readings correct the rows of pipelines with the setting repair. They reach no other pipeline, alarm or latest value, and are kept for history.keep from now. " +
 			"A reading that was imported before is skipped, so you can repeat an import that was interrupted.\n\n" +
 			"The command reads the whole file first. If a line is wrong or ambiguous, it names the line and imports nothing. " +
-			"Only gemello history delete takes an import back, so check a new kind of file with --dry-run.",
+			"Check a new kind of file with --dry-run. gemello history imports lists the imports, and can undo one.",
 		Example: "gemello history import readings.parquet\n" +
 			"gemello history import logger.csv --device cellar --zone Europe/Rome --dry-run",
 	}
@@ -56,6 +57,7 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 	zone := fs.String("zone", "", "time `zone` of the times that have no offset, such as UTC or Europe/Rome")
 	fs.StringVar(&o.Dates, "dates", "", "`order` of dates such as 01/02/2024: day-first or month-first (default: as the file's other dates show)")
 	fs.StringVar(&o.Decimal, "decimal", "", "decimal `sign` in numbers such as 1,234: point or comma (default: as the file's other numbers show)")
+	fs.BoolVar(&o.Raw, "raw", false, "send each row through the drivers of the device's type, like a message of the device")
 	dryRun := fs.Bool("dry-run", false, "read the file and print its first readings, but import nothing")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := checkImportOptions(&o, *zone); err != nil {
@@ -66,23 +68,30 @@ func newHistoryImportCmd(a *cli.App) *cobra.Command {
 			return err
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			b := newImportBatch(ctx, c, a.Progress)
+			if o.Raw { // an older node would ignore raw and dryRun, and store the rows as readings
+				if err := c.Call(ctx, http.MethodGet, "/history/imports", nil, nil, nil, new(editapi.List)); err != nil {
+					return fmt.Errorf("cannot check that the node supports --raw: %w", err)
+				}
+			}
+			b := newImportBatch(ctx, c, a.Progress, o.Raw)
 			notes, err := importfile.Read(data, o, b.add)
 			if err != nil {
 				return fmt.Errorf("cannot import %s: %w", name, err)
 			}
 			result := b.result(notes)
-			if *dryRun {
-				return printImport(f, &result, b.readings[:min(len(b.readings), 5)])
+			if *dryRun && !o.Raw {
+				result.Examples = b.first
+				return printImport(f, &result, true)
 			}
-			if err := sendReadings(ctx, c, filepath.Base(name), b.readings, &result.Imported, a.Progress); err != nil {
+			request := editapi.Import{ID: manifest.RandomID(), Name: filepath.Base(name), Raw: o.Raw, DryRun: *dryRun}
+			if err := sendReadings(ctx, c, request, b.readings, &result.Imported, a.Progress); err != nil {
 				if done := result.Added + result.Skipped; done > 0 {
 					return fmt.Errorf("the import of %s stopped after %d of %d readings, and continues if you repeat the command: %w", name, done, result.Readings, err)
 				}
 				return fmt.Errorf("cannot import %s: %w", name, err)
 			}
-			result.Warnings = append(result.Warnings, result.Imported.Warnings...)
-			return printImport(f, &result, nil)
+			result.addNodeWarnings(o.Raw)
+			return printImport(f, &result, *dryRun)
 		})
 	}
 	return cmd
@@ -129,12 +138,12 @@ func readImportFile(a *cli.App, file string) (name string, data []byte, err erro
 
 // sendReadings sends the readings day by day, so that the hub writes each day's file once. The newest go
 // first, because only the hub knows whether they are in its future.
-func sendReadings(ctx context.Context, c *cli.AdminClient, name string, all []encodedReading, total *editapi.Imported, bar *cli.Progress) error {
+func sendReadings(ctx context.Context, c *cli.AdminClient, im editapi.Import, all []encodedReading, total *editapi.Imported, bar *cli.Progress) error {
 	slices.SortStableFunc(all, func(a, b encodedReading) int { return cmp.Compare(b.time, a.time) })
 	day := func(i int) int64 { return all[i].time / (24 * time.Hour).Milliseconds() }
 	for next := 0; next < len(all); {
 		bar.Bar(float64(next) / float64(len(all)))
-		body := fmt.Appendf(nil, `{"name":%s,"readings":[%s`, rest.Marshal(name), all[next].json)
+		body := fmt.Appendf(nil, `{"id":%q,"name":%s,"raw":%t,"dryRun":%t,"readings":[%s`, im.ID, rest.Marshal(im.Name), im.Raw, im.DryRun, all[next].json)
 		next++
 		for days := 1; next < len(all) && len(body)+len(all[next].json)+len(",]}") <= editapi.MaxImportBytes; next++ {
 			if day(next) != day(next-1) {
@@ -148,8 +157,7 @@ func sendReadings(ctx context.Context, c *cli.AdminClient, name string, all []en
 		if err != nil {
 			return err
 		}
-		total.Added, total.Skipped = total.Added+out.Added, total.Skipped+out.Skipped
-		total.Warnings = out.Warnings // they are about the oldest reading, which the last request has
+		total.Add(&out)
 	}
 	return nil
 }
@@ -169,8 +177,7 @@ func postReadings(ctx context.Context, c *cli.AdminClient, body []byte) (out edi
 	}
 }
 
-// printImport prints the result. examples is nil unless the import was a dry run.
-func printImport(f *cli.AdminFlags, r *historyImport, examples []encodedReading) error {
+func printImport(f *cli.AdminFlags, r *historyImport, dryRun bool) error {
 	if f.JSON {
 		return f.PrintJSON(r)
 	}
@@ -178,17 +185,22 @@ func printImport(f *cli.AdminFlags, r *historyImport, examples []encodedReading)
 		fmt.Fprintln(f.App.Stderr, "warning:", printable.Text(w))
 	}
 	what := fmt.Sprintf("%s of %s, from %s to %s", cli.Plural(r.Readings, "reading"), cli.Plural(r.Devices, "device"), r.From.Format(time.RFC3339), r.To.Format(time.RFC3339))
-	for _, e := range examples {
-		withoutID := e.json[:bytes.LastIndex(e.json, []byte(`,"id":`))]
-		fmt.Fprintf(f.App.Stdout, "%s}\n", printable.JSON(withoutID))
-	}
 	switch {
-	case examples != nil:
+	case dryRun:
+		for _, e := range r.Examples {
+			fmt.Fprintf(f.App.Stdout, "%s\n", printable.JSON(rest.Marshal(e)))
+		}
 		fmt.Fprintf(f.App.Stdout, "the file has %s; nothing was imported\n", what)
 	case r.Skipped > 0:
 		fmt.Fprintf(f.App.Stdout, "the file has %s; imported %d, and skipped %d that the history already has\n", what, r.Added, r.Skipped)
 	default:
 		fmt.Fprintf(f.App.Stdout, "imported %s\n", what)
+	}
+	if im := r.Import; im != nil {
+		fmt.Fprintf(f.App.Stdout, "the readings expire on %s (history.keep); to remove them now, run: gemello history imports undo %s\n", im.Expires.Format(time.DateOnly), im.ID)
+	}
+	if r.OlderThanDevice > 0 && (dryRun || r.Import != nil) {
+		fmt.Fprintf(f.App.Stdout, "limited users who see a device will also see its readings that are older than the device (%d in the file)\n", r.OlderThanDevice)
 	}
 	return nil
 }

@@ -1,12 +1,14 @@
 package datacmd
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +17,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
@@ -39,8 +42,8 @@ type encodedReading struct {
 
 // importBatch collects the readings of a file, and applies the types of their devices.
 type importBatch struct {
-	// typeOf returns the fields of a sender's type, and whether the sender is registered.
-	typeOf   func(device.Ref) ([]definition.Field, bool, error)
+	get      func(path string, query url.Values, out any) error
+	raw      bool // the node applies the types
 	progress *cli.Progress
 	latest   time.Time // the time after which a reading is in the future
 
@@ -48,11 +51,15 @@ type importBatch struct {
 	bytes    int64
 	senders  map[device.Ref]*importSender
 	unknown  []string               // the senders that are not registered
+	types    map[string]*importType // by name
+	older    int64                  // the readings that are older than their devices
+	first    []editapi.Reading      // for a dry run
 	unfit    map[string]*unfitField // by the name of the field
 }
 
 type importSender struct {
-	fields []definition.Field
+	deviceType *importType // nil without a type
+	created    int64       // in Unix milliseconds
 	// seen counts the equal readings at the time of the sender's last reading.
 	time int64
 	seen map[[sha256.Size]byte]int
@@ -63,25 +70,34 @@ type unfitField struct {
 	example string
 }
 
-func newImportBatch(ctx context.Context, c *cli.AdminClient, p *cli.Progress) *importBatch {
-	types := map[string][]definition.Field{} // by name, so that the devices of a type share its fields
+func newImportBatch(ctx context.Context, c *cli.AdminClient, p *cli.Progress, raw bool) *importBatch {
 	return &importBatch{
-		progress: p, latest: time.Now().Add(importClockSlack), senders: map[device.Ref]*importSender{}, unfit: map[string]*unfitField{},
-		typeOf: func(ref device.Ref) ([]definition.Field, bool, error) {
-			var out typeapi.DeviceType
-			err := c.Call(ctx, http.MethodGet, cli.DevicePath(ref.Device)+"/type", cli.ModuleParameter(ref.Module), nil, nil, &out)
-			if client.StatusOf(err) == http.StatusNotFound {
-				return nil, false, nil
-			}
-			if err != nil || out.Type == nil {
-				return nil, true, err
-			}
-			if types[out.Type.Name] == nil {
-				types[out.Type.Name] = out.Type.Fields
-			}
-			return types[out.Type.Name], true, nil
+		get: func(path string, query url.Values, out any) error {
+			return c.Call(ctx, http.MethodGet, path, query, nil, nil, out)
 		},
+		raw: raw, progress: p, latest: time.Now().Add(importClockSlack),
+		senders: map[device.Ref]*importSender{}, types: map[string]*importType{}, unfit: map[string]*unfitField{},
 	}
+}
+
+// lookUp fills in what the hub knows about a sender.
+func (b *importBatch) lookUp(ref device.Ref, s *importSender) error {
+	var identity struct{ GenerationID string }
+	if err := b.get(cli.DevicePath(ref.Device), nil, &identity); err != nil {
+		return err
+	}
+	s.created = group.CreationOf(identity.GenerationID).UnixMilli()
+	var out typeapi.DeviceType
+	if err := b.get(cli.DevicePath(ref.Device)+"/type", cli.ModuleParameter(ref.Module), &out); err != nil || out.Type == nil {
+		return err
+	}
+	s.deviceType = b.types[out.Type.Name]
+	if s.deviceType != nil {
+		return nil
+	}
+	s.deviceType = &importType{columns: map[string]bool{}}
+	b.types[out.Type.Name] = s.deviceType
+	return b.get("/types/"+url.PathEscape(out.Type.Name), nil, &typeapi.Details{Definition: &s.deviceType.Type})
 }
 
 func (b *importBatch) sender(ref device.Ref) (*importSender, error) {
@@ -91,15 +107,15 @@ func (b *importBatch) sender(ref device.Ref) (*importSender, error) {
 	if err := ref.Valid(); err != nil {
 		return nil, err
 	}
-	fields, registered, err := b.typeOf(ref)
-	if err != nil {
+	s := &importSender{seen: map[[sha256.Size]byte]int{}}
+	switch err := b.lookUp(ref, s); {
+	case client.StatusOf(err) == http.StatusNotFound:
+		b.unknown = append(b.unknown, ref.String())
+	case err != nil:
 		return nil, fmt.Errorf("cannot look up the type of %s: %w", ref, err)
 	}
-	if !registered {
-		b.unknown = append(b.unknown, ref.String())
-	}
-	b.senders[ref] = &importSender{fields: fields, seen: map[[sha256.Size]byte]int{}}
-	return b.senders[ref], nil
+	b.senders[ref] = s
+	return s, nil
 }
 
 func (b *importBatch) add(r *importfile.Reading) error {
@@ -108,11 +124,27 @@ func (b *importBatch) add(r *importfile.Reading) error {
 		return err
 	}
 	out := editapi.Reading{
-		DeviceID: r.Device, Module: r.Module, Time: time.UnixMilli(r.Time).UTC(), Body: r.Raw, Encoding: r.Encoding, Properties: r.Properties, ID: s.identify(r),
+		DeviceID: r.Device, Module: r.Module, Time: time.UnixMilli(r.Time).UTC(), Body: r.Raw, Encoding: r.Encoding, Properties: r.Properties,
+	}
+	var fields []definition.Field
+	if t := s.deviceType; t != nil && b.raw {
+		t.tabular = t.tabular || (len(r.Context) > 0 && r.Context[0].Cell != "")
+	} else if t != nil {
+		fields = t.Fields
+		for _, f := range r.Fields {
+			t.columns[strings.ToLower(f.Name)] = true
+		}
 	}
 	if r.Raw == nil {
-		out.Body = b.body(r, s.fields)
+		out.Body = b.body(r, fields)
 	}
+	if r.Time < s.created {
+		b.older++
+	}
+	if len(b.first) < 5 {
+		b.first = append(b.first, out)
+	}
+	out.ID = s.identify(r)
 	if err := out.Check(b.latest); err != nil {
 		return err
 	}
@@ -150,7 +182,7 @@ func (s *importSender) identify(r *importfile.Reading) string {
 // body returns the JSON object of a reading. A value that does not fit its field is null.
 func (b *importBatch) body(r *importfile.Reading, fields []definition.Field) []byte {
 	body := []byte{'{'}
-	for i, f := range r.Fields {
+	for i, f := range append(r.Context, r.Fields...) {
 		if i > 0 {
 			body = append(body, ',')
 		}
@@ -185,13 +217,14 @@ type historyImport struct {
 	To       time.Time `json:"to"`
 	editapi.Imported
 	// Unfit counts the values that did not fit the types of their devices.
-	Unfit    int64    `json:"unfit"`
-	Warnings []string `json:"warnings,omitempty"`
+	Unfit           int64    `json:"unfit"`
+	OlderThanDevice int64    `json:"olderThanDevice"`
+	Warnings        []string `json:"warnings,omitempty"`
 }
 
 // result describes the readings, of which there must be some.
 func (b *importBatch) result(notes []string) historyImport {
-	r := historyImport{Readings: int64(len(b.readings)), Warnings: notes}
+	r := historyImport{Readings: int64(len(b.readings)), OlderThanDevice: b.older, Warnings: notes}
 	from, to := b.readings[0].time, b.readings[0].time
 	for _, e := range b.readings {
 		from, to = min(from, e.time), max(to, e.time)
@@ -207,7 +240,22 @@ func (b *importBatch) result(notes []string) historyImport {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s of the field %s did not fit the device's type and became null, such as %s", cli.Plural(u.count, "value"), name, u.example))
 	}
 	if len(b.unknown) > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("the hub does not know %s of the file, such as %s; no type applies to those readings", cli.Plural(len(b.unknown), "device"), b.unknown[0]))
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the hub does not know %s of the file, such as %s; no type applies to those readings, and no limited user will see them, unless you create the devices and repeat the import", cli.Plural(len(b.unknown), "device"), b.unknown[0]))
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.types)) {
+		if warning := b.types[name].warning(b.raw); warning != "" {
+			r.Warnings = append(r.Warnings, warning)
+		}
 	}
 	return r
+}
+
+func (r *historyImport) addNodeWarnings(raw bool) {
+	r.Warnings = append(r.Warnings, r.Imported.Warnings...)
+	for _, p := range r.Problems {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the drivers had %s with %s (%s), such as: %s", cli.Plural(p.Count, "problem"), cmp.Or(p.Field, "whole rows"), p.Kind, p.Example))
+	}
+	if raw && r.Filled < r.Readings {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%d of %s filled no field of a type; if a type is missing or wrong, apply the right type and run gemello type reread", r.Readings-r.Filled, cli.Plural(r.Readings, "row")))
+	}
 }

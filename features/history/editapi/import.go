@@ -1,7 +1,9 @@
 package editapi
 
 import (
+	"bytes"
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -9,10 +11,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/features/history/rowfile"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 )
 
@@ -24,7 +27,7 @@ const (
 )
 
 const (
-	// importedPartition is the partition of imported rows, which no log has.
+	// importedPartition is the partition of imported rows until the recorder has numbered their import.
 	importedPartition = -1
 	// offsetBits is the length of the hash that stands in for an offset. Queries multiply offsets by the
 	// number of events that a message can have.
@@ -34,7 +37,12 @@ const (
 
 // Import is the request that imports readings.
 type Import struct {
-	// Name says in the audit trail where the readings come from.
+	// ID joins several requests into one import. If it is empty, the node chooses an ID.
+	ID string `json:"id,omitempty"`
+	// Raw says that the readings are messages, which the drivers of their senders read.
+	Raw    bool `json:"raw,omitempty"`
+	DryRun bool `json:"dryRun,omitempty"`
+	// Name says where the readings come from.
 	Name     string    `json:"name,omitempty"`
 	Readings []Reading `json:"readings"`
 }
@@ -53,18 +61,20 @@ type Reading struct {
 }
 
 // rows returns the rows of the request, and a text that describes them.
-func (im *Import) rows(now time.Time) (rows *rowfile.Buffer, what string, err error) {
+func (im *Import) rows(now time.Time) (rows []history.Row, what string, err error) {
 	if len(im.Readings) == 0 {
 		return nil, "", errors.New("the request has no readings")
 	}
-	rows = new(rowfile.Buffer)
+	if len(im.ID) > 32 || strings.Trim(im.ID, "abcdefghijklmnopqrstuvwxyz0123456789") != "" {
+		return nil, "", errors.New("the ID of an import must have at most 32 lowercase letters and digits")
+	}
 	days, devices := map[int64]bool{}, map[string]bool{}
 	for i := range im.Readings {
 		row, err := im.Readings[i].row(now)
 		if err != nil {
 			return nil, "", fmt.Errorf("reading %d: %w", i+1, err)
 		}
-		rows.Add(&row)
+		rows = append(rows, row)
 		days[row.Time/dayMillis], devices[im.Readings[i].DeviceID] = true, true
 	}
 	if len(days) > MaxImportDays {
@@ -76,7 +86,7 @@ func (im *Import) rows(now time.Time) (rows *rowfile.Buffer, what string, err er
 	}
 	sorted := slices.Sorted(maps.Keys(days))
 	date := func(day int64) string { return time.UnixMilli(day * dayMillis).UTC().Format(time.DateOnly) }
-	what = fmt.Sprintf("readings of %s, %s to %s (%d from %.200q)", whose, date(sorted[0]), date(sorted[len(sorted)-1]), rows.Len(), cmp.Or(im.Name, "a request"))
+	what = fmt.Sprintf("readings of %s, %s to %s (%d from %.200q)", whose, date(sorted[0]), date(sorted[len(sorted)-1]), len(rows), cmp.Or(im.Name, "a request"))
 	return rows, what, nil
 }
 
@@ -142,4 +152,54 @@ func (r *Reading) bytes() (body []byte, err error) {
 func (r *Reading) Check(now time.Time) error {
 	_, err := r.row(now)
 	return err
+}
+
+// The limits of what drivers make of one request.
+const maxReadingsBytes, maxProblems, maxExamples = 16 * MaxImportBytes, 100, 5
+
+// runDrivers gives rows their readings, and describes the outcome in out.
+func (h *handler) runDrivers(ctx context.Context, rows []history.Row, out *Imported) error {
+	read, err := h.Types.NewReader(ctx)
+	if err != nil {
+		return err
+	}
+	size := 0
+	for i := range rows {
+		row := &rows[i]
+		typed, err := read(row)
+		if err != nil {
+			return err
+		}
+		row.Readings, size = bytes.Clone(typed.Readings), size+len(typed.Readings)
+		if size > maxReadingsBytes {
+			return fmt.Errorf("%w: the drivers make more than %d MiB of readings of the rows; import fewer rows at a time", device.ErrArgument, maxReadingsBytes>>20)
+		}
+		out.addProblems(typed.Problems)
+		if typed.Type != "" {
+			out.Filled++
+		}
+		for r := range device.Readings(row.Readings).All() {
+			if r.Error == nil && len(out.Examples) < maxExamples {
+				out.Examples = append(out.Examples, Reading{DeviceID: string(row.Key), Time: time.UnixMilli(cmp.Or(r.Time, row.Time)).UTC(), Body: r.JSON})
+			}
+		}
+	}
+	return nil
+}
+
+// Add adds the response to the next request of the same import, whose readings must be older.
+func (r *Imported) Add(next *Imported) {
+	r.Added, r.Skipped, r.Filled = r.Added+next.Added, r.Skipped+next.Skipped, r.Filled+next.Filled
+	r.Import, r.Examples, r.Warnings = next.Import, next.Examples, next.Warnings
+	r.addProblems(next.Problems)
+}
+
+func (r *Imported) addProblems(more []pastsql.Problem) {
+	for _, p := range more {
+		if i := slices.IndexFunc(r.Problems, func(known pastsql.Problem) bool { return known.Kind == p.Kind && known.Field == p.Field }); i >= 0 {
+			r.Problems[i].Count += p.Count
+		} else if len(r.Problems) < maxProblems {
+			r.Problems = append(r.Problems, p)
+		}
+	}
 }

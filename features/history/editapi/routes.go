@@ -1,6 +1,7 @@
 package editapi
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -9,16 +10,23 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/rowfile"
+	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
 	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/persistence/history"
 )
 
 // Editor changes the history of a hub, from any of its nodes. Each method audits its change.
 type Editor interface {
 	// Import adds the rows that no earlier import has added, and returns their number. what describes the
 	// rows for the audit trail.
-	Import(ctx context.Context, rows *rowfile.Buffer, what string, by device.Audit) (added int64, err error)
+	Import(ctx context.Context, rows *rowfile.Buffer, im history.Import, what string, by device.Audit) (added int64, err error)
+	// Imports returns the imports that can be undone, and for how long their rows are kept.
+	Imports(ctx context.Context) (_ history.Imports, keep time.Duration, _ error)
+	// Undo removes the rows of one of those imports, and returns their number.
+	Undo(ctx context.Context, id, what string, by device.Audit) (removed int64, err error)
 	// Warnings names the pipelines whose rows an import does not correct, given the time of its oldest reading.
 	Warnings(oldest, now time.Time) []string
 	// Delete hides the past and deletes the latest values of a device.
@@ -40,11 +48,18 @@ type Imported struct {
 	// Skipped counts the readings that the history already had from an import.
 	Skipped  int64    `json:"skipped"`
 	Warnings []string `json:"warnings,omitempty"`
+	// Import describes all requests of the import so far. It is nil if there is nothing to undo.
+	Import *Listed `json:"import,omitempty"`
+	// The rest is what drivers have made of raw rows. Filled counts the rows that have given a field a value.
+	Filled   int64             `json:"filled,omitempty"`
+	Problems []pastsql.Problem `json:"problems,omitempty"`
+	Examples []Reading         `json:"examples,omitempty"`
 }
 
-// Options configure the routes. All fields are required.
+// Options configure the routes. All fields but Types are required.
 type Options struct {
 	Editor Editor
+	Types  pastsql.Types // nil on a node without device types
 	// Now is the clock that gives messages their arrival times.
 	Now func() time.Time
 	// Endless is api.Admin.Endless.
@@ -61,6 +76,8 @@ func Routes(o Options) []rest.Route {
 	h := &handler{o, share.New(share.Options{What: "imports into the history", Size: 2, Reserved: 1, PerHolder: 1, Waiting: 16})}
 	return []rest.Route{
 		{Method: http.MethodPost, Path: "history/import", Name: "import_history", Right: users.Administer, Handle: h.importReadings},
+		{Method: http.MethodGet, Path: "history/imports", Name: "list_history_imports", Right: users.Administer, Handle: h.list},
+		{Method: http.MethodDelete, Path: "history/imports/{id}", Name: "undo_history_import", Right: users.Administer, Handle: h.undo},
 		{Method: http.MethodDelete, Path: "devices/{device}/history", Name: "delete_device_history", Right: users.Administer, Handle: h.delete},
 	}
 }
@@ -81,12 +98,33 @@ func (h *handler) importReadings(ctx context.Context, c *rest.Call) error {
 	}
 	ctx, cancel := h.Endless(c) // the import waits for a merge that is running
 	defer cancel()
-	added, err := h.Editor.Import(ctx, rows, what, c.Audit)
+	var out Imported
+	if request.Raw && h.Types != nil {
+		err = h.runDrivers(ctx, rows, &out)
+	}
+	if err != nil {
+		return err
+	} else if request.DryRun {
+		return c.Reply(http.StatusOK, rest.Marshal(out))
+	}
+	var buffer rowfile.Buffer
+	for i := range rows {
+		buffer.Add(&rows[i])
+	}
+	im := history.Import{ID: cmp.Or(request.ID, manifest.RandomID()), Name: fmt.Sprintf("%.100s", request.Name), Raw: request.Raw}
+	if out.Added, err = h.Editor.Import(ctx, &buffer, im, what, c.Audit); err != nil {
+		return err
+	}
+	all, keep, err := h.Editor.Imports(ctx)
 	if err != nil {
 		return err
 	}
+	if stored := all.Find(im.ID); stored != nil {
+		out.Import = listed(stored, keep)
+	}
 	oldest := slices.MinFunc(request.Readings, func(a, b Reading) int { return a.Time.Compare(b.Time) })
-	return c.Reply(http.StatusOK, rest.Marshal(Imported{added, int64(len(request.Readings)) - added, h.Editor.Warnings(oldest.Time, h.Now())}))
+	out.Skipped, out.Warnings = int64(len(rows))-out.Added, h.Editor.Warnings(oldest.Time, h.Now())
+	return c.Reply(http.StatusOK, rest.Marshal(out))
 }
 
 func (h *handler) delete(ctx context.Context, c *rest.Call) error {
@@ -98,4 +136,65 @@ func (h *handler) delete(ctx context.Context, c *rest.Call) error {
 		return err
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(deleted))
+}
+
+// Listed describes a [history.Import].
+type Listed struct {
+	ID      string    `json:"id"`
+	Name    string    `json:"name"`
+	Raw     bool      `json:"raw"`
+	Added   int64     `json:"added"`
+	From    time.Time `json:"from"`
+	To      time.Time `json:"to"`
+	Time    time.Time `json:"time"`
+	Expires time.Time `json:"expires"`
+}
+
+// List has the imports that can be undone, oldest first.
+type List struct {
+	Imports []*Listed `json:"imports"`
+}
+
+// Undone is the response to undoing an import.
+type Undone struct {
+	Removed  int64    `json:"removed"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+func listed(im *history.Import, keep time.Duration) *Listed {
+	at := func(ms int64) time.Time { return time.UnixMilli(ms).UTC() }
+	return &Listed{im.ID, im.Name, im.Raw, im.Added, at(im.Period.From), at(im.Period.To - 1), at(im.Time), at(im.Time).Add(keep)}
+}
+
+func (h *handler) list(ctx context.Context, c *rest.Call) error {
+	all, keep, err := h.Editor.Imports(ctx)
+	if err != nil {
+		return err
+	}
+	out := List{make([]*Listed, len(all))}
+	for i := range all {
+		out.Imports[i] = listed(&all[i], keep)
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(out))
+}
+
+func (h *handler) undo(ctx context.Context, c *rest.Call) error {
+	all, _, err := h.Editor.Imports(ctx)
+	if err != nil {
+		return err
+	}
+	im := all.Find(c.Path[4])
+	if im == nil {
+		return fmt.Errorf("%w: no import has the ID %.40q; list the imports with gemello history imports", device.ErrNoObject, c.Path[4])
+	}
+	ctx, cancel := h.Endless(c)
+	defer cancel()
+	out := Undone{Warnings: h.Editor.Warnings(time.UnixMilli(im.Period.From), h.Now())}
+	if out.Removed, err = h.Editor.Undo(ctx, im.ID, fmt.Sprintf("history/imports/%s (%q)", im.ID, im.Name), c.Audit); err != nil {
+		return err
+	}
+	if im.Shared {
+		out.Warnings = append(out.Warnings, "a later import had some of the removed readings too, and skipped them; if you want them back, repeat that import")
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(out))
 }

@@ -76,7 +76,7 @@ func (s *groupScope) narrow(ctx context.Context, f *history.Filter) (newcomers, 
 		keys = append(keys, id)
 		if at := created.UnixMilli(); at > max(f.From, 0) {
 			young.created[id], young.newest = at, max(young.newest, at)
-			f.Columns |= ownerColumns
+			f.Columns |= history.Key | history.Time | history.Partition
 		}
 	}
 	if err := members.Err(); err != nil {
@@ -155,7 +155,7 @@ func (h *handler) openVisible(ctx context.Context, r *deviceRequest, f history.F
 	if err != nil {
 		return nil, err
 	}
-	f.Columns |= ownerColumns
+	f.Columns |= history.Key | history.Time | history.Partition
 	s, err := r.reader.Open(ctx, history.Devices, f)
 	if created := d.Identity.Created().UnixMilli(); err == nil {
 		newcomers{map[string]int64{r.Device: created}, created}.hideEarlierDevices(s)

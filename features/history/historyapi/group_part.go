@@ -13,9 +13,6 @@ type newcomers struct {
 	newest  int64            // the greatest of those times
 }
 
-// ownerColumns tell to which device a row belongs.
-const ownerColumns = history.Key | history.Time | history.Partition
-
 // hideEarlierDevices makes a snapshot show its parts as a limited user sees them.
 func (n newcomers) hideEarlierDevices(s *history.Snapshot) {
 	for i, p := range s.Parts {

@@ -69,24 +69,11 @@ func findHeader(text string, o *Options) (best header) {
 // mayBeTime reports whether a cell below a time column is data. An export leaves $time empty in some rows.
 func mayBeTime(cell string) bool { return cell == "" || strings.ContainsAny(cell, "0123456789") }
 
-// withoutUnits empties the lines around the header of a Campbell logger's file. They name the logger, the
-// units and the statistics, and the line of the units would pass for the header.
-func withoutUnits(text string) string {
-	lines := strings.SplitAfterN(text, "\n", 5)
-	if len(lines) < 5 || !strings.HasPrefix(strings.TrimPrefix(text, `"`), "TOA5") {
-		return text
-	}
-	return "\n" + lines[1] + "\n\n" + lines[4]
-}
-
 // isFlux reports whether a row is the header of a table from InfluxDB 2. Such a file can have several tables
 // with different columns, each below annotations that begin with #.
 func isFlux(names []string) bool {
 	return slices.Contains(names, "_time") && slices.Contains(names, "table")
 }
-
-// fluxQueryColumns describe the query that made an export, so they differ between two exports of one row.
-const fluxQueryColumns = "result table _start _stop"
 
 func appendTexts(texts []string, row *csvrows.Row) []string {
 	for _, c := range row.Cells[:row.Width()] {
@@ -96,7 +83,10 @@ func appendTexts(texts []string, row *csvrows.Row) []string {
 }
 
 func openCSV(text string, o *Options) (*table, error) {
-	h := findHeader(withoutUnits(text), o)
+	if lines := strings.SplitAfterN(text, "\n", 5); len(lines) == 5 && strings.HasPrefix(strings.TrimPrefix(text, `"`), "TOA5") {
+		text = "\n" + lines[1] + "\n\n" + lines[4] // a Campbell logger's line of units would pass for the header
+	}
+	h := findHeader(text, o)
 	if h.names == nil {
 		return nil, errors.New("the file has no row that can be read as a CSV header")
 	}
@@ -151,7 +141,7 @@ func (h header) each(o *Options, visit func(*record) error) error {
 		for i, cell := range cells {
 			switch {
 			case cell == "", h.names[i] == "" && i == 0 && isDigits(cell): // pandas and R number their rows
-			case flux && o.Raw && among(fluxQueryColumns, h.names[i]):
+			case flux && o.Raw && among("result table _start _stop", h.names[i]): // these differ between two exports of a row
 			case h.names[i] == "":
 				return fmt.Errorf("%s has the value %.40q in column %d, which has no name in the header on line %d", r.place, cell, i+1, h.line)
 			default:

@@ -193,3 +193,15 @@ func (m *Manifest) Size() (rows, bytes int64) {
 	}
 	return rows, bytes
 }
+
+// MayHaveImport reports whether the file can have rows of an import.
+func (f *File) MayHaveImport(im *history.Import) bool {
+	return f.FirstImport <= im.Number && im.Number <= f.LastImport && f.Arrived().Overlaps(im.Period)
+}
+
+// KeptImports returns a copy of the imports that can still have rows.
+func (m *Manifest) KeptImports() history.Imports {
+	return slices.DeleteFunc(slices.Clone(m.Imports), func(im history.Import) bool {
+		return im.Added == 0 || !slices.ContainsFunc(m.Files, func(f File) bool { return f.MayHaveImport(&im) })
+	})
+}

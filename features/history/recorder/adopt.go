@@ -26,6 +26,9 @@ import (
 // Repeating an import is therefore safe at any point. A list of imported files would be cheaper, but would
 // miss a file that has grown, and would have to follow expiry and deletions.
 //
+// A row belongs to the first import that has it, so undoing a repetition removes nothing. A later import replaces
+// the row only if skipping would leave a wrong answer: the row is now raw, or is now meant for a newer device.
+//
 // Imported rows never share a file with rows from the log, because they expire by the time of their import.
 const (
 	// smallImportBytes is the size below which a file takes up the rows of further imports on the same day.
@@ -34,6 +37,8 @@ const (
 	maxImportsPerDay = 16
 	// maxImportedFiles keeps imports from pushing other files out of the manifest.
 	maxImportedFiles = maxFiles / 2
+	// maxImports limits the imports that a manifest describes. The oldest descriptions make room.
+	maxImports = 10_000
 )
 
 var (
@@ -64,12 +69,36 @@ func (r *Recorder) Stage(ctx context.Context, rows *rowfile.Buffer) (staged mani
 	return staged, pin.Release, nil
 }
 
+// Origin describes the import of a staged file.
+type Origin struct {
+	// Import needs only ID, Name and Raw. Without an ID, the manifest does not describe the import.
+	history.Import
+	// Created returns when the present device with an ID was created, or 0. It is required with an ID.
+	Created func(ctx context.Context, deviceID string) (int64, error)
+}
+
 // Adopt takes step 2 of an import, on the node that records. It returns how many rows were new.
 // [Options.Deleted] must know all deletions that were stored before the import began.
-func (r *Recorder) Adopt(ctx context.Context, staged manifest.File) (added int64, err error) {
+func (r *Recorder) Adopt(ctx context.Context, staged manifest.File, from Origin) (added int64, err error) {
 	if _, ok := manifest.ParseFileName(staged.Name); !ok {
 		return 0, fmt.Errorf("%.100q is not the name of a history file", staged.Name)
 	}
+	return r.edit(ctx, func(ctx context.Context, s *session, e *importEdit) (int64, error) {
+		defer s.release(staged)
+		spans, all, err := s.spansOf(ctx, staged)
+		if err != nil {
+			return 0, err
+		}
+		e.note.Period = all
+		if added, err = s.adopt(ctx, staged, from, e); err != nil {
+			return 0, err
+		}
+		return added, e.announce(ctx, spans...) // even if the history already had the rows
+	})
+}
+
+// edit changes the imports during the tidier's turn, and returns the result of change.
+func (r *Recorder) edit(ctx context.Context, change func(context.Context, *session, *importEdit) (int64, error)) (rows int64, err error) {
 	if s := r.sessionOf(history.Devices); s == nil || s.ctx.Err() != nil {
 		if err := r.Flush(ctx); err != nil { // opens a session
 			return 0, err
@@ -81,13 +110,19 @@ func (r *Recorder) Adopt(ctx context.Context, staged manifest.File) (added int64
 		if s == nil {
 			return errSuperseded
 		}
-		defer s.release(staged)
 		bound, cancel := s.bind(ctx)
 		defer cancel()
-		added, err = s.adoptAndAnnounce(bound, staged)
+		if err := s.announceLeftover(bound); err != nil {
+			return err
+		}
+		current, _ := s.manifests()
+		now, _ := s.clock()
+		e := &importEdit{s: s, imports: current.KeptImports(), note: manifest.Unannounced{Imported: now}, removedSpans: map[string]Span{}}
+		rows, err = change(bound, s, e)
+		s.release(e.written...)
 		return err
 	})
-	return added, err
+	return rows, err
 }
 
 // rowID identifies an imported row.
@@ -100,7 +135,7 @@ func idOf(row *history.Row) rowID { return rowID{string(row.Key), row.Time, row.
 
 const idColumns = history.Key | history.Time | history.Offset
 
-func (s *session) adopt(ctx context.Context, staged manifest.File, note manifest.Unannounced) (added int64, err error) {
+func (s *session) adopt(ctx context.Context, staged manifest.File, from Origin, e *importEdit) (added int64, err error) {
 	deleted, err := s.o.Deleted()
 	if err != nil {
 		return 0, err
@@ -121,19 +156,44 @@ func (s *session) adopt(ctx context.Context, staged manifest.File, note manifest
 			return 0, err
 		}
 	}
-	filter := rowsOf(slices.Sorted(maps.Keys(keys)), idColumns)
+	current, _ := s.manifests()
+	im := cmp.Or(e.imports.Find(from.ID), &from.Import)
+	if im.Number == 0 && im.ID != "" {
+		im.Number, im.Time = current.LastImport+1, e.note.Imported
+	}
+	devices, created := slices.Sorted(maps.Keys(keys)), map[string]int64{}
+	var lookupErr error
+	superseded := func(row *history.Row) bool {
+		id := idOf(row)
+		if !fresh[id] || (from.Raw && row.ImportedAsReading()) {
+			return fresh[id]
+		}
+		if owner := e.imports.Of(row); owner != nil && owner != im && im.ID != "" {
+			if _, known := created[id.key]; !known && lookupErr == nil {
+				created[id.key], lookupErr = from.Created(ctx, id.key)
+			}
+			if owner.Time < created[id.key] {
+				return true
+			}
+			owner.Shared = true
+		}
+		delete(fresh, id)
+		return false
+	}
 	earlier := map[int64][]manifest.File{}
 	for _, f := range s.importsOf(days) {
 		if f.Purged < deleted.Stamp() { // the purge has stopped at a damaged file
 			return 0, errors.New("an imported file of the same days is missing or damaged; run gemello status for its name")
 		}
-		earlier[f.Day] = append(earlier[f.Day], f)
-		if err := s.eachRow(ctx, f, filter, func(row *history.Row) error { delete(fresh, idOf(row)); return nil }); err != nil {
-			return 0, err
+		if f, err = e.remove(ctx, f, devices, superseded); err != nil || lookupErr != nil {
+			return 0, cmp.Or(err, lookupErr)
+		}
+		if f.Rows > 0 {
+			earlier[f.Day] = append(earlier[f.Day], f)
 		}
 	}
 	if added = int64(len(fresh)); added == 0 {
-		return 0, nil
+		return 0, s.commit(ctx, e.apply) // earlier imports are now shared
 	}
 	buffers := map[int64]*rowfile.Buffer{}
 	err = s.eachRow(ctx, staged, rowsOf(nil, history.AllColumns), func(row *history.Row) error {
@@ -141,12 +201,18 @@ func (s *session) adopt(ctx context.Context, staged manifest.File, note manifest
 			if delete(fresh, id); buffers[day] == nil {
 				buffers[day] = new(rowfile.Buffer)
 			}
+			row.Partition = history.ImportPartition(im.Number, from.Raw)
+			im.Period = im.Period.Join(history.Period{From: row.Time, To: row.Time + 1})
 			buffers[day].Add(row)
 		}
 		return nil
 	})
+	im.Added += added
+	if im.Number > current.LastImport {
+		e.imports = append(e.imports, *im)
+	}
 	if err == nil {
-		err = s.storeImport(ctx, buffers, earlier, deleted.Stamp(), note)
+		err = s.storeImport(ctx, buffers, earlier, deleted.Stamp(), im.Number, e)
 	}
 	if err != nil {
 		return 0, err
@@ -163,33 +229,26 @@ func (s *session) importsOf(days map[int64]bool) []manifest.File {
 
 // storeImport writes and commits the new rows of each day. earlier has the imported files by day, which
 // have all been purged up to the stamp purged.
-func (s *session) storeImport(ctx context.Context, rows map[int64]*rowfile.Buffer, earlier map[int64][]manifest.File, purged int64, note manifest.Unannounced) error {
+func (s *session) storeImport(ctx context.Context, rows map[int64]*rowfile.Buffer, earlier map[int64][]manifest.File, purged int64, number int32, e *importEdit) error {
 	ctx, end := s.o.begin(ctx, "merge")
 	defer end()
 	now, uptime := s.clock()
-	var files, absorbed []manifest.File
-	defer func() { s.release(files...) }()
 	for _, day := range slices.Sorted(maps.Keys(rows)) {
 		inputs := s.o.planAbsorption(earlier[day], now)
-		files, absorbed = append(files, manifest.File{Day: day, Level: manifest.Hourly, Uptime: uptime, Imported: now, Purged: purged}), append(absorbed, inputs...)
-		if err := s.writeImport(ctx, &files[len(files)-1], rows[day], inputs); err != nil {
+		f := manifest.File{Day: day, Level: manifest.Hourly, Uptime: uptime, Imported: now, FirstImport: number, LastImport: number, Purged: purged}
+		err := s.writeImport(ctx, &f, rows[day], inputs)
+		e.written, e.retired = append(e.written, f), append(e.retired, inputs...)
+		if err != nil {
 			return err
 		}
 	}
-	change := func(m *manifest.Manifest) {
-		for _, f := range absorbed {
-			m.Retire(f)
-		}
-		m.Files = append(m.Files, files...)
-		m.Unannounced = note
-	}
 	current, _ := s.manifests()
 	planned := current.Clone()
-	change(planned)
+	e.apply(planned)
 	if err := s.checkRoom(ctx, planned); err != nil {
 		return err
 	}
-	return s.commit(ctx, change)
+	return s.commit(ctx, e.apply)
 }
 
 // planAbsorption returns the imported files of one day that are merged with new rows. Their rows are then
@@ -230,6 +289,7 @@ func (s *session) writeImport(ctx context.Context, f *manifest.File, rows *rowfi
 		}
 		defer stored.Close()
 		all = append(all, file)
+		f.FirstImport, f.LastImport = min(f.FirstImport, input.FirstImport), max(f.LastImport, input.LastImport)
 	}
 	return s.writeMerged(ctx, f, all)
 }

@@ -35,25 +35,6 @@ func (s *session) spansOf(ctx context.Context, staged manifest.File) (spans []Sp
 	return spans, all, err
 }
 
-// adoptAndAnnounce adopts the rows of a staged file, and announces them even if the history already had them.
-func (s *session) adoptAndAnnounce(ctx context.Context, staged manifest.File) (added int64, err error) {
-	if s.o.Announce == nil {
-		return s.adopt(ctx, staged, manifest.Unannounced{})
-	}
-	if err := s.announceLeftover(ctx); err != nil {
-		return 0, err
-	}
-	spans, all, err := s.spansOf(ctx, staged)
-	if err != nil {
-		return 0, err
-	}
-	now, _ := s.clock()
-	if added, err = s.adopt(ctx, staged, manifest.Unannounced{Period: all, Imported: now}); err != nil {
-		return 0, err
-	}
-	return added, s.announce(ctx, now, spans)
-}
-
 // announceLeftover announces an import that was interrupted after its commit. The caller has the tidier's turn.
 func (s *session) announceLeftover(ctx context.Context) error {
 	current, _ := s.manifests()
@@ -65,7 +46,7 @@ func (s *session) announceLeftover(ctx context.Context) error {
 
 func (s *session) announce(ctx context.Context, imported int64, spans []Span) error {
 	if err := s.o.Announce(ctx, imported, spans); err != nil {
-		return fmt.Errorf("imported readings are in the history, but the hub cannot start their repairs yet, and keeps trying: %w", err)
+		return fmt.Errorf("the imported readings have changed, but the hub cannot start their repairs yet, and keeps trying: %w", err)
 	}
 	if current, _ := s.manifests(); current.Unannounced.IsZero() {
 		return nil

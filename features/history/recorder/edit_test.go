@@ -27,6 +27,7 @@ type editRig struct {
 	all      []deletions.Deletion
 	set      atomic.Pointer[deletions.Set]
 	imported []string
+	origin   Origin          // of the next import
 	gone     map[string]bool // of the sent messages
 }
 
@@ -71,7 +72,7 @@ func (r *editRig) adopt(n *node, tag string, devices []string, daysAgo ...int) (
 		return 0, err
 	}
 	defer release()
-	if added, err = n.Adopt(r.t.Context(), staged); err == nil {
+	if added, err = n.Adopt(r.t.Context(), staged, r.origin); err == nil {
 		r.imported = slices.Compact(slices.Sorted(slices.Values(append(r.imported, bodies...))))
 	}
 	return added, err

@@ -93,8 +93,13 @@ func (s *session) purgeFile(ctx context.Context, f *manifest.File, deleted delet
 	if err != nil || f.Rows == old.Rows || f.Rows == 0 {
 		return err
 	}
+	return s.writeWithout(ctx, f, old, func(row *history.Row) bool { return deleted.Hides(row.Key, row.Time, old.Purged) })
+}
+
+// writeWithout is writeFile for the rows of old for which drop returns false.
+func (s *session) writeWithout(ctx context.Context, f *manifest.File, old manifest.File, drop func(*history.Row) bool) error {
 	options := rowfile.WriterOptions{BinaryKeys: old.BinaryKeys}
-	err = s.eachRow(ctx, old, rowsOf(nil, history.Time|history.Readings), func(row *history.Row) error {
+	err := s.eachRow(ctx, old, rowsOf(nil, history.Time|history.Readings), func(row *history.Row) error {
 		options.Readings = options.Readings || len(row.Readings) > 0
 		return nil
 	})
@@ -109,7 +114,7 @@ func (s *session) purgeFile(ctx context.Context, f *manifest.File, deleted delet
 		options.Fields = s.planColumns(sample)
 		out := rowfile.NewWriter(w, options)
 		err := s.eachRow(ctx, old, rowsOf(nil, history.AllColumns), func(row *history.Row) error {
-			if deleted.Hides(row.Key, row.Time, old.Purged) {
+			if drop(row) {
 				return nil
 			}
 			return out.Write(row)
