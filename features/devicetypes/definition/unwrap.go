@@ -2,6 +2,7 @@ package definition
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -36,13 +37,12 @@ func (n *Names) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, &(*n)[0])
 }
 
-// MarshalYAML writes a single name without brackets.
-func (n Names) MarshalYAML() (any, error) {
-	if len(n) == 1 {
-		return n[0], nil
-	}
-	return []string(n), nil
+// IsSenML reports whether the driver's pairs and time are those of SenML.
+func (d *Driver) IsSenML() bool {
+	return d.Pairs != nil && d.Pairs.Name == "n" && slices.Contains(d.Pairs.Value, "v") && senMLTime.MatchString(d.Time)
 }
+
+var senMLTime = regexp.MustCompile(`^t?$|\bbt\b`)
 
 // NeedsUpgrade reports whether the type has a setting that the first release with types would ignore.
 func (t *Type) NeedsUpgrade() bool {
@@ -50,9 +50,6 @@ func (t *Type) NeedsUpgrade() bool {
 		return d.Envelope != "" || d.Each != "" || d.Pairs != nil || d.MaxAge != "" || d.Schema != ""
 	})
 }
-
-// maxAlternatives limits the members that can hold the value of a pair.
-const maxAlternatives = 8
 
 // normalizeUnwrapping checks the settings envelope, each and pairs of the driver with an index.
 func (d *Driver) normalizeUnwrapping(i int) error {
@@ -70,6 +67,7 @@ func (d *Driver) normalizeUnwrapping(i int) error {
 	case d.Pairs == nil:
 		return nil
 	}
+	const maxAlternatives = 8
 	names := append([]string{d.Pairs.Name}, d.Pairs.Value...)
 	unusable := slices.ContainsFunc(names, func(name string) bool { return name == "" || len(name) > MaxText })
 	if unusable || len(d.Pairs.Value) == 0 || len(d.Pairs.Value) > maxAlternatives || slices.Contains(d.Pairs.Value, d.Pairs.Name) {

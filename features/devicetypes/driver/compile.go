@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/query"
 	"github.com/gemello/gemello/features/devicetypes/definition"
+	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
@@ -32,6 +33,7 @@ type Type struct {
 	// conditions has the drivers' conditions. Only the last driver can be without one.
 	conditions  expressions
 	whenPayload bool     // a condition reads the payload
+	takesFrames bool     // some driver takes the frames of uplinks
 	keys        [][]byte // of each field, the JSON up to its value
 	// plain takes a JSON message that no driver can read. It has no values, and only hides the members
 	// that are named like fields, because their units are unknown.
@@ -53,9 +55,13 @@ func (x *expressions) queries() (queries []*sql.Query) {
 
 // compiled is one driver.
 type compiled struct {
-	format  payload.Format
-	zone    *timezone.Zone
-	hasTime bool
+	*definition.Driver
+	format      payload.Format
+	zone        *timezone.Zone
+	hasTime     bool
+	maxAge      windows.Tick // 0: any age
+	takesFrames bool
+	reads       map[string]bool // the members that the sources read, in lower case
 	// sources has one element for each field, and a last one for the time.
 	sources []source
 	// members says what to do with the members of an event, by their names in lower case.
@@ -100,7 +106,7 @@ func Compile(d *definition.Type, rules windows.Rules) (*Type, error) {
 }
 
 func (t *Type) newDriver() *compiled {
-	c := &compiled{sources: make([]source, len(t.Fields)+1), members: map[string]*member{}}
+	c := &compiled{sources: make([]source, len(t.Fields)+1), members: map[string]*member{}, reads: map[string]bool{}}
 	for i := range t.Fields {
 		c.members[strings.ToLower(t.Fields[i].Name)] = &member{hidden: true}
 	}
@@ -109,9 +115,19 @@ func (t *Type) newDriver() *compiled {
 
 func (t *Type) addDriver(i int, d *definition.Driver) error {
 	c, settings := t.newDriver(), d.Payload()
-	settings.DecoderRules = t.rules
-	if c.format, c.hasTime = payload.NewFormat(settings), d.Time != ""; c.format.Err() != nil {
-		return &definition.Error{Path: definition.InDriver(i, "proto"), Err: c.format.Err()}
+	c.Driver, settings.DecoderRules = d, t.rules
+	if c.format, c.hasTime = payload.NewFormat(settings), d.Time != "" && !d.IsSenML(); c.format.Err() != nil {
+		key := "proto"
+		if d.Schema != "" {
+			key = "schema"
+		}
+		return &definition.Error{Path: definition.InDriver(i, key), Err: c.format.Err()}
+	}
+	t.chooseInput(i, c)
+	age, _ := duration.Parse(d.MaxAge) // 0 after an error
+	c.maxAge = windows.TickOfMillis(age.Milliseconds())
+	if d.MaxAge != "" && c.maxAge == 0 {
+		return definition.Invalid(definition.InDriver(i, "max_age"), "invalid value %.40q; expected a duration above 0, such as 12h or 30d", d.MaxAge)
 	}
 	if d.Zone != "" {
 		zone, ok := timezone.Find(d.Zone)
@@ -131,14 +147,16 @@ func (t *Type) addDriver(i int, d *definition.Driver) error {
 	for n := range t.Fields {
 		name := t.Fields[n].Name
 		if text, ok := d.Select[name]; !ok {
-			if c.takeMember(n, name); strings.Contains(name, ".") {
+			if c.takeMember(n, name); strings.Contains(name, ".") && d.Pairs == nil {
 				t.Warnings = append(t.Warnings, definition.Invalid(definition.InDriver(i), "the field %s reads a member with a dot in its name; for a nested member, add it to 'select'", name).Error())
 			}
 		} else if err := t.takeExpression(c, n, text, definition.InDriver(i, "select", name)); err != nil {
 			return err
 		}
 	}
-	if c.hasTime {
+	if d.IsSenML() {
+		c.takeMember(len(t.Fields), "bt")
+	} else if c.hasTime {
 		if err := t.takeExpression(c, len(t.Fields), d.Time, definition.InDriver(i, "time")); err != nil {
 			return err
 		}
@@ -151,6 +169,7 @@ func (t *Type) addDriver(i int, d *definition.Driver) error {
 func (c *compiled) takeMember(source int, name string) {
 	c.sources[source].member = name
 	key := strings.ToLower(name)
+	c.reads[key] = true
 	if c.members[key] == nil {
 		c.members[key] = &member{}
 	}
@@ -168,6 +187,10 @@ func (t *Type) takeExpression(c *compiled, source int, text string, path []strin
 	}
 	if isTime && c.zone != nil && x.Query.OutputColumns()[0].Kind == windows.Datetime {
 		return definition.Invalid(path, "the expression gives a datetime, to which 'zone' does not apply; remove 'zone', and convert a local time with AT TIME ZONE")
+	}
+	for _, operand := range x.Operands() {
+		first, _, _ := strings.Cut(strings.ToLower(operand.Text), ".")
+		c.reads[first] = true
 	}
 	if name := x.Member(); name != "" {
 		c.takeMember(source, name)

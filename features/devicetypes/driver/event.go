@@ -56,8 +56,9 @@ func (r *Reader) event(dst device.Readings, c *compiled, s *sql.Scanner, text []
 			r.addField(i, v)
 		}
 	}
-	at := r.time(c, s, len(r.object) > members)
-	return dst.Append(at, append(bytes.TrimSuffix(r.object, []byte(",")), '}')), nil
+	r.line.hasValues = len(r.object) > members
+	r.line.time, r.line.badTime = r.time(c, s, r.line.hasValues)
+	return dst.Append(r.line.time, append(bytes.TrimSuffix(r.object, []byte(",")), '}')), nil
 }
 
 // seenMember is a member of an earlier event.

@@ -3,8 +3,10 @@ package driver
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/devicetypes/unwrap"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/logrecord"
@@ -48,9 +50,12 @@ type Reader struct {
 	message  *Message
 	envelope sql.Envelope
 	problems []Problem
-	clock    windows.Tick // see Clock
+	clock    windows.Tick   // see Clock
+	uplink   *unwrap.Uplink // nil unless the driver reads the frame of an uplink
+	lines    []line
 
 	// The current event.
+	line   line
 	found  []found // by source
 	object []byte  // the reading so far
 	name   []byte  // of a member, in lower case
@@ -84,13 +89,20 @@ func (r *Reader) Read(dst device.Readings, m *Message, functions sql.Functions) 
 	r.clock = 0
 	start := len(dst)
 	r.decoder.Reset(m.Body)
+	if r.t.takesFrames {
+		batch, _ := r.decoder.Decode(&payload.Format{})
+		r.uplink = unwrap.ParseUplink(m.Body, batch.Events)
+	}
 	driver = r.choose()
+	if driver != Unread && !r.t.drivers[driver].takesFrames {
+		r.uplink = nil
+	}
 	dst = r.read(dst, driver)
 	if len(dst)-start > r.room() { // not even an error fits
 		dst = dst[:start]
 	}
 	r.decoder.Reset(nil)
-	r.message, r.decoder.Functions = nil, nil
+	r.message, r.decoder.Functions, r.uplink = nil, nil, nil
 	return dst, driver, r.problems
 }
 
@@ -123,6 +135,9 @@ func (r *Reader) choose() int {
 
 // firstEvent returns the first event of the current message as JSON, or nil.
 func (r *Reader) firstEvent() []byte {
+	if r.uplink != nil && r.uplink.JSON != nil {
+		return r.uplink.JSON
+	}
 	batch, _ := r.decoder.Decode(&payload.Format{})
 	if len(batch.Events) == 0 {
 		return nil
@@ -152,27 +167,32 @@ func (r *Reader) withProperties(event []byte) []byte {
 
 func (r *Reader) read(dst device.Readings, driver int) device.Readings {
 	body := r.message.Body
+	if r.uplink != nil && r.uplink.Fault == "" {
+		if body = r.uplink.Frame; len(body) == 0 {
+			return append(dst, device.NoReadings...)
+		}
+	}
 	kind, reason := NoDriver, "no driver's condition holds"
 	if driver != Unread {
 		c := r.t.drivers[driver]
 		r.envelope.Twin = r.message.Twin[c.from:c.to]
-		if c.format.IsJSON() { // one plain object, the usual payload, needs no decoder
+		if c.format.IsJSON() && c.Each == "" && c.Pairs == nil { // one plain object, the usual payload, needs no decoder
 			if out, err := r.event(dst, c, r.scanners[driver], device.JSONText(body), true); err == nil && len(out)-len(dst) <= r.room() {
 				return out
 			} else if err == nil {
 				r.problems = r.problems[:0] // they are found again
 			}
 		}
-		batch, fault := r.decoder.Decode(&c.format)
+		batch, fault := r.decode(c)
 		if fault == nil {
 			return r.batch(dst, c, r.scanners[driver], batch)
 		}
 		kind, reason = Unreadable, fmt.Sprintf("driver %d cannot read the message: %s", driver+1, fault.Detail)
 	}
 	r.note(kind, "", func() string { return reason + "; the message is " + preview(body) })
-	if r.isJSON() {
+	if (r.uplink == nil || driver == Unread) && r.isJSON() {
 		batch, _ := r.decoder.Decode(&payload.Format{})
-		return r.batch(dst, r.t.plain, nil, batch)
+		return r.batch(dst, r.t.plain, nil, unwrap.Batch{Batch: batch})
 	}
 	return r.appendError(dst, reason)
 }
@@ -190,19 +210,25 @@ func (r *Reader) isJSON() bool {
 
 // batch appends the readings of some events. If they are too large, it leaves out the members that are
 // not fields.
-func (r *Reader) batch(dst device.Readings, c *compiled, s *sql.Scanner, b payload.Batch) device.Readings {
+func (r *Reader) batch(dst device.Readings, c *compiled, s *sql.Scanner, b unwrap.Batch) device.Readings {
 	if len(b.Events) == 0 {
 		return append(dst, device.NoReadings...)
 	}
 	start, problems := len(dst), len(r.problems)
 	for _, whole := range []bool{true, false} {
-		dst, r.problems = dst[:start], r.problems[:problems]
+		dst, r.problems, r.lines = dst[:start], r.problems[:problems], r.lines[:0]
 		for i := 0; i < len(b.Events) && len(dst)-start <= r.room(); i++ {
 			b.Enter(i, &r.envelope)
+			r.line = line{from: len(dst)}
 			dst = r.eventOrError(dst, c, s, &b.Events[i], whole)
+			r.line.to = len(dst)
+			r.lines = append(r.lines, r.line)
 		}
-		if len(dst)-start > r.room() {
+		if dst = r.sorted(dst); len(dst)-start > r.room() {
 			continue
+		}
+		if b.Missing != "" && len(r.problems) == 0 && !slices.ContainsFunc(r.lines, func(l line) bool { return l.hasValues }) {
+			r.note(Unreadable, "", func() string { return "found no field and no " + b.Missing + " in " + preview(b.Events[0].JSON) })
 		}
 		if !whole {
 			r.note(TooLarge, "", func() string { return "the readings have only the type's fields; send fewer events in one message" })

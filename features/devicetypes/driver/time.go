@@ -20,34 +20,48 @@ const firstMillis = 1e11
 // time. It reports false if the message has no readable time.
 func (r *Reader) Clock() (windows.Tick, bool) { return r.clock, r.clock != 0 }
 
-// time returns the time of the current event in Unix milliseconds, or 0 for the arrival.
-func (r *Reader) time(c *compiled, s *sql.Scanner, hasValues bool) int64 {
-	arrival := r.message.Arrival
+// time returns the time of the current event in Unix milliseconds, or 0 for the arrival. It also reports
+// whether that time replaces a bad time.
+func (r *Reader) time(c *compiled, s *sql.Scanner, hasValues bool) (_ int64, bad bool) {
 	v := r.value(c, s, len(r.t.Fields), timeField)
 	if v.IsNull() {
-		if c.hasTime && hasValues { // a status message needs no time
+		if c.hasTime && hasValues && !r.message.Imported { // a status message needs no time, and an import has its own
 			r.note(BadTime, timeField, func() string { return "the time is missing" })
 		}
-		if r.message.Bag == "" {
-			return 0
-		}
-		created, ok := r.envelope.Created()
+		sent, ok := r.sent()
 		if !ok {
-			return 0
+			return 0, false
 		}
-		v = windows.DatetimeOf(created)
-		c = r.t.plain // which has no zone
+		v = windows.DatetimeOf(sent)
 	}
-	t, ok := timeOf(v, c.zone, arrival)
+	t, ok := timeOf(v, c.zone, r.message.Arrival)
 	if ok {
 		r.clock = max(r.clock, t, windows.Millisecond)
 	}
-	if ok && sql.PlausibleTime(t, arrival) {
-		return t.Millis()
+	tooOld := c.maxAge > 0 && !r.message.Imported && t < r.message.Arrival-c.maxAge
+	if ok && !tooOld && PlausibleTime(t, r.message.Arrival) {
+		return t.Millis(), false
 	}
 	example := v // so that only a problem moves a value to the heap
 	r.note(BadTime, timeField, func() string { return jsonText(&example) })
-	return 0
+	return 0, true
+}
+
+// sent returns the time of the current uplink, or the creation time of the current message.
+func (r *Reader) sent() (windows.Tick, bool) {
+	if r.uplink != nil && r.uplink.Time != 0 {
+		return r.uplink.Time, true
+	}
+	if r.message.Bag == "" {
+		return 0, false
+	}
+	return r.envelope.Created()
+}
+
+// PlausibleTime is [sql.PlausibleTime] without the year 2000, in which clock chips restart after a power cut.
+func PlausibleTime(t, arrival windows.Tick) bool {
+	const year2001 = 978_307_200_000 * windows.Millisecond
+	return t >= year2001 && sql.PlausibleTime(t, arrival)
 }
 
 // timeOf reads ISO 8601, or Unix seconds or milliseconds. A datetime that an expression has computed is

@@ -112,7 +112,11 @@ func (c *column) fieldName(path ...string) string {
 	if c.prefix != "" {
 		path = append([]string{c.prefix}, path...)
 	}
-	return strings.Join(path, "_")
+	name := strings.Join(path, "_")
+	if c.forms[0].settings.Pairs != nil { // a name such as Line1.Oven.Heat would need brackets in every query
+		name = strings.ReplaceAll(name, ".", "_")
+	}
+	return name
 }
 
 // isCoordinate reports whether the column has one of some names, and only numbers up to a limit.

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/draft"
 	"github.com/gemello/gemello/features/devicetypes/driver"
+	"github.com/gemello/gemello/features/devicetypes/unwrap"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -31,6 +32,7 @@ type form struct {
 	prefix string
 	// unnamed is set for CSV without a header line.
 	unnamed bool
+	ownTime string // the time of an element, which is better than that of its batch
 
 	messages []*message
 	driver   *draft.Driver
@@ -41,7 +43,7 @@ type form struct {
 type message struct {
 	*driver.Sample
 	events [][]leaf
-	single bool // the payload is one JSON object, so a condition can read it
+	outer  []leaf // what a condition can read, if the payload is one JSON object
 }
 
 // formOf returns the form of a message and its events as JSON. If no driver can read the message, the form
@@ -49,9 +51,9 @@ type message struct {
 func formOf(s *driver.Sample, body []byte) (f *form, events [][]byte, reason string) {
 	const binary = "binary messages have no driver; add one with the format cbor, protobuf, or bytes with a decoder. They come from"
 	f = &form{title: "JSON"}
-	if events = decode(f, body); events != nil {
+	if events = decode(f, s, body); events != nil {
 		if component := s.Properties["$.sub"]; draft.Usable(component) {
-			f.title, f.prefix, f.settings.When = "JSON of the component "+component, component, draft.Component+" = "+draft.Quote(component)
+			f.title, f.prefix, f.settings.When = f.title+" of the component "+component, component, draft.Component+" = "+draft.Quote(component)
 		}
 		return f, events, ""
 	}
@@ -63,7 +65,7 @@ func formOf(s *driver.Sample, body []byte) (f *form, events [][]byte, reason str
 	if len(text) > 0 && !bytes.ContainsAny(text[:1], "{[<") {
 		for _, f := range []*form{{title: "line protocol", settings: definition.Driver{Format: pipeline.Influx}}, csvForm(text, s)} {
 			if f != nil {
-				if events = decode(f, body); events != nil {
+				if events = decode(f, s, body); events != nil {
 					return f, events, ""
 				}
 			}
@@ -73,7 +75,7 @@ func formOf(s *driver.Sample, body []byte) (f *form, events [][]byte, reason str
 }
 
 // decode returns the first events of a payload, or nil unless they are all objects.
-func decode(f *form, body []byte) (events [][]byte) {
+func decode(f *form, s *driver.Sample, body []byte) (events [][]byte) {
 	settings := f.settings.Payload()
 	if settings.Validate() != nil {
 		return nil
@@ -84,6 +86,9 @@ func decode(f *form, body []byte) (events [][]byte) {
 	batch, fault := decoder.Decode(&format)
 	if fault != nil {
 		return nil
+	}
+	if format.IsJSON() && len(batch.Events) > 0 && unwrap.ParseUplink(body, batch.Events) == nil { // an uplink's arrays describe the radio
+		batch.Events = unwrapJSON(f, unwrap.Batch{Batch: batch}, windows.TickOf(s.Arrival))
 	}
 	for _, e := range batch.Events[:min(len(batch.Events), maxEvents)] {
 		if e.Err != nil || !isObject(e.JSON) {

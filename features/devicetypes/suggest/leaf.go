@@ -19,7 +19,8 @@ type leaf struct {
 	path  []string
 	value windows.Value
 	// measurement is set for the fields of line protocol, whose names mean something else in each measurement.
-	measurement string
+	// measuredIn is the member that names the measurement.
+	measurement, measuredIn string
 }
 
 // key identifies a member. SQL ignores the case of names.
@@ -38,7 +39,7 @@ func (l *leaf) usable() bool {
 // expression returns the SQL that reads the member.
 func (l *leaf) expression() string {
 	if l.measurement != "" {
-		return "CASE WHEN measurement = " + draft.Quote(l.measurement) + " THEN " + draft.Member(l.path...) + " END"
+		return "CASE WHEN " + l.measuredIn + " = " + draft.Quote(l.measurement) + " THEN " + draft.Member(l.path...) + " END"
 	}
 	return draft.Member(l.path...)
 }
@@ -72,12 +73,12 @@ func isGeoJSON(v windows.Value) bool {
 	})
 }
 
-// markMeasurement gives the fields of a line of line protocol the name of their measurement.
-func markMeasurement(leaves []leaf) {
-	i := slices.IndexFunc(leaves, func(l leaf) bool { return l.path[0] == "measurement" })
+// markMeasurement gives the fields of line protocol or of Telegraf's JSON the name of their measurement.
+func markMeasurement(leaves []leaf, member string) {
+	i := slices.IndexFunc(leaves, func(l leaf) bool { return l.path[0] == member && l.value.Kind() == windows.String })
 	for n := range leaves {
 		if i >= 0 && leaves[n].path[0] == "fields" && draft.Usable(leaves[i].value.Str()) {
-			leaves[n].measurement = leaves[i].value.Str()
+			leaves[n].measurement, leaves[n].measuredIn = leaves[i].value.Str(), member
 		}
 	}
 }

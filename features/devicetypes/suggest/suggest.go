@@ -29,7 +29,9 @@ func Type(name, devices string, samples []driver.Sample) (*draft.Draft, error) {
 	forms := s.order(s.formsOf(samples))
 	for _, f := range forms {
 		f.driver = s.AddDriver(f.settings)
-		s.findTime(f)
+		if !f.settings.IsSenML() {
+			s.findTime(f)
+		}
 	}
 	s.addFields(s.columnsOf(forms))
 	if len(s.Type.Fields) == 0 {
@@ -66,13 +68,15 @@ func (s *suggester) formsOf(samples []driver.Sample) (forms []*form) {
 		for _, event := range events {
 			leaves := leavesOf(event, room)
 			if f.settings.Format == pipeline.Influx {
-				markMeasurement(leaves)
+				markMeasurement(leaves, "measurement")
+			} else if f.settings.Each == "metrics" { // Telegraf
+				markMeasurement(leaves, "name")
 			}
 			if m.events, room = append(m.events, leaves), room-len(leaves); room < len(leaves) {
 				break // the next event would be incomplete
 			}
 		}
-		m.single = f.settings.Format == pipeline.JSON && isObject(body)
+		m.outer = leavesOf(body, maxTraits)
 		f.messages = append(f.messages, m)
 	}
 	return forms
@@ -88,7 +92,7 @@ func (s *suggester) columnsOf(forms []*form) (columns []*column) {
 				key := f.prefix + "\x00" + l.key()
 				c := byKey[key]
 				switch {
-				case f.times[l.key()]:
+				case f.times[l.key()], f.settings.Pairs != nil && pairDetail.MatchString(l.title()):
 					continue
 				case !l.usable() || c == nil && len(columns) == maxMembers:
 					s.Note("left out, because the name is not allowed or the messages have too many members", fmt.Sprintf("%.60q", l.title()))

@@ -70,6 +70,21 @@ func TestASuggestedTypeReadsItsMessages(t *testing.T) {
 			bodies(`{"t": "21.5", "relay": "ON", "fw": "1.10", "code": "007"}`, `{"T": "unavailable", "relay": 0}`, `{"t": 20, "relay": "unknown"}`),
 			`t=21.5 relay=true fw="1.10" code="007"|relay=false|t=20.0`, nil,
 		},
+		"SenML": {
+			bodies(`[{"bn":"d:","bt":1767347990,"n":"volts","u":"V","v":230},{"n":"amperes","u":"A","v":2},{"n":"on","vb":true,"t":5}]`),
+			`amperes=2.0 volts=230.0 @-10s on=true @-5s`, []string{"pairs: {"},
+		},
+		"Kepware": {
+			bodies(`{"timestamp":1767348000000,"values":[{"id":"L1.Heat","v":80,"q":true,"t":1767347990000},{"id":"L1.On","v":true,"q":true,"t":1767347995000}]}`),
+			`L1_Heat=80.0 @-10s L1_On=true @-5s`, []string{"each: values", "pairs: {name: id, value: [v]}", "time: t\n"},
+		},
+		"a batch of Telegraf": {
+			bodies(`{"metrics":[{"fields":{"used":1},"name":"mem","timestamp":1767347990},{"fields":{"used":2},"name":"disk","timestamp":1767347990}]}`),
+			`mem_used=1.0 name="mem" @-10s name="disk" disk_used=2.0 @-10s`, []string{"each: metrics"},
+		},
+		"batches beside single readings": {
+			bodies(`{"t":1}`, `{"readings":[{"t":2},{"t":3}]}`), `t=1.0|t=2.0 t=3.0`, []string{"each: readings"},
+		},
 		"a third state is text": {
 			bodies(`{"m": "on", "v": 1}`, `{"m": "off", "v": "high"}`, `{"m": "on"}`, `{"m": "auto"}`),
 			`m="on" v="1"|m="off" v="high"|m="on"|m="auto"`, []string{"both numbers and other values: v"},

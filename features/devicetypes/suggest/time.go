@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -107,7 +107,7 @@ func (c *clock) plausible(lead time.Duration) bool {
 		if s.local {
 			s.at = s.at.Add(-lead)
 		}
-		n += btoi(sql.PlausibleTime(windows.TickOf(s.at), windows.TickOf(s.Arrival)))
+		n += btoi(driver.PlausibleTime(windows.TickOf(s.at), windows.TickOf(s.Arrival)))
 	}
 	return 2*n > len(c.stamps)
 }
@@ -117,7 +117,8 @@ func (c *clock) plausible(lead time.Duration) bool {
 func (s *suggester) findTime(f *form) {
 	clocks, events := clocksOf(f)
 	slices.SortStableFunc(clocks, func(a, b *clock) int {
-		return cmp.Or(btoi(timeName.MatchString(b.name()))-btoi(timeName.MatchString(a.name())), len(b.events)-len(a.events), len(a.path)-len(b.path))
+		own := btoi(b.title() == f.ownTime) - btoi(a.title() == f.ownTime)
+		return cmp.Or(own, btoi(timeName.MatchString(b.name()))-btoi(timeName.MatchString(a.name())), len(b.events)-len(a.events), len(a.path)-len(b.path))
 	})
 	var parts, unused []string
 	f.times = map[string]bool{}

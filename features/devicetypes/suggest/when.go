@@ -65,11 +65,9 @@ func traitsOf(m *message) map[trait]string {
 			add(name, property(name), windows.StringOf(m.Properties[name]))
 		}
 	}
-	if m.single {
-		for _, l := range m.events[0][:min(len(m.events[0]), maxTraits)] {
-			if l.usable() && !l.value.IsNull() {
-				traits[trait{member, l.path[0]}] = ""
-			}
+	for _, l := range m.outer {
+		if l.usable() && !l.value.IsNull() {
+			traits[trait{member, l.path[0]}] = ""
 		}
 	}
 	return traits
