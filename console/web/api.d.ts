@@ -87,6 +87,9 @@ export type HistorySource = components["schemas"]["HistorySource"];
 export type HistoryImport = components["schemas"]["HistoryImport"];
 export type HistoryImportReading = components["schemas"]["HistoryImportReading"];
 export type HistoryImported = components["schemas"]["HistoryImported"];
+export type HistoryImportListed = components["schemas"]["HistoryImportListed"];
+export type HistoryImportList = components["schemas"]["HistoryImportList"];
+export type HistoryImportUndone = components["schemas"]["HistoryImportUndone"];
 export type HistoryDeleted = components["schemas"]["HistoryDeleted"];
 export type HistoryProblem = components["schemas"]["HistoryProblem"];
 export type LinkedHub = components["schemas"]["LinkedHub"];
@@ -165,6 +168,13 @@ export type RoutingChange = components["schemas"]["RoutingChange"];
 export type RoutingTest = components["schemas"]["RoutingTest"];
 export type RoutingVerdict = components["schemas"]["RoutingVerdict"];
 export type SchemaRegistry = components["schemas"]["SchemaRegistry"];
+export type SensorRule = components["schemas"]["SensorRule"];
+export type SensorRuleStatus = components["schemas"]["SensorRuleStatus"];
+export type SensorOutcome = components["schemas"]["SensorOutcome"];
+export type SensorAssignment = components["schemas"]["SensorAssignment"];
+export type SensorReport = components["schemas"]["SensorReport"];
+export type SensorChange = components["schemas"]["SensorChange"];
+export type DeviceSensors = components["schemas"]["DeviceSensors"];
 export type TopicSeries = components["schemas"]["TopicSeries"];
 export type SeriesPoint = components["schemas"]["SeriesPoint"];
 export type SeriesRow = components["schemas"]["SeriesRow"];
@@ -1099,6 +1109,12 @@ export interface components {
             enabled: boolean;
             /** @description True if the hub has dropped fields or values because of its limits. */
             truncated: boolean;
+            /** @description The readings with a value that was older than its field's latest value, and when the last one arrived. The count is not stored. */
+            tooOld?: {
+                count: number;
+                /** Format: date-time */
+                last: string;
+            };
             fields: {
                 /** @description The path as a device query spells it after `latest.`, such as `gps.lat`. */
                 path: string;
@@ -1573,7 +1589,13 @@ export interface components {
             unknown?: boolean;
         };
         HistoryImport: {
-            /** @description Says in the audit trail where the readings come from. */
+            /** @description Up to 32 lowercase letters and digits. Requests with the same ID form one import. By default, the node chooses a new ID. */
+            id?: string;
+            /** @description Each body is a message, which the drivers of its sender's type read. */
+            raw?: boolean;
+            /** @description Check the readings and run the drivers, but store nothing. */
+            dryRun?: boolean;
+            /** @description Says in the audit trail and in the list of imports where the readings come from. */
             name?: string;
             readings: components["schemas"]["HistoryImportReading"][];
         };
@@ -1604,6 +1626,53 @@ export interface components {
             /** @description Number of readings that the history already had from an import. */
             skipped: number;
             /** @description One text for each pipeline whose setting `repair` does not reach back to the oldest reading. */
+            warnings?: string[];
+            import?: components["schemas"]["HistoryImportListed"];
+            /** @description Number of raw messages that have given a value to a field of their type. */
+            filled?: number;
+            /** @description What the drivers could not use. */
+            problems?: {
+                kind: string;
+                field?: string;
+                count: number;
+                example: string;
+            }[];
+            /** @description Up to five readings that the drivers have made. */
+            examples?: components["schemas"]["HistoryImportReading"][];
+        };
+        /** @description All requests of an import. An import has no such description if it has added nothing, or if the cluster had nodes of an earlier release. */
+        HistoryImportListed: {
+            id: string;
+            name: string;
+            raw: boolean;
+            /** @description Number of added rows, without those that a later import has replaced. */
+            added: number;
+            /**
+             * Format: date-time
+             * @description The time of the oldest added row.
+             */
+            from: string;
+            /**
+             * Format: date-time
+             * @description The time of the newest added row.
+             */
+            to: string;
+            /**
+             * Format: date-time
+             * @description When the import began.
+             */
+            time: string;
+            /**
+             * Format: date-time
+             * @description When `history.keep` ends for the import.
+             */
+            expires: string;
+        };
+        HistoryImportList: {
+            imports: components["schemas"]["HistoryImportListed"][];
+        };
+        HistoryImportUndone: {
+            removed: number;
             warnings?: string[];
         };
         HistoryDeleted: {
@@ -2010,6 +2079,8 @@ export interface components {
             rejected: number;
             /** @description The reason why the most recent of those messages was rejected. */
             lastRejection?: string;
+            /** @description Some of the MQTT topics whose bare values have shared a field of one device since the node started. */
+            collidingTopics?: string[];
             /** @description The client IDs of the old sessions that the node is emptying and ending. */
             draining?: string[];
         };
@@ -3106,6 +3177,94 @@ export interface components {
             /** @description Each entry is `pipeline NAME` or `sink NAME`. */
             usedBy: string[];
         };
+        SensorRule: {
+            name?: string;
+            /** @description The device ID of the gateway. */
+            via: string;
+            /** @description A topic filter, with `{deviceId}` at the level that names the sensor. */
+            template: string;
+            /** @description Filters or templates of topics that stay the gateway's own. */
+            ignore?: string[];
+            /** @description The member of the payload that names the sensor. */
+            nameFrom?: string;
+            /** @description The array whose elements have that member. */
+            each?: string;
+            /** @description The beginning of the IDs of new devices. */
+            prefix?: string;
+            /** @description The most devices that the rule may create. */
+            create?: number;
+            /** @description The tags of new devices. */
+            tags?: JSONObject;
+        };
+        SensorRuleStatus: {
+            name: string;
+            /** @description The device ID of the gateway. */
+            via: string;
+            /** @description A topic filter, with `{deviceId}` at the level that names the sensor. */
+            template: string;
+            /** @description Filters or templates of topics that stay the gateway's own. */
+            ignore?: string[];
+            /** @description The member of the payload that names the sensor. */
+            nameFrom?: string;
+            /** @description The array whose elements have that member. */
+            each?: string;
+            /** @description The beginning of the IDs of new devices. */
+            prefix?: string;
+            /** @description The most devices that the rule may create. */
+            create: number;
+            /** @description The tags of new devices. */
+            tags?: JSONObject;
+            /** @description The number of the rule's sensors. */
+            sensors: number;
+            /** @description How many of them count toward `create`. */
+            created: number;
+            problems?: string[];
+            /** @description By outcome: stored, disabled, unassigned, taken, limit, unnamed or failed. */
+            outcomes: {
+                [key: string]: components["schemas"]["SensorOutcome"];
+            };
+        };
+        SensorOutcome: {
+            /** @description Since the rule was changed or the nodes started. */
+            messages: number;
+            /** Format: date-time */
+            last: string;
+            /** @description Recent names, or the topics of messages without a name. */
+            names?: string[];
+            error?: string;
+        };
+        SensorAssignment: {
+            rule: string;
+            /** @description The sensor's name, as the gateway spells it. */
+            name: string;
+            deviceId: string;
+            generationId?: string;
+            via: string;
+            viaGenerationId?: string;
+            /** @description Whether a rule created the device. */
+            created: boolean;
+        };
+        SensorReport: {
+            rules: components["schemas"]["SensorRuleStatus"][];
+            assignments?: components["schemas"]["SensorAssignment"][];
+        };
+        SensorChange: {
+            /** @enum {string} */
+            result: "created" | "updated" | "unchanged" | "deleted" | "assigned" | "unassigned";
+            warnings?: string[];
+        };
+        DeviceSensors: {
+            sensor?: {
+                /** @description The sensor's name, as the gateway spells it. */
+                name: string;
+                /** @description The gateway, unless it is outside the user's group. */
+                via?: string;
+                /** @description Whether the device has ever had a connection of its own. */
+                connects: boolean;
+            };
+            /** @description The rules whose gateway the device is. A limited user gets none. */
+            rules?: string[];
+        };
         TopicSeries: {
             /** @description False if the node stopped reading after 20 seconds, so that rows may be missing. */
             complete: boolean;
@@ -3789,6 +3948,21 @@ export interface components {
             message?: string;
             precision?: string;
             decoder?: string;
+            schema?: string;
+            /**
+             * @description With `lorawan`, the payload is the frame of an uplink. By default, the decoder's source decides.
+             * @enum {unknown}
+             */
+            envelope?: "lorawan" | "none";
+            /** @description The path of an array whose elements are the readings. */
+            each?: string;
+            /** @description The members that hold a field's name and its value. */
+            pairs?: {
+                name: string;
+                value: string[];
+            };
+            /** @description A duration, such as `7d`. An older time of measurement is a bad time. */
+            maxAge?: string;
             /** @description A SQL expression for the time of measurement. */
             time?: string;
             /** @description The zone of a time without an offset. */

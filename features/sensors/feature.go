@@ -7,6 +7,9 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device/group/protect"
+	"github.com/gemello/gemello/features/sensors/sensorapi"
 	"github.com/gemello/gemello/features/sensors/store"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/ingest/mapping"
@@ -18,12 +21,18 @@ func Feature() hub.Feature { return hub.Feature{Name: "sensors", Open: open} }
 func open(p *hub.Parts) (*hub.Hooks, error) {
 	rules := store.New(p.Actors, mapping.Converter{WrapValues: p.Config.MQTT.WrapValues}, p.Clock.Now, p.Registerer)
 	p.Access.Sensors = rules
+	directory := sensorapi.Directory{Store: rules, Groups: p.Groups, Identity: p.Actors.Identity}
+	p.Actors.SetSensors(directory)
 	var latest atomic.Pointer[[]store.Status]
 	latest.Store(new([]store.Status))
 	return &hub.Hooks{
-		Reporter: func(next actors.Reporter) actors.Reporter { return next.After(rules.Answer) },
-		Health:   func() []api.Component { return health(*latest.Load()) },
-		Run:      func(ctx context.Context) { rules.Run(ctx, func(all []store.Status) { latest.Store(&all) }) },
+		AdminRoutes: func(*api.Admin) []rest.Route {
+			return sensorapi.Routes(sensorapi.Options{Directory: directory, Generic: p.Config.MQTT.AcceptsGeneric(), GroupTags: p.GroupTags})
+		},
+		TagWriters: func(context.Context) []protect.Writer { return sensorapi.TagWriters(rules.Rules()...) },
+		Reporter:   func(next actors.Reporter) actors.Reporter { return next.After(rules.Answer) },
+		Health:     func() []api.Component { return health(*latest.Load()) },
+		Run:        func(ctx context.Context) { rules.Run(ctx, func(all []store.Status) { latest.Store(&all) }) },
 	}, nil
 }
 

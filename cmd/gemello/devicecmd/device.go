@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
+	"github.com/gemello/gemello/features/sensors/sensorapi"
 	"github.com/gemello/gemello/hub/config"
 )
 
@@ -168,6 +169,15 @@ func newDeviceShowCmd(a *cli.App) *cobra.Command {
 					return err
 				}
 			}
+			var roles sensorapi.Roles // only an aid, like the label, and missing on an edge gateway
+			if *module == "" {
+				_ = c.Call(ctx, "GET", cli.DevicePath(args[0])+"/sensors", nil, nil, nil, &roles)
+			}
+			if roles.Sensor != nil && f.JSON {
+				if raw, err = addMember(raw, "sensor", roles.Sensor); err != nil {
+					return err
+				}
+			}
 			off := ""
 			if values != nil && !values.Enabled {
 				off = "off"
@@ -176,8 +186,8 @@ func newDeviceShowCmd(a *cli.App) *cobra.Command {
 				return [][2]string{
 					{"device", d.DeviceID}, {"label", label}, {"module", d.ModuleID},
 					{"type", kind.Name}, {"managed by", d.ManagedBy}, {"status", d.Status}, {"reason", d.StatusReason},
-					{"connection", d.ConnectionState}, {"last activity", lastActivity(d)}, {"authentication", d.Authentication.Type},
-					{"certificate", d.Certificate.Describe()},
+					{"connection", connection(d, roles.Sensor)}, {"last activity", lastActivity(d)}, {"authentication", d.Authentication.Type},
+					{"certificate", d.Certificate.Describe()}, {"sensor rules", strings.Join(roles.Rules, ", ")},
 					{"parent", parents(d)}, {"registered", describeOrigin(d.Provisioning)}, {"generation", d.GenerationID}, {"etag", d.ETag},
 					{"latest values", off},
 				}
@@ -192,6 +202,13 @@ func newDeviceShowCmd(a *cli.App) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+func connection(d *cli.DeviceSummary, s *device.Sensor) string {
+	if s == nil {
+		return d.ConnectionState
+	}
+	return fmt.Sprintf("through the gateway %s, as %q", cmp.Or(s.Via, "(not in your group)"), s.Name)
 }
 
 // lastActivity returns the time of the last activity. The API, like Azure's, writes the year 1 for never.

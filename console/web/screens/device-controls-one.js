@@ -3,7 +3,7 @@
 // A control acts only in the listener of a click or a key, and sends the value that it has drawn. Its
 // texts come from the device and the device's type, and never from the author of a dashboard.
 
-import { call, path } from '../base/api.js';
+import { call, get, path } from '../base/api.js';
 import { json } from '../base/format.js';
 import { deviceText } from '../base/labels.js';
 import { h } from '../base/nodes.js';
@@ -100,6 +100,17 @@ export function fieldControl(target) {
   /** The text in the setpoint's field, or null while the field follows the device. @type {string | null} */
   let typed = null;
   let waits = false;
+  /** A sensor gets its messages through a gateway, so the lack of a connection does not matter. */
+  let isSensor = false;
+  /** @type {Promise<void> | undefined} */
+  let lookup;
+
+  async function lookUpSensor() {
+    const { id, signal } = target;
+    const roles = await get(path`devices/${id}/sensors`, { signal }).catch(() => null);
+    isSensor = Boolean(roles?.sensor);
+    target.redraw();
+  }
 
   /** @param {Field} field @param {unknown} value */
   const set = (field, value) =>
@@ -225,6 +236,8 @@ export function fieldControl(target) {
       waits =
         wanted !== undefined && status < 300 && (status === 202 || !confirms(wanted, reported));
       const name = field.label ?? field.name;
+      const online = twin.connectionState === 'Connected' || isSensor;
+      if (!online && !target.module && field.write?.startsWith('topic.')) lookup ??= lookUpSensor();
       const input =
         fixed === undefined
           ? (field.type === 'boolean' ? toggle : setpoint)(field, wanted ?? reported)
@@ -242,7 +255,7 @@ export function fieldControl(target) {
         h('b', { title: field.name }, name),
         input,
         h('dl', {}, wanted !== undefined && fact('Wanted', wanted), fact('Reported', reported)),
-        h('p', { role: 'status' }, progress(field, state, twin.connectionState === 'Connected')),
+        h('p', { role: 'status' }, progress(field, state, online)),
         requests.notes(),
       );
     },

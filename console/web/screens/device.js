@@ -41,6 +41,7 @@ import { seconds } from './telemetry-time.js';
  * @property {() => void} redraw
  * @property {import('../api').Twin | null} twin as it is; the last one when the device is gone
  * @property {import('../api').TypeSummary[]} types the device's type, if it has one
+ * @property {import('../api').DeviceSensors} roles whether the device is a sensor or a gateway of sensors
  * @property {number | null} gone when it was seen to be deleted
  * @property {{ at: string, twin: import('../api').Twin | null, differs: Map<string, { from?: any, to?: any }> } | null} past what is looked at in place of the present
  * @property {(twin: import('../api').Twin, live?: boolean) => void} take a twin that an answer or the stream has
@@ -80,7 +81,7 @@ export async function open(page, place, signal) {
   let loadingControls;
   /** @type {Context} */
   const ctx = {
-    id, module, page, signal, twin: null, types: [], gone: null, past: null, redraw: () => redraw(),
+    id, module, page, signal, twin: null, types: [], roles: {}, gone: null, past: null, redraw: () => redraw(),
     path: (of, below = '') => (module ? path`${of}/${id}/modules/${module}` : path`${of}/${id}`) + (below && `/${below}`),
     take(twin, live = false) {
       // An answer may come after a newer row. A row always counts: a device that was made anew begins with a low version.
@@ -133,9 +134,12 @@ export async function open(page, place, signal) {
     const t = ctx.twin;
     if (!t || ctx.gone !== null) return null;
     const outOfSync = apart(t).length, online = t.connectionState === 'Connected', active = ctx.lastActivity();
+    const { sensor, rules } = ctx.roles;
     return [
-      presence(t),
-      h('span', {}, online ? story.connected && `for ${seconds(Math.max(1000, now() - ms(story.connected)))}` : isFinite(active) ? `Last activity ${when(active, now())}` : 'Never connected'),
+      (!sensor || sensor.connects || t.status === 'disabled') && presence(t),
+      sensor && h('span', {}, `Sensor “${sensor.name}” behind `, sensor.via ? h('a', { href: href('devices', sensor.via) }, sensor.via) : 'a gateway'),
+      rules && h('span', {}, 'Sensor rules: ', may('list_sensor_rules') ? h('a', { href: href('mqtt', 'sensors') }, rules.join(', ')) : rules.join(', ')),
+      h('span', {}, online ? story.connected && `for ${seconds(Math.max(1000, now() - ms(story.connected)))}` : isFinite(active) ? `Last activity ${when(active, now())}` : sensor ? 'No message yet' : 'Never connected'),
       outOfSync > 0 && badge('warn', `${counted(outOfSync, 'property', 'properties')} out of sync`),
       ctx.types.map(({ name }) => h('span', { class: 'type' }, 'Type ', h('a', { href: href('types', name) }, name))),
     ];
@@ -165,6 +169,11 @@ export async function open(page, place, signal) {
 
   // Without an answer, the page only lacks a link.
   if (may('mqtt_status')) get('mqtt', { signal }).then((status) => { broker = status.enabled; redraw(); }, () => {});
+
+  if (!module && may('get_device_sensors')) repeat(signal, () => get(ctx.path('devices', 'sensors'), { signal }), ({ value }) => {
+    ctx.roles = value ?? {};
+    redraw();
+  }, 10_000);
 
   // Without an answer, the page shows the names of fields in place of their labels.
   if (may('get_device_type')) repeat(signal, () => get(path`devices/${id}/type`, { query: { module }, signal }), ({ value }) => { ctx.types = value?.type ? [value.type] : []; if (value?.type?.fields.some((/** @type {import('../api').TypeField} */ f) => f.write)) loadingControls ??= import('./device-controls.js').then((m) => { controls = m.controlsSection(ctx); }, (e) => { controls = () => problem(e); }).then(ctx.redraw); redraw(); }, 10_000);

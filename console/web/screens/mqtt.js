@@ -1,7 +1,7 @@
 // The MQTT broker: its topics with a form to publish, its clients, and the rules for topics.
 //
 // Addresses: #/mqtt with `filter` and `topic`, #/mqtt/clients with `search`, `state` and `device`,
-// and #/mqtt/rules.
+// #/mqtt/rules and #/mqtt/sensors.
 
 import { href } from '../base/address.js';
 import { get } from '../base/api.js';
@@ -11,6 +11,7 @@ import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { clientsSection } from './mqtt-clients.js';
 import { rulesSection } from './mqtt-rules.js';
+import { sensorsSection } from './mqtt-sensors.js';
 import { topicsSection } from './mqtt-topics.js';
 import { repeat } from './shared-repeat.js';
 
@@ -28,6 +29,7 @@ const sections = [
   { id: '', title: 'Topics', needs: 'list_mqtt_topics', start: topicsSection },
   { id: 'clients', title: 'Clients', needs: 'list_mqtt_clients', start: clientsSection },
   { id: 'rules', title: 'Rules', needs: 'list_mqtt_rules', start: rulesSection },
+  { id: 'sensors', title: 'Sensors', needs: 'list_sensor_rules', start: sensorsSection },
 ];
 
 /**
@@ -50,7 +52,7 @@ export function open(page, { id, query }, signal) {
   function body() {
     const { status } = ctx;
     if (!status) return error ? problem(error, reload) : waiting('Loading the broker’s status');
-    if (!status.enabled) return turnedOff();
+    if (!status.enabled) return [turnedOff(), content?.()];
     if (!section) return empty(`There is no section “${id}” for you here.`);
     return status.problem ? problem(new Error(status.problem)) : content?.();
   }
@@ -83,6 +85,8 @@ export function open(page, { id, query }, signal) {
     (reading) => {
       ({ value: ctx.status, error } = reading);
       if (ctx.status?.enabled && !ctx.status.problem) content ??= section?.start(ctx);
+      if (ctx.status?.enabled === false && may('list_sensor_rules'))
+        content ??= sensorsSection(ctx);
       redraw();
     },
     () => (ctx.status?.problem && ctx.status.enabled ? 1000 : 5000),

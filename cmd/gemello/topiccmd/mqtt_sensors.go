@@ -1,0 +1,143 @@
+package topiccmd
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/features/sensors/sensorapi"
+	"github.com/gemello/gemello/features/sensors/store"
+	"github.com/gemello/gemello/hub/config"
+)
+
+func sensorRulePath(name string) string { return "/mqtt/sensors/" + url.PathEscape(name) }
+
+func newMQTTSensorsCmd(a *cli.App) *cobra.Command {
+	sub := func(run func(*cli.AdminFlags, []string) error, cmd *cobra.Command) *cobra.Command {
+		f := cli.AddAdminFlags(a, cmd)
+		cmd.RunE = func(_ *cobra.Command, args []string) error { return run(f, args) }
+		return cmd
+	}
+	return cli.CommandGroup("sensors", "Turn the sensors behind one MQTT connection into devices", newSensorsApplyCmd(a),
+		sub(listSensorRules, &cobra.Command{Use: "list", Short: "List the sensor rules and their problems",
+			Args: cobra.NoArgs, Example: "gemello mqtt sensors list", Annotations: cli.ReadOnly()}),
+		sub(showSensorRule, &cobra.Command{Use: "show RULE", Short: "Show a rule, what became of its messages, and its sensors",
+			Args: cobra.ExactArgs(1), Example: "gemello mqtt sensors show zigbee", Annotations: cli.ReadOnly()}),
+		sub(deleteSensorRules, &cobra.Command{Use: "delete RULE...", Short: "Delete sensor rules, but keep their devices",
+			Args: cobra.MinimumNArgs(1), Example: "gemello mqtt sensors delete zigbee"}),
+		sub(assignSensor, &cobra.Command{Use: "assign RULE SENSOR_NAME DEVICE_ID", Short: "Give a sensor's messages to an existing device",
+			Args: cobra.ExactArgs(3), Example: "gemello mqtt sensors assign zigbee 'Living room' thermostat-7"}),
+		sub(unassignSensor, &cobra.Command{Use: "unassign RULE SENSOR_NAME", Short: "Stop a gateway from speaking for a sensor's device",
+			Args: cobra.ExactArgs(2), Example: "gemello mqtt sensors unassign zigbee 'Living room'"}))
+}
+
+func newSensorsApplyCmd(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "apply RULE", Short: "Create or replace a rule for the sensors of a gateway", Args: cobra.ExactArgs(1),
+		Long: "Store a gateway's messages as the telemetry of the sensors that they name. The gateway speaks only for the " +
+			"devices that the rule creates, and for those that you assign. All other messages stay the gateway's own.",
+		Example: "gemello mqtt sensors apply zigbee --via z2m \\\n  --template 'zigbee2mqtt/{deviceId}' --prefix zigbee- --create 500\n" +
+			"gemello mqtt sensors apply machines --via telegraf --create 50 \\\n  --template 'telegraf/#' --each metrics --name-from tags.machine",
+	}
+	f, fs := cli.AddAdminFlags(a, cmd), cmd.Flags()
+	r := store.Rule{Tags: map[string]any{}}
+	fs.StringVar(&r.Via, "via", "", "device ID of the gateway")
+	fs.StringVar(&r.Template, "template", "", "topic filter, with {deviceId} at the level that names the sensor")
+	fs.StringArrayVar(&r.Ignore, "ignore", nil, "filter of topics that stay the gateway's own; repeat the flag for several filters")
+	fs.StringVar(&r.NameFrom, "name-from", "", "member of the payload that names the sensor, if the topic does not")
+	fs.StringVar(&r.Each, "each", "", "array in the payload whose elements have the member of --name-from")
+	fs.StringVar(&r.Prefix, "prefix", "", "text that comes before the sensor's name in the ID of a new device")
+	fs.IntVar(&r.Create, "create", 0, "maximum number of devices that the rule may create")
+	tags := fs.StringArray("tag", nil, "tag of new devices, as NAME=TEXT; repeat the flag for several tags")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if r.Via == "" || r.Template == "" {
+			return config.Usagef("%s: specify the gateway with --via, and its topics with --template", cli.CommandName(cmd))
+		}
+		for _, tag := range *tags {
+			name, value, ok := strings.Cut(tag, "=")
+			if !ok || name == "" || r.Tags[name] != nil {
+				return config.Usagef("%s: invalid value %s for --tag; give each tag once, as NAME=TEXT", cli.CommandName(cmd), config.QuoteValue(tag))
+			}
+			r.Tags[name] = value
+		}
+		r.Name = args[0]
+		return cli.CallAndPrint(f, http.MethodPut, sensorRulePath(r.Name), nil, r, printSensorChange(a, "sensor rule "+r.Name))
+	}
+	return cmd
+}
+
+func printSensorChange(a *cli.App, what string) func(io.Writer, *sensorapi.Change) error {
+	return func(w io.Writer, c *sensorapi.Change) error {
+		warnOfSensorRule(a, c.Warnings)
+		_, err := fmt.Fprintln(w, config.OneLine(what+": "+c.Result))
+		return err
+	}
+}
+
+func warnOfSensorRule(a *cli.App, warnings []string) {
+	for _, warning := range warnings {
+		fmt.Fprintln(a.Stderr, "warning:", config.OneLine(warning))
+	}
+}
+
+func listSensorRules(f *cli.AdminFlags, _ []string) error {
+	return cli.CallAndPrint(f, http.MethodGet, "/mqtt/sensors", nil, nil, func(out io.Writer, report *sensorapi.Report) error {
+		w := cli.NewTable(out)
+		w.Printf("RULE\tGATEWAY\tTEMPLATE\tSENSORS\tCREATED\n")
+		for _, r := range report.Rules {
+			w.Printf("%s\t%s\t%s\t%d\t%d of %d\n", r.Name, r.Via, r.Template, r.Sensors, r.Created, r.Create)
+			warnOfSensorRule(f.App, r.Problems)
+		}
+		return w.Flush()
+	})
+}
+
+func showSensorRule(f *cli.AdminFlags, args []string) error {
+	return cli.CallAndPrint(f, http.MethodGet, sensorRulePath(args[0]), nil, nil, func(out io.Writer, report *sensorapi.Report) error {
+		if len(report.Rules) != 1 {
+			return store.NotFound(args[0])
+		}
+		w, r := cli.NewTable(out), report.Rules[0]
+		defer warnOfSensorRule(f.App, r.Problems) // below a list that can be long
+		for _, row := range [][2]string{
+			{"rule", r.Name}, {"gateway", r.Via}, {"template", r.Template}, {"ignore", strings.Join(r.Ignore, " ")},
+			{"name from", r.NameFrom}, {"each", r.Each}, {"prefix", r.Prefix}, {"created", fmt.Sprintf("%d of %d", r.Created, r.Create)},
+		} {
+			if row[1] != "" {
+				w.Printf("%s\t%s\n", row[0], row[1])
+			}
+		}
+		for _, name := range slices.Sorted(maps.Keys(r.Tags)) {
+			w.Printf("tag\t%s=%s\n", name, fmt.Sprint(r.Tags[name]))
+		}
+		w.Printf("\nOUTCOME\tMESSAGES\tEXAMPLES\n")
+		for _, outcome := range slices.Sorted(maps.Keys(r.Outcomes)) {
+			w.Printf("%s\t%d\t%s\n", outcome, r.Outcomes[outcome].Messages, strings.Join(r.Outcomes[outcome].Names, ", "))
+		}
+		w.Printf("\nSENSOR\tDEVICE\n")
+		for _, s := range report.Assignments {
+			w.Printf("%s\t%s\n", s.Name, s.DeviceID)
+		}
+		return w.Flush()
+	})
+}
+
+func deleteSensorRules(f *cli.AdminFlags, args []string) error {
+	return f.DeleteEach("sensor rule", args, sensorRulePath)
+}
+
+func assignSensor(f *cli.AdminFlags, args []string) error {
+	body := map[string]string{"name": args[1], "deviceId": args[2]}
+	return cli.CallAndPrint(f, http.MethodPost, sensorRulePath(args[0])+"/assignments", nil, body, printSensorChange(f.App, "sensor "+args[1]))
+}
+
+func unassignSensor(f *cli.AdminFlags, args []string) error {
+	return cli.CallAndPrint(f, http.MethodDelete, sensorRulePath(args[0])+"/assignments", url.Values{"name": args[1:]}, nil, printSensorChange(f.App, "sensor "+args[1]))
+}

@@ -1,0 +1,154 @@
+package sensorapi
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/group/protect"
+	"github.com/gemello/gemello/features/sensors/store"
+	"github.com/gemello/gemello/ingest/mapping"
+	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/internal/users"
+)
+
+const maxBody = 64 << 10
+
+// Options configure the routes.
+type Options struct {
+	Directory
+	Generic   bool                // devices may publish on topics of their own
+	GroupTags func() protect.Tags // that the groups of limited users depend on
+}
+
+// Routes returns the routes of sensor rules.
+func Routes(o Options) []rest.Route {
+	return []rest.Route{
+		{Method: "GET", Path: "mqtt/sensors", Name: "list_sensor_rules", Right: users.Administer, Handle: o.report},
+		{Method: "GET", Path: "mqtt/sensors/{rule}", Name: "get_sensor_rule", Right: users.Administer, Handle: o.report},
+		{Method: "PUT", Path: "mqtt/sensors/{rule}", Name: "apply_sensor_rule", Right: users.Administer, Handle: o.apply},
+		{Method: "DELETE", Path: "mqtt/sensors/{rule}", Name: "delete_sensor_rule", Right: users.Administer, Handle: o.delete},
+		{Method: "POST", Path: "mqtt/sensors/{rule}/assignments", Name: "assign_sensor", Right: users.Administer, Handle: o.assign},
+		{Method: "DELETE", Path: "mqtt/sensors/{rule}/assignments", Name: "unassign_sensor", Right: users.Administer, Handle: o.unassign},
+		{Method: "GET", Path: "devices/{device}/sensors", Name: "get_device_sensors", Right: users.ReadHub, Group: rest.PathDevice, Handle: o.roles},
+	}
+}
+
+// Report has the status of all rules, or of one rule with its assignments.
+type Report struct {
+	Rules       []store.Status     `json:"rules"`
+	Assignments []store.Assignment `json:"assignments,omitempty"`
+}
+
+// Change is the response to a change of a rule or an assignment.
+type Change struct {
+	Result   string   `json:"result"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// Roles says whether a device is a sensor, and of which rules it is the gateway.
+type Roles struct {
+	Sensor *device.Sensor `json:"sensor,omitempty"`
+	Rules  []string       `json:"rules,omitempty"`
+}
+
+func (o Options) report(ctx context.Context, c *rest.Call) error {
+	all, missing, err := o.Store.Status(ctx)
+	one := len(c.Path) > 4
+	for i, s := range all {
+		all[i].Problems = append(all[i].Problems, o.problems(&s.Rule)...)
+		for _, node := range missing {
+			all[i].Problems = append(all[i].Problems, "the counts of the rule "+s.Name+" lack the node "+node+", which did not respond")
+		}
+		if one && s.Name == c.Path[4] {
+			return reply(c, Report{all[i : i+1], o.Store.Sensors(s.Name)}, err)
+		}
+	}
+	if one && err == nil {
+		return store.NotFound(c.Path[4])
+	}
+	return reply(c, Report{Rules: append([]store.Status{}, all...)}, err)
+}
+
+// problems returns what keeps a valid rule from working, as far as that is known without messages.
+func (o Options) problems(r *store.Rule) (problems []string) {
+	if !o.Generic && !mqtttopic.IsAzure(r.Template) {
+		problems = append(problems, "the rule "+r.Name+" has no effect until you set mqtt.broker: true or mqtt.generic: true, and restart the nodes")
+	}
+	if r.Create == 0 && len(o.Store.Sensors(r.Name)) == 0 {
+		problems = append(problems, "the rule "+r.Name+" has no sensors and may create none; add --create, or run 'gemello mqtt sensors assign'")
+	}
+	example := strings.NewReplacer("#", "+/+", "{deviceId...}", "+/+").Replace(r.Template) // a wildcard matches its own text
+	for _, other := range o.Store.Rules() {
+		if other.Via != r.Via || other.Name >= r.Name || other.NameFrom != "" {
+			continue
+		}
+		if p, err := mapping.Compile(mapping.Spec{Template: other.Template, Ignore: other.Ignore}); err == nil {
+			if _, takes := p.Match(example); takes {
+				problems = append(problems, fmt.Sprintf("the rule %s comes first by name, and takes topics of the rule %s; exclude them from %[1]s with --ignore", other.Name, r.Name))
+			}
+		}
+	}
+	return problems
+}
+
+func (o Options) apply(ctx context.Context, c *rest.Call) error {
+	r := store.Rule{Name: c.Path[4]}
+	if err := c.Decode(maxBody, &r); err != nil {
+		return err
+	}
+	if r.Name != c.Path[4] {
+		return fmt.Errorf("%w: the body names the rule %.70q, but the path names %.70q; leave the name out of the body", device.ErrArgument, r.Name, c.Path[4])
+	}
+	result, err := o.Store.Apply(ctx, r, c.Audit)
+	return reply(c, Change{result, append(o.problems(&r), o.GroupTags().Warnings(TagWriters(r)...)...)}, err)
+}
+
+func (o Options) delete(ctx context.Context, c *rest.Call) error {
+	return reply(c, Change{Result: "deleted"}, o.Store.Delete(ctx, c.Path[4], c.Audit))
+}
+
+func (o Options) assign(ctx context.Context, c *rest.Call) error {
+	var in struct{ Name, DeviceID string }
+	if err := c.Decode(maxBody, &in); err != nil {
+		return err
+	}
+	return reply(c, Change{Result: "assigned"}, o.Store.Assign(ctx, c.Path[4], in.Name, in.DeviceID, c.Audit))
+}
+
+func (o Options) unassign(ctx context.Context, c *rest.Call) error {
+	return reply(c, Change{Result: "unassigned"}, o.Store.Unassign(ctx, c.Path[4], c.R.URL.Query().Get("name"), c.Audit))
+}
+
+// roles shows a limited user no rules, which may serve other groups, and no gateway outside the group.
+func (o Options) roles(ctx context.Context, c *rest.Call) (err error) {
+	ref := device.Ref{Device: c.Path[3]}
+	if _, err := o.Identity(ctx, ref); err != nil {
+		return err
+	}
+	var out Roles
+	for _, r := range o.Store.Rules() {
+		if r.Via == ref.Device && c.Group == nil {
+			out.Rules = append(out.Rules, r.Name)
+		}
+	}
+	if out.Sensor, err = o.Sensor(ctx, ref); out.Sensor == nil || c.Group == nil {
+		return reply(c, out, err)
+	}
+	shown, err := o.Groups.Has(ctx, c.Group, out.Sensor.Via)
+	if !shown {
+		out.Sensor.Via = ""
+	}
+	return reply(c, out, err)
+}
+
+// reply sends body, unless there is an error to return.
+func reply(c *rest.Call, body any, err error) error {
+	if err != nil {
+		return err
+	}
+	return c.Reply(http.StatusOK, rest.Marshal(body))
+}
