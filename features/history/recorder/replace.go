@@ -164,7 +164,7 @@ func (r *replacer) rereadFile(ctx context.Context, f *manifest.File) error {
 	err = s.writeFile(ctx, &draft, func(w io.Writer) (rowfile.Summary, error) {
 		out := rowfile.NewWriter(w, rowfile.WriterOptions{BinaryKeys: old.BinaryKeys, Readings: true, Fast: true})
 		var selected int64
-		err := s.eachRow(ctx, old, rowsOf(nil, history.AllColumns), func(row *history.Row) (err error) {
+		return s.copyRows(ctx, out, old, func(row *history.Row) (keep bool, err error) {
 			if r.selects(&old, row) {
 				selected++
 				if selected == alreadyRead {
@@ -173,12 +173,8 @@ func (r *replacer) rereadFile(ctx context.Context, f *manifest.File) error {
 					row.Readings, err = r.Read(row, r.before.Imports.Recorded(row))
 				}
 			}
-			return errors.Join(err, out.Write(row))
+			return true, err
 		})
-		if err != nil {
-			return rowfile.Summary{}, err
-		}
-		return out.Close()
 	})
 	if err != nil {
 		return err
