@@ -73,7 +73,7 @@ func auditOf(r *TopicRecord) (l auditLine, ok bool) {
 		l.Object = l.Kind + "s/" + id // the record's key also has a number that selects the partition
 		l.Detail = rest.Marshal(map[string]string{"action": action, "object": l.Object})
 	}
-	return l, l.Kind != "" && l.Kind != device.KindTelemetry && l.Kind != device.KindRestored && l.Kind != device.KindBatch
+	return l, l.Kind != "" && l.Kind != device.KindTelemetry && l.Kind != device.KindRestored && l.Kind != device.KindBatch && l.Kind != device.KindReread
 }
 
 // Bounds of one page of the audit trail.

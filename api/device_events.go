@@ -22,7 +22,7 @@ type deviceEvent struct {
 // isDeviceEvent leaves out telemetry, and the records that a device causes just by waiting for messages.
 func isDeviceEvent(r *TopicRecord) bool {
 	switch recordHeader(r, device.HeaderKind) {
-	case "", device.KindTelemetry, device.KindReceive, device.KindSubscribed, device.KindDue:
+	case "", device.KindTelemetry, device.KindReceive, device.KindSubscribed, device.KindDue, device.KindReread:
 		return false
 	}
 	return true

@@ -71,6 +71,7 @@ const (
 	KindJobStep      = "jobstep"      // body: by the action; for one device of a job
 	KindDisconnected = "disconnected" // body: empty
 	KindRestored     = "restored"     // body: the device or module as of the state topic; before the log of a restored hub there was another
+	KindReread       = "reread"       // body: latest.Correction as JSON
 	KindSetting      = "setting"      // key: "/" and the setting; body: {"action":…,"object":…}, for the audit trail alone
 	KindBatch        = "batch"        // key: "/batches/" and a number that selects the partition; about an edge gateway's batch, by the action
 )

@@ -3,6 +3,7 @@ package device
 import (
 	"strconv"
 	"strings"
+	"time"
 )
 
 // View is a value of a twin's section, read in place. The zero View is of
@@ -89,4 +90,28 @@ func (v View) AppendJSON(dst []byte) []byte {
 		return v.n.appendMembers(dst, "")
 	}
 	return append(dst, v.n.raw...)
+}
+
+// ChangedAt returns when the value at a path such as tags, site was last written. A missing value may have been
+// removed when its parent was last written.
+func (t *Twin) ChangedAt(path []string) time.Time {
+	var v View
+	switch {
+	case len(path) > 0 && path[0] == "tags":
+		v, path = t.Tags.Members(), path[1:]
+	case len(path) < 2:
+		return ticksTime(max(t.Tags.root.at, t.Desired.root.at, t.Reported.root.at))
+	case path[1] == "desired":
+		v, path = t.Desired.Members(), path[2:]
+	default:
+		v, path = t.Reported.Members(), path[2:]
+	}
+	for _, name := range path {
+		member, _ := v.Member(name, true)
+		if !member.Exists() {
+			break
+		}
+		v = member
+	}
+	return ticksTime(v.n.at)
 }

@@ -18,7 +18,7 @@ func CheckRepartition(key string) error {
 	switch kind, _, _ := strings.Cut(key, "/"); kind {
 	case "hub", "policies", "ipfilter", "routing", "edge-routes", "rules", "cluster", "server-ca", "admin-token", "files-key",
 		"bridge-sessions", "id-scope", "enrollment-group", "linked-hub", "device-ca", "user", "configuration", "update",
-		"reference", "reference-data", "reference-problem", "edge-file", "edge-file-data", LatestValues, AlarmTopic, "dashboard", "dashboard-picture", "device-type", "mqtt-rule":
+		"reference", "reference-data", "reference-problem", "edge-file", "edge-file-data", LatestValues, AlarmTopic, "dashboard", "dashboard-picture", "device-type", "type-reread", "mqtt-rule":
 		// These name no partition and no offset.
 	case "indexes":
 		// The setting has only the paths. Each partition builds its index entries from its devices.

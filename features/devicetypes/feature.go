@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/driver/script"
 	"github.com/gemello/gemello/features/devicetypes/intake"
+	"github.com/gemello/gemello/features/devicetypes/reread"
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/groups"
@@ -49,16 +50,22 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 	})
 	p.Actors.SetDrivers(in)
 	r := reports{p.Actors, types, in}
+	rereads := reread.New(reread.Options{
+		Settings: shared, Catalog: types, Fleet: p.Actors.Registry, Past: p.Past, Rewriter: p.Rewriter, Functions: engine, Sleep: pause.For,
+		Ready: func() error { return p.Actors.CheckLevel(actors.LevelSnapshots, "rereads of stored messages") },
+	})
+	p.Rewriter.Attach(rereads.Lead, rereads.Overlay)
 	return &hub.Hooks{
+		Types: rereads,
 		AdminRoutes: func(a *api.Admin) []rest.Route {
-			return typeapi.Routes(typeapi.Options{
-				Catalog: types, Engine: engine, Fleet: p.Actors, Groups: p.Groups, Past: p.Past, Pools: p.Pools, Forward: a.Forward, Reports: r.collect,
+			return slices.Concat(rereads.Routes(), typeapi.Routes(typeapi.Options{
+				Catalog: types, Engine: engine, Fleet: p.Actors, Groups: p.Groups, Past: p.Past, Pools: p.Pools, Forward: a.Forward, Reports: r.collect, Rereads: rereads,
 				Ready: func() error { return p.Actors.CheckLevel(level, what) },
 				Upgraded: func() error {
 					return p.Actors.CheckLevel(actors.LevelSnapshots, "the driver settings envelope, each, pairs, max_age and schema")
 				},
 				Readers: func() ([]pipeline.Definition, []alarm.Stored) { return readers(shared) },
-			})
+			}))
 		},
 		Reporter:     func(next actors.Reporter) actors.Reporter { return next.After(r.answer) },
 		TagReaders:   []groups.Source{groups.FromSettings(shared, catalog.Prefix, "types", "the device type", (*catalog.Stored).Tags)},

@@ -44,6 +44,12 @@ func openQueries(p *hub.Parts, reader history.Reader, histories *topics.Registry
 		Keeps: func(ctx context.Context, source string) (pastsql.Kept, error) {
 			return keeps(ctx, p, histories, source)
 		},
+		Stale: func(f history.Filter, s *history.Snapshot) []history.Warning {
+			if p.Types == nil {
+				return nil
+			}
+			return p.Types.Warnings(f, s)
+		},
 		// Arrival times come from the log's clock. If that clock is ahead, "now" must still include the
 		// newest messages.
 		Now:    func() time.Time { return p.Clock.Now().Add(max(p.Log.ClockOffset(), 0)) },

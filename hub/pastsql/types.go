@@ -12,13 +12,14 @@ type Types interface {
 	// the row's time, with the present type and twin of its sender. Its result is valid until its next call.
 	NewReader(ctx context.Context) (func(*history.Row) (Typed, error), error)
 	// Warnings names the types that would read some messages of a snapshot of the devices in another way.
-	Warnings(ctx context.Context, f history.Filter, s *history.Snapshot) []history.Warning
+	Warnings(f history.Filter, s *history.Snapshot) []history.Warning
 }
 
 // Typed is what a device type makes of a message. It is zero if the sender has no type or does not exist.
 type Typed struct {
 	Type     string
-	Readings []byte // for [history.Row.Readings]
+	Fields   []string // the names of the type's fields
+	Readings []byte   // for [history.Row.Readings]
 	Problems []Problem
 }
 

@@ -222,6 +222,8 @@ func (d *Core) apply(r *partition.Record) error {
 		return d.identity(r)
 	case device.KindDelete:
 		return d.delete(r)
+	case device.KindReread:
+		return d.reread(r)
 	case KindForget:
 		return d.forget(r)
 	case device.KindCertificate:
@@ -384,6 +386,11 @@ func (d *Core) delete(r *partition.Record) error {
 	}
 	if err := d.trackCertificates(r, &doc.Identity, nil); err != nil {
 		return err
+	}
+	if forgotten, err := d.values.get(nameForgotten + ref.Key()); err != nil {
+		return err
+	} else if forgotten != nil {
+		d.values.put(nameForgotten+ref.Key(), nil)
 	}
 	d.count(&doc.Entry, -1)
 	d.countSession(doc, -1)

@@ -1,13 +1,18 @@
 package devices
 
 import (
+	"encoding/binary"
+
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
 )
 
 // KindForget is the kind of the device-log records that delete the latest values of a device and its
 // modules. The body is empty. All nodes must know the kind before such a record is appended.
 const KindForget = "forget"
+
+const nameForgotten = "F" // + device ID: the arrival of the device's last such record
 
 // forget applies a record of the kind KindForget. The reply's version is the record's arrival in Unix
 // milliseconds, which separates the forgotten messages from later ones. The reply has no document if
@@ -24,8 +29,9 @@ func (d *Core) forget(r *partition.Record) error {
 	reply := partition.Reply{Version: r.Arrival.Time().UnixMilli()}
 	if doc != nil {
 		reply.Document = &doc.Document
+		d.values.put(nameForgotten+id, binary.AppendVarint([]byte{1}, reply.Version))
 		for _, module := range append([]string{""}, doc.Modules...) {
-			if err := d.forgetLatest(device.Ref{Device: id, Module: module}.Key()); err != nil {
+			if err := d.replaceLatest(device.Ref{Device: id, Module: module}.Key(), nil); err != nil {
 				return err
 			}
 		}
@@ -34,20 +40,20 @@ func (d *Core) forget(r *partition.Record) error {
 	return nil
 }
 
-func (d *Core) forgetLatest(key string) error {
+func (d *Core) replaceLatest(key string, values latest.Values) error {
 	doc, err := d.cache.get(key)
 	if doc == nil {
 		return err
 	}
-	// put takes the values from the table or from the cached document, so both must lose them first.
+	// put takes the values from the table or from the cached document, so both must change first.
 	slot := d.activity.slotOf(key)
 	if s := slot.senders.Get(key); s != nil {
 		d.activity.release(slot, s)
 	}
 	n := *doc
-	n.latest = nil
+	n.latest = values
 	if cached := d.cache.peek(key); cached != nil {
-		cached.latest = nil
+		cached.latest = values
 	}
 	d.put(key, &n)
 	if d.activity.deferred && !d.suppressed {

@@ -24,7 +24,7 @@ import (
 func NewTypeCmd(a *cli.App) *cobra.Command {
 	return cli.CommandGroup("type", "Describe kinds of devices, so that all firmware versions give the same readings",
 		newTypeApplyCmd(a), newTypeListCmd(a), newTypeShowCmd(a), newTypeExportCmd(a), newTypeDeleteCmd(a), newTypeTestCmd(a),
-		newTypeSuggestCmd(a), newTypeImportCmd(a))
+		newTypeSuggestCmd(a), newTypeImportCmd(a), newTypeRereadCmd(a))
 }
 
 // typePath returns the path of a type in the admin API.
@@ -53,7 +53,7 @@ func newTypeApplyCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "apply FILE...", Short: "Create or replace device types from YAML files", Args: cobra.ArbitraryArgs,
 		Long: "Create or replace one device type for each YAML file, or for standard input if FILE is -. " +
-			"A type applies to the messages that arrive afterwards. The command checks all files before it applies any of them, " +
+			"A type applies to the messages that arrive afterwards; 'gemello type reread' applies it to stored messages. The command checks all files before it applies any of them, " +
 			"and names the pipelines and alarm rules that read a changed field.",
 		Example: "gemello type apply -f thermostat.yaml",
 	}

@@ -30,6 +30,9 @@ func newTypeShowCmd(a *cli.App) *cobra.Command {
 		if missing := d.Usage.MissingNodes; len(missing) > 0 {
 			fmt.Fprintf(a.Stderr, "warning: the counts lack the nodes that did not answer: %s\n", strings.Join(missing, ", "))
 		}
+		for _, warning := range d.Warnings {
+			fmt.Fprintln(a.Stderr, "warning:", warning)
+		}
 		return printType(a.Stdout, d)
 	})
 	return cmd
@@ -37,10 +40,13 @@ func newTypeShowCmd(a *cli.App) *cobra.Command {
 
 func printType(out io.Writer, d *typeapi.Details) error {
 	w := cli.NewTable(out)
-	for _, line := range [][2]string{{"type", d.Name}, {"description", d.Description}, {"devices", d.Devices}, {"priority", strconv.Itoa(d.Priority)}, {"error", d.Error}} {
+	for _, line := range [][2]string{{"type", d.Name}, {"description", d.Description}, {"devices", d.Devices}, {"priority", strconv.Itoa(d.Priority)}, {"error", d.Error}, {"reread error", d.Reread.Error}} {
 		if line[1] != "" {
 			w.Printf("%s\t%s\n", line[0], line[1])
 		}
+	}
+	for _, line := range d.Reread.Notes {
+		w.Printf("reread\t%s\n", line)
 	}
 	limit := func(n *float64) string {
 		if n == nil {

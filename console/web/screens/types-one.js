@@ -9,6 +9,7 @@ import { may, seesHub } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { repeat } from './shared-repeat.js';
 import { justSaved, problemNames, remarks, sheet, table } from './types-parts.js';
+import { rereads } from './types-reread.js';
 
 /** @typedef {import('../api').TypeDetails} Details */
 
@@ -17,8 +18,9 @@ export function showType(page, name, signal) {
   /** @type {import('./shared-repeat.js').Reading<Details>} */
   let reading = {};
   /** @type {unknown} */
-  let deleteError = null;
+  let actionError = null;
   const saved = justSaved.get(name);
+  let advice = saved ? [...saved.warnings, ...saved.readers] : [];
   justSaved.delete(name);
 
   async function remove() {
@@ -36,9 +38,17 @@ export function showType(page, name, signal) {
       said.set(`Deleted the type ${name}`);
       go('types');
     } catch (e) {
-      deleteError = e;
+      actionError = e;
       redraw();
     }
+  }
+
+  /** @param {string} method @param {object} [body] */
+  async function reread(method, body) {
+    actionError = null;
+    advice = [];
+    await call(method, path`types/${name}/reread`, { body }).catch((e) => (actionError = e));
+    again();
   }
 
   const redraw = view(page, signal, () => {
@@ -60,13 +70,14 @@ export function showType(page, name, signal) {
             may('delete_type') && h('button', { type: 'button', click: remove }, 'Delete type'),
           ),
       ),
-      deleteError ? problem(deleteError) : null,
+      actionError ? problem(actionError) : null,
       missing ? empty(`This hub has no type named ${name}.`) : error ? problem(error, again) : null,
       type?.error && problem(`This node cannot use the type: ${type.error}`),
-      saved && remarks('Warnings', [...saved.warnings, ...saved.readers]),
+      remarks('Warnings', [...new Set([...advice, ...(type?.warnings ?? [])])]),
       type
         ? [facts(type), fields(type), drivers(type), problems(type)]
         : !error && waiting('Loading the type'),
+      type && seesHub() && rereads(type, reread),
     ];
   });
   const again = repeat(

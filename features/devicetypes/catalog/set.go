@@ -76,7 +76,7 @@ func newSet(values map[string][]byte, previous *Set) *Set {
 		}
 		s.Entries = append(s.Entries, e)
 	}
-	slices.SortFunc(s.Entries, func(a, b *Entry) int { return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(s.Entries, byPriority)
 	return s
 }
 
@@ -97,4 +97,15 @@ func (s *Set) Of(deviceID string, twin *device.Twin) *Entry {
 		}
 	}
 	return nil
+}
+
+// With returns a set that has an entry in place of the entry with the same name.
+func (s *Set) With(e *Entry) *Set {
+	entries := append(slices.DeleteFunc(slices.Clone(s.Entries), func(old *Entry) bool { return old.Name == e.Name }), e)
+	slices.SortFunc(entries, byPriority)
+	return &Set{entries}
+}
+
+func byPriority(a, b *Entry) int {
+	return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.Name, b.Name))
 }

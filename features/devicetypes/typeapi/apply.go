@@ -103,7 +103,11 @@ func (h *handler) put(ctx context.Context, c *rest.Call) error {
 		}
 		running, rules := h.Readers()
 		readers := advice.Readers(advice.ChangedFields(before, t.Type), running, rules)
-		return c.Reply(status, rest.Marshal(Applied{t.Name, result, append([]string{}, readers...), h.warnings(ctx, t, rules)}))
+		warnings := h.warnings(ctx, t, rules)
+		if h.Rereads != nil {
+			warnings = append(warnings, h.Rereads.Applied(ctx, t.Name, old)...)
+		}
+		return c.Reply(status, rest.Marshal(Applied{t.Name, result, append([]string{}, readers...), warnings}))
 	})
 }
 

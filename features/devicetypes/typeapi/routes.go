@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/driver/script"
 	"github.com/gemello/gemello/features/devicetypes/intake"
+	"github.com/gemello/gemello/features/devicetypes/reread"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/share"
@@ -32,13 +33,14 @@ type Fleet interface {
 	SendCommand(ctx context.Context, c device.NewCommand) (int64, error)
 }
 
-// Options configure the routes. All fields but Pools are required.
+// Options configure the routes. All fields but Rereads and Pools are required.
 type Options struct {
 	Catalog *catalog.Catalog
 	Engine  script.Engine
 	Fleet   Fleet
 	Groups  group.Finder
 	Past    pastsql.Service
+	Rereads *reread.Service
 	Pools   *share.Registry
 	// Ready returns an error until all nodes of the hub know types.
 	Ready func() error
@@ -110,6 +112,8 @@ type Details struct {
 	Definition *definition.Type `json:"definition,omitempty"`
 	YAML       string           `json:"yaml,omitempty"`
 	Usage      Usage            `json:"usage"`
+	Warnings   []string         `json:"warnings,omitempty"`
+	Reread     reread.Status    `json:"reread,omitzero"` // not for a limited user
 }
 
 func (h *handler) list(ctx context.Context, c *rest.Call) error {
@@ -144,6 +148,9 @@ func (h *handler) get(ctx context.Context, c *rest.Call) error {
 			return err
 		}
 		out.Definition, out.YAML = &e.Type, string(text)
+	}
+	if c.Group == nil && h.Rereads != nil {
+		out.Warnings, out.Reread = h.Rereads.Stale(e.Name), h.Rereads.Status(e.Name)
 	}
 	rest.SetETag(c.W.Header(), e.ETag)
 	return c.Reply(http.StatusOK, rest.Marshal(out))

@@ -36,6 +36,8 @@ func (h *handler) openDevice(ctx context.Context, r *deviceRequest, columns hist
 	s, err := h.openVisible(ctx, r, f)
 	if err != nil {
 		return nil, err
+	} else if h.Stale != nil {
+		s.Warnings = append(s.Warnings, h.Stale(f, s)...)
 	}
 	return &devicePast{h: h, request: r, snapshot: s}, nil
 }

@@ -44,6 +44,8 @@ type Options struct {
 	TwinVersions func(twinfeed.VersionsOptions) *twinfeed.Versions
 	// Keeps returns how long a source is kept.
 	Keeps func(ctx context.Context, source string) (pastsql.Kept, error)
+	// Stale returns the warnings about readings that an earlier type has made. It may be nil.
+	Stale func(history.Filter, *history.Snapshot) []history.Warning
 	// Closed reports whether the running hub keeps a further topic to itself. It may be nil.
 	Closed func(hub, topic string) bool
 	// Hub is the name of the hub, with which the names of its internal topics begin.

@@ -1,0 +1,112 @@
+package reread
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/devicetypes/catalog"
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/internal/users"
+	"github.com/gemello/gemello/persistence/history"
+)
+
+// Request starts a job.
+type Request struct {
+	From         pastsql.TimeText `json:"from"`
+	DryRun       bool             `json:"dryRun"`
+	PresentTwins bool             `json:"presentTwins"`
+}
+
+// Routes returns the admin routes.
+func (s *Service) Routes() []rest.Route {
+	return []rest.Route{
+		{Method: "POST", Path: "types/{name}/reread", Name: "start_reread", Right: users.Operate, Handle: s.start},
+		{Method: "GET", Path: "types/{name}/reread", Name: "get_reread", Right: users.ReadHub, Handle: s.get},
+		{Method: "DELETE", Path: "types/{name}/reread", Name: "cancel_reread", Right: users.Operate, Handle: s.cancel},
+	}
+}
+
+func (s *Service) start(ctx context.Context, c *rest.Call) error {
+	var q Request
+	types, err := s.Catalog.Load(ctx)
+	if err = cmp.Or(err, s.Ready(), c.Decode(1<<10, &q)); err != nil {
+		return err
+	}
+	t := types.Named(c.Path[3])
+	if t == nil {
+		return catalog.NotFound(c.Path[3])
+	}
+	times, err := pastsql.ParseRange(cmp.Or(string(q.From), "0"), "", s.Past.Now())
+	if err = cmp.Or(err, t.Err); err != nil {
+		return err
+	} else if !q.DryRun {
+		times.To += settleTime.Milliseconds()
+	}
+	status := Status{ID: rand.Text(), State: Running, DryRun: q.DryRun, PresentTwins: q.PresentTwins, Counts: map[string]int64{}}
+	return s.change(ctx, c, "start", http.StatusAccepted, func(r *record) error {
+		if r.Job.State == Running {
+			return fmt.Errorf("%w: the type is already being reread; wait, or run 'gemello type reread %s --cancel'", rest.ErrConflict, t.Name)
+		}
+		r.Job = job{Status: status, Meaning: meaningOf(t), Left: history.Period{From: times.From, To: times.To}}
+		return nil
+	})
+}
+
+func (s *Service) cancel(ctx context.Context, c *rest.Call) error {
+	return s.change(ctx, c, "cancel", http.StatusOK, func(r *record) error {
+		if r.Job.State != Running {
+			return fmt.Errorf("%w: no reread of the type %.64q is running", device.ErrNoObject, c.Path[3])
+		}
+		r.Job.State, r.Job.Error = Canceled, ""
+		return nil
+	})
+}
+
+func (s *Service) change(ctx context.Context, c *rest.Call, action string, status int, change func(*record) error) error {
+	audit := device.SettingChange{Setting: prefix + c.Path[3], Action: action, Object: "types/" + c.Path[3] + "/reread", Audit: c.Audit}
+	if err := s.update(ctx, c.Path[3], &audit, change); err != nil {
+		return err
+	}
+	return c.Reply(status, rest.Marshal(s.Status(c.Path[3])))
+}
+
+func (s *Service) get(ctx context.Context, c *rest.Call) error {
+	if err := s.Settings.CatchUpShared(ctx); err != nil {
+		return err
+	} else if status := s.Status(c.Path[3]); status.ID != "" {
+		return c.Reply(http.StatusOK, rest.Marshal(status))
+	}
+	return fmt.Errorf("%w: the type %.64q has never been reread", device.ErrNoObject, c.Path[3])
+}
+
+// Status returns the last job of a type, with its counts in words. The status is zero if there is no job.
+func (s *Service) Status(name string) Status {
+	j := s.records.Get()[name].Job
+	if j.ID == "" {
+		return Status{}
+	}
+	lines := []string{fmt.Sprintf("%s (%d%%)", j.State, j.Percent)}
+	if j.DryRun {
+		lines[0] += "; this dry run only counts what would be changed"
+	}
+	for _, line := range [][2]string{
+		{Changed, "changed"}, {Unmatched, "changed to no fields, because no driver's condition holds"}, {Same, "unchanged"},
+		{KeptImported, "kept, because they were imported without --raw"}, {KeptFailed, "kept, because the driver or its decoder fails"},
+		{KeptTwin, "kept, because the twin may have changed since (see --present-twins)"}, {KeptEarlier, "kept, because they are older than their device"},
+	} {
+		if n := j.Counts[line[0]]; n > 0 || line[0] == Changed {
+			lines = append(lines, fmt.Sprintf("messages %s: %d", line[1], n))
+		}
+	}
+	if !j.Changed.IsZero() && !j.DryRun {
+		lines = append(lines, s.Rewriter.RepairAdvice(j.Changed)...)
+	}
+	j.Notes = slices.Concat(lines, j.Notes)
+	return j.Status
+}
