@@ -164,21 +164,20 @@ func (h *handler) runDrivers(ctx context.Context, rows []history.Row, out *Impor
 		return err
 	}
 	size := 0
-	for i := range rows {
-		row := &rows[i]
-		typed, err := read(row)
+	for i, row := range rows {
+		typed, err := read(&row)
 		if err != nil {
 			return err
 		}
-		row.Readings, size = bytes.Clone(typed.Readings), size+len(typed.Readings)
+		rows[i].Readings, size = bytes.Clone(typed.Readings), size+len(typed.Readings)
 		if size > maxReadingsBytes {
 			return fmt.Errorf("%w: the drivers make more than %d MiB of readings of the rows; import fewer rows at a time", device.ErrArgument, maxReadingsBytes>>20)
 		}
 		out.addProblems(typed.Problems)
-		if typed.Type != "" {
+		if slices.ContainsFunc(typed.Fields, func(name string) bool { return bytes.Contains(typed.Readings, []byte(`"`+name+`":`)) }) {
 			out.Filled++
 		}
-		for r := range device.Readings(row.Readings).All() {
+		for r := range device.Readings(typed.Readings).All() {
 			if r.Error == nil && len(out.Examples) < maxExamples {
 				out.Examples = append(out.Examples, Reading{DeviceID: string(row.Key), Time: time.UnixMilli(cmp.Or(r.Time, row.Time)).UTC(), Body: r.JSON})
 			}
