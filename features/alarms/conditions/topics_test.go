@@ -29,7 +29,7 @@ func TestARuleWarnsWhenItsFieldArrivesOnSeveralTopics(t *testing.T) {
 		{"the advised key", alarm.Rule{When: "leak", Key: byTopic}, "z", "z/kitchen", `{"leak":false}`, false},
 	} {
 		r, sample := newRig(t, c.rule), fields.NewSample(pipeline.Payload{})
-		r.sender.Twin = []windows.Value{windows.BigintOf(25)}
+		r.sender.Twin = []windows.Value{windows.BigintOf(25)}[:len(r.TwinPaths())]
 		send := func(sender, topic, payload string) {
 			bag := "a=b&topic=" + url.PathEscape(topic)
 			r.send(sender, payload, header(device.HeaderBag, bag))
