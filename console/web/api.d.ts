@@ -211,6 +211,7 @@ export type TypeDriver = components["schemas"]["TypeDriver"];
 export type TypeDefinition = components["schemas"]["TypeDefinition"];
 export type TypeSummary = components["schemas"]["TypeSummary"];
 export type TypeDetails = components["schemas"]["TypeDetails"];
+export type TypeReread = components["schemas"]["TypeReread"];
 export type TypeUsage = components["schemas"]["TypeUsage"];
 export type TypeProblemKind = components["schemas"]["TypeProblemKind"];
 export type TypeApplied = components["schemas"]["TypeApplied"];
@@ -2155,7 +2156,7 @@ export interface components {
         };
         /** @description Why a result may be incomplete, or may not be what the user meant. */
         ResultWarning: {
-            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range), `incompleteRows`, `rowVersions` (a window may count twice), `replacedRows` or `skippedFile`. */
+            /** @description For example `beginsLater` (the range begins before the history does), `gap` (the log deleted records before they were copied), `defaultRange` (`WHERE` may ask for records before the default range), `incompleteRows`, `rowVersions` (a window may count twice), `readOtherwise` (a device type reads older messages in another way now), `replacedRows` or `skippedFile`. */
             code: string;
             message: string;
         };
@@ -3998,7 +3999,7 @@ export interface components {
             /** @description Why this node cannot use the type. */
             error?: string;
         };
-        /** @description A `TypeSummary` with its usage. A user who is limited to some devices gets neither `definition` nor `yaml`. */
+        /** @description A `TypeSummary` with its usage. A user who is limited to some devices gets no `definition`, `yaml`, `warnings` or `reread`. */
         TypeDetails: {
             name: string;
             description?: string;
@@ -4013,6 +4014,25 @@ export interface components {
             definition?: components["schemas"]["TypeDefinition"];
             yaml?: string;
             usage: components["schemas"]["TypeUsage"];
+            warnings?: string[];
+            reread?: components["schemas"]["TypeReread"];
+        };
+        /** @description A job that reads stored messages again. */
+        TypeReread: {
+            id: string;
+            /** @enum {string} */
+            state: "running" | "done" | "canceled" | "failed";
+            dryRun: boolean;
+            presentTwins: boolean;
+            percent: number;
+            /** @description Messages by outcome: `changed`, `unmatched` (changed, and no driver's condition holds), `same`, `keptImported`, `keptFailed`, `keptTwin` and `keptEarlier`. A count of 0 is left out. */
+            counts: {
+                [key: string]: number;
+            };
+            /** @description The state and the counts in words, advice, and examples. */
+            notes: string[];
+            /** @description Why the reread has failed, or why a running reread must try again. */
+            error?: string;
         };
         /** @description What the running nodes have seen since the type was last changed. */
         TypeUsage: {
