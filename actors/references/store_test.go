@@ -15,7 +15,10 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logtest"
+	"github.com/gemello/gemello/persistence/schemas"
+	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 )
 
 // rig is a store over an embedded log, and the hub that its keeper sees.
@@ -197,4 +200,31 @@ func TestAnUnchangedFileKeepsItsTypesOverAnUpgrade(t *testing.T) {
 			t.Errorf("%s: a new version is stored: %t", name, got)
 		}
 	}
+}
+
+func TestATopicWaitsForALaggingRegistryAndFollowsThePipelinesRules(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	known := map[uint32]*payload.Schema{}
+	r.o.Schemas = func(context.Context, string) payload.Schemas {
+		return func(id uint32) (*payload.Schema, error) { return known[id], nil }
+	}
+	r.check(r.o.Log.EnsureTopics(t.Context(), eventlog.TopicSpec{Name: "sims", Partitions: 1}))
+	appender, err := r.o.Log.NewAppender(eventlog.AppenderOptions{})
+	r.check(err)
+	defer appender.Close()
+	for id := range byte(2) { // the second schema never appears
+		done := make(chan error)
+		appender.Append(t.Context(), &eventlog.Record{Topic: "sims", Key: []byte{id}, Value: []byte{0, 0, 0, 0, id, 2, 7}}, func(_ *eventlog.Record, err error) { done <- err })
+		r.check(<-done)
+	}
+	r.declared["p/r"] = pipeline.Reference{Topic: "sims", Registry: "registry", Rules: windows.Rules5}
+	r.after(time.Second)
+	known[0] = payload.NewSchema(payload.SchemaText{Text: `{"type":"record","name":"R","fields":[{"name":"n","type":{"type":"bytes","logicalType":"decimal","precision":19}}]}`})
+	r.after(schemas.MaxLag)
+	r.expect(1, "{\"n\":7.0}\n")
+	r.declared["p/r"] = pipeline.Reference{Topic: "sims", Registry: "registry", Rules: windows.Rules6}
+	r.after(time.Second)
+	r.after(schemas.MaxLag)
+	r.expect(2, "{\"n\":7}\n")
 }

@@ -28,7 +28,7 @@ func TestRouteConditions(t *testing.T) {
 			}
 			return "", false
 		},
-		Body: ` {"Weather":{"Temperature":50,"Time":"2026-03-09T00:00:00Z"},"list":[ {"a":1}, {"a":"B"} ],"n":null,"line-1":9,"my-part":{"line-2":7,"a-b-3":8}}`,
+		Body: ` {"Weather":{"Temperature":50,"Time":"2026-03-09T00:00:00Z"},"list":[ {"a":1}, {"a":"B"} ],"n":null,"failed":-nan,"line-1":9,"my-part":{"line-2":7,"a-b-3":8}}`,
 		Twin: &Twin{Document: d},
 	}
 	for _, c := range []struct {
@@ -36,6 +36,7 @@ func TestRouteConditions(t *testing.T) {
 		want Verdict
 	}{
 		{"true", Yes},
+		{"IS_NULL($body.failed)", Yes},
 		{"", Yes},
 		{"TRUE AND NOT false", Yes},
 		{"level = 'storage'", Yes},

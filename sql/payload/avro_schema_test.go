@@ -71,6 +71,31 @@ func TestRules6ReadOddSchemasAndWholeDecimals(t *testing.T) {
 	}
 }
 
+func TestSchemasThatApachesPythonLibraryAcceptsAreAccepted(t *testing.T) {
+	t.Parallel()
+	for _, fieldType := range []string{
+		`{"type":"fixed","name":"F","size":0}`,
+		`[]`,
+		`{"type":"enum","name":"E","symbols":[]}`,
+		`{"type":"record","name":"int","fields":[]}`,
+		`{"type":"record","name":"record","fields":[]}`,
+		`{"type":"record","name":"S","namespace":"","fields":[]}`,
+		`{"type":"array","name":"A","namespace":"n","items":"int"}`,
+		`{"type":"string","name":"A","size":3}`,
+		`{"type":"int","logicalType":5}`,
+		`{"type":"string","logicalType":"decimal","precision":3}`,
+		`"bytes","logicalType":"decimal","precision":1,"scale":4`,
+		`{"type":"error","name":"X","fields":[]}`,
+		`{"type":"long","precision":3,"scale":9}`,
+		`{"type":"map","name":"M","values":"int"}`,
+		`{"type":"fixed","name":"F","size":3,"logicalType":"duration"}`,
+	} {
+		if _, err := compileAvro(recordOf(fieldType)); err != nil {
+			t.Errorf("%s: %v", fieldType, err)
+		}
+	}
+}
+
 func TestASchemaWithAnUnclearEncodingIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, fieldType := range []string{
@@ -87,7 +112,7 @@ func TestAnOddFieldDoesNotChangeHowOtherFieldsAreRead(t *testing.T) {
 	t.Parallel()
 	for _, fieldType := range []string{
 		logical("long", "timestamp-millis"), `"long","logicalType":"timestamp-millis"`, `["int","null"],"logicalType":"date"`,
-		`{"type":"long","connect.name":"io.debezium.time.Timestamp"}`,
+		`{"type":"long","connect.name":"io.debezium.time.Timestamp"}`, `"bytes","logicalType":"decimal","precision":4,"scale":1`,
 	} {
 		schema, value := recordOf(fieldType), longs(0, 0)[:1+strings.Count(fieldType, "[")]
 		odd := strings.Replace(schema, `"test"`, "null", 1)

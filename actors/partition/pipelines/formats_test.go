@@ -136,6 +136,29 @@ func TestCompressedRecordsBeforeTheBarrierStayDeadLettersInAReplay(t *testing.T)
 	}
 }
 
+func TestANaNBeforeTheBarrierStaysADeadLetterInAReplay(t *testing.T) {
+	t.Parallel()
+	const value = `{"v":5,"w":nan}`
+	for _, e := range []ending{kept, lost, moved} {
+		r := newLegacyRig(t, Options{Source: "s", SinglePartition: true})
+		r.rules = partition.Rules5
+		r.plans([]Definition{{Name: "p", Query: "SELECT SUM(v) AS n, COUNT(w) AS w INTO o FROM s GROUP BY TumblingWindow(second, 10)", Early: DefaultEarly}}, nil)
+		r.outcome(`{"v":1}`) // opens the window, so that a rebuild starts here
+		if got := r.outcome(value); !slices.Equal(got, []string{"dead malformed//0 " + value}) {
+			t.Fatalf("before the barrier: %q", got)
+		}
+		r.rules = windows.Rules6
+		r.change()
+		r.outcome(value)
+		r.crash(e)
+		r.tick(partitiontest.Base + windows.Minute)
+		r.commit()
+		if len(r.rows) != 1 || !strings.HasSuffix(r.rows[0], `{"n":6,"w":0}`) {
+			t.Errorf("ending %d: %q", e, r.rows)
+		}
+	}
+}
+
 func TestCrashesLeaveTheRowsOfMixedFormats(t *testing.T) {
 	gz := gzipper(t)
 	all := shapes()
