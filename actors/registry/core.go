@@ -75,7 +75,7 @@ func (h *devicesHooks) Restore(ctx context.Context, r host.Restoring) (host.Core
 // end its twin history or its latest values.
 func (h *devicesHooks) Differs(c host.Core) bool {
 	return c.(*devicesCore).RoutesHash() != h.registry.router.Plan().Hash() || h.switchesHistory(c.(*devicesCore)) ||
-		c.(*devicesCore).LatestPeriod() < h.registry.wantedLatestPeriod() || h.registry.switchesNaN(c.(*devicesCore).Core)
+		c.(*devicesCore).LatestPeriod() < h.registry.wantedLatestPeriod() || (h.registry.readsNaN.Load() && c.(*devicesCore).SkipsNaN())
 }
 
 // Change switches the core to the node's routing plan, and starts or ends its twin history and its

@@ -34,8 +34,6 @@ func (reg *Registry) ReadNaN() {
 	}
 }
 
-func (reg *Registry) switchesNaN(c *devices.Core) bool { return reg.readsNaN.Load() && c.SkipsNaN() }
-
 func (reg *Registry) wantedLatestPeriod() latest.Period {
 	return latest.Period(reg.latestPeriod.Load())
 }

@@ -59,7 +59,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		Types: rereads,
 		AdminRoutes: func(a *api.Admin) []rest.Route {
 			return slices.Concat(rereads.Routes(), typeapi.Routes(typeapi.Options{
-				Catalog: types, Engine: engine, Fleet: p.Actors, Groups: p.Groups, Past: p.Past, Pools: p.Pools, Forward: a.Forward, Reports: r.collect, Rereads: rereads,
+				Catalog: types, Engine: engine, Fleet: p.Actors, Groups: p.Groups, Past: p.Past, Pools: p.Pools, Forward: a.Forward, Reports: r.collect, Clock: r.clock, Rereads: rereads,
 				Ready: func() error { return p.Actors.CheckLevel(level, what) },
 				Upgraded: func() error {
 					return p.Actors.CheckLevel(actors.LevelSnapshots, "the driver settings envelope, each, pairs, max_age and schema")

@@ -41,15 +41,12 @@ func (s *Scanner) Scan(value []byte, from Sender) ([]Member, error) {
 // read adds the members of an object. A bare nan or inf is null.
 func (s *Scanner) read(object []byte) error {
 	before := len(s.members)
-	err := s.json.Read(object, s.add)
-	if err == nil {
+	if s.json.Read(object, s.add) == nil {
 		return nil
 	}
 	s.members = s.members[:before]
-	if object, changed := jsonscan.NullNonFinite(object); changed {
-		return s.json.Read(object, s.add)
-	}
-	return err
+	object, _ = jsonscan.NullNonFinite(object)
+	return s.json.Read(object, s.add)
 }
 
 func (s *Scanner) add(name, json, text []byte) {

@@ -81,6 +81,6 @@ func printType(out io.Writer, d *typeapi.Details) error {
 func problemText(kind driver.ProblemKind) string {
 	return cmp.Or(map[driver.ProblemKind]string{
 		driver.WrongType: "wrong type", driver.OutOfRange: "out of range", driver.Failed: "failed expression",
-		driver.BadTime: "bad time", driver.NoDriver: "no driver", driver.TooLarge: "too large",
+		driver.BadTime: "bad time", driver.NoDriver: "no driver", driver.TooLarge: "too large", driver.TooOld: "too old",
 	}[kind], string(kind))
 }

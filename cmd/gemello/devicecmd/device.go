@@ -149,7 +149,11 @@ func newDeviceShowCmd(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			kind, err := deviceType(ctx, c, args[0], *module)
+			typed, err := deviceType(ctx, c, args[0], *module)
+			kind, clock := typed.Type, typed.Clock.String()
+			if err == nil && clock != "" && f.JSON {
+				raw, err = addMember(raw, "clock", typed.Clock)
+			}
 			if err == nil && kind != nil && f.JSON {
 				raw, err = addMember(raw, "type", kind.Name)
 			}
@@ -189,7 +193,7 @@ func newDeviceShowCmd(a *cli.App) *cobra.Command {
 					{"connection", connection(d, roles.Sensor)}, {"last activity", lastActivity(d)}, {"authentication", d.Authentication.Type},
 					{"certificate", d.Certificate.Describe()}, {"sensor rules", strings.Join(roles.Rules, ", ")},
 					{"parent", parents(d)}, {"registered", describeOrigin(d.Provisioning)}, {"generation", d.GenerationID}, {"etag", d.ETag},
-					{"latest values", off},
+					{"clock offset", clock}, {"latest values", off},
 				}
 			})
 			if err != nil || f.JSON {

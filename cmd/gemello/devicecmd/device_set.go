@@ -3,7 +3,9 @@ package devicecmd
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -56,12 +58,14 @@ func newDeviceSetCmd(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-// deviceType returns nil if the device has no type, or if the node runs a release without types.
-func deviceType(ctx context.Context, c *cli.AdminClient, id, module string) (*typeapi.Summary, error) {
+// deviceType returns the zero value if the device has no type, or if the node runs a release without types.
+func deviceType(ctx context.Context, c *cli.AdminClient, id, module string) (typeapi.DeviceType, error) {
 	var out typeapi.DeviceType
-	err := c.Call(ctx, http.MethodGet, cli.DevicePath(id)+"/type", cli.ModuleParameter(module), nil, nil, &out)
+	query := url.Values{"clock": {"true"}}
+	maps.Copy(query, cli.ModuleParameter(module))
+	err := c.Call(ctx, http.MethodGet, cli.DevicePath(id)+"/type", query, nil, nil, &out)
 	if status := client.StatusOf(err); status == http.StatusNotFound || status == http.StatusNotImplemented {
-		return nil, nil
+		return out, nil
 	}
-	return out.Type, err
+	return out, err
 }

@@ -114,6 +114,8 @@ export function latestSection(ctx) {
   const node = h('section', { class: 'sheet latest', 'aria-label': 'Latest values' });
   const redraw = view(node, ctx.signal, () => {
     const { value, error } = reading;
+    const lead = ctx.clock?.offsetMs ?? 0;
+    const offset = `${seconds(Math.abs(lead))} ${lead > 0 ? 'ahead' : 'behind'}`;
     return [
       h(
         'h2',
@@ -131,6 +133,7 @@ export function latestSection(ctx) {
       // The page itself says that the device was deleted.
       error && ctx.gone === null ? problem(error, again) : null,
       value ? content(value) : !error && waiting('Loading the latest values'),
+      ctx.clock && h('p', { class: 'next' }, `Clock offset in the last message: ${offset}`),
       may('put_alarm_rule') &&
         h('p', { class: 'next' }, h('a', { href: newRule }, 'Create alarm rule')),
       command('device', 'show', operand(ctx.id), ...(ctx.module ? ['--module', ctx.module] : [])),

@@ -41,6 +41,7 @@ import { seconds } from './telemetry-time.js';
  * @property {() => void} redraw
  * @property {import('../api').Twin | null} twin as it is; the last one when the device is gone
  * @property {import('../api').TypeSummary[]} types the device's type, if it has one
+ * @property {import('../api').DeviceClock} [clock]
  * @property {import('../api').DeviceSensors} roles whether the device is a sensor or a gateway of sensors
  * @property {number | null} gone when it was seen to be deleted
  * @property {{ at: string, twin: import('../api').Twin | null, differs: Map<string, { from?: any, to?: any }> } | null} past what is looked at in place of the present
@@ -176,7 +177,7 @@ export async function open(page, place, signal) {
   }, 10_000);
 
   // Without an answer, the page shows the names of fields in place of their labels.
-  if (may('get_device_type')) repeat(signal, () => get(path`devices/${id}/type`, { query: { module }, signal }), ({ value }) => { ctx.types = value?.type ? [value.type] : []; if (value?.type?.fields.some((/** @type {import('../api').TypeField} */ f) => f.write)) loadingControls ??= import('./device-controls.js').then((m) => { controls = m.controlsSection(ctx); }, (e) => { controls = () => problem(e); }).then(ctx.redraw); redraw(); }, 10_000);
+  if (may('get_device_type')) repeat(signal, () => get(path`devices/${id}/type`, { query: { module, clock: 'true' }, signal }), ({ value }) => { ctx.clock = value?.clock; ctx.types = value?.type ? [value.type] : []; if (value?.type?.fields.some((/** @type {import('../api').TypeField} */ f) => f.write)) loadingControls ??= import('./device-controls.js').then((m) => { controls = m.controlsSection(ctx); }, (e) => { controls = () => problem(e); }).then(ctx.redraw); redraw(); }, 10_000);
 
   const where = `deviceId = ${literal(id)}`;
   followRows('twin', module ? `SELECT * FROM devices.modules WHERE ${where} AND moduleId = ${literal(module)}` : `SELECT * FROM devices WHERE ${where}`, (e) => {

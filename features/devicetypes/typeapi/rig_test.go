@@ -58,6 +58,7 @@ func newRig(t *testing.T) *rig {
 		Reports: func(context.Context, *catalog.Entry) ([]intake.Report, []string) {
 			return r.reports, []string{"node-3"}
 		},
+		Clock: func(context.Context, device.Ref) intake.Clock { return intake.Clock{OffsetMs: -5000, Arrival: testNow} },
 		Readers: func() ([]pipeline.Definition, []alarm.Stored) {
 			d := pipeline.Default()
 			d.Name, d.Query = "warm", "SELECT temp INTO results FROM devices"

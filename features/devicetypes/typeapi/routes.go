@@ -48,6 +48,7 @@ type Options struct {
 	Upgraded func() error
 	// Reports returns each node's report for a type, and the nodes that did not answer.
 	Reports func(context.Context, *catalog.Entry) (reports []intake.Report, missing []string)
+	Clock   func(context.Context, device.Ref) intake.Clock // asks all nodes
 	// Readers returns the hub's pipelines and alarm rules.
 	Readers func() ([]pipeline.Definition, []alarm.Stored)
 	// Forward makes another call of the admin API as the same user, and returns the response.
@@ -165,7 +166,8 @@ func (h *handler) delete(ctx context.Context, c *rest.Call) error {
 
 // DeviceType is the type of a device or module.
 type DeviceType struct {
-	Type *Summary `json:"type"` // nil without a type
+	Type  *Summary     `json:"type"`           // nil without a type
+	Clock intake.Clock `json:"clock,omitzero"` // only with the parameter clock=true
 }
 
 // typeOf returns nil for a device or module without a type.
@@ -196,6 +198,12 @@ func (h *handler) deviceType(ctx context.Context, c *rest.Call) error {
 	var out DeviceType
 	if e != nil {
 		out.Type = new(summaryOf(c, e))
+	}
+	if e != nil && c.R.URL.Query().Get("clock") == "true" {
+		clock := h.Clock(ctx, refOf(c))
+		if doc, err := h.Fleet.Twin(ctx, refOf(c)); err == nil && !clock.Arrival.Before(doc.Identity.Created()) { // or it is of a deleted device
+			out.Clock = clock
+		}
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(out))
 }

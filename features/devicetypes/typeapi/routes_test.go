@@ -41,6 +41,7 @@ func TestATypeIsCreatedChangedAndDeleted(t *testing.T) {
 	r.expect("PUT /types/heater", heater, 201, `"created"`, `"warnings":[]`)
 	r.expect("GET /types", "", 200, `"name":"heater"`, `"drivers":1`)
 	r.expect("GET /devices/a/type", "", 200, `"name":"heater"`)
+	r.expect("GET /devices/a/type?clock=true", "", 200, `"offsetMs":-5000`)
 	r.expect("GET /devices/c/type", "", 200, `"type":null`)
 	r.expect("GET /devices/unknown/type", "", 404)
 
