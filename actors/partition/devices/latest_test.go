@@ -78,6 +78,11 @@ func (m *latestModel) randomRecord(f *timedFleet, g *rand.Rand) {
 		f.send([]string{device.KindConnected, device.KindDisconnected, device.KindReported}[g.IntN(3)], ref)
 	case n == 11:
 		f.record(device.KindTelemetry, ref, `{"a":"of a deleted identity"}`, partition.Header{Key: device.HeaderGeneration, Value: []byte("old")})
+	case n == 14 && m.forgets && m.values[ref] != nil && !m.disabled[ref.Device]:
+		f.now += windows.Millisecond
+		f.record(device.KindTelemetry, ref, `{"wrong":77}`)
+		f.record(device.KindReread, ref, f.correction(ref, `{"wrong":77}`, `{"a":25}`))
+		m.set(ref, "a", "25", f.now)
 	case n == 13 && m.forgets:
 		f.record(KindForget, owner, "")
 		clear(m.values[owner])

@@ -1,0 +1,225 @@
+package reread
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/api"
+	"github.com/gemello/gemello/api/apitest"
+	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/latest"
+	"github.com/gemello/gemello/features/devicetypes/catalog"
+	"github.com/gemello/gemello/features/devicetypes/typefile"
+	"github.com/gemello/gemello/hub/pastsql"
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/persistence/history/historytest"
+	"github.com/gemello/gemello/sql/past"
+)
+
+const created = 1_800_000_000_000 // of the devices a and b
+
+// rig is a hub in memory, in which each row is a piece of its own.
+type rig struct {
+	pastsql.Service
+	pastsql.Rewriter
+	t      *testing.T
+	s      *Service
+	admin  *apitest.AdminClient
+	now    time.Time
+	values map[string][]byte
+	edits  uint64
+	docs   []device.Document
+	rows   []history.Row
+	step   func() error // called before and after Prepare, and after the commit
+
+	mu     sync.Mutex // guards latest
+	latest map[string]latest.Values
+}
+
+func newRig(t *testing.T) *rig {
+	t.Parallel()
+	r := &rig{t: t, now: time.UnixMilli(created), values: map[string][]byte{}, latest: map[string]latest.Values{}, step: func() error { return nil }}
+	for _, id := range []string{"a", "b"} {
+		doc := device.Document{Twin: device.NewTwin()}
+		doc.Identity.DeviceID, doc.Identity.GenerationID = id, fmt.Sprint(int64(created), "-0-0")
+		r.docs = append(r.docs, doc)
+	}
+	r.tag(0, `{"model":"th","gain":2}`)
+	r.s = New(Options{Settings: r, Catalog: catalog.New(r, r.Now), Fleet: r, Past: r, Rewriter: r, Ready: func() error { return nil }})
+	admin, err := api.NewAdmin(api.AdminOptions{
+		Token: apitest.Token, Hosts: []string{"localhost"}, HubName: "gemello", Users: &apitest.MemoryUsers{},
+		Routes: func(*api.Admin) []rest.Route { return r.s.Routes() },
+	})
+	r.must(err)
+	r.admin = apitest.NewAdminClient(t, admin)
+	return r
+}
+
+func (r *rig) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *rig) want(got any, want string) {
+	r.t.Helper()
+	if fmt.Sprint(got) != want {
+		r.t.Errorf("got %v, want %s", got, want)
+	}
+}
+
+func (r *rig) tag(i int, tags string) {
+	r.now = r.now.Add(time.Second)
+	_, err := r.docs[i].Twin.Apply(&device.TwinChange{Body: []byte(`{"tags":` + tags + `}`)}, r.now)
+	r.must(err)
+}
+
+// apply stores the type th, and returns the number of warnings.
+func (r *rig) apply(fields, drivers string) int {
+	t, err := typefile.Parse("th.yaml", fmt.Appendf(nil, "devices: tags.model = 'th'\nfields: {%s}\ndrivers: [%s]", fields, drivers), typefile.Options{})
+	r.must(err)
+	_, old, err := r.s.Catalog.Put(r.t.Context(), t.Type, catalog.Condition{}, device.Audit{})
+	r.must(err)
+	return len(r.s.Applied(r.t.Context(), "th", old))
+}
+
+func (r *rig) send(id, body string) *history.Row {
+	r.now = r.now.Add(time.Second)
+	row := history.Row{Key: []byte(id), Time: r.now.UnixMilli(), Body: []byte(body)}
+	read, err := r.s.NewReader(r.t.Context())
+	r.must(err)
+	typed, err := read(&row)
+	r.must(err)
+	row.Readings = typed.Readings
+	if v, ok := new(latest.Merger).MergeReadings(r.latest[id], 1, new(reader).stored(&row), row.Time); ok {
+		r.latest[id] = v
+	}
+	r.rows, r.now = append(r.rows, row), r.now.Add(time.Second)
+	return &r.rows[len(r.rows)-1]
+}
+
+// lead runs the leader for half a minute of the rig's time.
+func (r *rig) lead() {
+	end := r.now.Add(time.Minute / 2)
+	r.s.Sleep = func(_ context.Context, d time.Duration) bool {
+		r.now = r.now.Add(max(d, 0))
+		return r.now.Before(end)
+	}
+	r.s.Lead(r.t.Context())
+}
+
+func (r *rig) call(method, body string, status int, texts ...string) {
+	r.t.Helper()
+	apitest.Expect(r.t, r.admin.As(apitest.Token, method, "types/th/reread", body), status, texts...)
+}
+
+func (r *rig) reread(body string, texts ...string) {
+	r.t.Helper()
+	r.call("POST", body, 202)
+	r.lead()
+	r.call("GET", "", 200, texts...)
+}
+
+func (r *rig) column(name string) (all []any) {
+	for i := range r.rows {
+		for _, values := range valuesOf(new(reader).stored(&r.rows[i])) {
+			all = append(all, values[name])
+		}
+	}
+	return all
+}
+
+func (r *rig) latestOf(id string) string {
+	text, _ := r.latest[id].Find(nil)
+	return text
+}
+
+func (r *rig) warns(from int64, keys ...string) bool {
+	f := history.Filter{From: from, To: r.now.UnixMilli(), Keys: keys}
+	s, err := r.reader().Open(r.t.Context(), history.Devices, f)
+	r.must(err)
+	defer s.Close()
+	return len(r.s.Warnings(f, s)) > 0
+}
+
+func (r *rig) reader() history.Reader {
+	return &historytest.Reader{Sources: map[string][][]history.Row{history.Devices: slices.Collect(slices.Chunk(r.rows, 2))}}
+}
+
+func (r *rig) Now() time.Time                       { return r.now }
+func (r *rig) Partitions() int32                    { return 1 }
+func (r *rig) Version() uint64                      { return r.edits }
+func (r *rig) NextChange() <-chan struct{}          { return nil }
+func (r *rig) CatchUpShared(context.Context) error  { return nil }
+func (r *rig) RepairAdvice(history.Period) []string { return nil }
+
+func (r *rig) WithPrefix(prefix string) (map[string][]byte, uint64) {
+	values := maps.Clone(r.values)
+	maps.DeleteFunc(values, func(key string, value []byte) bool { return value == nil || !strings.HasPrefix(key, prefix) })
+	return values, r.edits
+}
+
+func (r *rig) Transact(_ context.Context, change func(map[string][]byte) ([]settings.Entry, error)) error {
+	entries, err := change(r.values)
+	for _, e := range entries {
+		r.values[e.Key], r.edits = e.Value, r.edits+1
+	}
+	return err
+}
+
+func (r *rig) Twin(_ context.Context, ref device.Ref) (device.Document, error) {
+	if ref.Device > "b" {
+		return device.Document{}, device.ErrNotFound
+	}
+	return r.docs[ref.Device[0]-'a'], nil
+}
+
+func (r *rig) Documents(_ context.Context, _ int32, after device.Ref, _ int) ([]device.Document, error) {
+	return slices.DeleteFunc(slices.Clone(r.docs), func(d device.Document) bool { return d.Identity.DeviceID <= after.Device }), nil
+}
+
+func (r *rig) CorrectLatest(_ context.Context, ref device.Ref, c *latest.Correction) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.latest[ref.Device] = new(latest.Merger).Correct(r.latest[ref.Device], 1, c)
+	return nil
+}
+
+func (r *rig) AdmitRepair(context.Context, bool) (*pastsql.RepairPlace, error) {
+	return &pastsql.RepairPlace{Options: past.Options{Reader: r.reader()}, Release: func() {}}, nil
+}
+
+func (r *rig) Rewrite(_ context.Context, w pastsql.Rewrite) error {
+	for i, row := range slices.Backward(r.rows) {
+		if !w.Arrived.Has(row.Time) {
+			continue
+		}
+		readings, err := w.Read(&row, row.Time)
+		r.must(err)
+		p := pastsql.Piece{Arrived: history.Period{From: row.Time, To: w.Arrived.To}, Rows: 1, RowsLeft: int64(i)}
+		commit := func() error {
+			r.rows[i].Readings = slices.Clone(readings)
+			return r.step()
+		}
+		steps := []func() error{r.step, func() error { return w.Prepare(p) }, r.step, commit, func() error { return w.Done(p) }}
+		if w.DryRun {
+			steps = steps[len(steps)-1:]
+		}
+		for _, step := range steps {
+			if err := step(); err != nil {
+				return err
+			}
+		}
+		w.Arrived.To = row.Time
+	}
+	return nil
+}
