@@ -213,6 +213,7 @@ export type TypeSummary = components["schemas"]["TypeSummary"];
 export type TypeDetails = components["schemas"]["TypeDetails"];
 export type TypeReread = components["schemas"]["TypeReread"];
 export type TypeUsage = components["schemas"]["TypeUsage"];
+export type DeviceClock = components["schemas"]["DeviceClock"];
 export type TypeProblemKind = components["schemas"]["TypeProblemKind"];
 export type TypeApplied = components["schemas"]["TypeApplied"];
 export type TypeSample = components["schemas"]["TypeSample"];
@@ -4059,8 +4060,15 @@ export interface components {
             /** @description The nodes that did not answer. The counts lack their devices. */
             missingNodes?: string[];
         };
+        /** @description The last message with a time that a running node has received from the device. */
+        DeviceClock: {
+            /** @description The newest time in the message minus its arrival. A late upload also makes the offset negative. */
+            offsetMs: number;
+            /** Format: date-time */
+            arrival: string;
+        };
         /** @enum {unknown} */
-        TypeProblemKind: "wrongType" | "outOfRange" | "failed" | "badTime" | "unreadable" | "noDriver" | "tooLarge";
+        TypeProblemKind: "wrongType" | "outOfRange" | "failed" | "badTime" | "unreadable" | "noDriver" | "tooLarge" | "tooOld";
         TypeApplied: {
             name: string;
             /** @enum {unknown} */

@@ -54,6 +54,9 @@ test('a type is written beside its preview, and its labels and readings reach ot
   await save.click();
   await eventually(async () => equal((await call('GET', 'types/kiln')).priority, 2));
 
+  await page.getByRole('button', { name: 'Dry run' }).click();
+  await shows('Reread stored messages', 'messages unchanged: 2');
+
   await page.getByRole('button', { name: 'Delete type' }).click();
   await page.getByLabel('Type kiln to confirm').fill('kiln');
   await page.keyboard.press('Enter');
