@@ -12,6 +12,7 @@ type mqttClient struct {
 	id, user, password string
 	topic              string
 	host               string // the hub's host name, for AMQP
+	sensors            int    // if above 0, the client publishes to so many topics below topic in turn
 }
 
 // keepAlive is what clients announce, in seconds; runs are shorter, so that no

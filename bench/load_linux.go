@@ -25,12 +25,13 @@ type mqttLoad struct {
 }
 
 type loadClient struct {
-	fd    int
-	frame []byte
-	idAt  int
-	rest  [4]byte // start of a PUBACK that has not come whole
-	nrest int
-	sent  []int64 // by packet id - 1: when it was sent, ns; 0: not in flight
+	fd     int
+	frames [][]byte // of equal length; sent in turn
+	queued int
+	idAt   int
+	rest   [4]byte // start of a PUBACK that has not come whole
+	nrest  int
+	sent   []int64 // by packet id - 1: when it was sent, ns; 0: not in flight
 }
 
 // loadResult is what one run measured.
@@ -60,8 +61,11 @@ func openLoad(addr string, clients []mqttClient, window int, payload []byte) (l 
 		return nil, fmt.Errorf("an epoll system call failed: %w", err)
 	}
 	for i := range clients {
-		c := loadClient{sent: make([]int64, window)}
-		c.frame, c.idAt = publishFrame(clients[i].topic, payload)
+		c := loadClient{sent: make([]int64, window), frames: make([][]byte, max(clients[i].sensors, 1))}
+		c.frames[0], c.idAt = publishFrame(clients[i].topic, payload)
+		for n := range clients[i].sensors {
+			c.frames[n], c.idAt = publishFrame(fmt.Sprintf("%s/%05d", clients[i].topic, n), payload)
+		}
 		if c.fd, err = dialRaw(to, &clients[i]); err != nil {
 			return nil, fmt.Errorf("cannot connect %s to %s: %w", clients[i].id, addr, err)
 		}
@@ -205,7 +209,8 @@ func (l *mqttLoad) serve(c *loadClient, now int64, stopping bool) (acked int, er
 
 func (l *mqttLoad) queue(c *loadClient, id int, now int64) {
 	at := len(l.batch)
-	l.batch = append(l.batch, c.frame...)
+	l.batch = append(l.batch, c.frames[c.queued%len(c.frames)]...)
+	c.queued++
 	binary.BigEndian.PutUint16(l.batch[at+c.idAt:], uint16(id))
 	c.sent[id-1] = now
 }

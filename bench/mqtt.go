@@ -27,6 +27,7 @@ type MQTTOptions struct {
 	Peer        bool          // also mosquitto
 	Baseline    string        // another gemello binary to measure; empty: none
 	Typed       bool          // also a node whose devices have a type with five fields
+	Sensors     int           // if above 0, also a node with so many sensors behind ten connections
 	Floor       bool          // only the generator against a server that acknowledges at once
 	ServeArgs   []string      // further flags for gemello serve
 }

@@ -1,10 +1,12 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"time"
 )
 
@@ -15,6 +17,9 @@ func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 	o = o.ensureDefaults()
 	if o.Floor {
 		return mqttFloor(ctx, &o, out)
+	}
+	if o.Sensors > 0 {
+		o.ServeArgs = append(o.ServeArgs, "--mqtt.generic", "--throttle.device_messages", "off")
 	}
 	own, err := o.startTarget(ctx, "gemello", o.Binary, o.ServeArgs)
 	if err != nil {
@@ -37,6 +42,20 @@ func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 			return err
 		}
 		defer t.node.Close()
+		targets = append(targets, t)
+	}
+	sensors := len(targets)
+	if o.Sensors > 0 {
+		few := o
+		few.Connections, few.Window = 10, 256 // as many as a node takes from one connection
+		t, err := few.startTarget(ctx, "sensors", o.Binary, o.ServeArgs)
+		if err != nil {
+			return err
+		}
+		defer t.node.Close()
+		if err := t.addSensors(ctx, &few, own.clients); err != nil {
+			return err
+		}
 		targets = append(targets, t)
 	}
 	if o.Baseline != "" {
@@ -78,6 +97,9 @@ func MQTT(ctx context.Context, o MQTTOptions, out io.Writer) error {
 		}
 		fmt.Fprintf(out, "REPORT\ttyped_cpu_vs_untyped=%.2f\n", Median(targets[typed].costs)/Median(targets[0].costs))
 	}
+	if o.Sensors > 0 {
+		fmt.Fprintf(out, "REPORT\tsensors_cpu_vs_direct=%.2f\n", Median(targets[sensors].costs)/Median(targets[0].costs))
+	}
 	if o.Baseline != "" {
 		fmt.Fprintf(out, "REPORT\tcpu_vs_baseline=%.2f\n", Median(targets[0].costs)/Median(targets[len(targets)-1].costs))
 	}
@@ -90,7 +112,7 @@ func (o *MQTTOptions) startTarget(ctx context.Context, name, binary string, args
 	if err != nil {
 		return t, err
 	}
-	t = target{name: name, addr: node.mqtt, process: node.process, node: node}
+	t = target{name: name, addr: node.mqtt, process: node.process, node: node, window: o.Window}
 	if t.clients, err = node.createDevices(ctx, "bench", o.Connections); err != nil {
 		node.Close()
 	}
@@ -104,13 +126,42 @@ type target struct {
 	process *process
 	node    *Node // nil unless the server is gemello
 	clients []mqttClient
+	window  int // 0: that of the options
 	rates   []float64
 	costs   []float64 // CPU microseconds per message, until the server has finished all work for it
 }
 
+// addSensors makes gateways of the target's clients, and publishes until all of their sensors exist. The
+// direct devices get similar topics, so that both nodes store messages of the same size.
+func (t *target) addSensors(ctx context.Context, o *MQTTOptions, direct []mqttClient) (err error) {
+	for i := range direct {
+		direct[i].topic = fmt.Sprintf("site/%05d", i)
+	}
+	for i := range t.clients {
+		c := &t.clients[i]
+		c.topic, c.sensors = "site", (o.Sensors+i)/len(t.clients)
+		rule := fmt.Appendf(nil, `{"via":%q,"template":"site/{deviceId}","prefix":"site%d-","create":%d}`, c.id, i, c.sensors)
+		err = cmp.Or(err, t.node.Call(ctx, http.MethodPut, "/mqtt/sensors/"+c.id, rule, nil))
+		err = cmp.Or(err, announceSensors(t.addr, *c))
+	}
+	return err
+}
+
+// announceSensors publishes at least one message for each sensor of a gateway, and waits for the acknowledgements.
+func announceSensors(addr string, gateway mqttClient) error {
+	load, err := openLoad(addr, []mqttClient{gateway}, max(gateway.sensors, 1), []byte("{}"))
+	if err != nil {
+		return err
+	}
+	defer load.close()
+	_, err = load.run(0, 0)
+	return err
+}
+
 // round measures throughput once, after the server has come to rest.
 func (t *target) round(ctx context.Context, o *MQTTOptions, out io.Writer) error {
-	load, err := openLoad(t.addr, t.clients, o.Window, o.message())
+	orDefault(&t.window, o.Window)
+	load, err := openLoad(t.addr, t.clients, t.window, o.message())
 	if err != nil {
 		return err
 	}
@@ -130,7 +181,7 @@ func (t *target) round(ctx context.Context, o *MQTTOptions, out io.Writer) error
 	}
 	cost := micros(t.cpu()-before) / float64(r.total)
 	t.rates, t.costs = append(t.rates, r.rate()), append(t.costs, cost)
-	report(out, fmt.Sprintf("MQTTPublish/server=%s/conns=%d/window=%d", t.name, len(t.clients), o.Window), r.acked,
+	report(out, fmt.Sprintf("MQTTPublish/server=%s/conns=%d/window=%d", t.name, len(t.clients), t.window), r.acked,
 		1e9/r.rate(), "ns/op", r.rate(), "msgs/s",
 		cpu, "server-cpus", cost, "server-cpu-µs/msg", r.cpu.Seconds()/r.elapsed.Seconds(), "generator-cpus",
 		micros(r.lat.quantile(0.5)), "p50-µs", micros(r.lat.quantile(0.99)), "p99-µs")

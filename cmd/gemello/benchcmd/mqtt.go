@@ -31,6 +31,7 @@ func newBenchMQTTCmd(a *cli.App) *cobra.Command {
 	f.BoolVar(&o.Peer, "peer", true, "also measure Mosquitto")
 	f.StringVar(&o.Baseline, "baseline", "", "also measure this gemello binary, such as an older build; --serve-arg does not apply to it")
 	f.BoolVar(&o.Typed, "type", false, "also measure a node whose devices have a type with a JSON driver of five fields")
+	f.IntVar(&o.Sensors, "sensors", 0, "also measure a node with this many sensors behind ten connections; the direct devices then use topics of their own too")
 	f.BoolVar(&o.Floor, "floor", false, "measure the load generator's own maximum throughput, using a dummy server that acknowledges every message immediately")
 	return cmd
 }
