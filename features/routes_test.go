@@ -20,7 +20,7 @@ func lowestLevel(method, path string) int {
 	switch {
 	case in(path, "sql mqtt mqtt/topics mqtt/messages"):
 		return apitest.LimitedViewer
-	case in(path, "devices/{device}/certificate devices/{device}/revocation"), method == "DELETE" && path == "devices/{device}/history":
+	case in(path, "devices/{device}/certificate devices/{device}/revocation history/imports"), method == "DELETE" && path == "devices/{device}/history":
 		return apitest.Administrator
 	case in(path, "device-ca device-certificates schema-registries") && method == "GET":
 		return apitest.Viewer
