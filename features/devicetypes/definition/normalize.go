@@ -110,7 +110,13 @@ func (t *Type) normalizeDriver(i int) error {
 	if err := d.normalizeUnwrapping(i); err != nil {
 		return err
 	}
-	if wrong := d.Payload().Validate(); wrong != nil {
+	settings := d.Payload()
+	if len(d.Decoder) > MaxBytes {
+		return Invalid(InDriver(i, "decoder"), "the decoder is larger than %d KiB, the limit of a whole type; minify it", MaxBytes>>10)
+	}
+	// Some manufacturers' codecs exceed the limit of a pipeline, so only their beginning is validated.
+	settings.Decoder = d.Decoder[:min(len(d.Decoder), pipeline.MaxSourceBytes)]
+	if wrong := settings.Validate(); wrong != nil {
 		return Invalid(InDriver(i, wrong.Key), "invalid value %.60q; expected %s", wrong.Value, wrong.Allowed)
 	}
 	switch {

@@ -65,6 +65,12 @@ func TestADecoderGetsTheFramePortAndTimeOfAnUplink(t *testing.T) {
 	}
 }
 
+func TestACodecCanBeLargerThanThatOfAPipeline(t *testing.T) {
+	t.Parallel()
+	code := "function Decoder(b) { return {t: b[0]} } // " + strings.Repeat("x", 200_000)
+	check(t, fmt.Sprintf("fields: {t: number}\ndrivers: [{format: bytes, decoder: %q}]", code), [][2]string{{"+", `1 {"t":43.0}`}})
+}
+
 func TestThePortChoosesADriverAndEachDriverItsInput(t *testing.T) {
 	t.Parallel()
 	check(t, `
