@@ -40,6 +40,7 @@ type message struct {
 
 	// Only the pipelines with repair read these members. The time of Old is also the message's creation time.
 	Plant  string  `json:"plant"`
+	Gain   int64   `json:"gain"` // multiplies the energy; always 1, unless a wrong driver reads it
 	Old    reading `json:"old"`
 	Recent reading `json:"recent,omitzero"`
 
@@ -136,7 +137,7 @@ func (s *sensor) nextMessage() simhub.Message {
 	body, _ := json.Marshal(message{ // these types cannot fail
 		ID: fmt.Sprintf("%s/%d", s.name, s.sent), Site: siteName(s.random.IntN(sites)), Tag: s.random.IntN(tags),
 		V: value, Meter: s.meter, Delay: s.random.IntN(int(maxDelay.Seconds())),
-		Plant: s.plant(), Old: old, Recent: recentReading(s.random),
+		Plant: s.plant(), Gain: 1, Old: old, Recent: recentReading(s.random),
 	})
 	bag := url.Values{"iothub-creation-time-utc": {old.Time.Format(time.RFC3339)}}
 	return simhub.Message{Bag: bag.Encode(), Body: string(body), Acknowledged: func() { s.acknowledged.Add(1) }}

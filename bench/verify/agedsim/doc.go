@@ -19,6 +19,9 @@
 // SQL, a dashboard and a keyed PostgreSQL table must have the rows of punctual delivery, and a second repair
 // must write nothing.
 //
+// Until the first round, most devices have a driver that reads wrong values and times. After a reread, the history
+// and those tables must be the same as if the driver had always been right.
+//
 // To test another feature, add an entry to the table in features.go, and its model to models.go.
 //
 // The package never uses an existing hub.

@@ -23,7 +23,7 @@ const (
 // features returns the pipelines of the chain, each writer before its reader.
 func (c meterChain) features() []feature {
 	short, long := windowSQL(verify.Window{Size: c.short, Hop: c.short}), windowSQL(verify.Window{Size: c.long, Hop: c.long})
-	first := fmt.Sprintf(`SELECT deviceId AS k, plant, COUNT(*) AS n, INCREASE(%s.energy) AS s, System.Timestamp() AS at {into}
+	first := fmt.Sprintf(`SELECT deviceId AS k, plant, COUNT(*) AS n, INCREASE(%s.energy * gain) AS s, System.Timestamp() AS at {into}
 		FROM devices TIMESTAMP BY %s GROUP BY deviceId, plant, %s`, c.name, c.timestamp, short)
 	hold := fmt.Sprintf(" HOLD Duration(second, %g)", c.hold.Seconds())
 	sums := "SUM(n) AS n, SUM(s) AS s, System.Timestamp() AS at {into} FROM [{prefix}" + c.name
@@ -79,7 +79,7 @@ func (r *run) importReadings(ctx context.Context, random *rand.Rand) error {
 	var readings []object
 	for range importSize {
 		s := r.devices[random.IntN(len(r.devices))]
-		m := message{ID: fmt.Sprint("imported/", len(r.imported)), Plant: s.plant(), Old: oldReading(random), device: s.name}
+		m := message{ID: fmt.Sprint("imported/", len(r.imported)), Plant: s.plant(), Gain: 1, Old: oldReading(random), device: s.name}
 		r.imported = append(r.imported, m)
 		readings = append(readings, object{"deviceId": s.name, "time": m.Old.Time, "body": m})
 	}

@@ -70,6 +70,12 @@ func (r *run) round(ctx context.Context, random *rand.Rand, what incident) error
 	if err := r.importReadings(ctx, random); err != nil {
 		return err
 	}
+	if r.verdict.Rounds == 1 {
+		title += "a driver is corrected, "
+		if err := r.correctDriver(ctx); err != nil {
+			return err
+		}
+	}
 	if err := r.inject(ctx, title, what, n); err != nil {
 		return err
 	}

@@ -71,7 +71,10 @@ func Run(ctx context.Context, o Options) (*Verdict, error) {
 	start := time.Now()
 	r := &run{o: o, hub: simhub.New(o.Options), verdict: Verdict{Nodes: o.Nodes}, next: map[place]int64{}, zones: map[string]string{}}
 	defer r.close()
-	for _, step := range []func(context.Context) error{r.launch, r.createDevices, r.createRepaired, r.createFeatures, r.awaitPipelines, r.planExpiry, r.live, r.judge, r.judgeRepairs} {
+	for _, step := range []func(context.Context) error{
+		r.launch, r.createDevices, r.applyWrongDriver, r.createRepaired, r.createFeatures, r.awaitPipelines, r.planExpiry,
+		r.live, r.judge, r.judgeReread, r.judgeRepairs,
+	} {
 		err := step(ctx)
 		if r.verdict.endsRun() { // a fault that was found says more than its consequences
 			break

@@ -46,7 +46,8 @@ func NewVerifyCmd(a *cli.App) *cobra.Command {
 			"--aged tests a hub that is older than its retention, on one node or on --nodes. Records expire after 20 seconds, while " +
 			"windows, joins, patterns, chains, actors and alarms must remember them for much longer, and some partitions stay quiet. " +
 			"Six rounds, or --rounds, edit pipelines and kill, wipe, add or remove nodes. Every row must come once, with its exact totals. " +
-			"Meanwhile, meters upload late readings in any order, and others are imported. In the end, SQL, dashboards and keyed PostgreSQL tables " +
+			"Meanwhile, meters upload late readings in any order, and others are imported. A wrong driver is corrected, and its messages are read again. " +
+			"In the end, SQL, dashboards and keyed PostgreSQL tables " +
 			"must have the totals of punctual delivery. Those tables are checked only if PostgreSQL is installed. " +
 			"The test deletes the expired records itself, so with --kafka, set the brokers' log.retention.check.interval.ms to a day.\n\n" +
 			"--mqtt tests the MQTT broker instead, on three nodes or on --nodes. While devices and a user publish, each round kills, " +
