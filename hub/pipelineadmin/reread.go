@@ -21,7 +21,6 @@ func (p Pipelines) rereadWarnings(ctx context.Context, d pipeline.Definition, fr
 	if changed.IsZero() {
 		return nil
 	}
-	d = d.EnsureDefaults()
 	queries, err := pipelines.Compile(&d, true)
 	if err != nil || !slices.ContainsFunc(sql.Leaves(queries), func(leaf *sql.Query) bool { return leaf.FromDevices }) {
 		return nil

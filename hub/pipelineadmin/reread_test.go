@@ -44,7 +44,7 @@ func TestAStartBeforeTheEndOfARereadGetsAWarning(t *testing.T) {
 		{"SELECT v INTO t FROM other", 0, pastsql.Forever, ""},
 	} {
 		past := rereadPast{at: at, kept: c.kept}
-		list := Pipelines{Rewriter: past, Past: past}.rereadWarnings(t.Context(), pipeline.Definition{Name: "p", Query: c.query}, at.Add(c.from))
+		list := Pipelines{Rewriter: past, Past: past}.rereadWarnings(t.Context(), pipeline.Definition{Name: "p", Query: c.query, Early: pipeline.DefaultEarly}, at.Add(c.from))
 		if got := strings.Join(pipeline.Texts(list), ""); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: the warning is %q", c, got)
 		}
