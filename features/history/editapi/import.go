@@ -177,7 +177,7 @@ func (h *handler) runDrivers(ctx context.Context, rows []history.Row, out *Impor
 		if slices.ContainsFunc(typed.Fields, func(name string) bool { return bytes.Contains(typed.Readings, []byte(`"`+name+`":`)) }) {
 			out.Filled++
 		}
-		for r := range device.Readings(typed.Readings).All() {
+		for r := range device.Readings(rows[i].Readings).All() {
 			if r.Error == nil && len(out.Examples) < maxExamples {
 				out.Examples = append(out.Examples, Reading{DeviceID: string(row.Key), Time: time.UnixMilli(cmp.Or(r.Time, row.Time)).UTC(), Body: r.JSON})
 			}
