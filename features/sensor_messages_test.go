@@ -3,6 +3,7 @@ package features
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"testing"
 
 	"github.com/gemello/gemello/api"
@@ -35,7 +36,7 @@ func TestAGatewaysBurstIsStoredOnceAndInOrder(t *testing.T) {
 
 	var records []wiretest.Record
 	hubtest.Eventually(t, "all messages", func() bool {
-		records = n.Records("gemello.events")
+		records = slices.DeleteFunc(n.Records("gemello.events"), func(r wiretest.Record) bool { return r.Headers["iothub-message-source"] != "Telemetry" })
 		return len(records) >= 602
 	})
 	got := map[string]string{}
