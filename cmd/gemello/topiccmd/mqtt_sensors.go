@@ -101,7 +101,7 @@ func listSensorRules(f *cli.AdminFlags, _ []string) error {
 
 func showSensorRule(f *cli.AdminFlags, args []string) error {
 	return cli.CallAndPrint(f, http.MethodGet, sensorRulePath(args[0]), nil, nil, func(out io.Writer, report *sensorapi.Report) error {
-		if len(report.Rules) != 1 {
+		if len(report.Rules) != 1 || report.Rules[0].Name != args[0] { // an empty name asks for the list
 			return store.NotFound(args[0])
 		}
 		w, r := cli.NewTable(out), report.Rules[0]
@@ -117,9 +117,10 @@ func showSensorRule(f *cli.AdminFlags, args []string) error {
 		for _, name := range slices.Sorted(maps.Keys(r.Tags)) {
 			w.Printf("tag\t%s=%s\n", name, fmt.Sprint(r.Tags[name]))
 		}
-		w.Printf("\nOUTCOME\tMESSAGES\tEXAMPLES\n")
+		w.Printf("\nOUTCOME\tMESSAGES\tEXAMPLES\tLAST ERROR\n")
 		for _, outcome := range slices.Sorted(maps.Keys(r.Outcomes)) {
-			w.Printf("%s\t%d\t%s\n", outcome, r.Outcomes[outcome].Messages, strings.Join(r.Outcomes[outcome].Names, ", "))
+			c := r.Outcomes[outcome]
+			w.Printf("%s\t%d\t%s\t%s\n", outcome, c.Messages, strings.Join(c.Names, ", "), c.Error)
 		}
 		w.Printf("\nSENSOR\tDEVICE\n")
 		for _, s := range report.Assignments {

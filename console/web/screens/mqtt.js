@@ -52,7 +52,7 @@ export function open(page, { id, query }, signal) {
   function body() {
     const { status } = ctx;
     if (!status) return error ? problem(error, reload) : waiting('Loading the broker’s status');
-    if (!status.enabled) return [turnedOff(), content?.()];
+    if (!status.enabled) return h('div', { class: 'stack' }, turnedOff(), content?.());
     if (!section) return empty(`There is no section “${id}” for you here.`);
     return status.problem ? problem(new Error(status.problem)) : content?.();
   }
