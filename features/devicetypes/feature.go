@@ -52,7 +52,8 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 	r := reports{p.Actors, types, in}
 	rereads := reread.New(reread.Options{
 		Settings: shared, Catalog: types, Fleet: p.Actors.Registry, Past: p.Past, Rewriter: p.Rewriter, Functions: engine, Sleep: pause.For,
-		Ready: func() error { return p.Actors.CheckLevel(actors.LevelSnapshots, "rereads of stored messages") },
+		Registerer: p.Registerer,
+		Ready:      func() error { return p.Actors.CheckLevel(actors.LevelSnapshots, "rereads of stored messages") },
 	})
 	p.Rewriter.Attach(rereads.Lead, rereads.Overlay)
 	return &hub.Hooks{

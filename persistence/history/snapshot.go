@@ -88,7 +88,7 @@ type PartInfo struct {
 	// Rows is at least the number of rows that match. It serves to report progress.
 	Rows int64
 
-	// The following fields are set only for a filter with a Table.
+	// The following fields are set only for a filter with a Table. InLog is also set for the device log.
 
 	// Labels covers at least the rows that a scan gives.
 	Labels newest.Summary

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/latest"
+	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
@@ -19,7 +20,12 @@ import (
 )
 
 // The states of a job.
-const Running, Done, Canceled, Failed = "running", "done", "canceled", "failed"
+const (
+	Running  = "running"
+	Done     = "done"
+	Canceled = "canceled"
+	Failed   = "failed"
+)
 
 const maxExamples = 3
 
@@ -49,7 +55,8 @@ type job struct {
 
 // run repeats a job from its last piece until the job ends.
 func (s *Service) run(ctx context.Context, name, id string) {
-	for retry := (pause.Backoff{First: time.Second, Max: time.Minute}); ; {
+	retry := pause.Backoff{First: time.Second, Max: time.Minute}
+	for {
 		a := attempt{reader: s.newReader(s.Catalog.Current()), job: job{Status: Status{ID: id}}, name: name}
 		cause := a.rewrite(ctx)
 		if cause == nil {
@@ -67,16 +74,30 @@ func (s *Service) run(ctx context.Context, name, id string) {
 	}
 }
 
-// attempt has the progress of a job since its last error.
+// attempt has the progress of a job since its last error. Each piece takes these steps:
+//
+//  1. readRow gives each row its new readings, and collects the corrections of the latest values.
+//  2. prepare sends the corrections, and stores the cover for the rows in the log.
+//  3. The history commits the piece's files.
+//  4. done stores the position and the counts.
+//
+// After a failure the piece is repeated, and may then find no change. So whatever needs the old readings happens
+// before step 3. Each write checks that the job is still running, which is how a cancellation takes effect.
 type attempt struct {
 	*reader
 	job
 	name      string
-	suspected history.Period
+	suspected history.Period   // in which the type had stale messages before the job
+	counted   map[string]int64 // the part of Counts that the metric has
 
-	merger              latest.Merger
-	corrections, unsent map[device.Ref]*latest.Correction
-	correctionBytes     int
+	cover       cover
+	frozenBytes int   // of cover.Senders
+	forgotten   stale // the rows of the senders that the cover has no room for
+
+	merger          latest.Merger
+	corrections     map[device.Ref]*latest.Correction
+	unsent          map[device.Ref]*latest.Correction
+	correctionBytes int
 }
 
 // save changes the type's record if the job is still running.
@@ -90,43 +111,74 @@ func (a *attempt) save(ctx context.Context, change func(*record)) error {
 	})
 }
 
-// check returns an error if the job must not go on.
-func (a *attempt) check(ctx context.Context) error {
+// loadTypes returns the present types, or an error if the job must not go on with them.
+func (a *attempt) loadTypes(ctx context.Context) (*catalog.Set, error) {
 	types, err := a.Catalog.Load(ctx)
 	if err == nil && meaningOf(types.Named(a.name)) != a.Meaning {
-		return fmt.Errorf("the type was changed or deleted in the meantime; start another reread%.0w", rest.ErrConflict)
+		return nil, fmt.Errorf("the type was changed or deleted in the meantime; start another reread%.0w", rest.ErrConflict)
 	}
-	return err
+	return types, err
 }
 
-func (a *attempt) rewrite(ctx context.Context) error {
-	if err := a.save(ctx, func(r *record) { a.job, a.suspected = r.Job, r.Stale.Arrived }); err != nil {
+// resume takes over what earlier attempts have stored.
+func (a *attempt) resume(r *record) {
+	a.job = r.Job
+	a.suspected = r.Stale.Arrived.Join(r.Forgotten.Arrived)
+	a.counted = maps.Clone(a.Counts)
+	a.corrections = map[device.Ref]*latest.Correction{}
+	a.unsent = map[device.Ref]*latest.Correction{}
+	a.cover = cover{Job: a.ID, Senders: map[string]frozen{}, PresentTwins: a.PresentTwins}
+	if len(r.Covers) > 0 && r.Covers[0].Job == a.ID {
+		a.cover.Arrived = r.Covers[0].Arrived
+		a.cover.Full = r.Covers[0].Full
+		maps.Copy(a.cover.Senders, r.Covers[0].Senders)
+	}
+	a.frozenBytes = len(rest.Marshal(a.cover.Senders))
+}
+
+func (a *attempt) rewrite(ctx context.Context) (err error) {
+	if err := a.save(ctx, a.resume); err != nil {
 		return err
 	}
-	a.Sleep(ctx, time.UnixMilli(a.Left.To).Sub(a.Past.Now()))
-	if err := a.check(ctx); err != nil {
+	a.Sleep(ctx, time.UnixMilli(a.Left.To).Sub(a.Past.Now())) // if ctx ends, the next call fails
+	if a.types, err = a.loadTypes(ctx); err != nil {
 		return err
 	}
-	a.types = a.Catalog.Current()
-	a.corrections, a.unsent = map[device.Ref]*latest.Correction{}, map[device.Ref]*latest.Correction{}
-	all, err := a.membersOf(ctx, a.types)
-	if ids := all[a.types.Named(a.name)]; len(ids) > 0 && a.Left.From < a.Left.To {
-		err = a.Rewriter.Rewrite(ctx, pastsql.Rewrite{
-			Devices: ids, Arrived: a.Left, DryRun: a.DryRun,
-			Read:    func(row *history.Row, recorded int64) ([]byte, error) { return a.readRow(ctx, row, recorded) },
-			Prepare: func(p pastsql.Piece) error { return a.prepare(ctx, p, ids) },
-			Done:    func(p pastsql.Piece) error { return a.done(ctx, p) },
-		})
-	}
+	a.cover.Type = a.types.Named(a.name).Stored
+	ids, err := a.membersOf(ctx, a.types, a.name)
 	if err != nil {
 		return err
-	} else if a.Damaged > 0 {
+	}
+	if len(ids) > 0 && a.Left.From < a.Left.To {
+		err := a.Rewriter.Rewrite(ctx, pastsql.Rewrite{
+			Devices: ids, Arrived: a.Left, DryRun: a.DryRun,
+			Read:    func(row *history.Row, recorded int64) ([]byte, error) { return a.readRow(ctx, row, recorded) },
+			Prepare: func(p pastsql.Piece) error { return a.prepare(ctx, p) },
+			Done:    func(p pastsql.Piece) error { return a.done(ctx, p) },
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if a.Damaged > 0 {
 		return fmt.Errorf("%d files of the history are missing or damaged, and keep their readings; see 'gemello history status'%.0w", a.Damaged, rest.ErrConflict)
 	}
-	return a.save(ctx, func(r *record) {
-		r.Job.Stale.add(history.Period{From: r.Stale.Arrived.From, To: min(r.Stale.Arrived.To, a.Left.From)}, r.Stale.Devices...)
-		r.Stale, r.Job.Stale, r.Job.State, r.Job.Percent, r.Job.Error = r.Job.Stale, stale{}, Done, 100, ""
-	})
+	return a.save(ctx, a.finish)
+}
+
+// finish leaves those messages stale that the job has kept, or that are older than its period.
+func (a *attempt) finish(r *record) {
+	older := r.Stale
+	older.Arrived.To = min(older.Arrived.To, a.Left.From)
+	r.Stale = r.Job.Stale
+	r.Stale.merge(older)
+	if !a.cover.Full {
+		r.Forgotten.remove(a.cover.Arrived, a.cover.devices())
+	}
+	r.Job.Stale = stale{}
+	r.Job.State = Done
+	r.Job.Percent = 100
+	r.Job.Error = ""
 }
 
 func (a *attempt) readRow(ctx context.Context, row *history.Row, recorded int64) ([]byte, error) {
@@ -139,22 +191,50 @@ func (a *attempt) readRow(ctx context.Context, row *history.Row, recorded int64)
 	if replaces(outcome) {
 		result = a.readings
 	}
-	if a.DryRun || !replaces(outcome) {
-		a.Stale.note(a.reader, row, outcome, a.suspected)
-	}
 	if outcome == KeptFailed && a.Counts[outcome] == 1 {
 		a.Notes = append(a.Notes, fmt.Sprintf("%s: %s", a.from.ref, a.problems[0].Example))
 	} else if a.DryRun && replaces(outcome) && a.Counts[outcome] <= maxExamples {
 		a.Notes = append(a.Notes, fmt.Sprintf("%s: %.300s becomes %.300s", a.from.ref, rest.Marshal(valuesOf(a.stored(row))), rest.Marshal(valuesOf(result))))
 	}
-	if !a.DryRun && row.Partition >= 0 && outcome != KeptEarlier { // imports are never latest values
+	if a.DryRun || !replaces(outcome) {
+		a.Stale.note(a.reader, row, outcome, a.suspected.Has(row.Time))
+	}
+	if a.DryRun || row.Partition < 0 { // imports are neither in the log nor in the latest values
+		return result, nil
+	}
+	a.noteSender(row, outcome)
+	if outcome != KeptEarlier {
 		a.noteLatest(row, replaces(outcome))
 	}
 	if a.correctionBytes > maxCache {
 		err = a.sendLatest(ctx)
-		a.corrections, a.correctionBytes = map[device.Ref]*latest.Correction{}, 0
+		clear(a.corrections)
+		a.correctionBytes = 0
 	}
 	return result, err
+}
+
+// noteSender adds the sender of a row to the cover.
+func (a *attempt) noteSender(row *history.Row, outcome string) {
+	key := a.from.ref.Key()
+	f, named := a.cover.Senders[key]
+	if !named && a.frozenBytes >= maxFrozenBytes {
+		a.cover.Full = true
+		a.forgotten.add(history.Period{From: row.Time, To: row.Time + 1}, a.from.ref.Device)
+		return
+	}
+	if !named {
+		f = a.from.frozen
+		f.Since = 0 // few senders have earlier messages, so this saves room
+		a.frozenBytes += len(rest.Marshal(map[string]frozen{key: f}))
+	}
+	if outcome == KeptEarlier {
+		if f.Since == 0 {
+			a.frozenBytes += len(`"since":1800000000000,`)
+		}
+		f.Since = max(f.Since, row.Time+1)
+	}
+	a.cover.Senders[key] = f
 }
 
 // noteLatest also takes unchanged rows, which fill a field that a newer reading has lost.
@@ -162,12 +242,15 @@ func (a *attempt) noteLatest(row *history.Row, replaced bool) {
 	c := a.corrections[a.from.ref]
 	if c == nil {
 		c = &latest.Correction{Oldest: row.Time}
-		a.corrections[a.from.ref], a.correctionBytes = c, a.correctionBytes+senderBytes
+		a.corrections[a.from.ref] = c
+		a.correctionBytes += senderBytes
 	}
 	merge := func(into *latest.Values, readings device.Readings) {
 		if v, ok := a.merger.MergeReadings(*into, 1, readings, row.Time); ok && !bytes.Equal(v, *into) {
 			a.correctionBytes += len(v) - len(*into)
-			*into, c.Oldest, a.unsent[a.from.ref] = append((*into)[:0], v...), min(c.Oldest, row.Time), c
+			*into = append((*into)[:0], v...)
+			c.Oldest = min(c.Oldest, row.Time)
+			a.unsent[a.from.ref] = c
 		}
 	}
 	if replaced {
@@ -187,22 +270,40 @@ func (a *attempt) sendLatest(ctx context.Context) error {
 	})
 }
 
-// prepare corrects the latest values first, because the old readings are unknown after the piece's commit.
-func (a *attempt) prepare(ctx context.Context, p pastsql.Piece, ids []string) error {
-	if err := errors.Join(a.check(ctx), a.save(ctx, func(*record) {})); err != nil {
+func (a *attempt) prepare(ctx context.Context, p pastsql.Piece) error {
+	if _, err := a.loadTypes(ctx); err != nil {
+		return err
+	}
+	if err := a.save(ctx, func(*record) {}); err != nil { // a canceled job must not correct the latest values
 		return err
 	}
 	if err := a.sendLatest(ctx); err != nil {
 		return err
 	}
+	a.cover.Arrived = a.cover.Arrived.Join(p.Arrived)
 	return a.save(ctx, func(r *record) {
-		r.cover(cover{a.ID, p.Arrived, ids[:min(len(ids), maxNamed)], a.PresentTwins, a.types.Named(a.name).Stored})
-		r.Job.Changed = r.Job.Changed.Join(p.Changed) // after a crash, the repeated piece may have no change
+		r.putCover(a.cover)
+		r.Forgotten.merge(a.forgotten)
+		r.Job.Changed = r.Job.Changed.Join(p.Changed)
 	})
 }
 
 func (a *attempt) done(ctx context.Context, p pastsql.Piece) error {
-	a.Left.To, a.Rows, a.Changed, a.Damaged = p.Arrived.From, a.Rows+p.Rows, a.Changed.Join(p.Changed), a.Damaged+len(p.Damaged)
-	a.Percent, a.Error = 100*a.Rows/max(a.Rows+p.RowsLeft, 1), ""
-	return errors.Join(a.save(ctx, func(r *record) { r.Job = a.job }), a.check(ctx))
+	a.Left.To = p.Arrived.From
+	a.Rows += p.Rows
+	a.Changed = a.Changed.Join(p.Changed)
+	a.Damaged += len(p.Damaged)
+	a.Percent = 100 * a.Rows / max(a.Rows+p.RowsLeft, 1)
+	a.Error = ""
+	if err := a.save(ctx, func(r *record) { r.Job = a.job }); err != nil {
+		return err
+	}
+	if !a.DryRun {
+		for outcome, n := range a.Counts {
+			a.messages.WithLabelValues(outcome).Add(float64(n - a.counted[outcome]))
+		}
+		a.counted = maps.Clone(a.Counts)
+	}
+	_, err := a.loadTypes(ctx)
+	return err
 }

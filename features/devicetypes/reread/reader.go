@@ -3,7 +3,7 @@ package reread
 import (
 	"bytes"
 	"context"
-	"errors"
+	"encoding/json"
 	"slices"
 
 	"github.com/gemello/gemello/device"
@@ -11,13 +11,18 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/twinpath"
 	"github.com/gemello/gemello/windows"
 )
 
-// maxCache limits the bytes that a reader keeps of twins, and a job of latest values.
-const maxCache, senderBytes = 16 << 20, 300
+const (
+	// maxCache limits the bytes that a reader keeps of twins, and a job of latest values.
+	maxCache = 16 << 20
+	// senderBytes estimates the memory of a sender without those values.
+	senderBytes = 300
+)
 
 // The outcomes of a message, which are the keys of [Status.Counts].
 const (
@@ -36,6 +41,7 @@ func replaces(outcome string) bool { return outcome == Changed || outcome == Unm
 type reader struct {
 	*Service
 	types   *catalog.Set
+	repeats cover // its senders take the place of the present twins
 	senders map[device.Ref]*sender
 	size    int
 	drivers map[*catalog.Entry]*driver.Reader
@@ -48,12 +54,33 @@ type reader struct {
 }
 
 type sender struct {
-	ref         device.Ref
-	t           *catalog.Entry // nil without a type
-	generation  string
-	created     int64
-	twin        []windows.Value
-	twinChanged []int64 // by 1 + the index of the driver
+	frozen
+	ref        device.Ref
+	t          *catalog.Entry // nil without a type
+	generation string
+	values     []windows.Value // of Twin
+}
+
+// frozen is what the readings of a sender depend on, besides its type and its messages.
+type frozen struct {
+	Since       int64             `json:"since,omitempty"`       // older messages are from an earlier device
+	Twin        []json.RawMessage `json:"twin,omitempty"`        // the values at the type's twin paths
+	TwinChanged []int64           `json:"twinChanged,omitempty"` // by 1 + the index of the driver; nil without Twin
+}
+
+func freeze(doc *device.Document, t *driver.Type) frozen {
+	f := frozen{Since: doc.Identity.Created().UnixMilli()}
+	for _, path := range t.TwinPaths {
+		f.Twin = append(f.Twin, twinpath.AppendJSON(nil, &doc.Twin, path))
+	}
+	for i := driver.Unread; i < t.DriverCount() && f.Twin != nil; i++ {
+		f.TwinChanged = append(f.TwinChanged, max(t.TwinChanged(&doc.Twin, i).UnixMilli(), 0))
+	}
+	return f
+}
+
+func refOf(row *history.Row) device.Ref {
+	return device.Ref{Device: string(row.Key), Module: string(row.Module)}
 }
 
 func (s *Service) newReader(types *catalog.Set) *reader {
@@ -63,6 +90,9 @@ func (s *Service) newReader(types *catalog.Set) *reader {
 // NewReader implements [pastsql.Types].
 func (s *Service) NewReader(ctx context.Context) (func(*history.Row) (pastsql.Typed, error), error) {
 	types, err := s.Catalog.Load(ctx)
+	if err != nil {
+		return nil, err
+	}
 	r := s.newReader(types)
 	return func(row *history.Row) (pastsql.Typed, error) {
 		if err := r.findSender(ctx, row); err != nil || r.from.t == nil {
@@ -74,54 +104,79 @@ func (s *Service) NewReader(ctx context.Context) (func(*history.Row) (pastsql.Ty
 			out.Problems = append(out.Problems, pastsql.Problem{Kind: string(p.Kind), Field: p.Field, Count: p.Count, Example: p.Example})
 		}
 		return out, nil
-	}, err
+	}, nil
 }
 
-func (r *reader) findSender(ctx context.Context, row *history.Row) error {
-	ref := device.Ref{Device: string(row.Key), Module: string(row.Module)}
+// findSender sets r.from.
+func (r *reader) findSender(ctx context.Context, row *history.Row) (err error) {
+	ref := refOf(row)
 	r.from = r.senders[ref]
 	if r.from != nil {
 		return ctx.Err()
 	}
-	doc, err := r.Fleet.Twin(ctx, ref)
-	if err != nil && ref.Valid() == nil && !errors.Is(err, device.ErrNotFound) && !errors.Is(err, device.ErrModuleNotFound) {
+	if r.from, err = r.loadSender(ctx, ref); err != nil {
 		return err
 	}
-	s, size := &sender{ref: ref}, 0
-	if t := r.types.Of(ref.Device, &doc.Twin); t != nil && err == nil {
-		s.t, s.generation, s.created = t, doc.Identity.GenerationID, doc.Identity.Created().UnixMilli()
-		s.twin, size = twinpath.Values(&doc.Twin, t.Compiled.TwinPaths)
-		for i := driver.Unread; i < t.Compiled.DriverCount(); i++ {
-			s.twinChanged = append(s.twinChanged, t.Compiled.TwinChanged(&doc.Twin, i).UnixMilli())
-		}
-	}
 	if r.size > maxCache {
-		r.senders, r.size = map[device.Ref]*sender{}, 0
+		clear(r.senders)
+		r.size = 0
 	}
-	r.from, r.senders[ref], r.size = s, s, r.size+senderBytes+4*size
+	r.senders[ref] = r.from
+	r.size += senderBytes
+	for _, text := range r.from.Twin {
+		value, _ := jsontext.Parse(text) // a twin is valid JSON
+		r.from.values = append(r.from.values, value)
+		r.size += 5 * len(text)
+	}
 	return nil
 }
 
-// read returns the index of the driver.
+func (r *reader) loadSender(ctx context.Context, ref device.Ref) (*sender, error) {
+	if f, ok := r.repeats.Senders[ref.Key()]; ok {
+		return &sender{frozen: f, ref: ref, t: r.types.Named(r.repeats.Type.Name)}, nil
+	}
+	doc, err := r.Fleet.Twin(ctx, ref)
+	if isMissing(err) || (err != nil && ref.Valid() != nil) {
+		return &sender{ref: ref}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	s := &sender{ref: ref, t: r.types.Of(ref.Device, &doc.Twin), generation: doc.Identity.GenerationID}
+	if s.t != nil {
+		s.frozen = freeze(&doc, s.t.Compiled)
+	}
+	return s, nil
+}
+
+// read sets r.readings and r.problems, and returns the index of the driver.
 func (r *reader) read(row *history.Row) (index int) {
+	r.readings, index, r.problems = r.readAt(r.readings[:0], row, row.Time)
+	return index
+}
+
+// readAt overwrites the problems of the previous call.
+func (r *reader) readAt(dst device.Readings, row *history.Row, arrival int64) (device.Readings, int, []driver.Problem) {
 	if r.drivers[r.from.t] == nil {
 		r.drivers[r.from.t] = driver.NewReader(r.from.t.Compiled)
 	}
-	r.readings, index, r.problems = r.drivers[r.from.t].Read(r.readings[:0], &driver.Message{
+	return r.drivers[r.from.t].Read(dst, &driver.Message{
 		Sender: r.from.ref, Bag: device.Bag(history.AppendBag(nil, row.Properties)), Body: row.Body,
-		Arrival: windows.Tick(row.Time) * windows.Millisecond, Twin: r.from.twin, Imported: row.Partition < 0,
+		Arrival: windows.Tick(arrival) * windows.Millisecond, Twin: r.from.values, Imported: row.Partition < 0,
 	}, r.Functions)
-	return index
 }
 
 // judge returns what a reread of a type does with a row, or "" if the sender does not have that type.
 func (r *reader) judge(ctx context.Context, name string, row *history.Row, recorded int64, presentTwins bool) (string, error) {
-	switch err := r.findSender(ctx, row); {
-	case err != nil || r.from.t == nil || r.from.t.Name != name:
+	if err := r.findSender(ctx, row); err != nil {
 		return "", err
+	}
+	switch {
+	case r.from.t == nil || r.from.t.Name != name:
+		return "", nil
 	case row.ImportedAsReading():
 		return KeptImported, nil
-	case recorded < r.from.created:
+	case recorded < r.from.Since:
 		return KeptEarlier, nil
 	}
 	index := r.read(row)
@@ -131,7 +186,7 @@ func (r *reader) judge(ctx context.Context, name string, row *history.Row, recor
 		return KeptFailed, nil
 	case bytes.Equal(r.readings, row.Readings):
 		return Same, nil
-	case !presentTwins && r.from.twinChanged[index+1] > recorded:
+	case !presentTwins && r.from.Twin != nil && r.from.TwinChanged[index+1] > recorded:
 		return KeptTwin, nil
 	case index == driver.Unread:
 		return Unmatched, nil

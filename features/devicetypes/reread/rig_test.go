@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/apitest"
@@ -21,6 +22,7 @@ import (
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"
 )
 
@@ -39,6 +41,13 @@ type rig struct {
 	docs   []device.Document
 	rows   []history.Row
 	step   func() error // called before and after Prepare, and after the commit
+
+	watcher      *watcher // nil after a restart
+	changed      []string // the keys of the changed twins
+	reads, scans int      // of twins, and of the past
+	slow         bool     // surveys run out of time
+	inFiles      bool
+	skew         int64 // of the log's timestamps against the node's clock
 
 	mu     sync.Mutex // guards latest
 	latest map[string]latest.Values
@@ -80,12 +89,13 @@ func (r *rig) want(got any, want string) {
 func (r *rig) tag(i int, tags string) {
 	r.now = r.now.Add(time.Second)
 	_, err := r.docs[i].Twin.Apply(&device.TwinChange{Body: []byte(`{"tags":` + tags + `}`)}, r.now)
+	r.changed = append(r.changed, r.docs[i].Identity.DeviceID)
 	r.must(err)
 }
 
 // apply stores the type th, and returns the number of warnings.
 func (r *rig) apply(fields, drivers string) int {
-	t, err := typefile.Parse("th.yaml", fmt.Appendf(nil, "devices: tags.model = 'th'\nfields: {%s}\ndrivers: [%s]", fields, drivers), typefile.Options{})
+	t, err := typefile.Parse("th.yaml", fmt.Appendf(nil, "devices: tags.model = 'th'\nfields: {%s}\ndrivers: [%s]", fields, drivers), typefile.Options{Load: func(*sql.UserFunction) error { return nil }})
 	r.must(err)
 	_, old, err := r.s.Catalog.Put(r.t.Context(), t.Type, catalog.Condition{}, device.Audit{})
 	r.must(err)
@@ -100,6 +110,7 @@ func (r *rig) send(id, body string) *history.Row {
 	typed, err := read(&row)
 	r.must(err)
 	row.Readings = typed.Readings
+	row.Time += r.skew
 	if v, ok := new(latest.Merger).MergeReadings(r.latest[id], 1, new(reader).stored(&row), row.Time); ok {
 		r.latest[id] = v
 	}
@@ -107,14 +118,19 @@ func (r *rig) send(id, body string) *history.Row {
 	return &r.rows[len(r.rows)-1]
 }
 
-// lead runs the leader for half a minute of the rig's time.
+// lead runs the leader for over two minutes of the rig's time.
 func (r *rig) lead() {
-	end := r.now.Add(time.Minute / 2)
+	end := r.now.Add(130 * time.Second)
 	r.s.Sleep = func(_ context.Context, d time.Duration) bool {
 		r.now = r.now.Add(max(d, 0))
 		return r.now.Before(end)
 	}
-	r.s.Lead(r.t.Context())
+	if r.watcher == nil {
+		r.watcher = r.s.newWatcher()
+	}
+	for r.s.Sleep(r.t.Context(), time.Second) {
+		r.watcher.step(r.t.Context())
+	}
 }
 
 func (r *rig) call(method, body string, status int, texts ...string) {
@@ -145,14 +161,30 @@ func (r *rig) latestOf(id string) string {
 
 func (r *rig) warns(from int64, keys ...string) bool {
 	f := history.Filter{From: from, To: r.now.UnixMilli(), Keys: keys}
-	s, err := r.reader().Open(r.t.Context(), history.Devices, f)
+	s, err := r.Open(r.t.Context(), history.Devices, f)
 	r.must(err)
 	defer s.Close()
 	return len(r.s.Warnings(f, s)) > 0
 }
 
-func (r *rig) reader() history.Reader {
-	return &historytest.Reader{Sources: map[string][][]history.Row{history.Devices: slices.Collect(slices.Chunk(r.rows, 2))}}
+func (r *rig) Open(ctx context.Context, source string, f history.Filter) (*history.Snapshot, error) {
+	all := &historytest.Reader{Sources: map[string][][]history.Row{history.Devices: slices.Collect(slices.Chunk(r.rows, 2))}}
+	s, err := all.Open(ctx, source, f)
+	for _, p := range s.Parts {
+		p.(*historytest.Part).InLog = !r.inFiles
+	}
+	if r.slow && f.Columns != 0 {
+		return nil, errOutOfTime
+	}
+	return s, err
+}
+
+func (r *rig) Keeps(context.Context, string) (pastsql.Kept, error) {
+	return pastsql.Kept{Log: 24 * time.Hour}, nil
+}
+
+func (r *rig) TwinsChangedSince(_ context.Context, _ int32, position int64) (registry.ChangedTwins, error) {
+	return registry.ChangedTwins{Keys: r.changed[position:], Known: true, Position: int64(len(r.changed))}, nil
 }
 
 func (r *rig) Now() time.Time                       { return r.now }
@@ -177,13 +209,17 @@ func (r *rig) Transact(_ context.Context, change func(map[string][]byte) ([]sett
 }
 
 func (r *rig) Twin(_ context.Context, ref device.Ref) (device.Document, error) {
-	if ref.Device > "b" {
-		return device.Document{}, device.ErrNotFound
+	r.reads++
+	for _, doc := range r.docs {
+		if doc.Identity.Ref() == ref {
+			return doc, nil
+		}
 	}
-	return r.docs[ref.Device[0]-'a'], nil
+	return device.Document{}, device.ErrNotFound
 }
 
 func (r *rig) Documents(_ context.Context, _ int32, after device.Ref, _ int) ([]device.Document, error) {
+	r.reads++
 	return slices.DeleteFunc(slices.Clone(r.docs), func(d device.Document) bool { return d.Identity.DeviceID <= after.Device }), nil
 }
 
@@ -195,7 +231,8 @@ func (r *rig) CorrectLatest(_ context.Context, ref device.Ref, c *latest.Correct
 }
 
 func (r *rig) AdmitRepair(context.Context, bool) (*pastsql.RepairPlace, error) {
-	return &pastsql.RepairPlace{Options: past.Options{Reader: r.reader()}, Release: func() {}}, nil
+	r.scans++
+	return &pastsql.RepairPlace{Options: past.Options{Reader: r}, Release: func() {}}, nil
 }
 
 func (r *rig) Rewrite(_ context.Context, w pastsql.Rewrite) error {

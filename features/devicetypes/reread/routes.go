@@ -33,19 +33,29 @@ func (s *Service) Routes() []rest.Route {
 }
 
 func (s *Service) start(ctx context.Context, c *rest.Call) error {
+	if err := s.Ready(); err != nil {
+		return err
+	}
 	var q Request
+	if err := c.Decode(1<<10, &q); err != nil {
+		return err
+	}
 	types, err := s.Catalog.Load(ctx)
-	if err = cmp.Or(err, s.Ready(), c.Decode(1<<10, &q)); err != nil {
+	if err != nil {
 		return err
 	}
 	t := types.Named(c.Path[3])
 	if t == nil {
 		return catalog.NotFound(c.Path[3])
 	}
+	if t.Err != nil {
+		return t.Err
+	}
 	times, err := pastsql.ParseRange(cmp.Or(string(q.From), "0"), "", s.Past.Now())
-	if err = cmp.Or(err, t.Err); err != nil {
+	if err != nil {
 		return err
-	} else if !q.DryRun {
+	}
+	if !q.DryRun {
 		times.To += settleTime.Milliseconds()
 	}
 	status := Status{ID: rand.Text(), State: Running, DryRun: q.DryRun, PresentTwins: q.PresentTwins, Counts: map[string]int64{}}
@@ -63,7 +73,8 @@ func (s *Service) cancel(ctx context.Context, c *rest.Call) error {
 		if r.Job.State != Running {
 			return fmt.Errorf("%w: no reread of the type %.64q is running", device.ErrNoObject, c.Path[3])
 		}
-		r.Job.State, r.Job.Error = Canceled, ""
+		r.Job.State = Canceled
+		r.Job.Error = ""
 		return nil
 	})
 }
@@ -79,10 +90,21 @@ func (s *Service) change(ctx context.Context, c *rest.Call, action string, statu
 func (s *Service) get(ctx context.Context, c *rest.Call) error {
 	if err := s.Settings.CatchUpShared(ctx); err != nil {
 		return err
-	} else if status := s.Status(c.Path[3]); status.ID != "" {
+	}
+	if status := s.Status(c.Path[3]); status.ID != "" {
 		return c.Reply(http.StatusOK, rest.Marshal(status))
 	}
 	return fmt.Errorf("%w: the type %.64q has never been reread", device.ErrNoObject, c.Path[3])
+}
+
+var outcomeTexts = []struct{ outcome, text string }{
+	{Changed, "changed"},
+	{Unmatched, "changed to no fields, because no driver's condition holds"},
+	{Same, "unchanged"},
+	{KeptImported, "kept, because they were imported without --raw"},
+	{KeptFailed, "kept, because the driver or its decoder fails"},
+	{KeptTwin, "kept, because the twin may have changed since (see --present-twins)"},
+	{KeptEarlier, "kept, because they are older than their device"},
 }
 
 // Status returns the last job of a type, with its counts in words. The status is zero if there is no job.
@@ -95,13 +117,9 @@ func (s *Service) Status(name string) Status {
 	if j.DryRun {
 		lines[0] += "; this dry run only counts what would be changed"
 	}
-	for _, line := range [][2]string{
-		{Changed, "changed"}, {Unmatched, "changed to no fields, because no driver's condition holds"}, {Same, "unchanged"},
-		{KeptImported, "kept, because they were imported without --raw"}, {KeptFailed, "kept, because the driver or its decoder fails"},
-		{KeptTwin, "kept, because the twin may have changed since (see --present-twins)"}, {KeptEarlier, "kept, because they are older than their device"},
-	} {
-		if n := j.Counts[line[0]]; n > 0 || line[0] == Changed {
-			lines = append(lines, fmt.Sprintf("messages %s: %d", line[1], n))
+	for _, o := range outcomeTexts {
+		if n := j.Counts[o.outcome]; n > 0 || o.outcome == Changed {
+			lines = append(lines, fmt.Sprintf("messages %s: %d", o.text, n))
 		}
 	}
 	if !j.Changed.IsZero() && !j.DryRun {

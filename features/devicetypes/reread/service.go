@@ -5,43 +5,43 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/crc32"
+	"sync"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/sql"
 )
 
-const prefix, formatVersion = "type-reread/", 1
+const (
+	prefix        = "type-reread/"
+	formatVersion = 1
+)
 
-// Fleet is the part of the registry that a service uses.
-type Fleet interface {
-	Partitions() int32
-	Twin(context.Context, device.Ref) (device.Document, error)
-	Documents(ctx context.Context, p int32, after device.Ref, limit int) ([]device.Document, error)
-	CorrectLatest(context.Context, device.Ref, *latest.Correction) error
-}
-
-// Options configure a [Service]. All fields are required.
+// Options configure a [Service]. All fields but Registerer are required.
 type Options struct {
-	Settings  catalog.Settings
-	Catalog   *catalog.Catalog
-	Fleet     Fleet
-	Past      pastsql.Service
-	Rewriter  pastsql.Rewriter
-	Functions sql.Functions
-	Ready     func() error // fails until all nodes know rereads
-	Sleep     func(context.Context, time.Duration) bool
+	Settings   catalog.Settings
+	Catalog    *catalog.Catalog
+	Fleet      Fleet
+	Past       pastsql.Service
+	Rewriter   pastsql.Rewriter
+	Functions  sql.Functions
+	Ready      func() error // fails until all nodes know rereads
+	Sleep      func(context.Context, time.Duration) bool
+	Registerer prometheus.Registerer
 }
 
 // Service runs rereads, and implements [pastsql.Types]. It is safe for concurrent use.
 type Service struct {
 	Options
-	records *settings.View[map[string]record] // by the type's name
+	records  *settings.View[map[string]record] // by the type's name
+	messages *prometheus.CounterVec
 }
 
 // record is the setting of one type.
@@ -50,35 +50,54 @@ type record struct {
 	Stale   stale   `json:"stale,omitzero"`
 	Job     job     `json:"job,omitzero"`
 	Covers  []cover `json:"covers,omitempty"` // newest first
+	// Forgotten has the messages that were reread, but that no cover has room for.
+	Forgotten stale      `json:"forgotten,omitzero"`
+	Surveyed  checkpoint `json:"surveyed,omitzero"`
 }
 
 // New returns a service. It does no I/O.
 func New(o Options) *Service {
-	return &Service{o, settings.NewView(o.Settings, prefix, func(values map[string][]byte, _ map[string]record) map[string]record {
-		all := map[string]record{}
-		for key, value := range values {
-			var r record
-			if json.Unmarshal(value, &r) == nil && r.Version == formatVersion {
-				all[key[len(prefix):]] = r
-			}
+	return &Service{
+		Options: o,
+		records: settings.NewView(o.Settings, prefix, decodeRecords),
+		messages: promauto.With(o.Registerer).NewCounterVec(prometheus.CounterOpts{
+			Name: "gemello_type_reread_messages_total", Help: "Stored messages that rereads have read, by outcome. Dry runs do not count.",
+		}, []string{"outcome"}),
+	}
+}
+
+func decodeRecords(values map[string][]byte, _ map[string]record) map[string]record {
+	all := map[string]record{}
+	for key, value := range values {
+		var r record
+		if json.Unmarshal(value, &r) != nil || r.Version != formatVersion {
+			continue
 		}
-		return all
-	})}
+		for i := range r.Covers {
+			r.Covers[i].compiled = sync.OnceValues(r.Covers[i].compile)
+		}
+		all[key[len(prefix):]] = r
+	}
+	return all
 }
 
 // update changes the record of a type, and deletes a record that has become empty. audit may be nil.
 func (s *Service) update(ctx context.Context, name string, audit *device.SettingChange, change func(*record) error) error {
 	return s.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		r, old := record{Version: formatVersion}, values[prefix+name]
+		r := record{Version: formatVersion}
+		old := values[prefix+name]
 		if old != nil && (json.Unmarshal(old, &r) != nil || r.Version != formatVersion) {
 			return nil, fmt.Errorf("this version of gemello cannot read the setting %s; upgrade the node", prefix+name)
 		}
-		entry, err := settings.Entry{Key: prefix + name, Audit: audit}, change(&r)
-		if r.Job.ID != "" || !r.Stale.Arrived.IsZero() {
+		if err := change(&r); err != nil {
+			return nil, err
+		}
+		entry := settings.Entry{Key: prefix + name, Audit: audit}
+		if r.Job.ID != "" || !r.Stale.Arrived.IsZero() || r.Surveyed.At != 0 {
 			entry.Value = rest.Marshal(r)
 		}
-		if err != nil || string(entry.Value) == string(old) {
-			return nil, err
+		if string(entry.Value) == string(old) {
+			return nil, nil
 		}
 		return []settings.Entry{entry}, nil
 	})

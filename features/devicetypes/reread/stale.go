@@ -1,20 +1,18 @@
 package reread
 
 import (
-	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"time"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/persistence/history"
 )
 
-const surveyTime, maxNamed = 3 * time.Second, 1000
+const maxNamed = 1000
 
 // stale covers the messages whose stored readings differ from those that their type gives now.
 type stale struct {
@@ -35,13 +33,62 @@ func (s *stale) add(p history.Period, devices ...string) {
 	}
 }
 
-// note adds the row that a reader has just judged, if the row is stale. A reading also differs when only a twin
-// has changed, so such a row counts only in the period in which the type is suspected.
-func (s *stale) note(r *reader, row *history.Row, outcome string, suspected history.Period) {
-	twinCounts := outcome == KeptTwin && (len(row.Readings) == 0 || suspected.Has(row.Time))
-	differs := replaces(outcome) || outcome == KeptFailed || twinCounts
-	if differs && !reflect.DeepEqual(valuesOf(r.stored(row)), valuesOf(r.readings)) {
+func (s *stale) merge(other stale) {
+	if other.Arrived.From < other.Arrived.To {
+		s.Unsure = other.Unsure && (s.Unsure || s.Arrived.IsZero())
+		s.add(other.Arrived, other.Devices...)
+	}
+}
+
+// remove takes out some devices, which are sorted, if a period has all the messages.
+func (s *stale) remove(p history.Period, devices []string) {
+	if len(s.Devices) < maxNamed && p.Join(s.Arrived) == p {
+		s.Devices = slices.DeleteFunc(s.Devices, func(id string) bool { return has(devices, id) })
+	}
+	if len(s.Devices) == 0 {
+		*s = stale{}
+	}
+}
+
+func (s *stale) mayHave(id string) bool { return len(s.Devices) == maxNamed || has(s.Devices, id) }
+
+func has(sorted []string, id string) bool {
+	_, ok := slices.BinarySearch(sorted, id)
+	return ok
+}
+
+// note adds the row that a reader has just judged, if the row is stale. A reading also differs if a twin has
+// changed or the driver reads the clock. Such a row counts only if it is suspected, or if no type has read it.
+func (s *stale) note(r *reader, row *history.Row, outcome string, suspected bool) {
+	suspected = suspected || len(row.Readings) == 0
+	mayDiffer := replaces(outcome) || outcome == KeptFailed || (outcome == KeptTwin && suspected)
+	if !mayDiffer {
+		return
+	}
+	stored, fresh := valuesOf(r.stored(row)), valuesOf(r.readings)
+	if !suspected {
+		r.dropClockValues(row, stored, fresh)
+	}
+	if !reflect.DeepEqual(stored, fresh) {
 		s.add(history.Period{From: row.Time, To: row.Time + 1}, r.from.ref.Device)
+	}
+}
+
+// dropClockValues deletes the members that change with a row's arrival time. The driver first ran with the node's
+// time, which is a little off the log's timestamp, so those members cannot be reproduced.
+func (r *reader) dropClockValues(row *history.Row, stored, fresh []map[string]any) {
+	const shift = 5003 // milliseconds; not whole seconds, so that the fraction changes too
+	for _, arrival := range []int64{row.Time - shift, row.Time + shift} {
+		readings, _, _ := r.readAt(nil, row, arrival)
+		shifted := valuesOf(readings)
+		for i := range min(len(stored), len(fresh), len(shifted)) {
+			for name, value := range fresh[i] {
+				if !reflect.DeepEqual(value, shifted[i][name]) {
+					delete(stored[i], name)
+					delete(fresh[i], name)
+				}
+			}
+		}
 	}
 }
 
@@ -59,71 +106,14 @@ func valuesOf(all device.Readings) (list []map[string]any) {
 	return list
 }
 
-// survey looks for stale messages of some devices, newest first. If it cannot read all messages in a short
-// time, the result also covers the older ones.
-func (s *Service) survey(ctx context.Context, types *catalog.Set, name string, ids []string, suspected history.Period) (found stale) {
-	if len(ids) == 0 {
-		return found
-	}
-	ctx, cancel := context.WithTimeout(ctx, surveyTime)
-	defer cancel()
-	r, f := s.newReader(types), history.Filter{To: s.Past.Now().UnixMilli() + 1, Keys: ids, Columns: history.AllColumns}
-	err := s.scan(ctx, f, func(row *history.Row, recorded int64) error {
-		outcome, err := r.judge(ctx, name, row, recorded, false)
-		found.note(r, row, outcome, suspected)
-		return err
-	})
-	if err != nil {
-		found.Unsure = found.Arrived.IsZero()
-		found.add(history.Period{To: cmp.Or(suspected.To, found.Arrived.To)}, ids...)
-	}
-	return found
-}
-
-func (s *Service) scan(ctx context.Context, f history.Filter, visit func(*history.Row, int64) error) error {
-	place, err := s.Past.AdmitRepair(ctx, true)
-	if err != nil {
-		return err
-	}
-	defer place.Release()
-	snapshot, err := place.Options.Reader.Open(ctx, history.Devices, f)
-	if err != nil {
-		return err
-	}
-	defer snapshot.Close()
-	for n := len(snapshot.Parts) - 1; n >= 0 && err == nil; n-- {
-		err = snapshot.Parts[n].Scan(ctx, func(b *history.Batch) (err error) {
-			for i := 0; i < b.Len && err == nil; i++ {
-				row := b.Row(i)
-				err = visit(&row, snapshot.Imports.Recorded(&row))
-			}
-			return err
-		})
-	}
-	return err
-}
-
-// Applied surveys a type that has just replaced old, which may be nil, and returns the warnings.
-func (s *Service) Applied(ctx context.Context, name string, old *catalog.Entry) []string {
-	if types := s.Catalog.Current(); meaningOf(types.Named(name)) != meaningOf(old) {
-		all, err := s.membersOf(ctx, types)
-		found := s.survey(ctx, types, name, all[types.Named(name)], history.Period{To: s.Past.Now().UnixMilli() + 1})
-		if err := s.update(ctx, name, nil, func(r *record) error {
-			r.Stale = found
-			return err
-		}); err != nil {
-			return []string{"cannot check whether older messages were read in another way: " + err.Error()}
-		}
-	}
-	return s.Stale(name)
-}
-
 // Stale returns a warning if a type has stale messages. It names no device and no time, so any user may see it.
 func (s *Service) Stale(name string) []string {
-	found, were := s.records.Get()[name].Stale, "were"
+	found := s.records.Get()[name].Stale
 	if found.Arrived.IsZero() {
 		return nil
-	} else if found.Unsure {
+	}
+	were := "were"
+	if found.Unsure {
 		were = "may have been"
 	}
 	return []string{fmt.Sprintf("older readings %s read in another way than the type %s reads messages now, so a field can have two meanings; run 'gemello type reread %[2]s'", were, name)}
@@ -131,17 +121,31 @@ func (s *Service) Stale(name string) []string {
 
 // Warnings implements [pastsql.Types].
 func (s *Service) Warnings(f history.Filter, snapshot *history.Snapshot) (all []history.Warning) {
-	for _, e := range s.Catalog.Current().Entries {
-		found := s.records.Get()[e.Name].Stale
-		overlaps := func(p history.Part) bool {
-			return max(p.Info().MinTime, f.From, found.Arrived.From) < min(p.Info().MaxTime+1, f.To, found.Arrived.To)
+	records := s.records.Get()
+	for _, name := range slices.Sorted(maps.Keys(records)) {
+		r := records[name]
+		var texts []string
+		if r.Stale.affects(f, snapshot, false) && s.Catalog.Current().Named(name) != nil {
+			texts = s.Stale(name)
 		}
-		wanted := func(id string) bool { return f.Keys == nil || has(f.Keys, id) || len(found.Devices) == maxNamed }
-		if slices.ContainsFunc(found.Devices, wanted) && slices.ContainsFunc(snapshot.Parts, overlaps) {
-			for _, text := range s.Stale(e.Name) {
-				all = append(all, history.Warning{Code: "readOtherwise", Message: text})
-			}
+		if r.Forgotten.affects(f, snapshot, true) {
+			texts = append(texts, fmt.Sprintf("messages that are only in the log may have their readings from before a reread of the type %s, which has had too many rereads or devices; "+
+				"turn the history on, and run 'gemello type reread %[1]s'", name))
+		}
+		for _, text := range texts {
+			all = append(all, history.Warning{Code: "readOtherwise", Message: text})
 		}
 	}
 	return all
+}
+
+// affects reports whether a query may read some of the messages.
+func (s *stale) affects(f history.Filter, snapshot *history.Snapshot, onlyLog bool) bool {
+	if s.Arrived.IsZero() || (f.Keys != nil && !slices.ContainsFunc(f.Keys, s.mayHave)) {
+		return false
+	}
+	return slices.ContainsFunc(snapshot.Parts, func(p history.Part) bool {
+		info := p.Info()
+		return (info.InLog || !onlyLog) && max(info.MinTime, f.From, s.Arrived.From) < min(info.MaxTime+1, f.To, s.Arrived.To)
+	})
 }

@@ -109,7 +109,7 @@ func (whole logPart) splitOrdered(ctx context.Context, disorder int64) (parts []
 		}
 		part := whole
 		part.from, part.to = from, min(from+partOffsets, whole.to)
-		part.info = history.PartInfo{MinTime: filter.From, MaxTime: filter.To - 1, Rows: part.to - part.from}
+		part.info = history.PartInfo{MinTime: filter.From, MaxTime: filter.To - 1, Rows: part.to - part.from, InLog: true}
 		// If the log has just deleted the first record, the files have older rows for this part.
 		if first.Found && first.Offset == from {
 			part.info.MinTime = min(max(first.Time-disorder, filter.From), filter.To-1)

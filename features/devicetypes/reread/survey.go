@@ -1,0 +1,112 @@
+package reread
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/features/devicetypes/catalog"
+	"github.com/gemello/gemello/persistence/history"
+)
+
+const surveyTime = 3 * time.Second
+
+var (
+	errOutOfTime = errors.New("the survey has run out of time")
+	errNoPlace   = errors.New("the node has no place for another query")
+)
+
+// suspicion is the reason for a survey.
+type suspicion int
+
+const (
+	routine     suspicion = iota // nothing suggests stale messages, so only those that are found count
+	gotType                      // the senders had no type, so the messages that the survey does not reach count too
+	readByOther                  // they had other drivers, so even a difference that a twin or the clock can explain counts
+)
+
+// search describes a survey.
+type search struct {
+	name    string // of the type
+	devices []string
+	arrived history.Period
+	why     suspicion
+}
+
+// survey looks for stale messages, newest first. The result is also valid with an error, and then covers the
+// messages that were not read.
+func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (found stale, _ error) {
+	if len(q.devices) == 0 || q.arrived.From >= q.arrived.To {
+		return found, nil
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, surveyTime, errOutOfTime)
+	defer cancel()
+	r := s.newReader(types)
+	ids := slices.Compact(slices.Sorted(slices.Values(q.devices)))
+	f := history.Filter{From: q.arrived.From, To: q.arrived.To, Keys: ids, Columns: history.AllColumns}
+	err := s.withSnapshot(ctx, f, func(snapshot *history.Snapshot) error {
+		visit := func(b *history.Batch) error {
+			for i := range b.Len {
+				row := b.Row(i)
+				outcome, err := r.judge(ctx, q.name, &row, snapshot.Imports.Recorded(&row), false)
+				if err != nil {
+					return err
+				}
+				found.note(r, &row, outcome, q.why == readByOther)
+			}
+			return nil
+		}
+		for _, part := range slices.Backward(snapshot.Parts) {
+			if err := part.Scan(ctx, visit); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil && (q.why != routine || !found.Arrived.IsZero()) {
+		found.merge(stale{Arrived: q.arrived, Devices: ids, Unsure: true})
+	}
+	if err == nil || errors.Is(err, errNoPlace) {
+		return found, err
+	}
+	return found, cmp.Or(context.Cause(ctx), err)
+}
+
+func (s *Service) withSnapshot(ctx context.Context, f history.Filter, use func(*history.Snapshot) error) error {
+	place, err := s.Past.AdmitRepair(ctx, true)
+	if err != nil {
+		return errNoPlace
+	}
+	defer place.Release()
+	snapshot, err := place.Options.Reader.Open(ctx, history.Devices, f)
+	if err != nil {
+		return err
+	}
+	defer snapshot.Close()
+	return use(snapshot)
+}
+
+// Applied surveys a type that has just replaced old, which may be nil, and returns the warnings.
+func (s *Service) Applied(ctx context.Context, name string, old *catalog.Entry) []string {
+	types := s.Catalog.Current()
+	if meaningOf(types.Named(name)) == meaningOf(old) {
+		return s.Stale(name)
+	}
+	// The type is already stored, so the queries need the result even if the client has gone.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	ids, err := s.membersOf(ctx, types, name)
+	if err == nil {
+		found, _ := s.survey(ctx, types, search{name, ids, history.Period{To: s.Past.Now().UnixMilli() + 1}, readByOther})
+		err = s.update(ctx, name, nil, func(r *record) error {
+			r.Stale = found
+			return nil
+		})
+	}
+	if err != nil {
+		return []string{"cannot check whether older messages were read in another way: " + err.Error() + "; run 'gemello type reread " + name + " --dry-run'"}
+	}
+	return s.Stale(name)
+}
