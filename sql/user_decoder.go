@@ -1,10 +1,13 @@
 package sql
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/gemello/gemello/windows"
 )
+
+var commentLine = regexp.MustCompile(`(?m)^\s*//.*`)
 
 // NewDecoder returns the function that decodes a pipeline's payloads with this JavaScript code.
 //
@@ -21,6 +24,10 @@ func NewDecoder(code string, rules windows.Rules) *UserFunction {
 	}
 	if rules.OrNewest() >= windows.Rules6 && UsesIntl(code) {
 		f.Hash, f.Intl = f.Hash+withIntl, true
+	}
+	// A test for a module that is commented out does not guard the code's use of exports.
+	if rules.OrNewest() >= windows.Rules6 && !f.Module && needsModule(commentLine.ReplaceAllString(code, "")) {
+		f.Hash, f.Module = f.Hash+"+module", true
 	}
 	return f
 }

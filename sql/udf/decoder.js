@@ -1,6 +1,6 @@
 // This script runs after the code of a decoder. It evaluates to a function that calls the decoder as
 // LoRaWAN network servers do, or to undefined if the code has no entry point.
-/* global decodeUplink, Decoder, Decode */
+/* global decodeUplink, Decoder, Decode, driver */
 (() => {
   /** @typedef {{ bytes: number[], fPort: number | null }} Input */
 
@@ -13,6 +13,8 @@
   // @ts-expect-error: the form of ChirpStack V3
   else if (typeof Decode === 'function') decode = (i) => ({ data: Decode(i.fPort, i.bytes, {}) });
   else decode = globalThis.module?.exports?.decodeUplink;
+  // @ts-expect-error: a bundle in the form of the LoRa Alliance's codec API
+  if (!decode && typeof driver === 'object') decode = driver?.decodeUplink?.bind(driver);
   if (typeof decode !== 'function') return undefined;
 
   const MEMBERS = ['data', 'warnings', 'errors'];

@@ -23,6 +23,8 @@ func TestADecoderGivesItsDataOrAnOrdinaryError(t *testing.T) {
 		"const decodeUplink = (i) => ({data: [{}], warnings: ['w']})":                                                                            `[{}]`,
 		"function Decoder(bytes, port) { return {b: bytes[0], port} }":                                                                           `{"b":255,"port":2}`,
 		"function Decode(port, bytes) { return {b: bytes[0], port} }":                                                                            `{"b":255,"port":2}`,
+		"var driver = {n: 1, decodeUplink() { return {data: {n: this.n}} }}":                                                                     `{"n":1}`,
+		"// if (typeof module !== 'undefined')\nexports.decodeUplink = () => ({data: {n: 2}})":                                                   `{"n":2}`,
 		uplink("return {}"):                                        "[]",
 		uplink("return {temperature: 1}"):                          "null",
 		uplink("return {data: {}, errors: ['a', new Error('b')]}"): "!a; b",
