@@ -196,6 +196,9 @@ func printImport(f *cli.AdminFlags, r *historyImport, dryRun bool) error {
 	default:
 		fmt.Fprintf(f.App.Stdout, "imported %s\n", what)
 	}
+	if r.inPairs {
+		fmt.Fprintln(f.App.Stdout, "rows with the same time stay separate readings, so an expression of two rows' values is NULL; in a query, group by deviceId and $time")
+	}
 	if im := r.Import; im != nil {
 		fmt.Fprintf(f.App.Stdout, "the readings expire on %s (history.keep); to remove them now, run: gemello history imports undo %s\n", im.Expires.Format(time.DateOnly), im.ID)
 	}

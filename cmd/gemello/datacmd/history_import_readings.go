@@ -23,6 +23,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
 	"github.com/gemello/gemello/features/history/editapi"
 	"github.com/gemello/gemello/features/history/importfile"
+	"github.com/gemello/gemello/internal/jsonscan"
 	"github.com/gemello/gemello/sql/jsontext"
 	"github.com/gemello/gemello/windows"
 )
@@ -164,6 +165,9 @@ func (s *importSender) identify(r *importfile.Reading) string {
 	parts := []string{string(r.Raw)}
 	for _, f := range r.Fields {
 		value := string(f.JSON)
+		if jsonscan.IsNonFinite(f.Cell) { // earlier releases imported such a cell as text
+			value = `"` + f.Cell + `"`
+		}
 		if strings.Contains(value, ".") && strings.Trim(value, "-.0123456789") == "" { // 21.0 and 21 are one value
 			value = strings.TrimSuffix(strings.TrimRight(value, "0"), ".")
 		}
@@ -187,6 +191,9 @@ func (b *importBatch) body(r *importfile.Reading, fields []definition.Field) []b
 			body = append(body, ',')
 		}
 		at := slices.IndexFunc(fields, func(field definition.Field) bool { return strings.EqualFold(field.Name, f.Name) })
+		if at >= 0 && fields[at].Kind == definition.Text && jsonscan.IsNonFinite(f.Cell) {
+			f.JSON = jsontext.AppendString(nil, []byte(f.Cell))
+		}
 		if at < 0 || string(f.JSON) == "null" {
 			body = append(append(jsontext.AppendString(body, []byte(f.Name)), ':'), f.JSON...)
 			continue
@@ -220,6 +227,8 @@ type historyImport struct {
 	Unfit           int64    `json:"unfit"`
 	OlderThanDevice int64    `json:"olderThanDevice"`
 	Warnings        []string `json:"warnings,omitempty"`
+
+	inPairs bool // some rows have one value each
 }
 
 // result describes the readings, of which there must be some.
@@ -243,7 +252,9 @@ func (b *importBatch) result(notes []string) historyImport {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the hub does not know %s of the file, such as %s; no type applies to those readings, and no limited user will see them, unless you create the devices and repeat the import", cli.Plural(len(b.unknown), "device"), b.unknown[0]))
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.types)) {
-		if warning := b.types[name].warning(b.raw); warning != "" {
+		t := b.types[name]
+		r.inPairs = r.inPairs || (t.tabular && slices.ContainsFunc(t.Drivers, func(d definition.Driver) bool { return d.Pairs != nil }))
+		if warning := t.warning(b.raw); warning != "" {
 			r.Warnings = append(r.Warnings, warning)
 		}
 	}

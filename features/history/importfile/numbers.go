@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/gemello/gemello/internal/jsonscan"
 )
 
 // numbers reads the numbers in the cells of a CSV file.
@@ -59,6 +61,8 @@ func (n *numbers) survey(name, cell, place string) {
 	}
 	var example *string
 	switch point, comma := n.spellings(cell); {
+	case jsonscan.IsNonFinite(cell):
+		return
 	case !point && !comma:
 		c.hasUnit = c.hasUnit || c.texts == 0 && n.withUnit.MatchString(cell)
 		c.texts, example = c.texts+1, &c.text
@@ -75,11 +79,13 @@ func (n *numbers) survey(name, cell, place string) {
 	}
 }
 
-// parse returns the JSON of a number, or "" if the cell is no number.
+// parse returns the JSON of a number, or "" if the cell is no number. The cells nan and inf are null.
 func (n *numbers) parse(name, cell string) (string, error) {
 	point, comma := n.spellings(cell)
 	c := n.columns[name]
 	switch {
+	case jsonscan.IsNonFinite(cell) && (c.numbers > 0 || c.texts == 0): // among words, INF is a word too
+		return "null", nil
 	case !point && !comma:
 		return "", nil
 	case c.point != "" && c.comma != "":

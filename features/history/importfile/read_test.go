@@ -70,6 +70,8 @@ func goodFiles() map[string]fileCase {
 			"a 2024-02-01T10:00:00 Hum=1\na 2024-02-01T10:00:01 hum=2"},
 		"NaN": {`{"ts":1706781600,"t":NaN,"n":1}`, one,
 			"a 2024-02-01T10:00:00 t=null n=1"},
+		"nan in cells": {"ts,t,dead,level\n1706781600,-Inf,nan,INF\n1706781601,2,NAN,ERR\n", one,
+			"a 2024-02-01T10:00:00 t=null dead=null level=\"INF\"\na 2024-02-01T10:00:01 t=2 dead=null level=\"ERR\""},
 		"InfluxDB": {`#group,false,false,true,true,false,false,true
 #datatype,string,long,dateTime:RFC3339,dateTime:RFC3339,dateTime:RFC3339,double,string
 #default,mean,,,,,,
