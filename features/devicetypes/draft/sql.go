@@ -28,7 +28,8 @@ func Below(record string, path ...string) string {
 func Member(path ...string) string {
 	first := path[0]
 	// Before a dot, SQL takes these names for the source and for the prefix of System.Timestamp.
-	taken := len(path) > 1 && (strings.EqualFold(first, sql.DevicesSource) || strings.EqualFold(first, "system"))
+	// A driver warns that tags may mean the twin.
+	taken := len(path) > 1 && (strings.EqualFold(first, sql.DevicesSource) || strings.EqualFold(first, "system") || strings.EqualFold(first, "tags"))
 	if !taken && !sql.IsBuiltin(first) {
 		for _, text := range []string{identifier(first), bracketed(first)} { // a keyword needs brackets
 			if x, err := sql.CompileExpression(text, sql.DevicesSource, sql.AsReading, windows.NewestRules); err == nil && x.Member() == first {

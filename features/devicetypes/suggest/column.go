@@ -106,7 +106,9 @@ func (c *column) source(kind definition.Kind) string {
 
 // fieldName returns the name for a field at a path in the column's events.
 func (c *column) fieldName(path ...string) string {
-	if c.measurement != "" {
+	if pairDetail.MatchString(c.measuredIn) {
+		path = append(alphanumeric.FindAllString(c.measurement, -1), path...)
+	} else if c.measurement != "" {
 		path = append([]string{c.measurement}, path[1:]...)
 	}
 	if c.prefix != "" {

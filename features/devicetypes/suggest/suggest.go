@@ -69,7 +69,7 @@ func (s *suggester) formsOf(samples []driver.Sample) (forms []*form) {
 			leaves := leavesOf(event, room)
 			if f.settings.Format == pipeline.Influx {
 				markMeasurement(leaves, "measurement")
-			} else if f.settings.Each == "metrics" { // Telegraf
+			} else if f.settings.Each == "metrics" || hasMember(leaves, "timestamp") { // Telegraf
 				markMeasurement(leaves, "name")
 			}
 			if m.events, room = append(m.events, leaves), room-len(leaves); room < len(leaves) {
@@ -78,6 +78,12 @@ func (s *suggester) formsOf(samples []driver.Sample) (forms []*form) {
 		}
 		m.outer = leavesOf(body, maxTraits)
 		f.messages = append(f.messages, m)
+	}
+	for _, f := range forms {
+		if f.settings.IsSenML() && f.settings.Each == "" { // inherited members would look ambiguous
+			separatePairs(f, "u")
+			separatePairs(f, "bn")
+		}
 	}
 	return forms
 }

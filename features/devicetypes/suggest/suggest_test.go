@@ -72,7 +72,21 @@ func TestASuggestedTypeReadsItsMessages(t *testing.T) {
 		},
 		"SenML": {
 			bodies(`[{"bn":"d:","bt":1767347990,"n":"volts","u":"V","v":230},{"n":"amperes","u":"A","v":2},{"n":"on","vb":true,"t":5}]`),
-			`amperes=2.0 volts=230.0 @-10s on=true @-5s`, []string{"pairs: {"},
+			`volts=230.0 amperes=2.0 @-10s on=true @-5s`, []string{"pairs: {"},
+		},
+		"SenML with one name below two base names": {
+			bodies(`[{"bn":"/3303/0/","n":"5700","v":21}]`, `[{"bn":"/3304/0/","n":"5700","v":60}]`),
+			`3303_0_5700=21.0|3304_0_5700=60.0`, nil,
+		},
+		"SenML with only a base name and units": {
+			bodies(`[{"bn":"d","bt":1767347990,"bu":"%RH","v":20},{"u":"Cel","v":7},{"t":5,"v":21}]`),
+			`RH_d=20.0 @-10s Cel_d=7.0 @-10s RH_d=21.0 @-5s`, nil,
+		},
+		"a template of Kepware":              {bodies(`[{"tagname":"a","value":1},{"tagname":"b","value":2}]`), `a=1.0 b=2.0`, nil},
+		"Telegraf's tags are not the twin's": {bodies(`{"tags":{"host":"a"}}`), `tags_host="a"`, []string{"payload.tags.host"}},
+		"Telegraf without batches": {
+			bodies(`{"fields":{"used":1},"name":"mem","timestamp":1767347990}`, `{"fields":{"used":2},"name":"disk","timestamp":1767347990}`),
+			`mem_used=1.0 name="mem" @-10s|name="disk" disk_used=2.0 @-10s`, nil,
 		},
 		"Kepware": {
 			bodies(`{"timestamp":1767348000000,"values":[{"id":"L1.Heat","v":80,"q":true,"t":1767347990000},{"id":"L1.On","v":true,"q":true,"t":1767347995000}]}`),
