@@ -61,6 +61,7 @@ type compiled struct {
 	hasTime     bool
 	maxAge      windows.Tick // 0: any age
 	takesFrames bool
+	mayUnwrap   bool            // the decoder may be written for messages that only resemble uplinks
 	reads       map[string]bool // the members that the sources read, in lower case
 	// sources has one element for each field, and a last one for the time.
 	sources []source

@@ -94,7 +94,7 @@ func (r *Reader) Read(dst device.Readings, m *Message, functions sql.Functions) 
 		r.uplink = unwrap.ParseUplink(m.Body, batch.Events)
 	}
 	driver = r.choose()
-	if driver != Unread && !r.t.drivers[driver].takesFrames {
+	if driver != Unread && r.uplink != nil && r.t.drivers[driver].getsWhole(r.uplink) {
 		r.uplink = nil
 	}
 	dst = r.read(dst, driver)

@@ -14,13 +14,18 @@ func (t *Type) chooseInput(i int, c *compiled) {
 	c.takesFrames = c.Envelope == definition.LoRaWAN
 	if c.Envelope == "" && c.Decoder != "" {
 		parses, sure := unwrap.ParsesJSON(string(c.Decoder))
-		c.takesFrames = !parses
+		c.takesFrames, c.mayUnwrap = !parses, !sure || unwrap.ParsesProtobuf(string(c.Decoder))
 		if !sure {
 			const text = "it is unclear whether the decoder expects a LoRaWAN uplink's frame or the whole message; set 'envelope' to lorawan for the frame, or to none"
 			t.Warnings = append(t.Warnings, definition.Invalid(definition.InDriver(i, "decoder"), text).Error())
 		}
 	}
 	t.takesFrames = t.takesFrames || c.takesFrames
+}
+
+// getsWhole reports whether a driver gets the whole of a message that is an uplink, or resembles an uplink.
+func (c *compiled) getsWhole(u *unwrap.Uplink) bool {
+	return !c.takesFrames || (c.mayUnwrap && u.JSON == nil)
 }
 
 // decode returns the events that a driver finds in the current message.
