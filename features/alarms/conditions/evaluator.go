@@ -39,6 +39,7 @@ type Evaluator struct {
 	scanner    *sql.Scanner // nil if no rule reads payloads
 	deviceID   *derived     // the field deviceId of a topic's rows; nil for the messages of devices
 	properties bool
+	hiddenID   *derived // the payload's own deviceId; nil for a topic
 
 	// The current record.
 	record    *partition.Record
@@ -194,6 +195,7 @@ func (e *Evaluator) observe(r *rule) {
 		return
 	}
 	e.watchTopics(r)
+	e.watchHiddenDevice(r)
 	at := e.envelope.Enqueued
 	if r.time != nil {
 		if e.deriveTime(r.time); r.time.problem != "" {

@@ -75,6 +75,7 @@ func (e *Evaluator) Sync() {
 		c, _ := Compile(alarm.Rule{Topic: e.topic}, windows.NewestRules) // only the constant default key
 		e.deviceID = p.derive(c.key)
 	}
+	e.planHiddenDevice(p)
 	e.scanner, e.twinPaths, e.properties = nil, nil, false
 	if len(p.bound) > 0 {
 		e.planScanner(p)

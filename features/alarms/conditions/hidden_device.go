@@ -1,0 +1,39 @@
+package conditions
+
+import (
+	"fmt"
+
+	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/windows"
+	"github.com/gemello/gemello/windows/remark"
+)
+
+// planHiddenDevice makes the scanner read the payload's deviceId, which the sender's ID hides.
+func (e *Evaluator) planHiddenDevice(p *planner) {
+	if e.hiddenID = nil; e.topic == "" && len(e.watching) > 0 {
+		c, _ := Compile(alarm.Rule{Key: "payload.deviceId"}, windows.NewestRules) // the text is constant
+		e.hiddenID = p.derive(c.key)
+	}
+}
+
+// watchHiddenDevice notes a field that has reached the current event's alarm with another deviceId before.
+// One name that differs from the sender's is harmless, and many examples of Azure's SDKs send such a name.
+func (e *Evaluator) watchHiddenDevice(r *rule) {
+	id := e.hiddenID
+	if id == nil {
+		return
+	}
+	if e.deriveKey(id); id.problem != "" || id.text == e.envelope.DeviceID {
+		return
+	}
+	for i := range r.members {
+		m := &r.members[i]
+		if !m.inPayload || m.of.env.Operand(m.operand).IsNull() {
+			continue
+		}
+		if other := e.origins.Note(id.text, "deviceId", r.tracked.Name, e.envelope.DeviceID, r.key.text, m.name); other != "" {
+			e.note(r, remark.Event{Kind: remark.OtherDevice, Text: fmt.Sprintf("%s of %.120q and of %.120q share one alarm", m.name, other, id.text)})
+			return
+		}
+	}
+}
