@@ -52,8 +52,12 @@ type sensor struct {
 	elements []int // indexes of batch.elements
 }
 
-// Split finds the sensors of a publication. It reports false if Match rejects the topic.
+// Split finds the sensors of a publication. It reports false if Match rejects the topic, or if the publication
+// only clears a retained message, as Zigbee2MQTT does for the name of a removed or renamed sensor.
 func (p *Pattern) Split(publication Publication) (Split, bool) {
+	if publication.Retain && len(publication.Payload) == 0 {
+		return Split{}, false
+	}
 	match, ok := p.Match(publication.Topic)
 	s := Split{publication: publication, match: match}
 	switch {

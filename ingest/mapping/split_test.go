@@ -159,3 +159,13 @@ func FuzzSplit(f *testing.F) {
 		}
 	})
 }
+
+func TestClearingARetainedMessageNamesNoSensor(t *testing.T) {
+	t.Parallel()
+	p := compiled(t, Spec{Template: "z/{deviceId}"})
+	for payload, want := range map[string]bool{"": false, "{}": true} {
+		if _, got := p.Split(Publication{Topic: "z/old", Payload: []byte(payload), Retain: true}); got != want {
+			t.Errorf("the payload %q is a sensor's: %t", payload, got)
+		}
+	}
+}
