@@ -164,7 +164,7 @@ func (o Options) config() (config, error) {
 	}
 	if strings.HasPrefix(o.Filter, "$share/") {
 		fault("topic filter %q must not start with $share/; set the shared subscription's name in the bridge's 'group' setting", o.Filter)
-	} else if err := mqtttopic.CheckFilter(o.Filter); o.Filter != "" && err != nil {
+	} else if err := mqtttopic.CheckForeignFilter(o.Filter); err != nil {
 		fault("invalid topic filter %q: %w", o.Filter, err)
 	}
 	if c.names, err = NewNames(o.DeviceIDs, o.ReplaceInvalid); err != nil {

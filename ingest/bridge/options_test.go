@@ -94,3 +94,14 @@ func TestPasswordFileLosesOneLineEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestAFilterHasOnlyTheLimitsOfMQTT(t *testing.T) {
+	t.Parallel()
+	for levels, valid := range map[int]bool{1000: true, 40_000: false} {
+		o := options()
+		o.Filter = strings.Repeat("a/", levels) + "#"
+		if _, err := New(o); (err == nil) != valid {
+			t.Errorf("%d levels: %.100v", levels, err)
+		}
+	}
+}

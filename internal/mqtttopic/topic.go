@@ -30,6 +30,18 @@ func CheckFilter(filter string) error {
 	if err := checkText("topic filter", filter); err != nil {
 		return err
 	}
+	return checkWildcards(filter)
+}
+
+// CheckForeignFilter is CheckFilter for a subscription at another broker, where only MQTT's own limits apply.
+func CheckForeignFilter(filter string) error {
+	if len(filter) > 65535 || strings.ContainsRune(filter, 0) {
+		return errors.New("the topic filter must have at most 65535 bytes, and no NUL character")
+	}
+	return checkWildcards(filter)
+}
+
+func checkWildcards(filter string) error {
 	for rest, more := filter, true; more; {
 		var level string
 		level, rest, more = strings.Cut(rest, "/")
