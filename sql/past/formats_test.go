@@ -2,6 +2,8 @@ package past
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/device"
@@ -29,5 +31,20 @@ func TestAQueryReadsPayloadsInItsFormat(t *testing.T) {
 	broken := pipeline.Payload{Format: pipeline.Protobuf, Proto: "message {"}
 	if _, err := Compile("SELECT v FROM devices", CompileOptions{Payload: broken}); !errors.Is(err, device.ErrArgument) {
 		t.Errorf("a broken .proto file: %v", err)
+	}
+}
+
+func TestDividingAWholeDecimalWarnsOfTheRemainder(t *testing.T) {
+	t.Parallel()
+	const schema = `{"type":"record","name":"R","fields":[{"name":"v","type":{"type":"bytes","logicalType":"decimal","precision":9}}]}`
+	for column, warns := range map[string]bool{"v / 2": true, "SUM(v) / 2": true, "v / 7": false, "v / 2.0": false, "FLOOR(v / 2)": false} {
+		q, err := Compile("SELECT "+column+" AS x FROM devices", CompileOptions{Payload: pipeline.Payload{Format: pipeline.Avro, Schema: schema}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := runCompiled(t.Context(), q, Options{Reader: readerOf([]history.Row{message("a", 1, "\x02\x07")}, 1)})
+		if got.err != nil || strings.Contains(fmt.Sprint(got.warnings), "dropped a remainder") != warns {
+			t.Errorf("%s: %+v", column, got)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package past
 
 import (
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows/remark"
 )
 
@@ -14,6 +15,17 @@ type rejects struct {
 func (r *rejects) merge(other *rejects) {
 	r.count += other.count
 	r.remarks.Merge(other.remarks)
+}
+
+// lines returns the warnings of a query. A dropped remainder is usually reported only if the field also has
+// fractions. But Avro's whole decimals are bigints, although their authors expect them to divide like decimals.
+func (r *rejects) lines(p pipeline.Payload) []string {
+	for _, c := range r.remarks.Counts {
+		if p.Format == pipeline.Avro && c.Kind == remark.Remainder {
+			r.remarks.Add(&remark.Event{Kind: c.Kind, Text: c.Needs, Confirms: true})
+		}
+	}
+	return r.remarks.Lines("")
 }
 
 // takeErrors describes the errors in env, and clears them.

@@ -270,7 +270,7 @@ func (r *run) execute(parts []*part) (err error) {
 	if r.o.replay != nil {
 		r.o.replay.Remarks.Merge(g.rejects.remarks)
 	}
-	for _, line := range g.rejects.remarks.Lines("") {
+	for _, line := range g.rejects.lines(r.q.payload) {
 		r.warn(history.Warning{Code: BadRecords, Message: line})
 	}
 	if r.unnamed > 0 {

@@ -67,7 +67,7 @@ func (q *Query) runStages(ctx context.Context, o Options) (Stats, error) {
 		err = context.Cause(ctx)
 	}
 	if err == nil {
-		for _, line := range s.rejects.remarks.Lines("") {
+		for _, line := range s.rejects.lines(q.payload) {
 			s.warn(history.Warning{Code: BadRecords, Message: line})
 		}
 	}
