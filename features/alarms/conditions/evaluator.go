@@ -161,6 +161,7 @@ func (e *Evaluator) applyEvent() {
 			e.observe(r)
 		}
 	}
+	e.watchHiddenDevice()
 }
 
 // concerns reports whether a rule selects the sender of the current record.
@@ -195,7 +196,6 @@ func (e *Evaluator) observe(r *rule) {
 		return
 	}
 	e.watchTopics(r)
-	e.watchHiddenDevice(r)
 	at := e.envelope.Enqueued
 	if r.time != nil {
 		if e.deriveTime(r.time); r.time.problem != "" {

@@ -16,9 +16,9 @@ func (e *Evaluator) planHiddenDevice(p *planner) {
 	}
 }
 
-// watchHiddenDevice notes a field that has reached the current event's alarm with another deviceId before.
+// watchHiddenDevice notes a field that has reached an alarm of the current event with another deviceId before.
 // One name that differs from the sender's is harmless, and many examples of Azure's SDKs send such a name.
-func (e *Evaluator) watchHiddenDevice(r *rule) {
+func (e *Evaluator) watchHiddenDevice() {
 	id := e.hiddenID
 	if id == nil {
 		return
@@ -26,14 +26,18 @@ func (e *Evaluator) watchHiddenDevice(r *rule) {
 	if e.deriveKey(id); id.problem != "" || id.text == e.envelope.DeviceID {
 		return
 	}
-	for i := range r.members {
-		m := &r.members[i]
-		if !m.inPayload || m.of.env.Operand(m.operand).IsNull() {
+	for _, r := range e.watching {
+		if !e.concerns(r) || r.key.problem != "" {
 			continue
 		}
-		if other := e.origins.Note(id.text, "deviceId", r.tracked.Name, e.envelope.DeviceID, r.key.text, m.name); other != "" {
-			e.note(r, remark.Event{Kind: remark.OtherDevice, Text: fmt.Sprintf("%s of %.120q and of %.120q share one alarm", m.name, other, id.text)})
-			return
+		for _, m := range r.members {
+			if !m.inPayload || m.of.env.Operand(m.operand).IsNull() {
+				continue
+			}
+			if other := e.origins.Note(id.text, "deviceId", r.tracked.Name, e.envelope.DeviceID, r.key.text, m.name); other != "" {
+				e.note(r, remark.Event{Kind: remark.OtherDevice, Text: fmt.Sprintf("%s of %.120q and of %.120q share one alarm", m.name, other, id.text)})
+				break
+			}
 		}
 	}
 }
