@@ -26,6 +26,7 @@ type problems struct {
 	fatal   string
 	skipped int64
 	remarks remark.Recent
+	topics  mixedTopics
 
 	turn         uint64 // of the evaluator
 	flag, reason string
@@ -85,9 +86,12 @@ func (e *Evaluator) Problems(name string) Problems {
 }
 
 // Remarks returns what a rule has recently not used as it was sent. See [remark.Recent] for when to call it.
+// The tally includes the events that [Evaluator.MixedTopics] has not taken, which is all of them in a replay.
 func (e *Evaluator) Remarks(name string, now windows.Tick) remark.Tally {
 	if r := e.byName[name]; r != nil {
-		return r.problems.remarks.Sum(now)
+		sum := r.problems.remarks.Sum(now)
+		sum.Merge(r.problems.topics.fresh)
+		return sum
 	}
 	return remark.Tally{}
 }

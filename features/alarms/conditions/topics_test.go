@@ -37,12 +37,16 @@ func TestARuleWarnsWhenItsFieldArrivesOnSeveralTopics(t *testing.T) {
 		}
 		send("z", "z/cellar", `{"leak":false}`)
 		send(c.sender, c.topic, c.payload)
-		for _, lines := range [][]string{Warnings(c.rule, sample), r.Remarks("r0", r.record.Arrival).RuleLines("")} {
+		after := func(d windows.Tick) []string { return r.MixedTopics("r0", r.record.Arrival+d) }
+		for _, lines := range [][]string{Warnings(c.rule, sample), r.Remarks("r0", r.record.Arrival).RuleLines(""), after(0), after(windows.Day)} {
 			text := strings.Join(lines, "\n")
 			named := strings.Contains(text, `leak on "z/cellar" and on "z/kitchen"`)
 			if strings.Contains(text, byTopic) != c.warns || named != c.warns {
 				t.Errorf("%s: the warnings are %q", c.name, text)
 			}
+		}
+		if lines := after(2 * windows.Day); len(lines) > 0 {
+			t.Errorf("%s: after two quiet days, the warnings are %q", c.name, lines)
 		}
 	}
 }

@@ -19,7 +19,9 @@ func (t *term) explain(counts []RuleStatus) Status {
 		r := t.tracker.Rule(s.Name)
 		f := t.feed(r.Topic)
 		s.Ignored, s.Skipped = r.Ignored(), t.skipped(r)
-		remarks := strings.Join(f.evaluator.Remarks(r.Name, now).RuleLines(remark.Lately), "; ") // one message can be the missing alarm
+		mixed := f.evaluator.MixedTopics(r.Name, now)
+		lines := f.evaluator.Remarks(r.Name, now).RuleLines(remark.Lately) // one message can be the missing alarm
+		remarks := strings.Join(append(lines, mixed...), "; ")
 		s.Problem = cmp.Or(f.problem(), t.twins.problem(r), noMemory(s.Ignored), f.recentGap(r, now), f.evaluator.Problems(r.Name).Fatal, remarks)
 	}
 	return status
