@@ -23,6 +23,7 @@ import { addToDashboard } from './shared-dashboard.js';
 import { repeat } from './shared-repeat.js';
 import { loadExamples } from './sql-examples.js';
 import { historyLine } from './sql-history.js';
+import { importList } from './sql-imports.js';
 import { pipelineFor } from './sql-pipeline.js';
 import { outcome, queryResult } from './sql-result.js';
 import { runQuery } from './sql-run.js';
@@ -94,6 +95,7 @@ export function open(page, place, signal) {
     return { ...asked, ...range };
   }
 
+  const imports = importList(signal, () => redraw());
   const redraw = view(page, signal, () => {
     const { running, answer, error, reasons } = state;
     const { from, to, by: time } = request();
@@ -157,6 +159,7 @@ export function open(page, place, signal) {
       ),
       answer &&
         h('div', { class: 'stack answer', 'aria-busy': running !== null }, result.parts(answer)),
+      imports(),
     ];
   });
 
