@@ -4,7 +4,7 @@
 // once a day has a chart too. It grows with each message, and also works on a gateway, which has no
 // history. PastReadings has a time range of the history, which the node has thinned out.
 
-import { get, now, path } from '../base/api.js';
+import { get, lines, now, path } from '../base/api.js';
 import { iso, json, ms } from '../base/format.js';
 import { chartNumber, label, leaves } from './devices-fields.js';
 import { repeat } from './shared-repeat.js';
@@ -52,6 +52,8 @@ export class LiveReadings extends Readings {
   /** @type {number[]} */
   #arrivals = [];
   #newestEvent = -Infinity;
+  /** When the message of each point arrived. @type {WeakMap<Point, number>} */
+  #arrivalOf = new WeakMap();
 
   /** @param {import('../api').Record} record */
   add(record) {
@@ -68,26 +70,54 @@ export class LiveReadings extends Readings {
     this.newest = [message, ...this.newest.slice(0, NEWEST - 1)];
     const readings = readingsOf(record);
     this.measured = Boolean(readings);
-    for (const { time, values } of readings ?? []) this.#addEvent(time || ms(timestamp), values);
+    for (const { time, values } of readings ?? [])
+      this.#addEvent(time || ms(timestamp), values, ms(timestamp));
     if (encoding || readings) return;
     for (const event of Array.isArray(value) ? value.slice(0, 100) : [value]) {
       const one = { ...record, value: event };
       this.timeField ||= guessField([one], []);
-      this.#addEvent(eventTime(one, this.timeField), event);
+      this.#addEvent(eventTime(one, this.timeField), event, ms(timestamp));
     }
   }
 
-  /** @param {number} at @param {unknown} event */
-  #addEvent(at, event) {
+  /**
+   * Takes the readings from the history where it has them, because a reread does not change the log.
+   * @param {Pick<import('./device.js').Context, 'id' | 'module' | 'signal'>} ctx
+   */
+  async correct({ id, module, signal }) {
+    const query = { from: iso(this.span.from), to: iso(this.span.to), module };
+    const shown = new Set(this.#arrivals);
+    const stored = [];
+    for await (const m of lines(path`devices/${id}/history`, { query, signal })) {
+      if (m.readings && (m.module ?? '') === module && shown.has(ms(m.time))) stored.push(m);
+    }
+    /** @type {Set<number | undefined>} */
+    const replaced = new Set(stored.map((m) => ms(m.time)));
+    this.#newestEvent = -Infinity;
+    for (const field of this.fields.values()) {
+      field.points = field.points.filter((point) => !replaced.has(this.#arrivalOf.get(point)));
+      const last = field.points.at(-1);
+      if (last) this.#newestEvent = Math.max(this.#newestEvent, last[0]);
+      else this.fields.delete(field.name);
+    }
+    for (const m of stored) {
+      this.measured = true;
+      for (const r of m.readings) this.#addEvent(ms(r.time ?? m.time), r.values ?? {}, ms(m.time));
+    }
+  }
+
+  /** @param {number} at @param {unknown} event @param {number} arrival */
+  #addEvent(at, event, arrival) {
     this.#newestEvent = Math.max(this.#newestEvent, at);
     for (const leaf of leaves(event)) {
       const n = chartNumber(leaf.value);
-      if (Number.isFinite(n)) this.#put(label(leaf.path), [at, n]);
+      if (Number.isFinite(n)) this.#put(label(leaf.path), [at, n], arrival);
     }
   }
 
-  /** @param {string} name @param {Point} point */
-  #put(name, point) {
+  /** @param {string} name @param {Point} point @param {number} arrival */
+  #put(name, point, arrival) {
+    this.#arrivalOf.set(point, arrival);
     let field = this.fields.get(name);
     if (!field) {
       this.truncated = this.fields.size >= MAX_FIELDS;

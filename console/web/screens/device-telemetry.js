@@ -31,6 +31,7 @@ export function telemetry(ctx, arrived) {
   let range = rangeOf(new URLSearchParams());
   let reading = new AbortController();
   let timer = 0;
+  let corrected = false;
   const download = historyDownload(ctx);
   const eraser = historyEraser(ctx, () => {
     load();
@@ -65,6 +66,16 @@ export function telemetry(ctx, arrived) {
     const { from, to } =
       readings.messages || range.name ? readings.span : spanOf({ ...range, name: '1h' });
     change(fixed(Math.floor(from / 1000) * 1000, Math.ceil(to / 1000) * 1000));
+  }
+
+  /** Corrects the live charts once, as soon as both the messages and the device's type are known. */
+  async function correctLive() {
+    if (corrected || !hasHistory || !live.loaded || !live.messages || !ctx.types.length) return;
+    corrected = true;
+    await live.correct(ctx).catch((e) => {
+      live.error = new Error(`The charts may show readings from before a reread: ${e.message}`);
+    });
+    ctx.redraw();
   }
 
   function heading() {
@@ -202,6 +213,7 @@ export function telemetry(ctx, arrived) {
       }, 500);
     },
     draw() {
+      if (readings === live) correctLive();
       const { error, loaded, fields } = readings;
       const charts = plots.draw(readings);
       plots.paint(readings);
