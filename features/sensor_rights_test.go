@@ -45,6 +45,8 @@ func TestALimitedOperatorReachesOnlyTheGroupsSensors(t *testing.T) {
 
 	// The gateway is shared with Rome.
 	assign("vault", "rome-1")
+	r.want(200, "GET /sensors", `["milan-2"]`)
+	admin(200, "GET", "/sensors", "", `["milan-2","rome-1"]`)
 	r.Must("POST", "/devices/rome-1/fields", `{"level":3}`)
 	r.wantMessages(gateway, "z/vault/set=3")
 	for _, request := range []string{
@@ -84,4 +86,32 @@ func TestALimitedOperatorReachesOnlyTheGroupsSensors(t *testing.T) {
 	r.Must("DELETE", "/devices/milan-1", "")
 	r.Device("milan-1")
 	r.want(200, "GET /devices/milan-2/sensors", "!name")
+}
+
+func TestMistakesInASensorRuleAreNamed(t *testing.T) {
+	r := newSiteRig(t)
+	want := func(method, body, text string) {
+		t.Helper()
+		if answer := r.Must(method, "/mqtt/sensors/zigbee", body); !strings.Contains(answer, text) {
+			t.Fatalf("%s %s: %s\nwant %q", method, body, answer, text)
+		}
+	}
+	r.Must("POST", "/mqtt/rules", `{"devices":"tags.site = 'milan'","publish":["z/#"]}`)
+	gateway := r.plug("milan-1")
+	publishAll(gateway, false, "z/cellar=1")
+	hubtest.Eventually(t, "the connection", func() bool { return strings.Contains(r.Must("GET", "/devices/milan-1", ""), `"Connected"`) })
+	want("PUT", `{"via":"milan-1","create":5,"template":"typo/{deviceId}"}`, "gemello alarm clear")
+	publishAll(gateway, false, "z/cellar=2")
+	want("GET", "", `[\"z/cellar\"]; check --template`)
+
+	const rule = `{"via":"milan-1","create":5,"template":"z/{deviceId}"`
+	want("PUT", rule+`}`, "updated")
+	publishAll(gateway, false, "z/cellar=3", "z/floor/hall=4")
+	want("GET", "", `"created":1,"outcomes"`) // without problems
+	want("GET", "", `"names":["z/floor/hall"]`)
+	want("PUT", rule+`,"prefix":"z-"}`, "such as cellar, keep their IDs")
+	want("PUT", rule+`,"prefix":"z-","tags":{"floor":1}}`, "keep their tags")
+	want("PUT", rule+`,"prefix":"z-","tags":{"floor":1}}`, `{"result":"unchanged"}`)
+	r.Must("PUT", "/devices/edge", `{"capabilities":{"iotEdge":true}}`)
+	want("PUT", `{"via":"edge","template":"z/{deviceId}"}`, "through an edge gateway")
 }

@@ -173,6 +173,7 @@ export type SensorRuleStatus = components["schemas"]["SensorRuleStatus"];
 export type SensorOutcome = components["schemas"]["SensorOutcome"];
 export type SensorAssignment = components["schemas"]["SensorAssignment"];
 export type SensorReport = components["schemas"]["SensorReport"];
+export type SensorList = components["schemas"]["SensorList"];
 export type SensorChange = components["schemas"]["SensorChange"];
 export type DeviceSensors = components["schemas"]["DeviceSensors"];
 export type TopicSeries = components["schemas"]["TopicSeries"];
@@ -3221,7 +3222,7 @@ export interface components {
             /** @description How many of them count toward `create`. */
             created: number;
             problems?: string[];
-            /** @description By outcome: stored, disabled, unassigned, taken, limit, unnamed or failed. */
+            /** @description By outcome: stored, disabled, unassigned, taken, limit, unnamed, unmatched or failed. */
             outcomes: {
                 [key: string]: components["schemas"]["SensorOutcome"];
             };
@@ -3249,6 +3250,9 @@ export interface components {
         SensorReport: {
             rules: components["schemas"]["SensorRuleStatus"][];
             assignments?: components["schemas"]["SensorAssignment"][];
+        };
+        SensorList: {
+            deviceIds: string[];
         };
         SensorChange: {
             /** @enum {string} */

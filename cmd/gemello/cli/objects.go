@@ -24,11 +24,13 @@ type PagedList struct {
 	*AdminFlags
 	client.Pages
 	Noun string // in the singular
+	// BeforeTable, if set, fetches what the rows of [PrintList] need besides the objects.
+	BeforeTable func(context.Context, *AdminClient)
 }
 
 // AddListFlags declares the flags of a command that lists the objects at a path.
 func AddListFlags(a *App, cmd *cobra.Command, noun, path, member string) *PagedList {
-	l := &PagedList{AddAdminFlags(a, cmd), client.Pages{Path: path, Member: member}, noun}
+	l := &PagedList{AdminFlags: AddAdminFlags(a, cmd), Pages: client.Pages{Path: path, Member: member}, Noun: noun}
 	cmd.Flags().IntVar(&l.Limit, "limit", 0, "maximum number of "+noun+"s to list (default: no limit)")
 	cmd.Flags().StringVar(&l.After, "after", "", "list only "+noun+"s whose IDs sort after this ID")
 	return l
@@ -40,6 +42,9 @@ func PrintList[T any](l *PagedList, header string, row func(Table, *T)) error {
 		return config.Usagef("invalid value \"%d\" for --limit; use a positive number, or 0 for no limit", l.Limit)
 	}
 	return l.WithClient(l.Cmd, func(ctx context.Context, c *AdminClient) error {
+		if l.BeforeTable != nil && !l.JSON {
+			l.BeforeTable(ctx, c)
+		}
 		out := bufio.NewWriter(l.App.Stdout) // a table is written cell by cell
 		w := NewTable(out)
 		all := []json.RawMessage{}

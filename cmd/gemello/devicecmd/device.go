@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -249,7 +250,14 @@ func newDeviceListCmd(a *cli.App) *cobra.Command {
 			}
 			return l.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error { return printModules(ctx, l.AdminFlags, c, *of) })
 		}
+		var sensors sensorapi.List
+		l.BeforeTable = func(ctx context.Context, c *cli.AdminClient) {
+			_ = c.Call(ctx, "GET", "/sensors", nil, nil, nil, &sensors) // edge gateways and older nodes lack the route
+		}
 		return cli.PrintList(l, "DEVICE\tSTATUS\tCONNECTION\tAUTHENTICATION\tLAST ACTIVITY", func(w cli.Table, d *cli.DeviceSummary) {
+			if _, is := slices.BinarySearch(sensors.DeviceIDs, d.DeviceID); is && d.ConnectionState != "Connected" {
+				d.ConnectionState = "Sensor"
+			}
 			w.Printf("%s\t%s\t%s\t%s\t%s\n", d.DeviceID, d.Status, d.ConnectionState, d.Authentication.Type, lastActivity(d))
 		})
 	}

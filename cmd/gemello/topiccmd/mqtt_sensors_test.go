@@ -32,6 +32,7 @@ func TestSensorRulesFromTheCommandLine(t *testing.T) {
 		{"mqtt sensors show ", 1, "does not exist"},
 		{"device show lamp", 0, `through the gateway z2m, as "küche/1"`},
 		{"device show lamp --json", 0, `"via": "z2m"`},
+		{"device list", 0, "lamp +enabled +Sensor .*z2m +enabled +Disconnected"},
 		{"device show z2m", 0, "sensor rules +zigbee"},
 		{"mqtt sensors unassign zigbee küche/1", 0, "unassigned"},
 		{"device show lamp", 0, "Disconnected"},

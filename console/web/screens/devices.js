@@ -11,7 +11,7 @@ import { count, json, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { asLabel, deviceName } from '../base/labels.js';
 import { h } from '../base/nodes.js';
-import { badge, command, empty, presence, problem, time, waiting } from '../base/parts.js';
+import { badge, command, empty, problem, time, waiting } from '../base/parts.js';
 import { may, user } from '../base/rights.js';
 import { rows } from '../base/rows.js';
 import { moving, view } from '../base/state.js';
@@ -25,6 +25,7 @@ import { MOST, apart, complete, fields, isLatest, lagging, literal, parse, read,
 import { latestValues } from './devices-latest.js';
 import { MOST_SORTED, orderBy, ordering } from './devices-order.js';
 import { selection } from './devices-select.js';
+import { sensorPresence } from './devices-sensors.js';
 import { conditionWarnings } from './devices-warnings.js';
 import { ask } from './jobs-make.js';
 import { findByLabel, labelCondition, mayBeLabel } from './shared-labels.js';
@@ -76,6 +77,7 @@ export function open(page, place, signal) {
     },
   });
   const alarms = alarmMarks(signal, () => list.redraw());
+  const presence = sensorPresence(signal, () => list.redraw());
   const list = rows({
     label: 'Devices', signal, key: (/** @type {string} */ id) => id, columns: [], cells,
     mark: (id) => (state.selected.has(id) ? 'picked' : ''), open: (id) => go('devices', id), choose: (id) => { row = id; amend({ row }); },

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/api/rest"
@@ -33,6 +35,7 @@ func Routes(o Options) []rest.Route {
 		{Method: "DELETE", Path: "mqtt/sensors/{rule}", Name: "delete_sensor_rule", Right: users.Administer, Handle: o.delete},
 		{Method: "POST", Path: "mqtt/sensors/{rule}/assignments", Name: "assign_sensor", Right: users.Administer, Handle: o.assign},
 		{Method: "DELETE", Path: "mqtt/sensors/{rule}/assignments", Name: "unassign_sensor", Right: users.Administer, Handle: o.unassign},
+		{Method: "GET", Path: "sensors", Name: "list_sensors", Right: users.ReadHub, Group: rest.Filtered, Handle: o.list},
 		{Method: "GET", Path: "devices/{device}/sensors", Name: "get_device_sensors", Right: users.ReadHub, Group: rest.PathDevice, Handle: o.roles},
 	}
 }
@@ -55,11 +58,36 @@ type Roles struct {
 	Rules  []string       `json:"rules,omitempty"`
 }
 
+// List names the devices for which a gateway speaks.
+type List struct {
+	DeviceIDs []string `json:"deviceIds"` // sorted
+}
+
+func (o Options) list(ctx context.Context, c *rest.Call) error {
+	ids := []string{}
+	for _, a := range o.Store.All() {
+		ids = append(ids, a.DeviceID)
+	}
+	if c.Group == nil || len(ids) == 0 {
+		return reply(c, List{ids}, nil)
+	}
+	members, err := o.Groups.Watch(ctx, c.Group)
+	if err != nil {
+		return err
+	}
+	defer members.Close()
+	ids = slices.DeleteFunc(ids, func(id string) bool { return !members.Has(id) })
+	return reply(c, List{ids}, members.Err())
+}
+
 func (o Options) report(ctx context.Context, c *rest.Call) error {
 	all, missing, err := o.Store.Status(ctx)
 	one := len(c.Path) > 4
 	for i, s := range all {
 		all[i].Problems = append(all[i].Problems, o.problems(&s.Rule)...)
+		if topics := s.Outcomes[store.Unmatched].Names; len(topics) > 0 && len(s.Outcomes) == 1 {
+			all[i].Problems = append(all[i].Problems, fmt.Sprintf("the rule %s has matched no message yet, but %s has published on topics such as %.120q; check --template and --ignore", s.Name, s.Via, topics))
+		}
 		for _, node := range missing {
 			all[i].Problems = append(all[i].Problems, "the counts of the rule "+s.Name+" lack the node "+node+", which did not respond")
 		}
@@ -103,8 +131,33 @@ func (o Options) apply(ctx context.Context, c *rest.Call) error {
 	if r.Name != c.Path[4] {
 		return fmt.Errorf("%w: the body names the rule %.70q, but the path names %.70q; leave the name out of the body", device.ErrArgument, r.Name, c.Path[4])
 	}
+	leftovers := o.leftovers(ctx, &r)
 	result, err := o.Store.Apply(ctx, r, c.Audit)
-	return reply(c, Change{result, append(o.problems(&r), o.GroupTags().Warnings(TagWriters(r)...)...)}, err)
+	return reply(c, Change{result, slices.Concat(o.problems(&r), leftovers, o.GroupTags().Warnings(TagWriters(r)...))}, err)
+}
+
+// leftovers says what a rule that is about to be applied leaves as it is.
+func (o Options) leftovers(ctx context.Context, r *store.Rule) (warnings []string) {
+	rules, sensors := o.Store.Rules(), o.Store.Sensors(r.Name)
+	i := slices.IndexFunc(rules, func(old store.Rule) bool { return old.Name == r.Name })
+	gateway, _ := o.Identity(ctx, device.Ref{Device: r.Via}) // Apply reports the error
+	if len(gateway.Identity.Scopes()) > 0 || gateway.Identity.IoTEdge {
+		warnings = append(warnings, "the rule does not apply to messages that come through an edge gateway; connect "+r.Via+" to the hub itself")
+	}
+	if (i < 0 || rules[i].Template != r.Template) && !gateway.Presence.Updated.IsZero() {
+		warnings = append(warnings, "the messages that are already stored for "+r.Via+" stay its own, and no sensor clears their alarms; if the gateway has such alarms, run 'gemello alarm clear'")
+	}
+	if i < 0 || len(sensors) == 0 {
+		return warnings
+	}
+	existing := "existing sensors, such as " + sensors[0].DeviceID
+	if rules[i].Prefix != r.Prefix {
+		warnings = append(warnings, existing+", keep their IDs; if you delete such a device, its next message creates a device with the new prefix and an empty history")
+	}
+	if len(rules[i].Tags)+len(r.Tags) > 0 && !reflect.DeepEqual(rules[i].Tags, r.Tags) {
+		warnings = append(warnings, existing+", keep their tags; change those with 'gemello twin patch' or a job")
+	}
+	return warnings
 }
 
 func (o Options) delete(ctx context.Context, c *rest.Call) error {

@@ -68,6 +68,9 @@ func (b *batch) split(p mapping.Publication) (found *rule, parts mapping.Split) 
 func (b *batch) distribute(ctx context.Context, own ingest.Message) (ingest.Message, bool) {
 	r, parts := b.split(b.unread[0])
 	if r == nil {
+		for _, tried := range b.rules {
+			b.count(tried, Unmatched, b.unread[0].Topic, nil)
+		}
 		return own, true
 	}
 	if parts.Problem != nil {

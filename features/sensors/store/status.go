@@ -25,6 +25,10 @@ const (
 	missing    = "failed" // the device has yet to be created, or cannot take the message
 )
 
+// Unmatched is the outcome of a message that none of its gateway's rules takes. Each of those rules counts
+// the message, so the metric leaves it out.
+const Unmatched = "unmatched"
+
 const reportRequest = `{"sensorRules":true}`
 
 // Count describes the messages with one outcome, since the rule was changed or the nodes started.
@@ -49,7 +53,7 @@ func (b *batch) count(r *rule, outcome, name string, err error) {
 	b.counting.Lock()
 	defer b.counting.Unlock()
 	c, known := r.counts[outcome]
-	if !known {
+	if !known && outcome != Unmatched {
 		c.metric = b.messages.WithLabelValues(outcome)
 	}
 	if outcome != stored && !slices.Contains(c.Names, name) {
@@ -58,7 +62,9 @@ func (b *batch) count(r *rule, outcome, name string, err error) {
 	if err != nil {
 		c.Error = err.Error()
 	}
-	c.metric.Inc()
+	if c.metric != nil {
+		c.metric.Inc()
+	}
 	c.Messages, c.Last = c.Messages+1, b.arrival.UTC()
 	r.counts[outcome] = c
 }

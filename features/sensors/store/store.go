@@ -57,6 +57,9 @@ func (s *Store) Sensors(ruleName string) []Assignment {
 	return s.list(func(r *rule) bool { return r.Name == ruleName })
 }
 
+// All returns the sensors of all rules, sorted by device ID.
+func (s *Store) All() []Assignment { return s.list(func(*rule) bool { return true }) }
+
 // Behind returns the sensors of a gateway, sorted by device ID.
 func (s *Store) Behind(gatewayID string) []Assignment {
 	return s.list(func(r *rule) bool { return r.Via == gatewayID })

@@ -1,6 +1,6 @@
 // Sensors behind a gateway, on a hub without the broker.
 import { doesNotMatch, match } from 'node:assert/strict';
-import { accessible, test, visit } from '../console.js';
+import { accessible, go, test, visit } from '../console.js';
 import { eventually } from '../mock.js';
 import { own } from '../own.js';
 
@@ -26,4 +26,8 @@ test('a sensor links to its gateway, and the gateway links to its rules', async 
   const rules = page.getByRole('region', { name: 'Sensor rules' });
   await eventually(async () => match(await rules.innerText(), /zigbee[^]*1 sensor[^]*no effect/));
   await accessible(page);
+  await go(page, '#/devices');
+  await eventually(async () =>
+    match(await page.locator('main').innerText(), /lamp\s+Sensor[^]*z2m\s+Offline/),
+  );
 });
