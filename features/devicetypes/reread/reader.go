@@ -114,7 +114,8 @@ func (r *reader) findSender(ctx context.Context, row *history.Row) (err error) {
 	if r.from != nil {
 		return ctx.Err()
 	}
-	if r.from, err = r.loadSender(ctx, ref); err != nil {
+	r.from, err = r.loadSender(ctx, ref)
+	if err != nil {
 		return err
 	}
 	if r.size > maxCache {
