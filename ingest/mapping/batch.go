@@ -2,6 +2,7 @@ package mapping
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/internal/jsonscan"
@@ -9,37 +10,61 @@ import (
 
 // batch is a JSON payload, cut into the elements that can each name a sensor.
 type batch struct {
-	elements                 [][]byte
-	before, separator, after []byte // the text around and between the elements
+	elements                 []element
+	before, separator, after []byte // the text around and between the documents
 }
 
-// readBatch returns the elements of a top-level array or of the array each, and otherwise the payload's
-// lines. A payload that is not JSON has no elements.
+type element struct {
+	text []byte // empty for an empty array, whose outer members must not be lost
+	in   *document
+}
+
+// document is a line, or a value of a top-level array. It has the text around its elements.
+type document struct{ before, after []byte }
+
+// readBatch returns the elements of the array each in all documents. A document without that array is
+// one element. A payload that is not JSON has no elements.
 func readBatch(text []byte, each string) batch {
 	lines := values(text)
 	if lines == nil {
 		text, _ = jsonscan.NullNonFinite(text)
 		lines = values(text)
 	}
-	if len(lines) == 1 {
-		whole, start, end := lines[0], 0, len(lines[0])
-		if whole[0] == '{' {
-			start, end = find(whole, 0, each)
+	b := batch{separator: []byte("\n")}
+	if len(lines) == 1 && lines[0][0] == '[' {
+		b = batch{before: []byte("["), separator: []byte(","), after: []byte("]")}
+		lines = values(lines[0][1 : len(lines[0])-1])
+	}
+	documents := make([]document, len(lines))
+	for i, line := range lines {
+		texts := lines[i : i+1]
+		if start, end := find(line, 0, each); end > 0 && line[start] == '[' {
+			documents[i], texts = document{line[:start+1], line[end-1:]}, values(line[start+1:end-1])
 		}
-		if whole[start] == '[' {
-			return batch{values(whole[start+1 : end-1]), whole[:start+1], []byte(","), whole[end-1:]}
+		if texts == nil {
+			texts = [][]byte{nil}
+		}
+		for _, text := range texts {
+			b.elements = append(b.elements, element{text, &documents[i]})
 		}
 	}
-	return batch{elements: lines, separator: []byte("\n")}
+	return b
 }
 
 // payload returns a payload of the batch's shape that has only the given elements.
 func (b *batch) payload(elements []int) []byte {
-	out := append(bytes.Clone(b.before), b.elements[elements[0]]...)
+	last := b.elements[elements[0]]
+	out := slices.Concat(b.before, last.in.before, last.text)
 	for _, i := range elements[1:] {
-		out = append(append(out, b.separator...), b.elements[i]...)
+		next := b.elements[i]
+		if next.in == last.in {
+			out = append(out, ',')
+		} else {
+			out = append(append(append(out, last.in.after...), b.separator...), next.in.before...)
+		}
+		out, last = append(out, next.text...), next
 	}
-	return append(out, b.after...)
+	return append(append(out, last.in.after...), b.after...)
 }
 
 // values returns the JSON values that white space or commas separate, or nil if any value is invalid.
@@ -70,7 +95,7 @@ func nameAt(object []byte, path string) string {
 // find returns the offsets of the member at a path in the valid value that begins at i, or zeros. A dot in
 // the path also matches a dot in a member's name.
 func find(text []byte, i int, path string) (start, end int) {
-	if path == "" || text[i] != '{' {
+	if path == "" || jsonscan.Peek(text, i) != '{' {
 		return 0, 0
 	}
 	for i, more := jsonscan.Enter(text, i, '}'); more; i, more = jsonscan.Proceed(text, end, '}') {

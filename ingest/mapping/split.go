@@ -75,19 +75,28 @@ func (p *Pattern) Split(publication Publication) (Split, bool) {
 func (s *Split) group(nameFrom string) {
 	// The topic counts twice, because placeholders repeat its levels.
 	perPart := partOverhead + 2*len(s.publication.Topic) + ingest.MessageSize(len(s.publication.ContentType), s.publication.Properties)
-	byName, maxSensors := map[string]int{}, maxExpansion/(perPart+len(s.batch.before)+len(s.batch.after))
-	for i, element := range s.batch.elements {
-		name := nameAt(element, nameFrom)
-		switch at, known := byName[name]; {
-		case known:
-			s.sensors[at].elements = append(s.sensors[at].elements, i)
+	byName, room := map[string]int{}, maxExpansion
+	for i, e := range s.batch.elements {
+		name := nameAt(e.text, nameFrom)
+		at, known := byName[name]
+		cost := len(e.in.before) + len(e.in.after)
+		if !known {
+			cost += perPart
+		} else if own := s.sensors[at].elements; s.batch.elements[own[len(own)-1]].in == e.in {
+			cost = 0
+		}
+		switch {
+		case e.text == nil:
+			s.unnamed = append(s.unnamed, i)
 		case name == "" || len(name) > MaxName || !utf8.ValidString(name):
 			s.unnamed, s.Problem = append(s.unnamed, i), ErrNoName
-		case len(s.sensors) == maxSensors:
+		case cost > room:
 			s.unnamed, s.Problem = append(s.unnamed, i), ErrExpansion
+		case known:
+			s.sensors[at].elements, room = append(s.sensors[at].elements, i), room-cost
 		default:
 			byName[name] = len(s.sensors)
-			s.sensors = append(s.sensors, sensor{name, []int{i}})
+			s.sensors, room = append(s.sensors, sensor{name, []int{i}}), room-cost
 		}
 	}
 	if s.batch.elements == nil && s.batch.before == nil {

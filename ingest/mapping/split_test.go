@@ -52,6 +52,10 @@ func TestEachSensorGetsOnlyItsElements(t *testing.T) {
 		{"lines stay lines", "n", "", "\ufeff{\"n\":1}\r\n{\"n\":2}\n{\"n\":1}\n\x00", "1={\"n\":1}\n{\"n\":1} 2={\"n\":2}", nil},
 		{"outer members are repeated", "n", "d.m", `{"a":1,"d":{"m":[{"n":1},{"n":2},{"n":1,"a":3}]},"z":"]"}`,
 			`1={"a":1,"d":{"m":[{"n":1},{"n":1,"a":3}]},"z":"]"} 2={"a":1,"d":{"m":[{"n":2}]},"z":"]"}`, nil},
+		{"each line has its own outer members", "n", "m", `{"m":[{"n":1},{"n":2}],"a":1}` + "\n" + `{"a":2,"m":[{"n":1}]}`,
+			`1={"m":[{"n":1}],"a":1}` + "\n" + `{"a":2,"m":[{"n":1}]} 2={"m":[{"n":2}],"a":1}`, nil},
+		{"an array can have several batches", "n", "m", `[{"m":[{"n":1},{"n":2},{"n":1}]},{"n":1},{"a":1,"m":[]},{"m":[{"n":2}]}]`,
+			`1=[{"m":[{"n":1},{"n":1}]},{"n":1}] 2=[{"m":[{"n":2}]},{"m":[{"n":2}]}] rest=[{"a":1,"m":[]}]`, nil},
 		{"a message without the array is one element", "n", "m", `{"n":2}`, `2={"n":2}`, nil},
 		{"nan costs no reading", "n", "", `[{"n":1,"v":NaN},{"n":2}]`, `1=[{"n":1,"v":null}] 2=[{"n":2}]`, nil},
 		{"the rest keeps its order", "n", "m", `{"n":"outer","m":[{"n":"refused"},7,{"n":1},{"n":null},{"n":""},{}]}`,
@@ -138,16 +142,11 @@ func FuzzSplit(f *testing.F) {
 	f.Add([]byte(`{"t":1,"m":[{"n":1},{"n":"b"},3]}`))
 	f.Add([]byte("{\"m\":[{\"n\":1,\"v\":nan}]}\n{\"n\":2}"))
 	p := compiled(f, Spec{Template: "#", NameFrom: "n", Each: "m"})
-	lines := compiled(f, Spec{Template: "#", NameFrom: "n"})
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		s, _ := p.Split(Publication{Topic: "t", Payload: payload})
 		elements := len(s.unnamed)
 		for i := range s.Len() {
 			m, err := s.Telemetry(i, Converter{})
-			p := p
-			if s.batch.before == nil { // a line is one element, even if it has the array
-				p = lines
-			}
 			again, _ := p.Split(Publication{Topic: "t", Payload: m.Body})
 			if err != nil || again.Problem != nil || again.Len() != 1 || again.Name(0) != s.Name(i) || (json.Valid(payload) && !json.Valid(m.Body)) {
 				t.Fatalf("%q gets %q: %v, %v", s.Name(i), m.Body, err, again.Problem)
