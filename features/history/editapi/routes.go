@@ -124,6 +124,10 @@ func (h *handler) importReadings(ctx context.Context, c *rest.Call) error {
 	}
 	oldest := slices.MinFunc(request.Readings, func(a, b Reading) int { return a.Time.Compare(b.Time) })
 	out.Skipped, out.Warnings = int64(len(rows))-out.Added, h.Editor.Warnings(oldest.Time, h.Now())
+	if out.Added > 0 && out.Import == nil {
+		out.Warnings = append(out.Warnings, "this import is not listed, because the list of imports is full or a node has yet to be upgraded; "+
+			"it cannot be undone, and limited users see none of its readings that are older than their device")
+	}
 	return c.Reply(http.StatusOK, rest.Marshal(out))
 }
 

@@ -37,7 +37,8 @@ const (
 	maxImportsPerDay = 16
 	// maxImportedFiles keeps imports from pushing other files out of the manifest.
 	maxImportedFiles = maxFiles / 2
-	// maxImports limits the imports that a manifest describes. The oldest descriptions make room.
+	// maxImports limits the imports that a manifest describes. Further imports get no description,
+	// because dropping an old description would change who sees its rows.
 	maxImports = 10_000
 )
 
@@ -158,6 +159,12 @@ func (s *session) adopt(ctx context.Context, staged manifest.File, from Origin, 
 	}
 	current, _ := s.manifests()
 	im := cmp.Or(e.imports.Find(from.ID), &from.Import)
+	if im.Number == 0 && len(e.imports) >= maxImports {
+		if from.Raw {
+			return 0, fmt.Errorf("%w, because it already lists %d imports; undo an import, or wait until the oldest expires", ErrNoRoom, maxImports)
+		}
+		im.ID = ""
+	}
 	if im.Number == 0 && im.ID != "" {
 		im.Number, im.Time = current.LastImport+1, e.note.Imported
 	}

@@ -76,7 +76,7 @@ func (e *importEdit) apply(m *manifest.Manifest) {
 	for _, f := range e.retired {
 		m.Retire(f)
 	}
-	m.Imports = e.imports[max(len(e.imports)-maxImports, 0):]
+	m.Imports = e.imports
 	if n := len(m.Imports); n > 0 {
 		m.LastImport = max(m.LastImport, m.Imports[n-1].Number)
 	}

@@ -129,3 +129,23 @@ func TestTheStoredFormOfImports(t *testing.T) {
 		}
 	}
 }
+
+func TestAFullListKeepsItsOldestImport(t *testing.T) {
+	r, x := newEditRig(t), []string{"x"}
+	n := r.node()
+	n.mustWork()
+	r.as("oldest", false, start).mustAdopt(n, 2, "a", x, 1, 2)
+	r.as("second", false, start).mustAdopt(n, 1, "b", x, 3)
+	must(t, n.sessionOf(history.Devices).commit(t.Context(), func(m *manifest.Manifest) {
+		for im := m.Imports[1]; len(m.Imports) < maxImports; {
+			im.Number++
+			m.Imports = append(m.Imports, im)
+		}
+		second := slices.IndexFunc(m.Files, func(f manifest.File) bool { return f.LastImport == 2 })
+		m.LastImport, m.Files[second].LastImport = maxImports, maxImports
+	}))
+	r.as("unlisted", false, start).mustAdopt(n, 1, "c", x, 1)
+	_, err := r.as("raw", true, start).adopt(n, "d", x, 1)
+	wantError(t, err, "already lists 10000 imports")
+	r.mustUndo(n, "oldest", "x/a-1", "x/a-2")
+}
