@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
@@ -30,6 +31,7 @@ type Fleet interface {
 	Query(ctx context.Context, q *query.Query, from query.Cursor, limit int) (query.Page, error)
 	Twin(ctx context.Context, ref device.Ref) (device.Document, error)
 	Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, error)
+	Commands(ctx context.Context, ref device.Ref) ([]device.Command, error)
 	SendCommand(ctx context.Context, c device.NewCommand) (int64, error)
 }
 
@@ -58,11 +60,12 @@ type Options struct {
 type handler struct {
 	Options
 	checks *share.Pool // bounds the memory and the CPU of compiling types and running their decoders
+	queues sync.Map    // a *sync.Mutex for each gateway; see sendWithinShare
 }
 
 // Routes returns the routes of device types.
 func Routes(o Options) []rest.Route {
-	h := &handler{o, o.Pools.New(share.Options{Name: "type-checks", What: "checks of device types", Size: 2, Reserved: 1, PerHolder: 1})}
+	h := &handler{Options: o, checks: o.Pools.New(share.Options{Name: "type-checks", What: "checks of device types", Size: 2, Reserved: 1, PerHolder: 1})}
 	return []rest.Route{
 		{Method: "GET", Path: "types", Name: "list_types", Right: users.ReadHub, Group: rest.Filtered, Handle: h.list},
 		{Method: "GET", Path: "types/{name}", Name: "get_type", Right: users.ReadHub, Group: rest.Filtered, Handle: h.get},

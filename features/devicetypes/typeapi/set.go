@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
@@ -245,8 +246,33 @@ func (h *handler) sendToGateway(ctx context.Context, c *rest.Call, s *device.Sen
 		return err
 	}
 	command.Audit = c.Audit
-	if _, err = h.Fleet.SendCommand(ctx, command); err != nil && c.Group != nil && !errors.Is(err, device.ErrArgument) {
+	if c.Group == nil {
+		_, err = h.Fleet.SendCommand(ctx, command)
+		if err != nil {
+			return fmt.Errorf("cannot queue the message for the gateway %s: %w", s.Via, err)
+		}
+		return nil
+	}
+	if err = h.sendWithinShare(ctx, command); err != nil && !errors.Is(err, device.ErrArgument) {
 		return fmt.Errorf("the sensor's gateway cannot take the message now; try again later%.0w", err)
 	}
+	return err
+}
+
+// sendWithinShare queues a limited user's message. The sensors of all groups share the gateway's queue, so
+// the second half of the queue is kept for topics that have no waiting message.
+func (h *handler) sendWithinShare(ctx context.Context, command device.NewCommand) error {
+	stored, _ := h.queues.LoadOrStore(command.DeviceID, new(sync.Mutex))
+	turn := stored.(*sync.Mutex) // or parallel requests would all see a short queue
+	turn.Lock()
+	defer turn.Unlock()
+	queue, err := h.Fleet.Commands(ctx, command.Ref())
+	if err != nil {
+		return err
+	}
+	if len(queue) >= device.MaxCommands/2 && slices.ContainsFunc(queue, func(c device.Command) bool { return c.Topic == command.Topic }) {
+		return device.ErrQueueFull
+	}
+	_, err = h.Fleet.SendCommand(ctx, command)
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/gemello/gemello/api/rest"
@@ -14,6 +15,8 @@ import (
 )
 
 func (*rig) Sensor(context.Context, device.Ref) (*device.Sensor, error) { return nil, nil }
+
+func (*rig) Commands(context.Context, device.Ref) ([]device.Command, error) { return nil, nil }
 
 func (*rig) SendCommand(_ context.Context, c device.NewCommand) (int64, error) {
 	return 0, fmt.Errorf("%w: %s", device.ErrQueueFull, c.DeviceID)
@@ -53,5 +56,37 @@ func TestAFullQueueDoesNotNameTheGatewayToALimitedUser(t *testing.T) {
 		if !errors.Is(err, device.ErrQueueFull) || strings.Contains(err.Error(), "z2m") != (g == nil) {
 			t.Errorf("limited: %t, error: %v", g != nil, err)
 		}
+	}
+}
+
+// offlineGateway keeps the messages that it is sent.
+type offlineGateway struct {
+	Fleet
+	queue []device.Command
+}
+
+func (g *offlineGateway) Commands(context.Context, device.Ref) ([]device.Command, error) {
+	return g.queue, nil
+}
+
+func (g *offlineGateway) SendCommand(_ context.Context, c device.NewCommand) (int64, error) {
+	g.queue = append(g.queue, device.Command{Topic: c.Topic})
+	return 0, nil
+}
+
+func TestOneSensorDoesNotFillTheGatewaysQueue(t *testing.T) {
+	t.Parallel()
+	gateway := &offlineGateway{}
+	h := handler{Options: Options{Fleet: gateway}}
+	set := func(topic string) error {
+		return h.sendToGateway(t.Context(), &rest.Call{Group: &group.Group{}}, &device.Sensor{Via: "z2m"}, device.CommandInput{Topic: topic})
+	}
+	var requests sync.WaitGroup
+	for range device.MaxCommands {
+		requests.Go(func() { _ = set("z/a/set") })
+	}
+	requests.Wait()
+	if same, other := set("z/a/set"), set("z/b/set"); !errors.Is(same, device.ErrQueueFull) || other != nil || len(gateway.queue) != 26 {
+		t.Errorf("the same sensor gets %v, another gets %v, and %d messages wait", same, other, len(gateway.queue))
 	}
 }
