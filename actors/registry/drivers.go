@@ -15,7 +15,8 @@ type Drivers interface {
 	// Active reports whether the hub has a type. It is called for each message, and must be quick.
 	Active() bool
 	// Read returns the readings of some messages of one sender, or nil if the sender has no type. Unless
-	// wait is set, Read returns ErrWouldWait instead of doing anything slow.
+	// wait is set, Read returns ErrWouldWait instead of doing anything slow. For several
+	// messages, Read can also return ErrReadSingly.
 	Read(ctx context.Context, m *Telemetry, contents []Content, wait bool) (Readings, error)
 	// TwinChanged is called before a device learns that its connection or its reported properties are accepted.
 	TwinChanged(device.Ref)
@@ -31,6 +32,13 @@ type Readings interface {
 
 // ErrWouldWait means that the caller must repeat a call on a goroutine that may wait.
 var ErrWouldWait = errors.New("the drivers would have to wait")
+
+// MaxHeldReadings bounds the bytes of readings that a connection holds outside the appender, apart from
+// those of one message. Readings can be hundreds of times larger than their message.
+const MaxHeldReadings = 2 << 20
+
+// ErrReadSingly means that some messages together exceed [MaxHeldReadings].
+var ErrReadSingly = errors.New("the drivers must read these messages one at a time")
 
 // Channel says how telemetry has reached the node.
 type Channel uint8

@@ -31,17 +31,32 @@ func (reg *Registry) Publish(ctx context.Context, m Telemetry, done func(error))
 // PublishMixed is Publish for the messages of any senders, and keeps the order of each sender. done runs
 // once. After an error, some of the messages may be in the log.
 func (reg *Registry) PublishMixed(ctx context.Context, all []Telemetry, done func(error)) {
-	s := reg.takeSlices()
+	s, held := reg.takeSlices(), 0
 	for i := range all {
+		if held > MaxHeldReadings {
+			result := make(chan error, 1)
+			reg.appendStamped(ctx, s, func(err error) { result <- err })
+			if err := <-result; err != nil {
+				done(err)
+				return
+			}
+			s, held = reg.takeSlices(), 0
+		}
 		m, from := &all[i], len(s.headers)
 		headers, err := reg.appendReadings(ctx, appendHeaders(s.headers, m), m)
 		if err != nil {
 			done(err)
 			return
 		}
+		held += len(headers[len(headers)-1].Value)     // the readings come last
 		s.headers = append(headers, eventlog.Header{}) // for the clock, which is read after the drivers have run
 		s.records = append(s.records, eventlog.Record{Topic: reg.topics.DeviceLog, Key: []byte(m.DeviceID), Value: m.Body, Headers: s.headers[from:]})
 	}
+	reg.appendStamped(ctx, s, done)
+}
+
+// appendStamped appends records whose last header is reserved for the clock.
+func (reg *Registry) appendStamped(ctx context.Context, s *recordSlices, done func(error)) {
 	clock, stamp := reg.clockHeader()
 	for i := range s.records {
 		r := &s.records[i]
@@ -72,6 +87,16 @@ type Content struct {
 	Bag  string // canonical property bag
 }
 
+// withEach returns a copy of the message for each content.
+func (m Telemetry) withEach(contents []Content) []Telemetry {
+	all := make([]Telemetry, len(contents))
+	for i, c := range contents {
+		m.Body, m.Bag = c.Body, c.Bag
+		all[i] = m
+	}
+	return all
+}
+
 // PublishAll appends telemetry of one device in its order. m has what all messages share. done
 // runs once: after the log has acknowledged all, or with an error, and then some of it may be in the log.
 func (reg *Registry) PublishAll(ctx context.Context, m Telemetry, contents []Content, done func(error)) {
@@ -90,8 +115,11 @@ func (reg *Registry) publishAll(ctx context.Context, m Telemetry, contents []Con
 		var err error
 		sender := m // so that only a hub with types allocates it
 		switch read, err = d.Read(ctx, &sender, contents, wait); {
-		case errors.Is(err, ErrWouldWait):
+		case errors.Is(err, ErrWouldWait), errors.Is(err, ErrReadSingly) && !wait:
 			return false
+		case errors.Is(err, ErrReadSingly):
+			reg.PublishMixed(ctx, m.withEach(contents), done)
+			return true
 		case err != nil:
 			done(err)
 			return true

@@ -11,13 +11,15 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
+	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
 
 // maxQuickBody is the largest message that a driver reads on a goroutine that serves many connections.
-const maxQuickBody = 16 << 10
+// With each, the work can grow with the square of the size, because every element inherits the outer members.
+const maxQuickBody, maxQuickEach = 16 << 10, 512
 
 // maxKeptBuffer is the largest buffer that a pooled batch keeps.
 const maxKeptBuffer = 64 << 10
@@ -85,7 +87,7 @@ func (in *Intake) Read(ctx context.Context, m *registry.Telemetry, contents []re
 	if from.t == nil {
 		return nil, err
 	}
-	if !wait && slices.ContainsFunc(contents, func(c registry.Content) bool { return len(c.Body) > maxQuickBody }) {
+	if !wait && slices.ContainsFunc(contents, from.t.isSlow) {
 		return nil, registry.ErrWouldWait
 	}
 	b, _ := from.t.batches.Get().(*batch)
@@ -96,6 +98,10 @@ func (in *Intake) Read(ctx context.Context, m *registry.Telemetry, contents []re
 	b.calls = calls{decoders: in.decoders, ctx: ctx, sender: from.sender, relayed: m.Channel == registry.Relay, wait: wait}
 	b.message = driver.Message{Sender: device.Ref{Device: m.DeviceID, Module: m.ModuleID}, Arrival: windows.TickOf(stamp), Twin: from.twin}
 	for _, c := range contents {
+		if len(b.buffer) > registry.MaxHeldReadings {
+			b.Release(false)
+			return nil, registry.ErrReadSingly
+		}
 		if b.read(c); b.calls.err != nil {
 			err := b.calls.err
 			b.Release(false)
@@ -163,6 +169,12 @@ type activeType struct {
 	batches  sync.Pool
 	messages []prometheus.Counter       // by driver; the first is for messages without a driver
 	problems map[problemKey]*ProblemRow // guarded by usage.mu; nil once the type is replaced
+}
+
+// isSlow reports whether reading a message could hold up other connections.
+func (t *activeType) isSlow(c registry.Content) bool {
+	hasEach := func(d definition.Driver) bool { return d.Each != "" }
+	return len(c.Body) > maxQuickBody || (len(c.Body) > maxQuickEach && slices.ContainsFunc(t.Type.Drivers, hasEach))
 }
 
 func (t *activeType) count(drivers []int) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,6 +37,7 @@ func newRig(t *testing.T, cacheBytes int64) *rig {
 	r := &rig{T: t, set: &catalog.Set{}, now: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), models: map[string]string{}}
 	for name, d := range map[string]definition.Driver{
 		"a": {Select: map[string]string{"v": "'a'"}}, "b": {Select: map[string]string{"v": "'b'"}}, "js": {Format: pipeline.Bytes, Decoder: "{}"},
+		"each": {Each: "m"},
 	} {
 		e := &catalog.Entry{}
 		e.Type = definition.Type{Name: name, Devices: "modelId = '" + name + "'", Fields: []definition.Field{{Name: "v", Kind: definition.Text}}, Drivers: []definition.Driver{d}}
@@ -252,5 +254,22 @@ func TestTheCacheAndTheProblemsAreBounded(t *testing.T) {
 	}
 	if r.TypesChanged(&catalog.Set{}); r.usage.named != 0 || len(r.usage.types) != 0 || r.senders.shards[0].bytes != 0 {
 		t.Error("a deleted type has left something behind")
+	}
+}
+
+func TestExpandingMessagesHoldNeitherASharedGoroutineNorMuchMemory(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1<<20)
+	r.change("d", "each")
+	body := `{"v":"` + strings.Repeat("x", 4000) + `","m":[{}` + strings.Repeat(",{}", 200) + `]}`
+	if got := r.send("d", body, registry.Session); len(got) < 800_000 {
+		t.Fatalf("the readings are %.200s", got)
+	}
+	from, one := &registry.Telemetry{DeviceID: "d"}, []registry.Content{{Body: []byte(body)}}
+	if _, err := r.Read(t.Context(), from, one, false); !errors.Is(err, registry.ErrWouldWait) {
+		t.Errorf("a caller that must not wait gets %v", err)
+	}
+	if _, err := r.Read(t.Context(), from, slices.Repeat(one, 4), true); !errors.Is(err, registry.ErrReadSingly) {
+		t.Errorf("four messages give %v", err)
 	}
 }
