@@ -264,7 +264,7 @@ func (n *Node) invokeMethod(ctx context.Context, ref device.Ref, c device.Method
 			return none, err
 		}
 	}
-	if err := n.CheckCall(ctx, ref, ""); err != nil {
+	if err := n.CheckCall(ctx, ref, "", false); err != nil {
 		return none, err
 	}
 	memory, err := n.methodBytes.Take(share.FromContext(ctx), int64(len(c.Payload)+methodOverhead))

@@ -38,12 +38,12 @@ func (n *Node) Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, erro
 
 // CheckCall refuses a cloud-to-device message or a method call. The error wraps device.ErrArgument for a
 // sensor that would never receive it, and protect.ErrRefused for a shared gateway of the caller's group.
-// condition is empty unless the caller is limited to a group.
-func (n *Node) CheckCall(ctx context.Context, ref device.Ref, condition string) error {
+// condition is empty unless the caller is limited to a group. pollable is set for a message without an MQTT topic.
+func (n *Node) CheckCall(ctx context.Context, ref device.Ref, condition string, pollable bool) error {
 	if err := n.Sensors().CheckUnshared(ctx, condition, ref.Device); err != nil {
 		return err
 	}
-	if s, err := n.Sensor(ctx, ref); s == nil || s.Connects {
+	if s, err := n.Sensor(ctx, ref); s == nil || s.Connects || (pollable && s.MayPoll) {
 		return err
 	}
 	return fmt.Errorf("%w: %s is a sensor without a connection of its own, so it receives no messages or method calls; send to its gateway, or use gemello device set with a field that has 'write: topic.TOPIC'", device.ErrArgument, ref)

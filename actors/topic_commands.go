@@ -73,7 +73,7 @@ func (n *Node) SendCommand(ctx context.Context, c device.NewCommand) (sequence i
 			return 0, err
 		}
 	}
-	if err := n.CheckCall(ctx, c.Ref(), ""); err != nil {
+	if err := n.CheckCall(ctx, c.Ref(), "", c.Topic == ""); err != nil {
 		return 0, err
 	}
 	return n.Registry.SendCommand(ctx, c)
@@ -87,7 +87,7 @@ func (n *Node) Act(ctx context.Context, a *device.Action) error {
 		}
 	}
 	if a.Kind == device.KindCommand {
-		if err := n.CheckCall(ctx, a.Ref, ""); err != nil {
+		if err := n.CheckCall(ctx, a.Ref, "", a.Command.Topic == ""); err != nil {
 			return err
 		}
 	}

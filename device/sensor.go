@@ -6,6 +6,8 @@ type Sensor struct {
 	Via  string `json:"via,omitempty"` // the gateway's device ID
 	// Connects is true if the device also has a connection of its own, or has had one.
 	Connects bool `json:"connects"`
+	// MayPoll is true if the device may have credentials. A poll over HTTPS leaves no trace in Connects.
+	MayPoll bool `json:"-"`
 	// Unwritable says why nothing may be sent to the gateway on a topic with Name. It is usually empty.
 	Unwritable string `json:"-"`
 }

@@ -32,7 +32,7 @@ const (
 // Devices calls methods of devices.
 type Devices interface {
 	// CheckCall returns why a job with that group must not send to a device, or nil.
-	CheckCall(ctx context.Context, ref device.Ref, group string) error
+	CheckCall(ctx context.Context, ref device.Ref, group string, pollable bool) error
 	// Callable reports whether a call would be sent at once.
 	Callable(ctx context.Context, ref device.Ref, topic string) (bool, error)
 	InvokeMethod(ctx context.Context, ref device.Ref, c device.MethodCall) (device.MethodResult, error)

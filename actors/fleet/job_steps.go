@@ -200,8 +200,8 @@ func (r *jobRun) patchTwin(ctx context.Context, row *devices.JobDevice) {
 }
 
 // mayCall reports whether the job may send a message or a method call to a device now. It fails a refused row.
-func (r *jobRun) mayCall(ctx context.Context, job *device.Job, row *devices.JobDevice) bool {
-	err := r.jobs.Devices.CheckCall(ctx, device.ParseRef(row.Entity), job.Group)
+func (r *jobRun) mayCall(ctx context.Context, job *device.Job, row *devices.JobDevice, pollable bool) bool {
+	err := r.jobs.Devices.CheckCall(ctx, device.ParseRef(row.Entity), job.Group, pollable)
 	if errors.Is(err, protect.ErrRefused) || errors.Is(err, device.ErrArgument) {
 		r.fail(ctx, row, "", device.ErrorName(device.ErrArgument), err.Error())
 	} else if err != nil {
@@ -213,13 +213,13 @@ func (r *jobRun) mayCall(ctx context.Context, job *device.Job, row *devices.JobD
 // sendMessage has the core queue the job's message for the device, which the core does exactly once.
 func (r *jobRun) sendMessage(ctx context.Context, row *devices.JobDevice) {
 	job := r.snapshot()
-	if !r.mayCall(ctx, &job, row) {
-		return
-	}
 	id, _ := row.Ref() // appendStep adds the module
 	c, err := job.Command(device.Ref{Device: id}, r.jobs.Now())
 	if err != nil {
 		r.fail(ctx, row, "", device.ErrorName(err), err.Error())
+		return
+	}
+	if !r.mayCall(ctx, &job, row, c.Topic == "") {
 		return
 	}
 	if _, err := r.appendStep(ctx, row, device.StepSend, c.Body, r.jobs.Registry.CommandHeaders(&c)...); err != nil && ctx.Err() == nil {
@@ -231,7 +231,7 @@ func (r *jobRun) sendMessage(ctx context.Context, row *devices.JobDevice) {
 // between the two records the result is unknown, and the call is not repeated.
 func (r *jobRun) callMethod(ctx context.Context, row *devices.JobDevice) {
 	job := r.snapshot()
-	if !r.mayCall(ctx, &job, row) {
+	if !r.mayCall(ctx, &job, row, false) {
 		return
 	}
 	method, err := job.MethodCall(device.ParseRef(row.Entity))

@@ -40,6 +40,7 @@ func (d Directory) Sensor(ctx context.Context, ref device.Ref) (*device.Sensor, 
 		return nil, nil
 	}
 	s := &device.Sensor{Name: a.Name, Via: a.Via, Connects: !sensor.Presence.Updated.IsZero()}
+	s.MayPoll = !a.Created || sensor.Identity.Auth.Type != device.AuthSelfSigned
 	// Only a name that spans levels in the gateway's own topics may do so in a write.
 	spansLevels := slices.ContainsFunc(d.Store.Rules(), func(r store.Rule) bool {
 		return r.Via == a.Via && (r.Name == a.Rule || mapping.ID(r.Prefix, a.Name) == a.DeviceID) && strings.Contains(r.Template, "{deviceId...}")
