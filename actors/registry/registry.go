@@ -95,6 +95,7 @@ type Registry struct {
 	sessionSeq   atomic.Uint64         // number of the newest session
 
 	drivers          atomic.Pointer[Drivers]
+	identityChanged  atomic.Pointer[func(context.Context, device.Ref)]
 	latestPeriod     atomic.Uint32 // the latest.Period that the cores should be in
 	readsNaN         atomic.Bool   // see ReadNaN
 	allStoreRefusals atomic.Bool   // Options.StoresRefusals has reported true

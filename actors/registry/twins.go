@@ -72,6 +72,7 @@ func (reg *Registry) PutIdentity(ctx context.Context, c device.Change) (device.E
 	if err != nil {
 		return device.Entry{}, err
 	}
+	reg.noteIdentity(ctx, c.Wanted.Ref())
 	return r.Document.Entry, nil
 }
 
@@ -79,7 +80,21 @@ func (reg *Registry) PutIdentity(ctx context.Context, c device.Change) (device.E
 // ifMatch is "", "*" or an etag.
 func (reg *Registry) DeleteIdentity(ctx context.Context, ref device.Ref, ifMatch string, a device.Audit) error {
 	_, err := reg.Call(ctx, device.KindDelete, ref.Device, nil, devices.IfMatch(devices.ControlHeaders(ref, a), ifMatch))
+	if err == nil {
+		reg.noteIdentity(ctx, ref)
+	}
 	return err
+}
+
+// OnIdentityChange sets the function that this node's PutIdentity and DeleteIdentity call before they succeed.
+func (reg *Registry) OnIdentityChange(f func(context.Context, device.Ref)) {
+	reg.identityChanged.Store(&f)
+}
+
+func (reg *Registry) noteIdentity(ctx context.Context, ref device.Ref) {
+	if f := reg.identityChanged.Load(); f != nil {
+		(*f)(ctx, ref)
+	}
 }
 
 // PatchTwin changes tags and desired properties.

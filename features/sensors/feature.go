@@ -21,6 +21,7 @@ func Feature() hub.Feature { return hub.Feature{Name: "sensors", Open: open} }
 func open(p *hub.Parts) (*hub.Hooks, error) {
 	rules := store.New(p.Actors, mapping.Converter{WrapValues: p.Config.MQTT.WrapValues}, p.Clock.Now, p.Registerer)
 	p.Access.Sensors = rules
+	p.Actors.OnIdentityChange(rules.IdentityChanged)
 	directory := sensorapi.Directory{Store: rules, Groups: p.Groups, Identity: p.Actors.Identity}
 	p.Actors.SetSensors(directory)
 	var latest atomic.Pointer[[]store.Status]

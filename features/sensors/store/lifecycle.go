@@ -98,7 +98,7 @@ type identity struct {
 }
 
 // sweepLocked marks the disabled sensors, and ends the assignments of deleted devices. A device that cannot
-// be read within the timeout keeps its state. That is safe, because its partition checks each message again.
+// be read within the timeout keeps its state. Its partition checks each message again before routing it.
 func (s *Store) sweepLocked(ctx context.Context, timeout time.Duration) error {
 	x, d := s.view.Get(), &s.devices
 	if len(x.sensors) == 0 {
@@ -147,6 +147,16 @@ func (s *Store) forgetChanged(ctx context.Context, timeout time.Duration) []erro
 		d.positions[int32(p)] = changed.Position
 	}
 	return errs
+}
+
+// IdentityChanged applies a change of a sensor at once. Until the next sweep, the node would otherwise
+// drop the messages of an enabled sensor, and store messages under the ID of a deleted sensor.
+func (s *Store) IdentityChanged(ctx context.Context, ref device.Ref) {
+	if a := s.current.Load().sensors[ref.Device]; a != nil && a.Generation != "" {
+		s.devices.mu.Lock()
+		defer s.devices.mu.Unlock()
+		_ = s.sweepLocked(ctx, time.Second) // the next sweep tries again
+	}
 }
 
 // catchUp applies all earlier changes of rules and devices.
