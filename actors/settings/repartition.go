@@ -20,6 +20,8 @@ func CheckRepartition(key string) error {
 		"bridge-sessions", "id-scope", "enrollment-group", "linked-hub", "device-ca", "user", "configuration", "update",
 		"reference", "reference-data", "reference-problem", "edge-file", "edge-file-data", LatestValues, AlarmTopic, "dashboard", "dashboard-picture", "device-type", "type-reread", "mqtt-rule":
 		// These name no partition and no offset.
+	case "sensors":
+		// Rules and assignments name generations, which a restore keeps.
 	case "indexes":
 		// The setting has only the paths. Each partition builds its index entries from its devices.
 	case "pipeline", "stopped-pipeline":
