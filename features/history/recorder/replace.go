@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -80,7 +81,9 @@ func (r *replacer) run(ctx context.Context) error {
 	var damaged []string
 	var growth int64
 	defer func() { r.s.release(written...) }()
-	for _, f := range r.before.Files {
+	// Of two readings with the same time, the later arrival is the latest value, so the order matters.
+	byArrival := func(a, b manifest.File) int { return cmp.Compare(a.Arrived().From, b.Arrived().From) }
+	for _, f := range slices.SortedFunc(slices.Values(r.before.Files), byArrival) {
 		if !f.Arrived().Overlaps(r.Arrived) {
 			continue
 		}
