@@ -1,6 +1,9 @@
 package latest
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+)
 
 // Correction replaces the values of messages that were read again.
 type Correction struct {
@@ -30,4 +33,25 @@ func (m *Merger) Correct(old Values, p Period, c *Correction) Values {
 		}
 	}
 	return m.out
+}
+
+// Contradicted returns the fields of v for which right has another value that is at least as new, or nil.
+func (m *Merger) Contradicted(v, right Values) (wrong Values) {
+	m.start(right, 0)
+	m.pass = passFit
+	for at, path := range v.all() {
+		value, end := v.bounds(at)
+		m.path = append(m.path[:0], path...)
+		found := m.find()
+		if found < 0 || getTime(right[found+timeAt:]) < getTime(v[at+timeAt:]) {
+			continue
+		}
+		if from, to := right.bounds(found); !bytes.Equal(right[from:to], v[value:end]) {
+			wrong = append(wrong, v[at:end]...)
+		}
+	}
+	if wrong == nil {
+		return nil
+	}
+	return slices.Concat(v[:headerSize], wrong)
 }

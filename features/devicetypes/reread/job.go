@@ -2,6 +2,7 @@ package reread
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,8 +50,9 @@ type job struct {
 	Left    history.Period `json:"left"` // the arrival times that remain
 	Rows    int64          `json:"rows"` // of the pieces so far
 	Changed history.Period `json:"changed"`
-	Damaged int            `json:"damaged"` // files
-	Stale   stale          `json:"stale"`   // what the pieces so far have left stale
+	Oldest  int64          `json:"oldest,omitempty"` // the earliest time of a latest value that the pieces so far explain
+	Damaged int            `json:"damaged"`          // files
+	Stale   stale          `json:"stale"`            // what the pieces so far have left stale
 }
 
 // run repeats a job from its last piece until the job ends.
@@ -123,6 +125,7 @@ func (a *attempt) loadTypes(ctx context.Context) (*catalog.Set, error) {
 // resume takes over what earlier attempts have stored.
 func (a *attempt) resume(r *record) {
 	a.job = r.Job
+	a.Oldest = cmp.Or(a.Oldest, a.Left.To)
 	a.suspected = r.Stale.Arrived.Join(r.Forgotten.Arrived)
 	a.counted = maps.Clone(a.Counts)
 	a.corrections = map[device.Ref]*latest.Correction{}
@@ -163,7 +166,14 @@ func (a *attempt) rewrite(ctx context.Context) (err error) {
 	if a.Damaged > 0 {
 		return fmt.Errorf("%d files of the history are missing or damaged, and keep their readings; see 'gemello history status'%.0w", a.Damaged, rest.ErrConflict)
 	}
-	return a.save(ctx, a.finish)
+	notes, err := a.unreadLatest(ctx, ids)
+	if err != nil {
+		return err
+	}
+	return a.save(ctx, func(r *record) {
+		a.finish(r)
+		r.Job.Notes = append(r.Job.Notes, notes...)
+	})
 }
 
 // finish leaves those messages stale that the job has kept, or that are older than its period.
@@ -264,9 +274,20 @@ func (a *attempt) noteLatest(row *history.Row, replaced bool) {
 
 func (a *attempt) sendLatest(ctx context.Context) error {
 	defer clear(a.unsent)
-	refs := slices.DeleteFunc(slices.Collect(maps.Keys(a.unsent)), func(ref device.Ref) bool { return a.unsent[ref].Generation == "" })
+	refs := slices.Collect(maps.Keys(a.unsent))
+	for _, c := range a.unsent {
+		for _, f := range c.Right.Fields() {
+			a.Oldest = min(a.Oldest, f.Time.UnixMilli())
+		}
+	}
 	return fanout.Each(ctx, int32(len(refs)), func(ctx context.Context, i int32) error {
-		return a.Fleet.CorrectLatest(ctx, refs[i], a.unsent[refs[i]])
+		c := a.unsent[refs[i]]
+		if c.Generation != "" {
+			if err := a.Fleet.CorrectLatest(ctx, refs[i], c); err != nil {
+				return err
+			}
+		}
+		return unlessMissing(a.alignLatest(ctx, refs[i], *c))
 	})
 }
 
