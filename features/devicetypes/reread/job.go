@@ -144,7 +144,8 @@ func (a *attempt) rewrite(ctx context.Context) (err error) {
 		return err
 	}
 	a.Sleep(ctx, time.UnixMilli(a.Left.To).Sub(a.Past.Now())) // if ctx ends, the next call fails
-	if a.types, err = a.loadTypes(ctx); err != nil {
+	a.types, err = a.loadTypes(ctx)
+	if err != nil {
 		return err
 	}
 	a.cover.Type = a.types.Named(a.name).Stored
