@@ -4,7 +4,7 @@
 // once a day has a chart too. It grows with each message, and also works on a gateway, which has no
 // history. PastReadings has a time range of the history, which the node has thinned out.
 
-import { get, lines, now, path } from '../base/api.js';
+import { get, now, path } from '../base/api.js';
 import { iso, json, ms } from '../base/format.js';
 import { chartNumber, label, leaves } from './devices-fields.js';
 import { repeat } from './shared-repeat.js';
@@ -50,17 +50,17 @@ class Readings {
 
 export class LiveReadings extends Readings {
   /** @type {number[]} */
-  #arrivals = [];
-  #newestEvent = -Infinity;
+  arrivals = [];
+  newestEvent = -Infinity;
   /** When the message of each point arrived. @type {WeakMap<Point, number>} */
-  #arrivalOf = new WeakMap();
+  arrivalOf = new WeakMap();
 
   /** @param {import('../api').Record} record */
   add(record) {
     const { timestamp, encoding, value } = record;
-    if (this.#arrivals.push(ms(timestamp)) > LATEST) this.#arrivals.shift();
-    this.messages = this.#arrivals.length;
-    this.span = { from: this.#arrivals[0], to: ms(timestamp) + 1 };
+    if (this.arrivals.push(ms(timestamp)) > LATEST) this.arrivals.shift();
+    this.messages = this.arrivals.length;
+    this.span = { from: this.arrivals[0], to: ms(timestamp) + 1 };
     const text = encoding ? String(value).slice(0, 1000) : json(value, { longest: 1000 });
     const message = {
       time: timestamp,
@@ -71,44 +71,18 @@ export class LiveReadings extends Readings {
     const readings = readingsOf(record);
     this.measured = Boolean(readings);
     for (const { time, values } of readings ?? [])
-      this.#addEvent(time || ms(timestamp), values, ms(timestamp));
+      this.addEvent(time || ms(timestamp), values, ms(timestamp));
     if (encoding || readings) return;
     for (const event of Array.isArray(value) ? value.slice(0, 100) : [value]) {
       const one = { ...record, value: event };
       this.timeField ||= guessField([one], []);
-      this.#addEvent(eventTime(one, this.timeField), event, ms(timestamp));
-    }
-  }
-
-  /**
-   * Takes the readings from the history where it has them, because a reread does not change the log.
-   * @param {Pick<import('./device.js').Context, 'id' | 'module' | 'signal'>} ctx
-   */
-  async correct({ id, module, signal }) {
-    const query = { from: iso(this.span.from), to: iso(this.span.to), module };
-    const shown = new Set(this.#arrivals);
-    const stored = [];
-    for await (const m of lines(path`devices/${id}/history`, { query, signal })) {
-      if (m.readings && (m.module ?? '') === module && shown.has(ms(m.time))) stored.push(m);
-    }
-    /** @type {Set<number | undefined>} */
-    const replaced = new Set(stored.map((m) => ms(m.time)));
-    this.#newestEvent = -Infinity;
-    for (const field of this.fields.values()) {
-      field.points = field.points.filter((point) => !replaced.has(this.#arrivalOf.get(point)));
-      const last = field.points.at(-1);
-      if (last) this.#newestEvent = Math.max(this.#newestEvent, last[0]);
-      else this.fields.delete(field.name);
-    }
-    for (const m of stored) {
-      this.measured = true;
-      for (const r of m.readings) this.#addEvent(ms(r.time ?? m.time), r.values ?? {}, ms(m.time));
+      this.addEvent(eventTime(one, this.timeField), event, ms(timestamp));
     }
   }
 
   /** @param {number} at @param {unknown} event @param {number} arrival */
-  #addEvent(at, event, arrival) {
-    this.#newestEvent = Math.max(this.#newestEvent, at);
+  addEvent(at, event, arrival) {
+    this.newestEvent = Math.max(this.newestEvent, at);
     for (const leaf of leaves(event)) {
       const n = chartNumber(leaf.value);
       if (Number.isFinite(n)) this.#put(label(leaf.path), [at, n], arrival);
@@ -117,7 +91,7 @@ export class LiveReadings extends Readings {
 
   /** @param {string} name @param {Point} point @param {number} arrival */
   #put(name, point, arrival) {
-    this.#arrivalOf.set(point, arrival);
+    this.arrivalOf.set(point, arrival);
     let field = this.fields.get(name);
     if (!field) {
       this.truncated = this.fields.size >= MAX_FIELDS;
@@ -137,9 +111,9 @@ export class LiveReadings extends Readings {
    */
   axis(fields) {
     const oldest = Math.min(...fields.map((f) => f.points[0][0]));
-    const silence = now() - this.#newestEvent;
-    const tolerated = Math.max(10 * MINUTE, this.#newestEvent - oldest);
-    const to = silence < -MINUTE || silence > tolerated ? this.#newestEvent : now();
+    const silence = now() - this.newestEvent;
+    const tolerated = Math.max(10 * MINUTE, this.newestEvent - oldest);
+    const to = silence < -MINUTE || silence > tolerated ? this.newestEvent : now();
     // The margins keep the first and the last reading off the edges.
     const length = Math.max(MINUTE, (to - oldest) * 1.02);
     return { from: to - length, to: to + length / 100 };

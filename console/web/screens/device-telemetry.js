@@ -72,9 +72,11 @@ export function telemetry(ctx, arrived) {
   async function correctLive() {
     if (corrected || !hasHistory || !live.loaded || !live.messages || !ctx.types.length) return;
     corrected = true;
-    await live.correct(ctx).catch((e) => {
-      live.error = new Error(`The charts may show readings from before a reread: ${e.message}`);
-    });
+    await import('./device-reread.js')
+      .then((m) => m.correct(live, ctx))
+      .catch((e) => {
+        live.error = new Error(`The charts may show readings from before a reread: ${e.message}`);
+      });
     ctx.redraw();
   }
 
