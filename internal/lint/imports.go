@@ -42,7 +42,7 @@ var directions = []direction{
 		why: "every stream operator builds on it"},
 	{from: []string{"sql/fields"}, not: []string{"..."}, but: []string{"windows/...", "sql/...", "device", "internal/spelling"},
 		why: "it compares a script with payloads, and its caller reads those from the log"},
-	{from: []string{"sql/payload"}, not: []string{"..."}, but: []string{"windows/...", "sql/...", "device", "internal/csvrows"},
+	{from: []string{"sql/payload"}, not: []string{"..."}, but: []string{"windows/...", "sql/...", "device", "internal/csvrows", "internal/jsonscan"},
 		why: "decoding is a pure function of a payload and its format"},
 	{from: []string{"sql/udf"}, not: []string{"..."}, but: []string{"windows", "windows/timezone", "sql", "sql/jsontext"},
 		why: "it runs one call, and knows neither pipelines nor where their records come from"},

@@ -10,7 +10,8 @@ import (
 
 // planHiddenDevice makes the scanner read the payload's deviceId, which the sender's ID hides.
 func (e *Evaluator) planHiddenDevice(p *planner) {
-	if e.hiddenID = nil; e.topic == "" && len(e.watching) > 0 {
+	e.hiddenID = nil
+	if e.topic == "" && len(e.watching) > 0 {
 		c, _ := Compile(alarm.Rule{Key: "payload.deviceId"}, windows.NewestRules) // the text is constant
 		e.hiddenID = p.derive(c.key)
 	}
@@ -23,7 +24,8 @@ func (e *Evaluator) watchHiddenDevice() {
 	if id == nil {
 		return
 	}
-	if e.deriveKey(id); id.problem != "" || id.text == e.envelope.DeviceID {
+	e.deriveKey(id)
+	if id.problem != "" || id.text == e.envelope.DeviceID {
 		return
 	}
 	for _, r := range e.watching {

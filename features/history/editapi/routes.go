@@ -112,7 +112,8 @@ func (h *handler) importReadings(ctx context.Context, c *rest.Call) error {
 		buffer.Add(&rows[i])
 	}
 	im := history.Import{ID: cmp.Or(request.ID, manifest.RandomID()), Name: fmt.Sprintf("%.100s", request.Name), Raw: request.Raw}
-	if out.Added, err = h.Editor.Import(ctx, &buffer, im, what, c.Audit); err != nil {
+	out.Added, err = h.Editor.Import(ctx, &buffer, im, what, c.Audit)
+	if err != nil {
 		return err
 	}
 	all, keep, err := h.Editor.Imports(ctx)
@@ -194,7 +195,8 @@ func (h *handler) undo(ctx context.Context, c *rest.Call) error {
 	ctx, cancel := h.Endless(c)
 	defer cancel()
 	out := Undone{Warnings: h.Editor.Warnings(time.UnixMilli(im.Period.From), h.Now())}
-	if out.Removed, err = h.Editor.Undo(ctx, im.ID, fmt.Sprintf("history/imports/%s (%q)", im.ID, im.Name), c.Audit); err != nil {
+	out.Removed, err = h.Editor.Undo(ctx, im.ID, fmt.Sprintf("history/imports/%s (%q)", im.ID, im.Name), c.Audit)
+	if err != nil {
 		return err
 	}
 	if im.Shared {

@@ -188,7 +188,8 @@ func (o Options) roles(ctx context.Context, c *rest.Call) (err error) {
 			out.Rules = append(out.Rules, r.Name)
 		}
 	}
-	if out.Sensor, err = o.Sensor(ctx, ref); out.Sensor == nil || c.Group == nil {
+	out.Sensor, err = o.Sensor(ctx, ref)
+	if out.Sensor == nil || c.Group == nil {
 		return reply(c, out, err)
 	}
 	shown, err := o.Groups.Has(ctx, c.Group, out.Sensor.Via)
