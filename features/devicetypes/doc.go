@@ -10,6 +10,7 @@
 //
 // Package definition describes a type, and package typefile reads it from YAML. Package typeapi has the admin
 // routes, and package advice has their warnings. Packages dtdl and suggest write first drafts of types.
+// Package reread applies a corrected type to the stored messages.
 //
 // The feature has these parts elsewhere: the format of readings (device.Readings), the hook of the registry
 // (registry.Drivers), the column $time (package sql), and the commands "gemello type" and
