@@ -42,6 +42,7 @@ var pages = []string{
 	"docs/guides/company-kafka.md",
 	"docs/guides/bridge-a-broker.md",
 	"docs/guides/off-the-shelf-devices.md",
+	"docs/guides/sensors.md",
 	"docs/guides/updates.md",
 	"docs/operate/device-groups.md",
 	"docs/guides/certificates.md",
