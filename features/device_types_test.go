@@ -112,9 +112,10 @@ func TestThreeFormatsGiveTheSameReadingsInACluster(t *testing.T) {
 	}
 
 	usage := wiretest.AnswerOf[typeapi.Details](a.Node, "GET", "/types/th", "").Usage
-	if got := fmt.Sprint(usage.Drivers[0].Devices, usage.Drivers[1].Devices, usage.Drivers[2].Devices, len(usage.Problems)); got != "1 1 1 2" {
+	if got := fmt.Sprint(usage.Drivers[0].Devices, usage.Drivers[1].Devices, usage.Drivers[2].Devices, len(usage.Problems)); got != "1 1 1 3" {
 		t.Errorf("the usage is %+v", usage)
 	}
+	wantTexts(t, fmt.Sprintf("%+v", usage.Problems), "Kind:tooOld Field: Count:1", "Kind:unreadable Field: Count:1", "Kind:failed Field:temperature Count:1")
 	samples := b.Must("GET", "/type-samples?devices=deviceId+%3D+'lora'", "")
 	wantTexts(t, b.Must("POST", "/type-preview", fmt.Sprintf(`{"yaml":%q,%s`, thermostatType, samples[1:])), `"driver":2`, `{"temperature":39.0}`)
 

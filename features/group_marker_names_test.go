@@ -25,7 +25,7 @@ func reusedProbes() []string {
 		"GET topics/report/records?from=start", `POST sql {"query":"SELECT note FROM report","from":"1h"}`,
 		"GET mqtt/topics?filter=report/%23", "GET configurations/again", "GET routing", "GET enrollments/again", "GET enrollment-groups/again",
 		"GET updates/again/1", "GET mqtt/rules", "GET jobs/taken", "GET campaigns/taken", "GET twins/pump", "GET twins/pump/modules/m",
-		"GET types/again",
+		"GET types/again", "GET mqtt/sensors/again",
 	}
 }
 
@@ -52,6 +52,7 @@ func namedThings(site, text string) []namedThing {
 		put("/enrollment-groups/again", enrollment),
 		put("/updates/again/1?fileName=TEXT.swu", "TEXT"),
 		put("/types/again", `{"description":"TEXT","devices":"tags.site = 'SITE'","fields":[{"name":"level","type":"number"}]}`),
+		put("/mqtt/sensors/again", `{"via":"in-1","template":"TEXT/sensors/{deviceId}"}`),
 		put("/indexes/tags.site", ""),
 		put("/policies/again", `{"permissions":["RegistryRead"]}`),
 		routing("webhooks", `{"name":"again","url":"https://TEXT.invalid/"}`), // no route uses it
@@ -71,6 +72,7 @@ func (r *markerRig) wantEveryKindToBeReused() {
 	paths := []string{
 		"/devices/", "/users/", "/alarm-rules/", "/dashboards/", "/mqtt/rules/", // the test has steps for these
 		"/sql/queries/",                                       // a query has a random ID, which is never used again
+		"/history/imports/",                                   // closed to limited users; see TestALimitedUserSeesOnlyTheImportsOfThePresentDevice
 		"/files/",                                             // a file is named after its device
 		"/cluster/nodes/", "/linked-hubs/", "/registrations/", // closed to limited users, and need another party
 	}
