@@ -55,7 +55,7 @@ var ErrRestoring = errors.New("the log contains a partially restored backup")
 // OfTheLog reports whether a setting is true of one log alone, and so is neither backed up
 // nor restored.
 func OfTheLog(key string) bool {
-	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) || strings.HasPrefix(key, levelReady) || strings.HasPrefix(key, sourceShift) ||
+	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) || strings.HasPrefix(key, levelReady) || strings.HasPrefix(key, sourceShift) || strings.HasPrefix(key, configuredPrefix) ||
 		key == Restoring || key == RestoredPartitions || key == FirstOffset || key == FirstEventOffset || key == Retention || key == TwinRetention || key == Setback || IsTopicClaim(key) || slices.Contains(gateKeys(), key)
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
@@ -55,8 +56,15 @@ var errContended = errors.New("other nodes changed the settings at the same time
 // of the next attempt finds them, whatever was written over them since.
 //
 // change may be called several times and must not keep values or alter what is in them;
-// its error ends the transaction. No entries are no change.
+// its error ends the transaction. No entries are no change. In the dry run of a
+// [resource.Request], Transact calls change and writes nothing.
 func (s *Settings) Transact(ctx context.Context, change func(values map[string][]byte) ([]Entry, error)) (failure error) {
+	if resource.RequestOf(ctx).DryRun {
+		if failure = s.CatchUpShared(ctx); failure == nil {
+			_, failure = change(s.all())
+		}
+		return failure
+	}
 	caller := ctx
 	ctx, cancel := context.WithTimeout(ctx, transactTimeout)
 	defer cancel()

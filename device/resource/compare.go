@@ -1,0 +1,98 @@
+package resource
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// Change is a setting in which two versions of a resource differ. An empty value stands for the default.
+type Change struct {
+	Key  string `json:"key"`
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+// Hidden replaces the value of a secret in a [Change].
+const Hidden = "(hidden)"
+
+// Compare returns the settings in which two versions differ. It compares a file by its content, and the
+// values of secrets only if both versions know them.
+func Compare(old, next *Resource) []Change {
+	oldKeys, before := old.settings()
+	keys, after := next.settings()
+	changes := []Change{}
+	for _, key := range keys {
+		secretDiffers := old.Secrets != nil && next.Secrets != nil && old.Secrets[key] != next.Secrets[key]
+		if before[key] != after[key] || secretDiffers {
+			changes = append(changes, Change{key, before[key], after[key]})
+		}
+	}
+	for _, key := range oldKeys {
+		if after[key] == "" {
+			changes = append(changes, Change{key, before[key], ""})
+		}
+	}
+	if len(changes) == 0 && !slices.Equal(oldKeys, keys) {
+		changes = append(changes, Change{"order", strings.Join(oldKeys, "\n"), strings.Join(keys, "\n")})
+	}
+	return changes
+}
+
+// settings returns the keys of a resource in their order, and their values, of which none is empty.
+func (r *Resource) settings() (keys []string, values map[string]string) {
+	values = map[string]string{}
+	var document yaml.Node
+	if yaml.Unmarshal([]byte(r.YAML), &document) != nil || document.IsZero() {
+		return nil, values
+	}
+	Walk("", &document, func(key string, n *yaml.Node) bool {
+		switch {
+		case key == "" || (n.Kind == yaml.MappingNode && len(n.Content) > 0):
+			return true
+		case slices.ContainsFunc(n.Content, func(item *yaml.Node) bool { return item.Kind == yaml.MappingNode }):
+			keyByTitles(n)
+			return true
+		}
+		keys = append(keys, key)
+		values[key] = cmp.Or(r.value(key, n), `""`)
+		return false
+	})
+	return keys, values
+}
+
+// keyByTitles turns a list into a map if its items have distinct titles. Otherwise an inserted panel would
+// look like a change of all later panels.
+func keyByTitles(list *yaml.Node) {
+	var pairs []*yaml.Node
+	seen := map[string]bool{}
+	for _, item := range list.Content {
+		var named struct{ Title string }
+		if item.Decode(&named) != nil || named.Title == "" || seen[named.Title] {
+			return
+		}
+		seen[named.Title] = true
+		pairs = append(pairs, &yaml.Node{Value: `"` + named.Title + `"`}, item)
+	}
+	list.Kind, list.Content = yaml.MappingNode, pairs
+}
+
+func (r *Resource) value(key string, n *yaml.Node) string {
+	if n.Kind != yaml.ScalarNode {
+		n.Style = yaml.FlowStyle
+		return strings.TrimSpace(Encode(n))
+	}
+	if n.Value == Variable(r.Ref, key) {
+		return Hidden
+	}
+	for _, f := range r.Files {
+		if f.Name == n.Value && f.Sum != "" {
+			return f.Name + " (" + f.Sum + ")"
+		} else if f.Name == n.Value {
+			return f.Text
+		}
+	}
+	return n.Value
+}
