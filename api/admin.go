@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/api/openapi"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/profiles"
+	"github.com/gemello/gemello/api/resourceapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device/credential"
@@ -95,6 +96,7 @@ type AdminOptions struct {
 	PolicyStore  PolicyStore
 	Routing      Routing
 	TopicManager topicapi.Manager
+	Resources    resourceapi.Catalog
 	IPFilters    IPFilters
 	Files        Files
 	Figures      Figures
@@ -194,7 +196,12 @@ func NewAdmin(o AdminOptions) (*Admin, error) {
 	if o.Routes != nil {
 		added = o.Routes(a)
 	}
-	mounted := slices.Concat(a.gate.Routes(), a.mountedRoutes(), added)
+	mounted := slices.Concat(a.gate.Routes(), a.mountedRoutes(), a.o.Resources.Routes(), added)
+	for i, route := range mounted {
+		if route.Edits {
+			mounted[i].Handle = a.o.Resources.Edit(route.Handle)
+		}
+	}
 	a.topicOf, a.groupOf = routeTopics(added), groupUses(mounted)
 	a.routes, a.hubOnly, a.probes = a.allRoutes(mounted), hubOnlyNames(added), a.allProbes()
 	return a, nil

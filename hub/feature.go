@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/group/protect"
 	"github.com/gemello/gemello/device/issuance"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/groups"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/hub/topicadmin"
@@ -98,6 +99,8 @@ type Hooks struct {
 	// Reporter returns a function that answers the feature's requests from other nodes
 	// ([actors.Node.CollectReports]), and passes all other requests to next.
 	Reporter func(next actors.Reporter) actors.Reporter
+	// Resources lists the feature's kinds of resources, for folders and for the graph of who reads what.
+	Resources []resource.Source
 	// TopicReaders lists the feature's readers of a topic. Deleting such a topic requires --force.
 	TopicReaders func(ctx context.Context, topic string) []topicapi.Reader
 	// Histories stores which topics have a history. Only one feature may set it.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/actors"
 	"github.com/gemello/gemello/actors/lead"
+	"github.com/gemello/gemello/api/resourceapi"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/ipfilter"
 	"github.com/gemello/gemello/hub/admission"
@@ -55,9 +56,10 @@ type nodeServers struct {
 	groups    *groups.Finder
 	groupTags *groups.Tags
 
-	features featureSet
-	leading  *lead.Roles
-	role     *Role
+	features  featureSet
+	resources resourceapi.Catalog
+	leading   *lead.Roles
+	role      *Role
 
 	coreProbe monitor.CoreProbe
 }
@@ -97,6 +99,7 @@ func (n *nodeServers) serve(ctx context.Context) error {
 	if n.role, err = n.openRole(ctx, parts); err != nil {
 		return err
 	}
+	n.openResources()
 	n.openProtocols(in)
 	if err := n.openBackground(ctx); err != nil {
 		return err

@@ -24,6 +24,9 @@ func (n *nodeServers) openBackground(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := n.writes.do(ctx, n.noteConfigured); err != nil {
+		return err
+	}
 	if err := n.features.configure(ctx, n.writes); err != nil {
 		return err
 	}

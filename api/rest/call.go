@@ -85,6 +85,8 @@ type Call struct {
 	Group *group.Group
 	// BeforeReply, if it is set, can add headers to the response of [Call.Reply].
 	BeforeReply func()
+	// Amend, if it is set, can replace the status and body of [Call.Reply] and [Call.Empty].
+	Amend func(status int, body []byte) (int, []byte)
 
 	bodies *share.Lease // nil until the caller is known
 }
@@ -222,6 +224,13 @@ func SetETag(h http.Header, etag string) { h["ETag"] = []string{`"` + etag + `"`
 
 // Reply writes a JSON answer.
 func (c *Call) Reply(status int, body []byte) error {
+	if c.Amend != nil {
+		status, body = c.Amend(status, body)
+	}
+	return c.reply(status, body)
+}
+
+func (c *Call) reply(status int, body []byte) error {
 	if err := c.chargeResponse(len(body)); err != nil {
 		return err
 	}
@@ -243,6 +252,11 @@ func (c *Call) Reply(status int, body []byte) error {
 
 // Empty answers without a body.
 func (c *Call) Empty(status int) error {
+	if c.Amend != nil {
+		if amended, body := c.Amend(status, nil); body != nil {
+			return c.reply(amended, body)
+		}
+	}
 	c.SetPosition()
 	c.Status = status
 	OwnHeaders(c.W.Header())

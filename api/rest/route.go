@@ -43,5 +43,8 @@ type Route struct {
 	// OnGateway makes a feature's route work on an edge gateway too. Without it, a gateway returns 501
 	// and tells the client to ask the hub.
 	OnGateway bool
-	Handle    func(context.Context, *Call) error
+	// Edits says that the route changes resources. The handler's context then has a resource.Request with the
+	// call's conditions, and the response gets the request's effects. The handler must honor a dry run.
+	Edits  bool
+	Handle func(context.Context, *Call) error
 }
