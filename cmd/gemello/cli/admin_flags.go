@@ -27,6 +27,7 @@ type AdminFlags struct {
 	Admin, TokenFile string
 	Data, CA         string
 	JSON             bool
+	DryRun           bool // see AddDryRun
 	positions        positionFlags
 	conditions       []givenCondition // see WarnAbout
 
@@ -136,12 +137,16 @@ func (f *AdminFlags) DeleteNamedWith(cmd *cobra.Command, path string, q url.Valu
 		if err := c.Call(ctx, "DELETE", path, q, nil, nil, nil); err != nil {
 			return err
 		}
-		if f.JSON {
-			return f.PrintJSON(map[string]string{"deleted": name})
-		}
-		_, err := fmt.Fprintf(f.App.Stdout, "deleted %s\n", name)
-		return err
+		return f.printDeleted(name)
 	})
+}
+
+func (f *AdminFlags) printDeleted(name string) error {
+	if f.JSON {
+		return f.PrintJSON(map[string]string{"deleted": name})
+	}
+	_, err := fmt.Fprintf(f.App.Stdout, "deleted %s\n", name)
+	return err
 }
 
 // PrintRaw writes JSON as it was answered, indented.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -11,10 +12,14 @@ import (
 
 // Exit codes of every command.
 const (
-	ExitDone   = 0
-	ExitFailed = 1
-	ExitUsage  = 2
+	ExitDone    = 0
+	ExitFailed  = 1
+	ExitUsage   = 2
+	ExitDiffers = 3 // only gemello diff
 )
+
+// ErrDiffers ends the program with [ExitDiffers], and without a message.
+var ErrDiffers = errors.New("the hub differs from the folder")
 
 // App is what a command sees of the process around it.
 type App struct {

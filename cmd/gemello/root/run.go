@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/demo"
 	"github.com/gemello/gemello/cmd/gemello/devicecmd"
 	"github.com/gemello/gemello/cmd/gemello/fleetcmd"
+	"github.com/gemello/gemello/cmd/gemello/foldercmd"
 	"github.com/gemello/gemello/cmd/gemello/nodecmd"
 	"github.com/gemello/gemello/cmd/gemello/pipelinecmd"
 	"github.com/gemello/gemello/cmd/gemello/provisioncmd"
@@ -55,6 +56,7 @@ func sections() []section {
 			pipelinecmd.NewSchemaRegistryCmd, topiccmd.NewTailCmd, topiccmd.NewTopicCmd,
 		}},
 		{"Alarms", list{alarmcmd.NewAlarmCmd}},
+		{"The hub as a folder", list{foldercmd.NewExportCmd, foldercmd.NewCheckCmd, foldercmd.NewDiffCmd, foldercmd.NewApplyCmd}},
 		{"Operations", list{
 			servecmd.NewServeCmd, nodecmd.NewStatusCmd, accesscmd.NewConsoleCmd, accesscmd.NewLoginCmd, accesscmd.NewLogoutCmd,
 			nodecmd.NewMetricsCmd, nodecmd.NewPoolsCmd, nodecmd.NewClusterCmd, nodecmd.NewNodeCmd, servecmd.NewLogCmd,
@@ -131,6 +133,9 @@ func Run(ctx context.Context, a *cli.App, args []string) int {
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		return cli.ExitDone
+	}
+	if errors.Is(err, cli.ErrDiffers) {
+		return cli.ExitDiffers
 	}
 	if !started {
 		err = config.Usagef("%v%s; see %s --help", err, meant(cmd, args, err), cmd.CommandPath())

@@ -1,0 +1,263 @@
+package folder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/resourceapi"
+	"github.com/gemello/gemello/device/resource"
+)
+
+var errOldHub = errors.New("the hub's version does not support folders; upgrade all nodes of the hub")
+
+// Plan is the steps that make a hub match a folder.
+//
+//  1. The plan lists the hub's resources with their ETags, and checks the folder's links.
+//  2. It has the hub try each step as a dry run. Only the hub can compare secrets and knows what a change costs.
+//  3. [Plan.Apply] makes the steps, providers first, and then the deletions, readers first. Each step is
+//     conditional on the ETag of step 1, so it never overwrites a change that the plan has not seen.
+//
+// The steps are not one transaction, because topics and reference data lie outside the hub's settings. Instead,
+// the hub stores each resource together with its origin, and the plan keeps no state of its own. So the plan
+// after an interrupted run consists of the remaining steps.
+type Plan struct {
+	Steps []*Step
+
+	folder *Folder
+	client *client.Client
+}
+
+// Step is the change of one resource.
+type Step struct {
+	// Effect is that of the dry run. It has no values of variables.
+	resource.Effect
+
+	item    *Item              // nil for a deletion
+	current *resourceapi.Entry // nil for a new resource
+	denied  error              // why the user may not make the step
+}
+
+func listResources(ctx context.Context, c *client.Client) (*resourceapi.List, error) {
+	var list resourceapi.List
+	err := c.Call(ctx, http.MethodGet, "/resources", nil, nil, nil, &list)
+	if client.StatusOf(err) == http.StatusNotFound {
+		return nil, errOldHub
+	}
+	return &list, err
+}
+
+func kindOf(kinds []Kind, ref resource.Ref) (*Kind, error) {
+	if i := slices.IndexFunc(kinds, func(k Kind) bool { return k.Kind == ref.Kind }); i >= 0 {
+		return &kinds[i], nil
+	}
+	return nil, fmt.Errorf("this version of gemello does not know the %s; use the hub's version", ref.Title())
+}
+
+// NewPlan compares a folder with a hub, and changes nothing. It adds the mistakes that it finds to the folder's
+// errors. With prune, the plan deletes the resources that the folder has applied and no longer has.
+func NewPlan(ctx context.Context, c *client.Client, f *Folder, prune bool) (*Plan, error) {
+	hub, err := listResources(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{folder: f, client: c}
+	before, own := hub.Graph(), f.Graph()
+	after := maps.Clone(before)
+	for _, ref := range own.Order() {
+		if slices.Contains(hub.Hidden, ref.Kind) {
+			f.Warnings = append(f.Warnings, fmt.Sprintf("the %s is skipped, because only an admin can see or change it", ref.Title()))
+			continue
+		}
+		p.Steps = append(p.Steps, &Step{Effect: resource.Effect{Ref: ref}, item: f.Find(ref), current: hub.Find(ref)})
+		delete(after, ref)
+	}
+	for _, ref := range slices.Backward(before.Order()) {
+		switch current := hub.Find(ref); {
+		case f.Name == "" || current.Origin.Folder != f.Name || f.Find(ref) != nil:
+		case prune:
+			p.Steps = append(p.Steps, &Step{Effect: resource.Effect{Ref: ref}, current: current})
+			delete(after, ref)
+		default:
+			f.Warnings = append(f.Warnings, fmt.Sprintf("the %s is no longer in the folder, but stays in the hub; to delete it, add --prune", ref.Title()))
+		}
+	}
+	f.CheckLinks(after)
+	if len(f.Errors) > 0 {
+		return p, nil
+	}
+	maps.Copy(after, own)
+	for _, s := range p.Steps {
+		if err := p.try(ctx, s); err != nil {
+			return nil, err
+		}
+		p.follow(s, before, after)
+		p.hideValues(s)
+	}
+	return p, nil
+}
+
+func (p *Plan) call(ctx context.Context, s *Step, dryRun bool) (resource.Effect, error) {
+	call := &Call{Client: p.client, Folder: p.folder.Name, DryRun: dryRun}
+	if s.current != nil {
+		call.Current = &s.current.Resource
+	}
+	if !dryRun {
+		call.Planned = &s.Effect
+	}
+	kind, err := kindOf(p.folder.Kinds, s.Ref)
+	if s.item != nil {
+		err = s.item.Put(ctx, call)
+	} else if err == nil {
+		err = kind.Delete(ctx, call, s.Name)
+	}
+	if client.StatusOf(err) == http.StatusPreconditionFailed {
+		err = fmt.Errorf("somebody else has changed the %s while this command ran; see the change with gemello diff", s.Title())
+	}
+	return call.Effect, err
+}
+
+// try makes the dry run of a step. It returns an error only if further steps are not worth trying.
+func (p *Plan) try(ctx context.Context, s *Step) error {
+	effect, err := p.call(ctx, s, true)
+	switch status := client.StatusOf(err); {
+	case err == nil:
+		s.Effect = effect
+	case status == http.StatusForbidden:
+		s.denied = err
+		s.compareLocally()
+	case status == 0:
+		return err
+	case s.item != nil:
+		p.folder.fail(s.item.File.Errorf("", 0, "the hub refuses the %s: %w", s.Title(), err))
+	default:
+		p.folder.fail(fmt.Errorf("the hub refuses to delete the %s: %w", s.Title(), err))
+	}
+	return nil
+}
+
+// compareLocally finds the effect of a step for a user who may read the resource, but not change it.
+func (s *Step) compareLocally() {
+	switch {
+	case s.item == nil:
+		s.Result = resource.Deleted
+	case s.current == nil:
+		s.Result = resource.Created
+	case s.current.Problem != "":
+		s.Result = resource.Unchanged
+		s.Warnings = []string{fmt.Sprintf("the %s was not compared: %s", s.Title(), s.current.Problem)}
+	default:
+		s.Result, s.Changes = resource.Unchanged, resource.Compare(&s.current.Resource, s.item.Resource)
+		if len(s.Changes) > 0 {
+			s.Result = resource.Updated
+			s.Costs = []string{"your role cannot make this change, so the hub has not said what it would cost"}
+		} else if len(s.item.Secrets) > 0 {
+			s.Warnings = []string{fmt.Sprintf("the secrets of the %s were not compared, because only an admin can change them", s.Title())}
+		}
+	}
+}
+
+// follow finds what a step breaks once all steps are made. It also makes the checks that the hub leaves out of a
+// dry run; see [resource.Request.Planning].
+func (p *Plan) follow(s *Step, before, after resource.Graph) {
+	if s.Result == resource.Updated || s.Result == resource.Deleted {
+		s.Breaks = before.Breaks(s.Ref, after)
+	}
+	if s.Result == resource.Deleted {
+		kept := maps.Clone(after)
+		kept[s.Ref] = resource.Uses{}
+		for _, use := range kept.UsedBy(s.Ref) {
+			p.folder.fail(fmt.Errorf("cannot prune the %s, because %s; restore its file, or change the %s", s.Title(), use, use.By.Kind.Noun()))
+		}
+	} else if s.item != nil && s.Result != resource.Unchanged {
+		for _, read := range after.Missing(s.Ref) {
+			if needed := read.Kind != resource.Topic || s.Kind == resource.Sink; needed && read.Field == "" && externalID(read) != "" {
+				p.folder.fail(s.item.File.Errorf(read.Key, 0, "%s, which neither the folder nor the hub has; create it first", resource.Use{By: s.Ref, Link: read}))
+			}
+		}
+	}
+}
+
+// hideValues removes the values of variables from an effect. The hub normalizes values and may rename keys, so a
+// setting is hidden if it differs from that of the file without its variables.
+func (p *Plan) hideValues(s *Step) {
+	for _, messages := range [][]string{s.Costs, s.Losses, s.Breaks, s.Warnings} {
+		for i := range messages {
+			messages[i] = p.folder.Hide(messages[i])
+		}
+	}
+	if s.item == nil || len(s.item.File.variables) == 0 {
+		return
+	}
+	substituted := s.Changes
+	if s.item.blank != nil {
+		substituted = resource.Compare(s.item.blank, s.item.Resource)
+	}
+	for i, c := range s.Changes {
+		if s.item.File.IsVariable(c.Key) || slices.ContainsFunc(substituted, func(other resource.Change) bool { return other.Key == c.Key }) {
+			c.From, c.To = resource.Hidden, resource.Hidden
+		}
+		s.Changes[i] = resource.Change{Key: p.folder.Hide(c.Key), From: p.folder.Hide(c.From), To: c.To}
+	}
+}
+
+// Refusals returns why the plan must not be applied. allowLoss has the IDs of the resources that may lose data.
+func (p *Plan) Refusals(allowLoss []string) (refusals []error) {
+	for _, s := range p.Steps {
+		if s.denied != nil && s.Result != resource.Unchanged {
+			refusals = append(refusals, fmt.Errorf("you cannot change the %s: %w", s.Title(), s.denied))
+		}
+		if len(s.Losses) > 0 && !slices.Contains(allowLoss, s.ID()) {
+			refusals = append(refusals, fmt.Errorf("%s: %s; to accept this, add --allow-loss %s", s.Title(), strings.Join(s.Losses, "; "), s.ID()))
+		}
+		if name := p.folder.misplaced(s.Name); s.item == nil && name != "" {
+			refusals = append(refusals, fmt.Errorf("the %s is not pruned, because the ignored file %s seems to define it; move, rename or delete the file", s.Title(), name))
+		}
+	}
+	return refusals
+}
+
+// misplaced returns an ignored file that has the name of a resource in its own name or in its text, or "".
+func (f *Folder) misplaced(resourceName string) string {
+	for _, name := range f.skipped {
+		var content struct{ Name string }
+		if file, err := f.parse(name); err == nil {
+			_ = file.Root.Decode(&content) // a file of another form has no name
+		}
+		if content.Name == resourceName || strings.HasPrefix(path.Base(name)+".", resource.FileName(resourceName)+".") {
+			return f.shown(name)
+		}
+	}
+	return ""
+}
+
+// Apply makes the steps in their order, and calls done after each. It stops at the first failure.
+func (p *Plan) Apply(ctx context.Context, done func(*Step)) error {
+	for _, s := range p.Steps {
+		if s.Result != resource.Unchanged || p.adopts(s) {
+			effect, err := p.call(ctx, s, false)
+			if err != nil {
+				return fmt.Errorf("stopped at the %s: %w; the earlier changes are made, and the next gemello apply continues here", s.Title(), err)
+			}
+			effect.Breaks = s.Breaks
+			s.Effect = effect
+			p.hideValues(s)
+		}
+		done(s)
+	}
+	return nil
+}
+
+// adopts reports whether an unchanged resource needs a call, which makes the folder its origin.
+func (p *Plan) adopts(s *Step) bool {
+	if p.folder.Name == "" || s.denied != nil || s.current == nil {
+		return false
+	}
+	return s.current.Origin.Folder != p.folder.Name || s.current.Origin.Edited
+}
