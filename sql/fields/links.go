@@ -1,28 +1,42 @@
 package fields
 
 import (
+	"strings"
+
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/syntax"
 )
 
-// Links returns the topics and the top-level fields that the queries of a script read. Each link is a copy of at,
-// which says where the script is.
+// noMember is not valid UTF-8, so only a query that takes the whole payload reads a member with this name.
+const noMember = "\xff"
+
+// Links returns the topics and the top-level payload fields that the queries of a script read. Each link is a copy
+// of at, which says where the script is. The queries can also be the plans of a query over the past.
 func Links(script string, queries []*sql.Query, at resource.Link) (links []resource.Link) {
 	seen := map[[2]string]bool{}
-	add := func(source, field string, line int) {
-		if key := [2]string{source, field}; !seen[key] {
-			seen[key] = true
-			at.Ref = resource.Topic.Named(source)
-			at.Field, at.Line = field, line
-			links = append(links, at)
+	add := func(source string, fromDevices bool, field string, line int) {
+		if fromDevices {
+			source = resource.Devices
 		}
+		key := [2]string{source, strings.ToLower(field)}
+		if seen[key] || source == syntax.TwinsSource {
+			return
+		}
+		seen[key] = true
+		at.Ref = resource.Topic.Named(source)
+		at.Field, at.Line = field, line
+		links = append(links, at)
 	}
 	for _, q := range sql.Leaves(queries) {
-		add(q.Source, "", 1)
+		add(q.Source, q.FromDevices, "", q.SourcePos.Line)
+		if q.ReadsMember(noMember) {
+			add(q.Source, q.FromDevices, resource.AnyField, q.SourcePos.Line)
+		}
 	}
 	for _, ref := range sql.FieldReferences(script, queries) {
 		for _, f := range ref.Fields {
-			add(f.Source, f.Path[0], ref.Line)
+			add(f.Source, f.FromDevices, f.Path[0], ref.Line)
 		}
 	}
 	return links
