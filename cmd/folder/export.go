@@ -56,7 +56,7 @@ func Export(ctx context.Context, c *client.Client, kinds []Kind) (*Exported, err
 		}
 	}
 	x.manifest = Manifest{Name: defaultName, External: externalOf(g)}
-	if len(x.Warnings) == 0 {
+	if len(hub.Hidden) == 0 && len(x.Resources) == len(hub.Resources) {
 		x.manifest.Name = ownerOf(hub)
 	} else {
 		x.manifest.Name += "-part" // under the name of a whole folder, --prune would delete what this folder lacks
@@ -101,6 +101,9 @@ func (x *Exported) add(ctx context.Context, c *client.Client, r *resource.Resour
 		return err
 	}
 	x.Resources = append(x.Resources, r.Ref)
+	if kind.Caution != nil && kind.Caution(r) != "" {
+		x.Warnings = append(x.Warnings, kind.Caution(r))
+	}
 	x.files[kind.fileOf(r.Name)] = []byte(replace(r.YAML, kind.variables(&root), func(v variable) string {
 		if v.node.Value != resource.Variable(r.Ref, v.key) {
 			return strconv.Quote("$" + v.node.Value) // text that only looks like a variable

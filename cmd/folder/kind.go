@@ -28,6 +28,8 @@ type Kind struct {
 	Load func(*File) (*Item, error)
 	// Delete deletes a resource of the hub.
 	Delete func(ctx context.Context, call *Call, name string) error
+	// Caution, if set, returns a warning about an exported resource, or "".
+	Caution func(*resource.Resource) string
 	// Download returns the content of a file that has a [resource.File.Sum].
 	Download func(ctx context.Context, c *client.Client, r *resource.Resource, file resource.File) ([]byte, error)
 }
@@ -43,6 +45,8 @@ type Item struct {
 	Definition any
 	// Put creates or replaces the resource in a hub.
 	Put func(context.Context, *Call) error
+	// Check, if set, compares the item with the folder's other items, where the graph cannot.
+	Check func(*Folder) error
 
 	File  *File              // set by [Load]
 	blank *resource.Resource // the resource without the values of its variables, or nil

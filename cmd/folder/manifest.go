@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/actors/settings"
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/topicname"
@@ -50,7 +50,6 @@ func (f *Folder) loadManifest() error {
 
 // externalID returns the entry of [Manifest.External] for a read, or "" if every hub provides what is read.
 func externalID(read resource.Link) string {
-	alarmTopic, _ := settings.ParseAlarmTopic(nil)
 	isOwn := func(topic string) bool { return strings.HasSuffix(read.Name, "."+topic) } // the hub's name is not known
 	switch {
 	case read.Name == StandIn:
@@ -60,7 +59,7 @@ func externalID(read resource.Link) string {
 		return "field/" + read.Field
 	case read.Field != "":
 		return read.ID() + "/" + read.Field
-	case read.Name == resource.Devices, read.Name == alarmTopic,
+	case read.Name == resource.Devices, read.Name == alarm.DefaultEventsTopic,
 		slices.ContainsFunc([]string{eventlog.TopicEvents, eventlog.TopicTwins, eventlog.TopicLate, eventlog.TopicDeadLetter}, isOwn):
 		return ""
 	}
@@ -81,6 +80,9 @@ func (f *Folder) Graph() resource.Graph {
 func (f *Folder) CheckLinks(others resource.Graph) {
 	g := f.Graph()
 	for _, item := range f.Items {
+		if item.Check != nil {
+			f.fail(item.Check(f))
+		}
 		reported := map[string]bool{}
 		for _, read := range g.Missing(item.Ref) {
 			id, use := externalID(read), resource.Use{By: item.Ref, Link: read}.String()

@@ -177,7 +177,8 @@ func (p *Plan) follow(s *Step, before, after resource.Graph) {
 		}
 	} else if s.item != nil && s.Result != resource.Unchanged {
 		for _, read := range after.Missing(s.Ref) {
-			if needed := read.Kind != resource.Topic || s.Kind == resource.Sink; needed && read.Field == "" && externalID(read) != "" {
+			needed := read.Kind == resource.Sink || read.Kind == resource.Webhook || s.Kind == resource.Sink // other readers can wait
+			if needed && read.Field == "" && externalID(read) != "" {
 				p.folder.fail(s.item.File.Errorf(read.Key, 0, "%s, which neither the folder nor the hub has; create it first", resource.Use{By: s.Ref, Link: read}))
 			}
 		}
