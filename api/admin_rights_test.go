@@ -23,7 +23,7 @@ func lowestLevel(method, path string) int {
 	switch {
 	case in(path, "session sign-in-codes live openapi.json ca"), first == "login", method == "GET" && first == "topics":
 		return apitest.LimitedViewer
-	case method == "GET" && (path == "files" || in(first, "status health statistics cluster refusals metrics devices twins jobs configurations indexes pipelines routing ip-filter")),
+	case method == "GET" && (path == "files" || in(first, "status health statistics cluster refusals metrics devices twins jobs configurations indexes pipelines resources routing ip-filter")),
 		method == "POST" && (in(path, "query conditions/check routing/test configurations/testQueries") || first == "pipelines" && in(last, "check try")):
 		return apitest.Viewer
 	case in(first, "devices twins jobs configurations indexes pipelines"), method == "PUT" && path == "topics/{topic}":

@@ -99,7 +99,7 @@ func (h *Catalog) originWarnings(request *resource.Request, e *resource.Effect) 
 		warnings = append(warnings, "the "+e.Title()+" "+fmt.Sprintf(format, args...))
 	}
 	switch {
-	case !e.Origin.Configured || e.Result == resource.Unchanged:
+	case !e.Origin.Configured || e.Result == resource.Unchanged || e.SurvivesRestart:
 	case h.Clustered && e.Result != resource.Deleted:
 		warnf("is in a node's configuration file, so a restart after an edit of that file, or a new node, will undo this change; make the change in the file too")
 	default:

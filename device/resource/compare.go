@@ -2,6 +2,7 @@ package resource
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 
@@ -88,7 +89,8 @@ func (r *Resource) value(key string, n *yaml.Node) string {
 		return Hidden
 	}
 	for _, f := range r.Files {
-		if f.Name == n.Value && f.Sum != "" {
+		isPicture := strings.HasSuffix(key, ".picture") && path.Base(f.Name) == n.Value+path.Ext(f.Name) // a panel has no path
+		if f.Sum != "" && (f.Name == n.Value || isPicture) {
 			return f.Name + " (" + f.Sum + ")"
 		} else if f.Name == n.Value {
 			return f.Text

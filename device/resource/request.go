@@ -36,6 +36,8 @@ type Effect struct {
 	Next *Resource `json:"-"`
 	// Origin is that of Old.
 	Origin Origin `json:"-"`
+	// SurvivesRestart says that applying an unchanged configuration file does not undo the change.
+	SurvivesRestart bool `json:"-"`
 }
 
 // Request holds the terms of one API call that changes resources, and collects the call's effects.
