@@ -21,6 +21,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/schemas"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -174,7 +175,11 @@ func (r *Registries) Apply(ctx context.Context, url string, c schemas.Credential
 	if err := client.Check(ctx); err != nil {
 		return Registry{}, invalidf("the schema registry was not saved, because it failed the check: %v", err)
 	}
-	if err := r.store(ctx, address, by, func(stored *schemas.Credentials) { *stored = c }); err != nil {
+	err = r.store(ctx, address, by, func(stored *schemas.Credentials) {
+		r.noteEffect(ctx, address, *stored, c)
+		*stored = c
+	})
+	if err != nil || resource.RequestOf(ctx).DryRun {
 		return Registry{}, err
 	}
 	list := r.List()

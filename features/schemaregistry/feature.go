@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/schemastore"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/internal/users"
@@ -29,7 +30,7 @@ func Feature() hub.Feature {
 			const path = "schema-registries"
 			return []rest.Route{
 				{Method: http.MethodGet, Path: path, Name: "list_schema_registries", Right: users.ReadHub, Handle: h.list},
-				{Method: http.MethodPut, Path: path, Name: "put_schema_registry", Right: users.Administer, Handle: h.put},
+				{Method: http.MethodPut, Path: path, Name: "put_schema_registry", Right: users.Administer, Edits: true, Handle: h.put},
 				{Method: http.MethodDelete, Path: path, Name: "delete_schema_registry", Right: users.Administer, Handle: h.delete},
 			}
 		}}, nil
@@ -81,6 +82,9 @@ func (h handlers) put(ctx context.Context, c *rest.Call) error {
 	r, err := h.registries.Apply(ctx, body.URL, body.Credentials, c.Audit)
 	if err != nil {
 		return err
+	}
+	if resource.RequestOf(ctx).DryRun {
+		return c.Empty(http.StatusNoContent)
 	}
 	usedBy, err := h.usersOf(r.URL)
 	if err != nil {

@@ -30,6 +30,7 @@ func newSchemaRegistryApplyCmd(a *cli.App) *cobra.Command {
 		Example: "gemello schema-registry apply https://registry.example.com \\\n  --user KEY --password @secret.txt",
 	}
 	f, fs := cli.AddAdminFlags(a, cmd), cmd.Flags()
+	f.AddDryRun()
 	var body schemaregistry.Request
 	fs.StringVar(&body.User, "user", "", "user name or API key for basic authentication")
 	secrets := a.SecretFlags("schema-registry apply")
@@ -46,15 +47,18 @@ func newSchemaRegistryApplyCmd(a *cli.App) *cobra.Command {
 		body.URL = args[0]
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			var raw json.RawMessage
-			if err := c.Call(ctx, http.MethodPut, cli.SchemaRegistriesPath, nil, nil, body, &raw); err != nil {
+			effects, err := f.Edit(ctx, c, http.MethodPut, cli.SchemaRegistriesPath, nil, body, &raw)
+			switch {
+			case err != nil:
 				return err
-			}
-			if f.JSON {
+			case f.DryRun:
+			case f.JSON:
 				return f.PrintRaw(raw)
+			default:
+				address, _, _ := pipeline.ParseRegistry(body.URL) // the node has accepted it
+				fmt.Fprintf(a.Stdout, "saved the schema registry %s\n", address)
 			}
-			address, _, _ := pipeline.ParseRegistry(body.URL) // the node has accepted it
-			_, err := fmt.Fprintf(a.Stdout, "saved the schema registry %s\n", address)
-			return err
+			return f.PrintEffects(effects)
 		})
 	}
 	return cmd
