@@ -33,6 +33,10 @@ type Rule struct {
 	Remind      string   `json:"remind,omitempty" yaml:"remind" usage:"repeat the notification at this interval until somebody acknowledges the alarm, such as 1h"`
 	Escalate    string   `json:"escalate,omitempty" yaml:"escalate" usage:"notify another alarm sink if nobody has acknowledged the alarm in time, such as 30m=manager"`
 	Description string   `json:"description,omitempty" yaml:"description" usage:"what the alarm means and what to do about it, for notifications and the console"`
+
+	// PinnedRules, if not 0, chooses [Stored.SQLRules], so that an exported rule means the same on another hub.
+	// It is 0 in a stored rule.
+	PinnedRules int `json:"pinnedSqlRules,omitempty" yaml:"sql_rules"`
 }
 
 // DeviceKey is the key of a rule that has one alarm for each device.

@@ -175,6 +175,11 @@ func addAdmin(p *hub.Parts, e *engine.Engine, registry *rules.Registry, hooks *h
 	if p.IsGateway() { // an edge gateway runs no rules
 		return
 	}
+	source := registry.Source()
+	for _, rule := range p.Config.Alarms {
+		source.Configured = append(source.Configured, rule.Name)
+	}
+	hooks.Resources = append(hooks.Resources, source)
 	configured := &configuredRules{Parts: p, registry: registry, postponed: make(chan struct{}, 1)}
 	hooks.Configure, hooks.Run = configured.configure, configured.run
 }

@@ -3,6 +3,7 @@ package alarms
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
@@ -52,6 +53,9 @@ func (c *configuredRules) apply(ctx context.Context) error {
 				return c.Config.AlarmError(i, err)
 			} else if err != nil {
 				return err
+			}
+			if out.Result == rules.Updated {
+				c.Logger.Warn("the configuration file has overwritten a different version of the alarm rule; to keep an edit, make it in the file", "rule", rule.Name, "changes", fmt.Sprintf("%+v", out.Changes))
 			}
 			for _, warning := range out.Warnings {
 				c.Logger.Warn(warning, "rule", rule.Name)

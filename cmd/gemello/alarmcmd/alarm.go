@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
@@ -69,11 +70,22 @@ func newAlarmShowCmd(a *cli.App) *cobra.Command {
 		case err != nil:
 			return err
 		case key == "":
-			return cli.CallAndPrint(f, http.MethodGet, "/alarm-rules/"+rule, nil, nil, printAlarmRule)
+			return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error { return showRule(ctx, f, c, rule) })
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error { return showAlarm(ctx, f, c, rule, key) })
 	}
 	return cmd
+}
+
+func showRule(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, name string) error {
+	var rule alarmapi.RuleStatus
+	if err := c.Call(ctx, http.MethodGet, "/alarm-rules/"+name, nil, nil, nil, &rule); err != nil {
+		return err
+	}
+	if f.JSON {
+		return f.PrintJSON(rule)
+	}
+	return printAlarmRule(f.App.Stdout, &rule, c.Links(ctx, resource.Alarm.Named(name)))
 }
 
 func showAlarm(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, rule, key string) error {
@@ -96,12 +108,13 @@ func newAlarmDeleteCmd(a *cli.App) *cobra.Command {
 		Example: "gemello alarm delete too-hot",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		path, err := alarmRulePath(cmd, args[0])
 		if err != nil {
 			return err
 		}
-		return f.DeleteNamed(cmd, path, args[0])
+		return f.DeleteResource(path, nil, args[0])
 	}
 	return cmd
 }

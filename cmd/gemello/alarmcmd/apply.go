@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/alarms/alarmapi"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/rules"
@@ -172,10 +173,18 @@ func readRules(a *cli.App, cmd *cobra.Command, args []string, file string, rule 
 	return config.ParseAlarms(name, text, conditions.Check)
 }
 
+// appliedRule is the whole response to a rule.
+type appliedRule struct {
+	alarmapi.AppliedRule
+	Effects []*resource.Effect `json:"effects,omitempty"`
+}
+
 // applyRules applies rules in order, and prints each result unless the output is JSON. The node first
 // checks all rules of a file, so that a wrong rule does not leave the file half applied.
-func applyRules(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, list []alarm.Rule, q url.Values) ([]alarmapi.AppliedRule, error) {
-	applied := make([]alarmapi.AppliedRule, len(list))
+//
+// It does not use [cli.AdminFlags.Edit], because earlier releases have the dry run of a rule too.
+func applyRules(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, list []alarm.Rule, q url.Values) ([]appliedRule, error) {
+	applied := make([]appliedRule, len(list))
 	put := func(i int, q url.Values, out any) error {
 		if err := c.Call(ctx, http.MethodPut, "/alarm-rules/"+list[i].Name, q, nil, &list[i], out); err != nil {
 			return fmt.Errorf("cannot apply the alarm rule %s: %w", list[i].Name, err)
@@ -193,12 +202,15 @@ func applyRules(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, list
 			return nil, err
 		}
 		if !f.JSON {
-			if err := printAppliedRule(f.App.Stdout, &applied[i], dryRun); err != nil {
+			if err := printAppliedRule(f.App.Stdout, &applied[i].AppliedRule, dryRun); err != nil {
 				return nil, err
 			}
 		}
 		for _, warning := range applied[i].Warnings {
 			fmt.Fprintf(f.App.Stderr, "%s: warning: %s\n", list[i].Name, config.OneLine(warning))
+		}
+		for _, e := range applied[i].Effects {
+			f.App.Warn(e.Warnings...)
 		}
 	}
 	return applied, nil

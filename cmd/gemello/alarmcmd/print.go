@@ -129,7 +129,7 @@ func describeCoverage(r *alarmapi.RuleStatus) string {
 	return text
 }
 
-func printAlarmRule(out io.Writer, r *alarmapi.RuleStatus) error {
+func printAlarmRule(out io.Writer, r *alarmapi.RuleStatus, links [][2]string) error {
 	lines := [][2]string{{"name", r.Name}}
 	for _, o := range rules.OptionsOf(&r.Rule) {
 		lines = append(lines, [2]string{o.Flag, o.Value})
@@ -148,7 +148,7 @@ func printAlarmRule(out io.Writer, r *alarmapi.RuleStatus) error {
 			lines = append(lines, [2]string{"lost", fmt.Sprintf("%d more", more)})
 		}
 	}
-	return printNamedValues(out, lines)
+	return printNamedValues(out, append(lines, links...))
 }
 
 // printAlarm prints one alarm with its notifications.

@@ -67,8 +67,8 @@ func Routes(o Options) []rest.Route {
 	return []rest.Route{
 		{Method: http.MethodGet, Path: "alarm-rules", Name: "list_alarm_rules", Right: users.ReadHub, Group: rest.Filtered, Handle: h.listRules},
 		{Method: http.MethodGet, Path: "alarm-rules/{rule}", Name: "get_alarm_rule", Right: users.ReadHub, Group: rest.Filtered, Handle: h.getRule},
-		{Method: http.MethodPut, Path: "alarm-rules/{rule}", Name: "put_alarm_rule", Right: users.Operate, Handle: h.putRule},
-		{Method: http.MethodDelete, Path: "alarm-rules/{rule}", Name: "delete_alarm_rule", Right: users.Operate, Handle: h.deleteRule},
+		{Method: http.MethodPut, Path: "alarm-rules/{rule}", Name: "put_alarm_rule", Right: users.Operate, Edits: true, Handle: h.putRule},
+		{Method: http.MethodDelete, Path: "alarm-rules/{rule}", Name: "delete_alarm_rule", Right: users.Operate, Edits: true, Handle: h.deleteRule},
 		read("alarms", "list_alarms", h.list),
 		read("alarms/summary", "alarm_summary", h.summary),
 		read("alarms/events", "list_alarm_events", h.events),

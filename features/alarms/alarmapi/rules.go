@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/engine"
 	"github.com/gemello/gemello/features/alarms/rules"
@@ -153,6 +154,7 @@ func (h *handlers) getRule(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	rest.SetETag(c.W.Header(), rules.ETag(&stored))
 	out := h.describe(ctx, c, stored)[0]
 	out.Fields = conditions.Fields(stored.Rule)
 	return reply(c, out)
@@ -167,20 +169,20 @@ func (h *handlers) putRule(ctx context.Context, c *rest.Call) error {
 		return invalidf("name: the request body names the rule %.70q, but the path names %.70q", rule.Name, ruleName(c))
 	}
 	rule.Name = ruleName(c)
-	q := c.R.URL.Query()
-	dryRun, err := isTrue(q, "dryRun")
-	if err != nil {
-		return err
-	}
+	q, request := c.R.URL.Query(), resource.RequestOf(ctx)
 	mute, err := ParseMute(q.Get("mute"))
 	if q.Has("mute") && err != nil {
 		return invalidf("mute: %w", err)
 	}
+	if next, err := rule.Normalize(); err == nil {
+		h.noteClearing(ctx, c, &next)
+	}
 	var out AppliedRule
-	if out.Applied, err = h.Rules.Apply(ctx, rule, rules.How{DryRun: dryRun, Mute: mute, By: c.Audit}); err != nil {
+	if out.Applied, err = h.Rules.Apply(ctx, rule, rules.How{DryRun: request.DryRun, NoSample: request.Planning(), Mute: mute, By: c.Audit}); err != nil {
 		return err
 	}
-	if out.Fields = conditions.Fields(out.Rule); dryRun {
+	out.Fields = conditions.Fields(out.Rule)
+	if request.DryRun {
 		return reply(c, out)
 	}
 	if err := h.Engine.Sync(ctx); err != nil {
@@ -199,9 +201,26 @@ func (h *handlers) putRule(ctx context.Context, c *rest.Call) error {
 }
 
 func (h *handlers) deleteRule(ctx context.Context, c *rest.Call) error {
+	h.noteClearing(ctx, c, nil)
 	if err := h.Rules.Delete(ctx, ruleName(c), c.Audit); err != nil {
 		return err
 	}
-	_ = h.Engine.Sync(ctx) // the engine clears the rule's alarms later if it cannot now
+	if !resource.RequestOf(ctx).DryRun {
+		_ = h.Engine.Sync(ctx) // the engine clears the rule's alarms later if it cannot now
+	}
 	return c.Empty(http.StatusNoContent)
+}
+
+// noteClearing reports a loss if replacing a rule clears active alarms. next is nil for a deletion.
+func (h *handlers) noteClearing(ctx context.Context, c *rest.Call, next *alarm.Rule) {
+	h.catchUp(ctx)
+	old, err := h.Rules.Get(ruleName(c))
+	if err != nil || (next != nil && old.Topic == next.Topic && old.Key == next.Key) {
+		return
+	}
+	status := h.status(ctx, c)
+	i := slices.IndexFunc(status.Rules, func(s engine.RuleStatus) bool { return s.Name == old.Name })
+	if (i < 0 && status.Problem != "") || (i >= 0 && status.Rules[i].Active > 0) {
+		resource.RequestOf(ctx).Effect(resource.Alarm.Named(old.Name)).Losses = []string{"the rule's active alarms are cleared"}
+	}
 }

@@ -36,6 +36,9 @@ func Check(rule alarm.Rule) (alarm.Rule, error) {
 	if err == nil {
 		err = checkPatterns(&rule)
 	}
+	if v := rule.PinnedRules; v != 0 && (v < int(windows.Rules4) || v > int(windows.NewestRules)) {
+		err = &alarm.RuleError{Flag: "sql-rules", Msg: fmt.Sprintf("invalid value %d; expected a version from %d to %d", v, windows.Rules4, windows.NewestRules)}
+	}
 	if err == nil {
 		_, err = Compile(rule, windows.NewestRules)
 	}
@@ -48,9 +51,10 @@ func Check(rule alarm.Rule) (alarm.Rule, error) {
 // Source returns the name that a rule's source has in SQL.
 func Source(rule alarm.Rule) string { return cmp.Or(rule.Topic, sql.DevicesSource) }
 
-// Compile compiles a normalized rule with a version of the SQL semantics, where 0 is the newest. An
-// error wraps an *alarm.RuleError.
+// Compile compiles a normalized rule with a version of the SQL semantics, where 0 is the newest. A
+// version that the rule pins takes precedence. An error wraps an *alarm.RuleError.
 func Compile(rule alarm.Rule, rules windows.Rules) (*Compiled, error) {
+	rules = cmp.Or(windows.Rules(rule.PinnedRules), rules)
 	key := rule.KeyExpression()
 	if rule.WatchesDevices() {
 		key = ""

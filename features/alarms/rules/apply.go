@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -19,9 +21,9 @@ import (
 
 // The results of applying a rule.
 const (
-	Created   = "created"
-	Updated   = "updated"
-	Unchanged = "unchanged"
+	Created   = resource.Created
+	Updated   = resource.Updated
+	Unchanged = resource.Unchanged
 )
 
 // Applied says what applying a rule has done.
@@ -66,11 +68,11 @@ func (r *Registry) Apply(ctx context.Context, rule alarm.Rule, how How) (Applied
 	} else if option := rule.NewOption(); option != "" {
 		tooNew = r.Upgraded("the option " + option + " of alarm rules")
 	}
-	values, _ := r.o.Settings.WithPrefix(settings.AlarmRule)
-	out, _, err := r.plan(values, &rule)
+	values, _ := r.o.Settings.WithPrefix("")
+	out, entries, err := r.plan(ctx, values, &rule, version, nil, how)
 	switch {
-	case err != nil, out.Result == Unchanged:
-	case tooNew != nil:
+	case err != nil, len(entries) == 0:
+	case tooNew != nil && out.Result != Unchanged:
 		err = tooNew
 	case how.DryRun:
 		err = r.o.Ready(ctx)
@@ -97,6 +99,9 @@ func (r *Registry) sqlRulesFor(rule *alarm.Rule) (windows.Rules, error) {
 		return 0, err
 	}
 	version := max(windows.Rules(ofHub), windows.Rules4) // every release with alarms knows version 4
+	if rule.PinnedRules > int(version) {
+		return 0, refusef("sql-rules", "the hub still uses version %d of the SQL rules; finish the upgrade of its nodes first", version)
+	}
 	_, err = conditions.Compile(*rule, version)
 	return version, err
 }
@@ -140,32 +145,32 @@ func (r *Registry) start(ctx context.Context, rule *alarm.Rule) ([]int64, error)
 	return start, nil
 }
 
-// plan compares a rule with the settings. It returns what storing the rule would do, and the rule
-// that it would replace. That rule is nil if there is none, or if it cannot be decoded.
-func (r *Registry) plan(values map[string][]byte, rule *alarm.Rule) (out Applied, old *alarm.Stored, err error) {
-	if err := r.checkSinks(rule); err != nil {
-		return out, nil, err
-	}
-	out = Applied{Rule: *rule, Result: Created, Changes: []Change{}, Warnings: []string{}}
-	value := values[settings.AlarmRule+rule.Name]
-	if value == nil && countRules(values) >= MaxRules {
-		return out, nil, refusef("name", "the hub already has %d alarm rules, which is the limit; delete a rule first, or let one rule compare with a limit in each device's twin", MaxRules)
-	}
-	if err := checkPatternBytes(values, rule); err != nil {
-		return out, nil, err
-	}
-	if stored, err := decode(rule.Name, value); err == nil {
+// plan compares a rule with the settings. It returns what storing the rule would do, and the entries that do it.
+func (r *Registry) plan(ctx context.Context, values map[string][]byte, rule *alarm.Rule, version windows.Rules, start []int64, how How) (Applied, []settings.Entry, error) {
+	var old *alarm.Stored
+	if stored, err := decode(rule.Name, values[settings.AlarmRule+rule.Name]); err == nil {
 		old = &stored
-		out.Result, out.Changes = Updated, Compare(&old.Rule, rule)
-		if len(out.Changes) == 0 {
-			out.Result = Unchanged
-		}
-		out.Warnings = append(out.Warnings, editWarnings(&old.Rule, rule)...)
 	}
-	return out, old, nil
+	next := nextVersion(old, rule, version, start, r.o.Now())
+	if how.Mute > 0 {
+		next.MutedUntil = next.Applied.Add(how.Mute)
+	}
+	effect, entries, err := r.collection().Put(ctx, values, rule.Name, *next, how.By)
+	if err := cmp.Or(err, r.checkSinks(ctx, values, rule), checkPatternBytes(values, rule)); err != nil {
+		return Applied{}, nil, err
+	}
+	out := Applied{Rule: next.Rule, Result: Created, Changes: []Change{}, Warnings: []string{}}
+	if old != nil {
+		out.Result, out.Changes = effect.Result, Compare(old, next)
+		out.Warnings = append(out.Warnings, editWarnings(&old.Rule, rule)...)
+		if old.For != "" && (old.When != rule.When || old.TimestampBy != rule.TimestampBy) {
+			effect.Costs = []string{"the timers of alarms that are not raised yet start again"}
+		}
+	}
+	return out, entries, nil
 }
 
-func (r *Registry) checkSinks(rule *alarm.Rule) error {
+func (r *Registry) checkSinks(ctx context.Context, values map[string][]byte, rule *alarm.Rule) error {
 	if len(rule.Sinks()) == 0 {
 		return nil
 	}
@@ -177,6 +182,7 @@ func (r *Registry) checkSinks(rule *alarm.Rule) error {
 		}
 		switch {
 		case slices.Contains(sinks, name):
+		case resource.RequestOf(ctx).Planning() && values[settings.Sink+name] == nil:
 		case len(sinks) == 0:
 			return refusef(flag, "%q is not an alarm sink, and the hub has none; an admin creates one with gemello sink apply NAME --alarms", name)
 		default:
@@ -184,15 +190,6 @@ func (r *Registry) checkSinks(rule *alarm.Rule) error {
 		}
 	}
 	return nil
-}
-
-func countRules(values map[string][]byte) (n int) {
-	for key := range values {
-		if strings.HasPrefix(key, settings.AlarmRule) {
-			n++
-		}
-	}
-	return n
 }
 
 // store writes a rule. It plans again within the transaction, because another node may have changed
@@ -207,17 +204,9 @@ func (r *Registry) store(ctx context.Context, rule *alarm.Rule, version windows.
 	if err != nil {
 		return out, err
 	}
-	err = r.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		planned, old, err := r.plan(values, rule)
-		if out = planned; err != nil || out.Result == Unchanged {
-			return nil, err
-		}
-		next := nextVersion(old, rule, version, start, r.o.Now())
-		if how.Mute > 0 {
-			next.MutedUntil = next.Applied.Add(how.Mute)
-		}
-		value, err := encode(next)
-		return entry(rule.Name, value, "put", how.By), err
+	err = r.o.Settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, err error) {
+		out, entries, err = r.plan(ctx, values, rule, version, start, how)
+		return entries, err
 	})
 	return out, err
 }
@@ -225,7 +214,8 @@ func (r *Registry) store(ctx context.Context, rule *alarm.Rule, version windows.
 // nextVersion returns the stored form of a rule that replaces old, which is nil for a new rule.
 func nextVersion(old *alarm.Stored, rule *alarm.Rule, version windows.Rules, start []int64, now time.Time) *alarm.Stored {
 	now = now.UTC().Truncate(time.Microsecond)
-	s := &alarm.Stored{Rule: *rule, Created: now, Applied: now, Start: start, SQLRules: uint32(version)}
+	s := &alarm.Stored{Rule: *rule, Created: now, Applied: now, Start: start, SQLRules: cmp.Or(uint32(rule.PinnedRules), uint32(version))}
+	s.PinnedRules = 0
 	if old == nil {
 		return s
 	}
@@ -233,7 +223,7 @@ func nextVersion(old *alarm.Stored, rule *alarm.Rule, version windows.Rules, sta
 	if !now.After(old.Applied) {
 		s.Applied = old.Applied.Add(time.Microsecond)
 	}
-	if old.When == rule.When && old.Clear == rule.Clear && old.Key == rule.Key && old.TimestampBy == rule.TimestampBy {
+	if rule.PinnedRules == 0 && old.When == rule.When && old.Clear == rule.Clear && old.Key == rule.Key && old.TimestampBy == rule.TimestampBy {
 		s.SQLRules = old.SQLRules // another severity must not change what the conditions mean
 	}
 	return s

@@ -40,13 +40,16 @@ type Change struct {
 }
 
 // Compare returns the options in which two rules differ.
-func Compare(old, next *alarm.Rule) []Change {
+func Compare(old, next *alarm.Stored) []Change {
 	changes := []Change{}
-	before := OptionsOf(old)
-	for i, o := range OptionsOf(next) {
+	before := OptionsOf(&old.Rule)
+	for i, o := range OptionsOf(&next.Rule) {
 		if o.Value != before[i].Value {
 			changes = append(changes, Change{Option: o.Name, From: before[i].Value, To: o.Value})
 		}
+	}
+	if old.SQLRules != next.SQLRules {
+		changes = append(changes, Change{Option: "sqlRules", From: fmt.Sprint(old.SQLRules), To: fmt.Sprint(next.SQLRules)})
 	}
 	return changes
 }

@@ -10,7 +10,9 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/spelling"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // MaxRules is the number of rules that a hub can have.
@@ -109,15 +111,12 @@ func (r *Registry) notFound(name string) error {
 // Delete deletes a rule. The alarm engine then clears the rule's alarms.
 func (r *Registry) Delete(ctx context.Context, name string, by device.Audit) error {
 	return r.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		if values[settings.AlarmRule+name] == nil {
-			return nil, r.notFound(name)
-		}
-		return entry(name, nil, "delete", by), nil
+		_, entries, err := r.collection().Delete(ctx, values, name, by)
+		return entries, err
 	})
 }
 
-// entry returns the change that stores a rule, or deletes the rule if value is nil.
-func entry(name string, value []byte, action string, by device.Audit) []settings.Entry {
-	key := settings.AlarmRule + name
-	return []settings.Entry{{Key: key, Value: value, Audit: &device.SettingChange{Setting: key, Action: action, Object: "alarm-rules/" + name, Audit: by}}}
+// Source lists the rules as resources.
+func (r *Registry) Source() resource.Source {
+	return r.collection().Source(r.o.Settings, users.ReadHub)
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/features/alarms/conditions"
 )
 
 // The versions of the stored form. A rule gets the oldest version that has all of its options.
@@ -43,6 +45,29 @@ func decode(name string, value []byte) (alarm.Stored, error) {
 		return alarm.Stored{}, fmt.Errorf("the stored form of alarm rule %s is damaged; apply the rule again", name)
 	}
 	return r.Stored, nil
+}
+
+// ETag identifies a version of a rule.
+func ETag(s *alarm.Stored) string {
+	value, _ := encode(s) // a rule that cannot be encoded is never stored
+	return resource.Sum(value)
+}
+
+func (r *Registry) collection() *settings.Collection[alarm.Stored] {
+	return &settings.Collection[alarm.Stored]{
+		Kind: resource.Alarm, Prefix: settings.AlarmRule, Object: "alarm-rules/", Action: "put", Limit: MaxRules,
+		Full:     refusef("name", "the hub already has %d alarm rules, which is the limit; delete a rule first, or let one rule compare with a limit in each device's twin", MaxRules),
+		NotFound: r.notFound, Decode: decode,
+		Encode: func(s alarm.Stored) ([]byte, error) { return encode(&s) },
+		Same:   func(old, next alarm.Stored) bool { return len(Compare(&old, &next)) == 0 },
+		Describe: func(s alarm.Stored) *resource.Resource {
+			rule := s.Rule
+			rule.PinnedRules = int(s.SQLRules)
+			described := conditions.Describe(rule)
+			described.ETag = ETag(&s)
+			return described
+		},
+	}
 }
 
 // catalog is the decoded form of all stored rules.
