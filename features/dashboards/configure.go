@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/features/dashboards/catalog"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/dashboards/dashboardapi"
 	"github.com/gemello/gemello/features/dashboards/dashfile"
 	"github.com/gemello/gemello/features/dashboards/definition"
@@ -15,29 +15,33 @@ import (
 	"github.com/gemello/gemello/hub/config"
 )
 
+// ReadConfigured reads the dashboard files that a configuration names.
+func ReadConfigured(paths []string) (all []*definition.Dashboard, _ error) {
+	for _, path := range paths {
+		d, err := dashfile.Read(path)
+		if err != nil {
+			return nil, config.Usagef("dashboards: %w", err)
+		}
+		if slices.ContainsFunc(all, func(other *definition.Dashboard) bool { return other.Name == d.Name }) {
+			return nil, config.Usagef("dashboards: %s: an earlier file also has the dashboard %s; rename one of them", path, d.Name)
+		}
+		all = append(all, d)
+	}
+	return all, nil
+}
+
 // configure applies the dashboard files that the configuration names. Other dashboards stay.
 //
 // It does not wait for the upgrade gate, because the node must start, and skipping a file would keep the dashboard's
 // wider audience. An older node refuses to show a dashboard whose version it does not know.
-func configure(ctx context.Context, p *hub.Parts, o *dashboardapi.Options) error {
-	if len(p.Config.Dashboards) == 0 {
+func configure(ctx context.Context, p *hub.Parts, o *dashboardapi.Options, all []*definition.Dashboard) error {
+	if len(all) == 0 {
 		return nil
-	}
-	var all []*definition.Dashboard
-	for _, path := range p.Config.Dashboards {
-		d, err := dashfile.Read(path)
-		if err != nil {
-			return config.Usagef("dashboards: %w", err)
-		}
-		if slices.ContainsFunc(all, func(other *definition.Dashboard) bool { return other.Name == d.Name }) {
-			return config.Usagef("dashboards: %s: an earlier file also has the dashboard %s; rename one of them", path, d.Name)
-		}
-		all = append(all, d)
 	}
 	by := device.Audit{Actor: "node", Credential: "configuration", Address: "local", RequestID: "start"}
 	return p.ApplySection("dashboards", all, func(whole bool) error {
 		for _, d := range all {
-			switch _, _, err := o.Catalog.Put(ctx, d, catalog.Condition{Absent: !whole}, by); {
+			switch _, _, err := o.Catalog.Put(resource.WithRequest(ctx, &resource.Request{Absent: !whole}), d, by); {
 			case errors.Is(err, rest.ErrConflict):
 				return config.Usagef("dashboards: cannot apply the dashboard %s: %w", d.Name, err)
 			case err != nil && !errors.Is(err, device.ErrPrecondition):

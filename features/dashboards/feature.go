@@ -1,6 +1,7 @@
 package dashboards
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/dashboards/catalog"
 	"github.com/gemello/gemello/features/dashboards/dashboardapi"
 	"github.com/gemello/gemello/features/dashboards/definition"
@@ -44,10 +46,16 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 			return p.Actors.CheckLevel(actors.LevelSnapshots, "a dashboard's audience, its time zone, the dialect postgres and the range last-month")
 		},
 	}
+	source := o.Catalog.Source()
+	configured, unreadable := ReadConfigured(p.Config.Dashboards)
+	for _, d := range configured {
+		source.Configured = append(source.Configured, d.Name)
+	}
 	return &hub.Hooks{
+		Resources:   []resource.Source{source},
 		AdminRoutes: func(*api.Admin) []rest.Route { return dashboardapi.Routes(o) },
 		TagReaders:  tagReaders(p),
-		Configure:   func(ctx context.Context) error { return configure(ctx, p, &o) },
+		Configure:   func(ctx context.Context) error { return cmp.Or(unreadable, configure(ctx, p, &o, configured)) },
 		Close:       cache.Close,
 	}, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/devicetypes/advice"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/driver/script"
@@ -72,6 +73,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 			o.Forward = a.Forward
 			return slices.Concat(rereads.Routes(), typeapi.Routes(o))
 		},
+		Resources:    []resource.Source{types.Source()},
 		Writable:     options.WritableFields,
 		Reporter:     func(next actors.Reporter) actors.Reporter { return next.After(r.answer) },
 		TagReaders:   []groups.Source{groups.FromSettings(shared, catalog.Prefix, "types", "the device type", (*catalog.Stored).Tags)},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/dashboards/dashboardapi"
 	"github.com/gemello/gemello/features/dashboards/dashfile"
 	"github.com/gemello/gemello/features/dashboards/definition"
@@ -31,12 +32,6 @@ func dashboardPath(cmd *cobra.Command, name string) (string, error) {
 	return "/dashboards/" + name, nil
 }
 
-// appliedDashboard is what "dashboard apply" has done with a file.
-type appliedDashboard struct {
-	Name   string `json:"name"`
-	Result string `json:"result"` // created, updated, unchanged or valid
-}
-
 func newDashboardApplyCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "apply FILE...", Short: "Create or replace dashboards from YAML files", Args: cobra.ArbitraryArgs,
@@ -47,6 +42,7 @@ func newDashboardApplyCmd(a *cli.App) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	check := cmd.Flags().Bool("check", false, "only check the files, which needs no hub")
+	f.AddDryRun()
 	flagged := cmd.Flags().StringArrayP("file", "f", nil, "same as FILE")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if files = append(*flagged, files...); len(files) == 0 {
@@ -57,10 +53,13 @@ func newDashboardApplyCmd(a *cli.App) *cobra.Command {
 			return config.Usagef("%s: %v", cli.CommandName(cmd), err)
 		}
 		if *check {
-			return reportDashboards(f, all, func(*definition.Dashboard) (string, error) { return "valid", nil })
+			f.DryRun = false // a check has results, and no effects
+			return applyFiles(f, all, func(d *definition.Dashboard) (appliedFile, error) {
+				return appliedFile{Name: d.Name, Result: "valid"}, nil
+			})
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			return reportDashboards(f, all, func(d *definition.Dashboard) (string, error) { return applyDashboard(ctx, a, c, d) })
+			return applyFiles(f, all, func(d *definition.Dashboard) (appliedFile, error) { return applyDashboard(ctx, f, c, d) })
 		})
 	}
 	return cmd
@@ -85,47 +84,31 @@ func readDashboards(a *cli.App, files []string) (all []*definition.Dashboard, _ 
 	return all, nil
 }
 
-// reportDashboards calls apply for each dashboard, and prints the results.
-func reportDashboards(f *cli.AdminFlags, all []*definition.Dashboard, apply func(*definition.Dashboard) (string, error)) error {
-	var applied []appliedDashboard
-	for _, d := range all {
-		result, err := apply(d)
-		if err == nil && !f.JSON {
-			_, err = fmt.Fprintf(f.App.Stdout, "%s %s\n", result, d.Name)
-		}
-		if err != nil {
-			return err
-		}
-		applied = append(applied, appliedDashboard{d.Name, result})
-	}
-	if f.JSON {
-		return f.PrintJSON(applied)
-	}
-	return nil
-}
-
-// applyDashboard stores a dashboard, prints its warnings, and returns created, updated or unchanged.
-func applyDashboard(ctx context.Context, a *cli.App, c *cli.AdminClient, d *definition.Dashboard) (string, error) {
+// applyDashboard stores a dashboard, and prints its warnings.
+func applyDashboard(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, d *definition.Dashboard) (appliedFile, error) {
 	var before, after dashboardapi.Response
-	path := "/dashboards/" + d.Name
+	path, out := "/dashboards/"+d.Name, appliedFile{Name: d.Name, Result: resource.Updated}
 	if err := c.Call(ctx, http.MethodGet, path, nil, nil, nil, &before); err != nil && client.StatusOf(err) != http.StatusNotFound {
-		return "", err
+		return out, err
 	}
-	if err := c.Call(ctx, http.MethodPut, path, nil, nil, d, &after); err != nil {
-		return "", err
+	effects, err := f.Edit(ctx, c, http.MethodPut, path, nil, d, &after)
+	if err != nil {
+		return out, err
 	}
-	warnOfDashboard(a, &after)
+	warnOfDashboard(f.App, &after)
 	switch {
 	case len(after.Audience) != len(d.Audience) || after.TimeZone != d.TimeZone: // an older node ignores these keys
-		return "", fmt.Errorf("the node is too old for audience and timeZone, and has stored the dashboard %s without them; delete the dashboard, or upgrade the node and apply the file again", d.Name)
+		return out, fmt.Errorf("the node is too old for audience and timeZone, and has stored the dashboard %s without them; delete the dashboard, or upgrade the node and apply the file again", d.Name)
 	case d.UsesPostgres() && !after.UsesPostgres():
-		return "", fmt.Errorf("the node is too old for dialect, and has stored the dashboard %s with queries that can give other results; delete the dashboard, or upgrade the node and apply the file again", d.Name)
+		return out, fmt.Errorf("the node is too old for dialect, and has stored the dashboard %s with queries that can give other results; delete the dashboard, or upgrade the node and apply the file again", d.Name)
+	case len(effects) > 0:
+		out.Result, out.Effects = effects[0].Result, effects
 	case before.ETag == "":
-		return "created", nil
+		out.Result = resource.Created
 	case before.ETag == after.ETag:
-		return "unchanged", nil
+		out.Result = resource.Unchanged
 	}
-	return "updated", nil
+	return out, nil
 }
 
 func warnOfDashboard(a *cli.App, d *dashboardapi.Response) {
@@ -137,6 +120,8 @@ func warnOfDashboard(a *cli.App, d *dashboardapi.Response) {
 func newDashboardExportCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export NAME", Short: "Print a dashboard as a YAML file", Args: cobra.ExactArgs(1),
+		Aliases:     []string{"show"},
+		Long:        "Print a dashboard as a YAML file. With 'dashboard show', comments also say where the dashboard came from and what it reads.",
 		Example:     "gemello dashboard export fleet > fleet.yaml",
 		Annotations: cli.ReadOnly(),
 	}
@@ -156,6 +141,11 @@ func newDashboardExportCmd(a *cli.App) *cobra.Command {
 			}
 			if f.JSON {
 				return f.PrintJSON(d.Dashboard)
+			}
+			if cmd.CalledAs() == "show" {
+				for _, row := range c.Links(ctx, resource.Dashboard.Named(d.Name)) {
+					fmt.Fprintf(a.Stdout, "# %s: %s\n", row[0], row[1])
+				}
 			}
 			text, err := dashfile.Format(&d.Dashboard)
 			if err == nil {
@@ -200,12 +190,13 @@ func newDashboardDeleteCmd(a *cli.App) *cobra.Command {
 		Example: "gemello dashboard delete fleet",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		path, err := dashboardPath(cmd, args[0])
 		if err != nil {
 			return err
 		}
-		return f.DeleteNamed(cmd, path, args[0])
+		return f.DeleteResource(path, nil, args[0])
 	}
 	return cmd
 }

@@ -58,6 +58,7 @@ func newTypeApplyCmd(a *cli.App) *cobra.Command {
 		Example: "gemello type apply -f thermostat.yaml",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	flagged := cmd.Flags().StringArrayP("file", "f", nil, "same as FILE")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if files = append(*flagged, files...); len(files) == 0 {
@@ -83,27 +84,10 @@ func newTypeApplyCmd(a *cli.App) *cobra.Command {
 }
 
 func applyTypes(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, all []*definition.Type) error {
-	applied := make([]typeapi.Applied, len(all))
-	for i, t := range all {
-		out := &applied[i]
-		if err := c.Call(ctx, http.MethodPut, "/types/"+t.Name, nil, nil, t, out); err != nil {
-			return err
-		}
-		if f.JSON {
-			continue
-		}
-		fmt.Fprintf(f.App.Stdout, "%s %s\n", out.Result, out.Name)
-		for _, reader := range out.Readers {
-			fmt.Fprintln(f.App.Stdout, printable.Text(reader))
-		}
-		for _, warning := range out.Warnings {
-			fmt.Fprintln(f.App.Stderr, "warning:", printable.Text(warning))
-		}
-	}
-	if f.JSON {
-		return f.PrintJSON(applied)
-	}
-	return nil
+	return applyFiles(f, all, func(t *definition.Type) (out appliedFile, err error) {
+		_, err = f.Edit(ctx, c, http.MethodPut, "/types/"+t.Name, nil, t, &out)
+		return out, err
+	})
 }
 
 func newTypeListCmd(a *cli.App) *cobra.Command {
@@ -137,7 +121,7 @@ func newTypeListCmd(a *cli.App) *cobra.Command {
 }
 
 // withType runs the body of a command whose argument names a type.
-func withType(f *cli.AdminFlags, body func(*typeapi.Details) error) func(*cobra.Command, []string) error {
+func withType(f *cli.AdminFlags, body func(context.Context, *cli.AdminClient, *typeapi.Details) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		path, err := typePath(cmd, args[0])
 		if err != nil {
@@ -148,7 +132,7 @@ func withType(f *cli.AdminFlags, body func(*typeapi.Details) error) func(*cobra.
 			if err := c.Call(ctx, http.MethodGet, path, nil, nil, nil, &d); err != nil {
 				return err
 			}
-			return body(&d)
+			return body(ctx, c, &d)
 		})
 	}
 }
@@ -160,7 +144,7 @@ func newTypeExportCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = withType(f, func(d *typeapi.Details) error {
+	cmd.RunE = withType(f, func(_ context.Context, _ *cli.AdminClient, d *typeapi.Details) error {
 		switch {
 		case d.Definition == nil && d.Error != "":
 			return errors.New(d.Error)
@@ -182,12 +166,13 @@ func newTypeDeleteCmd(a *cli.App) *cobra.Command {
 		Example: "gemello type delete thermostat",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		path, err := typePath(cmd, args[0])
 		if err != nil {
 			return err
 		}
-		return f.DeleteNamed(cmd, path, args[0])
+		return f.DeleteResource(path, nil, args[0])
 	}
 	return cmd
 }

@@ -2,6 +2,7 @@ package datacmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/typeapi"
 )
@@ -23,7 +25,7 @@ func newTypeShowCmd(a *cli.App) *cobra.Command {
 		Annotations: cli.ReadOnly(),
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = withType(f, func(d *typeapi.Details) error {
+	cmd.RunE = withType(f, func(ctx context.Context, c *cli.AdminClient, d *typeapi.Details) error {
 		if f.JSON {
 			return f.PrintJSON(d)
 		}
@@ -33,14 +35,14 @@ func newTypeShowCmd(a *cli.App) *cobra.Command {
 		for _, warning := range d.Warnings {
 			fmt.Fprintln(a.Stderr, "warning:", warning)
 		}
-		return printType(a.Stdout, d)
+		return printType(a.Stdout, d, c.Links(ctx, resource.Type.Named(d.Name)))
 	})
 	return cmd
 }
 
-func printType(out io.Writer, d *typeapi.Details) error {
+func printType(out io.Writer, d *typeapi.Details, links [][2]string) error {
 	w := cli.NewTable(out)
-	for _, line := range [][2]string{{"type", d.Name}, {"description", d.Description}, {"devices", d.Devices}, {"priority", strconv.Itoa(d.Priority)}, {"error", d.Error}, {"reread error", d.Reread.Error}} {
+	for _, line := range append([][2]string{{"type", d.Name}, {"description", d.Description}, {"devices", d.Devices}, {"priority", strconv.Itoa(d.Priority)}, {"error", d.Error}, {"reread error", d.Reread.Error}}, links...) {
 		if line[1] != "" {
 			w.Printf("%s\t%s\n", line[0], line[1])
 		}

@@ -13,6 +13,8 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/features/dashboards/dashfile"
 	"github.com/gemello/gemello/features/dashboards/definition"
 )
 
@@ -77,65 +79,58 @@ func (c *Catalog) List(ctx context.Context) ([]*Entry, error) {
 	return slices.SortedFunc(maps.Values(c.view.Get()), func(a, b *Entry) int { return strings.Compare(a.Name, b.Name) }), nil
 }
 
-// Condition is what a change expects of the stored dashboard. The zero value expects nothing.
-type Condition struct {
-	ETag   string // "*" matches any dashboard that exists
-	Absent bool
-}
-
-// check compares the condition with a stored dashboard, which is nil if there is none.
-func (c Condition) check(name string, old *Entry) error {
-	switch {
-	case c.Absent && old != nil:
-		return fmt.Errorf("a dashboard named %s already exists; choose another name%.0w", name, device.ErrPrecondition)
-	case c.ETag != "" && old == nil:
-		return fmt.Errorf("the dashboard %s was deleted after you loaded it%.0w", name, device.ErrPrecondition)
-	case c.ETag != "" && c.ETag != "*" && c.ETag != old.ETag:
-		return fmt.Errorf("the dashboard %s was changed after you loaded it; load it again and repeat your change%.0w", name, device.ErrPrecondition)
+func collection() *settings.Collection[*Entry] {
+	return &settings.Collection[*Entry]{
+		Kind: resource.Dashboard, Prefix: settings.Dashboard, Object: "dashboards/", NotFound: NotFound, Limit: MaxDashboards,
+		Full: fmt.Errorf("%w: the hub already has %d dashboards, which is the limit; delete one first", rest.ErrConflict, MaxDashboards),
+		Decode: func(name string, value []byte) (*Entry, error) {
+			e := decode(name, value)
+			return e, e.Err
+		},
+		Encode: func(e *Entry) ([]byte, error) { return e.value, nil },
+		Same: func(old, next *Entry) bool {
+			return bytes.Equal(rest.Marshal(old.Dashboard), rest.Marshal(next.Dashboard))
+		},
+		Describe: func(e *Entry) *resource.Resource {
+			r := dashfile.Describe(&e.Dashboard)
+			r.ETag, r.Files = e.ETag, placeholders(&e.Dashboard)
+			return r
+		},
 	}
-	return nil
 }
 
 // Put stores a normalized dashboard, and reports whether it is new. It writes nothing if the dashboard is
 // unchanged.
-func (c *Catalog) Put(ctx context.Context, d *definition.Dashboard, expect Condition, by device.Audit) (stored Stored, created bool, err error) {
+func (c *Catalog) Put(ctx context.Context, d *definition.Dashboard, by device.Audit) (stored *Entry, created bool, err error) {
+	next := decode(d.Name, rest.Marshal(Stored{versionOf(d), rand.Text()[:16], c.now().UTC().Truncate(time.Millisecond), *d}))
 	err = c.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		old := entryIn(values, d.Name)
-		if err := expect.check(d.Name, old); err != nil {
+		stored, created = next, old == nil
+		effect, entries, err := collection().Put(ctx, values, d.Name, next, by)
+		switch {
+		case err != nil:
 			return nil, err
-		}
-		action := "change"
-		switch created = old == nil; {
-		case created && count(values) >= MaxDashboards:
-			return nil, fmt.Errorf("%w: the hub already has %d dashboards, which is the limit; delete one first", rest.ErrConflict, MaxDashboards)
-		case created:
-			action = "create"
-		case old.Err != nil:
+		case old != nil && old.Err != nil:
 			return nil, old.Err
-		case bytes.Equal(rest.Marshal(old.Dashboard), rest.Marshal(d)):
-			stored = old.Stored
-			return nil, nil
+		case effect.Result == resource.Unchanged:
+			stored = old
 		}
-		stored = Stored{versionOf(d), rand.Text()[:16], c.now().UTC().Truncate(time.Millisecond), *d}
 		// A release without pictures leaves them behind, and they may have been meant for another audience.
 		_, pictures := sortOutPictures(values, func(dashboard, _ string) bool { return created && dashboard == d.Name })
-		return append(change(d.Name, action, rest.Marshal(stored), by), pictures...), nil
+		return append(entries, pictures...), nil
 	})
 	return stored, created, err
 }
 
 // Delete removes a dashboard with its pictures.
-func (c *Catalog) Delete(ctx context.Context, name string, expect Condition, by device.Audit) error {
+func (c *Catalog) Delete(ctx context.Context, name string, by device.Audit) error {
 	return c.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		old := entryIn(values, name)
-		if old == nil {
-			return nil, NotFound(name)
-		}
-		if err := expect.check(name, old); err != nil {
+		_, entries, err := collection().Delete(ctx, values, name, by)
+		if err != nil {
 			return nil, err
 		}
 		_, pictures := sortOutPictures(values, func(dashboard, _ string) bool { return dashboard == name })
-		return append(change(name, "delete", nil, by), pictures...), nil
+		return append(entries, pictures...), nil
 	})
 }
 
@@ -144,18 +139,4 @@ func entryIn(values map[string][]byte, name string) *Entry {
 		return decode(name, value)
 	}
 	return nil
-}
-
-func count(values map[string][]byte) (n int) {
-	for key := range values {
-		if strings.HasPrefix(key, settings.Dashboard) {
-			n++
-		}
-	}
-	return n
-}
-
-func change(name, action string, value []byte, by device.Audit) []settings.Entry {
-	key := settings.Dashboard + name
-	return []settings.Entry{{Key: key, Value: value, Audit: &device.SettingChange{Setting: key, Action: action, Object: "dashboards/" + name, Audit: by}}}
 }

@@ -36,7 +36,7 @@ func TestTheStoredBytes(t *testing.T) {
 	if err := d.Normalize(); err != nil {
 		t.Fatal(err)
 	}
-	stored, _, err := c.Put(t.Context(), d, Condition{}, device.Audit{})
+	stored, _, err := c.Put(t.Context(), d, device.Audit{})
 	want := `{"version":1,"etag":"` + stored.ETag + `","updated":"2030-01-02T12:00:00Z","name":"d","title":"d","description":"about","range":"1h",` +
 		`"variables":[{"name":"a","label":"A","default":0,"required":true,"values":[0,"x",true]},{"name":"b","devices":"SELECT deviceId FROM devices"}],` +
 		`"panels":[{"id":"n","title":"N","description":"n","kind":"number","width":3,"height":1,"range":"5m","sql":"SELECT COUNT(*) FROM t",` +
@@ -50,7 +50,7 @@ func TestTheStoredBytes(t *testing.T) {
 		t.Error("a panel goes by an unknown time")
 	}
 	d.Panels[0].By = "measured"
-	stored, _, err = c.Put(t.Context(), d, Condition{}, device.Audit{})
+	stored, _, err = c.Put(t.Context(), d, device.Audit{})
 	if e, _ := c.Get(t.Context(), "d"); err != nil || stored.Version != 2 || e.Err != nil || !e.Panels[0].Measured() {
 		t.Errorf("a panel by measurement is stored as %+v (%v)", e, err)
 	}
@@ -68,7 +68,7 @@ func TestAnAudienceOrAZoneNeedsAVersionThatOlderNodesRefuse(t *testing.T) {
 		if err := d.Normalize(); err != nil {
 			t.Fatal(err)
 		}
-		stored, _, err := c.Put(t.Context(), &d, Condition{}, device.Audit{})
+		stored, _, err := c.Put(t.Context(), &d, device.Audit{})
 		want := `{"version":4,"etag":"` + stored.ETag + `","updated":"2030-01-02T12:00:00Z","name":"d","title":"d",` + members + `,"variables":[],"panels":[]}`
 		if values, _ := s.WithPrefix(""); err != nil || string(values["dashboard/d"]) != want || c.Cached("d").Err != nil {
 			t.Errorf("the settings are %s (%v), want %s", values, err, want)
@@ -84,7 +84,7 @@ func TestANewDashboardDoesNotInheritThePicturesOfItsNamesake(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := c.Put(t.Context(), &definition.Dashboard{Name: "d"}, Condition{}, device.Audit{}); err != nil {
+	if _, _, err := c.Put(t.Context(), &definition.Dashboard{Name: "d"}, device.Audit{}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.Picture("d", "plan"); !errors.Is(err, device.ErrNoObject) {
@@ -102,10 +102,10 @@ func TestANewerFormatIsKeptUntilItIsDeleted(t *testing.T) {
 	if list, err := c.List(t.Context()); err != nil || len(list) != 1 || list[0].Name != "d" || list[0].Err == nil {
 		t.Errorf("the list is %+v (%v)", list, err)
 	}
-	if _, _, err := c.Put(t.Context(), &definition.Dashboard{Name: "d"}, Condition{}, device.Audit{}); !errors.Is(err, rest.ErrConflict) {
+	if _, _, err := c.Put(t.Context(), &definition.Dashboard{Name: "d"}, device.Audit{}); !errors.Is(err, rest.ErrConflict) {
 		t.Errorf("replacing it gave %v", err)
 	}
-	if err := c.Delete(t.Context(), "d", Condition{}, device.Audit{}); err != nil || c.Cached("d") != nil {
+	if err := c.Delete(t.Context(), "d", device.Audit{}); err != nil || c.Cached("d") != nil {
 		t.Errorf("deleting it gave %v", err)
 	}
 }
@@ -113,12 +113,12 @@ func TestANewerFormatIsKeptUntilItIsDeleted(t *testing.T) {
 func TestTheNumberOfDashboardsIsLimited(t *testing.T) {
 	c, _ := newCatalog()
 	for i := range MaxDashboards + 1 {
-		_, _, err := c.Put(t.Context(), &definition.Dashboard{Name: fmt.Sprint(i)}, Condition{}, device.Audit{})
+		_, _, err := c.Put(t.Context(), &definition.Dashboard{Name: fmt.Sprint(i)}, device.Audit{})
 		if errors.Is(err, rest.ErrConflict) != (i == MaxDashboards) {
 			t.Fatalf("dashboard %d: %v", i, err)
 		}
 	}
-	if _, _, err := c.Put(t.Context(), &definition.Dashboard{Name: "0", Title: "new"}, Condition{}, device.Audit{}); err != nil {
+	if _, _, err := c.Put(t.Context(), &definition.Dashboard{Name: "0", Title: "new"}, device.Audit{}); err != nil {
 		t.Errorf("a change at the limit: %v", err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/dashboards/definition"
 )
 
@@ -98,12 +99,16 @@ func (c *Catalog) PutPicture(ctx context.Context, dashboard, name string, p Pict
 	}
 	key, value := pictureKey(dashboard, name), rest.Marshal(storedPicture{pictureVersion, p})
 	return c.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		e := entryIn(values, dashboard)
+		var old *resource.Resource
+		if values[key] != nil {
+			old = &resource.Resource{ETag: resource.Sum(values[key])}
+		}
+		e, stale := entryIn(values, dashboard), resource.RequestOf(ctx).Check(resource.Ref{Kind: "picture", Name: name}, old)
 		switch {
 		case e == nil:
 			return nil, NotFound(dashboard)
-		case e.Err != nil:
-			return nil, e.Err
+		case e.Err != nil || stale != nil:
+			return nil, cmp.Or(e.Err, stale)
 		case bytes.Equal(values[key], value):
 			return nil, nil
 		}

@@ -25,6 +25,7 @@ func (h *handler) getPicture(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	rest.SetETag(c.W.Header(), picture.File(e.Name, pictureOf(c)).Sum)
 	return c.Reply(http.StatusOK, rest.Marshal(picture))
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/dashboards/catalog"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/panels"
@@ -64,11 +65,11 @@ func Routes(o Options) []rest.Route {
 	return []rest.Route{
 		{Method: "GET", Path: "dashboards", Name: "list_dashboards", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.list},
 		{Method: "GET", Path: "dashboards/{name}", Name: "get_dashboard", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.get},
-		{Method: "PUT", Path: "dashboards/{name}", Name: "put_dashboard", Right: users.Operate, Handle: h.put},
-		{Method: "DELETE", Path: "dashboards/{name}", Name: "delete_dashboard", Right: users.Operate, Handle: h.delete},
+		{Method: "PUT", Path: "dashboards/{name}", Name: "put_dashboard", Right: users.Operate, Edits: true, Handle: h.put},
+		{Method: "DELETE", Path: "dashboards/{name}", Name: "delete_dashboard", Right: users.Operate, Edits: true, Handle: h.delete},
 		{Method: "POST", Path: "dashboards/{name}/data", Name: "dashboard_data", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.data},
 		{Method: "GET", Path: "dashboards/{name}/pictures/{picture}", Name: "get_dashboard_picture", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.getPicture},
-		{Method: "PUT", Path: "dashboards/{name}/pictures/{picture}", Name: "put_dashboard_picture", Right: users.Operate, Handle: h.putPicture},
+		{Method: "PUT", Path: "dashboards/{name}/pictures/{picture}", Name: "put_dashboard_picture", Right: users.Operate, Edits: true, Handle: h.putPicture},
 		{Method: "POST", Path: "dashboard-preview", Name: "preview_dashboard", Right: users.ReadTopics, Group: rest.Filtered, Handle: h.preview},
 	}
 }
@@ -187,9 +188,12 @@ func (h *handler) put(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	stored, created, err := h.Catalog.Put(ctx, &d, conditionOf(c), c.Audit)
+	stored, created, err := h.Catalog.Put(ctx, &d, c.Audit)
 	if err != nil {
 		return err
+	}
+	if resource.RequestOf(ctx).DryRun {
+		return c.Reply(http.StatusOK, rest.Marshal(Response{Dashboard: d, Warnings: h.Warnings(stored)}))
 	}
 	status := http.StatusOK
 	if created {
@@ -199,12 +203,8 @@ func (h *handler) put(ctx context.Context, c *rest.Call) error {
 }
 
 func (h *handler) delete(ctx context.Context, c *rest.Call) error {
-	if err := h.Catalog.Delete(ctx, nameOf(c), conditionOf(c), c.Audit); err != nil {
+	if err := h.Catalog.Delete(ctx, nameOf(c), c.Audit); err != nil {
 		return err
 	}
 	return c.Empty(http.StatusNoContent)
-}
-
-func conditionOf(c *rest.Call) catalog.Condition {
-	return catalog.Condition{ETag: rest.IfMatch(c.R.Header), Absent: c.R.Header.Get("If-None-Match") == "*"}
 }

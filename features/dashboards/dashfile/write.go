@@ -3,36 +3,56 @@ package dashfile
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/dashboards/definition"
 )
 
 // Format returns the file of a normalized dashboard. It leaves out the values that are defaults.
-//
-// The nodes are made from the dashboard's JSON, because the YAML library would choose a block for every
-// text with several lines, and its blocks lose white space at the start of a text.
 func Format(d *definition.Dashboard) ([]byte, error) {
-	tokens := json.NewDecoder(bytes.NewReader(rest.Marshal(d.Brief())))
-	tokens.UseNumber()
-	var out bytes.Buffer
-	root, err := nextNode(tokens)
-	if err == nil {
-		arrange(root)
-		encoder := yaml.NewEncoder(&out)
-		encoder.SetIndent(2)
-		err = errors.Join(encoder.Encode(root), encoder.Close())
+	root, err := nodesOf(d.Brief())
+	if err != nil {
+		return nil, err
 	}
+	return []byte(resource.Encode(root)), nil
+}
+
+// Describe returns a normalized dashboard as a resource, without its pictures.
+func Describe(d *definition.Dashboard) *resource.Resource {
+	r := &resource.Resource{Ref: resource.Dashboard.Named(d.Name), Uses: d.Links}
+	root, err := nodesOf(d.Bare())
+	if err != nil {
+		r.Problem = err.Error()
+		return r
+	}
+	filled := &yaml.Node{Kind: yaml.MappingNode}
+	for pair := range slices.Chunk(root.Content, 2) {
+		if pair[1].Value != "" || len(pair[1].Content) > 0 {
+			filled.Content = append(filled.Content, pair...)
+		}
+	}
+	r.YAML = resource.Encode(filled)
+	return r
+}
+
+// nodesOf makes the nodes from the dashboard's JSON, because the YAML library would choose a block for every
+// text with several lines, and its blocks lose white space at the start of a text.
+func nodesOf(d definition.Dashboard) (*yaml.Node, error) {
+	tokens := json.NewDecoder(bytes.NewReader(rest.Marshal(d)))
+	tokens.UseNumber()
+	root, err := nextNode(tokens)
 	if err != nil {
 		return nil, fmt.Errorf("cannot write the dashboard %s as YAML: %w", d.Name, err)
 	}
-	return out.Bytes(), nil
+	arrange(root)
+	return root, nil
 }
 
 // nextNode reads a JSON value, and keeps the order of its members.

@@ -1,6 +1,7 @@
 package definition
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -162,6 +163,33 @@ func (d *Dashboard) Brief() Dashboard {
 		}
 	}
 	return brief
+}
+
+// Bare is like Brief, and also leaves out the default title and range, and the numbered IDs of panels.
+func (d *Dashboard) Bare() Dashboard {
+	bare, taken := d.Brief(), map[string]bool{}
+	if d.Title == d.Name {
+		bare.Title = ""
+	}
+	if d.Range == defaultRange {
+		bare.Range = ""
+	}
+	for i := range d.Panels {
+		if d.Panels[i].ID == d.Panels[i].freeID(taken) {
+			bare.Panels[i].ID = ""
+		}
+		taken[d.Panels[i].ID] = true
+	}
+	return bare
+}
+
+// freeID returns the default ID, with a number if that ID is taken.
+func (p *Panel) freeID(taken map[string]bool) string {
+	id := p.defaultID()
+	for n := 2; taken[id]; n++ {
+		id = fmt.Sprintf("%s-%d", p.defaultID(), n)
+	}
+	return id
 }
 
 // defaultID returns the words of the title joined by hyphens, or the kind if there are none.

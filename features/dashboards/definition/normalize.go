@@ -89,10 +89,7 @@ func (d *Dashboard) NormalizeLayout() error {
 	}
 	for i := range d.Panels {
 		if p := &d.Panels[i]; p.ID == "" {
-			p.ID = p.defaultID()
-			for n := 2; taken[p.ID]; n++ {
-				p.ID = fmt.Sprintf("%s-%d", p.defaultID(), n)
-			}
+			p.ID = p.freeID(taken)
 			taken[p.ID] = true
 		}
 	}

@@ -23,17 +23,23 @@ func (q *Query) IsPostgres() bool { return q.Dialect == pastsql.Postgres }
 // UsesPostgres reports whether any query of the dashboard is in PostgreSQL's dialect.
 func (d *Dashboard) UsesPostgres() bool { return slices.ContainsFunc(d.queries(), (*Query).IsPostgres) }
 
-// inspectPostgres compiles a query before the columns of its tables are known. If a mistake may be due to those
-// columns, the run has to find the mistake, and the result has only its Sources.
-func (q *Query) inspectPostgres(lookup Lookup) (*past.Query, error) {
-	var sources []string // stays empty if the text cannot be parsed
-	compiled, err := q.CompileSQL(lookup, past.CompileOptions{Tables: func(name string) (sql.SourceTable, error) {
+// compilePostgres compiles a query before the columns of its tables are known. It returns the sources even with
+// an error, unless the text cannot be parsed.
+func (q *Query) compilePostgres(lookup Lookup) (compiled *past.Query, sources []string, err error) {
+	compiled, err = q.CompileSQL(lookup, past.CompileOptions{Tables: func(name string) (sql.SourceTable, error) {
 		if strings.EqualFold(name, "twins") {
 			name = syntax.TwinsSource
 		}
 		sources = append(sources, name)
 		return sql.NewSourceTable(name, nil), nil
 	}})
+	return compiled, sources, err
+}
+
+// inspectPostgres is like compilePostgres. If a mistake may be due to the unknown columns, the run has to find the
+// mistake, and the result has only its Sources.
+func (q *Query) inspectPostgres(lookup Lookup) (*past.Query, error) {
+	compiled, sources, err := q.compilePostgres(lookup)
 	hasStar := sources != nil && starItem.MatchString(q.SQL)
 	if hasStar || (err != nil && sources != nil && !slices.Equal(sources, []string{sql.DevicesSource})) {
 		return &past.Query{Sources: sources}, nil

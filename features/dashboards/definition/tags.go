@@ -8,9 +8,9 @@ import (
 // Tags compiles the queries of a dashboard, and returns the tags that they read.
 func (d *Dashboard) Tags() (all protect.Tags, err error) {
 	for _, q := range d.queries() {
-		tags, err := d.tagsOf(q, 1.0)
+		tags, err := q.tags(d.examples(1.0))
 		if err != nil {
-			tags, err = d.tagsOf(q, "a")
+			tags, err = q.tags(d.examples("a"))
 		}
 		if err != nil {
 			return nil, err
@@ -20,14 +20,17 @@ func (d *Dashboard) Tags() (all protect.Tags, err error) {
 	return all, nil
 }
 
-// tagsOf gives each variable an example as planPanel does, because All would remove its comparisons.
-func (d *Dashboard) tagsOf(q *Query, unknown any) (protect.Tags, error) {
-	lookup := func(name string) (any, error) {
+// examples gives each variable an example as planPanel does, because All would remove its comparisons.
+func (d *Dashboard) examples(unknown any) Lookup {
+	return func(name string) (any, error) {
 		if v := d.Variable(name); v != nil {
 			return v.example(unknown), nil
 		}
 		return 60.0, nil // @bucket
 	}
+}
+
+func (q *Query) tags(lookup Lookup) (protect.Tags, error) {
 	switch {
 	case q.IsPostgres():
 		return q.postgresTags(lookup)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/devicetypes/definition"
-	"github.com/gemello/gemello/sql/pipeline"
 )
 
 func plugType() *definition.Type {
@@ -87,31 +86,6 @@ func TestATypeThatARuleCannotSelectGivesNoAdvice(t *testing.T) {
 		plug.Devices = c.ofType
 		if got := ForRule(plug, &alarm.Rule{Name: "r", When: "power = 'OFF'", Devices: c.ofRule}); (got != nil) != c.warns {
 			t.Errorf("the type selects %s, and the rule %s: got %q", c.ofType, c.ofRule, got)
-		}
-	}
-}
-
-func TestALostFieldNamesItsReaders(t *testing.T) {
-	t.Parallel()
-	d := pipeline.Default()
-	d.Name, d.Query = "load", "SELECT watts INTO o FROM devices"
-	rules := []alarm.Stored{
-		{Rule: alarm.Rule{Name: "off", When: "NOT POWER"}},
-		{Rule: alarm.Rule{Name: "others", When: "power", Devices: "tags.model = 'fan'"}},
-		{Rule: alarm.Rule{Name: "rows", When: "power", Topic: "o"}},
-	}
-	renamed, recased := plugType(), plugType()
-	renamed.Fields[0].Name, recased.Fields[0].Name = "relay", "Power"
-	for want, now := range map[string]*definition.Type{
-		"": recased, "the alarm rule off reads power;": renamed, "the pipeline load reads watts;the alarm rule off reads power;": nil,
-	} {
-		got := ""
-		for _, warning := range LostFields(plugType(), now, []pipeline.Definition{d}, rules) {
-			reader, _, _ := strings.Cut(warning, ", which the type plug no longer provides")
-			got += reader + ";"
-		}
-		if got != want {
-			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -48,23 +48,7 @@ func sameValues(a, b *definition.Field) bool {
 }
 
 // Readers returns a sentence for each pipeline and rule that reads some of the changed fields.
-func Readers(changed []string, running []pipeline.Definition, rules []alarm.Stored) []string {
-	return describeReaders(changed, running, rules, "which the type changes for new messages")
-}
-
-// LostFields returns a warning for each pipeline and rule that reads a field which a type has lost. old is
-// nil for a new type, and now is nil for a deleted type.
-func LostFields(old, now *definition.Type, running []pipeline.Definition, rules []alarm.Stored) []string {
-	if old == nil {
-		return nil
-	}
-	lost := slices.DeleteFunc(old.FieldNames(), func(name string) bool { return now != nil && now.Field(name) != nil })
-	rules = slices.DeleteFunc(slices.Clone(rules), func(r alarm.Stored) bool { return !mayWatch(&r.Rule, old) })
-	return describeReaders(lost, running, rules, "which the type "+old.Name+" no longer provides; unless the devices send that name themselves, the value is now NULL")
-}
-
-// describeReaders returns a sentence with a given ending for each pipeline and rule that reads some of the fields.
-func describeReaders(changed []string, running []pipeline.Definition, rules []alarm.Stored, ending string) (list []string) {
+func Readers(changed []string, running []pipeline.Definition, rules []alarm.Stored) (list []string) {
 	if len(changed) == 0 {
 		return nil
 	}
@@ -73,7 +57,7 @@ func describeReaders(changed []string, running []pipeline.Definition, rules []al
 			return !slices.ContainsFunc(queries, func(q *sql.Query) bool { return q.FromDevices && q.ReadsMember(name) })
 		})
 		if len(names) > 0 {
-			list = append(list, fmt.Sprintf("%s reads %s, %s", reader, strings.Join(names, ", "), ending))
+			list = append(list, fmt.Sprintf("%s reads %s, which the type changes for new messages", reader, strings.Join(names, ", ")))
 		}
 	}
 	for i := range running {

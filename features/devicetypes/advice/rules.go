@@ -5,14 +5,14 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/device/alarm"
-	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/devicetypes/definition"
 )
 
 // ForRule returns the ways in which a type can make an alarm rule wrong.
 func ForRule(t *definition.Type, r *alarm.Rule) []string {
 	x := compile(r, r.When)
-	if x == nil || !mayWatch(r, t) {
+	if x == nil || !resource.MayOverlap(r.Devices, t.Devices) {
 		return nil
 	}
 	warnings := misfits(t, r.Name, "when", x)
@@ -26,17 +26,4 @@ func ForRule(t *definition.Type, r *alarm.Rule) []string {
 			"if the devices upload late, apply the rule with --timestamp-by '$time'", r.Name, t.Name))
 	}
 	return warnings
-}
-
-// mayWatch reports whether a rule may select a device of a type, now or later.
-func mayWatch(r *alarm.Rule, t *definition.Type) bool {
-	if r.Devices == "" {
-		return true
-	}
-	ofRule, err := query.ParseCondition(r.Devices)
-	if err != nil {
-		return true
-	}
-	ofType, err := query.ParseCondition(t.Devices)
-	return err != nil || !ofRule.Excludes(ofType)
 }

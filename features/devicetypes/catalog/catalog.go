@@ -1,11 +1,11 @@
 package catalog
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
-	"strings"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,7 +13,10 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/devicetypes/definition"
+	"github.com/gemello/gemello/features/devicetypes/typefile"
+	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -83,18 +86,29 @@ func NotFound(name string) error {
 	return fmt.Errorf("%w: the device type %.64q does not exist; to see the hub's types, run 'gemello type list'", device.ErrNoObject, name)
 }
 
-// What [Catalog.Put] has done.
-const (
-	Created   = "created"
-	Updated   = "updated"
-	Unchanged = "unchanged"
-)
-
-// Condition is what a change expects of the stored type. The zero value expects nothing.
-type Condition struct {
-	ETag   string // "*" matches any type that exists
-	Absent bool
+func collection() *settings.Collection[*Entry] {
+	return &settings.Collection[*Entry]{
+		Kind: resource.Type, Prefix: Prefix, Object: "types/", NotFound: NotFound, Limit: MaxTypes,
+		Full:   fmt.Errorf("%w: the hub already has %d types, which is the limit; delete one first", rest.ErrConflict, MaxTypes),
+		Decode: func(name string, value []byte) (*Entry, error) { return decode(name, value), nil },
+		Encode: func(e *Entry) ([]byte, error) { return e.value, nil },
+		Same: func(old, next *Entry) bool {
+			a, b := typefile.Describe(old.Type, old.SQLRules), typefile.Describe(next.Type, cmp.Or(next.Rules, old.SQLRules))
+			return old.Err == nil && b.Problem == "" && a.YAML == b.YAML && slices.Equal(a.Files, b.Files)
+		},
+		Describe: func(e *Entry) *resource.Resource {
+			r := typefile.Describe(e.Type, e.SQLRules)
+			r.ETag = e.ETag
+			if e.Err != nil {
+				r.Problem = e.Err.Error()
+			}
+			return r
+		},
+	}
 }
+
+// Source lists the types as resources.
+func (c *Catalog) Source() resource.Source { return collection().Source(c.settings, users.ReadHub) }
 
 // sqlRules returns the version for a changed type. During a rolling upgrade that is not the newest version,
 // because the earlier nodes could not use such a type. All nodes with types know windows.Rules5.
@@ -105,56 +119,31 @@ func (c *Catalog) sqlRules() windows.Rules {
 }
 
 // Put stores a type that compiles. It returns what it has done, and the type that was stored before, or nil.
-func (c *Catalog) Put(ctx context.Context, t *definition.Type, expect Condition, by device.Audit) (result string, old *Entry, err error) {
-	value := rest.Marshal(Stored{formatVersion, rand.Text()[:16], c.now().UTC().Truncate(time.Millisecond), c.sqlRules(), *t})
-	if len(value) > definition.MaxBytes {
-		return "", nil, fmt.Errorf("%w: the type has more than %d KiB with its decoders; split it into several types", device.ErrArgument, definition.MaxBytes>>10)
+func (c *Catalog) Put(ctx context.Context, t *definition.Type, by device.Audit) (effect *resource.Effect, old *Entry, err error) {
+	if t.Rules > c.sqlRules() {
+		return nil, nil, fmt.Errorf("%w: not all nodes know version %d of the SQL rules; finish the upgrade, or remove sql_rules", rest.ErrConflict, t.Rules)
 	}
-	err = c.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+	stored := Stored{formatVersion, rand.Text()[:16], c.now().UTC().Truncate(time.Millisecond), cmp.Or(t.Rules, c.sqlRules()), *t}
+	value := rest.Marshal(stored)
+	if len(value) > definition.MaxBytes {
+		return nil, nil, fmt.Errorf("%w: the type has more than %d KiB with its decoders; split it into several types", device.ErrArgument, definition.MaxBytes>>10)
+	}
+	err = c.settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, err error) {
 		if old = nil; values[Prefix+t.Name] != nil {
 			old = decode(t.Name, values[Prefix+t.Name])
 		}
-		action := "change"
-		switch result = Updated; {
-		case expect.Absent && old != nil:
-			return nil, fmt.Errorf("a type named %s already exists; choose another name%.0w", t.Name, device.ErrPrecondition)
-		case expect.ETag != "" && (old == nil || expect.ETag != "*" && expect.ETag != old.ETag):
-			return nil, fmt.Errorf("the type %s was changed or deleted after you loaded it; load it again and repeat your change%.0w", t.Name, device.ErrPrecondition)
-		case old == nil && count(values) >= MaxTypes:
-			return nil, fmt.Errorf("%w: the hub already has %d types, which is the limit; delete one first", rest.ErrConflict, MaxTypes)
-		case old == nil:
-			result, action = Created, "create"
-		case old.Err == nil && bytes.Equal(rest.Marshal(old.Type), rest.Marshal(t)):
-			result = Unchanged
-			return nil, nil
-		}
-		return change(t.Name, action, value, by), nil
+		effect, entries, err = collection().Put(ctx, values, t.Name, &Entry{Stored: stored, value: value}, by)
+		return entries, err
 	})
 	c.refresh()
-	return result, old, err
+	return effect, old, err
 }
 
 // Delete removes a type.
 func (c *Catalog) Delete(ctx context.Context, name string, by device.Audit) error {
 	defer c.refresh()
 	return c.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		if values[Prefix+name] == nil {
-			return nil, NotFound(name)
-		}
-		return change(name, "delete", nil, by), nil
+		_, entries, err := collection().Delete(ctx, values, name, by)
+		return entries, err
 	})
-}
-
-func count(values map[string][]byte) (n int) {
-	for key := range values {
-		if strings.HasPrefix(key, Prefix) {
-			n++
-		}
-	}
-	return n
-}
-
-func change(name, action string, value []byte, by device.Audit) []settings.Entry {
-	key := Prefix + name
-	return []settings.Entry{{Key: key, Value: value, Audit: &device.SettingChange{Setting: key, Action: action, Object: "types/" + name, Audit: by}}}
 }

@@ -26,7 +26,7 @@ type Stored struct {
 	Version int       `json:"version"`
 	ETag    string    `json:"etag"`
 	Updated time.Time `json:"updated"`
-	// SQLRules keeps an upgrade from changing the meaning of the type's expressions.
+	// SQLRules keeps an upgrade from changing the meaning of the type's expressions. In JSON, it hides Type.Rules.
 	SQLRules windows.Rules `json:"sqlRules"`
 	definition.Type
 }

@@ -250,10 +250,10 @@ func Build(d *definition.Type, load func(*sql.UserFunction) error) (*Type, error
 	}
 	for i := range d.Drivers {
 		if code := d.Drivers[i].Decoder; code != "" {
-			if err := load(sql.NewDecoder(string(code), windows.NewestRules)); err != nil {
+			if err := load(sql.NewDecoder(string(code), d.Rules.OrNewest())); err != nil {
 				return nil, definition.Invalid(definition.InDriver(i, "decoder"), "cannot load the decoder: %w", err)
 			}
 		}
 	}
-	return Compile(d, windows.NewestRules)
+	return Compile(d, d.Rules.OrNewest())
 }

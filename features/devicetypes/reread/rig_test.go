@@ -97,7 +97,7 @@ func (r *rig) tag(i int, tags string) {
 func (r *rig) apply(fields, drivers string) int {
 	t, err := typefile.Parse("th.yaml", fmt.Appendf(nil, "devices: tags.model = 'th'\nfields: {%s}\ndrivers: [%s]", fields, drivers), typefile.Options{Load: func(*sql.UserFunction) error { return nil }})
 	r.must(err)
-	_, old, err := r.s.Catalog.Put(r.t.Context(), t.Type, catalog.Condition{}, device.Audit{})
+	_, old, err := r.s.Catalog.Put(r.t.Context(), t.Type, device.Audit{})
 	r.must(err)
 	return len(r.s.Applied(r.t.Context(), "th", old))
 }

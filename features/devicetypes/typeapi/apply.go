@@ -11,8 +11,8 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/devicetypes/advice"
-	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/features/devicetypes/typefile"
@@ -92,23 +92,32 @@ func (h *handler) put(ctx context.Context, c *rest.Call) error {
 				return err
 			}
 		}
-		expect := catalog.Condition{ETag: rest.IfMatch(c.R.Header), Absent: c.R.Header.Get("If-None-Match") == "*"}
-		result, old, err := h.Catalog.Put(ctx, t.Type, expect, c.Audit)
+		effect, old, err := h.Catalog.Put(ctx, t.Type, c.Audit)
 		if err != nil {
 			return err
 		}
-		status, before := http.StatusCreated, (*definition.Type)(nil)
-		if old != nil {
-			status, before = http.StatusOK, &old.Type
+		dryRun := resource.RequestOf(ctx).DryRun
+		status, before := http.StatusOK, (*definition.Type)(nil)
+		switch {
+		case effect.Result == resource.Unchanged:
+			before = t.Type // the stored type may spell out a default
+		case old != nil:
+			before = &old.Type
+		case !dryRun:
+			status = http.StatusCreated
 		}
 		running, rules := h.Readers()
-		readers := advice.Readers(advice.ChangedFields(before, t.Type), running, rules)
-		warnings := append(h.warnings(ctx, t, rules), advice.LostFields(before, t.Type, running, rules)...)
-		warnings = append(warnings, advice.ChangedWrites(before, t.Type)...)
-		if h.Rereads != nil {
+		changed := advice.ChangedFields(before, t.Type)
+		readers := advice.Readers(changed, running, rules)
+		effect.Costs = readers
+		if old != nil && len(changed) > 0 {
+			effect.Costs = append(effect.Costs, "stored messages keep their readings until you run 'gemello type reread "+t.Name+"'")
+		}
+		warnings := append(h.warnings(ctx, t, rules), advice.ChangedWrites(before, t.Type)...)
+		if h.Rereads != nil && !dryRun {
 			warnings = append(warnings, h.Rereads.Applied(ctx, t.Name, old)...)
 		}
-		return c.Reply(status, rest.Marshal(Applied{t.Name, result, append([]string{}, readers...), warnings}))
+		return c.Reply(status, rest.Marshal(Applied{t.Name, effect.Result, append([]string{}, readers...), warnings}))
 	})
 }
 

@@ -9,14 +9,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/latest"
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/features/devicetypes/advice"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/driver/script"
@@ -76,8 +75,8 @@ func Routes(o Options) []rest.Route {
 	return []rest.Route{
 		{Method: "GET", Path: "types", Name: "list_types", Right: users.ReadHub, Group: rest.Filtered, Handle: h.list},
 		{Method: "GET", Path: "types/{name}", Name: "get_type", Right: users.ReadHub, Group: rest.Filtered, Handle: h.get},
-		{Method: "PUT", Path: "types/{name}", Name: "put_type", Right: users.Operate, Handle: h.put},
-		{Method: "DELETE", Path: "types/{name}", Name: "delete_type", Right: users.Operate, Handle: h.delete},
+		{Method: "PUT", Path: "types/{name}", Name: "put_type", Right: users.Operate, Edits: true, Handle: h.put},
+		{Method: "DELETE", Path: "types/{name}", Name: "delete_type", Right: users.Operate, Edits: true, Handle: h.delete},
 		{Method: "POST", Path: "type-preview", Name: "preview_type", Right: users.Operate, Handle: h.preview},
 		{Method: "GET", Path: "type-samples", Name: "list_type_samples", Right: users.ReadHub, Handle: h.samples},
 		{Method: "GET", Path: "type-suggestion", Name: "suggest_type", Right: users.ReadHub, Handle: h.suggestion},
@@ -169,17 +168,10 @@ func (h *handler) get(ctx context.Context, c *rest.Call) error {
 }
 
 func (h *handler) delete(ctx context.Context, c *rest.Call) error {
-	set, err := h.Catalog.Load(ctx)
-	if err != nil {
-		return err
-	}
 	if err := h.Catalog.Delete(ctx, nameOf(c), c.Audit); err != nil {
 		return err
 	}
-	if old := set.Named(nameOf(c)); old != nil {
-		running, rules := h.Readers()
-		export.SetWarnings(c.W.Header(), export.LostInput, advice.LostFields(&old.Type, nil, running, rules))
-	}
+	resource.RequestOf(ctx).Effect(resource.Type.Named(nameOf(c))).Costs = []string{"stored messages keep their readings, but the type reads no new messages"}
 	return c.Empty(http.StatusNoContent)
 }
 

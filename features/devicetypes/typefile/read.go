@@ -22,6 +22,7 @@ import (
 	"github.com/gemello/gemello/internal/yamlerror"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 )
 
 // MaxFile leaves room for comments and indentation.
@@ -38,11 +39,15 @@ type Options struct {
 // Parse returns the compiled type in a file's content. A type without a name is named after its file. An
 // error wraps device.ErrArgument.
 func Parse(path string, content []byte, o Options) (*driver.Type, error) {
+	return ParseInto(&definition.Type{Name: strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))}, path, content, o)
+}
+
+// ParseInto is like [Parse] for a type that has its default name. After an error, t has all of its fields or none.
+func ParseInto(t *definition.Type, path string, content []byte, o Options) (*driver.Type, error) {
 	root, err := parseDocument(content)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w%.0w", path, err, device.ErrArgument)
 	}
-	t := &definition.Type{Name: strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))}
 	compiled, err := build(root, t, o)
 	if e, ok := errors.AsType[*definition.Error](err); ok {
 		return nil, fmt.Errorf("%s:%d: %w", path, lineOf(root, e.Path), err)
@@ -149,7 +154,7 @@ func decodeValue(n *yaml.Node, into any, path []string) error {
 		if n.Kind == yaml.ScalarNode {
 			n = &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{n}}
 		}
-	case *int:
+	case *int, *windows.Rules:
 		if expected = "a whole number"; n.Tag == "!!float" { // the library would drop the fraction
 			return definition.Invalid(path, "expected %s", expected)
 		}
@@ -181,6 +186,7 @@ func decodeFields(n *yaml.Node, fields *[]definition.Field) error {
 		if settings := resolve(pair[1]); settings.Kind == yaml.ScalarNode {
 			f.Kind = definition.Kind(settings.Value)
 		} else if err := decodeMapping(settings, &f, []string{"fields", f.Name}); err != nil {
+			*fields = nil
 			return err
 		}
 		*fields = append(*fields, f)
