@@ -13,10 +13,12 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/apitest"
+	"github.com/gemello/gemello/api/resourceapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/driver/script"
 	"github.com/gemello/gemello/features/devicetypes/intake"
@@ -25,6 +27,7 @@ import (
 	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 )
 
 var (
@@ -52,8 +55,10 @@ func newRig(t *testing.T) *rig {
 	r := &rig{t: t, methodStatus: 200}
 	engine := script.NewEngine()
 	t.Cleanup(engine.Close)
+	store := &memorySettings{values: map[string][]byte{}}
+	types := catalog.New(store, r.past.Now)
 	routes := Routes(Options{
-		Catalog: catalog.New(&memorySettings{values: map[string][]byte{}}, r.past.Now),
+		Catalog: types,
 		Engine:  engine, Fleet: r, Groups: &r.groups, Past: &r.past, Forward: r.forward,
 		Ready:    func() error { return r.notReady },
 		Upgraded: func() error { return r.notUpgraded },
@@ -69,7 +74,8 @@ func newRig(t *testing.T) *rig {
 	})
 	admin, err := api.NewAdmin(api.AdminOptions{
 		Token: apitest.Token, Hosts: []string{"localhost"}, HubName: "gemello", Users: &apitest.MemoryUsers{}, Groups: &r.groups,
-		Routes: func(*api.Admin) []rest.Route { return routes },
+		Resources: resourceapi.Catalog{Settings: store, Sources: []resource.Source{types.Source(), {Kind: resource.Pipeline, Right: users.ReadHub, List: listPipelines}}},
+		Routes:    func(*api.Admin) []rest.Route { return routes },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -81,6 +87,14 @@ func newRig(t *testing.T) *rig {
 		}
 	})
 	return r
+}
+
+func listPipelines(context.Context, users.User) ([]*resource.Resource, error) {
+	reader := func(name, devices string) *resource.Resource {
+		uses := resource.Uses{Reads: []resource.Link{{Ref: resource.Topic.Named(resource.Devices), Field: "temp", Devices: devices}}}
+		return &resource.Resource{Ref: resource.Pipeline.Named(name), Uses: func() resource.Uses { return uses }}
+	}
+	return []*resource.Resource{reader("warm", ""), reader("weak", "tags.model = 'fan'")}, nil
 }
 
 // expect makes a request such as "GET /types" as the admin, and checks the response as apitest.Expect does.
@@ -140,12 +154,20 @@ func (m *memorySettings) Version() uint64                     { return m.version
 func (m *memorySettings) NextChange() <-chan struct{}         { return nil }
 func (m *memorySettings) CatchUpShared(context.Context) error { return nil }
 
-func (m *memorySettings) WithPrefix(string) (map[string][]byte, uint64) {
+func (m *memorySettings) Origins() map[resource.Ref]resource.Origin { return nil }
+
+func (m *memorySettings) WithPrefix(prefix string) (map[string][]byte, uint64) {
+	if prefix == settings.Rules {
+		return map[string][]byte{prefix: settings.RulesEntry(uint32(windows.NewestRules)).Value}, m.version
+	}
 	return maps.Clone(m.values), m.version
 }
 
-func (m *memorySettings) Transact(_ context.Context, change func(map[string][]byte) ([]settings.Entry, error)) error {
+func (m *memorySettings) Transact(ctx context.Context, change func(map[string][]byte) ([]settings.Entry, error)) error {
 	entries, err := change(m.values)
+	if resource.RequestOf(ctx).DryRun {
+		return err
+	}
 	for _, e := range entries {
 		if e.Value == nil {
 			delete(m.values, e.Key)

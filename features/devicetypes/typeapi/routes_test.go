@@ -52,13 +52,34 @@ func TestATypeIsCreatedChangedAndDeleted(t *testing.T) {
 	apitest.Expect(t, r.As(apitest.Token, "PUT", "types/heater", changed, "If-None-Match", "*"), 412)
 	apitest.Expect(t, r.As(apitest.Token, "PUT", "types/heater", changed, "If-Match", etag), 200, `"updated"`, "warm")
 	apitest.Expect(t, r.As(apitest.Token, "PUT", "types/heater", heater, "If-Match", etag), 412)
+	apitest.Expect(t, r.As(apitest.Token, "DELETE", "types/heater", "", "If-Match", etag), 412)
 
-	const lost = `"code":"lost-input","message":"the pipeline warm reads temp, which the type heater no longer provides`
+	const lost = `"code":"lost-input","message":"the pipeline warm reads the field temp of devices, which the type heater no longer provides`
 	if got := r.expect("DELETE /types/heater", "", 204).Header().Get("x-gemello-warnings"); !strings.Contains(got, lost) {
 		t.Errorf("the deletion has the warnings %q", got)
 	}
 	r.expect("DELETE /types/heater", "", 404)
 	r.expect("GET /types/heater", "", 404)
+}
+
+func TestADryRunNamesTheReadersOfALostField(t *testing.T) {
+	r := newRig(t)
+	const plug = `{"devices":"tags.model = 'plug'","fields":[{"name":"%s","type":"number"}]}`
+	r.expect("PUT /types/plug", fmt.Sprintf(plug, "temp"), 201)
+	r.expect("PUT /types/plug?dryRun=true", fmt.Sprintf(plug, "Temp"), 200, `"updated"`, "!breaks")
+	r.expect("PUT /types/plug?dryRun=true", fmt.Sprintf(plug, "heat"), 200, `"breaks":["the pipeline warm`, "!weak", `"costs":["the pipeline warm`, "type reread plug")
+	r.expect("DELETE /types/plug?dryRun=true", "", 200, `"breaks":["the pipeline warm`, "!weak")
+	r.expect("PUT /types/plug", fmt.Sprintf(plug, "temp"), 200, `"unchanged"`, "!costs")
+}
+
+func TestATypeKeepsOlderRulesUntilItChanges(t *testing.T) {
+	r := newRig(t)
+	r.expect("PUT /types/heater", heaterWith(`"sqlRules":99`), 400, "sql_rules")
+	r.expect("PUT /types/heater", heaterWith(`"sqlRules":5`), 201)
+	r.expect("PUT /types/heater", heater, 200, `"unchanged"`)
+	r.expect("GET /resources/type/heater", "", 200, "sql_rules: 5")
+	r.expect("PUT /types/heater?dryRun=true", heaterWith(`"sqlRules":6`), 200, `"updated"`)
+	r.expect("PUT /types/heater", heaterWith(`"priority":1`), 200, `{"key":"sql_rules","from":"5","to":""}`)
 }
 
 func TestARefusedTypeIsNotStored(t *testing.T) {
