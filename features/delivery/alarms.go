@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -35,7 +36,7 @@ func (m *Manager) setAlarmTopic(c *change) error {
 // ensureAlarmTopic creates the topic of an alarm sink. Until the hub has claimed the name, the topic
 // could be that of a user, whose rows must not pass for alarms.
 func (m *Manager) ensureAlarmTopic(ctx context.Context, c *change) error {
-	if !c.Alarms {
+	if !c.Alarms || resource.RequestOf(ctx).DryRun {
 		return nil
 	}
 	switch topic, err := m.o.Topics.EnsureAlarmTopic(ctx); {

@@ -2,9 +2,9 @@ package delivery
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub/claims"
 	"github.com/gemello/gemello/internal/users"
@@ -36,14 +37,22 @@ const (
 type change struct {
 	definition.Sink
 	restart bool // the sink gets a new ID and begins at From
+	// changesRegistry says that a folder changes the credentials of the registry, which are not stored with the sink.
+	changesRegistry bool
 
 	stored  *definition.Stored // nil: the sink is new, or its stored value cannot be decoded
 	current definition.Sink    // the definition of stored; without secrets if they cannot be opened
 	out     sinkapi.Applied
+	losses  []string // the notes that say that the position is lost
 }
 
 func (c *change) notef(format string, args ...any) {
 	c.out.Notes = append(c.out.Notes, fmt.Sprintf(format, args...))
+}
+
+func (c *change) lossf(format string, args ...any) {
+	c.notef(format, args...)
+	c.losses = append(c.losses, fmt.Sprintf(format, args...))
 }
 
 func invalidf(format string, args ...any) error {
@@ -52,16 +61,26 @@ func invalidf(format string, args ...any) error {
 
 // Apply implements sinkapi.Sinks.
 func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by device.Audit) (sinkapi.Applied, error) {
-	c := m.newChange(d, restart)
+	if err := m.o.Node.SharedSettings().CatchUpShared(ctx); err != nil {
+		return sinkapi.Applied{}, err
+	}
+	c, request := m.newChange(d, restart), resource.RequestOf(ctx)
+	if err := m.collection(false).Check(ctx, c.Name, m.o.Node.Setting(settings.Sink+c.Name)); err != nil {
+		return c.out, err
+	}
 	if err := m.setAlarmTopic(c); err != nil {
 		return c.out, err
 	}
-	c.KeepSecrets(&c.current)
+	if request.InFolder {
+		m.completeFromFolder(c, request.DryRun)
+	} else {
+		c.KeepSecrets(&c.current)
+	}
 	if c.keepsPosition() && c.From != "" && c.From != c.current.From {
 		return c.out, fmt.Errorf("%w: sink '%s' was created with from=%s and keeps its position in the topic; add --restart to begin again at %.70q, or leave out --from",
 			rest.ErrConflict, c.Name, c.current.From, c.From)
 	}
-	if c.Webhook != "" && c.Secret == "" {
+	if c.Webhook != "" && c.Secret == "" && !request.InFolder {
 		c.Secret = webhook.NewSecret()
 		c.out.Secret = c.Secret
 	}
@@ -70,14 +89,35 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 		return c.out, err
 	}
 	defer sink.Close()
-	if err := m.o.Log.CheckRead(ctx, c.Topic); err != nil {
+	if !request.InFolder || !c.isUnchanged() { // a destination that is down must not block the rest of a folder
+		if err := m.check(ctx, c, sink); err != nil {
+			return c.out, err
+		}
+	}
+	if err := m.store(ctx, c, by); err != nil {
 		return c.out, err
+	}
+	if request.DryRun {
+		c.out.Secret = "" // the real call generates another
+		c.out.Sink = sinkapi.Status{Name: c.Name, Topic: c.Topic, Kind: c.Kind(), Destination: c.Destination(), State: sinkapi.Starting}
+		return c.out, nil
+	}
+	if list := m.List(ctx, func(name, _ string) bool { return name == c.Name }); len(list) > 0 {
+		c.out.Sink = list[0]
+	}
+	return c.out, nil
+}
+
+// check verifies the topic and the destination of a prepared change, and notes what the user should know.
+func (m *Manager) check(ctx context.Context, c *change, sink sinks.Sink) error {
+	if err := m.o.Log.CheckRead(ctx, c.Topic); err != nil {
+		return err
 	}
 	if err := m.checkTopic(ctx, c); err != nil {
-		return c.out, err
+		return err
 	}
 	if advice := m.revisionAdvice(&c.Sink, c.Kind()); advice != "" && c.Kind() == definition.KindPostgres {
-		return c.out, invalidf("%s", advice)
+		return invalidf("%s", advice)
 	} else if advice != "" {
 		c.notef("%s", advice)
 	}
@@ -88,11 +128,9 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 		c.notef("this topic has the messages as they were sent, without the conversions of device types; to deliver readings, " +
 			"run gemello pipeline apply readings --query 'SELECT deviceId, $time, * INTO readings FROM devices', and give the sink --topic readings")
 	}
-	checking, cancel := context.WithTimeout(ctx, checkTimeout)
-	defer cancel()
-	if err := sink.Check(checking); err != nil {
+	if err := m.checkDestination(ctx, c, sink); err != nil {
 		// The error is not wrapped, so that a destination's timeout is not taken for one of the hub.
-		return c.out, invalidf("sink %s was not saved, because its destination (%s) failed the check: %v", c.Name, c.Destination(), err)
+		return invalidf("sink %s was not saved, because its destination (%s) failed the check: %v", c.Name, c.Destination(), err)
 	}
 	if c.Registry != "" && c.Registry != c.current.Registry {
 		c.notef("the sink first contacts the registry when it has a row to deliver; gemello sink show %s then reports any problem", c.Name)
@@ -100,19 +138,36 @@ func (m *Manager) Apply(ctx context.Context, d definition.Sink, restart bool, by
 	if c.S3SessionToken != "" {
 		c.notef("the S3 key is temporary; when the key expires, the sink waits until you apply it again with a new key")
 	}
-	if warner, ok := sink.(sinks.Warner); ok {
+	if warner, ok := sink.(sinks.Warner); ok && !resource.RequestOf(ctx).Planning() {
 		c.out.Notes = append(c.out.Notes, warner.Warnings()...)
 	}
 	if warning := m.tagWarning(&c.Sink); warning != "" {
 		c.notef("warning: %s", warning)
 	}
-	if err := m.store(ctx, c, by); err != nil {
-		return c.out, err
+	return nil
+}
+
+// checkDestination tries the connection. A dry run leaves out the parts of the check that write.
+func (m *Manager) checkDestination(ctx context.Context, c *change, sink sinks.Sink) error {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	switch request := resource.RequestOf(ctx); {
+	case !request.DryRun:
+		return sink.Check(ctx)
+	case c.Files != "":
+		c.notef("the hub checks that it can write the files only when the sink is applied")
+		return nil
+	case c.Kafka == definition.LocalKafka && request.Planning(): // an earlier step may create the target topic
+		return m.guardOf(&c.Sink)(ctx, "")
 	}
-	if list := m.List(ctx, func(name, _ string) bool { return name == c.Name }); len(list) > 0 {
-		c.out.Sink = list[0]
+	d := c.Sink
+	d.Quiet, d.AtLeastOnce = "", true // the check would create a topic, or begin a transaction
+	sink, err := m.o.Build(d)
+	if err != nil {
+		return err
 	}
-	return c.out, nil
+	defer sink.Close()
+	return sink.Check(ctx)
 }
 
 // Configure stores a sink of the node's configuration. Unlike Apply, Configure accepts a
@@ -140,6 +195,9 @@ func (m *Manager) Configure(ctx context.Context, d definition.Sink) error {
 		err = m.store(ctx, c, device.Audit{Actor: configurationActor})
 		if errors.Is(err, errChanged) && attempt < 5 { // the nodes of a cluster may start together
 			continue
+		}
+		if err == nil && c.out.Result == sinkapi.Updated {
+			c.notef("the configuration file has overwritten a different version of the sink; to keep an edit, make it in the file")
 		}
 		for _, note := range c.out.Notes {
 			m.o.Logger.Warn(note, "sink", c.Name)
@@ -177,6 +235,11 @@ func (m *Manager) newChange(d definition.Sink, restart bool) *change {
 // keepsPosition reports whether the change continues where the stored sink is.
 func (c *change) keepsPosition() bool {
 	return c.stored != nil && !c.restart && c.Topic == c.current.Topic && c.Kind() == c.stored.Kind
+}
+
+// isUnchanged reports whether a prepared change would alter nothing.
+func (c *change) isUnchanged() bool {
+	return c.keepsPosition() && !c.changesRegistry && reflect.DeepEqual(c.WithoutDefaults(), c.current.WithoutDefaults())
 }
 
 // prepare completes and validates the definition, and builds its sink.
@@ -223,6 +286,9 @@ func (m *Manager) checkTopic(ctx context.Context, c *change) error {
 		_, err := m.o.Topics.CheckAlarmTopic(ctx)
 		return err
 	}
+	if resource.RequestOf(ctx).Planning() {
+		return nil
+	}
 	err := m.o.FindTopic(ctx, c.Topic)
 	if !errors.Is(err, device.ErrNoObject) {
 		return err
@@ -267,22 +333,25 @@ func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 		}
 		m.noteBacklog(ctx, c, start)
 	}
-	c.describe()
-	key := settings.Sink + c.Name
+	c.describe(resource.RequestOf(ctx).InFolder)
+	key, collection := settings.Sink+c.Name, m.collection(false)
+	if c.restart {
+		collection.Action = "restart"
+	}
 	err := m.o.Node.TransactSettings(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		s := *next
 		latest, _ := definition.DecodeStored(values[key])
 		switch {
 		case (latest == nil) != (c.stored == nil) || latest != nil && !bytes.Equal(latest.Sealed, c.stored.Sealed):
-			return nil, errChanged // the kept secrets and the check were those of another definition
+			// The kept secrets and the check were those of another definition.
+			return nil, cmp.Or(collection.Check(ctx, c.Name, values[key]), errChanged)
 		case c.out.Result == sinkapi.Unchanged:
-			return nil, nil
+			_, entries, err := collection.Put(ctx, values, c.Name, latest, by)
+			return entries, err
 		case c.keepsPosition():
 			s = *latest
 		case latest != nil:
 			s.Paused, s.Shift = latest.Paused, latest.Shift
-		case values[key] == nil && countSinks(values) >= maxSinks:
-			return nil, invalidf("the hub already has %d sinks, which is the limit; delete a sink first", maxSinks)
 		default:
 			s.Shift = quietestShift(values, m.o.Node.Partitions())
 		}
@@ -291,14 +360,16 @@ func (m *Manager) store(ctx context.Context, c *change, by device.Audit) error {
 			return nil, err
 		}
 		s.Version = c.FormatVersion()
+		s.SecretGenerated = c.out.Secret != "" || (latest != nil && latest.SecretGenerated && c.Secret == c.current.Secret)
 		if err := m.seal(&s, &c.Sink); err != nil {
 			return nil, err
 		}
-		action := "put"
-		if c.restart {
-			action = "restart"
+		effect, entries, err := collection.Put(ctx, values, c.Name, &s, by)
+		if err == nil {
+			effect.Losses = c.losses
+			effect.Costs = slices.DeleteFunc(slices.Clone(c.out.Notes), func(note string) bool { return slices.Contains(c.losses, note) })
 		}
-		return entryOf(c.Name, &s, action, by)
+		return entries, err
 	})
 	m.reconcile()
 	return err
@@ -320,22 +391,26 @@ func (m *Manager) noteBacklog(ctx context.Context, c *change, start sinks.Start)
 }
 
 // describe sets the result of the change, and notes what happens to the sink's position.
-func (c *change) describe() {
+func (c *change) describe(inFolder bool) {
 	c.out.Result = sinkapi.Updated
 	switch {
 	case c.stored == nil:
 		c.out.Result = sinkapi.Created
 		return
+	case inFolder && !c.keepsPosition(): // a folder's notes have no earlier values, which may come from variables
+		c.lossf("the sink loses its position and begins again at %s, so records can be skipped or arrive twice", c.From)
 	case c.restart:
-		c.notef("the sink has forgotten its position and begins again at %s; records that it has already delivered can arrive a second time", c.From)
+		c.lossf("the sink has forgotten its position and begins again at %s; records that it has already delivered can arrive a second time", c.From)
 	case c.Topic != c.current.Topic:
-		c.notef("the topic has changed from %s to %s, so the sink begins again at %s", c.current.Topic, c.Topic, c.From)
+		c.lossf("the topic has changed from %s to %s, so the sink begins again at %s", c.current.Topic, c.Topic, c.From)
 	case c.Kind() != c.stored.Kind:
-		c.notef("the kind has changed from %s to %s, so the sink begins again at %s", c.stored.Kind, c.Kind(), c.From)
-	case reflect.DeepEqual(c.Sink, c.current):
+		c.lossf("the kind has changed from %s to %s, so the sink begins again at %s", c.stored.Kind, c.Kind(), c.From)
+	case c.isUnchanged():
 		c.out.Result = sinkapi.Unchanged
 	case c.Destination() != c.stored.Destination && c.Action != "":
 		c.notef("the action has changed from %s to %s; the sink continues at its position", c.stored.Destination, c.Action)
+	case c.Destination() != c.stored.Destination && !c.Alarms && inFolder:
+		c.notef("the sink continues at its position, so the new destination does not receive the records that are already delivered")
 	case c.Destination() != c.stored.Destination && !c.Alarms:
 		c.notef("the destination was %s; the sink continues at its position, so the new destination does not receive the records that are already delivered (add --restart to deliver them again)", c.stored.Destination)
 	}
@@ -345,10 +420,10 @@ func (c *change) describe() {
 	if c.current.Retain && (c.MQTT != c.current.MQTT || !c.Retain) {
 		c.notef("the retained messages that the sink has published to %s stay in the broker; remove them with gemello mqtt clear", c.current.MQTT)
 	}
-	if c.current.Authorization != "" && c.Webhook != "" && c.Authorization == "" {
+	if c.current.Authorization != "" && c.Webhook != "" && c.Authorization == "" && !inFolder {
 		c.notef("the posts no longer have an Authorization header; the stored value is kept only while the URL stays the same")
 	}
-	if c.current.Headers != "" && c.Webhook != "" && c.Headers == "" {
+	if c.current.Headers != "" && c.Webhook != "" && c.Headers == "" && !inFolder {
 		c.notef("the posts no longer have the headers of --headers; the stored headers are kept only while the URL stays the same")
 	}
 	if c.stored.Paused {
@@ -376,27 +451,4 @@ func (m *Manager) resolveStart(ctx context.Context, d *definition.Sink) (sinks.S
 		return sinks.Start{}, nil
 	}
 	return sinks.StartAt(ctx, m.o.Log, d.Topic, at)
-}
-
-func countSinks(values map[string][]byte) (n int) {
-	for key := range values {
-		if strings.HasPrefix(key, settings.Sink) {
-			n++
-		}
-	}
-	return n
-}
-
-// entryOf returns the entry that stores a sink, or deletes the sink if s is nil. An empty action
-// leaves no record in the audit trail.
-func entryOf(name string, s *definition.Stored, action string, by device.Audit) ([]settings.Entry, error) {
-	e := settings.Entry{Key: settings.Sink + name}
-	if action != "" {
-		e.Audit = &device.SettingChange{Setting: e.Key, Action: action, Object: "sinks/" + name, Audit: by}
-	}
-	var err error
-	if s != nil {
-		e.Value, err = json.Marshal(s)
-	}
-	return []settings.Entry{e}, err
 }

@@ -25,7 +25,8 @@
 //     a sink never wait for another sink, and the node's readiness does not depend on any sink.
 //   - A sink keeps its ID, and with the ID its position, until the sink is deleted or restarted, or
 //     gets another topic or kind.
-//   - Secrets are stored sealed, and leave this package only through Options.Build.
+//   - Secrets are stored sealed, and leave this package only through Options.Build, and in
+//     resource.Resource.Secrets, which no response contains.
 //   - A loss of records to retention is stored with the sink, and is reported until an admin
 //     acknowledges the loss.
 package delivery

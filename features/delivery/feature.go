@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/delivery/archive"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub"
@@ -69,6 +70,7 @@ func open(p *hub.Parts, wrap func(definition.Sink, sinks.Sink) sinks.Sink) (*hub
 		TagWriters:   m.tagWriters,
 		SinkProblems: m.alarmSinkProblems,
 		TopicReaders: m.readersOf,
+		Resources:    []resource.Source{m.source(p.Config.Sinks)},
 		Configure:    func(ctx context.Context) error { return applySinks(ctx, p, m) },
 		Run:          m.Run,
 		Close:        appender.Close,

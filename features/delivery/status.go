@@ -37,7 +37,9 @@ func (m *Manager) List(ctx context.Context, match func(name, topic string) bool)
 		partitions := m.partitionCounts(ctx, topics)
 		for _, name := range names {
 			s := stored[name]
-			list = append(list, m.merge(s, reports[name], missing, silent, partitions[s.Definition.Topic]))
+			status := m.merge(s, reports[name], missing, silent, partitions[s.Definition.Topic])
+			status.ETag = etagOf(s)
+			list = append(list, status)
 		}
 	}
 	slices.SortFunc(list, func(a, b sinkapi.Status) int { return strings.Compare(a.Name, b.Name) })

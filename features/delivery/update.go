@@ -2,10 +2,12 @@ package delivery
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/sinks/definition"
 )
@@ -33,7 +35,7 @@ func (m *Manager) SetPaused(ctx context.Context, name string, paused bool, by de
 	})
 }
 
-// update changes a stored sink, unless edit returns false.
+// update changes a stored sink, unless edit returns false. An empty action leaves no record in the audit trail.
 func (m *Manager) update(ctx context.Context, name, action string, by device.Audit, edit func(*definition.Stored) bool) error {
 	defer m.reconcile()
 	return m.o.Node.TransactSettings(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
@@ -45,22 +47,29 @@ func (m *Manager) update(ctx context.Context, name, action string, by device.Aud
 		if err != nil || !edit(s) {
 			return nil, err
 		}
-		return entryOf(name, s, action, by)
+		e := settings.Entry{Key: settings.Sink + name}
+		if action != "" {
+			e.Audit = &device.SettingChange{Setting: e.Key, Action: action, Object: "sinks/" + name, Audit: by}
+		}
+		e.Value, err = json.Marshal(s)
+		return []settings.Entry{e}, err
 	})
 }
 
 // Delete implements sinkapi.Sinks.
 func (m *Manager) Delete(ctx context.Context, name string, force bool, by device.Audit) error {
 	err := m.o.Node.TransactSettings(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		if values[settings.Sink+name] == nil {
-			return nil, sinkapi.ErrNoSink(name)
-		}
-		if err := checkNotNotified(values, name, "add --force"); err != nil && !force {
+		effect, entries, err := m.collection(false).Delete(ctx, values, name, by)
+		if err != nil {
 			return nil, err
 		}
-		return entryOf(name, nil, "delete", by)
+		if err := checkNotNotified(values, name, "add --force"); err != nil && !force && !resource.RequestOf(ctx).Planning() {
+			return nil, err
+		}
+		effect.Losses = []string{"the sink's position is deleted, and the records that still wait are not delivered"}
+		return entries, nil
 	})
-	if err != nil {
+	if err != nil || resource.RequestOf(ctx).DryRun {
 		return err
 	}
 	m.reconcile()

@@ -29,26 +29,16 @@ func (c *Config) ArchiveDir(data string) string {
 // file's content.
 func (c *Config) ReadSinks() ([]definition.Sink, error) {
 	all := slices.Clone(c.Sinks)
+	read := func(name string) (string, error) {
+		text, err := textfile.Secret(name)
+		if err != nil {
+			err = fmt.Errorf("cannot read the file: %w", textfile.Hidden(err))
+		}
+		return text, err
+	}
 	for i := range all {
-		for _, o := range all[i].Options() {
-			value, ok := o.Value.(*string)
-			if !ok || !o.Secret && o.Key != "template" {
-				continue
-			}
-			file, named := strings.CutPrefix(*value, "@")
-			if !named && o.NeedsFile() {
-				return nil, c.sinkError(i, o.Key, "secrets are not allowed in the configuration file; put the value in a file and set "+o.Key+"_file")
-			}
-			if !named {
-				continue
-			}
-			text, err := textfile.Secret(file)
-			if err != nil {
-				return nil, c.sinkError(i, o.Key, fmt.Sprintf("cannot read the file: %v", textfile.Hidden(err)))
-			}
-			if *value = strings.TrimSpace(text); *value == "" {
-				return nil, c.sinkError(i, o.Key, "the file is empty")
-			}
+		if err := all[i].ReadFiles(read, func(_, _ string) bool { return false }, "secrets are not allowed in the configuration file;"); err != nil {
+			return nil, c.sinkError(i, err.Key, err.Reason)
 		}
 	}
 	return all, nil

@@ -72,6 +72,27 @@ func (s Sink) WithDefaults() Sink {
 	return s
 }
 
+// WithoutDefaults returns the shortest definition that means the same.
+func (s Sink) WithoutDefaults() Sink {
+	s = s.WithDefaults()
+	whole := s
+	for _, o := range s.Options() {
+		if before := s; o.IsSet() {
+			reflect.ValueOf(o.Value).Elem().SetZero()
+			if !reflect.DeepEqual(s.WithDefaults(), whole) {
+				s = before
+			}
+		}
+	}
+	// These defaults are not stored.
+	for value, usual := range map[*string]string{&s.Rate: DefaultRate, &s.MaxAge: DefaultMaxAge, &s.S3Addressing: "auto"} {
+		if *value == usual && s.MQTT == "" {
+			*value = ""
+		}
+	}
+	return s
+}
+
 // Option is a field of a definition, other than its name.
 type Option struct {
 	Key    string // in the configuration file, such as file_size

@@ -85,6 +85,33 @@ func (o Option) NeedsFile() bool {
 	return true
 }
 
+// ReadFiles replaces each value of the form @FILE with the file's text, and refuses a secret that is written out,
+// with a reason that begins with refusal. It skips the values for which isFinal returns true.
+func (s *Sink) ReadFiles(read func(name string) (string, error), isFinal func(key, value string) bool, refusal string) *Error {
+	for _, o := range s.Options() {
+		value, ok := o.Value.(*string)
+		if !ok || (!o.Secret && o.Key != "template") || isFinal(o.Key, *value) {
+			continue
+		}
+		file, named := strings.CutPrefix(*value, "@")
+		if !named && o.NeedsFile() {
+			return &Error{o.Key, refusal + " put the value in a file and set " + o.Key + "_file"}
+		}
+		if !named {
+			continue
+		}
+		text, err := read(file)
+		if err != nil {
+			return &Error{o.Key, err.Error()}
+		}
+		*value = strings.TrimSpace(text)
+		if *value == "" {
+			return &Error{o.Key, "the file is empty"}
+		}
+	}
+	return nil
+}
+
 // Redacted returns the definition without its secrets. The name of a folder is no secret, and neither
 // is the URL of a registry without credentials.
 func (s Sink) Redacted() Sink {

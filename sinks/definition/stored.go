@@ -56,6 +56,9 @@ type Stored struct {
 	Created     time.Time `json:"created"`
 	Paused      bool      `json:"paused,omitempty"`
 
+	// SecretGenerated says that the hub has chosen the webhook's signing secret, so an export does not ask for it.
+	SecretGenerated bool `json:"secretGenerated,omitempty"`
+
 	// Shift spreads the sinks of small topics over the nodes: the owner of the hub's partition p + Shift
 	// delivers partition p. It stays the same while the ID does.
 	Shift int32 `json:"shift,omitempty"`

@@ -89,16 +89,10 @@ func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
 	}
 	s.secrets = append(strings.Fields(d.Secret), headerSecrets(s.header)...)
 	if d.Template != "" {
-		contentType := s.header.Get("Content-Type")
-		if s.template, err = parseTemplate(d.Template, contentType); err != nil {
+		if s.template, err = TemplateOf(&d); err != nil {
 			return nil, err
 		}
-		for _, name := range alarmPlaceholders {
-			if !d.Alarms && s.template.Uses(name) {
-				return nil, fmt.Errorf("the template's placeholder {{%s}} works only in a sink with --alarms", name)
-			}
-		}
-		if contentType == "" && !s.template.IsJSON() {
+		if s.header.Get("Content-Type") == "" && !s.template.IsJSON() {
 			s.header.Set("Content-Type", "text/plain; charset=utf-8")
 		}
 	}
@@ -111,6 +105,18 @@ func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
 	s.alarms, s.notifier = d.Alarms, s.newNotifier(&d, &o)
 	s.poster = New(Options{Private: o.Private, TLS: o.TLS})
 	return s, nil
+}
+
+// TemplateOf parses the template of a definition.
+func TemplateOf(d *definition.Sink) (*template.Body, error) {
+	header, _ := parseHeaders(d.Headers) // NewSink reports wrong headers
+	t, err := parseTemplate(d.Template, header.Get("Content-Type"))
+	for _, name := range alarmPlaceholders {
+		if err == nil && !d.Alarms && t.Uses(name) {
+			return nil, fmt.Errorf("the template's placeholder {{%s}} works only in a sink with --alarms", name)
+		}
+	}
+	return t, err
 }
 
 // parseTemplate parses the template of a post with a content type, which may be empty.

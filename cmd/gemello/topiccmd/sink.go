@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/delivery/sinkapi"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/sinks/definition"
@@ -53,6 +54,7 @@ func newSinkApplyCmd(a *cli.App) *cobra.Command {
 			"gemello sink apply live --topic temperature --mqtt 'results/{{deviceId}}'",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	d, secrets := &definition.Sink{}, a.SecretFlags("sink apply")
 	for _, o := range d.Options() {
 		switch v := o.Value.(type) {
@@ -85,13 +87,17 @@ func newSinkApplyCmd(a *cli.App) *cobra.Command {
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			var out sinkapi.Applied
-			if err := c.Call(ctx, http.MethodPut, path, q, nil, d, &out); err != nil {
+			effects, err := f.Edit(ctx, c, http.MethodPut, path, q, d, &out)
+			switch {
+			case err != nil:
 				return err
+			case f.DryRun:
+			case f.JSON:
+				err = f.PrintJSON(out)
+			default:
+				err = printAppliedSink(a, &out)
 			}
-			if f.JSON {
-				return f.PrintJSON(out)
-			}
-			return printAppliedSink(a, &out)
+			return cmp.Or(err, f.PrintEffects(effects))
 		})
 	}
 	return cmd
@@ -193,7 +199,9 @@ func newSinkShowCmd(a *cli.App) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return callSink(f, cmd, http.MethodGet, args[0], "", func(s *sinkapi.Status) error { return printSink(a, s) })
+		return callSink(f, cmd, http.MethodGet, args[0], "", func(ctx context.Context, c *cli.AdminClient, s *sinkapi.Status) error {
+			return printSink(a, s, c.Links(ctx, resource.Sink.Named(s.Name)))
+		})
 	}
 	return cmd
 }
@@ -205,7 +213,7 @@ func newSinkStateCmd(a *cli.App, verb, done, short string) *cobra.Command {
 	}
 	f := cli.AddAdminFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return callSink(f, cmd, http.MethodPost, args[0], "/"+verb, func(*sinkapi.Status) error {
+		return callSink(f, cmd, http.MethodPost, args[0], "/"+verb, func(context.Context, *cli.AdminClient, *sinkapi.Status) error {
 			_, err := fmt.Fprintf(a.Stdout, "%s %s\n", done, args[0])
 			return err
 		})
@@ -214,7 +222,7 @@ func newSinkStateCmd(a *cli.App, verb, done, short string) *cobra.Command {
 }
 
 // callSink makes a request whose response is the status of a sink, and prints the response.
-func callSink(f *cli.AdminFlags, cmd *cobra.Command, method, name, suffix string, show func(*sinkapi.Status) error) error {
+func callSink(f *cli.AdminFlags, cmd *cobra.Command, method, name, suffix string, show func(context.Context, *cli.AdminClient, *sinkapi.Status) error) error {
 	path, err := sinkPath(cmd, name)
 	if err != nil {
 		return err
@@ -227,7 +235,7 @@ func callSink(f *cli.AdminFlags, cmd *cobra.Command, method, name, suffix string
 		if f.JSON {
 			return f.PrintJSON(s)
 		}
-		return show(&s)
+		return show(ctx, c, &s)
 	})
 }
 
@@ -237,6 +245,7 @@ func newSinkDeleteCmd(a *cli.App) *cobra.Command {
 		Example: "gemello sink delete warehouse",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	force := cmd.Flags().Bool("force", false, "delete the sink even if alarm rules notify it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		path, err := sinkPath(cmd, args[0])
@@ -247,7 +256,7 @@ func newSinkDeleteCmd(a *cli.App) *cobra.Command {
 		if *force {
 			q.Set("force", "true")
 		}
-		return f.DeleteNamedWith(cmd, path, q, args[0])
+		return f.DeleteResource(path, q, args[0])
 	}
 	return cmd
 }

@@ -66,7 +66,7 @@ func sinkLag(s *sinkapi.Status) string {
 	return strconv.FormatInt(*s.Lag, 10)
 }
 
-func printSink(a *cli.App, s *sinkapi.Status) error {
+func printSink(a *cli.App, s *sinkapi.Status, links [][2]string) error {
 	w := cli.NewTable(a.Stdout)
 	line := func(label, value string) {
 		if value != "" {
@@ -105,5 +105,8 @@ func printSink(a *cli.App, s *sinkapi.Status) error {
 	line("last retry", describeRetry(s.Retry))
 	line("lost", strconv.FormatInt(s.Lost, 10))
 	line("warning", s.Warning)
+	for _, row := range links {
+		line(row[0], row[1])
+	}
 	return w.Flush()
 }

@@ -28,8 +28,8 @@ func Routes(sinks Sinks, hub string) []rest.Route {
 	routes := []rest.Route{
 		{Method: http.MethodGet, Path: "sinks", Name: "list_sinks", Right: users.ReadHub, Handle: h.list},
 		{Method: http.MethodGet, Path: "sinks/{sink}", Name: "get_sink", Right: users.ReadHub, Handle: h.get},
-		{Method: http.MethodPut, Path: "sinks/{sink}", Name: "put_sink", Right: users.Administer, Handle: h.put},
-		{Method: http.MethodDelete, Path: "sinks/{sink}", Name: "delete_sink", Right: users.Administer, Handle: h.delete},
+		{Method: http.MethodPut, Path: "sinks/{sink}", Name: "put_sink", Right: users.Administer, Edits: true, Handle: h.put},
+		{Method: http.MethodDelete, Path: "sinks/{sink}", Name: "delete_sink", Right: users.Administer, Edits: true, Handle: h.delete},
 		{Method: http.MethodPost, Path: "sinks/{sink}/pause", Name: "pause_sink", Right: users.Administer, Handle: h.setPaused(true)},
 		{Method: http.MethodPost, Path: "sinks/{sink}/resume", Name: "resume_sink", Right: users.Administer, Handle: h.setPaused(false)},
 		{Method: http.MethodPost, Path: "sinks/{sink}/retry", Name: "retry_sink", Right: users.Administer, Handle: h.retry},
@@ -71,6 +71,7 @@ func (h handlers) get(ctx context.Context, c *rest.Call) error {
 	if len(list) == 0 {
 		return ErrNoSink(sinkName(c))
 	}
+	rest.SetETag(c.W.Header(), list[0].ETag)
 	return c.Reply(http.StatusOK, rest.Marshal(list[0]))
 }
 

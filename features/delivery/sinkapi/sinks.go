@@ -44,6 +44,7 @@ type Status struct {
 	Definition  definition.Sink `json:"definition"`
 	Created     time.Time       `json:"created"`
 	Paused      bool            `json:"paused"`
+	ETag        string          `json:"-"` // sent as a header
 
 	State string    `json:"state"`
 	Cause string    `json:"cause,omitempty"`
