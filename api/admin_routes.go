@@ -83,7 +83,6 @@ func (a *Admin) allRoutes(mounted []rest.Route) []adminRoute {
 		noMoves          = noHub || a.o.Moves == nil
 		noHistories      = a.o.Histories == nil
 		noFilters        = a.o.IPFilters == nil
-		noRouting        = a.o.Routing == nil
 		noPolicies       = a.o.PolicyStore == nil
 		noIndexes        = a.o.Indexes == nil
 		noCommands       = a.o.Commands == nil
@@ -97,7 +96,6 @@ func (a *Admin) allRoutes(mounted []rest.Route) []adminRoute {
 		"POST":   {"send_command", users.Operate, a.sendCommand},
 		"DELETE": {"purge_commands", users.Operate, a.purgeCommands},
 	}
-	deleteRouting := methods{"DELETE": {"delete_routing", users.Administer, a.deleteRouting}}
 	return joinRoutes(slices.Concat(a.liveRoutes(), a.topicRoutes(), a.figureRoutes(), a.fileRoutes(), mount(mounted), []adminRoute{
 		{"openapi.json", false, methods{"GET": {"openapi", users.SignedIn, a.openAPI}}},
 		{"status", a.o.Status == nil, methods{"GET": {"status", users.ReadHub, a.status}}},
@@ -178,15 +176,6 @@ func (a *Admin) allRoutes(mounted []rest.Route) []adminRoute {
 			"GET": {"get_ip_filter", users.ReadHub, a.getIPFilter},
 			"PUT": {"put_ip_filter", users.Administer, a.putIPFilter},
 		}},
-
-		{"routing", noRouting, methods{
-			"GET":   {"get_routing", users.ReadHub, a.getRouting},
-			"PATCH": {"apply_routing", users.Administer, a.applyRouting},
-		}},
-		{"routing/test", noRouting, methods{"POST": {"test_routing", users.ReadHub, a.testRouting}}},
-		{"routing/routes/{name}", noRouting, deleteRouting},
-		{"routing/enrichments/{key}", noRouting, deleteRouting},
-		{"routing/webhooks/{name}", noRouting, deleteRouting},
 	}))
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/internal/users"
 )
 
 // Routing manages where messages go (azure-iot-wire 9). Errors wrap
@@ -78,6 +80,7 @@ type RoutingStatus struct {
 	Webhooks     []Webhook         `json:"webhooks"`
 	Endpoints    []RoutingEndpoint `json:"endpoints"`
 	Messages     map[string]int64  `json:"messages"` // by what became of them
+	ETag         string            `json:"-"`
 }
 
 // RoutingEndpoint is where copies of messages go.
@@ -132,10 +135,30 @@ const (
 	maxRoutingTestBody = 2 << 20
 )
 
+func (a *Admin) routingRoutes() []rest.Route {
+	missing := a.o.Routing == nil
+	routes := []rest.Route{
+		{Method: "GET", Path: "routing", Name: "get_routing", Right: users.ReadHub, Missing: missing, Handle: a.getRouting},
+		{Method: "PATCH", Path: "routing", Name: "apply_routing", Right: users.Administer, Missing: missing, Edits: true, Handle: a.applyRouting},
+		{Method: "POST", Path: "routing/test", Name: "test_routing", Right: users.ReadHub, Missing: missing, Handle: a.testRouting},
+	}
+	for _, path := range []string{"routing/routes/{name}", "routing/enrichments/{key}", "routing/webhooks/{name}"} {
+		routes = append(routes, rest.Route{Method: "DELETE", Path: path, Name: "delete_routing", Right: users.Administer, Missing: missing, Edits: true, Handle: a.deleteRouting})
+	}
+	return routes
+}
+
 func (a *Admin) getRouting(ctx context.Context, c *rest.Call) error {
 	s, err := a.o.Routing.Status(ctx)
 	if err != nil {
 		return err
+	}
+	earlier := c.BeforeReply
+	c.BeforeReply = func() {
+		rest.SetETag(c.W.Header(), s.ETag) // in place of the ETag of a single effect
+		if earlier != nil {
+			earlier()
+		}
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(s))
 }
@@ -147,6 +170,9 @@ func (a *Admin) applyRouting(ctx context.Context, c *rest.Call) error {
 	}
 	if err := a.o.Routing.Apply(ctx, change, c.Audit); err != nil {
 		return err
+	}
+	if resource.RequestOf(ctx).InFolder {
+		return c.Empty(http.StatusNoContent) // the status would ask every partition
 	}
 	return a.getRouting(ctx, c)
 }

@@ -23,7 +23,7 @@ import (
 func (n *nodeServers) topicManager() *topicadmin.Manager {
 	return &topicadmin.Manager{
 		// The sample of a topic's records need not wait for commits that are in flight.
-		Config: n.cfg, Log: n.log, Node: n.node, Topics: n.topicsAsTheyAre(),
+		Config: n.cfg, Log: n.log, Node: n.node, Topics: n.topicsAsTheyAre(), Graph: n.resources.Graph,
 		Readers: n.features.topicReaders, Histories: n.features.histories(), Users: n.accounts().Users, NoteRepairs: n.pipelines.NoteRetention,
 		Declared:  func(topic string) []rows.Column { return topicread.DeclaredColumns(n.node, n.cfg.Hub, topic) },
 		KafkaPort: func() (topicapi.Port, error) { return kafkaPort(n.cfg, n.Env) },

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/fanout"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -30,6 +31,11 @@ func (rt *Router) Routing() (devices.Routing, error) {
 // one. The error is change's, or wraps devices.ErrRouting
 // when the result is invalid. An endpoint that was suspended is tried again.
 func (rt *Router) ChangeRouting(ctx context.Context, action, object string, a device.Audit, change func(*devices.Routing) error) error {
+	return rt.TransactRouting(ctx, action, object, a, func(r *devices.Routing, _ map[string][]byte) ([]settings.Entry, error) { return nil, change(r) })
+}
+
+// TransactRouting is [Router.ChangeRouting] for a change that also reads and writes other settings.
+func (rt *Router) TransactRouting(ctx context.Context, action, object string, a device.Audit, change func(*devices.Routing, map[string][]byte) ([]settings.Entry, error)) error {
 	err := rt.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		old := values[Setting]
 		var r devices.Routing
@@ -39,7 +45,8 @@ func (rt *Router) ChangeRouting(ctx context.Context, action, object string, a de
 			}
 		}
 		before := rt.topicsOf(&r)
-		if err := change(&r); err != nil {
+		others, err := change(&r, values)
+		if err != nil {
 			return nil, err
 		}
 		r = r.Canonical()
@@ -66,11 +73,11 @@ func (rt *Router) ChangeRouting(ctx context.Context, action, object string, a de
 		case string(v) != string(old):
 			e.Audit = &device.SettingChange{Setting: Setting, Action: action, Object: object, Audit: a}
 		case rt.Registry.Alone():
-			return nil, nil
+			return others, nil
 		}
-		return []settings.Entry{e}, nil // also without a change: other nodes try their suspended endpoints again
+		return append(others, e), nil // also without a change: other nodes try their suspended endpoints again
 	})
-	if err != nil {
+	if err != nil || resource.RequestOf(ctx).DryRun {
 		return err
 	}
 	rt.mu.Lock()

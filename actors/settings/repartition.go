@@ -20,6 +20,8 @@ func CheckRepartition(key string) error {
 		"bridge-sessions", "id-scope", "enrollment-group", "linked-hub", "device-ca", "user", "configuration", "update",
 		"reference", "reference-data", "reference-problem", "edge-file", "edge-file-data", LatestValues, AlarmTopic, "dashboard", "dashboard-picture", "device-type", "type-reread", "mqtt-rule", "origin":
 		// These name no partition and no offset.
+	case "topic-managed":
+		// A restore creates the topic again.
 	case "sensors":
 		// Rules and assignments name generations, which a restore keeps.
 	case "indexes":

@@ -56,7 +56,7 @@ var ErrRestoring = errors.New("the log contains a partially restored backup")
 // nor restored.
 func OfTheLog(key string) bool {
 	return isPassing(key) || isPipelineStart(key) || isPipelineCourse(key) || strings.HasPrefix(key, levelReady) || strings.HasPrefix(key, sourceShift) || strings.HasPrefix(key, configuredPrefix) ||
-		key == Restoring || key == RestoredPartitions || key == FirstOffset || key == FirstEventOffset || key == Retention || key == TwinRetention || key == Setback || IsTopicClaim(key) || slices.Contains(gateKeys(), key)
+		key == Restoring || key == RestoredPartitions || key == FirstOffset || key == FirstEventOffset || key == Retention || key == TwinRetention || key == Setback || key == TopicLock || IsTopicClaim(key) || slices.Contains(gateKeys(), key)
 }
 
 // Offset returns the value of FirstOffset or FirstEventOffset, and 0 if it is not set.

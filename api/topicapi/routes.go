@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/bytesize"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/topicname"
@@ -36,9 +37,9 @@ func Routes(topics Manager) []rest.Route {
 	h := handlers{topics}
 	routes := []rest.Route{
 		{Method: http.MethodGet, Path: "topics/{topic}", Name: "show_topic", Right: users.ReadTopics, Group: rest.NoDevices, Handle: h.show},
-		{Method: http.MethodPut, Path: "topics/{topic}", Name: "create_topic", Right: users.Operate, Handle: h.create},
-		{Method: http.MethodPatch, Path: "topics/{topic}", Name: "set_topic", Right: users.Administer, Handle: h.set},
-		{Method: http.MethodDelete, Path: "topics/{topic}", Name: "delete_topic", Right: users.Administer, Handle: h.delete},
+		{Method: http.MethodPut, Path: "topics/{topic}", Name: "create_topic", Right: users.Operate, Edits: true, Handle: h.create},
+		{Method: http.MethodPatch, Path: "topics/{topic}", Name: "set_topic", Right: users.Administer, Edits: true, Handle: h.set},
+		{Method: http.MethodDelete, Path: "topics/{topic}", Name: "delete_topic", Right: users.Administer, Edits: true, Handle: h.delete},
 		{Method: http.MethodGet, Path: "topics/{topic}/connection", Name: "topic_connection", Right: users.ReadTopics, Group: rest.NoDevices, Handle: h.connection},
 	}
 	for i := range routes {
@@ -62,6 +63,9 @@ func (h handlers) show(ctx context.Context, c *rest.Call) error {
 
 // reply responds with the topic as the caller may see it.
 func (h handlers) reply(ctx context.Context, c *rest.Call, status int) error {
+	if request := resource.RequestOf(ctx); request.InFolder || (request.DryRun && status == http.StatusCreated) {
+		return c.Empty(http.StatusNoContent)
+	}
 	d, err := h.topics.Show(ctx, topicOf(c))
 	if err != nil {
 		return err
@@ -73,6 +77,7 @@ func (h handlers) reply(ctx context.Context, c *rest.Call, status int) error {
 			return r.Kind != GroupReader || !h.topics.OwnsGroup(c.User.Name, r.Name)
 		})
 	}
+	rest.SetETag(c.W.Header(), d.ETag)
 	return c.Reply(status, rest.Marshal(d))
 }
 
@@ -82,7 +87,7 @@ func (h handlers) create(ctx context.Context, c *rest.Call) error {
 		err = fmt.Errorf("%w: only an admin can give a topic a history; create the topic without a history, and ask an admin to run gemello topic set", rest.ErrForbidden)
 	}
 	if err == nil {
-		err = h.topics.Create(ctx, topicOf(c), change, c.Audit)
+		err = h.topics.Exclusively(ctx, func(ctx context.Context) error { return h.topics.Create(ctx, topicOf(c), change, c.Audit) })
 	}
 	if err != nil {
 		return err
@@ -95,17 +100,18 @@ func (h handlers) set(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	if change == (Change{}) {
+	if change == (Change{}) && !resource.RequestOf(ctx).InFolder {
 		return fmt.Errorf("%w: there is nothing to change; give a retention, a size, a history or a number of partitions", device.ErrArgument)
 	}
-	if err := h.topics.Set(ctx, topicOf(c), change, c.Audit); err != nil {
+	if err := h.topics.Exclusively(ctx, func(ctx context.Context) error { return h.topics.Set(ctx, topicOf(c), change, c.Audit) }); err != nil {
 		return err
 	}
 	return h.reply(ctx, c, http.StatusOK)
 }
 
 func (h handlers) delete(ctx context.Context, c *rest.Call) error {
-	if err := h.topics.Delete(ctx, topicOf(c), c.R.URL.Query().Get("force") == "true", c.Audit); err != nil {
+	force := c.R.URL.Query().Get("force") == "true"
+	if err := h.topics.Exclusively(ctx, func(ctx context.Context) error { return h.topics.Delete(ctx, topicOf(c), force, c.Audit) }); err != nil {
 		return err
 	}
 	return c.Empty(http.StatusNoContent)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/sinks/rows"
 )
 
@@ -12,6 +13,8 @@ import (
 // does not exist or is internal.
 type Manager interface {
 	Show(ctx context.Context, topic string) (Detail, error)
+	// Exclusively calls edit while no other request changes a topic. Create, Set and Delete belong inside it.
+	Exclusively(ctx context.Context, edit func(context.Context) error) error
 	Create(ctx context.Context, topic string, c Change, by device.Audit) error
 	Set(ctx context.Context, topic string, c Change, by device.Audit) error
 	// Delete refuses a topic that is in use, unless force is true.
@@ -64,6 +67,10 @@ type Detail struct {
 	Writers    []string  `json:"writers"` // "devices", "hub", "alarms", "pipeline NAME" or "route NAME"
 	Readers    []Reader  `json:"readers"`
 	Notes      []string  `json:"notes"`
+	ETag       string    `json:"etag,omitempty"`
+
+	Settings Change             `json:"-"`
+	Resource *resource.Resource `json:"-"`
 }
 
 // Retention says how long a topic keeps its records.

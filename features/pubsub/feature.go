@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/group"
 	"github.com/gemello/gemello/device/group/protect"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/pubsub/pubsubapi"
 	"github.com/gemello/gemello/features/pubsub/rights"
 	"github.com/gemello/gemello/features/pubsub/rightsapi"
@@ -57,6 +58,7 @@ func Feature(wrap func(bus.Broker) bus.Broker) hub.Feature {
 			}
 			hooks.Reporter = func(next actors.Reporter) actors.Reporter { return pubsubapi.Reporter(admin, next) }
 		}
+		hooks.Resources = []resource.Source{keeper.Source()}
 		hooks.TagReaders = []groups.Source{groups.FromFunc("mqtt", protect.Reader{What: "an MQTT rule", Rights: true}, keeper.ProtectedTags)}
 		hooks.AdminRoutes = func(a *api.Admin) (routes []rest.Route) {
 			routes = append(routes, rightsapi.Routes(rightsapi.Options{Rights: keeper, Broker: p.Config.MQTT.Broker})...)

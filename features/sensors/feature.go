@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/group/protect"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/sensors/sensorapi"
 	"github.com/gemello/gemello/features/sensors/store"
 	"github.com/gemello/gemello/hub"
@@ -30,6 +31,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 		AdminRoutes: func(*api.Admin) []rest.Route {
 			return sensorapi.Routes(sensorapi.Options{Directory: directory, Generic: p.Config.MQTT.AcceptsGeneric(), GroupTags: p.GroupTags})
 		},
+		Resources:  []resource.Source{rules.Source()},
 		TagWriters: func(context.Context) []protect.Writer { return sensorapi.TagWriters(rules.Rules()...) },
 		Reporter:   func(next actors.Reporter) actors.Reporter { return next.After(rules.Answer) },
 		Health:     func() []api.Component { return health(*latest.Load()) },

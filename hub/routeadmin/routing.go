@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/webhook"
@@ -24,7 +25,7 @@ import (
 // Routing is the hub's routing as the admin API needs it.
 type Routing struct {
 	Node    *actors.Node
-	Log     *eventlog.Log // this and the following are for Status alone
+	Log     *eventlog.Log // this and the following are for Status and Delete
 	Hub     string
 	Sealer  *credential.Sealer
 	Private bool // webhooks may lie on private addresses
@@ -41,7 +42,7 @@ func routingError(err error) error {
 
 // Apply makes one change of all that c holds.
 func (a Routing) Apply(ctx context.Context, c api.RoutingChange, by device.Audit) error {
-	return routingError(a.Node.ChangeRouting(ctx, "put", ObjectsOf(&c), by, func(r *devices.Routing) error {
+	return a.edit(ctx, "put", ObjectsOf(&c), refsOf(&c), by, func(r *devices.Routing) error {
 		if c.Fallback != nil {
 			r.NoFallback = !*c.Fallback
 		}
@@ -52,7 +53,7 @@ func (a Routing) Apply(ctx context.Context, c api.RoutingChange, by device.Audit
 			r.HourlyTwinActivity = !*c.TwinActivity
 		}
 		for i := range c.Routes {
-			x := routeOf(&c.Routes[i])
+			x := RouteOf(&c.Routes[i])
 			put(&r.Routes, x, func(o *devices.Route) bool { return strings.EqualFold(o.Name, x.Name) })
 		}
 		for _, e := range c.Enrichments {
@@ -64,8 +65,8 @@ func (a Routing) Apply(ctx context.Context, c api.RoutingChange, by device.Audit
 				return err
 			}
 		}
-		return a.sealAddresses(r)
-	}))
+		return nil
+	})
 }
 
 func put[T any](list *[]T, x T, same func(*T) bool) {
@@ -103,7 +104,8 @@ func ObjectsOf(c *api.RoutingChange) string {
 	return text[:min(len(text), 1<<10)]
 }
 
-func routeOf(r *api.Route) devices.Route {
+// RouteOf returns the stored form of a route.
+func RouteOf(r *api.Route) devices.Route {
 	x := devices.Route{Name: r.Name, Source: r.Source, Condition: r.Condition, Endpoints: r.Endpoints}
 	x.Disabled = r.Enabled != nil && !*r.Enabled
 	if x.Source == "" {
@@ -152,7 +154,14 @@ func webhookScope(name string) string { return "webhooks/" + name + "/authorizat
 
 // Delete removes a route, enrichment or webhook.
 func (a Routing) Delete(ctx context.Context, kind, name string, by device.Audit) error {
-	return routingError(a.Node.ChangeRouting(ctx, "delete", kind+"/"+name, by, func(r *devices.Routing) error {
+	ref := refOf(resource.Kind(strings.TrimSuffix(kind, "s")), name)
+	if ref.Kind == resource.Webhook {
+		meter := &eventlog.BacklogMeter{Log: a.Log}
+		if waiting, err := meter.Queue(ctx, eventlog.WebhookPrefix(a.Hub)+name); err != nil || waiting.Records > 0 {
+			resource.RequestOf(ctx).Effect(ref).Losses = []string{"the messages that wait for the webhook are not delivered"}
+		}
+	}
+	return a.edit(ctx, "delete", kind+"/"+name, []resource.Ref{ref}, by, func(r *devices.Routing) error {
 		n := len(r.Routes) + len(r.Enrichments) + len(r.Webhooks)
 		switch kind {
 		case "routes":
@@ -163,10 +172,10 @@ func (a Routing) Delete(ctx context.Context, kind, name string, by device.Audit)
 			r.Webhooks = slices.DeleteFunc(r.Webhooks, func(x devices.Webhook) bool { return x.Name == name })
 		}
 		if n == len(r.Routes)+len(r.Enrichments)+len(r.Webhooks) {
-			return fmt.Errorf("%w: %s %.70q", device.ErrNoObject, strings.TrimSuffix(kind, "s"), name)
+			return fmt.Errorf("%w: %s %.70q", device.ErrNoObject, ref.Kind, name)
 		}
-		return a.sealAddresses(r)
-	}))
+		return nil
+	})
 }
 
 // Status returns the routing with its figures.
@@ -176,7 +185,7 @@ func (a Routing) Status(ctx context.Context) (api.RoutingStatus, error) {
 		return api.RoutingStatus{}, err
 	}
 	out := api.RoutingStatus{
-		Fallback: !s.Routing.NoFallback, SystemEvents: !s.Routing.HideSystemEvents, TwinActivity: !s.Routing.HourlyTwinActivity,
+		ETag: etagOf(s.Routing), Fallback: !s.Routing.NoFallback, SystemEvents: !s.Routing.HideSystemEvents, TwinActivity: !s.Routing.HourlyTwinActivity,
 		Routes: []api.Route{}, Enrichments: []api.Enrichment{}, Webhooks: []api.Webhook{}, Endpoints: []api.RoutingEndpoint{},
 		Messages: map[string]int64{
 			"routed": s.Figures.Routed, "fallback": s.Figures.Fallback, "unmatched": s.Figures.Unmatched,
@@ -266,7 +275,7 @@ func (a Routing) Test(ctx context.Context, t api.RoutingTest) (api.RoutingVerdic
 			return api.RoutingVerdict{}, err
 		}
 		with = &now
-		with.Routes = []devices.Route{routeOf(t.Route)}
+		with.Routes = []devices.Route{RouteOf(t.Route)}
 	}
 	got, err := a.Node.TryRouting(ctx, with, m)
 	if err != nil {

@@ -23,13 +23,12 @@ type Histories interface {
 	Delete(ctx context.Context, topic string) error
 }
 
-// hasHistory reports whether a topic has a history, even if another node has only just set it.
-func (m *Manager) hasHistory(ctx context.Context, topic string) (bool, error) {
+// historyOf returns how long the history of a topic is kept, or 0.
+func (m *Manager) historyOf(topic string) time.Duration {
 	if m.Histories == nil {
-		return false, nil
+		return 0
 	}
-	err := m.Node.SharedSettings().CatchUp(ctx)
-	return m.Histories.Keep(topic) > 0, explain(err)
+	return m.Histories.Keep(topic)
 }
 
 // checkHistory returns why a change must not give a topic a history, or nil.

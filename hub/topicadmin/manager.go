@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gemello/gemello/actors"
@@ -16,6 +17,7 @@ import (
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -39,6 +41,10 @@ type Manager struct {
 	NoteRepairs func(context.Context, *topicapi.Detail) error
 	// KafkaPort returns the port on which clients should read.
 	KafkaPort func() (topicapi.Port, error)
+	// Graph returns who reads and writes what.
+	Graph func(context.Context, users.User) (resource.Graph, error)
+
+	editing sync.Mutex // see Exclusively
 }
 
 var _ topicapi.Manager = (*Manager)(nil)
@@ -64,6 +70,9 @@ func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, b
 	}
 	switch _, err := m.Log.Topic(ctx, topic); {
 	case err == nil:
+		if _, err := m.current(ctx, topic); errors.Is(err, device.ErrPrecondition) {
+			return err
+		}
 		return fmt.Errorf("%w: topic %s already exists; change it with gemello topic set", rest.ErrConflict, topic)
 	case !errors.Is(err, eventlog.ErrNoTopic):
 		return explain(err)
@@ -78,7 +87,8 @@ func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, b
 	if c.Bytes > 0 {
 		spec.RetentionBytes = c.Bytes / int64(spec.Partitions)
 	}
-	return m.audited(ctx, "create", topic, by, func() error {
+	next := Describe(topic, changed(topicapi.Change{Partitions: 1, History: m.historyOf(topic)}, c))
+	return m.commit(ctx, "create", nil, next, by, func() error {
 		if err := m.hideEarlierRows(ctx, topic); err != nil { // a Kafka client may have deleted an earlier topic
 			return err
 		}
@@ -89,9 +99,22 @@ func (m *Manager) Create(ctx context.Context, topic string, c topicapi.Change, b
 	})
 }
 
+// current describes a topic, and checks the condition of the request.
+func (m *Manager) current(ctx context.Context, topic string) (topicapi.Detail, error) {
+	d, err := m.describe(ctx, topic)
+	if err != nil {
+		return d, err
+	}
+	return d, resource.RequestOf(ctx).Check(d.Resource.Ref, d.Resource)
+}
+
 // Set implements topicapi.Manager.
 func (m *Manager) Set(ctx context.Context, topic string, c topicapi.Change, by device.Audit) error {
-	d, err := m.describe(ctx, topic)
+	request := resource.RequestOf(ctx)
+	d, err := m.current(ctx, topic)
+	if err == nil && request.InFolder {
+		c, err = changeToFile(&d, c)
+	}
 	if err == nil {
 		err = m.checkHistory(topic, d.Compacted, c)
 	}
@@ -104,7 +127,13 @@ func (m *Manager) Set(ctx context.Context, topic string, c topicapi.Change, by d
 	if err != nil {
 		return err
 	}
-	return m.audited(ctx, "change", topic, by, func() error {
+	next, wanted := d.Resource, changed(d.Settings, c)
+	// The settings show neither a limit that the topic inherits, nor what the log does not report.
+	if wanted != d.Settings || (c.Bytes == topicapi.Unlimited && d.Retention.Bytes > 0) || d.Retention.Milliseconds == 0 {
+		next = Describe(topic, wanted)
+		m.price(request.Effect(next.Ref), &d, wanted)
+	}
+	return m.commit(ctx, "change", d.Resource, next, by, func() error {
 		if err := m.alter(ctx, topic, d, c); err != nil {
 			return err
 		}
@@ -119,7 +148,7 @@ func (m *Manager) alter(ctx context.Context, topic string, d topicapi.Detail, c 
 			return explain(err)
 		}
 		// Kafka limits each partition, so the limit for the whole topic must be divided again.
-		d.Partitions, c.Bytes = c.Partitions, cmp.Or(c.Bytes, d.Retention.Bytes)
+		d.Partitions, c.Bytes = c.Partitions, cmp.Or(c.Bytes, max(d.Settings.Bytes, d.Retention.Bytes))
 	}
 	if c.Retention == topicapi.DefaultRetention && d.Own {
 		c.Retention = time.Duration(m.Config.Log.Retention) // The default of an external Kafka cluster may differ.
@@ -194,12 +223,9 @@ func (m *Manager) Delete(ctx context.Context, topic string, force bool, by devic
 	if m.hasAlarms(topic) {
 		return fmt.Errorf("%w: topic %s has the hub's alarm events and cannot be deleted; to remove old events, shorten its retention with gemello topic set", device.ErrArgument, topic)
 	}
-	hasHistory, err := m.hasHistory(ctx, topic)
-	if err != nil {
-		return err
-	}
+	request, hasHistory := resource.RequestOf(ctx), m.historyOf(topic) > 0
 	// A history outlasts its topic in a restore, or if a Kafka client deletes the topic.
-	missing := m.Topics.Find(ctx, topic)
+	d, missing := m.current(ctx, topic)
 	if missing != nil && (!hasHistory || !errors.Is(missing, device.ErrNoObject)) {
 		return missing
 	}
@@ -214,11 +240,16 @@ func (m *Manager) Delete(ctx context.Context, topic string, force bool, by devic
 		if users != "" {
 			return fmt.Errorf("%w: topic %s is used by %s; remove these first, or delete the topic anyway with --force", rest.ErrConflict, topic, users)
 		}
-		if hasHistory {
+		if hasHistory && !request.InFolder { // a folder asks for consent to the loss
 			return fmt.Errorf("%w: topic %s has a history, which would be deleted too; to delete both, add --force", rest.ErrConflict, topic)
 		}
 	}
-	return m.audited(ctx, "delete", topic, by, func() error {
+	old, loss := cmp.Or(d.Resource, Describe(topic, defaults())), "all records of the topic are deleted"
+	if hasHistory {
+		loss += ", and so is its history"
+	}
+	request.Effect(old.Ref).Losses = []string{loss}
+	return m.commit(ctx, "delete", old, nil, by, func() error {
 		if missing == nil {
 			if err := m.Log.DeleteTopics(ctx, topic); err != nil {
 				return explain(err)
@@ -260,6 +291,9 @@ func (m *Manager) usersOf(ctx context.Context, d *topicapi.Detail, groups bool) 
 		users = append(users, r.Kind+" "+r.Name)
 	}
 	if groups {
+		if resource.RequestOf(ctx).Planning() {
+			users = nil // the folder removes these before it deletes the topic
+		}
 		readers, err := m.groupsOf(ctx, d.Topic)
 		if err != nil && !eventlog.Refused(err) {
 			return "", explain(err)

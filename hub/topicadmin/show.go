@@ -72,7 +72,7 @@ func (m *Manager) describe(ctx context.Context, topic string) (topicapi.Detail, 
 	if err != nil && !eventlog.Refused(err) {
 		return d, explain(err)
 	}
-	m.addRetention(&d, configs[topic])
+	m.addSettings(&d, configs[topic])
 	return d, nil
 }
 

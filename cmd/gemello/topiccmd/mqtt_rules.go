@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/pubsub/rightsapi"
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/hub/config"
@@ -44,6 +46,7 @@ func newMQTTAllowCmd(a *cli.App) *cobra.Command {
 			"gemello mqtt allow --user node-red --publish 'cmnd/#'",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	var r rules.Rule
 	addMQTTSubjectFlags(cmd, &r.Subject)
 	cmd.Flags().StringArrayVar(&r.Publish, "publish", nil, "filter of the topics to publish to; repeat the flag for several filters")
@@ -55,18 +58,9 @@ func newMQTTAllowCmd(a *cli.App) *cobra.Command {
 		if err := r.Normalize(); err != nil {
 			return config.Usagef("%s: %v", cli.CommandName(cmd), err)
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var out rightsapi.Rule
-			if err := c.Call(ctx, http.MethodPost, mqttRulesPath, nil, nil, r, &out); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(out)
-			}
-			for _, warning := range out.Warnings {
-				fmt.Fprintln(a.Stderr, "warning:", config.OneLine(warning))
-			}
-			_, err := fmt.Fprintf(a.Stdout, "rule %s: %s\n", config.OneLine(out.ID), describeMQTTRule(&r))
+		return editAndPrint(f, http.MethodPost, mqttRulesPath, r, func(w io.Writer, out *rightsapi.Rule) error {
+			a.Warn(out.Warnings...)
+			_, err := fmt.Fprintf(w, "rule %s: %s\n", config.OneLine(out.ID), describeMQTTRule(&r))
 			return err
 		})
 	}
@@ -131,6 +125,7 @@ func newMQTTRevokeCmd(a *cli.App) *cobra.Command {
 		Example: "gemello mqtt revoke 5c1f0e7a92\ngemello mqtt revoke --user node-red",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	var subject rules.Subject
 	addMQTTSubjectFlags(cmd, &subject)
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
@@ -148,18 +143,18 @@ func newMQTTRevokeCmd(a *cli.App) *cobra.Command {
 					return err
 				}
 			}
+			var all []*resource.Effect
 			for _, id := range ids {
-				if err := c.Call(ctx, http.MethodDelete, mqttRulesPath+"/"+url.PathEscape(id), nil, nil, nil, nil); err != nil {
+				effects, err := f.Edit(ctx, c, http.MethodDelete, mqttRulesPath+"/"+url.PathEscape(id), nil, nil, nil)
+				if err != nil {
 					return err
 				}
-				if !f.JSON {
+				all = append(all, effects...)
+				if !f.JSON && !f.DryRun {
 					fmt.Fprintln(a.Stdout, "revoked", config.OneLine(id))
 				}
 			}
-			if f.JSON {
-				return f.PrintJSON(map[string][]string{"revoked": ids})
-			}
-			return nil
+			return printDeletion(f, all, "", map[string]any{"revoked": ids})
 		})
 	}
 	return cmd

@@ -1,6 +1,8 @@
 package topiccmd
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -12,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/sensors/sensorapi"
 	"github.com/gemello/gemello/features/sensors/store"
 	"github.com/gemello/gemello/hub/config"
@@ -22,6 +25,9 @@ func sensorRulePath(name string) string { return "/mqtt/sensors/" + url.PathEsca
 func newMQTTSensorsCmd(a *cli.App) *cobra.Command {
 	sub := func(run func(*cli.AdminFlags, []string) error, cmd *cobra.Command) *cobra.Command {
 		f := cli.AddAdminFlags(a, cmd)
+		if cmd.Name() == "delete" {
+			f.AddDryRun()
+		}
 		cmd.RunE = func(_ *cobra.Command, args []string) error { return run(f, args) }
 		return cmd
 	}
@@ -47,6 +53,7 @@ func newSensorsApplyCmd(a *cli.App) *cobra.Command {
 			"gemello mqtt sensors apply machines --via telegraf --create 50 \\\n  --template 'telegraf/#' --each metrics --name-from tags.machine",
 	}
 	f, fs := cli.AddAdminFlags(a, cmd), cmd.Flags()
+	f.AddDryRun()
 	r := store.Rule{Tags: map[string]any{}}
 	fs.StringVar(&r.Via, "via", "", "device ID of the gateway")
 	fs.StringVar(&r.Template, "template", "", "topic filter, with {deviceId} at the level that names the sensor")
@@ -68,22 +75,16 @@ func newSensorsApplyCmd(a *cli.App) *cobra.Command {
 			r.Tags[name] = value
 		}
 		r.Name = args[0]
-		return cli.CallAndPrint(f, http.MethodPut, sensorRulePath(r.Name), nil, r, printSensorChange(a, "sensor rule "+r.Name))
+		return editAndPrint(f, http.MethodPut, sensorRulePath(r.Name), r, printSensorChange(a, "sensor rule "+r.Name))
 	}
 	return cmd
 }
 
 func printSensorChange(a *cli.App, what string) func(io.Writer, *sensorapi.Change) error {
 	return func(w io.Writer, c *sensorapi.Change) error {
-		warnOfSensorRule(a, c.Warnings)
+		a.Warn(c.Warnings...)
 		_, err := fmt.Fprintln(w, config.OneLine(what+": "+c.Result))
 		return err
-	}
-}
-
-func warnOfSensorRule(a *cli.App, warnings []string) {
-	for _, warning := range warnings {
-		fmt.Fprintln(a.Stderr, "warning:", config.OneLine(warning))
 	}
 }
 
@@ -93,7 +94,7 @@ func listSensorRules(f *cli.AdminFlags, _ []string) error {
 		w.Printf("RULE\tGATEWAY\tTEMPLATE\tSENSORS\tCREATED\n")
 		for _, r := range report.Rules {
 			w.Printf("%s\t%s\t%s\t%d\t%d of %d\n", r.Name, r.Via, r.Template, r.Sensors, r.Created, r.Create)
-			warnOfSensorRule(f.App, r.Problems)
+			f.App.Warn(r.Problems...)
 		}
 		return w.Flush()
 	})
@@ -105,7 +106,7 @@ func showSensorRule(f *cli.AdminFlags, args []string) error {
 			return store.NotFound(args[0])
 		}
 		w, r := cli.NewTable(out), report.Rules[0]
-		defer warnOfSensorRule(f.App, r.Problems) // below a list that can be long
+		defer f.App.Warn(r.Problems...) // below a list that can be long
 		for _, row := range [][2]string{
 			{"rule", r.Name}, {"gateway", r.Via}, {"template", r.Template}, {"ignore", strings.Join(r.Ignore, " ")},
 			{"name from", r.NameFrom}, {"each", r.Each}, {"prefix", r.Prefix}, {"created", fmt.Sprintf("%d of %d", r.Created, r.Create)},
@@ -117,6 +118,12 @@ func showSensorRule(f *cli.AdminFlags, args []string) error {
 		for _, name := range slices.Sorted(maps.Keys(r.Tags)) {
 			w.Printf("tag\t%s=%s\n", name, fmt.Sprint(r.Tags[name]))
 		}
+		err := f.WithClient(f.Cmd, func(ctx context.Context, c *cli.AdminClient) error {
+			for _, row := range c.Links(ctx, resource.SensorRule.Named(r.Name)) {
+				w.Printf("%s\t%s\n", row[0], row[1])
+			}
+			return nil
+		})
 		w.Printf("\nOUTCOME\tMESSAGES\tEXAMPLES\tLAST ERROR\n")
 		for _, outcome := range slices.Sorted(maps.Keys(r.Outcomes)) {
 			c := r.Outcomes[outcome]
@@ -126,12 +133,22 @@ func showSensorRule(f *cli.AdminFlags, args []string) error {
 		for _, s := range report.Assignments {
 			w.Printf("%s\t%s\n", s.Name, s.DeviceID)
 		}
-		return w.Flush()
+		return cmp.Or(err, w.Flush())
 	})
 }
 
 func deleteSensorRules(f *cli.AdminFlags, args []string) error {
-	return f.DeleteEach("sensor rule", args, sensorRulePath)
+	return f.WithClient(f.Cmd, func(ctx context.Context, c *cli.AdminClient) error {
+		var all []*resource.Effect
+		for _, name := range args {
+			effects, err := f.Edit(ctx, c, http.MethodDelete, sensorRulePath(name), nil, nil, nil)
+			if err != nil {
+				return fmt.Errorf("cannot delete %s: %w", name, err)
+			}
+			all = append(all, effects...)
+		}
+		return printDeletion(f, all, "deleted "+cli.Plural(len(args), "sensor rule")+"\n", map[string]any{"deleted": args})
+	})
 }
 
 func assignSensor(f *cli.AdminFlags, args []string) error {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/api"
@@ -43,6 +44,7 @@ func newRouteApplyCmd(a *cli.App) *cobra.Command {
 			"gemello route apply -f routes.yaml",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	file := cmd.Flags().StringP("file", "f", "", "YAML file with routes, enrichments and webhooks, or - for standard input")
 	r := routeFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -72,15 +74,8 @@ func newRouteApplyCmd(a *cli.App) *cobra.Command {
 			}
 			f.WarnAbout("route "+route.Name+": ", kind, route.Condition)
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "PATCH", "/routing", nil, nil, change, &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			_, err := fmt.Fprintf(a.Stdout, "applied %s\n", strings.ReplaceAll(routeadmin.ObjectsOf(&change), " ", ", "))
+		return editAndPrint(f, "PATCH", "/routing", change, func(w io.Writer, _ *api.RoutingStatus) error {
+			_, err := fmt.Fprintf(w, "applied %s\n", strings.ReplaceAll(routeadmin.ObjectsOf(&change), " ", ", "))
 			return err
 		})
 	}
@@ -126,7 +121,7 @@ func readRouting(a *cli.App, file string) (change api.RoutingChange, err error) 
 	}
 	c := &config.Config{Origin: make(map[string]string)}
 	if root != nil {
-		if err := config.DecodeNode(file, "", root, reflect.ValueOf(&document).Elem(), c.Origin); err != nil {
+		if err := config.DecodeNode(file, "", inSection(root), reflect.ValueOf(&document).Elem(), c.Origin); err != nil {
 			return change, err
 		}
 	}
@@ -135,6 +130,18 @@ func readRouting(a *cli.App, file string) (change api.RoutingChange, err error) 
 		return change, config.Usagef("%s contains no routes, enrichments or webhooks", file)
 	}
 	return hub.ConfiguredRouting(c)
+}
+
+// inSection puts the single route, enrichment or webhook of a folder's file into its section.
+func inSection(root *yaml.Node) *yaml.Node {
+	var keys map[string]any
+	_ = root.Decode(&keys) // the caller's decoder reports mistakes
+	for _, kind := range [][2]string{{"url", "webhooks"}, {"key", "enrichments"}, {"endpoints", "routes"}} {
+		if keys[kind[0]] != nil {
+			return &yaml.Node{Kind: yaml.MappingNode, Content: []*yaml.Node{{Value: kind[1]}, {Kind: yaml.SequenceNode, Content: []*yaml.Node{root}}}}
+		}
+	}
+	return root
 }
 
 func newRouteListCmd(a *cli.App) *cobra.Command {
@@ -217,6 +224,7 @@ func newRouteDeleteCmd(a *cli.App) *cobra.Command {
 		Example: "gemello route delete alarms",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	enrichment := cmd.Flags().Bool("enrichment", false, "delete the enrichment whose key is NAME, not a route")
 	hook := cmd.Flags().Bool("webhook", false, "delete the webhook called NAME, not a route")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -229,7 +237,7 @@ func newRouteDeleteCmd(a *cli.App) *cobra.Command {
 		case *hook:
 			kind = "webhooks"
 		}
-		return f.DeleteNamed(cmd, "/routing/"+kind+"/"+url.PathEscape(args[0]), args[0])
+		return f.DeleteResource("/routing/"+kind+"/"+url.PathEscape(args[0]), nil, args[0])
 	}
 	return cmd
 }
@@ -269,17 +277,10 @@ func newRouteTwinActivityCmd(a *cli.App) *cobra.Command {
 func routingSwitch(a *cli.App, cmd *cobra.Command, subject string, change func(on *bool) api.RoutingChange) *cobra.Command {
 	cmd.Args, cmd.ValidArgs = cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs), []string{"on", "off"}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		on := args[0] == "on"
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var raw json.RawMessage
-			if err := c.Call(ctx, "PATCH", "/routing", nil, nil, change(&on), &raw); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintRaw(raw)
-			}
-			_, err := fmt.Fprintf(a.Stdout, "%s %s\n", subject, args[0])
+		return editAndPrint(f, "PATCH", "/routing", change(new(args[0] == "on")), func(w io.Writer, _ *api.RoutingStatus) error {
+			_, err := fmt.Fprintf(w, "%s %s\n", subject, args[0])
 			return err
 		})
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/bytesize"
 	"github.com/gemello/gemello/internal/topicname"
@@ -52,6 +54,7 @@ func newTopicSetCmd(a *cli.App) *cobra.Command {
 // withTopicSettings completes a command that sends the settings of a topic.
 func withTopicSettings(a *cli.App, cmd *cobra.Command, method, done, partitionsUsage string) *cobra.Command {
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	var s topicapi.Settings
 	cmd.Flags().Int32Var(&s.Partitions, "partitions", 0, partitionsUsage)
 	cmd.Flags().StringVar(&s.Retention, "retention", "", "how long to keep records: a duration such as 30d, forever, or default for the log's retention")
@@ -73,19 +76,12 @@ func withTopicSettings(a *cli.App, cmd *cobra.Command, method, done, partitionsU
 		case method == http.MethodPatch && s == topicapi.Settings{}:
 			return config.Usagef("%s: there is nothing to change; specify --retention, --size, --history or --partitions", cli.CommandName(cmd))
 		}
-		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			var d topicapi.Detail
-			if err := c.Call(ctx, method, path, nil, nil, s, &d); err != nil {
-				return err
-			}
-			if f.JSON {
-				return f.PrintJSON(d)
-			}
-			text := retentionText(&d)
+		return editAndPrint(f, method, path, s, func(w io.Writer, d *topicapi.Detail) error {
+			text := retentionText(d)
 			if d.History != "" || s.History != "" {
 				text += ", history " + cmp.Or(d.History, "off")
 			}
-			_, err := fmt.Fprintf(a.Stdout, "%s topic %s: partitions %d, retention %s\n", done, d.Topic, d.Partitions, text)
+			_, err := fmt.Fprintf(w, "%s topic %s: partitions %d, retention %s\n", done, d.Topic, d.Partitions, text)
 			printNotes(a, d.Notes)
 			return err
 		})
@@ -116,13 +112,13 @@ func newTopicShowCmd(a *cli.App) *cobra.Command {
 			if f.JSON {
 				return f.PrintJSON(d)
 			}
-			return printTopic(a, &d)
+			return printTopic(a, &d, c.Links(ctx, resource.Topic.Named(d.Topic)))
 		})
 	}
 	return cmd
 }
 
-func printTopic(a *cli.App, d *topicapi.Detail) error {
+func printTopic(a *cli.App, d *topicapi.Detail, links [][2]string) error {
 	w := cli.NewTable(a.Stdout)
 	w.Printf("topic\t%s\n", d.Topic)
 	w.Printf("partitions\t%s\n", strconv.Itoa(int(d.Partitions)))
@@ -140,6 +136,9 @@ func printTopic(a *cli.App, d *topicapi.Detail) error {
 	}
 	if len(d.Writers) > 0 {
 		w.Printf("written by\t%s\n", strings.Join(d.Writers, ", "))
+	}
+	for _, row := range links {
+		w.Printf("%s\t%s\n", row[0], row[1])
 	}
 	if len(d.Columns) > 0 {
 		w.Printf("\nCOLUMN\tTYPE\tTYPE FROM\n")
@@ -191,6 +190,7 @@ func newTopicDeleteCmd(a *cli.App) *cobra.Command {
 		"refuses a topic that a pipeline, route, sink or connected consumer group uses, and a topic that has a history. " +
 		"The history is deleted with the topic."
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	force := cmd.Flags().Bool("force", false, "delete the topic even if it is in use or has a history")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		path, err := topicPath(cmd, args[0])
@@ -198,14 +198,11 @@ func newTopicDeleteCmd(a *cli.App) *cobra.Command {
 			return err
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			if err := c.Call(ctx, http.MethodDelete, path, url.Values{"force": {strconv.FormatBool(*force)}}, nil, nil, nil); err != nil {
+			effects, err := f.Edit(ctx, c, http.MethodDelete, path, url.Values{"force": {strconv.FormatBool(*force)}}, nil, nil)
+			if err != nil {
 				return err
 			}
-			if f.JSON {
-				return f.PrintJSON(map[string]any{"topic": args[0], "deleted": true})
-			}
-			_, err := fmt.Fprintf(a.Stdout, "deleted topic %s\n", args[0])
-			return err
+			return printDeletion(f, effects, "deleted topic "+args[0]+"\n", map[string]any{"topic": args[0], "deleted": true})
 		})
 	}
 	return cmd

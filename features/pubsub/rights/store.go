@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/ingest"
 )
@@ -44,10 +45,6 @@ func (k *Keeper) Allow(ctx context.Context, r rules.Rule, by device.Audit) (stor
 		}
 		wanted.Generation = client.Generation
 	}
-	value, err := wanted.Encode()
-	if err != nil {
-		return nil, false, fmt.Errorf("cannot encode the rule: %w", err)
-	}
 	err = k.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		stored, added = wanted, true
 		if value := values[settings.MQTTRule+wanted.ID]; value == nil {
@@ -58,9 +55,12 @@ func (k *Keeper) Allow(ctx context.Context, r rules.Rule, by device.Audit) (stor
 			return nil, fmt.Errorf("%w: another rule has the ID %s; revoke that rule, or divide the filters between two rules", rest.ErrConflict, wanted.ID)
 		} else if old.Generation == wanted.Generation {
 			stored, added = old, false
-			return nil, nil
+		} else {
+			cost := "the " + r.Subject.String() + " was deleted and created again, and now gets the rights of this rule"
+			resource.RequestOf(ctx).Effect(resource.MQTTRule.Named(wanted.ID)).Costs = []string{cost}
 		}
-		return change("create", wanted, value, by), nil
+		_, entries, err := collection().Put(ctx, values, wanted.ID, wanted, by)
+		return spelledOut(entries, wanted), err
 	})
 	if err != nil {
 		return nil, false, err
@@ -80,9 +80,6 @@ func (k *Keeper) findSubject(ctx context.Context, s rules.Subject) (rules.Client
 }
 
 func checkRoom(all []*rules.Stored, r *rules.Rule) error {
-	if len(all) >= rules.MaxRules {
-		return fmt.Errorf("%w: the hub already has %d MQTT rules, which is the limit; revoke one, or replace rules for single devices with one rule that has a condition", rest.ErrConflict, rules.MaxRules)
-	}
 	conditions := map[string]bool{}
 	for _, old := range all {
 		if old.Devices != "" {
@@ -98,11 +95,8 @@ func checkRoom(all []*rules.Stored, r *rules.Rule) error {
 // Revoke deletes a rule.
 func (k *Keeper) Revoke(ctx context.Context, id string, by device.Audit) error {
 	err := k.o.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
-		value := values[settings.MQTTRule+id]
-		if value == nil {
-			return nil, fmt.Errorf("%w: the MQTT rule %.40q does not exist; to see the rules and their IDs, run 'gemello mqtt rules'", device.ErrNoObject, id)
-		}
-		return change("delete", rules.Decode(id, value), nil, by), nil
+		_, entries, err := collection().Delete(ctx, values, id, by)
+		return spelledOut(entries, rules.Decode(id, values[settings.MQTTRule+id])), err
 	})
 	if err == nil {
 		k.refresh()
@@ -110,9 +104,9 @@ func (k *Keeper) Revoke(ctx context.Context, id string, by device.Audit) error {
 	return err
 }
 
-// change names the whole rule in the audit trail, because the ID says nothing once the rule is gone.
-func change(action string, r *rules.Stored, value []byte, by device.Audit) []settings.Entry {
-	key, object := settings.MQTTRule+r.ID, "mqtt/rules/"+r.ID
+// spelledOut names the whole rule in the audit trail, because the ID says nothing once the rule is gone.
+func spelledOut(entries []settings.Entry, r *rules.Stored) []settings.Entry {
+	var object string
 	if r.Err == nil {
 		object += " " + r.Subject.String()
 	}
@@ -121,5 +115,10 @@ func change(action string, r *rules.Stored, value []byte, by device.Audit) []set
 			object += " " + a.String() + "=" + strings.Join(filters, ",")
 		}
 	}
-	return []settings.Entry{{Key: key, Value: value, Audit: &device.SettingChange{Setting: key, Action: action, Object: object, Audit: by}}}
+	for _, e := range entries {
+		if e.Audit != nil {
+			e.Audit.Object += object
+		}
+	}
+	return entries
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/rest"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/pubsub/rights"
 	"github.com/gemello/gemello/features/pubsub/rules"
 	"github.com/gemello/gemello/internal/users"
@@ -28,8 +29,8 @@ func Routes(o Options) []rest.Route {
 	h := handler{o}
 	return []rest.Route{
 		{Method: "GET", Path: "mqtt/rules", Name: "list_mqtt_rules", Right: users.Administer, Handle: h.list},
-		{Method: "POST", Path: "mqtt/rules", Name: "create_mqtt_rule", Right: users.Administer, Handle: h.create},
-		{Method: "DELETE", Path: "mqtt/rules/{rule}", Name: "delete_mqtt_rule", Right: users.Administer, Handle: h.delete},
+		{Method: "POST", Path: "mqtt/rules", Name: "create_mqtt_rule", Right: users.Administer, Edits: true, Handle: h.create},
+		{Method: "DELETE", Path: "mqtt/rules/{rule}", Name: "delete_mqtt_rule", Right: users.Administer, Edits: true, Handle: h.delete},
 		{Method: "GET", Path: "mqtt/rights", Name: "get_mqtt_rights", Right: users.Administer, Handle: h.explain},
 	}
 }
@@ -82,7 +83,7 @@ func (h handler) create(ctx context.Context, c *rest.Call) error {
 		out.Warnings = append(out.Warnings, "the rule has no effect until you set mqtt.broker: true in the configuration and restart the node")
 	}
 	status := http.StatusOK
-	if added {
+	if added && !resource.RequestOf(ctx).DryRun {
 		status = http.StatusCreated
 	}
 	return c.Reply(status, rest.Marshal(out))

@@ -32,8 +32,8 @@ func Routes(o Options) []rest.Route {
 	return []rest.Route{
 		{Method: "GET", Path: "mqtt/sensors", Name: "list_sensor_rules", Right: users.Administer, Handle: o.report},
 		{Method: "GET", Path: "mqtt/sensors/{rule}", Name: "get_sensor_rule", Right: users.Administer, Handle: o.report},
-		{Method: "PUT", Path: "mqtt/sensors/{rule}", Name: "apply_sensor_rule", Right: users.Administer, Handle: o.apply},
-		{Method: "DELETE", Path: "mqtt/sensors/{rule}", Name: "delete_sensor_rule", Right: users.Administer, Handle: o.delete},
+		{Method: "PUT", Path: "mqtt/sensors/{rule}", Name: "apply_sensor_rule", Right: users.Administer, Edits: true, Handle: o.apply},
+		{Method: "DELETE", Path: "mqtt/sensors/{rule}", Name: "delete_sensor_rule", Right: users.Administer, Edits: true, Handle: o.delete},
 		{Method: "POST", Path: "mqtt/sensors/{rule}/assignments", Name: "assign_sensor", Right: users.Administer, Handle: o.assign},
 		{Method: "DELETE", Path: "mqtt/sensors/{rule}/assignments", Name: "unassign_sensor", Right: users.Administer, Handle: o.unassign},
 		{Method: "GET", Path: "sensors", Name: "list_sensors", Right: users.ReadHub, Group: rest.Filtered, Handle: o.list},
@@ -93,6 +93,7 @@ func (o Options) report(ctx context.Context, c *rest.Call) error {
 			all[i].Problems = append(all[i].Problems, "the counts of the rule "+s.Name+" lack the node "+node+", which did not respond")
 		}
 		if one && s.Name == c.Path[4] {
+			rest.SetETag(c.W.Header(), s.ETag)
 			return reply(c, Report{all[i : i+1], o.Store.Sensors(s.Name)}, err)
 		}
 	}

@@ -1,9 +1,9 @@
 package store
 
 import (
-	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/gemello/gemello/actors"
@@ -21,49 +21,52 @@ func NotFound(name string) error {
 // Apply stores a rule for the device that has the ID r.Via now. If the rule had another gateway that still
 // exists, the rule's sensors move to the new gateway. The result is "created", "updated" or "unchanged".
 func (s *Store) Apply(ctx context.Context, r Rule, by device.Audit) (result string, err error) {
-	if _, err := r.compile(); err != nil {
+	if err := r.Check(); err != nil {
 		return "", fmt.Errorf("%w: %w", device.ErrArgument, err)
 	}
 	generation, err := s.prepare(ctx, r.Via)
+	if errors.Is(err, device.ErrNotFound) {
+		err = fmt.Errorf("%w; create the device first with 'gemello device create'", err)
+	}
 	if err != nil {
 		return "", fmt.Errorf("cannot use %.128q as the rule's gateway: %w", r.Via, err)
 	}
-	own := settings.Entry{Key: rulePrefix + r.Name, Value: rest.Marshal(rule{Version: formatVersion, Rule: r, ViaGeneration: generation})}
+	next := &rule{Version: formatVersion, Rule: r, ViaGeneration: generation}
 	err = s.change(ctx, by, func(x *index) (entries []settings.Entry, _ error) {
-		old := x.rules[r.Name]
-		switch {
-		case old == nil && len(x.rules) >= MaxRules:
-			return nil, fmt.Errorf("%w: the hub already has %d sensor rules, which is the limit; delete one first", rest.ErrConflict, MaxRules)
-		case old == nil:
-			result = "created"
-			return audited(own, "create", r.Name, by), nil
-		case bytes.Equal(old.stored, own.Value):
-			result = "unchanged"
-			return nil, nil
+		effect, own, err := collection().Put(ctx, s.node.SharedSettings().Snapshot(), r.Name, next, by)
+		if err != nil {
+			return nil, err
 		}
-		result = "updated"
+		result = effect.Result
+		old := x.rules[r.Name]
+		if old == nil || old.gateway() == next.gateway() {
+			return own, nil
+		}
+		effect.Costs = []string{"the rule passes to another gateway, or to a gateway that was deleted and created again"}
 		for _, a := range x.sensors {
 			switch moved := a.Assignment; {
 			case a.Rule != r.Name || old.Via == r.Via:
 			case a.gateway() != old.gateway() || a.DeviceID == r.Via: // a name must not get two devices
 				entries = append(entries, a.removal())
+				effect.Losses = []string{"the assignments that cannot pass to the new gateway end"}
 			default:
 				moved.Via, moved.ViaGeneration = r.Via, generation
 				entries = append(entries, moved.entry(""))
 			}
 		}
-		return append(entries, audited(own, "change", r.Name, by)...), nil
+		return append(entries, own...), nil
 	})
 	return result, err
 }
 
 // Delete removes a rule. The assignments stay, so that a corrected rule finds the gateway's sensors again.
 func (s *Store) Delete(ctx context.Context, name string, by device.Audit) error {
-	return s.change(ctx, by, func(x *index) ([]settings.Entry, error) {
-		if x.rules[name] == nil {
-			return nil, NotFound(name)
+	return s.change(ctx, by, func(*index) ([]settings.Entry, error) {
+		effect, entries, err := collection().Delete(ctx, s.node.SharedSettings().Snapshot(), name, by)
+		if err == nil && len(s.Sensors(name)) > 0 {
+			effect.Costs = []string{"the rule's sensors keep their devices and assignments, but get no more messages or queued writes through this rule"}
 		}
-		return audited(settings.Entry{Key: rulePrefix + name}, "delete", name, by), nil
+		return entries, err
 	})
 }
 

@@ -20,16 +20,16 @@ const (
 
 // Rule says which messages of a gateway belong to sensors.
 type Rule struct {
-	Name     string   `json:"name"`
-	Via      string   `json:"via"` // the gateway's device ID
-	Template string   `json:"template"`
-	Ignore   []string `json:"ignore,omitempty"`
-	NameFrom string   `json:"nameFrom,omitempty"`
-	Each     string   `json:"each,omitempty"`
-	Prefix   string   `json:"prefix,omitempty"`
+	Name     string   `json:"name" yaml:"name"`
+	Via      string   `json:"via" yaml:"via"` // the gateway's device ID
+	Template string   `json:"template" yaml:"template"`
+	Ignore   []string `json:"ignore,omitempty" yaml:"ignore" split:"never"`
+	NameFrom string   `json:"nameFrom,omitempty" yaml:"name_from"`
+	Each     string   `json:"each,omitempty" yaml:"each"`
+	Prefix   string   `json:"prefix,omitempty" yaml:"prefix"`
 	// Create is the most devices that the rule may create, and Tags are their initial tags, apart from label.
-	Create int            `json:"create"`
-	Tags   map[string]any `json:"tags,omitempty"`
+	Create int            `json:"create" yaml:"create"`
+	Tags   map[string]any `json:"tags,omitempty" yaml:"tags"`
 }
 
 // Assignment lets a gateway speak for a device. It ends when either device is deleted.

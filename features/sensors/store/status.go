@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -47,6 +48,7 @@ type Status struct {
 	Created  int              `json:"created"`
 	Problems []string         `json:"problems,omitempty"`
 	Outcomes map[string]Count `json:"outcomes"`
+	ETag     string           `json:"-"`
 }
 
 func (b *batch) count(r *rule, outcome, name string, err error) {
@@ -102,7 +104,7 @@ func (s *Store) Status(ctx context.Context) (all []Status, silent []string, err 
 				sum[outcome] = newer
 			}
 		}
-		all = append(all, Status{r.Rule, len(r.sensors), r.created, s.problemsOf(ctx, r, sum), sum})
+		all = append(all, Status{r.Rule, len(r.sensors), r.created, s.problemsOf(ctx, r, sum), sum, resource.Sum(r.stored)})
 	}
 	return all, silent, err
 }

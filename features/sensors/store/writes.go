@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 )
 
 // A write to a sensor waits in its gateway's queue, and must not outlive the sensor's assignment: nobody could
@@ -40,7 +41,7 @@ func (s *Store) change(ctx context.Context, by device.Audit, entriesOf func(*ind
 		}
 		return entries, err
 	})
-	if err != nil {
+	if err != nil || resource.RequestOf(ctx).DryRun {
 		return err
 	}
 	slices.Sort(gateways)
