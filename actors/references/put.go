@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
@@ -57,6 +58,12 @@ type prepared struct {
 // A large upload takes several transactions. The first ones store only chunks, which no version
 // names yet. The last one stores the chunks that are still missing together with the versions.
 func (s *Store) Put(ctx context.Context, by *device.Audit, uploads ...Upload) error {
+	return s.PutWith(ctx, by, uploads, func(map[string][]byte, map[string]string) ([]settings.Entry, error) { return nil, nil })
+}
+
+// PutWith is Put with a further change in the last transaction, so that an edit that is refused replaces no data.
+// change gets the digests of the new versions by key.
+func (s *Store) PutWith(ctx context.Context, by *device.Audit, uploads []Upload, change func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error)) error {
 	list := make([]prepared, len(uploads))
 	for i, u := range uploads {
 		p := &list[i]
@@ -71,10 +78,21 @@ func (s *Store) Put(ctx context.Context, by *device.Audit, uploads ...Upload) er
 	if err := s.encode(list, s.current(), func(key string) bool { return s.o.Settings.Get(key) != nil }, encoded); err != nil {
 		return err
 	}
-	for done := len(list) == 0; !done; {
+	for done := false; !done; {
 		err := s.o.Settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, err error) {
 			entries, done, err = s.nextEntries(list, values, encoded, by)
-			return entries, err
+			done = done || resource.RequestOf(ctx).DryRun // which stores no chunks, and so would never advance
+			if err != nil || !done {
+				return entries, err
+			}
+			digests := map[string]string{}
+			for i := range list {
+				if p := &list[i]; p.changes(s.Newest(p.Key)) {
+					digests[p.Key] = p.version.Digest
+				}
+			}
+			more, err := change(values, digests)
+			return append(entries, more...), err
 		})
 		if err != nil {
 			return err

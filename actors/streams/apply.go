@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,9 +13,11 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 )
 
 // ErrNoPipeline: there is no pipeline of that name.
@@ -30,6 +33,10 @@ func (rn *Runner) ApplyPipelines(ctx context.Context, a device.Audit, defs ...pi
 // StorePipelines is ApplyPipelines with a say in where the pipelines start. It refuses an edit that
 // cannot be made without a gap, where ApplyPipelines restarts the query.
 func (rn *Runner) StorePipelines(ctx context.Context, a device.Audit, how How, defs ...pipelines.Definition) error {
+	how.rules = map[string]windows.Rules{}
+	for i := range defs {
+		how.rules[defs[i].Name] = defs[i].Rules
+	}
 	defs, err := rn.withRules(defs, how)
 	if err != nil {
 		return err
@@ -55,6 +62,12 @@ func (rn *Runner) StorePipelines(ctx context.Context, a device.Audit, how How, d
 		return err
 	}
 	rn.correctKeys(defs)
+	if request := resource.RequestOf(ctx); request.DryRun {
+		for i := range defs {
+			request.Effect(resource.Pipeline.Named(defs[i].Name)).Warnings = pipeline.Texts(list[i].warnings)
+		}
+		return rn.dryRun(ctx, a, how, defs)
+	}
 	if err := firstRefusal(rn.prepare(ctx, defs, true)); err != nil {
 		return err
 	}
@@ -72,10 +85,14 @@ type Applied struct {
 
 // ApplyAs is StorePipelines for a client that goes on to send messages: it returns when all cores
 // have switched to the pipelines, or says in Starts that they have not. The result leaves out
-// pipelines that were deleted meanwhile.
+// pipelines that were deleted meanwhile, and is empty after a dry run.
 func (rn *Runner) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...pipelines.Definition) ([]Applied, error) {
+	if err := rn.Settings.CatchUpShared(ctx); err != nil { // the client may have its ETag from another node
+		return nil, err
+	}
 	for i := range defs {
-		if err := rn.checkFormat(&defs[i]); err != nil {
+		name := defs[i].Name
+		if err := cmp.Or(rn.collection().Check(ctx, name, rn.Settings.Get(settings.Pipeline+name)), rn.checkFormat(&defs[i])); err != nil {
 			return nil, err
 		}
 	}
@@ -94,7 +111,7 @@ func (rn *Runner) ApplyAs(ctx context.Context, a device.Audit, how How, defs ...
 			stored[i].Run = course.Current.Number
 		}
 	}
-	if err := rn.StorePipelines(ctx, a, how, defs...); err != nil {
+	if err := rn.StorePipelines(ctx, a, how, defs...); err != nil || resource.RequestOf(ctx).DryRun {
 		return nil, err
 	}
 	if defs, err = rn.withRules(defs, how); err != nil {
@@ -173,8 +190,11 @@ func (rn *Runner) keepPipelines(ctx context.Context, a device.Audit, how How, de
 }
 
 func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []pipelines.Definition) error {
-	if err := rn.assignShuffles(ctx, defs); err != nil {
-		return err
+	dryRun := resource.RequestOf(ctx).DryRun
+	if !dryRun {
+		if err := rn.assignShuffles(ctx, defs); err != nil {
+			return err
+		}
 	}
 	var stateTopics []eventlog.TopicSpec
 	states := make([]pipeline.Names, len(defs))
@@ -187,13 +207,14 @@ func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 		stateTopics = append(stateTopics, missing...)
 	}
 	changes, err := rn.studyChanges(ctx, how, defs) // before anything is stored, because it may refuse
-	if err == nil {
+	if err == nil && !dryRun {
 		err = rn.createActorTopics(ctx, stateTopics)
 	}
 	if err != nil {
 		return err
 	}
-	if defs, err = rn.storeReferences(ctx, a, defs); err != nil {
+	uploads, err := rn.takeUploads(ctx, a, defs)
+	if err != nil {
 		return err
 	}
 	entries := make([]settings.Entry, len(defs))
@@ -215,19 +236,23 @@ func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 	for i := range changes {
 		rn.studyStamps(ctx, &changes[i])
 	}
-	return rn.Settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
+	return rn.references.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
 		var starts []settings.Entry  // they come first: a node that sees a pipeline must see its start
 		var resumed []settings.Entry // they come last, so that the state of an actor is never unused
 		for i := range entries {
 			if err := rn.refuseAlarmTopic(&defs[i]); err != nil { // the hub may have claimed it just now
 				return nil, err
 			}
-			if rn.storedPipeline(defs[i].Name).Actors != states[i] {
-				return nil, errStateReplaced
-			}
 			e := &entries[i]
 			if *e, err = rn.definitionEntry(&changes[i], defs[i], values); err != nil {
 				return nil, err
+			}
+			effect, origin, err := rn.admit(ctx, values, changes[i].def, digests)
+			if err != nil {
+				return nil, err
+			}
+			if rn.storedPipeline(defs[i].Name).Actors != states[i] {
+				return nil, errStateReplaced
 			}
 			old, found := values[e.Key]
 			course, err := rn.courseEntries(&changes[i], values)
@@ -238,7 +263,8 @@ func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 			if err != nil {
 				return nil, err
 			}
-			starts = append(append(starts, stamps...), course...)
+			effect.Costs, effect.Losses = rn.editCosts(&changes[i])
+			starts = append(starts, slices.Concat(origin, stamps, course)...)
 			if key := settings.StoppedPipeline + defs[i].Name; values[key] != nil {
 				resumed = append(resumed, settings.Entry{Key: key})
 			}
@@ -267,6 +293,7 @@ func (rn *Runner) definitionEntry(c *change, d pipelines.Definition, values map[
 		return e, fmt.Errorf("the pipeline %q was changed at the same time by another request; try again%.0w", d.Name, device.ErrUnavailable)
 	}
 	stored := rn.storedPipeline(d.Name)
+	d.Rules = c.how.rules[d.Name]
 	if d.Rules, err = rn.rulesFor(d, stored, c.how); err != nil {
 		return e, err
 	}
@@ -274,7 +301,12 @@ func (rn *Runner) definitionEntry(c *change, d pipelines.Definition, values map[
 		d.Shuffle = stored.Shuffle
 	}
 	c.def.Rules, c.def.Shuffle = d.Rules, d.Shuffle
-	return settings.PipelineEntry(d)
+	e, err = settings.PipelineEntry(d)
+	var read pipelines.Definition
+	if rn.Settings.ParsePipeline(e.Value, &read) == nil && read.Rules != d.Rules { // this hub does not imply the version
+		e.Value, err = json.Marshal(&d)
+	}
+	return e, err
 }
 
 // storedOverDevices reports whether a stored definition, which may be nil, reads the devices. A
@@ -313,7 +345,16 @@ func (rn *Runner) removePipeline(ctx context.Context, name string, a device.Audi
 		case keepActors && rn.storedPipeline(name).Actors != "":
 			entries = append(entries, settings.Entry{Key: stopped, Value: definition})
 		}
-		entries = append(entries, settings.Entry{Key: settings.Pipeline + name, Audit: pipelineAudit("delete", name, a)})
+		if definition == nil { // it was stopped
+			entries = append(entries, settings.Entry{Key: settings.Pipeline + name, Audit: pipelineAudit("delete", name, a)})
+		} else {
+			effect, deleted, err := rn.collection().Delete(ctx, values, name, a)
+			if err != nil {
+				return nil, err
+			}
+			effect.Losses = rn.deletionLosses(rn.storedPipeline(name))
+			entries = append(entries, deleted...)
+		}
 		for _, key := range []string{settings.PipelineStart + name, settings.PipelineCourse + name} {
 			if values[key] != nil {
 				entries = append(entries, settings.Entry{Key: key})
@@ -326,7 +367,7 @@ func (rn *Runner) removePipeline(ctx context.Context, name string, a device.Audi
 		notes, err := rn.noteDeletedWriter(name, values)
 		return slices.Concat(entries, stamps, notes), err
 	})
-	if err != nil {
+	if err != nil || resource.RequestOf(ctx).DryRun {
 		return err
 	}
 	rn.metrics.forget(name)

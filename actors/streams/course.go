@@ -33,6 +33,8 @@ type How struct {
 	lenient bool
 	// replaces, unless it is nil, is the value that the pipeline's setting must still have.
 	replaces []byte
+	// rules has the versions of the SQL rules that the definitions have asked for, by name.
+	rules map[string]windows.Rules
 }
 
 func (h *How) backfills() bool { return h.FromStart || !h.From.IsZero() }
@@ -54,6 +56,9 @@ type change struct {
 	waiting   bool  // it cannot run, so it has no state to keep
 	expired   bool  // retention has deleted records of its open windows
 	deleted   error // refuses an edit for that reason
+
+	// What courseEntries has decided.
+	restarts, switches bool
 }
 
 // studyChanges looks at the log and the checkpoints for pipelines that are about to be stored.
@@ -153,6 +158,7 @@ func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings
 	exists := rn.Settings.ParsePipeline(values[settings.Pipeline+name], &stored) == nil
 	same := exists && (stored == c.def || pipelines.SameQueries(&stored, &c.def))
 	version := rn.Settings.Version()
+	c.restarts, c.switches = false, false
 	switch {
 	case c.how.backfills() && exists && !c.how.Restart:
 		if same && !course.Backfilled.IsZero() {
@@ -161,7 +167,7 @@ func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings
 		return nil, fmt.Errorf("pipeline %q exists already, and --from applies to new pipelines only; "+
 			"add --restart to start it again from there, which writes its rows again, or run \"gemello pipeline repair\" to correct only the rows that differ: %w", name, pipelines.ErrDefinition)
 	case c.how.backfills():
-		course = c.backfill
+		course, c.restarts = c.backfill, true
 		course.Current.Number = version + 1
 	case same && !c.how.Restart && stored.Actors != "" && stored.Functions != c.def.Functions:
 		replaceCode(&course, &stored, &c.def)
@@ -175,7 +181,7 @@ func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings
 		if !rn.restart(&course, c, same, version+1) {
 			return nil, nil
 		}
-		course.Gaps = nil
+		course.Gaps, c.restarts = nil, true
 		if !c.how.Restart && rn.canSwitch(c, &stored) {
 			rn.noteForcedRestart(&course, c)
 		}
@@ -183,6 +189,7 @@ func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings
 		if err := edit(&course, c, stored, version+1); err != nil {
 			return nil, err
 		}
+		c.switches = true
 		rn.regroupEdit(&course, c.def)
 		if err := errors.Join(rn.checkInheritedShuffle(&course, &c.def), rn.editActors(&course, &c.def)); err != nil {
 			return nil, err

@@ -1,12 +1,9 @@
 package streams
 
 import (
-	"slices"
 	"time"
 
 	"github.com/gemello/gemello/actors/settings"
-	"github.com/gemello/gemello/device/alarm"
-	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Flow says that a query reads one topic and writes another.
@@ -27,22 +24,6 @@ func (rn *Runner) AlarmFlows() (flows []Flow) {
 		}
 	}
 	return flows
-}
-
-// AlarmRulesBehind returns the alarm rules that read a result topic of a pipeline.
-func (rn *Runner) AlarmRulesBehind(name string) (rules []alarm.Rule) {
-	defs, _, _ := rn.Settings.Pipelines() // Reconcile reports the error
-	i := slices.IndexFunc(defs, func(d pipeline.Definition) bool { return d.Name == name })
-	if i < 0 {
-		return nil
-	}
-	t, _ := rn.topicsOf(&defs[i]) // an invalid definition writes nothing
-	for _, r := range rn.alarmRules.Get() {
-		if !r.ReadsDevices() && t.writes(r.Topic) {
-			rules = append(rules, r)
-		}
-	}
-	return rules
 }
 
 // Flows returns the flows of all pipelines in the settings, including those that do not run yet.

@@ -15,7 +15,8 @@ import (
 //
 // # Invariants
 //
-//   - A new or changed query gets the hub's version, which all nodes know. During a rolling upgrade,
+//   - A definition that names a version gets that version, so that it means the same on another hub.
+//   - Otherwise a new or changed query gets the hub's version, which all nodes know. During a rolling upgrade,
 //     that is still the previous version.
 //   - Any other apply keeps the pipeline's version, unless the user asks for the new rules, or adds the
 //     setting repair to a pipeline whose version lacks it.
@@ -42,6 +43,12 @@ func (rn *Runner) rulesFor(d, stored pipelines.Definition, how How) (windows.Rul
 		return 0, upgradeError(d.Name, "the new SQL rules")
 	case how.NewRules:
 		return ofHub, nil
+	case d.Rules > ofHub, d.Rules != 0 && d.Rules < ofHub && ofHub < windows.Rules4:
+		return 0, upgradeError(d.Name, fmt.Sprintf("version %d of the SQL rules", d.Rules))
+	case d.Rules != 0 && d.Rules < windows.Rules6 && d.Repair != 0:
+		return 0, fmt.Errorf("pipeline %q: the setting repair needs version %d of the SQL rules; remove sql_rules%.0w", d.Name, windows.Rules6, pipelines.ErrDefinition)
+	case d.Rules != 0:
+		return d.Rules, nil
 	}
 	if kept := olderRules(d, stored, ofHub); kept != 0 {
 		return kept, nil
@@ -86,7 +93,8 @@ func (rn *Runner) UpgradePipeline(ctx context.Context, name string, restart bool
 		return nil, fmt.Errorf("%w: %q", ErrNoPipeline, name)
 	}
 	if d.Rules >= windows.NewestRules {
-		return []Applied{{Status: rn.pipelineStatus(ctx, d, reports{})}}, nil
+		_, _, err := rn.admit(ctx, map[string][]byte{settings.Pipeline + name: value}, d, nil)
+		return []Applied{{Status: rn.pipelineStatus(ctx, d, reports{})}}, err
 	}
 	return rn.ApplyAs(ctx, a, How{NewRules: true, Restart: restart, replaces: value}, d)
 }

@@ -7,7 +7,9 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/references"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -105,7 +107,16 @@ func (rn *Runner) SetReference(ctx context.Context, a device.Audit, name, refere
 	if s.Topic != "" {
 		return false, fmt.Errorf("%w: the reference data '%s' follows the topic %s and cannot be replaced directly; write to that topic, or apply the pipeline with a file instead", device.ErrArgument, s.Name, s.Topic)
 	}
-	if err := rn.references.Put(ctx, &a, references.Upload{Key: pipeline.ReferenceKey(name, s.Name), File: file, Rows: rows}); err != nil {
+	uploads := []references.Upload{{Key: pipeline.ReferenceKey(name, s.Name), File: file, Rows: rows}}
+	err = rn.references.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
+		d, err := rn.definitionOf(name)
+		if err != nil {
+			return nil, err
+		}
+		_, origin, err := rn.admit(ctx, values, d, digests)
+		return origin, err
+	})
+	if err != nil || resource.RequestOf(ctx).DryRun {
 		return false, err
 	}
 	d, err := rn.definitionOf(name)

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/references"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -64,10 +65,9 @@ func (rn *Runner) refuseReferenceTopics(d *pipelines.Definition) error {
 	return nil
 }
 
-// storeReferences stores the data of the references of definitions, and returns the definitions
-// without rows. A topic is read now, so that a new pipeline does not start with a cold table.
-func (rn *Runner) storeReferences(ctx context.Context, a device.Audit, defs []pipelines.Definition) ([]pipelines.Definition, error) {
-	defs = slices.Clone(defs)
+// takeUploads removes the rows from definitions, and returns the data to store. A topic is read now, so that a new
+// pipeline does not start with a cold table.
+func (rn *Runner) takeUploads(ctx context.Context, a device.Audit, defs []pipelines.Definition) ([]references.Upload, error) {
 	var uploads []references.Upload
 	for i := range defs {
 		d := &defs[i]
@@ -75,6 +75,9 @@ func (rn *Runner) storeReferences(ctx context.Context, a device.Audit, defs []pi
 			return nil, err
 		}
 		for _, r := range d.References.List() {
+			if d.RegistryOf(r) != "" && resource.RequestOf(ctx).DryRun {
+				continue // reading the topic would store its schemas
+			}
 			if r.Topic != "" && rn.storedVersion(d, r) == nil {
 				var err error
 				if r.Rows, err = rn.readReferenceTopic(ctx, d, r); err != nil && !errors.Is(err, eventlog.ErrNoTopic) && !errors.Is(err, references.ErrSchema) {
@@ -95,7 +98,7 @@ func (rn *Runner) storeReferences(ctx context.Context, a device.Audit, defs []pi
 		}
 		*d = withoutRows(*d)
 	}
-	return defs, rn.references.Put(ctx, &a, uploads...)
+	return uploads, nil
 }
 
 func (rn *Runner) readReferenceTopic(ctx context.Context, d *pipelines.Definition, r pipeline.Reference) (pipeline.Rows, error) {

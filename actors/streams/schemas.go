@@ -7,6 +7,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/schemastore"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/payload"
@@ -87,8 +88,8 @@ func (rn *Runner) checkRegistries(ctx context.Context, d *pipelines.Definition) 
 		}
 	}
 	return d.ReplaceRegistries(func(url string) (string, error) {
-		if err := rn.SchemasReady("schema registries"); err != nil {
-			return "", err
+		if err := rn.SchemasReady("schema registries"); err != nil || resource.RequestOf(ctx).DryRun { // a dry run introduces none
+			return url, err
 		}
 		return rn.Schemas.Stored(ctx, url)
 	})

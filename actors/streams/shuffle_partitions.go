@@ -29,12 +29,15 @@ import (
 
 // shufflePartitionsFor returns the number of shuffle partitions that a definition gets if it is applied now.
 func (rn *Runner) shufflePartitionsFor(d, stored *pipelines.Definition) int {
+	ofHub, _ := rn.Settings.Rules() // rulesFor has reported the error
 	switch {
+	case d.ShufflePartitions == pipeline.MaxShufflePartitions && stored.Name != "" && stored.ShufflePartitions == 0:
+		return 0 // both mean all partitions
 	case d.ShufflePartitions != 0:
 		return d.ShufflePartitions
 	case stored.Name != "":
 		return stored.ShufflePartitions
-	case d.Rules < windows.Rules4, d.Messages: // the partitions of a gateway are few and never change
+	case windows.Rules(ofHub) < windows.Rules4, d.Messages: // the partitions of a gateway are few and never change
 		return 0
 	}
 	return pipeline.DefaultShufflePartitions

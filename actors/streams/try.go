@@ -117,7 +117,7 @@ func (rn *Runner) try(ctx context.Context, d pipelines.Definition, since time.Ti
 // that it reads. It refuses sources that must not be read.
 func (rn *Runner) trialOf(ctx context.Context, d pipelines.Definition) (trial.Options, []trial.Source, error) {
 	d = d.EnsureDefaults()
-	d.Rules = olderRules(d, rn.storedPipeline(d.Name), windows.NewestRules)
+	d.Rules = cmp.Or(d.Rules, olderRules(d, rn.storedPipeline(d.Name), windows.NewestRules))
 	queries, err := pipelines.Compile(&d, false)
 	if err == nil {
 		err = cmp.Or(pipelines.RefuseTopics(&d, queries, rn.unreadable), rn.refuseRegistry(&d, queries))

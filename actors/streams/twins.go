@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/twins"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/persistence/recovery"
 	"github.com/gemello/gemello/sql"
@@ -84,7 +85,7 @@ func (rn *Runner) reconcileTwins(ctx context.Context, defs []pipelines.Definitio
 // first messages then see the twins of a slightly later time.
 func (rn *Runner) startTwinHistory(ctx context.Context, defs []pipelines.Definition) (done func(), err error) {
 	stored, err := rn.Settings.PipelineRuns()
-	if err != nil || !rn.needsTwins(defs) || rn.needsTwins(stored.Definitions) {
+	if err != nil || !rn.needsTwins(defs) || rn.needsTwins(stored.Definitions) || resource.RequestOf(ctx).DryRun {
 		return func() {}, err
 	}
 	return rn.requestTwinHistory(ctx)

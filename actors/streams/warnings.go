@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -77,7 +78,7 @@ func (rn *Runner) unknownFields(ctx context.Context, d *pipelines.Definition, qu
 // dryRunWarnings returns the warnings about a definition that is tried and not applied.
 func (rn *Runner) dryRunWarnings(ctx context.Context, d pipelines.Definition) []pipeline.Warning {
 	d = d.EnsureDefaults()
-	d.Rules = olderRules(d, rn.storedPipeline(d.Name), windows.NewestRules)
+	d.Rules = cmp.Or(d.Rules, olderRules(d, rn.storedPipeline(d.Name), windows.NewestRules))
 	queries, err := pipelines.Compile(&d, true)
 	if err != nil {
 		return nil

@@ -71,13 +71,13 @@ func (f *FakePipelines) Apply(_ context.Context, defs []pipeline.Definition, o p
 	return list, nil
 }
 
-func (f *FakePipelines) Delete(_ context.Context, name string, _ device.Audit) ([]string, error) {
+func (f *FakePipelines) Delete(_ context.Context, name string, _ device.Audit) error {
 	before := len(f.Stored)
 	f.Stored = slices.DeleteFunc(f.Stored, func(p pipelineapi.Pipeline) bool { return p.Name == name })
 	if len(f.Stored) == before {
-		return nil, fmt.Errorf("%w: pipeline %s", device.ErrNoObject, name)
+		return fmt.Errorf("%w: pipeline %s", device.ErrNoObject, name)
 	}
-	return nil, nil
+	return nil
 }
 
 func (f *FakePipelines) Explain(_ context.Context, name string) (pipelineapi.Explanation, error) {

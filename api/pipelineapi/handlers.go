@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/gemello/gemello/api/export"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -46,6 +45,9 @@ func (a *handlers) applyPipeline(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	if len(list) == 0 {
+		return c.Empty(http.StatusNoContent)
+	}
 	return c.Reply(http.StatusOK, rest.Marshal(list[0]))
 }
 
@@ -67,7 +69,7 @@ func (a *handlers) applyPipelines(ctx context.Context, c *rest.Call) error {
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(struct {
 		Pipelines []Pipeline `json:"pipelines"`
-	}{list}))
+	}{append([]Pipeline{}, list...)}))
 }
 
 func (a *handlers) apply(ctx context.Context, c *rest.Call, bodies ...pipelineBody) ([]Pipeline, error) {
@@ -93,11 +95,9 @@ func (a *handlers) deletePipeline(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
-	warnings, err := a.Pipelines.Delete(ctx, name, c.Audit)
-	if err != nil {
+	if err := a.Pipelines.Delete(ctx, name, c.Audit); err != nil {
 		return err
 	}
-	export.SetWarnings(c.W.Header(), export.LostInput, warnings)
 	return c.Empty(http.StatusNoContent)
 }
 

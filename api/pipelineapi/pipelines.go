@@ -19,14 +19,13 @@ type Pipelines interface {
 	// Apply creates or changes pipelines, all or none. It wraps rest.ErrSQL when a query is
 	// invalid, and pipeline.ErrDefinition when the query and the settings contradict each
 	// other; the text of the error names the place. It returns when the pipelines read what
-	// is sent next.
+	// is sent next. The list is empty after a dry run, and for an unchanged pipeline of a folder.
 	Apply(ctx context.Context, defs []pipeline.Definition, o ApplyOptions, a device.Audit) ([]Pipeline, error)
 	// Resume lets a suspended pipeline go on where it has stopped.
 	Resume(ctx context.Context, name string, a device.Audit) (Pipeline, error)
 	// Upgrade applies the stored definition of a pipeline with the newest SQL rules.
 	Upgrade(ctx context.Context, name string, restart bool, a device.Audit) (Pipeline, error)
-	// Delete removes a pipeline, and returns a warning for each alarm rule that reads its results.
-	Delete(ctx context.Context, name string, a device.Audit) (warnings []string, err error)
+	Delete(ctx context.Context, name string, a device.Audit) error
 	// Check says what Apply would do. It changes nothing.
 	Check(ctx context.Context, d pipeline.Definition) (PipelineCheck, error)
 	// Fields lists the fields of the recent records of a source: "devices" or a topic. If senders is
@@ -47,6 +46,7 @@ type Pipelines interface {
 // Pipeline is a pipeline with its state.
 type Pipeline struct {
 	PipelineSpec
+	ETag    string   `json:"-"` // only in the answer of Get
 	ID      string   `json:"id,omitempty"`
 	Source  string   `json:"source,omitempty"`  // the first topic read from
 	Sources []string `json:"sources,omitempty"` // all topics read from, if there are several

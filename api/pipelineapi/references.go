@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/users"
 	"github.com/gemello/gemello/sql/pipeline"
 )
@@ -60,6 +61,9 @@ const (
 	maxRowsBody = 2 * pipeline.MaxReferenceBytes
 
 	defaultReferenceRows, maxReferenceRows = 20, 10_000
+
+	// AllRows is the limit for which [References.Get] returns all rows, whatever their size.
+	AllRows = -1
 )
 
 func (a *handlers) listReferences(_ context.Context, c *rest.Call) error {
@@ -87,6 +91,9 @@ func (a *handlers) getReference(_ context.Context, c *rest.Call) error {
 			return fmt.Errorf("%w: the parameter 'limit' has the invalid value %.40q; expected 0 to %d", device.ErrArgument, text, maxReferenceRows)
 		}
 	}
+	if c.R.URL.Query().Get("all") == "true" {
+		limit = AllRows
+	}
 	r, err := a.References.Get(name, c.Path[5], limit)
 	if err == nil && r.Topic != "" {
 		err = a.Permit(c, users.ReadHub, r.Topic)
@@ -109,6 +116,9 @@ func (a *handlers) setReference(ctx context.Context, c *rest.Call) error {
 	r, err := a.References.Set(ctx, name, c.Path[5], file, c.R.Body, c.Audit)
 	if err != nil {
 		return err
+	}
+	if resource.RequestOf(ctx).DryRun {
+		return c.Empty(http.StatusNoContent)
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(r))
 }

@@ -41,16 +41,16 @@ func Routes(o Options) []rest.Route {
 	noPipelines, noActorStates, noReferences := o.Pipelines == nil, o.ActorStates == nil, o.References == nil
 	return []rest.Route{
 		{Method: "GET", Path: "pipelines", Name: "list_pipelines", Right: users.ReadHub, Missing: noPipelines, Handle: a.listPipelines},
-		{Method: "PUT", Path: "pipelines", Name: "apply_pipelines", Right: users.Operate, Missing: noPipelines, Handle: a.applyPipelines},
+		{Method: "PUT", Path: "pipelines", Name: "apply_pipelines", Right: users.Operate, Missing: noPipelines, Edits: true, Handle: a.applyPipelines},
 		{Method: "GET", Path: "pipelines/{pipeline}", Name: "get_pipeline", Right: users.ReadHub, Missing: noPipelines, Handle: a.getPipeline},
-		{Method: "PUT", Path: "pipelines/{pipeline}", Name: "apply_pipeline", Right: users.Operate, Missing: noPipelines, Handle: a.applyPipeline},
-		{Method: "DELETE", Path: "pipelines/{pipeline}", Name: "delete_pipeline", Right: users.Operate, Missing: noPipelines, Handle: a.deletePipeline},
+		{Method: "PUT", Path: "pipelines/{pipeline}", Name: "apply_pipeline", Right: users.Operate, Missing: noPipelines, Edits: true, Handle: a.applyPipeline},
+		{Method: "DELETE", Path: "pipelines/{pipeline}", Name: "delete_pipeline", Right: users.Operate, Missing: noPipelines, Edits: true, Handle: a.deletePipeline},
 		{Method: "POST", Path: "pipelines/{pipeline}/check", Name: "check_pipeline", Right: users.ReadHub, Missing: noPipelines, Handle: a.checkPipeline},
 		{Method: "GET", Path: "pipelines/{pipeline}/explain", Name: "explain_pipeline", Right: users.ReadHub, Missing: noPipelines, Handle: a.explainPipeline},
 		{Method: "POST", Path: "pipelines/{pipeline}/resume", Name: "resume_pipeline", Right: users.Operate, Missing: noPipelines, Handle: a.resumePipeline},
 		{Method: "GET", Path: "pipelines/{pipeline}/time", Name: "pipeline_time", Right: users.ReadHub, Missing: noPipelines, Handle: a.pipelineTime},
 		{Method: "POST", Path: "pipelines/{pipeline}/try", Name: "try_pipeline", Right: users.ReadHub, Missing: noPipelines, Handle: a.tryPipeline},
-		{Method: "POST", Path: "pipelines/{pipeline}/upgrade", Name: "upgrade_pipeline", Right: users.Operate, Missing: noPipelines, Handle: a.upgradePipeline},
+		{Method: "POST", Path: "pipelines/{pipeline}/upgrade", Name: "upgrade_pipeline", Right: users.Operate, Missing: noPipelines, Edits: true, Handle: a.upgradePipeline},
 		{Method: "GET", Path: "pipelines/{pipeline}/why", Name: "why_pipeline", Right: users.ReadHub, Missing: noPipelines, Handle: a.whyPipeline},
 		{Method: "GET", Path: "topics/{topic}/fields", Name: "list_fields", Right: users.ReadTopics, Group: rest.Filtered, Missing: noPipelines, Handle: a.sourceFields},
 
@@ -61,6 +61,6 @@ func Routes(o Options) []rest.Route {
 
 		{Method: "GET", Path: "pipelines/{pipeline}/references", Name: "list_references", Right: users.ReadHub, Missing: noReferences, Handle: a.listReferences},
 		{Method: "GET", Path: "pipelines/{pipeline}/references/{reference}", Name: "get_reference", Right: users.ReadHub, Missing: noReferences, Handle: a.getReference},
-		{Method: "PUT", Path: "pipelines/{pipeline}/references/{reference}", Name: "set_reference", Right: users.Operate, Missing: noReferences, Handle: a.setReference},
+		{Method: "PUT", Path: "pipelines/{pipeline}/references/{reference}", Name: "set_reference", Right: users.Operate, Missing: noReferences, Edits: true, Handle: a.setReference},
 	}
 }

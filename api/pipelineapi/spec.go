@@ -29,6 +29,8 @@ type PipelineSpec struct {
 	Arrival      string `json:"arrival,omitempty"`
 
 	ShufflePartitions int `json:"shufflePartitions,omitempty"`
+	// SQLRules asks for a version of the SQL rules. Only requests have it.
+	SQLRules windows.Rules `json:"sqlRules,omitempty"`
 
 	Inputs  pipeline.Names `json:"inputs,omitempty"`
 	Outputs pipeline.Names `json:"outputs,omitempty"`
@@ -57,7 +59,7 @@ func SpecOf(d *pipeline.Definition) PipelineSpec {
 		Inputs: d.Inputs, Outputs: d.Outputs, Functions: d.Functions, References: d.References,
 		Format: d.Format, Delimiter: d.Delimiter, Header: d.Header, Columns: d.Columns,
 		Proto: d.Proto, Message: d.Message, Precision: d.Precision, Decoder: d.Decoder, Schema: d.Schema, Registry: d.Registry,
-		ShufflePartitions: d.ShufflePartitions,
+		ShufflePartitions: d.ShufflePartitions, SQLRules: d.Rules,
 	}
 	if d.Grace != 0 {
 		s.Grace = d.Grace.Duration().String()
@@ -91,7 +93,8 @@ type pipelineBody struct {
 	FileStateTTL     string `json:"state_ttl"`
 	FileOnEarly      string `json:"on_early"`
 
-	FileShufflePartitions int `json:"shuffle_partitions"`
+	FileShufflePartitions int           `json:"shuffle_partitions"`
+	FileSQLRules          windows.Rules `json:"sql_rules"`
 }
 
 // definition is the way back from SpecOf; what the body leaves out has its default.
@@ -106,6 +109,7 @@ func (b *pipelineBody) definition() (pipeline.Definition, *pipeline.Error) {
 	d.OnOutOfOrder = cmp.Or(b.OnOutOfOrder, b.FileOnOutOfOrder, d.OnOutOfOrder)
 	d.OnEarly = cmp.Or(b.OnEarly, b.FileOnEarly, d.OnEarly)
 	d.ShufflePartitions = cmp.Or(b.ShufflePartitions, b.FileShufflePartitions)
+	d.Rules = cmp.Or(b.SQLRules, b.FileSQLRules)
 	d.Key, d.Arrival = cmp.Or(b.Key, d.Key), cmp.Or(b.Arrival, d.Arrival)
 	given := map[string]bool{}
 	for _, s := range []struct {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/internal/pasttime"
 )
 
@@ -81,6 +82,9 @@ func (a *handlers) upgradePipeline(ctx context.Context, c *rest.Call) error {
 	p, err := a.Pipelines.Upgrade(ctx, name, restart, c.Audit)
 	if err != nil {
 		return err
+	}
+	if resource.RequestOf(ctx).DryRun {
+		return c.Empty(http.StatusNoContent)
 	}
 	return c.Reply(http.StatusOK, rest.Marshal(p))
 }

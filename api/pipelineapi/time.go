@@ -99,5 +99,6 @@ func (a *handlers) getPipeline(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	rest.SetETag(c.W.Header(), p.ETag)
 	return c.Reply(http.StatusOK, rest.Marshal(p))
 }

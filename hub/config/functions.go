@@ -17,6 +17,11 @@ import (
 // decodeFunctions reads the functions of a pipeline. Each value of the mapping is the name of a
 // file, relative to the YAML file, or the code itself.
 func decodeFunctions(file, path string, n *yaml.Node) (pipeline.Functions, error) {
+	return DecodeFunctions(file, path, n, func(name string) (string, error) { return ReadFunction(besideFile(file, name)) })
+}
+
+// DecodeFunctions is decodeFunctions with another way to read the files.
+func DecodeFunctions(file, path string, n *yaml.Node, read func(name string) (string, error)) (pipeline.Functions, error) {
 	if n.Kind != yaml.MappingNode {
 		return "", &Error{Origin: fmt.Sprintf("%s:%d", file, n.Line), Key: path, Value: nodeText(n), Allowed: "a mapping from names to JavaScript files, such as {hex2Int: hex2Int.js}"}
 	}
@@ -29,7 +34,7 @@ func decodeFunctions(file, path string, n *yaml.Node) (pipeline.Functions, error
 		if pipeline.Source(code[key.Value]).IsCode() {
 			continue
 		}
-		if code[key.Value], err = ReadFunction(besideFile(file, code[key.Value])); err != nil {
+		if code[key.Value], err = read(code[key.Value]); err != nil {
 			return "", Usagef("%s:%d: %s.%s: %v", file, key.Line, path, key.Value, err)
 		}
 	}

@@ -91,6 +91,10 @@ func SetText(v reflect.Value, text string) (allowed string, ok bool) {
 		}
 		*x = r
 		return "", true
+	case *windows.Rules:
+		version, err := strconv.ParseUint(text, 10, 32)
+		*x = windows.Rules(version)
+		return fmt.Sprintf("a version from 1 to %d", windows.NewestRules), err == nil && *x <= windows.NewestRules
 	case *windows.Tick:
 		d, err := duration.Parse(text)
 		if err != nil {
@@ -142,6 +146,13 @@ func DecodeNode(file, prefix string, n *yaml.Node, v reflect.Value, origin map[s
 	seen := make(map[string]bool)
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, val := expandFileKey(v, n.Content[i], resolveAlias(n.Content[i+1]))
+		if v.Type() == reflect.TypeFor[pipeline.Definition]() {
+			var err error
+			key, val, err = ExpandQueryFile(file, key, val, func(name string) (string, error) { return readQuery(besideFile(file, name)) })
+			if err != nil {
+				return err
+			}
+		}
 		path := prefix + key.Value
 		if seen[key.Value] {
 			return Usagef("%s: the key %q appears twice; remove one of them", at(key), path)

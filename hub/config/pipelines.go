@@ -3,8 +3,12 @@ package config
 import (
 	"cmp"
 	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
 )
@@ -52,4 +56,21 @@ func (c *Config) validateQueries() error {
 		}
 	}
 	return nil
+}
+
+// ExpandQueryFile turns "query_file: NAME" into "query: TEXT". It returns other pairs unchanged.
+func ExpandQueryFile(file string, key, value *yaml.Node, read func(name string) (string, error)) (_, _ *yaml.Node, _ error) {
+	if key.Value != "query_file" {
+		return key, value, nil
+	}
+	text, err := read(value.Value)
+	if err != nil {
+		return key, value, Usagef("%s:%d: query_file: %v", file, key.Line, err)
+	}
+	return &yaml.Node{Value: "query", Line: key.Line}, &yaml.Node{Kind: yaml.ScalarNode, Value: strings.TrimRight(text, " \t\r\n"), Line: value.Line}, nil
+}
+
+func readQuery(file string) (string, error) {
+	text, err := textfile.Text(file, textfile.SQLComments)
+	return strings.ReplaceAll(string(text), "\r\n", "\n"), err
 }

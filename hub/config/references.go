@@ -16,6 +16,15 @@ import (
 // decodeReferences reads the references of a pipeline, with the rows of their files. The names of
 // the files are relative to the YAML file.
 func decodeReferences(file, path string, n *yaml.Node) (pipeline.References, error) {
+	return DecodeReferences(file, path, n, func(name string, o recordfile.Options) (pipeline.Reference, error) {
+		return recordfile.ReadReference(besideFile(file, name), o)
+	})
+}
+
+type referenceReader func(name string, o recordfile.Options) (pipeline.Reference, error)
+
+// DecodeReferences is decodeReferences with another way to read the files.
+func DecodeReferences(file, path string, n *yaml.Node, read referenceReader) (pipeline.References, error) {
 	wrong := func(key string, n *yaml.Node, allowed string) error {
 		return &Error{Origin: fmt.Sprintf("%s:%d", file, n.Line), Key: key, Value: nodeText(n), Allowed: allowed}
 	}
@@ -45,10 +54,8 @@ func decodeReferences(file, path string, n *yaml.Node) (pipeline.References, err
 		case kind == "topic":
 			r.Topic = value.Value
 		default:
-			if r.File = filepath.FromSlash(value.Value); !filepath.IsAbs(r.File) {
-				r.File = filepath.Join(filepath.Dir(file), r.File)
-			}
-			if err := loadReference(&r); err != nil {
+			r.File = value.Value
+			if err := loadReference(&r, read); err != nil {
 				return "", Usagef("%s:%d: %s.%s: cannot read the reference data: %v", file, key.Line, path, r.Name, err)
 			}
 		}
@@ -85,7 +92,7 @@ func parseReferences(text string) (pipeline.References, error) {
 		r := pipeline.Reference{Name: name, File: sources[name], Types: types[name]}
 		if topic, ok := strings.CutPrefix(r.File, "topic:"); ok {
 			r.File, r.Topic, r.Registry = "", topic, registries[name]
-		} else if err := loadReference(&r); err != nil {
+		} else if err := loadReference(&r, recordfile.ReadReference); err != nil {
 			return "", fmt.Errorf("readable CSV or JSON files (%w)", err)
 		}
 		list = append(list, r)
@@ -93,9 +100,9 @@ func parseReferences(text string) (pipeline.References, error) {
 	return pipeline.ReferencesOf(list...), nil
 }
 
-func loadReference(r *pipeline.Reference) (err error) {
+func loadReference(r *pipeline.Reference, read referenceReader) (err error) {
 	name, registry := r.Name, r.Registry // validation refuses a registry for a file
-	*r, err = recordfile.ReadReference(r.File, recordfile.Options{Types: r.Types})
+	*r, err = read(r.File, recordfile.Options{Types: r.Types})
 	r.Name, r.Registry = name, registry
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -57,6 +58,11 @@ func (p Pipelines) withRepairs(ctx context.Context, list []streams.Status) []pip
 }
 
 func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipelineapi.ApplyOptions, a device.Audit) ([]pipelineapi.Pipeline, error) {
+	if resource.RequestOf(ctx).InFolder && len(defs) == 1 && o == (pipelineapi.ApplyOptions{Restart: o.Restart}) {
+		if unchanged, err := p.Node.AdoptPipeline(ctx, &defs[0]); unchanged || err != nil {
+			return nil, err
+		}
+	}
 	if err := p.checkRetention(ctx, defs...); err != nil {
 		return nil, err
 	}
@@ -77,19 +83,19 @@ func (p Pipelines) Apply(ctx context.Context, defs []pipeline.Definition, o pipe
 func (p Pipelines) Upgrade(ctx context.Context, name string, restart bool, a device.Audit) (pipelineapi.Pipeline, error) {
 	applied, err := p.Node.UpgradePipeline(ctx, name, restart, a)
 	list, err := p.answer(ctx, applied, err)
-	if err != nil {
+	if len(list) == 0 {
 		return pipelineapi.Pipeline{}, err
 	}
 	return list[0], nil
 }
 
-// answer converts the result of an apply. It returns at least one pipeline, or an error.
+// answer converts the result of an apply. Except in a dry run, it returns at least one pipeline, or an error.
 func (p Pipelines) answer(ctx context.Context, applied []streams.Applied, err error) ([]pipelineapi.Pipeline, error) {
 	var bad *syntax.Error
 	if errors.As(err, &bad) {
 		return nil, fmt.Errorf("%w: %w", rest.ErrSQL, err)
 	}
-	if err != nil {
+	if err != nil || resource.RequestOf(ctx).DryRun {
 		return nil, err
 	}
 	out := make([]pipelineapi.Pipeline, 0, len(applied))
@@ -161,11 +167,8 @@ func refusals(list []trial.Refusal) []pipelineapi.Refusal {
 	return out
 }
 
-func (p Pipelines) Delete(ctx context.Context, name string, a device.Audit) (warnings []string, err error) {
-	for _, r := range p.Node.AlarmRulesBehind(name) {
-		warnings = append(warnings, fmt.Sprintf("the alarm rule %s reads the topic %s, which the pipeline %s no longer writes; change or delete the rule", r.Name, r.Topic, name))
-	}
-	return warnings, p.Node.DeletePipeline(ctx, name, a)
+func (p Pipelines) Delete(ctx context.Context, name string, a device.Audit) error {
+	return p.Node.DeletePipeline(ctx, name, a)
 }
 
 func (p Pipelines) Explain(ctx context.Context, name string) (pipelineapi.Explanation, error) {
@@ -244,6 +247,7 @@ func apiPipeline(s *streams.Status) pipelineapi.Pipeline {
 	d := s.Definition.EnsureDefaults()
 	p := pipelineapi.Pipeline{PipelineSpec: pipelineapi.SpecOf(&d), Into: s.Into, State: s.State, Cause: s.Cause, Remarks: s.Remarks(), SnapshotBytes: s.SnapshotBytes}
 	p.Rules, p.NewerRules = int(d.Rules), s.NewerRules
+	p.SQLRules = 0 // a client that edits the query and sends the rest back gets the newest rules
 	if p.Backfilled = s.Backfilled; s.State == streams.StateCatchingUp {
 		p.CatchUp = &pipelineapi.PipelineCatchUp{Done: s.CatchUp.Done, Left: s.CatchUp.Left, Percent: s.CatchUp.Percent()}
 	}

@@ -55,7 +55,8 @@ func (r References) Get(name, reference string, limit int) (pipelineapi.Referenc
 	}
 	size := 0
 	for row := range strings.Lines(string(rows)) {
-		if size += len(row); len(out.Rows) == limit || size > maxShownReference {
+		size += len(row)
+		if len(out.Rows) == limit || (size > maxShownReference && limit != pipelineapi.AllRows) {
 			break
 		}
 		out.Rows = append(out.Rows, json.RawMessage(row))

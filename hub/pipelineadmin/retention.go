@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/api/topicapi"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/pastsql"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/sql"
@@ -52,6 +53,9 @@ func (p Pipelines) shortfalls(ctx context.Context, d pipeline.Definition) (list 
 		seen[topic] = true
 		kept, err := p.Past.Keeps(ctx, topic)
 		if s := shortfallOf(topic, kept, d.Repair, plan.Reach()); err == nil && s.text != "" {
+			if topic != sql.DevicesSource && resource.RequestOf(ctx).Planning() {
+				s.refuses = false // an earlier step may raise the retention
+			}
 			list = append(list, s)
 		}
 	}

@@ -21,7 +21,9 @@ func (p Pipelines) Get(ctx context.Context, name string) (pipelineapi.Pipeline, 
 	if len(list) == 0 {
 		return pipelineapi.Pipeline{}, fmt.Errorf("%w: %q", streams.ErrNoPipeline, name)
 	}
-	return p.withRepairs(ctx, list)[0], nil
+	found := p.withRepairs(ctx, list)[0]
+	found.ETag = p.Node.DescribePipeline(list[0].Definition).ETag
+	return found, nil
 }
 
 func (p Pipelines) Time(ctx context.Context, name string) (pipelineapi.PipelineTime, error) {

@@ -51,17 +51,17 @@ type Definition struct {
 	Registry  string  `json:"registry,omitempty" yaml:"registry" usage:"URL of the schema registry that has the schemas of the payloads, for the formats avro, protobuf and json"`
 	// ShufflePartitions is 0 in a stored definition that uses all partitions: see ShuffleWidth.
 	ShufflePartitions int `json:"shufflePartitions,omitempty" yaml:"shuffle_partitions" usage:"maximum number of partitions that merge the groups and joins that span partitions, up to 1024; with 0, a new pipeline gets 8 and an existing pipeline keeps its number"`
-	// Grace is how long closed windows still take late records. The configuration says
+	// Grace is how long closed windows still take late records. People usually say
 	// it in the query.
-	Grace windows.Tick `json:"grace,omitempty"`
+	Grace windows.Tick `json:"grace,omitempty" yaml:"grace"`
 
 	// Messages says that the source topics hold the messages of devices in the form of the device
 	// log. Only an edge gateway sets it, for the inputs of a pipeline module.
 	Messages bool `json:"messages,omitempty"`
 
 	// Rules is the version of the rules that gives the query its meaning; 0 is the newest. The hub
-	// sets it when it stores the definition, and when it reads a stored definition.
-	Rules windows.Rules `json:"rules,omitempty"`
+	// sets it when it stores a definition that names none, and when it reads a stored definition.
+	Rules windows.Rules `json:"rules,omitempty" yaml:"sql_rules"`
 
 	// Shuffle says which of the hub's shuffle topics the pipeline uses, counted from 0. The hub sets it
 	// when it stores the definition.
@@ -93,8 +93,8 @@ const (
 // DefaultShufflePartitions is how many partitions of the shuffle topic a new pipeline uses at most.
 const DefaultShufflePartitions = 8
 
-// maxShufflePartitions is the greatest number of partitions that a hub can have.
-const maxShufflePartitions = 1024
+// MaxShufflePartitions is the greatest number of partitions that a hub can have.
+const MaxShufflePartitions = 1024
 
 // ShuffleWidth returns how many partitions the pipeline uses of a shuffle topic with the given number.
 // The pipeline always uses the first partitions.

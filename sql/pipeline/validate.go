@@ -77,8 +77,8 @@ func (d *Definition) Validate() *Error {
 	if d.Early == 0 {
 		return &Error{Key: "early", Value: "0s", Allowed: "a duration greater than 0s, because device clocks can be slightly ahead"}
 	}
-	if n := d.ShufflePartitions; n < 0 || n > maxShufflePartitions {
-		return &Error{Key: "shuffle_partitions", Value: strconv.Itoa(n), Allowed: "a number from 1 to " + strconv.Itoa(maxShufflePartitions) + ", or 0 for the default"}
+	if n := d.ShufflePartitions; n < 0 || n > MaxShufflePartitions {
+		return &Error{Key: "shuffle_partitions", Value: strconv.Itoa(n), Allowed: "a number from 1 to " + strconv.Itoa(MaxShufflePartitions) + ", or 0 for the default"}
 	}
 	for key, names := range map[string]Names{"inputs": d.Inputs, "outputs": d.Outputs} {
 		if e := names.validate(key); e != nil {

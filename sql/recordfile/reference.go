@@ -25,8 +25,13 @@ func ReadReference(file string, o Options) (pipeline.Reference, error) {
 		return pipeline.Reference{}, err
 	}
 	defer f.Close()
+	return NamedReference(file, f, o)
+}
+
+// NamedReference is [ReadReference] for a file that is already open.
+func NamedReference(file string, content io.Reader, o Options) (pipeline.Reference, error) {
 	o.Name = file
-	data, err := Reference(f, o)
+	data, err := Reference(content, o)
 	for i, w := range data.Warnings {
 		data.Warnings[i] = file + ": " + w
 	}

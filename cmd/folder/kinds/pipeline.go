@@ -1,5 +1,95 @@
 package kinds
 
-import "github.com/gemello/gemello/cmd/folder"
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
 
-func pipelineKind() folder.Kind { return folder.Kind{} }
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/cmd/folder"
+	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/sql/pipelinefile"
+	"github.com/gemello/gemello/sql/syntax"
+	"github.com/gemello/gemello/sql/udf"
+)
+
+func pipelineKind() folder.Kind {
+	return folder.Kind{
+		Kind: resource.Pipeline, Dir: "pipelines", Code: []string{"query", "functions", "decoder", "proto", "schema"},
+		StandIns: map[string]string{"inputs": folder.StandIn, "outputs": folder.StandIn, "topic": folder.StandIn, "registry": "https://registry.invalid"},
+		Load:     loadPipeline, Delete: folder.DeleteBelow("/pipelines/"), Download: downloadReference,
+	}
+}
+
+func loadPipeline(f *folder.File) (*folder.Item, error) {
+	d, err := decodePipeline(f)
+	if err != nil {
+		return nil, err
+	}
+	d.Name = cmp.Or(d.Name, f.Stem())
+	if wrong := d.Validate(); wrong != nil {
+		return nil, f.Errorf(wrong.Key, 0, "%w", config.PipelineError(wrong))
+	}
+	queries, err := compilePipeline(f, &d)
+	if err != nil {
+		return nil, err
+	}
+	r := pipelinefile.Describe(d, func(r pipeline.Reference) string { return pipelinefile.AsSent(r.Rows).Digest() })
+	r.Uses = func() resource.Uses { return pipelinefile.Uses(&d, queries) }
+	return &folder.Item{Resource: r, Definition: &d, Put: func(ctx context.Context, call *folder.Call) error { return putPipeline(ctx, call, &d) }}, nil
+}
+
+func compilePipeline(f *folder.File, d *pipeline.Definition) ([]*sql.Query, error) {
+	engine := udf.NewEngine()
+	defer engine.Close()
+	queries, err := pipelines.Compile(d, true)
+	if err == nil {
+		err = cmp.Or(pipelines.CheckLimits(d, queries), pipelines.CheckTopicNames(d, queries), pipelines.CheckRepair(d, queries, nil), pipelines.CheckFunctions(d, queries, engine))
+	}
+	if _, inQuery := errors.AsType[*syntax.Error](err); err != nil && !inQuery {
+		return nil, f.Errorf("", 0, "%w", err)
+	}
+	var placed []error
+	for _, e := range sql.SplitErrors(err) {
+		if at, ok := errors.AsType[*syntax.Error](e); ok {
+			placed = append(placed, f.Errorf("query", at.Line, "%w", at))
+		}
+	}
+	return queries, errors.Join(placed...)
+}
+
+func putPipeline(ctx context.Context, call *folder.Call, d *pipeline.Definition) error {
+	query := url.Values{}
+	if call.Planned != nil && slices.ContainsFunc(call.Planned.Losses, func(loss string) bool { return strings.HasPrefix(loss, pipelinefile.NeedsRestart) }) {
+		query.Set("restart", "true")
+	}
+	var applied pipelineapi.Pipeline
+	err := call.Send(ctx, http.MethodPut, "/pipelines/"+url.PathEscape(d.Name), query, pipelineapi.SpecOf(d), &applied)
+	if call.Effect.Result != resource.Unchanged {
+		for _, warning := range slices.Concat(d.References.Warnings(), applied.Remarks) {
+			call.Effect.Warnings = append(call.Effect.Warnings, "pipeline "+d.Name+": "+warning)
+		}
+	}
+	return err
+}
+
+func downloadReference(ctx context.Context, c *client.Client, r *resource.Resource, file resource.File) ([]byte, error) {
+	escapedName := strings.TrimSuffix(path.Base(file.Name), path.Ext(file.Name))
+	var data pipelineapi.Reference
+	err := c.Call(ctx, http.MethodGet, "/pipelines/"+url.PathEscape(r.Name)+"/references/"+escapedName, url.Values{"all": {"true"}}, nil, nil, &data)
+	var lines []byte
+	for _, row := range data.Rows {
+		lines = append(append(lines, row...), '\n')
+	}
+	return []byte(cmp.Or(pipelinefile.AsSent(pipeline.Rows(lines)), "[]\n")), err // an empty file would be refused
+}

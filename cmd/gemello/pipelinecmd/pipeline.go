@@ -16,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/spelling"
@@ -51,6 +52,7 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 			"  'SELECT deviceId, temperature INTO hot FROM devices WHERE temperature > 90'",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	file := cmd.Flags().StringP("file", "f", "", "SQL file with the query, or YAML file with pipelines; - reads standard input")
 	query := cmd.Flags().String("query", "", "text of the query, instead of a file")
 	p := pipeline.Default()
@@ -66,9 +68,12 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 			return err
 		}
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
-			applied, err := applyPipelines(ctx, c, pipelines, start)
+			applied, effects, err := applyPipelines(ctx, f, c, pipelines, start)
 			if err != nil {
 				return err
+			}
+			if f.DryRun {
+				return f.PrintEffects(effects)
 			}
 			for i, out := range applied {
 				var p pipelineapi.Pipeline
@@ -82,11 +87,19 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 				if pipelines[i].Repair != 0 && p.Repair == "" {
 					return fmt.Errorf("the node has applied the pipeline '%s' without the setting repair, because it runs an older build; upgrade all nodes, then try again", name)
 				}
+				if wanted := int(pipelines[i].Rules); wanted != 0 && wanted != p.Rules && !start.Has("newRules") {
+					return fmt.Errorf("the node has applied the pipeline '%s' without the setting sql_rules, because it runs an older build; upgrade all nodes, then try again", name)
+				}
+				var effect resource.Effect
+				if i < len(effects) {
+					effect = *effects[i]
+				}
 				if !f.JSON {
-					if err := printApplied(a, name, &p); err != nil {
+					if err := printApplied(a, name, &p, effect); err != nil {
 						return err
 					}
 				}
+				a.Warn(slices.Concat(effect.Warnings, effect.Breaks)...)
 				for _, r := range p.Remarks {
 					fmt.Fprintf(a.Stderr, "%s: %s\n", name, remark.Labeled(config.OneLine(r)))
 				}
@@ -101,10 +114,18 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 }
 
 // printApplied confirms a change, and says where the pipeline starts and where its results go.
-func printApplied(a *cli.App, name string, p *pipelineapi.Pipeline) error {
+func printApplied(a *cli.App, name string, p *pipelineapi.Pipeline, effect resource.Effect) error {
 	if _, err := fmt.Fprintf(a.Stdout, "applied %s\n", name); err != nil {
 		return err
 	}
+	if effect.Result == resource.Unchanged {
+		fmt.Fprintf(a.Stderr, "%s: the definition is unchanged\n", name)
+	}
+	// p.Changes has the settings with the values of their defaults, but lacks the content of files.
+	effect.Changes = slices.DeleteFunc(effect.Changes, func(c resource.Change) bool {
+		return !slices.Contains([]string{"query", "grace", "sql_rules"}, c.Key) && !strings.Contains(c.From+c.To, "\n") && !strings.HasSuffix(c.Key, ".file")
+	})
+	cli.PrintChanges(a.Stderr, &effect, false)
 	for _, change := range p.Changes {
 		fmt.Fprintf(a.Stderr, "%s: %s\n", name, config.OneLine(change))
 	}
@@ -118,14 +139,15 @@ func printApplied(a *cli.App, name string, p *pipelineapi.Pipeline) error {
 }
 
 // applyPipelines applies a file of pipelines as one change, or not at all.
-func applyPipelines(ctx context.Context, c *cli.AdminClient, pipelines []pipeline.Definition, query url.Values) ([]json.RawMessage, error) {
+func applyPipelines(ctx context.Context, f *cli.AdminFlags, c *cli.AdminClient, pipelines []pipeline.Definition, query url.Values) ([]json.RawMessage, []*resource.Effect, error) {
 	if len(pipelines) == 1 {
 		spec := pipelineapi.SpecOf(&pipelines[0])
 		out := make([]json.RawMessage, 1)
-		if err := c.Call(ctx, "PUT", pipelinePath(spec.Name), query, nil, &spec, &out[0]); err != nil {
-			return nil, fmt.Errorf("cannot apply the pipeline '%s': %w", spec.Name, err)
+		effects, err := f.Edit(ctx, c, "PUT", pipelinePath(spec.Name), query, &spec, &out[0])
+		if err != nil {
+			return nil, nil, fmt.Errorf("cannot apply the pipeline '%s': %w", spec.Name, err)
 		}
-		return out, nil
+		return out, effects, nil
 	}
 	var body struct {
 		Pipelines []pipelineapi.PipelineSpec `json:"pipelines"`
@@ -134,10 +156,11 @@ func applyPipelines(ctx context.Context, c *cli.AdminClient, pipelines []pipelin
 		body.Pipelines = append(body.Pipelines, pipelineapi.SpecOf(&pipelines[i]))
 	}
 	var out struct{ Pipelines []json.RawMessage }
-	if err := c.Call(ctx, "PUT", "/pipelines", query, nil, &body, &out); err != nil {
-		return nil, fmt.Errorf("cannot apply the %d pipelines, so none was changed: %w", len(pipelines), err)
+	effects, err := f.Edit(ctx, c, "PUT", "/pipelines", query, &body, &out)
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot apply the %d pipelines, so none was changed: %w", len(pipelines), err)
 	}
-	return out.Pipelines, nil
+	return out.Pipelines, effects, nil
 }
 
 // formatOf describes the payload settings of a pipeline. It returns "" for JSON.
@@ -316,8 +339,9 @@ func newPipelineDeleteCmd(a *cli.App) *cobra.Command {
 		Example: "gemello pipeline delete recent",
 	}
 	f := cli.AddAdminFlags(a, cmd)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		return f.DeleteNamed(cmd, pipelinePath(args[0]), args[0])
+	f.AddDryRun()
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		return f.DeleteResource(pipelinePath(args[0]), nil, args[0])
 	}
 	return cmd
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -67,7 +68,10 @@ func newReferenceSetCmd(a *cli.App) *cobra.Command {
 				return fmt.Errorf("cannot replace the reference data: %w", err)
 			}
 			defer resp.Body.Close()
-			var r pipelineapi.Reference
+			var r struct {
+				pipelineapi.Reference
+				Effects []resource.Effect `json:"effects,omitempty"`
+			}
 			if err := json.NewDecoder(io.LimitReader(resp.Body, client.MaxResponseBytes)).Decode(&r); err != nil {
 				return fmt.Errorf("cannot decode the description of the reference data in the node's response: %w", err)
 			}
@@ -77,6 +81,9 @@ func newReferenceSetCmd(a *cli.App) *cobra.Command {
 			}
 			if r.Pending {
 				fmt.Fprintf(a.Stderr, "%s: some partitions have not confirmed the new version yet, and switch to it when they can\n", args[0])
+			}
+			for _, e := range r.Effects {
+				a.Warn(e.Warnings...)
 			}
 			if f.JSON {
 				return f.PrintJSON(r)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gemello/gemello/api/pipelineapi"
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/printable"
@@ -43,14 +44,14 @@ func newPipelineShowCmd(a *cli.App) *cobra.Command {
 				p.OnLate, p.OnOutOfOrder = "repair", "repair"
 			}
 			w := cli.NewTable(a.Stdout)
-			for _, line := range [][2]string{
+			for _, line := range append([][2]string{
 				{"state", p.State}, {"from", strings.Join(sourcesOf(&p), ", ")}, {"into", strings.Join(p.Into, ", ")}, {"lag", strconv.FormatInt(lag, 10)}, {"watermark", watermark},
 				{"format", formatOf(&p)}, {"references", strings.Join(p.References.Names(), ", ")}, {"functions", p.Functions.String()}, {"state TTL", p.StateTTL},
 				{"delay", delayOf(&p)}, {"repair", briefDuration(p.Repair)},
 				{"late", p.Late + ", " + p.OnLate}, {"out of order", p.OutOfOrder + ", " + p.OnOutOfOrder}, {"early", p.Early + ", " + p.OnEarly},
 				{"duplicates", duplicatesOf(&p)}, {"tombstones", tombstonesOf(&p)}, {"repaired", repairsOf(&p)},
 				{"snapshots", snapshotsOf(&p)}, {"shuffle", shuffleOf(&p)}, {"SQL rules", rulesOf(&p)}, {"note", config.OneLine(pipelineNotes(&p))},
-			} {
+			}, c.Links(ctx, resource.Pipeline.Named(p.Name))...) {
 				if line[1] != "" {
 					w.Printf("%s\t%s\n", line[0], line[1])
 				}

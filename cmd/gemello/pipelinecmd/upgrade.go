@@ -27,13 +27,21 @@ func newPipelineUpgradeCmd(a *cli.App) *cobra.Command {
 		Example: "gemello pipeline upgrade recent",
 	}
 	f := cli.AddAdminFlags(a, cmd)
+	f.AddDryRun()
 	restart := cmd.Flags().Bool("restart", false, "drop the open windows instead of recomputing them, and clear the state of the actors")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return f.WithClient(cmd, func(ctx context.Context, c *cli.AdminClient) error {
 			var raw json.RawMessage
 			query := url.Values{"restart": {strconv.FormatBool(*restart)}}
-			if err := c.Call(ctx, "POST", pipelinePath(args[0])+"/upgrade", query, nil, nil, &raw); err != nil {
+			effects, err := f.Edit(ctx, c, "POST", pipelinePath(args[0])+"/upgrade", query, nil, &raw)
+			if err != nil {
 				return fmt.Errorf("cannot upgrade the pipeline '%s': %w", args[0], err)
+			}
+			if f.DryRun {
+				return f.PrintEffects(effects)
+			}
+			for _, e := range effects {
+				a.Warn(e.Warnings...)
 			}
 			if f.JSON {
 				return f.PrintRaw(raw)
@@ -48,7 +56,7 @@ func newPipelineUpgradeCmd(a *cli.App) *cobra.Command {
 			for _, r := range p.Remarks {
 				fmt.Fprintf(a.Stderr, "%s: %s\n", p.Name, remark.Labeled(config.OneLine(r)))
 			}
-			_, err := fmt.Fprintf(a.Stdout, "%s follows version %d of the SQL rules\n", p.Name, p.Rules)
+			_, err = fmt.Fprintf(a.Stdout, "%s follows version %d of the SQL rules\n", p.Name, p.Rules)
 			return err
 		})
 	}

@@ -50,7 +50,7 @@ func TestDeletingAPipelineNamesTheAlarmRulesBehindIt(t *testing.T) {
 	n.Must(t, "pipeline", "apply", "p", "--query", "SELECT deviceId, t INTO means FROM devices")
 	n.Must(t, "alarm", "apply", "warm", "--topic", "means", "--when", "t > 8")
 	n.Must(t, "alarm", "apply", "direct", "--when", "t > 8")
-	const want = "warning: the alarm rule warm reads the topic means, which the pipeline p no longer writes; change or delete the rule\n"
+	const want = "warning: the alarm rule warm reads the topic means, which the pipeline p no longer provides\n"
 	if code, out, stderr := n.Run(t, "", "pipeline", "delete", "p"); code != cli.ExitDone || out != "deleted p\n" || stderr != want {
 		t.Errorf("%d, %s%s", code, out, stderr)
 	}

@@ -1,0 +1,86 @@
+package streams
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipelinefile"
+)
+
+// dryRun is keepPipelines for a dry run. For a folder, an edit that only a restart can make is a loss instead of
+// an error, because a folder has no flag --restart.
+func (rn *Runner) dryRun(ctx context.Context, a device.Audit, how How, defs []pipelines.Definition) error {
+	if runs, err := rn.Settings.PipelineRuns(); err == nil {
+		defer rn.compiled.retain(runs.Definitions) // no Reconcile follows
+	}
+	request, err := resource.RequestOf(ctx), rn.keepPipelines(ctx, a, how, defs)
+	if !request.InFolder || len(defs) > 1 || !errors.Is(err, pipelines.ErrDefinition) || errors.Is(err, errSwitching) {
+		return err
+	}
+	cause, _, _ := strings.Cut(strings.TrimPrefix(err.Error(), fmt.Sprintf("pipeline %q: ", defs[0].Name)), "; ")
+	how.Restart = true
+	err = rn.keepPipelines(ctx, a, how, defs)
+	effect := request.Effect(resource.Pipeline.Named(defs[0].Name))
+	effect.Losses = slices.Insert(effect.Losses, 0, pipelinefile.NeedsRestart+cause)
+	return err
+}
+
+// hasWindows reports whether a pipeline keeps state other than that of its actors.
+func (rn *Runner) hasWindows(d *pipelines.Definition) bool {
+	keeps := func(n *sql.Query) bool {
+		return n.Window != nil || n.Dedup != nil || (n.Operator != nil && n.Actor() == nil)
+	}
+	t, _ := rn.topicsOf(d) // a definition that does not compile has no state
+	return slices.ContainsFunc(t.plans[0], func(q *sql.Query) bool { return slices.ContainsFunc(q.Nodes(), keeps) })
+}
+
+// editCosts says what becomes of the stored pipeline's state, after courseEntries has decided that.
+func (rn *Runner) editCosts(c *change) (costs, losses []string) {
+	stored := rn.storedPipeline(c.def.Name)
+	switch {
+	case stored.Name == "" || c.waiting || !rn.hasWindows(&stored):
+	case c.restarts:
+		losses = append(losses, "the open windows of changed queries are dropped")
+	case c.switches && c.expired:
+		costs = append(costs, "retention has deleted records of the open windows, so the previous query finishes those windows before the new query takes over")
+	case c.switches:
+		costs = append(costs, "the open windows are recomputed from the log, and the new query takes over without a gap")
+	}
+	lost := actorLosses(&stored, &c.def)
+	if stored.Actors != "" && lost == nil && stored != c.def {
+		costs = append(costs, "the actors keep their state")
+	}
+	return costs, append(losses, lost...)
+}
+
+func actorLosses(stored, next *pipelines.Definition) (losses []string) {
+	before, after := stored.Actors.Map(), next.Actors.Map()
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		if before[name] != after[name] {
+			losses = append(losses, "the state and timers of actor."+name+" are deleted")
+		}
+	}
+	return losses
+}
+
+// deletionLosses names the data that is deleted together with a pipeline.
+func (rn *Runner) deletionLosses(d pipelines.Definition) []string {
+	losses := actorLosses(&d, &pipelines.Definition{})
+	if rn.hasWindows(&d) {
+		losses = append(losses, "the open windows are dropped")
+	}
+	for _, r := range d.References.List() {
+		if r.Topic == "" {
+			losses = append(losses, "the reference data "+r.Name+" is deleted")
+		}
+	}
+	return losses
+}
