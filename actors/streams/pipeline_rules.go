@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -96,6 +97,7 @@ func (rn *Runner) UpgradePipeline(ctx context.Context, name string, restart bool
 		_, _, err := rn.admit(ctx, map[string][]byte{settings.Pipeline + name: value}, d, nil)
 		return []Applied{{Status: rn.pipelineStatus(ctx, d, reports{})}}, err
 	}
+	resource.RequestOf(ctx).Effect(resource.Pipeline.Named(name)).SurvivesRestart = true
 	return rn.ApplyAs(ctx, a, How{NewRules: true, Restart: restart, replaces: value}, d)
 }
 

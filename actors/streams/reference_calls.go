@@ -107,6 +107,7 @@ func (rn *Runner) SetReference(ctx context.Context, a device.Audit, name, refere
 	if s.Topic != "" {
 		return false, fmt.Errorf("%w: the reference data '%s' follows the topic %s and cannot be replaced directly; write to that topic, or apply the pipeline with a file instead", device.ErrArgument, s.Name, s.Topic)
 	}
+	resource.RequestOf(ctx).Effect(resource.Pipeline.Named(name)).SurvivesRestart = true
 	uploads := []references.Upload{{Key: pipeline.ReferenceKey(name, s.Name), File: file, Rows: rows}}
 	err = rn.references.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
 		d, err := rn.definitionOf(name)

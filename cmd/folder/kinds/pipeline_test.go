@@ -56,7 +56,7 @@ func TestEachSettingOfAPipelineIsExported(t *testing.T) {
 		{Format: pipeline.Avro, Schema: `{"type":"record","name":"r","fields":[]}`},
 		{Format: pipeline.Influx, Precision: "ms"},
 		{Format: pipeline.Bytes, Decoder: "function decodeUplink() {}"},
-		{Query: "SELECT a.* INTO o FROM devices d CROSS APPLY actor.f(d) OVER (PARTITION BY d.deviceId) AS a", Functions: `{"f":"function receive() {}"}`, StateTTL: windows.Day},
+		{Query: "SELECT * INTO o FROM actor.f(devices PARTITION BY deviceId)", Functions: `{"f":"function onMessage(self, row) {}"}`, StateTTL: windows.Day},
 		{References: pipeline.ReferencesOf(
 			pipeline.Reference{Name: "r", File: "p/r.jsonl", Loaded: true, Rows: `{"id":"007","v":1.0}` + "\n", Types: pipeline.ColumnTypes{"id": "text"}},
 			pipeline.Reference{Name: "s", Topic: "s", Registry: "https://r.invalid"},
