@@ -400,7 +400,7 @@ func (c *change) describe(inFolder bool) {
 	case inFolder && !c.keepsPosition(): // a folder's notes have no earlier values, which may come from variables
 		c.lossf("the sink loses its position and begins again at %s, so records can be skipped or arrive twice", c.From)
 	case c.restart:
-		c.lossf("the sink has forgotten its position and begins again at %s; records that it has already delivered can arrive a second time", c.From)
+		c.lossf("the sink forgets its position and begins again at %s; records that it has already delivered can arrive a second time", c.From)
 	case c.Topic != c.current.Topic:
 		c.lossf("the topic has changed from %s to %s, so the sink begins again at %s", c.current.Topic, c.Topic, c.From)
 	case c.Kind() != c.stored.Kind:

@@ -18,10 +18,11 @@ const referencePage = "../../docs/reference/configuration.md"
 // withoutUsage describes the fields of a pipeline or sink that have no usage tag, because the tag would
 // make them flags of the apply command.
 var withoutUsage = map[string]string{
-	"pipelines[].name":  "name of the pipeline: 1 to 64 letters, digits, hyphens, underscores or dots",
-	"sinks[].name":      "name of the sink: 1 to 64 letters, digits, hyphens, underscores or dots",
-	"alarms[].name":     "name of the alarm rule: 1 to 64 letters, digits, hyphens, underscores or dots",
-	"pipelines[].query": "SQL query, of the form 'SELECT … INTO … FROM …'",
+	"pipelines[].name":   "name of the pipeline: 1 to 64 letters, digits, hyphens, underscores or dots",
+	"sinks[].name":       "name of the sink: 1 to 64 letters, digits, hyphens, underscores or dots",
+	"alarms[].sql_rules": "older version of the SQL rules that an exported rule keeps; 0 lets the hub choose",
+	"alarms[].name":      "name of the alarm rule: 1 to 64 letters, digits, hyphens, underscores or dots",
+	"pipelines[].query":  "SQL query, of the form 'SELECT … INTO … FROM …'",
 }
 
 func TestReferencePageOfConfiguration(t *testing.T) {

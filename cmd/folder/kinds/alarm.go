@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/sinks/definition"
 )
 
 func alarmKind() folder.Kind {
@@ -37,6 +38,14 @@ func loadAlarm(f *folder.File) (*folder.Item, error) {
 		return nil, f.Errorf(wrong.Key(), wrong.Line, "%s: %s", wrong.Key(), wrong.Msg)
 	}
 	item := &folder.Item{Resource: conditions.Describe(rule), Definition: &rule}
+	item.Check = func(all *folder.Folder) error {
+		for _, read := range item.Uses().Reads {
+			if sink := all.Find(read.Ref); read.Kind == resource.Sink && sink != nil && !sink.Definition.(*definition.Sink).Alarms {
+				return f.Errorf(read.Key, 0, "%s is not an alarm sink; give it alarms: true instead of a topic, or name another sink", read.Name)
+			}
+		}
+		return nil
+	}
 	item.Put = func(ctx context.Context, call *folder.Call) error {
 		var out struct{ Warnings []string }
 		err := call.Send(ctx, http.MethodPut, "/alarm-rules/"+rule.Name, nil, &rule, &out)

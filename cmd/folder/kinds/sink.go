@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/gemello/gemello/cmd/folder"
 	"github.com/gemello/gemello/device/resource"
@@ -30,6 +31,12 @@ func sinkKind() folder.Kind {
 	}
 	return folder.Kind{
 		Kind: resource.Sink, Dir: "sinks", Code: []string{"template"}, StandIns: standIns, Load: loadSink, Delete: folder.DeleteBelow("/sinks/"),
+		Caution: func(r *resource.Resource) string {
+			if strings.Contains(r.YAML, "\nwebhook:") && strings.Contains(r.YAML, "\ntemplate") {
+				return "the template of the " + r.Title() + " is exported as it is; check that it contains no key before you share the folder"
+			}
+			return ""
+		},
 	}
 }
 

@@ -55,7 +55,6 @@ func newAlarmApplyCmd(a *cli.App) *cobra.Command {
 		if mute.given() && len(args) == 1 && *file == "" && givenRuleFlag(cmd) == "" && !*dryRun {
 			return muteAlarm(f, args[0], "", mute.text)
 		}
-		warnOfRepeatedFlags(a, cmd)
 		list, err := readRules(a, cmd, args, *file, *rule)
 		if err != nil {
 			return err
@@ -118,13 +117,9 @@ func (f *ruleFlag) Set(value string) error {
 	return nil
 }
 
-// warnOfRepeatedFlags says which values of the flags of addRuleFlags have no effect.
-func warnOfRepeatedFlags(a *cli.App, cmd *cobra.Command) {
-	for _, o := range rules.OptionsOf(&alarm.Rule{}) {
-		if f, ok := cmd.Flags().Lookup(o.Flag).Value.(*ruleFlag); ok && len(f.replaced) > 0 {
-			fmt.Fprintf(a.Stderr, "warning: --%s takes one value, so the rule has only %q, and not %q\n", o.Flag, *f.value, strings.Join(f.replaced, ", "))
-		}
-	}
+// Repeated ends the warning about a repeated flag. A rule has no secrets, so the warning can show the values.
+func (f *ruleFlag) Repeated() string {
+	return fmt.Sprintf("the rule has only %q, and not %q", *f.value, strings.Join(f.replaced, ", "))
 }
 
 // givenRuleFlag returns the name of a flag of addRuleFlags that is on the command line, or "".

@@ -186,6 +186,19 @@ func TestARuleGetsTheSQLRulesThatAllNodesKnow(t *testing.T) {
 	}
 }
 
+func TestARuleCanPinItsSQLRules(t *testing.T) {
+	g := newRig(t)
+	for _, step := range []struct {
+		pinned int
+		result string
+		want   uint32
+	}{{4, Created, 4}, {4, Unchanged, 4}, {0, Unchanged, 4}, {5, Updated, 5}} {
+		if _, s := g.apply(alarm.Rule{Name: "r", When: "x > 1", PinnedRules: step.pinned}, step.result); s.SQLRules != step.want || s.PinnedRules != 0 {
+			t.Errorf("%+v has stored %+v", step, s)
+		}
+	}
+}
+
 func TestRefusedRules(t *testing.T) {
 	g := newRig(t)
 	for want, rule := range map[string]alarm.Rule{
