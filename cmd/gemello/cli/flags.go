@@ -72,6 +72,7 @@ type KeyFlag struct {
 	Kind  string
 	Texts []string
 	Shown string // the default, for help
+	Joins bool   // all texts count, and not only the last
 }
 
 func (f *KeyFlag) String() string     { return f.Shown }
@@ -85,7 +86,7 @@ func ConfigFlags(fs *pflag.FlagSet, defaults *config.Config, wanted func(path st
 		if k.Secret || !wanted(k.Path) {
 			continue
 		}
-		f := &KeyFlag{Kind: flagKind(k.Value), Shown: config.LeafText(k.Value)}
+		f := &KeyFlag{Kind: flagKind(k.Value), Shown: config.LeafText(k.Value), Joins: k.Value.Type() == reflect.TypeFor[[]string]()}
 		flags[k.Path] = f
 		pf := fs.VarPF(f, k.Path, "", k.Usage)
 		if k.Value.Kind() == reflect.Bool {

@@ -124,6 +124,7 @@ func Run(ctx context.Context, a *cli.App, args []string) int {
 	started := false
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		started = true
+		warnOfRepeatedFlags(a, cmd, args)
 		if !cli.Talks(cmd) {
 			a.Progress.Begin(cmd.CommandPath())
 		}
