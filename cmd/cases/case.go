@@ -46,6 +46,8 @@ type Case struct {
 	// From is when the rule is applied, and Until is when its test ends; 0: the case does not say.
 	From, Until windows.Tick
 
+	folder    *Folder // nil: the case is not part of a folder
+	line      int
 	ruleFile  string // that the rule is taken from, as the case names it
 	queryKey  string // a key of the case that has no meaning for a rule
 	every     every
@@ -96,6 +98,7 @@ type Expectation struct {
 	Content
 	Ordered bool     // the rows come in this order
 	Ignore  []string // columns that are not compared
+	line    int
 }
 
 // Content are records or rows: in a file, or as a text of the case itself.
@@ -111,6 +114,7 @@ type Content struct {
 	textLines []int
 
 	items    []item // of a list in the case, whose JSON is in Text
+	raw      bool   // each item is one message, even if it is not JSON
 	numbered bool   // records are found by their number, because the file is binary
 }
 
@@ -150,7 +154,7 @@ func (c *Case) prepare() error {
 	}
 	c.Definition.Inputs = pipeline.NamesOf(bound)
 	if c.Definition.Query == "" {
-		return errors.New("the test case has no query; set the key 'query' to a file name or to SQL text")
+		return errors.New("the test case has no query; set the key 'query' to a file name or to SQL text, or run gemello check DIR if the case tests a hub's folder")
 	}
 	if c.From != 0 || c.Until != 0 {
 		return errors.New("the keys 'from' and 'until' apply only to an alarm rule; remove them from the test case of a query")

@@ -6,6 +6,7 @@
 //   - A [Case] holds a query, its settings, its input records and its expected output rows. A
 //     file contains one or more cases, in YAML or in the testConfig.json format of Azure's
 //     tools. A case may hold an alarm rule instead of a query. Its rows are then alarm events.
+//   - A [Folder] has the types, pipelines and rules through which a case without a query or rule runs.
 //   - An [Outcome] describes how the rows differ, or why the case cannot run.
 //   - A [Finding] identifies an error at a position in a query.
 //

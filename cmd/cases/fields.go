@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -59,10 +60,10 @@ func newFields(in *Input, s *trial.Source, c *Case) (*fields, error) {
 	return f, nil
 }
 
-// fill gives a record the key and arrival of its first event. A payload that can't be read has
-// neither; the query refuses it.
-func (f *fields) fill(r *trial.Record) (err error) {
-	r.Arrival, r.Key = windows.Unset, []byte(f.device)
+// fill gives a record the key and arrival of its item, or else of its first event. A payload that can't
+// be read has neither; the query refuses it.
+func (f *fields) fill(r *trial.Record, own item) (err error) {
+	r.Arrival, r.Key = cmp.Or(own.arrival, windows.Unset), []byte(cmp.Or(own.device, f.device))
 	if f.scanner != nil {
 		e := &sql.Envelope{Key: r.Key}
 		pipelines.ShowProperties(e, r.Headers, f.devices)
@@ -76,14 +77,14 @@ func (f *fields) fill(r *trial.Record) (err error) {
 
 func (f *fields) fillScanned(r *trial.Record) error {
 	env := f.scanner.Env(0)
-	if f.arrives {
+	if f.arrives && r.Arrival == windows.Unset {
 		t, ok := f.query.EventTime(env)
 		if !ok {
 			return fmt.Errorf("arrival_by: cannot compute the record's arrival time: %w", errors.New(env.Errors[len(env.Errors)-1].Reason))
 		}
 		r.Arrival = t
 	}
-	if f.device != "" {
+	if len(r.Key) > 0 {
 		return nil
 	}
 	switch key := f.query.Keys[0].Eval(env); key.Kind() {

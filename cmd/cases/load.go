@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -53,13 +54,33 @@ func isCaseName(name string) bool {
 }
 
 // Load reads the cases of a file.
-func Load(file string) ([]*Case, error) {
+func Load(file string) ([]*Case, error) { return (*Folder)(nil).Load(file) }
+
+var errOutside = errors.New("is outside the folder; copy the file into the folder and give its relative path")
+
+// excludes reports whether a path leads out of the folder, by its name or through a symbolic link.
+func (f *Folder) excludes(file string) bool {
+	if f == nil || file == "" {
+		return false
+	}
+	name, err := filepath.Rel(f.Dir, file)
+	if err == nil {
+		_, err = fs.Stat(f.FS, filepath.ToSlash(name))
+	}
+	return err != nil && !errors.Is(err, fs.ErrNotExist)
+}
+
+// Load reads the cases of a file in the folder, which may be nil.
+func (f *Folder) Load(file string) ([]*Case, error) {
+	if f.excludes(file) {
+		return nil, fmt.Errorf("%s:1: the target of the link %w", file, errOutside)
+	}
 	text, err := textfile.Text(file, textfile.HashComments)
 	if err != nil {
 		return nil, err
 	}
 	if isTestConfig(text) || strings.EqualFold(filepath.Base(file), "testConfig.json") && textfile.CheckJSON(textfile.RelaxJSON(text)) != nil {
-		return parseTestConfig(file, text)
+		return parseTestConfig(file, text, f)
 	}
-	return parseYAML(file, text)
+	return parseYAML(file, text, f)
 }

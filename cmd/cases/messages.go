@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/sql/payload"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 )
 
 // item is an entry of a list of records, as the message that a device would send.
@@ -14,7 +15,9 @@ type item struct {
 	value      []byte
 	file       string            // that has the value instead
 	binary     bool              // the entry has one of the tags !!binary, !hex, !file and !message
-	properties map[string]string // of a !message
+	properties map[string]string // of a !message, like the following
+	device     string
+	arrival    windows.Tick
 }
 
 // messages returns the payloads that a pipeline with these settings gets from an input.
@@ -28,7 +31,7 @@ func (c *Content) messages(p pipeline.Payload, keepBroken bool) (records, error)
 	if p.Format != pipeline.JSON && (c.Format != "" && string(c.Format) != string(p.Format) || c.Delimiter != 0 && string(c.Delimiter) != p.Delimiter) {
 		return records{}, fmt.Errorf("the input's format or delimiter differs from that of the pipeline (%s); remove the keys 'format' and 'delimiter' from the input", p)
 	}
-	if c.items != nil && (p.Format != pipeline.JSON || slices.ContainsFunc(c.items, func(it item) bool { return it.binary })) {
+	if c.items != nil && (c.raw || p.Format != pipeline.JSON || slices.ContainsFunc(c.items, func(it item) bool { return it.binary })) {
 		return c.listed()
 	}
 	format := p.Format

@@ -30,19 +30,23 @@ func (r *reader) message(key string, n *yaml.Node) (it item, err error) {
 	if n.Kind != yaml.MappingNode {
 		return it, r.wrong(n, key, n.Value, allowed)
 	}
-	var properties map[string]string
-	err = r.each(n, []string{"payload", "properties"}, func(member string, v *yaml.Node) (err error) {
-		if member == "properties" {
-			properties, err = r.properties(v)
-			return err
-		}
-		asJSON, err := r.json(nil, v, 0)
-		if err == nil {
-			it, err = r.item(key, resolve(v), asJSON)
+	var body item
+	err = r.each(n, []string{"payload", "properties", "device", "arrival"}, func(member string, v *yaml.Node) (err error) {
+		switch member {
+		case "properties":
+			it.properties, err = r.properties(v)
+		case "device":
+			it.device, err = r.text(member, v)
+		case "arrival":
+			it.arrival, err = r.time(member, v)
+		default:
+			if body.value, err = r.json(nil, v, 0); err == nil {
+				body, err = r.item(key, resolve(v), body.value)
+			}
 		}
 		return err
 	})
-	it.binary, it.properties = true, properties
+	it.binary, it.value, it.file = true, body.value, body.file
 	return it, err
 }
 

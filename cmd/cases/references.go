@@ -85,7 +85,7 @@ func (o *Outcome) Warnings() []string {
 	if o.Result != nil {
 		warnings = append(warnings, o.Result.Remarks...)
 	}
-	if o.Err != nil {
+	if o.Err != nil || o.Case.testsFolder() {
 		return warnings
 	}
 	if o.Case.Rule != nil {

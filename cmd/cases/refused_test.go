@@ -73,7 +73,7 @@ func TestRowsInACaseAreNotMisread(t *testing.T) {
 		"{s: {format: csv}}":       ":2: inputs: set either file or rows",
 		"{s: {file: a, rows: []}}": ":2: inputs: set either file or rows",
 	} {
-		if _, err := parseYAML("case.yaml", []byte(query+"inputs: "+inputs)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := parseYAML("case.yaml", []byte(query+"inputs: "+inputs), nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", inputs, err, want)
 		}
 	}

@@ -41,8 +41,8 @@ func (o *Outcome) runRule(ctx context.Context, lenient bool) ([]Expectation, err
 	if err != nil {
 		return nil, err
 	}
-	r := &ruleRun{Outcome: o, rule: rule, source: conditions.Source(rule)}
-	if r.replay, err = replay.New(replay.Options{Rule: rule, SQLRules: c.Definition.Rules, MaxEvents: trial.DefaultMaxRows}); err != nil {
+	r, err := o.newRuleRun(replay.Options{Rule: rule, SQLRules: c.Definition.Rules})
+	if err != nil {
 		return nil, err
 	}
 	records, err := r.records(lenient)
@@ -53,19 +53,22 @@ func (o *Outcome) runRule(ctx context.Context, lenient bool) ([]Expectation, err
 		return nil, err
 	}
 	o.Result = &trial.Result{}
-	result, err := r.run(ctx, records)
+	events, err := r.run(ctx, records)
 	if err != nil {
 		return nil, err
-	}
-	if result.Truncated {
-		return nil, fmt.Errorf("the rule gives more than %d events; use fewer test records", trial.DefaultMaxRows)
 	}
 	o.Result.Remarks = r.replay.Remarks()
 	expect := c.Expect[0]
 	expect.Output = alarm.DefaultEventsTopic
-	rows, err := eventRows(result.Events, &expect)
-	o.Result.Outputs = map[string][]trial.Row{expect.Output: rows}
-	return []Expectation{expect}, err
+	o.Result.Outputs = map[string][]trial.Row{expect.Output: eventRows(events, &expect)}
+	return []Expectation{expect}, nil
+}
+
+func (o *Outcome) newRuleRun(options replay.Options) (r *ruleRun, err error) {
+	options.MaxEvents = trial.DefaultMaxRows
+	r = &ruleRun{Outcome: o, rule: options.Rule, source: conditions.Source(options.Rule)}
+	r.replay, err = replay.New(options)
+	return r, err
 }
 
 // prepareRule returns the checked rule of a case, or what keeps the case from running.
@@ -116,7 +119,7 @@ func (r *ruleRun) records(lenient bool) ([]trial.Record, error) {
 	for i := range records {
 		record := &records[i]
 		switch {
-		case in.ArrivalBy == "":
+		case in.ArrivalBy == "" && record.Arrival == windows.Unset:
 			record.Arrival = last + trial.Step
 		case listed || record.Arrival == windows.Unset: // an unreadable record has no time
 			record.Arrival = max(record.Arrival, last)
@@ -135,6 +138,11 @@ func (r *ruleRun) loadTwins() error {
 		return nil
 	}
 	twins, err := r.Case.loadTwins()
+	r.setTwins(twins)
+	return err
+}
+
+func (r *ruleRun) setTwins(twins twinVersions) {
 	for ref, versions := range twins {
 		for _, v := range versions {
 			r.changes = append(r.changes, twinChange{v, ref})
@@ -143,14 +151,13 @@ func (r *ruleRun) loadTwins() error {
 	slices.SortFunc(r.changes, func(a, b twinChange) int {
 		return cmp.Or(cmp.Compare(a.from, b.from), strings.Compare(a.ref.Device, b.ref.Device), strings.Compare(a.ref.Module, b.ref.Module))
 	})
-	return err
 }
 
-// run applies the rule, the twins and the records in the order of time.
-func (r *ruleRun) run(ctx context.Context, records []trial.Record) (replay.Result, error) {
+// run applies the rule, the twins and the records in the order of time, and returns the events.
+func (r *ruleRun) run(ctx context.Context, records []trial.Record) ([]trial.Record, error) {
 	from, until := r.span(records)
 	if until < from {
-		return replay.Result{}, fmt.Errorf("until: the test ends at %s, before the rule is applied at %s; choose a later time", until, from)
+		return nil, fmt.Errorf("until: the test ends at %s, before the rule is applied at %s; choose a later time", until, from)
 	}
 	r.replay.Start(from)
 	for i := range records {
@@ -158,13 +165,13 @@ func (r *ruleRun) run(ctx context.Context, records []trial.Record) (replay.Resul
 			continue
 		}
 		if err := cmp.Or(ctx.Err(), r.changeTwins(from, records[i].Arrival), r.apply(&records[i])); err != nil {
-			return replay.Result{}, err
+			return nil, err
 		}
 	}
 	if err := r.changeTwins(from, until); err != nil {
-		return replay.Result{}, err
+		return nil, err
 	}
-	return r.replay.Finish(until), nil
+	return eventRecords(r.replay.Finish(until))
 }
 
 // span returns when the rule is applied and when the test ends. By default, that is at the first record, and
@@ -197,7 +204,7 @@ func (r *ruleRun) changeTwins(start, until windows.Tick) error {
 // apply gives a record to the rule, and notes what the rule has skipped or ignored of it.
 func (r *ruleRun) apply(record *trial.Record) error {
 	skipped, ignored := r.replay.Problems().Skipped, r.replay.Ignored()
-	if err := r.replay.Apply(0, &partition.Record{Offset: record.Offset, Arrival: record.Arrival, Key: record.Key, Value: record.Payload}); err != nil {
+	if err := r.replay.Apply(0, &partition.Record{Offset: record.Offset, Arrival: record.Arrival, Key: record.Key, Value: record.Payload, Headers: record.Headers}); err != nil {
 		return err
 	}
 	p, now := r.replay.Problems(), r.replay.Ignored()

@@ -21,6 +21,7 @@ import (
 type Outcome struct {
 	Case *Case
 	Err  error // why it can't run
+	Line int   // in the case's file: of the first expectation that fails, or else of the case
 	// Differences are those of each output that has some, in the order of the case.
 	Differences []Difference
 	Result      *trial.Result // nil with Err
@@ -58,11 +59,13 @@ func (c *Case) RunContext(ctx context.Context, opt Options) *Outcome {
 }
 
 func (c *Case) runOnce(ctx context.Context, opt Options) *Outcome {
-	o := &Outcome{Case: c, origins: map[string]origin{}}
+	o := &Outcome{Case: c, Line: max(c.line, 1), origins: map[string]origin{}}
 	lenient := opt.AllowRefused || c.Refused != nil
 	run := o.runQuery
 	if c.Rule != nil {
 		run = o.runRule
+	} else if c.testsFolder() {
+		run = o.runFolder
 	}
 	expect, err := run(ctx, lenient)
 	o.ran = err == nil
@@ -176,7 +179,11 @@ func (in *Input) records(s *trial.Source, c *Case, engine execution.FunctionEngi
 	for i, payload := range read.texts {
 		r := &records[i]
 		r.Payload, r.Headers = payload, in.headers(c, i, s.Devices)
-		if err := f.fill(r); err != nil {
+		var own item
+		if i < len(in.items) {
+			own = in.items[i]
+		}
+		if err := f.fill(r, own); err != nil {
 			return nil, nil, fmt.Errorf("%s: record %d: %w", in.place(read.lines[i]), i+1, err)
 		}
 		if c.Partitions > 1 {
@@ -247,6 +254,9 @@ func (o *Outcome) compareRows(e *Expectation, got [][]byte, opt Options) error {
 		return fmt.Errorf("cannot read the expected rows of %s: %w", e.Output, err)
 	}
 	if d != nil {
+		if len(o.Differences) == 0 {
+			o.Line = cmp.Or(e.line, o.Line)
+		}
 		o.Differences = append(o.Differences, *d)
 	}
 	return nil

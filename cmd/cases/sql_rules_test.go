@@ -22,7 +22,7 @@ func TestACaseNamesItsSQLRules(t *testing.T) {
 		t.Errorf("a case that fails under all rules: %s", got)
 	}
 	for _, version := range []string{"0", "99", "new", "[4]"} {
-		if _, err := parseYAML("F", []byte("rules: "+version)); err == nil || !strings.Contains(err.Error(), "a version of the SQL rules") {
+		if _, err := parseYAML("F", []byte("rules: "+version), nil); err == nil || !strings.Contains(err.Error(), "a version of the SQL rules") {
 			t.Errorf("rules: %s: %v", version, err)
 		}
 	}

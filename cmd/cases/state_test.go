@@ -35,7 +35,7 @@ func TestACaseGivesAndExpectsTheStateOfActors(t *testing.T) {
 		{text: "query: SELECT a FROM t\ninputs: []\nexpect_state: []", prints: "has no actor"},
 		{text: "rule: {when: a > 1}\ninputs: []\nexpect: []\nexpect_state: []", prints: "applies only to a query"},
 	} {
-		list, err := parseYAML(filepath.Join(dir, "case.yaml"), []byte(c.text))
+		list, err := parseYAML(filepath.Join(dir, "case.yaml"), []byte(c.text), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/internal/textfile"
@@ -54,7 +55,7 @@ func unmarshalRelaxed(text []byte, v any) error {
 //
 // The tools apply no time policy to records of files, so these are read in the order of
 // their event times. Azure reads all values of CSV as text.
-func parseTestConfig(file string, text []byte) ([]*Case, error) {
+func parseTestConfig(file string, text []byte, folder *Folder) ([]*Case, error) {
 	var config testConfig
 	if err := unmarshalRelaxed(text, &config); err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
@@ -67,6 +68,12 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
+	files, _ := functionFiles(filepath.Dir(script)) // the run reports the error
+	files = append(files, script)
+	find := func(name string) string {
+		files = append(files, findFile(dir, name))
+		return files[len(files)-1]
+	}
 	var all []*Case
 	for i, t := range config.TestCases {
 		c := &Case{File: file, Name: t.Name, Definition: pipeline.Default(), QueryFile: script, InOrder: true, ofProject: true}
@@ -76,7 +83,7 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 		c.Definition.Name = "case"
 		all = append(all, c)
 		for _, in := range t.Inputs {
-			content := Content{File: findFile(dir, in.FilePath), Format: Format(strings.ToLower(in.Format)), AllText: true}
+			content := Content{File: find(in.FilePath), Format: Format(strings.ToLower(in.Format)), AllText: true}
 			switch {
 			case in.FilePath == "":
 				c.Unsupported = fmt.Errorf("input '%s' has no FilePath; set it to the file that holds the input records", in.InputAlias)
@@ -99,10 +106,13 @@ func parseTestConfig(file string, text []byte) ([]*Case, error) {
 					c.Unsupported = fmt.Errorf("output '%s' has no FilePath; set it to the file that holds the expected rows", out.OutputAlias)
 				}
 				c.Expect = append(c.Expect, Expectation{
-					Output: out.OutputAlias, Content: Content{File: findFile(dir, out.FilePath), Format: JSON}, Ignore: out.IgnoreFields,
+					Output: out.OutputAlias, Content: Content{File: find(out.FilePath), Format: JSON}, Ignore: out.IgnoreFields,
 				})
 			}
 		}
+	}
+	if i := slices.IndexFunc(files, folder.excludes); i >= 0 {
+		return nil, fmt.Errorf("%s:1: %s %w", file, files[i], errOutside)
 	}
 	return all, nil
 }

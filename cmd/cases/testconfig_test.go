@@ -67,7 +67,7 @@ func FuzzTestConfig(f *testing.F) {
 		if !isTestConfig(text) {
 			return
 		}
-		list, err := parseTestConfig(filepath.Join(dir, "testConfig.json"), text)
+		list, err := parseTestConfig(filepath.Join(dir, "testConfig.json"), text, nil)
 		if err == nil && len(list) == 0 {
 			t.Error("neither a case nor an error")
 		}

@@ -16,7 +16,7 @@ func TestWrongTwinsAreRefusedWithTheirLine(t *testing.T) {
 		"twins: [{deviceId: a, validFrom: soon}]":  `validFrom "soon" is not a time`,
 		"twins:\n- {deviceId: a}\n- {deviceId: a}": "line 6: a already has a twin",
 	} {
-		list, err := parseYAML("case.yaml", []byte(head+twins))
+		list, err := parseYAML("case.yaml", []byte(head+twins), nil)
 		if err == nil {
 			err = list[0].Run(Options{}).Err
 		}
@@ -32,7 +32,7 @@ func TestTheFirmwareExamplePasses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, err := parseYAML(file, text)
+	list, err := parseYAML(file, text, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

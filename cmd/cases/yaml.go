@@ -29,15 +29,16 @@ const (
 
 // reader reads the cases of one YAML file.
 type reader struct {
-	file  string
-	cases []*Case
-	nodes int // that were made into records
+	file   string
+	folder *Folder // or nil
+	cases  []*Case
+	nodes  int // that were made into records
 }
 
 // parseYAML reads a file with a case, a list of cases that share what stands above them, or
 // several documents.
-func parseYAML(file string, text []byte) ([]*Case, error) {
-	r := &reader{file: file}
+func parseYAML(file string, text []byte, folder *Folder) ([]*Case, error) {
+	r := &reader{file: file, folder: folder}
 	for d := yaml.NewDecoder(bytes.NewReader(text)); ; {
 		var doc yaml.Node
 		err := d.Decode(&doc)
@@ -50,8 +51,7 @@ func parseYAML(file string, text []byte) ([]*Case, error) {
 		if len(doc.Content) == 0 {
 			continue
 		}
-		base := &Case{File: file, Definition: pipeline.Default()}
-		base.Definition.Name = "case"
+		base := &Case{File: file, Definition: plainDefinition(), folder: folder}
 		if err := r.read(doc.Content[0], base, 0); err != nil {
 			return nil, err
 		}
@@ -60,6 +60,12 @@ func parseYAML(file string, text []byte) ([]*Case, error) {
 		return nil, fmt.Errorf("%s: the file contains no test case", file)
 	}
 	return r.cases, nil
+}
+
+func plainDefinition() pipeline.Definition {
+	d := pipeline.Default()
+	d.Name = "case"
+	return d
 }
 
 // settings are the keys of a case that are those of a pipeline.
@@ -80,7 +86,7 @@ var caseKeys = []string{"name", "query", "inputs", "schemas", "twins", "state", 
 // read adds the cases of a mapping to the list. They begin as a copy of base.
 func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 	c := base.clone()
-	c.Name = ""
+	c.Name, c.line = "", n.Line
 	var list *yaml.Node
 	every := &c.every
 	given := map[string]*yaml.Node{}
@@ -272,15 +278,19 @@ func (r *reader) query(c *Case, n *yaml.Node) error {
 	if selects.MatchString(text) {
 		c.Definition.Query = strings.TrimRight(text, " \t\n")
 	} else if text != "" {
-		c.QueryFile = r.path(text)
+		c.QueryFile, err = r.path(n, text)
 	}
-	return nil
+	return err
 }
 
 // path is that of a file as the case names it.
-func (r *reader) path(name string) string {
-	if filepath.IsAbs(name) {
-		return name
+func (r *reader) path(n *yaml.Node, name string) (string, error) {
+	file := name
+	if !filepath.IsAbs(name) {
+		file = filepath.Join(filepath.Dir(r.file), filepath.FromSlash(name))
 	}
-	return filepath.Join(filepath.Dir(r.file), filepath.FromSlash(name))
+	if r.folder != nil && (filepath.IsAbs(name) || r.folder.excludes(file)) {
+		return "", fmt.Errorf("%s:%d: %s %w", r.file, n.Line, name, errOutside)
+	}
+	return file, nil
 }

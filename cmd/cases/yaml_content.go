@@ -45,7 +45,7 @@ func (r *reader) inputs(n *yaml.Node) (all []Input, err error) {
 
 func (r *reader) expect(n *yaml.Node) (all []Expectation, err error) {
 	add := func(name string, v *yaml.Node) (err error) {
-		e := Expectation{Output: name}
+		e := Expectation{Output: name, line: v.Line}
 		e.Content, err = r.content("expect", v, []string{"ordered", "ignore"}, func(key string, v *yaml.Node) (err error) {
 			if key == "ignore" {
 				e.Ignore, err = r.list(key, v)
@@ -75,7 +75,8 @@ func (r *reader) content(key string, n *yaml.Node, more []string, visit func(key
 		if text := strings.TrimSpace(n.Value); n.Style == yaml.LiteralStyle || strings.Contains(text, "\n") || strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") {
 			c.Text, c.textLines = []byte(text), linesOf(n)
 		} else {
-			c.File = r.path(text)
+			file, err := r.path(n, text)
+			return Content{caseFile: r.file, File: file}, err
 		}
 		return c, nil
 	case yaml.SequenceNode:
@@ -140,12 +141,12 @@ func (r *reader) item(key string, n *yaml.Node, asJSON []byte) (it item, err err
 			return it, r.wrong(n, key, n.Value, "pairs of hexadecimal digits after !hex")
 		}
 	case n.Tag == "!file":
-		it.file = r.path(n.Value)
+		it.file, err = r.path(n, n.Value)
 	default:
 		return item{value: []byte(n.Value)}, nil
 	}
 	it.binary = true
-	return it, nil
+	return it, err
 }
 
 // linesOf returns the line in the YAML file of each line of a scalar without the blanks around it.

@@ -40,7 +40,11 @@ func (r *reader) rule(c *Case, n *yaml.Node) error {
 		return err
 	}
 	if load && c.ruleFile != "" {
-		if rule, err = loadRule(r.path(c.ruleFile), rule.Name); err != nil {
+		file, err := r.path(n, c.ruleFile)
+		if err != nil {
+			return err
+		}
+		if rule, err = loadRule(file, rule.Name); err != nil {
 			return fmt.Errorf("%s:%d: rule: %w", r.file, n.Line, err)
 		}
 	}

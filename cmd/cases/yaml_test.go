@@ -29,7 +29,7 @@ inputs: |
   {"a":1}
   {broken
 expect: '{"a":1}'
-`))
+`), nil)
 	if err != nil || len(list) != 3 {
 		t.Fatalf("%d cases, %v", len(list), err)
 	}
@@ -72,7 +72,7 @@ func TestMistakesInACaseNameTheirLine(t *testing.T) {
 		"x: &a [1,1,1,1]":                       `unknown key "x"`,
 		"inputs: [" + strings.Repeat("[", 100) + strings.Repeat("]", 100) + "]": "too large or too deeply nested",
 	} {
-		if _, err := parseYAML("case.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := parseYAML("case.yaml", []byte(text), nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)
 		}
 	}
@@ -81,7 +81,7 @@ func TestMistakesInACaseNameTheirLine(t *testing.T) {
 	for i := range 9 {
 		bomb += fmt.Sprintf(", &a%d [%s*a%d]", i+1, strings.Repeat(fmt.Sprintf("*a%d, ", i), 9), i)
 	}
-	if _, err := parseYAML("case.yaml", []byte(bomb+"]")); err == nil || !strings.Contains(err.Error(), "too large or too deeply nested") {
+	if _, err := parseYAML("case.yaml", []byte(bomb+"]"), nil); err == nil || !strings.Contains(err.Error(), "too large or too deeply nested") {
 		t.Errorf("a text that repeats itself: %v", err)
 	}
 }
@@ -94,7 +94,7 @@ func FuzzCase(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		list, err := parseYAML("case.yaml", text)
+		list, err := parseYAML("case.yaml", text, nil)
 		if err == nil && len(list) == 0 {
 			t.Error("neither a case nor an error")
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 	"github.com/gemello/gemello/windows/rowid"
 )
@@ -39,6 +40,8 @@ type Row struct {
 	Revision int
 	// Label is the rowid.Header of the row of a window.
 	Label []byte
+	// Written is the time of the trial's clock; see [Options.Live].
+	Written windows.Tick
 }
 
 // Refusal is a record, or a row, that was put aside.
@@ -74,7 +77,7 @@ func (r *run) remarks() []string {
 }
 
 // add takes over the outputs of a core, whose buffers are used again.
-func (r *Result) add(e *partition.Effects) error {
+func (r *Result) add(e *partition.Effects, now windows.Tick) error {
 	text := make([]byte, 0, e.Bytes())
 	keep := func(b []byte) []byte {
 		from := len(text)
@@ -98,7 +101,7 @@ func (r *Result) add(e *partition.Effects) error {
 			}
 			continue
 		}
-		row := Row{Key: keep(out.Key), Value: keep(out.Value)}
+		row := Row{Key: keep(out.Key), Value: keep(out.Value), Written: now}
 		for h := range e.Headers(i) {
 			if h.Key == "rev" {
 				row.Revision, _ = strconv.Atoi(partition.Text(h.Value)) // the core wrote it

@@ -48,6 +48,8 @@ type Options struct {
 	// InOrder applies the records of each source in the order of their event times, so that
 	// no policy finds one late. Their arrivals must be unset.
 	InOrder bool
+	// Live lets the clock run between the records too, so that [Row.Written] is when a hub would write the row.
+	Live bool
 	// Chains are the sources that other pipelines write.
 	Chains []Chain
 	// Until is how far the clock runs after the last record; what is open then gives no rows.
@@ -184,6 +186,7 @@ func (r *run) take(inputs map[string][]Record) error {
 			}
 		}
 		s.arrive(r.ctx, r.o.InOrder, r.o.Twin)
+		r.measureLag(s)
 		if r.o.Definition.Repair > 0 {
 			r.deliverPunctually(s)
 		}
@@ -224,6 +227,9 @@ func (r *run) earliest() *source {
 // apply gives the next record of a source to its core.
 func (r *run) apply(s *source) error {
 	rec := &s.records[s.next]
+	if err := r.idle(rec.Arrival); err != nil {
+		return err
+	}
 	s.places[rec.Partition] = append(s.places[rec.Partition], s.next)
 	s.next++
 	r.applied++
@@ -255,7 +261,13 @@ func (r *run) finish() error {
 	if len(r.o.State) > 0 {
 		longest <<= 3 // from Start to the timers of a starting state
 	}
-	clock := r.last
+	if r.o.Until == 0 {
+		r.endInput()
+	}
+	if err := r.idle(cmp.Or(r.o.Until, r.last+longest)); err != nil {
+		return err
+	}
+	clock := max(r.last, *r.clock)
 	if r.o.Until != 0 {
 		// Who watches gets the rows bit by bit.
 		for step := windows.Second; r.o.Watch != nil && clock+step < r.o.Until; step *= 2 {
@@ -270,7 +282,6 @@ func (r *run) finish() error {
 		_, err := r.tick(max(clock, r.o.Until))
 		return err
 	}
-	r.endInput()
 	for step := windows.Second; step <= longest; step *= 2 {
 		clock += step
 		if open, err := r.tick(clock); err != nil || !open {
@@ -323,7 +334,7 @@ func (r *run) collect(core *pipelines.Core) error {
 		return nil
 	}
 	r.rows, r.held = r.rows+e.Len(), r.held+size(e)
-	err := r.result.add(e)
+	err := r.result.add(e, max(r.last, *r.clock))
 	if err == nil && r.merging != nil {
 		err = r.merge(e)
 	}
