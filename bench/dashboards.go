@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/pause"
 )
@@ -25,7 +24,6 @@ type DashboardsOptions struct {
 	// Fleet creates the dashboard, and then sends messages to the node until ctx ends.
 	Fleet     func(ctx context.Context, node *datadir.RunInfo) error
 	Dashboard string
-	Rule      alarm.Rule // gives the list of alarms something to show
 	Copies    int
 	// Fill is how long the fleet sends before the first round. Duration is that of one measurement.
 	Fill, Duration time.Duration
@@ -43,9 +41,6 @@ func Dashboards(ctx context.Context, o DashboardsOptions, out io.Writer) error {
 		return err
 	}
 	defer node.Close()
-	if err := node.Admin.Call(ctx, http.MethodPut, "/alarm-rules/"+o.Rule.Name, nil, nil, o.Rule, nil); err != nil {
-		return fmt.Errorf("cannot apply the alarm rule: %w", err)
-	}
 	ctx, stop := context.WithCancelCause(ctx)
 	var fleet errgroup.Group
 	fleet.Go(func() error { stop(o.Fleet(ctx, node.Info)); return nil })

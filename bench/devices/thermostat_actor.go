@@ -1,6 +1,6 @@
 package devices
 
-// ThermostatActor is the code of examples/actors/thermostat.js, which the demo and "bench action" run.
+// ThermostatActor is the code of examples/actors/thermostat.js, which "bench action" runs.
 const ThermostatActor = `/* exported onMessage */
 
 const DEFAULT_TARGET = 21;

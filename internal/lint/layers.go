@@ -9,7 +9,7 @@ import (
 // layers lists the top-level folders from the top down, as the table in CONTRIBUTING.md does. A folder
 // imports only folders on lower lines.
 var layers = [][]string{
-	{"cmd", "test", "deploy", "examples"},
+	{"cmd", "test", "deploy"},
 	{"edge"},
 	{"bench"},
 	{"features"},
@@ -19,7 +19,7 @@ var layers = [][]string{
 	{"ingest", "sql"},
 	{"cluster", "persistence"},
 	{"windows"},
-	{"device", "console", "docs"},
+	{"device", "console", "docs", "examples"},
 	{"internal"},
 }
 

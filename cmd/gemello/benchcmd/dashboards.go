@@ -10,11 +10,15 @@ import (
 	"github.com/gemello/gemello/bench"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/demo"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/datadir"
 )
 
 func newBenchDashboardsCmd(a *cli.App) *cobra.Command {
-	o := bench.DashboardsOptions{Dashboard: demo.Dashboard, Rule: demo.Rule(), Fleet: func(ctx context.Context, node *datadir.RunInfo) error {
+	o := bench.DashboardsOptions{Dashboard: demo.Dashboard, Fleet: func(ctx context.Context, node *datadir.RunInfo) error {
+		if err := demo.Install(ctx, node, demo.Window, resource.Pipeline); err != nil {
+			return err
+		}
 		return demo.SimulateAt(ctx, node, nil, slog.New(slog.DiscardHandler))
 	}}
 	cmd := &cobra.Command{

@@ -12,7 +12,7 @@ import (
 
 func TestDashboardFilesAreCheckedWithoutAHub(t *testing.T) {
 	f := cmdtest.NewFakeAdmin(t)
-	if code, stdout, stderr := f.Run(t, "", "dashboard", "apply", "--check", cmdtest.ExampleDashboard, "../demo/dashboard.yaml"); code != 0 || stdout != "valid climate\nvalid dashboard\n" {
+	if code, stdout, stderr := f.Run(t, "", "dashboard", "apply", "--check", cmdtest.ExampleDashboard, "../../../examples/demo/dashboards/fleet.yaml"); code != 0 || stdout != "valid climate\nvalid fleet\n" {
 		t.Errorf("code %d: %s%s", code, stdout, stderr)
 	}
 	for line, want := range map[string]string{
@@ -50,10 +50,10 @@ func TestApplyingAnExportedDashboardChangesNothing(t *testing.T) {
 		want(step[1], "apply", file)
 	}
 	want("climate  Weather  4", "list")
-	if code, _, stderr := n.Run(t, "", "dashboard", "upload", "climate", "plan", "../demo/map.png"); code != 0 || !strings.Contains(stderr, "no map of climate shows") {
+	if code, _, stderr := n.Run(t, "", "dashboard", "upload", "climate", "plan", "../../../examples/demo/dashboards/fleet/italy.png"); code != 0 || !strings.Contains(stderr, "no map of climate shows") {
 		t.Errorf("an upload that no map shows: code %d, %s", code, stderr)
 	}
-	uploaded, err := os.ReadFile("../demo/map.png")
+	uploaded, err := os.ReadFile("../../../examples/demo/dashboards/fleet/italy.png")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestApplyAndUploadWarnOfADashboardWithoutAnAudience(t *testing.T) {
 	n.Must(t, "user", "create", "mia", "--role", "viewer", "--devices", "tags.site = 'milan'")
 	const file = "name: site\npanels: [{kind: map, picture: plan, devices: 'SELECT deviceId, tags.plan FROM devices'}]\n"
 	for audience, warns := range map[string]bool{"": true, "audience: unlimited": false} {
-		for _, args := range [][]string{{"dashboard", "apply", "-"}, {"dashboard", "upload", "site", "plan", "../demo/map.png"}} {
+		for _, args := range [][]string{{"dashboard", "apply", "-"}, {"dashboard", "upload", "site", "plan", "../../../examples/demo/dashboards/fleet/italy.png"}} {
 			if code, _, stderr := n.Run(t, file+audience, args...); code != 0 || strings.Contains(stderr, "limited users") != warns {
 				t.Errorf("%v with %q: code %d, %s", args, audience, code, stderr)
 			}

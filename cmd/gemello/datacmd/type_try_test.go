@@ -16,7 +16,7 @@ func TestTypeTestReadsTheDemosOldFirmwareAndFailsOnAProblem(t *testing.T) {
 		`{"temperature":1,"time":1767348000}`: {0, "no message gives a value for humidity;"},
 		`{"temperature":900}`:                 {1, "temperature: out of range: 900"},
 	} {
-		code, stdout, stderr := cmdtest.Shell{}.Run(t, "type", "test", "../demo/type.yaml", "--message", message)
+		code, stdout, stderr := cmdtest.Shell{}.Run(t, "type", "test", "../../../examples/demo/types/thermostat.yaml", "--message", message)
 		if code != want.code || !strings.Contains(stdout+stderr, want.output) {
 			t.Errorf("%s: code %d, %s%s", message, code, stdout, stderr)
 		}

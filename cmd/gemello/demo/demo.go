@@ -17,16 +17,17 @@ import (
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/bench/devices"
 	"github.com/gemello/gemello/cmd/gemello/cli"
-	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/listen"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/sql/pipeline"
-	"github.com/gemello/gemello/windows"
 )
 
 const (
+	// Dashboard and the following are names in examples/demo.
+	Dashboard         = "fleet"
+	demoType          = "thermostat"
 	demoPipeline      = "temperature"
 	demoSitePipeline  = "temperature-by-site"
 	demoActorPipeline = "thermostat"
@@ -34,57 +35,15 @@ const (
 	demoConnections = 1000
 	// demoRows is how many rows of each window are printed.
 	demoRows = 5
-	// demoDelay is the setting delay, which the README names.
-	demoDelay = 3 * windows.Second
 
 	// Window closes every five seconds, which is soon enough to wait for.
 	Window = "HoppingWindow(second, 60, 5)"
 )
 
-// demoPipelines returns the demo's pipelines: an actor, and averages per device and per site, which is a
-// tag in the device's twin. The averages use the time that a device put into its message. A device that
-// the user connects may send no time, so the arrival time is the fallback.
-func demoPipelines(window string) []pipeline.Definition {
-	define := func(name, column, key, filter string) pipeline.Definition {
-		p := pipeline.Default()
-		p.Name, p.Late, p.OutOfOrder = name, demoDelay, demoDelay
-		p.OnLate, p.OnOutOfOrder = "side_output", "side_output"
-		p.Query = fmt.Sprintf(`SELECT %[2]s, COUNT(*) AS n, AVG(temperature) AS avgTemperature, System.Timestamp() AS windowEnd
-INTO [%[1]s]
-FROM devices TIMESTAMP BY COALESCE(time, EventEnqueuedUtcTime)
-%[3]sGROUP BY %[4]s, %[5]s`, name, column, filter, key, window)
-		return p
-	}
-	return []pipeline.Definition{
-		define(demoPipeline, "deviceId", "deviceId", ""),
-		define(demoSitePipeline, "$twin.tags.site AS site", "$twin.tags.site", "WHERE $twin.tags.site IS NOT NULL\n"),
-		demoThermostat(),
-	}
-}
-
-// demoThermostat returns a pipeline whose actors decide when each device should heat.
-func demoThermostat() pipeline.Definition {
-	p := pipeline.Default()
-	p.Name, p.Functions = demoActorPipeline, pipeline.FunctionsOf(map[string]string{"thermostat": devices.ThermostatActor})
-	p.Query = `WITH readings AS (
-  SELECT deviceId, temperature, $twin.properties.desired.` + devices.TargetTemperature + ` AS target FROM devices
-)
-SELECT * INTO thermostat FROM actor.thermostat(readings PARTITION BY deviceId)`
-	return p
-}
-
-// Rule returns the demo's alarm rule. Each minute, it raises and clears an alarm of another device.
-func Rule() alarm.Rule {
-	return alarm.Rule{
-		Name: "damp", When: "humidity > 85", Clear: "humidity < 80", For: "5s", Severity: alarm.Major,
-		Description: "The air is too humid. Look for an open window or a water leak.",
-	}
-}
-
-// Configure adapts a configuration to the demo: it must be loopback only, it gets the demo's
-// pipelines and alarm rule unless it has others, and by default it logs only warnings, serves SQL tools,
-// and allows webhooks on this machine. Ports that are in use are replaced later, when the listeners open.
-func Configure(c *config.Config, window string) error {
+// Configure adapts a configuration to the demo: it must be loopback only, and by default it logs only
+// warnings, serves SQL tools, and allows webhooks on this machine. Ports that are in use are replaced later,
+// when the listeners open.
+func Configure(c *config.Config) error {
 	if !c.LoopbackOnly() {
 		return c.Bad("hostnames", c.Hostnames[0], "localhost and loopback addresses with --demo", "run gemello serve without --demo")
 	}
@@ -92,12 +51,6 @@ func Configure(c *config.Config, window string) error {
 		if host, _, err := net.SplitHostPort(e.Addr); err == nil && host != "" && !config.IsLoopbackName(host) {
 			return c.Bad(e.Key, e.Addr, "a loopback address with --demo", "")
 		}
-	}
-	if len(c.Pipelines) == 0 {
-		c.Pipelines = demoPipelines(window)
-	}
-	if _, given := c.Origin["alarms"]; !given {
-		c.Alarms = []alarm.Rule{Rule()}
 	}
 	if _, given := c.Origin["logging.level"]; !given {
 		c.Logging.Level = "warn" // results share the terminal
@@ -111,17 +64,21 @@ func Configure(c *config.Config, window string) error {
 	if _, given := c.Origin["routing.private_webhooks"]; !given {
 		c.Routing.PrivateWebhooks = true
 	}
-	return c.ValidatePipelines()
+	return nil
 }
 
-// Run prints what to type next, sends telemetry and shows results until ctx
+// Run installs the resources, prints what to type next, sends telemetry and shows results until ctx
 // ends. It is a client of the node like any other.
-func Run(ctx context.Context, info *datadir.RunInfo, stdout io.Writer, logger *slog.Logger) error {
+func Run(ctx context.Context, info *datadir.RunInfo, without []resource.Kind, stdout io.Writer, logger *slog.Logger) error {
 	if info.Admin == "" {
 		return config.Usagef("listeners.admin: the demo needs the admin listener; remove the empty setting or set an address")
 	}
-	f := &cli.AdminFlags{App: &cli.App{Stdout: stdout}, Admin: info.Admin, TokenFile: info.TokenFile, CA: info.CA}
-	c, err := f.Client()
+	if err := Install(ctx, info, Window, without...); ctx.Err() != nil {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	c, err := clientOf(info)
 	if err != nil {
 		return err
 	}

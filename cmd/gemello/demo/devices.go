@@ -23,15 +23,9 @@ const (
 
 func demoSites() []string { return []string{"milan", "turin", "rome", "naples", "palermo"} }
 
-// simulateDemo creates the demo's dashboard, type and devices through one node, and runs the devices until ctx
+// simulateDemo creates the demo's devices through one node, and runs the devices until ctx
 // ends. They connect to the addresses that through returns, or to the same node if through is nil.
 func simulateDemo(ctx context.Context, c *cli.AdminClient, info *datadir.RunInfo, through func() []string, logger *slog.Logger) error {
-	if err := installDemoDashboard(ctx, c); err != nil {
-		return err
-	}
-	if err := installDemoType(ctx, c); err != nil {
-		return err
-	}
 	o := devices.Options{
 		Devices: demoDevices, Rate: demoRate, Prefix: "demo", Sites: demoSites(), Thermostats: true, OldFormat: true, Leaks: true,
 		Registry: adminRegistry{c}.call, Through: through, Logger: logger,
@@ -51,13 +45,17 @@ func simulateDemo(ctx context.Context, c *cli.AdminClient, info *datadir.RunInfo
 
 // SimulateAt is like simulateDemo, with an admin client of its own.
 func SimulateAt(ctx context.Context, info *datadir.RunInfo, through func() []string, logger *slog.Logger) error {
-	f := &cli.AdminFlags{App: &cli.App{}, Admin: info.Admin, TokenFile: info.TokenFile, CA: info.CA}
-	c, err := f.Client()
+	c, err := clientOf(info)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	return simulateDemo(ctx, c, info, through, logger)
+}
+
+func clientOf(info *datadir.RunInfo) (*cli.AdminClient, error) {
+	f := &cli.AdminFlags{App: &cli.App{}, Admin: info.Admin, TokenFile: info.TokenFile, CA: info.CA}
+	return f.Client()
 }
 
 // demoTags returns the tags of a device. The devices of a site stand in a ring around its city.

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/child"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
@@ -50,6 +51,7 @@ type Hub struct {
 	Restart time.Duration // after which a node that ended is started again
 	Stdout  io.Writer
 	Logger  *slog.Logger
+	Without []resource.Kind // see [Replaced]
 
 	seed    string // address of the log
 	nodes   []*demoNode
@@ -152,6 +154,9 @@ func (d *Hub) show(ctx context.Context) error {
 	}
 	defer log.Close()
 	if infos := d.Infos(); len(infos) > 0 {
+		if err := Install(ctx, infos[0], HubWindow, d.Without...); err != nil {
+			return err
+		}
 		var text strings.Builder
 		if cli.PrintConsoleLink(ctx, &text, infos[0], d.Logger); text.Len() > 0 {
 			d.say("%s", strings.TrimSuffix(text.String(), "\n"))

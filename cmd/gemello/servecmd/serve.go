@@ -69,11 +69,7 @@ func NewServeCmd(a *cli.App) *cobra.Command {
 			}
 		}
 		if s.demo {
-			window := demo.Window
-			if several || bool(s.parent) {
-				window = demo.HubWindow
-			}
-			if err := demo.Configure(cfg, window); err != nil {
+			if err := demo.Configure(cfg); err != nil {
 				return err
 			}
 		}
@@ -169,7 +165,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 			case <-ctx.Done():
 				return nil
 			case info := <-ready:
-				return demo.Run(ctx, info, s.app.Stdout, logger)
+				return demo.Run(ctx, info, demo.Replaced(cfg), s.app.Stdout, logger)
 			}
 		}, stop)
 	} else if w := s.app.Terminal(); w != nil && !bool(s.parent) {
@@ -238,7 +234,7 @@ func (s *server) serveNodes(ctx context.Context, cfg *config.Config, args []stri
 	}
 	// The demo ends by killing its nodes. Reading the list deletes their stale entries.
 	defer nodelist.List(nodelist.Dir(s.app.LookupEnv))
-	return demo.RunHub(ctx, &demo.Hub{Name: cfg.Hub, Binary: binary, Env: s.app.Environ(), Args: args, Metrics: cfg.Listeners.Metrics, Dir: cfg.Data, Restart: demo.RestartDelay, Stdout: s.app.Stdout, Logger: logger}, s.nodes)
+	return demo.RunHub(ctx, &demo.Hub{Name: cfg.Hub, Binary: binary, Env: s.app.Environ(), Args: args, Without: demo.Replaced(cfg), Metrics: cfg.Listeners.Metrics, Dir: cfg.Data, Restart: demo.RestartDelay, Stdout: s.app.Stdout, Logger: logger}, s.nodes)
 }
 
 // list adds this node to the user's list of running nodes until remove is called.
