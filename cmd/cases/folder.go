@@ -12,12 +12,14 @@ import (
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/actors/partition/trial"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/replay"
 	"github.com/gemello/gemello/features/devicetypes/catalog"
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/spelling"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
@@ -33,6 +35,7 @@ type Folder struct {
 	Types     *catalog.Set
 	Pipelines []*pipeline.Definition
 	Rules     []replay.Options
+	Routing   devices.Routing // only its enrichments count
 }
 
 // folderRun is one run of a case that has neither a query nor a rule. It runs only the pipelines and rules
@@ -155,7 +158,7 @@ func (r *folderRun) runPipeline(d pipeline.Definition, sources []trial.Source) (
 	}
 	result, err := trial.RunContext(r.ctx, trial.Options{
 		Definition: d, Inputs: inputs, Live: true, Until: c.Until, Chains: streams.ChainsAmong(c.folder.Pipelines, &d),
-		Twin: r.twins.of, Functions: r.engine, Schemas: c.findSchema,
+		Twin: r.twins.of, Functions: r.engine, Schemas: c.findSchema, Enrichments: c.folder.Routing.BuiltinEnrichments(config.Default().Hub),
 	})
 	if err != nil {
 		return err

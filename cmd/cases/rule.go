@@ -41,7 +41,7 @@ func (o *Outcome) runRule(ctx context.Context, lenient bool) ([]Expectation, err
 	if err != nil {
 		return nil, err
 	}
-	r, err := o.newRuleRun(replay.Options{Rule: rule, SQLRules: c.Definition.Rules})
+	r, err := o.newRuleRun(replay.Options{Rule: rule, SQLRules: cmp.Or(c.Definition.Rules, windows.Rules(rule.PinnedRules))})
 	if err != nil {
 		return nil, err
 	}

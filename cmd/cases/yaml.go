@@ -155,7 +155,9 @@ func (r *reader) read(n *yaml.Node, base *Case, depth int) error {
 			list = v
 		case "columns", "functions", "proto", "decoder", "schema":
 			field, _, _ := config.FieldNamed(reflect.ValueOf(&c.Definition).Elem(), key)
-			err = config.DecodeLeafOrStruct(r.file, key, v, field, map[string]string{})
+			if err = r.checkSources(v, 0); err == nil || key == "columns" {
+				err = config.DecodeLeafOrStruct(r.file, key, v, field, map[string]string{})
+			}
 		default:
 			field, _, _ := config.FieldNamed(reflect.ValueOf(&c.Definition).Elem(), key)
 			var text string

@@ -7,8 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
+	"github.com/gemello/gemello/actors/partition/devices"
 	"github.com/gemello/gemello/cmd/cases"
 	"github.com/gemello/gemello/cmd/folder"
 	"github.com/gemello/gemello/device/alarm"
@@ -16,6 +15,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/driver"
+	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/windows"
@@ -51,19 +51,17 @@ func runCases(ctx context.Context, f *folder.Folder, w io.Writer) (passed int) {
 func testedParts(f *folder.Folder) *cases.Folder {
 	tested := &cases.Folder{Dir: f.Dir, FS: f.FS, Types: &catalog.Set{}}
 	for _, item := range f.Items {
-		var file struct {
-			Rules windows.Rules `yaml:"sql_rules"`
-		}
-		_ = yaml.Unmarshal([]byte(item.YAML), &file) // the item's kind has written the text
 		switch d := item.Definition.(type) {
 		case *definition.Type:
 			e := &catalog.Entry{Stored: catalog.Stored{Type: *d}}
-			e.Compiled, e.Err = driver.Compile(d, file.Rules.OrNewest())
+			e.Compiled, e.Err = driver.Compile(d, d.Rules.OrNewest())
 			tested.Types = tested.Types.With(e)
 		case *pipeline.Definition:
 			tested.Pipelines = append(tested.Pipelines, d)
+		case *config.EnrichmentConfig:
+			tested.Routing.Enrichments = append(tested.Routing.Enrichments, devices.Enrichment(*d))
 		case *alarm.Rule:
-			tested.Rules = append(tested.Rules, replay.Options{Rule: *d, SQLRules: file.Rules})
+			tested.Rules = append(tested.Rules, replay.Options{Rule: *d, SQLRules: windows.Rules(d.PinnedRules)})
 		}
 	}
 	return tested

@@ -51,3 +51,9 @@ func TestExampleConfigurationLoads(t *testing.T) {
 		}
 	}
 }
+
+func TestTheDemoRunsTheExampleActor(t *testing.T) {
+	if text, err := os.ReadFile("../../../examples/demo/pipelines/thermostat/thermostat.js"); err != nil || string(text) != devices.ThermostatActor {
+		t.Errorf("the demo's actor is not a copy of examples/actors/thermostat.js (%v)", err)
+	}
+}
