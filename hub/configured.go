@@ -83,8 +83,8 @@ func applyPipelines(ctx context.Context, node *actors.Node, defs []pipeline.Defi
 	by := device.Audit{Actor: streams.ConfigurationActor}
 	for i := range defs {
 		err := defs[i].ReplaceRegistries(func(url string) (string, error) {
-			if address, credentials, _ := pipeline.ParseRegistry(url); credentials != nil { // the configuration can be printed
-				return "", fmt.Errorf(`leave the credentials out of the URL of the schema registry %s, and set them with "gemello schema-registry apply"%.0w`, address, pipeline.ErrDefinition)
+			if _, err := printableRegistry(url); err != nil {
+				return "", err
 			}
 			return node.Schemas.Introduce(ctx, url, by)
 		})
@@ -106,6 +106,13 @@ func applyPipelines(ctx context.Context, node *actors.Node, defs []pipeline.Defi
 		}
 	}
 	return nil
+}
+
+func printableRegistry(url string) (string, error) {
+	if address, credentials, _ := pipeline.ParseRegistry(url); credentials != nil { // the configuration can be printed
+		return "", fmt.Errorf(`leave the credentials out of the URL of the schema registry %s, and set them with "gemello schema-registry apply"%.0w`, address, pipeline.ErrDefinition)
+	}
+	return url, nil
 }
 
 func refusedPipeline(err error) error {

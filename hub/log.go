@@ -38,17 +38,9 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 	ServeOn(&bo, Endpoints(cfg.LogAddresses(), env.Listeners.Log))
 	bo.More = append(bo.More, kafkaTLSEndpoints(cfg, env)...)
 	shares.BoundLog(&bo)
-	if cfg.Log.AuthFile != "" {
-		var err error
-		if bo.Users, bo.Grants, err = ReadUsers("log.auth_file", cfg.Log.AuthFile); err != nil {
-			return o, nil, err
-		}
-		for _, u := range bo.Users {
-			// One without grants could write what is the node's alone.
-			if len(bo.Grants[u.Name]) == 0 {
-				return o, nil, config.Usagef("log.auth_file: %s: user %q has no grant (permission on topics); add read:PREFIX, write:PREFIX or admin:PREFIX", cfg.Log.AuthFile, u.Name)
-			}
-		}
+	var err error
+	if bo.Users, bo.Grants, err = logUsersOf(cfg); err != nil {
+		return o, nil, err
 	}
 	if env.SyncDelay > 0 {
 		bo.FS = logserver.SlowDisk(env.SyncDelay)
@@ -62,6 +54,19 @@ func openLog(ctx context.Context, cfg *config.Config, env *Env, disk *nodeDisk, 
 	}
 	o.Server = server.Server
 	return o, server.Close, nil
+}
+
+func logUsersOf(cfg *config.Config) (users []logserver.User, grants map[string][]access.Grant, err error) {
+	if cfg.Log.AuthFile != "" {
+		users, grants, err = ReadUsers("log.auth_file", cfg.Log.AuthFile)
+	}
+	for _, u := range users {
+		// One without grants could write what is the node's alone.
+		if len(grants[u.Name]) == 0 {
+			return nil, nil, config.Usagef("log.auth_file: %s: user %q has no grant (permission on topics); add read:PREFIX, write:PREFIX or admin:PREFIX", cfg.Log.AuthFile, u.Name)
+		}
+	}
+	return users, grants, err
 }
 
 func logOptions(cfg *config.Config, env *Env) eventlog.Options {

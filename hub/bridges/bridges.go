@@ -32,6 +32,16 @@ type Bridges struct{ manager *bridge.Manager }
 // New creates the configured bridges without connecting them. ctx bounds their requests to the hub.
 func New(ctx context.Context, o Options) (*Bridges, error) {
 	devices := &appender{ctx: ctx, node: o.Node, Identity: o.Node.Identity, known: map[string]bridged{}, Now: o.Now}
+	return build(ctx, o, devices, o.Node.PredatesBridgeSessions())
+}
+
+// Check returns the error that [New] would return. It needs no node.
+func Check(c *config.Config) error {
+	_, err := build(context.Background(), Options{Config: c}, &appender{}, false)
+	return err
+}
+
+func build(ctx context.Context, o Options, devices *appender, upgraded bool) (*Bridges, error) {
 	names := &nameStore{ctx: ctx, twins: o.Node, lookup: devices.Lookup, now: o.Now, known: map[string]knownName{}}
 	var list []*bridge.Bridge
 	for i := range o.Config.Bridges {
@@ -56,7 +66,7 @@ func New(ctx context.Context, o Options) (*Bridges, error) {
 	}
 	manager, err := bridge.NewManager(bridge.ManagerOptions{
 		Hub: o.Config.Hub, Node: o.NodeName, Cluster: cluster{o.Node, o.NodeName},
-		Settle: settle, Upgraded: o.Node.PredatesBridgeSessions(),
+		Settle: settle, Upgraded: upgraded,
 	}, list...)
 	if err != nil {
 		return nil, config.Usagef("bridges: %v", err)

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
@@ -86,6 +87,16 @@ func Open(path string) (*Dir, error) {
 		return nil, fail(err)
 	}
 	return d, nil
+}
+
+// Inspect reports whether a directory may hold a hub, or why [Open] would refuse it. It changes nothing.
+func Inspect(path string) (used bool, _ error) {
+	entries, err := os.ReadDir(path)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) { // the node may run as another user
+		return errors.Is(err, fs.ErrPermission), nil
+	}
+	used, err = checkFormat(path, path, entries)
+	return used, cmp.Or(err, (&Dir{Path: path}).ClaimRole(false))
 }
 
 // checkFormat reports whether the directory carries our stamp. One without a

@@ -56,7 +56,7 @@ func NewServeCmd(a *cli.App) *cobra.Command {
 	}
 	s.trial.add(cmd.Flags())
 	s.parent.add(cmd.Flags())
-	printConfig := cmd.Flags().Bool("print-config", false, "print the effective configuration with secrets masked, then exit")
+	printConfig := cmd.Flags().Bool("print-config", false, "check the effective configuration and print it with secrets masked, then exit")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		cfg, err := source.Load()
 		if err != nil {
@@ -77,7 +77,7 @@ func NewServeCmd(a *cli.App) *cobra.Command {
 			return err
 		}
 		if *printConfig {
-			return cfg.Print(a.Stdout)
+			return s.printConfig(cfg)
 		}
 		s.unknownVars = unknownVariables(a)
 		ctx, stop := s.untilDrained(cmd.Context())

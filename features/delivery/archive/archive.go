@@ -59,6 +59,9 @@ func Open(o Options) (*Archive, error) {
 	return a, nil
 }
 
+// Unopened returns an archive whose sinks can be built, but must not run.
+func Unopened(dir string) *Archive { return &Archive{sinks: file.Options{ArchiveDir: dir}} }
+
 // NewSink returns the sink for a definition. columns returns the current columns of its topic.
 func (a *Archive) NewSink(def definition.Sink, columns func() []rows.Column) (sinks.Sink, error) {
 	o := a.sinks
