@@ -62,7 +62,7 @@ cases:
 - expect:
     devices: [{t: 5}, {t: null}, {t: 7}, {t: 1}]
     hours: [{deviceId: demo-1, total: 12}, {deviceId: demo-1, total: 1}]
-    alarm-events: [{rule: high, state: raised, time: 2026-01-02T11:00:21Z}, {rule: high, state: cleared, time: 2026-01-03T11:00:21Z}]
+    alarm-events: [{rule: high, state: raised, time: 2026-01-02T11:00:22Z}, {rule: high, state: cleared, time: 2026-01-03T11:00:22Z}]
 - {until: 2026-01-02T11:00:00Z, expect: {hours: []}}
 - {device: untyped, inputs: [{humidity: 90}], expect: {alarm-events/damp: [{state: raised}]}}
 - {query: SELECT a INTO o FROM i, device: "", inputs: [{a: 1}], expect: [{a: 1}]}

@@ -5,3 +5,4 @@ description: The air is too humid. Look for an open window or a water leak.
 when: humidity > 85 AND COALESCE(temperature, 0) > -15
 clear: humidity < 80
 for: 5s
+severity: major
