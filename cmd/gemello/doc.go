@@ -5,6 +5,6 @@
 // package cmdtest runs command lines for their tests.
 //
 // The exit code is 0 on success, 1 if the operation failed, and 2 if the command line
-// or the configuration is invalid. An error is one line that says what failed and what
-// to do.
+// or the configuration is invalid. gemello diff exits with 3 if it finds changes. An error is
+// one line that says what failed and what to do.
 package main
