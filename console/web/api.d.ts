@@ -161,6 +161,13 @@ export type Reference = components["schemas"]["Reference"];
 export type Repair = components["schemas"]["Repair"];
 export type KeptRows = components["schemas"]["KeptRows"];
 export type RepairStatus = components["schemas"]["RepairStatus"];
+export type ResourceKind = components["schemas"]["ResourceKind"];
+export type ResourceRef = components["schemas"]["ResourceRef"];
+export type ResourceLink = components["schemas"]["ResourceLink"];
+export type ResourceUse = components["schemas"]["ResourceUse"];
+export type Resource = components["schemas"]["Resource"];
+export type Effects = components["schemas"]["Effects"];
+export type Effect = components["schemas"]["Effect"];
 export type Route = components["schemas"]["Route"];
 export type Enrichment = components["schemas"]["Enrichment"];
 export type Webhook = components["schemas"]["Webhook"];
@@ -3163,6 +3170,84 @@ export interface components {
             devices?: string[];
             /** @description The last ten requests, the oldest first. */
             requests?: components["schemas"]["Repair"][];
+        };
+        /** @enum {string} */
+        ResourceKind: "topic" | "type" | "webhook" | "route" | "enrichment" | "routing" | "pipeline" | "sink" | "alarm" | "dashboard" | "mqtt-rule" | "sensor-rule";
+        ResourceRef: {
+            kind: components["schemas"]["ResourceKind"];
+            name: string;
+        };
+        ResourceLink: {
+            kind: components["schemas"]["ResourceKind"];
+            name: string;
+            /** @description A field of the topic, or `*` for all fields. The topic `devices` stands for the readings of devices. */
+            field?: string;
+            /** @description The condition of the devices that the link concerns. */
+            devices?: string;
+            /** @description The part of the resource that has the link, such as a panel. */
+            part?: string;
+        };
+        ResourceUse: {
+            by: components["schemas"]["ResourceRef"];
+            kind: components["schemas"]["ResourceKind"];
+            name: string;
+            /** @description A field of the topic, or `*` for all fields. The topic `devices` stands for the readings of devices. */
+            field?: string;
+            /** @description The condition of the devices that the link concerns. */
+            devices?: string;
+            /** @description The part of the resource that has the link, such as a panel. */
+            part?: string;
+            writes?: boolean;
+        };
+        Resource: {
+            kind: components["schemas"]["ResourceKind"];
+            name: string;
+            etag: string;
+            /** @description The file of the resource, without defaults and secrets. */
+            yaml?: string;
+            files?: {
+                name: string;
+                text?: string;
+                /** @description Replaces the text of a picture or of reference data. */
+                sum?: string;
+            }[];
+            /** @description Why `yaml` is not the whole definition. */
+            problem?: string;
+            origin: {
+                /** @description The folder that has applied the resource. */
+                folder?: string;
+                /** @description The resource was changed since then. */
+                edited?: boolean;
+                /** @description A node's configuration has the resource. */
+                configured?: boolean;
+            };
+            reads?: components["schemas"]["ResourceLink"][];
+            provides?: components["schemas"]["ResourceLink"][];
+            /** @description Not in a list. */
+            providers?: components["schemas"]["ResourceRef"][];
+            /** @description Not in a list. */
+            usedBy?: components["schemas"]["ResourceUse"][];
+        };
+        /** @description What the request has changed. Only the response to a change has this member. */
+        Effects: components["schemas"]["Effect"][];
+        Effect: {
+            kind: components["schemas"]["ResourceKind"];
+            name: string;
+            /** @enum {string} */
+            result: "created" | "updated" | "unchanged" | "deleted";
+            etag?: string;
+            /** @description An empty value stands for the default. */
+            changes?: {
+                key: string;
+                from: string;
+                to: string;
+            }[];
+            costs?: string[];
+            /** @description The data that the change deletes or restarts. */
+            losses?: string[];
+            /** @description The other resources that lose what they read. */
+            breaks?: string[];
+            warnings?: string[];
         };
         Route: {
             name: string;

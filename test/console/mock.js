@@ -61,6 +61,7 @@ export async function mock(routes = {}, port = 0) {
       const json = (/** @type {unknown} */ value, code = 200) => { status(code); r.end(JSON.stringify(value)); };
       const handler = all[name] ?? all[name.split('?')[0]] ?? all['*'];
       if (handler) handler(text && JSON.parse(text), { status, json, raw: r }, q);
+      else if (name.startsWith('GET resources/')) json({ etag: '1', origin: {} });
       else json({ error: { code: 'NotFound', message: `the mock has no ${name}`, trackingId: 'mock' } }, 404);
     });
   });

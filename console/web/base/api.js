@@ -105,7 +105,7 @@ export async function request(method, to, o = {}) {
     const asked = Date.now();
     const failure = await fetch(url, { method, headers, body, signal: o.signal, cache: 'no-store' }).then((r) => answered(r, asked), () => {
       o.signal?.throwIfAborted();
-      return new Failure(0, { code: 'Unreachable', message: method === 'GET' || o.reads ? 'The node is not responding.' : 'The node did not respond. The change may have been applied anyway, so check before you try again.' });
+      return new Failure(0, { code: 'Unreachable', message: method === 'GET' || o.reads || o.query?.dryRun ? 'The node is not responding.' : 'The node did not respond. The change may have been applied anyway, so check before you try again.' });
     });
     if (failure instanceof Response) {
       trouble.set(null);
@@ -134,7 +134,7 @@ export async function request(method, to, o = {}) {
     else if (Math.abs(ahead - skew.value) > 2000) skew.set(ahead);
     /** @type {{ code: string, message: string }[]} */
     const warnings = JSON.parse(r.headers.get('x-gemello-warnings') ?? '[]');
-    if (/writable-tag|lost-input/.test(warnings[0]?.code)) tagWarnings.set(warnings.map((w) => w.message));
+    if (!o.query?.dryRun && /writable-tag|lost-input/.test(warnings[0]?.code)) tagWarnings.set(warnings.map((w) => w.message));
     if (r.ok || r.status === o.also) return r;
     if (r.status === 401) gate.sso = r.headers.has('x-gemello-sso');
     const after = Number(r.headers.get('retry-after'));

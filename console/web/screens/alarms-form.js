@@ -4,7 +4,7 @@
 // form shows them, and the user must save again.
 
 import { go, href } from '../base/address.js';
-import { Failure, call, path } from '../base/api.js';
+import { Failure, call, get, path } from '../base/api.js';
 import { sentence } from '../base/editor.js';
 import { h } from '../base/nodes.js';
 import { command, operand, problem, said } from '../base/parts.js';
@@ -12,6 +12,7 @@ import { pause } from '../base/state.js';
 import { LABELS, flagOf, noteOf, ruleFields } from './alarms-fields.js';
 import { notifyPart } from './alarms-notify.js';
 import { trial } from './alarms-try.js';
+import { saverOf } from './resource-edit.js';
 import { SEVERITIES, capital } from './shared-alarms.js';
 import { formField } from './shared-field.js';
 import { loadTypes } from './shared-types.js';
@@ -37,6 +38,9 @@ const TESTED =
   /(?:^|\b(?:AND|OR|NOT)\b)[\s(]*([\w.]+|\[[^\]]+\])(?=[\s)]*(?:=|<>|!=|\b(?:IN|LIKE|AND|OR)\b|$))/gi;
 const KINDS = { condition: 'A condition holds', silence: 'Messages stop' };
 const SEVERITY_TITLES = Object.fromEntries(SEVERITIES.map((name) => [name, capital(name)]));
+
+/** @param {Record<string, unknown>} rule */
+const settingsOf = (rule) => [...Object.keys(LABELS), 'notify'].map((name) => rule[name]);
 
 /**
  * Returns how long a new rule remembers values, or '' if the rule reads only one field. A device may
@@ -77,6 +81,9 @@ export function ruleForm(ctx, stored) {
     suggests: !stored && !values.remember,
   };
   const advanced = Boolean(values.timestampBy || values.clearFor || values.clearAfter);
+  const store = saverOf('alarm', stored?.name, settingsOf(start), async () =>
+    settingsOf(await get(path`alarm-rules/${start.name}`)),
+  );
   let typing = new AbortController();
   const loadingTypes = loadTypes(signal);
   const fields = ruleFields(values, ctx, save, edited);
@@ -116,7 +123,7 @@ export function ruleForm(ctx, stored) {
     const { when, topic } = current();
     if (!state.suggests || !when) return;
     // Saving reports what is wrong with the condition.
-    const answer = await put({ name: 'new-rule', when, topic }, true).catch(() => null);
+    const answer = await check({ name: 'new-rule', when, topic }).catch(() => null);
     const types = await loadingTypes;
     if (!answer || !state.suggests || when !== current().when) return;
     values.remember = rememberFor(when, answer.fields ?? [], topic ? [] : types);
@@ -153,24 +160,28 @@ export function ruleForm(ctx, stored) {
     fields.show(warnings.map((text) => noteOf(text, true)));
   }
 
-  /** @param {Rule} rule @param {boolean} dryRun @returns {Promise<import('../api').AppliedAlarmRule>} */
-  const put = (rule, dryRun) =>
+  /** @param {Rule} rule @returns {Promise<import('../api').AppliedAlarmRule>} */
+  const check = (rule) =>
     call('PUT', path`alarm-rules/${rule.name ?? ''}`, {
       body: rule,
-      query: { dryRun: dryRun || null },
+      query: { dryRun: true },
       signal,
     });
 
   /** @param {Rule} rule */
   async function checkAndPut(rule) {
-    const { result, warnings } = await put(rule, true);
+    const { result, warnings } = await check(rule);
     if (!stored && result !== 'created') {
       reject('name', 'A rule with this name exists. Choose another name, or edit that rule.');
     } else if (warnings.length && state.warned !== JSON.stringify(rule)) {
       state.warned = JSON.stringify(rule);
       warn(warnings);
     } else {
-      const saved = await put(rule, false);
+      /** @type {import('../api').AppliedAlarmRule} */
+      const saved = await store('PUT', path`alarm-rules/${rule.name ?? ''}`, {
+        body: rule,
+        signal,
+      });
       const news = saved.warnings.filter((text) => !warnings.includes(text)).map(sentence);
       said.set([`Saved rule ${rule.name}.`, ...news].join(' '));
       go('alarms', 'rules');

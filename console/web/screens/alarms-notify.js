@@ -27,15 +27,13 @@ export function notifyPart({ signal, redraw }, values, fields, stored, failed) {
     const { formOfSink } = await import('./sinks.js');
     /** @type {{ sinks: import('../api').Sink[] }} */
     const { sinks } = await get('sinks', { signal });
-    const exists = (/** @type {string} */ name) => sinks.some((s) => s.name === name);
     const closed = new AbortController();
     const form = formOfSink({
       sink: null,
       topic: '',
       kind: 'email',
-      forRule: { name: exists('email') ? '' : 'email' },
+      forRule: { name: sinks.some((s) => s.name === 'email') ? '' : 'email' },
       signal: AbortSignal.any([signal, closed.signal]),
-      exists,
       done(notes, name) {
         box.close();
         if (!name) return;

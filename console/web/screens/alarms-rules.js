@@ -9,7 +9,7 @@ import { sentence } from '../base/editor.js';
 import { count, counted } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h, keep } from '../base/nodes.js';
-import { command, confirm, empty, operand, problem, said, waiting } from '../base/parts.js';
+import { command, empty, operand, problem, said, waiting } from '../base/parts.js';
 import { may, user } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { ALARM_PACE, alarmSummary, refreshAlarmSummary } from '../frame/alarms.js';
@@ -18,6 +18,8 @@ import { alarmActions } from './alarms-actions.js';
 import { ruleForm } from './alarms-form.js';
 import { definition, engineProblem, followRules, heading } from './alarms-parts.js';
 import { mutedUntil, rowButton, table } from './alarms-parts.js';
+import { confirmDeletion } from './resource-edit.js';
+import { linksButton } from './resource-links.js';
 import { absence, severity } from './shared-alarms.js';
 import { coverageOf } from './shared-coverage.js';
 
@@ -88,7 +90,7 @@ function listSection(ctx) {
 
   /** @param {Rule} r */
   async function remove({ name, active }) {
-    const confirmed = await confirm({
+    const confirmed = await confirmDeletion(path`alarm-rules/${name}`, {
       title: `Delete rule ${name}?`,
       words: `${active ? `This clears ${counted(active, 'active alarm')}.` : 'The rule has no active alarm.'} Its past events stay in the timeline.`,
       type: name,
@@ -122,6 +124,7 @@ function listSection(ctx) {
           { class: 'lines' },
           h('span', { class: 'm' }, r.name),
           r.description && h('small', { class: 'remark', title: r.description }, r.description),
+          linksButton('alarm', r.name),
         ),
       ),
       h(

@@ -4,12 +4,13 @@
 import { go } from '../base/address.js';
 import { call, path } from '../base/api.js';
 import { h } from '../base/nodes.js';
-import { confirm, operand, problem, said } from '../base/parts.js';
+import { operand, problem, said } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { shelf } from './builder-draft.js';
 import { audienceForm } from './dashboard-audience.js';
 import { formDialog } from './dashboard-dialog.js';
 import { calendarRanges, ranges } from './dashboard-values.js';
+import { confirmDeletion } from './resource-edit.js';
 import { formField } from './shared-field.js';
 
 /** @param {import('./builder.js').Editing} editing @param {string[]} groups the conditions of the hub's limited users */
@@ -20,11 +21,13 @@ export function editSettings({ page, save }, groups) {
   const form = audienceForm(page.dashboard, groups, false);
   /** @type {Record<string, unknown>} */
   const before = { ...values, ...form.settings() };
+  /** @type {Record<string, unknown>} */
+  let seen = page.dashboard;
   /** @type {unknown} */
   let error = null;
 
   async function remove() {
-    const sure = await confirm({
+    const sure = await confirmDeletion(path`dashboards/${name}`, {
       title: `Delete the dashboard ${title}?`,
       words: 'Its panels and variables are deleted permanently. The data that they show stays.',
       action: 'Delete',
@@ -68,7 +71,15 @@ export function editSettings({ page, save }, groups) {
       const changes = Object.entries({ ...values, ...form.settings() }).filter(
         ([key, value]) => JSON.stringify(value) !== JSON.stringify(before[key]),
       );
-      return save((d) => Object.assign(d, Object.fromEntries(changes)));
+      return save((/** @type {typeof seen} */ d) => {
+        const conflict = changes.some(
+          ([key]) => JSON.stringify(d[key]) !== JSON.stringify(seen[key]),
+        );
+        seen = { ...d };
+        if (conflict)
+          throw new Error('Somebody else has changed the same setting. Save again to replace it.');
+        Object.assign(d, Object.fromEntries(changes));
+      });
     },
   });
 }

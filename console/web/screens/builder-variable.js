@@ -222,12 +222,17 @@ export function editVariable({ page, save }, original) {
     };
   }
 
+  let seen = original;
   /** @param {Dashboard} d */
   function store(d) {
     const all = (d.variables ??= []),
       name = original?.name ?? freeName(state.label.trim() || label(), all);
     const index = all.findIndex((v) => v.name === name),
       chosen = listing();
+    if (index >= 0 && !same(all[index], seen)) {
+      seen = all[index];
+      throw new Error('Somebody else has changed this variable. Save again to replace it.');
+    }
     all[index < 0 ? all.length : index] = variable(name);
     if (original || !chosen || !state.filter) return;
     refilter(d, (form) => {

@@ -3,12 +3,15 @@
 // The console saves each edit at once. An edit is a function that changes a dashboard, so after a
 // conflict it is simply applied again to the newer version, and nobody's work is lost.
 
-import { Failure, call, get, path } from '../base/api.js';
+import { Failure, get, path } from '../base/api.js';
 import { slug } from './dashboard-slug.js';
 
 /** @typedef {import('../api').Dashboard} Dashboard */
 /** @typedef {import('../api').DashboardPanel} Panel */
 /** @typedef {(dashboard: Dashboard) => void} Edit changes its argument, or throws to refuse */
+
+/** Each drag of a panel is a save, so the user confirms a warning only once. @type {Set<string>} */
+const accepted = new Set();
 
 /** @param {unknown} e */
 const isConflict = (e) => e instanceof Failure && e.status === 412;
@@ -19,7 +22,8 @@ const hasDialect = ({ panels = [], variables = [] }) =>
 
 /** @param {string} name @param {Partial<Dashboard>} body @param {Record<string, string>} headers @returns {Promise<Dashboard>} */
 async function put(name, body, headers) {
-  const stored = await call('PUT', path`dashboards/${name}`, { body, headers });
+  const { saveChecked } = await import('./resource-edit.js');
+  const stored = await saveChecked('PUT', path`dashboards/${name}`, { body, headers, accepted });
   if (hasDialect(body) && !hasDialect(stored))
     throw new Error(
       'An older node has saved the query without its dialect. Upgrade all nodes, and then choose the dialect again.',

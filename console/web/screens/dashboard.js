@@ -21,6 +21,7 @@ import { startButton } from './dashboard-start.js';
 import { calendarRanges } from './dashboard-values.js';
 import { wallMode } from './dashboard-wall.js';
 import { showZone } from './dashboard-zone.js';
+import { linksButton } from './resource-links.js';
 import { fixed } from './result-choice.js';
 import { rangeForm } from './result-controls.js';
 
@@ -143,6 +144,7 @@ export async function open(page, { id: name, query }, signal) {
             `This page leaves out ${counted(hiddenPanels, 'panel')} whose data you may not read.`,
           )
         : null,
+      !wall.isOn() && linksButton('dashboard', name),
       !wall.isOn() && command('dashboard', 'export', operand(name)),
     ];
   });

@@ -2,8 +2,10 @@
 
 import { call, get, path } from '../base/api.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, empty, operand, problem, said, waiting } from '../base/parts.js';
+import { command, empty, operand, problem, said, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
+import { confirmDeletion } from './resource-edit.js';
+import { linksButton } from './resource-links.js';
 import { formField } from './shared-field.js';
 import { repeat } from './shared-repeat.js';
 
@@ -142,7 +144,7 @@ export function rulesSection({ page, signal, redraw }) {
 
   /** @param {Rule} r */
   async function revoke(r) {
-    const sure = await confirm({
+    const sure = await confirmDeletion(path`mqtt/rules/${r.id}`, {
       title: `Revoke this rule for ${subject(r)}?`,
       words: 'Connected clients lose the rule’s topics within 5 seconds.',
       action: 'Revoke',
@@ -165,6 +167,7 @@ export function rulesSection({ page, signal, redraw }) {
         { class: 'wide' },
         h('div', { class: 'm filter' }, subject(r)),
         r.problem && h('div', { class: 'late' }, r.problem),
+        linksButton('mqtt-rule', r.id),
       ),
       h(
         'td',

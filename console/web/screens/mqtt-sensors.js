@@ -5,6 +5,7 @@ import { get } from '../base/api.js';
 import { count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
 import { command, empty, manual, problem } from '../base/parts.js';
+import { linksButton } from './resource-links.js';
 import { repeat } from './shared-repeat.js';
 
 /** @param {import('../api').SensorRuleStatus} r */
@@ -15,6 +16,7 @@ function facts(r) {
     `${counted(r.sensors, 'sensor')}; created ${count(r.created)} of at most ${count(r.create)}`,
     `Messages: ${outcomes.join(', ') || 'none yet'}`,
     r.problems?.map((text) => h('p', { class: 'late' }, text)),
+    linksButton('sensor-rule', r.name),
   ].map((line) => h('div', {}, line));
   return [h('dt', {}, r.name), h('dd', {}, lines)];
 }

@@ -1,7 +1,6 @@
 // The JavaScript of a pipeline in the editor: the code of its actors and functions.
 
 import { h } from '../base/nodes.js';
-import { confirm } from '../base/parts.js';
 import { actorsOf } from './pipeline-query.js';
 
 /** @typedef {import('../api').PipelineInput} PipelineInput */
@@ -76,17 +75,17 @@ export function codeControls({ query, functions = {}, stateTtl }, put) {
 }
 
 /**
- * Asks before a change that deletes the state of actors, and resolves to whether to apply the change.
+ * Returns the question to ask if a change deletes the state of actors.
  * @param {import('../api').Pipeline} running
  * @param {boolean} restart
  */
-export function confirmStateLoss(running, restart) {
+export function stateLossQuestion(running, restart) {
   const lost = restart ? actorsOf(running.query) : [];
-  if (!lost.length) return Promise.resolve(true);
-  return confirm({
+  if (!lost.length) return false;
+  return {
     title: `Delete the actor state of ${running.name}?`,
     words: `A restart deletes the state and the timers of all keys of ${lost.join(' and ')}. This cannot be undone.`,
     type: running.name,
     action: 'Delete the state and apply',
-  });
+  };
 }

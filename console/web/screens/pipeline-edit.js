@@ -1,17 +1,18 @@
 // Edits a pipeline's query, code, payload format and time policies. Errors and warnings are marked while the user types,
 // and a dry run shows the results before anything is applied.
 
-import { Failure, call, path } from '../base/api.js';
+import { Failure, call, get, path } from '../base/api.js';
 import { counted, span } from '../base/format.js';
 import { editor, sentence } from '../base/editor.js';
 import { h } from '../base/nodes.js';
 import { command, operand, problem, said } from '../base/parts.js';
 import { pause } from '../base/state.js';
-import { ACTOR_EXAMPLE, codeControls, confirmStateLoss } from './pipeline-edit-code.js';
+import { ACTOR_EXAMPLE, codeControls, stateLossQuestion } from './pipeline-edit-code.js';
 import { fields } from './pipeline-fields.js';
 import { formatControls, formatFlags, formatQuery } from './pipeline-format.js';
 import { actorsOf, definition, timed } from './pipeline-query.js';
 import { trial } from './pipeline-edit-try.js';
+import { saverOf } from './resource-edit.js';
 
 /** @typedef {import('../api').Pipeline} Pipeline */
 /** @typedef {import('../api').PipelineInput} PipelineInput */
@@ -54,6 +55,8 @@ export function editing(o) {
   } catch { /* kept by another version */ }
   const given = !start && o.query;
   if (given) Object.assign(state, { base: null, body: { query: given }, restored: false });
+  const saver = () => saverOf('pipeline', o.pipeline()?.name, state.base, async () => definition(await get(path`pipelines/${name}`)));
+  let save = saver();
 
   const known = fields({ signal, inputs: () => state.body.inputs ?? {}, format: () => formatQuery(state.body, name), changed }), tried = trial({ name, signal, changed });
   const text = editor({
@@ -96,13 +99,14 @@ export function editing(o) {
 
   async function apply() {
     const running = o.pipeline();
-    if ((running && !await confirmStateLoss(running, state.restart)) || state.saving) return;
+    if (state.saving) return;
+    const question = running !== null && stateLossQuestion(running, state.restart);
     state.saving = true;
     state.error = null;
     changed();
     try {
       /** @type {Pipeline} */
-      const p = await call('PUT', path`pipelines/${name}`, { body: state.body, query: { from: o.pipeline() ? '' : state.from, restart: state.restart || null } });
+      const p = await save('PUT', path`pipelines/${name}`, { body: state.body, question, query: { from: o.pipeline() ? '' : state.from, restart: state.restart || null } });
       forget();
       said.set([`Applied pipeline ${name}`, ...(p.changes ?? []).map((text) => `The setting ${text}`), ...(p.starts ?? []).map((s) => `The pipeline ${s.text}`)].join('. '));
       o.done(p);
@@ -126,8 +130,14 @@ export function editing(o) {
   }
   /** @param {PipelineInput} body */
   function take(body) {
-    Object.assign(state, { base: body, body, error: null });
+    state.body = body;
     text.value = body.query;
+    rebase(body);
+  }
+  /** Makes the next save replace this version. @param {PipelineInput} base */
+  function rebase(base) {
+    Object.assign(state, { base, error: null });
+    save = saver();
     check(0);
   }
 
@@ -140,7 +150,7 @@ export function editing(o) {
   }
 
   function parts() {
-    const p = o.pipeline(), c = state.check, wrong = c?.errors.length ?? 0, other = p && state.base && !state.saving && !same(definition(p), state.base) && !same(definition(p), state.body);
+    const p = o.pipeline(), c = state.check, wrong = c?.errors.length ?? 0, other = p && !state.saving && !(state.base && same(definition(p), state.base)) && !same(definition(p), state.body);
     const changes = !p || !same(definition(p), state.body);
     const verdict = state.checking ? 'Checking …' : !c ? '' : wrong ? h('span', { class: 'bad' }, counted(wrong, 'error'))
       : [c.warnings.length ? h('span', { class: 'late' }, counted(c.warnings.length, 'warning')) : 'No errors', '.', c.source && ` The query reads ${c.sources?.join(' and ') ?? c.source}${c.into.length ? ` and writes to ${c.into.join(', ')}` : ''}.`];
@@ -152,10 +162,10 @@ export function editing(o) {
             h('button', { type: 'button', disabled: wrong > 0, click: () => attempt(3600_000) }, 'Dry run on the last hour'),
             h('button', { type: 'button', disabled: wrong > 0, click: () => attempt(0) }, 'Dry run on live data'))),
         other && h('div', { class: 'problem yet', role: 'alert' }, h('p', {}, 'Someone else changed this pipeline while you were editing it. Your draft is still in the editor.'),
-          h('button', { type: 'button', click: () => take(definition(/** @type {Pipeline} */ (p))) }, 'Load their version'), ' ', h('button', { type: 'button', click: () => { state.base = definition(/** @type {Pipeline} */ (p)); changed(); } }, 'Keep my draft')),
+          h('button', { type: 'button', click: () => take(definition(/** @type {Pipeline} */ (p))) }, 'Load their version'), ' ', h('button', { type: 'button', click: () => rebase(definition(/** @type {Pipeline} */ (p))) }, 'Keep my draft')),
         state.restored && h('p', { class: 'empty' }, 'Your last draft was restored. This draft has not been applied.'),
         h('div', { class: 'editing' }, h('div', {}, text.node, known.list(text.insert), h('p', { class: 'shortcuts' }, h('small', {}, 'Ctrl+Space shows suggestions. Ctrl+Enter applies the query.')), codeControls(state.body, put)), settings()),
-        state.error ? problem(state.error) : null,
+        state.error && !other ? problem(state.error) : null,
         h('div', { class: 'bar foot' }, h('span', {}, kept()), h('span', { class: 'end' },
           p && h('button', { type: 'button', class: 'bad', click: o.remove }, 'Delete pipeline …'),
           h('button', { type: 'button', click: discard }, p ? 'Discard changes' : 'Cancel'),

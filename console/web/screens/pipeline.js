@@ -7,7 +7,7 @@ import { bytes, clock, count, counted, duration, iso, ms, when } from '../base/f
 import { keys } from '../base/keys.js';
 import { follow } from '../base/live.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, empty, operand, problem, said, waiting } from '../base/parts.js';
+import { command, empty, operand, problem, said, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
 import { hub } from '../frame/hub.js';
@@ -26,7 +26,8 @@ import { asks, heldAs, heldBy, why } from './pipeline-why.js';
 
 /** @param {HTMLElement} page @param {import('../base/address.js').Place} place @param {AbortSignal} signal */
 export async function open(page, place, signal) {
-  const { editing } = await import('./pipeline-edit.js');
+  const [{ editing }, { linksSheet }] = await Promise.all([import('./pipeline-edit.js'), import('./resource-links.js')]);
+  const { confirmDeletion } = await import('./resource-edit.js'); // the editor has brought it along
   if (signal.aborted) return;
   const name = place.id, own = path`pipelines/${name}`, line = timeline();
   const state = {
@@ -39,6 +40,8 @@ export async function open(page, place, signal) {
   time.mark(state.chosen);
   /** @type {ReturnType<typeof editing> | null} */
   let editor = null;
+  /** @type {HTMLElement | null} */
+  let links = null;
   const news = () => { if (time.moves) waits = true; else redraw(); };
   const rates = pipelineRates(signal, news), came = outcome({ signal, changed: () => redraw(), news }), fell = fallen({ name, signal, changed: news });
 
@@ -75,6 +78,7 @@ export async function open(page, place, signal) {
           h('div', { class: 'stack' }, state.edited && !stepOf(line.newest) ? null : aside(p), fell.aside(p, line))),
         !state.edited && hasActors() && actors?.(),
         !state.edited && graph(),
+        !state.edited && (links ??= linksSheet('pipeline', name)),
       ],
     ];
   });
@@ -195,7 +199,7 @@ export async function open(page, place, signal) {
   }
 
   function edit(tries = false) {
-    editor ??= editing({ name, query: place.query.get('query'), signal, pipeline: () => state.pipeline, changed: () => redraw(), done: (p) => { editor = null; state.edited = false; amend({ do: null }); if (p) taken(p); else redraw(); }, remove });
+    editor ??= editing({ name, query: place.query.get('query'), signal, pipeline: () => state.pipeline, changed: () => redraw(), done: (p) => { editor = null; links = null; state.edited = false; amend({ do: null }); if (p) taken(p); else redraw(); }, remove });
     state.edited = true;
     amend({ do: 'edit', query: null });
     redraw();
@@ -236,7 +240,7 @@ export async function open(page, place, signal) {
   }
 
   async function remove() {
-    if (!await confirm({ title: `Delete the pipeline ${name}?`, words: `The pipeline stops and discards its open windows${hasActors() ? ' and the state of its actors' : ''}. Rows that it has already written stay in their topics.`, type: name, action: 'Delete', command: ['pipeline', 'delete', operand(name)] })) return;
+    if (!await confirmDeletion(own, { title: `Delete the pipeline ${name}?`, words: `The pipeline stops and discards its open windows${hasActors() ? ' and the state of its actors' : ''}. Rows that it has already written stay in their topics.`, type: name, action: 'Delete', command: ['pipeline', 'delete', operand(name)] })) return;
     try {
       await call('DELETE', own);
       said.set(`Deleted pipeline ${name}`);

@@ -2,13 +2,13 @@
 // and its other readers.
 
 import { href } from '../base/address.js';
-import { call, get, path } from '../base/api.js';
+import { get, path } from '../base/api.js';
 import { bytes, count, counted, span } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
-import { confirm, operand, problem, said, time } from '../base/parts.js';
+import { operand, problem, said, time } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
-import { historyFact } from './result-history.js';
+import { historyFact, topicSaver } from './result-history.js';
 import { repeat } from './shared-repeat.js';
 import { kinds, sinkLag, sinkState, sinkTrouble } from './sinks-state.js';
 
@@ -32,6 +32,8 @@ export function topicFacts(first, signal, changed) {
     sinks: /** @type {import('./shared-repeat.js').Reading<{ sinks: Sink[] }>} */ ({}),
     /** The text of the retention field, or null while the field is closed. */
     retention: /** @type {string | null} */ (null),
+    save: /** @type {ReturnType<typeof topicSaver> | null} */ (null),
+    links: /** @type {HTMLElement | null} */ (null),
     error: /** @type {unknown} */ (null),
   };
   const history = historyFact(
@@ -43,7 +45,12 @@ export function topicFacts(first, signal, changed) {
     may('list_sinks') && sinks(),
     facts(state.topic),
     readers(state.topic),
+    state.links,
   ]);
+  if (!first.own)
+    import('./resource-links.js')
+      .then((m) => (state.links = m.linksSheet('topic', name)))
+      .then(redraw, () => {}); // the frame reports a node that is away
 
   /** @param {Topic} t */
   function facts(t) {
@@ -121,6 +128,7 @@ export function topicFacts(first, signal, changed) {
   /** @param {string | null} text */
   function edit(text) {
     Object.assign(state, { retention: text, error: null });
+    if (text !== null) state.save = topicSaver(state.topic, 'retention');
     redraw();
     requestAnimationFrame(() => node.querySelector('input')?.select());
   }
@@ -131,18 +139,15 @@ export function topicFacts(first, signal, changed) {
     const retention = (state.retention ?? '').trim(),
       before = state.topic.retention.milliseconds;
     const longer = retention === 'forever' || (before >= 0 && span(retention) >= before);
-    const sure =
-      longer ||
-      (await confirm({
-        title: `Change the retention of ${name} to ${retention}?`,
-        words:
-          'Rows that are older than the new retention are deleted permanently, even if a sink or another reader has not read them yet.',
-        action: 'Change the retention',
-        command: ['topic', 'set', operand(name), '--retention', retention],
-      }));
-    if (!sure) return;
+    const question = !longer && {
+      title: `Change the retention of ${name} to ${retention}?`,
+      words:
+        'Rows that are older than the new retention are deleted permanently, even if a sink or another reader has not read them yet.',
+      action: 'Change the retention',
+      command: ['topic', 'set', operand(name), '--retention', retention],
+    };
     try {
-      await call('PATCH', path`topics/${name}`, { body: { retention } });
+      await state.save?.(retention, question);
       said.set(`Changed the retention of ${name}`);
       edit(null);
       reload();

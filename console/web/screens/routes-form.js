@@ -1,11 +1,12 @@
 // A route that is made or changed: while one types, it is tried on the newest messages.
 
-import { call, path } from '../base/api.js';
+import { call, get, path } from '../base/api.js';
 import { editor } from '../base/editor.js';
 import { counted } from '../base/format.js';
 import { h, keep } from '../base/nodes.js';
-import { command, confirm, operand, problem, said } from '../base/parts.js';
+import { command, operand, problem, said } from '../base/parts.js';
 import { pause, view } from '../base/state.js';
+import { confirmDeletion, saveChecked, saverOf } from './resource-edit.js';
 import { CONTENT_TYPE_ADVICE, bodyHints, hasJSONBody, readsBody } from './routes-hints.js';
 
 /** @typedef {import('../api').Route} Route */
@@ -18,7 +19,7 @@ const names = ['$body.', '$twin.tags.', '$twin.properties.desired.', '$twin.prop
 export function routeForm({ signal, tests, done }) {
   const node = keep(() => h('section', { class: 'sheet', 'aria-label': 'Route' }));
   const form = { name: '', source: sources[0], endpoints: '', enabled: true };
-  const state = { there: false, error: /** @type {any} */ (null) };
+  const state = { there: false, save: saveChecked, error: /** @type {any} */ (null) };
   let asked = new AbortController();
   const condition = editor({
     label: 'Condition', line: true, signal, placeholder: 'For example $body.temperature > 30. Leave empty to match all messages.', change: () => change(), enter: () => apply(),
@@ -72,6 +73,7 @@ export function routeForm({ signal, tests, done }) {
 
   /** @param {() => Promise<import('../api').Routing | null>} f @param {string} words */
   async function act(f, words) {
+    asked.abort(); // a test that ends later would clear the error
     try {
       const routing = await f();
       said.set(words);
@@ -81,10 +83,10 @@ export function routeForm({ signal, tests, done }) {
       redraw();
     }
   }
-  const apply = () => { if (node.querySelector('form')?.reportValidity()) act(() => call('PATCH', 'routing', { body: { routes: [route()] } }), `Applied route ${form.name}`); };
+  const apply = () => { if (node.querySelector('form')?.reportValidity()) act(() => state.save('PATCH', 'routing', { body: { routes: [route()] } }), `Applied route ${form.name}`); };
   async function remove() {
     const { name } = form;
-    if (await confirm({ title: `Delete route ${name}?`, words: 'The hub stops routing messages by this route. The route’s topics and their records are kept.', type: name, action: 'Delete', command: ['route', 'delete', operand(name)] })) act(() => call('DELETE', path`routing/routes/${name}`), `Deleted route ${name}`);
+    if (await confirmDeletion(path`routing/routes/${name}`, { title: `Delete route ${name}?`, words: 'The hub stops routing messages by this route. The route’s topics and their records are kept.', type: name, action: 'Delete', command: ['route', 'delete', operand(name)] })) act(() => call('DELETE', path`routing/routes/${name}`), `Deleted route ${name}`);
   }
 
   return {
@@ -95,6 +97,10 @@ export function routeForm({ signal, tests, done }) {
       Object.assign(form, { name: r?.name ?? '', source: r?.source || sources[0], endpoints: r?.endpoints.join(', ') ?? endpoint, enabled: r?.enabled !== false });
       condition.value = r?.condition ?? '';
       Object.assign(state, { there: r !== null, error: null });
+      state.save = saverOf('route', r?.name, { ...r, matched: undefined }, async () => {
+        const { routes } = await get('routing');
+        return { ...routes.find((/** @type {Route} */ other) => other.name === r?.name), matched: undefined };
+      });
       redraw();
       change();
     },

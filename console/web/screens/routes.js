@@ -5,9 +5,11 @@ import { call, get, now, path } from '../base/api.js';
 import { count, counted, duration, ms } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, empty, operand, problem, said, waiting } from '../base/parts.js';
+import { command, empty, operand, problem, said, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
+import { confirmDeletion, saveChecked } from './resource-edit.js';
+import { linksButton } from './resource-links.js';
 import { repeat } from './shared-repeat.js';
 import { routeForm } from './routes-form.js';
 import { bodyHints } from './routes-hints.js';
@@ -65,7 +67,7 @@ export function open(page, place, signal) {
     const source = route.source && route.source !== 'DeviceMessages' ? route.source : '';
     const [hint] = !source && !route.matched && tests.all ? bodyHints(route.condition ?? '', tests.messages) : [];
     return h('tr', { key: route.name, class: hit ? 'hit' : off ? 'off' : '' },
-      h('td', {}, !editable ? h('span', { class: 'm' }, route.name) : h('button', { type: 'button', class: 'link m', title: 'Edit or delete this route', click: () => edit(route) }, route.name), off && ' (disabled)'),
+      h('td', {}, !editable ? h('span', { class: 'm' }, route.name) : h('button', { type: 'button', class: 'link m', title: 'Edit or delete this route', click: () => edit(route) }, route.name), off && ' (disabled)', linksButton('route', route.name)),
       h('td', { class: 'm wide' }, source, source && route.condition && ' where ', route.condition || (source ? '' : 'All messages'),
         hint && h('div', { class: 'late hint' }, hint.message),
         h('div', { class: 'narrow' }, `${counted(route.matched ?? 0, 'message')} routed to ${route.endpoints.join(', ')}`)),
@@ -97,7 +99,7 @@ export function open(page, place, signal) {
 
   const enrichmentsSheet = (/** @type {Routing} */ r) => r.enrichments.length > 0 && h('section', { class: 'sheet', 'aria-label': 'Enrichments' },
     h('h2', {}, 'Message enrichments', h('small', {}, 'The hub adds these properties to routed messages.')),
-    h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, ['Property', 'Value', 'Endpoints'].map((title) => h('th', {}, title)), h('td', { class: 'stay' }))), h('tbody', {}, r.enrichments.map((e) => h('tr', { key: e.key }, h('td', { class: 'm' }, e.key), h('td', { class: 'm wide' }, e.value), h('td', { class: 'm wide' }, e.endpoints.join(', ')),
+    h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, ['Property', 'Value', 'Endpoints'].map((title) => h('th', {}, title)), h('td', { class: 'stay' }))), h('tbody', {}, r.enrichments.map((e) => h('tr', { key: e.key }, h('td', {}, h('span', { class: 'm' }, e.key), linksButton('enrichment', e.key)), h('td', { class: 'm wide' }, e.value), h('td', { class: 'm wide' }, e.endpoints.join(', ')),
       h('td', { class: 'n stay' }, editable && h('button', { type: 'button', class: 'small', 'aria-label': `Delete enrichment ${e.key}`, click: () => removeEnrichment(e.key) }, 'Delete'))))))));
 
   /** @param {Route | null} route */
@@ -125,24 +127,24 @@ export function open(page, place, signal) {
 
   async function fallback() {
     const on = !state.routing?.fallback;
-    if (!on && !await confirm({ title: 'Disable the fallback route?', words: 'Messages that match no route will not be delivered to any endpoint.', action: 'Disable', command: ['route', 'fallback', 'off'] })) return;
-    change(() => call('PATCH', 'routing', { body: { fallback: on } }), on ? 'Enabled the fallback route' : 'Disabled the fallback route');
+    const question = !on && { title: 'Disable the fallback route?', words: 'Messages that match no route will not be delivered to any endpoint.', action: 'Disable', command: ['route', 'fallback', 'off'] };
+    change(() => saveChecked('PATCH', 'routing', { body: { fallback: on }, question }), on ? 'Enabled the fallback route' : 'Disabled the fallback route');
   }
   async function systemEvents() {
     const on = !state.routing?.systemEvents, word = on ? 'on' : 'off';
     const words = on ? 'Event Hubs consumers will also receive events whose bodies are not telemetry.' : 'Event Hubs consumers will not receive later twin, lifecycle, connection and job events, unless a route sends these events to the built-in endpoint.';
-    if (!await confirm({ title: `Turn ${word} system events?`, words, action: `Turn ${word}`, command: ['route', 'system-events', word] })) return;
-    change(() => call('PATCH', 'routing', { body: { systemEvents: on } }), `Turned ${word} system events`);
+    const question = { title: `Turn ${word} system events?`, words, action: `Turn ${word}`, command: ['route', 'system-events', word] };
+    change(() => saveChecked('PATCH', 'routing', { body: { systemEvents: on }, question }), `Turned ${word} system events`);
   }
   async function twinActivity() {
     const on = !state.routing?.twinActivity, word = on ? 'on' : 'off';
     const words = on ? 'The hub will write the twin of each active device to the twins topic every minute, which is costly for a large fleet.' : 'In the twins topic, lastActivityTime will be up to an hour old. The APIs, queries and the console stay accurate to a minute.';
-    if (!await confirm({ title: `Turn ${word} twin activity?`, words, action: `Turn ${word}`, command: ['route', 'twin-activity', word] })) return;
-    change(() => call('PATCH', 'routing', { body: { twinActivity: on } }), `Turned ${word} twin activity`);
+    const question = { title: `Turn ${word} twin activity?`, words, action: `Turn ${word}`, command: ['route', 'twin-activity', word] };
+    change(() => saveChecked('PATCH', 'routing', { body: { twinActivity: on }, question }), `Turned ${word} twin activity`);
   }
   /** @param {string} key */
   async function removeEnrichment(key) {
-    if (await confirm({ title: `Delete message enrichment ${key}?`, words: 'The hub stops adding this property to routed messages.', type: key, action: 'Delete', command: ['route', 'delete', operand(key), '--enrichment'] })) {
+    if (await confirmDeletion(path`routing/enrichments/${key}`, { title: `Delete message enrichment ${key}?`, words: 'The hub stops adding this property to routed messages.', type: key, action: 'Delete', command: ['route', 'delete', operand(key), '--enrichment'] })) {
       change(() => call('DELETE', path`routing/enrichments/${key}`), `Deleted message enrichment ${key}`);
     }
   }

@@ -3,10 +3,11 @@
 // The node never returns a sink's secrets. It keeps a stored secret that a request leaves out, so
 // the secret fields of an existing sink start empty and are sent only if the user fills them in.
 
-import { call, get, path } from '../base/api.js';
+import { get, path } from '../base/api.js';
 import { h, keep } from '../base/nodes.js';
 import { manual, problem, said } from '../base/parts.js';
 import { view } from '../base/state.js';
+import { saverOf } from './resource-edit.js';
 import { formField } from './shared-field.js';
 import { showSecret } from './shared-secret.js';
 import { settings, switches } from './sinks-settings.js';
@@ -21,10 +22,9 @@ import { kinds } from './sinks-state.js';
  * @param {string} o.kind of a new sink, or ''
  * @param {{ name: string }} [o.forRule] offers only alarm sinks, and suggests a name
  * @param {AbortSignal} o.signal
- * @param {(name: string) => boolean} o.exists reports whether a sink has this name
  * @param {(notes: string[], saved?: string) => void} o.done is called after cancelling, or with the name after saving
  */
-export function sinkForm({ sink, topic, kind, forRule, signal, exists, done }) {
+export function sinkForm({ sink, topic, kind, forRule, signal, done }) {
   const node = keep(() => h('section', { class: 'sheet', 'aria-label': 'Sink settings' }));
   /** @type {Record<string, any>} */
   const values = {
@@ -47,6 +47,8 @@ export function sinkForm({ sink, topic, kind, forRule, signal, exists, done }) {
     busy: false,
     error: /** @type {unknown} */ (null),
   };
+  const read = async () => (await get(path`sinks/${values.name}`)).definition;
+  const save = saverOf('sink', sink?.name, sink?.definition, read);
   const changed = () => {
     fitFormat();
     redraw();
@@ -212,10 +214,7 @@ export function sinkForm({ sink, topic, kind, forRule, signal, exists, done }) {
     Object.assign(state, { busy: true, error: null });
     redraw();
     try {
-      // The admin API would replace the other sink without asking.
-      if (!sink && exists(name))
-        throw new Error(`A sink named “${name}” already exists. Choose another name.`);
-      const { secret, notes } = await call('PUT', path`sinks/${name}`, { body: definition() });
+      const { secret, notes } = await save('PUT', path`sinks/${name}`, { body: definition() });
       said.set(`Saved sink ${name}`);
       if (secret)
         showSecret(

@@ -9,9 +9,11 @@ import { sentence } from '../base/editor.js';
 import { count } from '../base/format.js';
 import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, empty, operand, problem, said, waiting } from '../base/parts.js';
+import { command, empty, operand, problem, said, waiting } from '../base/parts.js';
 import { may } from '../base/rights.js';
 import { view } from '../base/state.js';
+import { confirmDeletion } from './resource-edit.js';
+import { linksButton } from './resource-links.js';
 import { repeat } from './shared-repeat.js';
 import { sinkForm } from './sinks-form.js';
 import { kinds, sinkLag, sinkRetry, sinkState, sinkTrouble, withoutFolder } from './sinks-state.js';
@@ -133,6 +135,7 @@ export function open(page, place, signal) {
           {},
           h('small', { class: 'secret' }, `${kinds[s.kind]}: ${withoutFolder(s, s.destination)}`),
         ),
+        linksButton('sink', s.name),
       ),
       h(
         'td',
@@ -188,7 +191,6 @@ export function open(page, place, signal) {
       topic: place.query.get('topic') ?? '',
       kind: place.query.get('kind') ?? '',
       signal: AbortSignal.any([signal, editing.signal]),
-      exists: (name) => state.list.value?.sinks.some((s) => s.name === name) ?? false,
       done: close,
     });
     Object.assign(state, { form, error: null, notes: [] });
@@ -226,35 +228,18 @@ export function open(page, place, signal) {
     });
   }
 
-  /** Returns the names of the alarm rules that notify a sink. @param {Sink} s */
-  async function rulesOf(s) {
-    if (!s.definition.alarms) return [];
-    /** @type {{ rules: { name: string, notify?: string[] }[] }} */
-    // Without the list, the node still refuses to delete a sink that rules notify.
-    const { rules } = await get('alarm-rules', { signal }).catch(() => ({ rules: [] }));
-    return rules.filter((rule) => rule.notify?.includes(s.name)).map((rule) => rule.name);
-  }
-
   /** @param {Sink} s */
   async function remove(s) {
-    const rules = await rulesOf(s),
-      force = rules.length > 0;
-    const words = force
-      ? `The sink will no longer deliver the alarms of these rules: ${rules.join(', ')}.`
-      : 'The sink stops and forgets its position in the topic. The rows that it has delivered stay where they are.';
-    if (
-      await confirm({
-        title: `Delete sink ${s.name}?`,
-        words,
-        type: s.name,
-        action: 'Delete',
-        command: ['sink', 'delete', ...(force ? ['--force'] : []), operand(s.name)],
-      })
-    ) {
-      act(`Deleted sink ${s.name}`, () =>
-        call('DELETE', path`sinks/${s.name}`, force ? { query: { force } } : {}),
-      );
-    }
+    const to = path`sinks/${s.name}`;
+    const question = {
+      title: `Delete sink ${s.name}?`,
+      words: 'The sink stops. What it has delivered stays where it is.',
+      type: s.name,
+      action: 'Delete',
+      command: ['sink', 'delete', operand(s.name)],
+    };
+    const options = await confirmDeletion(to, question, true);
+    if (options) act(`Deleted sink ${s.name}`, () => call('DELETE', to, options));
   }
 
   /** @param {string} success @param {() => Promise<unknown>} action */

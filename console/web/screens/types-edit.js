@@ -7,6 +7,7 @@ import { editor } from '../base/editor.js';
 import { h } from '../base/nodes.js';
 import { command, confirm, manual, problem, said } from '../base/parts.js';
 import { view } from '../base/state.js';
+import { saveChecked } from './resource-edit.js';
 import { justSaved, remarks, sheet } from './types-parts.js';
 import { previewOf, typePreview } from './types-preview.js';
 
@@ -101,7 +102,10 @@ export async function editType(page, name, signal) {
     /** @type {Record<string, string>} */
     const headers = state.etag ? { 'if-match': `"${state.etag}"` } : { 'if-none-match': '*' };
     try {
-      justSaved.set(target, await call('PUT', path`types/${target}`, { body: { yaml }, headers }));
+      justSaved.set(
+        target,
+        await saveChecked('PUT', path`types/${target}`, { body: { yaml }, headers }),
+      );
     } catch (e) {
       throw e instanceof Failure && e.status === 412 ? await conflict(target) : e;
     }

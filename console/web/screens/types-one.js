@@ -4,9 +4,11 @@ import { go, href } from '../base/address.js';
 import { Failure, call, get, path } from '../base/api.js';
 import { count, counted } from '../base/format.js';
 import { h } from '../base/nodes.js';
-import { command, confirm, empty, operand, problem, said, time, waiting } from '../base/parts.js';
+import { command, empty, operand, problem, said, time, waiting } from '../base/parts.js';
 import { may, seesHub } from '../base/rights.js';
 import { view } from '../base/state.js';
+import { confirmDeletion } from './resource-edit.js';
+import { linksSheet } from './resource-links.js';
 import { repeat } from './shared-repeat.js';
 import { justSaved, problemNames, remarks, sheet, table } from './types-parts.js';
 import { rereads } from './types-reread.js';
@@ -20,14 +22,15 @@ export function showType(page, name, signal) {
   /** @type {unknown} */
   let actionError = null;
   const saved = justSaved.get(name);
-  let advice = saved ? [...saved.warnings, ...saved.readers] : [];
+  let advice = saved?.warnings ?? [];
   justSaved.delete(name);
+  /** @type {HTMLElement | null} */
+  let links = null;
 
   async function remove() {
-    const sure = await confirm({
+    const sure = await confirmDeletion(path`types/${name}`, {
       title: `Delete the type ${name}?`,
-      words:
-        'New messages of its devices will lack the type’s fields, so queries, alarm rules and panels may find no values. Stored readings remain.',
+      words: 'New messages of its devices will lack the type’s fields. Stored readings remain.',
       type: name,
       action: 'Delete',
       command: ['type', 'delete', operand(name)],
@@ -77,6 +80,7 @@ export function showType(page, name, signal) {
       type
         ? [facts(type), fields(type), drivers(type), problems(type)]
         : !error && waiting('Loading the type'),
+      type && (links ??= linksSheet('type', name)),
       type && seesHub() && rereads(type, reread),
     ];
   });

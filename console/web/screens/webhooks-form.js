@@ -3,25 +3,26 @@
 // The node never returns a webhook's Authorization header or the path of its URL, because both
 // can be secrets. It keeps both if the shortened URL comes back unchanged and without a header.
 
-import { call, path } from '../base/api.js';
+import { call, get, path } from '../base/api.js';
 import { h, keep } from '../base/nodes.js';
-import { confirm, operand, problem, said } from '../base/parts.js';
+import { operand, problem, said } from '../base/parts.js';
 import { view } from '../base/state.js';
+import { confirmDeletion, saveChecked, saverOf } from './resource-edit.js';
 
 /** @typedef {import('../api').Webhook} Webhook */
 
 /**
  * @param {object} o
  * @param {AbortSignal} o.signal
- * @param {(name: string) => boolean} o.exists reports whether a webhook has this name
  * @param {() => void} o.done is called after saving, deleting or cancelling
  */
-export function webhookForm({ signal, exists, done }) {
+export function webhookForm({ signal, done }) {
   const node = keep(() => h('section', { class: 'sheet', 'aria-label': 'Webhook settings' }));
   const form = { name: '', url: '', authorization: '' };
   const state = {
     stored: /** @type {Webhook | null} */ (null),
     removeHeader: false,
+    save: saveChecked,
     error: /** @type {unknown} */ (null),
   };
 
@@ -124,11 +125,8 @@ export function webhookForm({ signal, exists, done }) {
     e.preventDefault();
     const name = form.name.trim();
     act(`Saved webhook ${name}`, async () => {
-      // The admin API would replace the other webhook without asking.
-      if (!state.stored && exists(name))
-        throw new Error(`A webhook named “${name}” already exists. Choose another name.`);
       const authorization = state.removeHeader ? '' : form.authorization || undefined;
-      await call('PATCH', 'routing', {
+      await state.save('PATCH', 'routing', {
         body: { webhooks: [{ name, url: form.url.trim(), authorization }] },
       });
     });
@@ -136,7 +134,7 @@ export function webhookForm({ signal, exists, done }) {
 
   async function remove() {
     const { name } = form;
-    const confirmed = await confirm({
+    const confirmed = await confirmDeletion(path`routing/webhooks/${name}`, {
       title: `Delete webhook ${name}?`,
       words: 'The hub stops posting to this webhook. Pending messages are not delivered.',
       type: name,
@@ -163,6 +161,10 @@ export function webhookForm({ signal, exists, done }) {
   function show(webhook) {
     Object.assign(form, { name: webhook?.name ?? '', url: webhook?.url ?? '', authorization: '' });
     Object.assign(state, { stored: webhook, removeHeader: false, error: null });
+    state.save = saverOf('webhook', webhook?.name, webhook?.url, async () => {
+      const { webhooks } = await get('routing');
+      return webhooks.find((/** @type {Webhook} */ w) => w.name === webhook?.name)?.url;
+    });
     redraw();
   }
 

@@ -9,6 +9,7 @@ import { keys } from '../base/keys.js';
 import { h } from '../base/nodes.js';
 import { command, empty, problem, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
+import { linksButton } from './resource-links.js';
 import { repeat } from './shared-repeat.js';
 import { webhookForm } from './webhooks-form.js';
 
@@ -30,7 +31,6 @@ export function open(page, place, signal) {
   };
   const form = webhookForm({
     signal,
-    exists: (name) => state.routing?.webhooks.some((w) => w.name === name) ?? false,
     done: () => {
       state.editing = false;
       amend({ webhook: null, do: null });
@@ -134,6 +134,7 @@ export function open(page, place, signal) {
           {},
           h('small', { class: 'secret' }, w.url, w.authorized && ' (with Authorization header)'),
         ),
+        linksButton('webhook', w.name),
       ),
       h(
         'td',

@@ -130,7 +130,7 @@ test('an e-mail sink is created, tested and edited, and its deletion names its r
   await call('PUT', 'alarm-rules/mailed', { when: 'temperature > 1000', notify: ['ops'] });
   t.after(() => call('DELETE', 'alarm-rules/mailed'));
   await click(page, 'Delete: ops');
-  match(await page.textContent('dialog[open]'), /these rules: mailed/);
+  match(await page.textContent('dialog[open]'), /alarm rule mailed uses the sink ops/);
   await page.fill('dialog input', 'ops');
   await page.keyboard.press('Enter');
   await page.locator('tr', { hasText: 'night@example.com' }).waitFor({ state: 'detached' });
