@@ -77,7 +77,8 @@ export function saverOf(kind, name, shown, read) {
   /** @returns {Promise<Record<string, string>>} */
   async function newest() {
     if (name && !may('get_resource')) return {};
-    const etag = name && (await get(path`resources/${kind}/${name}`, { also: 404 })).etag;
+    const from = kind === 'topic' ? 'topics' : `resources/${kind}`; // not every topic is a resource
+    const etag = name && (await get(from + path`/${name}`, { also: 404 })).etag;
     return etag ? { 'if-match': `"${etag}"` } : { 'if-none-match': '*' };
   }
   async function loaded() {

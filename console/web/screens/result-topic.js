@@ -47,10 +47,14 @@ export function topicFacts(first, signal, changed) {
     readers(state.topic),
     state.links,
   ]);
-  if (!first.own)
-    import('./resource-links.js')
-      .then((m) => (state.links = m.linksSheet('topic', name)))
-      .then(redraw, () => {}); // the frame reports a node that is away
+  if (may('list_resources') && !first.own) loadLinks().then(redraw, () => {}); // the chart reports failures
+
+  /** Not every topic is a resource: an external log also has the topics of other applications. */
+  async function loadLinks() {
+    const { resources } = await get('resources', { query: { kind: 'topic' }, signal });
+    if (resources.some((/** @type {{ name: string }} */ r) => r.name === name))
+      state.links = (await import('./resource-links.js')).linksSheet('topic', name);
+  }
 
   /** @param {Topic} t */
   function facts(t) {

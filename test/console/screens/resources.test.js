@@ -65,10 +65,10 @@ test('the second of two people is told, and keeps the typed text', async (t) => 
     {
       id: 'sink/kept',
       place: 'sinks?sink=kept',
-      label: /^Directory/,
+      label: 'Close a file after',
       save: 'Save',
-      value: (i) => `folder${i}`,
-      store: (files) => n.call('PUT', 'sinks/kept', { topic: 'heats', files }),
+      value: (i) => `${i}m`,
+      store: (every) => n.call('PUT', 'sinks/kept', { topic: 'heats', files: 'kept', every }),
     },
     {
       id: 'route/all',
