@@ -337,6 +337,8 @@ export interface components {
         AlarmRule: {
             /** @description The name of the rule. When you apply a rule, it must be absent or equal to the name in the path. */
             name?: string;
+            /** @description The version of the SQL rules for the expressions, as in `sql_rules` of an exported rule. Only requests have this member. */
+            pinnedSqlRules?: number;
             /** @description SQL condition that raises the alarm. */
             when?: string;
             /** @description SQL condition that clears the alarm (default: `when` is false). */
@@ -465,6 +467,7 @@ export interface components {
             partial?: boolean;
         };
         AppliedAlarmRule: {
+            effects?: components["schemas"]["Effects"];
             rule: components["schemas"]["AlarmRule"];
             /** @enum {string} */
             result: "created" | "updated" | "unchanged";
@@ -977,6 +980,7 @@ export interface components {
              * @description Only in responses.
              */
             updated?: string;
+            effects?: components["schemas"]["Effects"];
             /** @description Only in responses: the number of panels that the user may not read, if there are any. */
             hiddenPanels?: number;
             /** @description Only in responses to users who can change the dashboard: why the dashboard may reach other users than intended. */
@@ -1854,6 +1858,7 @@ export interface components {
             subscribe?: string[];
         };
         MQTTRule: {
+            effects?: components["schemas"]["Effects"];
             /** @description Equal rules have the same ID. */
             id: string;
             device?: string;
@@ -2439,6 +2444,8 @@ export interface components {
             key?: string;
             /** @enum {unknown} */
             arrival?: "record" | "read";
+            /** @description The version of the SQL rules. By default, an unchanged query keeps its version, and any other query gets the newest. */
+            sqlRules?: number;
             /** @description The maximum number of partitions that merge the groups and joins that span partitions, up to 1024. By default, a new pipeline gets 8, and an existing pipeline keeps its number. */
             shufflePartitions?: number;
             /**
@@ -2608,6 +2615,7 @@ export interface components {
             snapshotBytes?: number;
             /** @description The number of records, in all partitions, that retention deleted while the pipeline was suspended or catching up. */
             skipped?: number;
+            effects?: components["schemas"]["Effects"];
             /** @description Only in the response to PUT: a sentence for each setting that has changed. */
             changes?: string[];
             /** @description Where the pipeline starts reading each source. It is included only in the response to PUT. */
@@ -3093,6 +3101,7 @@ export interface components {
             keptVersions: number;
             /** @description Why the topic, some of its records, or the shapes of some rows cannot be used. */
             problem?: string;
+            effects?: components["schemas"]["Effects"];
             /** @description After an upload: some partitions have not confirmed the version yet. */
             pending?: boolean;
             /** @description After an upload: the cells whose types are doubtful, and the join keys and shapes that match nothing. */
@@ -3231,7 +3240,7 @@ export interface components {
         /** @description What the request has changed. Only the response to a change has this member. */
         Effects: components["schemas"]["Effect"][];
         Effect: {
-            kind: components["schemas"]["ResourceKind"];
+            kind: string;
             name: string;
             /** @enum {string} */
             result: "created" | "updated" | "unchanged" | "deleted";
@@ -3284,6 +3293,7 @@ export interface components {
             authorization?: string;
         };
         Routing: {
+            effects?: components["schemas"]["Effects"];
             fallback: boolean;
             /** @description Whether telemetry updates lastActivityTime in the twins topic every minute instead of every hour. */
             twinActivity: boolean;
@@ -3360,6 +3370,7 @@ export interface components {
             ownCa: boolean;
             /** @description How many of the registry's schemas the hub has stored. */
             schemas: number;
+            effects?: components["schemas"]["Effects"];
             /** @description Each entry is `pipeline NAME` or `sink NAME`. */
             usedBy: string[];
         };
@@ -3438,6 +3449,7 @@ export interface components {
             deviceIds: string[];
         };
         SensorChange: {
+            effects?: components["schemas"]["Effects"];
             /** @enum {string} */
             result: "created" | "updated" | "unchanged" | "deleted" | "assigned" | "unassigned";
             warnings?: string[];
@@ -3744,6 +3756,7 @@ export interface components {
             notes: string[];
         };
         AppliedSink: {
+            effects?: components["schemas"]["Effects"];
             sink: components["schemas"]["Sink"];
             /** @enum {string} */
             result: "created" | "updated" | "unchanged";
@@ -3919,6 +3932,9 @@ export interface components {
             compacted?: boolean;
         };
         TopicDetail: {
+            effects?: components["schemas"]["Effects"];
+            /** @description The version of the topic's settings. */
+            etag?: string;
             topic: string;
             partitions: number;
             /** @description Number of offsets, which includes transaction markers. */
@@ -4211,6 +4227,8 @@ export interface components {
             priority?: number;
             fields?: components["schemas"]["TypeField"][];
             drivers?: components["schemas"]["TypeDriver"][];
+            /** @description In a request only: the version of the SQL rules. By default, a new or changed type gets the newest. */
+            sqlRules?: number;
             /** @description In a request only: the content of a type's file, in place of the other members. */
             yaml?: string;
         };
@@ -4301,6 +4319,7 @@ export interface components {
             name: string;
             /** @enum {unknown} */
             result: "created" | "updated" | "unchanged";
+            effects?: components["schemas"]["Effects"];
             /** @description A sentence for each pipeline and alarm rule that reads a changed field. */
             readers: string[];
             warnings: string[];

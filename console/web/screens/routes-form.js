@@ -97,7 +97,7 @@ export function routeForm({ signal, tests, done }) {
       Object.assign(form, { name: r?.name ?? '', source: r?.source || sources[0], endpoints: r?.endpoints.join(', ') ?? endpoint, enabled: r?.enabled !== false });
       condition.value = r?.condition ?? '';
       Object.assign(state, { there: r !== null, error: null });
-      state.save = saverOf('route', r?.name, { ...r, matched: undefined }, async () => {
+      state.save = saverOf('route', r?.name.toLowerCase(), { ...r, matched: undefined }, async () => {
         const { routes } = await get('routing');
         return { ...routes.find((/** @type {Route} */ other) => other.name === r?.name), matched: undefined };
       });

@@ -67,7 +67,7 @@ export function open(page, place, signal) {
     const source = route.source && route.source !== 'DeviceMessages' ? route.source : '';
     const [hint] = !source && !route.matched && tests.all ? bodyHints(route.condition ?? '', tests.messages) : [];
     return h('tr', { key: route.name, class: hit ? 'hit' : off ? 'off' : '' },
-      h('td', {}, !editable ? h('span', { class: 'm' }, route.name) : h('button', { type: 'button', class: 'link m', title: 'Edit or delete this route', click: () => edit(route) }, route.name), off && ' (disabled)', linksButton('route', route.name)),
+      h('td', {}, !editable ? h('span', { class: 'm' }, route.name) : h('button', { type: 'button', class: 'link m', title: 'Edit or delete this route', click: () => edit(route) }, route.name), off && ' (disabled)', linksButton('route', route.name.toLowerCase())),
       h('td', { class: 'm wide' }, source, source && route.condition && ' where ', route.condition || (source ? '' : 'All messages'),
         hint && h('div', { class: 'late hint' }, hint.message),
         h('div', { class: 'narrow' }, `${counted(route.matched ?? 0, 'message')} routed to ${route.endpoints.join(', ')}`)),
@@ -99,7 +99,7 @@ export function open(page, place, signal) {
 
   const enrichmentsSheet = (/** @type {Routing} */ r) => r.enrichments.length > 0 && h('section', { class: 'sheet', 'aria-label': 'Enrichments' },
     h('h2', {}, 'Message enrichments', h('small', {}, 'The hub adds these properties to routed messages.')),
-    h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, ['Property', 'Value', 'Endpoints'].map((title) => h('th', {}, title)), h('td', { class: 'stay' }))), h('tbody', {}, r.enrichments.map((e) => h('tr', { key: e.key }, h('td', {}, h('span', { class: 'm' }, e.key), linksButton('enrichment', e.key)), h('td', { class: 'm wide' }, e.value), h('td', { class: 'm wide' }, e.endpoints.join(', ')),
+    h('div', { class: 'scroll' }, h('table', {}, h('thead', {}, h('tr', {}, ['Property', 'Value', 'Endpoints'].map((title) => h('th', {}, title)), h('td', { class: 'stay' }))), h('tbody', {}, r.enrichments.map((e) => h('tr', { key: e.key }, h('td', {}, h('span', { class: 'm' }, e.key), linksButton('enrichment', e.key.toLowerCase())), h('td', { class: 'm wide' }, e.value), h('td', { class: 'm wide' }, e.endpoints.join(', ')),
       h('td', { class: 'n stay' }, editable && h('button', { type: 'button', class: 'small', 'aria-label': `Delete enrichment ${e.key}`, click: () => removeEnrichment(e.key) }, 'Delete'))))))));
 
   /** @param {Route | null} route */
@@ -168,7 +168,7 @@ export function open(page, place, signal) {
     if (value) show(value);
     state.error = error;
     redraw();
-    if (first && value && wanted && editable) edit(value.routes.find((/** @type {Route} */ r) => r.name === wanted) ?? null);
+    if (first && value && wanted && editable) edit(value.routes.find((/** @type {Route} */ r) => r.name.toLowerCase() === wanted.toLowerCase()) ?? null);
   });
   tests.read();
 }

@@ -76,7 +76,7 @@ test('the second of two people is told, and keeps the typed text', async (t) => 
       label: 'Endpoints',
       save: 'Apply',
       value: (i) => `topic:copy${i}`,
-      store: (to) => n.call('PATCH', 'routing', { routes: [{ name: 'all', endpoints: [to] }] }),
+      store: (to) => n.call('PATCH', 'routing', { routes: [{ name: 'All', endpoints: [to] }] }),
     },
     {
       // No route uses this webhook, so the node never connects to it.
