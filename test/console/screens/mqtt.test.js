@@ -142,7 +142,10 @@ test('a viewer with topics sees what a rule gives, for as long as the rule exist
   await page.getByLabel('May subscribe to').fill('open/#\nalso');
   await accessible(page);
   await button(page, 'Add rule').click();
-  await shows(page.locator('tbody'), /user vi\s+Nothing\s+(open\/#\salso|also\sopen\/#)/);
+  await shows(
+    page.locator('tbody'),
+    /user vi\s+Dependencies\s+Nothing\s+(open\/#\salso|also\sopen\/#)/,
+  );
   await publish('closed/a', { body: '1' });
   await eventually(async () => {
     await publish('open/a', { body: '2' });
