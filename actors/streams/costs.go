@@ -46,7 +46,7 @@ func (rn *Runner) hasWindows(d *pipelines.Definition) bool {
 func (rn *Runner) editCosts(c *change) (costs, losses []string) {
 	stored := rn.storedPipeline(c.def.Name)
 	switch {
-	case stored.Name == "" || c.waiting || !rn.hasWindows(&stored):
+	case stored.Name == "" || c.noSource || !rn.hasWindows(&stored):
 	case c.restarts:
 		losses = append(losses, "the open windows of changed queries are dropped")
 	case c.switches && c.expired:

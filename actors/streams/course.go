@@ -10,6 +10,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
@@ -54,6 +55,7 @@ type change struct {
 	suspended bool
 	behind    bool
 	waiting   bool  // it cannot run, so it has no state to keep
+	noSource  bool  // it waits for its only source, so it has no open windows either
 	expired   bool  // retention has deleted records of its open windows
 	deleted   error // refuses an edit for that reason
 
@@ -101,6 +103,10 @@ func (rn *Runner) studyStored(ctx context.Context, c *change) error {
 	rn.awaitSources(ctx, new(rn.storedPipeline(name)))
 	c.waiting = rn.isWaiting(name)
 	if c.waiting {
+		if t, _ := rn.topicsOf(new(rn.storedPipeline(name))); len(t.sourceTopics()) == 1 {
+			_, err := rn.log.Topic(ctx, t.queries[0].source)
+			c.noSource = errors.Is(err, eventlog.ErrNoTopic)
+		}
 		return nil
 	}
 	cores, err := rn.committedCores(ctx, func(d *pipelines.Definition) bool { return d.Name == name })
@@ -185,6 +191,9 @@ func (rn *Runner) courseEntries(c *change, values map[string][]byte) ([]settings
 		if !c.how.Restart && rn.canSwitch(c, &stored) {
 			rn.noteForcedRestart(&course, c)
 		}
+	case c.def.Rules < stored.Rules:
+		return nil, fmt.Errorf("pipeline %q: sql_rules is older than the pipeline's version %d of the SQL rules; remove sql_rules, or apply the pipeline with --restart%.0w",
+			name, stored.Rules, pipelines.ErrDefinition)
 	default:
 		if err := edit(&course, c, stored, version+1); err != nil {
 			return nil, err

@@ -48,6 +48,8 @@ func (rn *Runner) rulesFor(d, stored pipelines.Definition, how How) (windows.Rul
 		return 0, upgradeError(d.Name, fmt.Sprintf("version %d of the SQL rules", d.Rules))
 	case d.Rules != 0 && d.Rules < windows.Rules6 && d.Repair != 0:
 		return 0, fmt.Errorf("pipeline %q: the setting repair needs version %d of the SQL rules; remove sql_rules%.0w", d.Name, windows.Rules6, pipelines.ErrDefinition)
+	case d.Rules != 0 && how.lenient:
+		return max(d.Rules, stored.Rules), nil // the start of a node does not undo an upgrade
 	case d.Rules != 0:
 		return d.Rules, nil
 	}

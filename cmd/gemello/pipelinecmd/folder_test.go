@@ -66,6 +66,8 @@ func TestAFolderHasTheRulesAndTheCurrentDataOfAPipeline(t *testing.T) {
 	write("p.yaml", settings)
 	n.Expect(t, 0, "", "apply "+dir, "shuffle_partitions: 2 -> (default)", "recomputed")
 	n.Expect(t, 0, "", "pipeline reference show p r", "!A&B", "!u0026B")
+	n.Must(t, "pipeline", "upgrade", "p")
+	n.Expect(t, 3, "", "diff "+dir, "must restart: sql_rules is older")
 	write("p.sql", "SELECT COUNT(*) AS n INTO p FROM o GROUP BY TumblingWindow(hour, 1)\nSELECT n INTO o FROM p")
 	n.Expect(t, 3, "", "diff "+dir, "loss: the open windows", "!must restart")
 }
