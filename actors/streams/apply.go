@@ -64,7 +64,10 @@ func (rn *Runner) StorePipelines(ctx context.Context, a device.Audit, how How, d
 	rn.correctKeys(defs)
 	if request := resource.RequestOf(ctx); request.DryRun {
 		for i := range defs {
-			request.Effect(resource.Pipeline.Named(defs[i].Name)).Warnings = pipeline.Texts(list[i].warnings)
+			effect := request.Effect(resource.Pipeline.Named(defs[i].Name))
+			for _, text := range pipeline.Texts(list[i].warnings) {
+				effect.Warnings = append(effect.Warnings, effect.Title()+": "+text)
+			}
 		}
 		return rn.dryRun(ctx, a, how, defs)
 	}
