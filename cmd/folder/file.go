@@ -29,6 +29,9 @@ type File struct {
 	variables []variable // in the order of the text
 }
 
+// Folder returns the file's folder, which is complete only after [Load] has returned.
+func (f *File) Folder() *Folder { return f.folder }
+
 // Stem returns the name that the file's name stands for.
 func (f *File) Stem() string {
 	stem := strings.TrimSuffix(path.Base(f.path), path.Ext(f.path))

@@ -40,7 +40,7 @@ var directions = []direction{
 		why: "every core and its host build on it, whether they run SQL or not"},
 	{from: []string{"windows/rowstore"}, not: []string{"..."}, but: []string{"windows", "windows/stage"},
 		why: "every stream operator builds on it"},
-	{from: []string{"sql/fields"}, not: []string{"..."}, but: []string{"windows/...", "sql/...", "device", "internal/spelling"},
+	{from: []string{"sql/fields"}, not: []string{"..."}, but: []string{"windows/...", "sql/...", "device", "device/resource", "internal/spelling"},
 		why: "it compares a script with payloads, and its caller reads those from the log"},
 	{from: []string{"sql/payload"}, not: []string{"..."}, but: []string{"windows/...", "sql/...", "device", "internal/csvrows", "internal/jsonscan"},
 		why: "decoding is a pure function of a payload and its format"},
@@ -194,7 +194,7 @@ var libraries = []library{
 		why: "the JavaScript interpreter needs unsafe memory and is slow to compile, so it stays behind sql.Functions"},
 	{prefix: "github.com/spf13", by: []string{"cmd/..."}, tests: []string{"cmd/..."}, why: "flags are read in cmd and handed on as Options"},
 	{prefix: "github.com/oklog/run", by: []string{"hub", "cmd/..."}, tests: []string{"cmd/..."}, why: "only a node and its command compose goroutines by it"},
-	{prefix: "go.yaml.in/yaml/v3", by: []string{"hub/config", "features/dashboards/dashfile", "features/devicetypes/typefile", "cmd/..."}, tests: []string{"cmd/...", "test/deploy"}, why: "configuration, test cases, dashboards and device types are each read in one place and handed on as Options"},
+	{prefix: "go.yaml.in/yaml/v3", by: []string{"hub/config", "device/resource", "features/dashboards/dashfile", "features/devicetypes/typefile", "cmd/..."}, tests: []string{"cmd/...", "test/deploy"}, why: "configuration, test cases, dashboards and device types are each read in one place and handed on as Options"},
 }
 
 // pure are the packages that never read clocks, start goroutines or use
