@@ -32,7 +32,8 @@ func encodeNode(v reflect.Value) *yaml.Node {
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
 		name := f.Tag.Get("yaml")
-		if name == "" || f.Tag.Get("print") == "never" || (f.Tag.Get("limit") == "nonempty" && v.Field(i).Len() == 0) {
+		unset := (name == "sql_rules" || name == "grace") && v.Field(i).IsZero() // only exported files need these keys
+		if name == "" || unset || f.Tag.Get("print") == "never" || (f.Tag.Get("limit") == "nonempty" && v.Field(i).Len() == 0) {
 			continue
 		}
 		if f.Tag.Get("secret") != "" {

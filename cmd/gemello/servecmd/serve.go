@@ -229,6 +229,7 @@ func (s *server) serveNodes(ctx context.Context, cfg *config.Config, args []stri
 		return err
 	}
 	defer remove()
+	args = slices.DeleteFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--data=") }) // each node has its own
 	if cfg.Files.Dir == "" && cfg.Files.Account == "" { // A cluster accepts uploads only into a shared directory.
 		args = append(args, "--files.dir", cfg.FilesDir(cfg.Data))
 	}
