@@ -65,7 +65,7 @@ test('a rule is tried and saved, and its alarm is shown, handled and cleared', a
   await page.getByRole('img', { name: /^Raised 1 time/ }).waitFor();
   deepEqual((await hub.call('GET', 'alarm-rules')).rules, []);
   await button(page, 'Save rule').click();
-  await shows(region(page, 'Rules'), /Major\s+hot\s+temperature > 30/);
+  await shows(region(page, 'Rules'), /Major\s+hot\s+Dependencies\s+temperature > 30/);
 
   await go(page, '#/overview');
   await page.getByRole('heading', { name: 'No problems found' }).waitFor();
