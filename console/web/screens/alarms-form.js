@@ -12,7 +12,6 @@ import { pause } from '../base/state.js';
 import { LABELS, flagOf, noteOf, ruleFields } from './alarms-fields.js';
 import { notifyPart } from './alarms-notify.js';
 import { trial } from './alarms-try.js';
-import { saverOf } from './resource-edit.js';
 import { SEVERITIES, capital } from './shared-alarms.js';
 import { formField } from './shared-field.js';
 import { loadTypes } from './shared-types.js';
@@ -81,8 +80,9 @@ export function ruleForm(ctx, stored) {
     suggests: !stored && !values.remember,
   };
   const advanced = Boolean(values.timestampBy || values.clearFor || values.clearAfter);
-  const store = saverOf('alarm', stored?.name, settingsOf(start), async () =>
-    settingsOf(await get(path`alarm-rules/${start.name}`)),
+  const read = async () => settingsOf(await get(path`alarm-rules/${start.name}`));
+  const saver = import('./resource-edit.js').then((m) =>
+    m.saverOf('alarm', stored?.name, settingsOf(start), read),
   );
   let typing = new AbortController();
   const loadingTypes = loadTypes(signal);
@@ -177,6 +177,7 @@ export function ruleForm(ctx, stored) {
       state.warned = JSON.stringify(rule);
       warn(warnings);
     } else {
+      const store = await saver;
       /** @type {import('../api').AppliedAlarmRule} */
       const saved = await store('PUT', path`alarm-rules/${rule.name ?? ''}`, {
         body: rule,

@@ -18,7 +18,6 @@ import { alarmActions } from './alarms-actions.js';
 import { ruleForm } from './alarms-form.js';
 import { definition, engineProblem, followRules, heading } from './alarms-parts.js';
 import { mutedUntil, rowButton, table } from './alarms-parts.js';
-import { confirmDeletion } from './resource-edit.js';
 import { linksButton } from './resource-links.js';
 import { absence, severity } from './shared-alarms.js';
 import { coverageOf } from './shared-coverage.js';
@@ -90,6 +89,7 @@ function listSection(ctx) {
 
   /** @param {Rule} r */
   async function remove({ name, active }) {
+    const { confirmDeletion } = await import('./resource-edit.js');
     const confirmed = await confirmDeletion(path`alarm-rules/${name}`, {
       title: `Delete rule ${name}?`,
       words: `${active ? `This clears ${counted(active, 'active alarm')}.` : 'The rule has no active alarm.'} Its past events stay in the timeline.`,
