@@ -10,5 +10,6 @@ import (
 func (n *nodeServers) coreResources() []resource.Source {
 	configured, _ := ConfiguredRouting(n.cfg) // the error stops the start when the routing is applied
 	topics := resource.Source{Kind: resource.Topic, Right: users.ReadHub, List: n.topicManager().Resources}
-	return append(routeadmin.Routing{Node: n.node, Sealer: n.sealer}.Sources(&configured), topics)
+	limits := map[resource.Kind]int{resource.Route: n.cfg.Routing.MaxRoutes, resource.Enrichment: n.cfg.Routing.MaxEnrichments}
+	return append(routeadmin.Routing{Node: n.node, Sealer: n.sealer}.Sources(&configured, limits), topics)
 }

@@ -140,7 +140,7 @@ func (c *Collection[T]) Source(s Source, right users.Right) resource.Source {
 		described = values
 		return all
 	})
-	return resource.Source{Kind: c.Kind, Right: right, List: func(context.Context, users.User) ([]*resource.Resource, error) {
+	return resource.Source{Kind: c.Kind, Right: right, Limit: c.Limit, List: func(context.Context, users.User) ([]*resource.Resource, error) {
 		return slices.Collect(maps.Values(view.Get())), nil
 	}}
 }

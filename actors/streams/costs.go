@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/pipelinefile"
 )
 
@@ -52,13 +53,16 @@ func (rn *Runner) editCosts(c *change) (costs, losses []string) {
 	case c.switches && c.expired:
 		costs = append(costs, "retention has deleted records of the open windows, so the previous query finishes those windows before the new query takes over")
 	case c.switches:
-		costs = append(costs, "the open windows are recomputed from the log, and the new query takes over without a gap")
+		costs = append(costs, pipelinefile.Recomputes)
 	}
 	lost := actorLosses(&stored, &c.def)
+	if ttl := c.def.StateTTL; stored.Actors != "" && ttl != 0 && (stored.StateTTL == 0 || ttl < stored.StateTTL) {
+		lost = append(lost, "the actors lose the state of each key that is idle for longer than the new state_ttl")
+	}
 	if stored.Actors != "" && lost == nil && stored != c.def {
 		costs = append(costs, "the actors keep their state")
 	}
-	return costs, append(losses, lost...)
+	return costs, slices.Concat(losses, lost, referenceLosses(&stored, &c.def))
 }
 
 func actorLosses(stored, next *pipelines.Definition) (losses []string) {
@@ -77,8 +81,13 @@ func (rn *Runner) deletionLosses(d pipelines.Definition) []string {
 	if rn.hasWindows(&d) {
 		losses = append(losses, "the open windows are dropped")
 	}
-	for _, r := range d.References.List() {
-		if r.Topic == "" {
+	return append(losses, referenceLosses(&d, &pipelines.Definition{})...)
+}
+
+func referenceLosses(stored, next *pipelines.Definition) (losses []string) {
+	for _, r := range stored.References.List() {
+		stays := func(other pipeline.Reference) bool { return other.Topic == "" && strings.EqualFold(other.Name, r.Name) }
+		if r.Topic == "" && !slices.ContainsFunc(next.References.List(), stays) {
 			losses = append(losses, "the reference data "+r.Name+" is deleted")
 		}
 	}

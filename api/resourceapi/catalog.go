@@ -24,6 +24,17 @@ type Catalog struct {
 	Sources  []resource.Source
 	// Clustered says that a restart applies only what has changed in the configuration, or is missing in the hub.
 	Clustered bool
+	// Upgraded returns an error while a node of an earlier release runs. It is required in a cluster.
+	Upgraded func() error
+}
+
+// CheckDryRuns returns an error if a load balancer could send a dry run to a node that would make the change.
+// Clients list the resources before a dry run, so the list is refused then.
+func (h *Catalog) CheckDryRuns() error {
+	if !h.Clustered {
+		return nil
+	}
+	return h.Upgraded()
 }
 
 // Entry is a resource with its origin and links.
@@ -47,6 +58,8 @@ type List struct {
 	Resources []Entry `json:"resources"`
 	// Hidden has the kinds that the user may not see.
 	Hidden []resource.Kind `json:"hidden,omitempty"`
+	// Limits has how many resources of each kind the hub can have, or 0.
+	Limits map[resource.Kind]int `json:"limits"`
 }
 
 // Graph returns the graph of the listed resources.
@@ -91,7 +104,7 @@ func (h *Catalog) origins() map[resource.Ref]resource.Origin {
 
 // List returns the resources of some kinds that a user may see, by kind and name.
 func (h *Catalog) List(ctx context.Context, u users.User, kinds []resource.Kind) (*List, error) {
-	list := &List{Resources: []Entry{}}
+	list := &List{Resources: []Entry{}, Limits: map[resource.Kind]int{}}
 	if h.Settings == nil {
 		return list, nil
 	}
@@ -107,6 +120,7 @@ func (h *Catalog) List(ctx context.Context, u users.User, kinds []resource.Kind)
 			list.Hidden = append(list.Hidden, s.Kind)
 			continue
 		}
+		list.Limits[s.Kind] = s.Limit
 		found, err := s.List(ctx, u)
 		if err != nil {
 			return nil, fmt.Errorf("cannot list the hub's %ss: %w", s.Kind.Noun(), err)
@@ -142,6 +156,9 @@ func (h *Catalog) Routes() []rest.Route {
 }
 
 func (h *Catalog) list(ctx context.Context, c *rest.Call) error {
+	if err := h.CheckDryRuns(); err != nil {
+		return err
+	}
 	kinds := resource.Kinds()
 	if only := resource.Kind(c.R.URL.Query().Get("kind")); slices.Contains(kinds, only) {
 		kinds = []resource.Kind{only}

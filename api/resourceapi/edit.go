@@ -44,7 +44,8 @@ func requestOf(r *http.Request) (*resource.Request, error) {
 		Absent: strings.TrimSpace(r.Header.Get("If-None-Match")) == "*", DryRun: q.Get("dryRun") == "true",
 		InFolder: q.Has("folder"), Folder: q.Get("folder"),
 	}
-	if value := q.Get("dryRun"); !slices.Contains([]string{"", "true", "false"}, value) {
+	bare := slices.Contains(strings.Split(r.URL.RawQuery, "&"), "dryRun") // its sender wants no change
+	if value := q.Get("dryRun"); bare || !slices.Contains([]string{"", "true", "false"}, value) {
 		return nil, fmt.Errorf("%w: the parameter 'dryRun' must be true or false, not %.20q", device.ErrArgument, value)
 	}
 	if request.Folder != "" && topicname.Check(request.Folder) != nil {

@@ -145,14 +145,14 @@ func (x *Exported) Write(dir string, force bool) error {
 	var differing []string
 	names := slices.Sorted(maps.Keys(x.files))
 	for _, name := range names {
-		if old, err := root.ReadFile(name); err == nil && !bytes.Equal(old, x.files[name]) {
+		if old, err := root.ReadFile(name); err == nil && unixLines(old) != unixLines(x.files[name]) {
 			differing = append(differing, name)
 		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("cannot write %s: %w", filepath.Join(dir, name), reason(err))
 		}
 	}
 	if len(differing) > 0 && !force {
-		return fmt.Errorf("%s has other versions of %.300s; add --force to overwrite them, or export into a new folder", dir, strings.Join(differing, ", "))
+		return fmt.Errorf("%s has other versions of %s; add --force to overwrite them, or export into a new folder", dir, strings.Join(differing, ", "))
 	}
 	for _, name := range names {
 		if err := errors.Join(root.MkdirAll(path.Dir(name), 0o777), root.WriteFile(name, x.files[name], 0o666)); err != nil {
@@ -170,10 +170,10 @@ func (x *Exported) Write(dir string, force bool) error {
 // fitInto keeps the name of an existing folder, and the names of its files.
 func (x *Exported) fitInto(old *Folder) {
 	if old.Name != "" {
-		x.manifest.Name = old.Name
+		x.manifest.Name, x.manifest.TestVariables = old.Name, old.TestVariables
 	}
 	if old.Name == "" || !slices.Equal(old.External, x.manifest.External) {
-		x.files[manifestFile] = []byte(resource.Encode(x.manifest))
+		x.files[manifestFile] = []byte(resource.FlatYAML(x.manifest, Manifest{}))
 	}
 	for _, item := range old.Items {
 		switch usual := old.kindAt(item.File.path).fileOf(item.Name); {

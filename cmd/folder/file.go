@@ -62,8 +62,13 @@ func (f *File) Text(name string, comments textfile.Comments) (string, error) {
 		return "", err
 	}
 	text, err := textfile.TextFrom(bytes.NewReader(content), f.folder.shown(f.beside(name)), comments)
-	return strings.ReplaceAll(string(text), "\r\n", "\n"), err
+	if before, after, _ := strings.Cut("\n"+string(text), "\n<<<<<<< "); strings.Contains(after, "\n>>>>>>> ") { // a template would take them for text
+		return "", fmt.Errorf("%s:%d: the file has the markers of a merge conflict; resolve the conflict", f.folder.shown(f.beside(name)), 1+strings.Count(before, "\n"))
+	}
+	return unixLines(text), err
 }
+
+func unixLines(text []byte) string { return strings.ReplaceAll(string(text), "\r\n", "\n") }
 
 // Errorf returns an error that begins with the file and line of a setting, whose key is as [resource.Walk] names
 // it. line counts from 1 in the setting's text or in the file that the setting names, or is 0.

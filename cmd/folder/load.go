@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 
@@ -50,7 +51,7 @@ type Folder struct {
 
 var (
 	// Editors and merge tools leave such files behind.
-	backupPattern = regexp.MustCompile(`(?i)^[.#~]|~$|\.(bak|orig|rej|old|save|swp|tmp)$|^(node_modules|__MACOSX)$`)
+	backupPattern = regexp.MustCompile(`(?i)^[.#~]|~$|\.(bak|orig|rej|old|save|swp|tmp)$|(?-i:_(BASE|LOCAL|REMOTE|BACKUP)_\d+\.)|^(node_modules|__MACOSX)$`)
 	yamlPattern   = regexp.MustCompile(`(?i)\.ya?ml$`)
 	casePattern   = regexp.MustCompile(`(?i)(^|\.)case\.ya?ml$|^testConfig\.json$`)
 )
@@ -59,27 +60,7 @@ var (
 func Load(o Options) *Folder {
 	f := &Folder{Options: o, values: map[string]string{}, used: map[string]bool{}, unloaded: map[resource.Kind]bool{}}
 	f.fail(f.loadManifest())
-	var others []string
-	f.fail(fs.WalkDir(o.FS, ".", func(name string, d fs.DirEntry, err error) error {
-		ignored := name != "." && backupPattern.MatchString(path.Base(name))
-		switch kind := f.kindAt(name); {
-		case err != nil:
-			return fmt.Errorf("cannot read %s: %w", f.shown(name), reason(err))
-		case ignored && d.IsDir():
-			return fs.SkipDir
-		case ignored || d.IsDir():
-		case casePattern.MatchString(d.Name()):
-			f.Cases = append(f.Cases, name)
-		case kind != nil && yamlPattern.MatchString(name):
-			f.loadItem(kind, name)
-		case d.Type() == fs.ModeSymlink && path.Ext(name) == "" && f.kindAt(name+"/") != nil:
-			f.fail(fmt.Errorf("%s is a symbolic link; replace the link with a directory", f.shown(name)))
-		default:
-			others = append(others, name)
-		}
-		return nil
-	}))
-	for _, name := range others {
+	for _, name := range f.walk(".") {
 		if !f.used[name] {
 			f.skip(name)
 		}
@@ -88,6 +69,33 @@ func Load(o Options) *Folder {
 		f.fail(fmt.Errorf("%s has neither %s nor any resource; check the path, or create the folder with gemello export", o.Dir, manifestFile))
 	}
 	return f
+}
+
+// walk loads the resources below a directory, and returns the other files.
+func (f *Folder) walk(dir string) (others []string) {
+	f.fail(fs.WalkDir(f.FS, dir, func(name string, d fs.DirEntry, err error) error {
+		ignored := name != "." && backupPattern.MatchString(path.Base(name))
+		switch kind := f.kindAt(name); {
+		case err != nil:
+			return fmt.Errorf("cannot read %s: %w", f.shown(name), reason(err))
+		case ignored && d.IsDir():
+			f.skipBackup(name)
+			return fs.SkipDir
+		case ignored || d.IsDir():
+		case casePattern.MatchString(d.Name()):
+			f.Cases = append(f.Cases, name)
+		case kind != nil && yamlPattern.MatchString(name):
+			f.loadItem(kind, name)
+		case d.Type() == fs.ModeSymlink && slices.ContainsFunc(f.Kinds, func(k Kind) bool { return k.Dir == name }):
+			others = append(others, f.walk(name)...) // Kubernetes mounts a ConfigMap that way
+		case d.Type() == fs.ModeSymlink && path.Ext(name) == "" && f.kindAt(name+"/") != nil:
+			f.fail(fmt.Errorf("%s is a symbolic link; replace the link with a directory", f.shown(name)))
+		default:
+			others = append(others, name)
+		}
+		return nil
+	}))
+	return others
 }
 
 func (f *Folder) fail(err error) {
@@ -121,6 +129,17 @@ func (f *Folder) skip(name string) {
 	case yamlPattern.MatchString(name), nearlyYAML && f.kindAt(name) != nil:
 		f.skipped = append(f.skipped, name)
 		f.Warnings = append(f.Warnings, f.shown(name)+" is ignored, because a resource must be a .yaml file in a directory such as pipelines or alarms")
+	case f.kindAt(name) != nil && !slices.Contains([]string{".sql", ".js", ".csv", ".md"}, extension):
+		f.skipped = append(f.skipped, name) // without a warning, because a test case may name the file
+	}
+}
+
+// skipBackup notes the files of a directory such as alarms.bak if the original directory is gone.
+func (f *Folder) skipBackup(dir string) {
+	original, _, _ := strings.Cut(strings.Trim(dir, ".#~"), ".")
+	if _, err := fs.Stat(f.FS, original); err != nil && f.kindAt(original+"/") != nil {
+		files, _ := fs.Glob(f.FS, dir+"/*") // a name that is no pattern matches nothing
+		f.skipped = append(f.skipped, files...)
 	}
 }
 
@@ -229,6 +248,9 @@ func (k *Kind) loadWith(file File, values map[string]string) (*Item, error) {
 	item, err := k.Load(&file)
 	if item != nil {
 		item.File = &file
+	}
+	if item != nil && item.Uses != nil {
+		item.Uses = sync.OnceValue(item.Uses)
 	}
 	return item, err
 }

@@ -20,7 +20,9 @@ type Manifest struct {
 	// Name marks the resources that the folder applies. It is empty if the folder has no hub.yaml.
 	Name string `yaml:"name"`
 	// External lists what the folder reads but does not define, such as field/battery or sink/pager.
-	External []string `yaml:"external,omitempty"`
+	External []string `yaml:"external"`
+	// TestVariables has entries NAME=VALUE, so that test cases give the same result in each stage.
+	TestVariables []string `yaml:"test_variables" split:"never"`
 }
 
 func (f *Folder) loadManifest() error {
@@ -32,20 +34,32 @@ func (f *Folder) loadManifest() error {
 		if err != nil {
 			return err
 		}
-		var read struct { // the configuration's decoder takes no options in its tags
-			Name     string   `yaml:"name"`
-			External []string `yaml:"external"`
-		}
-		if err := config.DecodeLeafOrStruct(file.Name, "", file.Root, reflect.ValueOf(&read).Elem(), map[string]string{}); err != nil {
+		if err := config.DecodeLeafOrStruct(file.Name, "", file.Root, reflect.ValueOf(&f.Manifest).Elem(), map[string]string{}); err != nil {
 			return err
 		}
-		f.Manifest = Manifest(read)
 		if topicname.Check(f.Name) != nil {
 			return file.Errorf("name", 0, "the folder needs a name of %s", topicname.Allowed)
 		}
 		break
 	}
 	return nil
+}
+
+// ForTests returns the folder as its test cases see it.
+func (f *Folder) ForTests() *Folder {
+	if len(f.TestVariables) == 0 {
+		return f
+	}
+	o := f.Options
+	o.LookupEnv = func(name string) (string, bool) {
+		for _, entry := range f.TestVariables {
+			if value, ok := strings.CutPrefix(VariablePrefix+entry, name+"="); ok {
+				return value, true
+			}
+		}
+		return f.LookupEnv(name)
+	}
+	return Load(o)
 }
 
 // externalID returns the entry of [Manifest.External] for a read, or "" if every hub provides what is read.

@@ -1,12 +1,12 @@
 package folder
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
-	"path"
 	"slices"
 	"strings"
 
@@ -100,6 +100,7 @@ func NewPlan(ctx context.Context, c *client.Client, f *Folder, prune bool) (*Pla
 		p.follow(s, before, after)
 		p.hideValues(s)
 	}
+	p.checkLimits(hub)
 	return p, nil
 }
 
@@ -119,6 +120,9 @@ func (p *Plan) call(ctx context.Context, s *Step, dryRun bool) (resource.Effect,
 	}
 	if client.StatusOf(err) == http.StatusPreconditionFailed {
 		err = fmt.Errorf("somebody else has changed the %s while this command ran; see the change with gemello diff", s.Title())
+	}
+	if s.Kind == resource.MQTTRule && call.Effect.Result == resource.Created { // its name is a hash, which tells a reviewer nothing
+		call.Effect.Changes = resource.Compare(&resource.Resource{}, s.item.Resource)
 	}
 	return call.Effect, err
 }
@@ -149,39 +153,23 @@ func (s *Step) compareLocally() {
 		s.Result = resource.Deleted
 	case s.current == nil:
 		s.Result = resource.Created
-	case s.current.Problem != "":
+	case s.current.YAML == "":
 		s.Result = resource.Unchanged
 		s.Warnings = []string{fmt.Sprintf("the %s was not compared: %s", s.Title(), s.current.Problem)}
 	default:
-		s.Result, s.Changes = resource.Unchanged, resource.Compare(&s.current.Resource, s.item.Resource)
+		s.Result = resource.Unchanged
+		s.Changes = slices.DeleteFunc(resource.Compare(&s.current.Resource, s.item.Resource), func(c resource.Change) bool {
+			return s.current.Problem != "" && strings.Contains(s.current.YAML, resource.Variable(s.Ref, strings.TrimSuffix(c.Key, "_file")))
+		})
 		if len(s.Changes) > 0 {
 			s.Result = resource.Updated
-			s.Costs = []string{"your role cannot make this change, so the hub has not said what it would cost"}
-		} else if len(s.item.Secrets) > 0 {
-			s.Warnings = []string{fmt.Sprintf("the secrets of the %s were not compared, because only an admin can change them", s.Title())}
+		}
+		if len(s.item.Secrets) > 0 || s.current.Problem != "" {
+			s.Warnings = []string{fmt.Sprintf("the %s was only partly compared: %s", s.Title(), cmp.Or(s.current.Problem, "only an admin can compare its secrets"))}
 		}
 	}
-}
-
-// follow finds what a step breaks once all steps are made. It also makes the checks that the hub leaves out of a
-// dry run; see [resource.Request.Planning].
-func (p *Plan) follow(s *Step, before, after resource.Graph) {
-	if s.Result == resource.Updated || s.Result == resource.Deleted {
-		s.Breaks = before.Breaks(s.Ref, after)
-	}
-	if s.Result == resource.Deleted {
-		kept := maps.Clone(after)
-		kept[s.Ref] = resource.Uses{}
-		for _, use := range kept.UsedBy(s.Ref) {
-			p.folder.fail(fmt.Errorf("cannot prune the %s, because %s; restore its file, or change the %s", s.Title(), use, use.By.Kind.Noun()))
-		}
-	} else if s.item != nil && s.Result != resource.Unchanged {
-		for _, read := range after.Missing(s.Ref) {
-			needed := read.Kind == resource.Sink || read.Kind == resource.Webhook || s.Kind == resource.Sink // other readers can wait
-			if needed && read.Field == "" && externalID(read) != "" {
-				p.folder.fail(s.item.File.Errorf(read.Key, 0, "%s, which neither the folder nor the hub has; create it first", resource.Use{By: s.Ref, Link: read}))
-			}
-		}
+	if s.Result != resource.Unchanged {
+		s.Costs = []string{"the hub would refuse this change from you, so its cost is unknown: " + s.denied.Error()}
 	}
 }
 
@@ -208,36 +196,6 @@ func (p *Plan) hideValues(s *Step) {
 	}
 }
 
-// Refusals returns why the plan must not be applied. allowLoss has the IDs of the resources that may lose data.
-func (p *Plan) Refusals(allowLoss []string) (refusals []error) {
-	for _, s := range p.Steps {
-		if s.denied != nil && s.Result != resource.Unchanged {
-			refusals = append(refusals, fmt.Errorf("you cannot change the %s: %w", s.Title(), s.denied))
-		}
-		if len(s.Losses) > 0 && !slices.Contains(allowLoss, s.ID()) {
-			refusals = append(refusals, fmt.Errorf("%s: %s; to accept this, add --allow-loss %s", s.Title(), strings.Join(s.Losses, "; "), s.ID()))
-		}
-		if name := p.folder.misplaced(s.Name); s.item == nil && name != "" {
-			refusals = append(refusals, fmt.Errorf("the %s is not pruned, because the ignored file %s seems to define it; move, rename or delete the file", s.Title(), name))
-		}
-	}
-	return refusals
-}
-
-// misplaced returns an ignored file that has the name of a resource in its own name or in its text, or "".
-func (f *Folder) misplaced(resourceName string) string {
-	for _, name := range f.skipped {
-		var content struct{ Name string }
-		if file, err := f.parse(name); err == nil {
-			_ = file.Root.Decode(&content) // a file of another form has no name
-		}
-		if content.Name == resourceName || strings.HasPrefix(path.Base(name)+".", resource.FileName(resourceName)+".") {
-			return f.shown(name)
-		}
-	}
-	return ""
-}
-
 // Apply makes the steps in their order, and calls done after each. It stops at the first failure.
 func (p *Plan) Apply(ctx context.Context, done func(*Step)) error {
 	for _, s := range p.Steps {
@@ -247,6 +205,9 @@ func (p *Plan) Apply(ctx context.Context, done func(*Step)) error {
 				return fmt.Errorf("stopped at the %s: %w; the earlier changes are made, and the next gemello apply continues here", s.Title(), err)
 			}
 			effect.Breaks = s.Breaks
+			if len(s.Losses) > len(effect.Losses) { // the plan knows what the other steps add
+				effect.Costs, effect.Losses = s.Costs, s.Losses
+			}
 			s.Effect = effect
 			p.hideValues(s)
 		}

@@ -128,9 +128,9 @@ func formsOf(value string) []string {
 			forms = append(forms, text[:n])
 		}
 	}
-	if u, err := url.Parse(value); err == nil && u.Host != "" {
+	if u, err := url.Parse(value); err == nil { // the name in webhook:NAME is Opaque
 		password, _ := u.User.Password()
-		forms = append(forms, u.Host, u.Hostname(), u.Host+u.Path, password)
+		forms = append(forms, u.Host, u.Hostname(), u.Host+u.Path, u.Opaque, password)
 	}
 	return forms
 }
@@ -142,7 +142,7 @@ func standsAt(message string, at int, value string) bool {
 		return false
 	}
 	end := at + len(value)
-	begins := at == 0 || strings.IndexByte(" \"'([=", message[at-1]) >= 0
+	begins := at == 0 || strings.IndexByte(" \"'([=/", message[at-1]) >= 0
 	ends := end == len(message) || strings.IndexByte(" \"')],;:\n", message[end]) >= 0
 	return len(value) >= 12 || (begins && ends) || (len(value) >= 6 && ends)
 }

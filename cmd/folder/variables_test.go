@@ -36,6 +36,7 @@ func FuzzAValueKeepsStructureAndLines(f *testing.F) {
 func TestHide(t *testing.T) {
 	f := Folder{values: map[string]string{"N": "8", "DB": "postgres://u:hunter22@db.example:5432/bills"}}
 	for message, want := range map[string]string{
+		"list topic/8 under":                     "list topic/${N} under",
 		"t8.yaml:8: it has 8 partitions":         "t8.yaml:8: it has ${N} partitions",
 		`invalid "postgres://u:hunter22@d"`:      `invalid "${DB}"`,
 		"lookup db.example: no host; hunter22":   "lookup ${DB}: no host; ${DB}",

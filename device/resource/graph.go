@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Graph says what each resource of a hub or a folder reads and provides.
@@ -106,9 +107,8 @@ func (g Graph) Breaks(provider Ref, after Graph) (sentences []string) {
 			add(u, ending)
 		case u.Field == AnyField:
 			for _, provided := range g[provider].Provides {
-				u.Field = provided.Field
-				if g.loses(provider, u.Link, after) {
-					add(u, ending)
+				if provided.Field != "" && g.loses(provider, Link{Ref: u.Ref, Field: provided.Field, Devices: u.Devices}, after) {
+					add(u, ", and may need "+strings.ReplaceAll(provided.Field, AnyField, "some")+ending)
 				}
 			}
 		case g.loses(provider, u.Link, after):
@@ -132,18 +132,46 @@ func (g Graph) loses(provider Ref, read Link, after Graph) bool {
 	return !slices.ContainsFunc(after.Providers(read), func(other Ref) bool { return other != read.Ref && !g.provides(other, read) })
 }
 
-// Missing returns the reads of a resource that nothing provides. A field counts only if the graph knows other
-// fields of the same devices or topic.
+// Missing returns the [Graph.Source] of each read of a resource that nothing provides.
 func (g Graph) Missing(reader Ref) (missing []Link) {
 	for _, read := range g[reader].Reads {
-		if len(g.Providers(read)) > 0 {
-			continue
-		}
-		if read.Field == "" || len(g.Providers(Link{Ref: read.Ref, Field: AnyField, Devices: read.Devices})) > 0 {
+		read = g.Source(read)
+		if offered, known := g.offers(read); known && len(offered) == 0 {
 			missing = append(missing, read)
 		}
 	}
 	return missing
+}
+
+// Source follows a read through the topics that only copy its field.
+func (g Graph) Source(read Link) Link {
+	for range g { // pipelines may form a circle
+		offered, _ := g.offers(read)
+		if len(offered) != 1 || offered[0].Copies == "" {
+			break
+		}
+		read.Name = offered[0].Copies
+	}
+	return read
+}
+
+// offers returns the provided links that serve a read. known is false for a field if the graph has no fields of
+// the same devices or topic. A reader that has the very condition of a type gets nothing from other types.
+func (g Graph) offers(read Link) (offered []Link, known bool) {
+	if _, exists := g[read.Ref]; exists && read.Field == "" {
+		return []Link{{Ref: read.Ref}}, true
+	}
+	anyField, exact := Link{Ref: read.Ref, Field: AnyField, Devices: read.Devices}, false
+	for _, uses := range g {
+		for _, l := range uses.Provides {
+			known = known || l.serves(anyField)
+			exact = exact || (l.Ref == read.Ref && l.Devices != "" && l.Devices == read.Devices)
+			if l.serves(read) {
+				offered = append(offered, l)
+			}
+		}
+	}
+	return slices.DeleteFunc(offered, func(l Link) bool { return exact && l.Devices != read.Devices }), known || read.Field == ""
 }
 
 // Order returns all resources, each after those that it reads. A cycle is cut where it is first met.

@@ -28,6 +28,8 @@ type Link struct {
 	Field string `json:"field,omitempty"`
 	// Devices is a condition over twins, if the link concerns only some devices.
 	Devices string `json:"devices,omitempty"`
+	// Copies is the topic whose fields a provided [AnyField] stands for, as after SELECT *.
+	Copies string `json:"copies,omitempty"`
 	// Part names the part of the resource that has the link, such as `panel "Power"`.
 	Part string `json:"part,omitempty"`
 	// Key is the setting that has the link, as [Walk] names it. Line counts from 1 in the setting's text, or is 0.

@@ -109,6 +109,8 @@ type Source struct {
 	Right users.Right
 	// List returns what a user with that right may see. The node's settings are up to date.
 	List func(context.Context, users.User) ([]*Resource, error)
+	// Limit is how many resources of the kind a hub can have, or 0.
+	Limit int
 	// Configured has the names of the resources in this node's configuration.
 	Configured []string
 }

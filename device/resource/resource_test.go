@@ -34,7 +34,7 @@ func TestBreaks(t *testing.T) {
 		}},
 		"a lost topic is named once": {means, nil, []string{"the sink archive reads the topic means, which the pipeline means no longer provides"}},
 		"a lost column": {means, Graph{means: {Provides: []Link{link("means", ""), link("means", "average")}}}, []string{
-			"the sink archive reads the field mean of the topic means, which the pipeline means no longer provides",
+			"the sink archive reads all fields of the topic means, and may need mean, which the pipeline means no longer provides",
 		}},
 		"a renamed provider":     {means, Graph{Pipeline.Named("averages"): before[means]}, nil},
 		"a reader that has gone": {probe, Graph{means: {Provides: rows}}, nil},

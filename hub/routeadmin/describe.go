@@ -27,7 +27,7 @@ func DefaultSwitches() Switches { return Switches{SwitchesName, "on", "off", "of
 
 // Describe returns the resource of the switches.
 func (s Switches) Describe() *resource.Resource {
-	return &resource.Resource{Ref: resource.Routing.Named(SwitchesName), YAML: config.FlatYAML(s, DefaultSwitches())}
+	return &resource.Resource{Ref: resource.Routing.Named(SwitchesName), YAML: resource.FlatYAML(s, DefaultSwitches())}
 }
 
 // WebhookFile is a webhook in a folder.
@@ -48,7 +48,7 @@ func DescribeWebhook(name, address, authorization string) *resource.Resource {
 	if authorization != "" {
 		f.Authorization, secrets["authorization"] = resource.Variable(ref, "authorization"), authorization
 	}
-	return &resource.Resource{Ref: ref, YAML: config.FlatYAML(f, WebhookFile{}), Secrets: secrets}
+	return &resource.Resource{Ref: ref, YAML: resource.FlatYAML(f, WebhookFile{}), Secrets: secrets}
 }
 
 // DefaultRoute returns the settings that the file of a route may leave out.
@@ -59,12 +59,12 @@ func DefaultRoute() config.RouteConfig {
 // DescribeRoute returns the resource of a route of a canonical routing.
 func DescribeRoute(r devices.Route) *resource.Resource {
 	f := config.RouteConfig{Name: r.Name, Source: r.Source, Condition: r.Condition, Endpoints: r.Endpoints, Enabled: !r.Disabled}
-	return withEndpoints(refOf(resource.Route, r.Name), config.FlatYAML(f, DefaultRoute()), r.Endpoints)
+	return withEndpoints(refOf(resource.Route, r.Name), resource.FlatYAML(f, DefaultRoute()), r.Endpoints)
 }
 
 // DescribeEnrichment returns the resource of an enrichment.
 func DescribeEnrichment(e devices.Enrichment) *resource.Resource {
-	return withEndpoints(refOf(resource.Enrichment, e.Key), config.FlatYAML(config.EnrichmentConfig(e), config.EnrichmentConfig{}), e.Endpoints)
+	return withEndpoints(refOf(resource.Enrichment, e.Key), resource.FlatYAML(config.EnrichmentConfig(e), config.EnrichmentConfig{}), e.Endpoints)
 }
 
 // refOf uses lower case for the names that compare without case. A folder would otherwise apply a route

@@ -49,7 +49,7 @@ func (a Routing) resourcesOf(r devices.Routing) map[resource.Ref]*resource.Resou
 }
 
 // Sources lists the four kinds of the routing. configured is the routing of the node's configuration.
-func (a Routing) Sources(configured *api.RoutingChange) (sources []resource.Source) {
+func (a Routing) Sources(configured *api.RoutingChange, limits map[resource.Kind]int) (sources []resource.Source) {
 	names := map[resource.Kind][]string{}
 	for _, ref := range refsOf(configured) {
 		names[ref.Kind] = append(names[ref.Kind], ref.Name)
@@ -60,7 +60,7 @@ func (a Routing) Sources(configured *api.RoutingChange) (sources []resource.Sour
 			all := slices.Collect(maps.Values(a.resourcesOf(stored)))
 			return slices.DeleteFunc(all, func(r *resource.Resource) bool { return r.Kind != kind }), err
 		}
-		sources = append(sources, resource.Source{Kind: kind, Right: users.ReadHub, List: list, Configured: names[kind]})
+		sources = append(sources, resource.Source{Kind: kind, Right: users.ReadHub, List: list, Limit: limits[kind], Configured: names[kind]})
 	}
 	return sources
 }

@@ -124,6 +124,12 @@ func (m *Manager) Set(ctx context.Context, topic string, c topicapi.Change, by d
 	if err == nil && c.History > 0 {
 		err = m.Log.CheckRead(ctx, topic)
 	}
+	if err == nil && request.DryRun && c.Partitions > d.Partitions {
+		err = m.Log.CheckGrow(ctx, topic)
+	}
+	if err == nil && request.DryRun && (c.Retention != 0 || c.Bytes != 0) {
+		err = m.Log.CheckConfigure(ctx, topic)
+	}
 	if err != nil {
 		return err
 	}
@@ -242,6 +248,11 @@ func (m *Manager) Delete(ctx context.Context, topic string, force bool, by devic
 		}
 		if hasHistory && !request.InFolder { // a folder asks for consent to the loss
 			return fmt.Errorf("%w: topic %s has a history, which would be deleted too; to delete both, add --force", rest.ErrConflict, topic)
+		}
+	}
+	if request.DryRun {
+		if err := m.Log.CheckDelete(ctx, topic); err != nil {
+			return err
 		}
 	}
 	old, loss := cmp.Or(d.Resource, Describe(topic, defaults())), "all records of the topic are deleted"

@@ -11,7 +11,6 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/device/resource"
-	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/bytesize"
 	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/internal/users"
@@ -50,7 +49,7 @@ func Describe(topic string, s topicapi.Change) *resource.Resource {
 	if s.History > 0 {
 		f.History = duration.Format(s.History)
 	}
-	text := config.FlatYAML(f, File{})
+	text := resource.FlatYAML(f, File{})
 	r := &resource.Resource{Ref: resource.Topic.Named(topic), YAML: text, ETag: resource.Sum([]byte(text))}
 	if _, err := f.Settings().Parse(); err != nil { // Kafka clients have other limits
 		r.Problem = err.Error()

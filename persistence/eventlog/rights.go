@@ -52,6 +52,16 @@ func (l *Log) CheckConfigure(ctx context.Context, topic string) error {
 	return l.checkRight(ctx, topic, "AlterConfigs", kmsg.ACLOperationAlterConfigs)
 }
 
+// CheckGrow is like [Log.CheckRead] for adding partitions.
+func (l *Log) CheckGrow(ctx context.Context, topic string) error {
+	return l.checkRight(ctx, topic, "Alter", kmsg.ACLOperationAlter)
+}
+
+// CheckDelete is like [Log.CheckRead] for deleting the topic.
+func (l *Log) CheckDelete(ctx context.Context, topic string) error {
+	return l.checkRight(ctx, topic, "Delete", kmsg.ACLOperationDelete)
+}
+
 func (l *Log) checkRight(ctx context.Context, topic, name string, operation kmsg.ACLOperation) error {
 	if !l.Remote() {
 		return nil

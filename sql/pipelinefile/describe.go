@@ -17,6 +17,9 @@ import (
 // NeedsRestart begins the loss by which the dry run of a folder says that only a restart can make an edit.
 const NeedsRestart = "the pipeline must restart: "
 
+// Recomputes is the cost of an edit whose new query reads the records of the open windows again.
+const Recomputes = "the open windows are recomputed from the log, and the new query takes over without a gap"
+
 var (
 	windowsLineEnd = regexp.MustCompile(`\r+\n`)
 	// The name of a function has no dot, so its file is none of these.

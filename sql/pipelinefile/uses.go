@@ -1,6 +1,7 @@
 package pipelinefile
 
 import (
+	"regexp"
 	"slices"
 
 	"github.com/gemello/gemello/device/resource"
@@ -26,11 +27,25 @@ func Uses(d *pipeline.Definition, queries []*sql.Query) (uses resource.Uses) {
 			names = append(names, column.Name)
 		}
 		if !q.HasFixedColumns() {
-			names = append(names, resource.AnyField)
+			uses.Provides = append(uses.Provides, resource.Link{Ref: resource.Topic.Named(q.Into), Field: resource.AnyField, Copies: copiedSource(d, q)})
 		}
 		for _, name := range names {
 			uses.Provides = append(uses.Provides, resource.Link{Ref: resource.Topic.Named(q.Into), Field: name})
 		}
 	}
 	return uses
+}
+
+// qualifiedStar matches x.*, which may stand for the members of a record.
+var qualifiedStar = regexp.MustCompile(`\.\s*\*`)
+
+// copiedSource returns the topic whose fields the star of a query stands for, or "" if that is not certain.
+func copiedSource(d *pipeline.Definition, q *sql.Query) string {
+	switch {
+	case q.Input != nil, q.Operator != nil, d.Format != pipeline.JSON, d.References != "", qualifiedStar.MatchString(d.Query):
+		return ""
+	case q.FromDevices:
+		return resource.Devices
+	}
+	return q.Source
 }

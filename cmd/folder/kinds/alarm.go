@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"reflect"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -51,7 +52,10 @@ func loadAlarm(f *folder.File) (*folder.Item, error) {
 		err := call.Send(ctx, http.MethodPut, "/alarm-rules/"+rule.Name, nil, &rule, &out)
 		if !call.DryRun { // until then, the hub may lack the rule's topic and types
 			for _, warning := range out.Warnings {
-				call.Effect.Warnings = append(call.Effect.Warnings, item.Title()+": "+warning)
+				if !strings.Contains(warning, item.Title()) {
+					warning = item.Title() + ": " + warning
+				}
+				call.Effect.Warnings = append(call.Effect.Warnings, warning)
 			}
 		}
 		return err

@@ -51,7 +51,7 @@ func loadDashboard(f *folder.File) (*folder.Item, error) {
 		}
 	}
 	return &folder.Item{Resource: r, Definition: d, Put: func(ctx context.Context, call *folder.Call) error {
-		err := putAndWarn(ctx, call, "/dashboards/"+d.Name, d)
+		err := sender(http.MethodPut, "/dashboards/"+d.Name, d)(ctx, call)
 		for i := 0; err == nil && i < len(r.Files); i++ {
 			err = putPicture(ctx, call, r.Files[i], pictures[catalog.PictureName(r.Files[i])])
 		}

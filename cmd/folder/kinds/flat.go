@@ -59,12 +59,17 @@ func firstMentioned(root *yaml.Node, message string) (found string) {
 
 // sentItem returns an item that one request applies.
 func sentItem(r *resource.Resource, method, path string, body any) *folder.Item {
-	return &folder.Item{Resource: r, Put: func(ctx context.Context, call *folder.Call) error {
+	return &folder.Item{Resource: r, Put: sender(method, path, body)}
+}
+
+// sender returns a [folder.Item.Put] of one request. If the resource changes, the effect gets the response's warnings.
+func sender(method, path string, body any) func(context.Context, *folder.Call) error {
+	return func(ctx context.Context, call *folder.Call) error {
 		var response struct{ Warnings []string }
 		err := call.Send(ctx, method, path, nil, body, &response)
 		if call.Effect.Result != resource.Unchanged {
 			call.Effect.Warnings = append(call.Effect.Warnings, response.Warnings...)
 		}
 		return err
-	}}
+	}
 }

@@ -4,18 +4,22 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/api/topicapi"
 	"github.com/gemello/gemello/cmd/folder"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/topicadmin"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/pipelinefile"
@@ -46,7 +50,31 @@ func loadPipeline(f *folder.File) (*folder.Item, error) {
 	}
 	r := pipelinefile.Describe(d, func(r pipeline.Reference) string { return pipelinefile.AsSent(r.Rows).Digest() })
 	r.Uses = func() resource.Uses { return pipelinefile.Uses(&d, queries) }
-	return &folder.Item{Resource: r, Definition: &d, Put: func(ctx context.Context, call *folder.Call) error { return putPipeline(ctx, call, &d) }}, nil
+	return &folder.Item{Resource: r, Definition: &d, Put: func(ctx context.Context, call *folder.Call) error {
+		if err := putPipeline(ctx, call, &d); err != nil || d.Repair == 0 || call.Effect.Result == resource.Unchanged {
+			return err
+		}
+		return checkRepairTopics(f.Folder(), r.Uses(), d.Repair.Duration(), &call.Effect)
+	}}, nil
+}
+
+// checkRepairTopics compares the setting repair with the files of a pipeline's topics, which the hub's dry run does
+// not know yet.
+func checkRepairTopics(f *folder.Folder, uses resource.Uses, repair time.Duration, e *resource.Effect) error {
+	for _, link := range slices.Concat(uses.Reads, uses.Provides) {
+		item := f.Find(link.Ref)
+		if item == nil || link.Field != "" {
+			continue
+		}
+		switch kept, _ := item.Definition.(*topicadmin.File).Settings().Parse(); { // the file has been checked
+		case kept.Retention == topicapi.Forever || max(kept.Retention, kept.History) >= repair:
+		case kept.Retention > 0 || kept.Compacted:
+			return item.File.Errorf("retention", 0, "the %s repairs further back than this topic keeps its records; raise the retention, or lower repair", e.Title())
+		default:
+			e.Warnings = append(e.Warnings, fmt.Sprintf("%s has no retention, and the log's default may be too short for the repairs of the %s; add one, such as 400d", item.File.Name, e.Title()))
+		}
+	}
+	return nil
 }
 
 func compilePipeline(f *folder.File, d *pipeline.Definition) ([]*sql.Query, error) {

@@ -1,7 +1,6 @@
 package kinds
 
 import (
-	"context"
 	"net/http"
 
 	"github.com/gemello/gemello/cmd/folder"
@@ -33,16 +32,6 @@ func loadType(f *folder.File) (*folder.Item, error) {
 		return item, err // a field that is only half renamed still breaks its readers
 	}
 	item.Definition = t
-	item.Put = func(ctx context.Context, call *folder.Call) error { return putAndWarn(ctx, call, "/types/"+t.Name, t) }
+	item.Put = sender(http.MethodPut, "/types/"+t.Name, t)
 	return item, nil
-}
-
-// putAndWarn stores a resource. If the resource changes, the effect gets the warnings of the response.
-func putAndWarn(ctx context.Context, call *folder.Call, path string, body any) error {
-	var response struct{ Warnings []string }
-	err := call.Send(ctx, http.MethodPut, path, nil, body, &response)
-	if call.Effect.Result != resource.Unchanged {
-		call.Effect.Warnings = append(call.Effect.Warnings, response.Warnings...)
-	}
-	return err
 }

@@ -113,6 +113,8 @@ func TestPruneDeletesOnlyWhatTheFolderHasApplied(t *testing.T) {
 		{1, map[string]string{"hub.yaml": name, "alarms/a.yaml": rule, "Alarm/b.yaml": rule}, "did you mean alarms?"},
 		{1, map[string]string{"hub.yaml": name, "alarms/a.yaml": rule, "alerting/b.yaml": rule}, "seems to define it"},
 		{1, map[string]string{"hub.yaml": name, "alarms/a.yaml": rule, "alarms/b.yaml.txt": rule}, "seems to define it"},
+		{1, map[string]string{"hub.yaml": name, "alarms/a.yaml": rule, "alarms/b.json": rule}, "seems to define it"},
+		{1, map[string]string{"hub.yaml": name, "topics/kept.yaml": "retention: 1d", "alarms.bak/b.yaml": rule}, "seems to define it"},
 		{1, map[string]string{"hub.yaml": name, "alarms/a.yaml": rule, "alarms/b.yaml": ""}, "the file is empty"},
 	} {
 		wantParts(t, h.want(c.code, "apply", write(t, c.files), "--prune", "--allow-loss", "topic/kept"), c.want)
@@ -167,4 +169,43 @@ func TestExportOverwritesOnlyWithForceAndFollowsNoLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantParts(t, h.want(1, "export", linked, "--force"), "outside the folder")
+}
+
+func TestApplyRefusesBeforeItChangesAnything(t *testing.T) {
+	slow(t)
+	h := startHub(t)
+	files := everyKind()
+	files["pipelines/count.js"] = "function onMessage(self) { self.state = {n: 1}; }"
+	files["pipelines/count.yaml"] = "query: SELECT * INTO counted FROM actor.count(devices PARTITION BY deviceId)\nfunctions: {count: count.js}\n"
+	h.want(0, "apply", write(t, files))
+	before := h.export()
+	files["pipelines/count.yaml"] += "state_ttl: 1h"
+	files["pipelines/sites.yaml"] = "query: SELECT heat INTO sited FROM devices"
+	wantParts(t, h.want(1, "apply", write(t, files)), "new state_ttl; to accept this", "the reference data sites is deleted")
+	renamed := everyKind()
+	for name, text := range renamed {
+		renamed[name] = strings.ReplaceAll(text, "heat", "warmth")
+	}
+	wantParts(t, h.want(1, "apply", write(t, renamed)), "lack the field warmth of devices", "--allow-loss pipeline/means")
+	many := everyKind()
+	for i := range 10 {
+		many[fmt.Sprintf("routes/enrichments/e%d.yaml", i)] = "value: x\nendpoints: [events]"
+	}
+	wantParts(t, h.want(1, "apply", write(t, many)), "11 enrichments, but its limit is 10")
+	files["topics/daily.yaml"] = "retention: 1d"
+	files["pipelines/daily.yaml"] = "repair: 3d\nquery: SELECT COUNT(*) AS n INTO daily FROM devices TIMESTAMP BY $time GROUP BY TumblingWindow(hour, 1)"
+	wantParts(t, h.want(1, "apply", write(t, files)), "daily.yaml:1: the pipeline daily repairs further back")
+	wantEqual(t, h.export(), before)
+}
+
+func TestAViewerComparesASinkWithoutItsTemplate(t *testing.T) {
+	slow(t)
+	h := startHub(t)
+	files := everyKind()
+	h.want(0, "apply", write(t, files))
+	_, viewer := h.CreateUser(t, "review", "--role", "viewer")
+	diff := []string{"diff", "--admin", h.Info.Admin, "--token-file", viewer}
+	wantParts(t, h.want(0, append(diff, write(t, files))...), "the sink pager was only partly compared")
+	files["sinks/pager.yaml"] += "from: start"
+	wantParts(t, h.want(3, append(diff, write(t, files))...), "from: (default) -> start")
 }

@@ -24,7 +24,12 @@ import (
 // runCases runs the test cases of a folder, and returns how many have passed. It prints the differences to w, and
 // adds an error to the folder for each case that fails.
 func runCases(ctx context.Context, f *folder.Folder, w io.Writer) (passed int) {
-	tested := testedParts(f)
+	fixed := f.ForTests()
+	if len(fixed.Errors) > 0 {
+		f.Errors = fixed.Errors
+		return 0
+	}
+	tested := testedParts(fixed)
 	for _, name := range f.Cases {
 		list, err := tested.Load(filepath.Join(f.Dir, name))
 		if err != nil {
@@ -34,14 +39,14 @@ func runCases(ctx context.Context, f *folder.Folder, w io.Writer) (passed int) {
 			var text strings.Builder
 			o := c.RunContext(ctx, cases.Options{})
 			for _, warning := range o.Warnings() {
-				fmt.Fprintf(&text, "%s: warning: %s\n", c, warning)
+				fmt.Fprintf(&text, "%s: warning: %s\n", c, strings.TrimPrefix(warning, c.File+": "))
 			}
 			_ = o.Print(&text) // a Builder does not fail
 			fmt.Fprint(w, printable.Lines(f.Hide(text.String())))
 			if o.Passed() {
 				passed++
 			} else {
-				f.Errors = append(f.Errors, fmt.Errorf("%s:%d: the test case fails, as shown above", c.File, o.Line))
+				f.Errors = append(f.Errors, fmt.Errorf("%s:%d: the test case fails, as shown above; if it depends on a variable, give the value under test_variables in hub.yaml", c.File, o.Line))
 			}
 		}
 	}

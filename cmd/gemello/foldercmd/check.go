@@ -62,7 +62,7 @@ func report(a *cli.App, f *folder.Folder) error {
 		fmt.Fprintln(a.Stderr, printable.Lines(f.Hide(err.Error())))
 	}
 	if len(f.Errors) > 0 {
-		return fmt.Errorf("%s: %s; nothing was changed", f.Dir, count(len(f.Errors), "error"))
+		return fmt.Errorf("%s did not pass the checks; correct the errors above", f.Dir)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ func checkFolder(t *testing.T, code int, dir string) string {
 
 func TestCheckTakesFilesAsEditorsSaveThem(t *testing.T) {
 	t.Parallel()
-	files := map[string]string{"alarms/.#hot.yaml": "{", "alarms/._hot.yaml": "\x00", "alarms/README.md": "Rules", ".github/ci.yml": "on: push"}
+	files := map[string]string{"alarms/hot_BASE_12.yaml": "{", "alarms/.#hot.yaml": "{", "alarms/._hot.yaml": "\x00", "alarms/README.md": "Rules", ".github/ci.yml": "on: push"}
 	for name, text := range everyKind() {
 		if !strings.HasSuffix(name, ".png") {
 			text = "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")
@@ -45,6 +45,7 @@ func TestCheckNamesFileAndLine(t *testing.T) {
 		{"alarms/hot.yaml", "notify", "notfy", "hot.yaml:2"},
 		{"alarms/hot.yaml", "heat > 1.41", "${CONDITION}", "hot.yaml:1"},
 		{"alarms/hot copy.yaml", "", "name: hot\nwhen: heat > 1", "also defines the alarm rule hot"},
+		{"pipelines/twice.js", "", "<<<<<<< ours\n=======\n>>>>>>> theirs\n", "twice.js:1: the file has the markers of a merge conflict"},
 		{"hub.yaml", "name", "nmae", "hub.yaml:1"},
 		{"pipelines/means.yaml", "means.sql", "../../means.sql", "outside the folder"},
 		{"pipelines/sites.yaml", "sites.csv", "/sites.csv", "outside the folder"},
@@ -72,4 +73,35 @@ func TestCheckFollowsNoLinkOutOfTheFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantParts(t, checkFolder(t, 1, dir), "outside the folder")
+}
+
+func TestCheckFollowsAFieldToItsType(t *testing.T) {
+	t.Parallel()
+	dir := write(t, map[string]string{
+		"types/a.yaml":              "devices: tags.a = 1\nfields: {warmth: number}",
+		"types/b.yaml":              "devices: tags.b = 1\nfields: {heat: number}",
+		"pipelines/copy.yaml":       "query: SELECT *, 1 AS one INTO copy FROM devices",
+		"..data/alarms/of-a.yaml":   "devices: tags.a = 1\nwhen: heat > 1",
+		"..data/alarms/copied.yaml": "topic: copy\nkey: deviceId\nwhen: heat + one > frost",
+	})
+	if err := os.Symlink("..data/alarms", filepath.Join(dir, "alarms")); err != nil {
+		t.Fatal(err)
+	}
+	out := checkFolder(t, 1, dir)
+	wantParts(t, out, "of-a reads the field heat", "copied reads the field frost of devices")
+	if n := strings.Count(out, " reads "); n != 2 {
+		t.Errorf("%d reads are missing, want 2: %s", n, out)
+	}
+}
+
+func TestCasesTakeTheTestVariables(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{
+		"hub.yaml":        "name: plant\n",
+		"alarms/hot.yaml": "when: heat > 1\nseverity: ${LEVEL}",
+		"hot.case.yaml":   "device: d1\ninputs: [{heat: 2}]\nexpect: {alarm-events: [{state: raised, severity: major}]}",
+	}
+	wantParts(t, checkFolder(t, 1, write(t, files)), "test_variables")
+	files["hub.yaml"] += "test_variables: [LEVEL=major]"
+	wantParts(t, checkFolder(t, 0, write(t, files)), "1 test case passed")
 }

@@ -12,14 +12,11 @@ import (
 
 // Describe returns a normalized rule as a resource.
 func Describe(rule alarm.Rule) *resource.Resource {
-	if rule.Severity == alarm.Warning {
-		rule.Severity = ""
-	}
 	if rule.PinnedRules == int(windows.NewestRules) {
 		rule.PinnedRules = 0
 	}
 	return &resource.Resource{
-		Ref: resource.Alarm.Named(rule.Name), YAML: resource.Encode(resource.OptionsOf(rule)),
+		Ref: resource.Alarm.Named(rule.Name), YAML: resource.FlatYAML(rule, alarm.Rule{Severity: alarm.Warning}),
 		Uses: func() resource.Uses { return resource.Uses{Reads: readsOf(rule)} },
 	}
 }

@@ -25,7 +25,7 @@ func Describe(d definition.Sink, whole bool) *resource.Resource {
 	if d.Alarms {
 		short.Topic = "" // each hub has its own
 	}
-	mapping, options := resource.OptionsOf(short), d.Options()
+	mapping, options := resource.OptionsOf(short, definition.Sink{}), d.Options()
 	for pair := range slices.Chunk(mapping.Content, 2) {
 		key, value := pair[0].Value, pair[1].Value
 		sealed := slices.ContainsFunc(options, func(o definition.Option) bool { return o.Key == key && o.Secret })

@@ -10,7 +10,6 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/features/pubsub/rules"
-	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/users"
 )
 
@@ -25,7 +24,7 @@ type File struct {
 
 // Describe returns the resource of a normalized rule.
 func Describe(id string, r *rules.Rule) *resource.Resource {
-	return &resource.Resource{Ref: resource.MQTTRule.Named(id), YAML: config.FlatYAML(File{r.Device, r.Devices, r.User, r.Publish, r.Subscribe}, File{})}
+	return &resource.Resource{Ref: resource.MQTTRule.Named(id), YAML: resource.FlatYAML(File{r.Device, r.Devices, r.User, r.Publish, r.Subscribe}, File{})}
 }
 
 func collection() *settings.Collection[*rules.Stored] {

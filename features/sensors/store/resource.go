@@ -9,7 +9,6 @@ import (
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/api/rest"
 	"github.com/gemello/gemello/device/resource"
-	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/internal/users"
 )
 
@@ -21,7 +20,7 @@ func (r *Rule) Check() error {
 
 // Describe returns the resource of a rule, which does not include the rule's assignments.
 func (r *Rule) Describe() *resource.Resource {
-	return &resource.Resource{Ref: resource.SensorRule.Named(r.Name), YAML: config.FlatYAML(*r, Rule{})}
+	return &resource.Resource{Ref: resource.SensorRule.Named(r.Name), YAML: resource.FlatYAML(*r, Rule{})}
 }
 
 func collection() *settings.Collection[*rule] {

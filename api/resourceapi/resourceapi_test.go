@@ -1,0 +1,24 @@
+package resourceapi
+
+import (
+	"errors"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/gemello/gemello/device"
+)
+
+func TestAnUnclearDryRunIsRefused(t *testing.T) {
+	for _, query := range []string{"dryRun", "dryRun=1", "force=true&dryRun"} {
+		if _, err := requestOf(httptest.NewRequest("PUT", "/?"+query, nil)); !errors.Is(err, device.ErrArgument) {
+			t.Errorf("%s: %v", query, err)
+		}
+	}
+}
+
+func TestTheListIsRefusedDuringAnUpgrade(t *testing.T) {
+	h := Catalog{Clustered: true, Upgraded: func() error { return device.ErrUnavailable }}
+	if err := h.list(t.Context(), nil); !errors.Is(err, device.ErrUnavailable) {
+		t.Error(err)
+	}
+}
