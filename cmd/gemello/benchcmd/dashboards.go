@@ -16,7 +16,7 @@ import (
 
 func newBenchDashboardsCmd(a *cli.App) *cobra.Command {
 	o := bench.DashboardsOptions{Dashboard: demo.Dashboard, Fleet: func(ctx context.Context, node *datadir.RunInfo) error {
-		if err := demo.Install(ctx, node, demo.Window, resource.Pipeline); err != nil {
+		if err := demo.Install(ctx, node, resource.Alarm); err != nil {
 			return err
 		}
 		return demo.SimulateAt(ctx, node, nil, slog.New(slog.DiscardHandler))

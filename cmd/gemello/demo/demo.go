@@ -17,7 +17,6 @@ import (
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/bench/devices"
 	"github.com/gemello/gemello/cmd/gemello/cli"
-	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/listen"
@@ -43,7 +42,7 @@ const (
 // Configure adapts a configuration to the demo: it must be loopback only, and by default it logs only
 // warnings, serves SQL tools, and allows webhooks on this machine. Ports that are in use are replaced later,
 // when the listeners open.
-func Configure(c *config.Config) error {
+func Configure(c *config.Config, window string) error {
 	if !c.LoopbackOnly() {
 		return c.Bad("hostnames", c.Hostnames[0], "localhost and loopback addresses with --demo", "run gemello serve without --demo")
 	}
@@ -64,16 +63,16 @@ func Configure(c *config.Config) error {
 	if _, given := c.Origin["routing.private_webhooks"]; !given {
 		c.Routing.PrivateWebhooks = true
 	}
-	return nil
+	return addResources(c, window)
 }
 
 // Run installs the resources, prints what to type next, sends telemetry and shows results until ctx
 // ends. It is a client of the node like any other.
-func Run(ctx context.Context, info *datadir.RunInfo, without []resource.Kind, stdout io.Writer, logger *slog.Logger) error {
+func Run(ctx context.Context, info *datadir.RunInfo, stdout io.Writer, logger *slog.Logger) error {
 	if info.Admin == "" {
 		return config.Usagef("listeners.admin: the demo needs the admin listener; remove the empty setting or set an address")
 	}
-	if err := Install(ctx, info, Window, without...); ctx.Err() != nil {
+	if err := Install(ctx, info); ctx.Err() != nil {
 		return nil
 	} else if err != nil {
 		return err

@@ -14,14 +14,17 @@ import (
 
 func TestDemoIsLoopbackOnlyAndBringsAPipeline(t *testing.T) {
 	c := config.Default()
-	if err := Configure(c); err != nil {
+	if err := Configure(c, Window); err != nil {
 		t.Fatal(err)
 	}
-	if replaced := Replaced(c); replaced != nil {
-		t.Errorf("the demo leaves out %v", replaced)
+	if len(c.Pipelines) != 3 || c.Pipelines[0].Name != demoPipeline || c.Pipelines[1].Name != demoSitePipeline {
+		t.Errorf("pipelines %+v", c.Pipelines)
+	}
+	if len(c.Alarms) != 1 || c.Alarms[0].Description == "" {
+		t.Errorf("alarm rules %+v", c.Alarms)
 	}
 	if err := c.Validate(); err != nil {
-		t.Errorf("the configuration: %v", err)
+		t.Errorf("the sample pipeline: %v", err)
 	}
 	if c.Limits.Connections != demoConnections {
 		t.Errorf("a demo for %d connections", c.Limits.Connections)
@@ -36,7 +39,7 @@ func TestDemoIsLoopbackOnlyAndBringsAPipeline(t *testing.T) {
 	p := pipeline.Default()
 	p.Name, p.Query = "mine", "SELECT deviceId INTO x FROM devices"
 	mine.Pipelines = []pipeline.Definition{p}
-	if err := Configure(mine); err != nil || fmt.Sprint(Replaced(mine)) != "[pipeline]" || len(mine.Pipelines) != 1 || mine.Pipelines[0].Name != "mine" {
+	if err := Configure(mine, Window); err != nil || len(mine.Pipelines) != 1 || mine.Pipelines[0].Name != "mine" {
 		t.Errorf("pipelines %+v, %v", mine.Pipelines, err)
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
-	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/child"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
@@ -51,7 +50,6 @@ type Hub struct {
 	Restart time.Duration // after which a node that ended is started again
 	Stdout  io.Writer
 	Logger  *slog.Logger
-	Without []resource.Kind // see [Replaced]
 
 	seed    string // address of the log
 	nodes   []*demoNode
@@ -154,7 +152,7 @@ func (d *Hub) show(ctx context.Context) error {
 	}
 	defer log.Close()
 	if infos := d.Infos(); len(infos) > 0 {
-		if err := Install(ctx, infos[0], HubWindow, d.Without...); err != nil {
+		if err := Install(ctx, infos[0]); err != nil {
 			return err
 		}
 		var text strings.Builder

@@ -13,6 +13,7 @@ import (
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/cmd/folder"
 	"github.com/gemello/gemello/cmd/folder/kinds"
+	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/examples"
 	"github.com/gemello/gemello/hub/config"
@@ -21,34 +22,41 @@ import (
 	"github.com/gemello/gemello/sql/pipeline"
 )
 
-// Replaced returns the kinds of the demo's resources in whose place a configuration has its own.
-func Replaced(c *config.Config) (replaced []resource.Kind) {
-	if len(c.Pipelines) > 0 {
-		replaced = append(replaced, resource.Pipeline)
-	}
-	if _, given := c.Origin["alarms"]; given {
-		replaced = append(replaced, resource.Alarm)
-	}
-	return replaced
+// load reads some kinds of resources from examples/demo.
+func load(only ...resource.Kind) *folder.Folder {
+	files, _ := fs.Sub(examples.Files, "demo") // the name is valid
+	wanted := slices.DeleteFunc(kinds.All(), func(k folder.Kind) bool { return !slices.Contains(only, k.Kind) })
+	return folder.Load(folder.Options{FS: files, Dir: "examples/demo", Kinds: wanted})
 }
 
-// Install creates the resources of examples/demo, with a window in place of [Window]. It leaves an existing
+// addResources gives a configuration the demo's pipelines and alarm rule, unless it has others. They then exist
+// as soon as the node is ready. The pipelines get a window in place of [Window].
+func addResources(c *config.Config, window string) error {
+	ownPipelines := len(c.Pipelines) > 0
+	_, ownRules := c.Origin["alarms"]
+	f := load(resource.Pipeline, resource.Alarm)
+	slices.SortFunc(f.Items, func(a, b *folder.Item) int { return a.Compare(b.Ref) })
+	for _, item := range f.Items {
+		if d, ok := item.Definition.(*pipeline.Definition); ok && !ownPipelines {
+			d.Query = strings.TrimSpace(strings.ReplaceAll(d.Query, Window, window))
+			c.Pipelines = append(c.Pipelines, *d)
+		} else if rule, ok := item.Definition.(*alarm.Rule); ok && !ownRules {
+			c.Alarms = append(c.Alarms, *rule)
+		}
+	}
+	return errors.Join(f.Errors...)
+}
+
+// Install creates the demo's type and dashboard, and its resources of further kinds. It leaves an existing
 // resource alone, so a demo with --data keeps the user's changes.
-func Install(ctx context.Context, info *datadir.RunInfo, window string, without ...resource.Kind) error {
+func Install(ctx context.Context, info *datadir.RunInfo, further ...resource.Kind) error {
 	c, err := clientOf(info)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	files, _ := fs.Sub(examples.Files, "demo") // the name is valid
-	f := folder.Load(folder.Options{FS: files, Dir: "examples/demo", Kinds: kinds.All()})
+	f := load(append(further, resource.Type, resource.Dashboard)...)
 	for _, item := range f.Items {
-		if slices.Contains(without, item.Kind) {
-			continue
-		}
-		if d, ok := item.Definition.(*pipeline.Definition); ok {
-			d.Query = strings.ReplaceAll(d.Query, Window, window)
-		}
 		call := &folder.Call{Client: c.Client, Folder: f.Name, Planned: &resource.Effect{}}
 		err := item.Put(ctx, call)
 		// The nodes of a new cluster refuse some kinds until they have all met.

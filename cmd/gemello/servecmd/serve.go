@@ -69,7 +69,11 @@ func NewServeCmd(a *cli.App) *cobra.Command {
 			}
 		}
 		if s.demo {
-			if err := demo.Configure(cfg); err != nil {
+			window := demo.Window
+			if several || bool(s.parent) {
+				window = demo.HubWindow
+			}
+			if err := demo.Configure(cfg, window); err != nil {
 				return err
 			}
 		}
@@ -165,7 +169,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 			case <-ctx.Done():
 				return nil
 			case info := <-ready:
-				return demo.Run(ctx, info, demo.Replaced(cfg), s.app.Stdout, logger)
+				return demo.Run(ctx, info, s.app.Stdout, logger)
 			}
 		}, stop)
 	} else if w := s.app.Terminal(); w != nil && !bool(s.parent) {
@@ -230,12 +234,12 @@ func (s *server) serveNodes(ctx context.Context, cfg *config.Config, args []stri
 	}
 	defer remove()
 	args = slices.DeleteFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--data=") }) // each node has its own
-	if cfg.Files.Dir == "" && cfg.Files.Account == "" { // A cluster accepts uploads only into a shared directory.
+	if cfg.Files.Dir == "" && cfg.Files.Account == "" {                                                // A cluster accepts uploads only into a shared directory.
 		args = append(args, "--files.dir", cfg.FilesDir(cfg.Data))
 	}
 	// The demo ends by killing its nodes. Reading the list deletes their stale entries.
 	defer nodelist.List(nodelist.Dir(s.app.LookupEnv))
-	return demo.RunHub(ctx, &demo.Hub{Name: cfg.Hub, Binary: binary, Env: s.app.Environ(), Args: args, Without: demo.Replaced(cfg), Metrics: cfg.Listeners.Metrics, Dir: cfg.Data, Restart: demo.RestartDelay, Stdout: s.app.Stdout, Logger: logger}, s.nodes)
+	return demo.RunHub(ctx, &demo.Hub{Name: cfg.Hub, Binary: binary, Env: s.app.Environ(), Args: args, Metrics: cfg.Listeners.Metrics, Dir: cfg.Data, Restart: demo.RestartDelay, Stdout: s.app.Stdout, Logger: logger}, s.nodes)
 }
 
 // list adds this node to the user's list of running nodes until remove is called.
