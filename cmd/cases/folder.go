@@ -152,7 +152,8 @@ func (r *folderRun) runPipeline(d pipeline.Definition, sources []trial.Source) (
 	d.References = pipeline.ReferencesOf(references...)
 	inputs := map[string][]trial.Record{}
 	for _, s := range sources {
-		if inputs[s.Name], err = r.recordsOf(s.Name); err != nil {
+		inputs[s.Name], err = r.recordsOf(s.Name)
+		if err != nil {
 			return err
 		}
 	}

@@ -23,7 +23,8 @@ func (r *folderRun) loadInputs(lenient bool) (err error) {
 	c, first := r.Case, windows.MaxTick
 	r.twins = twinVersions{}
 	if c.Twins != nil {
-		if r.twins, err = c.loadTwins(); err != nil {
+		r.twins, err = c.loadTwins()
+		if err != nil {
 			return err
 		}
 	}

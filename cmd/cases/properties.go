@@ -40,7 +40,8 @@ func (r *reader) message(key string, n *yaml.Node) (it item, err error) {
 		case "arrival":
 			it.arrival, err = r.time(member, v)
 		default:
-			if body.value, err = r.json(nil, v, 0); err == nil {
+			body.value, err = r.json(nil, v, 0)
+			if err == nil {
 				body, err = r.item(key, resolve(v), body.value)
 			}
 		}

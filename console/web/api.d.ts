@@ -3193,6 +3193,8 @@ export interface components {
             field?: string;
             /** @description The condition of the devices that the link concerns. */
             devices?: string;
+            /** @description The topic whose fields a provided `*` stands for. */
+            copies?: string;
             /** @description The part of the resource that has the link, such as a panel. */
             part?: string;
         };

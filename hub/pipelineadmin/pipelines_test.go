@@ -39,7 +39,7 @@ func TestAPipelineIsCheckedAppliedExplainedAndDeleted(t *testing.T) {
 	if e, err := p.Explain(ctx, "p"); err != nil || e.Graph == nil || !strings.Contains(e.Text, "policies: late") {
 		t.Errorf("explained as %q, %v", e.Text, err)
 	}
-	if _, err := p.Delete(ctx, "p", device.Audit{}); err != nil {
+	if err := p.Delete(ctx, "p", device.Audit{}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := p.Get(ctx, "p"); !errors.Is(err, streams.ErrNoPipeline) {

@@ -23,12 +23,12 @@ func TestFlatFilesAreDescribedAsTheyAreWritten(t *testing.T) {
 	for name, text := range map[string]string{
 		"topics/a.yaml":             "name: a\npartitions: 3\nretention: forever\nsize: 1GiB\nhistory: 30d\n",
 		"topics/b.yaml":             "name: b\ncompacted: true\n",
-		"routes/a.yaml":             "name: A\nsource: TwinChangeEvents\ncondition: \"\\n\\ta = 1 \\r\\n\"\nendpoints:\n  - events\nenabled: false\n",
-		"routes/enrichments/a.yaml": "key: a\nvalue: \"null\"\nendpoints:\n  - webhook:a\n",
+		"routes/a.yaml":             "name: A\nsource: TwinChangeEvents\ncondition: \"\\n\\ta = 1 \\r\\n\"\nendpoints: [events]\nenabled: false\n",
+		"routes/enrichments/a.yaml": "key: a\nvalue: \"null\"\nendpoints: ['webhook:a']\n",
 		"routes/webhooks/a.yaml":    "name: a\nurl: ${WEBHOOK_A_URL}\nauthorization: ${WEBHOOK_A_AUTHORIZATION}\n",
-		"routes/settings/a.yaml":    "fallback: \"off\"\nsystem_events: \"on\"\ntwin_activity: \"on\"\n",
-		"mqtt/a.yaml":               "devices: '*'\npublish:\n  - a,b/{id}\nsubscribe:\n  - '#'\n",
-		"mqtt/sensors/a.yaml":       "name: a\nvia: g\ntemplate: t/#\nignore:\n  - t/x\nname_from: id\neach: all\nprefix: p-\ncreate: 5\ntags:\n  place:\n    floor: 2\n",
+		"routes/settings/a.yaml":    "fallback: off\nsystem_events: on\ntwin_activity: on\n",
+		"mqtt/a.yaml":               "devices: '*'\npublish: ['a,b/{id}']\nsubscribe: ['#']\n",
+		"mqtt/sensors/a.yaml":       "name: a\nvia: g\ntemplate: t/#\nignore: [t/x]\nname_from: id\neach: all\nprefix: p-\ncreate: 5\ntags:\n  place:\n    floor: 2\n",
 	} {
 		if f := loadFlatFile(name, text); len(f.Items) != 1 {
 			t.Errorf("%s: %v", name, f.Errors)

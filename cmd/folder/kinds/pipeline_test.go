@@ -116,7 +116,7 @@ func TestMistakesInAPipelineHaveTheirFileAndLine(t *testing.T) {
 func TestWhatAPipelineReadsAndProvides(t *testing.T) {
 	for text, want := range map[string]string{
 		"query: SELECT a AS b INTO o FROM devices":                                         "devices. devices.a o. o.b",
-		"query: SELECT * INTO o FROM i":                                                    "i. i.* o. o.*",
+		"query: SELECT * INTO o FROM i":                                                    "i. i.* o.* o.",
 		"query: SELECT a INTO o FROM devices\nformat: csv":                                 "devices. o. o.a",
 		"query: SELECT r.b INTO o FROM i JOIN r ON i.k = r.j\nreferences: {r: {topic: t}}": "i. i.k t. o. o.b",
 	} {

@@ -80,7 +80,13 @@ func routingKind() folder.Kind {
 				}
 			}
 			s.Name = routeadmin.SwitchesName
-			return &folder.Item{Resource: s.Describe(), Put: func(ctx context.Context, call *folder.Call) error { return putSwitches(ctx, call, *s) }}, nil
+			return &folder.Item{Resource: s.Describe(), Put: func(ctx context.Context, call *folder.Call) error {
+				if call.Current == nil && *s == routeadmin.DefaultSwitches() { // also for a user who may not ask the hub
+					call.Effect = resource.Effect{Ref: s.Describe().Ref, Result: resource.Unchanged}
+					return nil
+				}
+				return putSwitches(ctx, call, *s)
+			}}, nil
 		}),
 		Delete: func(ctx context.Context, call *folder.Call, _ string) error {
 			return putSwitches(ctx, call, routeadmin.DefaultSwitches())
@@ -89,10 +95,6 @@ func routingKind() folder.Kind {
 }
 
 func putSwitches(ctx context.Context, call *folder.Call, s routeadmin.Switches) error {
-	if call.Current == nil && s == routeadmin.DefaultSwitches() { // also for a user who may not ask the hub
-		call.Effect = resource.Effect{Ref: s.Describe().Ref, Result: resource.Unchanged}
-		return nil
-	}
 	change := api.RoutingChange{Fallback: new(s.Fallback == "on"), SystemEvents: new(s.SystemEvents == "on"), TwinActivity: new(s.TwinActivity == "on")}
 	return call.Send(ctx, http.MethodPatch, "/routing", nil, change, nil)
 }

@@ -194,9 +194,9 @@ func TestARestoreIntoAKafkaIsWholeOrNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	gossip, _ := cmdtest.FreeAddresses(t)
-	for _, more := range [][]string{nil, {"--adopt"}, {"--log.partitions", "3"}, {"--cluster.listen", gossip}} {
-		code, stdout, stderr := cmdtest.Shell{}.Run(t, append([]string{"serve", "--data", t.TempDir(), "--kafka", kafka, "--log.partitions", "2", "--logging.level", "error",
-			"--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.admin", "127.0.0.1:0"}, more...)...)
+	for _, more := range [][]string{{"2"}, {"2", "--adopt"}, {"3"}, {"2", "--cluster.listen", gossip}} {
+		code, stdout, stderr := cmdtest.Shell{}.Run(t, append([]string{"serve", "--data", t.TempDir(), "--kafka", kafka, "--logging.level", "error",
+			"--listeners.mqtts", "127.0.0.1:0", "--listeners.https=", "--listeners.admin", "127.0.0.1:0", "--log.partitions"}, more...)...)
 		cmdtest.WantOneLine(t, code, cli.ExitUsage, stdout, stderr, "restore", "gemello.", "delete the topics")
 	}
 }

@@ -17,7 +17,7 @@ import (
 // changingCommands are the commands that talk to a node and are not read-only.
 var changingCommands = []string{
 	"alarm ack", "alarm apply", "alarm clear", "alarm delete", "alarm mute", "alarm topic", "alarm unmute", "dashboard apply", "dashboard delete", "dashboard upload",
-	"bench scale", "campaign cancel", "campaign create", "campaign next", "campaign pause", "campaign resume", "update add", "update delete",
+	"apply", "bench scale", "campaign cancel", "campaign create", "campaign next", "campaign pause", "campaign resume", "update add", "update delete",
 	"ca create", "ca issue", "ca revoke", "ca rotate", "ca unrevoke",
 	"command purge", "command send", "configuration create", "configuration delete", "configuration update",
 	"device create", "device delete", "device import", "edge deploy", "edge disable", "file delete", "file rotate-key", "index create", "index drop",

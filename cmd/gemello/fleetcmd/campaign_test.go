@@ -17,20 +17,20 @@ import (
 func TestCampaignMistakesAreFoundWithoutANode(t *testing.T) {
 	const create = "campaign create c --update fw:2 --where * "
 	for args, want := range map[string]string{
-		"campaign create c --update fw:2":         "--where",
-		"campaign create c --where *":             "--update",
-		"campaign create c --where * --update fw": "NAME:VERSION",
-		create + "--where tags.a=":                "--where",
-		create + "--stages 10,5":                  "--stages",
-		create + "--stages 10%,10%":               "--stages",
-		create + "--stages 100%,5 --dry-run":      "--stages",
-		create + "--halt-above 101":               "--halt-above",
-		create + "--wait soon":                    "--wait",
-		create + "--install-time 0":               "--install-time",
-		create + "--offer-time -1h":               "--offer-time",
-		create + "--rate -1":                      "--rate",
-		"campaign resume c --halt-above -1":       "--halt-above",
-		"simulate --fail-silently":                "--fail-updates",
+		"campaign create c --update fw:2":                 "--where",
+		"campaign create c --where *":                     "--update",
+		"campaign create c --where * --update fw":         "NAME:VERSION",
+		"campaign create c --update fw:2 --where tags.a=": "--where",
+		create + "--stages 10,5":                          "--stages",
+		create + "--stages 10%,10%":                       "--stages",
+		create + "--stages 100%,5 --dry-run":              "--stages",
+		create + "--halt-above 101":                       "--halt-above",
+		create + "--wait soon":                            "--wait",
+		create + "--install-time 0":                       "--install-time",
+		create + "--offer-time -1h":                       "--offer-time",
+		create + "--rate -1":                              "--rate",
+		"campaign resume c --halt-above -1":               "--halt-above",
+		"simulate --fail-silently":                        "--fail-updates",
 	} {
 		code, stdout, stderr := cmdtest.Shell{}.Run(t, append(strings.Fields(args), "--data", t.TempDir())...)
 		cmdtest.WantOneLine(t, code, cli.ExitUsage, stdout, stderr, want)
