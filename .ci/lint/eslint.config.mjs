@@ -19,6 +19,9 @@ export default [
   // These tests hand functions to a page, where they run.
   { files: ['test/console/**'], languageOptions: { globals: globals.browser } },
   // An actor is a script whose top-level functions the hub calls.
-  { files: ['examples/actors/*.js'], languageOptions: { sourceType: 'script' } },
+  {
+    files: ['examples/actors/*.js', 'examples/demo/**/*.js'],
+    languageOptions: { sourceType: 'script' },
+  },
   { files: ['test/sdk/**/*.js', '**/testdata/*.js'], languageOptions: { sourceType: 'commonjs' } },
 ];
