@@ -155,7 +155,7 @@ func (d *Dir) Join(elem ...string) string {
 
 // Close gives the directory up. The lock file stays: removing it could take
 // away the lock of a process that has just come.
-func (d *Dir) Close() error { return d.lock.Close() }
+func (d *Dir) Close() error { return filelock.Release(d.lock) }
 
 // AdminToken returns the bearer token of the admin API, made on first use.
 func (d *Dir) AdminToken() (string, error) {

@@ -24,3 +24,10 @@ func Try(f *os.File, mode Mode) error { return try(f, mode, 0) }
 // and makes that byte unreadable, so offset must lie beyond the content. All users of a file must
 // pass the same offset, including earlier releases. Unix ignores the offset.
 func TryAt(f *os.File, mode Mode, offset uint32) error { return try(f, mode, offset) }
+
+// Release unlocks and closes f. Closing alone may leave the lock in place for a moment, because a child process
+// that is being started has a copy of each open file.
+func Release(f *os.File) error {
+	unlock(f)
+	return f.Close()
+}

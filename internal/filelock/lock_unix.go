@@ -23,3 +23,5 @@ func try(f *os.File, mode Mode, _ uint32) error {
 		}
 	}
 }
+
+func unlock(f *os.File) { _ = unix.Flock(int(f.Fd()), unix.LOCK_UN) } // closing the file is the fallback

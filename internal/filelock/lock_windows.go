@@ -18,3 +18,6 @@ func try(f *os.File, mode Mode, offset uint32) error {
 	}
 	return err
 }
+
+// unlock has nothing to do, because child processes do not get the file.
+func unlock(*os.File) {}

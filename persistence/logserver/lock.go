@@ -39,6 +39,6 @@ func lockDir(dir string) (*dirLock, error) {
 
 func (l *dirLock) release() {
 	if l != nil {
-		l.f.Close()
+		_ = filelock.Release(l.f) // the file has nothing that could be lost
 	}
 }
