@@ -3,6 +3,7 @@ package folder
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -155,7 +156,7 @@ func (x *Exported) Write(dir string, force bool) error {
 		return fmt.Errorf("%s has other versions of %s; add --force to overwrite them, or export into a new folder", dir, strings.Join(differing, ", "))
 	}
 	for _, name := range names {
-		if err := errors.Join(root.MkdirAll(path.Dir(name), 0o777), root.WriteFile(name, x.files[name], 0o666)); err != nil {
+		if err := writeWhole(root, name, x.files[name]); err != nil {
 			return fmt.Errorf("cannot write %s: %w", filepath.Join(dir, name), reason(err))
 		}
 	}
@@ -165,6 +166,15 @@ func (x *Exported) Write(dir string, force bool) error {
 		}
 	}
 	return nil
+}
+
+// writeWhole leaves no half of a file behind if the disk is full.
+func writeWhole(root *os.Root, name string, content []byte) error {
+	temporary := name + "." + rand.Text() + ".tmp"
+	if err := errors.Join(root.MkdirAll(path.Dir(name), 0o777), root.WriteFile(temporary, content, 0o666)); err != nil {
+		return errors.Join(err, root.Remove(temporary))
+	}
+	return root.Rename(temporary, name)
 }
 
 // fitInto keeps the name of an existing folder, and the names of its files.

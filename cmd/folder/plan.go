@@ -133,7 +133,7 @@ func (p *Plan) try(ctx context.Context, s *Step) error {
 	switch status := client.StatusOf(err); {
 	case err == nil:
 		s.Effect = effect
-	case status == http.StatusForbidden:
+	case status == http.StatusForbidden && !strings.Contains(err.Error(), "TOPIC_AUTHORIZATION_FAILED"): // no role helps against Kafka's ACLs
 		s.denied = err
 		s.compareLocally()
 	case status == 0:
@@ -202,7 +202,7 @@ func (p *Plan) Apply(ctx context.Context, done func(*Step)) error {
 		if s.Result != resource.Unchanged || p.adopts(s) {
 			effect, err := p.call(ctx, s, false)
 			if err != nil {
-				return fmt.Errorf("stopped at the %s: %w; the earlier changes are made, and the next gemello apply continues here", s.Title(), err)
+				return fmt.Errorf("stopped at the %s: %w; any earlier changes stay, and the next gemello apply continues here", s.Title(), err)
 			}
 			effect.Breaks = s.Breaks
 			if len(s.Losses) > len(effect.Losses) { // the plan knows what the other steps add

@@ -40,7 +40,9 @@ func (c *AdminClient) Links(ctx context.Context, ref resource.Ref) (rows [][2]st
 		reads.add(provider.Title(), "")
 	}
 	for _, use := range d.UsedBy {
-		usedBy.add(use.By.Title(), use.Part)
+		if !use.Writes { // topic show has a row for its writers
+			usedBy.add(use.By.Title(), use.Part)
+		}
 	}
 	rows = [][2]string{{"origin", origin.String()}, {"reads", reads.String()}, {"used by", usedBy.String()}}
 	return slices.DeleteFunc(rows, func(row [2]string) bool { return row[1] == "" })
