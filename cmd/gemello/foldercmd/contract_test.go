@@ -84,11 +84,11 @@ func etagOf(r *resource.Resource) string {
 	return r.ETag
 }
 
-// race sends one edit twice at once, with the same ETag.
-func (c contract) race(item *folder.Item) {
+// race sends the edits of two people at once, with the same ETag.
+func (c contract) race(item, colleagues *folder.Item) {
 	current, results := c.stored(item.Ref), make(chan error, 2)
-	for range 2 {
-		go func() { results <- item.Put(c.t.Context(), c.call(current)) }()
+	for _, edit := range []*folder.Item{item, colleagues} {
+		go func() { results <- edit.Put(c.t.Context(), c.call(current)) }()
 	}
 	first, second := <-results, <-results
 	if first != nil {
@@ -110,6 +110,7 @@ func TestEveryKindKeepsTheContract(t *testing.T) {
 	defer api.Close()
 	c := contract{h, api}
 	first, second := c.load(everyKind()), c.load(edited(everyKind()))
+	clone := c.load(everyKind())
 	order := first.Graph().Order()
 	for _, kind := range resource.Kinds() {
 		if !slices.ContainsFunc(order, func(ref resource.Ref) bool { return ref.Kind == kind }) {
@@ -121,7 +122,7 @@ func TestEveryKindKeepsTheContract(t *testing.T) {
 		c.step(ref, resource.Unchanged, first.Find(ref).Put)
 		if ref.Kind != resource.MQTTRule { // its content is its name
 			c.step(ref, resource.Updated, second.Find(ref).Put)
-			c.race(first.Find(ref))
+			c.race(first.Find(ref), clone.Find(ref))
 		}
 	}
 	for _, ref := range slices.Backward(order) {
