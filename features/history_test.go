@@ -302,7 +302,7 @@ func TestTheHistoryOfATopicEndsWithTheTopic(t *testing.T) {
 	hubtest.Eventually(t, "the deletion of the old files", func() bool {
 		return len(parquetFiles(t, filepath.Join(c.Data, "history", "topics", "results"))) == 0
 	})
-	if answer := n.Must("PATCH", "/topics/results", `{"history":"off"}`); strings.Contains(answer, `"history"`) || len(n.status().Sources) != 1 {
+	if answer := n.Must("PATCH", "/topics/results", `{"history":"off"}`); strings.Contains(answer, `"history":`) || len(n.status().Sources) != 1 {
 		t.Errorf("the topic still has a history: %s", answer)
 	}
 }

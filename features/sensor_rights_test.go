@@ -111,7 +111,7 @@ func TestMistakesInASensorRuleAreNamed(t *testing.T) {
 	want("GET", "", `"names":["z/floor/hall"]`)
 	want("PUT", rule+`,"prefix":"z-"}`, "such as cellar, keep their IDs")
 	want("PUT", rule+`,"prefix":"z-","tags":{"floor":1}}`, "keep their tags")
-	want("PUT", rule+`,"prefix":"z-","tags":{"floor":1}}`, `{"result":"unchanged"}`)
+	want("PUT", rule+`,"prefix":"z-","tags":{"floor":1}}`, `{"result":"unchanged","effects":`) // without warnings
 	r.Must("PUT", "/devices/edge", `{"capabilities":{"iotEdge":true}}`)
 	want("PUT", `{"via":"edge","template":"z/{deviceId}"}`, "through an edge gateway")
 }
