@@ -25,6 +25,7 @@ const (
 // --help before the line is read: else -h in front of a command takes the next word for
 // its value.
 func prepareHelp(root *cobra.Command) {
+	helpFlags(root).Bool("all", false, "describe every command, not only the everyday commands")
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		fmt.Fprintf(cmd.OutOrStdout(), "%s\n", reflow(strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short))))
 		if cmd.Runnable() || cmd.HasSubCommands() {
@@ -71,7 +72,9 @@ func writeUsage(w io.Writer, cmd *cobra.Command) {
 	if cmd.HasExample() {
 		fmt.Fprintf(w, "\nExamples:\n%s\n", cmd.Example)
 	}
-	if cmd.HasAvailableSubCommands() {
+	if all, _ := helpFlags(cmd.Root()).GetBool("all"); !all && !cmd.HasParent() {
+		writeOverview(w, cmd)
+	} else if cmd.HasAvailableSubCommands() {
 		writeCommands(w, cmd)
 	}
 	if cmd.HasAvailableLocalFlags() {
@@ -80,6 +83,35 @@ func writeUsage(w io.Writer, cmd *cobra.Command) {
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(w, "\nRun \"%s [command] --help\" for details.\n", cmd.CommandPath())
 	}
+}
+
+// helpFlags returns the flags of the command "help".
+func helpFlags(root *cobra.Command) *pflag.FlagSet {
+	help, _, _ := root.Find([]string{"help"})
+	return help.Flags()
+}
+
+// writeOverview describes the everyday commands, in the order in which a new user needs them. It only names
+// the other commands, so that the everyday commands do not scroll off the screen.
+func writeOverview(w io.Writer, root *cobra.Command) {
+	everyday := []string{"serve", "status", "console", "device", "type", "tail", "sql", "pipeline", "alarm", "sink", "dashboard", "apply"}
+	rows := make([][2]string, len(everyday))
+	others := map[string][]string{}
+	for _, sub := range root.Commands() {
+		if i := slices.Index(everyday, sub.Name()); i >= 0 {
+			rows[i] = [2]string{sub.Name(), sub.Short}
+		} else if !sub.Hidden {
+			others[sub.GroupID] = append(others[sub.GroupID], sub.Name())
+		}
+	}
+	writeColumns(w, "Everyday commands:", rows, 0)
+	rows = nil
+	for _, g := range root.Groups() {
+		if names := others[g.ID]; names != nil {
+			rows = append(rows, [2]string{g.Title, strings.Join(names, ", ")})
+		}
+	}
+	writeColumns(w, `More commands ("gemello help --all" describes them):`, rows, 0)
 }
 
 // writeCommands lists the subcommands, by group if the command has groups.

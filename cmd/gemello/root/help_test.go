@@ -63,7 +63,7 @@ func TestEachCommandHasExamplesThatParse(t *testing.T) {
 }
 
 func TestHelpListsEveryCommandInItsGroup(t *testing.T) {
-	_, help, _ := cmdtest.Shell{}.Run(t, "--help")
+	_, help, _ := cmdtest.Shell{}.Run(t, "help", "--all")
 	if !regexp.MustCompile(`(?s)\nDevices:\n.*  twin .*\nStreams:\n.*  tail .*\nOperations:\n.*  serve .*\nTools:\n.*  version `).MatchString(help) {
 		t.Errorf("the groups are missing or out of order:\n%s", help)
 	}
@@ -71,5 +71,21 @@ func TestHelpListsEveryCommandInItsGroup(t *testing.T) {
 		if n := strings.Count(help, "\n  "+cmd.Name()+"  "); n != 1 {
 			t.Errorf("%s is listed %d times", cmd.Name(), n)
 		}
+	}
+}
+
+func TestHelpLeadsWithADozenCommandsAndNamesAllOthers(t *testing.T) {
+	_, help, _ := cmdtest.Shell{}.Run(t, "--help")
+	everyday, others, _ := strings.Cut(help, "\nMore commands")
+	described := 0
+	for _, cmd := range cmdtest.Root(t).Commands() {
+		if strings.Contains(everyday, "\n  "+cmd.Name()+"  ") {
+			described++
+		} else if !regexp.MustCompile(" " + cmd.Name() + "[,\n]").MatchString(others) {
+			t.Errorf("%s is not named", cmd.Name())
+		}
+	}
+	if described != 12 {
+		t.Errorf("%d commands are described, want 12:\n%s", described, help)
 	}
 }

@@ -68,7 +68,7 @@ func TestHelpAndVersionExit0(t *testing.T) {
 }
 
 func TestEveryCommandOfTheContractIsThere(t *testing.T) {
-	_, stdout, _ := cmdtest.Shell{}.Run(t, "--help")
+	_, stdout, _ := cmdtest.Shell{}.Run(t, "help", "--all")
 	for _, name := range []string{"serve", "log", "connection-string", "trust", "device", "twin", "pipeline", "tail", "simulate"} {
 		if !strings.Contains(stdout, "\n  "+name+" ") {
 			t.Errorf("no command %s in:\n%s", name, stdout)
