@@ -109,6 +109,9 @@ func (a *Admin) putDevice(ctx context.Context, c *rest.Call) error {
 	if err != nil {
 		return err
 	}
+	if in.InitialTwin != nil {
+		change.Twin = *in.InitialTwin // no tag is protected here, because limited users cannot create devices
+	}
 	status := http.StatusOK
 	if match == "" {
 		status = http.StatusCreated

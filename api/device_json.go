@@ -49,6 +49,8 @@ type deviceInput struct {
 	Provisioning *device.Origin `json:"provisioning"`
 	// Certificate sets nothing. It shows that the thumbprints are those of issued certificates.
 	Certificate json.RawMessage `json:"certificate"`
+	// InitialTwin is read only by the admin API. In the service API, writing a twin needs another permission.
+	InitialTwin *json.RawMessage `json:"initialTwin"`
 }
 
 type capabilitiesJSON struct {

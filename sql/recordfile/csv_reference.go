@@ -261,7 +261,7 @@ func warningsOf(columns []referenceColumn) (list []csvrows.Error) {
 			if c.doubtful > 1 {
 				text += " (the column has " + count(c.doubtful-1, "more doubtful cell") + ")"
 			}
-			list = append(list, csvrows.Error{Line: c.warning.line, Cause: text + "; write plain numbers such as 1234.5, or declare the column's type under types"})
+			list = append(list, csvrows.Error{Line: c.warning.line, Cause: text})
 		}
 	}
 	return list

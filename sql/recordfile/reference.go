@@ -71,7 +71,7 @@ func Reference(r io.Reader, o Options) (pipeline.Reference, error) {
 	}
 	out := pipeline.Reference{File: o.Name, Types: o.Types, Loaded: true, Rows: rows}
 	for i := range all.warnings {
-		out.Warnings = append(out.Warnings, all.warnings[i].Error())
+		out.Warnings = append(out.Warnings, all.warnings[i].Error()+"; write plain numbers such as 1234.5, or declare the column's type under types")
 	}
 	if o.former = true; all.retyped && len(o.Types) == 0 {
 		if former, _, err := referenceRows(text, o); err == nil {
@@ -79,6 +79,17 @@ func Reference(r io.Reader, o Options) (pipeline.Reference, error) {
 		}
 	}
 	return out, nil
+}
+
+// SplitTable reads a CSV text with one type for each column, by the rules of reference data. It returns the
+// records, and a warning for each column whose type is doubtful.
+func SplitTable(text []byte, delimiter rune, types pipeline.ColumnTypes) (Records, []csvrows.Error, error) {
+	o := Options{Format: "csv", Delimiter: delimiter, Types: types, reference: true}
+	all, err := Split(text, o)
+	if err == nil && o.enough(&all) {
+		err = errorInLine(all.Lines[len(all.Lines)-1], "the table is too large; split the file before this line")
+	}
+	return all, all.warnings, err
 }
 
 // referenceRows returns the rows of a text, and the records that they were made of.

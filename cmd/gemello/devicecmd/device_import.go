@@ -1,6 +1,7 @@
 package devicecmd
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -8,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"regexp"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -16,30 +18,52 @@ import (
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/hub/datadir"
 )
 
 func newDeviceImportCmd(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import [FILE]",
-		Short: "Import devices from a gemello or Azure IoT Hub export",
-		Long: "Import devices with their keys and twins from FILE or standard input. The input has one JSON object per line, " +
-			"as written by \"gemello device export\" or by an Azure IoT Hub export job.\n\n" +
-			"Each line is imported independently. Rejected lines are reported with their line number and error, and the " +
-			"exit code is then 1.\n\n" +
-			"A device that already exists with identical data is not an error. You can therefore repeat an interrupted " +
-			"import, or resume it with --from-line.\n\n" +
-			"To restore existing devices from an export, add --update. Their keys, status, tags and desired properties " +
-			"are then replaced by those in the export.",
+		Short: "Import devices from a CSV file, or from a gemello or Azure IoT Hub export",
+		Long: "Import devices from FILE or standard input. Each line is imported independently. Rejected lines are reported " +
+			"with their line number and error, and the exit code is then 1. A device that already exists with identical data " +
+			"is not an error, so you can repeat an interrupted import, or resume it with --from-line.\n\n" +
+			"A CSV file needs the column deviceId, and can have primaryKey, secondaryKey, status and desired.NAME. " +
+			"Other columns become tags: \"Serial Number\" becomes serialNumber, and tags.NAME keeps its spelling. Codes such " +
+			"as 007 and quoted columns stay text. Missing keys are generated. With --update, an existing device gets the values of its row's " +
+			"nonempty cells, and keeps everything else.\n\n" +
+			"An export has one JSON object per line, as written by \"gemello device export\" or by an Azure IoT Hub export job. " +
+			"With --update, the export replaces the keys, status, tags and desired properties of existing devices.",
 		Args: cobra.MaximumNArgs(1),
-		Example: "gemello device import devices.txt --refused refused.txt\n" +
+		Example: "gemello device import devices.csv --keys keys.csv\n" +
+			"gemello device import devices.txt --refused refused.txt\n" +
 			"gemello device import devices.txt --update",
 	}
 	im := cli.AddImportFlags(a, cmd, "device")
+	keys := cmd.Flags().String("keys", "", "write the IDs and primary keys of a CSV file's devices to this new CSV file")
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
-		return im.Run(args, func(ctx context.Context, c *cli.AdminClient, in io.Reader) error { return sendDevices(ctx, im, c, in) })
+		return im.Run(args, func(ctx context.Context, c *cli.AdminClient, input io.Reader) error {
+			in := bufio.NewReader(input)
+			head, _ := in.Peek(in.Size()) // the next read repeats an error
+			switch export := likeExport.Match(head); {
+			case bytes.HasPrefix(head, []byte("PK\x03\x04")), bytes.HasPrefix(head, []byte("\xd0\xcf\x11\xe0")):
+				return errors.New("the file is a workbook or an archive; save the table as CSV")
+			case export && *keys != "":
+				return config.Usagef("device import: --keys needs a CSV file as input; to get all keys, use gemello device export")
+			case export:
+				return sendDevices(ctx, im, c, in)
+			case *keys == "":
+				return importSheet(ctx, im, c, in, io.Discard)
+			}
+			return datadir.WriteNewFile("device import", *keys, func(w io.Writer) error { return importSheet(ctx, im, c, in, w) })
+		})
 	}
 	return cmd
 }
+
+// likeExport matches input that is empty, is a JSON array, or has a line that begins a JSON object. It skips
+// byte order marks and the zero bytes of UTF-16.
+var likeExport = regexp.MustCompile(`\A\W*(\z|\[\W*\{)|(?m:^)[^\w",;]*\{`)
 
 // sendDevices sends lines to the node, chunk by chunk: a later chunk may hold the same device again.
 func sendDevices(ctx context.Context, im *cli.FileImport, c *cli.AdminClient, in io.Reader) error {
