@@ -1,0 +1,13 @@
+title: Water
+range: 14d
+panels:
+  - title: Daily totals
+    kind: table
+    sql: SELECT deviceId, dayEnd, liters FROM daily
+  - title: Alarms
+    kind: alarms
+  - title: Last reading
+    kind: gauge
+    devices: SELECT latest.liters FROM devices WHERE deviceId = 'meter-1'
+    unit: L
+    max: 1000

@@ -1,0 +1,7 @@
+delay: 2s     # how long a window waits for delayed readings
+repair: 14d   # how far back later readings still correct it
+query: |
+  SELECT deviceId, System.Timestamp() AS dayEnd, SUM(liters) AS liters
+  INTO daily
+  FROM devices TIMESTAMP BY $time
+  GROUP BY deviceId, TumblingWindow(day, 1)
