@@ -9,7 +9,7 @@ import { identify, may, pollSession, reloadIfChanged, user } from './base/rights
 import { followAlarms } from './frame/alarms.js';
 import { header } from './frame/header.js';
 import { followHub } from './frame/hub.js';
-import { allowed, movedTo, placeNamed, screenOf } from './frame/places.js';
+import { allowed, listedAs, movedTo, placeNamed, screenOf } from './frame/places.js';
 import { sidebar } from './frame/sidebar.js';
 import { askIn, patiently, useCode } from './frame/signin.js';
 import { chosenStart, startAddress } from './frame/start.js';
@@ -113,7 +113,7 @@ async function show(place) {
     const screen = await import(`./screens/${name}.js`);
     if (signal.aborted) return;
     const content = about ? h('div', { class: 'stack' }) : page;
-    if (about) page.append(h('div', { class: 'title' }, h('h1', {}, title), h('span', {}, about)), content);
+    if (about) page.append(h('div', { class: 'title' }, h('h1', {}, listedAs(place.name)?.title), h('span', {}, about)), content);
     await screen.open(content, place, signal);
   } catch (e) {
     if (signal.aborted) return;

@@ -15,6 +15,7 @@ test('every screen opens from one script or on demand, and the browser asks nobo
   // A screen that is loaded on demand can be loaded again after a failure.
   expect(/Cannot load this page/);
   await page.route('**/screens/*', (route) => route.abort(), { times: 1 });
+  await page.locator('.sidebar summary', { hasText: 'More' }).click();
   await page.getByRole('link', { name: 'Provisioning' }).click();
   await page.locator('.problem', { hasText: 'Cannot load this page' }).getByRole('button', { name: 'Try again' }).click();
   await page.locator('main.provisioning h1').waitFor();

@@ -59,7 +59,7 @@ test('a limited operator names a device, handles its alarm, and chooses a start 
 
   await button(page, 'Menu').click();
   const visible = () => page.locator('.sidebar li a:visible').allTextContents();
-  deepEqual(await visible(), ['Overview', 'Alarms', 'Devices', 'Jobs', 'Telemetry', 'Dashboards']);
+  deepEqual(await visible(), ['Overview', 'Alarms', 'Devices', 'Telemetry', 'Dashboards']);
   await page.locator('.sidebar summary').press('Enter');
   await page.getByRole('link', { name: 'SQL' }).waitFor();
   await page.getByRole('link', { name: 'Overview' }).click();

@@ -78,6 +78,7 @@ export function path(parts, ...values) {
  * @property {AbortSignal} [signal]
  * @property {boolean} [reads] the call changes nothing, and may be repeated; GET never does
  * @property {number} [also] a status that is an answer too, as 503 is for /healthz
+ * @property {boolean} [once] a failure is thrown at once, without a retry or a notice
  * @property {boolean} [open] a 401 is thrown, and the user is not asked to sign in
  */
 
@@ -108,7 +109,7 @@ export async function request(method, to, o = {}) {
       return new Failure(0, { code: 'Unreachable', message: method === 'GET' || o.reads || o.query?.dryRun ? 'The node is not responding.' : 'The node did not respond. The change may have been applied anyway, so check before you try again.' });
     });
     if (failure instanceof Response) {
-      trouble.set(null);
+      if (!o.once) trouble.set(null);
       if (!o.open) wasAway = false;
       return failure;
     }
@@ -121,7 +122,7 @@ export async function request(method, to, o = {}) {
       continue;
     }
     const away = failure.status === 0 || (failure.status >= 502 && tries < 3);
-    if (failure.status !== 429 && !(away && (method === 'GET' || o.reads))) throw failure;
+    if (o.once || (failure.status !== 429 && !(away && (method === 'GET' || o.reads)))) throw failure;
     const wait = failure.wait ?? Math.min(500 * 2 ** tries, 15_000);
     trouble.set({ words: failure.status === 429 ? `The node is limiting requests: ${failure.message}` : failure.message, until: Date.now() + wait });
     await pause(wait, o.signal);

@@ -22,7 +22,6 @@ const paths = {
   files: 'M3 2h6l4 4v8H3zM9 2v4h4',
   pipelines: 'M2 3h12L9.5 8.5V14l-3-2V8.5z',
   routes: 'M2 8h3l4-4h5M5 8l4 4h5M12 2l2 2-2 2m0 4l2 2-2 2',
-  webhooks: 'M14 2L2 7l5 2 2 5zM14 2L7 9',
   sinks: 'M7 2H2v12h5M6 8h8m-3-3l3 3-3 3',
   'dead-letters': 'M8 13H2V3h12v5M2 4l6 4 6-4m-3 7l3 3m0-3l-3 3',
   nodes: 'M2 2h12v5H2zM2 9h12v5H2zM4.5 4.5h1m-1 7h1',

@@ -11,6 +11,7 @@ import { may, seesHub, user } from '../base/rights.js';
  * @property {string} key the shortcut, which is pressed after g
  * @property {string} needs the operation without which the place is left out
  * @property {boolean} [wholeHub] leaves the place out for a user who is limited to a group of devices
+ * @property {string} [tabOf] the place that has this place as a tab, and stands for it in the side bar
  * @property {string} [about] a subtitle; if it is set, the frame draws the screen's heading
  * @property {(place: Place) => string} [item] chooses the module for an address with an ID
  */
@@ -97,6 +98,7 @@ const groups = [
       {
         name: 'webhooks',
         title: 'Webhooks',
+        tabOf: 'sinks',
         key: 'w',
         needs: 'apply_routing',
         about: 'HTTP endpoints that receive routed messages',
@@ -199,15 +201,20 @@ export const allowed = (among = places) =>
 /** Whether the user looks after the hub itself, and does not only watch it or run a site. */
 export const runsHub = () => user.admin || (seesHub() && may('patch_twin'));
 
-/** Returns the groups of the user's side bar. Most users get their daily places, and one fold for the rest. @returns {Group[]} */
-export function menu() {
-  if (runsHub()) return groups.map((g) => ({ ...g, places: allowed(g.places) }));
+/** Returns the groups of the user's side bar. The last group folds away the unused places, and for most users all but their daily places.
+ * @param {string[]} unused @returns {Group[]} */
+export function menu(unused) {
   const daily = ['overview', 'alarms', 'devices', 'telemetry', 'dashboards'];
   if (!user.devices) daily.push('results');
   if (may('create_job')) daily.push('jobs');
+  const listed = allowed().filter((p) => !p.tabOf);
+  const shown = listed.filter(
+    (p) => !unused.includes(p.name) && (runsHub() || daily.includes(p.name)),
+  );
+  const main = runsHub() ? groups : [{ title: '', places }];
   return [
-    { title: '', places: allowed().filter((p) => daily.includes(p.name)) },
-    { title: 'More', folded: true, places: allowed().filter((p) => !daily.includes(p.name)) },
+    ...main.map((g) => ({ ...g, places: g.places.filter((p) => shown.includes(p)) })),
+    { title: 'More', folded: true, places: listed.filter((p) => !shown.includes(p)) },
   ];
 }
 
@@ -216,6 +223,9 @@ const unlisted = [{ name: 'login', title: 'Confirm a login', key: '', needs: 'co
 
 /** @param {string} name */
 export const placeNamed = (name) => [...places, ...unlisted].find((p) => p.name === name);
+
+/** The entry that gives a place its heading and its link in the side bar. @param {string} name */
+export const listedAs = (name) => placeNamed(placeNamed(name)?.tabOf ?? name);
 
 /** The module of a place, '' if there is none. @param {Place} place */
 export function screenOf(place) {

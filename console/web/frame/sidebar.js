@@ -9,7 +9,8 @@ import { draw, h, s } from '../base/nodes.js';
 import { manual } from '../base/parts.js';
 import { activeAlarms, alarmSummary } from './alarms.js';
 import { icon } from './icons.js';
-import { menu } from './places.js';
+import { listedAs, menu } from './places.js';
+import { followUsage, unused } from './usage.js';
 
 /** The same width as in console.css. */
 const NARROW = '(max-width: 1100px)';
@@ -23,9 +24,9 @@ const logo = () =>
 
 /** @param {import('./places.js').Entry} entry */
 function link({ name, title }) {
-  const here = name === current.value.name ? 'page' : null;
+  const here = name === listedAs(current.value.name)?.name ? 'page' : null;
   const attributes = { href: href(name), 'aria-current': here, ...(name === 'alarms' && tally()) };
-  return h('li', {}, h('a', attributes, icon(name), title));
+  return h('li', { key: name }, h('a', attributes, icon(name), title));
 }
 
 /** The attributes that show the number of active alarms beside their link. */
@@ -45,7 +46,7 @@ const foldKey = (title) => `gemello.fold.${title}`;
 /** Returns the side bar's groups. The group of the current place opens by itself, until the user closes it.
  * @param {Set<string>} visited the titles of the groups that have opened by themselves @param {() => void} redraw */
 const lists = (visited, redraw) =>
-  menu().map(({ title, folded, places }) => {
+  menu(unused.value).map(({ title, folded, places }) => {
     if (!places.length) return null;
     const list = h('ul', { 'aria-label': title || null }, places.map(link));
     if (!title) return list;
@@ -105,9 +106,12 @@ export function sidebar(signal) {
     currentLink()?.focus();
   }
 
+  const unfolded = menu([]).flatMap((g) => (g.folded ? [] : g.places.map((p) => p.name)));
+  followUsage(unfolded, signal);
+  unused.watch(redraw, signal);
   current.watch(({ name }) => {
     drawer.close();
-    visited.add(menu().find((g) => g.places.some((p) => p.name === name))?.title ?? '');
+    visited.add(menu([]).find((g) => g.places.some((p) => p === listedAs(name)))?.title ?? '');
     redraw();
     // Unlike scrollIntoView, this leaves the start of the tab order at “Skip to content”.
     const here = currentLink()?.getBoundingClientRect(),

@@ -17,6 +17,7 @@ import { dashboardLinks } from './overview-dashboards.js';
 import { fleet } from './overview-fleet.js';
 import { health } from './overview-health.js';
 import { nodes } from './overview-nodes.js';
+import { firstSteps } from './overview-steps.js';
 import { traffic } from './overview-traffic.js';
 import { way } from './overview-way.js';
 
@@ -43,6 +44,7 @@ export function open(page, place, signal) {
       h('div', { class: 'split' },
         h('div', { class: 'stack' },
           !firstRun && h('div', { class: 'attention' }, urgent?.()),
+          yours && firstSteps(firstRun, changed),
           // A gateway's registry also holds the gateway itself, so its panel above counts the children instead.
           status && !firstRun && h('div', { class: 'lead' }, !status.edge && devices(), day?.()),
           status ? runsHub() && way(hub.value, state.figures) : waiting('Loading the hub’s status'),

@@ -17,6 +17,7 @@ import { linksButton } from './resource-links.js';
 import { repeat } from './shared-repeat.js';
 import { sinkForm } from './sinks-form.js';
 import { kinds, sinkLag, sinkRetry, sinkState, sinkTrouble, withoutFolder } from './sinks-state.js';
+import { sinkTabs } from './sinks-tabs.js';
 
 /** @typedef {import('./sinks-state.js').Sink} Sink */
 
@@ -45,6 +46,7 @@ export function open(page, place, signal) {
   const redraw = view(page, signal, () => {
     const { value, error } = state.list;
     return [
+      sinkTabs(),
       state.error || error ? problem(state.error || error) : null,
       state.notes.map((note) =>
         h('div', { class: 'problem yet', role: 'status' }, h('p', {}, sentence(note))),

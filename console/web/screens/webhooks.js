@@ -1,4 +1,4 @@
-// The hub's webhooks with their delivery state.
+// A tab of Sinks: the webhooks of routes, with their delivery state.
 //
 // Address: `webhook=NAME` opens the form of a webhook, and `do=create` opens an empty form.
 
@@ -11,6 +11,7 @@ import { command, empty, problem, waiting } from '../base/parts.js';
 import { view } from '../base/state.js';
 import { linksButton } from './resource-links.js';
 import { repeat } from './shared-repeat.js';
+import { sinkTabs } from './sinks-tabs.js';
 import { webhookForm } from './webhooks-form.js';
 
 /** @typedef {import('../api').Routing} Routing */
@@ -49,6 +50,7 @@ export function open(page, place, signal) {
       h('kbd', { 'aria-hidden': 'true' }, 'n'),
     );
     return [
+      sinkTabs(),
       error ? problem(error) : null,
       missing && problem(new Error(`There is no webhook named “${missing}”.`)),
       state.editing && form.node,
@@ -61,7 +63,7 @@ export function open(page, place, signal) {
             routing.webhooks.length
               ? table(routing)
               : empty(
-                  'There are no webhooks for routes yet. Create a webhook, then add it to a route as an endpoint. Webhook sinks, which post the rows of a topic, are listed under Sinks.',
+                  'There are no webhooks for routes yet. Create a webhook, then add it to a route as an endpoint. To send results or alarms to a URL, create a sink instead.',
                 ),
             command('route', 'list'),
           ),

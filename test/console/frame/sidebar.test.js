@@ -18,8 +18,14 @@ test('every released address opens its screen, with its parameters', async () =>
   for (const [from, to, ...marked] of [
     ['hub', 'routes', 'Routes'],
     ['hub/routes?route=new', 'routes?route=new', 'Routes'],
-    ['hub/webhooks', 'webhooks', 'Webhooks'],
-    ['hub/sinks?do=create&topic=a', 'sinks?do=create&topic=a', 'Sinks'],
+    ['hub/webhooks', 'webhooks', 'Sinks', 'Webhooks of routes'],
+    ['webhooks?do=create', '', 'Sinks', 'Webhooks of routes'],
+    [
+      'hub/sinks?do=create&topic=a',
+      'sinks?do=create&topic=a',
+      'Sinks',
+      'Sinks of topics and alarms',
+    ],
     ['hub/dead-letters?topic=late', 'dead-letters?topic=late', 'Dead letters'],
     ['hub/files?prefix=a%2F', 'files?prefix=a%2F', 'Files'],
     ['hub/access', 'access', 'Access'],
@@ -90,8 +96,8 @@ test('the keyboard skips the side bar, and every place has an icon and a shortcu
   await accessible(page);
   await page.getByRole('button', { name: 'Keyboard shortcuts' }).click();
   deepEqual(
-    await page.locator('dialog dd', { hasText: /^Go to/ }).allTextContents(),
-    titles.map((title) => `Go to ${title}`),
+    (await page.locator('dialog dd', { hasText: /^Go to/ }).allTextContents()).sort(),
+    [...titles, 'Webhooks'].map((title) => `Go to ${title}`).sort(),
   );
 });
 
@@ -99,7 +105,7 @@ test('on a phone, the side bar is a drawer that takes and returns the focus', as
   const page = await visit('#/devices', { width: 390 });
   const menu = page.getByRole('button', { name: 'Menu', exact: true });
   const closed = () => page.locator('dialog.drawer').waitFor({ state: 'detached' });
-  equal(await link(page, 'Jobs').isVisible(), false);
+  equal(await link(page, 'SQL').isVisible(), false);
   await menu.press('Enter');
   await focused(link(page, 'Devices'));
   await accessible(page);
@@ -119,5 +125,5 @@ test('on a phone, the side bar is a drawer that takes and returns the focus', as
   await menu.click();
   await page.setViewportSize({ width: 1440, height: 900 });
   await closed();
-  await link(page, 'Jobs').waitFor();
+  await link(page, 'SQL').waitFor();
 });

@@ -193,9 +193,9 @@ test('dead letters stand by reason, and stay in place while one reads them', asy
 test('what the hub can’t do says so in its place', async (t) => {
   /** @type {Handler} */
   const missing = (_, a) => a.json({ error: { code: 'NotImplemented', message: 'a party is missing', trackingId: 'x1' } }, 501);
-  const { page } = await mocked(t, '#/nodes', Object.fromEntries(['routing', 'cluster', 'policies', 'ip-filter', 'audit', 'metrics', 'files'].map((p) => [`GET ${p}`, missing])));
+  const { page } = await mocked(t, '#/nodes', Object.fromEntries(['routing', 'cluster', 'policies', 'ip-filter', 'audit', 'metrics', 'files', 'sinks'].map((p) => [`GET ${p}`, missing])));
   await page.locator('.sidebar summary', { hasText: 'Security' }).click();
-  for (const name of ['Nodes', 'Routes', 'Access', 'Webhooks', 'Files', 'Audit log', 'Metrics']) {
+  for (const name of ['Nodes', 'Routes', 'Access', 'Sinks', 'Webhooks of routes', 'Files', 'Audit log', 'Metrics']) {
     await page.getByRole('link', { name, exact: true }).click();
     await page.getByText('This hub does not support this feature').first().waitFor();
   }
