@@ -173,9 +173,9 @@ func (q *query) passageScore(terms []termID, label int) float64 {
 // prior ranks the pages that explain a task above those that mention everything in passing.
 func (s *section) prior() float64 {
 	switch page := s.page; {
-	case page == manualIndex, page == "changelog-older.md", strings.HasPrefix(page, "internals/"):
+	case page == manualIndex, strings.HasPrefix(page, "internals/"):
 		return 0.5
-	case page == "operate/upgrade-older.md", page == "reference/admin-routes.md", page == "reference/metrics.md", strings.HasPrefix(s.heading, "gemello bench "):
+	case page == "reference/admin-routes.md", page == "reference/metrics.md", strings.HasPrefix(s.heading, "gemello bench "):
 		return 0.65
 	case page == "operate/upgrade.md", page == "reference/commands.md", page == "performance.md":
 		return 0.85
