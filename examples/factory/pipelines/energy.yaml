@@ -1,0 +1,9 @@
+# Repairs count the backlog of a gateway that was offline for up to a week.
+delay: 1m
+repair: 7d
+query: |
+  SELECT deviceId, $twin.tags.line AS line, System.Timestamp() AS windowEnd, ROUND(SUM(kWh), 3) AS kWh
+  INTO energy
+  FROM devices TIMESTAMP BY $time DEDUPLICATE BY deviceId, $time WITHIN Duration(hour, 1)
+  WHERE kWh IS NOT NULL
+  GROUP BY deviceId, $twin.tags.line, TumblingWindow(hour, 1)
