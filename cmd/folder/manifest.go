@@ -100,14 +100,29 @@ func (f *Folder) CheckLinks(others resource.Graph) {
 		reported := map[string]bool{}
 		for _, read := range g.Missing(item.Ref) {
 			id, use := externalID(read), resource.Use{By: item.Ref, Link: read}.String()
-			listed := slices.ContainsFunc(f.External, func(other string) bool { return strings.EqualFold(other, id) })
-			if id == "" || listed || reported[use] || f.mayProvide(g, read) || len(others.Providers(read)) > 0 {
+			if id == "" || f.isExternal(id) || reported[use] || f.mayProvide(g, read) || len(others.Providers(read)) > 0 {
 				continue
 			}
 			reported[use] = true
 			f.fail(item.File.Errorf(read.Key, read.Line, "%s, which nothing in the folder provides; correct the name, or list %s under external in %s", use, id, manifestFile))
 		}
+		for _, read := range g[item.Ref].Reads {
+			read = g.Source(read)
+			id, use := externalID(read), resource.Use{By: item.Ref, Link: read}.String()
+			if others != nil || reported[use] || f.isExternal(id) { // with a hub, the plan knows which fields were renamed
+				continue
+			}
+			if instead, found := g.Renamed(item.Ref, read); found {
+				reported[use] = true
+				f.Warnings = append(f.Warnings, item.File.Errorf(read.Key, read.Line, "%s, but the %s has %s instead; if that field was not renamed, select the devices by a tag, or list %s under external in %s",
+					use, instead.By.Title(), instead.Field, id, manifestFile).Error())
+			}
+		}
 	}
+}
+
+func (f *Folder) isExternal(id string) bool {
+	return slices.ContainsFunc(f.External, func(other string) bool { return strings.EqualFold(other, id) })
 }
 
 // mayProvide reports whether a file with a mistake or an unset variable may provide what is read.

@@ -143,6 +143,29 @@ func (g Graph) Missing(reader Ref) (missing []Link) {
 	return missing
 }
 
+// Renamed looks for a type that seems to have renamed a field which a reader still gets from another type. Such a
+// type has a field of the same data type and unit instead, which the reader does not read. Renamed returns that field.
+func (g Graph) Renamed(reader Ref, read Link) (_ Use, found bool) {
+	offered, _ := g.offers(read)
+	for _, ref := range g.Refs() {
+		for _, l := range g[ref].Provides {
+			resembles := func(old Link) bool {
+				return old.DataType == l.DataType && old.Unit == l.Unit && old.Devices != read.Devices
+			}
+			if ref.Kind != Type || !slices.ContainsFunc(offered, resembles) || g.provides(ref, read) || !MayOverlap(l.Devices, read.Devices) {
+				continue
+			}
+			besideOld := slices.ContainsFunc(g.Providers(read), func(other Ref) bool { return g.provides(other, Link{Ref: l.Ref, Field: l.Field}) })
+			// Without a unit the resemblance is weak, so any reader of the field dispels the doubt.
+			isRead := slices.ContainsFunc(g.UsedBy(ref), func(u Use) bool { return strings.EqualFold(u.Field, l.Field) && (u.By == reader || l.Unit == "") })
+			if !besideOld && !isRead {
+				return Use{By: ref, Link: l}, true
+			}
+		}
+	}
+	return Use{}, false
+}
+
 // Source follows a read through the topics that only copy its field.
 func (g Graph) Source(read Link) Link {
 	for range g { // pipelines may form a circle

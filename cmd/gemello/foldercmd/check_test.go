@@ -88,9 +88,9 @@ func TestCheckFollowsAFieldToItsType(t *testing.T) {
 		t.Fatal(err)
 	}
 	out := checkFolder(t, 1, dir)
-	wantParts(t, out, "of-a reads the field heat", "copied reads the field frost of devices")
-	if n := strings.Count(out, " reads "); n != 2 {
-		t.Errorf("%d reads are missing, want 2: %s", n, out)
+	wantParts(t, out, "of-a reads the field heat", "copied reads the field frost of devices", "copied reads the field heat of devices, but the type a has warmth instead")
+	if n := strings.Count(out, " reads "); n != 3 {
+		t.Errorf("%d reads are reported, want 3: %s", n, out)
 	}
 }
 

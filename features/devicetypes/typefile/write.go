@@ -46,8 +46,8 @@ func Format(t *definition.Type) ([]byte, error) {
 // Describe returns a type with a version of the SQL rules as a resource.
 func Describe(t definition.Type, rules windows.Rules) *resource.Resource {
 	var uses resource.Uses
-	for _, name := range t.FieldNames() {
-		uses.Provides = append(uses.Provides, resource.Link{Ref: resource.Topic.Named(resource.Devices), Field: name, Devices: t.Devices, Key: "fields." + name})
+	for _, f := range t.Fields {
+		uses.Provides = append(uses.Provides, resource.Link{Ref: resource.Topic.Named(resource.Devices), Field: f.Name, DataType: string(f.Kind), Unit: f.Unit, Devices: t.Devices, Key: "fields." + f.Name})
 	}
 	r := &resource.Resource{Ref: resource.Type.Named(t.Name), Uses: func() resource.Uses { return uses }}
 	t.Rules, t.Drivers = 0, slices.Clone(t.Drivers)
