@@ -267,6 +267,9 @@ func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 				return nil, err
 			}
 			effect.Costs, effect.Losses = rn.editCosts(&changes[i])
+			if changes[i].switches {
+				effect.Warnings = changes[i].renames
+			}
 			starts = append(starts, slices.Concat(origin, stamps, course)...)
 			if key := settings.StoppedPipeline + defs[i].Name; values[key] != nil {
 				resumed = append(resumed, settings.Entry{Key: key})

@@ -51,7 +51,7 @@ func (rn *Runner) editCosts(c *change) (costs, losses []string) {
 	case c.restarts:
 		losses = append(losses, "the open windows of changed queries are dropped")
 	case c.switches && c.expired:
-		costs = append(costs, "retention has deleted records of the open windows, so the previous query finishes those windows before the new query takes over")
+		costs = append(costs, pipelinefile.Finishes)
 	case c.switches:
 		costs = append(costs, pipelinefile.Recomputes)
 	}

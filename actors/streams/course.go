@@ -54,10 +54,11 @@ type change struct {
 	// Of the stored pipeline.
 	suspended bool
 	behind    bool
-	waiting   bool  // it cannot run, so it has no state to keep
-	noSource  bool  // it waits for its only source, so it has no open windows either
-	expired   bool  // retention has deleted records of its open windows
-	deleted   error // refuses an edit for that reason
+	waiting   bool     // it cannot run, so it has no state to keep
+	noSource  bool     // it waits for its only source, so it has no open windows either
+	expired   bool     // retention has deleted records of its open windows
+	deleted   error    // refuses an edit for that reason
+	renames   []string // see renameWarnings
 
 	// What courseEntries has decided.
 	restarts, switches bool
@@ -129,7 +130,7 @@ func (rn *Runner) studyStored(ctx context.Context, c *change) error {
 			}
 		}
 	}
-	c.expired = expired != ""
+	c.expired, c.renames = expired != "", rn.renameWarnings(ctx, &c.def, cores)
 	if remedy := rn.obstacleToWaiting(c); c.expired && remedy != "" {
 		c.deleted = fmt.Errorf("pipeline %q: cannot recompute the open windows, because retention has deleted their records from %s; "+
 			"%s, or apply the pipeline with --restart to drop these windows: %w", name, expired, remedy, pipelines.ErrDefinition)

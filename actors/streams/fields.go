@@ -54,14 +54,15 @@ func (rn *Runner) FieldsOf(ctx context.Context, source string, format pipeline.P
 		return nil, err
 	}
 	defer place.Release()
-	sample, err := rn.sampleFields(ctx, topic, format, senders)
+	sample, err := rn.sampleFields(ctx, topic, nil, format, senders)
 	if errors.Is(err, eventlog.ErrNoTopic) {
 		return nil, fmt.Errorf("%w: topic %q does not exist", device.ErrNoObject, topic)
 	}
 	return sample, err
 }
 
-func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipeline.Payload, senders func(string, time.Time) bool) (*fields.Sample, error) {
+// sampleFields reads each partition from its offset in starts, or else reads its newest records.
+func (rn *Runner) sampleFields(ctx context.Context, topic string, starts map[int32]int64, format pipeline.Payload, senders func(string, time.Time) bool) (*fields.Sample, error) {
 	offsets, err := rn.log.Offsets(ctx, topic)
 	if err != nil {
 		return nil, err
@@ -78,8 +79,12 @@ func (rn *Runner) sampleFields(ctx context.Context, topic string, format pipelin
 	for _, p := range partitions {
 		g.Go(func() error {
 			r, bytes := offsets[p], fieldBytes/len(partitions)
-			from := max(r.Start, r.Stable-int64(fieldRecords/len(partitions)))
-			err := rn.log.ScanRange(ctx, topic, p, from, r.Stable, func(rec *eventlog.Record) error {
+			records := int64(fieldRecords / len(partitions))
+			from := max(r.Start, r.Stable-records)
+			if start, given := starts[p]; given {
+				from = min(max(r.Start, start), r.Stable)
+			}
+			err := rn.log.ScanRange(ctx, topic, p, from, min(from+records, r.Stable), func(rec *eventlog.Record) error {
 				if topic != rn.topics.DeviceLog || isTelemetry(rec) && (senders == nil || senders(string(rec.Key), rec.Timestamp)) {
 					mu.Lock()
 					before := sample.Decompressed()

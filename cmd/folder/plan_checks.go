@@ -20,6 +20,11 @@ func (p *Plan) follow(s *Step, before, after resource.Graph) {
 	}
 	if slices.Contains(s.Costs, pipelinefile.Recomputes) {
 		s.noteNewFields(before, after)
+	} else if slices.Contains(s.Costs, pipelinefile.Finishes) {
+		for _, field := range newFields(s.Ref, after, before) {
+			s.Losses = append(s.Losses, "the previous query still reads "+field+", which new records may lack, so its rows can be incomplete; "+
+				"to avoid that, keep the field until the new query has taken over")
+		}
 	}
 	if s.Result == resource.Deleted {
 		kept := maps.Clone(after)
@@ -40,17 +45,25 @@ func (p *Plan) follow(s *Step, before, after resource.Graph) {
 // noteNewFields adds a loss if a pipeline would recompute its windows with a field that is new in this run, as
 // after a rename. The stored records lack that field.
 func (s *Step) noteNewFields(before, after resource.Graph) {
-	for _, read := range after[s.Ref].Reads {
-		wasRead := slices.ContainsFunc(before[s.Ref].Reads, func(l resource.Link) bool { return strings.EqualFold(l.Target(), read.Target()) })
+	for _, field := range newFields(s.Ref, before, after) {
+		s.Costs = slices.DeleteFunc(s.Costs, func(cost string) bool { return cost == pipelinefile.Recomputes })
+		s.Losses = append(s.Losses, "the open windows are recomputed from stored records that may lack "+field+
+			", so their rows can be incomplete; to avoid that, add the new field in an earlier apply, and wait until those windows have closed")
+	}
+}
+
+// newFields names the fields that a reader begins to read, and that a resource begins to provide.
+func newFields(reader resource.Ref, before, after resource.Graph) (names []string) {
+	for _, read := range after[reader].Reads {
+		wasRead := slices.ContainsFunc(before[reader].Reads, func(l resource.Link) bool { return strings.EqualFold(l.Target(), read.Target()) })
 		source := after.Source(read)
 		earlier := before.Providers(source)
 		isNew := slices.ContainsFunc(after.Providers(source), func(ref resource.Ref) bool { return !slices.Contains(earlier, ref) })
 		if read.Field != "" && !wasRead && isNew {
-			s.Costs = slices.DeleteFunc(s.Costs, func(cost string) bool { return cost == pipelinefile.Recomputes })
-			s.Losses = append(s.Losses, "the open windows are recomputed from stored records that may lack "+source.Target()+
-				", so their rows can be incomplete; to avoid that, add the new field in an earlier apply, and wait until those windows have closed")
+			names = append(names, source.Target())
 		}
 	}
+	return names
 }
 
 // checkLimits counts the new resources together, because the hub has tried each alone. Deletions come last, so

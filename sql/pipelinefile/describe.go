@@ -20,6 +20,9 @@ const NeedsRestart = "the pipeline must restart: "
 // Recomputes is the cost of an edit whose new query reads the records of the open windows again.
 const Recomputes = "the open windows are recomputed from the log, and the new query takes over without a gap"
 
+// Finishes takes the place of Recomputes if those records are gone.
+const Finishes = "retention has deleted records of the open windows, so the previous query finishes those windows before the new query takes over"
+
 var (
 	windowsLineEnd = regexp.MustCompile(`\r+\n`)
 	// The name of a function has no dot, so its file is none of these.

@@ -1,0 +1,65 @@
+package streams
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/sql/fields"
+)
+
+// fieldsRead returns the top-level payload fields that a pipeline names, in lower case, by source.
+func (rn *Runner) fieldsRead(d *pipelines.Definition) map[string][]string {
+	t, _ := rn.topicsOf(d) // a definition that does not compile reads nothing
+	all := map[string][]string{}
+	for _, l := range fields.Links(d.Query, t.plans[0], resource.Link{}) {
+		if l.Field != "" && l.Field != resource.AnyField {
+			all[l.Name] = append(all[l.Name], strings.ToLower(l.Field))
+		}
+	}
+	return all
+}
+
+// renameWarnings warns if an edit replaces a field by another that the oldest records of the open windows lack.
+// [Runner.UnknownFields] misses that, because the newest records already have a renamed field.
+func (rn *Runner) renameWarnings(ctx context.Context, d *pipelines.Definition, cores []committedCore) (list []string) {
+	ctx, cancel := context.WithTimeout(ctx, fieldTimeout)
+	defer cancel()
+	stored := rn.storedPipeline(d.Name)
+	before, after := rn.fieldsRead(&stored), rn.fieldsRead(d)
+	for _, source := range slices.Sorted(maps.Keys(after)) {
+		dropped := slices.DeleteFunc(slices.Clone(before[source]), func(f string) bool { return slices.Contains(after[source], f) })
+		added := slices.DeleteFunc(after[source], func(f string) bool { return slices.Contains(before[source], f) })
+		if len(dropped) == 0 || len(added) == 0 || !rn.hasWindows(&stored) {
+			continue
+		}
+		topic, remedy := source, "repair the topic's writer"
+		if source == resource.Devices {
+			topic, remedy = rn.topics.DeviceLog, "reread the type"
+		}
+		starts := map[int32]int64{}
+		for _, core := range cores {
+			if core.topic == topic {
+				starts[core.partition] = core.Offset
+				for _, at := range core.entries(d.Name) {
+					starts[core.partition] = min(starts[core.partition], at.Rewind)
+				}
+			}
+		}
+		sample, err := rn.sampleFields(ctx, topic, starts, d.Payload(), nil)
+		if err != nil {
+			continue // a warning is not worth failing the request
+		}
+		for _, field := range added {
+			if i := slices.IndexFunc(dropped, func(old string) bool { return sample.HasWithout(old, field) }); i >= 0 {
+				list = append(list, fmt.Sprintf("the open windows of the pipeline %s have records with the field %s and without %s, so their rows can be incomplete; "+
+					"if you have renamed the field, read both names with COALESCE, or %s and then repair the pipeline", d.Name, dropped[i], field, remedy))
+			}
+		}
+	}
+	return list
+}
