@@ -105,6 +105,8 @@ type Request struct {
 	Values      func(row []windows.Value) error
 	Warn        func(history.Warning)
 	Progress    func(past.Progress)
+	// WholeWindows is [past.Options.WholeWindows].
+	WholeWindows bool
 	// Memo, if it is not nil, has the work of the query's earlier runs, by users with the same devices.
 	Memo *past.Memo
 }

@@ -36,6 +36,8 @@ type Options struct {
 	// ByArrival makes the rows of windows in a topic go by their arrival time too, instead of their window's
 	// time. It has no effect with Measured.
 	ByArrival bool
+	// WholeWindows selects the windows that end in (From, To], so a range on their edges has the windows within it.
+	WholeWindows bool
 	// AllVersions reads topics as plain records, including the rows that are replaced or withdrawn.
 	AllVersions bool
 	// Limit, if it is positive, limits the rows as TOP does. See Stats.Truncated.

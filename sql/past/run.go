@@ -171,7 +171,9 @@ func (q *Query) runStage(ctx context.Context, options Options, input stageInput,
 		}
 		defer snapshot.Close()
 		snapshots = append(snapshots, snapshot)
-		r.stats.ByWindow = r.stats.ByWindow || byWindow
+		if byWindow {
+			r.stats.ByWindow, measured = true, r.windowEnds(source, measured)
+		}
 		refresh.opened(source, f, snapshot)
 		for _, w := range snapshot.Warnings {
 			r.warn(w)

@@ -27,6 +27,7 @@ func (r *run) open(source string, f history.Filter, measured history.Period) (s 
 	} else if !r.o.ByArrival {
 		o.Windows = history.Period{From: f.From, To: f.To}
 	}
+	o.Windows = r.windowEnds(source, o.Windows)
 	if replay := r.o.replay; replay != nil && slices.Contains(replay.Followed, source) {
 		o.Windows.To = replay.events.Last.Millis() + 1
 	}
@@ -35,23 +36,36 @@ func (r *run) open(source string, f history.Filter, measured history.Period) (s 
 		return nil, false, err
 	}
 	byWindow = t.Labeled && !o.Windows.IsZero()
-	if byWindow && r.o.replay == nil && r.startsAfterDay(source, o) {
-		r.warn(history.Warning{Code: QueryWarning, Message: "the range includes rows of " + source + " for the day or month before it, " +
+	if byWindow && r.o.replay == nil && (r.dayEndsAt(r.o.From, source, o) || r.dayEndsAt(r.o.To, source, o)) {
+		r.warn(history.Warning{Code: QueryWarning, Message: "the range includes rows of " + source + " for the day or month before it, or lacks those for its last day or month, " +
 			"because a row has the time at which its window ends; for calendar totals, move the range one second later, or select by a column with the window's start"})
 	}
 	return t.Snapshot, byWindow, nil
 }
 
-// startsAfterDay reports whether a window of a day or longer ends exactly where the range starts. Users take
+// windowEnds applies Options.WholeWindows to the times that the query reads. A bound that WHERE has narrowed stays.
+func (r *run) windowEnds(source string, p history.Period) history.Period {
+	if !r.o.WholeWindows || p.IsZero() || r.q.readsBefore(source) > 0 {
+		return p
+	}
+	if p.From == r.o.From {
+		p.From++
+	}
+	if p.To == r.o.To {
+		p.To++
+	}
+	return p
+}
+
+// dayEndsAt reports whether a window of a day or longer ends exactly on an edge of the range. Users take
 // the range from 1 to 8 March for seven days from 1 March on, but its first daily row is that of 28 February.
-func (r *run) startsAfterDay(source string, o table.Options) (found bool) {
+func (r *run) dayEndsAt(edge int64, source string, o table.Options) (found bool) {
 	const zoneStep, shortestDay = 15 * windows.Minute, 23 * windows.Hour
-	from := r.o.From
-	if from <= 0 || from != o.Windows.From || from%zoneStep.Millis() != 0 {
+	if edge <= 0 || (edge != o.Windows.From && edge != o.Windows.To) || edge%zoneStep.Millis() != 0 {
 		return false
 	}
-	o.Windows.To = from + 1
-	t, err := table.Open(r.ctx, r.o.Reader, source, history.Filter{From: from, To: from + 1}, o)
+	o.Windows = history.Period{From: edge, To: edge + 1}
+	t, err := table.Open(r.ctx, r.o.Reader, source, history.Filter{From: edge, To: edge + 1}, o)
 	if err != nil {
 		return false
 	}

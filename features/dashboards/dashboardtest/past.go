@@ -90,7 +90,7 @@ func (p place) Release() {}
 
 func (p place) Run(ctx context.Context, q *past.Query, r pastsql.Request) (past.Stats, error) {
 	o := p.Options(false)
-	o.ByArrival = r.Arrival
+	o.ByArrival, o.WholeWindows = r.Arrival, r.WholeWindows
 	o.From, o.To, o.Measured, o.Limit, o.Row, o.Warn = r.From, r.To, r.Measured, r.Limit, r.Row, r.Warn
 	stats, err := q.Refresh(ctx, o, r.Memo)
 	p.past.Queries.Add(1)

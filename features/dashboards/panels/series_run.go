@@ -67,6 +67,7 @@ func (s seriesRun) run(ctx context.Context, r pastsql.Range) (results.Outcome, e
 		}
 	}
 	request := pastsql.Request{Range: r, Limit: maxSeriesRows, Row: c.add, Warn: c.notes.warn, Memo: &s.state.memo}
+	request.WholeWindows = w == nil && !s.ofStates // other charts have their own edges
 	isUpdate := incremental && earlier != nil && earlier.read.From <= r.From && earlier.read.To <= r.To
 	if isUpdate {
 		request.From = max(w.firstOf(earlier.read.To-overlap.Milliseconds()), r.From)

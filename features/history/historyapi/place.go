@@ -121,7 +121,7 @@ func (p *place) Run(ctx context.Context, q *past.Query, r pastsql.Request) (stat
 func (p *place) run(ctx context.Context, q *past.Query, r pastsql.Request) (past.Stats, error) {
 	o := p.Options(q.ReadsTwin)
 	o.From, o.To, o.Measured, o.Limit, o.SkipDamaged = r.From, r.To, r.Measured, r.Limit, r.SkipDamaged
-	o.ByArrival, o.AllVersions = r.Arrival, r.AllVersions
+	o.ByArrival, o.AllVersions, o.WholeWindows = r.Arrival, r.AllVersions, r.WholeWindows
 	o.Row, o.Values, o.Warn = r.Row, r.Values, r.Warn
 	o.Progress = func(progress past.Progress) {
 		if p.entry.Report(progress); r.Progress != nil {

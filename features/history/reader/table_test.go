@@ -75,6 +75,10 @@ func TestQueriesReadTheSameTableInTheLogAndInFiles(t *testing.T) {
 		}{
 			{sum, 10, 11, past.Options{}, `{"n":104}`},
 			{sum, 10, 11, past.Options{Measured: true}, `{"n":104}`},
+			{sum, 9, 10, past.Options{WholeWindows: true}, `{"n":104}`},
+			{sum, 9, 10, past.Options{WholeWindows: true, Measured: true}, `{"n":104}`},
+			{sum, 10, 11, past.Options{WholeWindows: true}, `{"n":null}`},
+			{sum, 10, 11, past.Options{WholeWindows: true, Measured: true}, `{"n":null}`},
 			{sum, 30, 60, past.Options{}, `{"n":0}`},
 			{sum, 45, 60, past.Options{}, `{"n":null}`},
 			{sum, -600, -400, past.Options{}, `{"n":16}`},
