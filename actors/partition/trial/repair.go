@@ -22,10 +22,25 @@ import (
 //  2. A late record arrives at the time of its newest event, because DEDUPLICATE BY goes by arrival.
 //  3. Windows wait as long as the setting says, which is for the older events of such a record. Only
 //     a reading that is too old for a repair is still late.
-//  4. After the last record, the clock runs ahead by that extra wait, so the usual windows close.
+//  4. The idle clock runs ahead by that extra wait, so the usual windows close, unless a late record needs them.
 type repairing struct {
 	wait      windows.Tick // what step 3 has added to the late tolerance
 	corrected int          // records that steps 1 and 2 have found
+	backlogs  []backlog    // the records of step 2, by their oldest event
+}
+
+type backlog struct{ oldest, arrival windows.Tick }
+
+// idleClock makes step 4.
+func (r *run) idleClock(clock windows.Tick) windows.Tick {
+	p := &r.repairing
+	for len(p.backlogs) > 0 && p.backlogs[0].arrival <= r.last {
+		p.backlogs = p.backlogs[1:]
+	}
+	if len(p.backlogs) == 0 {
+		return clock + p.wait
+	}
+	return min(clock+p.wait, p.backlogs[0].oldest+r.result.definition.Late)
 }
 
 // asRun makes step 3, and returns the definition for the trial's cores.
@@ -50,8 +65,10 @@ func (r *run) deliverPunctually(s *source) {
 			if age := rec.Arrival - oldest; age > r.o.Definition.Late && age <= r.o.Definition.Repair {
 				rec.Arrival = min(rec.Arrival, newest)
 				r.repairing.corrected++
+				r.repairing.backlogs = append(r.repairing.backlogs, backlog{oldest, rec.Arrival})
 			}
 		}
+		slices.SortFunc(r.repairing.backlogs, func(a, b backlog) int { return cmp.Compare(a.oldest, b.oldest) })
 		slices.SortStableFunc(kept, func(a, b int) int { return cmp.Compare(s.records[a].Arrival, s.records[b].Arrival) })
 	}
 	s.reorder(kept)

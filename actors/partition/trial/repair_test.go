@@ -53,3 +53,23 @@ func TestATrialWithRepairReadsTheNewestVersions(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestALiveTrialWithRepairCountsAWholeLateBatch(t *testing.T) {
+	event := func(second, v int) string {
+		return fmt.Sprintf(`{"d":"a","v":%d,"t":%q}`, v, Start+windows.Tick(second)*windows.Second)
+	}
+	input := records(event(1, 1), "["+event(10, 2)+","+event(602, 8)+"]")
+	input[0].Arrival, input[1].Arrival = Start+windows.Second, Start+700*windows.Second
+	d := definition(sums)
+	d.Repair = windows.Hour
+	r, err := Run(Options{Definition: d, Inputs: map[string][]Record{"s": input}, Live: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := `a {"d":"a","total":3,"ends":"2000-01-01T00:00:10.0000000Z"}
+a {"d":"a","total":8,"ends":"2000-01-01T00:10:10.0000000Z"}
+`
+	if got := rows(r.Outputs["o"]); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}

@@ -297,7 +297,7 @@ func (r *run) tick(clock windows.Tick) (open bool, err error) {
 	for _, s := range r.sources {
 		idle := clock
 		if slices.ContainsFunc(s.queries, func(q *sql.Query) bool { return q.Timestamp != nil }) {
-			idle += r.repairing.wait
+			idle = r.idleClock(clock)
 		}
 		for _, core := range s.cores {
 			if err := core.TickChains(clock); err != nil {
