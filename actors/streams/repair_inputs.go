@@ -1,10 +1,12 @@
 package streams
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/sql"
+	"github.com/gemello/gemello/sql/pipeline"
 )
 
 // Repairable describes the input of a pipeline whose rows can be repaired, at least on request.
@@ -44,4 +46,29 @@ func (rn *Runner) Repairables() (list []Repairable, err error) {
 		list = append(list, r)
 	}
 	return list, err
+}
+
+// BeyondRepair returns a warning for each pipeline that uses the readings of devices, but that no repair
+// can correct after a reread has replaced those readings.
+func (rn *Runner) BeyondRepair() (warnings []string) {
+	defs, _, _ := rn.Settings.Pipelines() // the reread has reported the error
+	for i := range defs {
+		if t, err := rn.topicsOf(&defs[i]); err == nil {
+			warnings = append(warnings, beyondRepair(&defs[i], t.plans[0])...)
+		}
+	}
+	return warnings
+}
+
+// beyondRepair returns the warning of BeyondRepair for one pipeline, or nil.
+func beyondRepair(d *pipelines.Definition, queries []*sql.Query) []string {
+	fromDevices := slices.ContainsFunc(sql.Leaves(queries), func(leaf *sql.Query) bool { return leaf.FromDevices })
+	if _, unfit := sql.RepairPlanOf(queries); unfit == nil || !fromDevices || d.Format != pipeline.JSON {
+		return nil
+	}
+	warning := fmt.Sprintf("pipeline %s cannot be repaired, so it keeps any rows that it has computed from the old readings", d.Name)
+	if len(d.Actors.Map()) > 0 {
+		warning += fmt.Sprintf("; its actors also keep their state, which you can correct with 'gemello pipeline state %s --set FILE'", d.Name)
+	}
+	return []string{warning}
 }
