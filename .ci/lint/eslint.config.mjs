@@ -20,7 +20,7 @@ export default [
   { files: ['test/console/**'], languageOptions: { globals: globals.browser } },
   // An actor is a script whose top-level functions the hub calls.
   {
-    files: ['examples/actors/*.js', 'examples/demo/**/*.js'],
+    files: ['examples/actors/*.js', 'examples/*/pipelines/**/*.js'],
     languageOptions: { sourceType: 'script' },
   },
   { files: ['test/sdk/**/*.js', '**/testdata/*.js'], languageOptions: { sourceType: 'commonjs' } },
