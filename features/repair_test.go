@@ -29,13 +29,14 @@ type repairFault func(ctx context.Context, topic string, p recompute.Piece) erro
 func startRepairNode(t *testing.T, name string, c *config.Config, fault repairFault) repairNode {
 	t.Helper()
 	n := startGuestNode(t, name, c, All(Options{Repairs: func(o *leader.Options) {
+		compute := o.Compute
 		o.Compute = func(p *recompute.Pipeline, ctx context.Context, piece recompute.Piece, with recompute.Options, emit func(recompute.Change) error) (recompute.Outcome, error) {
 			if fault != nil {
 				if err := fault(ctx, p.Plan.Outputs[0].Into, piece); err != nil {
 					return recompute.Outcome{}, err
 				}
 			}
-			return p.Run(ctx, piece, with, emit)
+			return compute(p, ctx, piece, with, emit)
 		}
 	}})...)
 	n.Keys, n.Owner = hubtest.Keys(t), n.Policy("iothubowner")

@@ -51,8 +51,13 @@ func options(p *hub.Parts) leader.Options {
 			}
 			return recompute.Compile(d, known)
 		},
-		Compute: (*recompute.Pipeline).Run,
-		Now:     p.Past.Now, Trouble: p.Trouble, Logger: p.Logger, Registerer: p.Registerer,
+		Compute: func(c *recompute.Pipeline, ctx context.Context, piece recompute.Piece, with recompute.Options, emit func(recompute.Change) error) (recompute.Outcome, error) {
+			if p.Types != nil {
+				with.Past.Outdated = p.Types.Outdated
+			}
+			return c.Run(ctx, piece, with, emit)
+		},
+		Now: p.Past.Now, Trouble: p.Trouble, Logger: p.Logger, Registerer: p.Registerer,
 	}
 	if p.OtherNodes != nil {
 		o.AskLeader = func(ctx context.Context, call []byte) ([]byte, error) {

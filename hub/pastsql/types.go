@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // Types applies the present device types to stored messages. It is safe for concurrent use.
@@ -13,6 +14,8 @@ type Types interface {
 	NewReader(ctx context.Context) (func(*history.Row) (Typed, error), error)
 	// Warnings names the types that would read some messages of a snapshot of the devices in another way.
 	Warnings(f history.Filter, s *history.Snapshot) []history.Warning
+	// Outdated serves as [past.Options.Outdated].
+	Outdated(ctx context.Context, o past.Options, f history.Filter, reads func(field string) bool) ([]history.Loss, error)
 }
 
 // Typed is what a device type makes of a message. It is zero if the sender has no type or does not exist.
