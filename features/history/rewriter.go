@@ -68,5 +68,5 @@ func (w *rewriter) RepairAdvice(changed history.Period) (list []string) {
 				r.Name, oldest.UTC().Format(time.RFC3339)))
 		}
 	}
-	return list
+	return append(list, w.p.Actors.BeyondRepair()...)
 }
