@@ -2,6 +2,7 @@ package jsontext
 
 import (
 	"math/bits"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 	"unsafe"
@@ -26,6 +27,8 @@ type Reader struct {
 	// Bigints counts integers outside bigint that became floats, Overflows
 	// numbers outside float that became NULL (semantics 6.2, 6.6).
 	Bigints, Overflows int
+	// Objects, unless it is nil, has the memory for the records that Value and Record return.
+	Objects *windows.ObjectPool
 }
 
 // Fail notes a fault, and returns -1.
@@ -268,11 +271,14 @@ func (t *Reader) Record(i, depth int, v *windows.Value) int {
 	if t.TooDeep(i, depth) {
 		return -1
 	}
-	o := &windows.Object{}
+	o := t.Objects.New(0)
 	*v = windows.RecordOf(o)
 	i = t.Space(i + 1)
 	if i < len(t.Data) && t.Data[i] == '}' {
 		return i + 1
+	}
+	if depth == 1 { // most payloads have several fields, whereas a payload can have thousands of tiny objects
+		o.Fields = slices.Grow(o.Fields, 8)
 	}
 	var places map[string]int // of names, once there are many
 	for more := true; more; {

@@ -12,13 +12,9 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// The entry point of an actor is an array with these elements. The array is part of the snapshot,
-// so a call only has to fill in the first members of self.
-const (
-	entrySelf = iota
-	entryOnMessage
-	entryOnTimer
-)
+// entrySlots is how the interpreter stores the entry point of an actor, an object that scripts cannot reach.
+// The object is part of the snapshot, so a call only has to fill in the first members of self.
+type entrySlots struct{ self, onMessage, onTimer value }
 
 // selfSlots is how the interpreter stores the first members of self. They stay in their places,
 // because a script can neither delete them nor turn them into getters.
@@ -29,6 +25,7 @@ type actorRun struct {
 	call       *sql.UserCall
 	outcome    *sql.ActorOutcome // nil while the top level of the file runs
 	log        *callLog          // nil if nobody reads the log
+	layouts    *layouts
 	hasOnTimer bool
 	longKeys   []int64 // see noteLongKeys
 }
@@ -62,10 +59,10 @@ func (m *machine) actorEntry() value {
 	if !m.isFunction(onMessage) {
 		panic(failure{errors.New("the code defines no function onMessage; write function onMessage(self, row) { … }")})
 	}
-	entry := m.check(qjs.XJS_NewArray(m.tls, m.context))
-	for i, v := range [...]value{entrySelf: m.newSelf(), entryOnMessage: onMessage, entryOnTimer: m.handler("onTimer")} {
-		qjs.XJS_DefinePropertyValueUint32(m.tls, m.context, entry, uint32(i), v, qjs.MJS_PROP_C_W_E)
-	}
+	entry := m.newObject()
+	m.define(entry, "self", m.newSelf()) // in the order of entrySlots
+	m.define(entry, "onMessage", onMessage)
+	m.define(entry, "onTimer", m.handler("onTimer"))
 	return entry
 }
 
@@ -86,22 +83,23 @@ func (m *machine) callActor(c *sql.UserCall, l limits, log *callLog) {
 	if log != nil {
 		*log = callLog{}
 	}
-	entry := m.enter(c, l)
-	self, handler := m.element(entry, entrySelf), m.element(entry, entryOnTimer)
-	m.actor, m.resultSize = actorRun{call: c, outcome: out, log: log, hasOnTimer: m.isFunction(handler)}, 0
+	p := m.load(c, l)
+	entry := slotsOf[entrySlots](m.enter(p, c, l))
+	self, handler := entry.self, entry.onTimer
+	m.actor, m.resultSize = actorRun{call: c, outcome: out, log: log, layouts: p.layouts, hasOnTimer: m.isFunction(handler)}, 0
 	defer func() { m.actor = actorRun{} }()
 
 	m.noteLongKeys(c)
 	var argument value
 	switch {
 	case a.Timer == "":
-		handler, argument = m.element(entry, entryOnMessage), m.actorRow(a)
+		handler, argument = entry.onMessage, m.actorRow(a)
 	case m.actor.hasOnTimer:
 		argument = m.text(a.Timer)
 	default: // an earlier version of the code has set the timer
 		panic(failure{fmt.Errorf("the timer %q is due, but %s", a.Timer, noOnTimer)})
 	}
-	*slotsOf(self) = selfSlots{key: m.argument(&a.Key), now: number(m.heap.clock), state: m.readState(a.State)}
+	*slotsOf[selfSlots](self) = selfSlots{key: m.argument(&a.Key), now: number(m.heap.clock), state: m.readState(a.State)}
 	members := shapeOf(self).Fprop_count
 	result := m.invoke(handler, undefined, self, argument)
 	m.requireFinished(result)
@@ -109,7 +107,7 @@ func (m *machine) callActor(c *sql.UserCall, l limits, log *callLog) {
 	if shapeOf(self).Fprop_count != members {
 		m.rejectAddedMembers(self)
 	}
-	out.State = m.writeState(out.State, slotsOf(self).state)
+	out.State = m.writeState(out.State, slotsOf[selfSlots](self).state)
 }
 
 // noteLongKeys finds the values of a call's key that a JavaScript number would round. Since windows.Rules6,
@@ -160,4 +158,6 @@ func (m *machine) rejectAddedMembers(self value) {
 	}
 }
 
-func slotsOf(self value) *selfSlots { return at[selfSlots](at[qjs.TJSObject](pointerOf(self)).Fprop) }
+func slotsOf[Slots any](object value) *Slots {
+	return at[Slots](at[qjs.TJSObject](pointerOf(object)).Fprop)
+}

@@ -20,7 +20,7 @@ const maxTimerChanges = 10 * sql.MaxActorTimers
 // newSelf returns the first argument of an actor's handlers. Its methods are written in Go and
 // record their effects in the outcome. A wrong use of a method ends the call, even inside try.
 func (m *machine) newSelf() value {
-	self := m.check(qjs.XJS_NewObject(m.tls, m.context))
+	self := m.newObject()
 	define := func(name string, v value, flags int32) {
 		qjs.XJS_DefinePropertyValueStr(m.tls, m.context, self, m.cString(name), v, flags)
 	}

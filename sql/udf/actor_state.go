@@ -13,12 +13,22 @@ import (
 
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/jsontext"
+	"github.com/gemello/gemello/windows"
 )
 
 // readState returns self.state for the JSON that an earlier call or a test case has given.
 func (m *machine) readState(state []byte) value {
 	if len(state) == 0 {
-		return m.check(qjs.XJS_NewObject(m.tls, m.context))
+		return m.newObject()
+	}
+	// The JSON reader of SQL is several times faster than the interpreter's, and its result can use a layout.
+	if len(state) <= smallState && len(m.actor.longKeys) == 0 && readsAlikeInSQL(state) {
+		m.stateObjects.Reset()
+		reader := jsontext.Reader{Data: state, Objects: &m.stateObjects}
+		var parsed windows.Value
+		if reader.Value(0, 0, &parsed) == len(state) && reader.Overflows == 0 {
+			return m.argument(&parsed)
+		}
 	}
 	text := m.cString(unsafe.String(&state[0], len(state)))
 	noFile := text + uintptr(len(state))
@@ -28,6 +38,24 @@ func (m *machine) readState(state []byte) value {
 	}
 	m.heap.release(text)
 	return v
+}
+
+// smallState bounds the garbage that readState leaves in Go's heap.
+const smallState = 4 << 10
+
+// readsAlikeInSQL reports false if JSON may have a value that SQL lacks: half a surrogate pair, or the integer -0.
+func readsAlikeInSQL(json []byte) bool {
+	for i := range len(json) - 2 {
+		switch next := json[i+2]; string(json[i : i+2]) {
+		case `\u`:
+			return false
+		case "-0":
+			if next != '.' && (next < '0' || next > '9') {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // A stateWriter writes self.state as JSON from which readState makes an equal value, or ends the call.
@@ -159,6 +187,10 @@ func (w *stateWriter) writeString(v value) {
 }
 
 func (w *stateWriter) writeObject(object value) {
+	if l := w.actor.layouts.of(object); l != nil {
+		w.writeByLayout(object, l)
+		return
+	}
 	w.open(object, '{')
 	for _, member := range w.members(object) {
 		v := w.visit(object, member.Fatom)
@@ -173,6 +205,19 @@ func (w *stateWriter) writeObject(object value) {
 		w.json = append(w.json, ':')
 		w.write(v)
 		w.json = append(w.json, ',')
+	}
+	w.finish('}')
+}
+
+// writeByLayout is writeObject for an object whose names are known, and need no checks.
+func (w *stateWriter) writeByLayout(object value, l *layout) {
+	w.open(object, '{')
+	for i, name := range l.names {
+		if v := w.visit(object, l.atoms[i]); v.Ftag != qjs.EJS_TAG_UNDEFINED {
+			w.json = append(append(append(w.json, '"'), name...), `":`...)
+			w.write(v)
+			w.json = append(w.json, ',')
+		}
 	}
 	w.finish('}')
 }

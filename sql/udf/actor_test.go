@@ -224,6 +224,7 @@ func BenchmarkActor(b *testing.B) {
 	m := e.idle.take(0)
 	defer m.close()
 	b.ReportMetric(float64(m.cached), "snapshot-bytes")
+	b.ReportMetric(float64(restoredBytes(m)), "restored-bytes")
 }
 
 func TestAnActorReadsSinceWhenTheHubIsListening(t *testing.T) {

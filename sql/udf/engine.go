@@ -68,7 +68,8 @@ func (e *Engine) Run(c *sql.UserCall, limit time.Duration) (result windows.Value
 // throws, or does not define a function, aggregate or actor.
 func (e *Engine) Check(f *sql.UserFunction, limit time.Duration) error {
 	_, err := e.run(0, limit, false, func(m *machine, l limits) {
-		if entry := m.enter(&sql.UserCall{Function: f}, l); f.Aggregate {
+		c := &sql.UserCall{Function: f}
+		if entry := m.enter(m.load(c, l), c, l); f.Aggregate {
 			m.newAggregate(entry)
 		}
 	})
@@ -104,11 +105,11 @@ func (e *Engine) runLarge(caller uintptr, limit, took time.Duration, exemptStack
 // again with the thread's clock. Reading that clock is a system call, and a tenth of a simple call.
 func (e *Engine) runUnclocked(caller uintptr, limit time.Duration, j job) (time.Duration, error) {
 	if limit > 2*watchdogStep {
-		took, err := e.attempt(caller, watchdogStep, limits{memory: smallMemory}, j)
+		took, err := e.attempt(caller, watchdogStep, limits{memory: smallMemory, repeatable: true}, j)
 		if errors.Is(err, errMemory) {
 			return e.runLarge(caller, limit, took, false, j)
 		}
-		if !errors.Is(err, errTime) {
+		if !errors.Is(err, errTime) && !errors.Is(err, errGuarded) {
 			return took, err
 		}
 	}
@@ -185,6 +186,9 @@ func protect(m *machine, l limits, j job) (err error) {
 			err = errMemory
 		default: // the watchdog's fault, or a bug in the interpreter that must not end the node
 			err = &sql.Runaway{Reason: "crashed the JavaScript engine"}
+			if fault, ok := p.(interface{ Addr() uintptr }); ok && m.guard.noteFault(fault.Addr()) {
+				err = errGuarded
+			}
 		}
 	}()
 	j(m, l)

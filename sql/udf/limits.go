@@ -21,6 +21,7 @@ import (
 type limits struct {
 	memory      int           // bytes of heap and stack
 	exemptStack bool          // the stack does not count
+	repeatable  bool          // the run may end with errGuarded
 	deadline    time.Duration // on the clock of threadTime; 0: none
 }
 

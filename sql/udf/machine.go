@@ -42,16 +42,18 @@ type machine struct {
 	runtime  uintptr
 	context  uintptr
 	watchdog *watchdog
+	guard    guard
 
-	empty     snapshot // after the prelude; has no parts until the first call
-	findEntry value    // the result of the prelude
+	empty     *snapshot // after the prelude; nil until the first call
+	findEntry value     // the result of the prelude
 	programs  map[programKey]*program
 	cached    int // bytes of the programs' snapshots
 
 	resultSize int // of the result that is being converted, or of all rows of an actor's call
 
-	actor     actorRun
-	statePath [maxNesting]stateStep // space for a stateWriter
+	actor        actorRun
+	statePath    [maxNesting]stateStep // space for a stateWriter
+	stateObjects windows.ObjectPool    // space for readState
 }
 
 // programKey distinguishes the uses of one file as a function and as an actor.
@@ -62,7 +64,8 @@ type programKey struct {
 
 // A program is the snapshot from which the calls of one function start.
 type program struct {
-	snapshot snapshot
+	snapshot *snapshot
+	layouts  *layouts // only for an actor whose script does not run in each call
 	// Usually the snapshot is taken after the script has run, and has the entry point. If the
 	// script itself reads the clock or a random number, it is only compiled and runs in each call.
 	entry, script value
@@ -77,7 +80,10 @@ func newMachine() (*machine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot reserve memory for a JavaScript function: %w", err)
 	}
-	return &machine{memory: memory, heap: newHeap(memory), tls: libc.NewTLS(), watchdog: newWatchdog(memory), programs: map[programKey]*program{}}, nil
+	return &machine{
+		memory: memory, heap: newHeap(memory), tls: libc.NewTLS(),
+		watchdog: newWatchdog(memory), guard: guard{memory: memory}, programs: map[programKey]*program{},
+	}, nil
 }
 
 func (m *machine) close() {
@@ -113,8 +119,8 @@ func readClock(tls *libc.TLS, context uintptr, _ value, _ int32, _ uintptr) valu
 }
 
 // restore returns to a snapshot, and prepares for a call with the given limits.
-func (m *machine) restore(s snapshot, c *sql.UserCall, l limits) {
-	s.copyTo(m.memory)
+func (m *machine) restore(s *snapshot, c *sql.UserCall, l limits) {
+	m.guard.restore(s, l.repeatable)
 	m.heap.end = addressOf(m.heap) + uintptr(l.memory)
 	m.heap.usage, at[qjs.TJSContext](m.context).Finterrupt_counter = usage{limits: l}, pollEvery
 	m.heap.usage.countsSteps = c.Function.Decoder
@@ -170,10 +176,15 @@ func (m *machine) runScript(f *sql.UserFunction, script value) value {
 func (m *machine) load(c *sql.UserCall, l limits) *program {
 	f := c.Function
 	key := programKey{f.Hash, f.Actor}
+	var wanted []layout
 	if p := m.programs[key]; p != nil {
-		return p
+		if p.layouts == nil || !p.layouts.pending {
+			return p
+		}
+		wanted = p.layouts.all
+		m.evict(key)
 	}
-	if m.empty.parts == nil {
+	if m.empty == nil {
 		m.start()
 	}
 	m.restore(m.empty, c, l)
@@ -199,23 +210,29 @@ func (m *machine) load(c *sql.UserCall, l limits) *program {
 	p.snapshot = m.snapshot(false)
 	p.entry = m.runScript(f, p.script)
 	if p.runsEachCall = m.heap.clockRead || *m.randomState() != c.Seed|1; !p.runsEachCall {
+		if f.Actor {
+			p.layouts = m.buildShapes(wanted)
+		}
 		p.snapshot = m.snapshot(f.Actor)
 	}
 	m.cached += p.snapshot.size
-	for otherKey, other := range m.programs { // in random order
+	for other := range m.programs { // in random order
 		if m.cached <= maxCached {
 			break
 		}
-		m.cached -= other.snapshot.size
-		delete(m.programs, otherKey)
+		m.evict(other)
 	}
 	m.programs[key] = p
 	return p
 }
 
+func (m *machine) evict(key programKey) {
+	m.cached -= m.programs[key].snapshot.size
+	delete(m.programs, key)
+}
+
 // enter prepares the heap for a call, and returns the entry point of the function.
-func (m *machine) enter(c *sql.UserCall, l limits) value {
-	p := m.load(c, l)
+func (m *machine) enter(p *program, c *sql.UserCall, l limits) value {
 	m.restore(p.snapshot, c, l)
 	if p.runsEachCall {
 		return m.runScript(c.Function, p.script)
@@ -225,7 +242,7 @@ func (m *machine) enter(c *sql.UserCall, l limits) value {
 
 // call runs a call. It panics with a failure or outOfMemory.
 func (m *machine) call(c *sql.UserCall, l limits) windows.Value {
-	entry := m.enter(c, l)
+	entry := m.enter(m.load(c, l), c, l)
 	if c.Function.Aggregate {
 		return m.result(m.aggregate(entry, c))
 	}

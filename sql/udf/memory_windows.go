@@ -8,17 +8,23 @@ import (
 
 // mapMemory reserves memory outside Go's heap. Pages take physical memory once they are written.
 func mapMemory(size int) ([]byte, error) {
-	p, err := windows.VirtualAlloc(0, uintptr(size), windows.MEM_RESERVE|windows.MEM_COMMIT, windows.PAGE_READWRITE)
+	p, err := windows.VirtualAlloc(0, uintptr(size), windows.MEM_RESERVE|windows.MEM_COMMIT, readWrite)
 	if err != nil {
 		return nil, err
 	}
 	return bytesAt(p, size), nil
 }
 
-// revokeMemory makes every further access to the memory fault.
-func revokeMemory(b []byte) error {
+const (
+	noAccess  = windows.PAGE_NOACCESS
+	readOnly  = windows.PAGE_READONLY
+	readWrite = windows.PAGE_READWRITE
+)
+
+// protectMemory makes every access to the memory fault that the rights do not allow.
+func protectMemory(b []byte, rights uint32) error {
 	var before uint32
-	return windows.VirtualProtect(uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)), windows.PAGE_NOACCESS, &before)
+	return windows.VirtualProtect(uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)), rights, &before)
 }
 
 func unmapMemory(b []byte) error {

@@ -17,6 +17,8 @@ import (
 type snapshot struct {
 	parts []part
 	size  int // of all parts
+	// written has an element for each full page, which says that a call has written to the page: see guard.
+	written []bool
 }
 
 type part struct {
@@ -37,9 +39,10 @@ const (
 
 // snapshot copies the heap. With trim, it first shortens the arenas. That moves the point at which a
 // call runs out of memory, so it is not done for functions, whose earlier calls may be replayed.
-func (m *machine) snapshot(trim bool) (s snapshot) {
+func (m *machine) snapshot(trim bool) *snapshot {
 	qjs.XJS_RunGC(m.tls, m.runtime)
 	qjs.XJS_SetGCThreshold(m.tls, m.runtime, qjs.Tsize_t(m.heap.used()+cycleAllowance))
+	s := &snapshot{written: make([]bool, uintptr(m.heap.used())/pageSize())}
 	var gaps []gap
 	if trim {
 		gaps = m.trimArenas()
@@ -71,8 +74,20 @@ func (m *machine) snapshot(trim bool) (s snapshot) {
 	return s
 }
 
-func (s *snapshot) copyTo(memory []byte) {
+func (s *snapshot) pages() uintptr { return uintptr(len(s.written)) }
+
+// appendParts appends what the snapshot has between two offsets.
+func (s *snapshot) appendParts(dst []part, from, to uintptr) []part {
 	for _, p := range s.parts {
+		if start, end := max(from, p.offset), min(to, p.offset+uintptr(len(p.data))); start < end {
+			dst = append(dst, part{start, p.data[start-p.offset : end-p.offset]})
+		}
+	}
+	return dst
+}
+
+func copyParts(memory []byte, parts []part) {
+	for _, p := range parts {
 		copy(memory[p.offset:], p.data)
 	}
 }

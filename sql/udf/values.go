@@ -52,6 +52,8 @@ func (m *machine) date(t windows.Tick) value {
 	return m.check(qjs.XJS_NewDate(m.tls, m.context, float64(t.Millis())))
 }
 
+func (m *machine) newObject() value { return m.check(qjs.XJS_NewObject(m.tls, m.context)) }
+
 func (m *machine) free(v value) { qjs.XFreeValue(m.tls, m.context, v) }
 
 func (m *machine) isFunction(v value) bool { return qjs.XJS_IsFunction(m.tls, m.context, v) != 0 }
@@ -93,11 +95,7 @@ func (m *machine) argument(v *windows.Value) value {
 		}
 		return tagged(qjs.EJS_TAG_BOOL, 0)
 	case windows.Record:
-		object, fields := m.check(qjs.XJS_NewObject(m.tls, m.context)), v.Record().Fields
-		for i := range fields {
-			m.define(object, fields[i].Name, m.argument(&fields[i].Value))
-		}
-		return object
+		return m.record(v.Record().Fields)
 	case windows.Array:
 		array, elements := m.check(qjs.XJS_NewArray(m.tls, m.context)), v.Array()
 		for i := range elements {

@@ -54,7 +54,7 @@ func (w *watchdog) step() {
 	}
 	// A step that was due for the previous call can arrive at any time after this call began.
 	if w.counted = min(w.counted+watchdogStep, time.Since(w.began)); w.counted >= w.limit {
-		w.revoked = revokeMemory(w.memory) == nil
+		w.revoked = protectMemory(w.memory, noAccess) == nil
 	}
 	if !w.revoked {
 		w.timer.Reset(min(max(w.limit-w.counted, time.Millisecond), watchdogStep))
