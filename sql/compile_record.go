@@ -35,11 +35,15 @@ func (c *compiler) recordOr(x syntax.Expr) (code, error) {
 	out, q := c.starOutput(), c.q
 	return varying(func(e *Env) windows.Value {
 		payload := e.column(out.at)
-		o := &windows.Object{}
 		if !e.read(&payload) {
 			return windows.Value{}
 		}
+		if payload.Kind() == windows.Record && len(out.hidden) == 0 && !q.FromDevices && !q.messages {
+			return e.record(payload.Record())
+		}
+		o := &windows.Object{}
 		if payload.Kind() == windows.Record {
+			o.Fields = make([]windows.Field, 0, len(payload.Record().Fields)+len(out.hidden))
 			for _, f := range payload.Record().Fields {
 				if !q.hides(f.Name) {
 					o.Fields = append(o.Fields, f)
@@ -102,6 +106,9 @@ func joinedRecord(items []syntax.SelectItem, parts []code) code {
 	}
 	stars := slices.ContainsFunc(items, func(i syntax.SelectItem) bool { return i.Star })
 	return varying(func(e *Env) windows.Value {
+		if stars && len(items) == 1 && !e.Legacy {
+			return e.starRecord(parts[0].eval(e))
+		}
 		o := e.scratch.newObject(len(parts))
 		for i := range items {
 			item := &items[i]
@@ -123,6 +130,7 @@ func joinedRecord(items []syntax.SelectItem, parts []code) code {
 			if !e.spend(len(fields) * (len(o.Fields) + 1) * fieldWork) {
 				return windows.Value{}
 			}
+			o.Fields = slices.Grow(o.Fields, len(fields))
 			for _, f := range fields { // as in a row, the leftmost column of a name counts
 				if e.Legacy && item.Star && named[f.Name] || !e.Legacy && hasMember(&left, f.Name) {
 					continue
@@ -132,6 +140,17 @@ func joinedRecord(items []syntax.SelectItem, parts []code) code {
 		}
 		return e.record(o)
 	})
+}
+
+// starRecord is joinedRecord for a single star, which needs no copy. It spends the same work.
+func (e *Env) starRecord(v windows.Value) windows.Value {
+	if v.Kind() != windows.Record {
+		v = windows.RecordOf(&windows.Object{})
+	}
+	if !e.read(&v) {
+		return windows.Value{}
+	}
+	return e.record(v.Record())
 }
 
 // wholeRecordOf is the record that a query selects, for the one that reads it.

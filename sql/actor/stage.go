@@ -71,6 +71,7 @@ type Stage struct {
 // New returns a stage without waiting rows.
 func New(op *sql.Actor, storage stage.Storage, host Host) *Stage {
 	s := &Stage{op: op, host: host, storage: storage, waiting: rowstore.NewReorder(storage.Part('r')), passed: windows.Unset, firing: rowstore.Never}
+	s.waiting.PoolRecords()
 	s.out.Values = make([]windows.Value, len(op.Keys)+2)
 	if op.Timed {
 		s.out.Values = append(s.out.Values, windows.Value{})

@@ -41,12 +41,15 @@ func AppendRow(dst []byte, r *stage.Row) []byte {
 
 // DecodeRow decodes the row at the start of b into r, and returns the bytes that follow the row.
 // The keys and texts of r alias b, and the array of r.Values is reused.
-func DecodeRow(b []byte, r *stage.Row) (rest []byte, err error) {
+func DecodeRow(b []byte, r *stage.Row) (rest []byte, err error) { return DecodePooledRow(b, r, nil) }
+
+// DecodePooledRow is like DecodeRow, but resets a pool and takes the row's records from that pool.
+func DecodePooledRow(b []byte, r *stage.Row, objects *windows.ObjectPool) (rest []byte, err error) {
 	if len(b) < 8 {
 		return nil, ErrRow
 	}
 	r.Time = windows.Tick(binary.LittleEndian.Uint64(b))
-	return decodeBody(b[8:], r)
+	return decodeBody(b[8:], r, objects)
 }
 
 // appendBody appends a row without its time. The key comes first, so that it can be compared
@@ -65,8 +68,9 @@ func appendBody(dst []byte, r *stage.Row) []byte {
 	return AppendValues(dst, r.Values)
 }
 
-func decodeBody(b []byte, r *stage.Row) (rest []byte, err error) {
-	d := decoder{b: b}
+func decodeBody(b []byte, r *stage.Row, objects *windows.ObjectPool) (rest []byte, err error) {
+	objects.Reset()
+	d := decoder{b: b, objects: objects}
 	r.Key = d.bytes(d.uvarint())
 	r.KeyFloats = windows.KeyFloatsOf(uint32(d.uvarint()))
 	r.Origin = int32(d.uvarint())
@@ -152,9 +156,10 @@ func appendText(dst []byte, s string) []byte {
 
 // decoder reads from b. After the first failure, every read returns zero.
 type decoder struct {
-	b      []byte
-	at     int
-	failed bool
+	b       []byte
+	at      int
+	failed  bool
+	objects *windows.ObjectPool
 }
 
 func (d *decoder) fail() { d.at, d.failed = len(d.b), true }
@@ -244,12 +249,12 @@ func (d *decoder) value(v *windows.Value, depth int) {
 		*v = windows.StringOf(d.text())
 	case tagRecord:
 		n := d.uvarint()
-		fields := make([]windows.Field, 0, min(n, maxPrealloc))
+		o := d.objects.New(int(min(n, maxPrealloc)))
 		for ; n > 0 && !d.failed; n-- {
-			fields = append(fields, windows.Field{Name: d.text()})
-			d.value(&fields[len(fields)-1].Value, depth+1)
+			o.Fields = append(o.Fields, windows.Field{Name: d.text()})
+			d.value(&o.Fields[len(o.Fields)-1].Value, depth+1)
 		}
-		*v = windows.RecordOf(&windows.Object{Fields: fields})
+		*v = windows.RecordOf(o)
 	case tagArray:
 		*v = windows.ArrayOf(d.values([]windows.Value{}, depth+1))
 	default:
@@ -260,7 +265,7 @@ func (d *decoder) value(v *windows.Value, depth int) {
 // decode decodes a row from a container's block, and reports whether the container is still sound.
 func (s *space) decode(t windows.Tick, body []byte, r *stage.Row) bool {
 	r.Time = t
-	if rest, err := decodeBody(body, r); err != nil || len(rest) > 0 {
+	if rest, err := decodeBody(body, r, s.objects); err != nil || len(rest) > 0 {
 		s.fail("read the pipeline's state", damaged("a row is malformed"))
 	}
 	return s.err == nil

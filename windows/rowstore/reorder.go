@@ -28,6 +28,9 @@ func NewReorder(s stage.Storage) *Reorder {
 	return &Reorder{sp: sp, queue: queue{sp: sp}}
 }
 
+// PoolRecords makes the records within a row valid only until the buffer decodes another row.
+func (r *Reorder) PoolRecords() { r.sp.objects = new(windows.ObjectPool) }
+
 // Add copies a row into the buffer. The side is a number from 0 to 255 that Next returns with
 // the row. It has no effect on the order.
 func (r *Reorder) Add(side int, row *stage.Row) {

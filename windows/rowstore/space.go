@@ -48,6 +48,8 @@ type space struct {
 	scratched   bool  // something was written to scratch space
 	keyBuf      []byte
 	err         error
+
+	objects *windows.ObjectPool // for the records of decoded rows; usually nil
 }
 
 func newSpace(s stage.Storage) *space {

@@ -26,7 +26,8 @@ type exchange struct {
 	batches []rowBatch
 	key     []byte
 
-	row, received stage.Row // scratch space
+	row, received stage.Row           // scratch space
+	objects       *windows.ObjectPool // for the records in the rows of an actor
 }
 
 // rowBatch holds the rows that wait for one partition.
@@ -115,12 +116,15 @@ func (p *pipeline) receive(s *shuffled, r *partition.Record) error {
 		p.refuse(r, partition.ReasonMalformed, "the record has rows, but the pipeline expects partial results")
 		return nil
 	}
+	if p.exchange.objects == nil && n.query.Actor() != nil {
+		p.exchange.objects = new(windows.ObjectPool)
+	}
 	from := inputs[int(s.from)%len(inputs)]
 	p.horizon.note(p, r.Offset, s.time, p.timeline.Clocks())
 	watermark, late, oldest := p.timeline.Watermark(nil), 0, s.time
 	for rest := s.partial; len(rest) > 0; {
 		var err error
-		if rest, err = rowstore.DecodeRow(rest, row); err != nil || len(row.Values) != len(from.Query.Columns) {
+		if rest, err = rowstore.DecodePooledRow(rest, row, p.exchange.objects); err != nil || len(row.Values) != len(from.Query.Columns) {
 			p.refuse(r, partition.ReasonMalformed, "cannot decode a row that another partition has sent")
 			break
 		}
@@ -133,6 +137,7 @@ func (p *pipeline) receive(s *shuffled, r *partition.Record) error {
 		}
 	}
 	clear(row.Values) // they refer to the record
+	p.exchange.objects.Reset()
 	if late > 0 {
 		p.lateShuffled(s, r, oldest, fmt.Sprintf("%d rows from source partition %d arrived after the watermark had passed them", late, int(s.from)/len(inputs)))
 	}
