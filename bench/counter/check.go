@@ -3,6 +3,7 @@ package counter
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -37,9 +38,10 @@ func (p pending) take(row report) error {
 	return nil
 }
 
-// expect reads the output until all counts have been reported in answer to a probe, or by timers.
-func (r *run) expect(ctx context.Context, probe int, counts pending) error {
-	err := bench.ReadRows(ctx, r.hub.Nodes[0], r.output, func(row report, _ time.Time) (done bool, err error) {
+// expect reads a topic until all counts have been reported in answer to a probe, or by timers.
+func (r *run) expect(ctx context.Context, topic string, probe int, counts pending) error {
+	counts = maps.Clone(counts)
+	err := bench.ReadRows(ctx, r.hub.Nodes[0], topic, func(row report, _ time.Time) (done bool, err error) {
 		if row.Probe == probe && !strings.HasPrefix(row.DeviceID, closingPrefix) {
 			err = counts.take(row)
 		}
@@ -64,5 +66,5 @@ func (r *run) probe(ctx context.Context, number int) error {
 	if err := r.send(ctx, slices.Values(records)); err != nil {
 		return err
 	}
-	return r.expect(ctx, number, asked)
+	return r.expect(ctx, r.output, number, asked)
 }

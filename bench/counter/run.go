@@ -29,6 +29,7 @@ type Options struct {
 	Renew         bool          // each record sets the timer, and not only the first record of a key
 	Memory        int64         // each node's limits.total_memory; 0: the default
 	Takeover      bool          // run two nodes, and kill one after the input
+	Flink         string        // the script that runs the same job on Flink; empty: gemello runs alone
 	Limit         time.Duration // of the whole run
 }
 
@@ -39,6 +40,8 @@ func (o *Options) Validate() error {
 		return errors.New("--keys must be at least 1")
 	case o.Records < o.Keys || o.Records > maxRecords:
 		return fmt.Errorf("--records must be between the number of keys and %d", maxRecords)
+	case o.Flink != "" && o.Takeover:
+		return errors.New("--flink cannot be combined with --takeover")
 	case o.In != "" && (len(o.Kafka) == 0 || o.Takeover):
 		return errors.New("--in needs --kafka, and cannot be combined with --takeover")
 	}
@@ -94,6 +97,9 @@ func Run(ctx context.Context, o Options, out io.Writer) (err error) {
 	if err = r.measure(ctx, out); err == nil && r.Takeover {
 		err = r.takeOver(ctx, out)
 	}
+	if err == nil && r.Flink != "" {
+		err = r.compareWithFlink(ctx, out)
+	}
 	return errors.Join(r.hub.Nodes[0].Failure(), err)
 }
 
@@ -122,7 +128,7 @@ func (r *run) measure(ctx context.Context, out io.Writer) error {
 	case r.Takeover:
 		err = r.probe(ctx, 1)
 	default:
-		err = r.expect(ctx, 0, r.counts)
+		err = r.expect(ctx, r.output, 0, r.counts)
 	}
 	if err != nil {
 		return err

@@ -30,6 +30,7 @@ func newBenchActorsCmd(a *cli.App) *cobra.Command {
 	f.BoolVar(&o.Renew, "renew", true, "set the timer again with each record; if false, only the first record of a key sets the timer")
 	f.TextVar(&memory, "memory", memory, "limits.total_memory of each node; the run fails if a node uses more")
 	f.BoolVar(&o.Takeover, "takeover", false, "run two nodes, kill one after the input, and measure how soon the other node answers for all partitions")
+	f.StringVar(&o.Flink, "flink", "", "also run the job on Flink, with this script (bench/peers/flink/run.sh in the source)")
 	f.DurationVar(&o.Limit, "limit", 30*time.Minute, "maximum duration of the run")
 	return cmd
 }

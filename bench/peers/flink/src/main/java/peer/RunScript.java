@@ -1,4 +1,4 @@
-package nexmark;
+package peer;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,21 +14,7 @@ import org.apache.flink.table.functions.ScalarFunction;
 public final class RunScript {
     /** The arguments are the script and a directory for checkpoints. */
     public static void main(String[] args) throws Exception {
-        Configuration settings = Configuration.fromMap(Map.of(
-            "parallelism.default", String.valueOf(Runtime.getRuntime().availableProcessors()),
-            "restart-strategy.type", "none",
-            "pipeline.object-reuse", "true",
-            "state.backend.type", "rocksdb",
-            "execution.checkpointing.mode", "EXACTLY_ONCE",
-            "execution.checkpointing.interval", "10 s",
-            "execution.checkpointing.incremental", "true",
-            "execution.checkpointing.dir", Path.of(args[1]).toUri().toString(),
-            "taskmanager.memory.managed.size", "1gb",
-            "table.local-time-zone", "UTC"));
-        // Flink's web server and its blob server would listen on all addresses.
-        settings.setString("rest.bind-address", "127.0.0.1");
-        settings.setString("jobmanager.bind-host", "127.0.0.1");
-        settings.setString("taskmanager.bind-host", "127.0.0.1");
+        Configuration settings = Settings.of("rocksdb", args[1]);
         TableEnvironment tables = TableEnvironment.create(
             EnvironmentSettings.newInstance().inStreamingMode().withConfiguration(settings).build());
         tables.createTemporarySystemFunction("count_char", CountChar.class);

@@ -1,0 +1,66 @@
+package counter
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+
+	"github.com/gemello/gemello/bench"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// compareWithFlink runs the same job on Flink with each of its state backends, and checks the counts. Like an
+// actor's state, the state in RocksDB can exceed the memory. The backend hashmap keeps all state in Java's heap.
+func (r *run) compareWithFlink(ctx context.Context, out io.Writer) error {
+	if _, err := r.script(ctx, "--build"); err != nil {
+		return err
+	}
+	for _, backend := range []string{"rocksdb", "hashmap"} {
+		if err := r.measureFlink(ctx, backend, out); err != nil {
+			return fmt.Errorf("cannot measure Flink with %s: %w", backend, err)
+		}
+	}
+	return nil
+}
+
+func (r *run) measureFlink(ctx context.Context, backend string, out io.Writer) error {
+	dir, err := os.MkdirTemp(r.Dir, "gemello-bench-flink-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	topic := r.output + "-" + backend
+	if err := r.log.EnsureTopics(ctx, eventlog.TopicSpec{Name: topic, Partitions: partitions}); err != nil {
+		return err
+	}
+	printed, err := r.script(ctx, "counter", strings.Join(r.hub.Kafka, ","), r.In, topic, dir,
+		backend, fmt.Sprint(r.Records), fmt.Sprint(r.Renew), fmt.Sprint(r.Grace.Milliseconds()))
+	if err != nil {
+		return err
+	}
+	nanoseconds, err := strconv.ParseFloat(printed, 64)
+	if err != nil {
+		return fmt.Errorf("the script printed no CPU time: %w", err)
+	}
+	if err := r.expect(ctx, topic, 0, r.counts); err != nil {
+		return err
+	}
+	bench.Report(out, fmt.Sprintf("FlinkKeyedFunction/keys=%d/renew=%t/state=%s", r.Keys, r.Renew, backend), int64(r.Records), nanoseconds/1e3, "cpu-s/M")
+	return nil
+}
+
+// script runs the peer's script, and returns its output.
+func (r *run) script(ctx context.Context, args ...string) (string, error) {
+	var problems strings.Builder
+	cmd := exec.CommandContext(ctx, r.Flink, args...)
+	cmd.Stderr = &problems
+	output, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("%s %s failed: %w; its output begins with: %.2000s", r.Flink, args[0], err, string(output)+problems.String())
+	}
+	return strings.TrimSpace(string(output)), nil
+}
