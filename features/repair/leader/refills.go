@@ -1,7 +1,10 @@
 package leader
 
 import (
+	"strings"
+
 	"github.com/gemello/gemello/api/pipelineapi"
+	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/windows"
@@ -24,7 +27,11 @@ func (t *term) refillsOf(writers map[string]string) map[string][]recompute.Refil
 				refill.Ends.Last = windows.MaxTick
 			}
 			for _, k := range r.Kept {
-				refill.Kept = append(refill.Kept, sql.Times{First: windows.TickOf(k.From), Last: windows.TickOf(k.To)})
+				list := &refill.Kept
+				if strings.HasPrefix(k.Reason, string(history.LostToDeletion)) {
+					list = &refill.Partial
+				}
+				*list = append(*list, sql.Times{First: windows.TickOf(k.From), Last: windows.TickOf(k.To)})
 			}
 			all[topic] = append(all[topic], refill)
 		}

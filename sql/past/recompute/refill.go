@@ -15,6 +15,8 @@ type Refill struct {
 	Began time.Time
 	Ends  sql.Times
 	Kept  []sql.Times // the exceptions
+	// Partial are the ends that lack rows for good, because the history of a device was deleted.
+	Partial []sql.Times
 }
 
 // noteEmptied makes obstacles of the rows that a followed topic has lost, and has not got back since.
@@ -23,6 +25,9 @@ func (r *repair) noteEmptied(out *output, topic string, loss history.Loss) {
 	for _, refill := range r.o.Refills[topic] {
 		if refill.Began.UnixMilli() >= loss.Arrived.To {
 			missing = without(missing, without([]sql.Times{refill.Ends}, refill.Kept))
+			for _, ends := range without(refill.Partial, []sql.Times{{First: tickOf(loss.Arrived.To) + 1, Last: windows.MaxTick}}) {
+				out.add(obstacle{cause: cause{kind: incompleteSource, reason: string(history.LostToDeletion)}, ends: out.query.Affected(ends)}, r.ends)
+			}
 		}
 	}
 	reason := string(loss.Reason) + ", and topic " + topic + " still lacks rows; first repair its writer over the whole length of those windows"

@@ -28,6 +28,17 @@ func TestAChainIsRepairedWhereItsSourceWasRefilled(t *testing.T) {
 	}
 }
 
+func TestAChainIsRefilledAsIncompleteAfterADeletion(t *testing.T) {
+	reader := define("SELECT SUM(v) AS v INTO daily FROM output TIMESTAMP BY t GROUP BY " + byDay)
+	r := started(t, sums(byHour), hourly(72, "a"))
+	r.Losses["output"] = []history.Loss{{Arrived: history.Period{To: hour(100).Millis()}, Reason: history.LostWithTopic}}
+	r.o.Refills = map[string][]Refill{"output": {{
+		Began: hour(101).Time(), Ends: sql.Times{First: hour(0), Last: hour(72)}, Partial: []sql.Times{{First: hour(1), Last: hour(30)}},
+	}}}
+	r.expect(reader, hours(24, 72), "+3 ~0 -0 =0")
+	r.expectIncomplete("daily", true, true, false)
+}
+
 func TestARefillReportsALaterGapThatMayHaveHadLateReadings(t *testing.T) {
 	r, d, gap := newRig(t), sums(byHour), lost(99.2, 99.7, "")
 	d.Repair, gap.GoneBy = hour(96)-t0, gap.Arrived.To
