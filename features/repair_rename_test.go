@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestAnEditWarnsOfARenamedField(t *testing.T) {
+func TestARenamedFieldSpoilsNoRowSilently(t *testing.T) {
 	slowInParallel(t)
 	n := startRepairNode(t, "a", historyConfig(t), nil)
 	nameField := func(name string) {
@@ -25,6 +25,11 @@ func TestAnEditWarnsOfARenamedField(t *testing.T) {
 	n.awaitSum("daily", 3)
 
 	nameField("used")
+	n.Must("POST", "/types/meter/reread", "{}")
+	n.awaitText("/types/meter/reread", `"state":"failed"`)
+	n.awaitText("/types/meter/reread", "the pipeline daily reads the field energy, which the reread would remove")
+	n.awaitSum("daily", 3)
+
 	n.applySum("daily", "used", "devices", "day")
 	n.sendLate(2, 4)
 	wantTexts(t, applyOpen("used"), "have records with the field energy and without used")

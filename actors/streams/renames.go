@@ -12,8 +12,8 @@ import (
 	"github.com/gemello/gemello/sql/fields"
 )
 
-// fieldsRead returns the top-level payload fields that a pipeline names, in lower case, by source.
-func (rn *Runner) fieldsRead(d *pipelines.Definition) map[string][]string {
+// FieldsRead returns the top-level payload fields that a pipeline names, in lower case, by source.
+func (rn *Runner) FieldsRead(d *pipelines.Definition) map[string][]string {
 	t, _ := rn.topicsOf(d) // a definition that does not compile reads nothing
 	all := map[string][]string{}
 	for _, l := range fields.Links(d.Query, t.plans[0], resource.Link{}) {
@@ -30,7 +30,7 @@ func (rn *Runner) renameWarnings(ctx context.Context, d *pipelines.Definition, c
 	ctx, cancel := context.WithTimeout(ctx, fieldTimeout)
 	defer cancel()
 	stored := rn.storedPipeline(d.Name)
-	before, after := rn.fieldsRead(&stored), rn.fieldsRead(d)
+	before, after := rn.FieldsRead(&stored), rn.FieldsRead(d)
 	for _, source := range slices.Sorted(maps.Keys(after)) {
 		dropped := slices.DeleteFunc(slices.Clone(before[source]), func(f string) bool { return slices.Contains(after[source], f) })
 		added := slices.DeleteFunc(after[source], func(f string) bool { return slices.Contains(before[source], f) })

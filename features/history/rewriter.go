@@ -57,6 +57,15 @@ func (w *rewriter) announce(ctx context.Context, spans []recorder.Span) error {
 	return appendMarks(ctx, w.p, w.p.Past.Now().UnixMilli(), spans)
 }
 
+func (w *rewriter) Followers() map[string][]string {
+	readers, _ := importReaders(w.p) // the rewrite reports the error
+	all := map[string][]string{}
+	for i := range readers {
+		all[readers[i].Name] = w.p.Actors.FieldsRead(&readers[i].Definition)[history.Devices]
+	}
+	return all
+}
+
 func (w *rewriter) RepairAdvice(changed history.Period) (list []string) {
 	all, _ := w.p.Actors.Repairables() // the rewrite has reported the error
 	oldest := time.UnixMilli(changed.From - 1)

@@ -18,6 +18,8 @@ type Rewriter interface {
 	// RepairAdvice names the commands for the pipelines that do not follow by themselves. changed is the union
 	// of [Piece.Changed].
 	RepairAdvice(changed history.Period) []string
+	// Followers returns the fields of devices that each pipeline with the setting repair reads, by pipeline.
+	Followers() map[string][]string
 	// Changed returns the union of [Piece.Changed] for all rewrites so far. The log keeps the old readings.
 	Changed(ctx context.Context) (history.Period, error)
 }

@@ -89,8 +89,9 @@ type attempt struct {
 	*reader
 	job
 	name      string
-	suspected history.Period   // in which the type had stale messages before the job
-	counted   map[string]int64 // the part of Counts that the metric has
+	suspected history.Period      // in which the type had stale messages before the job
+	counted   map[string]int64    // the part of Counts that the metric has
+	followers map[string][]string // see [pastsql.Rewriter.Followers]
 
 	cover       cover
 	frozenBytes int   // of cover.Senders
@@ -148,6 +149,7 @@ func (a *attempt) rewrite(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	a.followers = a.Rewriter.Followers()
 	a.cover.Type = a.types.Named(a.name).Stored
 	ids, err := a.membersOf(ctx, a.types, a.name)
 	if err != nil {
@@ -201,6 +203,11 @@ func (a *attempt) readRow(ctx context.Context, row *history.Row, recorded int64)
 	result := row.Readings
 	if replaces(outcome) {
 		result = a.readings
+	}
+	if outcome == Changed && !a.DryRun {
+		if err := a.checkRename(row); err != nil {
+			return nil, err
+		}
 	}
 	if outcome == KeptFailed && a.Counts[outcome] == 1 {
 		a.Notes = append(a.Notes, fmt.Sprintf("%s: %s", a.from.ref, a.problems[0].Example))

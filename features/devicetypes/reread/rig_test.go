@@ -187,11 +187,13 @@ func (r *rig) TwinsChangedSince(_ context.Context, _ int32, position int64) (reg
 	return registry.ChangedTwins{Keys: r.changed[position:], Known: true, Position: int64(len(r.changed))}, nil
 }
 
-func (r *rig) Now() time.Time                       { return r.now }
-func (r *rig) Partitions() int32                    { return 1 }
-func (r *rig) Version() uint64                      { return r.edits }
-func (r *rig) NextChange() <-chan struct{}          { return nil }
-func (r *rig) CatchUpShared(context.Context) error  { return nil }
+func (r *rig) Now() time.Time                      { return r.now }
+func (r *rig) Partitions() int32                   { return 1 }
+func (r *rig) Version() uint64                     { return r.edits }
+func (r *rig) NextChange() <-chan struct{}         { return nil }
+func (r *rig) CatchUpShared(context.Context) error { return nil }
+func (r *rig) Followers() map[string][]string      { return nil }
+
 func (r *rig) RepairAdvice(history.Period) []string { return nil }
 
 func (r *rig) WithPrefix(prefix string) (map[string][]byte, uint64) {
