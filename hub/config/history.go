@@ -18,7 +18,7 @@ const MinHistoryKeep = time.Hour
 type HistoryConfig struct {
 	Location     string    `yaml:"location" usage:"where the hub keeps its history: a folder, s3://BUCKET/PREFIX, or off; all nodes of a cluster need the same shared folder or bucket; if empty, a new hub with one node uses <data>/history, and other hubs keep no history"`
 	Keep         Duration  `yaml:"keep" usage:"how long the history keeps the messages of devices, at least 1h"`
-	MaxBytes     Size      `yaml:"max_bytes" usage:"maximum total size of the history of devices and topics; at this size, the oldest files are deleted even if history.keep has not passed"`
+	MaxBytes     Size      `yaml:"max_bytes" usage:"maximum total size of the history of devices and topics; at this size, the oldest files of the largest source are deleted even if history.keep has not passed"`
 	QueryTimeout Duration  `yaml:"query_timeout" usage:"time limit of a SQL query over the past, including its wait for other queries; a request can ask for less"`
 	S3           HistoryS3 `yaml:"s3"`
 }
