@@ -11,7 +11,8 @@ import (
 	"github.com/gemello/gemello/windows"
 )
 
-// Limits of one call. Reaching the limit of memory or depth depends on nothing but the call.
+// Limits of one call. Reaching the limit of memory or depth depends on nothing but the call,
+// except that the layouts of an actor take a little of its memory.
 const (
 	maxMemory = 32 << 20
 	maxDepth  = 2000 // frames; a call through a built-in function, such as forEach, takes several
