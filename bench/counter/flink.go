@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -60,7 +61,8 @@ func (r *run) script(ctx context.Context, args ...string) (string, error) {
 	cmd.Stderr = &problems
 	output, err := cmd.Output()
 	if err != nil {
-		return "", fmt.Errorf("%s %s failed: %w; its output begins with: %.2000s", r.Flink, args[0], err, string(output)+problems.String())
+		causes := regexp.MustCompile(`\n\tat .*`).ReplaceAllString(problems.String(), "") // Java prints the cause after long stacks
+		return "", fmt.Errorf("%s %s failed: %w; its output begins with: %.2000s", r.Flink, args[0], err, string(output)+causes)
 	}
 	return strings.TrimSpace(string(output)), nil
 }

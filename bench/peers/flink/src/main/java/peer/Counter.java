@@ -1,12 +1,12 @@
 package peer;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.functions.OpenContext;
 import org.apache.flink.api.common.serialization.AbstractDeserializationSchema;
-import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.api.common.state.ValueState;
 import org.apache.flink.api.common.state.ValueStateDescriptor;
 import org.apache.flink.connector.base.DeliveryGuarantee;
@@ -19,6 +19,7 @@ import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.core.JsonParser;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.KeyedProcessFunction;
 import org.apache.flink.util.Collector;
+import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
  * The job of "gemello bench actors" as a keyed function. It prints its CPU nanoseconds per record,
@@ -50,9 +51,10 @@ public final class Counter extends KeyedProcessFunction<String, Counter.Reading,
             .setBounded(OffsetsInitializer.latest()).setValueOnlyDeserializer(new Parser()).build();
         var watermarks = WatermarkStrategy.<Reading>forBoundedOutOfOrderness(Duration.ofMillis(Long.parseLong(args[7])))
             .withTimestampAssigner((reading, appended) -> reading.ts);
-        var sink = KafkaSink.<String>builder().setBootstrapServers(brokers)
-            .setRecordSerializer(KafkaRecordSerializationSchema.<String>builder()
-                .setTopic(out).setValueSerializationSchema(new SimpleStringSchema()).build())
+        // A row does not get the time of its timer, because a broker refuses times in the future.
+        KafkaRecordSerializationSchema<String> writer =
+            (row, context, time) -> new ProducerRecord<>(out, row.getBytes(StandardCharsets.UTF_8));
+        var sink = KafkaSink.<String>builder().setBootstrapServers(brokers).setRecordSerializer(writer)
             .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE).setTransactionalIdPrefix(out)
             .setProperty("transaction.timeout.ms", "600000").build();
 
