@@ -1,5 +1,5 @@
 title: Water
-range: 14d
+range: 7d
 panels:
   - title: Daily totals
     kind: table

@@ -4,4 +4,5 @@ query: |
   SELECT deviceId, System.Timestamp() AS dayEnd, SUM(liters) AS liters
   INTO daily
   FROM devices TIMESTAMP BY $time
+  DEDUPLICATE BY deviceId, $time WITHIN Duration(day, 1)
   GROUP BY deviceId, TumblingWindow(day, 1)
