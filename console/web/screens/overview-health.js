@@ -127,7 +127,7 @@ function ofDevices(outOfSync) {
   const more = disabled > 0 && `${are(disabled, 'device')} disabled. `;
   /** @type {Finding[]} */
   const list = [!offline ? { tone: 'well', fact: sensors ? 'No device is offline.' : `${all} online.` }
-    : !connected ? { tone: 'late', fact: sensors ? 'No device or gateway is online.' : `${all} offline.`, more: [more, 'A device that uses HTTPS keeps no connection open, so it always counts as offline.'], ...links }
+    : !connected ? { tone: 'late', fact: sensors ? 'No device or gateway is online.' : `${all} offline.`, more: [more, 'A device that uses HTTPS, or that disconnects after each message, counts as offline.'], ...links }
       : { tone: 'yet', fact: `${count(offline)} of ${count(devices)} devices ${offline === 1 ? 'is' : 'are'} offline.`, more, ...links }];
   if (unfitDevices.value) list.push({ tone: 'late', fact: `${are(unfitDevices.value, 'device')} sending unfit readings.`, to: href('devices', '', { where: UNFIT }), link: 'View these devices' });
   if (staleValues.value) list.push({ tone: 'late', fact: `${are(staleValues.value, 'latest value')} stale.` });
