@@ -30,7 +30,7 @@ func (r *repair) noteEmptied(out *output, topic string, loss history.Loss) {
 			}
 		}
 	}
-	reason := string(loss.Reason) + ", and topic " + topic + " still lacks rows; first repair its writer over the whole length of those windows"
+	reason := string(loss.Reason) + ", and topic " + topic + " still lacks rows; first repair its writer over the whole length of those windows, and then this pipeline"
 	for _, ends := range missing {
 		out.add(obstacle{cause: cause{reason: reason}, ends: out.query.Affected(ends)}, r.ends)
 	}
