@@ -191,3 +191,28 @@ func TestTryingARuleGivesTheEventsOfTheLiveRule(t *testing.T) {
 		t.Errorf("the trial gives\n%s\nand the live rule\n%s", got, want)
 	}
 }
+
+func TestARuleThatSelectsNoDeviceIsBlind(t *testing.T) {
+	t.Parallel()
+	c := historyConfig(t)
+	n := startEngineNode(t, c)
+	wantBlind := func(rules ...string) {
+		t.Helper()
+		hubtest.Eventually(t, fmt.Sprint("the blind rules ", rules), func() bool {
+			return slices.Equal(wiretest.AnswerOf[alarmapi.Summary](n.Node, "GET", "/alarms/summary", "").Blind, rules)
+		})
+	}
+	n.freezers("a")
+	n.Must("PUT", "/alarm-rules/quiet", `{"silent":"1h","devices":"tags.kind = 'fridge'"}`)
+	n.Must("PUT", "/alarm-rules/warm", `{"when":"temperature > -15","devices":"tags.kind = 'freezer'"}`)
+	wantBlind("quiet")
+	n.patchTwin("a", `{"tags":{"kind":"fridge"}}`)
+	wantBlind("warm")
+	n.Stop()
+
+	n = startEngineNode(t, c)
+	wantBlind("warm")
+	if got := n.Must("GET", "/alarm-rules/warm", ""); !strings.Contains(got, "it selects no device") {
+		t.Errorf("the rule is %s", got)
+	}
+}

@@ -162,6 +162,8 @@ func newAlarmEventsCmd(a *cli.App) *cobra.Command {
 			}
 			if out.Truncated {
 				fmt.Fprintln(a.Stderr, "note: older events are left out; raise --limit, or narrow the search with --rule, --device or --to")
+			} else if out.Expired {
+				fmt.Fprintln(a.Stderr, "warning: older events have expired, so this time range may be incomplete; to keep events longer, raise their topic's retention with gemello topic set")
 			}
 			if len(out.Events) == 0 {
 				noteHiddenAlarms(ctx, f, c)

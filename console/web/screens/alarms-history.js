@@ -46,8 +46,8 @@ export function history(ctx, scope, filter, readActive) {
     const from = iso(Math.max(0, now() - (length || span(LATEST))));
     // The alarms are read first, so that the events include the end of an alarm that is just cleared.
     const active = await readActive();
-    /** @type {{ events: import('../api').AlarmEvent[], truncated: boolean }} */
-    const { events, truncated } = await get('alarms/events', {
+    /** @type {{ events: import('../api').AlarmEvent[], truncated: boolean, expired?: boolean }} */
+    const { events, truncated, expired } = await get('alarms/events', {
       query: { ...filter(), from, limit: EVENTS },
       signal,
     });
@@ -55,6 +55,7 @@ export function history(ctx, scope, filter, readActive) {
     return {
       events,
       truncated,
+      expired,
       length,
       lanes: lanesOf(events, active),
       first: Math.min(...times.map(ms)),
@@ -70,7 +71,7 @@ export function history(ctx, scope, filter, readActive) {
   }
 
   /** @param {NonNullable<typeof past.value>} value */
-  function lanes({ lanes, length, first, truncated, events }) {
+  function lanes({ lanes, length, first, truncated, expired, events }) {
     const to = now();
     return [
       truncated &&
@@ -79,6 +80,8 @@ export function history(ctx, scope, filter, readActive) {
           { class: 'empty' },
           `Only the newest ${count(events.length)} events were read, so earlier ones may be missing here.`,
         ),
+      expired &&
+        h('p', { class: 'empty' }, 'Older events have expired, so some may be missing here.'),
       lanes.length
         ? drawn.lanes(lanes, length ? { from: to - length, to } : fitted(first, to))
         : !truncated &&

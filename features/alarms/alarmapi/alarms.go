@@ -120,7 +120,8 @@ func (h *handlers) summary(ctx context.Context, c *rest.Call) error {
 		out.Unacknowledged += r.Unacknowledged
 		out.Muted += r.Muted
 		out.Flapping += r.Flapping
-		if r.Coverage != nil && r.Coverage.Blind && h.mayName(c, &r.RuleStatus) {
+		blind := r.SelectsNone || (r.Coverage != nil && r.Coverage.Blind)
+		if blind && h.mayName(c, &r.RuleStatus) {
 			out.Blind = append(out.Blind, r.Name)
 		}
 		if r.Active > 0 {

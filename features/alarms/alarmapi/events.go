@@ -36,6 +36,8 @@ type Events struct {
 	Events []alarm.Event `json:"events"`
 	// Truncated says that a limit has ended the search, so that older events may match too.
 	Truncated bool `json:"truncated"`
+	// Expired says that the topic has deleted events, and that the range begins before the remaining events.
+	Expired bool `json:"expired,omitempty"`
 }
 
 // search selects the newest events of the topic.
@@ -128,6 +130,13 @@ func (s *search) run(ctx context.Context, log *eventlog.Log, topic string, out *
 		}
 		low = max(low, first[0])
 	}
+	if offsets.Start > 0 {
+		oldest, err := log.OffsetsSince(ctx, topic, time.Unix(1, 0)) // the topic can begin with a transaction marker
+		if err != nil {
+			return err
+		}
+		out.Expired = low <= max(offsets.Start, oldest[0])
+	}
 	size := 0
 	for end, stretch := offsets.Stable, int64(firstStretch); end > low; stretch = min(2*stretch, maxStretch) {
 		if offsets.Stable-end >= maxSearched {
@@ -137,6 +146,7 @@ func (s *search) run(ctx context.Context, log *eventlog.Log, topic string, out *
 		begin := max(low, end-stretch)
 		rows, err := s.read(ctx, log, topic, begin, end)
 		if errors.Is(err, eventlog.ErrOffsetOutOfRange) { // retention has deleted the rest
+			out.Expired = true
 			return nil
 		} else if err != nil {
 			return err

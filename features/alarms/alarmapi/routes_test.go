@@ -272,3 +272,24 @@ func TestEventsAreTheNewestThatMatch(t *testing.T) {
 		}
 	}
 }
+
+func TestASearchSaysThatEventsHaveExpired(t *testing.T) {
+	g := newRig(t)
+	term, err := g.log.NewTerm(t.Context(), "test", eventlog.TermOptions{})
+	check(t, err)
+	defer term.Close()
+	for range 2 { // each row is followed by a transaction marker
+		check(t, term.Commit(t.Context(), []eventlog.Record{{Topic: alarm.DefaultEventsTopic, Value: []byte("{}")}}))
+	}
+	for start := range int64(4) {
+		check(t, g.log.DeleteRecords(t.Context(), alarm.DefaultEventsTopic, 0, start))
+		for _, from := range []string{"start", "2020-01-01"} {
+			if got := get[Events](g, "alarms/events?from="+from); got.Expired != (start > 0) {
+				t.Errorf("from %s in a topic that begins at offset %d, the answer is %+v", from, start, got)
+			}
+		}
+		if start < 3 && get[Events](g, "alarms/events?from=2200-01-01").Expired {
+			t.Errorf("in a topic that begins at offset %d, a range after the oldest row counts as expired", start)
+		}
+	}
+}

@@ -26,11 +26,19 @@ type problems struct {
 	fatal   string
 	skipped int64
 	remarks remark.Recent
-	topics  mixedTopics
+	lasting lastingRemarks
 
 	turn         uint64 // of the evaluator
 	flag, reason string
 	mismatch     bool // the current condition has met a value of the wrong type
+}
+
+// lastingRemarks counts the values that arrived on another topic, and the messages that were dropped for their
+// event time. A rule's other remarks last for minutes, but battery sensors can be hours apart, and a gateway
+// uploads its backlog only once.
+type lastingRemarks struct {
+	fresh remark.Tally // not yet in week
+	week  remark.Week
 }
 
 // maxReason limits the text about a fault, which may quote a payload or an expression.
@@ -39,6 +47,10 @@ const maxReason = 300
 // note counts a remark about the current event for a rule.
 func (e *Evaluator) note(r *rule, event remark.Event) {
 	event.Sender, event.Arrival = partition.Text(e.record.Key), e.envelope.Enqueued
+	if event.Kind == remark.OutOfOrder || event.Kind == remark.Early {
+		r.problems.lasting.fresh.Add(&event)
+		return
+	}
 	r.problems.remarks.Add(&event)
 }
 
@@ -88,14 +100,30 @@ func (e *Evaluator) Problems(name string) Problems {
 }
 
 // Remarks returns what a rule has recently not used as it was sent. See [remark.Recent] for when to call it.
-// The tally includes the events that [Evaluator.MixedTopics] has not taken, which is all of them in a replay.
+// The tally includes the events that [Evaluator.LastingRemarks] has not taken, which is all of them in a replay.
 func (e *Evaluator) Remarks(name string, now windows.Tick) remark.Tally {
 	if r := e.byName[name]; r != nil {
 		sum := r.problems.remarks.Sum(now)
-		sum.Merge(r.problems.topics.fresh)
+		sum.Merge(r.problems.lasting.fresh)
 		return sum
 	}
 	return remark.Tally{}
+}
+
+// LastingRemarks returns the warnings that last for about a day after their cause.
+// Call it several times a minute, because it dates the new events.
+func (e *Evaluator) LastingRemarks(name string, now windows.Tick) []string {
+	const shownFor = 26 * windows.Hour // a daily upload is not always on time
+	r := e.byName[name]
+	if r == nil {
+		return nil
+	}
+	l := &r.problems.lasting
+	l.week.Advance(l.fresh, now)
+	l.fresh = remark.Tally{}
+	sum := l.week.Sum()
+	sum.Counts = slices.DeleteFunc(sum.Counts, func(c remark.Count) bool { return c.Last < now-shownFor })
+	return sum.RuleLines(remark.ThisWeek)
 }
 
 // condition is the raising or the clearing condition of a rule.

@@ -2,36 +2,12 @@ package conditions
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/internal/mqtttopic"
 	"github.com/gemello/gemello/sql/fields"
-	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/remark"
 )
-
-// mixedTopics counts the values that arrived on another topic. A rule's other remarks last for minutes,
-// but battery sensors can be hours apart, and the fault remains between their messages.
-type mixedTopics struct {
-	fresh remark.Tally // not yet in week
-	week  remark.Week
-}
-
-// MixedTopics warns for about a day after a rule's field has arrived on several topics of one device.
-// Call it several times a minute, because it dates the new events.
-func (e *Evaluator) MixedTopics(name string, now windows.Tick) []string {
-	r := e.byName[name]
-	if r == nil {
-		return nil
-	}
-	t := &r.problems.topics
-	t.week.Advance(t.fresh, now)
-	t.fresh = remark.Tally{}
-	lines := t.week.Sum().WeekLines(now, remark.Remedies{})
-	return slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, remark.Note) })
-}
 
 // watchTopics notes each field that has reached the current event's alarm on another MQTT topic before.
 func (e *Evaluator) watchTopics(r *rule) {
@@ -43,7 +19,7 @@ func (e *Evaluator) watchTopics(r *rule) {
 		if other := e.origins.Note(e.mqttTopic, r.tracked.Name, e.envelope.DeviceID, r.key.text, m.name); other != "" {
 			event := otherTopic(e.envelope.DeviceID, m.name, other, e.mqttTopic)
 			event.Arrival = e.envelope.Enqueued
-			r.problems.topics.fresh.Add(&event)
+			r.problems.lasting.fresh.Add(&event)
 		}
 	}
 }

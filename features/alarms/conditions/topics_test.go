@@ -37,7 +37,7 @@ func TestARuleWarnsWhenItsFieldArrivesOnSeveralTopics(t *testing.T) {
 		}
 		send("z", "z/cellar", `{"leak":false}`)
 		send(c.sender, c.topic, c.payload)
-		after := func(d windows.Tick) []string { return r.MixedTopics("r0", r.record.Arrival+d) }
+		after := func(d windows.Tick) []string { return r.LastingRemarks("r0", r.record.Arrival+d) }
 		for _, lines := range [][]string{Warnings(c.rule, sample), r.Remarks("r0", r.record.Arrival).RuleLines(""), after(0), after(windows.Day)} {
 			text := strings.Join(lines, "\n")
 			named := strings.Contains(text, `leak on "z/cellar" and on "z/kitchen"`)

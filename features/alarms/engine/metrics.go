@@ -99,7 +99,7 @@ func (t *term) publishProgress(now windows.Tick) {
 			continue
 		}
 		t.feed(r.Topic).evaluator.Remarks(r.Name, now) // old remarks must expire even if no user asks
-		t.feed(r.Topic).evaluator.MixedTopics(r.Name, now)
+		t.feed(r.Topic).evaluator.LastingRemarks(r.Name, now)
 		skipped, refused := t.skipped(r), r.Ignored().NoMemory
 		if skipped > p.skipped { // an edit resets a part of the count
 			t.metrics.skipped.WithLabelValues(r.Name).Add(float64(skipped - p.skipped))

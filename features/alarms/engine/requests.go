@@ -35,6 +35,8 @@ type RuleStatus struct {
 	tracker.RuleStatus
 	// Skipped counts the messages that the rule could not use since the engine started.
 	Skipped int64
+	// SelectsNone says that the rule's Devices condition selects none of the hub's devices.
+	SelectsNone bool
 	// Problem says why the rule may miss alarms.
 	Problem string
 }

@@ -20,13 +20,17 @@ func (t *term) explain(counts []RuleStatus) Status {
 		r := t.tracker.Rule(s.Name)
 		f := t.feed(r.Topic)
 		s.Ignored, s.Skipped = r.Ignored(), t.skipped(r)
-		mixed := f.evaluator.MixedTopics(r.Name, now)
+		lasting := f.evaluator.LastingRemarks(r.Name, now)
 		lines := f.evaluator.Remarks(r.Name, now).RuleLines(remark.Lately) // one message can be the missing alarm
 		if c := s.Coverage; c != nil && f.evaluator.Awaits(r.Name) {
 			s.Coverage = new(*c)
 			s.Coverage.Partial = true
 		}
-		remarks := strings.Join(append(lines, mixed...), "; ")
+		s.SelectsNone = t.twins.active() && t.twins.view.SelectsNone(r.Devices)
+		if s.SelectsNone {
+			lines = append(lines, "the rule is blind, because it selects no device; check its condition for devices with gemello query")
+		}
+		remarks := strings.Join(append(lines, lasting...), "; ")
 		remarks = strings.Trim(remarks+"; "+Blindness(s.Coverage), "; ")
 		s.Problem = cmp.Or(f.problem(), t.twins.problem(r), noMemory(s.Ignored), f.recentGap(r, now), f.evaluator.Problems(r.Name).Fatal, remarks)
 	}

@@ -23,19 +23,24 @@ type partition struct {
 	modules  bool // the table needs the twins of modules
 	followed bool // twin changes evaluate some rule
 
+	devices  int
+	selected []int // the number of devices for each selector
+
 	loading bool
 	loaded  []byte // the IDs that the load has met, each followed by a zero byte
 }
 
 func newPartition(o *Options, number int32, table twins.Options, followed bool) *partition {
 	p := &partition{Table: twins.New(table), o: o, number: number, modules: len(table.Paths) > 0, followed: followed, loading: true}
+	p.selected = make([]int, len(table.Selectors))
 	p.follower = o.Twins.NewFollower(number, p)
 	return p
 }
 
 // Reset begins a load.
 func (p *partition) Reset(enrichments []twinhistory.Enrichment, from int64) error {
-	p.loading, p.loaded = true, nil
+	p.loading, p.loaded, p.devices = true, nil, 0
+	clear(p.selected)
 	return p.Table.Reset(enrichments, from)
 }
 
@@ -80,8 +85,13 @@ func (p *partition) store(put func(key, twin []byte) error, key, twin []byte) er
 	if err := put(key, twin); err != nil {
 		return err
 	}
-	switch after := p.Selection(id); {
-	case after == before:
+	after := p.Selection(id)
+	if after == before {
+		return nil
+	}
+	p.count(before, -1)
+	p.count(after, 1)
+	switch {
 	case p.loading:
 		if !before.Exists() {
 			p.loaded = append(append(p.loaded, key...), 0)
@@ -90,6 +100,19 @@ func (p *partition) store(put func(key, twin []byte) error, key, twin []byte) er
 		p.o.Changed(id, p.follower.Time())
 	}
 	return nil
+}
+
+// count adds n devices with a selection to the partition's counts.
+func (p *partition) count(s Selection, n int) {
+	if !s.Exists() {
+		return
+	}
+	p.devices += n
+	for i := range p.selected {
+		if s.Has(i) {
+			p.selected[i] += n
+		}
+	}
 }
 
 // finishLoading reports all devices if the follower has just completed a load.

@@ -202,6 +202,20 @@ func (v *View) Selects(condition, deviceID string) bool {
 	return v.Selection(eventlog.Partition([]byte(deviceID), v.o.Partitions), deviceID).Has(v.Selector(condition))
 }
 
+// SelectsNone reports whether the hub has devices, and a rule's Devices condition selects none of them.
+func (v *View) SelectsNone(condition string) bool {
+	i, known := v.selectors[condition]
+	if !known || !v.Ready() {
+		return false
+	}
+	devices, selected := 0, 0
+	for _, p := range v.partitions {
+		devices += p.devices
+		selected += p.selected[i]
+	}
+	return devices > 0 && selected == 0
+}
+
 // Keep tells retention that the engine would continue at an offset of the device log after a restart.
 func (v *View) Keep(partition int32, offset int64) {
 	if v.has(partition) {
