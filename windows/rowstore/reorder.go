@@ -28,7 +28,7 @@ func NewReorder(s stage.Storage) *Reorder {
 	return &Reorder{sp: sp, queue: queue{sp: sp}}
 }
 
-// PoolRecords makes the records within a row valid only until the buffer decodes another row.
+// PoolRecords makes the records within a row valid only until the next call of Next or Decode.
 func (r *Reorder) PoolRecords() { r.sp.objects = new(windows.ObjectPool) }
 
 // Add copies a row into the buffer. The side is a number from 0 to 255 that Next returns with
@@ -102,6 +102,10 @@ func (r *Reorder) decode(e entry, row *stage.Row) (int, *stage.Row) {
 // Each calls visit for the rows in the buffer, in no particular order, until visit returns false.
 // It reads spilled rows from disk, so it is meant for explaining a query, not for running it.
 func (r *Reorder) Each(visit func(side int, row *stage.Row) bool) {
+	// A request can arrive while the stage pauses, and still holds a row whose records are in the pool.
+	pool := r.sp.objects
+	r.sp.objects = nil
+	defer func() { r.sp.objects = pool }()
 	var decoded stage.Row
 	r.queue.each(func(e entry) bool {
 		side, row := r.decode(e, &decoded)
