@@ -7,6 +7,7 @@ import (
 
 	qjs "modernc.org/libquickjs"
 
+	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -82,24 +83,36 @@ func (l *layouts) of(object value) *layout {
 	return nil
 }
 
-// buildShapes makes the shapes of the layouts, of empty objects and of dates. An object that is never freed
-// keeps each shape alive.
-func (m *machine) buildShapes(wanted []layout) *layouts {
+// newLayouts makes the shapes of empty objects and of dates. An object that is never freed keeps each
+// shape alive.
+func (m *machine) newLayouts() *layouts {
 	m.newObject()
 	m.date(0)
-	built := &layouts{}
-	for _, l := range wanted {
+	return &layouts{}
+}
+
+// addShapes adds the pending layouts to a program's snapshot. It must not load the script again: that can
+// take so long that the watchdog ends the machine, and the next machine would learn the same layout.
+func (m *machine) addShapes(p *program, c *sql.UserCall, bounds limits) {
+	bounds.repeatable = false // a fault would leave shapes that the snapshot lacks
+	m.restore(p.snapshot, c, bounds)
+	for i := range p.layouts.all {
+		l := &p.layouts.all[i]
+		if l.shape != nil {
+			continue
+		}
 		model := m.newObject()
 		for _, name := range l.names {
 			m.define(model, name, null)
 		}
-		l.shape, l.atoms = shapeOf(model), nil
+		l.shape = shapeOf(model)
 		for _, member := range m.members(model) {
 			l.atoms = append(l.atoms, member.Fatom)
 		}
-		built.all = append(built.all, l)
 	}
-	return built
+	m.cached -= p.snapshot.size
+	p.snapshot, p.layouts.pending = m.snapshot(true), false
+	m.cached += p.snapshot.size
 }
 
 // record converts the fields of a SQL record to an object.

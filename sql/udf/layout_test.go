@@ -43,6 +43,18 @@ func TestCommonNamesGetALayout(t *testing.T) {
 	}
 }
 
+func TestANewLayoutDoesNotLoadTheScriptAgain(t *testing.T) {
+	e, c := newEngine(t), actorCall(handling("s.count++"))
+	c.Actor.State = []byte(`{"count":1}`)
+	for n := range 3 * sampleEvery {
+		// Without a time limit, the watchdog cannot replace the machine.
+		if _, _, err := e.Run(c, 0); err != nil || string(c.Actor.Outcome.State) != `{"count":2}` {
+			t.Fatalf("call %d: %s, %v", n, c.Actor.Outcome.State, err)
+		}
+		c.Function.Code = "throw 'loaded again'" // the hash stays
+	}
+}
+
 func TestStateIsReadAsJSONParseReadsIt(t *testing.T) {
 	e := newEngine(t)
 	c := actorCall(handling("self.state = { same: Object.is(s.v, JSON.parse(self.key)) }"))

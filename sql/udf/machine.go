@@ -176,13 +176,11 @@ func (m *machine) runScript(f *sql.UserFunction, script value) value {
 func (m *machine) load(c *sql.UserCall, l limits) *program {
 	f := c.Function
 	key := programKey{f.Hash, f.Actor}
-	var wanted []layout
 	if p := m.programs[key]; p != nil {
-		if p.layouts == nil || !p.layouts.pending {
-			return p
+		if p.layouts != nil && p.layouts.pending {
+			m.addShapes(p, c, l)
 		}
-		wanted = p.layouts.all
-		m.evict(key)
+		return p
 	}
 	if m.empty == nil {
 		m.start()
@@ -211,7 +209,7 @@ func (m *machine) load(c *sql.UserCall, l limits) *program {
 	p.entry = m.runScript(f, p.script)
 	if p.runsEachCall = m.heap.clockRead || *m.randomState() != c.Seed|1; !p.runsEachCall {
 		if f.Actor {
-			p.layouts = m.buildShapes(wanted)
+			p.layouts = m.newLayouts()
 		}
 		p.snapshot = m.snapshot(f.Actor)
 	}
@@ -220,15 +218,11 @@ func (m *machine) load(c *sql.UserCall, l limits) *program {
 		if m.cached <= maxCached {
 			break
 		}
-		m.evict(other)
+		m.cached -= m.programs[other].snapshot.size
+		delete(m.programs, other)
 	}
 	m.programs[key] = p
 	return p
-}
-
-func (m *machine) evict(key programKey) {
-	m.cached -= m.programs[key].snapshot.size
-	delete(m.programs, key)
 }
 
 // enter prepares the heap for a call, and returns the entry point of the function.

@@ -117,7 +117,7 @@ func trimArena(a *qjs.TJSMallocArena) gap {
 		free = append(free, i)
 	}
 	slices.Sort(free)
-	end := block(a.Fn_blocks)
+	end := addressOf(a) + *sizeOf(addressOf(a)) // an earlier snapshot may have trimmed the arena already
 	for last := len(free) - 1; uintptr(last)*size >= spareBytes && free[last] == a.Fn_blocks-1; last-- {
 		free, a.Fn_blocks = free[:last], a.Fn_blocks-1
 	}
