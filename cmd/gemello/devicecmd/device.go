@@ -102,12 +102,13 @@ func newDeviceCreateCmd(a *cli.App) *cobra.Command {
 			body = map[string]any{"deviceId": args[0], "moduleId": module, "managedBy": managedBy, "authentication": auth}
 			name, option = name+"/"+module, " --module "+cli.ShellQuote(module)
 		}
+		var twin map[string]any
 		if fs.Changed("tags") {
 			object, err := a.JSONObject("device create: --tags", tags)
 			if err != nil {
 				return err
 			}
-			body["initialTwin"] = map[string]any{"tags": object}
+			twin = map[string]any{"tags": object}
 		}
 		if shortKeys {
 			body["shortKeys"] = true
@@ -124,7 +125,7 @@ func newDeviceCreateCmd(a *cli.App) *cobra.Command {
 				}
 			}
 			var made json.RawMessage
-			if err := c.Call(ctx, "PUT", cli.DevicePath(args[0])+cli.ModulePath(module), nil, cli.CreateOnly(), body, &made); err != nil {
+			if err := createWithTwin(ctx, c, args[0], module, body, twin, &made); err != nil {
 				return err
 			}
 			if f.JSON {
@@ -135,6 +136,29 @@ func newDeviceCreateCmd(a *cli.App) *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// createWithTwin creates a device or module, and decodes its identity into made. A node of an earlier release
+// ignores initialTwin, so a twin that is still empty gets its values in a second step.
+func createWithTwin(ctx context.Context, c *cli.AdminClient, id, module string, body, twin map[string]any, made any) error {
+	if len(twin) > 0 {
+		body["initialTwin"] = twin
+	}
+	err := c.Call(ctx, "PUT", cli.DevicePath(id)+cli.ModulePath(module), nil, cli.CreateOnly(), body, made)
+	if err != nil || len(twin) == 0 {
+		return err
+	}
+	stored := map[string]any{}
+	path := twinPath(id) + cli.ModulePath(module)
+	err = c.Call(ctx, "GET", path, nil, nil, nil, &stored)
+	tags, _ := stored["tags"].(map[string]any)
+	if _, differs := patched(stored, twin); err == nil && differs && len(tags) == 0 {
+		err = c.Call(ctx, "PATCH", path, nil, nil, twin, &stored)
+	}
+	if err != nil {
+		return fmt.Errorf("%s was created, but its twin may be empty: %w", id, err)
+	}
+	return nil
 }
 
 func newDeviceShowCmd(a *cli.App) *cobra.Command {

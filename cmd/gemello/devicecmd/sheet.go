@@ -22,7 +22,8 @@ const maxTitleRows = 50
 var (
 	headerWord = regexp.MustCompile(`[\pL\pM\pN_]+`)
 	// likeSetting matches columns that would have no effect as tags, or would show a secret to every viewer.
-	likeSetting = regexp.MustCompile(`(key|token|secret|password|thumbprint|connectionstring)$|^(tags|parent|moduleid|edge|iotedge|enabled|disabled)$`)
+	likeSetting = regexp.MustCompile(`(key|token|secret|credential|psk|pwd)s?(\d*|hex|base64|value|primary|secondary)$|` +
+		`passw|passphrase|thumbprint|connectionstring|^(tags|parent|parentid|moduleid|pass|(is)?(edge|iotedge|enabled|disabled))$`)
 )
 
 // sheet is a CSV file of devices.
@@ -50,7 +51,7 @@ func readSheet(in io.Reader, notes io.Writer) (*sheet, error) {
 	}
 	header, delimiter, table := findHeader(string(text))
 	if table == "" {
-		return nil, errors.New("the input has neither one JSON object per line nor a CSV header with the column deviceId")
+		return nil, errors.New("the input has neither one JSON object per line nor a CSV header with the column deviceId; in a CSV file, give that name to the column of the IDs")
 	}
 	s, types := &sheet{paths: map[string]string{}}, pipeline.ColumnTypes{}
 	var paths []string
@@ -82,19 +83,25 @@ func readSheet(in io.Reader, notes io.Writer) (*sheet, error) {
 }
 
 // findHeader returns the widest row that names the ID column, its delimiter, and the text with empty lines in
-// place of any title. That text is empty if there is no header.
+// place of any title. That text is empty if there is no header. The words "device" and "id" also occur as
+// values, so they count only in a row that has more values than every row above it.
 func findHeader(text string) (header csvrows.Row, delimiter rune, table string) {
 	text, line, declared := csvrows.CutSepLine(text)
 	delimiters := csvrows.Delimiters
 	if declared != 0 {
 		delimiters = string(declared)
 	}
-	isID := func(c csvrows.Cell) bool { return columnPath(c.Text) == "deviceId" }
+	isID := func(c csvrows.Cell) bool { return columnPath(c.Text) == "deviceId" && !strings.HasSuffix(c.Text, ":") }
+	isSurelyID := func(c csvrows.Cell) bool { return isID(c) && len(camelCase(c.Text)) >= len("deviceId") }
 	for _, d := range delimiters {
-		scanner := csvrows.NewScanner(text, line, d)
+		scanner, most := csvrows.NewScanner(text, line, d), 0
 		for range maxTitleRows {
 			var row csvrows.Row
-			if ok, _ := scanner.Next(&row); ok && len(row.Cells) > len(header.Cells) && slices.ContainsFunc(row.Cells, isID) {
+			ok, _ := scanner.Next(&row)
+			values := len(slices.DeleteFunc(slices.Clone(row.Cells), func(c csvrows.Cell) bool { return c.Text == "" }))
+			named := slices.ContainsFunc(row.Cells, isSurelyID) || (values > most && slices.ContainsFunc(row.Cells, isID))
+			most = max(most, values)
+			if ok && named && len(row.Cells) > len(header.Cells) {
 				header, delimiter, table = row, d, strings.Repeat("\n", row.Line-1)+text[row.Start:]
 			}
 		}
@@ -113,11 +120,11 @@ func columnPath(name string) string {
 	tag := camelCase(name)
 	plain := strings.ToLower(strings.ReplaceAll(tag, "_", ""))
 	switch plain {
-	case "deviceid", "device", "id":
+	case "deviceid", "device", "id", "iotcdeviceid": // IOTC is the prefix of Azure IoT Central
 		return "deviceId"
-	case "primarykey", "key":
+	case "primarykey", "key", "iotcsaskeyprimary":
 		return "authentication.symmetricKey.primaryKey"
-	case "secondarykey":
+	case "secondarykey", "iotcsaskeysecondary":
 		return "authentication.symmetricKey.secondaryKey"
 	case "status":
 		return "status"

@@ -25,8 +25,8 @@ import (
 const sheetBatch = 16
 
 var (
-	roundedID = regexp.MustCompile(`^\d[.,]\d+E\+\d+$`)
-	longCode  = regexp.MustCompile(`^\d{16,}$`) // would lose digits as a number
+	roundedCode = regexp.MustCompile(`^"?\d([.,]\d+)?E\+[1-9]\d"?$`) // how a spreadsheet saves an IMEI
+	longCode    = regexp.MustCompile(`^\d{16,}$`)                    // would lose digits as a number
 )
 
 // sheetRow is what a row says about its device, and the outcome of importing the row.
@@ -38,8 +38,7 @@ type sheetRow struct {
 	err            error
 }
 
-// rows returns the rows from a line on.
-func (s *sheet) rows(from int) (rows []*sheetRow) {
+func (s *sheet) rows() (rows []*sheetRow) {
 	lines := map[string]int{}
 	for i, text := range s.Texts {
 		r := &sheetRow{line: s.Lines[i], identity: map[string]any{}, twin: map[string]any{}}
@@ -50,18 +49,15 @@ func (s *sheet) rows(from int) (rows []*sheetRow) {
 		}
 		r.id, _ = r.identity["deviceId"].(string)
 		switch {
+		case r.err != nil:
 		case r.id == "":
 			r.err = fmt.Errorf("the row has no device ID%.0w", device.ErrArgument)
-		case roundedID.MatchString(r.id):
-			r.err = fmt.Errorf("the spreadsheet has rounded this ID; format the column as text%.0w", device.ErrArgument)
 		case lines[r.id] > 0:
 			r.err = fmt.Errorf("line %d has the same device; remove one of the rows%.0w", lines[r.id], device.ErrArgument)
 		default:
 			lines[r.id] = r.line
 		}
-		if r.line >= from {
-			rows = append(rows, r)
-		}
+		rows = append(rows, r)
 	}
 	return rows
 }
@@ -76,6 +72,8 @@ func (r *sheetRow) set(path string, cell json.RawMessage) {
 	switch lower := strings.ToLower(text); {
 	case value == nil, value == "":
 		return
+	case roundedCode.Match(cell):
+		r.err = fmt.Errorf("the spreadsheet has rounded %s to %s; format the column as text%.0w", path, cell, device.ErrArgument)
 	case path == "status":
 		value = lower
 	case inTwin(path) && (lower == "true" || lower == "false"):
@@ -101,11 +99,15 @@ func importSheet(ctx context.Context, im *cli.FileImport, c *cli.AdminClient, in
 		return err
 	}
 	keys := [][]string{{"deviceId", "primaryKey"}}
-	for batch := range slices.Chunk(s.rows(im.From), sheetBatch) {
+	for batch := range slices.Chunk(s.rows(), sheetBatch) {
 		var sending sync.WaitGroup
 		for _, r := range batch {
-			if r.err == nil {
+			switch {
+			case r.err != nil:
+			case r.line >= im.From:
 				sending.Go(func() { r.err = r.send(ctx, c, im.Update) })
+			case keyFile != io.Discard: // an interrupted import has left no file of keys
+				sending.Go(func() { r.err = r.readKey(ctx, c) })
 			}
 		}
 		sending.Wait()
@@ -124,19 +126,30 @@ func importSheet(ctx context.Context, im *cli.FileImport, c *cli.AdminClient, in
 	return csv.NewWriter(keyFile).WriteAll(keys)
 }
 
+// readKey gets the key of the row's device, if that device exists.
+func (r *sheetRow) readKey(ctx context.Context, c *cli.AdminClient) error {
+	var identity map[string]any
+	err := c.Call(ctx, "GET", cli.DevicePath(r.id), nil, nil, nil, &identity)
+	if client.StatusOf(err) == http.StatusNotFound {
+		return nil
+	}
+	r.key = primaryKey(identity)
+	return err
+}
+
+func primaryKey(identity map[string]any) string {
+	authentication, _ := identity["authentication"].(map[string]any)
+	keys, _ := authentication["symmetricKey"].(map[string]any)
+	key, _ := keys["primaryKey"].(string)
+	return key
+}
+
 // send creates the row's device, or else compares or updates the existing device.
 func (r *sheetRow) send(ctx context.Context, c *cli.AdminClient, update bool) error {
 	var identity, twin map[string]any
-	defer func() {
-		authentication, _ := identity["authentication"].(map[string]any)
-		keys, _ := authentication["symmetricKey"].(map[string]any)
-		r.key, _ = keys["primaryKey"].(string)
-	}()
-	body, path := maps.Clone(r.identity), cli.DevicePath(r.id)
-	if len(r.twin) > 0 {
-		body["initialTwin"] = r.twin
-	}
-	if err := c.Call(ctx, "PUT", path, nil, cli.CreateOnly(), body, &identity); client.StatusOf(err) != http.StatusConflict {
+	defer func() { r.key = primaryKey(identity) }()
+	path := cli.DevicePath(r.id)
+	if err := createWithTwin(ctx, c, r.id, "", maps.Clone(r.identity), r.twin, &identity); client.StatusOf(err) != http.StatusConflict {
 		r.changed = true
 		return err
 	}
@@ -176,6 +189,8 @@ func (r *sheetRow) report(im *cli.FileImport) error {
 		r.err = fmt.Errorf("%s%.0w", e.Message, device.ErrArgument)
 	}
 	switch {
+	case r.line < im.From && (r.err == nil || errors.Is(r.err, device.ErrArgument)):
+		return nil
 	case errors.Is(r.err, device.ErrArgument), errors.Is(r.err, device.ErrExists):
 		refused := api.RefusedBy(r.line, r.err)
 		refused.DeviceID = r.id

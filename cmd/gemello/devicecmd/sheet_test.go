@@ -11,6 +11,13 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 )
 
+func TestTagsReachANodeThatIgnoresTheInitialTwin(t *testing.T) {
+	cmdtest.RunCases(t, []cmdtest.Case{
+		{Name: "create", Args: `device|create|d1|--tags|{"a":1}`, Call: `PATCH /api/v1/twins/d1 {"tags":{"a":1}}`},
+		{Name: "import", Args: "device|import", Stdin: "id,desired.a\nd1,1\n", Stderr: "read as", Call: `PATCH /api/v1/twins/d1 {"properties":{"desired":{"a":1}}}`},
+	})
+}
+
 func TestDevicesGetTagsFromFlagsAndSpreadsheets(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs in make test-all")
@@ -47,6 +54,8 @@ func TestDevicesGetTagsFromFlagsAndSpreadsheets(t *testing.T) {
 			{"\ufeffDevice ID,SITE,Serial No.,,\r\n\r\n007,\"Rome, \"\"EUR\"\"\",0012,,\r\n,,,,\r\n", "007", `{"serialNo":"0012","site":"Rome, \"EUR\""}`},
 			{"sep=;\nOur meters;;\nid;room;limit\n12;B\xfcro;2,5\n", "12", `{"limit":2.5,"room":"Büro"}`},
 			{"\xff\xfei\x00d\x00\t\x00n\x00\n\x00u\x00\t\x003\x00", "u", `{"n":3}`},
+			{"IOTC_DEVICEID,IOTC_SASKEY_PRIMARY\ncentral," + cmdtest.MovedKey, "central", `{}`},
+			{"Device:,Meter\ndeviceId,Key account\nm,a\n", "m", `{"keyAccount":"a"}`},
 			{"device_id\nbare\n", "bare", `{}`},
 			{"id,firmware,sim,tags.At.door\nf,1.10,8939104520000012345,TRUE\n", "f", `{"At":{"door":true},"firmware":"1.10","sim":"8939104520000012345"}`},
 		} {
@@ -59,6 +68,12 @@ func TestDevicesGetTagsFromFlagsAndSpreadsheets(t *testing.T) {
 	t.Run("mistakes", func(t *testing.T) {
 		for text, want := range map[string]string{
 			"site\nrome\n":           "the column deviceId",
+			"a,b\nc,device\nd,x\n":   "the column deviceId",
+			"id,AppKey (hex)\nx,a\n": "cannot be imported",
+			"id,PSK\nx,a\n":          "cannot be imported",
+			"id,is_disabled\nx,1\n":  "cannot be imported",
+			"id,imei\nx,8.67E+14\n":  "has rounded tags.imei",
+			"id\n9E+14\n":            "has rounded deviceId",
 			"PK\x03\x04":             "save the table as CSV",
 			"id,Site,site\nx,a,b\n":  `both set "tags.site"`,
 			"id,Password\nx,a\n":     `line 1: the column "Password" cannot be imported`,
@@ -84,6 +99,11 @@ func TestDevicesGetTagsFromFlagsAndSpreadsheets(t *testing.T) {
 		wantTags(t, "old", `{"floor":2,"owner":"lab","site":"rome"}`)
 		if got, err := os.ReadFile(file); string(got) != "deviceId,primaryKey\nold,"+before+"new,"+key("new") {
 			t.Errorf("the keys are %q (%v)", got, err)
+		}
+		file = filepath.Join(t.TempDir(), "resumed.csv")
+		imports(t, "id\nold\nabsent\nx/y z\nlast\n", cli.ExitDone, "imported 1 devices, 0 unchanged", "--from-line", "5", "--keys", file)
+		if got, err := os.ReadFile(file); string(got) != "deviceId,primaryKey\nold,"+before+"last,"+key("last") {
+			t.Errorf("the keys of a resumed import are %q (%v)", got, err)
 		}
 		imports(t, "id,Primary Key\nold,"+cmdtest.MovedKey, cli.ExitDone, "imported 1 devices", "--update")
 		n.Prints(t, cli.ExitDone, cmdtest.MovedKey, "connection-string", "--device", "old")
