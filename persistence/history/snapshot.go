@@ -25,6 +25,8 @@ type Filter struct {
 	OnlyImported bool
 	// OnlyLog leaves out the rows that queries read from files.
 	OnlyLog bool
+	// WholeLog reads as if the history were off, so the log also gives the rows that files have.
+	WholeLog bool
 	// Paged says that the caller also accepts batches with a [Page], which the files with columns for fields
 	// then give. Fields are the paths of the payload's members that the caller reads from a page.
 	Paged  bool

@@ -120,7 +120,7 @@ func (s *Service) tidy(ctx context.Context, name string, known record) error {
 }
 
 // logHasLost reports whether the log is known to have no message from before a time. The retention alone does not
-// tell, because a log can delete records late. Nor does a snapshot alone, which omits the records that files have.
+// tell, because a log can delete records late. The records that files have count too, since the files may expire first.
 func (s *Service) logHasLost(ctx context.Context, before int64) (lost bool) {
 	ctx, cancel := context.WithTimeout(ctx, surveyTime)
 	defer cancel()
@@ -128,7 +128,7 @@ func (s *Service) logHasLost(ctx context.Context, before int64) (lost bool) {
 	if err != nil || s.Past.Now().Sub(time.UnixMilli(before))/2 < kept.Log {
 		return false
 	}
-	err = s.withSnapshot(ctx, history.Filter{To: before, OnlyLog: true}, func(snapshot *history.Snapshot) error {
+	err = s.withSnapshot(ctx, history.Filter{To: before, WholeLog: true}, func(snapshot *history.Snapshot) error {
 		lost = len(snapshot.Parts) == 0
 		return nil
 	})

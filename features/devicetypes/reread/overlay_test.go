@@ -98,3 +98,14 @@ func TestTheSettingOfADeletedTypeEndsWithItsRowsInTheLog(t *testing.T) {
 	r.lead()
 	r.want(string(r.values[prefix+"th"]), "")
 }
+
+func TestACoverStaysWhileFilesHideItsRowsInTheLog(t *testing.T) {
+	r := newRig(t)
+	r.send("a", `{"raw":100}`)
+	log := slices.Clone(r.rows)
+	r.apply(number, tenths)
+	r.reread(`{}`)
+	r.inFiles, r.now = true, r.now.Add(100*time.Hour)
+	r.lead()
+	r.want(r.overlaid(log), "[10]")
+}

@@ -173,6 +173,9 @@ func (r *rig) Open(ctx context.Context, source string, f history.Filter) (*histo
 	for _, p := range s.Parts {
 		p.(*historytest.Part).InLog = !r.inFiles
 	}
+	if f.OnlyLog && r.inFiles {
+		s.Parts = nil
+	}
 	if r.slow && f.Columns != 0 {
 		return nil, errOutOfTime
 	}

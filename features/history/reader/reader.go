@@ -70,7 +70,7 @@ func (r *Reader) Open(ctx context.Context, source string, f history.Filter) (*hi
 	if err != nil {
 		return nil, err
 	}
-	if hasHistory {
+	if hasHistory && !f.WholeLog {
 		q.pin = r.o.Store.Pin(source)
 		snapshot.Close = q.pin.Release
 	}

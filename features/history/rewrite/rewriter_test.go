@@ -153,3 +153,16 @@ func TestNewReadingsDoNotPushMessagesOutOfTheHistory(t *testing.T) {
 	}
 	r.want(counts{"a": 2})
 }
+
+func TestTheWholeLogIncludesTheRowsThatFilesHave(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	r.record(recorder.Options{})
+	r.file("a")
+	s, err := r.Reader.Open(t.Context(), history.Devices, history.Filter{To: r.now().UnixMilli(), WholeLog: true})
+	must(t, err)
+	defer s.Close()
+	if len(s.Parts) != 1 || !s.Parts[0].Info().InLog {
+		t.Errorf("the parts are %v, want one part of the log", s.Parts)
+	}
+}
