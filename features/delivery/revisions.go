@@ -35,17 +35,26 @@ func keyAdvice(q *sql.Query) string {
 }
 
 // keyWarning returns a warning if the versions of a window's row can differ in a column of a PostgreSQL
-// sink's key, such as MAX(time). Otherwise it returns "".
+// sink's key, such as MAX(time), or if the rows of different groups can have the same key. Otherwise it returns "".
 func keyWarning(key []string, queries []*sql.Query, repaired bool) string {
+	inKey := func(column string) bool {
+		return slices.ContainsFunc(key, func(name string) bool { return strings.EqualFold(name, column) })
+	}
 	for _, q := range queries {
-		if q.Window == nil || q.Part() != 0 || (!repaired && q.Grace == 0) {
+		if q.Window == nil || q.Part() != 0 {
 			continue
 		}
 		plain := sql.NewLabeler("", []*sql.Query{q}, 0).Common().Plain
 		for i, column := range q.Columns {
-			if !plain.Has(i) && slices.ContainsFunc(key, func(name string) bool { return strings.EqualFold(name, column) }) {
+			if (repaired || q.Grace > 0) && !plain.Has(i) && inKey(column) {
 				return fmt.Sprintf("the column %s of --key is an aggregate, so the table can keep a corrected row beside its earlier version; "+
 					"use only System.Timestamp() and the GROUP BY expressions as the key", column)
+			}
+		}
+		for i := range q.Keys {
+			if column := q.KeyColumn(i); column != "" && !inKey(column) {
+				return fmt.Sprintf("the query groups by %s, which --key lacks, so rows that differ only in that column overwrite each other in the table; "+
+					"add the column to --key, and use --restart to deliver the overwritten rows again", column)
 			}
 		}
 	}

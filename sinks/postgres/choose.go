@@ -22,20 +22,22 @@ import (
 //     The upsert then takes the last row of each key.
 //
 // Step 1 locks nothing, so the writer of another partition may store a row meanwhile. The statements that
-// follow therefore check again that they touch no newer version.
+// follow therefore check again that they touch no newer version, and delete no row of another group or window.
 type chooser struct {
 	insert
 	batch   *batch
 	staging string
 	queries []*sql.Query // that write the topic now
 
-	losers, withdrawals []string // numbers of staged rows
+	losers      []string // numbers of staged rows
+	withdrawals []string // pairs in SQL: the number of a staged row, and the label that step 1 found in the table
 }
 
 // chosen is the state of one key in step 2.
 type chosen struct {
 	newest *version // nil: the key has no row
 	stored bool     // the table has a row that has not been withdrawn
+	label  string   // of the stored row
 	rows   []string // the staged rows that have won so far
 }
 
@@ -65,8 +67,10 @@ func (ch *chooser) run(ctx context.Context, c *conn) error {
 func (ch *chooser) withdraw(ctx context.Context, c *conn, sameKey string) error {
 	const cause = "a repair has withdrawn the row, but "
 	name := ch.table.name.String()
-	withdrawn := fmt.Sprintf("%s AS staged WHERE staged.%s IN (%s) AND %s AND %s",
-		ch.staging, rowNumber, strings.Join(ch.withdrawals, ","), sameKey, ch.notOlder("staged"))
+	sameRow := fmt.Sprintf("split_part(coalesce(%s, ''), '/', 1) IN (split_part(seen.label, '/', 1), split_part(%s, '/', 1))",
+		ch.reserved("target", labelColumn), ch.reserved("staged", labelColumn))
+	withdrawn := fmt.Sprintf("%s AS staged, (VALUES %s) AS seen (number, label) WHERE staged.%s = seen.number AND %s AND %s AND %s",
+		ch.staging, strings.Join(ch.withdrawals, ","), rowNumber, sameKey, sameRow, ch.notOlder("staged"))
 	err := c.run(ctx, fmt.Sprintf("DELETE FROM %s AS target USING %s", name, withdrawn))
 	switch {
 	case hasCode(err, codeNoPrivilege):
@@ -113,7 +117,7 @@ func (ch *chooser) choose(staged [][][]byte) error {
 			return errStagedRows
 		}
 		if keys[first] == nil {
-			keys[first] = &chosen{stored: string(fields[2]) == "t"}
+			keys[first] = &chosen{stored: string(fields[2]) == "t", label: string(fields[4])}
 			if keys[first].stored {
 				keys[first].newest = new(storedVersion(string(fields[3]), string(fields[4])))
 			}
@@ -130,7 +134,7 @@ func (ch *chooser) take(key *chosen, row string, v *version) {
 		ch.losers = append(ch.losers, row)
 	case v.withdrawn:
 		if key.stored {
-			ch.withdrawals = append(ch.withdrawals, row)
+			ch.withdrawals = append(ch.withdrawals, fmt.Sprintf("(%s, %s)", row, literal(key.label)))
 		}
 		ch.losers = append(append(ch.losers, key.rows...), row)
 		*key = chosen{newest: v}

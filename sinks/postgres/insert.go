@@ -193,7 +193,8 @@ func (i insert) checkNotDeferrable(ctx context.Context, c *conn) error {
 
 func (i insert) explain(err error) error {
 	if hasCode(err, codeNoUniqueIndex) {
-		return fmt.Errorf("table %s has no unique index on the columns of --key; correct --key, or run: CREATE UNIQUE INDEX ON %[1]s %s", i.table.name, columnList(i.key))
+		return fmt.Errorf("table %s has no unique index on the columns of --key; correct --key, or "+
+			"drop the table's primary key or unique index if that was for an earlier --key, and run: CREATE UNIQUE INDEX ON %[1]s %s", i.table.name, columnList(i.key))
 	}
 	return err
 }

@@ -148,3 +148,22 @@ func TestTheStoredFormOfAVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestAWithdrawalSparesARowThatAnotherPartitionHasJustStored(t *testing.T) {
+	r := newRig(t, "CREATE TABLE t (k text, e int, v int, _gemello_row text, PRIMARY KEY (k, e))")
+	w := r.open(r.dailySink("k", "e"), 0)
+	w.writeVersions("a", "23-24 100+0 1")
+	// Each reading of the view stores the successor, which only the next statement sees.
+	successor := version{identity: identity{end: windows.Day}, number: 200}
+	r.sql(fmt.Sprintf(`SET ROLE %s; ALTER TABLE t RENAME TO stored;
+		CREATE FUNCTION overtake() RETURNS boolean LANGUAGE sql AS $$ UPDATE stored SET v = 2, _gemello_row = '%s' WHERE v = 1; SELECT true $$;
+		CREATE VIEW t AS SELECT * FROM stored WHERE overtake()`, r.user, successor.text()))
+	w.writeVersions("a", "23-24 200+0 null")
+	r.expect("SELECT v FROM stored", "2")
+}
+
+func TestTheAdviceForAChangedKeyReplacesThePrimaryKey(t *testing.T) {
+	r := newRig(t)
+	r.open(r.dailySink("k"), 0).writeVersions("a", "0-24 100+0 1")
+	r.expectError(r.dailySink("k", "e").Check(t.Context()), false, "drop the table's primary key")
+}
