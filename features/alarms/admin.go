@@ -71,10 +71,19 @@ func newRegistry(p *hub.Parts) *rules.Registry {
 		Upgraded:      func(what string) error { return p.Actors.CheckLevel(claims.AlarmLifeLevel, what) },
 		UpgradedFully: func(what string) error { return p.Actors.CheckLevel(actors.LevelSnapshots, what) },
 		Advise: func(ctx context.Context, rule alarm.Rule) []string {
-			return slices.Concat(advise(ctx, p, rule), adviseOnLatest(ctx, p, rule), adviseOnMemory(ctx, p, rule, registry.List()))
+			return slices.Concat(advise(ctx, p, rule), adviseOnRepairs(p, rule.Topic), adviseOnLatest(ctx, p, rule), adviseOnMemory(ctx, p, rule, registry.List()))
 		},
 	})
 	return registry
+}
+
+// adviseOnRepairs warns if repairs write to a rule's topic. All rows of a device that always uploads late are repaired rows.
+func adviseOnRepairs(p *hub.Parts, topic string) []string {
+	if topic == "" || p.Actors.RepairedQueryInto(topic) == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("the rule skips the repaired rows of topic %s, so it never sees readings that arrive later than the pipeline's delay; "+
+		"raise that delay, or let the rule read the devices with --timestamp-by", topic)}
 }
 
 // adviseOnLatest warns if a rule cannot start from the latest values, or if those show that the rule would
@@ -161,7 +170,8 @@ func addAdmin(p *hub.Parts, e *engine.Engine, registry *rules.Registry, hooks *h
 		return append(alarmapi.Routes(alarmapi.Options{
 			Rules: registry, Engine: e, Log: p.Log, Topic: shared.AlarmTopic, SetTopic: p.Topics.SetAlarmTopic,
 			Audit: shared.Audit, AdmitSearch: a.AdmitSearch, Now: logClock(p), SinkProblems: p.SinkProblems,
-			Describe: p.DescribeDevices, Groups: p.Groups, InGroup: func(g *group.Group) alarmapi.View { return e.In(g) },
+			WhySkipped: func(topic string) []string { return adviseOnRepairs(p, topic) },
+			Describe:   p.DescribeDevices, Groups: p.Groups, InGroup: func(g *group.Group) alarmapi.View { return e.In(g) },
 		}), tryout.Routes(tryout.Options{Past: p.Past, Devices: p.Actors.Registry, Latest: latestOf(p), Endless: a.Endless})...)
 	}
 	hooks.TopicReaders = func(_ context.Context, topic string) (readers []topicapi.Reader) {

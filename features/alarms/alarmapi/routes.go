@@ -52,6 +52,8 @@ type Options struct {
 	InGroup func(*group.Group) View
 	// SinkProblems returns why some of the named sinks do not deliver. It may be nil.
 	SinkProblems func(ctx context.Context, names []string) map[string]string
+	// WhySkipped returns the reasons for which any rule skips rows of a topic. It may be nil.
+	WhySkipped func(topic string) []string
 	// Describe returns the labels of devices, as far as it finds them in time. It may be nil.
 	Describe func(ctx context.Context, ids, tags []string) map[string]alarm.Device
 }

@@ -93,6 +93,9 @@ func (h *handlers) describe(ctx context.Context, c *rest.Call, stored ...alarm.S
 			Active: s.Active, Unacknowledged: s.Unacknowledged, Flapping: s.Flapping, Pending: s.Pending, MutedUntil: s.MutedUntil,
 			Skipped: s.Skipped, Coverage: s.Coverage, Problem: cmp.Or(status.Problem, missingSink(&r.Rule, sinks), s.Problem),
 		}
+		if s.Skipped > 0 && list[i].Problem == "" && h.WhySkipped != nil {
+			list[i].Problem = strings.Join(h.WhySkipped(r.Topic), "; ")
+		}
 	}
 	h.addSinkProblems(ctx, list)
 	return list

@@ -114,6 +114,10 @@ func (e *Evaluator) Apply(partition int32, r *partition.Record, s Sender) {
 		return
 	}
 	if e.topic != "" && rowid.IsRepaired(r.Header(rowid.Header)) { // it says nothing about the present
+		e.turn++
+		for _, rule := range e.watching {
+			e.skip(rule, "topic", remark.Event{Text: "rules do not read the rows of repairs"})
+		}
 		return
 	}
 	e.record, e.sender, e.cause = r, s, tracker.Message

@@ -152,6 +152,9 @@ func TestRepairedRowsNeitherRaiseNorClear(t *testing.T) {
 	r.expect("", `{"t":31,"deviceId":"a"}`, "", label(rowid.Label{Repaired: true}))
 	r.expect("", `{"t":31,"deviceId":"a"}`, `r0 raised a/a {"t":31}`, label(rowid.Label{}))
 	r.expect("", `{"t":1,"deviceId":"a"}`, "", label(rowid.Label{Repaired: true}))
+	if got := r.Problems("r0").Skipped; got != 2 {
+		t.Errorf("%d rows count as skipped, want 2", got)
+	}
 }
 
 func TestSkippedMessagesAreCountedOnceAndExplained(t *testing.T) {
