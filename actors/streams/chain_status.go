@@ -88,6 +88,9 @@ func (c *chains) lostCorrections(leaf *sql.Query, seen map[*output]bool) string 
 
 // remedyForCorrections says how the reader of a link can get its writer's corrections.
 func (l link) remedyForCorrections() string {
+	if len(sql.JoinedReferences(l.reader.Parts())) > 0 {
+		return "a query with reference data cannot be repaired, so join that data in the database of a sink, or put the data into tags that the writer reads"
+	}
 	if !l.reader.KeepsState() {
 		return "move this reader's conditions and columns into the writer, or into the next pipeline of the chain"
 	}
