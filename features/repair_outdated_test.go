@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"testing"
+	"time"
 
 	"github.com/gemello/gemello/hub/hubtest"
 )
@@ -12,23 +13,60 @@ func TestARepairKeepsRowsUntilARenamedFieldIsReread(t *testing.T) {
 	slowInParallel(t)
 	n := startRepairNode(t, "a", historyConfig(t), nil)
 	n.Device("d")
-	nameField := func(name string) {
-		text := fmt.Sprintf("{devices: deviceId = 'd', fields: {%s: integer}, drivers: [{select: {%[1]s: n}}]}", name)
-		hubtest.Eventually(t, "the gate of types", func() bool {
-			status, _ := n.Admin("PUT", "/types/probe", fmt.Sprintf(`{"yaml":%q}`, text))
-			return status != http.StatusServiceUnavailable
-		})
-		n.applySum("hourly", name, "devices", "hour")
-	}
-	nameField("heat")
+	n.nameField("heat")
 	n.sendLate(1, 3)
 	n.awaitSum("hourly", 3)
 
-	nameField("warmth")
+	n.nameField("warmth")
 	n.sendLate(1, 10)
 	n.awaitText("/pipelines/hourly", "older readings lack a field that the query reads")
 	n.awaitSum("hourly", 3)
 
 	n.Must("POST", "/types/probe/reread", "{}")
 	n.awaitSum("hourly", 13)
+}
+
+// nameField names the only field of a type, and makes the pipeline hourly add up that field.
+func (n repairNode) nameField(name string) {
+	text := fmt.Sprintf("{devices: deviceId = 'd', fields: {%s: integer}, drivers: [{select: {%[1]s: n}}]}", name)
+	hubtest.Eventually(n.T, "the gate of types", func() bool {
+		status, _ := n.Admin("PUT", "/types/probe", fmt.Sprintf(`{"yaml":%q}`, text))
+		return status != http.StatusServiceUnavailable
+	})
+	n.applySum("hourly", name, "devices", "hour")
+}
+
+func TestARepairKeepsRowsWhoseReadingsCannotBeReread(t *testing.T) {
+	slowInParallel(t)
+	for _, sender := range []string{"imported", "deleted", "created again"} {
+		t.Run(sender, func(t *testing.T) {
+			t.Parallel()
+			n := startRepairNode(t, "a", historyConfig(t), nil)
+			n.Device("d")
+			n.nameField("heat")
+			if sender == "imported" {
+				body := fmt.Sprintf(`{"readings":[{"deviceId":"d","time":%q,"body":{"t":%[1]q,"heat":3}}]}`, time.Now().AddDate(0, 0, -2).Format(time.RFC3339))
+				hubtest.Eventually(t, "the gate of imports", func() bool {
+					status, _ := n.Admin("POST", "/history/import", body)
+					return status == http.StatusOK
+				})
+			} else {
+				n.sendLate(1, 3)
+			}
+			n.awaitSum("hourly", 3)
+			if sender != "imported" {
+				n.Must("DELETE", "/devices/d", "")
+			}
+			if sender == "created again" {
+				n.Device("d")
+			}
+			n.nameField("warmth")
+			n.awaitText(n.requestRepair("hourly"), "still have the former field heat")
+			n.awaitSum("hourly", 3)
+
+			n.applySum("hourly", "2 * COALESCE(warmth, heat)", "devices", "hour")
+			n.requestRepair("hourly")
+			n.awaitSum("hourly", 6)
+		})
+	}
 }

@@ -123,16 +123,17 @@ func (c *Catalog) Put(ctx context.Context, t *definition.Type, by device.Audit) 
 	if t.Rules > c.sqlRules() {
 		return nil, nil, fmt.Errorf("%w: not all nodes know version %d of the SQL rules; finish the upgrade, or remove sql_rules", rest.ErrConflict, t.Rules)
 	}
-	stored := Stored{formatVersion, rand.Text()[:16], c.now().UTC().Truncate(time.Millisecond), cmp.Or(t.Rules, c.sqlRules()), *t}
-	value := rest.Marshal(stored)
-	if len(value) > definition.MaxBytes {
+	stored := Stored{Version: formatVersion, ETag: rand.Text()[:16], Updated: c.now().UTC().Truncate(time.Millisecond), SQLRules: cmp.Or(t.Rules, c.sqlRules()), Type: *t}
+	if len(rest.Marshal(stored)) > definition.MaxBytes {
 		return nil, nil, fmt.Errorf("%w: the type has more than %d KiB with its decoders; split it into several types", device.ErrArgument, definition.MaxBytes>>10)
 	}
 	err = c.settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, err error) {
+		next := stored
 		if old = nil; values[Prefix+t.Name] != nil {
 			old = decode(t.Name, values[Prefix+t.Name])
+			next.noteEdit(&old.Stored)
 		}
-		effect, entries, err = collection().Put(ctx, values, t.Name, &Entry{Stored: stored, value: value}, by)
+		effect, entries, err = collection().Put(ctx, values, t.Name, &Entry{Stored: next, value: rest.Marshal(next)}, by)
 		return entries, err
 	})
 	c.refresh()

@@ -1,15 +1,17 @@
 package reread
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/features/history/measured"
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
 )
 
 // Outdated implements [pastsql.Types]. It judges the rows themselves, because a reread causes repairs before
@@ -18,6 +20,14 @@ func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter
 	var period history.Period
 	for _, r := range s.records.Get() {
 		period = period.Join(r.Stale.Arrived)
+	}
+	types := s.Catalog.Current()
+	for _, t := range types.Entries {
+		for field, added := range t.Added {
+			if len(t.Removed) > 0 && reads(field) {
+				period = period.Join(history.Period{To: added})
+			}
+		}
 	}
 	f = history.Filter{From: max(f.From, period.From), To: min(f.To, period.To), Keys: f.Keys, Measured: f.Measured, Columns: history.AllColumns}
 	if f.From >= f.To {
@@ -28,15 +38,15 @@ func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter
 		return nil, err
 	}
 	defer snapshot.Close()
-	r, losses := s.newReader(s.Catalog.Current()), map[string]history.Loss{}
+	r, losses := s.newReader(types), map[string]history.Loss{}
 	visit := func(b *history.Batch) error {
 		for i := range b.Len {
 			row := b.Row(i)
 			if err := r.findSender(ctx, &row); err != nil {
 				return err
 			}
-			lacks := func(field string) bool { return reads(field) && r.lacks(&row, field) }
-			if r.from.t == nil || row.ImportedAsReading() || !slices.ContainsFunc(r.from.t.FieldNames(), lacks) {
+			reason := r.whyOutdated(&row, reads)
+			if reason == "" {
 				continue
 			}
 			id := r.from.ref.Device
@@ -44,8 +54,8 @@ func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter
 				id = ""
 			}
 			losses[id] = history.Loss{
-				Device: id, Arrived: losses[id].Arrived.Join(history.Period{From: row.Time, To: row.Time + 1}), Measured: losses[id].Measured.Join(measured.Times(&row)),
-				Reason: history.LossReason("older readings lack a field that the query reads; run 'gemello type reread " + r.from.t.Name + "'"),
+				Device: id, Arrived: losses[id].Arrived.Join(history.Period{From: row.Time, To: row.Time + 1}), Measured: losses[id].Measured.Join(timesOf(&row)),
+				Reason: history.LossReason(reason),
 			}
 		}
 		return o.Pace(ctx)
@@ -59,14 +69,52 @@ func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter
 	return slices.Collect(maps.Values(losses)), nil
 }
 
-// lacks reports whether the sender's type would now give a row a field that its stored readings do not have.
-func (r *reader) lacks(row *history.Row, field string) bool {
-	hasField := func(values map[string]any) bool {
-		return slices.ContainsFunc(slices.Collect(maps.Keys(values)), func(name string) bool { return strings.EqualFold(name, field) })
+// whyOutdated says why the readings of a row lack a field that a query reads, or returns "" if they are usable.
+func (r *reader) whyOutdated(row *history.Row, reads func(field string) bool) string {
+	t, imported := r.from.t, row.ImportedAsReading()
+	if t == nil && len(row.Readings) == 0 && (!imported || r.from.generation != "") {
+		return "" // no type has named these members
 	}
-	if slices.ContainsFunc(valuesOf(r.stored(row)), hasField) {
-		return false
+	stored := namesOf(r.stored(row))
+	lacks := func(field string) bool { return !stored[strings.ToLower(field)] && reads(field) }
+	ofEarlierDevice := row.Partition >= 0 && row.Time < r.from.Since
+	if t != nil && !imported && !ofEarlierDevice {
+		missing := slices.DeleteFunc(t.FieldNames(), func(field string) bool { return !lacks(field) })
+		if len(missing) > 0 {
+			r.read(row)
+		}
+		if slices.ContainsFunc(missing, func(field string) bool { return namesOf(r.readings)[strings.ToLower(field)] }) {
+			return "older readings lack a field that the query reads; run 'gemello type reread " + t.Name + "'"
+		}
+		return ""
 	}
-	r.read(row)
-	return slices.ContainsFunc(valuesOf(r.readings), hasField)
+	// No driver can say what the row should have, so a removed field may be the old name of any newer field.
+	for _, e := range r.types.Entries {
+		missing := 0
+		for field, added := range e.Added {
+			if row.Time < added && lacks(field) {
+				missing++
+			}
+		}
+		former := slices.DeleteFunc(slices.Clone(e.Removed), func(field string) bool { return !stored[field] })
+		unread := slices.DeleteFunc(slices.Clone(former), reads)
+		if (t == nil || t == e) && len(unread) > 0 && missing > len(former)-len(unread) {
+			return "readings that cannot be reread still have the former field " + unread[0] + "; make the query read the new and the old name with COALESCE"
+		}
+	}
+	return ""
+}
+
+// timesOf returns a period that has each $time of a row.
+func timesOf(row *history.Row) history.Period {
+	times := []int64{row.Time}
+	for r := range device.Readings(row.Readings).All() {
+		times = append(times, cmp.Or(r.Time, row.Time))
+	}
+	for _, value := range history.EachProperty(row.Properties) {
+		if created, ok := windows.ParseTime(value); ok && len(row.Readings) == 0 {
+			times = append(times, created.Millis())
+		}
+	}
+	return history.Period{From: slices.Min(times), To: slices.Max(times) + 1}
 }
