@@ -21,7 +21,7 @@ type Source func(share func() float64, visit func(*Record) error) error
 func Reduce(q Query, topic string, source Source) (Result, error) {
 	t := table{source: source, last: map[int32]int64{}}
 	needsIndex := func() bool { return !q.AllVersions && t.all.NeedsIndex() }
-	reducer := NewReducer(q)
+	reducer, onEdge := NewReducer(q), false
 	err := source(func() float64 {
 		if needsIndex() {
 			return 0.25 // leaves time for the other passes
@@ -30,6 +30,9 @@ func Reduce(q Query, topic string, source Source) (Result, error) {
 	}, func(r *Record) error {
 		t.all.Add(&r.Version)
 		t.last[r.Partition] = r.Offset
+		if l := &r.Version.Label; r.Version.Labeled && newest.EndsDayAt(l, q.From, q.To) {
+			onEdge = onEdge || reducer.selects(r) == reducer.inRange(l.End.Time()) // a time column may have the window's start
+		}
 		reducer.Add(r)
 		return nil
 	})
@@ -60,6 +63,9 @@ func Reduce(q Query, topic string, source Source) (Result, error) {
 	}
 	result := reducer.Result()
 	result.Complete, result.Replaced, result.Warnings = complete && err == nil, index.Hidden, index.Warnings(topic)
+	if onEdge {
+		result.Warnings = append(result.Warnings, newest.EdgeWarning(topic))
+	}
 	return result, nil
 }
 

@@ -43,3 +43,16 @@ func TestOnlyTheNewestVersionIsCharted(t *testing.T) {
 		}
 	}
 }
+
+func TestAChartWarnsOfADayOnItsEdge(t *testing.T) {
+	day := newest.Record{Labeled: true, Label: rowid.Label{Start: windows.Day, End: 2 * windows.Day}}
+	for column, want := range map[string]int{"": 1, "start": 0} {
+		q := Query{Value: "n", Points: 10, Time: column, To: day.Label.End.Time()}
+		result, err := Reduce(q, "t", func(_ func() float64, visit func(*Record) error) error {
+			return visit(&Record{Value: []byte(`{"n":1,"start":"1970-01-02T00:00:00Z"}`), Version: day})
+		})
+		if len(result.Warnings) != want || err != nil {
+			t.Errorf("the time column %q gives %v, %v", column, result.Warnings, err)
+		}
+	}
+}

@@ -75,6 +75,11 @@ func Write(ctx context.Context, log *eventlog.Log, r Request, w io.Writer) (coun
 	if err != nil {
 		return 0, err
 	}
+	if e.onEdge {
+		warning := newest.EdgeWarning(r.Topic)
+		warning.Message += ", and export with --newest"
+		e.warn(warning)
+	}
 	return count, encoder.Close()
 }
 
@@ -119,6 +124,7 @@ type exporter struct {
 	record newest.Record  // the current record
 	all    newest.Summary // of the records of the first pass
 	hidden newest.Index
+	onEdge bool // a day or month ends at From or To
 }
 
 // pass visits the selected rows of the spans. It returns the smallest spans that hold these rows.

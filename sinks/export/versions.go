@@ -20,6 +20,7 @@ func (e *exporter) selects(partition int32, r *eventlog.Record) bool {
 	if e.Newest && record.Labeled {
 		at = time.UnixMilli(record.Label.End.Millis())
 	}
+	e.onEdge = e.onEdge || (record.Labeled && newest.EndsDayAt(&record.Label, e.From, e.To))
 	inRange := (e.From.IsZero() || !at.Before(e.From)) && (e.To.IsZero() || at.Before(e.To))
 	return inRange && (e.Accept == nil || e.Accept(r))
 }

@@ -20,7 +20,7 @@ func TestExportOfVersions(t *testing.T) {
 	start := time.Now().Truncate(time.Second).Add(-time.Hour)
 	second := func(n int) time.Time { return start.Add(time.Duration(n) * time.Second) }
 	row := func(written, end int, withdrawn bool) eventlog.Record {
-		label := rowid.Label{End: windows.TickOf(second(end)), Version: uint64(written), Withdrawn: withdrawn}
+		label := rowid.Label{Start: windows.TickOf(second(end - 1)), End: windows.TickOf(second(end)), Version: uint64(written), Withdrawn: withdrawn}
 		return eventlog.Record{
 			Partition: int32(written % 2), Timestamp: second(written), Key: []byte("k"), Value: fmt.Appendf(nil, `{"n":%d}`, written),
 			Headers: []eventlog.Header{{Key: rowid.Header, Value: label.AppendWindow(nil)}},
@@ -39,6 +39,22 @@ func TestExportOfVersions(t *testing.T) {
 		_, err := Write(t.Context(), env.Log, r, &out)
 		if got := strings.Join(strings.Fields(out.String()+warned.String()), " "); got != "\uFEFF"+want || err != nil {
 			t.Errorf("got %q, %v; want %q", got, err, want)
+		}
+	}
+}
+
+func TestAnExportWarnsOfADayOnItsEdge(t *testing.T) {
+	env := sinktest.NewEnv(t)
+	end := time.Now().Truncate(time.Hour)
+	label := rowid.Label{Start: windows.TickOf(end) - windows.Day, End: windows.TickOf(end)}
+	env.Commit(t, eventlog.Record{Timestamp: end, Value: []byte(`{"n":1}`), Headers: []eventlog.Header{{Key: rowid.Header, Value: label.AppendWindow(nil)}}})
+	for r, want := range map[*Request]string{
+		{Newest: true, To: end}: "windowEdge", {Newest: true, From: end}: "windowEdge", {To: end}: "windowEdge", {Newest: true, To: end.Add(time.Second)}: "",
+	} {
+		got := ""
+		r.Topic, r.Format, r.Warn = env.Topic, encode.CSV, func(w newest.Warning) { got += w.Code }
+		if _, err := Write(t.Context(), env.Log, *r, new(bytes.Buffer)); got != want || err != nil {
+			t.Errorf("%+v: got %q, %v; want %q", r, got, err, want)
 		}
 	}
 }

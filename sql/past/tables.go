@@ -9,6 +9,7 @@ import (
 	"github.com/gemello/gemello/sql/syntax"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
+	"github.com/gemello/gemello/windows/rowid/newest"
 )
 
 // A topic is read as a table, unless Options.AllVersions is set. Package table selects the rows that have a
@@ -37,8 +38,7 @@ func (r *run) open(source string, f history.Filter, measured history.Period) (s 
 	}
 	byWindow = t.Labeled && !o.Windows.IsZero()
 	if byWindow && r.o.replay == nil && (r.dayEndsAt(r.o.From, source, o) || r.dayEndsAt(r.o.To, source, o)) {
-		r.warn(history.Warning{Code: QueryWarning, Message: "the range includes rows of " + source + " for the day or month before it, or lacks those for its last day or month, " +
-			"because a row has the time at which its window ends; for calendar totals, move the range one second later, or select by a column with the window's start"})
+		r.warn(history.Warning{Code: QueryWarning, Message: newest.EdgeWarning(source).Message + ", or select by a column with the window's start"})
 	}
 	return t.Snapshot, byWindow, nil
 }
@@ -57,10 +57,9 @@ func (r *run) windowEnds(source string, p history.Period) history.Period {
 	return p
 }
 
-// dayEndsAt reports whether a window of a day or longer ends exactly on an edge of the range. Users take
-// the range from 1 to 8 March for seven days from 1 March on, but its first daily row is that of 28 February.
+// dayEndsAt reports whether [newest.EndsDayAt] applies to any row of a source.
 func (r *run) dayEndsAt(edge int64, source string, o table.Options) (found bool) {
-	const zoneStep, shortestDay = 15 * windows.Minute, 23 * windows.Hour
+	const zoneStep = 15 * windows.Minute
 	if edge <= 0 || (edge != o.Windows.From && edge != o.Windows.To) || edge%zoneStep.Millis() != 0 {
 		return false
 	}
@@ -72,7 +71,7 @@ func (r *run) dayEndsAt(edge int64, source string, o table.Options) (found bool)
 	defer t.Close()
 	// The query reads the same rows, and reports any error.
 	_ = t.Each(r.ctx, func(_ *history.Row, l *rowid.Label) error {
-		found = found || (l != nil && l.End-l.Start >= shortestDay)
+		found = found || (l != nil && newest.EndsDayAt(l, tickOf(edge).Time()))
 		return nil
 	})
 	return found
