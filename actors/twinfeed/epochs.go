@@ -43,6 +43,7 @@ type epoch struct {
 type version struct {
 	from    point
 	changed int64  // when the change reached the device log; 0 until a lookup needs that time
+	written int64  // when the query's columns were last written; math.MaxInt64 without Paths or a twin
 	twin    []byte // nil if the sender does not exist
 }
 
@@ -153,35 +154,37 @@ func (v *Versions) add(versions map[string][]version, r *entry, from point) erro
 	if _, wanted := slices.BinarySearch(v.o.Devices, string(id)); !wanted && v.o.Devices != nil {
 		return nil
 	}
-	twin, err := v.shared(r.Twin)
+	twin, written, err := v.shared(r.Twin)
 	list := versions[string(r.key)]
 	if err != nil || (len(list) > 0 && bytes.Equal(list[len(list)-1].twin, twin)) {
 		return err
 	}
-	versions[string(r.key)] = append(list, version{from: from, twin: twin})
+	versions[string(r.key)] = append(list, version{from: from, written: written, twin: twin})
 	return v.book(len(r.key))
 }
 
-// shared returns the first twin that had the same columns as a twin.
-func (v *Versions) shared(encoded []byte) ([]byte, error) {
+// shared returns the first twin that had the same columns as a twin, and the value for version.written.
+func (v *Versions) shared(encoded []byte) (_ []byte, written int64, _ error) {
+	written = math.MaxInt64
 	if len(encoded) == 0 {
-		return nil, nil
+		return nil, written, nil
 	}
 	columns := encoded
 	if v.o.Paths != nil {
 		var twin device.Twin
 		if err := twin.UnmarshalBinary(encoded); err != nil {
-			return nil, fmt.Errorf("cannot decode a twin in the twin history: %w", err)
+			return nil, 0, fmt.Errorf("cannot decode a twin in the twin history: %w", err)
 		}
-		columns = nil
+		columns, written = nil, 0
 		for _, path := range v.o.Paths {
 			columns = append(twinpath.AppendJSON(columns, &twin, path), ',')
+			written = max(written, twin.ChangedAt(path).UnixMilli())
 		}
 	}
 	if twin, ok := v.twins[string(columns)]; ok {
-		return twin, nil
+		return twin, written, nil
 	}
 	twin := slices.Clone(encoded)
 	v.twins[string(columns)] = twin
-	return twin, v.book(len(columns) + len(twin))
+	return twin, written, v.book(len(columns) + len(twin))
 }

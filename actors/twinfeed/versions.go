@@ -1,9 +1,11 @@
 package twinfeed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"sort"
 	"strings"
 	"sync"
@@ -38,8 +40,8 @@ type VersionsOptions struct {
 // the wanted devices count, a change of other members than the query's makes no version, and twins with equal
 // columns share their bytes.
 //
-// Where the history is missing, a live pipeline takes the next twin. Versions returns an error instead,
-// because a repair must not replace a row on a guess.
+// Where the history is missing, a live pipeline takes the next twin. Versions does so only if that twin has not
+// changed since the reading, because a repair must not replace a row on a guess.
 type Versions struct {
 	o          VersionsOptions
 	log        *eventlog.Log
@@ -104,6 +106,43 @@ func (v *Versions) TwinAt(ctx context.Context, r stored.TwinRequest) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
+	twin, err := v.recorded(ctx, all, r, arrival)
+	if errors.Is(err, stored.ErrTwinUnknown) {
+		return v.unchanged(ctx, all, r)
+	}
+	return twin, err
+}
+
+// unchanged returns the twin of the first snapshot after a reading, if the query's columns were last written before
+// that reading. Twins carry those times, so they outlive the history, which expires and is in no backup.
+func (v *Versions) unchanged(ctx context.Context, all *epochs, r stored.TwinRequest) ([]byte, error) {
+	created, err := v.creationOf(ctx, r.Sender)
+	if err != nil {
+		return nil, err
+	}
+	at := cmp.Or(r.Imported, r.Arrived)
+	if (r.Late || r.Imported != 0) && r.EventTime >= created {
+		at = r.EventTime
+	}
+	for next := at; at >= created; {
+		e, err := v.epochAt(ctx, all, moment{axis: byTime, at: next})
+		if err != nil {
+			return nil, err
+		}
+		isLater := e.versions != nil && e.from[byTime] >= at
+		if list := e.versions[r.Sender.Key()]; isLater && len(list) > 0 && list[0].written < at {
+			return list[0].twin, nil
+		}
+		if isLater || e.to[byTime] <= next || e.to[byTime] == math.MaxInt64 {
+			break
+		}
+		next = e.to[byTime]
+	}
+	return nil, stored.ErrTwinUnknown
+}
+
+// recorded returns the twin that the history has for a reading.
+func (v *Versions) recorded(ctx context.Context, all *epochs, r stored.TwinRequest, arrival moment) ([]byte, error) {
 	key := r.Sender.Key()
 	if !r.Late && r.Imported == 0 {
 		return v.find(ctx, all, key, arrival)

@@ -169,3 +169,42 @@ func TestTheRetentionFollowsTheLongestRepair(t *testing.T) {
 	want(9*time.Hour, 20*time.Hour, "")
 	want(0, 20*time.Hour, "")
 }
+
+func TestARestoredTwinIsKnownSinceItsLastChange(t *testing.T) {
+	k, a := newDeviceLog(t, 0)
+	check(t, k.group.Log.EnsureTopics(t.Context(), k.topic))
+	twin := device.NewTwin()
+	report := func(patch string, ms int64) []byte {
+		_, err := twin.ApplyReported([]byte(patch), time.UnixMilli(ms))
+		check(t, err)
+		encoded, err := twin.AppendBinary(nil)
+		check(t, err)
+		return encoded
+	}
+	report(`{"site":"north"}`, 3000)
+	restored := report(`{"battery":5}`, 8000)
+	var s story
+	w, e, first := &s.writer, &s.effects, device.RestoredFrom(time.Time{}, time.Time{}, 0)
+	w.Begin(e, first, nil, time.Time{})
+	w.Copy(e, first, "d", restored)
+	w.Complete(e, first)
+	w.Version(e, first+1, "d", report(`{"site":"south"}`, 9000))
+	for i := range e.Len() {
+		appendAt(t, a, k.topic.Name, 9000, e.Output(i).Key, e.Output(i).Value)
+	}
+	v := versionsUpTo(k, head{first + 2, w.State})
+	v.o.Paths = [][]string{{"properties", "reported", "site"}}
+	for r, known := range map[stored.TwinRequest]bool{
+		{Arrived: 4000}: true,
+		{Arrived: 2000}: false,
+		{Arrived: 4000, Late: true, EventTime: 2000}:                    false,
+		{Arrived: 9500, Offset: first + 1, Late: true, EventTime: 4000}: true,
+		{Imported: 4000, EventTime: 1000}:                               true, // before the device was created
+	} {
+		r.Sender.Device = "d"
+		got, err := v.TwinAt(t.Context(), r)
+		if (string(got) == string(restored)) != known || errors.Is(err, stored.ErrTwinUnknown) == known {
+			t.Errorf("%+v sees %q, %v", r, got, err)
+		}
+	}
+}

@@ -23,8 +23,8 @@ var ErrTwinUnknown = errors.New("the version of a twin has expired, or is older 
 // TwinRequest describes a reading. Times are Unix milliseconds.
 type TwinRequest struct {
 	Sender device.Ref
-	// Offset is [Row.Offset], and Imported is [PartInfo.Imported].
-	Offset, Imported int64
+	// Offset is [Row.Offset], Arrived is [Row.Time], and Imported is [PartInfo.Imported].
+	Offset, Arrived, Imported int64
 	// Late says that the reading came too late for the live pipeline. A late or imported reading sees the
 	// twin as of EventTime, and any other reading sees the twin at its offset.
 	Late      bool

@@ -52,7 +52,7 @@ func (w *worker) replayEvent() error {
 	for _, l := range w.source.leaves {
 		err := l.replay()
 		if errors.Is(err, history.ErrTwinUnknown) {
-			w.doubt(history.ErrTwinUnknown.Error() + "; 'gemello pipeline repair --present-twins' uses today's twins")
+			w.doubt(history.ErrTwinUnknown.Error() + "; 'gemello pipeline repair --present-twins' uses today's twins, even for the past of a moved device")
 		} else if err != nil {
 			return err
 		}
@@ -135,7 +135,7 @@ func (w *worker) showTwin(at windows.Tick) error {
 	}
 	encoded, err := r.twinAt(w.run.ctx, history.TwinRequest{
 		Sender: device.Ref{Device: record.DeviceID, Module: record.ModuleID}, Offset: record.Offset, Imported: w.part.info.Imported,
-		Late: at < record.Enqueued-r.definition.Late, EventTime: at.Millis(),
+		Late: at < record.Enqueued-r.definition.Late, EventTime: at.Millis(), Arrived: record.Enqueued.Millis(),
 	})
 	if err != nil {
 		return err
