@@ -22,7 +22,7 @@ func (t *term) refillsOf(writers map[string]string) map[string][]recompute.Refil
 			if r.DryRun || r.State != pipelineapi.RepairDone {
 				continue
 			}
-			refill := recompute.Refill{Began: r.Created, Ends: sql.Times{First: windows.TickOf(r.From) + 1, Last: r.Done}}
+			refill := recompute.Refill{Began: r.Created, Ends: sql.Times{First: windows.TickOf(r.From) - r.Slack + 1, Last: r.Done}}
 			if !r.To.Before(r.Created) { // the running pipeline writes the later windows
 				refill.Ends.Last = windows.MaxTick
 			}

@@ -326,3 +326,11 @@ func TestDryRunsAreForgottenFirst(t *testing.T) {
 		t.Errorf("there are %d requests, and the first is %+v", len(l.Requests), l.Requests[0])
 	}
 }
+
+func TestARequestCoversTheTimeSinceThePreviousEnd(t *testing.T) {
+	for _, slack := range []windows.Tick{0, 1, hour / 3, hour - 1} {
+		if r := request(t, ledgerWith(), "r", day+slack, 2*day); r.Slack != slack {
+			t.Errorf("the slack is %d, want %d", r.Slack, slack)
+		}
+	}
+}

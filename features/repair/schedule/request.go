@@ -18,6 +18,8 @@ type Request struct {
 	Done     windows.Tick `json:"done"`
 	Last     windows.Tick `json:"last"`
 	Findings Findings     `json:"findings,omitempty"`
+	// Slack is the time before From in which no window ends.
+	Slack windows.Tick `json:"slack,omitempty"`
 
 	size     size
 	failures int
@@ -28,6 +30,12 @@ type Request struct {
 func (r *Request) start(plan Plan) {
 	to := windows.TickOf(r.To)
 	r.Done, r.Last, r.size = windows.TickOf(r.From), plan.NextEnd(to-1), size{}
+	r.Slack = 0
+	for step := min(plan.Reach(), r.Done); step > 0; step /= 2 {
+		for r.Slack+step <= r.Done && plan.NextEnd(r.Done-r.Slack-step) > r.Done {
+			r.Slack += step
+		}
+	}
 	if !r.To.Before(r.Created) { // the range has no end, so it includes all windows that the past can affect
 		_, last := plan.Affected(to, to)
 		r.Last = max(r.Last, last)
