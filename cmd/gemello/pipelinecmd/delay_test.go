@@ -58,3 +58,15 @@ func TestShortRetentionDoesNotStopAConfiguredPipeline(t *testing.T) {
 	n.Expect(t, 0, "", "pipeline show p", "repair 500d")
 	n.Expect(t, 0, "", "topic show hourly", "retention 564d")
 }
+
+func TestAPipelineHasTheNameOfItsFile(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "litres.yaml")
+	if err := os.WriteFile(file, []byte("query: "+hourlyLitres), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := cmdtest.StartNode(t, t.TempDir())
+	n.Must(t, "pipeline", "apply", "-f", file)
+	n.Must(t, "pipeline", "show", "litres")
+	n.Expect(t, 2, "query: "+hourlyLitres, "pipeline apply", "name")
+}

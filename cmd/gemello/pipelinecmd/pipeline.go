@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -229,8 +230,9 @@ func parsePipelines(file string, text []byte) ([]pipeline.Definition, error) {
 	var document struct {
 		Pipelines []pipeline.Definition `yaml:"pipelines"`
 	}
+	single := root.Kind == yaml.MappingNode && isPipeline(root)
 	switch {
-	case root.Kind == yaml.MappingNode && isPipeline(root):
+	case single:
 		root = &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{root}, Line: root.Line}
 		fallthrough
 	case root.Kind == yaml.SequenceNode:
@@ -243,6 +245,9 @@ func parsePipelines(file string, text []byte) ([]pipeline.Definition, error) {
 	}
 	if c.Pipelines = document.Pipelines; len(c.Pipelines) == 0 {
 		return nil, config.Usagef("%s contains no pipelines; to apply a single SQL query, give the pipeline a NAME", file)
+	}
+	if single && isYAML(file) { // as in a folder
+		c.Pipelines[0].Name = cmp.Or(c.Pipelines[0].Name, strings.TrimSuffix(filepath.Base(file), filepath.Ext(file)))
 	}
 	return c.Pipelines, c.ValidatePipelines()
 }
