@@ -97,7 +97,7 @@ func changeToFile(d *topicapi.Detail, file topicapi.Change) (topicapi.Change, er
 }
 
 // price notes what it costs to give a topic other settings.
-func (m *Manager) price(e *resource.Effect, d *topicapi.Detail, next topicapi.Change) {
+func (m *Manager) price(ctx context.Context, e *resource.Effect, d *topicapi.Detail, next topicapi.Change) {
 	lowers := func(from, to int64) bool { return to > 0 && (from <= 0 || to < from) }
 	retention := next.Retention
 	if retention == topicapi.DefaultRetention && (d.Own || !m.Log.Remote()) {
@@ -106,7 +106,9 @@ func (m *Manager) price(e *resource.Effect, d *topicapi.Detail, next topicapi.Ch
 	switch {
 	case next.Retention == d.Settings.Retention:
 	case retention == topicapi.DefaultRetention:
-		e.Losses = append(e.Losses, "the log deletes the records that are older than its default retention")
+		if ms := m.Log.DefaultRetention(ctx); ms == 0 || lowers(d.Retention.Milliseconds, ms) {
+			e.Losses = append(e.Losses, "the log deletes the records that are older than its default retention")
+		}
 	case lowers(d.Retention.Milliseconds, retention.Milliseconds()):
 		e.Losses = append(e.Losses, "the log deletes the records that are older than the shorter retention")
 	}

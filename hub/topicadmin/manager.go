@@ -137,7 +137,7 @@ func (m *Manager) Set(ctx context.Context, topic string, c topicapi.Change, by d
 	// The settings show neither a limit that the topic inherits, nor what the log does not report.
 	if wanted != d.Settings || (c.Bytes == topicapi.Unlimited && d.Retention.Bytes > 0) || d.Retention.Milliseconds == 0 {
 		next = Describe(topic, wanted)
-		m.price(request.Effect(next.Ref), &d, wanted)
+		m.price(ctx, request.Effect(next.Ref), &d, wanted)
 	}
 	return m.commit(ctx, "change", d.Resource, next, by, func() error {
 		if err := m.alter(ctx, topic, d, c); err != nil {

@@ -1,6 +1,7 @@
 package eventlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,4 +101,21 @@ func (l *Log) AlterConfig(ctx context.Context, topic, name, value string) error 
 		l.fitSegments(ctx, topic, retention)
 	}
 	return nil
+}
+
+// DefaultRetention returns the retention of a topic that sets none, in milliseconds. The result is negative
+// for no limit, and 0 if the log does not report it.
+func (l *Log) DefaultRetention(ctx context.Context) int64 {
+	md, err := adminOf(l).BrokerMetadata(ctx)
+	if err != nil || len(md.Brokers) == 0 {
+		return 0
+	}
+	brokers, _ := adminOf(l).DescribeBrokerConfigs(ctx, md.Brokers[0].NodeID) // the node may lack that right
+	in := map[string]int64{}
+	for _, b := range brokers {
+		for _, c := range b.Configs {
+			in[c.Key], _ = strconv.ParseInt(c.MaybeValue(), 10, 64)
+		}
+	}
+	return cmp.Or(in["log.retention.ms"], in["log.retention.minutes"]*60_000, in["log.retention.hours"]*3_600_000)
 }

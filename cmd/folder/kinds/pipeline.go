@@ -20,6 +20,7 @@ import (
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/topicadmin"
+	"github.com/gemello/gemello/internal/duration"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/pipeline"
 	"github.com/gemello/gemello/sql/pipelinefile"
@@ -54,21 +55,33 @@ func loadPipeline(f *folder.File) (*folder.Item, error) {
 		if err := putPipeline(ctx, call, &d); err != nil || d.Repair == 0 || call.Effect.Result == resource.Unchanged {
 			return err
 		}
-		return checkRepairTopics(f.Folder(), r.Uses(), d.Repair.Duration(), &call.Effect)
+		return checkRepairTopics(ctx, call, f.Folder(), r.Uses(), d.Repair.Duration())
 	}}, nil
 }
 
-// checkRepairTopics compares the setting repair with the files of a pipeline's topics, which the hub's dry run does
-// not know yet.
-func checkRepairTopics(f *folder.Folder, uses resource.Uses, repair time.Duration, e *resource.Effect) error {
+// checkRepairTopics compares the setting repair with the retention of a pipeline's topics. The hub's dry run
+// leaves that out, because it does not know which topics the folder changes.
+func checkRepairTopics(ctx context.Context, call *folder.Call, f *folder.Folder, uses resource.Uses, repair time.Duration) error {
+	e := &call.Effect
 	for _, link := range slices.Concat(uses.Reads, uses.Provides) {
+		if link.Kind != resource.Topic || link.Name == resource.Devices || link.Field != "" {
+			continue
+		}
+		var current topicapi.Detail
+		if call.DryRun {
+			_ = call.Client.Call(ctx, http.MethodGet, "/topics/"+url.PathEscape(link.Name), nil, nil, nil, &current) // the topic may be new
+		}
+		isShort := current.Retention.Milliseconds > 0 && current.Retention.Milliseconds < repair.Milliseconds()
 		item := f.Find(link.Ref)
-		if item == nil || link.Field != "" {
+		if item == nil {
+			if history, _ := duration.Parse(current.History); current.Compacted || (isShort && history < repair) {
+				return fmt.Errorf("the %s repairs further back than the topic %s keeps its records; give the topic a longer retention in topics/%[2]s.yaml, or lower repair", e.Title(), link.Name)
+			}
 			continue
 		}
 		switch kept, _ := item.Definition.(*topicadmin.File).Settings().Parse(); { // the file has been checked
 		case kept.Retention == topicapi.Forever || max(kept.Retention, kept.History) >= repair:
-		case kept.Retention > 0 || kept.Compacted:
+		case kept.Retention > 0 || kept.Compacted || (isShort && current.Retention.Default):
 			return item.File.Errorf("retention", 0, "the %s repairs further back than this topic keeps its records; raise the retention, or lower repair", e.Title())
 		default:
 			e.Warnings = append(e.Warnings, fmt.Sprintf("%s has no retention, and the log's default may be too short for the repairs of the %s; add one, such as 400d", item.File.Name, e.Title()))

@@ -24,6 +24,7 @@ type run struct {
 
 	changed []*resource.Effect
 	results map[string]int
+	warned  []string // two steps can have the same warning, such as a type and its alarm rule
 }
 
 func newRun(a *cli.App, cmd *cobra.Command, body func(*run, context.Context, *cli.AdminClient, *folder.Folder) error) *run {
@@ -129,7 +130,12 @@ func (r *run) printStep(s *folder.Step) {
 		fmt.Fprintln(r.App.Stdout, printable.Text(s.Title()), result)
 		cli.PrintChanges(r.App.Stdout, &s.Effect, true)
 	}
-	r.App.Warn(slices.Concat(s.Warnings, s.Breaks)...)
+	for _, warning := range slices.Concat(s.Warnings, s.Breaks) {
+		if !slices.Contains(r.warned, warning) {
+			r.warned = append(r.warned, warning)
+			r.App.Warn(warning)
+		}
+	}
 }
 
 // printSummary prints nothing for an empty diff, as other diff commands do.

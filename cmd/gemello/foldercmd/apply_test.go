@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
+	"github.com/gemello/gemello/persistence/logtest"
 )
 
 func TestAnExportGivesAnEqualHub(t *testing.T) {
@@ -208,4 +209,41 @@ func TestAViewerComparesASinkWithoutItsTemplate(t *testing.T) {
 	wantParts(t, h.want(0, append(diff, write(t, files))...), "the sink pager was only partly compared")
 	files["sinks/pager.yaml"] += "from: start"
 	wantParts(t, h.want(3, append(diff, write(t, files))...), "from: (default) -> start")
+}
+
+func TestThePlanComparesRepairWithTheTopicsOfTheHub(t *testing.T) {
+	slow(t)
+	h := startHub(t)
+	h.want(0, "topic", "create", "daily")
+	files := map[string]string{
+		"pipelines/daily.yaml": "repair: 14d\nquery: SELECT COUNT(*) AS n INTO daily FROM devices TIMESTAMP BY $time GROUP BY TumblingWindow(hour, 1)",
+	}
+	wantParts(t, h.want(1, "diff", write(t, files)), "repairs further back than the topic daily")
+	files["topics/daily.yaml"] = "name: daily"
+	wantParts(t, h.want(1, "diff", write(t, files)), "repairs further back than this topic")
+	files["topics/daily.yaml"] = "retention: 30d"
+	h.want(0, "apply", write(t, files))
+}
+
+func TestApplyPrintsAWarningOnce(t *testing.T) {
+	slow(t)
+	h := startHub(t)
+	h.want(0, "alarm", "apply", "warm", "--when", "heat > 6")
+	out := h.want(0, "apply", "--allow-loss", "alarm/warm", write(t, map[string]string{
+		"types/probe.yaml": "devices: deviceId = 'gateway'\nfields: {heat: {type: number, max: 60}}",
+		"alarms/warm.yaml": "when: heat > 7",
+	}))
+	if strings.Count(out, "makes values above 60") != 1 {
+		t.Errorf("want the warning about the maximum once:\n%s", out)
+	}
+}
+
+func TestTheDefaultOfAnExternalLogIsALossOnlyIfItIsShorter(t *testing.T) {
+	slow(t)
+	h := startHub(t, "--kafka", logtest.Serve(t, logtest.Options{}).Addr())
+	dir := write(t, map[string]string{"topics/daily.yaml": "name: daily"})
+	h.want(0, "topic", "create", "daily", "--retention", "2h")
+	h.want(0, "apply", dir)
+	h.want(0, "topic", "set", "daily", "--retention", "400d")
+	wantParts(t, h.want(1, "apply", dir), "older than its default retention")
 }
