@@ -1273,6 +1273,10 @@ export interface components {
             revokedTime?: string;
         };
         DeviceInput: {
+            /** @description The `tags` and `properties.desired` of a new twin. If they are invalid, nothing is created. An existing twin stays as it is. */
+            initialTwin?: {
+                [key: string]: unknown;
+            };
             /** @description Generate keys of 32 characters instead of 44. */
             shortKeys?: boolean;
             /** @enum {unknown} */
@@ -1314,6 +1318,10 @@ export interface components {
         ModuleInput: {
             managedBy?: string | null;
             authentication?: components["schemas"]["Authentication"];
+            /** @description The `tags` and `properties.desired` of a new twin. If they are invalid, nothing is created. An existing twin stays as it is. */
+            initialTwin?: {
+                [key: string]: unknown;
+            };
             /** @description Generate keys of 32 characters instead of 44. */
             shortKeys?: boolean;
         };
