@@ -14,7 +14,7 @@ const (
 	ReasonExpired   = "expired"              // the message has outlived its TTL
 	ReasonStoreFull = "store_full"           // the store has reached its limit
 	ReasonNoRoute   = devices.DroppedNoRoute // no route matched
-	ReasonRefused   = devices.DroppedRefused // the sender was disabled or deleted before the message was routed
+	ReasonRefused   = devices.DroppedRefused // the sender was disabled or deleted before the message was routed, or the hub refused the message
 	// ReasonDamaged counts the messages of an unanswered batch whose only copy is unreadable.
 	ReasonDamaged = "damaged"
 )

@@ -288,3 +288,12 @@ func TestInputTopicsNameTheirInputs(t *testing.T) {
 		}
 	}
 }
+
+func TestMessagesThatTheHubRefusesCountAsDropped(t *testing.T) {
+	r := newRig(t, 64<<10)
+	r.hub.refuses = true
+	r.store(0, 3, 0, "")
+	if s := r.drain(); s.Delivered != 0 || s.Dropped[ReasonRefused] != 3 {
+		t.Errorf("the status is %+v, want 3 refused messages", s)
+	}
+}

@@ -70,6 +70,7 @@ type fakeHub struct {
 	batches  []*edgebatch.Batch
 	deaf     bool // batches do not arrive
 	mute     bool // answers do not arrive
+	refuses  bool // all messages become dead letters
 }
 
 func (h *fakeHub) Done() <-chan struct{} { return h.done }
@@ -95,6 +96,9 @@ func (h *fakeHub) SendBatch(_ context.Context, payload []byte) ([]byte, error) {
 	}
 	if h.mute {
 		return nil, errors.New("the link is cut")
+	}
+	if h.refuses {
+		return edgebatch.Answer{ID: b.ID, Refused: len(b.Messages)}.Append(nil), nil
 	}
 	return edgebatch.Answer{ID: b.ID, Appended: len(b.Messages)}.Append(nil), nil
 }

@@ -169,7 +169,9 @@ func (f *Forwarder) ended(a *attempt) {
 	if a.answer.Refused > 0 {
 		f.warn("the hub refused messages and put them into its dead-letter topic; run gemello refusals on the hub", fmt.Errorf("%d of %d messages were refused by the hub when this gateway forwarded them", a.answer.Refused, b.Messages))
 	}
-	f.state.Delivered += b.Messages
+	refused := min(int64(a.answer.Refused), b.Messages)
+	f.state.Dropped[ReasonRefused] += refused
+	f.state.Delivered += b.Messages - refused
 	f.state.Previous, f.state.Batch, f.unsaved = b.ID, nil, true
 	f.garbage += b.Bytes
 	f.planTidy()

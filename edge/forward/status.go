@@ -15,7 +15,7 @@ type Status struct {
 	Bytes      int64     `json:"bytes"`      // their size before compression
 	StoreBytes int64     `json:"storeBytes"` // the limit that applies
 	Priorities []Backlog `json:"priorities"` // those that have messages, highest first
-	// Delivered includes the messages that the hub has put into its dead-letter topic.
+	// Delivered includes a message that the hub has refused only if the hub's first answer was lost.
 	Delivered int64            `json:"delivered"`
 	Dropped   map[string]int64 `json:"dropped"`         // by the Reason constants
 	Error     string           `json:"error,omitempty"` // why the last attempt to forward failed
