@@ -173,8 +173,13 @@ func (a *attempt) rewrite(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	orphans, err := a.findOrphans(ctx)
+	if err != nil {
+		return err
+	}
 	return a.save(ctx, func(r *record) {
 		a.finish(r)
+		r.Orphans = orphans
 		r.Job.Notes = append(r.Job.Notes, notes...)
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/features/devicetypes/definition"
 	"github.com/gemello/gemello/features/devicetypes/driver"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 // These limits keep a type's setting within one record of the log.
@@ -128,7 +129,7 @@ func (s *Service) logHasLost(ctx context.Context, before int64) (lost bool) {
 	if err != nil || s.Past.Now().Sub(time.UnixMilli(before))/2 < kept.Log {
 		return false
 	}
-	err = s.withSnapshot(ctx, history.Filter{To: before, WholeLog: true}, func(snapshot *history.Snapshot) error {
+	err = s.withSnapshot(ctx, history.Filter{To: before, WholeLog: true}, func(snapshot *history.Snapshot, _ past.Options) error {
 		lost = len(snapshot.Parts) == 0
 		return nil
 	})

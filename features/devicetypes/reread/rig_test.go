@@ -176,7 +176,7 @@ func (r *rig) Open(ctx context.Context, source string, f history.Filter) (*histo
 	if f.OnlyLog && r.inFiles {
 		s.Parts = nil
 	}
-	if r.slow && f.Columns != 0 {
+	if _, limited := ctx.Deadline(); limited && r.slow && f.Columns != 0 {
 		return nil, errOutOfTime
 	}
 	return s, err
@@ -237,7 +237,7 @@ func (r *rig) CorrectLatest(_ context.Context, ref device.Ref, c *latest.Correct
 
 func (r *rig) AdmitRepair(context.Context, bool) (*pastsql.RepairPlace, error) {
 	r.scans++
-	return &pastsql.RepairPlace{Options: past.Options{Reader: r}, Release: func() {}}, nil
+	return &pastsql.RepairPlace{Options: past.Options{Reader: r, Pace: context.Context.Err}, Release: func() {}}, nil
 }
 
 func (r *rig) Rewrite(_ context.Context, w pastsql.Rewrite) error {

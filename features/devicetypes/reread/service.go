@@ -54,6 +54,7 @@ type record struct {
 	// Forgotten has the messages that were reread, but that no cover has room for.
 	Forgotten stale      `json:"forgotten,omitzero"`
 	Surveyed  checkpoint `json:"surveyed,omitzero"`
+	Orphans   stale      `json:"orphans,omitzero"` // see [attempt.findOrphans]
 }
 
 // New returns a service. It does no I/O.

@@ -128,6 +128,10 @@ func (s *Service) Warnings(f history.Filter, snapshot *history.Snapshot) (all []
 		if r.Stale.affects(f, snapshot, false) && s.Catalog.Current().Named(name) != nil {
 			texts = s.Stale(name)
 		}
+		if r.Orphans.affects(f, snapshot, false) && s.Catalog.Current().Named(name) != nil {
+			texts = append(texts, fmt.Sprintf("the range may have readings of deleted devices from before a change of the type %s, which no reread corrects; "+
+				"query a renamed field as COALESCE(new, old), or leave those devices out", name))
+		}
 		if r.Forgotten.affects(f, snapshot, true) {
 			texts = append(texts, fmt.Sprintf("messages that are only in the log may have their readings from before a reread of the type %s, which has had too many rereads or devices; "+
 				"turn the history on, and run 'gemello type reread %[1]s'", name))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
 )
 
 const surveyTime = 3 * time.Second
@@ -46,7 +47,7 @@ func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (fou
 	r := s.newReader(types)
 	ids := slices.Compact(slices.Sorted(slices.Values(q.devices)))
 	f := history.Filter{From: q.arrived.From, To: q.arrived.To, Keys: ids, Columns: history.AllColumns}
-	err := s.withSnapshot(ctx, f, func(snapshot *history.Snapshot) error {
+	err := s.withSnapshot(ctx, f, func(snapshot *history.Snapshot, _ past.Options) error {
 		visit := func(b *history.Batch) error {
 			for i := range b.Len {
 				row := b.Row(i)
@@ -74,7 +75,7 @@ func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (fou
 	return found, cmp.Or(context.Cause(ctx), err)
 }
 
-func (s *Service) withSnapshot(ctx context.Context, f history.Filter, use func(*history.Snapshot) error) error {
+func (s *Service) withSnapshot(ctx context.Context, f history.Filter, use func(*history.Snapshot, past.Options) error) error {
 	place, err := s.Past.AdmitRepair(ctx, true)
 	if err != nil {
 		return errNoPlace
@@ -85,7 +86,7 @@ func (s *Service) withSnapshot(ctx context.Context, f history.Filter, use func(*
 		return err
 	}
 	defer snapshot.Close()
-	return use(snapshot)
+	return use(snapshot, place.Options)
 }
 
 // Applied surveys a type that has just replaced old, which may be nil, and returns the warnings.

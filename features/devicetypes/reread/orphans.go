@@ -1,0 +1,71 @@
+package reread
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+
+	"github.com/gemello/gemello/persistence/history"
+	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/windows"
+)
+
+// findOrphans returns the messages of deleted devices whose fields the job's type would now read in another way.
+// The hub does not know which type such a device had, so the messages keep their readings, and queries warn.
+func (a *attempt) findOrphans(ctx context.Context) (found stale, err error) {
+	known := a.records.Get()[a.name].Orphans
+	if a.DryRun || (a.Counts[Changed]+a.Counts[KeptEarlier] == 0 && a.suspected.IsZero() && known.Arrived.IsZero()) {
+		return known, nil
+	}
+	t := a.types.Named(a.name)
+	deleted := &sender{t: t, values: make([]windows.Value, len(t.Compiled.TwinPaths))}
+	f := history.Filter{To: t.Updated.Add(settleTime).UnixMilli(), Columns: history.AllColumns}
+	err = a.withSnapshot(ctx, f, func(snapshot *history.Snapshot, o past.Options) error {
+		visit := func(b *history.Batch) error {
+			for i := range b.Len {
+				row := b.Row(i)
+				if len(row.Readings) == 0 || row.ImportedAsReading() {
+					continue
+				}
+				if err := a.findSender(ctx, &row); err != nil {
+					return err
+				}
+				if a.from.generation != "" && snapshot.Imports.Recorded(&row) >= a.from.Since {
+					continue
+				}
+				if a.from.t != t {
+					deleted.ref, a.from = a.from.ref, deleted
+				}
+				if a.fieldsDiffer(&row) {
+					found.add(history.Period{From: row.Time, To: row.Time + 1}, a.from.ref.Device)
+				}
+			}
+			return o.Pace(ctx)
+		}
+		for _, part := range snapshot.Parts {
+			err := part.Scan(ctx, visit)
+			if _, damaged := errors.AsType[*history.FileError](err); err != nil && !damaged { // queries report damaged files
+				return err
+			}
+		}
+		return nil
+	})
+	return found, err
+}
+
+// fieldsDiffer reports whether the sender's type would give a field of a row another value. NULL does not count,
+// because the messages of other types give NULL too.
+func (r *reader) fieldsDiffer(row *history.Row) bool {
+	r.read(row)
+	stored, fresh := valuesOf(row.Readings), valuesOf(r.readings)
+	for i := range min(len(stored), len(fresh)) {
+		differs := func(field string) bool {
+			return fresh[i][field] != nil && !reflect.DeepEqual(fresh[i][field], stored[i][field])
+		}
+		if slices.ContainsFunc(r.from.t.FieldNames(), differs) {
+			return true
+		}
+	}
+	return false
+}
