@@ -89,6 +89,9 @@ func coreComponent(s *host.Status, others, hadOthers bool) api.Component {
 	case "starting", "recovering", "catching up":
 		c.State, c.Cause, c.Critical = api.Degraded, s.State, c.Critical && !hadOthers
 		c.Impact = fmt.Sprintf("partition %d is not serving requests yet", s.Partition)
+		if s.Cause != "" {
+			c.Detail = s.State + ": " + s.Cause
+		}
 	default:
 		c.State, c.Cause = api.Unavailable, s.State
 		if s.Cause == clusterwatch.NoLogCause {

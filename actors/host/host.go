@@ -72,6 +72,9 @@ type Host struct {
 	refusedSnapshot  atomic.Pointer[refusedSnapshot]
 	damagedSnapshots sync.Map // IDs that CheckSnapshots passes to WatchRetention
 	rescue           rescue   // its goroutine's own
+
+	// hanging is the last term's [eventlog.ErrHanging], which the status keeps while the next term waits again.
+	hanging string
 }
 
 // Status says what a core's host is doing, for health and explain.
@@ -162,7 +165,10 @@ func (h *Host) serve(ctx context.Context, tenure *tenure, w *warm) {
 	for {
 		started := h.group.Now()
 		err := h.guarded(ctx, tenure, w)
-		w = nil
+		w, h.hanging = nil, ""
+		if errors.Is(err, eventlog.ErrHanging) {
+			h.hanging = err.Error()
+		}
 		if ctx.Err() != nil {
 			return
 		}

@@ -115,7 +115,7 @@ type term struct {
 // term recovers the core in the order of design 3.4 and semantics 10.7 and runs
 // it until an error or the end of ctx; then it commits, flushes and releases.
 func (h *Host) term(ctx context.Context, tenure *tenure, w *warm) (err error) {
-	h.setStatus("starting", "")
+	h.setStatus("starting", h.hanging)
 	t := &term{Host: h, committed: make(chan commit, 1), start: h.group.Now()}
 	t.arrival.byLog = h.Source == h.group.Topics.DeviceLog
 	if w != nil {

@@ -13,3 +13,14 @@ func (l *Log) NewTermBeforeKafka4(ctx context.Context, id string) (*Term, error)
 	}
 	return l.newTerm(id, log, TermOptions{Timeout: time.Minute}), nil
 }
+
+// ReadWithoutPatience reads the first record of a topic as LastByKey does after a long wait.
+func (l *Log) ReadWithoutPatience(ctx context.Context, topic string) error {
+	f, err := newFetcher(l, topic, 0)
+	if err != nil {
+		return err
+	}
+	defer f.close()
+	f.patience = time.Nanosecond
+	return f.readRange(ctx, 0, 1, func(*Record) error { return nil })
+}

@@ -12,6 +12,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// ErrHanging means that a transaction has stayed open for longer than any transaction of the hub can. A Kafka
+// broker that shuts down can lose the marker that ends a transaction, and neither fencing nor a timeout replaces it.
+var ErrHanging = errors.New("a transaction seems to hang in Kafka; find it with 'kafka-transactions.sh find-hanging', and end it with 'kafka-transactions.sh abort'")
+
+// hangingAfter exceeds the longest timeout of the hub's transactions, plus the time that Kafka takes to notice.
+const hangingAfter = 90 * time.Second
+
 // ReadRange calls visit for the committed records in [from, to) of a
 // partition, in order, and returns when the position is to; that it waits for
 // transactions that are open before to is what makes it see all of them. An
@@ -36,7 +43,7 @@ func (l *Log) ReadRange(ctx context.Context, topic string, partition int32, from
 // LastByKey returns the newest committed record with the key. It takes the
 // high watermark first, and waits for the transactions that are open before
 // it, so a record committed before the call is never missed. It reads from
-// near the tail, stepping back in growing strides.
+// near the tail, stepping back in growing strides. The wait can end with [ErrHanging].
 func (l *Log) LastByKey(ctx context.Context, topic string, partition int32, key []byte) (*Record, bool, error) {
 	last, _, err := l.lastBefore(ctx, topic, partition, key, func(r Range) int64 { return r.High })
 	return last, last != nil, err
@@ -63,6 +70,7 @@ func (l *Log) lastBefore(ctx context.Context, topic string, partition int32, key
 		return nil, 0, err
 	}
 	defer f.close()
+	f.patience = hangingAfter
 	for round, from := 0, int64(0); round < rounds; round++ {
 		r, err := f.bounds(ctx, l)
 		if err != nil {
@@ -124,8 +132,9 @@ type fetcher struct {
 	leader     int32 // -1: to be looked up
 	decompress kgo.Decompressor
 	level      kgo.IsolationLevel
-	wireLevel  int8  // the same in a request
-	first      int64 // see continuedTopics
+	wireLevel  int8          // the same in a request
+	first      int64         // see continuedTopics
+	patience   time.Duration // with an open transaction; 0: no limit
 }
 
 func newFetcher(l *Log, topic string, partition int32) (*fetcher, error) {
@@ -203,6 +212,7 @@ func (f *fetcher) readRange(ctx context.Context, from, to int64, visit func(*Rec
 func (f *fetcher) fetch(ctx context.Context, at, to int64) (kgo.FetchPartition, int64, error) {
 	pause := time.NewTimer(0)
 	defer pause.Stop()
+	began := time.Now()
 	for {
 		select {
 		case <-ctx.Done():
@@ -233,6 +243,9 @@ func (f *fetcher) fetch(ctx context.Context, at, to int64) (kgo.FetchPartition, 
 				}
 				return fp, next, nil
 			}
+			if f.patience > 0 && time.Since(began) > f.patience && p.LastStableOffset < p.HighWatermark {
+				return fp, at, fmt.Errorf("%w (start offset %d)", ErrHanging, p.LastStableOffset)
+			}
 			// Nothing yet: the broker has already waited.
 			pause.Reset(0)
 		case ctx.Err() != nil:
@@ -243,7 +256,7 @@ func (f *fetcher) fetch(ctx context.Context, at, to int64) (kgo.FetchPartition, 
 			return kgo.FetchPartition{}, at, readError(err)
 		case kerr.IsRetriable(err) && !errors.Is(err, kerr.UnknownTopicOrPartition), kgo.IsRetryableBrokerErr(err):
 			// A leader that moved or restarts.
-			f.leader = -1
+			f.leader, began = -1, time.Now()
 			pause.Reset(metadataMinAge)
 		default:
 			return kgo.FetchPartition{}, at, readError(err)

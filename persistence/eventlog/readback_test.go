@@ -180,3 +180,15 @@ func TestLastByKeyFindsWhatIsWrittenAgainAndAgain(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAHangingTransactionIsReported(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	u := newLog(t)
+	topic := u.topic(t, "checkpoints", eventlog.TopicSpec{Compacted: true})
+	u.openTransaction(t, "other", record(topic, 0, "theirs", "open"))
+	if err := u.ReadWithoutPatience(within(t), topic); !errors.Is(err, eventlog.ErrHanging) {
+		t.Errorf("got %v, want ErrHanging", err)
+	}
+}
