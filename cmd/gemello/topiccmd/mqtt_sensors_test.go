@@ -16,6 +16,7 @@ func TestSensorRulesFromTheCommandLine(t *testing.T) {
 	n := cmdtest.StartNode(t, t.TempDir())
 	n.Must(t, "device", "create", "z2m")
 	n.Must(t, "device", "create", "lamp")
+	n.Must(t, "device", "create", "attic")
 	const apply = "mqtt sensors apply zigbee --via z2m --template z/{deviceId} --create 5 --tag site=milan"
 	for _, step := range []struct {
 		command string
@@ -26,7 +27,10 @@ func TestSensorRulesFromTheCommandLine(t *testing.T) {
 		{apply + " --tag site=rome", 2, "each tag once"},
 		{apply, 0, "created.*warning: .*mqtt.generic"},
 		{apply + " --json", 0, `"unchanged"`},
-		{"mqtt sensors assign zigbee küche/1 lamp", 0, "assigned"},
+		{"mqtt sensors apply upstairs --via attic --template z/{deviceId}", 0, "created"},
+		{"mqtt sensors assign upstairs küche/1 lamp", 0, "assigned\n$"},
+		{"mqtt sensors assign zigbee küche/1 lamp", 0, "assigned.*warning: .*no longer .* gateway attic"},
+		{"mqtt sensors delete upstairs", 0, "deleted 1 sensor rule"},
 		{"mqtt sensors list", 0, "zigbee +z2m .* 1 +0 of 5"},
 		{"mqtt sensors show zigbee", 0, "site=milan.*küche/1 +lamp"},
 		{"mqtt sensors show ", 1, "does not exist"},

@@ -171,7 +171,12 @@ func (o Options) assign(ctx context.Context, c *rest.Call) error {
 	if err := c.Decode(maxBody, &in); err != nil {
 		return err
 	}
-	return replyChange(c, Change{Result: "assigned"}, o.Store.Assign(ctx, c.Path[4], in.Name, in.DeviceID, c.Audit))
+	out := Change{Result: "assigned"}
+	old, assigned := o.Store.AssignmentOf(in.DeviceID)
+	if assigned && slices.ContainsFunc(o.Store.Rules(), func(r store.Rule) bool { return r.Name == c.Path[4] && r.Via != old.Via }) {
+		out.Warnings = []string{fmt.Sprintf("the device %s no longer gets messages from the gateway %s, because a sensor has only one gateway", in.DeviceID, old.Via)}
+	}
+	return replyChange(c, out, o.Store.Assign(ctx, c.Path[4], in.Name, in.DeviceID, c.Audit))
 }
 
 func (o Options) unassign(ctx context.Context, c *rest.Call) error {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/resource"
+	"github.com/gemello/gemello/ingest/mapping"
 	"github.com/gemello/gemello/internal/pause"
 )
 
@@ -153,7 +154,17 @@ func (s *Store) problemsOf(ctx context.Context, r *rule, counts map[string]Count
 	}
 	explain(counts[overLimit], r.created >= r.Create, fmt.Sprintf("has reached its limit of %d devices; raise --create, add --ignore, or delete unused sensors", r.Create))
 	explain(counts[overLimit], len(s.current.Load().sensors) >= MaxSensors, fmt.Sprintf("has reached the hub's limit of %d sensors; delete unused sensors", MaxSensors))
-	explain(counts[taken], true, "is not assigned the device that has the sensor's ID; run 'gemello mqtt sensors assign', or change --prefix")
+	others := counts[taken]
+	others.Names = nil
+	for _, name := range counts[taken].Names {
+		if a, ok := s.AssignmentOf(mapping.ID(r.Prefix, name)); ok && a.Via != r.Via {
+			explain(Count{Names: []string{name}, Last: others.Last}, true, "cannot share the sensor with the gateway "+a.Via+
+				"; move the sensor with 'gemello mqtt sensors assign', add --ignore, or change --prefix")
+		} else {
+			others.Names = append(others.Names, name)
+		}
+	}
+	explain(others, true, "is not assigned the device that has the sensor's ID; run 'gemello mqtt sensors assign', or change --prefix")
 	explain(counts[missing], true, "could not create the device: "+counts[missing].Error)
 	explain(counts[unnamed], len(r.sensors) == 0, "finds no sensor: "+counts[unnamed].Error)
 	return problems

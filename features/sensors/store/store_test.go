@@ -162,6 +162,16 @@ func TestAFittingNameGrantsNothing(t *testing.T) {
 	r.want("gw", "gw", "z/a")
 }
 
+func TestTheStatusNamesTheOtherGatewayOfASensor(t *testing.T) {
+	t.Parallel()
+	r := start(t, zigbee(9))
+	r.put("other", "", device.Enabled)
+	r.apply(Rule{Name: "z2", Via: "other", Template: "z/{deviceId}", Prefix: "z-", Create: 9})
+	r.want("z-a", "other", "z/a")
+	r.want("gw", "gw", "z/a")
+	r.wantProblem("cannot share the sensor with the gateway other")
+}
+
 func TestDisablingStopsMessagesAndDeletingEndsTheAssignment(t *testing.T) {
 	t.Parallel()
 	r := start(t, zigbee(9))
