@@ -209,6 +209,9 @@ func (a *attempt) readRow(ctx context.Context, row *history.Row, recorded int64)
 	if replaces(outcome) {
 		result = a.readings
 	}
+	if outcome == Changed && a.mayBeRetyped(row, recorded) {
+		a.noteRetyped()
+	}
 	if outcome == Changed && !a.DryRun {
 		if err := a.checkRename(row); err != nil {
 			return nil, err
@@ -259,7 +262,7 @@ func (a *attempt) noteSender(row *history.Row, outcome string) {
 	}
 	if !named {
 		f = a.from.frozen
-		f.Since = 0 // few senders have earlier messages, so this saves room
+		f.Since, f.Selected = 0, 0 // few senders have earlier messages, so this saves room
 		a.frozenBytes += len(rest.Marshal(map[string]frozen{key: f}))
 	}
 	if outcome == KeptEarlier {
@@ -267,6 +270,10 @@ func (a *attempt) noteSender(row *history.Row, outcome string) {
 			a.frozenBytes += len(`"since":1800000000000,`)
 		}
 		f.Since = max(f.Since, row.Time+1)
+	}
+	if outcome == KeptTwin && f.Selected < a.from.Selected && row.Time < a.from.Selected {
+		f.Selected = a.from.Selected
+		a.frozenBytes += len(`"selected":1800000000000,`)
 	}
 	a.cover.Senders[key] = f
 }

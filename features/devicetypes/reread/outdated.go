@@ -80,13 +80,17 @@ func (r *reader) whyOutdated(row *history.Row, reads func(field string) bool) st
 	ofEarlierDevice := row.Partition >= 0 && row.Time < r.from.Since
 	if t != nil && !imported && !ofEarlierDevice {
 		missing := slices.DeleteFunc(t.FieldNames(), func(field string) bool { return !lacks(field) })
-		if len(missing) > 0 {
+		retyped := r.mayBeRetyped(row, row.Time)
+		if len(missing) > 0 || retyped {
 			r.read(row)
 		}
 		if slices.ContainsFunc(missing, func(field string) bool { return namesOf(r.readings)[strings.ToLower(field)] }) {
-			return "older readings lack a field that the query reads; run 'gemello type reread " + t.Name + "'"
+			return "older readings lack a field that the query reads; run 'gemello type reread " + t.Name + "', and then 'gemello pipeline repair'"
 		}
-		return ""
+		if !retyped || !r.erases(row) {
+			return ""
+		}
+		t = nil // a reread keeps the row, which any type may have read
 	}
 	// No driver can say what the row should have, so a removed field may be the old name of any newer field.
 	for _, e := range r.types.Entries {

@@ -64,12 +64,13 @@ type sender struct {
 // frozen is what the readings of a sender depend on, besides its type and its messages.
 type frozen struct {
 	Since       int64             `json:"since,omitempty"`       // older messages are from an earlier device
+	Selected    int64             `json:"selected,omitempty"`    // another type may have read older messages
 	Twin        []json.RawMessage `json:"twin,omitempty"`        // the values at the type's twin paths
 	TwinChanged []int64           `json:"twinChanged,omitempty"` // by 1 + the index of the driver; nil without Twin
 }
 
 func freeze(doc *device.Document, t *driver.Type) frozen {
-	f := frozen{Since: doc.Identity.Created().UnixMilli()}
+	f := frozen{Since: doc.Identity.Created().UnixMilli(), Selected: selectedAt(&doc.Twin, t.Selector)}
 	for _, path := range t.TwinPaths {
 		f.Twin = append(f.Twin, twinpath.AppendJSON(nil, &doc.Twin, path))
 	}
@@ -189,6 +190,8 @@ func (r *reader) judge(ctx context.Context, name string, row *history.Row, recor
 	case sameReadings(r.readings, row.Readings):
 		return Same, nil
 	case !presentTwins && r.from.Twin != nil && r.from.TwinChanged[index+1] > recorded:
+		return KeptTwin, nil
+	case !presentTwins && r.mayBeRetyped(row, recorded) && r.erases(row):
 		return KeptTwin, nil
 	case index == driver.Unread:
 		return Unmatched, nil

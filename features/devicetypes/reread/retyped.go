@@ -1,0 +1,49 @@
+package reread
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/persistence/history"
+)
+
+// selectedAt returns when the twin values that a type's condition reads were last written, in Unix milliseconds.
+func selectedAt(twin *device.Twin, selector *query.Query) (newest int64) {
+	for _, use := range selector.Uses() {
+		if use.Field() == query.FieldTags || use.Field() == query.FieldProperties {
+			var path []string
+			for _, step := range use.Steps {
+				path = append(path, strings.ToLower(step.Name))
+			}
+			newest = max(newest, twin.ChangedAt(path).UnixMilli())
+		}
+	}
+	return newest
+}
+
+// mayBeRetyped reports whether another type may have read a row. The hub cannot tell whether that type was a
+// mistake, or was right for hardware that has been replaced since.
+func (r *reader) mayBeRetyped(row *history.Row, recorded int64) bool {
+	return len(row.Readings) > 0 && recorded < r.from.Selected
+}
+
+// erases reports whether the row that was just read has values of fields, and would be left without any.
+func (r *reader) erases(row *history.Row) bool {
+	hasFields := func(all device.Readings) bool {
+		return slices.ContainsFunc(slices.Collect(all.All()), func(one device.Reading) bool { return one.FirstField > 0 })
+	}
+	return hasFields(row.Readings) && !hasFields(r.readings)
+}
+
+// noteRetyped warns once in a job, because a decoder can make plausible numbers of another model's bytes.
+func (a *attempt) noteRetyped() {
+	const advice = "if that type was right for the older messages, reread them with that type, and use --from for this type"
+	if !slices.ContainsFunc(a.Notes, func(note string) bool { return strings.HasSuffix(note, advice) }) {
+		since := time.UnixMilli(a.from.Selected).UTC().Format(time.RFC3339)
+		a.Notes = append(a.Notes, fmt.Sprintf("devices such as %s may have had another type before %s; %s", a.from.ref, since, advice))
+	}
+}
