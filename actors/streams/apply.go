@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/gemello/gemello/actors/partition"
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
@@ -239,7 +240,8 @@ func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 	for i := range changes {
 		rn.studyStamps(ctx, &changes[i])
 	}
-	return rn.references.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
+	unwritten := make([][]marks.Mark, len(defs))
+	err = rn.references.PutWith(ctx, &a, uploads, func(values map[string][]byte, digests map[string]string) ([]settings.Entry, error) {
 		var starts []settings.Entry  // they come first: a node that sees a pipeline must see its start
 		var resumed []settings.Entry // they come last, so that the state of an actor is never unused
 		for i := range entries {
@@ -276,6 +278,8 @@ func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 			}
 			if !found {
 				e.Audit = pipelineAudit("create", defs[i].Name, a)
+				missing, warnings := rn.absenceOf(&changes[i])
+				unwritten[i], effect.Warnings = missing, append(effect.Warnings, warnings...)
 			} else if !bytes.Equal(old, e.Value) || course != nil {
 				e.Audit = pipelineAudit("change", defs[i].Name, a)
 			}
@@ -289,6 +293,13 @@ func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 		}
 		return slices.Concat(starts, entries, resumed), nil
 	})
+	// The marks come last, because the leader drops those of an unknown pipeline.
+	if list := slices.Concat(unwritten...); err == nil && !dryRun && len(list) > 0 {
+		if err := rn.AppendMarks(ctx, list); err != nil {
+			return fmt.Errorf(`the pipeline is stored, but lacks the rows since its deletion; run "gemello pipeline repair": %w`, err)
+		}
+	}
+	return err
 }
 
 // definitionEntry returns the setting for a definition within a transaction. It decides the version

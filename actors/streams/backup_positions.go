@@ -85,6 +85,7 @@ func (s *positionSurvey) position(ctx context.Context, d pipelines.Definition) (
 	}
 	at := &BackupPosition{
 		Version: positionVersion, TopicIDs: map[string]string{}, Lookback: longestLookback(r.topics.plans[0]),
+		Twins: hasLabels(r.topics.plans[0]) && twinUseOf(r.topics.plans[0]).columns,
 		Course: settings.Course{
 			Current: settings.Run{
 				Edited: true, Regroups: r.def.Regroup, RegroupsOver: r.def.RegroupOver, After: r.course.Current.After,

@@ -2,10 +2,13 @@ package streams
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
+	"github.com/gemello/gemello/actors/partition/marks"
 	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
@@ -71,4 +74,26 @@ func (rn *Runner) prepareRepairs(ctx context.Context, defs []pipelines.Definitio
 			p.results = append(p.results, p.repairs)
 		}
 	}
+}
+
+// AppendMarks starts repairs whose cause no core has seen.
+func (rn *Runner) AppendMarks(ctx context.Context, list []marks.Mark) error {
+	if err := rn.EnsureRepairsTopic(ctx); err != nil {
+		return err
+	}
+	appender, err := rn.log.NewAppender(eventlog.AppenderOptions{})
+	if err != nil {
+		return err
+	}
+	defer appender.Close()
+	done := make(chan error, 1)
+	for some := range slices.Chunk(list, marks.PerRecord) {
+		key, value := marks.Encode(rand.Text(), some)
+		record := eventlog.Record{Topic: eventlog.RepairsTopic(rn.Hub).Name, Key: []byte(key), Value: value}
+		appender.Append(ctx, &record, func(_ *eventlog.Record, err error) { done <- err })
+		if err := <-done; err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -19,6 +19,10 @@ import (
 
 const positionVersion = 1
 
+// undoneTwins is only a warning, because nothing in a restored hub tells which twins have changed after the backup.
+const undoneTwins = "the restore has undone any changes of twins since the backup, so repairs count a device that has moved since then in its old group, " +
+	"and a sink's table can have the device in both groups; repeat those changes, and correct the rows of those devices in your database"
+
 // BackupPosition is what a backup has of a pipeline's progress. The restored pipeline takes over from the
 // earlier hub much as an edited query takes over from the old one (see handover.go).
 //
@@ -45,6 +49,7 @@ type BackupPosition struct {
 	Lookback windows.Tick      `json:"lookback,omitempty"` // for how long a loss can affect rows
 	Lost     []string          `json:"lost,omitempty"`     // in every restore
 	Inexact  bool              `json:"inexact,omitempty"`  // a partition had no complete checkpoint of the run
+	Twins    bool              `json:"twins,omitempty"`    // the rows of windows depend on twins
 }
 
 // BackupQuery describes one query of a pipeline in a backup.
@@ -113,6 +118,10 @@ func (at *BackupPosition) Restore(ctx context.Context, log *eventlog.Log, name s
 			Text:  fmt.Sprintf("the pipeline was restored from a backup at %s without %s, so its first rows may be missing or partial", now.UTC().Format(time.RFC3339), text),
 			Until: now.UTC().Add(at.Lookback.Duration() + gapShownFor),
 		})
+	}
+	if at.Twins {
+		warnings = append(warnings, fmt.Sprintf("pipeline %s: %s", name, undoneTwins))
+		addGap(course, settings.Gap{Text: undoneTwins, Until: now.UTC().Add(at.Lookback.Duration() + gapShownFor)})
 	}
 	if len(run.Starts) == 0 && len(course.Gaps) == 0 && len(run.Partial) == 0 {
 		return nil, warnings, nil

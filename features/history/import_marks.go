@@ -2,7 +2,6 @@ package history
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
 	"slices"
 	"time"
@@ -13,13 +12,9 @@ import (
 	"github.com/gemello/gemello/features/history/witness"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/internal/duration"
-	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/windows"
 )
-
-// marksPerRecord keeps a record far below the size limit of any log.
-const marksPerRecord = 500
 
 // importReaders returns the pipelines whose rows an import corrects.
 func importReaders(p *hub.Parts) ([]streams.Repairable, error) {
@@ -49,26 +44,12 @@ func (k *keeper) announceImport(ctx context.Context, imported int64, spans []rec
 // appendMarks starts the repairs for readings that were added or changed at a time.
 func appendMarks(ctx context.Context, p *hub.Parts, at int64, spans []recorder.Span) error {
 	readers, err := importReaders(p)
-	if err != nil || len(readers) == 0 {
-		return err
-	}
-	if err := p.Actors.EnsureRepairsTopic(ctx); err != nil {
-		return err
-	}
-	appender, err := p.Log.NewAppender(eventlog.AppenderOptions{})
 	if err != nil {
 		return err
 	}
-	defer appender.Close()
-	done := make(chan error, 1)
 	for i := range readers {
-		for some := range slices.Chunk(marksOf(&readers[i], at, spans), marksPerRecord) {
-			key, value := marks.Encode(rand.Text(), some)
-			record := eventlog.Record{Topic: eventlog.RepairsTopic(p.Config.Hub).Name, Key: []byte(key), Value: value}
-			appender.Append(ctx, &record, func(_ *eventlog.Record, err error) { done <- err })
-			if err := <-done; err != nil {
-				return err
-			}
+		if err := p.Actors.AppendMarks(ctx, marksOf(&readers[i], at, spans)); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -130,3 +130,15 @@ func TestARestoreKeepsTopicSettingsAndNamesLostWindows(t *testing.T) {
 	n.Want("topic show gemello.late", `9d`)
 	n.Want("pipeline list --json", `restored from a backup .* without its open windows`)
 }
+
+func TestARestoreWarnsOfTheMovesThatItUndoes(t *testing.T) {
+	t.Parallel()
+	n := cmdtest.StartAlarmNode(t, filepath.Join(t.TempDir(), "data"))
+	n.Must(t, "pipeline", "apply", "bills", "--query", "SELECT COUNT(*) AS n INTO bills FROM devices GROUP BY $twin.tags.customer, TumblingWindow(day, 1)")
+	const warning = "the restore has undone any changes of twins"
+	file, data := backUpAndStop(n, "")
+	if said := cmdtest.MustRestore(t, file, "--data", data); !strings.Contains(said, warning) {
+		t.Errorf("the restore printed:\n%s", said)
+	}
+	cmdtest.StartAlarmNode(t, data).Want("pipeline list --json", warning)
+}
