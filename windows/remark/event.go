@@ -25,6 +25,7 @@ const (
 	IgnoredResult Kind = "ignored_result" // an actor has returned a value instead of emitting it
 	RoundedKey    Kind = "rounded_key"    // self.key has lost digits, before windows.Rules6
 	OtherTopic    Kind = "other_topic"    // an alarm's field has arrived on several MQTT topics
+	StaleClear    Kind = "stale_clear"    // a reading has cleared an alarm whose values were newer
 	OtherDevice   Kind = "other_device"   // an element of a batch has a deviceId that is not its sender's
 
 	LeftToRepair      Kind = "left_to_repair"     // left out of the live rows, and marked for a repair

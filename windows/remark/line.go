@@ -49,6 +49,8 @@ var wordings = map[Kind]wording{
 		advice: "correct the payload or the expression"},
 	OtherTopic: {noun: noun{"value", "values"}, what: "arrived on another MQTT topic than the device's previous value, so one sensor may clear another's alarm",
 		advice: `if the topics belong to different sensors, make them devices with gemello mqtt sensors apply, or set --key "CONCAT(deviceId, ' ', GetMetadataPropertyValue(devices, '[User].[topic]'))"`},
+	StaleClear: {noun: noun{"late reading", "late readings"}, what: "met the clearing condition of an alarm with newer values, so the fault may persist",
+		advice: "set --timestamp-by '$time', so that the rule goes by the time of measurement"},
 	OtherDevice: {noun: record, what: "named another device than the sender", advice: "write payload.deviceId to read the payload's field",
 		ruleAdvice: "set --key payload.deviceId, or make the sensors devices with gemello mqtt sensors apply --name-from deviceId"},
 	NewKey: {noun: noun{"row", "rows"}, what: "started an actor for a new key, and keys that never repeat fill the disk",

@@ -33,8 +33,8 @@ type problems struct {
 	mismatch     bool // the current condition has met a value of the wrong type
 }
 
-// lastingRemarks counts the values that arrived on another topic, and the messages that were dropped for their
-// event time. A rule's other remarks last for minutes, but battery sensors can be hours apart, and a gateway
+// lastingRemarks counts the values that arrived on another topic, and the messages whose event time was out of
+// order. A rule's other remarks last for minutes, but battery sensors can be hours apart, and a gateway
 // uploads its backlog only once.
 type lastingRemarks struct {
 	fresh remark.Tally // not yet in week
@@ -47,7 +47,7 @@ const maxReason = 300
 // note counts a remark about the current event for a rule.
 func (e *Evaluator) note(r *rule, event remark.Event) {
 	event.Sender, event.Arrival = partition.Text(e.record.Key), e.envelope.Enqueued
-	if event.Kind == remark.OutOfOrder || event.Kind == remark.Early {
+	if event.Kind == remark.OutOfOrder || event.Kind == remark.Early || event.Kind == remark.StaleClear {
 		r.problems.lasting.fresh.Add(&event)
 		return
 	}

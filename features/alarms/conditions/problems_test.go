@@ -1,9 +1,11 @@
 package conditions
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/windows"
 )
@@ -17,6 +19,29 @@ func TestADroppedBacklogIsReportedForADay(t *testing.T) {
 		lines := r.LastingRemarks("r0", r.record.Arrival+windows.Tick(days)*windows.Day)
 		if strings.Contains(strings.Join(lines, "\n"), "no rule can wait that long") != want {
 			t.Errorf("after %d days, the warnings are %q", days, lines)
+		}
+	}
+}
+
+func TestALateReadingThatClearsAnAlarmIsReported(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		warm   []int64 // minutes before the arrival
+		cool   int64
+		warned bool
+	}{{[]int64{0}, 10, true}, {[]int64{0}, 0, false}, {[]int64{30, 20}, 25, true}, {[]int64{30, 20}, 10, false}} {
+		r := newRig(t, alarm.Rule{When: "t > 8"})
+		send := func(age int64, value int) string {
+			return r.send("a", "{}", header(device.HeaderReadings, fmt.Sprintf("[%d,{\"t\":%d}]\n", t0.UnixMilli()-age*60_000, value)))
+		}
+		for i, age := range c.warm {
+			send(age, 10+i)
+		}
+		if events := send(c.cool, 4); !strings.Contains(events, "cleared") {
+			t.Errorf("%v: the events are %q", c, events)
+		}
+		if text := strings.Join(r.LastingRemarks("r0", r.record.Arrival), "\n"); strings.Contains(text, "--timestamp-by '$time'") != c.warned {
+			t.Errorf("%v: the warnings are %q", c, text)
 		}
 	}
 }

@@ -53,7 +53,7 @@ type Observation struct {
 	// Given is 0 unless the message has given the raising condition usable values. It is then the arrival of
 	// the oldest measurement among those values. It counts only if the rule has NoData.
 	Given windows.Tick
-	// Remarks is told if the message is ignored because of its event time. It may be nil.
+	// Remarks is told if the message is ignored or misleading because of its event time. It may be nil.
 	Remarks remark.Reporter
 }
 
@@ -98,6 +98,9 @@ func (t *Tracker) judge(r *Rule, e *entry, o *Observation, v verdict) {
 	}
 	if e.ending != nil && r.clearFor > 0 && m.verdict == clears && bytes.Equal(e.ending.values, m.values) {
 		return
+	}
+	if v == clears && e.hasNewerValues(o) {
+		o.Remarks.Report(remark.Event{Kind: remark.StaleClear, Text: "the reading counted as the newest", Value: windows.DatetimeOf(o.Measured)})
 	}
 	t.apply(e, &m, o.Arrival)
 	t.finish(e, o.Arrival)

@@ -36,6 +36,18 @@ func (t *Tracker) notePresent(r *Rule, o *Observation) {
 	t.update(e)
 }
 
+// hasNewerValues reports whether an observation was measured clearly before the values of the entry's active alarm.
+// A rule that goes by arrival still follows that observation, so its owner must be told.
+func (e *entry) hasNewerValues(o *Observation) bool {
+	if !e.holds() || o.Cause != Message || o.Present == nil || o.Measured == 0 {
+		return false
+	}
+	if e.present == nil {
+		return o.Measured < e.since-windows.Minute // since is by the hub's clock, which may differ from the device's
+	}
+	return o.Measured < e.present.start-e.rule.presentSlack()
+}
+
 // presentSlack returns how much older than the present values a later message may be, and still replace them.
 // In the order of arrival, some messages may have a time in whole seconds, and others have none.
 func (r *Rule) presentSlack() windows.Tick {
