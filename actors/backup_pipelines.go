@@ -61,7 +61,11 @@ func (p *RestorePlan) notePipeline(e *backup.Entry) (err error) {
 	if name, ok := strings.CutPrefix(e.Key, settings.Pipeline); ok {
 		p.pipelines = append(p.pipelines, name)
 		var d pipelines.Definition
-		if p.positions[name] == nil && json.Unmarshal(e.Value, &d) == nil {
+		switch {
+		case json.Unmarshal(e.Value, &d) != nil: // the node reports the damaged definition
+		case p.positions[d.Name] != nil:
+			p.positioned = append(p.positioned, d)
+		default:
 			p.Warnings = append(p.Warnings, streams.WarningsWithoutPosition(p.verified.Header.Hub, &d)...)
 		}
 	}
@@ -91,6 +95,7 @@ func (p *RestorePlan) CheckSources(ctx context.Context, log *eventlog.Log) error
 // restorePositions adds the courses and stamps of the restored pipelines to the settings.
 func (r *restore) restorePositions(ctx context.Context) error {
 	plan := r.o.Plan
+	streams.MarkReaders(plan.positioned, plan.positions, r.o.Now)
 	for _, name := range slices.Sorted(maps.Keys(plan.positions)) {
 		entries, warnings, err := plan.positions[name].Restore(ctx, r.o.Log, name, r.o.Now)
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/actors/actorbackup"
 	"github.com/gemello/gemello/actors/partition/devices"
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/actors/streams"
 	"github.com/gemello/gemello/persistence/backup"
@@ -44,6 +45,7 @@ type RestorePlan struct {
 
 	pipelines   []string // their names
 	positions   map[string]*streams.BackupPosition
+	positioned  []pipelines.Definition // of the pipelines that have a position
 	verified    *backup.Reader
 	actors      *actorbackup.Plan
 	owned       []OwnedTopic

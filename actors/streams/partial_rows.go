@@ -2,7 +2,9 @@ package streams
 
 import (
 	"slices"
+	"time"
 
+	"github.com/gemello/gemello/actors/partition/pipelines"
 	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
@@ -95,4 +97,43 @@ func (at *BackupPosition) markRows(query int, span settings.RowSpan) {
 		span.Until = max(span.Until, earlier.Until)
 	}
 	run.Partial[query] = span
+}
+
+// MarkReaders passes the losses of restored pipelines down their chains. A lost window may get no row at
+// all, so its readers cannot rely on a marked row. Each definition must have a position.
+func MarkReaders(defs []pipelines.Definition, positions map[string]*BackupPosition, now time.Time) {
+	type lostRows struct {
+		writer, topic string
+		until         windows.Tick
+	}
+	var losses []lostRows
+	plans := map[string][]*sql.Query{}
+	for _, d := range defs {
+		at := positions[d.Name]
+		queries, _ := pipelines.Compile(&d, true) // a pipeline that does not compile writes nothing
+		plans[d.Name] = queries[:min(len(queries), len(at.Queries))]
+		for i, q := range plans[d.Name] {
+			if open := at.Queries[i].Open; open != nil && at.Course.Current.Partial[i].Until >= open.Until {
+				losses = append(losses, lostRows{d.Name, q.Into, max(open.Until, windows.TickOf(now))}) // the earlier hub may have run until now
+			}
+		}
+	}
+	for next := 0; next < len(losses); next++ {
+		for _, d := range defs {
+			for i, q := range plans[d.Name] {
+				at, lost := positions[d.Name], losses[next]
+				if !slices.Contains(at.Queries[i].Sources, lost.topic) {
+					continue
+				}
+				if q.KeepsState() {
+					lost.until = switchAfterLoss(q.Parts(), q.Parts(), lost.until, lost.until)
+					at.markRows(i, settings.RowSpan{After: windows.Unset, Until: lost.until})
+					at.lose("the rows that pipeline %s had yet to write", lost.writer)
+				}
+				if !slices.ContainsFunc(losses, func(l lostRows) bool { return l.writer == lost.writer && l.topic == q.Into }) {
+					losses = append(losses, lostRows{lost.writer, q.Into, lost.until})
+				}
+			}
+		}
+	}
 }

@@ -1,0 +1,32 @@
+package backupcmd_test
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/gemello/gemello/cmd/gemello/cmdtest"
+	"github.com/gemello/gemello/hub/config/configtest"
+)
+
+// The restored writer has no row for its lost window, so no marked row tells the reader about the loss.
+func TestARestoreMarksTheReadersOfLostWindows(t *testing.T) {
+	t.Parallel()
+	kafka, log := cmdtest.StartSharedLog(t)
+	n := cmdtest.StartAlarmNode(t, filepath.Join(t.TempDir(), "data"), "--kafka", kafka)
+	n.Must(t, "topic", "create", "input")
+	code := "add=" + configtest.File(t, "add.js", "function onMessage(self, row) { self.emit({v: row.v}) }")
+	n.Must(t, "pipeline", "apply", "hourly", "--late", "2h", "--functions", code, "--query", `
+		SELECT SUM(v) AS v, System.Timestamp() AS e INTO hourly
+		FROM actor.add(input TIMESTAMP BY t PARTITION BY deviceId) WHERE v > 0 GROUP BY TumblingWindow(hour, 1)`)
+	n.Must(t, "pipeline", "apply", "filter", "--query", "SELECT v, e INTO filtered FROM hourly TIMESTAMP BY e")
+	n.Must(t, "pipeline", "apply", "chain", "--query", "SELECT SUM(v) AS v INTO chained FROM filtered TIMESTAMP BY e GROUP BY TumblingWindow(hour, 2)")
+	produceValues(t, log, time.Minute, 1)
+	produceValues(t, log, 61*time.Minute, 2)
+	produceValues(t, log, 90*time.Minute, 0)
+	n.Must(t, "tail", "filtered", "--from", "start", "--limit", "1")
+	n = restoreInPlace(n, kafka, log, "1", "hourly loses the rows that actors have emitted")
+	produceValues(t, log, 9*time.Hour, 0)
+	n.Want("tail chained --from start --limit 1", `"v":1\b.*gemello-incomplete`)
+	n.Want("pipeline show chain --json", "without the rows that pipeline hourly had yet to write")
+}
