@@ -76,6 +76,9 @@ func (rn *Runner) Check(ctx context.Context, d pipelines.Definition) (Checked, e
 		single := !slices.ContainsFunc(sources.running, func(s *source) bool { return s.partitions > 1 })
 		c.KeepsWindows = err == nil && pipelines.KeepsWindows(&defs[i], &d, single)
 		c.Recomputes = rn.Settings.Has(settings.GraphsReady) && !pipelines.SameQueries(&defs[i], &d) && rn.canSwitch(&change{def: d}, &defs[i])
+		if c.Recomputes && rn.movesRows(&defs[i], &d) {
+			c.Warnings = append(c.Warnings, pipeline.Warning{Kind: pipeline.SourceWarning, Message: movedRows})
+		}
 	}
 	return c, nil
 }

@@ -50,6 +50,8 @@ func (rn *Runner) editCosts(c *change) (costs, losses []string) {
 	case stored.Name == "" || c.noSource || !rn.hasWindows(&stored):
 	case c.restarts:
 		losses = append(losses, "the open windows of changed queries are dropped")
+	case c.switches && rn.movesRows(&stored, &c.def):
+		losses = append(losses, movedRows)
 	case c.switches && c.expired:
 		costs = append(costs, pipelinefile.Finishes)
 	case c.switches:

@@ -342,6 +342,9 @@ func (rn *Runner) decide(ctx context.Context, course *settings.Course, d *pipeli
 	if run.Grown != "" && at > reached && reached != windows.Unset {
 		rn.noteGap(course, after.plans[0], "topic %s has gained partitions, and the pipeline keeps its state where it is; in the rows up to %s, %s", run.Grown, at, splitKeys)
 	}
+	if reached != windows.Unset && rn.movesRows(old.Definition, d) {
+		rn.noteGap(course, after.plans[0], "the switch is at %s, and %s", at, movedRows)
+	}
 	if err := rn.placeRun(ctx, course, d, held, at, history); err != nil {
 		return false, err
 	}

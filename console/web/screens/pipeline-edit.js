@@ -145,7 +145,7 @@ export function editing(o) {
   function kept() {
     const p = o.pipeline(), c = state.check, open = (p?.partitions ?? []).reduce((n, q) => Math.max(n, q.openWindows), 0);
     if (!c || c.errors.length || !p || !open) return '';
-    if (c.recomputes && !state.restart) return h('span', {}, 'Applying this change recomputes the open windows from the log, or waits for their end if their records have expired. No row is missing or repeated.');
+    if (c.recomputes && !state.restart) return h('span', {}, 'Applying this change recomputes the open windows from the log, or waits for their end if their records have expired.');
     return c.keepsWindows ? h('span', {}, 'Applying this change keeps the open windows.') : h('span', { class: 'late' }, `Applying this change discards ${counted(open, 'open window')}. New windows contain only the records that arrive afterwards.`);
   }
 
