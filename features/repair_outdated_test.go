@@ -3,6 +3,7 @@ package features
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,10 +21,20 @@ func TestARepairKeepsRowsUntilARenamedFieldIsReread(t *testing.T) {
 	n.nameField("warmth")
 	n.sendLate(1, 10)
 	n.awaitText("/pipelines/hourly", "older readings lack a field that the query reads")
+	n.awaitText(n.requestRepair("hourly"), `"state":"done"`)
 	n.awaitSum("hourly", 3)
+	n.applySum("daily", "n", "hourly", "day")
+	n.applySum("bill", "n", "daily", "day")
+	for _, reader := range []string{"daily", "bill"} {
+		n.awaitText("/pipelines/"+reader, "which writes topic hourly, could not repair some windows")
+	}
 
 	n.Must("POST", "/types/probe/reread", "{}")
 	n.awaitSum("hourly", 13)
+	hubtest.Eventually(t, "the end of the warnings", func() bool {
+		_, answer := n.Admin("GET", "/pipelines", "")
+		return strings.Contains(answer, "hourly") && !strings.Contains(answer, "could not repair")
+	})
 }
 
 // nameField names the only field of a type, and makes the pipeline hourly add up that field.

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
+	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/windows"
 )
 
@@ -85,7 +86,7 @@ func (r *reader) whyOutdated(row *history.Row, reads func(field string) bool) st
 			r.read(row)
 		}
 		if slices.ContainsFunc(missing, func(field string) bool { return namesOf(r.readings)[strings.ToLower(field)] }) {
-			return "older readings lack a field that the query reads; run 'gemello type reread " + t.Name + "', and then 'gemello pipeline repair'"
+			return recompute.NeedsReread + "; run 'gemello type reread " + t.Name + "', and then 'gemello pipeline repair'"
 		}
 		if !retyped || !r.erases(row) {
 			return ""

@@ -1,9 +1,11 @@
 package leader
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -139,15 +141,36 @@ func (s *Service) Describe(ctx context.Context, list []pipelineapi.Pipeline) {
 		return
 	}
 	a := s.attempt(ctx, call{Op: opStatus}, describeTimeout)
+	writers, _ := s.o.Pipelines.Repairables() // the caller has just read the same definitions
 	for i := range list {
 		p := &list[i]
+		p.Remarks = append(s.writerRemarks(p, writers, a.Statuses), p.Remarks...)
 		p.Repairs = a.Statuses[p.Name]
 		if a.Failure != "" && p.Repair != "" {
 			p.Repairs = &pipelineapi.RepairStatus{Problem: a.Failure}
 		}
 		if p.Repairs != nil {
-			// A list shows only the first remark, which must not be a mere note.
-			p.Remarks = append(schedule.Remarks(p.Repairs, s.now()), p.Remarks...)
+			remarks, _ := schedule.Remarks(p.Repairs, s.now())
+			p.Remarks = slices.Concat(remarks, p.Remarks) // a list shows only the first remark, which must not be a mere note
 		}
 	}
+}
+
+// writerRemarks names the pipelines further up a reader's chain that could not repair some windows.
+func (s *Service) writerRemarks(reader *pipelineapi.Pipeline, writers []streams.Repairable, statuses map[string]*pipelineapi.RepairStatus) (remarks []string) {
+	seen := map[string]bool{reader.Name: true}
+	for topics := append([]string{reader.Source}, reader.Sources...); len(topics) > 0; topics = topics[1:] {
+		for i := range writers {
+			w := &writers[i]
+			if seen[w.Name] || !slices.Contains(w.Results, topics[0]) {
+				continue
+			}
+			seen[w.Name], topics = true, append(topics, w.Sources...)
+			if _, kept := schedule.Remarks(cmp.Or(statuses[w.Name], &pipelineapi.RepairStatus{}), s.now()); len(kept) > 0 {
+				remarks = append(remarks, fmt.Sprintf("rows may be wrong or missing, because the pipeline %q, which writes topic %s, "+
+					"could not repair some windows; see the warnings of that pipeline", w.Name, topics[0]))
+			}
+		}
+	}
+	return remarks
 }

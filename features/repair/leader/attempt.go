@@ -52,6 +52,11 @@ func (a *attempt) run(ctx context.Context) error {
 		tooLarge := errors.Is(err, recompute.ErrTooLarge)
 		switch {
 		case err == nil:
+			var outdated []schedule.Range
+			for _, k := range outcome.Outdated {
+				outdated = append(outdated, schedule.Range{Device: k.Device, First: k.FirstEnd, Last: k.LastEnd})
+			}
+			w.ledger.NoteOutdated(a.plan, a.piece, outdated, recompute.NeedsReread)
 			return a.finish(outcome)
 		case (tooLarge || errors.Is(err, errSlow)) && w.ledger.Split(a.plan, a.piece):
 			return nil

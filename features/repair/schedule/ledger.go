@@ -39,6 +39,8 @@ type Ledger struct {
 	Reach   windows.Tick `json:"reach"`
 	Pending Set          `json:"pending,omitempty"`
 	Round   Set          `json:"round,omitempty"`
+	// Outdated has the windows whose newest repair has met readings that need a reread.
+	Outdated Set `json:"outdated,omitempty"`
 
 	Requests []*Request `json:"requests,omitempty"`
 	// Rest has the windows that were still open when their requests were done. It has no ID and no state.

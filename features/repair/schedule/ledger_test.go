@@ -245,7 +245,7 @@ func TestPendingWorkFollowsEdits(t *testing.T) {
 		"the last requested repair has failed: the query has an actor",
 		"could not repair windows that end between 1970-01-03T00:00:00Z and 1970-01-04T00:00:00Z, because the query has an actor",
 	}
-	if got := Remarks(l.Status(year, "", present), present); !slices.Equal(got, want) {
+	if got, _ := Remarks(l.Status(year, "", present), present); !slices.Equal(got, want) {
 		t.Errorf("the remarks are %q", got)
 	}
 }
@@ -302,7 +302,8 @@ func TestFindingsLastForAWeekOrUntilAnEdit(t *testing.T) {
 		l.NoteRemarks(Piece{Request: r}, remark.Tally{Counts: []remark.Count{{Kind: remark.NoTime, N: n}}}, present)
 	}
 	status := l.Status(year, "", present)
-	for want, got := range map[string][]string{"at least 5 drops": Remarks(status, present), "at least 5 records had no": status.Requests[0].Warnings} {
+	remarks, _ := Remarks(status, present)
+	for want, got := range map[string][]string{"at least 5 drops": remarks, "at least 5 records had no": status.Requests[0].Warnings} {
 		if len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -332,5 +333,27 @@ func TestARequestCoversTheTimeSinceThePreviousEnd(t *testing.T) {
 		if r := request(t, ledgerWith(), "r", day+slack, 2*day); r.Slack != slack {
 			t.Errorf("the slack is %d, want %d", r.Slack, slack)
 		}
+	}
+}
+
+func TestAReportAsksForARereadUntilAllItsWindowsAreRepaired(t *testing.T) {
+	l := ledgerWith()
+	l.NoteOutdated(hourly, Piece{First: hour, Last: day}, []Range{{"a", hour, 3 * hour}, {"b", hour, hour}}, "reread")
+	l.Report(hour, 3*hour, "reread the type", present)
+	l.Report(hour, hour, "a gap", present)
+	for _, p := range []Piece{
+		{First: hour, Last: day, DryRun: true},
+		{First: 2 * hour, Last: 2 * hour},
+		{First: 3 * hour, Last: day},
+		{First: hour, Last: day, Devices: []string{"b", "c"}},
+		{First: hour, Last: hour, Devices: []string{"a"}},
+	} {
+		if len(l.Result.Kept) != 2 {
+			t.Fatalf("before %+v, the reports are %v", p, l.Result.Kept)
+		}
+		l.NoteOutdated(hourly, p, nil, "reread")
+	}
+	if kept := l.Result.Kept; len(kept) != 1 || kept[0].Reason != "a gap" || len(l.Outdated) > 0 {
+		t.Errorf("the reports are %v, and %v are outdated", kept, l.Outdated)
 	}
 }

@@ -109,6 +109,27 @@ func (l *Ledger) replaceReports(r *Request) {
 	})
 }
 
+// NoteOutdated records which windows of a computed piece wait for a reread. It removes each report
+// that begins with the given reason and has no such window left.
+func (l *Ledger) NoteOutdated(plan Plan, p Piece, outdated []Range, reason string) {
+	if p.DryRun {
+		return
+	}
+	before, rest := l.Outdated.cut(plan, p.First-1, p.Devices)
+	_, rest = rest.cut(plan, p.Last, p.Devices)
+	l.Outdated = rest.with(plan, slices.Concat(before, outdated)...)
+	mended := func(k pipelineapi.KeptRows) bool {
+		overlaps := func(r Range) bool { return r.First <= windows.TickOf(k.To) && r.Last >= windows.TickOf(k.From) }
+		return strings.HasPrefix(k.Reason, reason) && !slices.ContainsFunc(l.Outdated, overlaps)
+	}
+	l.Result.Kept = slices.DeleteFunc(slices.Clone(l.Result.Kept), mended)
+	for _, r := range l.Requests {
+		if !r.DryRun {
+			r.Kept = slices.DeleteFunc(slices.Clone(r.Kept), mended)
+		}
+	}
+}
+
 // Status describes the ledger. Later changes of the ledger do not affect the result.
 func (l *Ledger) Status(closed windows.Tick, problem string, now time.Time) *pipelineapi.RepairStatus {
 	s := &pipelineapi.RepairStatus{Due: len(l.Round), Problem: problem, Repairs: l.Repairs, Newest: l.Newest, RepairResult: l.Result}
@@ -144,15 +165,15 @@ func (l *Ledger) Status(closed windows.Tick, problem string, now time.Time) *pip
 }
 
 // Remarks returns the warnings that follow from a status. They include the outcome of the newest request,
-// because nobody may have waited for that request.
-func Remarks(s *pipelineapi.RepairStatus, now time.Time) (remarks []string) {
+// because nobody may have waited for that request. The second result has the reports among the warnings.
+func Remarks(s *pipelineapi.RepairStatus, now time.Time) (remarks []string, kept []pipelineapi.KeptRows) {
 	if s.Problem != "" {
 		remarks = append(remarks, "repairs are delayed: "+s.Problem)
 	}
 	if len(s.Devices) > 0 {
 		remarks = append(remarks, "late readings of "+strings.Join(s.Devices, ", ")+" keep causing repairs; check the clock of each device, or raise delay")
 	}
-	kept := s.Kept
+	kept = s.Kept
 	for _, r := range slices.Backward(s.Requests) {
 		if r.DryRun || now.Sub(r.Created) > reportLife {
 			continue
@@ -168,5 +189,5 @@ func Remarks(s *pipelineapi.RepairStatus, now time.Time) (remarks []string) {
 	for _, k := range kept {
 		remarks = append(remarks, k.Text())
 	}
-	return append(remarks, s.Warnings...)
+	return append(remarks, s.Warnings...), kept
 }

@@ -2,6 +2,7 @@ package recompute
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -219,6 +220,11 @@ func (r *repair) reportUnmet() {
 		for _, o := range out.obstacles.all {
 			if o.kind == missingInput {
 				r.keep(&o, o.ends, 0)
+			}
+		}
+		for _, o := range slices.Concat(slices.Collect(maps.Values(out.obstacles.byDevice))...) {
+			if strings.HasPrefix(o.reason, NeedsReread) {
+				r.outcome.Outdated = append(r.outcome.Outdated, Kept{Device: o.device, FirstEnd: o.ends.First, LastEnd: o.ends.Last})
 			}
 		}
 	}

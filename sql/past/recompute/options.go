@@ -47,6 +47,9 @@ type Options struct {
 	Writers map[uint32]bool
 }
 
+// NeedsReread begins the reason for kept rows that a reread can correct.
+const NeedsReread = "older readings lack a field that the query reads"
+
 // ErrTooLarge is wrapped by the error of a piece that needs too much memory or disk. A piece with fewer
 // windows or devices may succeed.
 var ErrTooLarge = errors.New("the piece of the repair is too large")
@@ -74,7 +77,8 @@ type Change struct {
 type Outcome struct {
 	Added, Changed, Withdrawn, Unchanged int64
 	// Kept has one entry for each reason why rows were not repaired.
-	Kept []Kept
+	Kept     []Kept
+	Outdated []Kept // the windows of each device that wait for a reread
 	// LastEnd is [Piece.LastEnd], or later if the piece has grown. A request continues after it.
 	LastEnd windows.Tick
 	// Records is how many records of the sources were read.
