@@ -123,6 +123,18 @@ func (d *Driver) bind(ctx context.Context, module string, def *pipeline.Definiti
 	return nil
 }
 
+// inheritedState returns a warning if an actor's state would end with its device on the hub, or "".
+func inheritedState(def *pipeline.Definition) string {
+	queries, _ := core.Compile(def, true) // bind has reported the error
+	for _, q := range sql.Actors(queries) {
+		if a := q.Operator.(*sql.Actor); a.Device >= 0 && !strings.Contains(strings.ToLower(strings.Join(a.Keys, ",")), "generation") {
+			return "on a gateway, the " + a.Name() + " gives the state of a deleted device to a new device with the same ID; " +
+				"to prevent that, add IoTHub.ConnectionDeviceGenerationId to PARTITION BY, which starts all keys without state"
+		}
+	}
+	return ""
+}
+
 // hasName reports whether a map has a name in any case, which is how SQL compares names.
 func hasName(names map[string]string, name string) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(names)), func(n string) bool { return strings.EqualFold(n, name) })

@@ -134,6 +134,7 @@ func (d *Driver) Start(ctx context.Context, spec driver.Spec) (driver.Instance, 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	i := d.launch(spec, outputs, d.instances[module])
+	i.warning = inheritedState(&def)
 	d.instances[module] = i
 	return i, nil
 }

@@ -17,6 +17,7 @@ import (
 type instance struct {
 	d                   *Driver
 	module, fingerprint string
+	warning             string
 	end                 context.CancelCauseFunc
 	ended               chan struct{}
 	exit                driver.Exit // set before ended is closed
@@ -82,6 +83,9 @@ func (i *instance) watch(ctx context.Context) error {
 	}
 	return nil
 }
+
+// Warning implements driver.Warner.
+func (i *instance) Warning() string { return i.warning }
 
 // Wait implements driver.Instance.
 func (i *instance) Wait(ctx context.Context) (driver.Exit, error) {
