@@ -198,11 +198,14 @@ func (p *Plan) hideValues(s *Step) {
 
 // Apply makes the steps in their order, and calls done after each. It stops at the first failure.
 func (p *Plan) Apply(ctx context.Context, done func(*Step)) error {
-	for _, s := range p.Steps {
+	for i, s := range p.Steps {
 		if s.Result != resource.Unchanged || p.adopts(s) {
 			effect, err := p.call(ctx, s, false)
 			if err != nil {
 				return fmt.Errorf("stopped at the %s: %w; any earlier changes stay, and the next gemello apply continues here", s.Title(), err)
+			}
+			for _, later := range p.Steps[i+1:] {
+				effect.Warnings = slices.DeleteFunc(effect.Warnings, later.outdates)
 			}
 			effect.Breaks = s.Breaks
 			if len(s.Losses) > len(effect.Losses) { // the plan knows what the other steps add
@@ -214,6 +217,11 @@ func (p *Plan) Apply(ctx context.Context, done func(*Step)) error {
 		done(s)
 	}
 	return nil
+}
+
+// outdates reports whether a writer's warning is about a reader that the step changes. The step repeats a warning that still holds.
+func (s *Step) outdates(warning string) bool {
+	return s.Kind == resource.Pipeline && s.Result != resource.Unchanged && strings.Contains(warning, fmt.Sprintf(": for the reader %q: ", s.Name))
 }
 
 // adopts reports whether an unchanged resource needs a call, which makes the folder its origin.

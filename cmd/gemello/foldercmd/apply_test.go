@@ -247,3 +247,21 @@ func TestTheDefaultOfAnExternalLogIsALossOnlyIfItIsShorter(t *testing.T) {
 	h.want(0, "topic", "set", "daily", "--retention", "400d")
 	wantParts(t, h.want(1, "apply", dir), "older than its default retention")
 }
+
+func TestApplyWarnsOfAReaderOnlyIfItStillLacksRepair(t *testing.T) {
+	slow(t)
+	h := startHub(t)
+	const query = "\nquery: SELECT System.Timestamp() AS t, SUM(n) AS n INTO %s FROM %s TIMESTAMP BY t GROUP BY TumblingWindow(%s, 1)"
+	for _, c := range []struct {
+		writer, reader string
+		warnings       int
+	}{{"", "", 0}, {"repair: 1d", "", 1}, {"repair: 2d", "early: 1h", 1}, {"repair: 3d", "repair: 3d", 0}} {
+		out := h.want(0, "apply", write(t, map[string]string{
+			"pipelines/hourly.yaml": c.writer + fmt.Sprintf(query, "hourly", "devices", "hour"),
+			"pipelines/daily.yaml":  c.reader + fmt.Sprintf(query, "daily", "hourly", "day"),
+		}))
+		if strings.Count(out, "a reader without the setting repair") != c.warnings {
+			t.Errorf("%+v:\n%s", c, out)
+		}
+	}
+}
