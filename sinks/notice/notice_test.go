@@ -1,6 +1,7 @@
 package notice
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/gemello/gemello/device/alarm"
@@ -29,5 +30,14 @@ func TestTheSubjectNamesTheWorstAlarmThatWaitsForAPerson(t *testing.T) {
 		if got := n.Subject(); got != c.want {
 			t.Errorf("the subject is %q, want %q", got, c.want)
 		}
+	}
+}
+
+func TestFractionsAreRoundedForPeople(t *testing.T) {
+	t.Parallel()
+	values := `{"a":2.2000000000000006,"b":9007199254740993,"c":"2.2000000000000006","d":-0.00001,"e":1e999}`
+	want := `a = 2.2, b = 9007199254740993, c = "2.2000000000000006", d = -0.00001, e = 1e999`
+	if got := strings.Join(new(Details).valuesOf(&Event{}, []byte(values)), ", "); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

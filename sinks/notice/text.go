@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -305,7 +307,7 @@ func (d *Details) valuesOf(e *Event, object []byte) (lines []string) {
 		var b strings.Builder
 		encoder := json.NewEncoder(&b)
 		encoder.SetEscapeHTML(false)
-		if decoder.Decode(&value) == nil && encoder.Encode(value) == nil {
+		if decoder.Decode(&value) == nil && encoder.Encode(rounded(value)) == nil {
 			line := clip(name, maxName) + " = " + clip(strings.TrimSpace(b.String()), maxValue)
 			if unit := d.deviceOf(e).Units[strings.ToLower(name)]; unit != "" && value != nil {
 				line += " " + clip(unit, maxName)
@@ -316,6 +318,15 @@ func (d *Details) valuesOf(e *Event, object []byte) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// rounded limits a fraction to 15 significant digits, which hides the errors of binary arithmetic.
+func rounded(value any) any {
+	number, _ := value.(json.Number)
+	if f, err := number.Float64(); err == nil && f != math.Trunc(f) {
+		value, _ = strconv.ParseFloat(strconv.FormatFloat(f, 'g', 15, 64), 64)
+	}
+	return value
 }
 
 // clip returns text as one line of about limit bytes at most, with control characters spelled out.
