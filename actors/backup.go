@@ -31,7 +31,7 @@ type BackupFile struct {
 // committed at one position, which is at or above the end of the device log when
 // Backup was called, so that all that was acknowledged by then is contained; and
 // the settings of the hub and its topics, the topics that features own, the positions of
-// pipelines, and the state of actors. files go along.
+// pipelines, former twins, and the state of actors. files go along.
 // withKey is noted in the header; the whole is sealed
 // under the hub's key.
 func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, withKey bool, hubKey []byte) (backup.Summary, error) {
@@ -51,6 +51,10 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 	header.WithKey = withKey
 	for _, e := range owned {
 		header.Announce(e.Kind)
+	}
+	twinPaths := n.TwinPaths()
+	if len(twinPaths) > 0 {
+		header.Announce(backup.KindTopic)
 	}
 	values := n.settings.Snapshot()
 	var hub struct {
@@ -100,6 +104,9 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, files []BackupFile, with
 		if err := out.Add(&owned[i]); err != nil {
 			return backup.Summary{}, err
 		}
+	}
+	if err := n.backupFormerTwins(ctx, out, twinPaths); err != nil {
+		return backup.Summary{}, err
 	}
 	if err := states.Write(ctx, out.Add); err != nil {
 		return backup.Summary{}, err

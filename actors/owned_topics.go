@@ -99,6 +99,9 @@ func (p *RestorePlan) OwnedTopics() (names []string) {
 		own := eventlog.NamesOf(p.verified.Header.Hub)
 		names = append(names, own.Shuffles[:]...)
 	}
+	if p.formerTwins {
+		names = append(names, eventlog.NamesOf(p.verified.Header.Hub).TwinHistory)
+	}
 	return append(names, p.actors.Reserved()...)
 }
 

@@ -145,6 +145,9 @@ func (r *restore) begin(ctx context.Context) (err error) {
 	for _, t := range r.o.Plan.filled {
 		specs = append(specs, t.TopicSpec)
 	}
+	if r.o.Plan.formerTwins {
+		specs = append(specs, eventlog.TwinHistoryTopic(r.header.Hub, r.o.Plan.Partitions, r.o.Topics))
+	}
 	if r.o.Begin == nil {
 		if err := r.beginBesideNodes(ctx, specs); err != nil {
 			return err
@@ -193,6 +196,10 @@ func (r *restore) beginBesideNodes(ctx context.Context, specs []eventlog.TopicSp
 }
 
 func (r *restore) entry(ctx context.Context, e *backup.Entry) error {
+	if key, ok := r.o.Plan.formerTwinKey(e); ok {
+		r.add(r.topics.TwinHistory, eventlog.Partition([]byte(device.ParseKey(key).Device), r.o.Plan.Partitions), key, e.Value)
+		return r.commitFullBatch(ctx)
+	}
 	switch e.Kind {
 	case backup.KindState:
 		return r.state(ctx, e)

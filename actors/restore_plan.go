@@ -50,6 +50,7 @@ type RestorePlan struct {
 	actors      *actorbackup.Plan
 	owned       []OwnedTopic
 	filled      []*OwnedTopic        // those of owned whose records the backup has
+	formerTwins bool                 // the backup has records for the twin history
 	repartition *devices.Repartition // nil if the partition count stays
 }
 
@@ -129,6 +130,10 @@ func (p *RestorePlan) check(e *backup.Entry) error {
 	}
 	if e.Kind == backup.KindSetting || e.Kind == backup.KindFile || e.Kind == backup.KindActor {
 		return p.actors.Check(e)
+	}
+	if _, ok := p.formerTwinKey(e); ok {
+		p.formerTwins = true
+		return nil
 	}
 	if e.Kind != backup.KindState {
 		t, _, err := p.topicOf(e)

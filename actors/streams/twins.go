@@ -61,6 +61,18 @@ func (rn *Runner) PipelinesNeedTwins() bool {
 	return rn.needsTwins(defs)
 }
 
+// TwinPaths returns the paths of the twin columns of all stored pipelines.
+func (rn *Runner) TwinPaths() (paths [][]string) {
+	defs, _, _ := rn.Settings.Pipelines() // Reconcile reports the error
+	for i := range defs {
+		t, _ := rn.topicsOf(&defs[i]) // a pipeline that does not compile has no queries
+		for _, leaf := range sql.Leaves(t.plans[0]) {
+			paths = append(paths, sql.NewScanner(leaf).TwinPaths()...)
+		}
+	}
+	return paths
+}
+
 // enriches reports whether queries see message enrichments. A node with the previous build could not
 // read the checkpoints of cores that do.
 func (rn *Runner) enriches() bool {

@@ -52,7 +52,8 @@ type epochs struct {
 	partition int32
 	head      head
 	list      []*epoch
-	began     int64 // when the hub first wrote the history; 0 if that is not known
+	former    map[string][]former // by device.Ref.Key, oldest first
+	began     int64               // when the hub first wrote the history; 0 if that is not known
 }
 
 // paceRecords is how many records of the history take about a millisecond.
@@ -71,12 +72,12 @@ func (v *Versions) epochAt(ctx context.Context, all *epochs, m moment) (*epoch, 
 	if err != nil && !errors.Is(err, eventlog.ErrNoTopic) {
 		return nil, err
 	}
-	last, next, err := h.bisect(ctx, within, func(r *entry) bool { return r.Seq > all.head.Seq || r.point()[m.axis] > m.at })
+	last, next, err := h.bisect(ctx, within, func(r *entry) bool { return r.Seq > all.head.Seq || (r.Seq > 0 && r.point()[m.axis] > m.at) })
 	if err != nil {
 		return nil, err
 	}
 	e := &epoch{from: point{math.MinInt64, math.MinInt64}, to: point{math.MaxInt64, math.MaxInt64}}
-	if last != nil {
+	if last != nil && last.Kind != twinhistory.KindFormer {
 		// The clocks of successive writers can differ, so a time can lead to an epoch that does not contain it.
 		if i := slices.IndexFunc(all.list, func(e *epoch) bool { return e.base == last.Base }); i >= 0 {
 			return all.list[i], nil
@@ -88,7 +89,7 @@ func (v *Versions) epochAt(ctx context.Context, all *epochs, m moment) (*epoch, 
 	}
 	if next != nil && next.Seq <= all.head.Seq {
 		e.to = next.point()
-		// A restored log begins at a high offset, and has lost the earlier history.
+		// A restored log begins at a high offset, and has only former twins of the earlier history.
 		restored := next.Position >= device.RestoredFrom(time.Time{}, time.Time{}, 0)
 		if next.Seq == 1 && !restored {
 			all.began = e.to[byTime]
@@ -148,10 +149,16 @@ func (v *Versions) load(ctx context.Context, h *history, within eventlog.Range, 
 	return next, err
 }
 
+// wants reports whether a key belongs to one of the repair's devices.
+func (v *Versions) wants(key []byte) bool {
+	id, _, _ := bytes.Cut(key, []byte{0})
+	_, found := slices.BinarySearch(v.o.Devices, string(id))
+	return found || v.o.Devices == nil
+}
+
 // add appends the twin of a record to the versions of its key, unless the query cannot see the change.
 func (v *Versions) add(versions map[string][]version, r *entry, from point) error {
-	id, _, _ := bytes.Cut(r.key, []byte{0})
-	if _, wanted := slices.BinarySearch(v.o.Devices, string(id)); !wanted && v.o.Devices != nil {
+	if !v.wants(r.key) {
 		return nil
 	}
 	twin, written, err := v.shared(r.Twin)

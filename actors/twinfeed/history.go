@@ -94,6 +94,28 @@ func (h *history) read(ctx context.Context, c *eventlog.Cursor, end int64) (*ent
 	return &entry{record, r.Key, r.Offset, r.Timestamp}, nil
 }
 
+// each visits the committed records. A missing topic has none.
+func (h *history) each(ctx context.Context, visit func(*entry) error) error {
+	within, err := h.bounds(ctx)
+	if errors.Is(err, eventlog.ErrNoTopic) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	c := h.log.NewCursor(h.topic, h.partition, within.Start)
+	defer c.Close()
+	for {
+		e, err := h.read(ctx, c, within.Stable)
+		if e == nil {
+			return err
+		}
+		if err := visit(e); err != nil {
+			return err
+		}
+		c.MoveTo(e.offset + 1)
+	}
+}
+
 // bisect returns the last record for which a condition is false, and the first for which it is true.
 // Either may be nil. The condition must not become false again for later records.
 func (h *history) bisect(ctx context.Context, within eventlog.Range, reached func(*entry) bool) (before, first *entry, err error) {
@@ -123,7 +145,7 @@ func (h *history) baseOf(ctx context.Context, offset int64) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	last, _, err := h.bisect(ctx, within, func(e *entry) bool { return e.Position > offset })
+	last, _, err := h.bisect(ctx, within, func(e *entry) bool { return e.Seq > 0 && e.Position > offset })
 	if last == nil {
 		return within.Start, err
 	}

@@ -1,7 +1,6 @@
 package twinfeed
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -106,6 +105,12 @@ func (v *Versions) TwinAt(ctx context.Context, r stored.TwinRequest) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
+	if r.Late || r.Imported != 0 {
+		// Columns that were never written do not prove that the sender existed at the event time.
+		if f, _ := formerAt(all.former[r.Sender.Key()], point{noOffset, r.EventTime}); f != nil && f.written > 0 {
+			return f.twin, nil
+		}
+	}
 	twin, err := v.recorded(ctx, all, r, arrival)
 	if errors.Is(err, stored.ErrTwinUnknown) {
 		return v.unchanged(ctx, all, r)
@@ -113,16 +118,24 @@ func (v *Versions) TwinAt(ctx context.Context, r stored.TwinRequest) ([]byte, er
 	return twin, err
 }
 
-// unchanged returns the twin of the first snapshot after a reading, if the query's columns were last written before
-// that reading. Twins carry those times, so they outlive the history, which expires and is in no backup.
+// unchanged returns a [former] twin or the twin of the first snapshot after a reading, if the query's columns were
+// last written before that reading.
 func (v *Versions) unchanged(ctx context.Context, all *epochs, r stored.TwinRequest) ([]byte, error) {
 	created, err := v.creationOf(ctx, r.Sender)
 	if err != nil {
 		return nil, err
 	}
-	at := cmp.Or(r.Imported, r.Arrived)
+	at, offset := r.Arrived, r.Offset
+	if r.Imported != 0 {
+		at, offset = r.Imported, noOffset
+	}
 	if (r.Late || r.Imported != 0) && r.EventTime >= created {
-		at = r.EventTime
+		at, offset = r.EventTime, noOffset
+	}
+	existed := at >= created && (created > 0 || offset != noOffset)
+	f, sees := formerAt(all.former[r.Sender.Key()], point{offset, at})
+	if f != nil && (f.written > 0 || existed) {
+		return f.twin, nil
 	}
 	for next := at; at >= created; {
 		e, err := v.epochAt(ctx, all, moment{axis: byTime, at: next})
@@ -130,7 +143,7 @@ func (v *Versions) unchanged(ctx context.Context, all *epochs, r stored.TwinRequ
 			return nil, err
 		}
 		isLater := e.versions != nil && e.from[byTime] >= at
-		if list := e.versions[r.Sender.Key()]; isLater && len(list) > 0 && list[0].written < at {
+		if list := e.versions[r.Sender.Key()]; isLater && len(list) > 0 && list[0].written <= sees {
 			return list[0].twin, nil
 		}
 		if isLater || e.to[byTime] <= next || e.to[byTime] == math.MaxInt64 {
@@ -176,6 +189,10 @@ func (v *Versions) epochsOf(ctx context.Context, p int32, arrival moment) (*epoc
 	}
 	if all == nil || arrival.at < h.offset {
 		all = &epochs{partition: p, head: h}
+		all.former, err = v.loadFormer(ctx, p)
+		if err != nil {
+			return nil, err
+		}
 		v.loaded[p] = all
 	}
 	return all, nil

@@ -18,6 +18,7 @@ const (
 	KindComplete    Kind = 4 // the open snapshot is complete
 	KindVersion     Kind = 5 // a twin has changed
 	KindEnrichments Kind = 6 // the enrichments have changed
+	KindFormer      Kind = 7 // a twin from before a restore; its Seq and Base are 0
 )
 
 // Record is the value of a record of the history topic. The key of a copy or a version is the
@@ -39,6 +40,8 @@ type Record struct {
 	Enrichments []Enrichment
 	// Ended, in the start of a run, is the first offset that the previous run does not cover.
 	Ended int64
+	// Until is when a former twin was replaced, in Unix milliseconds. Its Position is that of the replacement.
+	Until int64
 }
 
 const formatVersion = 1
@@ -55,6 +58,9 @@ func (r *Record) Append(dst []byte) []byte {
 	if r.Kind == KindStart {
 		dst = binary.AppendUvarint(dst, uint64(r.Ended))
 	}
+	if r.Kind == KindFormer {
+		dst = binary.AppendUvarint(dst, uint64(r.Until))
+	}
 	for _, e := range r.Enrichments {
 		dst = append(binary.AppendUvarint(dst, uint64(len(e.Key))), e.Key...)
 		dst = append(binary.AppendUvarint(dst, uint64(len(e.Value))), e.Value...)
@@ -64,7 +70,7 @@ func (r *Record) Append(dst []byte) []byte {
 
 // Decode reads a record. Its Twin refers to b. The error wraps partition.ErrCorrupt.
 func Decode(b []byte) (Record, error) {
-	if len(b) < 2 || b[0] != formatVersion || Kind(b[1]) < KindStart || Kind(b[1]) > KindEnrichments {
+	if len(b) < 2 || b[0] != formatVersion || Kind(b[1]) < KindStart || Kind(b[1]) > KindFormer {
 		return Record{}, fmt.Errorf("a record of the twin history has an unknown version or kind; upgrade this node%.0w", partition.ErrCorrupt)
 	}
 	d := decoder{rest: b[2:]}
@@ -72,7 +78,10 @@ func Decode(b []byte) (Record, error) {
 	if r.Kind == KindStart {
 		r.Ended = int64(d.number())
 	}
-	if r.Kind == KindCopy || r.Kind == KindVersion {
+	if r.Kind == KindFormer {
+		r.Until = int64(d.number())
+	}
+	if r.Kind == KindCopy || r.Kind == KindVersion || r.Kind == KindFormer {
 		r.Twin, d.rest = d.rest, nil
 	}
 	for len(d.rest) > 0 {

@@ -35,6 +35,10 @@ func TestPageExamplesAreWhatTheCodeWrites(t *testing.T) {
 	if got, err := Decode(examples[0]); err != nil || !reflect.DeepEqual(got, r) || !bytes.Equal(r.Append(nil), examples[0]) {
 		t.Errorf("the record decodes to %+v, %v, and encodes to %x", got, err, r.Append(nil))
 	}
+	r = Record{Kind: KindFormer, Position: 1000, Until: 900, Twin: []byte{1, 2, 3}}
+	if got, err := Decode(examples[2]); err != nil || !reflect.DeepEqual(got, r) || !bytes.Equal(r.Append(nil), examples[2]) {
+		t.Errorf("the former twin decodes to %+v, %v, and encodes to %x", got, err, r.Append(nil))
+	}
 	s := State{Seq: 9, Start: 1, Base: 1, Settings: 5, SnapshotBytes: 100, VersionBytes: 40}
 	if got, err := DecodeState(examples[1]); err != nil || got != s || !bytes.Equal(s.Encode(), examples[1]) {
 		t.Errorf("the state decodes to %+v, %v, and encodes to %x", got, err, s.Encode())

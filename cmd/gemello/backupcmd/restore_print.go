@@ -85,7 +85,7 @@ func notRestored(h *backup.Header, plan *actors.RestorePlan) []string {
 		"open windows of pipelines, unless their source topics remain on the same Kafka cluster",
 		"late messages and dead letters",
 		"the records of result topics and your own topics, unless they remain on the same Kafka cluster",
-		"twin history, the audit trail, console sessions, and import and export jobs",
+		"each device's list of twin changes, the audit trail, console sessions, and import and export jobs",
 		"offsets of Kafka consumer groups and sinks, unless they remain on the same Kafka cluster",
 		"the files of the history; keep history.location, or copy the folder history from the old data directory",
 		"uploaded files, firmware images, Event Hubs checkpoints and the files of sinks; copy files.dir and archive.dir",

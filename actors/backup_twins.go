@@ -1,0 +1,35 @@
+package actors
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/gemello/gemello/persistence/backup"
+	"github.com/gemello/gemello/persistence/eventlog"
+)
+
+// backupFormerTwins writes what repairs need of the twin history to find the values at some paths.
+func (n *Node) backupFormerTwins(ctx context.Context, out *backup.Writer, paths [][]string) error {
+	if len(paths) == 0 {
+		return nil
+	}
+	paths = append(paths, []string{"tags"}) // tags rarely change, and a corrected query may read others
+	for p := range n.options.Partitions {
+		err := n.twins.FormerTwins(ctx, p, paths, func(key, value []byte) error {
+			return out.Add(&backup.Entry{Kind: backup.KindTopic, Key: n.topics.TwinHistory + "/" + string(key), Value: value})
+		})
+		if err != nil {
+			return fmt.Errorf("cannot back up the twin history: %w", err)
+		}
+	}
+	return nil
+}
+
+// formerTwinKey returns the key of an entry that backupFormerTwins has made, and reports false for other entries.
+func (p *RestorePlan) formerTwinKey(e *backup.Entry) (string, bool) {
+	if e.Kind != backup.KindTopic {
+		return "", false
+	}
+	return strings.CutPrefix(e.Key, eventlog.HubTopic(p.verified.Header.Hub, eventlog.TopicTwinHistory)+"/")
+}
