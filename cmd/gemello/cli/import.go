@@ -90,7 +90,7 @@ func (im *FileImport) Run(args []string, send func(context.Context, *AdminClient
 		if err := cmp.Or(err, im.printTotal()); err != nil || im.Total.Failed == 0 {
 			return err
 		}
-		return fmt.Errorf("%s: %s failed to import", command, Plural(im.Total.Failed, im.noun))
+		return fmt.Errorf("%s: %d %ss failed to import", command, im.Total.Failed, im.noun)
 	})
 }
 
@@ -98,7 +98,7 @@ func (im *FileImport) printTotal() error {
 	if im.JSON {
 		return im.PrintJSON(&im.Total)
 	}
-	_, err := fmt.Fprintf(im.App.Stdout, "imported %s, %d unchanged, %d failed\n", Plural(im.Total.Imported, im.noun), im.Total.Unchanged, im.Total.Failed)
+	_, err := fmt.Fprintf(im.App.Stdout, "imported %d %ss, %d unchanged, %d failed\n", im.Total.Imported, im.noun, im.Total.Unchanged, im.Total.Failed)
 	return err
 }
 

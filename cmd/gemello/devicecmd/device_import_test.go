@@ -167,7 +167,7 @@ func TestImportLeavesNoEmptyFile(t *testing.T) {
 	t.Parallel()
 	n := cmdtest.StartNode(t, filepath.Join(t.TempDir(), "data"))
 	refused := filepath.Join(t.TempDir(), "refused")
-	for _, want := range []string{"imported 1 device, 0 unchanged", "imported 0 devices, 1 unchanged"} {
+	for _, want := range []string{"imported 1 devices, 0 unchanged", "imported 0 devices, 1 unchanged"} {
 		code, stdout, stderr := n.Run(t, `{"id":"d"}`, "device", "import", "--refused", refused)
 		if code != cli.ExitDone || !strings.HasPrefix(stdout, want) {
 			t.Errorf("code %d, %s, %s; want %s", code, stdout, stderr, want)

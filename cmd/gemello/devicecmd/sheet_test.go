@@ -59,7 +59,7 @@ func TestDevicesGetTagsFromFlagsAndSpreadsheets(t *testing.T) {
 			{"device_id\nbare\n", "bare", `{}`},
 			{"id,firmware,sim,tags.At.door\nf,1.10,8939104520000012345,TRUE\n", "f", `{"At":{"door":true},"firmware":"1.10","sim":"8939104520000012345"}`},
 		} {
-			imports(t, c.text, cli.ExitDone, "imported 1 device,")
+			imports(t, c.text, cli.ExitDone, "imported 1 devices")
 			imports(t, c.text, cli.ExitDone, "1 unchanged")
 			wantTags(t, c.id, c.tags)
 		}
@@ -81,8 +81,8 @@ func TestDevicesGetTagsFromFlagsAndSpreadsheets(t *testing.T) {
 			"id,site\n,a\n":          `line 2: "": the row has no device ID`,
 			"id\n8.67E+14\n":         "format the column as text",
 			"id\ntwice\n\ntwice\n":   `line 4: "twice": line 2 has the same device`,
-			"id,key\nx,short\nok,\n": "imported 1 device, 0 unchanged, 1 failed",
-			"id\nx/y z\nfine\n":      "imported 1 device, 0 unchanged, 1 failed",
+			"id,key\nx,short\nok,\n": "imported 1 devices, 0 unchanged, 1 failed",
+			"id\nx/y z\nfine\n":      "imported 1 devices, 0 unchanged, 1 failed",
 		} {
 			imports(t, text, cli.ExitFailed, want)
 		}
@@ -95,17 +95,17 @@ func TestDevicesGetTagsFromFlagsAndSpreadsheets(t *testing.T) {
 		before, file := key("old"), filepath.Join(t.TempDir(), "keys.csv")
 		const text = "id,site,floor,desired.rate\nold,rome,,5\nnew,rome,1,\n"
 		imports(t, text, cli.ExitFailed, `line 2: "old": the device exists with other values`)
-		imports(t, text, cli.ExitDone, "imported 1 device, 1 unchanged", "--update", "--keys", file)
+		imports(t, text, cli.ExitDone, "imported 1 devices, 1 unchanged", "--update", "--keys", file)
 		wantTags(t, "old", `{"floor":2,"owner":"lab","site":"rome"}`)
 		if got, err := os.ReadFile(file); string(got) != "deviceId,primaryKey\nold,"+before+"new,"+key("new") {
 			t.Errorf("the keys are %q (%v)", got, err)
 		}
 		file = filepath.Join(t.TempDir(), "resumed.csv")
-		imports(t, "id\nold\nabsent\nx/y z\nlast\n", cli.ExitDone, "imported 1 device, 0 unchanged", "--from-line", "5", "--keys", file)
+		imports(t, "id\nold\nabsent\nx/y z\nlast\n", cli.ExitDone, "imported 1 devices, 0 unchanged", "--from-line", "5", "--keys", file)
 		if got, err := os.ReadFile(file); string(got) != "deviceId,primaryKey\nold,"+before+"last,"+key("last") {
 			t.Errorf("the keys of a resumed import are %q (%v)", got, err)
 		}
-		imports(t, "id,Primary Key\nold,"+cmdtest.MovedKey, cli.ExitDone, "imported 1 device,", "--update")
+		imports(t, "id,Primary Key\nold,"+cmdtest.MovedKey, cli.ExitDone, "imported 1 devices", "--update")
 		n.Prints(t, cli.ExitDone, cmdtest.MovedKey, "connection-string", "--device", "old")
 		for _, want := range []string{`"status": "disabled"`, `"iotEdge": true`, `"rate": 5`} {
 			n.Prints(t, cli.ExitDone, want, "twin", "get", "old")

@@ -139,12 +139,12 @@ func TestProvisioningFromAShell(t *testing.T) {
   {"registrationId": "az 2", "attestation": {"type": "symmetricKey"}},
   {"registrationId": 3}
 ]`
-		other.Expect(t, cli.ExitFailed, list, "enrollment import --refused refused.txt", "imported 1 enrollment, 0 unchanged, 2 failed", `line 3: "az 2"`, "line 4:",
+		other.Expect(t, cli.ExitFailed, list, "enrollment import --refused refused.txt", "imported 1 enrollments, 0 unchanged, 2 failed", `line 3: "az 2"`, "line 4:",
 			"line 2 has no keys", `line 2 names the hub "h.azure-devices.net", which is not linked`)
 		if refused, err := os.ReadFile("refused.txt"); !strings.HasPrefix(string(refused), `{"line":3,"registrationId":"az 2"`) {
 			t.Errorf("refused.txt: %s (%v)", refused, err)
 		}
-		other.Expect(t, cli.ExitFailed, list, "enrollment import --update --hubs=", "imported 1 enrollment,", "!not linked")
+		other.Expect(t, cli.ExitFailed, list, "enrollment import --update --hubs=", "imported 1 enrollments", "!not linked")
 		other.Expect(t, cli.ExitDone, "", "enrollment show az-1", "allocation hashed", "!azure")
 
 		other.Expect(t, cli.ExitDone, "", "enrollment-group delete meters sensors", "deleted 2 enrollment groups")
