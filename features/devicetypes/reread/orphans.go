@@ -2,7 +2,6 @@ package reread
 
 import (
 	"context"
-	"errors"
 	"reflect"
 	"slices"
 
@@ -22,34 +21,24 @@ func (a *attempt) findOrphans(ctx context.Context) (found stale, err error) {
 	deleted := &sender{t: t, values: make([]windows.Value, len(t.Compiled.TwinPaths))}
 	f := history.Filter{To: t.Updated.Add(settleTime).UnixMilli(), Columns: history.AllColumns}
 	err = a.withSnapshot(ctx, f, func(snapshot *history.Snapshot, o past.Options) error {
-		visit := func(b *history.Batch) error {
-			for i := range b.Len {
-				row := b.Row(i)
-				if len(row.Readings) == 0 || row.ImportedAsReading() {
-					continue
-				}
-				if err := a.findSender(ctx, &row); err != nil {
-					return err
-				}
-				if a.from.generation != "" && snapshot.Imports.Recorded(&row) >= a.from.Since {
-					continue
-				}
-				if a.from.t != t {
-					deleted.ref, a.from = a.from.ref, deleted
-				}
-				if a.fieldsDiffer(&row) {
-					found.add(history.Period{From: row.Time, To: row.Time + 1}, a.from.ref.Device)
-				}
+		return eachRow(ctx, snapshot, o, func(row *history.Row) error {
+			if len(row.Readings) == 0 || row.ImportedAsReading() {
+				return nil
 			}
-			return o.Pace(ctx)
-		}
-		for _, part := range snapshot.Parts {
-			err := part.Scan(ctx, visit)
-			if _, damaged := errors.AsType[*history.FileError](err); err != nil && !damaged { // queries report damaged files
+			if err := a.findSender(ctx, row); err != nil {
 				return err
 			}
-		}
-		return nil
+			if a.from.generation != "" && snapshot.Imports.Recorded(row) >= a.from.Since {
+				return nil
+			}
+			if a.from.t != t {
+				deleted.ref, a.from = a.from.ref, deleted
+			}
+			if a.fieldsDiffer(row) {
+				found.add(history.Period{From: row.Time, To: row.Time + 1}, a.from.ref.Device)
+			}
+			return nil
+		})
 	})
 	return found, err
 }

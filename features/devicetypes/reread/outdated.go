@@ -3,7 +3,6 @@ package reread
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -40,34 +39,25 @@ func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter
 	}
 	defer snapshot.Close()
 	r, losses := s.newReader(types), map[string]history.Loss{}
-	visit := func(b *history.Batch) error {
-		for i := range b.Len {
-			row := b.Row(i)
-			if err := r.findSender(ctx, &row); err != nil {
-				return err
-			}
-			reason := r.whyOutdated(&row, reads)
-			if reason == "" {
-				continue
-			}
-			id := r.from.ref.Device
-			if len(losses) >= maxNamed {
-				id = ""
-			}
-			losses[id] = history.Loss{
-				Device: id, Arrived: losses[id].Arrived.Join(history.Period{From: row.Time, To: row.Time + 1}), Measured: losses[id].Measured.Join(timesOf(&row)),
-				Reason: history.LossReason(reason),
-			}
+	err = eachRow(ctx, snapshot, o, func(row *history.Row) error {
+		if err := r.findSender(ctx, row); err != nil {
+			return err
 		}
-		return o.Pace(ctx)
-	}
-	for _, part := range snapshot.Parts {
-		err := part.Scan(ctx, visit)
-		if _, damaged := errors.AsType[*history.FileError](err); err != nil && !damaged { // the repair reports damaged files
-			return nil, err
+		reason := r.whyOutdated(row, reads)
+		if reason == "" {
+			return nil
 		}
-	}
-	return slices.Collect(maps.Values(losses)), nil
+		id := r.from.ref.Device
+		if len(losses) >= maxNamed {
+			id = ""
+		}
+		losses[id] = history.Loss{
+			Device: id, Arrived: losses[id].Arrived.Join(history.Period{From: row.Time, To: row.Time + 1}), Measured: losses[id].Measured.Join(timesOf(row)),
+			Reason: history.LossReason(reason),
+		}
+		return nil
+	})
+	return slices.Collect(maps.Values(losses)), err
 }
 
 // whyOutdated says why the readings of a row lack a field that a query reads, or returns "" if they are usable.

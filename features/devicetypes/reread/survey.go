@@ -111,3 +111,25 @@ func (s *Service) Applied(ctx context.Context, name string, old *catalog.Entry) 
 	}
 	return s.Stale(name)
 }
+
+// eachRow visits the rows of a snapshot at the pace of a repair. It skips damaged files, which queries and
+// repairs report themselves.
+func eachRow(ctx context.Context, snapshot *history.Snapshot, o past.Options, visit func(*history.Row) error) error {
+	visitBatch := func(b *history.Batch) error {
+		var row history.Row
+		for i := range b.Len {
+			row = b.Row(i)
+			if err := visit(&row); err != nil {
+				return err
+			}
+		}
+		return o.Pace(ctx)
+	}
+	for _, part := range snapshot.Parts {
+		err := part.Scan(ctx, visitBatch)
+		if _, damaged := errors.AsType[*history.FileError](err); err != nil && !damaged {
+			return err
+		}
+	}
+	return nil
+}
