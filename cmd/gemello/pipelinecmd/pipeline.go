@@ -41,7 +41,7 @@ func newPipelineApplyCmd(a *cli.App) *cobra.Command {
 			"in a YAML file, which has the same format as the pipelines section of the configuration file.\n" +
 			"Without -f and --query, or with -f -, the command reads standard input.\n\n" +
 			"A new pipeline starts with new messages, unless --from is given. A changed query recomputes\n" +
-			"its open windows from the log, so that no row is missing or repeated. A new or changed query\n" +
+			"its open windows from the log, and warns if rows could be missing or repeated. A new or changed query\n" +
 			"follows the newest SQL rules. An unchanged query keeps its rules, unless --new-rules is given.\n\n" +
 			"Warnings go to standard error, for example when the query reads a field that no recent\n" +
 			"record has, or when time policies are set without TIMESTAMP BY.",
