@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -17,7 +15,7 @@ import (
 // compareWithFlink runs the same job on Flink with each of its state backends, and checks the counts. Like an
 // actor's state, the state in RocksDB can exceed the memory. The backend hashmap keeps all state in Java's heap.
 func (r *run) compareWithFlink(ctx context.Context, out io.Writer) error {
-	if _, err := r.script(ctx, "--build"); err != nil {
+	if _, _, err := bench.RunPeerScript(ctx, r.Flink, "--build"); err != nil {
 		return err
 	}
 	for _, backend := range []string{"rocksdb", "hashmap"} {
@@ -38,7 +36,7 @@ func (r *run) measureFlink(ctx context.Context, backend string, out io.Writer) e
 	if err := r.log.EnsureTopics(ctx, eventlog.TopicSpec{Name: topic, Partitions: partitions}); err != nil {
 		return err
 	}
-	printed, err := r.script(ctx, "counter", strings.Join(r.hub.Kafka, ","), r.In, topic, dir,
+	printed, _, err := bench.RunPeerScript(ctx, r.Flink, "counter", strings.Join(r.hub.Kafka, ","), r.In, topic, dir,
 		backend, fmt.Sprint(r.Records), fmt.Sprint(r.Renew), fmt.Sprint(r.Grace.Milliseconds()))
 	if err != nil {
 		return err
@@ -52,17 +50,4 @@ func (r *run) measureFlink(ctx context.Context, backend string, out io.Writer) e
 	}
 	bench.Report(out, fmt.Sprintf("FlinkKeyedFunction/keys=%d/renew=%t/state=%s", r.Keys, r.Renew, backend), int64(r.Records), nanoseconds/1e3, "cpu-s/M")
 	return nil
-}
-
-// script runs the peer's script, and returns its output.
-func (r *run) script(ctx context.Context, args ...string) (string, error) {
-	var problems strings.Builder
-	cmd := exec.CommandContext(ctx, r.Flink, args...)
-	cmd.Stderr = &problems
-	output, err := cmd.Output()
-	if err != nil {
-		causes := regexp.MustCompile(`\n\tat .*`).ReplaceAllString(problems.String(), "") // Java prints the cause after long stacks
-		return "", fmt.Errorf("%s %s failed: %w; its output begins with: %.2000s", r.Flink, args[0], err, string(output)+causes)
-	}
-	return strings.TrimSpace(string(output)), nil
 }

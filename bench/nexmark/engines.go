@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net/http"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"time"
@@ -116,13 +115,6 @@ func (r *run) flink(ctx context.Context, query int, out string) (time.Duration, 
 		return 0, err
 	}
 	defer os.RemoveAll(dir)
-	return r.script(ctx, fmt.Sprint("q", query), strings.Join(r.Seeds, ","), r.Topic, out, dir)
-}
-
-func (r *run) script(ctx context.Context, args ...string) (time.Duration, error) {
-	cmd := exec.CommandContext(ctx, r.Flink, args...)
-	if output, err := cmd.CombinedOutput(); err != nil {
-		return 0, fmt.Errorf("%s %s failed: %w; its output begins with: %.2000s", r.Flink, args[0], err, output)
-	}
-	return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), nil
+	_, cpu, err := bench.RunPeerScript(ctx, r.Flink, fmt.Sprint("q", query), strings.Join(r.Seeds, ","), r.Topic, out, dir)
+	return cpu, err
 }

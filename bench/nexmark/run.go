@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/bench"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
@@ -106,7 +107,7 @@ func (r *run) peer() (engine, string) {
 // prepare builds the peer, and writes the events unless their topic has them already.
 func (r *run) prepare(ctx context.Context) error {
 	if r.Flink != "" {
-		if _, err := r.script(ctx, "--build"); err != nil {
+		if _, _, err := bench.RunPeerScript(ctx, r.Flink, "--build"); err != nil {
 			return err
 		}
 	}
