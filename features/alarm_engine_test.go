@@ -133,3 +133,39 @@ func TestAClusterRunsAlarmsOnOneNodeAndAnswersOnAll(t *testing.T) {
 		t.Errorf("after the failover, the alarms are %+v", page.Alarms)
 	}
 }
+
+func TestAnAlarmEndsWhenTheLastDeviceLeavesItsKey(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs in make test-all")
+	}
+	c := historyConfig(t)
+	n := startEngineNode(t, c)
+	for id, site := range map[string]string{"a": "milan", "b": "Milan", "c": "turin", "gateway": "turin"} {
+		n.Device(id)
+		n.patchTwin(id, fmt.Sprintf(`{"tags":{"site":%q}}`, site))
+	}
+	n.Must("PUT", "/alarm-rules/hot", `{"when":"t > 30","key":"LOWER($twin.tags.site)","devices":"deviceId != 'gateway'"}`)
+	n.Must("PUT", "/alarm-rules/silent", `{"silent":"1s","key":"NULLIF(LOWER($twin.tags.site), 'turin')"}`)
+	for _, other := range []string{"deviceId", "t"} {
+		got := n.Must("PUT", "/alarm-rules/"+strings.ToLower(other), `{"when":"t > 40","key":"CONCAT($twin.tags.site, `+other+`)"}`)
+		if !strings.Contains(got, "stays active under its old key") {
+			t.Errorf("a key with %s gives %s", other, got)
+		}
+	}
+	n.Message("a", `{"t":31}`)
+	n.Message("b", `{"t":41}`)
+	n.Message("c", `{"t":31}`)
+	n.wantEvents("silent", "milan raised")
+	n.Stop()
+
+	n = startEngineNode(t, c)
+	n.patchTwin("a", `{"tags":{"site":"rome"}}`)
+	n.patchTwin("c", `{"tags":{"site":"rome"}}`)
+	events := []string{"milan raised", "turin raised", "turin cleared device-not-selected"}
+	n.wantEvents("hot", events...)
+	n.wantEvents("deviceid", "Milanb raised")
+	n.wantEvents("t", "Milan41 raised")
+	n.Want(http.StatusNoContent, "DELETE", "/devices/b"+wiretest.ServiceVersion, "", "If-Match", "*")
+	n.wantEvents("hot", append(events, "milan cleared device-not-selected")...)
+	n.wantEvents("silent", "milan raised", "milan cleared device-not-selected")
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/windows"
 )
 
 // ParseSelector parses a device query condition that can be decided from the twin history, which has
@@ -62,11 +63,12 @@ func (t *Table) appendSelection(dst []byte, key string, twin *device.Twin) []byt
 	}
 	dst = append(dst, '"')
 	var source query.Source
+	isModule := strings.Contains(key, "\x00") // its device decides, so any selector may select it
 	for _, q := range t.o.Selectors {
 		if source == nil {
 			source = query.TwinOf(key, twin)
 		}
-		if dst = append(dst, '0'); q.Match(source) {
+		if dst = append(dst, '0'); isModule || q.Match(source) {
 			dst[len(dst)-1] = '1'
 		}
 	}
@@ -80,6 +82,15 @@ func (t *Table) Selection(deviceID string) Selection {
 		return ""
 	}
 	return Selection(r.values[len(r.values)-1].Str())
+}
+
+// EachDistinct calls visit once for all twins that share their columns and selection. The table must be as for Selection.
+func (t *Table) EachDistinct(visit func([]windows.Value, Selection)) {
+	for _, r := range t.numbered {
+		if r != nil {
+			visit(r.values[:len(t.o.Paths)], Selection(r.values[len(r.values)-1].Str()))
+		}
+	}
 }
 
 // NeededBy reports whether an alarm rule needs the twin history: to read twins, to select devices, or

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/device/query"
+	"github.com/gemello/gemello/windows"
 )
 
 func TestSelectorsReadOnlyWhatTheHistoryHas(t *testing.T) {
@@ -64,5 +65,24 @@ func TestAFullTableStillSelectsDevices(t *testing.T) {
 	}
 	if s := table.Selection("unknown"); s.Exists() || s.Has(Everything) || s.Has(0) {
 		t.Errorf("an unknown device has the selection %q", s)
+	}
+}
+
+// A module is selected with its device, so the module's own tags must not rule it out.
+func TestAModuleCountsAsSelectedAmongTheDistinctTwins(t *testing.T) {
+	q, err := ParseSelector("tags.kind = 'pump'")
+	if err != nil {
+		t.Fatal(err)
+	}
+	twin := binaryTwin(t, `{"tags":{"kind":"valve"}}`)
+	for key, want := range map[string]bool{"d": false, "d\x00m": true} {
+		table, selected := New(Options{Selectors: []*query.Query{q}}), false
+		if err := table.Set([]byte(key), twin); err != nil {
+			t.Fatal(err)
+		}
+		table.EachDistinct(func(_ []windows.Value, s Selection) { selected = s.Has(0) })
+		if selected != want {
+			t.Errorf("the selection of %q is %v", key, selected)
+		}
 	}
 }

@@ -81,3 +81,18 @@ func TestAlarmsOutlastARestoreWithAnyPartitionCount(t *testing.T) {
 		n.Want("topic list", `(?m)^pages +1 .* alarms$`)
 	}
 }
+
+func TestARestoreKeepsTheAlarmOfASiteThatHasDevices(t *testing.T) {
+	t.Parallel()
+	n := cmdtest.StartAlarmNode(t, t.TempDir())
+	n.Must(t, "alarm", "apply", "hot", "--when", "temperature > 30", "--key", "$twin.tags.site")
+	for _, id := range []string{"milan", "turin"} {
+		n.Must(t, "device", "create", id, "--tags", `{"site":"`+id+`"}`)
+		n.Report(id, 31)
+	}
+	cmdtest.Poll(t, "both alarms", func() bool { return len(n.Alarms()) == 2 })
+	n.Node = n.Restored(t)
+	n.Request(t, []string{"--policy", "iothubowner"}, "PATCH", "/twins/turin", `{"tags":{"site":"rome"}}`)
+	cmdtest.Poll(t, "the end of an alarm", func() bool { return len(n.Alarms()) < 2 })
+	n.Want("alarm list", "milan")
+}

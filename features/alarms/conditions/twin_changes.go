@@ -2,7 +2,9 @@ package conditions
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/gemello/gemello/actors/partition"
 	"github.com/gemello/gemello/device"
@@ -74,6 +76,35 @@ func (e *Evaluator) ApplyTwin(number int32, c *TwinChange) {
 		}
 	}
 	e.record = nil
+}
+
+// readsOnlyTwin reports whether the twin alone gives the value of an expression, which may be nil.
+func readsOnlyTwin(x *expression) bool {
+	return x != nil && x.Query.ReadsTwin() && !x.ReadsMessage("") && !senderID.MatchString(x.text)
+}
+
+var senderID = regexp.MustCompile(`(?i)(device|module)Id`)
+
+// EndVacantKeys ends the alarms whose key comes from the twin, and is no longer that of any selected device.
+// No message could clear those alarms. eachSender must visit all twins.
+func (e *Evaluator) EndVacantKeys(at windows.Tick, eachSender func(visit func(Sender))) {
+	for _, tracked := range e.tracker.Rules() {
+		r := e.byName[tracked.Name]
+		if r == nil || r.compiled == nil || (tracked.Idle() && tracked.Senders() == nil) || !readsOnlyTwin(r.key.x) {
+			continue
+		}
+		keys := map[string]bool{}
+		eachSender(func(s Sender) {
+			e.sender, e.envelope.Twin, e.envelope.Readings = s, s.Twin, nil
+			_ = e.scanner.Read([]byte("{}"), &e.envelope) // the text is valid
+			e.turn++
+			if e.concerns(r) {
+				e.deriveKey(r.key)
+				keys[strings.Clone(r.key.text)] = true
+			}
+		})
+		e.tracker.KeepKeys(tracked, keys, at)
+	}
 }
 
 // changedBy reports whether a change has made the rule select the device, or has altered a column of the rule.

@@ -69,6 +69,9 @@ func Warnings(rule alarm.Rule, sample *fields.Sample) []string {
 	if rule.Remember == alarm.Forever && !rule.PerDevice() && readsMessage(c.key) {
 		add(c.key, "with remember forever, the hub never forgets a key, so messages with ever new keys use up its memory; set a duration, such as 30d")
 	}
+	if c.key != nil && c.key.Query.ReadsTwin() && !readsOnlyTwin(c.key) && rule.ClearAfter == "" {
+		add(c.key, "the key combines the twin with other values, so an alarm stays active under its old key when the twin changes; end such an alarm with gemello alarm clear")
+	}
 	return append(list, topicWarnings(rule, sample)...)
 }
 

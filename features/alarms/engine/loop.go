@@ -121,6 +121,7 @@ func (t *term) keepUp(ctx context.Context) {
 			_ = t.probe(ctx, f) // the feed keeps the error
 		}
 		t.findDeleted(ctx)
+		t.endVacantKeys()
 		t.followRereads(ctx, t.now())
 	}
 	clear(t.answers) // mutes end without a commit

@@ -31,7 +31,8 @@ type twins struct {
 
 	awaited    <-chan struct{} // closed when the twins that a message waits for may have arrived
 	followedAt windows.Tick
-	failure    error // of the last call of the view
+	sweepAt    windows.Tick // when endVacantKeys may run again
+	failure    error        // of the last call of the view
 	reports    []deviceReport
 	changes    []fleet.TwinChange
 	reached    []windows.Tick // for each partition, the arrival of the last record that was applied
@@ -141,6 +142,18 @@ func (t *term) followTwins(ctx context.Context, f *feed) error {
 	}
 	w.followedAt = t.now()
 	return nil
+}
+
+// endVacantKeys ends the alarms of the keys that all devices have left, if the view has every twin.
+func (t *term) endVacantKeys() {
+	w, f, began := &t.twins, t.feeds[0], t.now()
+	if began < w.sweepAt || !w.active() || !w.view.Ready() || w.failure != nil || w.view.Problem() != "" {
+		return
+	}
+	f.evaluator.EndVacantKeys(f.source.Watermark(), func(visit func(conditions.Sender)) {
+		w.view.EachState(func(s fleet.State) { visit(w.senderOf(&s)) })
+	})
+	w.sweepAt = began + min(100*(t.now()-began), 10*windows.Minute) // a large fleet gets 1% of the time
 }
 
 // reportDevices passes the view's reports to the tracker. It commits in between if they change many alarms.

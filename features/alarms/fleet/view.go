@@ -216,6 +216,13 @@ func (v *View) SelectsNone(condition string) bool {
 	return devices > 0 && selected == 0
 }
 
+// EachState calls visit at least once for each state that a twin has. A module counts as selected.
+func (v *View) EachState(visit func(State)) {
+	for _, p := range v.partitions {
+		p.EachDistinct(func(columns []windows.Value, s Selection) { visit(State{columns, s}) })
+	}
+}
+
 // Keep tells retention that the engine would continue at an offset of the device log after a restart.
 func (v *View) Keep(partition int32, offset int64) {
 	if v.has(partition) {

@@ -94,6 +94,19 @@ func (t *Tracker) DeviceDeleted(id string, at windows.Tick) {
 	t.forgetDeleted(windows.Unset) // other partitions may be behind, so only the watermark lets deletions expire
 }
 
+// KeepKeys treats all other keys of a rule like devices that have left it. A later call ends the alarms that exceed one commit.
+func (t *Tracker) KeepKeys(r *Rule, keys map[string]bool, at windows.Tick) {
+	t.inPieces(r, func(e *entry) bool { return !keys[e.key] }, func(e *entry) { t.withdraw(e, at, alarm.DeviceLeft) })
+	if r.senders == nil {
+		return
+	}
+	for _, s := range slices.Backward(r.senders.list) {
+		if !keys[s.key] {
+			t.removeSender(r.senders, s.key)
+		}
+	}
+}
+
 // withdraw clears the alarm and stops the timer of an entry that may be nil.
 func (t *Tracker) withdraw(e *entry, at windows.Tick, why alarm.Reason) {
 	if e == nil || why == alarm.DeviceLeft && !e.active && !e.reported && e.timer == nil && e.clock == nil {
