@@ -32,6 +32,15 @@ type Stamps struct {
 	Written map[string]rowid.Span `json:"written,omitempty"`
 	// Read is the latest event time of the input before the last change.
 	Read *windows.Tick `json:"read,omitempty"`
+	// Holes has the rows that restores have kept other pipelines from writing to this pipeline's sources.
+	Holes []Hole `json:"holes,omitempty"`
+}
+
+// Hole is a span of rows that a topic may lack since a restore.
+type Hole struct {
+	RowSpan
+	Topic    string    `json:"topic"`
+	Restored time.Time `json:"restored"`
 }
 
 // StampedRun has a stamp for each query of the runs from Number on.

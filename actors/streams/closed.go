@@ -19,6 +19,7 @@ type Closure struct {
 	Run        settings.Run
 	// Stamp is the greatest stamp that any run of the pipeline has had.
 	Stamp uint64
+	Holes []settings.Hole // in the pipeline's sources
 	// Closed is the time up to which all rows are committed, and no run will write or revise a row. It is
 	// Unset until every partition has a watermark. An idle pipeline advances only for [Runner.AwaitClosed].
 	Closed windows.Tick
@@ -45,7 +46,8 @@ func (rn *Runner) Closed(ctx context.Context, name string) (Closure, error) {
 	}
 	current, now := outputs[len(outputs)-1], windows.TickOf(rn.Group.Clocks().Stamp)
 	closure := Closure{Definition: current.def, Run: current.run, Closed: windows.MaxTick, Due: now}
-	closure.Stamp = settings.ParseStamps(rn.Settings.Get(settings.PipelineStamps + name)).Newest
+	stamps := settings.ParseStamps(rn.Settings.Get(settings.PipelineStamps + name))
+	closure.Stamp, closure.Holes = stamps.Newest, stamps.Holes
 	for _, o := range outputs {
 		own := output{def: o.def, run: o.run, topics: o.topics, index: o.index, query: o.query} // o.ids belongs to FollowChains
 		w, err := rn.committedWatermark(ctx, c, &own)

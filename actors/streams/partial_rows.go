@@ -104,7 +104,7 @@ func (at *BackupPosition) markRows(query int, span settings.RowSpan) {
 func MarkReaders(defs []pipelines.Definition, positions map[string]*BackupPosition, now time.Time) {
 	type lostRows struct {
 		writer, topic string
-		until         windows.Tick
+		after, until  windows.Tick
 	}
 	var losses []lostRows
 	plans := map[string][]*sql.Query{}
@@ -114,7 +114,7 @@ func MarkReaders(defs []pipelines.Definition, positions map[string]*BackupPositi
 		plans[d.Name] = queries[:min(len(queries), len(at.Queries))]
 		for i, q := range plans[d.Name] {
 			if open := at.Queries[i].Open; open != nil && at.Course.Current.Partial[i].Until >= open.Until {
-				losses = append(losses, lostRows{d.Name, q.Into, max(open.Until, windows.TickOf(now))}) // the earlier hub may have run until now
+				losses = append(losses, lostRows{d.Name, q.Into, open.After, max(open.Until, windows.TickOf(now))}) // the earlier hub may have run until now
 			}
 		}
 	}
@@ -126,12 +126,13 @@ func MarkReaders(defs []pipelines.Definition, positions map[string]*BackupPositi
 					continue
 				}
 				if q.KeepsState() {
+					at.holes = append(at.holes, settings.Hole{RowSpan: settings.RowSpan{After: lost.after, Until: lost.until}, Topic: lost.topic, Restored: now.UTC()})
 					lost.until = switchAfterLoss(q.Parts(), q.Parts(), lost.until, lost.until)
 					at.markRows(i, settings.RowSpan{After: windows.Unset, Until: lost.until})
 					at.lose("the rows that pipeline %s had yet to write", lost.writer)
 				}
 				if !slices.ContainsFunc(losses, func(l lostRows) bool { return l.writer == lost.writer && l.topic == q.Into }) {
-					losses = append(losses, lostRows{lost.writer, q.Into, lost.until})
+					losses = append(losses, lostRows{lost.writer, q.Into, lost.after, lost.until})
 				}
 			}
 		}

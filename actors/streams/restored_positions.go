@@ -50,6 +50,8 @@ type BackupPosition struct {
 	Lost     []string          `json:"lost,omitempty"`     // in every restore
 	Inexact  bool              `json:"inexact,omitempty"`  // a partition had no complete checkpoint of the run
 	Twins    bool              `json:"twins,omitempty"`    // the rows of windows depend on twins
+
+	holes []settings.Hole // that MarkReaders has found
 }
 
 // BackupQuery describes one query of a pipeline in a backup.

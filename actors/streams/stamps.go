@@ -254,6 +254,9 @@ func RestoredStamps(d *pipelines.Definition, value []byte, at *BackupPosition, n
 		}
 		run.Queries[i].Version = stamps.Newest
 	}
+	if at != nil {
+		stamps.Holes = append(stamps.Holes, at.holes...)
+	}
 	stamps.Add(run, 0)
 	e, err := stamps.Entry(d.Name)
 	return []settings.Entry{e}, err

@@ -29,4 +29,9 @@ func TestARestoreMarksTheReadersOfLostWindows(t *testing.T) {
 	produceValues(t, log, 9*time.Hour, 0)
 	n.Want("tail chained --from start --limit 1", `"v":1\b.*gemello-incomplete`)
 	n.Want("pipeline show chain --json", "without the rows that pipeline hourly had yet to write")
+
+	// The source still lacks the row, so a repair must not declare the short sum complete.
+	const repair = "pipeline repair chain --from 2020-01-01T00:00:00Z --to 2020-01-01T02:00:00Z --json"
+	n.Want(repair, `(?s)"changed": 0.*topic filtered still lacks rows`)
+	n.Want("tail chained --from start --follow=false", `^.*gemello-incomplete.*\n$`)
 }

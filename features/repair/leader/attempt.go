@@ -18,6 +18,7 @@ import (
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/sql/pipeline"
+	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/rowid"
 )
 
@@ -119,6 +120,9 @@ func (a *attempt) compute(step context.Context) (none recompute.Outcome, err err
 	piece := recompute.Piece{FirstEnd: p.First, LastEnd: p.Last, Devices: p.Devices, Requested: p.Request != nil, Closed: a.closure.Closed, More: p.More}
 	options := recompute.Options{Past: place.Options, Twins: place.Twins, Now: w.o.Now(), Stamp: a.closure.Stamp, Followed: a.closure.Followed}
 	options.Refills, options.Writers = a.refills, w.writers()
+	for _, h := range a.closure.Holes {
+		options.Holes = append(options.Holes, recompute.Hole{Topic: h.Topic, First: max(h.After+1, windows.MinTick), Last: h.Until, Since: h.Restored.UnixMilli()})
+	}
 	if p.Request != nil {
 		if w.indexed != p.Request {
 			w.indexed, w.index = p.Request, past.TimeIndex{}

@@ -160,7 +160,7 @@ func (r *repair) noteLoss(source string, loss history.Loss) {
 
 func (r *repair) noteLossOfLeaf(out *output, leaf *sql.Query, loss history.Loss) {
 	if _, refillable := r.o.Refills[leaf.Source]; refillable && loss.Reason == history.LostWithTopic {
-		r.noteEmptied(out, leaf.Source, loss)
+		r.noteHole(out, Hole{leaf.Source, windows.MinTick, tickOf(loss.Arrived.To) + r.definition.Early, loss.Arrived.To})
 		return
 	}
 	d, o := &r.definition, obstacle{cause: cause{reason: string(loss.Reason)}, device: loss.Device}

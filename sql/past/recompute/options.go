@@ -39,6 +39,8 @@ type Options struct {
 	Index    *past.TimeIndex
 	// Refills has the finished requests of the writers of followed topics, by topic. It may be nil.
 	Refills map[string][]Refill
+	// Holes has the rows that were never written to a source, so that its history knows of no loss.
+	Holes []Hole
 	// Now gives the new rows their version.
 	Now time.Time
 	// Stamp is that of the pipeline's current run. The new rows get a greater version even if Now is behind.

@@ -19,18 +19,25 @@ type Refill struct {
 	Partial []sql.Times
 }
 
-// noteEmptied makes obstacles of the rows that a followed topic has lost, and has not got back since.
-func (r *repair) noteEmptied(out *output, topic string, loss history.Loss) {
-	missing := []sql.Times{{First: windows.MinTick, Last: tickOf(loss.Arrived.To) + r.definition.Early}}
+// Hole has the times of the rows that a topic has lost.
+type Hole struct {
+	Topic       string
+	First, Last windows.Tick
+	Since       int64 // in Unix milliseconds
+}
+
+// noteHole makes obstacles of the rows that a topic has lost, and has not got back since.
+func (r *repair) noteHole(out *output, hole Hole) {
+	topic, missing := hole.Topic, []sql.Times{{First: hole.First, Last: hole.Last}}
 	for _, refill := range r.o.Refills[topic] {
-		if refill.Began.UnixMilli() >= loss.Arrived.To {
+		if refill.Began.UnixMilli() >= hole.Since {
 			missing = without(missing, without([]sql.Times{refill.Ends}, refill.Kept))
-			for _, ends := range without(refill.Partial, []sql.Times{{First: tickOf(loss.Arrived.To) + 1, Last: windows.MaxTick}}) {
+			for _, ends := range without(refill.Partial, []sql.Times{{First: windows.MinTick, Last: hole.First - 1}, {First: tickOf(hole.Since) + 1, Last: windows.MaxTick}}) {
 				out.add(obstacle{cause: cause{kind: incompleteSource, reason: string(history.LostToDeletion)}, ends: out.query.Affected(ends)}, r.ends)
 			}
 		}
 	}
-	reason := string(loss.Reason) + ", and topic " + topic + " still lacks rows; first repair its writer over the whole length of those windows, and then this pipeline"
+	reason := string(history.LostWithTopic) + ", and topic " + topic + " still lacks rows; first repair its writer over the whole length of those windows, and then this pipeline"
 	for _, ends := range missing {
 		out.add(obstacle{cause: cause{reason: reason}, ends: out.query.Affected(ends)}, r.ends)
 	}

@@ -89,3 +89,12 @@ func TestRowsBeforeAGapStayIncompleteThroughAChain(t *testing.T) {
 	r.expect(writer, hours(2, 2), "+1 ~0 -0 =0, kept 0 in 100..100")
 	r.expect(reader, hours(24, 24), "+0 ~0 -0 =0, kept 1 in 24..24 b")
 }
+
+func TestAHoleKeepsOnlyItsRowsUntilItIsRefilled(t *testing.T) {
+	reader := define("SELECT deviceId, SUM(v) AS v INTO daily FROM output TIMESTAMP BY t GROUP BY deviceId, " + byDay)
+	r := started(t, sums(byHour), hourly(72, "a"))
+	r.o.Holes = []Hole{{"output", hour(30), hour(31), hour(100).Millis()}, {"other", hour(0), hour(72), hour(100).Millis()}}
+	r.expect(reader, hours(24, 72), "+2 ~0 -0 =0, kept 1 in 48..48")
+	r.o.Refills = map[string][]Refill{"output": {{Began: hour(101).Time(), Ends: sql.Times{First: hour(30), Last: hour(31)}}}}
+	r.expect(reader, hours(24, 72), "+1 ~0 -0 =2")
+}

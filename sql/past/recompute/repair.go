@@ -127,6 +127,13 @@ func (r *repair) maxDevices() int { return int(r.o.Past.MaxMemory >> 12) }
 
 // compute is step 2.
 func (r *repair) compute() error {
+	for _, out := range r.outputs {
+		for _, hole := range r.o.Holes {
+			if slices.ContainsFunc(out.leaves, func(leaf *sql.Query) bool { return leaf.Source == hole.Topic }) {
+				r.noteHole(out, hole)
+			}
+		}
+	}
 	stats, err := r.past.Replay(r.ctx, r.o.Past, past.Replay{
 		Ends: r.ends, Devices: r.piece.Devices, Twins: r.o.Twins, Followed: r.o.Followed, Index: r.o.Index,
 		Row: r.addComputed, Doubt: r.noteDoubt, Loss: r.noteLoss, Remarks: &r.outcome.Remarks,
