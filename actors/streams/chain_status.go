@@ -160,7 +160,7 @@ func (rn *Runner) readerWarnings(writer *pipelines.Definition, others []pipeline
 		}
 		for _, l := range rn.chains.Load().linksOf(d, t.plans[0]) {
 			if text := rn.linkWarning(d, l); text != "" && written.writes(l.leaf.Source) {
-				list = withWarning(list, fmt.Sprintf("for the reader %q: %s", d.Name, text))
+				list = withWarning(list, pipeline.ForReader(d.Name)+text)
 			}
 		}
 	}

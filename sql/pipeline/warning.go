@@ -30,6 +30,9 @@ func (w Warning) String() string {
 	return fmt.Sprintf("line %d, column %d: %s", w.Line, w.Column, w.Message)
 }
 
+// ForReader begins a writer's warning about a pipeline that reads its rows. Clients recognize the warning by this text.
+func ForReader(name string) string { return fmt.Sprintf("for the reader %q: ", name) }
+
 // Texts returns the warnings as text. The result is never nil.
 func Texts(warnings []Warning) []string {
 	texts := make([]string, len(warnings))
