@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/gemello/gemello/hub/hubtest"
 )
@@ -52,25 +51,7 @@ func TestARepairKeepsRowsWhoseReadingsCannotBeReread(t *testing.T) {
 	for _, sender := range []string{"imported", "deleted", "created again"} {
 		t.Run(sender, func(t *testing.T) {
 			t.Parallel()
-			n := startRepairNode(t, "a", historyConfig(t), nil)
-			n.Device("d")
-			n.nameField("heat")
-			if sender == "imported" {
-				body := fmt.Sprintf(`{"readings":[{"deviceId":"d","time":%q,"body":{"t":%[1]q,"heat":3}}]}`, time.Now().AddDate(0, 0, -2).Format(time.RFC3339))
-				hubtest.Eventually(t, "the gate of imports", func() bool {
-					status, _ := n.Admin("POST", "/history/import", body)
-					return status == http.StatusOK
-				})
-			} else {
-				n.sendLate(1, 3)
-			}
-			n.awaitSum("hourly", 3)
-			if sender != "imported" {
-				n.Must("DELETE", "/devices/d", "")
-			}
-			if sender == "created again" {
-				n.Device("d")
-			}
+			n := startWithHeat(t, sender)
 			n.nameField("warmth")
 			n.awaitText(n.requestRepair("hourly"), "still have the former field heat")
 			n.awaitSum("hourly", 3)

@@ -282,6 +282,7 @@ func (rn *Runner) keepOnce(ctx context.Context, a device.Audit, how How, defs []
 				unwritten[i], effect.Warnings = missing, append(effect.Warnings, warnings...)
 			} else if !bytes.Equal(old, e.Value) || course != nil {
 				e.Audit = pipelineAudit("change", defs[i].Name, a)
+				starts = append(starts, rn.fieldEntries(&changes[i].def, values)...)
 			}
 			if overDevices[i] && e.Audit != nil && !rn.storedOverDevices(old) {
 				start, err := settings.PipelineStartEntry(defs[i].Name, ends)
@@ -372,7 +373,7 @@ func (rn *Runner) removePipeline(ctx context.Context, name string, a device.Audi
 			effect.Losses = rn.deletionLosses(rn.storedPipeline(name))
 			entries = append(entries, deleted...)
 		}
-		for _, key := range []string{settings.PipelineStart + name, settings.PipelineCourse + name} {
+		for _, key := range []string{settings.PipelineStart + name, settings.PipelineCourse + name, settings.PipelineFields + name} {
 			if values[key] != nil {
 				entries = append(entries, settings.Entry{Key: key})
 			}

@@ -2,12 +2,14 @@ package streams
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/gemello/gemello/actors/partition/pipelines"
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device/resource"
 	"github.com/gemello/gemello/sql/fields"
 )
@@ -24,6 +26,32 @@ func (rn *Runner) FieldsRead(d *pipelines.Definition) map[string][]string {
 	return all
 }
 
+func fieldsExcept(all, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(f string) bool { return slices.Contains(others, f) })
+}
+
+// fieldEntries notes which fields an edit replaces. If a type keeps the old name, nothing else shows a rename.
+func (rn *Runner) fieldEntries(d *pipelines.Definition, values map[string][]byte) []settings.Entry {
+	const maxReplaced = 200
+	before, after := rn.FieldsRead(new(rn.storedPipeline(d.Name)))[resource.Devices], rn.FieldsRead(d)[resource.Devices]
+	if slices.Equal(before, after) {
+		return nil
+	}
+	edits, dropped := settings.FieldEditsOf(values, d.Name), fieldsExcept(before, after)
+	for _, field := range slices.Clone(dropped) { // a field can be renamed twice
+		dropped = append(dropped, fieldsExcept(edits.Replaced[field], dropped)...)
+		delete(edits.Replaced, field)
+	}
+	for _, field := range after {
+		if former, added := edits.Replaced[field]; added || !slices.Contains(before, field) {
+			former = append(fieldsExcept(former, dropped), dropped...)
+			edits.Replaced[field] = former[max(len(former)-maxReplaced, 0):]
+		}
+	}
+	value, _ := json.Marshal(edits) // strings always have a JSON form
+	return []settings.Entry{{Key: settings.PipelineFields + d.Name, Value: value}}
+}
+
 // renameWarnings warns if an edit replaces a field by another that the oldest records of the open windows lack.
 // [Runner.UnknownFields] misses that, because the newest records already have a renamed field.
 func (rn *Runner) renameWarnings(ctx context.Context, d *pipelines.Definition, cores []committedCore) (list []string) {
@@ -32,8 +60,7 @@ func (rn *Runner) renameWarnings(ctx context.Context, d *pipelines.Definition, c
 	stored := rn.storedPipeline(d.Name)
 	before, after := rn.FieldsRead(&stored), rn.FieldsRead(d)
 	for _, source := range slices.Sorted(maps.Keys(after)) {
-		dropped := slices.DeleteFunc(slices.Clone(before[source]), func(f string) bool { return slices.Contains(after[source], f) })
-		added := slices.DeleteFunc(after[source], func(f string) bool { return slices.Contains(before[source], f) })
+		dropped, added := fieldsExcept(before[source], after[source]), fieldsExcept(after[source], before[source])
 		if len(dropped) == 0 || len(added) == 0 || !rn.hasWindows(&stored) {
 			continue
 		}

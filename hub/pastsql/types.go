@@ -15,7 +15,7 @@ type Types interface {
 	// Warnings names the types that would read some messages of a snapshot of the devices in another way.
 	Warnings(f history.Filter, s *history.Snapshot) []history.Warning
 	// Outdated serves as [past.Options.Outdated].
-	Outdated(ctx context.Context, o past.Options, f history.Filter, reads func(field string) bool) ([]history.Loss, error)
+	Outdated(ctx context.Context, o past.Options, f history.Filter, pipeline string, reads func(field string) bool) ([]history.Loss, error)
 }
 
 // Typed is what a device type makes of a message. It is zero if the sender has no type or does not exist.

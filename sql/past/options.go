@@ -63,7 +63,7 @@ type Options struct {
 	// at once. It may block to give the CPU to others, and an error ends the query. It may be nil.
 	Pace func(ctx context.Context) error
 	// Outdated tells a replay which stored readings lack a field that their type provides now. It may be nil.
-	Outdated func(ctx context.Context, o Options, f history.Filter, reads func(field string) bool) ([]history.Loss, error)
+	Outdated func(ctx context.Context, o Options, f history.Filter, pipeline string, reads func(field string) bool) ([]history.Loss, error)
 
 	// The following functions are called by the goroutine that calls Run.
 

@@ -122,7 +122,7 @@ func (p *Pipeline) Replay(ctx context.Context, o Options, wanted Replay) (Stats,
 		r.twinAt = r.Twins(r.Devices, sql.NewScanner(p.query.leavesOf(history.Devices)...).TwinPaths())
 	}
 	if leaves := p.query.leavesOf(history.Devices); o.Outdated != nil && len(leaves) > 0 && p.definition.Format == pipeline.JSON {
-		losses, err := o.Outdated(ctx, o, r.filter(p.query, history.Devices), func(field string) bool {
+		losses, err := o.Outdated(ctx, o, r.filter(p.query, history.Devices), p.definition.Name, func(field string) bool {
 			return slices.ContainsFunc(leaves, func(l *sql.Query) bool { return l.ReadsMember(field) })
 		})
 		if err != nil {

@@ -23,6 +23,9 @@ import (
 // Prefix begins the key of a type's setting, and is followed by the type's name.
 const Prefix = "device-type/"
 
+// deletedPrefix begins the key that keeps the fields of a deleted type, because its readings outlive it.
+const deletedPrefix = "deleted-type/"
+
 // MaxTypes is how many types a hub can have.
 const MaxTypes = 200
 
@@ -129,9 +132,12 @@ func (c *Catalog) Put(ctx context.Context, t *definition.Type, by device.Audit) 
 	}
 	err = c.settings.Transact(ctx, func(values map[string][]byte) (entries []settings.Entry, err error) {
 		next := stored
+		next.Created = next.Updated.UnixMilli()
 		if old = nil; values[Prefix+t.Name] != nil {
 			old = decode(t.Name, values[Prefix+t.Name])
 			next.noteEdit(&old.Stored)
+		} else if deleted := values[deletedPrefix+t.Name]; deleted != nil {
+			next.noteEdit(&decode(t.Name, deleted).Stored)
 		}
 		effect, entries, err = collection().Put(ctx, values, t.Name, &Entry{Stored: next, value: rest.Marshal(next)}, by)
 		return entries, err
@@ -145,6 +151,8 @@ func (c *Catalog) Delete(ctx context.Context, name string, by device.Audit) erro
 	defer c.refresh()
 	return c.settings.Transact(ctx, func(values map[string][]byte) ([]settings.Entry, error) {
 		_, entries, err := collection().Delete(ctx, values, name, by)
-		return entries, err
+		kept := decode(name, values[Prefix+name]).Stored
+		kept.Type = definition.Type{Name: name, Fields: kept.Fields}
+		return append(entries, settings.Entry{Key: deletedPrefix + name, Value: rest.Marshal(kept)}), err
 	})
 }

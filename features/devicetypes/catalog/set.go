@@ -33,12 +33,13 @@ type Stored struct {
 	// Both have names in lower case. They reveal a rename in the readings that no reread can correct.
 	Added   map[string]int64 `json:"added,omitempty"`
 	Removed []string         `json:"removed,omitempty"`
+	Created int64            `json:"created,omitempty"` // the time of the fields that Added lacks, if known
 }
 
 // noteEdit sets Added and Removed for a type that replaces old.
 func (s *Stored) noteEdit(old *Stored) {
 	const maxRemoved = 200
-	s.Added = map[string]int64{}
+	s.Added, s.Created = map[string]int64{}, old.Created
 	for _, f := range s.Fields {
 		if name := strings.ToLower(f.Name); old.Field(name) == nil || old.Added[name] != 0 {
 			s.Added[name] = cmp.Or(old.Added[name], s.Updated.UnixMilli())

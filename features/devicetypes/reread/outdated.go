@@ -7,24 +7,44 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gemello/gemello/actors/settings"
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/features/devicetypes/catalog"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql/past"
 	"github.com/gemello/gemello/sql/past/recompute"
 	"github.com/gemello/gemello/windows"
 )
 
+// renamesFor returns the types with former fields: as their own edits have them, and as a pipeline's edits suggest.
+func (s *Service) renamesFor(pipeline string, types *catalog.Set) (all []*catalog.Stored) {
+	values, _ := s.Settings.WithPrefix(settings.PipelineFields + pipeline)
+	replaced := settings.FieldEditsOf(values, pipeline).Replaced
+	for _, t := range types.Entries {
+		added, former := map[string]int64{}, []string{}
+		for field, names := range replaced {
+			if len(names) > 0 && t.Field(field) != nil {
+				added[field], former = cmp.Or(t.Added[field], t.Created), append(former, names...)
+			}
+		}
+		slices.Sort(former)
+		all = append(all, &t.Stored, &catalog.Stored{Type: t.Type, Added: added, Removed: slices.Compact(former)})
+	}
+	return slices.DeleteFunc(all, func(t *catalog.Stored) bool { return len(t.Removed) == 0 })
+}
+
 // Outdated implements [pastsql.Types]. It judges the rows themselves, because a reread causes repairs before
 // it clears the type's stale period.
-func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter, reads func(field string) bool) ([]history.Loss, error) {
+func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter, pipeline string, reads func(field string) bool) ([]history.Loss, error) {
 	var period history.Period
 	for _, r := range s.records.Get() {
 		period = period.Join(r.Stale.Arrived)
 	}
 	types := s.Catalog.Current()
-	for _, t := range types.Entries {
-		for field, added := range t.Added {
-			if len(t.Removed) > 0 && reads(field) {
+	suspected := s.renamesFor(pipeline, types)
+	for _, e := range suspected {
+		for field, added := range e.Added {
+			if reads(field) {
 				period = period.Join(history.Period{To: added})
 			}
 		}
@@ -43,7 +63,7 @@ func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter
 		if err := r.findSender(ctx, row); err != nil {
 			return err
 		}
-		reason := r.whyOutdated(row, reads)
+		reason := r.whyOutdated(row, suspected, reads)
 		if reason == "" {
 			return nil
 		}
@@ -61,7 +81,7 @@ func (s *Service) Outdated(ctx context.Context, o past.Options, f history.Filter
 }
 
 // whyOutdated says why the readings of a row lack a field that a query reads, or returns "" if they are usable.
-func (r *reader) whyOutdated(row *history.Row, reads func(field string) bool) string {
+func (r *reader) whyOutdated(row *history.Row, suspected []*catalog.Stored, reads func(field string) bool) string {
 	t, imported := r.from.t, row.ImportedAsReading()
 	if t == nil && len(row.Readings) == 0 && (!imported || r.from.generation != "") {
 		return "" // no type has named these members
@@ -83,8 +103,8 @@ func (r *reader) whyOutdated(row *history.Row, reads func(field string) bool) st
 		}
 		t = nil // a reread keeps the row, which any type may have read
 	}
-	// No driver can say what the row should have, so a removed field may be the old name of any newer field.
-	for _, e := range r.types.Entries {
+	// No driver can say what the row should have, so a former field may be the old name of any newer field.
+	for _, e := range suspected {
 		missing := 0
 		for field, added := range e.Added {
 			if row.Time < added && lacks(field) {
@@ -93,7 +113,7 @@ func (r *reader) whyOutdated(row *history.Row, reads func(field string) bool) st
 		}
 		former := slices.DeleteFunc(slices.Clone(e.Removed), func(field string) bool { return !stored[field] })
 		unread := slices.DeleteFunc(slices.Clone(former), reads)
-		if (t == nil || t == e) && len(unread) > 0 && missing > len(former)-len(unread) {
+		if (t == nil || t.Name == e.Name) && len(unread) > 0 && missing > len(former)-len(unread) {
 			return "readings that cannot be reread still have the former field " + unread[0] + "; make the query read the new and the old name with COALESCE"
 		}
 	}
