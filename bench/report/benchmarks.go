@@ -28,6 +28,7 @@ func benchmarks() []benchmark {
 		{"twin", []string{"twin --rounds 2 --duration 3s --warm 1s --rate 5000"}},
 		{"hopping", windows},
 		{"nexmark", []string{"nexmark --kafka LOG --events 5000000 --queries 5,8,11,15 --flink bench/peers/flink/run.sh"}},
+		{"actors", slices.Repeat([]string{"actors --flink bench/peers/flink/run.sh"}, 2)},
 		{"history", []string{"history"}},
 		{"takeover", []string{"takeover --kills 5 --state 128MiB"}},
 		{"scale", []string{

@@ -50,6 +50,10 @@ func (r *results) tables() map[string]string {
 		fanIn   = mosquitto("200 publishers, one subscriber: thousands of messages per second", fmt.Sprintf(pubsub, "fan-in"), "msgs/s", 1e-3)
 		nexmark = r.nexmark()
 		queries = r.queries()
+		rocksDB = r.actors("RocksDB", "rocksdb")
+		heap    = r.actors("Java's heap", "hashmap")
+		mean    = r.rounds("History/.*/ordinary/ratio", "mean")
+		worst   = r.rounds("History/.*/ordinary/ratio", "worst")
 	)
 	return map[string]string{
 		"build": table(row("Machine", "Build"), row(r.machine, "The release build of "+r.build)),
@@ -60,16 +64,22 @@ func (r *results) tables() map[string]string {
 		"pubsub": comparisonTable("Mosquitto", fanIn,
 			mosquitto("One publisher, 1,000 subscribers: thousands of deliveries per second", fmt.Sprintf(pubsub, "fan-out"), "msgs/s", 1e-3),
 			mosquitto("Latency at an even 2,000 messages per second, 99th percentile, in ms", fmt.Sprintf(pubsub, "latency"), "p99-ms", 1)),
-		"hopping": comparisonTable("baseline", r.window("10 s tumbling window", "10s", "10s"), r.window("60 s window every 5 s", "1m0s", "5s")),
-		"nexmark": comparisonTable("Flink", nexmark...),
-		"history": comparisonTable("DuckDB", append(slices.Clone(queries), r.history("One device's messages, in ms", "device-ms"))...),
-		"scale":   r.scale(), "sizing": r.sizing(), "twin": r.twins(), "takeover": r.takeover(),
+		"hopping":  comparisonTable("baseline", r.window("10 s tumbling window", "10s", "10s"), r.window("60 s window every 5 s", "1m0s", "5s")),
+		"nexmark":  comparisonTable("Flink", nexmark...),
+		"actors":   comparisonTable("Flink", rocksDB, heap),
+		"ordinary": table(row("CPU time", "gemello ÷ DuckDB"), row("Geometric mean of the queries", mean), row("The worst query", worst)),
+		"history":  comparisonTable("DuckDB", append(slices.Clone(queries), r.history("One device's messages, in ms", "device-ms"))...),
+		"scale":    r.scale(), "sizing": r.sizing(), "twin": r.twins(), "takeover": r.takeover(),
 		"headlines": table(row("Workload", "Compared with", "Result"),
 			row("MQTT messages per second, each synced to disk", "Mosquitto, which stores nothing", spanOf(rate)+" times as many"),
 			row("Messages per second from 200 publishers to a subscriber, each synced to disk", "Mosquitto, which stores nothing", spanOf(fanIn)+" times as many"),
 			row("CPU for an even 200 messages per second, with one window", "Mosquitto, which stores nothing", spanOf(quiet)+" times as much"),
 			row("CPU for an even 2,000 messages per second, with one window", "Mosquitto, which stores nothing", spanOf(day)+" times as much"),
 			row("CPU for four NEXMark queries with windows or joins, exactly once", "Flink SQL, including the JVM's warm-up", spanOf(nexmark...)+" times as much"),
+			row("CPU for an actor with state and a timer, exactly once", "Flink's keyed function, after the JVM's warm-up",
+				spanOf(rocksDB)+" times as much as with RocksDB, and "+spanOf(heap)+" times as much as with all state in memory"),
+			row("CPU for twenty ordinary SQL queries over 10 million past readings", "DuckDB, over a Parquet file with typed columns",
+				mean.span()+" times as much on average, and "+worst.span()+" times for the worst query"),
 			row("CPU for three SQL queries of a dashboard over 10 million past readings", "DuckDB, over a Parquet file with typed columns", spanOf(queries...)+" times as much")),
 	}
 }
@@ -85,6 +95,11 @@ func (r *results) nexmark() (all []comparison) {
 		all = append(all, comparison{fmt.Sprintf("Query %s, %s: CPU per event, in µs", q[0], q[1]), cpu("cpu-ns/event"), cpu("flink-cpu-ns/event")})
 	}
 	return all
+}
+
+func (r *results) actors(place, backend string) comparison {
+	label := "CPU per record, in µs, with Flink's state in " + place
+	return comparison{label, r.rounds("Actors/.*", "cpu-s/M"), r.rounds("FlinkKeyedFunction/.*/state="+backend, "cpu-s/M")}
 }
 
 func (r *results) history(label, unit string) comparison {
