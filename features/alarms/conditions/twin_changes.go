@@ -85,8 +85,8 @@ func readsOnlyTwin(x *expression) bool {
 
 var senderID = regexp.MustCompile(`(?i)(device|module)Id`)
 
-// EndVacantKeys ends the alarms whose key comes from the twin, and is no longer that of any selected device.
-// No message could clear those alarms. eachSender must visit all twins.
+// EndVacantKeys ends an alarm if its key comes from the twin, and no selected device has that key.
+// No message could clear such an alarm. eachSender must visit all twins.
 func (e *Evaluator) EndVacantKeys(at windows.Tick, eachSender func(visit func(Sender))) {
 	for _, tracked := range e.tracker.Rules() {
 		r := e.byName[tracked.Name]
