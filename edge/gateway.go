@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/edge/uplink"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // gateway holds the parts that make a node a gateway.
@@ -61,7 +62,7 @@ func (g *gateway) openUplink(p *hub.Parts) {
 	keepAlive := time.Duration(g.config.Edge.KeepAlive)
 	g.uplink = uplink.New(uplink.Options{
 		Connection: g.connection, RootCAs: g.hubCAs, KeepAlive: keepAlive, MaxBackoff: keepAlive * 3 / 2,
-		Now: p.Clock.Now, Logger: g.logger, Registerer: p.Registerer,
+		Dial: sockets.DialOrNil(p.Network), Now: p.Clock.Now, Logger: g.logger, Registerer: p.Registerer,
 	})
 	g.tasks = append(g.tasks, g.uplink.Run)
 }

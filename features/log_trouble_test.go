@@ -96,7 +96,7 @@ func TestRequestsNameAFrozenLog(t *testing.T) {
 	}
 	c := historyConfig(t, logtest.Serve(t, logtest.Options{}).Addr())
 	c.Listeners.Postgres = "127.0.0.1:0"
-	n := startHistoryNode(t, c, hub.Options{Net: network})
+	n := startHistoryNode(t, c, hub.Options{Cuts: network})
 	n.Device("d")
 	tool := mustConnectTool(n.Node, "a-viewer", n.createUser("viewer"))
 	if err := wholefile.Write(cuts, []byte("to log\nfrom log\n"), 0o600); err != nil {

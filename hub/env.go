@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/internal/nodetime"
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // certificateCheck is how often certificate files are looked at.
@@ -42,13 +43,16 @@ type Env struct {
 	Version    string        // of the binary
 	SyncDelay  time.Duration // of the node's own log, to measure as on a slower disk
 
+	Network       sockets.Network // for every listener and connection, also of a feature; nil is the machine's
+	NoMemoryWatch bool            // see Options
+
 	// What gemello verify asks of the nodes that it starts, and nobody else may.
 	Devices      func(ingest.Hub) ingest.Hub
 	NewTerm      host.NewTerm
 	Peers        func(actors.Peers) actors.Peers
 	FlushRecords int64
 	FreeFile     string      // holds how many bytes are free on the disk
-	Net          *cutnet.Net // on the way to the log, where it is called that, and to other nodes; nil: the machine's
+	Cuts         *cutnet.Net // blocks traffic to the log and to other nodes, on the machine's network; nil blocks nothing
 	// Ready is called by Run once every listener is served; it writes
 	// run.json, after which commands find the node.
 	Ready func() error

@@ -37,7 +37,7 @@ func (n *nodeServers) openFiles(filters *ipFilters) (*files.Files, error) {
 	}
 	o := files.Options{
 		Container: c.Container, Hub: n.cfg.Hub, HubKey: n.Env.HubKey, Account: c.Account, AccountKey: c.AccountKey,
-		Secret: n.filesSecret, CheckBinding: checkBinding,
+		Secret: n.filesSecret, CheckBinding: checkBinding, Network: n.Env.Network,
 		HasImages: func() bool { return n.features.hasImages() }, // the features open after the files
 		Hostnames: n.cfg.Hostnames, Hosts: c.Hosts, Cluster: n.sharingOptions(),
 		Accepts: func(a netip.Addr) bool { return devices(a) || services(a) },

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"log/slog"
 	"net"
+	"net/http"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -12,6 +13,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/logusers"
 	"github.com/gemello/gemello/hub/memory"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/logserver"
@@ -94,15 +96,24 @@ func remoteLog(cfg *config.Config, env *Env) (eventlog.Options, error) {
 	o.SASL = cfg.Log.SASL.Credentials()
 	var err error
 	o.TLS, err = kafkaTLS(&cfg.Log.TLS)
-	if o.DialContext = env.Net.Named("log"); o.DialContext != nil && o.TLS != nil {
+
+	switch {
+	case env.Cuts != nil && o.TLS != nil:
 		return o, config.Usagef("--net-cut-by cannot be used together with log.tls")
+	case env.Cuts != nil:
+		o.DialContext = env.Cuts.Named("log")
+	case env.Network != nil:
+		const timeout = 10 * time.Second // as the log's client has on the machine's network
+		o.DialContext = sockets.TLSDialer(env.Network, &net.Dialer{Timeout: timeout}, o.TLS)
+		o.SASL.TokenClient = &http.Client{Timeout: timeout, Transport: &http.Transport{DialContext: env.Network.DialContext, DisableKeepAlives: true}}
 	}
 	return o, err
 }
 
-// RemoteLog returns how to reach the log of another process, for who is no node.
-func RemoteLog(cfg *config.Config, logger *slog.Logger) (eventlog.Options, error) {
-	return remoteLog(cfg, &Env{Logger: logger})
+// RemoteLog returns client options for the log, for commands that run outside a node. A nil network is
+// the machine's.
+func RemoteLog(cfg *config.Config, network sockets.Network, logger *slog.Logger) (eventlog.Options, error) {
+	return remoteLog(cfg, &Env{Logger: logger, Network: network})
 }
 
 // EmbeddedAccess is what the hub keeps for itself in a log that others use as

@@ -30,10 +30,10 @@ func joinHub(cfg *config.Config, env *Env, registry prometheus.Registerer) func(
 			Hub: n.Hub, Self: n.Self, Listen: cfg.Cluster.Listen, Advertise: cfg.Cluster.Advertise, Key: env.HubKey,
 			Known:  func() []string { return slices.Concat(cfg.Cluster.Join, n.Known()) },
 			Handle: n.Handle, Link: n.Link, Now: env.Clock.Now, Logger: env.Logger, Registerer: registry,
-			FailureTimeout: time.Duration(cfg.Cluster.FailureTimeout),
+			FailureTimeout: time.Duration(cfg.Cluster.FailureTimeout), Network: env.Network,
 		}
-		if env.Net != nil {
-			o.Dial, o.MayPacket = env.Net.DialContext, env.Net.MayPacket
+		if env.Cuts != nil {
+			o.Dial, o.MayPacket = env.Cuts.DialContext, env.Cuts.MayPacket
 		}
 		p, err := peers.Start(o)
 		if err != nil {

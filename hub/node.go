@@ -43,13 +43,16 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 	collectorTime := collectors.WithGoCollectorRuntimeMetrics(collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile(`^/cpu/classes/gc/total:`)})
 	registry.MustRegister(collectors.NewGoCollector(collectorTime), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	registry.MustRegister(env.Pools)
-	guard := memory.Budget(watching, cfg, env.Listeners.Devices.Taken, env.Logger, registry)
+	guard := memory.Budget(cfg, env.Logger, registry)
+	if !env.NoMemoryWatch {
+		guard.Watch(watching, cfg, env.Listeners.Devices.Taken)
+	}
 	env.Listeners.Devices.WaitWhile(guard.IsShort)
 	sealer, err := credential.NewSealer(env.HubKey, rand.Reader)
 	if err != nil {
 		return config.Usagef("secrets: %w", err)
 	}
-	poster := webhook.New(webhook.Options{Private: cfg.Routing.PrivateWebhooks})
+	poster := webhook.New(webhook.Options{Private: cfg.Routing.PrivateWebhooks, Network: env.Network})
 	defer poster.Close()
 	if len(cfg.Log.Kafka) == 0 {
 		if err := checkSpaceForLog(disk, env.Data.Join("log"), env.Logger); err != nil {
@@ -89,7 +92,7 @@ func Run(ctx context.Context, cfg *config.Config, env *Env) (err error) {
 		Topics: TopicOptions(cfg), OwnedTopics: owned,
 		Routing: routingLimits(&cfg.Routing), Commands: cfg.Commands.Rules(), Webhooks: routing.WebhookOptions{Sender: routeadmin.WebhookSender{Poster: poster, Sealer: sealer}},
 		GenericMQTT: cfg.MQTT.AcceptsGeneric() && !env.IsGateway(),
-		Network:     webhook.Network{Private: cfg.Routing.PrivateWebhooks}, SchemasLevel: claims.SchemasLevel,
+		Network:     webhook.Network{Private: cfg.Routing.PrivateWebhooks, Sockets: env.Network}, SchemasLevel: claims.SchemasLevel,
 		Sealer: sealer, Logger: env.Logger, Registerer: registry, Trouble: disk.Trouble,
 		Pools: env.Pools, FlushRecords: env.FlushRecords, NewTerm: env.NewTerm, NoLatestValues: env.IsGateway(), Broker: cfg.MQTT.Broker,
 	})

@@ -75,7 +75,7 @@ func (r *retentionRig) config(data, user string, retention time.Duration) *confi
 
 func (r *retentionRig) open(cfg *config.Config) *eventlog.Log {
 	r.t.Helper()
-	o, err := RemoteLog(cfg, nil)
+	o, err := RemoteLog(cfg, nil, nil)
 	if err != nil {
 		r.t.Fatal(err)
 	}

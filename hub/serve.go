@@ -24,6 +24,7 @@ import (
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/pki"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // Options say how a node runs, beside its configuration.
@@ -43,6 +44,13 @@ type Options struct {
 	// Ready is called once every listener is served.
 	Ready func(*datadir.RunInfo)
 
+	// Network has all of the node's listeners and connections; nil is the machine's.
+	Network sockets.Network
+	// NoMemoryWatch is for a node that shares its process with other nodes, as in a simulation. The node
+	// still divides its memory budget. But it leaves the garbage collector's settings alone, and does not
+	// pause when the process uses too much memory.
+	NoMemoryWatch bool
+
 	// Features plug into the node. features.All returns those of the product.
 	Features []Feature
 	// Extension turns the node into an edge gateway.
@@ -58,7 +66,7 @@ type Options struct {
 	Peers        func(actors.Peers) actors.Peers // what the node reaches others by; nil: it stays
 	FlushRecords int64
 	FreeFile     string
-	Net          *cutnet.Net
+	Cuts         *cutnet.Net
 
 	ports map[string]int // by listener, before Serve started the node again
 	marks *setback.Memory
@@ -84,8 +92,8 @@ func serveOnce(ctx context.Context, o Options) (err error) {
 	}
 	env := &Env{
 		Logger: logger, Data: data, Pools: &share.Registry{}, Clock: o.Clock, Drain: o.Drain, Adopt: o.Adopt, SyncDelay: o.SyncDelay, Version: o.Version,
-		Features: o.Features, Extension: o.Extension,
-		Devices: o.Devices, NewTerm: o.NewTerm, Peers: o.Peers, FlushRecords: o.FlushRecords, FreeFile: o.FreeFile, Net: o.Net,
+		Features: o.Features, Extension: o.Extension, Network: o.Network, NoMemoryWatch: o.NoMemoryWatch,
+		Devices: o.Devices, NewTerm: o.NewTerm, Peers: o.Peers, FlushRecords: o.FlushRecords, FreeFile: o.FreeFile, Cuts: o.Cuts,
 	}
 	if env.HubKey, err = data.HubKey(cfg); err != nil {
 		return err
@@ -96,7 +104,7 @@ func serveOnce(ctx context.Context, o Options) (err error) {
 	datadir.WarnLooseFiles(logger, datadir.SecretFiles(cfg, data.Path))
 	env.marks = o.marks
 	binder := listen.NewBinder(o.FreePorts)
-	binder.Pools, binder.Earlier = env.Pools, o.ports
+	binder.Listen, binder.Pools, binder.Earlier = sockets.OrMachine(o.Network).Listen, env.Pools, o.ports
 	env.Monitor = monitor.NewEndpoint(monitor.Identity{Version: o.Version, Hub: cfg.Hub, Node: env.Node})
 	metrics, stopMetrics, err := binder.ServeMetrics(cfg, env.Monitor)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 func (n *nodeServers) openBackground(ctx context.Context) (err error) {
 	n.blobJobs = n.newBlobJobs()
 	n.bridges, err = bridges.New(ctx, bridges.Options{
-		Config: n.cfg, Node: n.node, NodeName: n.Env.Node, Now: n.Env.Clock.Now, Logger: n.Env.Logger, Registerer: n.registry,
+		Config: n.cfg, Node: n.node, NodeName: n.Env.Node, Network: n.Env.Network, Now: n.Env.Clock.Now, Logger: n.Env.Logger, Registerer: n.registry,
 	})
 	if err != nil {
 		return err

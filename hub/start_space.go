@@ -15,6 +15,7 @@ import (
 	"github.com/gemello/gemello/hub/monitor"
 	"github.com/gemello/gemello/hub/setback"
 	"github.com/gemello/gemello/internal/pause"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/persistence/disk"
 )
 
@@ -64,7 +65,9 @@ func awaitSpace(ctx context.Context, o *Options, cause error, interval time.Dura
 	o.Logger.Error(waiting, "data", o.Config.Data, "err", cause.Error())
 	endpoint := monitor.NewEndpoint(monitor.Identity{Version: o.Version, Hub: o.Config.Hub, Node: o.Config.Node.Name})
 	endpoint.SetNotRunning(waiting, "free some space on the node's disk; no restart is needed")
-	_, stop, err := listen.NewBinder(o.FreePorts).ServeMetrics(o.Config, endpoint)
+	binder := listen.NewBinder(o.FreePorts)
+	binder.Listen = sockets.OrMachine(o.Network).Listen
+	_, stop, err := binder.ServeMetrics(o.Config, endpoint)
 	if err != nil {
 		return err
 	}

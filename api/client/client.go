@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -31,6 +32,8 @@ type Options struct {
 	Token string
 	// TLS configures https connections. Nil trusts the system's root certificates.
 	TLS *tls.Config
+	// Dial opens the connections. Nil uses the machine's network.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// PID is the node's process ID if the node runs on this machine. Errors mention it.
 	PID int
 	// Connections is how many idle connections are kept for reuse. The default is 4.
@@ -56,6 +59,7 @@ func New(opts Options) (*Client, error) {
 		return nil, err
 	}
 	return &Client{opts: opts, transport: &http.Transport{
+		DialContext:           opts.Dial,
 		TLSClientConfig:       opts.TLS,
 		ResponseHeaderTimeout: Timeout,
 		ExpectContinueTimeout: 10 * time.Second,

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // Options of Peers. Hub, Self.Process, Listen, Key and Handle are required.
@@ -52,9 +54,12 @@ type Options struct {
 	Logger     *slog.Logger          // nil discards
 	Registerer prometheus.Registerer // nil: metrics are kept but not exported
 
+	// Network has the listeners and connections; nil is the machine's.
+	Network sockets.Network
+
 	// Dial replaces the dialer of links and of the gossip's streams, and MayPacket
 	// says whether a gossip packet may leave to an address. Both are for trials with
-	// broken networks; nil means the real one.
+	// broken networks; nil leaves both to Network.
 	Dial      func(ctx context.Context, network, address string) (net.Conn, error)
 	MayPacket func(address string) bool
 }
@@ -100,7 +105,7 @@ func (o Options) withDefaults() (Options, error) {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	if o.Dial == nil {
-		o.Dial = new(net.Dialer).DialContext
+		o.Dial = sockets.OrMachine(o.Network).DialContext
 	}
 	if o.MayPacket == nil {
 		o.MayPacket = func(string) bool { return true }

@@ -112,7 +112,10 @@ func startPipe(o *Options, host string, port int, g *gate, server, client *tls.C
 		),
 	)
 	config.MaxRetryCount = 1
-	p.remote = remote.NewRemote(p.system, config)
+	if p.remote, err = newRemote(p.system, config, o.Network); err != nil {
+		p.system.Shutdown()
+		return nil, err
+	}
 	p.remote.Start()
 	_, p.port, err = splitLinks(p.system.Address())
 	if err != nil {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // transport carries memberlist's packets and streams. It seals and opens them
@@ -23,8 +25,8 @@ type transport struct {
 	gate    *gate
 	server  *tls.Config
 	client  *tls.Config
-	tcp     *net.TCPListener
-	udp     *net.UDPConn
+	tcp     net.Listener
+	udp     net.PacketConn
 	address *net.TCPAddr // that others are told
 
 	packets chan *memberlist.Packet
@@ -59,14 +61,13 @@ func (t *transport) bind() error {
 	if err != nil {
 		return err
 	}
+
+	network := sockets.OrMachine(t.opts.Network)
 	for range 10 {
-		var l net.Listener
-		if l, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port))); err != nil {
+		if t.tcp, err = network.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port))); err != nil {
 			return inUse(t.opts.Listen, err)
 		}
-		t.tcp = l.(*net.TCPListener)
-		at := t.tcp.Addr().(*net.TCPAddr)
-		t.udp, err = net.ListenUDP("udp", &net.UDPAddr{IP: at.IP, Port: at.Port, Zone: at.Zone})
+		t.udp, err = network.ListenPacket("udp", t.tcp.Addr().String())
 		if err == nil {
 			return nil
 		}

@@ -95,7 +95,7 @@ func openArchive(p *hub.Parts) (*archive.Archive, error) {
 		},
 		Sinks: file.Options{
 			Log: p.Log, Hub: p.Config.Hub, ArchiveDir: p.Config.ArchiveDir(p.Data.Path), KeepFree: int64(p.Config.Files.KeepFree),
-			OwnBlobs: p.Files.Containers(), Now: p.Clock.Now,
+			OwnBlobs: p.Files.Containers(), Network: p.Network, Now: p.Clock.Now,
 		},
 	})
 }

@@ -42,18 +42,20 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 	case definition.KindPostgres:
 		return postgres.New(d, postgres.Options{
 			Columns: columns, Queries: func() []*sql.Query { return k.Actors.QueriesInto(d.Topic) }, Logger: k.Logger.With("sink", d.Name),
+			Network: k.Network,
 		})
 	case definition.KindFiles:
 		return k.archive.NewSink(d, columns)
 	case definition.KindWebhook:
 		return webhook.NewSink(d, webhook.SinkOptions{
 			Private: k.Config.Routing.PrivateWebhooks, Now: k.Clock.Now, Log: k.Log, Appender: k.appender, Hub: k.Config.Hub, Console: k.AdminURL(),
-			Columns: func() []string { return fixedColumnNames(k.Actors, d.Topic) }, Inquire: k.inquire,
+			Columns: func() []string { return fixedColumnNames(k.Actors, d.Topic) }, Inquire: k.inquire, Network: k.Network,
 		})
 	case definition.KindEmail:
 		return email.New(d, email.Options{
 			Hub: k.Config.Hub, Hostname: k.Config.Hostnames[0], Console: k.AdminURL(), Private: k.Config.Routing.PrivateWebhooks,
 			Now: k.Clock.Now, Logger: k.Logger.With("sink", d.Name), Inquire: k.inquire, Devices: k.DescribeDevices, Condition: k.conditionOf,
+			Network: k.Network,
 		})
 	case definition.KindAction:
 		return action.New(d, action.Options{Hub: k.Actors, Metrics: k.actions, Logger: k.Logger, Now: k.Clock.Now})
@@ -66,7 +68,7 @@ func (k *sinkKinds) build(d definition.Sink) (sinks.Sink, error) {
 			Columns: func() []rows.Column {
 				return withDeviceTypes(columns(), k.Actors.QueriesInto(d.Topic), k.DeclaredFields())
 			},
-			Private: k.Config.Routing.PrivateWebhooks, Now: k.Clock.Now, Logger: k.Logger.With("sink", d.Name),
+			Private: k.Config.Routing.PrivateWebhooks, Network: k.Network, Now: k.Clock.Now, Logger: k.Logger.With("sink", d.Name),
 			Register: func(ctx context.Context, subject, schema string) (int, error) {
 				return k.Schemas.Register(ctx, d.Registry, subject, schema)
 			},

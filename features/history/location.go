@@ -41,7 +41,7 @@ func whyOff(p *hub.Parts) string {
 func openLocation(p *hub.Parts, scratch string) (destination.Store, error) {
 	h := &p.Config.History
 	if h.InBucket() {
-		return h.Bucket(filepath.Join(scratch, "uploads"), diskLimits(p))
+		return h.Bucket(filepath.Join(scratch, "uploads"), diskLimits(p), p.Network)
 	}
 	dir := p.Data.Join(datadir.HistoryDir)
 	if h.Location != "" {

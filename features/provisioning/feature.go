@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/features/provisioning/provisioningapi"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/admission"
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // Feature returns the provisioning service.
@@ -26,8 +27,9 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 	enrolled := catalog.New(catalog.Options{Registry: p.Actors.Registry, Settings: shared, Sealer: p.Sealer, Now: now, IssuingReady: p.Actors.IdentityReady})
 	links := hubs.New(hubs.Options{
 		Settings: shared, Registry: p.Actors.Registry, Sealer: p.Sealer, Hostnames: p.Config.Hostnames, Logger: p.Logger, Registerer: p.Registerer,
+		Dial: sockets.DialOrNil(p.Network),
 	})
-	allocator := allocation.New(allocation.Options{Links: links, Sealer: p.Sealer, PrivateWebhooks: p.Config.Routing.PrivateWebhooks})
+	allocator := allocation.New(allocation.Options{Links: links, Sealer: p.Sealer, PrivateWebhooks: p.Config.Routing.PrivateWebhooks, Network: p.Network})
 	registrar, err := New(Options{
 		Attester: &attest.Attester{Catalog: enrolled, Sealer: p.Sealer, Revoked: p.DeviceCAs.Revoked, Now: now, Skew: admission.ClockSkew},
 		Assigner: &assign.Assigner{Catalog: enrolled, Links: links, OwnHub: p.Config.Hostnames[0]},

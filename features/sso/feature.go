@@ -35,7 +35,7 @@ func open(p *hub.Parts) (*hub.Hooks, error) {
 	}
 	idp := provider.New(provider.Options{
 		Issuer: cfg.Issuer, ClientID: cfg.ClientID, ClientSecret: cfg.ClientSecret, RedirectURL: cfg.RedirectURL,
-		Scopes: cfg.Scopes, Claim: cfg.Claim, TrustEmail: cfg.TrustEmail, Roots: roots, Now: p.Clock.Now, Logger: p.Logger,
+		Scopes: cfg.Scopes, Claim: cfg.Claim, TrustEmail: cfg.TrustEmail, Roots: roots, Network: p.Network, Now: p.Clock.Now, Logger: p.Logger,
 	})
 	f, err := flow.New(flow.Options{Config: cfg, Provider: idp, Sealer: p.Sealer, Refused: p.Refused, Pools: p.Pools, Registerer: p.Registerer})
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/gemello/gemello/api"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/ingest/bridge"
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // joinWithin is how long a node of a cluster may need after its start to hear of all other nodes.
@@ -24,6 +25,7 @@ type Options struct {
 	Now        func() time.Time
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
+	Network    sockets.Network // nil: the machine's
 }
 
 // Bridges are the bridges of one node.
@@ -53,7 +55,7 @@ func build(ctx context.Context, o Options, devices *appender, upgraded bool) (*B
 			User: c.User, PasswordFile: c.PasswordFile, CAFile: c.CA, CertFile: c.Cert, KeyFile: c.Key,
 			MaxInflight: c.MaxInflight, SessionExpiry: time.Duration(c.Expiry),
 			Appender: devices, NameStore: names, DeadLetter: deadLetters(ctx, o.Node, c.Name),
-			Logger: o.Logger, Registerer: o.Registerer,
+			Network: o.Network, Logger: o.Logger, Registerer: o.Registerer,
 		})
 		if err != nil {
 			return nil, config.Usagef("bridges: %v", err)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/persistence/destination"
 )
 
@@ -43,7 +44,7 @@ func defaultHistory() HistoryConfig {
 func (h *HistoryConfig) InBucket() bool { return strings.Contains(h.Location, "://") }
 
 // Bucket returns the bucket of a valid configuration for which InBucket is true. It does no I/O.
-func (h *HistoryConfig) Bucket(stageDir string, disk destination.Disk) (*destination.Bucket, error) {
+func (h *HistoryConfig) Bucket(stageDir string, disk destination.Disk, network sockets.Network) (*destination.Bucket, error) {
 	u, err := url.Parse(h.Location)
 	if err != nil {
 		return nil, err
@@ -51,7 +52,7 @@ func (h *HistoryConfig) Bucket(stageDir string, disk destination.Disk) (*destina
 	return destination.NewBucket(u, destination.BucketOptions{
 		Endpoint: h.S3.Endpoint, Region: h.S3.Region, Addressing: h.S3.Addressing,
 		AccessKey: h.S3.AccessKey, SecretKey: h.S3.SecretKey, SessionToken: h.S3.SessionToken,
-		StageDir: stageDir, Disk: disk,
+		StageDir: stageDir, Disk: disk, Network: network,
 		Names: destination.BucketNames{
 			Endpoint: "history.s3.endpoint", Addressing: "history.s3.addressing", AccessKey: "history.s3.access_key",
 			SecretKey: "history.s3.secret_key_file", SessionToken: "history.s3.session_token_file", Renew: "restart the node",
@@ -101,7 +102,7 @@ func (c *Config) validateHistory() error {
 	if strings.Contains(h.S3.Endpoint, "?") {
 		return c.Bad("history.s3.endpoint", "...", "a URL such as https://HOST:PORT", "")
 	}
-	if _, err := h.Bucket("", destination.Disk{}); err != nil {
+	if _, err := h.Bucket("", destination.Disk{}, nil); err != nil {
 		return c.unusable("history.location", h.Location, err.Error(), "")
 	}
 	return nil

@@ -28,23 +28,29 @@ func Total(c *config.Config) (int64, string) {
 	return total, from
 }
 
-// Budget divides the memory of a node, sets the collector's limit, and watches
-// both until ctx ends.
-func Budget(ctx context.Context, c *config.Config, connections func() int, logger *slog.Logger, r prometheus.Registerer) *Guard {
+// Budget divides the memory of a node. The guard reports no shortage until [Guard.Watch] is called.
+func Budget(c *config.Config, logger *slog.Logger, r prometheus.Registerer) *Guard {
 	total, from := Total(c)
 	s := shareMemory(total, c)
 	logger.Info("memory budget of the node", "total", megabytes(total), "from", from, "windows", megabytes(s.Windows), "in_use_at_most", megabytes(s.Live()), "devices_at_most", s.devices())
-	ceiling := s.ceiling()
-	if c.Origin["limits.memory"] != "" {
-		ceiling = max(ceiling, int64(c.Limits.Memory))
-	}
+
 	g := newMemoryGuard(s, logger, r)
-	g.limit = newCollectorLimit(int64(c.Limits.Memory), ceiling)
 	if g.misfit = s.fits(); g.misfit != nil {
 		logger.Warn("the node may run out of memory", "err", g.misfit)
 	}
-	go g.run(ctx, connections)
 	return g
+}
+
+// Watch sets the collector's limit, and compares the memory in use with the budget until ctx ends.
+// Both apply to the whole process.
+func (g *Guard) Watch(ctx context.Context, c *config.Config, connections func() int) {
+	ceiling := g.Shares.ceiling()
+	if c.Origin["limits.memory"] != "" {
+		ceiling = max(ceiling, int64(c.Limits.Memory))
+	}
+	g.limit = newCollectorLimit(int64(c.Limits.Memory), ceiling)
+
+	go g.run(ctx, connections)
 }
 
 // Cores returns o with bounds for what the cores hold.

@@ -2,11 +2,12 @@ package bridge
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"net"
 	"sync/atomic"
 	"time"
+
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 const (
@@ -102,13 +103,7 @@ func (l *link) isStray(p *publication) bool {
 
 // dial opens a network connection to the broker.
 func (c *config) dial(ctx context.Context) (net.Conn, error) {
-	var dialer interface {
-		DialContext(ctx context.Context, network, address string) (net.Conn, error)
-	} = &net.Dialer{}
-	if c.tls != nil {
-		dialer = &tls.Dialer{Config: c.tls}
-	}
-	conn, err := dialer.DialContext(ctx, "tcp", c.address)
+	conn, err := sockets.TLSDialer(c.Network, &net.Dialer{}, c.tls)(ctx, "tcp", c.address)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mapping"
 	"github.com/gemello/gemello/internal/mqtttopic"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -118,6 +119,9 @@ type Options struct {
 
 	Logger     *slog.Logger          // nil discards
 	Registerer prometheus.Registerer // nil: metrics are kept but not exported
+
+	// Network leads to the broker; nil is the machine's.
+	Network sockets.Network
 }
 
 // config is what New makes of Options.

@@ -19,6 +19,7 @@ const maxWorkerReads = 32
 
 // startPoller creates the server's poller where the system has one. Server.mu must be held.
 func (s *Server) startPoller() {
+	s.triedPoller = true
 	p, err := poller.New(poller.Options{HeldUntil: s.heldUntil})
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		s.log.Warn("idle mqtt connections will need more memory because the hub cannot use epoll", "err", err)

@@ -68,12 +68,13 @@ type Server struct {
 	conns    sync.WaitGroup // admitted connections
 	wg       sync.WaitGroup // all goroutines
 
-	mu        sync.Mutex // guards the following; shard locks come after it
-	closed    bool
-	sweeping  bool
-	poller    *poller.Poller // set with sweeping; nil if the system has none
-	listeners map[net.Listener]struct{}
-	pending   map[*conn]net.Conn // in their handshake
+	mu          sync.Mutex // guards the following; shard locks come after it
+	closed      bool
+	sweeping    bool
+	triedPoller bool
+	poller      *poller.Poller // nil before the first connection with a socket, and if the system has none
+	listeners   map[net.Listener]struct{}
+	pending     map[*conn]net.Conn // in their handshake
 }
 
 // New returns a Server that accepts nothing until Serve or ServeConn is called.
@@ -189,9 +190,11 @@ func (s *Server) begin(nc net.Conn, cfg *tls.Config, protocol string) {
 	if !s.sweeping {
 		s.sweeping = true
 		s.coarse.Store(int64(s.now())) // no sweep has advanced this clock since the node started
-		s.startPoller()
 		s.wg.Add(1)
 		go s.sweepAll()
+	}
+	if socket != nil && !s.triedPoller {
+		s.startPoller()
 	}
 	c := newConn(s, nc)
 	if s.poller != nil {

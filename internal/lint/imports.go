@@ -68,7 +68,7 @@ var directions = []direction{
 		why: "the store never reads the log: its owner tells it what was applied"},
 	{from: []string{"cluster"}, not: []string{"actors/...", "persistence/...", "ingest/...", "api/..."},
 		why: "it keeps device actors, whatever these do"},
-	{from: []string{"cluster/peers"}, not: []string{"..."}, but: []string{"internal/pause", "internal/share"},
+	{from: []string{"cluster/peers"}, not: []string{"..."}, but: []string{"internal/pause", "internal/share", "internal/sockets"},
 		why: "it carries bytes between processes and knows nothing of what they mean"},
 	{from: []string{"actors/partition/..."}, not: []string{"persistence/...", "cluster/...", "ingest/...", "api/...", "actors"},
 		why: "a core sees numbers, records and a state interface, so that it can be replayed"},

@@ -17,6 +17,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"github.com/gemello/gemello/internal/redact"
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // maxSinglePut is below the 5 GiB that S3 accepts in one request. Smaller files are not uploaded in
@@ -35,6 +36,7 @@ type BucketOptions struct {
 	// StageDir is a local directory in which a file is written before it is uploaded.
 	StageDir string
 	Disk     Disk
+	Network  sockets.Network // nil: the machine's
 }
 
 // BucketNames has the flags or configuration keys from which [BucketOptions] come.
@@ -83,7 +85,7 @@ func NewBucket(u *url.URL, o BucketOptions) (*Bucket, error) {
 		return nil, fmt.Errorf("virtual-hosted addressing needs a host name in %s; for an IP address, use %s path", o.Names.Endpoint, o.Names.Addressing)
 	}
 	b := &Bucket{
-		o: o, transport: NewTransport(), name: u.Host, prefix: strings.Trim(path.Clean("/"+u.Path), "/"),
+		o: o, transport: NewTransport(o.Network), name: u.Host, prefix: strings.Trim(path.Clean("/"+u.Path), "/"),
 		secrets: []string{access, secret, o.SessionToken},
 	}
 	b.client, err = minio.New(endpoint.Host, &minio.Options{

@@ -7,14 +7,16 @@ import (
 	"net/netip"
 	"syscall"
 	"time"
+
+	"github.com/gemello/gemello/internal/sockets"
 )
 
-// NewTransport returns the HTTP transport for an object store.
-func NewTransport() *http.Transport {
+// NewTransport returns the HTTP transport for an object store. A nil network is the machine's.
+func NewTransport(network sockets.Network) *http.Transport {
 	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.DialContext = (&net.Dialer{Timeout: 10 * time.Second, Control: func(_, address string, _ syscall.RawConn) error {
+	t.DialContext = sockets.Dialer(network, &net.Dialer{Timeout: 10 * time.Second, Control: func(_, address string, _ syscall.RawConn) error {
 		return checkAddress(address)
-	}}).DialContext
+	}})
 	t.ResponseHeaderTimeout = time.Minute
 	t.MaxIdleConnsPerHost = 16 // a query reads with all cores
 	return t

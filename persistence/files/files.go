@@ -19,6 +19,7 @@ import (
 
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/share"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/persistence/files/account"
 	"github.com/gemello/gemello/persistence/files/rest"
 	"github.com/gemello/gemello/persistence/files/sas"
@@ -55,6 +56,8 @@ type Options struct {
 	Logger           *slog.Logger          // nil discards
 	Registerer       prometheus.Registerer // nil registers nothing
 	Now              func() time.Time      // nil is time.Now
+	// Network leads to the blob account; nil is the machine's.
+	Network sockets.Network
 }
 
 // ErrLeased means that a file cannot be replaced or deleted because a client holds its lease.
@@ -82,7 +85,7 @@ func Open(o Options) (*Files, error) {
 	if err := store.CheckContainer(o.Container); err != nil {
 		return nil, err
 	}
-	f := &Files{o: o, client: account.NewClient()}
+	f := &Files{o: o, client: account.NewClient(o.Network)}
 	if o.Account != "" {
 		return f, f.openAccount()
 	}

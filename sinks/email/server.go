@@ -14,6 +14,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/webhook"
 )
@@ -36,6 +37,7 @@ type server struct {
 	user, password string
 	private        bool   // see Options
 	hello          string // the name that the node gives itself
+	network        sockets.Network
 
 	// unansweredSince is when the sink began to wait for the reply to a message, or nil.
 	unansweredSince atomic.Pointer[time.Time]
@@ -56,7 +58,7 @@ func newServer(d *definition.Sink, o *Options) (*server, error) {
 	host, port := u.Hostname(), cmp.Or(u.Port(), map[string]string{"smtp": "587", "smtps": "465"}[u.Scheme])
 	s := &server{
 		address: net.JoinHostPort(host, port), tls: &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12},
-		user: u.User.Username(), password: d.SMTPPassword, private: o.Private, hello: helloName(o.Hostname),
+		user: u.User.Username(), password: d.SMTPPassword, private: o.Private, hello: helloName(o.Hostname), network: o.Network,
 	}
 	ip, notIP := netip.ParseAddr(host)
 	n, err := strconv.ParseUint(port, 10, 16)

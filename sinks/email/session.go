@@ -18,6 +18,7 @@ import (
 
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/redact"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/sinks/webhook"
 )
 
@@ -62,7 +63,7 @@ func (s *server) send(ctx context.Context, from string, to []string, message []b
 	if !s.private {
 		dialer.Control = webhook.OnlyPublic
 	}
-	conn, err := dialer.DialContext(ctx, "tcp", s.address)
+	conn, err := sockets.Dialer(s.network, &dialer)(ctx, "tcp", s.address)
 	if errors.Is(err, webhook.ErrAddress) {
 		return out, errPrivate
 	} else if err != nil {

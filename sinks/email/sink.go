@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device/alarm"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/notice"
@@ -40,6 +41,8 @@ type Options struct {
 	Inquire notice.Inquirer  // see notice.Notifier
 	Now     func() time.Time // nil: time.Now
 	Logger  *slog.Logger     // nil: nothing is logged
+	// Network leads to the mail server; nil is the machine's.
+	Network sockets.Network
 }
 
 type sink struct {

@@ -46,8 +46,8 @@ func newContainer(u *url.URL, o *Options) (*container, error) {
 	}
 	// The names of blobs are appended to the URL's path, so a prefix can stay there. That also suits
 	// emulators, whose paths begin with the name of the account.
-	c := &container{o: o, url: u, remote: &account.Container{URL: u, Client: account.NewClient()}}
-	c.remote.Client.Transport = destination.NewTransport()
+	c := &container{o: o, url: u, remote: &account.Container{URL: u, Client: account.NewClient(o.Network)}}
+	c.remote.Client.Transport = destination.NewTransport(o.Network)
 	return c, nil
 }
 

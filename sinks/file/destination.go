@@ -54,7 +54,7 @@ func newBucket(u *url.URL, def *definition.Sink, o *Options) (destination.Writer
 	return destination.NewBucket(u, destination.BucketOptions{
 		Endpoint: def.S3Endpoint, Region: def.S3Region, Addressing: def.S3Addressing,
 		AccessKey: def.S3AccessKey, SecretKey: def.S3SecretKey, SessionToken: def.S3SessionToken,
-		StageDir: o.SpoolDir, Disk: o.disk(),
+		StageDir: o.SpoolDir, Disk: o.disk(), Network: o.Network,
 		Names: destination.BucketNames{
 			Endpoint: "--s3-endpoint", Addressing: "--s3-addressing", AccessKey: "--s3-access-key", SecretKey: "--s3-secret-key",
 			SessionToken: "--s3-session-token", Renew: "apply the sink again",

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/duration"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
@@ -42,6 +43,8 @@ type Options struct {
 	// specified. If Columns is nil, the sink has only the user's columns.
 	Columns func() []rows.Column
 	Now     func() time.Time // nil is time.Now
+	// Network leads to buckets and containers; nil is the machine's.
+	Network sockets.Network
 }
 
 const (

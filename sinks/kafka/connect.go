@@ -1,7 +1,6 @@
 package kafka
 
 import (
-	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/internal/textfile"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/persistence/eventlog/signin"
@@ -24,7 +24,7 @@ var errPrivate = errors.New("the broker's address is private; to allow private a
 // connect sets up the client for another cluster.
 func (s *Sink) connect() error {
 	d := &s.def
-	dial, err := dialer(d, s.o.Private)
+	dial, err := dialer(d, s.o.Network, s.o.Private)
 	if err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (s *Sink) connect() error {
 	if err != nil {
 		return err
 	}
-	tokens := webhook.New(webhook.Options{Private: s.o.Private, Timeout: dialTimeout})
+	tokens := webhook.New(webhook.Options{Private: s.o.Private, Timeout: dialTimeout, Network: s.o.Network})
 	sasl.TokenClient = tokens.Client()
 	if s.log, err = eventlog.OpenLazily(eventlog.Options{Seeds: d.Brokers(), SASL: sasl, DialContext: dial}); err != nil {
 		return s.explain(err)
@@ -46,10 +46,10 @@ func (s *Sink) connect() error {
 
 // dialer returns the function that opens every connection. The rule for private addresses thus also
 // covers the brokers that the cluster advertises, and names whose addresses change.
-func dialer(d *definition.Sink, private bool) (func(ctx context.Context, network, address string) (net.Conn, error), error) {
-	network := &net.Dialer{Timeout: dialTimeout}
+func dialer(d *definition.Sink, network sockets.Network, private bool) (sockets.DialFunc, error) {
+	direct := &net.Dialer{Timeout: dialTimeout}
 	if !private {
-		network.Control = func(network, address string, c syscall.RawConn) error {
+		direct.Control = func(network, address string, c syscall.RawConn) error {
 			if webhook.OnlyPublic(network, address, c) != nil {
 				return errPrivate
 			}
@@ -60,7 +60,7 @@ func dialer(d *definition.Sink, private bool) (func(ctx context.Context, network
 		return nil, errors.New("a client certificate needs both --kafka-cert and --kafka-key")
 	}
 	if !d.KafkaTLS {
-		return network.DialContext, nil
+		return sockets.Dialer(network, direct), nil
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if d.KafkaCA != "" {
@@ -76,7 +76,7 @@ func dialer(d *definition.Sink, private bool) (func(ctx context.Context, network
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}
-	return (&tls.Dialer{NetDialer: network, Config: config}).DialContext, nil
+	return sockets.TLSDialer(network, direct, config), nil
 }
 
 // credentials returns the sink's SASL settings, which never name a file.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/redact"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -38,6 +39,8 @@ type Options struct {
 	Private bool             // false: brokers and the token URL must have public addresses
 	Now     func() time.Time // nil: time.Now
 	Logger  *slog.Logger     // nil: warnings are only returned by Warnings
+	// Network leads to another cluster; nil is the machine's.
+	Network sockets.Network
 }
 
 // Sink copies records to one Kafka topic.

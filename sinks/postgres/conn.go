@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gemello/gemello/internal/redact"
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // maxConnections is the number of connections that one sink opens on one node.
@@ -36,6 +37,7 @@ type conn struct {
 // pool shares connections among the writers of a sink.
 type pool struct {
 	settings settings
+	network  sockets.Network // nil: the machine's
 	inUse    chan struct{}
 	idle     chan *conn
 }
@@ -83,6 +85,14 @@ func (p *pool) get(ctx context.Context) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	if p.network != nil {
+		config.DialFunc = p.network.DialContext
+		config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil } // the network resolves it
+		if err := p.settings.applyHostAddresses(config); err != nil {
+			return nil, err
+		}
+	}
+
 	pg, err := pgconn.ConnectConfig(ctx, config)
 	if err != nil {
 		return nil, redact.Error(connectError(config, err), config.Password)

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
 	"github.com/gemello/gemello/sinks/rows"
@@ -24,6 +25,8 @@ type Options struct {
 	Queries func() []*sql.Query
 	// Logger receives each warning once. nil: warnings are only returned by Warnings.
 	Logger *slog.Logger
+	// Network leads to the database; nil is the machine's.
+	Network sockets.Network
 }
 
 // Sink writes rows to one table.
@@ -48,6 +51,7 @@ func New(def definition.Sink, o Options) (*Sink, error) {
 		return nil, err
 	}
 	s := &Sink{o: o, pool: newPool(settings), key: def.Key, fromStart: def.From == "" || def.From == "start"}
+	s.pool.network = o.Network
 	s.hasDateStyle = settings.setsDateStyle()
 	s.batches.New = func() any { return new(batch) }
 	if s.name, err = parseTableName(def.Table, def.Topic); err != nil {

@@ -16,6 +16,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // dialTimeout bounds one attempt to connect, and a TLS handshake.
@@ -30,21 +32,23 @@ const dialTimeout = 10 * time.Second
 // tunnel to the checked address. The proxy itself may be private, because the operator chose it.
 type dialer struct {
 	private bool
-	direct  net.Dialer
+	network sockets.Network
+	direct  sockets.DialFunc
 	tls     *tls.Config
 	proxy   func(*http.Request) (*url.URL, error)
 	lookup  func(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
 func newDialer(o Options) *dialer {
-	d := &dialer{
-		private: o.Private, direct: net.Dialer{Timeout: dialTimeout}, tls: cmp.Or(o.TLS, &tls.Config{MinVersion: tls.VersionTLS12}),
+	direct := &net.Dialer{Timeout: dialTimeout}
+	if !o.Private {
+		direct.Control = OnlyPublic
+	}
+
+	return &dialer{
+		private: o.Private, network: o.Network, direct: sockets.Dialer(o.Network, direct), tls: cmp.Or(o.TLS, &tls.Config{MinVersion: tls.VersionTLS12}),
 		proxy: http.ProxyFromEnvironment, lookup: net.DefaultResolver.LookupNetIP,
 	}
-	if !o.Private {
-		d.direct.Control = OnlyPublic
-	}
-	return d
 }
 
 // OnlyPublic is a Control function for a net.Dialer, which sees the address that a name stands for.
@@ -66,7 +70,7 @@ func (d *dialer) dialTLS(ctx context.Context, network, address string) (net.Conn
 	case err != nil || proxy != nil && proxy.Scheme != "http" && proxy.Scheme != "https":
 		err = errors.New("HTTPS_PROXY must have the form http://HOST:PORT or https://HOST:PORT; correct it, or add the webhook's host to NO_PROXY")
 	case proxy == nil:
-		conn, err = d.direct.DialContext(ctx, network, address)
+		conn, err = d.direct(ctx, network, address)
 	case d.private:
 		conn, err = d.tunnel(ctx, proxy, address)
 	default:
@@ -115,9 +119,9 @@ func (d *dialer) publicTunnel(ctx context.Context, proxy, receiver *url.URL) (ne
 func (d *dialer) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	dial, port := new(net.Dialer).DialContext, "80"
+	dial, port := sockets.Dialer(d.network, &net.Dialer{}), "80"
 	if proxy.Scheme == "https" {
-		dial, port = (&tls.Dialer{Config: d.tls}).DialContext, "443"
+		dial, port = sockets.TLSDialer(d.network, &net.Dialer{}, d.tls), "443"
 	}
 	conn, err := dial(ctx, "tcp", net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), port)))
 	if err != nil {
@@ -163,7 +167,7 @@ func requestTunnel(conn net.Conn, user *url.Userinfo, target string) error {
 
 func (d *dialer) transport() *http.Transport {
 	return &http.Transport{
-		DialContext: d.direct.DialContext, DialTLSContext: d.dialTLS, ForceAttemptHTTP2: true,
+		DialContext: d.direct, DialTLSContext: d.dialTLS, ForceAttemptHTTP2: true,
 		MaxIdleConnsPerHost: maxConnections, IdleConnTimeout: time.Minute,
 		MaxResponseHeaderBytes: 64 << 10,
 	}

@@ -17,13 +17,15 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/internal/redact"
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // Options configure a Poster.
 type Options struct {
-	Private bool          // loopback, private and link-local addresses are allowed, and http
-	TLS     *tls.Config   // nil: the system's roots
-	Timeout time.Duration // of one post; 0: 30 s
+	Private bool            // loopback, private and link-local addresses are allowed, and http
+	TLS     *tls.Config     // nil: the system's roots
+	Timeout time.Duration   // of one post; 0: 30 s
+	Network sockets.Network // nil: the machine's
 }
 
 // Errors of Post.
@@ -146,7 +148,7 @@ func parseRetryAfter(value string, now time.Time) time.Duration {
 
 // connect opens and closes a connection to the receiver, including the TLS handshake.
 func (p *Poster) connect(ctx context.Context, u *url.URL) error {
-	dial, port := p.dialer.direct.DialContext, "80"
+	dial, port := p.dialer.direct, "80"
 	if u.Scheme == "https" {
 		dial, port = p.dialer.dialTLS, "443"
 	}

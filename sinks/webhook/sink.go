@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks"
 	"github.com/gemello/gemello/sinks/definition"
@@ -22,8 +23,9 @@ import (
 
 // SinkOptions are what a webhook sink needs of its node.
 type SinkOptions struct {
-	Private bool        // see Options
-	TLS     *tls.Config // nil: the system's roots
+	Private bool            // see Options
+	TLS     *tls.Config     // nil: the system's roots
+	Network sockets.Network // nil: the machine's
 
 	// Log and Appender keep the quiet times in a topic of the hub with the name Hub. Only a sink
 	// with a quiet time uses them.
@@ -103,7 +105,7 @@ func NewSink(d definition.Sink, o SinkOptions) (sinks.Sink, error) {
 		}
 	}
 	s.alarms, s.notifier = d.Alarms, s.newNotifier(&d, &o)
-	s.poster = New(Options{Private: o.Private, TLS: o.TLS})
+	s.poster = New(Options{Private: o.Private, TLS: o.TLS, Network: o.Network})
 	return s, nil
 }
 

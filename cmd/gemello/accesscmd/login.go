@@ -33,7 +33,7 @@ func NewLoginCmd(a *cli.App) *cobra.Command {
 	}
 	f := addLoginFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		ctx, stop := cli.Interruptible(cmd.Context())
+		ctx, stop := a.Interruptible(cmd.Context())
 		defer stop()
 		return login(ctx, f)
 	}
@@ -51,7 +51,7 @@ func NewLogoutCmd(a *cli.App) *cobra.Command {
 	}
 	f := addLoginFlags(a, cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		ctx, stop := cli.Interruptible(cmd.Context())
+		ctx, stop := a.Interruptible(cmd.Context())
 		defer stop()
 		return logout(ctx, f)
 	}

@@ -59,7 +59,7 @@ func NewRestoreCmd(a *cli.App) *cobra.Command {
 		if f.Changed("partitions") && (c.partitions < 1 || c.partitions > config.MaxPartitions) {
 			return config.Usagef("restore: --partitions is %d, but must be from 1 to %d", c.partitions, config.MaxPartitions)
 		}
-		ctx, stop := cli.Interruptible(cmd.Context())
+		ctx, stop := c.app.Interruptible(cmd.Context())
 		defer stop()
 		return c.run(ctx, args[0])
 	}
@@ -103,7 +103,7 @@ func (c *restoreCommand) run(ctx context.Context, name string) error {
 		return err
 	}
 	target := &RestoreTarget{
-		Dir: c.dir, Kafka: kafka, Header: &verified.Header, Plan: plan,
+		Dir: c.dir, Kafka: kafka, Network: c.app.Network, Header: &verified.Header, Plan: plan,
 		Logger: hub.NewLogger(config.LoggingConfig{Level: "warn", Format: "text"}, c.app.Stderr),
 	}
 	if err := target.Restore(ctx, in, key); err != nil {

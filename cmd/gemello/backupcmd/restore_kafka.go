@@ -62,7 +62,7 @@ const (
 
 // openKafka connects to a log without topics of the hub.
 func (t *RestoreTarget) openKafka(ctx context.Context) error {
-	options, err := hub.RemoteLog(t.Kafka, t.Logger)
+	options, err := hub.RemoteLog(t.Kafka, t.Network, t.Logger)
 	if err != nil {
 		return err
 	}

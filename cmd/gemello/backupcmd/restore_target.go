@@ -14,6 +14,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/internal/wholefile"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
@@ -23,12 +24,13 @@ import (
 // RestoreTarget is a hub in the making. Until the hub is complete, nodes refuse its data directory
 // because of datadir.RestoringFile, and its Kafka topics because of the setting "restoring".
 type RestoreTarget struct {
-	Dir    string         // "" with kafka: there is none
-	Kafka  *config.Config // of the nodes; nil: the log is in the directory
-	log    *eventlog.Log  // with kafka
-	Logger *slog.Logger
-	Header *backup.Header
-	Plan   *actors.RestorePlan
+	Dir     string          // "" with kafka: there is none
+	Kafka   *config.Config  // of the nodes; nil: the log is in the directory
+	log     *eventlog.Log   // with kafka
+	Network sockets.Network // leads to Kafka; nil: the machine's
+	Logger  *slog.Logger
+	Header  *backup.Header
+	Plan    *actors.RestorePlan
 }
 
 // Prepare makes the directory; key goes into it unless it is nil.
@@ -115,7 +117,7 @@ func (t *RestoreTarget) Fill(ctx context.Context, in *backup.Reader, o actors.Re
 // fillOwnLog starts a log in the directory and fills it.
 func (t *RestoreTarget) fillOwnLog(ctx context.Context, in *backup.Reader) (err error) {
 	server, err := logserver.Start(ctx, logserver.Options{
-		Dir: filepath.Join(t.Dir, "log"), Listen: "127.0.0.1:0", SyncWrites: true,
+		Dir: filepath.Join(t.Dir, "log"), Listener: logserver.NoSocket(), SyncWrites: true,
 		Reserved: hub.EmbeddedAccess(t.Header.Hub),
 	})
 	if err != nil {

@@ -37,7 +37,7 @@ func newBenchHoppingCmd(a *cli.App) *cobra.Command {
 		Short: "Measure exactly-once hopping windows between two Kafka topics",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, stop := cli.Interruptible(cmd.Context())
+			ctx, stop := a.Interruptible(cmd.Context())
 			defer stop()
 			o.Logger = hub.NewLogger(config.LoggingConfig{Level: "warn", Format: "text"}, a.Stderr)
 			switch {

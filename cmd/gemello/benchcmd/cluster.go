@@ -28,7 +28,7 @@ func onNodes(a *cli.App, cmd *cobra.Command, o *bench.NodesOptions, run func(con
 	nodesFlags(cmd, o)
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
-		ctx, stop := cli.Interruptible(cmd.Context())
+		ctx, stop := a.Interruptible(cmd.Context())
 		defer stop()
 		if o.Binary, err = a.Executable(); err != nil {
 			return err

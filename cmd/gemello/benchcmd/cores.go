@@ -20,7 +20,7 @@ func benchCommand(a *cli.App, use, short string, run func(context.Context, io.Wr
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, stop := cli.Interruptible(cmd.Context())
+			ctx, stop := a.Interruptible(cmd.Context())
 			defer stop()
 			if profile != "" {
 				end, err := cli.StartCPUProfile(profile)

@@ -43,7 +43,7 @@ func newBenchIdleCmd(a *cli.App) *cobra.Command {
 		Short: "Measure the memory used by idle MQTT connections",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			ctx, stop := cli.Interruptible(cmd.Context())
+			ctx, stop := a.Interruptible(cmd.Context())
 			defer stop()
 			if o.Binary, err = a.Executable(); err != nil {
 				return err

@@ -34,7 +34,7 @@ func onUnprofiledNode(a *cli.App, cmd *cobra.Command, o nodeOptions, run func(co
 	f.StringArrayVar(o.serveArgs, "serve-arg", nil, "extra argument for \"gemello serve\", such as --serve-arg=--log.partitions=4; can be repeated")
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
-		ctx, stop := cli.Interruptible(cmd.Context())
+		ctx, stop := a.Interruptible(cmd.Context())
 		defer stop()
 		if *o.binary, err = a.Executable(); err != nil {
 			return err

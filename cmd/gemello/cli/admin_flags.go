@@ -99,7 +99,7 @@ func (c *AdminClient) Patient() *AdminClient {
 
 // WithClient runs a command's body with a client that is closed after it.
 func (f *AdminFlags) WithClient(cmd *cobra.Command, body func(context.Context, *AdminClient) error) error {
-	ctx, stop := Interruptible(cmd.Context())
+	ctx, stop := f.App.Interruptible(cmd.Context())
 	defer stop()
 	c, err := f.Client()
 	if err != nil {

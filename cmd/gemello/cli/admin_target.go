@@ -12,6 +12,7 @@ import (
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/internal/logins"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/internal/textfile"
 )
 
@@ -120,6 +121,9 @@ func (f *AdminFlags) ConnectWith(t AdminTarget, l logins.Login) (*AdminClient, e
 // Connect returns a client that sends a token. hint says what to do if the node refuses the token.
 func (f *AdminFlags) Connect(t AdminTarget, token, hint string) (*AdminClient, error) {
 	opts := client.Options{URL: t.URL, Token: token, TokenHint: hint, OnRequest: f.positions.ask, OnResponse: f.noteResponse}
+	if f.App != nil { // nil for a client that no command line has created
+		opts.Dial = sockets.DialOrNil(f.App.Network)
+	}
 	if t.run != nil {
 		opts.PID = t.run.PID
 	}

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"os/signal"
 	"syscall"
+
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // Exit codes of every command.
@@ -31,11 +33,20 @@ type App struct {
 	Exit           func(code int)         // ends the process at once
 	Version        string                 // as set at link time; see VersionText
 	Progress       *Progress              // nil: nobody watches
+
+	// Network leads to the node's admin listener, and to the log that a restore fills. Nil is the machine's.
+	Network sockets.Network
+	// NoSignals is for a command that shares its process, as in a simulation. Only its context interrupts it.
+	NoSignals bool
 }
 
 // Interruptible ends the context at the first interrupt or termination signal;
 // after stop, or after that first one, a second signal ends the process.
-func Interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
+func (a *App) Interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
+	if a.NoSignals {
+		return context.WithCancel(ctx)
+	}
+
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)
 	return ctx, stop

@@ -70,7 +70,7 @@ func NewSimulateCmd(a *cli.App) *cobra.Command {
 		if group.Group != "" {
 			o.Enrollment = &group
 		}
-		ctx, stop := cli.Interruptible(cmd.Context())
+		ctx, stop := a.Interruptible(cmd.Context())
 		defer stop()
 		if duration > 0 {
 			var cancel context.CancelFunc

@@ -61,7 +61,7 @@ func followLive(f *cli.AdminFlags, cmd *cobra.Command, text string, present bool
 	if q, err := query.Parse(text); err == nil && q.ReadsLatest() && !present {
 		fmt.Fprintln(f.App.Stderr, "note: a latest value stays the same when it becomes unfit or stale; to see its state and age, add --present")
 	}
-	ctx, stop := cli.Interruptible(cmd.Context())
+	ctx, stop := f.App.Interruptible(cmd.Context())
 	defer stop()
 	l := &liveFollower{flags: f, text: text, present: present, print: func(line []byte) error {
 		_, err := fmt.Fprintf(f.App.Stdout, "%s\n", printable.JSON(line))

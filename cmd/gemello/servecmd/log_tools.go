@@ -58,7 +58,7 @@ func newLogDumpCmd(a *cli.App) *cobra.Command {
 		if !f.State && !f.Batches && !f.Records {
 			f.State, f.Batches = true, true
 		}
-		ctx, stop := cli.Interruptible(cmd.Context())
+		ctx, stop := a.Interruptible(cmd.Context())
 		defer stop()
 		if err := o.Dump(ctx, a.Stdout, f); err != nil {
 			return fmt.Errorf("log dump: %w", err)
@@ -83,7 +83,7 @@ func newLogVerifyCmd(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		ctx, stop := cli.Interruptible(cmd.Context())
+		ctx, stop := a.Interruptible(cmd.Context())
 		defer stop()
 		r, err := o.Verify(ctx)
 		if err != nil {

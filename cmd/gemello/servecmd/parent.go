@@ -21,11 +21,11 @@ func (p *parentFlag) add(fs *pflag.FlagSet) {
 	_ = fs.MarkHidden(cli.ParentFlagName) // it was added above
 }
 
-// interruptible is [cli.Interruptible] for such a process. Ctrl-C reaches all processes of a
+// interruptible is [cli.App.Interruptible] for such a process. Ctrl-C reaches all processes of a
 // terminal, so interrupts are not for it.
 func (p parentFlag) interruptible(ctx context.Context, a *cli.App) (context.Context, context.CancelFunc) {
 	if !p {
-		return cli.Interruptible(ctx)
+		return a.Interruptible(ctx)
 	}
 	signal.Ignore(os.Interrupt)
 	go func() {

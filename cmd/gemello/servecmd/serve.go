@@ -146,7 +146,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stop := func(error) { cancel() }
-	network, err := s.trial.network(ctx)
+	cuts, err := s.trial.openCuts(ctx)
 	if err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func (s *server) serve(ctx context.Context, cfg *config.Config) error {
 	o := hub.Options{
 		Config: cfg, Logger: logger, Version: s.app.VersionText(), FreePorts: s.demo, Adopt: s.adopt, Clock: clock, Drain: s.drain,
 		Ready:     func(info *datadir.RunInfo) { ready <- info },
-		SyncDelay: s.syncDelay, FlushRecords: s.trial.flushRecords, FreeFile: s.trial.disk, Net: network,
+		SyncDelay: s.syncDelay, FlushRecords: s.trial.flushRecords, FreeFile: s.trial.disk, Cuts: cuts,
 	}
 	added := features.Options{History: s.trial.adaptHistory}
 	faults.Fault(s.trial.fault).Plant(&o, &added)

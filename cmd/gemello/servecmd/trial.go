@@ -52,8 +52,8 @@ func (t *trial) check(hub string) error {
 	return nil
 }
 
-// network is that of the process; nil: the machine's.
-func (t *trial) network(ctx context.Context) (*cutnet.Net, error) {
+// openCuts follows the file of --net-cut-by. It returns nil without that flag.
+func (t *trial) openCuts(ctx context.Context) (*cutnet.Net, error) {
 	if t.cuts == "" {
 		return nil, nil
 	}

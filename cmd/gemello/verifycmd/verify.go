@@ -78,7 +78,7 @@ func NewVerifyCmd(a *cli.App) *cobra.Command {
 	}
 	f := newVerifyFlags(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		ctx, stop := cli.Interruptible(cmd.Context())
+		ctx, stop := a.Interruptible(cmd.Context())
 		defer stop()
 		f.set, f.Out, f.stderr = cmd.LocalNonPersistentFlags(), a.Stdout, a.Stderr
 		test, err := f.selectTest()

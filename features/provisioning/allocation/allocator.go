@@ -11,6 +11,7 @@ import (
 
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/device/enrollment"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/sinks/webhook"
 )
 
@@ -26,8 +27,9 @@ type Links interface {
 type Options struct {
 	Links           Links
 	Sealer          *credential.Sealer
-	PrivateWebhooks bool          // routing.private_webhooks
-	Timeout         time.Duration // of a webhook; 0: 5 s
+	PrivateWebhooks bool            // routing.private_webhooks
+	Timeout         time.Duration   // of a webhook; 0: 5 s
+	Network         sockets.Network // nil: the machine's
 }
 
 // Allocator chooses hubs. Its methods are safe for concurrent use.
@@ -40,7 +42,7 @@ type Allocator struct {
 // New returns an Allocator.
 func New(o Options) *Allocator {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
-	return &Allocator{o: o, poster: webhook.New(webhook.Options{Private: o.PrivateWebhooks})}
+	return &Allocator{o: o, poster: webhook.New(webhook.Options{Private: o.PrivateWebhooks, Network: o.Network})}
 }
 
 // Close closes the idle connections to webhooks.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/gemello/gemello/internal/printable"
 	"github.com/gemello/gemello/internal/redact"
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 const (
@@ -44,6 +45,8 @@ type Options struct {
 
 	// TrustEmail accepts an email address as the Claim if the provider does not send email_verified.
 	TrustEmail bool
+
+	Network sockets.Network // nil: the machine's
 }
 
 // Provider is an identity provider. Its methods are safe for concurrent use.
@@ -82,7 +85,7 @@ func New(o Options) *Provider {
 		o.Scopes = append([]string{oidc.ScopeOpenID}, o.Scopes...)
 	}
 	return &Provider{
-		o: o, client: newClient(o.Roots), discovering: make(chan struct{}, 1),
+		o: o, client: newClient(o.Network, o.Roots), discovering: make(chan struct{}, 1),
 		state: State{Since: o.Now()},
 	}
 }

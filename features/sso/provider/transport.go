@@ -5,6 +5,8 @@ import (
 	"crypto/x509"
 	"net/http"
 	"time"
+
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 const (
@@ -25,10 +27,11 @@ func (t boundedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-func newClient(roots *x509.CertPool) *http.Client {
+func newClient(network sockets.Network, roots *x509.CertPool) *http.Client {
 	return &http.Client{
 		Timeout: requestTimeout,
 		Transport: boundedTransport{&http.Transport{
+			DialContext:            sockets.DialOrNil(network),
 			Proxy:                  http.ProxyFromEnvironment,
 			TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 			TLSHandshakeTimeout:    requestTimeout,

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/redact"
+	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/persistence/files/sas"
 )
 
@@ -28,9 +29,12 @@ type Container struct {
 }
 
 // NewClient returns a client that follows no redirects, and gives up a service that does not
-// answer.
-func NewClient() *http.Client {
+// answer. A nil network is the machine's.
+func NewClient(network sockets.Network) *http.Client {
 	t := http.DefaultTransport.(*http.Transport).Clone()
+	if network != nil {
+		t.DialContext = network.DialContext
+	}
 	t.ResponseHeaderTimeout = 2 * time.Minute // a long list is put together before its answer
 	return &http.Client{Transport: t, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 }

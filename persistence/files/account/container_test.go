@@ -57,7 +57,7 @@ func containers(t *testing.T, address string, key sas.Key) (byKey, signed *Conta
 	}
 	withGrant := *u
 	withGrant.RawQuery = strings.TrimPrefix(key.Query(sas.Grant{Container: "uploads", Permissions: "rwdl", Expires: time.Now().Add(time.Hour)}), "?")
-	return &Container{URL: u, Key: &key, Client: NewClient()}, &Container{URL: &withGrant, Client: NewClient()}
+	return &Container{URL: u, Key: &key, Client: NewClient(nil)}, &Container{URL: &withGrant, Client: NewClient(nil)}
 }
 
 func TestBlobsAreWrittenReadListedAndDeleted(t *testing.T) {
