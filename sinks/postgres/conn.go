@@ -85,12 +85,8 @@ func (p *pool) get(ctx context.Context) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.network != nil {
-		config.DialFunc = p.network.DialContext
-		config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil } // the network resolves it
-		if err := p.settings.applyHostAddresses(config); err != nil {
-			return nil, err
-		}
+	if err := p.settings.applyNetwork(config, p.network); err != nil {
+		return nil, err
 	}
 
 	pg, err := pgconn.ConnectConfig(ctx, config)

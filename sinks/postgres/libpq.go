@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/gemello/gemello/internal/sockets"
 )
 
 // isLocal reports whether a parameter is neither known to pgx nor a setting of the server.
@@ -69,6 +71,18 @@ func (s settings) applyKeepalives(config *pgconn.Config) error {
 	}}
 	config.DialFunc = dialer.DialContext
 	return nil
+}
+
+// applyNetwork moves a complete configuration to another network, which also resolves the host names.
+// A nil network changes nothing.
+func (s settings) applyNetwork(config *pgconn.Config, network sockets.Network) error {
+	if network == nil {
+		return nil
+	}
+
+	config.DialFunc = network.DialContext
+	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
+	return s.applyHostAddresses(config)
 }
 
 // applyHostAddresses connects to hostaddr. The host's name still identifies the server in TLS.
