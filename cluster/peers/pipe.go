@@ -112,7 +112,8 @@ func startPipe(o *Options, host string, port int, g *gate, server, client *tls.C
 		),
 	)
 	config.MaxRetryCount = 1
-	if p.remote, err = newRemote(p.system, config, o.Network); err != nil {
+	p.remote, err = newRemote(p.system, config, o.Network)
+	if err != nil {
 		p.system.Shutdown()
 		return nil, err
 	}

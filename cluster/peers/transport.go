@@ -64,7 +64,8 @@ func (t *transport) bind() error {
 
 	network := sockets.OrMachine(t.opts.Network)
 	for range 10 {
-		if t.tcp, err = network.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port))); err != nil {
+		t.tcp, err = network.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+		if err != nil {
 			return inUse(t.opts.Listen, err)
 		}
 		t.udp, err = network.ListenPacket("udp", t.tcp.Addr().String())

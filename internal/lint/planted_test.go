@@ -101,6 +101,9 @@ func TestEachRuleCatchesAPlantedFault(t *testing.T) {
 		{"short run shrinks in TestMain", Short, map[string]string{"a/a_test.go": "package a\nimport \"testing\"\nfunc TestMain() { small = testing.Short() }"}, "more than skip"},
 		{"short run in a variable", Short, inTest("short := testing.Short"), "more than skip"},
 
+		{"own listener", Sockets, map[string]string{"a/a.go": "package a\nimport \"net\"\nvar f = net.Listen"}, "bypasses the node's network"},
+		{"own dialer", Sockets, map[string]string{"a/a.go": "package a\nimport \"net\"\nvar d net.Dialer"}, "bypasses the node's network"},
+
 		{"printing package", Output, map[string]string{"a/a.go": "package a\nimport \"fmt\"\nfunc f() { fmt.Println() }"}, "fmt.Println"},
 		{"global logger", Output, map[string]string{"a/a.go": "package a\nimport \"log/slog\"\nfunc f() { slog.Info(\"x\") }"}, "slog.Logger of Options"},
 		{"exit outside main", Output, map[string]string{"a/a.go": "package a\nimport \"os\"\nfunc f() { os.Exit(1) }"}, "os.Exit"},
