@@ -34,7 +34,7 @@ func (r *run) readTopic(ctx context.Context, topic string, visit func(int32, *ev
 func (r *run) read(ctx context.Context) error {
 	for _, p := range r.pipelines {
 		err := r.readTopic(ctx, r.topic(p), func(_ int32, record *eventlog.Record) error {
-			var emitted row
+			var emitted Row
 			err := json.Unmarshal(record.Value, &emitted)
 			if err == nil {
 				p.ledger.add(&emitted)

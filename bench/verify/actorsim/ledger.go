@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// row is what an actor emits. N counts the rows of its owner and kind, and a timer has the N of the row that set it.
-type row struct {
+// Row is what an actor emits. N counts the rows of its owner and kind, and a timer has the N of the row that set it.
+type Row struct {
 	ID, Owner, Site, Kind string
 	N                     int
 	Now                   float64 // milliseconds since 1970
@@ -21,6 +21,7 @@ type ledger struct {
 	name     string
 	verdict  *Verdict
 	accounts map[string]*account // by device or site
+	noBeats  bool                // the actors run the code of [CodeWithoutBeats]
 }
 
 type account struct {
@@ -29,7 +30,7 @@ type account struct {
 	owed map[string]int
 	// These have the times of the timers that were set, of those that have fired, and of the beats, by N.
 	due, fired, beats map[int]float64
-	lastBeat          row
+	lastBeat          Row
 	firstBeat         int // from which there must be no gap; 0: the next beat
 }
 
@@ -54,7 +55,7 @@ func (l *ledger) expect(owner, id string) {
 }
 
 // add notes an emitted row, and reports a repeat at once.
-func (l *ledger) add(r *row) {
+func (l *ledger) add(r *Row) {
 	a, v := l.account(r.Owner), l.verdict
 	seen, at := a.beats, r.Now
 	switch r.Kind {
@@ -109,7 +110,7 @@ func (l *ledger) check() {
 				v.Note(&v.Repeated, "%s got %q more often than it was sent", who, id)
 			}
 		}
-		if a.lastBeat.Total != a.inputs {
+		if !l.noBeats && a.lastBeat.Total != a.inputs {
 			v.Note(&v.Wrong, "%s has the count %d instead of %d", who, a.lastBeat.Total, a.inputs)
 		}
 		for n := 1; n <= max(len(a.due), len(a.fired)); n++ {

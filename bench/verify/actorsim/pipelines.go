@@ -10,7 +10,7 @@ import (
 // maxDelay is the longest delay of a timer in code.
 const maxDelay = 800 * time.Millisecond
 
-// code is that of all actors. Its parameter makes each edit differ.
+// code is that of all actors. Its first parameter makes each edit differ, and the second turns the beats on.
 const code = `
 /** @param {Actor} self @param {string} kind @param {number} n @param {object} more */
 function tell(self, kind, n, more) {
@@ -22,7 +22,7 @@ function onMessage(self, row) {
   if (row.kind === 'beat') return;
   if (!self.state.count) {
     self.state = { site: row.site, count: 0, beats: 0 };
-    self.setTimer('beat', 400);
+    if (%t) self.setTimer('beat', 400);
   }
   const n = ++self.state.count;
   const delay = 1 + (n * 271) %% 800;
@@ -51,7 +51,7 @@ type pipeline struct {
 func (r *run) topic(p *pipeline) string { return r.hub.Name + "-" + p.name }
 
 func (r *run) apply(ctx context.Context, p *pipeline) error {
-	source := fmt.Sprintf(code, p.codeEdits)
+	source := fmt.Sprintf(code, p.codeEdits, true)
 	return r.hub.Call(ctx, http.MethodPut, "/pipelines/"+p.name, nil, map[string]any{
 		"query": fmt.Sprintf(query, p.timestamp, r.topic(p), p.queryEdits+1), "late": "500ms", "outOfOrder": "200ms",
 		"functions": map[string]string{"device": source, "site": source},

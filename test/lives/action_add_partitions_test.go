@@ -1,0 +1,29 @@
+//go:build lives
+
+package lives
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/gemello/gemello/test/lives/model"
+)
+
+// addPartitions gives the topic in the middle of the chain more partitions.
+type addPartitions struct {
+	To int `required:"true"`
+}
+
+func (addPartitions) pick(d *dice) []action {
+	if !slices.Contains(d.pipelines, model.Hourly) {
+		return nil
+	}
+	return []action{addPartitions{To: d.Partitions + oneOf(d, 1, d.Partitions)}}
+}
+
+func (a addPartitions) do(l *life) {
+	if _, exists := l.model.Tables[model.Hourly]; exists {
+		// The hub refuses if the topic has that many already, or if a sink reads the topic.
+		_, _ = l.try(gemello("topic", "set", model.Hourly, "--partitions", strconv.Itoa(a.To)))
+	}
+}

@@ -1,0 +1,89 @@
+//go:build lives
+
+package lives
+
+import (
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/gemello/gemello/test/lives/story"
+)
+
+// kill ends a node as kill -9 does, and starts it again. In a cluster, the node stays down during the next actions.
+type kill struct {
+	Node    int
+	Sending string        `oneof:"m1 m2 m3"` // this device publishes a reading to the node, and does not repeat it
+	After   time.Duration // between the beginning of the action and the kill
+	Wipe    bool          // the node also loses its state stores, or in a cluster its whole disk
+	Down    time.Duration // for how long a single node stays down
+}
+
+func (kill) pick(d *dice) []action {
+	a := kill{Node: d.node(), Wipe: d.chance(3)}
+	if !d.chance(3) { // at some moment between a message and its results
+		a.Sending = "m1"
+		a.After = d.between(0, oneOf(d, 8*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond, 1500*time.Millisecond))
+	}
+	if d.Nodes == 1 && d.chance(4) {
+		a.Down = d.between(time.Minute, oneOf(d, day, 9*day))
+	}
+	return []action{a}
+}
+
+// node returns the number of a node, or 0 if there is no choice.
+func (d *dice) node() int {
+	if d.Nodes == 1 {
+		return 0
+	}
+	return 1 + d.IntN(d.Nodes+1)
+}
+
+func (a kill) do(l *life) {
+	l.endTrouble()
+	n := l.node(a.Node)
+	published := l.publishInBackground(n, a.Sending)
+	time.Sleep(a.After)
+
+	l.note("kill -9 %s", n.name())
+	l.kill(&n.process)
+	<-published
+
+	if lost := n.dir; a.Wipe {
+		if l.Nodes == 1 {
+			lost = filepath.Join(n.dir, "cores")
+		}
+		l.note("rm -r %s", lost)
+		l.check(os.RemoveAll(lost))
+	}
+
+	if l.Nodes > 1 {
+		l.inTrouble(func() { l.startNode(n) })
+		return
+	}
+	if a.Down > 0 {
+		l.note("%s pass", story.Duration(a.Down))
+		l.leap(a.Down)
+	}
+	l.startNode(n)
+	l.inTrouble(func() {}) // the node is still recovering
+}
+
+// publishInBackground returns a channel that is closed when the device has its answer, or has lost its connection.
+func (l *life) publishInBackground(n *node, device string) <-chan struct{} {
+	done := make(chan struct{})
+	if _, exists := l.model.Devices[device]; !exists {
+		close(done)
+		return done
+	}
+
+	conn, err := l.connect(n, device)
+	go func() {
+		defer close(done)
+		if err == nil {
+			_ = l.publish(conn, l.measure(device, time.Now())) // the model knows the outcome
+			conn.Close()
+		}
+	}()
+	return done
+}

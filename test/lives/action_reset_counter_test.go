@@ -1,0 +1,20 @@
+//go:build lives
+
+package lives
+
+import "time"
+
+// resetCounter makes a device's counter start again from zero.
+type resetCounter struct {
+	Device string `required:"true" oneof:"m1 m2 m3 s1 s2"`
+}
+
+func (resetCounter) pick(d *dice) []action {
+	device := d.meter()
+	return []action{send{Device: device}, resetCounter{Device: device}, wait{For: d.between(time.Minute, day)}, send{Device: device}}
+}
+
+func (a resetCounter) do(l *life) {
+	l.note("the counter of %s restarts", a.Device)
+	l.fleet.resets[a.Device] = append(l.fleet.resets[a.Device], time.Now())
+}

@@ -1,0 +1,103 @@
+//go:build lives
+
+package lives
+
+import (
+	"cmp"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/gemello/gemello/test/lives/model"
+)
+
+// restore replaces all machines with a restored hub.
+type restore struct {
+	Old        bool // from the last backup, after a disaster; otherwise a planned move with a fresh backup
+	Partitions int  `oneof:"1 2 3 4 5 6 7 8"`
+}
+
+func (restore) pick(d *dice) (actions []action) {
+	if d.isFaultless() { // a restore is a loss
+		return nil
+	}
+
+	a := restore{Old: d.chance(2), Partitions: oneOf(d, 0, 0, 1, 2, 3)}
+	if a.Old && d.chance(2) {
+		actions = append([]action{backUp{}}, oneOf[action](d, send{}, routine{}, wait{}).pick(d)...)
+	}
+	actions = append(actions, a)
+
+	// The manual asks for a repair of each pipeline.
+	if !d.chance(4) {
+		actions = append(actions, d.sometimes(3, wait{})...)
+		for _, name := range d.pipelines {
+			actions = append(actions, repair{Name: name})
+		}
+	}
+	return actions
+}
+
+func (a restore) do(l *life) {
+	b := l.backup
+	switch {
+	case !a.Old:
+		b = l.prepareMove()
+	case b == nil:
+		return
+	default:
+		l.endTrouble()
+		l.confirmReadings()
+		l.stopAllNodes()
+	}
+
+	l.Partitions = cmp.Or(a.Partitions, l.Partitions)
+	l.restoreFrom(b)
+	l.model = l.model.Restored(b.model, b.made, model.Span{From: b.settledUntil, To: time.Now()})
+	l.noteLostReadings(b.settledUntil)
+}
+
+// prepareMove stops the hub after a backup that lacks no reading.
+func (l *life) prepareMove() *savedBackup {
+	l.endTrouble()
+	if l.hasSeparateLog() {
+		l.note("POST /api/v1/history/flush")
+		l.post("/history/flush", nil, nil)
+	}
+
+	b := l.writeBackup("move")
+	b.settledUntil = b.made
+	l.stopAllNodes()
+	l.copyHistory(b)
+	return b
+}
+
+func (l *life) stopAllNodes() {
+	l.note("all nodes stop")
+	for _, n := range l.nodes {
+		n.shutDown()
+	}
+}
+
+func (l *life) restoreFrom(b *savedBackup) {
+	for _, n := range l.nodes {
+		l.check(os.RemoveAll(n.dir))
+	}
+
+	c := gemello("restore", b.file, "--data", l.nodes[0].dir, "--partitions", strconv.Itoa(l.Partitions), "--log.retention", l.Retention.String())
+	if l.hasSeparateLog() {
+		l.note("an empty log replaces the old one")
+		l.log.shutDown()
+		l.check(os.RemoveAll(l.log.dir))
+		l.startLog()
+		c = c.with("--kafka", logAddress)
+	}
+	l.run(c)
+
+	l.note("cp -a %s %s", b.history, l.historyDir())
+	l.copyDir(b.history, l.historyDir())
+	for _, n := range l.nodes {
+		l.startNode(n)
+	}
+	l.awaitReady()
+}

@@ -1,0 +1,31 @@
+//go:build lives
+
+package lives
+
+import (
+	"slices"
+	"time"
+)
+
+// undoImport removes the readings of the newest import.
+type undoImport struct{}
+
+func (undoImport) pick(d *dice) []action {
+	return append(append(d.sometimes(2, importReadings{}), d.sometimes(2, wait{})...), undoImport{})
+}
+
+func (undoImport) do(l *life) {
+	for _, r := range slices.Backward(l.model.Readings) {
+		if r.Import == "" {
+			continue
+		}
+		if !r.Exists() || time.Now().After(l.model.ExpiresAt(r)) || !l.mayEdit() {
+			return
+		}
+
+		l.endTrouble()
+		l.run(gemello("history", "imports", "undo", r.Import))
+		l.model.Undo(r.Import, time.Now())
+		return
+	}
+}

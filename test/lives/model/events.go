@@ -1,0 +1,53 @@
+package model
+
+import "time"
+
+// Kind says what an [Event] is.
+type Kind int
+
+// The kinds of events.
+const (
+	InputChanged Kind = iota // a reading came late, or was imported, undone or read again
+	LateArrived              // a late reading arrived, which a pipeline without repair counts now
+	TypeEdited               // the type was created, changed or deleted
+	Reread                   // the owner has run a reread
+	Edited                   // the definition of Table has changed
+	Recreated                // the pipeline of Table was deleted during Gap
+	Repaired                 // the owner has asked for a repair of Table
+	Erased                   // the history of Device was deleted
+	Restored                 // the hub was restored, and may lack what arrived during Gap
+)
+
+// Event is something that can change rows after their windows have begun.
+type Event struct {
+	Kind   Kind
+	At     time.Time
+	Span   Span   // the event times that it concerns
+	Table  string // empty: all tables
+	Device string // empty: all devices
+
+	Gap    Span                      // of Recreated and Restored
+	Before Pipeline                  // of Edited
+	Sites  map[string]string         // of Repaired with the present twins, by device
+	Rows   map[string]map[Key]Totals // of Erased: the tables at that moment
+
+	number int // the index in Hub.Events
+}
+
+// IsAfter reports whether e happened later than o.
+func (e Event) IsAfter(o Event) bool { return e.number > o.number }
+
+func (h *Hub) add(e Event) {
+	e.number = len(h.Events)
+	h.Events = append(h.Events, e)
+}
+
+// Last returns the newest event of a kind.
+func (h *Hub) Last(kind Kind) (last Event, found bool) {
+	for _, e := range h.Events {
+		if e.Kind == kind {
+			last, found = e, true
+		}
+	}
+	return last, found
+}

@@ -1,0 +1,106 @@
+package model
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// Day is the unit of most settings.
+const Day = 24 * time.Hour
+
+// Hub is everything that a backup of an ideal hub would have.
+type Hub struct {
+	Retention time.Duration // of the log
+	Keep      time.Duration // of the history
+
+	Devices   map[string]Device
+	Type      *Type // nil while the type is deleted; replaced, and never changed
+	Pipelines map[string]Pipeline
+	Tables    map[string]Table // by pipeline; a table outlives its pipeline
+	Rule      *Rule            // nil if there is none; replaced, and never changed
+	Actor     time.Time        // when the actor was created; zero if there is none
+	Sink      string           // the table that the webhook gets; empty if there is no sink
+
+	Readings []Reading
+	Events   []Event
+}
+
+// New returns the model of an empty hub.
+func New(retention, keep time.Duration) *Hub {
+	return &Hub{
+		Retention: retention, Keep: keep,
+		Devices: map[string]Device{}, Pipelines: map[string]Pipeline{}, Tables: map[string]Table{},
+	}
+}
+
+// Clone returns a copy that later changes of h leave alone.
+func (h *Hub) Clone() *Hub {
+	c := *h
+	c.Devices = maps.Clone(h.Devices)
+	c.Pipelines = maps.Clone(h.Pipelines)
+	c.Tables = maps.Clone(h.Tables)
+	c.Readings = slices.Clone(h.Readings)
+	c.Events = slices.Clone(h.Events)
+	return &c
+}
+
+// Device is a device that exists.
+type Device struct {
+	Created time.Time
+	Moves   []Move // the first one is the creation
+}
+
+// Move is a change of the tag site.
+type Move struct {
+	At   time.Time
+	Site string
+}
+
+// CreateDevice adds a device. An earlier device with the same ID is another device.
+func (h *Hub) CreateDevice(id, site string, now time.Time) {
+	h.Devices[id] = Device{Created: now, Moves: []Move{{now, site}}}
+}
+
+// MoveDevice changes a device's site from now on.
+func (h *Hub) MoveDevice(id, site string, now time.Time) {
+	d := h.Devices[id]
+	d.Moves = append(slices.Clip(d.Moves), Move{now, site})
+	h.Devices[id] = d
+}
+
+// SiteAt returns where the device was at a time.
+func (d Device) SiteAt(t time.Time) string {
+	site := d.Moves[0].Site
+	for _, m := range d.Moves {
+		if !m.At.After(t) {
+			site = m.Site
+		}
+	}
+	return site
+}
+
+// Rule is the alarm rule about temperatures.
+type Rule struct {
+	Created time.Time
+	Limit   int           // the temperature above which the alarm is raised
+	Hold    time.Duration // for how long the temperature must be too high
+}
+
+// Span is the time after From, up to and including To, as in a window.
+type Span struct{ From, To time.Time }
+
+// Instant returns the span that has only one time.
+func Instant(t time.Time) Span { return Span{t.Add(-1), t} }
+
+// Has reports whether a time is in the span.
+func (s Span) Has(t time.Time) bool { return t.After(s.From) && !t.After(s.To) }
+
+// Overlaps reports whether two spans have a time in common.
+func (s Span) Overlaps(o Span) bool { return s.From.Before(o.To) && o.From.Before(s.To) }
+
+// WindowOf returns the tumbling window of a size that has a time.
+func WindowOf(t time.Time, size time.Duration) Span {
+	from := t.Add(-1).Truncate(size).UTC()
+	return Span{from, from.Add(size)}
+}

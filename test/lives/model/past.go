@@ -1,0 +1,145 @@
+package model
+
+import (
+	"slices"
+	"time"
+)
+
+// margin keeps the checks away from the moments at which data expires.
+const margin = time.Hour
+
+// Past is what has happened to one row of a table, whether or not the row exists.
+type Past struct {
+	*Hub
+	Pipeline Pipeline
+	Key
+}
+
+// PastOf returns the past of a row of a pipeline that exists.
+func (h *Hub) PastOf(name string, key Key) Past { return Past{h, h.Pipelines[name], key} }
+
+// Writer returns the past of the same time in the table that the pipeline reads. It reports false if
+// the pipeline reads the devices, or its writer has been deleted.
+func (p Past) Writer() (Past, bool) {
+	writer, ok := p.Pipelines[p.Pipeline.Writer()]
+	return Past{p.Hub, writer, p.Key}, ok
+}
+
+// IsJudged reports whether the rules apply to the row, when the input has rested since restedFrom.
+func (p Past) IsJudged(restedFrom, now time.Time) bool {
+	isClosed := p.Window.To.Before(restedFrom)
+	mayHaveExpired := p.Window.To.Add(p.Tables[p.Pipeline.Name].Keeps - margin).Before(now)
+	return isClosed && !mayHaveExpired && p.isPromised()
+}
+
+// isPromised reports whether the pipeline, and the pipeline that it reads, promise anything for the window.
+func (p Past) isPromised() bool {
+	if writer, ok := p.Writer(); p.Pipeline.Writer() != "" && (!ok || !writer.isPromised()) {
+		return false
+	}
+
+	beganEarlier := p.Pipeline.Input(p.Window).From.Before(p.Tables[p.Pipeline.Name].Created)
+	if _, wasFilled := p.repairAfter(Event{number: -1}); beganEarlier && !wasFilled {
+		return false
+	}
+	if p.Pipeline.Repair > 0 {
+		return true
+	}
+
+	// Without repair, only a request makes a window right again once anything has touched it.
+	return !slices.ContainsFunc(p.Events(), func(e Event) bool {
+		isTouch := e.Kind != Repaired && e.Kind != Reread
+		return isTouch && !p.IsRepairedAfter(e)
+	})
+}
+
+// Events returns the events that concern the window, in the row's table or in the table that the pipeline
+// reads. With kinds, it returns only those.
+func (p Past) Events(kinds ...Kind) (events []Event) {
+	for _, e := range p.Hub.Events {
+		isOfChain := e.Table == "" || e.Table == p.Pipeline.Name || e.Table == p.Pipeline.Writer()
+		isWanted := len(kinds) == 0 || slices.Contains(kinds, e.Kind)
+		if isOfChain && isWanted && e.Span.Overlaps(p.Pipeline.Input(p.Window)) {
+			events = append(events, e)
+		}
+	}
+	return events
+}
+
+// IsRepairedAfter reports whether the owner has asked for the repairs that bring an event to the row.
+func (p Past) IsRepairedAfter(e Event) bool {
+	writer, hasWriter := p.Writer()
+	if !hasWriter || e.Table == p.Pipeline.Name {
+		_, found := p.repairAfter(e)
+		return found
+	}
+
+	first, found := writer.repairAfter(e)
+	if !found || p.Pipeline.Repair > 0 { // a reader with repair follows its writer
+		return found
+	}
+
+	// The writer repairs an open window when it closes, which can be after the reader's repair.
+	_, found = p.repairAfter(first)
+	return found && p.Window.To.Add(time.Minute).Before(first.At)
+}
+
+// repairAfter returns the first request for the row's window in the row's own table after an event.
+func (p Past) repairAfter(e Event) (Event, bool) {
+	for _, r := range p.Hub.Events[e.number+1:] {
+		isCovered := !p.Window.From.Before(r.Span.From) && p.Window.From.Before(r.Span.To)
+		if r.Kind == Repaired && r.Table == p.Pipeline.Name && isCovered {
+			return r, true
+		}
+	}
+	return Event{}, false
+}
+
+// Concerns reports whether the readings of a device can count in the row. Empty text stands for any device.
+func (p Past) Concerns(device string) bool {
+	return device == "" || p.Pipeline.Name == Sites || device == p.Group
+}
+
+// Readings returns the readings that can count in the row, as they are stored or as they should be.
+func (p Past) Readings() (readings []Reading) {
+	input := p.Pipeline.Input(p.Window)
+	for _, r := range p.Hub.Readings {
+		if p.Concerns(r.Device) && (input.Has(r.Stored.Time) || input.Has(p.Due(r).Time)) {
+			readings = append(readings, r)
+		}
+	}
+	return readings
+}
+
+// MayStay reports whether the row has erased readings, and has the totals from before an erasure.
+func (p Past) MayStay(t Totals) bool {
+	if !slices.ContainsFunc(p.Readings(), func(r Reading) bool { return r.Erased }) {
+		return false
+	}
+	if slices.ContainsFunc(p.Events(Erased), func(e Event) bool { return e.Rows[p.Pipeline.Name][p.Key] == t }) {
+		return true
+	}
+
+	// An open window keeps the erased readings, and goes on counting.
+	unerased := p.Clone()
+	for i := range unerased.Readings {
+		unerased.Readings[i].Erased = false
+	}
+	return unerased.Rows(p.Pipeline.Name)[p.Key] == t
+}
+
+// HadExpiredAt reports whether retention may have deleted some of the row's input by a time.
+func (p Past) HadExpiredAt(t time.Time) bool {
+	keeps := p.Keep
+	if writer, ok := p.Writer(); ok {
+		keeps = min(keeps, p.Tables[writer.Pipeline.Name].Keeps)
+	}
+	return p.Pipeline.Input(p.Window).From.Add(keeps - margin).Before(t)
+}
+
+// HasInput reports whether all of the row's input still exists.
+func (p Past) HasInput(now time.Time) bool {
+	isGone := func(r Reading) bool { return !r.Exists() }
+	overlapsGap := func(e Event) bool { return e.Gap.From.Before(e.Gap.To) && e.Gap.Overlaps(p.Pipeline.Input(p.Window)) }
+	return !p.HadExpiredAt(now) && !slices.ContainsFunc(p.Readings(), isGone) && !slices.ContainsFunc(p.Events(Restored), overlapsGap)
+}

@@ -1,0 +1,252 @@
+package model
+
+import (
+	"slices"
+	"strconv"
+	"time"
+)
+
+// The members in which a firmware can send the energy. A driver reads one of them, or either.
+const (
+	OldMember    = "wh"
+	NewMember    = "wh_total"
+	EitherMember = "either"
+)
+
+// Type is the device type of all meters. Its driver multiplies a member by Gain.
+type Type struct {
+	Field  string
+	Member string
+	Gain   int
+}
+
+// Number is a whole number, or NULL if it is the zero value.
+type Number struct {
+	N     int
+	Valid bool
+}
+
+// Of returns a number that is not NULL.
+func Of(n int) Number { return Number{n, true} }
+
+// Plus adds as SUM does, which skips NULL.
+func (n Number) Plus(o Number) Number { return Number{n.N + o.N, n.Valid || o.Valid} }
+
+// Times multiplies the number, and keeps NULL.
+func (n Number) Times(factor int) Number { return Number{n.N * factor, n.Valid} }
+
+func (n Number) String() string {
+	if !n.Valid {
+		return "NULL"
+	}
+	return strconv.Itoa(n.N)
+}
+
+// Value is what a type makes of a message.
+type Value struct {
+	Time   time.Time // the column $time
+	Field  string
+	Energy Number
+}
+
+// Get returns what a query finds in a field.
+func (v Value) Get(field string) Number {
+	if field != v.Field {
+		return Number{}
+	}
+	return v.Energy
+}
+
+// Equal reports whether no query can tell two values apart.
+func (v Value) Equal(o Value) bool {
+	return v.Time.Equal(o.Time) && v.Energy == o.Get(v.Field) && o.Energy == v.Get(o.Field)
+}
+
+// Message is what a meter has measured.
+type Message struct {
+	ID          string // a repeated message has the same ID
+	Device      string
+	Measured    time.Time
+	Member      string
+	Energy      int
+	Counter     int
+	Temperature int
+}
+
+// Reading is one delivery of a message.
+type Reading struct {
+	Message
+	Delivered time.Time // when the hub acknowledged the message or the import
+	Import    string    // the ID of the import, or empty if the device has sent the message
+	Raw       bool      // whether drivers read the message; only an import can bypass them
+	Unsure    bool      // the hub has not acknowledged the message, and may not have it
+
+	// Deliver sets these fields from the definitions of that moment.
+	DeviceCreated time.Time
+	Site          string // at the time of measurement
+	Limit         int    // of the alarm rule
+	Stored        Value  // what the hub has for the reading until a reread
+
+	Erased  bool
+	Lost    bool // in a restore
+	Expired bool // the hub has said so
+
+	// AfterBackup is set if a restore has gone back to a time before the reading. Such a reading is also lost.
+	AfterBackup bool
+}
+
+// punctualWithin is how soon a reading must arrive to be punctual for certain. Pipelines wait twice as long.
+const punctualWithin = 5 * time.Second
+
+// IsLate reports whether the pipelines may have missed the reading.
+func (r Reading) IsLate() bool {
+	return r.Import != "" || r.Unsure || r.Delivered.Sub(r.Measured) > punctualWithin
+}
+
+// Exists reports whether the hub should still have the reading.
+func (r Reading) Exists() bool { return !r.Erased && !r.Lost && !r.Expired }
+
+// Deliver adds a reading of a device that exists.
+func (h *Hub) Deliver(r Reading) {
+	device := h.Devices[r.Device]
+	r.DeviceCreated = device.Created
+	r.Site = device.SiteAt(r.Measured)
+	if h.Rule != nil {
+		r.Limit = h.Rule.Limit
+	}
+
+	switch {
+	case !r.Raw:
+		r.Stored = Value{r.Measured, h.Type.Field, Of(r.Energy)}
+	case h.Type != nil:
+		r.Stored = h.Type.read(r.Message)
+	case r.Import != "":
+		r.Stored = Value{Time: r.Measured}
+	default: // only a driver knows where a message has its time
+		r.Stored = Value{Time: r.Delivered}
+	}
+	h.Readings = append(h.Readings, r)
+
+	if r.IsLate() {
+		h.add(Event{Kind: InputChanged, At: r.Delivered, Span: Instant(r.Stored.Time), Device: r.Device})
+	}
+	if r.IsLate() && r.Import == "" {
+		around := Span{r.Delivered.Add(-time.Minute), r.Delivered.Add(time.Minute)}
+		h.add(Event{Kind: LateArrived, At: r.Delivered, Span: around, Device: r.Device})
+	}
+}
+
+func (t *Type) read(m Message) Value {
+	v := Value{Time: m.Measured, Field: t.Field}
+	if t.Member == m.Member || t.Member == EitherMember {
+		v.Energy = Of(m.Energy * t.Gain)
+	}
+	return v
+}
+
+// Due returns what the present type makes of a reading. Deleting the type changes no reading.
+func (h *Hub) Due(r Reading) Value {
+	if h.Type == nil || !r.Raw {
+		return r.Stored
+	}
+	return h.Type.read(r.Message)
+}
+
+// IsOrphan reports whether the reading's device has been deleted.
+func (h *Hub) IsOrphan(r Reading) bool { return !h.Devices[r.Device].Created.Equal(r.DeviceCreated) }
+
+// ExpiresAt returns the earliest time at which the history may drop the reading.
+func (h *Hub) ExpiresAt(r Reading) time.Time { return r.Delivered.Add(h.Keep - time.Minute) }
+
+// SetType creates or changes the type. Nil deletes it.
+func (h *Hub) SetType(t *Type, now time.Time) {
+	h.Type = t
+	h.add(Event{Kind: TypeEdited, At: now, Span: Span{To: now}})
+}
+
+// Reread gives the readings that a reread reaches their due values.
+func (h *Hub) Reread(now time.Time) {
+	for i, r := range h.Readings {
+		isReached := r.Exists() && !h.IsOrphan(r) && now.Before(h.ExpiresAt(r))
+		if !isReached || h.Due(r).Equal(r.Stored) {
+			continue
+		}
+
+		h.Readings[i].Stored = h.Due(r)
+		for _, t := range []time.Time{r.Stored.Time, h.Due(r).Time} {
+			h.add(Event{Kind: InputChanged, At: now, Span: Instant(t), Device: r.Device})
+		}
+	}
+	h.add(Event{Kind: Reread, At: now, Span: Span{To: now}})
+}
+
+// Undo removes the readings of an import.
+func (h *Hub) Undo(id string, now time.Time) {
+	for _, r := range h.Readings {
+		if r.Import == id {
+			h.add(Event{Kind: InputChanged, At: now, Span: Instant(r.Measured), Device: r.Device})
+		}
+	}
+	h.Readings = slices.DeleteFunc(h.Readings, func(r Reading) bool { return r.Import == id })
+}
+
+// Erase deletes the history of a device, and notes the rows that may stay as they are.
+func (h *Hub) Erase(device string, now time.Time) {
+	rows := map[string]map[Key]Totals{}
+	for name := range h.Pipelines {
+		rows[name] = h.Rows(name)
+	}
+	h.add(Event{Kind: Erased, At: now, Span: Span{To: now}, Device: device, Rows: rows})
+
+	for i, r := range h.Readings {
+		if r.Device == device {
+			h.Readings[i].Erased = true
+		}
+	}
+}
+
+// Confirm settles the unacknowledged deliveries, given how many copies of each message the hub has.
+func (h *Hub) Confirm(copies map[string]int) {
+	surplus := map[string]int{}
+	for id, n := range copies {
+		surplus[id] = n
+	}
+	for _, r := range h.Readings {
+		if r.Exists() && !r.Unsure {
+			surplus[r.ID]--
+		}
+	}
+
+	var kept []Reading
+	for _, r := range h.Readings {
+		if r.Unsure && surplus[r.ID] <= 0 {
+			continue
+		}
+		if r.Unsure {
+			surplus[r.ID]--
+			r.Unsure = false
+		}
+		kept = append(kept, r)
+	}
+	h.Readings = kept
+}
+
+// Restored returns the model of the hub after a restore of backup, which was a clone of h at the
+// time lost.From or later.
+//
+// The restore undoes what the owner has done since the backup. But the devices have still measured
+// their readings, so the rows of that time should have them, or warn. A lost late reading could be from
+// any time, which no hub can know.
+func (h *Hub) Restored(backup *Hub, made time.Time, lost Span) *Hub {
+	restored := backup.Clone()
+	for _, r := range h.Readings {
+		if r.Delivered.After(made) && !r.IsLate() && !r.Erased {
+			r.Lost = true
+			r.AfterBackup = true
+			restored.Readings = append(restored.Readings, r)
+		}
+	}
+
+	restored.add(Event{Kind: Restored, At: lost.To, Span: Span{To: lost.To}, Gap: lost})
+	return restored
+}

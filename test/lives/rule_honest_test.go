@@ -1,0 +1,134 @@
+//go:build lives
+
+package lives
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/test/lives/model"
+)
+
+// resultRow is a row of any pipeline of the model.
+type resultRow struct {
+	DeviceID, Site string
+	Began, Ended   time.Time
+	N              int
+	V              *int
+}
+
+func (r resultRow) key() model.Key {
+	return model.Key{Group: r.DeviceID + r.Site, Window: model.Span{From: r.Began.UTC(), To: r.Ended.UTC()}}
+}
+
+// table has the rows of a reader. A key with two rows is always wrong.
+type table map[model.Key][]model.Totals
+
+func tableOf(rows []resultRow) table {
+	t := table{}
+	for _, r := range rows {
+		t[r.key()] = append(t[r.key()], model.Totals{Count: r.N, Sum: numberOf(r.V)})
+	}
+	return t
+}
+
+// keysOf returns the keys of some tables, oldest first.
+func keysOf(tables ...table) (keys []model.Key) {
+	for _, t := range tables {
+		keys = slices.AppendSeq(keys, maps.Keys(t))
+	}
+	slices.SortFunc(keys, func(a, b model.Key) int {
+		return cmp.Or(a.Window.To.Compare(b.Window.To), a.Window.From.Compare(b.Window.From), cmp.Compare(a.Group, b.Group))
+	})
+	return slices.Compact(keys)
+}
+
+func describe(rows []model.Totals) string {
+	if len(rows) == 0 {
+		return "no row"
+	}
+	return fmt.Sprint(rows)
+}
+
+type tableAnswer struct {
+	Rows     []resultRow
+	Warnings []warning
+}
+
+// queryTable returns the rows of the windows that end in a span.
+func (l *life) queryTable(name string, ends model.Span, where string) (answer tableAnswer) {
+	l.query("SELECT * FROM "+name+where, ends, &answer)
+	return answer
+}
+
+// readableSpan returns the ends of the windows that have closed, and are not about to expire.
+func (l *life) readableSpan(name string, restedFrom time.Time) model.Span {
+	from := l.born.Add(-longestWindow)
+	if expired := time.Now().Add(time.Hour - l.model.Tables[name].Keeps); expired.After(from) {
+		from = expired
+	}
+
+	// An edge between the windows' ends means the same to every reader.
+	return model.Span{From: from.Truncate(time.Minute).Add(time.Second), To: restedFrom.Truncate(time.Minute).Add(time.Second)}
+}
+
+// checkTable checks that each row of a pipeline equals the model's row, or that the query warns about the row.
+// It returns the rows about which the hub warns.
+func (l *life) checkTable(name string, restedFrom time.Time) (doubts []doubt) {
+	span := l.readableSpan(name, restedFrom)
+	answer := l.queryTable(name, span, "")
+	got, want := tableOf(answer.Rows), table{}
+	for key, totals := range l.model.Rows(name) {
+		want[key] = []model.Totals{totals}
+	}
+
+	for _, key := range keysOf(got, want) {
+		past := l.model.PastOf(name, key)
+		if !span.Has(key.Window.To) || !past.IsJudged(restedFrom, time.Now()) {
+			continue
+		}
+		l.verdict.Counts.Rows++
+
+		f := finding{Rule: honest, Table: name, row: &past, got: got[key], want: want[key]}
+		f.Text = fmt.Sprintf("%s has %s for %s, and should have %s", name, describe(f.got), key, describe(f.want))
+
+		codes := l.codesAbout(name, key, answer)
+		if len(codes) > 0 {
+			doubts = append(doubts, doubt{f, codes})
+		}
+
+		switch {
+		case f.isRight():
+		case covers(codes, len(f.got) == 0):
+			l.verdict.Counts.Warned++
+		default:
+			f.Text += "; its query does not warn"
+			l.find(f)
+		}
+	}
+
+	l.checkPanel(name, span, answer)
+	l.checkTopic(name, span, got)
+	return doubts
+}
+
+// isRight reports whether the row of a finding is as the rules allow.
+func (f *finding) isRight() bool {
+	return slices.Equal(f.got, f.want) || (len(f.got) == 1 && f.row.MayStay(f.got[0]))
+}
+
+// codesAbout returns the codes of a query's warnings that concern one row. A warning does so if the query of that
+// row alone has the warning too. So a warning about one window never excuses another.
+func (l *life) codesAbout(name string, key model.Key, all tableAnswer) []string {
+	codes := doubtCodes(all.Warnings)
+	if len(codes) == 0 {
+		return nil
+	}
+
+	onlyThisEnd := model.Span{From: key.Window.To.Add(-time.Second), To: key.Window.To.Add(time.Second)}
+	alone := l.queryTable(name, onlyThisEnd, fmt.Sprintf(" WHERE %s = '%s'", groupColumn(name), key.Group))
+	return common(codes, doubtCodes(alone.Warnings))
+}

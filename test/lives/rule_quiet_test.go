@@ -1,0 +1,60 @@
+//go:build lives
+
+package lives
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/gemello/gemello/test/lives/model"
+)
+
+// checkQuiet checks that a faultless life without a loss ends without a warning, wherever the owner looks.
+func (l *life) checkQuiet() {
+	_, wasRestored := l.model.Last(model.Restored)
+	_, wasErased := l.model.Last(model.Erased)
+	if !l.isFaultless() || wasRestored || wasErased {
+		return
+	}
+	complain := func(subject, place, text string) {
+		l.find(finding{Rule: quiet, Table: subject, Text: fmt.Sprintf("%s says: %s", place, text)})
+	}
+
+	// The queries stay within what the hub was configured to keep.
+	kept := model.Span{From: l.born.Add(time.Hour), To: time.Now()}
+	if expired := time.Now().Add(day - l.Keep); expired.After(kept.From) {
+		kept.From = expired
+	}
+	for _, w := range l.queryReadings(kept, "").Warnings {
+		complain(readingsTable, "a query of devices", w.Code+": "+w.Message)
+	}
+	for _, name := range l.pipelineNames() {
+		for _, w := range l.queryTable(name, l.readableSpan(name, time.Now()), "").Warnings {
+			complain(name, "a query of "+name, w.Code+": "+w.Message)
+		}
+	}
+
+	for _, p := range l.listPipelines() {
+		if p.State != "running" {
+			complain(p.Name, "pipeline list", p.Name+" is "+p.State)
+		}
+		for _, remark := range p.Remarks {
+			if !strings.HasPrefix(remark, "note:") {
+				complain(p.Name, "pipeline list", remark)
+			}
+		}
+	}
+
+	var status struct {
+		Health struct {
+			Components []struct{ Name, State, Cause string }
+		}
+	}
+	l.ask(gemello("status"), &status)
+	for _, c := range status.Health.Components {
+		if c.State != "available" {
+			complain("status", "status", fmt.Sprintf("%s is %s: %s", c.Name, c.State, c.Cause))
+		}
+	}
+}

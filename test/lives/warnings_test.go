@@ -1,0 +1,82 @@
+//go:build lives
+
+package lives
+
+import (
+	"slices"
+
+	"github.com/gemello/gemello/test/lives/model"
+)
+
+// readingsTable is the table of the devices' messages.
+const readingsTable = "devices"
+
+// warning is a warning of a query. The simulator decides only by its code.
+type warning struct{ Code, Message string }
+
+// meaning is what a code says about the rows of its query, and what it advises.
+type meaning struct {
+	coversWrong   bool // a row may have other values, or may not belong there
+	coversMissing bool // a row may be missing
+	remedy        func(table string) []action
+}
+
+// meanings has the codes that put rows in doubt. No other warning excuses a wrong row.
+func meanings() map[string]meaning {
+	return map[string]meaning{
+		"incompleteRows": {coversWrong: true, remedy: repairChain},
+		"readOtherwise":  {coversWrong: true, remedy: func(string) []action { return []action{reread{}} }},
+	}
+}
+
+// repairChain repairs a table, after the table from which it is computed.
+func repairChain(table string) []action {
+	if writer := (model.Pipeline{Name: table}).Writer(); writer != "" {
+		return append(repairChain(writer), repair{Name: table})
+	}
+	return []action{repair{Name: table}}
+}
+
+// doubtCodes returns the codes among some warnings that put rows in doubt.
+func doubtCodes(warnings []warning) (codes []string) {
+	for _, w := range warnings {
+		if _, ok := meanings()[w.Code]; ok {
+			codes = append(codes, w.Code)
+		}
+	}
+	slices.Sort(codes)
+	return slices.Compact(codes)
+}
+
+// covers reports whether one of the codes warns of a row that is missing, or else wrong.
+func covers(codes []string, isMissing bool) bool {
+	return slices.ContainsFunc(codes, func(code string) bool {
+		if isMissing {
+			return meanings()[code].coversMissing
+		}
+		return meanings()[code].coversWrong
+	})
+}
+
+// doubt is a row or a reading about which the hub warns. The finding has the row, whether or not it is wrong.
+type doubt struct {
+	finding
+	codes []string
+}
+
+// followAdvice runs each advised command once.
+func (l *life) followAdvice(doubts []doubt) {
+	l.note("the owner follows the advice")
+	var done []action
+
+	for _, d := range doubts {
+		for _, code := range d.codes {
+			for _, a := range meanings()[code].remedy(d.Table) {
+				if !slices.Contains(done, a) {
+					a.do(l)
+					done = append(done, a)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,51 @@
+//go:build lives
+
+package lives
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// consume returns the committed records that a topic has now, as any Kafka client reads them.
+func (l *life) consume(topic string) (records []*kgo.Record) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+
+	// Only the marker of the last transaction shows that a partition has been read to its end.
+	client, err := kgo.NewClient(kgo.SeedBrokers(l.kafkaAddress()), kgo.Dialer(l.outside.DialContext),
+		kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.DisableClientMetrics())
+	l.check(err)
+	defer client.Close()
+
+	starts, err := kadm.NewClient(client).ListStartOffsets(ctx, topic)
+	l.check(errors.Join(err, starts.Error()))
+	ends, err := kadm.NewClient(client).ListCommittedOffsets(ctx, topic)
+	l.check(errors.Join(err, ends.Error()))
+
+	unread := map[int32]bool{}
+	for partition, end := range ends[topic] {
+		if starts[topic][partition].Offset < end.Offset {
+			unread[partition] = true
+		}
+	}
+
+	for len(unread) > 0 {
+		fetches := client.PollFetches(ctx)
+		l.check(fetches.Err())
+
+		for _, r := range fetches.Records() {
+			if !r.Attrs.IsControl() {
+				records = append(records, r)
+			}
+			if r.Offset+1 >= ends[topic][r.Partition].Offset {
+				delete(unread, r.Partition)
+			}
+		}
+	}
+	return records
+}
