@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/gemello/gemello/actors/host"
 	"github.com/gemello/gemello/api"
 )
 
@@ -41,9 +42,24 @@ func (h healthAdapter) stateComponents() (list []api.Component) {
 		Name: "snapshots", Cause: "the log has no copy of a pipeline's state",
 		Impact: "the loss of a node's disk would make result rows incomplete", Next: "keep all nodes and their data directories until this notice has gone",
 	})
+	add(recentGaps(h.n.node.Statuses(), h.n.Env.Clock.Now()), api.Component{
+		Name: "device log", Cause: "retention has deleted records before the hub had processed them",
+		Impact: "acknowledged messages were not routed, and acknowledged changes of devices may be lost",
+		Next:   `repeat the last changes before the outage, as "Retention has deleted unprocessed records" in the manual explains; this notice ends after 24 hours`,
+	})
 	add(h.n.node.CopyFailures(), api.Component{
 		Name: "standby copies", Cause: "this node cannot build a standby copy" + seeStatus,
 		Impact: "the partition does not move to this node", Next: "keep the partition's owner running; this node retries automatically",
 	})
 	return list
+}
+
+// recentGaps describes the deleted records that devices cores have skipped lately.
+func recentGaps(cores []host.Status, now time.Time) (details []string) {
+	for _, s := range cores {
+		if gap := s.Skipped; now.Sub(gap.Found) < lossShownFor {
+			details = append(details, fmt.Sprintf("partition %d has skipped the offsets %d to %d", s.Partition, gap.From, gap.To-1))
+		}
+	}
+	return details
 }

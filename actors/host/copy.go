@@ -183,8 +183,31 @@ func (w *warm) saveAbove(ctx context.Context, unsaved int64) error {
 	if w.core.Unsaved() <= unsaved || w.core.Position() != w.at.Offset {
 		return nil
 	}
+	if err := w.checkInputKept(ctx, w.at); err != nil {
+		return err
+	}
+
 	w.journalNext = w.at.JournalOffset // what comes after the checkpoint may be there already
 	return w.saveInTurn(ctx, func() error { return w.save(w.at) })
+}
+
+// checkInputKept gives up the copy of a devices core if retention has deleted input between the copy's last
+// save and a checkpoint. The owner may have skipped records that the copy had fetched in time, and the
+// checkpoint does not say so. Such a copy would have state that the state topic lacks.
+func (w *warm) checkInputKept(ctx context.Context, c *recovery.Checkpoint) error {
+	saved := w.flushed.Load()
+	if w.Kind != KindDevices || saved >= c.Offset {
+		return nil
+	}
+
+	offsets, err := w.group.Log.PartitionOffsets(ctx, w.Source, w.Partition)
+	if err != nil {
+		return err
+	}
+	if saved < offsets.Start {
+		return fmt.Errorf("retention has deleted input that the standby copy has not saved%.0w", errPlans)
+	}
+	return nil
 }
 
 // fetch takes the next input from the feed.
@@ -274,6 +297,9 @@ func (w *warm) promote(ctx context.Context) (err error) {
 	w.journalSeq = applied
 	if r.Checkpoint == nil || !samePlans(r.Checkpoint, w.at) {
 		return errPlans
+	}
+	if err := w.checkInputKept(ctx, r.Checkpoint); err != nil {
+		return err
 	}
 	if w.Kind == KindDevices {
 		end, e := w.claim(ctx, r.Checkpoint)

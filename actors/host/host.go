@@ -90,6 +90,7 @@ type Status struct {
 	Lag       int64
 	Since     time.Time
 	Away      time.Time // since when it has not been running; zero while it is
+	Skipped   Gap       // the newest one that this process has found
 }
 
 func New(g *Group, o Options) *Host {
@@ -120,7 +121,7 @@ func (h *Host) Status() Status { return *h.status.Load() }
 func (h *Host) setStatus(state, cause string) {
 	s := Status{Core: h.Name, Kind: h.Kind, Source: h.Source, Partition: h.Partition, State: state, Cause: cause, Since: h.group.Now()}
 	if old := h.status.Load(); old != nil {
-		s.Position, s.Committed, s.Lag, s.Away = old.Position, old.Committed, old.Lag, old.Away
+		s.Position, s.Committed, s.Lag, s.Away, s.Skipped = old.Position, old.Committed, old.Lag, old.Away, old.Skipped
 	}
 	switch {
 	case state == "running", state == "elsewhere", state == "copying":

@@ -10,9 +10,9 @@ import (
 )
 
 // dropOutdatedStore replaces the store of a devices core if retention has deleted input that the store
-// lacks, while the log still holds all that a rebuild without a store needs. A node has such a store when it
-// gets a partition back long after it has handed the partition over. A replay from that store would fail
-// forever, although nothing is lost.
+// lacks. A node has such a store when it gets a partition back long after it has crashed, or has handed the
+// partition over. A replay from that store would fail forever, although the state topic has the state as
+// of the checkpoint.
 func (t *term) dropOutdatedStore(ctx context.Context, r *Restoring) error {
 	if !r.Usable || r.Applied.Offset >= r.Checkpoint.Offset {
 		return nil
@@ -22,7 +22,7 @@ func (t *term) dropOutdatedStore(ctx context.Context, r *Restoring) error {
 		return err
 	}
 	start := offsets.Start
-	if start <= r.Applied.Offset || start > r.Checkpoint.Offset {
+	if start <= r.Applied.Offset {
 		return nil
 	}
 	t.logger.Info("the local state store is older than the oldest record in the log; moving it aside and rebuilding it from the log",
@@ -118,7 +118,7 @@ func inputMissing(topic string, partition int32, next int64, there eventlog.Rang
 
 func inputDeleted(topic string, partition int32, from int64, there eventlog.Range) error {
 	return fmt.Errorf("cannot continue processing at offset %d because the input record was deleted, and %s/%d now has only offsets %d to %d; "+
-		"raise the topic's retention, then apply all pipelines that read it again to continue with the remaining records: %w",
+		`raise the topic's retention, then apply all pipelines that read it again with "gemello pipeline apply" to continue with the remaining records: %w`,
 		from, topic, partition, there.Start, there.High, eventlog.ErrOffsetOutOfRange)
 }
 

@@ -44,13 +44,18 @@ func (t *term) describeInput(ctx context.Context, r *Restoring, there eventlog.R
 	return err
 }
 
-// skipDeleted moves a recovered core past deleted records that it has not read, if the user has agreed
-// by applying its pipelines again.
+// skipDeleted moves a recovered core past deleted records that it has not read. A pipelines core moves
+// only if the user has agreed by applying its pipelines again.
 func (t *term) skipDeleted(ctx context.Context, there eventlog.Range) error {
 	next := t.core.Position()
 	if next >= there.Start {
 		return nil
 	}
+	if t.Kind == KindDevices {
+		t.skipDeviceRecords(next, there.Start)
+		return nil
+	}
+
 	core, ok := t.core.(SnapshotCore)
 	if !ok || t.latest == nil || !t.Hooks.Reapplied(t.latest) {
 		return inputDeleted(t.Source, t.Partition, next, there)
@@ -62,6 +67,38 @@ func (t *term) skipDeleted(ctx context.Context, there eventlog.Range) error {
 	t.logger.Warn("unread input was deleted from the topic; processing continues with the records that remain", "topic", t.Source, "partition", t.Partition, "was_at", next)
 	t.dirty = true
 	return core.SkipDeleted(input)
+}
+
+// Gap is input that retention had deleted before a devices core committed it.
+type Gap struct {
+	From, To int64
+	Found    time.Time // zero: there is no gap
+}
+
+// skipDeviceRecords lets a devices core continue after a gap, with the state of its checkpoint.
+//
+// The gap can hold acknowledged changes, such as a revocation. The core still does not wait for the user's
+// consent: nothing brings the records back, and a stopped core could not even take the change again.
+func (t *term) skipDeviceRecords(from, to int64) {
+	t.core.Skip(to)
+	t.dirty = true
+
+	// The report comes before the commit, or a crash in between would hide the loss. If that commit
+	// fails, the next term finds the same gap.
+	status := t.Status()
+	unreported := to - max(from, status.Skipped.To)
+	if unreported <= 0 {
+		return
+	}
+
+	status.Skipped = Gap{From: from, To: to, Found: t.group.Now()}
+	status.Position = to // or checkRetention would report the same gap until the next commit
+	t.status.Store(&status)
+
+	t.group.metrics.skipped.Add(float64(unreported))
+	t.logger.Error("retention has deleted messages or changes of devices before the hub had processed them, and the partition continues without them; "+
+		`repeat the last changes before the outage, especially revocations, as "Retention has deleted unprocessed records" in the manual explains`,
+		"topic", t.Source, "partition", t.Partition, "from_offset", from, "to_offset", to)
 }
 
 // rescue is a host's search for a node that has the state which this node lacks.

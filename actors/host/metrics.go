@@ -19,7 +19,7 @@ type coreMetrics struct {
 	retention     *prometheus.GaugeVec
 	stores        *store.Metrics // nil counts nothing
 
-	snapshotsWritten, snapshotBytes, snapshotsLoaded, snapshotsDamaged, losses prometheus.Counter
+	snapshotsWritten, snapshotBytes, snapshotsLoaded, snapshotsDamaged, losses, skipped prometheus.Counter
 }
 
 func newCoreMetrics(r prometheus.Registerer) *coreMetrics {
@@ -40,11 +40,12 @@ func newCoreMetrics(r prometheus.Registerer) *coreMetrics {
 		snapshotsLoaded:  prometheus.NewCounter(prometheus.CounterOpts{Name: "snapshots_loaded_total", Help: "Snapshots from which this node rebuilt the state of a pipeline."}),
 		snapshotsDamaged: prometheus.NewCounter(prometheus.CounterOpts{Name: "snapshots_damaged_total", Help: "Times that this node could not use a snapshot because parts of it were missing or corrupt."}),
 		losses:           prometheus.NewCounter(prometheus.CounterOpts{Name: "core_state_losses_total", Help: "Times that a pipeline continued in a partition without state or input that its rows need. Those rows have the header gemello-incomplete."}),
+		skipped:          prometheus.NewCounter(prometheus.CounterOpts{Name: "core_skipped_device_records_total", Help: "Messages and changes of devices that retention deleted before the hub had processed them. Their partition continued without them."}),
 	}
 	if r != nil {
 		m.stores = store.NewMetrics(r)
 		prometheus.WrapRegistererWithPrefix("gemello_", r).MustRegister(m.recordsIn, m.bytesIn, m.rowsOut, m.commitSeconds, m.replayed, m.terms, m.fences, m.stateBytes, m.retention,
-			m.snapshotsWritten, m.snapshotBytes, m.snapshotsLoaded, m.snapshotsDamaged, m.losses)
+			m.snapshotsWritten, m.snapshotBytes, m.snapshotsLoaded, m.snapshotsDamaged, m.losses, m.skipped)
 	}
 	return m
 }
