@@ -2,21 +2,38 @@ package eventlog
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/gemello/gemello/internal/nodetime"
 )
 
+// renewAfter is the age from which a producer's client is replaced. It is far below the day after which
+// Kafka forgets, by default, a producer that has not written to a partition.
+const renewAfter = time.Hour
+
 // clientProducer is a producer for any log. It uses the Kafka client.
+//
+// A partition that has forgotten a producer accepts any sequence number. If two batches are in flight and
+// the first is lost, the partition stores the second and then refuses the first, so the client sends both
+// again under a new epoch: the second batch is stored twice. A new client is safe from that, because it
+// waits for a partition's first answer before it sends more. So the client is replaced long before a
+// partition can forget it.
 type clientProducer struct {
-	cl        *kgo.Client
+	connect   func() (*kgo.Client, error)
+	clock     *nodetime.Clock
 	deadlines deliveryDeadlines
 
-	// mu guards held. It is also held while records are passed to the client, so that no record
+	// mu guards the following. It is also held while records are passed to the client, so that no record
 	// overtakes the held ones.
-	mu   sync.Mutex
-	held []heldRecord
+	mu      sync.Mutex
+	cl      *kgo.Client
+	renewAt time.Duration // by clock.Elapsed
+	held    []heldRecord
 }
 
 // heldRecord is a record that waits for others to share a produce request. The client's own linger
@@ -27,7 +44,7 @@ type heldRecord struct {
 }
 
 func newClientProducer(l *Log, o AppenderOptions) (*clientProducer, error) {
-	cl, err := newClient(l,
+	options := []kgo.Opt{
 		kgo.RecordPartitioner(kgo.BasicConsistentPartitioner(func(string) func(*Record, int) int {
 			return func(r *Record, n int) int { return int(Partition(r.Key, l.usedPartitions(r.Topic, int32(n)))) }
 		})),
@@ -39,12 +56,34 @@ func newClientProducer(l *Log, o AppenderOptions) (*clientProducer, error) {
 		// Room is counted by the appender, so the client's own limit must not be
 		// met first: the client would block a caller that must not wait. The appender
 		// rounds a record's share down, so it may admit more than MaxRecords, but never twice as many.
-		kgo.MaxBufferedRecords(2*o.MaxRecords+1),
-	)
+		kgo.MaxBufferedRecords(2*o.MaxRecords + 1),
+	}
+	connect := func() (*kgo.Client, error) { return newClient(l, options...) }
+
+	cl, err := connect()
 	if err != nil {
 		return nil, err
 	}
-	return &clientProducer{cl: cl, deadlines: deliveryDeadlines{timeout: o.DeliveryTimeout}}, nil
+	return &clientProducer{
+		connect: connect, clock: l.opts.Clock, deadlines: deliveryDeadlines{timeout: o.DeliveryTimeout},
+		cl: cl, renewAt: l.opts.Clock.Elapsed() + renewAfter,
+	}, nil
+}
+
+// renew replaces an old client at a moment when no record is in flight, so that the order holds. p.mu must
+// be held.
+func (p *clientProducer) renew() {
+	now := p.clock.Elapsed()
+	if now < p.renewAt || p.cl.BufferedProduceRecords() > 0 {
+		return
+	}
+
+	// Only invalid options can fail, and these have made the first client.
+	if cl, err := p.connect(); err == nil {
+		p.cl.Close()
+		p.cl = cl
+	}
+	p.renewAt = now + renewAfter
 }
 
 func (p *clientProducer) produce(r *Record, size int, wait patience, done func(*Record, error)) {
@@ -80,6 +119,11 @@ func (p *clientProducer) Release() {
 // send passes the held records to the client, which calls their callbacks from its own
 // goroutine. p.mu must be held.
 func (p *clientProducer) send() {
+	if len(p.held) == 0 {
+		return
+	}
+
+	p.renew()
 	for _, h := range p.held {
 		p.cl.Produce(p.deadlines.context(), h.record, h.done)
 	}
@@ -88,11 +132,20 @@ func (p *clientProducer) send() {
 }
 
 func (p *clientProducer) flush(ctx context.Context) error {
-	p.Release()
-	return p.cl.Flush(ctx)
+	p.mu.Lock()
+	p.send()
+	cl := p.cl
+	p.mu.Unlock()
+
+	return cl.Flush(ctx)
 }
 
 func (p *clientProducer) close() {
-	p.Release()
-	p.cl.Close()
+	p.mu.Lock()
+	p.send()
+	cl := p.cl
+	p.renewAt = math.MaxInt64 // later records must fail
+	p.mu.Unlock()
+
+	cl.Close()
 }
