@@ -12,7 +12,14 @@ import (
 	"github.com/gemello/gemello/sql/past"
 )
 
-const surveyTime = 3 * time.Second
+const (
+	// surveyTime limits the reading of messages.
+	surveyTime = 3 * time.Second
+
+	// openTime also covers the opening of the history. It is longer than a node needs to notice that the log
+	// is away, because an outage must lead to another attempt, and not to a doubt about the messages.
+	openTime = 30 * time.Second
+)
 
 var (
 	errOutOfTime = errors.New("the survey has run out of time")
@@ -42,12 +49,15 @@ func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (fou
 	if len(q.devices) == 0 || q.arrived.From >= q.arrived.To {
 		return found, nil
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, surveyTime, errOutOfTime)
+	ctx, cancel := context.WithTimeoutCause(ctx, openTime, errOutOfTime)
 	defer cancel()
 	r := s.newReader(types)
 	ids := slices.Compact(slices.Sorted(slices.Values(q.devices)))
 	f := history.Filter{From: q.arrived.From, To: q.arrived.To, Keys: ids, Columns: history.AllColumns}
 	err := s.withSnapshot(ctx, f, func(snapshot *history.Snapshot, _ past.Options) error {
+		ctx, cancel := context.WithTimeoutCause(ctx, surveyTime, errOutOfTime)
+		defer cancel()
+
 		visit := func(b *history.Batch) error {
 			for i := range b.Len {
 				row := b.Row(i)
@@ -61,7 +71,7 @@ func (s *Service) survey(ctx context.Context, types *catalog.Set, q search) (fou
 		}
 		for _, part := range slices.Backward(snapshot.Parts) {
 			if err := part.Scan(ctx, visit); err != nil {
-				return err
+				return cmp.Or(context.Cause(ctx), err)
 			}
 		}
 		return nil
