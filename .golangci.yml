@@ -1,6 +1,8 @@
 # golangci-lint v2. Import directions, pure packages, file sizes and the like
 # are checked by internal/lint, which needs nothing installed.
 version: "2"
+run:
+  build-tags: [lives]
 linters:
   default: none
   enable:

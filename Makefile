@@ -24,7 +24,7 @@ export PATH := $(PATH):/usr/local/go/bin
 export GOFLAGS := $(shell PATH='$(PATH)' $(GO) env GOFLAGS) -gcflags=all=-dwarf=false
 
 .DEFAULT_GOAL := help
-.PHONY: help build release run test test-all test-go test-sdk test-console test-docs test-clients test-image test-modules test-swupdate test-release soak verify torture fuzz bench report profile console-bench kafka lint lint-go lint-js lint-workflows format docs check cross package image clean
+.PHONY: help build release run test test-all test-go test-sdk test-console test-docs test-clients test-image test-modules test-swupdate test-release soak lives verify torture fuzz bench report profile console-bench kafka lint lint-go lint-js lint-workflows format docs check cross package image clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r t d; do printf '  %-14s %s\n' "$$t" "$$d"; done
@@ -85,6 +85,9 @@ test-release: release ## the Go tests, SDKs and manual on the optimized build, w
 
 soak: ## like test-go, but randomized tests try all of their seeds; PACKAGES=./windows/... for some
 	SOAK=1 test/go.sh -timeout 4h $(PACKAGES)
+
+lives: ## whole hubs in virtual time: the fixed seeds and all stories, or SEEDS=1-100, FRESH=100, NODES=3, STORY=FILE
+	GO='$(GO)' test/lives/run.sh
 
 verify: build ## kill nodes at random, then check that nothing is lost or repeated
 	bin/gemello verify

@@ -19,7 +19,7 @@ jobs:
       fail-fast: false
       matrix:
         # test-go shares a job with test, so that it can leave out the tests that have passed.
-        stages: [lint, package, test test-go, test-sdk, test-console, test-docs]
+        stages: [lint, package, test test-go, lives, test-sdk, test-console, test-docs]
     uses: ./.github/workflows/stages.yml
     with:
       stages: ${{ matrix.stages }}

@@ -16,6 +16,7 @@ jobs:
       matrix:
         stages:
           - soak # all seeds, and every test with goroutines under the race detector
+          - fresh-lives # the simulator with new seeds
           - fuzz
           - cross
           - test-release # the tests on the optimized build

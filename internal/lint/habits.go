@@ -48,6 +48,10 @@ func (f *File) selects(e *ast.SelectorExpr, target string, names ...string) bool
 	return ok && f.Imports[x.Name] == target && slices.Contains(names, e.Sel.Name)
 }
 
+// virtualClock is the file in which the simulator advances the clock of its testing/synctest bubble. There,
+// time.Sleep is the way to move an injected clock, and waits for nothing.
+const virtualClock = "test/lives/world_clock_test.go"
+
 // Tests checks that tests neither sleep nor skip without saying why.
 func Tests(t *Tree) []string {
 	var out []string
@@ -65,7 +69,7 @@ func Tests(t *Tree) []string {
 				return true
 			}
 			switch {
-			case f.selects(sel, "time", "Sleep"):
+			case f.selects(sel, "time", "Sleep") && f.Path != virtualClock:
 				out = append(out, fmt.Sprintf("%s: a test sleeps: inject the clock or wait for a condition with a deadline", t.at(n)))
 			case sel.Sel.Name == "SkipNow", sel.Sel.Name == "Skip" && len(call.Args) == 0:
 				out = append(out, fmt.Sprintf("%s: a test is skipped without a reason: say what it needs", t.at(n)))

@@ -22,8 +22,8 @@ func (addPartitions) pick(d *dice) []action {
 }
 
 func (a addPartitions) do(l *life) {
-	if _, exists := l.model.Tables[model.Hourly]; exists {
-		// The hub refuses if the topic has that many already, or if a sink reads the topic.
+	// The hub refuses if a sink reads the topic, or if the topic has more partitions already.
+	if _, exists := l.model.Tables[model.Hourly]; exists && l.model.Sink != model.Hourly {
 		_, _ = l.try(gemello("topic", "set", model.Hourly, "--partitions", strconv.Itoa(a.To)))
 	}
 }

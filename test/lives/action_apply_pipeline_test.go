@@ -81,6 +81,12 @@ func (a applyPipeline) do(l *life) {
 		return
 	}
 
+	// The hub refuses a repair that is longer than the retention of the pipeline's topics.
+	for _, name := range []string{p.Name, p.Writer()} {
+		if topic, exists := l.model.Tables[name]; exists {
+			p.Repair = min(p.Repair, max(topic.Keeps-longestWindow-day, 0))
+		}
+	}
 	if l.isFaultless() && p.ReadsField() {
 		p.Field = l.model.Type.Field
 	}

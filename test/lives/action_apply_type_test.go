@@ -69,7 +69,7 @@ func (l *life) changeType(c command, t *model.Type) {
 	l.run(c)
 	l.model.SetType(t, time.Now())
 
-	time.Sleep(5 * time.Second) // the manual's time for a change of a type
+	elapse(5 * time.Second) // the manual's time for a change of a type
 }
 
 // mayEdit reports whether the owner's temper allows a change of what the rows mean. A faultless owner

@@ -31,6 +31,7 @@ func (backUp) do(l *life) {
 func (l *life) writeBackup(name string) *savedBackup {
 	l.endTrouble()
 	l.confirmReadings()
+	elapse(2 * time.Second) // a backup has the alarms only of the messages that the rules have judged
 
 	b := &savedBackup{file: l.path(name + ".backup"), history: l.path(name + "-history"), settledUntil: l.settledUntil}
 	l.check(os.RemoveAll(b.file))

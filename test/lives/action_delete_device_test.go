@@ -28,5 +28,5 @@ func (a deleteDevice) do(l *life) {
 	l.run(gemello("device", "delete", a.Device))
 	delete(l.model.Devices, a.Device)
 
-	time.Sleep(time.Second) // until all nodes know that a sensor is gone
+	elapse(time.Second) // until all nodes know that a sensor is gone
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/gemello/gemello/test/lives/model"
 	"github.com/gemello/gemello/test/lives/story"
 )
 
@@ -43,7 +44,7 @@ func (a kill) do(l *life) {
 	l.endTrouble()
 	n := l.node(a.Node)
 	published := l.publishInBackground(n, a.Sending)
-	time.Sleep(a.After)
+	elapse(a.After)
 
 	l.note("kill -9 %s", n.name())
 	l.kill(&n.process)
@@ -62,11 +63,40 @@ func (a kill) do(l *life) {
 		return
 	}
 	if a.Down > 0 {
-		l.note("%s pass", story.Duration(a.Down))
-		l.leap(a.Down)
+		l.stayDown(n, a.Down)
+		return
 	}
 	l.startNode(n)
 	l.inTrouble(func() {}) // the node is still recovering
+}
+
+// stayDown starts a single node after an outage. A separate log goes on deleting records meanwhile.
+func (l *life) stayDown(n *node, d time.Duration) {
+	mayLose := l.hasSeparateLog() && d > l.Retention-day
+	if mayLose && l.isFaultless() {
+		d, mayLose = l.Retention-day, false
+	}
+	began := time.Now()
+
+	l.note("%s pass", story.Duration(d))
+	l.leap(d)
+	elapse(housekeeping)
+	l.startNode(n)
+	l.awaitReady()
+	if !mayLose {
+		return
+	}
+
+	l.model.LoseInput(model.Span{From: l.settledUntil, To: began}, time.Now())
+	l.noteLostReadings(l.settledUntil)
+
+	// A pipeline whose unread input is gone waits for this, whatever the owner's temper.
+	for _, name := range l.pipelineNames() {
+		l.applyPipeline(l.model.Pipelines[name])
+	}
+	if !l.model.Actor.IsZero() {
+		applyActor{}.do(l)
+	}
 }
 
 // publishInBackground returns a channel that is closed when the device has its answer, or has lost its connection.

@@ -16,11 +16,12 @@ const longestWindow = 3 * day
 type repair struct {
 	Name  string        `required:"true" oneof:"hourly daily sites used"`
 	Back  time.Duration // at least how far; by default, the whole life
+	Times int           // an impatient owner repeats the command
 	Twins string        `oneof:"present"` // the present sites were also right in that past
 }
 
 func (repair) pick(d *dice) []action {
-	return []action{repair{Name: d.pipeline(), Back: d.repairRange()}}
+	return []action{repair{Name: d.pipeline(), Back: d.repairRange(), Times: oneOf(d, 0, 0, 0, 2, 12)}}
 }
 
 func (d *dice) repairRange() time.Duration { return oneOf(d, 0, 0, 0, day, 6*day) }
@@ -47,6 +48,8 @@ func (a repair) do(l *life) {
 		c = c.with("--to", timeFlag(windows.To), "--present-twins")
 	}
 
-	l.run(c)
-	l.model.Repair(a.Name, windows, hasPresentTwins, time.Now())
+	for range max(a.Times, 1) {
+		l.run(c)
+		l.model.Repair(a.Name, windows, hasPresentTwins, time.Now())
+	}
 }

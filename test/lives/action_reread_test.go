@@ -2,7 +2,10 @@
 
 package lives
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // reread lets the present type read the stored messages again.
 type reread struct{}
@@ -15,6 +18,18 @@ func (reread) do(l *life) {
 	}
 
 	l.confirmReadings()
-	l.run(gemello("type", "reread", typeName))
-	l.model.Reread(time.Now())
+	_, refusal := l.try(gemello("type", "reread", typeName))
+	if refusal == nil {
+		l.model.Reread(time.Now())
+	} else if len(l.readersOfOldField()) == 0 { // only then may the hub refuse
+		l.check(refusal)
+	}
+}
+
+// readersOfOldField returns the pipelines that read a field which the type does not have.
+func (l *life) readersOfOldField() []string {
+	return slices.DeleteFunc(l.pipelineNames(), func(name string) bool {
+		p := l.model.Pipelines[name]
+		return !p.ReadsField() || p.Field == l.model.Type.Field
+	})
 }

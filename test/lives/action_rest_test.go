@@ -2,7 +2,12 @@
 
 package lives
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/gemello/gemello/test/lives/model"
+)
 
 // rest gives the hub two minutes without input, and then checks the rules. Every life ends with a rest.
 type rest struct{}
@@ -19,12 +24,16 @@ func (rest) do(l *life) {
 	l.checkCurable(doubts, l.restAndCheck())
 }
 
+// hasRested reports whether the input has rested within a span.
+func (l *life) hasRested(s model.Span) bool { return slices.ContainsFunc(l.rests, s.Has) }
+
 // restAndCheck returns the rows about which the hub warns.
 func (l *life) restAndCheck() []doubt {
 	l.endTrouble()
 	l.note("the input rests")
 	restedFrom := time.Now()
-	time.Sleep(restTime)
+	elapse(restTime)
+	l.rests = append(l.rests, restedFrom)
 	l.verdict.Counts.Rests++
 
 	doubts := l.checkReadings()

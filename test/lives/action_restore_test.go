@@ -53,7 +53,13 @@ func (a restore) do(l *life) {
 
 	l.Partitions = cmp.Or(a.Partitions, l.Partitions)
 	l.restoreFrom(b)
-	l.model = l.model.Restored(b.model, b.made, model.Span{From: b.settledUntil, To: time.Now()})
+
+	// Only a single node that has stopped cleanly proves that its history lacks nothing.
+	gap := model.Span{From: b.settledUntil, To: time.Now()}
+	if !a.Old && !l.hasSeparateLog() {
+		gap.From = gap.To
+	}
+	l.model = l.model.Restored(b.model, b.made, gap)
 	l.noteLostReadings(b.settledUntil)
 }
 
@@ -84,13 +90,13 @@ func (l *life) restoreFrom(b *savedBackup) {
 		l.check(os.RemoveAll(n.dir))
 	}
 
-	c := gemello("restore", b.file, "--data", l.nodes[0].dir, "--partitions", strconv.Itoa(l.Partitions), "--log.retention", l.Retention.String())
+	c := gemello("restore", b.file, "--data", l.nodes[0].dir, "--partitions", strconv.Itoa(l.Partitions))
 	if l.hasSeparateLog() {
 		l.note("an empty log replaces the old one")
 		l.log.shutDown()
 		l.check(os.RemoveAll(l.log.dir))
 		l.startLog()
-		c = c.with("--kafka", logAddress)
+		c = c.with("--kafka", logAddress, "--log.retention", l.Retention.String())
 	}
 	l.run(c)
 

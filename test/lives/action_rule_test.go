@@ -54,7 +54,7 @@ func (l *life) changeRule(c command) {
 	l.endTrouble()
 	l.confirmReadings()
 	l.run(c)
-	time.Sleep(time.Second)
+	elapse(time.Second)
 }
 
 // deleteRule deletes the alarm rule.

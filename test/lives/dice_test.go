@@ -62,7 +62,9 @@ func (d *dice) opening() (actions []action) {
 			actions = append(actions, a.pick(d)...)
 		}
 	}
-	return append(actions, wait{For: d.between(3*day, 5*day)})
+
+	actions = append(actions, wait{For: d.between(day, 4*day)})
+	return append(actions, routine{Rounds: 2, Every: d.between(2*time.Hour, 30*time.Hour)})
 }
 
 // mix returns the kinds of actions of one life, each as often as its weight says. A life leaves out many

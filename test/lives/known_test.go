@@ -4,6 +4,8 @@ package lives
 
 import (
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/gemello/gemello/test/lives/model"
 )
@@ -18,26 +20,39 @@ type knownFault struct {
 	excuses func(l *life, f *finding) bool
 }
 
-// knownFaults lists the special cases first, because a finding counts for the first entry that excuses it.
+// knownFaults lists special cases before general ones, because a finding counts for the first entry that
+// excuses it.
 func knownFaults() []knownFault {
 	return []knownFault{
-		{"deleted-meter-keeps-wrong-scale", wrongRow(func(p *model.Past, _ *finding) bool {
-			return slices.ContainsFunc(p.Readings(), func(r model.Reading) bool { return p.IsOrphan(r) && !p.Due(r).Equal(r.Stored) })
-		})},
-		{"rows-await-a-reread", wrongRow(func(p *model.Past, _ *finding) bool {
-			return slices.ContainsFunc(p.Readings(), func(r model.Reading) bool { return !p.Due(r).Equal(r.Stored) })
-		})},
-		{"edited-query-mixes-rows", wrongRow(func(p *model.Past, _ *finding) bool {
-			return slices.ContainsFunc(p.Events(model.Edited), func(e model.Event) bool { return !p.IsRepairedAfter(e) })
-		})},
-		{"restore-loses-results", wrongRow(func(p *model.Past, _ *finding) bool {
-			return slices.ContainsFunc(p.Events(model.Restored), func(e model.Event) bool { return !p.IsRepairedAfter(e) })
-		})},
-	}
-}
+		// A reading does not remember its type.
+		{"deleted-meter-keeps-wrong-scale", deletedMeterKeepsWrongScale},
 
-func wrongRow(condition func(*model.Past, *finding) bool) func(*life, *finding) bool {
-	return func(_ *life, f *finding) bool { return f.Rule == honest && f.row != nil && condition(f.row, f) }
+		// A table does not know that its rows are outdated.
+		{"rows-await-a-reread", silent(rowsAwaitAReread)},
+		{"rename-leaves-empty-rows", silent(renameLeavesEmptyRows)},
+		{"old-field-name-freezes-rows", silent(oldFieldNameFreezesRows)},
+		{"recreation-drops-repairs", silent(recreationDropsRepairs)},
+		{"edited-query-mixes-rows", silent(editedQueryMixesRows)},
+		{"change-beyond-repair-is-forgotten", silent(changeBeyondRepairIsForgotten)},
+		{"kept-rows-lose-their-warning", silent(keptRowsLoseTheirWarning)},
+
+		// Tags have no dates, and an erasure has no bounds.
+		{"late-reading-undoes-present-twins", silent(lateReadingUndoesPresentTwins)},
+		{"history-delete-freezes-all-sites", silent(historyDeleteFreezesAllSites)},
+
+		// A backup has no results, and a table does not know what a restore or retention has taken.
+		{"restore-loses-results", silent(restoreLosesResults)},
+		{"long-outage-loses-rows", silent(longOutageLosesRows)},
+		{"repair-keeps-restored-short-row", silent(repairKeepsRestoredShortRow)},
+		{"restore-early-repair-ignored", silent(restoreEarlyRepairIgnored)},
+		{"restore-refill-forgotten", silent(restoreRefillForgotten)},
+		{"restored-rows-stay-incomplete", restoredRowsStayIncomplete},
+
+		// Warnings that nobody can act on.
+		{"silence-is-a-remark", noise(model.Used, "because of a gap")},
+		{"counter-restart-is-a-remark", noise(model.Used, "counted as a restart from zero")},
+		{"expired-table-warns", noise("", "has no history that keeps them longer")},
+	}
 }
 
 func (l *life) knownFaultOf(f *finding) string {
@@ -47,4 +62,185 @@ func (l *life) knownFaultOf(f *finding) string {
 		}
 	}
 	return ""
+}
+
+// wrongRow is what a condition knows about a row.
+type wrongRow struct {
+	model.Past
+	got, want []model.Totals
+	hasRested func(model.Span) bool
+}
+
+// silent limits a condition to wrong rows of which no query warns.
+func silent(condition func(wrongRow) bool) func(*life, *finding) bool {
+	return func(l *life, f *finding) bool {
+		return f.Rule == honest && f.row != nil && condition(wrongRow{*f.row, f.got, f.want, l.hasRested})
+	}
+}
+
+// mayBePending reports whether the repair of a change may not have run by a time.
+func (p wrongRow) mayBePending(change model.Event, at time.Time) bool {
+	due := change.At
+	if closed := model.WindowOf(change.Span.To, p.First().Pipeline.Window).To; closed.After(due) {
+		due = closed
+	}
+	return p.Concerns(change.Device) && !p.hasRested(model.Span{From: due, To: at}) && at.Sub(due) < 2*longestWindow
+}
+
+// noise excuses one warning of a faultless life, by its text. Remarks have no codes yet.
+func noise(subject, phrase string) func(*life, *finding) bool {
+	return func(_ *life, f *finding) bool {
+		return f.Rule == quiet && (subject == "" || f.Table == subject) && strings.Contains(f.Text, phrase)
+	}
+}
+
+// A reread skips the readings of a deleted device.
+func deletedMeterKeepsWrongScale(l *life, f *finding) bool {
+	isSkipped := func(r model.Reading) bool { return l.model.IsOrphan(r) && l.model.AwaitsReread(r) }
+	reread, wasReread := l.model.Last(model.Reread)
+	edit, _ := l.model.Last(model.TypeEdited)
+
+	switch {
+	case !wasReread || edit.IsAfter(reread):
+		return false
+	case f.reading != nil:
+		return f.Rule == curable && isSkipped(*f.reading)
+	case f.row != nil:
+		return f.Rule == honest && slices.ContainsFunc(f.row.Readings(), isSkipped)
+	default:
+		isAboutReadings := f.Rule == quiet && strings.Contains(f.Text, "readOtherwise")
+		return isAboutReadings && slices.ContainsFunc(l.model.Readings, isSkipped)
+	}
+}
+
+// After a change of the type, only a query of devices warns.
+func rowsAwaitAReread(p wrongRow) bool {
+	return slices.ContainsFunc(p.Readings(), p.AwaitsReread)
+}
+
+// The window closed after the type had the new name, and before the pipeline had it. The reread changes none
+// of those readings, so it causes no repair.
+func renameLeavesEmptyRows(p wrongRow) bool {
+	isEmpty := len(p.got) == 1 && !p.got[0].Sum.Valid
+	isFollowedByReread := func(e model.Event) bool {
+		reread, ok := p.Last(model.Reread)
+		return ok && reread.IsAfter(e) && e.Before.Field != p.Pipelines[e.Table].Field
+	}
+	return isEmpty && slices.ContainsFunc(p.Unrepaired(model.Edited), isFollowedByReread)
+}
+
+// An edit corrects no closed window, and no query says so.
+func editedQueryMixesRows(p wrongRow) bool {
+	return len(p.Unrepaired(model.Edited)) > 0
+}
+
+// A late reading, an import, an undo or a reread that is older than the setting repair is reported only once.
+func changeBeyondRepairIsForgotten(p wrongRow) bool {
+	first := p.First()
+	return slices.ContainsFunc(p.Unrepaired(model.InputChanged), func(e model.Event) bool {
+		return p.Concerns(e.Device) && e.At.Sub(e.Span.To) > first.Pipeline.Repair-time.Minute
+	})
+}
+
+// A repair keeps a row whose input has partly expired. Only pipeline list says so, and not for long.
+func keptRowsLoseTheirWarning(p wrongRow) bool {
+	return slices.ContainsFunc(p.Events(model.Repaired, model.InputChanged, model.Recreated), func(e model.Event) bool {
+		return p.Concerns(e.Device) && (p.HadExpiredAt(e.At) || p.First().HadExpiredAt(e.At))
+	})
+}
+
+// The next repair of a window goes back to the twins of that time.
+func lateReadingUndoesPresentTwins(p wrongRow) bool {
+	return slices.ContainsFunc(p.Events(model.Repaired), func(correction model.Event) bool {
+		return correction.Sites != nil && slices.ContainsFunc(p.Events(model.Repaired, model.InputChanged), func(e model.Event) bool {
+			isLater := e.IsAfter(correction) || (e.Kind == model.InputChanged && p.mayBePending(e, correction.At))
+			return isLater && e.Sites == nil
+		})
+	})
+}
+
+// A repair keeps a row if one of its readings has another name for the field, which no reread can change.
+func oldFieldNameFreezesRows(p wrongRow) bool {
+	field := p.First().Pipeline.Field
+	return field != "" && slices.ContainsFunc(p.Readings(), func(r model.Reading) bool {
+		return r.Stored.Energy.Valid && r.Stored.Field != field
+	})
+}
+
+// Deleting a pipeline drops its pending repairs, and a new pipeline misses the late readings from between.
+func recreationDropsRepairs(p wrongRow) bool {
+	return slices.ContainsFunc(p.Unrepaired(model.Recreated), func(recreation model.Event) bool {
+		return slices.ContainsFunc(p.Events(model.InputChanged), func(change model.Event) bool {
+			return recreation.IsAfter(change) && p.mayBePending(change, recreation.Gap.From)
+		})
+	})
+}
+
+// After an erasure, no repair changes an earlier row of that device, or any earlier row that combines devices.
+func historyDeleteFreezesAllSites(p wrongRow) bool {
+	return slices.ContainsFunc(p.Events(model.Erased), func(e model.Event) bool { return p.Concerns(e.Device) })
+}
+
+// A restored hub has empty tables, and no query says so.
+func restoreLosesResults(p wrongRow) bool {
+	return len(p.Unrepaired(model.Restored)) > 0
+}
+
+// A repair writes no row for a window that overlaps the gap of a restore, however short the gap is.
+func repairKeepsRestoredShortRow(p wrongRow) bool {
+	return slices.ContainsFunc(p.Events(model.Restored), func(e model.Event) bool { return e.Gap.Overlaps(p.Pipeline.Input(p.Window)) })
+}
+
+// If no pipeline has repair, the hub dates a restore's loss when it notices the loss. A repair of the writer
+// before that moment does not count for the reader.
+func restoreEarlyRepairIgnored(p wrongRow) bool {
+	writer, isReader := p.Writer()
+	restore, wasRestored := p.Last(model.Restored)
+	if !isReader || !wasRestored || p.Pipeline.Repair > 0 || writer.Pipeline.Repair > 0 {
+		return false
+	}
+
+	return !slices.ContainsFunc(writer.Events(model.Repaired), func(e model.Event) bool {
+		return p.hasRested(model.Span{From: restore.At, To: e.At}) && p.IsRepairedAfter(e)
+	}) && len(p.Events(model.Restored)) > 0
+}
+
+// The proof that a writer was refilled after a restore is among its last ten requests, and ends with the pipeline.
+// Without the proof, the reader's rows from before the restore never change again.
+func restoreRefillForgotten(p wrongRow) bool {
+	const remembered = 10
+
+	restores := p.Events(model.Restored)
+	if p.Pipeline.Writer() == "" || len(restores) == 0 {
+		return false
+	}
+
+	requests := 0
+	for _, e := range p.Hub.Events {
+		if e.Table != p.Pipeline.Writer() || !e.IsAfter(restores[len(restores)-1]) {
+			continue
+		}
+		if e.Kind == model.Repaired {
+			requests++
+		}
+		if e.Kind == model.Recreated || requests > remembered {
+			return true
+		}
+	}
+	return false
+}
+
+// A gap may have had late readings for the windows before it, so their repaired rows are incomplete. The
+// warning advises another repair, and the owner cannot accept the rows.
+func restoredRowsStayIncomplete(_ *life, f *finding) bool {
+	hasGap := func(e model.Event) bool { return !e.Gap.IsEmpty() }
+	return f.Rule == curable && f.row != nil && f.isRight() && slices.ContainsFunc(f.row.Events(model.Restored), hasGap)
+}
+
+// If retention has taken unread input, the rows that it would have made or corrected are missing or stay short.
+func longOutageLosesRows(p wrongRow) bool {
+	return slices.ContainsFunc(p.Events(model.InputLost), func(loss model.Event) bool {
+		wasPending := func(change model.Event) bool { return loss.IsAfter(change) && p.mayBePending(change, loss.Gap.To) }
+		return loss.Gap.Overlaps(p.Pipeline.Input(p.Window)) || slices.ContainsFunc(p.Events(model.InputChanged), wasPending)
+	})
 }

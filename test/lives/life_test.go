@@ -37,6 +37,8 @@ type life struct {
 	backup  *savedBackup
 	webhook *webhook
 
+	rests []time.Time // when each rest began
+
 	// settledUntil is the time before which every reading has reached the history.
 	settledUntil time.Time
 
@@ -83,7 +85,7 @@ func live(s story.Story, o lifeOptions, report func(verdict)) {
 		a.do(l)
 
 		// The model tells actions apart by their times, which the hub keeps in milliseconds.
-		time.Sleep(2 * time.Millisecond)
+		elapse(2 * time.Millisecond)
 	}
 
 	l.note("The life ends.")
@@ -96,7 +98,7 @@ func live(s story.Story, o lifeOptions, report func(verdict)) {
 // begin starts the machines, and gives the hub its devices and their type.
 func (l *life) begin() {
 	// The bubble's clock begins in 2000, and the hub takes times before 2001 for wrong.
-	time.Sleep(time.Until(time.Date(2030, 1, 1, 21, 0, 0, 0, time.UTC)))
+	elapse(time.Until(time.Date(2030, 1, 1, 21, 0, 0, 0, time.UTC)))
 	l.born = time.Now()
 	l.model = model.New(l.Retention, l.Keep)
 	l.fleet = newFleet()

@@ -5,6 +5,7 @@ package lives
 import (
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,9 +18,13 @@ import (
 	"github.com/gemello/gemello/test/lives/story"
 )
 
+// storiesDir has the saved stories. The script run.sh runs the tests in the repository's top folder.
+const storiesDir = "test/lives/stories"
+
 // The script run.sh sets these flags from the variables of make lives.
 var (
 	seedsFlag   = flag.String("seeds", "", "the seeds of random lives, such as 7,100-199")
+	freshFlag   = flag.Uint64("fresh", 0, "how many random lives to play with new seeds")
 	nodesFlag   = flag.Int("nodes", 1, "the nodes of those lives: 1 or 3")
 	storiesFlag = flag.String("stories", "", "a pattern of the files of saved stories")
 	breakFlag   = flag.String("break", "", "plant this fault of gemello verify --break, and stop at the first life that fails")
@@ -45,6 +50,7 @@ func TestLives(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkFlags(t)
+	seeds = append(seeds, freshSeeds(*freshFlag)...)
 
 	var failures atomic.Int64
 	var sum summary
@@ -105,10 +111,26 @@ func TestStories(t *testing.T) {
 
 func TestEachKnownFaultHasAStory(t *testing.T) {
 	for _, k := range knownFaults() {
-		if _, err := load(filepath.Join("stories", k.name+".txt")); err != nil {
+		if _, err := load(filepath.Join(storiesDir, k.name+".txt")); err != nil {
 			t.Errorf("%v; find a story with make lives FIND=%s SEEDS=1-500", err, k.name)
 		}
 	}
+}
+
+// A checker is trusted only after it has caught a planted fault.
+func TestPlantedFaultsAreCaught(t *testing.T) {
+	inParallel([]faults.Fault{faults.Ack, faults.Commit, faults.Snapshot, faults.Repair}, func(fault faults.Fault) {
+		s, err := load(filepath.Join(storiesDir, "catches-"+string(fault)+".txt"))
+		if err != nil {
+			t.Error(err)
+			return
+		}
+
+		v, _ := play(t.Context(), order{Story: s, Options: lifeOptions{Planted: string(fault)}})
+		if v.Failure == nil || v.Failure.Rule == runs {
+			t.Errorf("no rule has caught the fault %s (%v); find another story with make lives BREAK=%[1]s SEEDS=1-50", fault, v.Failure)
+		}
+	})
 }
 
 func TestRandomStoriesHaveEachActionAndCanBeSaved(t *testing.T) {
@@ -171,6 +193,18 @@ func parseSeeds(text string) (seeds []uint64, err error) {
 		}
 	}
 	return seeds, nil
+}
+
+func freshSeeds(count uint64) (seeds []uint64) {
+	first := rand.Uint64N(1e9)
+	for i := range count {
+		seeds = append(seeds, first+i)
+	}
+
+	if count > 0 {
+		fmt.Printf("the fresh seeds are %d-%d\n", first, first+count-1)
+	}
+	return seeds
 }
 
 func load(file string) (story.Story, error) {

@@ -99,7 +99,7 @@ func play(ctx context.Context, o order) (verdict, time.Duration) {
 	process.WaitDelay = 10 * time.Second
 
 	// On one processor, a life wastes no time on waking threads, and its schedule varies less.
-	process.Env = []string{orderVariable + "=" + jsonOf(o), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=1GiB", "TMPDIR=" + dir}
+	process.Env = []string{orderVariable + "=" + jsonOf(o), "GOMAXPROCS=1", "GOGC=300", "TMPDIR=" + dir}
 	var output bytes.Buffer
 	process.Stdout, process.Stderr = &output, &output
 	if o.Options.Verbose {

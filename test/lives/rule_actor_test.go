@@ -15,7 +15,7 @@ import (
 // checkActor compares the actor's rows with the model of gemello verify --actors. A device's state ends with the
 // device, so only the devices that exist are checked.
 func (l *life) checkActor() {
-	if l.model.Actor.IsZero() {
+	if l.model.Actor.IsZero() || l.hasLostInputSince(l.model.Actor) {
 		return
 	}
 
@@ -62,6 +62,12 @@ func (l *life) checkRestoredActor(device string, messages []model.Reading, rows 
 	if count != want {
 		l.find(finding{Rule: whole, Table: actorName, Text: fmt.Sprintf("the restored actor of %s has counted %d messages instead of %d", device, count, want)})
 	}
+}
+
+// hasLostInputSince reports whether retention has taken messages from a reader. Nobody knows which it had read.
+func (l *life) hasLostInputSince(created time.Time) bool {
+	loss, ok := l.model.Last(model.InputLost)
+	return ok && loss.At.After(created)
 }
 
 // sinceBoth returns since when both a device and a resource exist.

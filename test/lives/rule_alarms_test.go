@@ -17,7 +17,7 @@ import (
 // its device, so only the devices that exist are checked.
 func (l *life) checkAlarms(restedFrom time.Time) {
 	rule := l.model.Rule
-	if rule == nil {
+	if rule == nil || l.hasLostInputSince(rule.Created) {
 		return
 	}
 

@@ -53,13 +53,13 @@ func (l *life) confirmReadings() {
 	}
 
 	l.endTrouble()
-	time.Sleep(answerWithin) // a node may still be trying to store a message
+	elapse(answerWithin) // a node may still be trying to store a message
 	copies := l.queryReadings(l.wholeLife(), "").copies()
 	l.noteMissing(copies, l.mayHaveExpired, func(r *model.Reading) { r.Expired = true })
 	l.model.Confirm(copies)
 }
 
-// noteLostReadings asks a restored hub which readings it lacks, of those that were not in the history for certain.
+// noteLostReadings asks the hub which readings it lacks after a loss, of those that were not in the history for certain.
 func (l *life) noteLostReadings(settledUntil time.Time) {
 	copies := l.queryReadings(l.wholeLife(), "").copies()
 	l.noteMissing(copies, l.mayHaveExpired, func(r *model.Reading) { r.Expired = true })

@@ -18,21 +18,29 @@ type warning struct{ Code, Message string }
 type meaning struct {
 	coversWrong   bool // a row may have other values, or may not belong there
 	coversMissing bool // a row may be missing
-	remedy        func(table string) []action
+	remedy        func(l *life, table string) []action
 }
 
 // meanings has the codes that put rows in doubt. No other warning excuses a wrong row.
 func meanings() map[string]meaning {
 	return map[string]meaning{
 		"incompleteRows": {coversWrong: true, remedy: repairChain},
-		"readOtherwise":  {coversWrong: true, remedy: func(string) []action { return []action{reread{}} }},
+		"readOtherwise":  {coversWrong: true, remedy: rereadAll},
 	}
 }
 
+// rereadAll runs a reread, which the hub refuses until the pipelines read the present field.
+func rereadAll(l *life, _ string) (actions []action) {
+	for _, name := range l.readersOfOldField() {
+		actions = append(actions, applyPipeline{Name: name, Field: l.model.Type.Field})
+	}
+	return append(actions, reread{})
+}
+
 // repairChain repairs a table, after the table from which it is computed.
-func repairChain(table string) []action {
+func repairChain(l *life, table string) []action {
 	if writer := (model.Pipeline{Name: table}).Writer(); writer != "" {
-		return append(repairChain(writer), repair{Name: table})
+		return append(repairChain(l, writer), repair{Name: table})
 	}
 	return []action{repair{Name: table}}
 }
@@ -71,7 +79,7 @@ func (l *life) followAdvice(doubts []doubt) {
 
 	for _, d := range doubts {
 		for _, code := range d.codes {
-			for _, a := range meanings()[code].remedy(d.Table) {
+			for _, a := range meanings()[code].remedy(l, d.Table) {
 				if !slices.Contains(done, a) {
 					a.do(l)
 					done = append(done, a)

@@ -21,17 +21,34 @@ const (
 
 	// historyLag is more than the history is ever behind the log on a running hub.
 	historyLag = 10 * time.Minute
+
+	// longestLeap is less than the week after which a log forgets an idle producer. The history would take that
+	// for an outage, and its files would not age.
+	longestLeap = 5 * day
+
+	// historyPoll is how often the history looks for work.
+	historyPoll = 5 * time.Second
+
+	// repairTime is enough for a running hub to repair a few rows.
+	repairTime = 15 * time.Second
+
+	// housekeeping is how often a log applies its retention.
+	housekeeping = 10 * time.Second
 )
+
+// elapse advances the virtual clock, and lets every timer fire on the way. It takes only the time that the
+// hub needs to compute.
+func elapse(d time.Duration) { time.Sleep(d) }
 
 // pass lets time pass on a hub that keeps running.
 //
 // A single leap would be unfair: a real hub has hours to write its history and its snapshots before the
-// log deletes anything. So the time passes in leaps that grow, with a few seconds of ordinary time after
-// each. Once the hub has saved what it had, nothing is left that a long leap could take.
+// log deletes anything. So the time passes in several leaps, with a few seconds of ordinary time after
+// each. The first leaps are short enough for the hub to save what it has.
 func (l *life) pass(d time.Duration) {
 	end := time.Now().Add(d)
 	if d <= 10*time.Second {
-		time.Sleep(d)
+		elapse(d)
 		return
 	}
 
@@ -39,12 +56,28 @@ func (l *life) pass(d time.Duration) {
 	l.confirmReadings()
 	l.note("%s pass", story.Duration(d.Round(time.Second)))
 	began := time.Now()
-	time.Sleep(time.Second)
+	elapse(time.Second)
 
-	for size := historyLag; time.Until(end) > 0; size = max(l.Retention*2/5, time.Since(began)*3/2) {
-		const afterLeap = 3 * time.Second
-		l.leap(min(size, time.Until(end)-afterLeap))
-		time.Sleep(afterLeap)
+	// Repairs are due at once, or when the open windows have closed. They must not lose their input meanwhile.
+	allClosed := began.Add(longestWindow + time.Hour)
+	mayRepair := d > day && l.model.HasChangedSince(began.Add(-longestWindow))
+
+	for size := historyLag; time.Until(end) > 0; size = min(max(l.Retention*2/5, time.Since(began)), longestLeap) {
+		isFirst := size == historyLag
+		closesAll := mayRepair && time.Now().Before(allClosed) && size >= time.Until(allClosed)
+		if closesAll {
+			size = time.Until(allClosed) + time.Second
+		}
+
+		l.leap(min(size, time.Until(end)))
+		if mayRepair && (isFirst || closesAll) {
+			elapse(repairTime)
+		}
+		elapse(historyPoll)
+	}
+
+	if d > l.Retention/2 {
+		elapse(housekeeping - historyPoll)
 	}
 	if d > historyLag {
 		l.settledUntil = began
@@ -55,7 +88,7 @@ func (l *life) pass(d time.Duration) {
 func (l *life) leap(d time.Duration) {
 	if d = d.Truncate(time.Second); d > 0 {
 		l.check(postponeTimers(d))
-		time.Sleep(d)
+		elapse(d)
 	}
 }
 
@@ -84,6 +117,6 @@ func (l *life) insist(attempt func() error) {
 		if time.Now().After(deadline) {
 			l.check(err)
 		}
-		time.Sleep(pause)
+		elapse(pause)
 	}
 }

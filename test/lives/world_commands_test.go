@@ -62,7 +62,8 @@ func (e *commandError) Error() string {
 
 // isRefusal reports whether the hub has rejected the command, so that repeating it is useless.
 func (e *commandError) isRefusal() bool {
-	return e.exitCode == cli.ExitUsage || regexp.MustCompile(`\((\w*NotFound|\w*Invalid\w*|\w*AlreadyExists)\)`).MatchString(e.stderr)
+	refusals := regexp.MustCompile(`\((\w*NotFound|\w*Invalid\w*|\w*AlreadyExists)\)|which the reread would remove`)
+	return e.exitCode == cli.ExitUsage || refusals.MatchString(e.stderr)
 }
 
 // runOnce runs a command against the next node, unless the command names a directory itself.

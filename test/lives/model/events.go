@@ -15,6 +15,7 @@ const (
 	Recreated                // the pipeline of Table was deleted during Gap
 	Repaired                 // the owner has asked for a repair of Table
 	Erased                   // the history of Device was deleted
+	InputLost                // a log has deleted records that arrived during Gap, and that the hub may not have read
 	Restored                 // the hub was restored, and may lack what arrived during Gap
 )
 
@@ -26,7 +27,7 @@ type Event struct {
 	Table  string // empty: all tables
 	Device string // empty: all devices
 
-	Gap    Span                      // of Recreated and Restored
+	Gap    Span                      // of Recreated, InputLost and Restored
 	Before Pipeline                  // of Edited
 	Sites  map[string]string         // of Repaired with the present twins, by device
 	Rows   map[string]map[Key]Totals // of Erased: the tables at that moment
@@ -40,6 +41,11 @@ func (e Event) IsAfter(o Event) bool { return e.number > o.number }
 func (h *Hub) add(e Event) {
 	e.number = len(h.Events)
 	h.Events = append(h.Events, e)
+}
+
+// HasChangedSince reports whether any event has happened after a time.
+func (h *Hub) HasChangedSince(t time.Time) bool {
+	return len(h.Events) > 0 && h.Events[len(h.Events)-1].At.After(t)
 }
 
 // Last returns the newest event of a kind.

@@ -97,7 +97,12 @@ func Instant(t time.Time) Span { return Span{t.Add(-1), t} }
 func (s Span) Has(t time.Time) bool { return t.After(s.From) && !t.After(s.To) }
 
 // Overlaps reports whether two spans have a time in common.
-func (s Span) Overlaps(o Span) bool { return s.From.Before(o.To) && o.From.Before(s.To) }
+func (s Span) Overlaps(o Span) bool {
+	return s.From.Before(o.To) && o.From.Before(s.To) && !s.IsEmpty() && !o.IsEmpty()
+}
+
+// IsEmpty reports whether the span has no time.
+func (s Span) IsEmpty() bool { return !s.From.Before(s.To) }
 
 // WindowOf returns the tumbling window of a size that has a time.
 func WindowOf(t time.Time, size time.Duration) Span {

@@ -25,6 +25,14 @@ func (p Past) Writer() (Past, bool) {
 	return Past{p.Hub, writer, p.Key}, ok
 }
 
+// First returns the past of the same time in the first table of the chain, which reads the devices.
+func (p Past) First() Past {
+	if writer, ok := p.Writer(); ok {
+		return writer
+	}
+	return p
+}
+
 // IsJudged reports whether the rules apply to the row, when the input has rested since restedFrom.
 func (p Past) IsJudged(restedFrom, now time.Time) bool {
 	isClosed := p.Window.To.Before(restedFrom)
@@ -64,6 +72,11 @@ func (p Past) Events(kinds ...Kind) (events []Event) {
 		}
 	}
 	return events
+}
+
+// Unrepaired returns the events of a kind that concern the window, and that no request has brought to the row.
+func (p Past) Unrepaired(kind Kind) []Event {
+	return slices.DeleteFunc(p.Events(kind), p.IsRepairedAfter)
 }
 
 // IsRepairedAfter reports whether the owner has asked for the repairs that bring an event to the row.
@@ -140,6 +153,6 @@ func (p Past) HadExpiredAt(t time.Time) bool {
 // HasInput reports whether all of the row's input still exists.
 func (p Past) HasInput(now time.Time) bool {
 	isGone := func(r Reading) bool { return !r.Exists() }
-	overlapsGap := func(e Event) bool { return e.Gap.From.Before(e.Gap.To) && e.Gap.Overlaps(p.Pipeline.Input(p.Window)) }
-	return !p.HadExpiredAt(now) && !slices.ContainsFunc(p.Readings(), isGone) && !slices.ContainsFunc(p.Events(Restored), overlapsGap)
+	overlapsGap := func(e Event) bool { return e.Gap.Overlaps(p.Pipeline.Input(p.Window)) }
+	return !p.HadExpiredAt(now) && !slices.ContainsFunc(p.Readings(), isGone) && !slices.ContainsFunc(p.Events(Restored, InputLost), overlapsGap)
 }

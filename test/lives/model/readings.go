@@ -88,7 +88,7 @@ type Reading struct {
 	Stored        Value  // what the hub has for the reading until a reread
 
 	Erased  bool
-	Lost    bool // in a restore
+	Lost    bool // in a restore, or in an outage that outlasts the log
 	Expired bool // the hub has said so
 
 	// AfterBackup is set if a restore has gone back to a time before the reading. Such a reading is also lost.
@@ -152,6 +152,9 @@ func (h *Hub) Due(r Reading) Value {
 	return h.Type.read(r.Message)
 }
 
+// AwaitsReread reports whether the hub has another value for the reading than the present type gives.
+func (h *Hub) AwaitsReread(r Reading) bool { return !h.Due(r).Equal(r.Stored) }
+
 // IsOrphan reports whether the reading's device has been deleted.
 func (h *Hub) IsOrphan(r Reading) bool { return !h.Devices[r.Device].Created.Equal(r.DeviceCreated) }
 
@@ -168,7 +171,7 @@ func (h *Hub) SetType(t *Type, now time.Time) {
 func (h *Hub) Reread(now time.Time) {
 	for i, r := range h.Readings {
 		isReached := r.Exists() && !h.IsOrphan(r) && now.Before(h.ExpiresAt(r))
-		if !isReached || h.Due(r).Equal(r.Stored) {
+		if !isReached || !h.AwaitsReread(r) {
 			continue
 		}
 
@@ -231,22 +234,26 @@ func (h *Hub) Confirm(copies map[string]int) {
 	h.Readings = kept
 }
 
-// Restored returns the model of the hub after a restore of backup, which was a clone of h at the
-// time lost.From or later.
+// LoseInput notes that retention may have deleted the records of a gap before the hub could read them.
+func (h *Hub) LoseInput(gap Span, now time.Time) {
+	h.add(Event{Kind: InputLost, At: now, Span: Span{To: now}, Gap: gap})
+}
+
+// Restored returns the model after the restore of backup, which is a clone of h from the time made. The hub may
+// lack what arrived during gap, which ends now.
 //
 // The restore undoes what the owner has done since the backup. But the devices have still measured
-// their readings, so the rows of that time should have them, or warn. A lost late reading could be from
-// any time, which no hub can know.
-func (h *Hub) Restored(backup *Hub, made time.Time, lost Span) *Hub {
+// their readings, so the rows of that time should have them, or warn.
+func (h *Hub) Restored(backup *Hub, made time.Time, gap Span) *Hub {
 	restored := backup.Clone()
 	for _, r := range h.Readings {
-		if r.Delivered.After(made) && !r.IsLate() && !r.Erased {
+		if r.Delivered.After(made) && r.Import == "" {
 			r.Lost = true
 			r.AfterBackup = true
 			restored.Readings = append(restored.Readings, r)
 		}
 	}
 
-	restored.add(Event{Kind: Restored, At: lost.To, Span: Span{To: lost.To}, Gap: lost})
+	restored.add(Event{Kind: Restored, At: gap.To, Span: Span{To: gap.To}, Gap: gap})
 	return restored
 }
