@@ -58,7 +58,12 @@ func newClientProducer(l *Log, o AppenderOptions) (*clientProducer, error) {
 		// rounds a record's share down, so it may admit more than MaxRecords, but never twice as many.
 		kgo.MaxBufferedRecords(2*o.MaxRecords + 1),
 	}
-	connect := func() (*kgo.Client, error) { return newClient(l, options...) }
+
+	reached := &reachedBrokers{}
+	connect := func() (*kgo.Client, error) {
+		seeds := kgo.SeedBrokers(reached.handOn(l.opts.Seeds)...)
+		return newClient(l, append(slices.Clip(options), seeds, kgo.WithHooks(reached))...)
+	}
 
 	cl, err := connect()
 	if err != nil {

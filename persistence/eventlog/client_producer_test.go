@@ -1,6 +1,8 @@
 package eventlog_test
 
 import (
+	"context"
+	"net"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -9,18 +11,25 @@ import (
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 
+// clockOfYesterday returns a clock, and a function that advances it. It begins a day ago, because the log
+// refuses timestamps from the future.
+func clockOfYesterday() (*nodetime.Clock, func(time.Duration)) {
+	var ahead atomic.Int64
+	ahead.Store(int64(-24 * time.Hour))
+	clock := nodetime.New(nodetime.Options{Now: func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }})
+	return clock, func(d time.Duration) { ahead.Add(int64(d)) }
+}
+
 // Kafka forgets a producer after an idle day, and may then store one of its batches twice.
 func TestAnAppenderBecomesANewProducerBeforeTheLogForgetsIt(t *testing.T) {
 	u := newLog(t)
 	topic := u.topic(t, "log", eventlog.TopicSpec{})
-	var passed atomic.Int64
-	passed.Store(int64(-24 * time.Hour)) // the log refuses timestamps from the future
-	clock := nodetime.New(nodetime.Options{Now: func() time.Time { return time.Now().Add(time.Duration(passed.Load())) }})
+	clock, pass := clockOfYesterday()
 	u.Log = u.connect(t, eventlog.Options{Seeds: []string{u.seed}, Clock: clock})
 	appender := u.appender(t, eventlog.AppenderOptions{})
 
 	appendAfter := func(d time.Duration) *eventlog.Record {
-		passed.Add(int64(d))
+		pass(d)
 		if err := appender.Flush(within(t)); err != nil {
 			t.Fatal(err)
 		}
@@ -35,5 +44,35 @@ func TestAnAppenderBecomesANewProducerBeforeTheLogForgetsIt(t *testing.T) {
 	}
 	if nextDay.Offset != first.Offset+2 {
 		t.Errorf("the offsets are %d, %d and %d", first.Offset, soon.Offset, nextDay.Offset)
+	}
+}
+
+// A hub may be configured with only one of a cluster's brokers.
+func TestAnAppenderBecomesANewProducerWhileItsSeedIsDown(t *testing.T) {
+	const seed = "seed.invalid:9092"
+	u := newLog(t)
+	topic := u.topic(t, "log", eventlog.TopicSpec{})
+	clock, pass := clockOfYesterday()
+
+	var seedIsDown atomic.Bool
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		if address == seed {
+			if seedIsDown.Load() {
+				return nil, &net.OpError{Op: "dial", Net: network, Err: net.ErrClosed}
+			}
+			address = u.seed
+		}
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	u.Log = u.connect(t, eventlog.Options{Seeds: []string{seed}, Clock: clock, DialContext: dial})
+	appender := u.appender(t, eventlog.AppenderOptions{DeliveryTimeout: 10 * time.Second})
+
+	for range 3 {
+		appendAll(t, appender, &eventlog.Record{Topic: topic, Key: []byte("k")})
+		if err := appender.Flush(within(t)); err != nil {
+			t.Fatal(err)
+		}
+		seedIsDown.Store(true)
+		pass(3 * time.Hour)
 	}
 }
