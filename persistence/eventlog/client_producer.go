@@ -12,9 +12,16 @@ import (
 	"github.com/gemello/gemello/internal/nodetime"
 )
 
-// renewAfter is the age from which a producer's client is replaced. It is far below the day after which
-// Kafka forgets, by default, a producer that has not written to a partition.
-const renewAfter = time.Hour
+const (
+	// renewAfter is the age from which a producer's client is replaced. It is far below the day after which
+	// Kafka forgets, by default, a producer that has not written to a partition.
+	renewAfter = time.Hour
+
+	// A client that always has records in flight is drained when its renewal is overdue by drainAfter. New
+	// records wait for that, but only for drainTime, because one partition may be down while others work.
+	drainAfter = time.Hour
+	drainTime  = time.Second
+)
 
 // clientProducer is a producer for any log. It uses the Kafka client.
 //
@@ -33,6 +40,7 @@ type clientProducer struct {
 	mu      sync.Mutex
 	cl      *kgo.Client
 	renewAt time.Duration // by clock.Elapsed
+	drained chan struct{} // closed when a drain ends; nil: there is none
 	held    []heldRecord
 }
 
@@ -91,6 +99,31 @@ func (p *clientProducer) renew() {
 	p.renewAt = now + renewAfter
 }
 
+// drainIfOverdue holds new records back until those in flight are done, so that renew gets its moment.
+// p.mu must be held.
+func (p *clientProducer) drainIfOverdue() {
+	if isOverdue := p.clock.Elapsed()-drainAfter >= p.renewAt; !isOverdue {
+		return
+	}
+
+	cl := p.cl
+	p.drained = make(chan struct{})
+	go func() {
+		ctx, cancel := context.WithTimeout(context.Background(), drainTime)
+		defer cancel()
+		_ = cl.Flush(ctx) // renew sees what is left
+
+		p.mu.Lock()
+		defer p.mu.Unlock()
+
+		p.renew()
+		p.renewAt = max(p.renewAt, p.clock.Elapsed()) // or a failed drain would be repeated at once
+		p.passHeld()
+		close(p.drained)
+		p.drained = nil
+	}()
+}
+
 func (p *clientProducer) produce(r *Record, size int, wait patience, done func(*Record, error)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -121,14 +154,22 @@ func (p *clientProducer) Release() {
 	p.send()
 }
 
-// send passes the held records to the client, which calls their callbacks from its own
-// goroutine. p.mu must be held.
+// send passes the held records on, or leaves that to a drain. p.mu must be held.
 func (p *clientProducer) send() {
-	if len(p.held) == 0 {
+	if len(p.held) == 0 || p.drained != nil {
 		return
 	}
 
 	p.renew()
+	p.drainIfOverdue()
+	if p.drained == nil {
+		p.passHeld()
+	}
+}
+
+// passHeld passes the held records to the client, which calls their callbacks from its own
+// goroutine. p.mu must be held.
+func (p *clientProducer) passHeld() {
 	for _, h := range p.held {
 		p.cl.Produce(p.deadlines.context(), h.record, h.done)
 	}
@@ -139,6 +180,18 @@ func (p *clientProducer) send() {
 func (p *clientProducer) flush(ctx context.Context) error {
 	p.mu.Lock()
 	p.send()
+	drained := p.drained
+	p.mu.Unlock()
+
+	if drained != nil {
+		select {
+		case <-drained:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+
+	p.mu.Lock()
 	cl := p.cl
 	p.mu.Unlock()
 
@@ -147,7 +200,7 @@ func (p *clientProducer) flush(ctx context.Context) error {
 
 func (p *clientProducer) close() {
 	p.mu.Lock()
-	p.send()
+	p.passHeld()
 	cl := p.cl
 	p.renewAt = math.MaxInt64 // later records must fail
 	p.mu.Unlock()

@@ -2,6 +2,7 @@ package eventlog_test
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -44,6 +45,36 @@ func TestAnAppenderBecomesANewProducerBeforeTheLogForgetsIt(t *testing.T) {
 	}
 	if nextDay.Offset != first.Offset+2 {
 		t.Errorf("the offsets are %d, %d and %d", first.Offset, soon.Offset, nextDay.Offset)
+	}
+}
+
+// One busy partition must not keep the producer that an idle partition forgets.
+func TestAnAppenderThatIsNeverIdleAlsoBecomesANewProducer(t *testing.T) {
+	u := newLog(t)
+	topic := u.topic(t, "log", eventlog.TopicSpec{})
+	clock, pass := clockOfYesterday()
+	u.Log = u.connect(t, eventlog.Options{Seeds: []string{u.seed}, Clock: clock})
+	appender := u.appender(t, eventlog.AppenderOptions{})
+
+	// A record is in flight until its callback returns.
+	first, second := &eventlog.Record{Topic: topic, Key: []byte("k")}, &eventlog.Record{Topic: topic, Key: []byte("k")}
+	appended, results := make(chan struct{}), make(chan error, 2)
+	appender.Append(t.Context(), first, func(_ *eventlog.Record, err error) {
+		results <- err
+		pass(23 * time.Hour)
+		appender.Append(t.Context(), second, func(_ *eventlog.Record, err error) { results <- err })
+		close(appended)
+	})
+	<-appended
+
+	if err := appender.Flush(within(t)); err != nil || len(results) != 2 {
+		t.Fatalf("the flush ended with %v after %d of 2 records", err, len(results))
+	}
+	if err := errors.Join(<-results, <-results); err != nil {
+		t.Fatal(err)
+	}
+	if second.ProducerID == first.ProducerID || second.Offset != first.Offset+1 {
+		t.Errorf("the producers are %d and %d, and the offsets %d and %d", first.ProducerID, second.ProducerID, first.Offset, second.Offset)
 	}
 }
 
