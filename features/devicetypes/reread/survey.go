@@ -19,6 +19,10 @@ const (
 	// openTime also covers the opening of the history. It is longer than a node needs to notice that the log
 	// is away, because an outage must lead to another attempt, and not to a doubt about the messages.
 	openTime = 30 * time.Second
+
+	// applyTime limits the whole survey of a type that is being applied. The client waits for that survey, and
+	// would give up before openTime has passed.
+	applyTime = 10 * time.Second
 )
 
 var (
@@ -110,7 +114,10 @@ func (s *Service) Applied(ctx context.Context, name string, old *catalog.Entry) 
 	defer cancel()
 	ids, err := s.membersOf(ctx, types, name)
 	if err == nil {
-		found, _ := s.survey(ctx, types, search{name, ids, history.Period{To: s.Past.Now().UnixMilli() + 1}, readByOther})
+		surveying, stop := context.WithTimeoutCause(ctx, applyTime, errOutOfTime)
+		found, _ := s.survey(surveying, types, search{name, ids, history.Period{To: s.Past.Now().UnixMilli() + 1}, readByOther})
+		stop()
+
 		err = s.update(ctx, name, nil, func(r *record) error {
 			r.Stale = found
 			return nil
