@@ -12,6 +12,9 @@ import (
 	"github.com/gemello/gemello/test/lives/model"
 )
 
+// delay is how long a window waits for readings.
+const delay = 10 * time.Second
+
 // applyPipeline creates or changes a pipeline. What the step leaves out stays as it last was.
 type applyPipeline struct {
 	Name   string        `required:"true" oneof:"hourly daily sites used"`
@@ -113,7 +116,7 @@ func (l *life) firstDefinition(name string) model.Pipeline {
 func (l *life) applyPipeline(p model.Pipeline) {
 	c := gemello("pipeline", "apply", p.Name, "--query", queryOf(p))
 	if p.Writer() == "" {
-		c = c.with("--delay", "10s")
+		c = c.with("--delay", delay.String())
 	}
 	if p.Name == model.Sites {
 		c = c.with("--shuffle_partitions", "2")

@@ -14,17 +14,23 @@ import (
 // kill ends a node as kill -9 does, and starts it again. In a cluster, the node stays down during the next actions.
 type kill struct {
 	Node    int
-	Sending string        `oneof:"m1 m2 m3"` // this device publishes a reading to the node, and does not repeat it
-	After   time.Duration // between the beginning of the action and the kill
+	Sending string        `oneof:"m1 m2 m3"`                // this device publishes a reading to the node, and does not repeat it
+	Closing string        `oneof:"hourly daily sites used"` // the kill waits until this pipeline writes the row of that reading
+	After   time.Duration // between the reading or its row and the kill
 	Wipe    bool          // the node also loses its state stores, or in a cluster its whole disk
 	Down    time.Duration // for how long a single node stays down
 }
 
 func (kill) pick(d *dice) []action {
 	a := kill{Node: d.node(), Wipe: d.chance(3)}
-	if !d.chance(3) { // at some moment between a message and its results
+	switch d.IntN(4) {
+	case 0, 1: // at some moment between a message and its commit
 		a.Sending = "m1"
-		a.After = d.between(0, oneOf(d, 8*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond, 1500*time.Millisecond))
+		a.After = d.between(0, oneOf(d, 8*time.Millisecond, 100*time.Millisecond, 700*time.Millisecond))
+	case 2: // while results are leaving
+		a.Sending = "m1"
+		a.Closing = d.pipeline()
+		a.After = d.between(0, 60*time.Millisecond)
 	}
 	if d.Nodes == 1 && d.chance(4) {
 		a.Down = d.between(time.Minute, oneOf(d, day, 9*day))
@@ -44,6 +50,10 @@ func (a kill) do(l *life) {
 	l.endTrouble()
 	n := l.node(a.Node)
 	published := l.publishInBackground(n, a.Sending)
+	if p, exists := l.model.Pipelines[a.Closing]; exists {
+		<-published
+		l.awaitRowsOf(p)
+	}
 	elapse(a.After)
 
 	l.note("kill -9 %s", n.name())
@@ -70,13 +80,20 @@ func (a kill) do(l *life) {
 	l.inTrouble(func() {}) // the node is still recovering
 }
 
+// awaitRowsOf returns at the moment when a pipeline has committed the first rows of the present window.
+func (l *life) awaitRowsOf(p model.Pipeline) {
+	closes := model.WindowOf(time.Now(), p.Window).To.Add(delay)
+	l.pass(time.Until(closes) - 2*closeTime)
+	l.leap(time.Until(closes) - time.Second)
+	l.awaitCommit(p.Name)
+}
+
 // stayDown starts a single node after an outage. A separate log goes on deleting records meanwhile.
 func (l *life) stayDown(n *node, d time.Duration) {
 	mayLose := l.hasSeparateLog() && d > l.Retention-day
 	if mayLose && l.isFaultless() {
 		d, mayLose = l.Retention-day, false
 	}
-	began := time.Now()
 
 	l.note("%s pass", story.Duration(d))
 	l.leap(d)
@@ -87,7 +104,7 @@ func (l *life) stayDown(n *node, d time.Duration) {
 		return
 	}
 
-	l.model.LoseInput(model.Span{From: l.settledUntil, To: began}, time.Now())
+	l.model.LoseInput(model.Span{From: l.settledUntil, To: time.Now()}, time.Now())
 	l.noteLostReadings(l.settledUntil)
 
 	// A pipeline whose unread input is gone waits for this, whatever the owner's temper.

@@ -40,6 +40,7 @@ func (l *life) restAndCheck() []doubt {
 	for _, name := range l.pipelineNames() {
 		doubts = append(doubts, l.checkTable(name, restedFrom)...)
 	}
+	l.checkEvents()
 	l.checkActor()
 	l.checkAlarms(restedFrom)
 	return doubts

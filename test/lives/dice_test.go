@@ -64,7 +64,10 @@ func (d *dice) opening() (actions []action) {
 	}
 
 	actions = append(actions, wait{For: d.between(day, 4*day)})
-	return append(actions, routine{Rounds: 2, Every: d.between(2*time.Hour, 30*time.Hour)})
+	actions = append(actions, routine{Rounds: 2, Every: d.between(2*time.Hour, 30*time.Hour)})
+
+	// A restore affects a hub for good, so some lives have one early.
+	return append(actions, d.sometimes(4, restore{})...)
 }
 
 // mix returns the kinds of actions of one life, each as often as its weight says. A life leaves out many

@@ -21,6 +21,7 @@ const (
 type finding struct {
 	Rule  string
 	Table string // or another subject, such as devices
+	Place string // for Quiet: where the owner sees the warning
 	Text  string
 	Known string // the name of the known fault whose condition holds
 
@@ -41,5 +42,5 @@ func (f *finding) String() string {
 
 // isLike reports whether two findings may have the same cause. Shrinking must not wander to another fault.
 func (f *finding) isLike(o *finding) bool {
-	return o != nil && f.Rule == o.Rule && f.Table == o.Table && f.Known == o.Known
+	return o != nil && [...]string{f.Rule, f.Table, f.Place, f.Known} == [...]string{o.Rule, o.Table, o.Place, o.Known}
 }

@@ -26,11 +26,13 @@ func knownFaults() []knownFault {
 	return []knownFault{
 		// A reading does not remember its type.
 		{"deleted-meter-keeps-wrong-scale", deletedMeterKeepsWrongScale},
+		{"deleted-meter-does-not-warn", deletedMeterDoesNotWarn},
 
 		// A table does not know that its rows are outdated.
 		{"rows-await-a-reread", silent(rowsAwaitAReread)},
 		{"rename-leaves-empty-rows", silent(renameLeavesEmptyRows)},
 		{"old-field-name-freezes-rows", silent(oldFieldNameFreezesRows)},
+		{"repair-before-reread-is-forgotten", silent(repairBeforeRereadIsForgotten)},
 		{"recreation-drops-repairs", silent(recreationDropsRepairs)},
 		{"edited-query-mixes-rows", silent(editedQueryMixesRows)},
 		{"change-beyond-repair-is-forgotten", silent(changeBeyondRepairIsForgotten)},
@@ -38,6 +40,7 @@ func knownFaults() []knownFault {
 
 		// Tags have no dates, and an erasure has no bounds.
 		{"late-reading-undoes-present-twins", silent(lateReadingUndoesPresentTwins)},
+		{"twins-have-no-past", twinsHaveNoPast},
 		{"history-delete-freezes-all-sites", silent(historyDeleteFreezesAllSites)},
 
 		// A backup has no results, and a table does not know what a restore or retention has taken.
@@ -46,12 +49,13 @@ func knownFaults() []knownFault {
 		{"repair-keeps-restored-short-row", silent(repairKeepsRestoredShortRow)},
 		{"restore-early-repair-ignored", silent(restoreEarlyRepairIgnored)},
 		{"restore-refill-forgotten", silent(restoreRefillForgotten)},
+		{"restored-chain-blames-all-devices", restoredChainBlamesAllDevices},
 		{"restored-rows-stay-incomplete", restoredRowsStayIncomplete},
 
 		// Warnings that nobody can act on.
-		{"silence-is-a-remark", noise(model.Used, "because of a gap")},
-		{"counter-restart-is-a-remark", noise(model.Used, "counted as a restart from zero")},
-		{"expired-table-warns", noise("", "has no history that keeps them longer")},
+		{"silence-is-a-remark", counterRemark("because of a gap")},
+		{"counter-restart-is-a-remark", counterRemark("counted as a restart from zero")},
+		{"table-warns-of-its-beginning", tableWarnsOfItsBeginning},
 	}
 }
 
@@ -87,10 +91,10 @@ func (p wrongRow) mayBePending(change model.Event, at time.Time) bool {
 	return p.Concerns(change.Device) && !p.hasRested(model.Span{From: due, To: at}) && at.Sub(due) < 2*longestWindow
 }
 
-// noise excuses one warning of a faultless life, by its text. Remarks have no codes yet.
-func noise(subject, phrase string) func(*life, *finding) bool {
+// counterRemark excuses a remark about INCREASE in a faultless life. Remarks have no codes yet.
+func counterRemark(phrase string) func(*life, *finding) bool {
 	return func(_ *life, f *finding) bool {
-		return f.Rule == quiet && (subject == "" || f.Table == subject) && strings.Contains(f.Text, phrase)
+		return f.Rule == quiet && f.Table == model.Used && strings.Contains(f.Text, phrase)
 	}
 }
 
@@ -240,7 +244,52 @@ func restoredRowsStayIncomplete(_ *life, f *finding) bool {
 // If retention has taken unread input, the rows that it would have made or corrected are missing or stay short.
 func longOutageLosesRows(p wrongRow) bool {
 	return slices.ContainsFunc(p.Events(model.InputLost), func(loss model.Event) bool {
-		wasPending := func(change model.Event) bool { return loss.IsAfter(change) && p.mayBePending(change, loss.Gap.To) }
+		wasPending := func(change model.Event) bool { return loss.IsAfter(change) && p.mayBePending(change, loss.Gap.From) }
 		return loss.Gap.Overlaps(p.Pipeline.Input(p.Window)) || slices.ContainsFunc(p.Events(model.InputChanged), wasPending)
 	})
+}
+
+// Until the next reread, not even a query of devices warns about the readings of a deleted device.
+func deletedMeterDoesNotWarn(l *life, f *finding) bool {
+	return f.Rule == honest && f.reading != nil && l.model.IsOrphan(*f.reading) && l.model.AwaitsReread(*f.reading)
+}
+
+// A requested repair skips a row whose readings still have the old name of a field. After the reread, the
+// automatic repair does not finish what was requested.
+func repairBeforeRereadIsForgotten(p wrongRow) bool {
+	return slices.ContainsFunc(p.Unrepaired(model.InputChanged), func(reread model.Event) bool {
+		return reread.Renamed && p.Concerns(reread.Device) && slices.ContainsFunc(p.Events(model.Repaired), reread.IsAfter)
+	})
+}
+
+// The hub keeps earlier twins only while a pipeline reads them, so a new pipeline by site cannot be filled.
+func twinsHaveNoPast(l *life, f *finding) bool {
+	if f.Table != model.Sites {
+		return false
+	}
+	if f.row == nil {
+		wasDeleted := !l.model.Tables[model.Sites].Deleted.IsZero()
+		return f.Rule == quiet && wasDeleted && strings.Contains(f.Text, "older than the twin history")
+	}
+
+	beganEarlier := f.row.Window.From.Before(l.model.Tables[model.Sites].Created)
+	return f.Rule == honest && (beganEarlier || len(f.row.Events(model.Recreated)) > 0)
+}
+
+// If the refill of a restored writer keeps the rows of one device, the reader's rows of all devices stay missing
+// or incomplete.
+func restoredChainBlamesAllDevices(_ *life, f *finding) bool {
+	if f.row == nil || f.row.Pipeline.Writer() == "" || len(f.row.Events(model.Restored)) == 0 {
+		return false
+	}
+
+	hasOldName := func(r model.Reading) bool {
+		return f.row.Window.Has(r.Stored.Time) && r.Stored.Field != f.row.First().Pipeline.Field
+	}
+	return len(f.row.Events(model.Erased)) > 0 || slices.ContainsFunc(f.row.Hub.Readings, hasOldName)
+}
+
+// A query of a table that is empty, or whose old rows have expired, warns that the range begins too early.
+func tableWarnsOfItsBeginning(_ *life, f *finding) bool {
+	return f.Rule == quiet && f.Table != readingsTable && strings.Contains(f.Text, "says: beginsLater")
 }

@@ -18,7 +18,7 @@ func (l *life) checkQuiet() {
 		return
 	}
 	complain := func(subject, place, text string) {
-		l.find(finding{Rule: quiet, Table: subject, Text: fmt.Sprintf("%s says: %s", place, text)})
+		l.find(finding{Rule: quiet, Table: subject, Place: place, Text: fmt.Sprintf("%s says: %s", place, text)})
 	}
 
 	// The queries stay within what the hub was configured to keep.

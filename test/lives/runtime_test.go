@@ -19,6 +19,7 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"strconv"
 	"testing/synctest"
 	"time"
 	"unsafe"
@@ -63,6 +64,12 @@ type timer struct {
 
 // prepareRuntime makes a wait for a mutex count as idle. It must be called before the bubble begins.
 func prepareRuntime() error {
+	// If the runtime had no variable with the name of isIdle, the linker would make an empty one.
+	sleep := slices.Index(waitReasons[:], "sleep")
+	if strconv.IntSize != 64 || sleep < 0 || !isIdle[sleep] {
+		return unknownRuntime()
+	}
+
 	for _, reason := range []string{"sync.Mutex.Lock", "sync.RWMutex.RLock", "sync.RWMutex.Lock"} {
 		i := slices.Index(waitReasons[:], reason)
 		if i < 0 {
@@ -75,14 +82,17 @@ func prepareRuntime() error {
 
 // postponeTimers prepares a leap: the next d will pass in no time, as if all machines were suspended. Ticks and
 // timeouts of up to shortTimer keep their distance. Longer timers fire when they are due, but not before
-// the leap ends.
+// the leap ends. A timer on whose channel nobody is waiting is not in the heap, so its time passes.
 func postponeTimers(d time.Duration) error {
+	// With one fresh timer in the heap, the layout of timers can be checked.
+	defer time.AfterFunc(d+time.Hour, func() {}).Stop()
 	synctest.Wait() // nothing else runs, so nothing else changes a timer
 
 	held := acquireBubble()
 	releaseBubble(held)
 	b := (*bubble)(unsafe.Pointer(reflect.ValueOf(held).UnsafePointer()))
-	if b.now != time.Now().UnixNano() {
+	agrees := func(e heapEntry) bool { return e.timer.when == e.when }
+	if b.now != time.Now().UnixNano() || !slices.ContainsFunc(b.heap, agrees) {
 		return unknownRuntime()
 	}
 

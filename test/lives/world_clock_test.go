@@ -29,8 +29,9 @@ const (
 	// historyPoll is how often the history looks for work.
 	historyPoll = 5 * time.Second
 
-	// repairTime is enough for a running hub to repair a few rows.
+	// A running hub needs at most repairTime to repair a closed window, and closeTime after a window has closed.
 	repairTime = 15 * time.Second
+	closeTime  = time.Minute
 
 	// housekeeping is how often a log applies its retention.
 	housekeeping = 10 * time.Second
@@ -60,7 +61,7 @@ func (l *life) pass(d time.Duration) {
 
 	// Repairs are due at once, or when the open windows have closed. They must not lose their input meanwhile.
 	allClosed := began.Add(longestWindow + time.Hour)
-	mayRepair := d > day && l.model.HasChangedSince(began.Add(-longestWindow))
+	mayRepair := d > day && l.model.HasChangedSince(began.Add(-2*longestWindow))
 
 	for size := historyLag; time.Until(end) > 0; size = min(max(l.Retention*2/5, time.Since(began)), longestLeap) {
 		isFirst := size == historyLag
@@ -70,10 +71,14 @@ func (l *life) pass(d time.Duration) {
 		}
 
 		l.leap(min(size, time.Until(end)))
-		if mayRepair && (isFirst || closesAll) {
+		switch {
+		case closesAll:
+			elapse(closeTime)
+		case isFirst && mayRepair:
 			elapse(repairTime)
+		default:
+			elapse(historyPoll)
 		}
-		elapse(historyPoll)
 	}
 
 	if d > l.Retention/2 {

@@ -11,15 +11,30 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+func (l *life) newConsumer(topic string, option kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(option, kgo.SeedBrokers(l.kafkaAddress()), kgo.Dialer(l.outside.DialContext),
+		kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.DisableClientMetrics())
+	l.check(err)
+	return client
+}
+
+// awaitCommit returns at the moment when a topic gets its next record, or after a few seconds without one.
+func (l *life) awaitCommit(topic string) {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+
+	client := l.newConsumer(topic, kgo.ConsumeResetOffset(kgo.NewOffset().AfterMilli(time.Now().UnixMilli())))
+	client.PollFetches(ctx)
+	go client.Close() // which would take a moment
+}
+
 // consume returns the committed records that a topic has now, as any Kafka client reads them.
 func (l *life) consume(topic string) (records []*kgo.Record) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 
 	// Only the marker of the last transaction shows that a partition has been read to its end.
-	client, err := kgo.NewClient(kgo.SeedBrokers(l.kafkaAddress()), kgo.Dialer(l.outside.DialContext),
-		kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.DisableClientMetrics())
-	l.check(err)
+	client := l.newConsumer(topic, kgo.KeepControlRecords())
 	defer client.Close()
 
 	starts, err := kadm.NewClient(client).ListStartOffsets(ctx, topic)

@@ -14,7 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/gemello/gemello/bench/verify/faults"
 	"github.com/gemello/gemello/features"
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config"
@@ -155,9 +154,7 @@ func (l *life) startNode(n *node) {
 			}
 		},
 	}
-	var added features.Options
-	faults.Fault(l.options.Planted).Plant(&o, &added)
-	o.Features = features.All(added)
+	o.Features = features.All(l.plantFault(&o))
 
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})

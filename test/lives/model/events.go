@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Kind says what an [Event] is.
 type Kind int
@@ -27,10 +30,11 @@ type Event struct {
 	Table  string // empty: all tables
 	Device string // empty: all devices
 
-	Gap    Span                      // of Recreated, InputLost and Restored
-	Before Pipeline                  // of Edited
-	Sites  map[string]string         // of Repaired with the present twins, by device
-	Rows   map[string]map[Key]Totals // of Erased: the tables at that moment
+	Renamed bool                      // of InputChanged: a reread has given the reading another field
+	Gap     Span                      // of Recreated, InputLost and Restored
+	Before  Pipeline                  // of Edited
+	Sites   map[string]string         // of Repaired with the present twins, by device
+	Rows    map[string]map[Key]Totals // of Erased: the tables at that moment
 
 	number int // the index in Hub.Events
 }
@@ -43,9 +47,9 @@ func (h *Hub) add(e Event) {
 	h.Events = append(h.Events, e)
 }
 
-// HasChangedSince reports whether any event has happened after a time.
+// HasChangedSince reports whether anything that calls for a repair has happened after a time.
 func (h *Hub) HasChangedSince(t time.Time) bool {
-	return len(h.Events) > 0 && h.Events[len(h.Events)-1].At.After(t)
+	return slices.ContainsFunc(h.Events, func(e Event) bool { return e.Kind != TypeEdited && e.At.After(t) })
 }
 
 // Last returns the newest event of a kind.

@@ -177,7 +177,7 @@ func (h *Hub) Reread(now time.Time) {
 
 		h.Readings[i].Stored = h.Due(r)
 		for _, t := range []time.Time{r.Stored.Time, h.Due(r).Time} {
-			h.add(Event{Kind: InputChanged, At: now, Span: Instant(t), Device: r.Device})
+			h.add(Event{Kind: InputChanged, At: now, Span: Instant(t), Device: r.Device, Renamed: r.Stored.Field != h.Type.Field})
 		}
 	}
 	h.add(Event{Kind: Reread, At: now, Span: Span{To: now}})
