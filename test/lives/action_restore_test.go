@@ -35,7 +35,9 @@ func (restore) pick(d *dice) (actions []action) {
 			actions = append(actions, repair{Name: name})
 		}
 	}
-	return actions
+
+	// By the end of the life, the rows from before the restore have often expired.
+	return append(actions, d.sometimes(2, rest{})...)
 }
 
 func (a restore) do(l *life) {
