@@ -12,7 +12,7 @@ import (
 type cut struct {
 	Node int
 	From string        `required:"true" oneof:"log nodes both"`
-	For  time.Duration `required:"true"`
+	For  time.Duration `required:"true" most:"5m"`
 }
 
 func (cut) pick(d *dice) []action {

@@ -16,12 +16,16 @@ func (rest) pick(*dice) []action { return []action{rest{}} }
 
 func (rest) do(l *life) {
 	doubts := l.restAndCheck()
-	if l.Owner == careless || len(doubts) == 0 {
+	if l.Owner == careless {
 		return
 	}
 
-	l.followAdvice(doubts)
-	l.checkCurable(doubts, l.restAndCheck())
+	// A remedy can bring another warning to light, whose advice the owner follows too.
+	followed := map[advice]bool{}
+	for l.followAdvice(doubts, followed) {
+		doubts = l.restAndCheck()
+	}
+	l.checkCurable(doubts)
 }
 
 // hasRested reports whether the input has rested within a span.

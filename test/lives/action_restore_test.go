@@ -56,13 +56,32 @@ func (a restore) do(l *life) {
 	l.Partitions = cmp.Or(a.Partitions, l.Partitions)
 	l.restoreFrom(b)
 
-	// Only a single node that has stopped cleanly proves that its history lacks nothing.
-	gap := model.Span{From: b.settledUntil, To: time.Now()}
-	if !a.Old && !l.hasSeparateLog() {
-		gap.From = gap.To
-	}
-	l.model = l.model.Restored(b.model, b.made, gap)
+	l.model = l.model.Restored(b.model, b.made, model.Span{From: a.gapBegins(l, b), To: time.Now()})
 	l.noteLostReadings(b.settledUntil)
+}
+
+// gapBegins returns the earliest time from which the restored history may report a gap.
+func (a restore) gapBegins(l *life, b *savedBackup) time.Time {
+	if !a.Old && !l.hasSeparateLog() { // a node that has stopped cleanly has sealed its history
+		return time.Now()
+	}
+
+	// An idle history notes once an hour that it is complete. In a cluster, each leap ends the lease of the
+	// history's leader and restarts that hour, so only a new reading is certain to be noted.
+	noted := b.made.Add(-time.Hour)
+	if l.Nodes > 1 {
+		noted = l.born
+		for _, r := range b.model.Readings {
+			if r.Import == "" && r.Exists() {
+				noted = r.Delivered
+			}
+		}
+	}
+
+	if b.settledUntil.Before(noted) {
+		return b.settledUntil
+	}
+	return noted
 }
 
 // prepareMove stops the hub after a backup that lacks no reading.

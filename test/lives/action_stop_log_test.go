@@ -10,7 +10,7 @@ import (
 
 // stopLog kills the separate log, which is away during the next actions.
 type stopLog struct {
-	For time.Duration `required:"true"`
+	For time.Duration `required:"true" most:"5m"`
 }
 
 func (stopLog) pick(d *dice) []action {

@@ -82,6 +82,32 @@ func silent(condition func(wrongRow) bool) func(*life, *finding) bool {
 	}
 }
 
+// isShort reports whether the row is missing, or lacks readings.
+func (p wrongRow) isShort() bool {
+	// A counter's first step can lack the reading of an earlier window.
+	if len(p.got) == 1 && len(p.want) == 1 {
+		return p.got[0].Count < p.want[0].Count || (p.Pipeline.Name == model.Used && p.got[0].Count == p.want[0].Count)
+	}
+	return len(p.got) == 0
+}
+
+// hasChanged reports whether the row's input or meaning has changed since its window began.
+func (p wrongRow) hasChanged() bool {
+	hasNewTwins := slices.ContainsFunc(p.Events(model.Repaired), func(e model.Event) bool { return e.Sites != nil })
+	return hasNewTwins || len(p.Events(model.InputChanged, model.LateArrived, model.Edited)) > 0
+}
+
+// beganEarlier reports whether the window is older than a pipeline of its chain.
+func (p wrongRow) beganEarlier() bool {
+	from := p.Pipeline.Input(p.Window).From
+	return from.Before(p.Tables[p.Pipeline.Name].Created) || from.Before(p.Tables[p.First().Pipeline.Name].Created)
+}
+
+// neededRepair reports whether the running pipeline alone may have left the row wrong.
+func (p wrongRow) neededRepair() bool {
+	return p.hasChanged() || p.beganEarlier() || len(p.Events(model.Recreated, model.Restored, model.InputLost)) > 0
+}
+
 // mayBePending reports whether the repair of a change may not have run by a time.
 func (p wrongRow) mayBePending(change model.Event, at time.Time) bool {
 	due := change.At
@@ -110,7 +136,7 @@ func deletedMeterKeepsWrongScale(l *life, f *finding) bool {
 	case f.reading != nil:
 		return f.Rule == curable && isSkipped(*f.reading)
 	case f.row != nil:
-		return f.Rule == honest && slices.ContainsFunc(f.row.Readings(), isSkipped)
+		return f.Rule == honest && slices.ContainsFunc(f.row.Readings(), isSkipped) && f.row.MayBeStale(f.got)
 	default:
 		isAboutReadings := f.Rule == quiet && strings.Contains(f.Text, "readOtherwise")
 		return isAboutReadings && slices.ContainsFunc(l.model.Readings, isSkipped)
@@ -119,7 +145,7 @@ func deletedMeterKeepsWrongScale(l *life, f *finding) bool {
 
 // After a change of the type, only a query of devices warns.
 func rowsAwaitAReread(p wrongRow) bool {
-	return slices.ContainsFunc(p.Readings(), p.AwaitsReread)
+	return slices.ContainsFunc(p.Readings(), p.AwaitsReread) && p.MayBeStale(p.got)
 }
 
 // The window closed after the type had the new name, and before the pipeline had it. The reread changes none
@@ -135,7 +161,7 @@ func renameLeavesEmptyRows(p wrongRow) bool {
 
 // An edit corrects no closed window, and no query says so.
 func editedQueryMixesRows(p wrongRow) bool {
-	return len(p.Unrepaired(model.Edited)) > 0
+	return len(p.Unrepaired(model.Edited)) > 0 && p.MayBeStale(p.got)
 }
 
 // A late reading, an import, an undo or a reread that is older than the setting repair is reported only once.
@@ -148,7 +174,7 @@ func changeBeyondRepairIsForgotten(p wrongRow) bool {
 
 // A repair keeps a row whose input has partly expired. Only pipeline list says so, and not for long.
 func keptRowsLoseTheirWarning(p wrongRow) bool {
-	return slices.ContainsFunc(p.Events(model.Repaired, model.InputChanged, model.Recreated), func(e model.Event) bool {
+	return p.neededRepair() && slices.ContainsFunc(p.Events(model.Repaired, model.InputChanged, model.Recreated), func(e model.Event) bool {
 		return p.Concerns(e.Device) && (p.HadExpiredAt(e.At) || p.First().HadExpiredAt(e.At))
 	})
 }
@@ -180,19 +206,22 @@ func recreationDropsRepairs(p wrongRow) bool {
 	})
 }
 
-// After an erasure, no repair changes an earlier row of that device, or any earlier row that combines devices.
+// After an erasure, no repair writes an earlier row that combines devices, or an earlier row of that device, even
+// for readings that came afterwards.
 func historyDeleteFreezesAllSites(p wrongRow) bool {
-	return slices.ContainsFunc(p.Events(model.Erased), func(e model.Event) bool { return p.Concerns(e.Device) })
+	hasErased := slices.ContainsFunc(p.Readings(), func(r model.Reading) bool { return r.Erased })
+	isFrozen := slices.ContainsFunc(p.Events(model.Erased), func(e model.Event) bool { return p.Concerns(e.Device) })
+	return isFrozen && (hasErased || p.neededRepair())
 }
 
 // A restored hub has empty tables, and no query says so.
 func restoreLosesResults(p wrongRow) bool {
-	return len(p.Unrepaired(model.Restored)) > 0
+	return len(p.Unrepaired(model.Restored)) > 0 && p.isShort()
 }
 
 // A repair writes no row for a window that overlaps the gap of a restore, however short the gap is.
 func repairKeepsRestoredShortRow(p wrongRow) bool {
-	return slices.ContainsFunc(p.Events(model.Restored), func(e model.Event) bool { return e.Gap.Overlaps(p.Pipeline.Input(p.Window)) })
+	return (p.isShort() || p.hasChanged()) && slices.ContainsFunc(p.Events(model.Restored), func(e model.Event) bool { return e.Gap.Overlaps(p.Pipeline.Input(p.Window)) })
 }
 
 // If no pipeline has repair, the hub dates a restore's loss when it notices the loss. A repair of the writer
@@ -272,8 +301,11 @@ func twinsHaveNoPast(l *life, f *finding) bool {
 		return f.Rule == quiet && wasDeleted && strings.Contains(f.Text, "older than the twin history")
 	}
 
-	beganEarlier := f.row.Window.From.Before(l.model.Tables[model.Sites].Created)
-	return f.Rule == honest && (beganEarlier || len(f.row.Events(model.Recreated)) > 0)
+	p := wrongRow{Past: *f.row}
+	wasDeleted := func(e model.Event) bool {
+		return e.Gap.Overlaps(p.Window) || p.hasChanged() || len(p.Events(model.Restored)) > 0
+	}
+	return f.Rule == honest && (p.beganEarlier() || slices.ContainsFunc(p.Events(model.Recreated), wasDeleted))
 }
 
 // If the refill of a restored writer keeps the rows of one device, the reader's rows of all devices stay missing
@@ -290,6 +322,7 @@ func restoredChainBlamesAllDevices(_ *life, f *finding) bool {
 }
 
 // A query of a table that is empty, or whose old rows have expired, warns that the range begins too early.
+// Honest has already shown that no row of the range is missing.
 func tableWarnsOfItsBeginning(_ *life, f *finding) bool {
 	return f.Rule == quiet && f.Table != readingsTable && strings.Contains(f.Text, "says: beginsLater")
 }

@@ -4,6 +4,7 @@ package lives
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -60,8 +61,14 @@ type verdict struct {
 	Failure    *finding // nil if the life has passed
 	Excused    []string // the known faults that the life has met
 	Transcript []string // the steps that were played, with their commands and messages as comments
+	Skipped    []string // the steps that made no sense when their turn came
 	Steps      int      // that were played, including the first line
 	Counts     counts
+}
+
+// knownFaults returns each fault that the life has met once.
+func (v *verdict) knownFaults() []string {
+	return slices.Compact(slices.Sorted(slices.Values(v.Excused)))
 }
 
 // counts show how much a life has checked.
@@ -82,13 +89,18 @@ func live(s story.Story, o lifeOptions, report func(verdict)) {
 
 	for i, a := range actions {
 		l.beginStep(s[i+1])
+		lines, began := len(l.verdict.Transcript), time.Now()
 		a.do(l)
+		if len(l.verdict.Transcript) == lines && time.Now().Equal(began) {
+			l.note("nothing happens")
+			l.verdict.Skipped = append(l.verdict.Skipped, s[i+1].String())
+		}
 
 		// The model tells actions apart by their times, which the hub keeps in milliseconds.
 		elapse(2 * time.Millisecond)
 	}
 
-	l.note("The life ends.")
+	l.note("after the last action, the open windows close")
 	l.letWindowsClose()
 	rest{}.do(l)
 	l.checkQuiet()

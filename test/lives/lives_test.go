@@ -41,8 +41,8 @@ func orderFor(s story.Story) order {
 
 // TestLives plays random stories.
 func TestLives(t *testing.T) {
-	if text := os.Getenv(orderVariable); text != "" {
-		obey(t, text)
+	if file := os.Getenv(orderVariable); file != "" {
+		obey(t, file)
 	}
 
 	seeds, err := parseSeeds(*seedsFlag)
@@ -51,6 +51,9 @@ func TestLives(t *testing.T) {
 	}
 	checkFlags(t)
 	seeds = append(seeds, freshSeeds(*freshFlag)...)
+	if len(seeds) == 0 && *storiesFlag == "" {
+		t.Fatal("there is no life to play; give seeds, a number of fresh seeds or a story")
+	}
 
 	var failures atomic.Int64
 	var sum summary
@@ -77,6 +80,10 @@ func TestLives(t *testing.T) {
 		save(t, name, v)
 	})
 	fmt.Print(sum.String())
+
+	if wanted := *breakFlag + *findFlag; wanted != "" && len(seeds) > 0 && failures.Load() == 0 {
+		fmt.Printf("no life has shown the fault %s; try more seeds\n", wanted)
+	}
 }
 
 // TestStories plays saved stories. The story of a known fault must fail as listed, and any other must pass.
@@ -85,9 +92,13 @@ func TestStories(t *testing.T) {
 		return
 	}
 	checkFlags(t)
-	files, err := filepath.Glob(*storiesFlag)
+
+	files := []string{*storiesFlag}
+	if _, err := os.Stat(*storiesFlag); err != nil {
+		files, _ = filepath.Glob(*storiesFlag) // a bad pattern matches nothing
+	}
 	if len(files) == 0 {
-		t.Fatalf("no story matches %s (%v); check the path", *storiesFlag, err)
+		t.Fatalf("no story matches %s; give its path from the top of the repository", *storiesFlag)
 	}
 
 	inParallel(files, func(file string) {
@@ -104,9 +115,12 @@ func TestStories(t *testing.T) {
 			t.Errorf("the story %s fails:\n\n%s", file, tell(v))
 		case isKnown(name) && !slices.Contains(v.Excused, name):
 			t.Errorf("the story %s passes; if its fault is fixed, remove the entry from knownFaults in test/lives/known_test.go", file)
+		case len(v.Skipped) > 0: // such a story may no longer test anything
+			t.Errorf("in the story %s, nothing happens in the steps %q; remove them, or add the steps that they need", file, v.Skipped)
+		default:
+			fmt.Printf("ok %s: %d readings and %d rows, known faults %v\n", name, v.Counts.Readings, v.Counts.Rows, v.knownFaults())
 		}
 	})
-	fmt.Printf("%d stories were played\n", len(files))
 }
 
 func TestEachKnownFaultHasAStory(t *testing.T) {

@@ -24,7 +24,7 @@ import (
 // Each life has a process of its own. A panic or a hang then fails only that life, no pool or cache carries
 // anything from one life to the next, and a life ends without stopping its hub.
 
-// orderVariable has the order for a process that plays one story.
+// orderVariable names the file with the order for a process that plays one story.
 const orderVariable = "GEMELLO_LIFE"
 
 // order is what a process gets from the test that has started it.
@@ -49,9 +49,13 @@ func TestMain(m *testing.M) {
 }
 
 // obey plays the story of an order, and ends the process.
-func obey(t *testing.T, text string) {
+func obey(t *testing.T, orderFile string) {
 	var o order
-	if err := json.Unmarshal([]byte(text), &o); err != nil {
+	text, err := os.ReadFile(orderFile)
+	if err == nil {
+		err = json.Unmarshal(text, &o)
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	if o.Profile != "" {
@@ -90,7 +94,12 @@ func play(ctx context.Context, o order) (verdict, time.Duration) {
 		return crashed("%v", err), 0
 	}
 	defer os.RemoveAll(dir)
+
 	o.Options.Dir = dir
+	orderFile := filepath.Join(dir, "order.json")
+	if err := os.WriteFile(orderFile, []byte(jsonOf(o)), 0o600); err != nil {
+		return crashed("%v", err), 0
+	}
 
 	ctx, cancel := context.WithTimeout(ctx, hangsAfter)
 	defer cancel()
@@ -99,7 +108,7 @@ func play(ctx context.Context, o order) (verdict, time.Duration) {
 	process.WaitDelay = 10 * time.Second
 
 	// On one processor, a life wastes no time on waking threads, and its schedule varies less.
-	process.Env = []string{orderVariable + "=" + jsonOf(o), "GOMAXPROCS=1", "GOGC=300", "TMPDIR=" + dir}
+	process.Env = []string{orderVariable + "=" + orderFile, "GOMAXPROCS=1", "GOGC=300", "TMPDIR=" + dir}
 	var output bytes.Buffer
 	process.Stdout, process.Stderr = &output, &output
 	if o.Options.Verbose {

@@ -105,7 +105,7 @@ func (s *summary) add(seed uint64, v verdict, cpu time.Duration) {
 	if s.met == nil {
 		s.met = map[string][]int{}
 	}
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(v.Excused))) {
+	for _, name := range v.knownFaults() {
 		s.met[name] = append(s.met[name], int(seed))
 	}
 }

@@ -4,17 +4,14 @@ package lives
 
 import (
 	"fmt"
-	"slices"
 	"time"
 )
 
-// checkCurable compares the doubts from before and after the advised commands. The check of Honest has
+// checkCurable checks the doubts that are left after all advised commands. The check of Honest has
 // already seen the rows that are still wrong and have lost their warning.
-func (l *life) checkCurable(before, after []doubt) {
-	for _, d := range after {
-		wasAdvised := slices.ContainsFunc(before, func(b doubt) bool { return b.Table == d.Table && len(common(b.codes, d.codes)) > 0 })
-		hasInput := d.reading != nil || d.row.HasInput(time.Now())
-		if !wasAdvised || !hasInput {
+func (l *life) checkCurable(left []doubt) {
+	for _, d := range left {
+		if hasInput := d.reading != nil || d.row.HasInput(time.Now()); !hasInput {
 			continue
 		}
 

@@ -105,7 +105,7 @@ func (l *life) checkTable(name string, restedFrom time.Time) (doubts []doubt) {
 		case covers(codes, len(f.got) == 0):
 			l.verdict.Counts.Warned++
 		default:
-			f.Text += "; its query does not warn"
+			f.Text += "; its query does not warn. The window has the messages " + fmt.Sprint(idsOf(past.Readings()))
 			l.find(f)
 		}
 	}
@@ -113,6 +113,13 @@ func (l *life) checkTable(name string, restedFrom time.Time) (doubts []doubt) {
 	l.checkPanel(name, span, answer)
 	l.checkTopic(name, span, got)
 	return doubts
+}
+
+func idsOf(readings []model.Reading) (ids []string) {
+	for _, r := range readings {
+		ids = append(ids, r.ID)
+	}
+	return ids
 }
 
 // isRight reports whether the row of a finding is as the rules allow.

@@ -82,6 +82,7 @@ func (l *life) checkTopic(name string, ends model.Span, sql table) {
 	}
 
 	newest := map[model.Key]version{}
+	live := map[model.Key][]uint64{} // the versions that the running pipeline has written
 	for _, r := range l.consume(name) {
 		v := l.versionOf(r)
 		earlier, isKnown := newest[v.key()]
@@ -92,9 +93,11 @@ func (l *life) checkTopic(name string, ends model.Span, sql table) {
 		if isLive := !v.is("r"); !isLive || !ends.Has(v.Ended) {
 			continue
 		}
-		if isKnown && v.number == earlier.number {
+		if slices.Contains(live[v.key()], v.number) {
 			l.find(finding{Rule: whole, Table: name, Text: fmt.Sprintf("the topic %s has the row %s twice", name, r.Value)})
 		}
+		live[v.key()] = append(live[v.key()], v.number)
+
 		if posted := l.webhook.rowAt(position{name, r.Partition, r.Offset}); l.model.Sink == name && posted != string(r.Value) {
 			l.find(finding{Rule: whole, Table: sinkName, Text: fmt.Sprintf("the webhook got %q for the row %s of %s", posted, r.Value, name)})
 		}

@@ -97,6 +97,8 @@ func (l *life) checkReadings() (doubts []doubt) {
 	l.noteMissing(got, l.mayHaveExpired, func(r *model.Reading) { r.Expired = true })
 	l.model.Confirm(got)
 
+	l.verdict.Counts.Readings = len(l.model.Readings)
+
 	want := l.expectedCopies()
 	for _, id := range slices.Concat(slices.Sorted(maps.Keys(want)), slices.Sorted(maps.Keys(got))) {
 		if got[id] != want[id] {
@@ -104,7 +106,6 @@ func (l *life) checkReadings() (doubts []doubt) {
 		}
 	}
 
-	l.verdict.Counts.Readings = len(l.model.Readings)
 	l.verdict.Counts.Expired = 0
 	for _, r := range l.model.Readings {
 		if r.Expired {

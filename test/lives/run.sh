@@ -6,6 +6,13 @@ cd "$(dirname "$0")/../.."
 root=$PWD
 . test/lib.sh
 
+case ${FRESH:-}${SHRINK:-}${NODES:-} in
+*[!0-9]*)
+	echo "make lives: FRESH, SHRINK and NODES must be whole numbers" >&2
+	exit 2
+	;;
+esac
+
 mkdir -p bin/lives
 simulator=$root/bin/lives/lives.test
 
@@ -14,7 +21,7 @@ CGO_ENABLED=0 "${GO:-go}" test -c -trimpath -vet=off -tags lives -ldflags '-w -c
 keep_files_in_memory
 
 simulate() { # FLAG...
-	[ -z "${VERBOSE:-}" ] || set -- -verbose "$@"
+	[ "${VERBOSE:-0}" = 0 ] || set -- -verbose "$@"
 	"$simulator" -test.timeout 0 -save bin/lives -break "${BREAK:-}" -find "${FIND:-}" -shrink "${SHRINK:-3}" "$@"
 }
 

@@ -72,19 +72,30 @@ type doubt struct {
 	codes []string
 }
 
-// followAdvice runs each advised command once.
-func (l *life) followAdvice(doubts []doubt) {
-	l.note("the owner follows the advice")
-	var done []action
+// advice is the remedy of one code for one table.
+type advice struct{ code, table string }
 
+// followAdvice runs the commands of the advice that the owner has not followed yet, and reports whether there
+// was any.
+func (l *life) followAdvice(doubts []doubt, followed map[advice]bool) bool {
+	var commands []action
 	for _, d := range doubts {
 		for _, code := range d.codes {
-			for _, a := range meanings()[code].remedy(l, d.Table) {
-				if !slices.Contains(done, a) {
-					a.do(l)
-					done = append(done, a)
-				}
+			if a := (advice{code, d.Table}); !followed[a] {
+				followed[a] = true
+				commands = append(commands, meanings()[code].remedy(l, d.Table)...)
 			}
 		}
 	}
+	if len(commands) == 0 {
+		return false
+	}
+
+	l.note("the owner follows the advice")
+	for i, c := range commands {
+		if !slices.Contains(commands[:i], c) {
+			c.do(l)
+		}
+	}
+	return true
 }

@@ -140,9 +140,12 @@ func (l *life) connect(n *node, device string) (net.Conn, error) {
 	if _, err = conn.Write(rawmqtt.Connect{ClientID: device, User: device, Password: deviceKey}.Encode()); err == nil {
 		code, _, err = rawmqtt.ReadConnack(conn, 0)
 	}
-	if err != nil || code != 0 {
+	if err == nil && code != 0 {
+		err = fmt.Errorf("the hub refuses with the code %d", code)
+	}
+	if err != nil {
 		conn.Close()
-		return nil, fmt.Errorf("%s cannot connect to %s: code %d, %w", device, n.name(), code, err)
+		return nil, fmt.Errorf("%s cannot connect to %s: %w", device, n.name(), err)
 	}
 	return conn, nil
 }

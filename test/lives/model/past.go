@@ -141,6 +141,37 @@ func (p Past) MayStay(t Totals) bool {
 	return unerased.Rows(p.Pipeline.Name)[p.Key] == t
 }
 
+// MayBeStale reports whether some earlier definitions can have given the row these totals, or no row if there
+// are none. It is exact only if the window's readings were punctual and have not changed, and if the pipeline's
+// writer has had only one definition. Otherwise a row can be a mixture, and the answer is true.
+func (p Past) MayBeStale(got []Totals) bool {
+	definitions := []Pipeline{p.Pipeline}
+	for _, e := range p.Events(Edited) {
+		if e.Table != p.Pipeline.Name {
+			return true
+		}
+		definitions = append(definitions, e.Before)
+	}
+	if len(p.Events(InputChanged, LateArrived, Recreated, Erased, InputLost, Restored)) > 0 {
+		return true
+	}
+	if slices.ContainsFunc(p.Events(Repaired), func(e Event) bool { return e.Sites != nil }) {
+		return true
+	}
+
+	// Without a type, each reading keeps its stored value.
+	earlier := p.Clone()
+	earlier.Type = nil
+	return slices.ContainsFunc(definitions, func(d Pipeline) bool {
+		earlier.Pipelines[d.Name] = d
+		totals, exists := earlier.Rows(d.Name)[p.Key]
+		if !exists {
+			return len(got) == 0
+		}
+		return slices.Equal(got, []Totals{totals})
+	})
+}
+
 // HadExpiredAt reports whether retention may have deleted some of the row's input by a time.
 func (p Past) HadExpiredAt(t time.Time) bool {
 	keeps := p.Keep

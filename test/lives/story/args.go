@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -32,62 +33,63 @@ func StepOf(verb string, args any) Step {
 
 // Into is the inverse of [StepOf]. It sets the fields of the struct to which args points.
 //
-// A field with a tag such as `oneof:"north south"` accepts only those values, and the tag
-// `required:"true"` makes the argument mandatory.
+// The tag `required:"true"` makes an argument mandatory, `oneof:"north south"` lists its values, and `most:"5m"`
+// limits a duration. Otherwise a duration has at most 1000d, and a number is at most 10000.
 func (s Step) Into(args any) error {
+	target := reflect.ValueOf(args).Elem()
+
 	var names []string
-	for field, value := range reflect.ValueOf(args).Elem().Fields() {
-		name := strings.ToLower(field.Name)
-		names = append(names, name)
-
-		i := slices.IndexFunc(s.Args, func(a Arg) bool { return a.Name == name })
-		if i < 0 && field.Tag.Get("required") != "" {
-			return fmt.Errorf("%s: the argument %s is missing; add %[2]s=VALUE", s, name)
-		}
-		if i < 0 {
-			continue
-		}
-
-		if allowed := set(field, value, s.Args[i].Value); allowed != "" {
-			return fmt.Errorf("%s: cannot read %s=%s; use %s", s, name, s.Args[i].Value, allowed)
-		}
+	for field := range target.Fields() {
+		names = append(names, strings.ToLower(field.Name))
 	}
 
 	for _, a := range s.Args {
-		if !slices.Contains(names, a.Name) {
+		i := slices.Index(names, a.Name)
+		if i < 0 {
 			return fmt.Errorf("%s: there is no argument %s; the arguments are %v", s, a.Name, names)
+		}
+		if allowed := set(target.Type().Field(i).Tag, target.Field(i), a.Value); allowed != "" {
+			return fmt.Errorf("%s: cannot read %s=%s; use %s", s, a.Name, a.Value, allowed)
+		}
+	}
+
+	for i, name := range names {
+		if target.Type().Field(i).Tag.Get("required") != "" && target.Field(i).IsZero() {
+			return fmt.Errorf("%s: the argument %s is missing or zero; write %[2]s=VALUE", s, name)
 		}
 	}
 	return nil
 }
 
 // set parses text into a field. If the text does not fit, set returns what is allowed.
-func set(field reflect.StructField, value reflect.Value, text string) (allowed string) {
-	if choices := strings.Fields(field.Tag.Get("oneof")); len(choices) > 0 && !slices.Contains(choices, text) {
-		return "one of " + strings.Join(choices, ", ")
-	}
-
-	switch value.Interface().(type) {
+func set(tag reflect.StructTag, field reflect.Value, text string) (allowed string) {
+	switch field.Interface().(type) {
 	case time.Duration:
+		most, _ := parseDuration(cmp.Or(tag.Get("most"), "1000d"))
 		d, ok := parseDuration(text)
-		if !ok {
-			return "a duration such as 40ms, 90m or 2d6h"
+		if !ok || d > most {
+			return "a duration such as 40ms, 90s or 2d6h, of at most " + Duration(most)
 		}
-		value.SetInt(int64(d))
+		field.SetInt(int64(d))
+		text = Duration(d) // 24h is one of the choices if 1d is
 	case int:
-		n, err := strconv.ParseUint(text, 10, 31)
-		if err != nil {
-			return "a whole number that is not negative"
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 0 || n > 10000 {
+			return "a whole number from 0 to 10000"
 		}
-		value.SetInt(int64(n))
+		field.SetInt(int64(n))
 	case bool:
 		b, err := strconv.ParseBool(text)
 		if err != nil {
 			return "true or false"
 		}
-		value.SetBool(b)
+		field.SetBool(b)
 	default:
-		value.SetString(text)
+		field.SetString(text)
+	}
+
+	if choices := strings.Fields(tag.Get("oneof")); len(choices) > 0 && !slices.Contains(choices, text) {
+		return "one of " + strings.Join(choices, ", ")
 	}
 	return ""
 }

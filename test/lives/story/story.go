@@ -1,6 +1,7 @@
 package story
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -35,8 +36,11 @@ func (s Story) String() string {
 
 // Parse reads the text of a story. An error names the line.
 func Parse(text string) (Story, error) {
-	var story Story
+	if strings.ContainsRune(text, 0) {
+		return nil, errors.New("the file is not UTF-8 text; save it as UTF-8, and not as UTF-16")
+	}
 
+	var story Story
 	for i, line := range strings.Split(text, "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		words := strings.Fields(strings.ReplaceAll(line, "\ufeff", " ")) // without a byte order mark

@@ -47,10 +47,13 @@ func TestAMistakeIsNamed(t *testing.T) {
 		"upload device=m1 device=m2": "given twice",
 		"upload count=1":             "the argument device is missing",
 		"upload device=m9":           "use one of m1, m2",
-		"upload device=m1 count=-1":  "not negative",
+		"upload device=m1 count=-1":  "from 0 to 10000",
 		"upload device=m1 age=3":     "use a duration",
 		"upload device=m1 age=-3h":   "use a duration",
 		"upload device=m1 raw=maybe": "use true or false",
+		"upload device=m1 age=1001d": "of at most 1000d",
+		"upload Device=m1":           "there is no argument Device",
+		"\xff\xfeu\x00p\x00":         "save it as UTF-8",
 		"upload device=m1 aeg=3h":    "there is no argument aeg",
 	} {
 		story, err := Parse(line)
