@@ -29,6 +29,7 @@ type finding struct {
 	row       *model.Past
 	got, want []model.Totals // empty if there is no such row
 
+	device  string         // set if the finding is about one device's alarm
 	reading *model.Reading // set if the finding is about one reading
 }
 

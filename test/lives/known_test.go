@@ -34,6 +34,7 @@ func knownFaults() []knownFault {
 		{"old-field-name-freezes-rows", silent(oldFieldNameFreezesRows)},
 		{"repair-before-reread-is-forgotten", silent(repairBeforeRereadIsForgotten)},
 		{"recreation-drops-repairs", silent(recreationDropsRepairs)},
+		{"recreated-row-stays-incomplete", recreatedRowStaysIncomplete},
 		{"edited-query-mixes-rows", silent(editedQueryMixesRows)},
 		{"change-beyond-repair-is-forgotten", silent(changeBeyondRepairIsForgotten)},
 		{"kept-rows-lose-their-warning", silent(keptRowsLoseTheirWarning)},
@@ -51,10 +52,12 @@ func knownFaults() []knownFault {
 		{"restore-refill-forgotten", silent(restoreRefillForgotten)},
 		{"restored-chain-blames-all-devices", restoredChainBlamesAllDevices},
 		{"restored-rows-stay-incomplete", restoredRowsStayIncomplete},
+		{"backup-has-old-alarm-timers", backupHasOldAlarmTimers},
 
 		// Warnings that nobody can act on.
 		{"silence-is-a-remark", counterRemark("because of a gap")},
 		{"counter-restart-is-a-remark", counterRemark("counted as a restart from zero")},
+		{"waiting-edit-is-a-remark", waitingEditIsARemark},
 		{"table-warns-of-its-beginning", tableWarnsOfItsBeginning},
 	}
 }
@@ -161,15 +164,23 @@ func renameLeavesEmptyRows(p wrongRow) bool {
 
 // An edit corrects no closed window, and no query says so.
 func editedQueryMixesRows(p wrongRow) bool {
-	return len(p.Unrepaired(model.Edited)) > 0 && p.MayBeStale(p.got)
+	// A repair withdraws a row of the old size only when the new window around it has closed.
+	around := model.WindowOf(p.Window.To, p.Pipeline.Window)
+	awaitsClose := around != p.Window && time.Since(around.To) < restTime
+
+	return (len(p.Unrepaired(model.Edited)) > 0 || awaitsClose) && p.MayBeStale(p.got)
 }
 
-// A late reading, an import, an undo or a reread that is older than the setting repair is reported only once.
+// A late reading, an import, an undo, a reread or a recreation that reaches beyond the setting repair is reported
+// only once.
 func changeBeyondRepairIsForgotten(p wrongRow) bool {
-	first := p.First()
-	return slices.ContainsFunc(p.Unrepaired(model.InputChanged), func(e model.Event) bool {
-		return p.Concerns(e.Device) && e.At.Sub(e.Span.To) > first.Pipeline.Repair-time.Minute
-	})
+	isOldInput := func(e model.Event) bool {
+		return p.Concerns(e.Device) && e.At.Sub(e.Span.To) > p.First().Pipeline.Repair-time.Minute
+	}
+	isOldGap := func(e model.Event) bool {
+		return e.Gap.Overlaps(p.Pipeline.Input(p.Window)) && e.At.Sub(p.Window.From) > p.Pipelines[e.Table].Repair
+	}
+	return slices.ContainsFunc(p.Unrepaired(model.InputChanged), isOldInput) || slices.ContainsFunc(p.Unrepaired(model.Recreated), isOldGap)
 }
 
 // A repair keeps a row whose input has partly expired. Only pipeline list says so, and not for long.
@@ -189,19 +200,25 @@ func lateReadingUndoesPresentTwins(p wrongRow) bool {
 	})
 }
 
-// A repair keeps a row if one of its readings has another name for the field, which no reread can change.
+// A repair keeps a row if one of its readings has another name for the field, which no reread can change. It also
+// keeps the rows between two such readings.
 func oldFieldNameFreezesRows(p wrongRow) bool {
-	field := p.First().Pipeline.Field
-	return field != "" && slices.ContainsFunc(p.Readings(), func(r model.Reading) bool {
-		return r.Stored.Energy.Valid && r.Stored.Field != field
-	})
+	var fromBefore, fromAfter bool
+	for _, r := range p.Hub.Readings {
+		if p.Concerns(r.Device) && r.Stored.Energy.Valid && r.Stored.Field != p.First().Pipeline.Field {
+			fromBefore = fromBefore || !r.Stored.Time.After(p.Window.To)
+			fromAfter = fromAfter || r.Stored.Time.After(p.Window.From)
+		}
+	}
+	return p.First().Pipeline.ReadsField() && fromBefore && fromAfter
 }
 
 // Deleting a pipeline drops its pending repairs, and a new pipeline misses the late readings from between.
 func recreationDropsRepairs(p wrongRow) bool {
 	return slices.ContainsFunc(p.Unrepaired(model.Recreated), func(recreation model.Event) bool {
-		return slices.ContainsFunc(p.Events(model.InputChanged), func(change model.Event) bool {
-			return recreation.IsAfter(change) && p.mayBePending(change, recreation.Gap.From)
+		return slices.ContainsFunc(p.Events(model.InputChanged, model.Recreated), func(change model.Event) bool {
+			isRelevant := change.Kind == model.InputChanged || change.Gap.Overlaps(p.Pipeline.Input(p.Window))
+			return isRelevant && recreation.IsAfter(change) && p.mayBePending(change, recreation.Gap.From)
 		})
 	})
 }
@@ -291,7 +308,8 @@ func repairBeforeRereadIsForgotten(p wrongRow) bool {
 	})
 }
 
-// The hub keeps earlier twins only while a pipeline reads them, so a new pipeline by site cannot be filled.
+// The hub keeps earlier twins only while a pipeline reads them, and not for as long as the readings. So a new pipeline
+// by site cannot be filled, and a late repair keeps its rows.
 func twinsHaveNoPast(l *life, f *finding) bool {
 	if f.Table != model.Sites {
 		return false
@@ -305,7 +323,15 @@ func twinsHaveNoPast(l *life, f *finding) bool {
 	wasDeleted := func(e model.Event) bool {
 		return e.Gap.Overlaps(p.Window) || p.hasChanged() || len(p.Events(model.Restored)) > 0
 	}
-	return f.Rule == honest && (p.beganEarlier() || slices.ContainsFunc(p.Events(model.Recreated), wasDeleted))
+	if f.Rule == honest && (p.beganEarlier() || slices.ContainsFunc(p.Events(model.Recreated), wasDeleted)) {
+		return true
+	}
+
+	// The present twin cannot stand in for the lost version of a device that has been moved or deleted.
+	hasOtherTwin := func(r model.Reading) bool { return p.IsOrphan(r) || len(p.Devices[r.Device].Moves) > 1 }
+	isTooLate := func(e model.Event) bool { return e.At.Sub(p.Window.From) > 2*p.Retention }
+	lacksVersions := len(p.Events(model.Restored)) > 0 || slices.ContainsFunc(p.Events(model.Repaired), isTooLate)
+	return f.Rule == honest && p.neededRepair() && lacksVersions && slices.ContainsFunc(p.Readings(), hasOtherTwin)
 }
 
 // If the refill of a restored writer keeps the rows of one device, the reader's rows of all devices stay missing
@@ -325,4 +351,36 @@ func restoredChainBlamesAllDevices(_ *life, f *finding) bool {
 // Honest has already shown that no row of the range is missing.
 func tableWarnsOfItsBeginning(_ *life, f *finding) bool {
 	return f.Rule == quiet && f.Table != readingsTable && strings.Contains(f.Text, "says: beginsLater")
+}
+
+// A backup has the timers of a rule with --for as they were some seconds earlier. So a restored hub misses an alarm,
+// or raises one that a later message has cancelled.
+func backupHasOldAlarmTimers(l *life, f *finding) bool {
+	if f.device == "" || l.model.Rule.Hold == 0 {
+		return false
+	}
+
+	return slices.ContainsFunc(l.model.Events, func(e model.Event) bool {
+		justBefore := model.Span{From: e.BackedUp.Add(-30 * time.Second), To: e.BackedUp}
+		return slices.ContainsFunc(l.model.Readings, func(r model.Reading) bool { return r.Device == f.device && justBefore.Has(r.Delivered) })
+	})
+}
+
+// A recreated pipeline marks the row whose HOLD reaches into the time without the pipeline. The mark can outlast
+// the advised repair, although the history has all readings.
+func recreatedRowStaysIncomplete(_ *life, f *finding) bool {
+	if f.Rule != curable || f.Table != model.Used || !f.isRight() {
+		return false
+	}
+	return slices.ContainsFunc(f.row.Events(model.Recreated), func(e model.Event) bool {
+		return e.Gap.Overlaps(f.row.Pipeline.Input(f.row.Window))
+	})
+}
+
+// On a hub whose log has expired while the devices were silent, an edit waits for the end of the window, and blames
+// retention.
+func waitingEditIsARemark(l *life, f *finding) bool {
+	edit, wasEdited := l.model.Last(model.Edited)
+	isRecent := wasEdited && time.Since(edit.At) < 2*longestWindow
+	return f.Rule == quiet && isRecent && strings.Contains(f.Text, "the change takes over at")
 }

@@ -41,7 +41,7 @@ func (l *life) checkAlarms(restedFrom time.Time) {
 		want := alarmsim.Changes(temperatures, 0, clearOffset(*rule), rule.Hold)
 		got := slices.DeleteFunc(events[device], func(c alarmsim.Change) bool { return c.At.Before(since.Truncate(time.Millisecond)) })
 		if !agreeWithin(judged, got, want) {
-			l.find(finding{Rule: whole, Table: "alarms", Text: fmt.Sprintf("the alarm of %s has the events %v since %s, and should have %v", device, got, timeFlag(judged.From), want)})
+			l.find(finding{Rule: whole, Table: "alarms", device: device, Text: fmt.Sprintf("the alarm of %s has the events %v since %s, and should have %v", device, got, timeFlag(judged.From), want)})
 		}
 	}
 }

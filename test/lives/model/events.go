@@ -30,11 +30,12 @@ type Event struct {
 	Table  string // empty: all tables
 	Device string // empty: all devices
 
-	Renamed bool                      // of InputChanged: a reread has given the reading another field
-	Gap     Span                      // of Recreated, InputLost and Restored
-	Before  Pipeline                  // of Edited
-	Sites   map[string]string         // of Repaired with the present twins, by device
-	Rows    map[string]map[Key]Totals // of Erased: the tables at that moment
+	Renamed  bool                      // of InputChanged: a reread has given the reading another field
+	Gap      Span                      // of Recreated, InputLost and Restored
+	BackedUp time.Time                 // of Restored
+	Before   Pipeline                  // of Edited
+	Sites    map[string]string         // of Repaired with the present twins, by device
+	Rows     map[string]map[Key]Totals // of Erased: the tables at that moment
 
 	number int // the index in Hub.Events
 }

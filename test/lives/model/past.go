@@ -88,13 +88,19 @@ func (p Past) IsRepairedAfter(e Event) bool {
 	}
 
 	first, found := writer.repairAfter(e)
-	if !found || p.Pipeline.Repair > 0 { // a reader with repair follows its writer
-		return found
+	if !found {
+		return false
 	}
+	_, isRequested := p.repairAfter(first)
 
-	// The writer repairs an open window when it closes, which can be after the reader's repair.
-	_, found = p.repairAfter(first)
-	return found && p.Window.To.Add(time.Minute).Before(first.At)
+	switch {
+	case p.Pipeline.Repair == 0: // the writer repairs an open window when it closes, which can be after the reader's repair
+		return isRequested && p.Window.To.Add(time.Minute).Before(first.At)
+	case e.Kind == Restored: // the manual asks for a repair of each pipeline
+		return isRequested
+	default: // the reader follows its writer
+		return true
+	}
 }
 
 // repairAfter returns the first request for the row's window in the row's own table after an event.

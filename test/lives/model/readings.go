@@ -254,6 +254,6 @@ func (h *Hub) Restored(backup *Hub, made time.Time, gap Span) *Hub {
 		}
 	}
 
-	restored.add(Event{Kind: Restored, At: gap.To, Span: Span{To: gap.To}, Gap: gap})
+	restored.add(Event{Kind: Restored, At: gap.To, Span: Span{To: gap.To}, Gap: gap, BackedUp: made})
 	return restored
 }
