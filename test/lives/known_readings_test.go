@@ -1,0 +1,78 @@
+//go:build lives
+
+package lives
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/gemello/gemello/test/lives/model"
+)
+
+// A reread skips the readings of a deleted device.
+func deletedMeterKeepsWrongScale(l *life, f *finding) bool {
+	isSkipped := func(r model.Reading) bool { return l.model.IsOrphan(r) && l.model.AwaitsReread(r) }
+	reread, wasReread := l.model.Last(model.Reread)
+	edit, _ := l.model.Last(model.TypeEdited)
+
+	switch {
+	case !wasReread || edit.IsAfter(reread):
+		return false
+	case f.reading != nil:
+		return f.Rule == curable && isSkipped(*f.reading)
+	case f.row != nil:
+		return !f.isRight() && slices.ContainsFunc(f.row.Readings(), isSkipped) && f.row.MayBeStale(f.got)
+	default:
+		isAboutReadings := f.Rule == quiet && strings.Contains(f.Text, "readOtherwise")
+		return isAboutReadings && slices.ContainsFunc(l.model.Readings, isSkipped)
+	}
+}
+
+// Until the next reread, not even a query of devices warns about the readings of a deleted device.
+func deletedMeterDoesNotWarn(l *life, f *finding) bool {
+	return f.Rule == honest && f.reading != nil && l.model.IsOrphan(*f.reading) && l.model.AwaitsReread(*f.reading)
+}
+
+// The next repair of a window goes back to the twins of that time.
+func lateReadingUndoesPresentTwins(p wrongRow) bool {
+	return slices.ContainsFunc(p.Events(model.Repaired), func(correction model.Event) bool {
+		return correction.Sites != nil && slices.ContainsFunc(p.Events(model.Repaired, model.InputChanged), func(e model.Event) bool {
+			isLater := e.IsAfter(correction) || (e.Kind == model.InputChanged && p.mayBePending(e, correction.At))
+			return isLater && e.Sites == nil
+		})
+	})
+}
+
+// The hub keeps earlier twins only while a pipeline reads them, and not for as long as the readings. So a new pipeline
+// by site cannot be filled, and a late repair keeps its rows.
+func twinsHaveNoPast(l *life, f *finding) bool {
+	if f.Table != model.Sites {
+		return false
+	}
+	if f.row == nil {
+		wasDeleted := !l.model.Tables[model.Sites].Deleted.IsZero()
+		return f.Rule == quiet && wasDeleted && strings.Contains(f.Text, "older than the twin history")
+	}
+
+	p := wrongRow{Past: *f.row}
+	wasDeleted := func(e model.Event) bool {
+		return e.Gap.Overlaps(p.Window) || p.hasChanged() || len(p.Events(model.Restored)) > 0
+	}
+	if !f.isRight() && (p.beganEarlier() || slices.ContainsFunc(p.Events(model.Recreated), wasDeleted)) {
+		return true
+	}
+
+	// The present twin cannot stand in for the lost version of a device that has been moved or deleted.
+	hasOtherTwin := func(r model.Reading) bool { return p.IsOrphan(r) || len(p.Devices[r.Device].Moves) > 1 }
+	isTooLate := func(e model.Event) bool { return e.At.Sub(p.Window.From) > 2*p.Retention }
+	lacksVersions := len(p.Events(model.Restored)) > 0 || slices.ContainsFunc(p.Events(model.Repaired), isTooLate)
+	return !f.isRight() && p.neededRepair() && lacksVersions && slices.ContainsFunc(p.Readings(), hasOtherTwin)
+}
+
+// After an erasure, no repair writes an earlier row that combines devices, or an earlier row of that device, even
+// for readings that came afterwards.
+func historyDeleteFreezesAllSites(p wrongRow) bool {
+	hasErased := slices.ContainsFunc(p.Readings(), func(r model.Reading) bool { return r.Erased })
+	isFrozen := slices.ContainsFunc(p.Events(model.Erased), func(e model.Event) bool { return p.Concerns(e.Device) })
+	return isFrozen && (hasErased || p.neededRepair())
+}
