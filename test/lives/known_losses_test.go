@@ -88,6 +88,7 @@ func restoredChainBlamesAllDevices(_ *life, f *finding) bool {
 }
 
 // After two restores, the repairs of a chain can leave the reader without its rows from before the second one.
+// That depends on a race, and shows in about one run of three.
 func secondRestoreEmptiesChain(p wrongRow) bool {
 	restores := 0
 	for _, e := range p.Hub.Events {

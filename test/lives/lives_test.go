@@ -108,8 +108,9 @@ func TestStories(t *testing.T) {
 			return
 		}
 
-		v, _ := play(t.Context(), orderFor(s))
 		name := strings.TrimSuffix(filepath.Base(file), ".txt")
+		v := playUntil(t, orderFor(s), func(v verdict) bool { return !isKnown(name) || slices.Contains(v.Excused, name) })
+
 		switch {
 		case v.Failure != nil:
 			t.Errorf("the story %s fails:\n\n%s", file, tell(v))
@@ -121,6 +122,20 @@ func TestStories(t *testing.T) {
 			fmt.Printf("ok %s: %d readings and %d rows, known faults %v\n", name, v.Counts.Readings, v.Counts.Rows, v.knownFaults())
 		}
 	})
+}
+
+// playUntil repeats a story until it fails, or shows the expected fault. A fault that depends on a race counts as gone
+// only if it stays away many times. A failure is never repeated.
+func playUntil(t *testing.T, o order, showsFault func(verdict) bool) (v verdict) {
+	const attempts = 25
+
+	for range attempts {
+		v, _ = play(t.Context(), o)
+		if v.Failure != nil || showsFault(v) {
+			break
+		}
+	}
+	return v
 }
 
 func TestEachKnownFaultHasAStory(t *testing.T) {
@@ -140,7 +155,7 @@ func TestPlantedFaultsAreCaught(t *testing.T) {
 			return
 		}
 
-		v, _ := play(t.Context(), order{Story: s, Options: lifeOptions{Planted: string(fault)}})
+		v := playUntil(t, order{Story: s, Options: lifeOptions{Planted: string(fault)}}, func(verdict) bool { return false })
 		if v.Failure == nil || v.Failure.Rule == runs {
 			t.Errorf("no rule has caught the fault %s (%v); find another story with make lives BREAK=%[1]s SEEDS=1-50", fault, v.Failure)
 		}
