@@ -66,7 +66,7 @@ func TestControlGuardsAnotherNetwork(t *testing.T) {
 		if !errors.Is(err, c.want) || dialed != c.dials {
 			t.Errorf("%s: got %v, and dialed is %v", c.address, err, dialed)
 		}
-		if closed := far.SetDeadline(time.Time{}) == io.ErrClosedPipe; closed != (dialed && err != nil) {
+		if closed := errors.Is(far.SetDeadline(time.Time{}), io.ErrClosedPipe); closed != (dialed && err != nil) {
 			t.Errorf("%s: closed is %v", c.address, closed)
 		}
 	}

@@ -22,7 +22,7 @@ import (
 	"strconv"
 	"testing/synctest"
 	"time"
-	"unsafe"
+	_ "unsafe" // for go:linkname
 )
 
 // isIdle says for each reason of waiting whether the clock may advance meanwhile.
@@ -90,7 +90,7 @@ func postponeTimers(d time.Duration) error {
 
 	held := acquireBubble()
 	releaseBubble(held)
-	b := (*bubble)(unsafe.Pointer(reflect.ValueOf(held).UnsafePointer()))
+	b := (*bubble)(reflect.ValueOf(held).UnsafePointer())
 	agrees := func(e heapEntry) bool { return e.timer.when == e.when }
 	if b.now != time.Now().UnixNano() || !slices.ContainsFunc(b.heap, agrees) {
 		return unknownRuntime()

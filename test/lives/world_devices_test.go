@@ -134,7 +134,7 @@ func (l *life) connect(n *node, device string) (net.Conn, error) {
 		device = gateway
 	}
 	conn := tls.Client(plain, l.fleet.tls)
-	conn.SetDeadline(time.Now().Add(answerWithin))
+	plain.SetDeadline(time.Now().Add(answerWithin))
 
 	var code byte
 	if _, err = conn.Write(rawmqtt.Connect{ClientID: device, User: device, Password: deviceKey}.Encode()); err == nil {
