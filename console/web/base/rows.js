@@ -15,6 +15,9 @@ import { onceAFrame } from './state.js';
 
 let tables = 0;
 
+/** @param {Event} e */
+const isOnLink = (e) => e.target instanceof Element && e.target.closest('a') !== null;
+
 /**
  * @template T
  * @typedef {object} Table
@@ -61,8 +64,11 @@ export function rows(o) {
       return h('div', {
         key: keyOf(i), id: `${id}-${i}`, role: 'row', 'aria-rowindex': i + 2, 'aria-selected': i === chosen, style: { top: `${i * height}px` },
         class: `${i % 2 ? 'odd' : ''} ${item !== undefined && o.mark ? o.mark(item, i) : ''}`,
-        // At the press: until it ends another item may be here.
-        pointerdown: () => { held = true; choose(i); }, dblclick: () => item !== undefined && o.open?.(item, i),
+        // A row is chosen at the press, because another item may be here when the press ends. A press on
+        // a link waits for its click, because a choice can open details that move the link away.
+        pointerdown: (e) => { held = true; if (!isOnLink(e)) choose(i); },
+        click: (e) => { if (isOnLink(e)) choose(i); },
+        dblclick: () => item !== undefined && o.open?.(item, i),
       }, item === undefined ? h('span', { role: 'gridcell' }, '…') : o.cells(item, i).map((c, n) => h('span', { role: 'gridcell', class: columns[n]?.class }, c)));
     }), !held); // else the press would end on another item
     node.setAttribute('aria-activedescendant', chosen >= first && chosen < last ? `${id}-${chosen}` : '');

@@ -84,6 +84,15 @@ test('rows are chosen and opened by keys and by a press', async () => {
   equal(await page.evaluate('table.chosen.id'), 'd3');
 });
 
+test('a press on a link chooses its row only when it ends', async () => {
+  const page = await table();
+  await page.getByRole('link', { name: 'd3', exact: true }).hover();
+  await page.mouse.down();
+  deepEqual(await page.evaluate('log'), []);
+  await page.mouse.up();
+  deepEqual(await page.evaluate('[log, location.hash]'), [['choose d3'], '#/devices/d3']);
+});
+
 test('on a narrow screen two columns are left', async () => {
   const page = await table({ width: 390, height: 800 });
   equal(await page.locator('.rows .body [aria-rowindex="2"] > :visible').count(), 2);

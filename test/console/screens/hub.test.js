@@ -147,7 +147,8 @@ test('the audit log says what happened to an enrollment, and links to the enroll
   const page = await visit('#/audit'), path = `enrollments/audited-${Date.now()}`;
   await call('PUT', path, { attestation: { type: 'symmetricKey' } });
   t.after(() => call('DELETE', path));
-  await page.getByRole('row', { name: `admin created ${path}` }).getByRole('link').click();
+  // A person's press lasts for some frames, in which the link must stay under the pointer.
+  await page.getByRole('row', { name: `admin created ${path}` }).getByRole('link').click({ delay: 200 });
   await page.getByRole('heading', { name: /^Individual enrollment\s*audited-/ }).waitFor();
 });
 
