@@ -85,8 +85,7 @@ func newClientProducer(l *Log, o AppenderOptions) (*clientProducer, error) {
 
 // renew replaces an old client at a moment when no record is in flight, so that the order holds. p.mu must
 // be held.
-func (p *clientProducer) renew() {
-	now := p.clock.Elapsed()
+func (p *clientProducer) renew(now time.Duration) {
 	if now < p.renewAt || p.cl.BufferedProduceRecords() > 0 {
 		return
 	}
@@ -101,8 +100,8 @@ func (p *clientProducer) renew() {
 
 // drainIfOverdue holds new records back until those in flight are done, so that renew gets its moment.
 // p.mu must be held.
-func (p *clientProducer) drainIfOverdue() {
-	if isOverdue := p.clock.Elapsed()-drainAfter >= p.renewAt; !isOverdue {
+func (p *clientProducer) drainIfOverdue(now time.Duration) {
+	if isOverdue := now-drainAfter >= p.renewAt; !isOverdue {
 		return
 	}
 
@@ -116,8 +115,9 @@ func (p *clientProducer) drainIfOverdue() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 
-		p.renew()
-		p.renewAt = max(p.renewAt, p.clock.Elapsed()) // or a failed drain would be repeated at once
+		now := p.clock.Elapsed()
+		p.renew(now)
+		p.renewAt = max(p.renewAt, now) // or a failed drain would be repeated at once
 		p.passHeld()
 		close(p.drained)
 		p.drained = nil
@@ -160,8 +160,9 @@ func (p *clientProducer) send() {
 		return
 	}
 
-	p.renew()
-	p.drainIfOverdue()
+	now := p.clock.Elapsed()
+	p.renew(now)
+	p.drainIfOverdue(now)
 	if p.drained == nil {
 		p.passHeld()
 	}
