@@ -10,25 +10,38 @@ import (
 	"github.com/gemello/gemello/persistence/store"
 )
 
-func TestACopyIsNotPromotedIfItsStoreIsOlderThanTheLog(t *testing.T) {
+// copyAfterOneRecord returns a copy at the checkpoint after a log's only record, and a function that deletes the record.
+func copyAfterOneRecord(t *testing.T, core Core) (w *warm, deleteRecord func()) {
 	log, names := newTestLog(t, nil, eventlog.HubTopics("h", 1, eventlog.HubTopicOptions{})...), eventlog.NamesOf("h")
 	at := &recovery.Checkpoint{Core: "core", Offset: 1, RewindOffset: 1}
 	log.append(&eventlog.Record{Topic: names.Events, Key: []byte("a")},
 		&eventlog.Record{Topic: names.Checkpoints, Key: []byte(at.Core), Value: recovery.AppendCheckpoint(nil, at)})
 	g := NewGroup(GroupOptions{Log: log.Log, Topics: names, Clock: log.Now, Dir: t.TempDir(), Partitions: 1, Logger: slog.New(slog.DiscardHandler)})
-	defer g.Close()
-	// The copy has no core, because the promotion must not use the core.
-	w := &warm{term: &term{Host: New(g, Options{Name: at.Core, Kind: KindDevices, Source: names.Events})}, at: at}
+	t.Cleanup(g.Close)
+
+	w = &warm{term: &term{Host: New(g, Options{Name: at.Core, Kind: KindDevices, Source: names.Events}), core: core}, at: at}
 	var err error
 	if w.store, err = w.openStore(); err != nil {
 		t.Fatal(err)
 	}
-	defer w.close(&err)
+	t.Cleanup(func() { w.close(&err) })
+
+	return w, func() {
+		if err := log.DeleteRecords(t.Context(), names.Events, 0, 1); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestACopyIsNotPromotedIfItsStoreIsOlderThanTheLog(t *testing.T) {
+	w, deleteRecord := copyAfterOneRecord(t, nil) // the promotion must not use the core
 	b := w.store.NewBatch()
 	defer b.Reset()
-	if err := errors.Join(w.store.Flush(b, store.Applied{}), log.DeleteRecords(t.Context(), names.Events, 0, 1)); err != nil {
+	if err := w.store.Flush(b, store.Applied{}); err != nil {
 		t.Fatal(err)
 	}
+
+	deleteRecord()
 	if err := w.promote(t.Context()); !errors.Is(err, errPlans) {
 		t.Errorf("got %v, want a recovery without the copy", err)
 	}
@@ -36,26 +49,12 @@ func TestACopyIsNotPromotedIfItsStoreIsOlderThanTheLog(t *testing.T) {
 
 // The owner may have skipped the deleted record, which the copy had fetched before.
 func TestACopyOfDevicesIsNeitherSavedNorPromotedAcrossDeletedInput(t *testing.T) {
-	log, names := newTestLog(t, nil, eventlog.HubTopics("h", 1, eventlog.HubTopicOptions{})...), eventlog.NamesOf("h")
-	at := &recovery.Checkpoint{Core: "core", Offset: 1, RewindOffset: 1}
-	log.append(&eventlog.Record{Topic: names.Events, Key: []byte("a")},
-		&eventlog.Record{Topic: names.Checkpoints, Key: []byte(at.Core), Value: recovery.AppendCheckpoint(nil, at)})
-	g := NewGroup(GroupOptions{Log: log.Log, Topics: names, Clock: log.Now, Dir: t.TempDir(), Partitions: 1, Logger: slog.New(slog.DiscardHandler)})
-	defer g.Close()
-
-	w := &warm{term: &term{Host: New(g, Options{Name: at.Core, Kind: KindDevices, Source: names.Events}), core: oneUnsavedRecord{}}, at: at}
-	var err error
-	if w.store, err = w.openStore(); err != nil {
-		t.Fatal(err)
-	}
-	defer w.close(&err)
-	if err := w.checkInputKept(t.Context(), at); err != nil {
+	w, deleteRecord := copyAfterOneRecord(t, oneUnsavedRecord{})
+	if err := w.checkInputKept(t.Context(), w.at); err != nil {
 		t.Fatalf("with all input: %v", err)
 	}
 
-	if err := log.DeleteRecords(t.Context(), names.Events, 0, 1); err != nil {
-		t.Fatal(err)
-	}
+	deleteRecord()
 	if err := w.saveAbove(t.Context(), 0); !errors.Is(err, errPlans) {
 		t.Errorf("a save: got %v, want a new copy", err)
 	}

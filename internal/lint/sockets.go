@@ -31,7 +31,12 @@ func Sockets(t *Tree) []string {
 		passesDialer := slices.ContainsFunc(f.AST.Imports, func(i *ast.ImportSpec) bool { return strings.HasSuffix(i.Path.Value, `/internal/sockets"`) })
 		ast.Inspect(f.AST, func(n ast.Node) bool {
 			e, ok := n.(*ast.SelectorExpr)
-			if ok && (f.opensSocket(e) || (!passesDialer && f.selects(e, "net", "Dialer"))) {
+			if !ok {
+				return true
+			}
+
+			dialsDirectly := f.selects(e, "net", "Dialer") && !passesDialer
+			if f.opensSocket(e) || dialsDirectly {
 				out = append(out, fmt.Sprintf("%s: %s bypasses the node's network: take a sockets.Network as an option, and use internal/sockets", t.at(n), e.Sel.Name))
 			}
 			return true
