@@ -118,6 +118,13 @@ func (p *pipeline) tickChain(now windows.Tick) error {
 	if g.Leaving {
 		return nil
 	}
+
+	// A repair may wait for a watermark that was sent, but that the merging core has dropped. That happens
+	// if a pipeline is deleted and created again so quickly that this core has kept it running.
+	if isNewWait := len(g.Required) > 0 && !slices.Equal(g.Required, p.chain.required); isNewWait {
+		p.chain.told = windows.Unset
+	}
+
 	p.chain.awaited, p.chain.required, p.chain.demand = append(slices.Clip(g.Awaited), g.Required...), g.Required, g.Demand
 	if p.chained() && !g.Chained {
 		return p.journalChain(partition.EntryUnchain, now)

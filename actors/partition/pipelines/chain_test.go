@@ -114,3 +114,30 @@ func TestAnIdleChainAdvancesOnlyToWhatIsAwaited(t *testing.T) {
 		}
 	}
 }
+
+// The merging core may have started again after it got the watermark.
+func TestASenderRepeatsItsWatermarkOnceForARepair(t *testing.T) {
+	var g Guidance
+	r := newRig(t, Options{
+		Source: "s", Partitions: 2, Shuffles: []string{"shuffle"}, ShufflePartitions: 1,
+		Guide: func(Run, *sql.Query, string) Guidance { return g },
+	}, 0)
+	sent := 0
+	r.sent = func(partition.Output) { sent++ }
+
+	const now = 90 * windows.Minute
+	r.plans([]Definition{{Name: "p", Query: "SELECT COUNT(*) FROM s GROUP BY TumblingWindow(hour, 1)", Early: windows.Minute}}, nil)
+	r.apply(partition.Record{Arrival: now, Value: []byte(`{}`)})
+	r.tickChains(now)
+	if sent != 1 {
+		t.Fatalf("the core has sent %d records, want its first watermark", sent)
+	}
+
+	g.Required = []windows.Tick{windows.Hour + 1}
+	for i := range windows.Tick(3) {
+		r.tickChains(now + i*windows.Second)
+	}
+	if sent != 2 {
+		t.Errorf("the core has sent %d watermarks, want 2", sent)
+	}
+}
