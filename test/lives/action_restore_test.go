@@ -34,6 +34,10 @@ func (restore) pick(d *dice) (actions []action) {
 		for _, name := range d.pipelines {
 			actions = append(actions, repair{Name: name})
 		}
+
+		// Those repairs must outlive the pipelines that made them.
+		actions = append(actions, d.sometimes(3, deletePipeline{})...)
+		actions = append(actions, d.sometimes(3, oneOf[action](d, upload{}, importReadings{}))...)
 	}
 
 	// By the end of the life, the rows from before the restore have often expired.

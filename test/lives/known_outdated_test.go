@@ -26,13 +26,19 @@ func renameLeavesEmptyRows(p wrongRow) bool {
 }
 
 // A repair keeps a row if one of its readings has another name for the field, which no reread can change. It also
-// keeps the rows between two such readings.
+// keeps the rows between two such readings. A row of an earlier window size stays with the kept window around it.
 func oldFieldNameFreezesRows(p wrongRow) bool {
+	around := model.WindowOf(p.Window.To, p.Pipeline.Window)
+	window := p.Window
+	if around.From.Before(window.From) || around.To.After(window.To) {
+		window = around
+	}
+
 	var fromBefore, fromAfter bool
 	for _, r := range p.Hub.Readings {
 		if p.Concerns(r.Device) && r.Stored.Energy.Valid && r.Stored.Field != p.First().Pipeline.Field {
-			fromBefore = fromBefore || !r.Stored.Time.After(p.Window.To)
-			fromAfter = fromAfter || r.Stored.Time.After(p.Window.From)
+			fromBefore = fromBefore || !r.Stored.Time.After(window.To)
+			fromAfter = fromAfter || r.Stored.Time.After(window.From)
 		}
 	}
 	return p.First().Pipeline.ReadsField() && fromBefore && fromAfter

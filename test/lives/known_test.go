@@ -83,15 +83,20 @@ type wrongRow struct {
 // silent limits a condition to wrong rows of which no query warns.
 func silent(condition func(wrongRow) bool) func(*life, *finding) bool {
 	return func(l *life, f *finding) bool {
-		return f.Rule == honest && f.row != nil && condition(wrongRow{*f.row, f.got, f.want, l.hasRested})
+		return f.Rule == honest && l.rowMeets(f, condition)
 	}
 }
 
 // kept limits a condition to wrong rows that a repair keeps. Such a row is silent, or its warning has no cure.
 func kept(condition func(wrongRow) bool) func(*life, *finding) bool {
 	return func(l *life, f *finding) bool {
-		return f.row != nil && !f.isRight() && condition(wrongRow{*f.row, f.got, f.want, l.hasRested})
+		return l.rowMeets(f, condition) && !f.isRight()
 	}
+}
+
+// rowMeets reports whether the finding is about a row that meets the condition.
+func (l *life) rowMeets(f *finding, condition func(wrongRow) bool) bool {
+	return f.row != nil && condition(wrongRow{Past: *f.row, got: f.got, want: f.want, hasRested: l.hasRested})
 }
 
 // isShort reports whether the row is missing, or lacks readings.

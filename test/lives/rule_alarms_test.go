@@ -74,14 +74,7 @@ func hasEarlier(changes []alarmsim.Change, t time.Time) bool {
 
 // alarmEvents returns the events that messages and timers have caused, by device.
 func (l *life) alarmEvents(from time.Time) map[string][]alarmsim.Change {
-	var out []byte
-	l.insist(func() error {
-		var failure *commandError
-		if out, failure = l.runOnce(gemello("alarm", "events", "--from", timeFlag(from), "--limit", "5000", "--json")); failure != nil {
-			return failure
-		}
-		return nil
-	})
+	out := l.read(gemello("alarm", "events", "--from", timeFlag(from), "--limit", "5000"))
 
 	events := map[string][]alarmsim.Change{}
 	for line := range bytes.Lines(out) {

@@ -115,17 +115,23 @@ func (l *life) run(c command) []byte {
 	return stdout
 }
 
-// ask runs a command that only reads, and decodes its JSON. The transcript leaves it out.
-func (l *life) ask(c command, answer any) {
+// read runs a command that changes nothing, and returns its JSON. The transcript leaves it out.
+func (l *life) read(c command) (stdout []byte) {
 	l.debug(c.String())
 	l.insist(func() error {
 		out, failure := l.runOnce(c.with("--json"))
 		if failure != nil {
 			return failure
 		}
-		l.check(json.Unmarshal(out, answer))
+		stdout = out
 		return nil
 	})
+	return stdout
+}
+
+// ask is like read, and decodes the JSON.
+func (l *life) ask(c command, answer any) {
+	l.check(json.Unmarshal(l.read(c), answer))
 }
 
 // query runs SQL. A check can need hundreds of queries, and a request is much quicker than a command.

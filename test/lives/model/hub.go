@@ -98,7 +98,10 @@ func (s Span) Has(t time.Time) bool { return t.After(s.From) && !t.After(s.To) }
 
 // Overlaps reports whether two spans have a time in common.
 func (s Span) Overlaps(o Span) bool {
-	return s.From.Before(o.To) && o.From.Before(s.To) && !s.IsEmpty() && !o.IsEmpty()
+	if s.IsEmpty() || o.IsEmpty() {
+		return false
+	}
+	return s.From.Before(o.To) && o.From.Before(s.To)
 }
 
 // IsEmpty reports whether the span has no time.
