@@ -60,6 +60,10 @@ var drivers = []string{
 // detector sees their concurrent use in the tests of their importers.
 var sequential = []string{module + "/device/query", module + "/features/history/rowfile", module + "/sinks/encode", module + "/windows/timezone"}
 
+// comparisons are packages whose tests compare the answers of queries with a reference, which the detector
+// makes several times slower. It sees the goroutines of a query in the tests of sql/past and of whole nodes.
+var comparisons = []string{module + "/test/pastquery"}
+
 const pipelinesCore = module + "/actors/partition/pipelines"
 
 func startsNodes(importPath string) bool {
@@ -113,9 +117,9 @@ func selectPackages(stderr io.Writer, tags string, patterns []string) (selection
 	return s, nil
 }
 
-// spareDetector takes the [drivers] and the [sequential] packages out of the race detector.
+// spareDetector takes the [drivers], the [sequential] packages and the [comparisons] out of the race detector.
 func (s *selection) spareDetector() {
-	for _, p := range slices.Concat(drivers, sequential) {
+	for _, p := range slices.Concat(drivers, sequential, comparisons) {
 		if i := slices.Index(s.raced, p); i >= 0 {
 			s.raced = slices.Delete(s.raced, i, i+1)
 			s.plain = append(s.plain, p)
