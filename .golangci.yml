@@ -1,5 +1,5 @@
 # golangci-lint v2. Import directions, pure packages, file sizes and the like
-# are checked by internal/lint, which needs nothing installed.
+# are checked by internal/dev/lint, which needs nothing installed.
 version: "2"
 run:
   build-tags: [lives]
@@ -52,7 +52,7 @@ linters:
     # Close, Flush, Remove and what prints: their errors show elsewhere.
     presets: [std-error-handling]
     rules:
-      - path: ^(cmd/gemello|bench/report|deploy/packaging|internal/suite|test/docs|test/sdk/paho)/main\.go
+      - path: ^(cmd/gemello|bench/report|deploy/packaging|internal/dev/suite|test/docs|test/sdk/paho)/main\.go
         linters: [forbidigo]
       - path: _test\.go
         linters: [forbidigo]

@@ -31,7 +31,7 @@ help: ## list the targets
 
 # By default, the compiler spends a quarter of its time on garbage collection. Most packages compile
 # within this memory limit without a single collection.
-BUILD = GOGC=off GOMEMLIMIT=768MiB CGO_ENABLED=0 internal/buildscripts/progress.sh $(GO) ./cmd/gemello bin/gemello -trimpath -ldflags '$(LDFLAGS)'
+BUILD = GOGC=off GOMEMLIMIT=768MiB CGO_ENABLED=0 internal/dev/buildscripts/progress.sh $(GO) ./cmd/gemello bin/gemello -trimpath -ldflags '$(LDFLAGS)'
 
 build: ## bin/gemello, static
 	$(BUILD)
@@ -45,7 +45,7 @@ run: build ## build, then a demonstration node on loopback
 	bin/gemello serve --demo
 
 test: ## the quick suite, which needs only Go: every package, without the slow tests
-	CGO_ENABLED=0 $(GO) run -trimpath ./internal/suite -quick -timeout $(LIMIT) $(PACKAGES)
+	CGO_ENABLED=0 $(GO) run -trimpath ./internal/dev/suite -quick -timeout $(LIMIT) $(PACKAGES)
 
 # The build comes first, or else the Go tests that need the binary would compile it side by side.
 test-all: build ## all tests: test-go, test-sdk, test-console and test-docs; with STRICT=1 a missing tool or an unlisted skip fails
@@ -123,12 +123,12 @@ kafka: ## log tests against a real Kafka: GEMELLO_KAFKA=host:port
 	GEMELLO_KAFKA=$(GEMELLO_KAFKA) $(GO) test -count=1 ./persistence/eventlog/... ./actors/... ./test/conformance
 
 lint: lint-go lint-js lint-workflows ## all linters, and the layout rules that make test also checks
-	CGO_ENABLED=0 $(GO) test -trimpath -vet=off ./internal/lint
+	CGO_ENABLED=0 $(GO) test -trimpath -vet=off ./internal/dev/lint
 
 lint-go: ## gofmt, go mod tidy, golangci-lint with vet (the first run builds it)
 	@out=$$(gofmt -l $$($(GO) list -f '{{.Dir}}/*.go' ./...)); test -z "$$out" || { echo "gofmt:"; echo "$$out"; exit 1; }
 	$(GO) mod tidy -diff
-	CGO_ENABLED=0 GOFLAGS="$$($(GO) env GOFLAGS) -trimpath '-toolexec=\"$(CURDIR)/internal/buildscripts/toolexec.sh\"'" $(GO) tool -modfile=.ci/lint/go.mod golangci-lint run
+	CGO_ENABLED=0 GOFLAGS="$$($(GO) env GOFLAGS) -trimpath '-toolexec=\"$(CURDIR)/internal/dev/buildscripts/toolexec.sh\"'" $(GO) tool -modfile=.ci/lint/go.mod golangci-lint run
 
 lint-js: ## tsc on the console's source; ESLint and Prettier on the files that .prettierignore does not list
 	.ci/lint/javascript.sh
@@ -143,7 +143,7 @@ format: ## rewrite Go and JavaScript files as the linters want them
 	.ci/lint/javascript.sh --write
 
 docs: ## regenerate the reference pages for commands, configuration, metrics and admin routes, and the console's API types
-	CGO_ENABLED=0 $(GO) test -count=1 -trimpath -vet=off -run '^TestReferencePage' ./internal/refdocs ./hub/config ./cmd/gemello/root -update
+	CGO_ENABLED=0 $(GO) test -count=1 -trimpath -vet=off -run '^TestReferencePage' ./internal/dev/refdocs ./hub/config ./cmd/gemello/root -update
 	.ci/lint/javascript.sh --api-types
 
 cross: ## compile for each supported system without cgo

@@ -15,7 +15,7 @@ import (
 	"github.com/gemello/gemello/actors/queries"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/query"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 )
 
 var takeover = flag.Bool("takeover", false, "let a second node take the partitions of a live query and give them back")

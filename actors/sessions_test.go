@@ -9,7 +9,7 @@ import (
 	"github.com/gemello/gemello/actors/registry"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 

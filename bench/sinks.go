@@ -16,8 +16,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gemello/gemello/internal/dev/pgserver"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/internal/pgserver"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/definition"
 )

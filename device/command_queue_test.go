@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 )
 
 var queueStart = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/gemello/gemello/hub/hubtest"
 	"github.com/gemello/gemello/hub/wiretest"
-	"github.com/gemello/gemello/internal/refdocs"
+	"github.com/gemello/gemello/internal/dev/refdocs"
 )
 
 // The metrics page is generated from the source. This test checks that reading of the source

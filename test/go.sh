@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs all Go tests once, with the race detector where there are goroutines. The arguments are
-# those of internal/suite. With STRICT=1 a missing tool or an unlisted skip is a failure.
+# those of internal/dev/suite. With STRICT=1 a missing tool or an unlisted skip is a failure.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -16,4 +16,4 @@ else
 fi
 
 [ "${STRICT:-}" != 1 ] || set -- -strict "$@"
-CGO_ENABLED=0 exec go run -trimpath ./internal/suite "$@"
+CGO_ENABLED=0 exec go run -trimpath ./internal/dev/suite "$@"

@@ -1,7 +1,7 @@
 package windows
 
 import (
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 )
 
 // seedCount returns how many seeds a randomized test tries: all of them, or a tenth without SOAK=1.

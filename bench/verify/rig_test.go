@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/gemello/gemello/internal/testbuild"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 )
 
 // buildAndStartLog builds the binary and starts a log of the test's own, which

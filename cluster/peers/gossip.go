@@ -51,7 +51,7 @@ type gossip struct {
 	updating sync.Mutex // memberlist can't take two updates at a time
 }
 
-// memberList hides a *memberlist.Memberlist from importers; see internal/lint/generics.go.
+// memberList hides a *memberlist.Memberlist from importers; see internal/dev/lint/generics.go.
 type memberList interface {
 	Join(addresses []string) (int, error)
 	UpdateNode(timeout time.Duration) error

@@ -57,7 +57,7 @@ type pipe struct {
 	gone    chan struct{}        // holds one: an outbound was taken from streams
 }
 
-// remoting hides a *remote.Remote from importers; see internal/lint/generics.go.
+// remoting hides a *remote.Remote from importers; see internal/dev/lint/generics.go.
 type remoting interface {
 	Start()
 	Shutdown(graceful bool)

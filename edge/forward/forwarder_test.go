@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/device"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/internal/soak"
 )
 
 var seeds = flag.Int("seeds", 2, "how many random histories TestEveryMessageIsDeliveredOnceOrCounted tries")

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/internal/refdocs"
+	"github.com/gemello/gemello/internal/dev/refdocs"
 )
 
 var update = flag.Bool("update", false, "rewrite the reference page")

@@ -28,7 +28,7 @@ type TagOptions struct {
 //
 // Each compiler reports the tags that its result reads, and each kind of stored thing has a [Source] that
 // asks its compiler. Nothing is recorded when a reader is stored, so readers from a backup or an earlier
-// release count too. A test in internal/lint fails if a package calls a compiler and names no source.
+// release count too. A test in internal/dev/lint fails if a package calls a compiler and names no source.
 type Tags struct {
 	o TagOptions
 

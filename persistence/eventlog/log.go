@@ -134,7 +134,7 @@ func (l *Log) Close() {
 
 // hiddenClient holds a *kgo.Client. A field of that type, or a method that takes or returns the
 // type, would make every package that uses a log compile franz-go's generic code again; see
-// internal/lint/generics.go.
+// internal/dev/lint/generics.go.
 type hiddenClient any
 
 func clientOf(l *Log) *kgo.Client { return l.client.(*kgo.Client) }

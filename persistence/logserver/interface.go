@@ -11,7 +11,7 @@ import (
 // Server is a running log. Its methods are safe for concurrent use.
 //
 // Server is an interface, because the fields of its only implementation would make every package that
-// uses a log compile Pebble's generic code again; see internal/lint/generics.go.
+// uses a log compile Pebble's generic code again; see internal/dev/lint/generics.go.
 type Server interface {
 	// Addr returns the host:port that clients of the first listener connect to.
 	Addr() string

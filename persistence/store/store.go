@@ -33,7 +33,7 @@ var (
 )
 
 // hiddenDB holds a *pebble.DB. A field of that type would make every package that uses a store
-// compile Pebble's generic code again; see internal/lint/generics.go.
+// compile Pebble's generic code again; see internal/dev/lint/generics.go.
 type hiddenDB any
 
 func pebbleDB(db hiddenDB) *pebble.DB { return db.(*pebble.DB) }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/stage"

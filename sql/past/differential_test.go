@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/actors/partition/trial"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql/pipeline"

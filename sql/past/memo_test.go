@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
 )

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gemello/gemello/internal/pgserver"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/pgserver"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/persistence/history/historytest"
 	"github.com/gemello/gemello/sql"

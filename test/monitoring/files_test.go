@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/internal/refdocs"
+	"github.com/gemello/gemello/internal/dev/refdocs"
 )
 
 const (

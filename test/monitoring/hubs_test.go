@@ -9,8 +9,8 @@ import (
 
 	"github.com/gemello/gemello/hub/child"
 	"github.com/gemello/gemello/hub/datadir"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 	"github.com/gemello/gemello/internal/nodelist"
-	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // program is a gemello binary.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/sql/past"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/gemello/gemello/features/history/rowfile"
 	"github.com/gemello/gemello/features/history/shred"
 	"github.com/gemello/gemello/features/postgres/values"
-	"github.com/gemello/gemello/internal/pgserver"
+	"github.com/gemello/gemello/internal/dev/pgserver"
 	"github.com/gemello/gemello/persistence/history"
 	"github.com/gemello/gemello/sql"
 	"github.com/gemello/gemello/sql/past"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 )
 
 // typedGrammar has the choices for each {kind} of text, separated by |. A kind that ends in 0 has the simple choices

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gemello/gemello/internal/dev/testbuild"
 	"github.com/gemello/gemello/internal/nodelist"
-	"github.com/gemello/gemello/internal/testbuild"
 )
 
 var (

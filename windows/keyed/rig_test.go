@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/windows"
 	"github.com/gemello/gemello/windows/stage"
 )

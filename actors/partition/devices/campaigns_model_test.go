@@ -11,7 +11,7 @@ import (
 	"github.com/gemello/gemello/actors/partition/partitiontest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/campaign"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 )
 
 // TestCampaignsUnderFaults runs two overlapping campaigns with a runner whose records are lost,

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/bench/verify"
-	"github.com/gemello/gemello/internal/pgserver"
+	"github.com/gemello/gemello/internal/dev/pgserver"
 	"github.com/gemello/gemello/persistence/eventlog"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/gemello/gemello/bench/verify"
 	"github.com/gemello/gemello/bench/verify/simhub"
-	"github.com/gemello/gemello/internal/pgserver"
+	"github.com/gemello/gemello/internal/dev/pgserver"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/sinks/definition"
 )

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gemello/gemello/internal/dev/testbuild"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // server is the log that is killed.

@@ -27,7 +27,7 @@ import (
 	"github.com/gemello/gemello/hub"
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/hubtest"
-	"github.com/gemello/gemello/internal/testbuild"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 	"github.com/gemello/gemello/persistence/backup"
 	"github.com/gemello/gemello/persistence/eventlog"
 )

@@ -25,7 +25,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
 	"github.com/gemello/gemello/hub/datadir"
-	"github.com/gemello/gemello/internal/testbuild"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 )
 
 // Within bounds what a test waits for: a machine may be slow.

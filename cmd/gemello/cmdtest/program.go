@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/hub/hubtest"
-	"github.com/gemello/gemello/internal/testbuild"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 )
 
 // Program is gemello in a child process, which ends with the test.

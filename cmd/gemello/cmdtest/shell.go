@@ -17,8 +17,8 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/root"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 	"github.com/gemello/gemello/internal/nodelist"
-	"github.com/gemello/gemello/internal/testbuild"
 )
 
 // Shell is one call of the program.

@@ -13,7 +13,7 @@ import (
 	"github.com/gemello/gemello/bench/verify"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 	"github.com/gemello/gemello/device"
-	"github.com/gemello/gemello/internal/testbuild"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 )
 
 // TestAHubGoesOnWhileItsClockIsSet sets the clock of a node that runs: a connected device

@@ -18,8 +18,8 @@ import (
 	"github.com/gemello/gemello/hub/config/configtest"
 	"github.com/gemello/gemello/hub/datadir"
 	"github.com/gemello/gemello/hub/hubtest"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 	"github.com/gemello/gemello/internal/nodelist"
-	"github.com/gemello/gemello/internal/testbuild"
 )
 
 func TestADemoGoesOnWithoutANode(t *testing.T) {

@@ -22,7 +22,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/device/credential"
-	"github.com/gemello/gemello/internal/testbuild"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 )
 
 // TestDataOfReleasesOpensWhole starts a node on what each release left behind

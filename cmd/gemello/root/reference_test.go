@@ -14,7 +14,7 @@ import (
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 	"github.com/gemello/gemello/cmd/gemello/root"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/internal/refdocs"
+	"github.com/gemello/gemello/internal/dev/refdocs"
 )
 
 func TestReferencePageOfCommands(t *testing.T) {

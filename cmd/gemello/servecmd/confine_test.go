@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
-	"github.com/gemello/gemello/internal/testbuild"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 )
 
 // TestANodeIsConfined starts a node where everybody may read new files and core

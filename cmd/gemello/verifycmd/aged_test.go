@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 )
 
 func TestVerifyAged(t *testing.T) {

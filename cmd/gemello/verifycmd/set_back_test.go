@@ -6,7 +6,7 @@ import (
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
-	"github.com/gemello/gemello/internal/pgserver"
+	"github.com/gemello/gemello/internal/dev/pgserver"
 )
 
 func TestVerifySetBackPassesAClusterAndFindsAPlantedFault(t *testing.T) {

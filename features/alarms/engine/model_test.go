@@ -14,8 +14,8 @@ import (
 	"github.com/gemello/gemello/device/alarm"
 	"github.com/gemello/gemello/features/alarms/model"
 	"github.com/gemello/gemello/features/alarms/tracker"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/internal/pause"
-	"github.com/gemello/gemello/internal/soak"
 	"github.com/gemello/gemello/persistence/eventlog"
 	"github.com/gemello/gemello/windows"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/gemello/gemello/device/alarm"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 )
 
 const longestSilence = 2 * Hour

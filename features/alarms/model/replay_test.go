@@ -8,7 +8,7 @@ import (
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/features/alarms/conditions"
 	"github.com/gemello/gemello/features/alarms/replay"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 )
 
 // A replay is what "gemello alarm try" runs. It has one rule, and neither users nor outages.

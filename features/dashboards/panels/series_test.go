@@ -12,8 +12,8 @@ import (
 	"github.com/gemello/gemello/features/dashboards/dashboardtest"
 	"github.com/gemello/gemello/features/dashboards/definition"
 	"github.com/gemello/gemello/features/dashboards/results"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/internal/share"
-	"github.com/gemello/gemello/internal/soak"
 )
 
 func newJob(past *dashboardtest.Past, kind definition.Kind, sql string) *Job {

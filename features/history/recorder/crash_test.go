@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/features/history/manifest"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/history"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/gemello/gemello/features/history/manifest"
 	"github.com/gemello/gemello/features/history/reader"
 	"github.com/gemello/gemello/features/history/rowfile"
-	"github.com/gemello/gemello/internal/soak"
+	"github.com/gemello/gemello/internal/dev/soak"
 	"github.com/gemello/gemello/persistence/history"
 )
 

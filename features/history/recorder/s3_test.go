@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gemello/gemello/internal/s3server"
+	"github.com/gemello/gemello/internal/dev/s3server"
 	"github.com/gemello/gemello/persistence/destination"
 	"github.com/gemello/gemello/persistence/history"
 )

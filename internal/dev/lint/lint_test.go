@@ -6,7 +6,7 @@ import (
 )
 
 func TestTree(t *testing.T) {
-	tree, err := Load(os.DirFS("../.."))
+	tree, err := Load(os.DirFS("../../.."))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 
 // results says, for each package and each of its top-level tests, whether the test is done. A
 // test is done if it has passed and none of its subtests was skipped. A test cannot have run in a
-// smaller form, because internal/lint lets testing.Short do nothing but skip.
+// smaller form, because internal/dev/lint lets testing.Short do nothing but skip.
 type results map[string]map[string]bool
 
 // results returns the outcome of the tests that have ended.

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gemello/gemello/internal/testbuild"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 )
 
 // These paths are relative to the top of the checkout, where the command runs.
@@ -19,7 +19,7 @@ const (
 	module           = "github.com/gemello/gemello"
 	allowedSkipsFile = "test/allowed-skips.txt"
 	suppressionsFile = "cluster/peers/testdata/race-suppressions"
-	toolexecFile     = "internal/buildscripts/toolexec.sh"
+	toolexecFile     = "internal/dev/buildscripts/toolexec.sh"
 )
 
 // suite is one call of the command.

@@ -11,7 +11,7 @@ import (
 
 // olderFiles lists the files whose code broke a rule of [Clarity] before the rule existed. Git could
 // tell a file's age, but not in a shallow clone or an archive, and not after the file was split.
-const olderFiles = "internal/lint/older_files.txt"
+const olderFiles = "internal/dev/lint/older_files.txt"
 
 // Clarity checks that no header of an if or switch statement hides a side effect, and that && within ||
 // has parentheses. Older files are exempt. An exemption that is no longer needed is a finding, so that

@@ -31,7 +31,7 @@ func Layers(t *Tree) []string {
 	var out []string
 	for _, f := range t.Files {
 		if layerOf(f.Package) < 0 {
-			out = append(out, fmt.Sprintf("%s: the folder %s has no layer: add the folder to internal/lint/layers.go", f.Path, topFolder(f.Package)))
+			out = append(out, fmt.Sprintf("%s: the folder %s has no layer: add the folder to internal/dev/lint/layers.go", f.Path, topFolder(f.Package)))
 			continue
 		}
 		for _, i := range f.AST.Imports {

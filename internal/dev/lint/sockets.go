@@ -15,7 +15,7 @@ var ownSockets = []string{
 	// These belong to a real process or machine.
 	"cmd/gemello/servecmd", "edge/docker", "edge/workload",
 	// These are workloads and test tools, as are the packages whose names end in "test".
-	"bench/...", "test/...", "examples/...", "internal/cutnet", "internal/freeport", "internal/pgserver", "internal/relay", "internal/s3server",
+	"bench/...", "test/...", "examples/...", "internal/cutnet", "internal/freeport", "internal/dev/pgserver", "internal/relay", "internal/dev/s3server",
 }
 
 // Sockets checks that the product listens and dials through internal/sockets. A simulation cannot

@@ -10,7 +10,7 @@ import (
 // TestEachWalkNamesAFileOnce holds docs/internals/architecture.md to what it is for: one reads
 // its files in their order, and is never sent back.
 func TestEachWalkNamesAFileOnce(t *testing.T) {
-	page, err := os.ReadFile("../../docs/internals/architecture.md")
+	page, err := os.ReadFile("../../../docs/internals/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +24,7 @@ func TestEachWalkNamesAFileOnce(t *testing.T) {
 				t.Errorf("%s: %s comes twice", title, m[1])
 			}
 			seen[m[1]] = true
-			if _, err := os.Stat("../../" + m[1]); err != nil {
+			if _, err := os.Stat("../../../" + m[1]); err != nil {
 				t.Errorf("%s: %v", title, err)
 			}
 		}

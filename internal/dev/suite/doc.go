@@ -1,6 +1,6 @@
 // Command suite runs the Go tests for make test, make test-all and make soak:
 //
-//	go run ./internal/suite [-quick | -release] [-strict] [-timeout 25m] [PACKAGES]
+//	go run ./internal/dev/suite [-quick | -release] [-strict] [-timeout 25m] [PACKAGES]
 //
 // With -quick it runs go test -short. Otherwise it runs all tests: those of packages that have
 // goroutines under the race detector, and the others without the detector. Which packages

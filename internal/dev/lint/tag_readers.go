@@ -35,7 +35,7 @@ func TagReaders(t *Tree) (findings []string) {
 			continue
 		}
 		if compilerCall.Match(f.Source) {
-			findings = append(findings, fmt.Sprintf("%s compiles a condition or query; if the hub stores it, add a source to hub.Hooks.TagReaders; then list the package in internal/lint/tag_readers.go", f.Path))
+			findings = append(findings, fmt.Sprintf("%s compiles a condition or query; if the hub stores it, add a source to hub.Hooks.TagReaders; then list the package in internal/dev/lint/tag_readers.go", f.Path))
 		}
 	}
 	return findings

@@ -10,7 +10,7 @@ import (
 var update = flag.Bool("update", false, "rewrite the reference page")
 
 func TestReferencePageOfMetrics(t *testing.T) {
-	metrics, err := Metrics("../..")
+	metrics, err := Metrics("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -21,7 +21,7 @@ func TestReferencePageOfMetrics(t *testing.T) {
 		}
 		entries = append(entries, Entry{m.Name, m.Row()})
 	}
-	Check(t, "../../docs/reference/metrics.md", *update, Header("Metric", "Type", "Labels", "Description"), entries)
+	Check(t, "../../../docs/reference/metrics.md", *update, Header("Metric", "Type", "Labels", "Description"), entries)
 }
 
 func TestMetricsAreFoundThroughHelpers(t *testing.T) {

@@ -8,11 +8,11 @@ import (
 )
 
 func TestReferencePageOfAdminRoutes(t *testing.T) {
-	api, err := ReadAPI(os.DirFS("../../api/openapi"))
+	api, err := ReadAPI(os.DirFS("../../../api/openapi"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	Check(t, "../../docs/reference/admin-routes.md", *update, Header("Method", "Path", "Right", "Summary"), api.Entries())
+	Check(t, "../../../docs/reference/admin-routes.md", *update, Header("Method", "Path", "Right", "Summary"), api.Entries())
 }
 
 func TestARouteShowsItsParametersAndBody(t *testing.T) {
@@ -48,11 +48,11 @@ func TestARouteWithoutARightIsAnError(t *testing.T) {
 
 // test/surface records the status that a running hub returns to each role on each route.
 func TestDocumentedRightsMatchWhatAHubEnforces(t *testing.T) {
-	api, err := ReadAPI(os.DirFS("../../api/openapi"))
+	api, err := ReadAPI(os.DirFS("../../../api/openapi"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	recorded, err := os.ReadFile("../../test/surface/testdata/routes.txt")
+	recorded, err := os.ReadFile("../../../test/surface/testdata/routes.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gemello/gemello/internal/testbuild"
+	"github.com/gemello/gemello/internal/dev/testbuild"
 )
 
 // build is one way to compile and run tests.

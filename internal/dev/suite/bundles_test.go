@@ -37,7 +37,7 @@ func TestBundledTestsRunAndFailUnderTheirOwnNames(t *testing.T) {
 			func TestReady(t *testing.T) { if !ready { t.Fail() } }`,
 	}
 	for _, name := range []string{"go.mod", "go.sum"} {
-		text, err := os.ReadFile("../../" + name)
+		text, err := os.ReadFile("../../../" + name)
 		if err != nil {
 			t.Fatal(err)
 		}
