@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/gemello/gemello/internal/proxyproto"
+	"github.com/gemello/gemello/hub/listen/proxyproto"
 )
 
 // balancers are the load balancers in front of the node, which tell the addresses of its

@@ -7,7 +7,7 @@ import (
 
 	"github.com/gemello/gemello/device"
 	"github.com/gemello/gemello/ingest"
-	"github.com/gemello/gemello/internal/barevalue"
+	"github.com/gemello/gemello/ingest/mapping/barevalue"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/ingest"
+	"github.com/gemello/gemello/ingest/mqtt/poller"
 	"github.com/gemello/gemello/internal/loglimit"
-	"github.com/gemello/gemello/internal/poller"
 )
 
 // conn is one connection. The fields before those of the reader are set by the handshake and

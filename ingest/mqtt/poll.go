@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/gemello/gemello/ingest/mqtt/bus"
-	"github.com/gemello/gemello/internal/poller"
+	"github.com/gemello/gemello/ingest/mqtt/poller"
 )
 
 // The reader of a connection is whichever goroutine handles its packets. A connection that the poller

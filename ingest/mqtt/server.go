@@ -15,8 +15,8 @@ import (
 
 	"github.com/gemello/gemello/ingest"
 	"github.com/gemello/gemello/ingest/mqtt/bus"
+	"github.com/gemello/gemello/ingest/mqtt/poller"
 	"github.com/gemello/gemello/internal/connlimit"
-	"github.com/gemello/gemello/internal/poller"
 	"github.com/gemello/gemello/internal/share"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/gemello/gemello/api/client"
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/cmd/gemello/cli/logins"
 	"github.com/gemello/gemello/hub/config"
-	"github.com/gemello/gemello/internal/logins"
 	"github.com/gemello/gemello/internal/pause"
 	"github.com/gemello/gemello/internal/printable"
 )

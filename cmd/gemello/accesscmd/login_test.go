@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/cmd/gemello/cli"
+	"github.com/gemello/gemello/cmd/gemello/cli/logins"
 	"github.com/gemello/gemello/cmd/gemello/cmdtest"
 	"github.com/gemello/gemello/features/sso/providertest"
 	"github.com/gemello/gemello/internal/freeport"
-	"github.com/gemello/gemello/internal/logins"
 )
 
 // signOn does what a browser does for a person who uses single sign-on.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/gemello/gemello/api/client"
+	"github.com/gemello/gemello/cmd/gemello/cli/logins"
 	"github.com/gemello/gemello/hub/config"
 	"github.com/gemello/gemello/hub/datadir"
-	"github.com/gemello/gemello/internal/logins"
 	"github.com/gemello/gemello/internal/sockets"
 	"github.com/gemello/gemello/internal/textfile"
 )
