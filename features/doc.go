@@ -4,6 +4,5 @@
 // [hub.Feature] is the contract, and [All] returns the list. No feature imports another feature.
 // CONTRIBUTING.md explains how to add a feature.
 //
-// The tests of this package check what needs a node with all features: the rights and the OpenAPI
-// description of the routes, the metrics, and the shared memory pools.
+// The tests that need a node with all features are in test/node.
 package features

@@ -44,7 +44,7 @@ func listPackages(stderr io.Writer, tags string, patterns ...string) ([]goPackag
 
 // nodePackages are the packages whose tests start whole nodes, slowest first, after the [commands]. They
 // start before the other packages, so that a run does not end with one long package on an idle machine.
-var nodePackages = []string{module + "/actors", module + "/features", module + "/edge", module + "/hub"}
+var nodePackages = []string{module + "/actors", module + "/test/node", module + "/edge", module + "/hub"}
 
 // commands is the prefix of the packages of the command line, whose tests also start whole nodes.
 const commands = module + "/cmd/gemello/"
