@@ -2,7 +2,7 @@
 // in which doc.go gives an overview and feature.go connects the feature to the node.
 //
 // [hub.Feature] is the contract, and [All] returns the list. No feature imports another feature.
-// CONTRIBUTING.md explains how to add a feature.
+// docs/internals/extending.md explains how to add a feature.
 //
 // The tests that need a node with all features are in test/node.
 package features
